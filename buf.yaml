@@ -20,3 +20,5 @@ breaking:
     - proto/entente/admin/v1/agent_mapping.proto
     - proto/entente/admin/v1/agent_pacts.proto
     - proto/entente/admin/v1/agent_setup.proto
+    # In 0.2, SetupService.Apply saves every change, and a plan no longer does.
+    - proto/entente/admin/v1/agent_bindings.proto

@@ -39,7 +39,6 @@ import (
 	"github.com/entente-sync/entente/agent/run/datadir"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/service"
-	"github.com/entente-sync/entente/agent/service/editor"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/connectors"
@@ -75,7 +74,6 @@ type Agent struct {
 	api       *admin.API
 	records   *service.RecordService
 	plans     *service.BindingService
-	editor    *editor.Service
 
 	// reload means that an earlier agent of this process has run the open store, and stopped in order.
 	reload  bool
@@ -288,7 +286,6 @@ func (a *Agent) start(opened event.Opened) error {
 		}
 	}
 	a.systems.Start(a.spawn)
-	a.spawn(func(ctx context.Context) error { a.editor.SaveQueued(ctx); return nil })
 	if a.config.AdminSocket != "" {
 		a.spawn(func(ctx context.Context) error { return admin.Serve(ctx, a.config.AdminSocket, admin.Handler(a.api)) })
 	}

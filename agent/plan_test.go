@@ -65,7 +65,7 @@ func (a *runningAgent) wantActiveBinding(number uint32, source string) {
 	}
 }
 
-func TestAppliedBindingSurvivesRestartUntilFileChanges(t *testing.T) {
+func TestChangedBindingHasThePlannedEffect(t *testing.T) {
 	h := &hub{}
 	a, c := startWithOneRecord(t, h, newDesk())
 	p := a.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: markingBinding}, adminv1.Scan_STATE_DONE)
@@ -78,8 +78,10 @@ func TestAppliedBindingSurvivesRestartUntilFileChanges(t *testing.T) {
 		eventually(t, description, func() bool { return h.head.Load() == head+n })
 		head += n
 	}
-	a.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: markingBinding, Apply: true, Hash: p.Hash}, adminv1.Scan_STATE_APPLIED)
-	waitForOps("the planned edit and its checkpoint", 2)
+	a.stop()
+	c.Systems[0].Binding = loadBinding(t, markingBinding, c.Pacts[0])
+	a = start(t, c)
+	waitForOps("the lease, the planned edit and its checkpoint", 3)
 	a.waitForJob(adminv1.Scan_KIND_REBIND)
 	a.waitUntilIdle(1)
 	a.stop()
@@ -96,7 +98,7 @@ func TestAppliedBindingSurvivesRestartUntilFileChanges(t *testing.T) {
 	waitForOps("the lease, the original title and its checkpoint", 3)
 }
 
-func TestPlanThatCannotBeAppliedChangesNothing(t *testing.T) {
+func TestFailedPlanChangesNothing(t *testing.T) {
 	desk := newDesk()
 	a, _ := startWithOneRecord(t, &hub{}, desk)
 	changed := func(from, to string) *adminv1.StartPlanRequest {
@@ -107,33 +109,14 @@ func TestPlanThatCannotBeAppliedChangesNothing(t *testing.T) {
 		changed("name: desk, conn", "name: desc, conn"):    "admin.not_found: the agent has no system",
 		changed("connector: memory", "connector: other"):   "config.file_only",
 		changed("memory}", "memory, scope: {project: X}}"): "config.file_only",
-		{Source: markingBinding, Sample: 1, Apply: true}:   "admin.invalid: the plan of a sample",
-		{System: "desk", Version: 9}:                       "admin.not_found: the binding of desk has no version 9",
 	} {
 		wantError(t, want)(a.StartPlan(t.Context(), req))
 	}
-	if p := a.runPlan(&adminv1.StartPlanRequest{Source: markingBinding, Apply: true, Hash: "0123"}, adminv1.Scan_STATE_STALE); p.Hash == "" {
-		t.Error("a stale plan has no hash")
-	}
 	desk.SetFaults(memory.Fault{Kind: memory.FailBefore, Calls: []memory.Call{memory.CallList}, Class: connectors.ClassInvalid})
-	if p := a.runPlan(&adminv1.StartPlanRequest{Source: markingBinding, Apply: true}, adminv1.Scan_STATE_FAILED); p.ErrorMessage == "" {
+	if p := a.runPlan(&adminv1.StartPlanRequest{Source: markingBinding}, adminv1.Scan_STATE_FAILED); p.ErrorMessage == "" {
 		t.Error("a failed plan has no error")
 	}
 	a.wantActiveBinding(1, bindingText)
-}
-
-func TestAppliedBindingOutlivesPactVersionsThatItFits(t *testing.T) {
-	s, _ := startPair(t, otherField, "description")
-	s.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: bindingText, Apply: true}, adminv1.Scan_STATE_APPLIED)
-	s.activate(2, "") // the file maps the removed field, but the applied binding does not
-	if status := s.waitUntilIdle(1); len(status.Systems) != 2 {
-		t.Errorf("status = %v", status)
-	}
-
-	s.activate(3, otherField)
-	s.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: bindingOf("crm", "description"), Apply: true}, adminv1.Scan_STATE_APPLIED)
-	s.activate(4, "")
-	s.waitForLine("system crm is stopped: binding.misfit: the applied binding (version 2) does not fit version 4")
 }
 
 func TestPlanContinuesAfterRestart(t *testing.T) {

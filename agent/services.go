@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/agent/service"
@@ -54,7 +55,6 @@ func (a *Agent) buildServices() {
 	hooks := serviceHooks{a.systems, a}
 	a.records = service.NewRecordService(env, hooks)
 	a.plans = service.NewBindingService(env, hooks)
-	a.editor = editor.New(env, hooks, c.Dir)
 	a.api = &admin.API{
 		ActivityServiceClient: a.status,
 		AgentServiceClient:    a.status,
@@ -65,7 +65,7 @@ func (a *Agent) buildServices() {
 		ErasureServiceClient:  service.NewErasureService(env),
 		HistoryServiceClient:  service.NewHistoryService(env, a.hubs, a.status.Summaries, c.JournalRetention),
 		HoldServiceClient:     service.NewHoldService(env),
-		MappingServiceClient:  a.editor,
+		MappingServiceClient:  editor.New(env, hooks, bindingfile.Log{AgentFile: c.File, Dir: c.Dir}),
 		PersonServiceClient:   service.NewPeopleService(env, a.hubs, a.status.StoppedSystems),
 		RecordServiceClient:   a.records,
 		ScanServiceClient:     &service.ScanService{Env: env, Hubs: a.hubs, Plans: a.plans, Stopped: a.systems.Stopped(), Uncompared: a.uncompared},

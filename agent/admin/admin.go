@@ -9,9 +9,11 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/http"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -155,6 +157,42 @@ func Serve(ctx context.Context, path string, handler http.Handler) error {
 func (a *API) Status(ctx context.Context) (*adminv1.AgentStatus, error) {
 	resp, err := a.GetAgentStatus(ctx, &adminv1.GetAgentStatusRequest{})
 	return resp.GetStatus(), err
+}
+
+// ProposeChange calls Propose. A proposal with problems comes together with an error that describes the first.
+func (a *API) ProposeChange(ctx context.Context, change *adminv1.SyncChange) (*adminv1.Proposal, error) {
+	resp, err := a.Propose(ctx, &adminv1.ProposeRequest{Change: change})
+	return resp.GetProposal(), cmp.Or(err, refusal(resp.GetProposal()))
+}
+
+// ApplyChange is like ProposeChange for Apply.
+func (a *API) ApplyChange(ctx context.Context, change *adminv1.SyncChange) (*adminv1.Proposal, error) {
+	resp, err := a.Apply(ctx, &adminv1.ApplyRequest{Change: change})
+	return resp.GetProposal(), cmp.Or(err, refusal(resp.GetProposal()))
+}
+
+func refusal(proposal *adminv1.Proposal) error {
+	if len(proposal.GetProblems()) == 0 {
+		return nil
+	}
+	p := proposal.Problems[0]
+	return adminrpc.Errorf(adminrpc.Invalid, cmp.Or(p.Code, adminrpc.CodeInvalid), "%s", strings.TrimPrefix(p.Subject+": "+p.Message, ": ")).WithHint("%s", p.Remedy)
+}
+
+// AddValue returns the change that maps a value without a mapping, which is a local one if outgoing is set.
+func AddValue(system, field string, outgoing bool, value, target string) *adminv1.SyncChange {
+	e := &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_ADD_RECEIVED, Field: field, Key: value, Value: target}
+	if outgoing {
+		e.Kind = adminv1.DraftEdit_KIND_ADD_SENT
+	}
+	return &adminv1.SyncChange{Bindings: []*adminv1.BindingEdit{{System: system, Edits: []*adminv1.DraftEdit{e}}}}
+}
+
+// CancelScans cancels those of scans that still run, also after ctx has ended.
+func (a *API) CancelScans(ctx context.Context, scans ...*adminv1.Scan) {
+	for _, s := range scans {
+		_, _ = a.SetScanState(context.WithoutCancel(ctx), &adminv1.SetScanStateRequest{Id: s.Id, State: adminv1.Scan_STATE_CANCELED}) // it may have ended
+	}
 }
 
 // Poll makes the agent poll every system now.

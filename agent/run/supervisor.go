@@ -127,7 +127,7 @@ type Supervisor struct {
 	gate    *gate
 	pair    *failover.Pair // nil without failover
 	calls   chan call
-	loaded  chan struct{}               // has a value if a stopped system has got its object or a new binding
+	loaded  chan struct{}               // has a value if a stopped system has got its object
 	done    chan struct{}               // closed when no more calls are served
 	keyed   sync.Map                    // the names of the hubs for which the agent has the keys from after PactSource.Synced
 	current atomic.Pointer[spec.Config] // that of setup
@@ -182,9 +182,6 @@ func (s *Supervisor) process() metrics.Process {
 }
 
 func (s *Supervisor) setSetup(setup Setup, webhooks *sharedListener) {
-	if setup.Config.Hooks.Saved == nil {
-		setup.Config.Hooks.Saved = spec.NewSaved()
-	}
 	s.setup, s.webhooks = setup, webhooks
 	s.current.Store(&setup.Config)
 }
@@ -337,7 +334,8 @@ func (s *Supervisor) runAgents(ctx context.Context) (err error) {
 			return datadir.AddAdvice(&c, err)
 		}
 	}
-	if s.start(ctx) == nil {
+	s.stopAgent = func() error { return nil }
+	if s.restart(ctx) == nil {
 		c.Log.Info("agent started", "site", c.Site, "agent", c.Name, "admin", s.setup.Config.AdminSocket)
 	}
 	check := time.NewTicker(cmp.Or(s.config.WatchInterval, watchInterval))
@@ -384,7 +382,7 @@ func (s *Supervisor) agentConfig() spec.Config {
 	}
 	c.AdminSocket, c.Hooks.Reports, c.Hooks.IsOver, c.Hooks.AwaitKeys = "", s.reports, s.config.Pacts.IsOver, s.awaitKeys
 	c.Hooks.Health, c.Hooks.Metrics = &s.health, s.metrics
-	c.Systems, c.Hooks.Terms = c.Hooks.Saved.Apply(c.Systems), s.config.Pacts.Terms
+	c.Hooks.Terms = s.config.Pacts.Terms
 	c.Hooks.Rebuild = func() {
 		select {
 		case s.loaded <- struct{}{}:
@@ -541,13 +539,24 @@ func (s *Supervisor) applyPacts(ctx context.Context) {
 		return
 	}
 	s.agent.Systems.HandOverKeys(keys)
-	// The rejected files may have been written for the new version.
-	if s.rejected.Load() != nil && !s.setup.ManualReload && s.reload(ctx, audit.ByAgent) == nil {
-		return
-	}
-	if s.stopAgent() == nil && s.start(ctx) == nil {
+	if s.restart(ctx) == nil {
 		s.log().Info("the pacts have changed; the agent continues with the new versions")
 	}
+}
+
+// restart replaces the agent. It first reloads if a change is due, or if files were rejected, which may have been written
+// for a new version of a pact. An error is also the result of s.stopAgent.
+func (s *Supervisor) restart(ctx context.Context) error {
+	pacts, _ := s.config.Pacts.Active()
+	due, err := s.changes().Due(pacts)
+	needsReload := err != nil || len(due) > 0 || s.rejected.Load() != nil && !s.setup.ManualReload
+	if needsReload && s.config.Loader != nil && s.reload(ctx, audit.ByAgent) == nil {
+		return nil
+	}
+	if err := s.stopAgent(); err != nil {
+		return err
+	}
+	return s.start(ctx)
 }
 
 // reports returns the supervisor's part of health.Facts.Reports.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
@@ -53,7 +54,7 @@ func (s *Supervisor) checkFiles(ctx context.Context) {
 		return
 	}
 	previous := s.watch.changes
-	s.watch = fileWatch{s.setup.Config.Hooks.Saved.Omit(s.config.Loader.Changes()), s.watch.checks + 1}
+	s.watch = fileWatch{s.config.Loader.Changes(), s.watch.checks + 1}
 	retry := s.rejected.Load() != nil && s.watch.checks >= retryChecks
 	if maps.Equal(s.watch.changes, previous) && (len(previous) > 0 || retry) {
 		_ = s.reload(ctx, audit.ByAgent) // the log and the status show the error
@@ -76,6 +77,47 @@ func (s *Supervisor) Reload(ctx context.Context) (*adminv1.ReloadConfigResponse,
 		resp.Findings = problem.InFiles(findingsOf(err, s.setup.Config.File))
 		if !s.standing {
 			resp.Stopped = s.agent.Systems.Problems()
+		}
+		return nil
+	})
+}
+
+func (s *Supervisor) changes() bindingfile.Log {
+	return bindingfile.Log{AgentFile: s.config.Setup.Config.File, Dir: s.config.Setup.Config.Dir}
+}
+
+// Commit writes the files of a change and loads them. No agent runs with only some of them, also after a crash. If the
+// agent rejects them, Commit restores the old ones, and returns an error that wraps the findings.
+//
+// A change with terms needs sign, which proposes or accepts them. Its files are written when they take effect, which
+// is before Commit returns unless a partner has yet to accept.
+func (s *Supervisor) Commit(ctx context.Context, c *bindingfile.Change, sign func() error) error {
+	by := adminrpc.CallerFrom(ctx).String()
+	if c.Terms == nil {
+		return s.do(ctx, func(ctx context.Context) error {
+			if err := s.changes().Save(c); err != nil {
+				return err
+			}
+			rejection := s.reload(ctx, by)
+			if rejection == nil {
+				return nil
+			}
+			if err := s.changes().SaveInverse(c); err != nil {
+				return err
+			}
+			_ = s.reload(ctx, by) // the status shows an error in the old files
+			return rejection
+		})
+	}
+	if err := s.changes().Save(c); err != nil {
+		return err
+	}
+	if err := sign(); err != nil {
+		return err // the change stays, because the hub may have got the signature
+	}
+	return s.do(ctx, func(ctx context.Context) error {
+		if !s.standing {
+			s.applyPacts(ctx)
 		}
 		return nil
 	})
@@ -117,11 +159,7 @@ func (c configService) ReloadConfig(ctx context.Context, _ *adminv1.ReloadConfig
 // reload loads and activates the configuration, and reports the outcome in the logs and the status.
 func (s *Supervisor) reload(ctx context.Context, by string) error {
 	s.watch = fileWatch{}
-	s.changedFiles = slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(s.changedFiles, maps.Keys(s.config.Loader.Changes())))))
-	next, err := s.config.Loader.Load()
-	if err == nil {
-		err = s.activate(ctx, next)
-	}
+	err := s.load(ctx)
 	if err == nil {
 		s.audit.Record(by, "configuration reloaded", "", "files", strings.Join(s.changedFiles, ", "))
 		s.changedFiles = nil
@@ -136,6 +174,21 @@ func (s *Supervisor) reload(ctx context.Context, by string) error {
 		s.log().Error("the changed configuration was not applied", "code", admin.CodeConfigRejected, "problem", line)
 	}
 	return err
+}
+
+func (s *Supervisor) load(ctx context.Context) error {
+	pacts, _ := s.config.Pacts.Active()
+	change, err := s.changes().WriteDue(pacts)
+	if err != nil {
+		return err
+	}
+	s.changedFiles = slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(s.changedFiles, maps.Keys(s.config.Loader.Changes())))))
+	next, err := s.config.Loader.Load()
+	if err != nil {
+		return err
+	}
+	next.Config.Hooks.Change = change
+	return s.activate(ctx, next)
 }
 
 // activate replaces the agent with one of next. If that cannot be built, the previous setup keeps

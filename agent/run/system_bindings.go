@@ -6,9 +6,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/agent/service/editor"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/pactrows"
@@ -24,8 +23,7 @@ const (
 )
 
 // loadBinding returns the active binding of a system: that of its file, which is stored as the next
-// version if it is new. Only an agent without files can have another, which an operator has
-// applied. If the system cannot run, loadBinding returns the reason instead.
+// version if it is new. If the system cannot run, loadBinding returns the reason instead.
 func (set *Systems) loadBinding(tx store.Tx, s *System) (b *binding.Binding, stopped string, err error) {
 	h, pacts := s.config.BindingHeader(), set.config.Pacts
 	if !h.HasPact(pacts) {
@@ -54,13 +52,6 @@ func (set *Systems) loadBinding(tx store.Tx, s *System) (b *binding.Binding, sto
 		if last, _ := binding.LoadHeader(v.File, v.Source, binding.Sources{}); last != nil && last.Pact() == h.Pact() && last.RecordIn(p) != h.RecordIn(p) {
 			return nil, fmt.Sprintf(CodeOtherPact+": its stored links belong to records of type %s, but %s names the type %s; give the binding a new system.name",
 				last.RecordIn(p), h.File(), h.RecordIn(p)), nil
-		}
-		if fileKnown && v.Revision != h.Revision() {
-			applied, findings := s.config.Compile(set.config.Site, v.File, v.Source, pacts)
-			if applied == nil {
-				stopped = fmt.Sprintf(codeMisfit+": the applied binding (version %d) %s: %v; edit %s, which then replaces it", v.Number, misfit, findings[0], h.File())
-			}
-			return applied, stopped, nil
 		}
 	}
 	b, findings := s.config.FileBinding(set.config.Site, pacts)
@@ -100,15 +91,8 @@ func (set *Systems) Problems() (all []*adminv1.Problem) {
 
 func (set *Systems) newVersion(b *binding.Binding) *journal.BindingVersion {
 	file, source := b.Source()
-	return &journal.BindingVersion{Revision: b.Revision(), AtMillis: set.config.Now().UnixMilli(), File: file, Source: source}
-}
-
-// startRebind starts a job that compares all records of a system under its active
-// binding. If the system has an unfinished job, the rebind follows it.
-func (set *Systems) startRebind(system, by string) error {
-	return set.drivers.Engine.Step(func(now int64) event.Event {
-		return event.StartScanCommand{NowMillis: now, System: system, Kind: model.Rebind, By: by}
-	})
+	c := &set.config.Hooks.Change
+	return &journal.BindingVersion{Revision: b.Revision(), AtMillis: set.config.Now().UnixMilli(), File: file, Source: source, By: c.By, Reason: c.Reason, Plan: c.Plan}
 }
 
 // Stopped returns the name and the pact of each configured system that does not run.
@@ -117,4 +101,24 @@ func (set *Systems) Stopped() (all []*adminv1.SystemStatus) {
 		all = append(all, &adminv1.SystemStatus{System: s.name, Pact: string(s.header.Pact())})
 	}
 	return all
+}
+
+// ConfiguredSystems implements editor.Agent.
+func (set *Systems) ConfiguredSystems() (all []editor.System) {
+	for _, c := range set.Configured {
+		s := editor.System{Header: c.BindingHeader(), Object: c.Object, Capabilities: c.Capabilities, Pact: set.config.Pact(c.BindingHeader().Pact()), BackfillBefore: c.BackfillBefore}
+		s.Connector, s.Options = c.Connector, c.Options
+		if running := set.Running[c.Name]; running != nil {
+			s.Header = &running.Binding().Header
+		} else if !s.Header.HasPact(set.config.Pacts) && set.config.Hooks.Terms != nil {
+			s.Pact, _ = set.config.Hooks.Terms(s.Header.Pact())
+		}
+		all = append(all, s)
+	}
+	return all
+}
+
+// HasStandby implements editor.Agent.
+func (set *Systems) HasStandby() bool {
+	return set.config.Hooks.HasStandby != nil && set.config.Hooks.HasStandby()
 }

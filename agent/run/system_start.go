@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/driver/engine"
 	"github.com/entente-sync/entente/agent/run/spec"
@@ -81,11 +82,13 @@ func (set *Systems) catchUp(s *System) error {
 			return err
 		}
 	}
-	if !s.fileChanged {
+	if !s.fileChanged || s.AwaitStart { // the latter has read no records yet
 		return nil
 	}
 	set.config.Log.Info("the binding file has changed; comparing all records under the new binding", "system", s.Name)
-	return set.startRebind(s.Name, "")
+	return set.drivers.Engine.Step(func(now int64) event.Event {
+		return event.StartScanCommand{NowMillis: now, System: s.Name, Kind: model.Rebind, By: set.config.Hooks.Change.By}
+	})
 }
 
 // pausedBySetup is the operator of the pause that System.AwaitStart causes.

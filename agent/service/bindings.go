@@ -2,7 +2,6 @@ package service
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -10,7 +9,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
@@ -24,14 +22,6 @@ import (
 type BindingAgent interface {
 	// LoadSchema reloads the fields of a system.
 	LoadSchema(ctx context.Context, system string) error
-	// OpenFile reads the binding file of a system.
-	OpenFile(system string) (*bindingfile.File, error)
-	// Save writes a file, stores its binding as the next version, activates it and starts a
-	// rebind. It returns the version's number. An error with a code has changed nothing.
-	Save(ctx context.Context, file *bindingfile.File, reason, planHash string) (uint64, error)
-	// Apply is like Save for a binding that is not in its file yet. It refuses to overwrite changes
-	// that the agent has not loaded.
-	Apply(ctx context.Context, b *binding.Binding, reason, planHash string) (uint64, error)
 	// Status returns the state of the agent.
 	Status() (*adminv1.AgentStatus, error)
 }
@@ -83,16 +73,9 @@ func (s *BindingService) StartPlan(ctx context.Context, req *adminv1.StartPlanRe
 	if err := CheckLimits(req); err != nil {
 		return nil, err
 	}
-	draft, err := s.openDraft(req)
+	candidate, system, err := s.loadCandidate(req)
 	if err != nil {
 		return nil, err
-	}
-	candidate, system, err := s.loadCandidate(req, draft)
-	if err != nil {
-		return nil, err
-	}
-	if req.Apply && req.Sample > 0 {
-		return nil, adminrpc.Errorf(adminrpc.Invalid, adminrpc.CodeInvalid, "the plan of a sample cannot be applied").WithHint("plan all records, then apply that plan")
 	}
 	e := event.StartScanCommand{
 		System: system.Name, Kind: model.Plan, By: Operator(ctx), Via: adminrpc.CallerFrom(ctx).Via,
@@ -111,7 +94,7 @@ func (s *BindingService) StartPlan(ctx context.Context, req *adminv1.StartPlanRe
 	if err != nil {
 		return nil, err
 	}
-	s.env.Audit(ctx, "plan started", req.Reason, "system", system.Name, "apply", req.Apply)
+	s.env.Audit(ctx, "plan started", "", "system", system.Name)
 	plan, err := Read(s.env, func(tx store.Tx) (*adminv1.Scan, error) { return describeScan(s.env, tx, system, model.PlanSlot) })
 	return &adminv1.StartPlanResponse{Plan: plan}, err
 }
@@ -132,27 +115,14 @@ func (s *BindingService) firstReport(system *System, candidate *binding.Binding)
 	return proto.Marshal(report)
 }
 
-// openDraft returns the binding file with the draft of a request in it, or nil if the request has none.
-func (s *BindingService) openDraft(req *adminv1.StartPlanRequest) (*bindingfile.File, error) {
-	if req.FileHash == "" {
-		return nil, nil
-	}
-	file, err := s.agent.OpenFile(req.System)
-	if err != nil {
-		return nil, err
-	}
-	if file.Hash() != req.FileHash {
-		return nil, file.Changed()
-	}
-	return file, file.SetSource(req.Source)
-}
-
 // loadCandidate parses the binding that a request names, and checks that it can replace
 // the active one while the agent runs.
-func (s *BindingService) loadCandidate(req *adminv1.StartPlanRequest, draft *bindingfile.File) (*binding.Binding, *System, error) {
-	file, source, err := s.candidateSource(req, draft)
-	if err != nil {
-		return nil, nil, err
+func (s *BindingService) loadCandidate(req *adminv1.StartPlanRequest) (*binding.Binding, *System, error) {
+	file, source := req.File, []byte(req.Source)
+	if system := s.env.System(req.System); system != nil {
+		file, source = system.Binding().Source()
+	} else if req.System != "" {
+		return nil, nil, notFound("system", req.System)
 	}
 	candidate, findings := binding.Load(file, source, s.env.Pacts...)
 	if candidate == nil {
@@ -175,33 +145,4 @@ func (s *BindingService) loadCandidate(req *adminv1.StartPlanRequest, draft *bin
 		return nil, nil, InvalidBinding(file, findings)
 	}
 	return candidate, system, nil
-}
-
-func (s *BindingService) candidateSource(req *adminv1.StartPlanRequest, draft *bindingfile.File) (file string, source []byte, err error) {
-	switch system := s.env.System(req.System); {
-	case req.System == "":
-		return req.File, []byte(req.Source), nil
-	case system == nil:
-		return "", nil, notFound("system", req.System)
-	case draft != nil:
-		h, findings := draft.Header()
-		if h == nil {
-			return "", nil, InvalidBinding(draft.Path, findings)
-		}
-		if h.System() != req.System {
-			return "", nil, adminrpc.Invalidf("the draft is for system %s, not %s", h.System(), req.System)
-		}
-		file, source = h.Source()
-		return file, source, nil
-	case req.Version == 0:
-		file, source = system.Binding().Source()
-		return file, source, nil
-	}
-	v, err := Read(s.env, func(tx store.Tx) (*journal.BindingVersion, error) {
-		return journal.GetBinding(tx, req.System, uint64(req.Version))
-	})
-	if errors.Is(err, journal.ErrUnknownBinding) {
-		err = adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the binding of %s has no version %d", req.System, req.Version).WithHint("entente binding ls")
-	}
-	return v.GetFile(), v.GetSource(), err
 }

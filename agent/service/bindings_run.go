@@ -10,13 +10,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -29,8 +27,7 @@ type planRun struct {
 	req       *adminv1.StartPlanRequest
 	system    *System
 	candidate *binding.Binding
-	draft     *bindingfile.File // the file with the candidate in it, if that is a draft
-	report    *adminv1.Scan     // guarded by BindingService.mu; replaced, and never changed
+	report    *adminv1.Scan // guarded by BindingService.mu; replaced, and never changed
 }
 
 // Plan performs an effect of a plan, and passes the core its result. A failure of the system fails at most the
@@ -72,9 +69,6 @@ func (s *BindingService) storedPlan(system string, id model.ScanID) (stored scan
 
 // extend returns the report of a plan after the records of e. It has a state if the plan has ended.
 func (s *BindingService) extend(ctx context.Context, stored scan.Scan, e *effect.Plan, result *event.Planned) (*adminv1.Scan, error) {
-	if report, err := s.appliedBefore(stored, e); err != nil || report != nil {
-		return report, err
-	}
 	r, report, err := s.resume(ctx, stored, e)
 	if err != nil {
 		return nil, err
@@ -95,7 +89,7 @@ func (s *BindingService) extend(ctx context.Context, stored scan.Scan, e *effect
 	} else if err != nil {
 		return nil, err
 	} else if e.Last {
-		if err := s.finish(ctx, r, report); err != nil {
+		if err := s.finish(r, report); err != nil {
 			return nil, err
 		}
 	}
@@ -103,27 +97,6 @@ func (s *BindingService) extend(ctx context.Context, stored scan.Scan, e *effect
 	defer s.mu.Unlock()
 	r.report = report
 	return report, nil
-}
-
-// appliedBefore returns the final report of a plan if the agent stopped between applying it and storing that, and otherwise nil.
-func (s *BindingService) appliedBefore(stored scan.Scan, e *effect.Plan) (*adminv1.Scan, error) {
-	if !e.Last {
-		return nil, nil
-	}
-	return Read(s.env, func(tx store.Tx) (*adminv1.Scan, error) {
-		state, err := journal.BindingStateOf(tx, e.System)
-		if err != nil {
-			return nil, err
-		}
-		active, err := journal.GetBinding(tx, e.System, state.Number)
-		if err != nil || active.AtMillis <= stored.StartedMillis || active.Plan == "" { // no other plan of the system has run since
-			return nil, err
-		}
-		report := &adminv1.Scan{}
-		err = proto.Unmarshal(stored.Report, report)
-		report.State, report.Version, report.Hash = adminv1.Scan_STATE_APPLIED, uint32(active.Number), active.Plan
-		return report, err
-	})
 }
 
 // resume returns the run of a stored plan, and a copy of its report.
@@ -139,10 +112,7 @@ func (s *BindingService) resume(ctx context.Context, stored scan.Scan, e *effect
 	if err := errors.Join(proto.Unmarshal(stored.Request, r.req), proto.Unmarshal(stored.Report, r.report)); err != nil {
 		return nil, nil, err
 	}
-	if r.draft, err = s.openDraft(r.req); err != nil {
-		return nil, nil, err
-	}
-	if r.candidate, r.system, err = s.loadCandidate(r.req, r.draft); err != nil {
+	if r.candidate, r.system, err = s.loadCandidate(r.req); err != nil {
 		return nil, nil, err
 	}
 	// The candidate may bind a field that was added since the schema was loaded.
@@ -155,8 +125,8 @@ func (s *BindingService) resume(ctx context.Context, stored scan.Scan, e *effect
 	return r, proto.CloneOf(r.report), nil
 }
 
-// finish completes a report, and applies the candidate if that was requested.
-func (s *BindingService) finish(ctx context.Context, r *planRun, report *adminv1.Scan) error {
+// finish completes a report.
+func (s *BindingService) finish(r *planRun, report *adminv1.Scan) error {
 	err := s.env.Store.View(func(tx store.Tx) error {
 		for _, e := range report.Outcome.Effects {
 			for _, example := range e.Examples {
@@ -172,28 +142,7 @@ func (s *BindingService) finish(ctx context.Context, r *planRun, report *adminv1
 	}
 	// This comes last, so that a hash from before a change of the pact approves nothing after it.
 	addToHash(report, fmt.Appendf(nil, "%q %q %q %q %s %s", s.env.Site, s.env.Agent, r.system.Name, r.system.Pact.Encode(), report.ActiveRevision, report.CandidateRevision))
-	switch _, open, err := s.storedPlan(r.system.Name, r.id); {
-	case err != nil || !open: // it has just been canceled
-		return err
-	case !r.req.Apply:
-		report.State = adminv1.Scan_STATE_DONE
-		return nil
-	case r.req.Hash != "" && r.req.Hash != report.Hash:
-		report.State = adminv1.Scan_STATE_STALE
-		return nil
-	}
-	var version uint64
-	if r.draft != nil {
-		version, err = s.agent.Save(ctx, r.draft, r.req.Reason, report.Hash)
-	} else {
-		version, err = s.agent.Apply(ctx, r.candidate, r.req.Reason, report.Hash)
-	}
-	if err != nil {
-		return err
-	}
-	s.env.Audit(ctx, "binding applied", r.req.Reason, "system", r.system.Name, "version", version,
-		"from", report.ActiveRevision, "to", Revision(r.system.Binding().Revision()), "plan", report.Hash)
-	report.State, report.Version = adminv1.Scan_STATE_APPLIED, uint32(version)
+	report.State = adminv1.Scan_STATE_DONE
 	return nil
 }
 

@@ -18,6 +18,7 @@ import (
 	"unicode"
 
 	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/agent/run/check"
@@ -264,7 +265,7 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 		return nil, err
 	}
 	if req.Revision != revisionOf(files.Source) {
-		return nil, errChanged(s.config.File)
+		return nil, bindingfile.ErrStale()
 	}
 	c, isRepeated := s.planRepeat(files, req)
 	if !isRepeated {
@@ -477,7 +478,7 @@ func (s *Service) RemoveConnection(ctx context.Context, req *adminv1.RemoveConne
 		return nil, err
 	}
 	if req.Revision != revisionOf(files.Source) {
-		return nil, errChanged(s.config.File)
+		return nil, bindingfile.ErrStale()
 	}
 	info, err := s.describeConnection(files, req.Name)
 	if err != nil {
@@ -486,7 +487,7 @@ func (s *Service) RemoveConnection(ctx context.Context, req *adminv1.RemoveConne
 	if len(info.Systems) > 0 {
 		return nil, adminrpc.Errorf(adminrpc.Refused, codeInUse, "connection %s cannot be removed, because %s uses it", req.Name, strings.Join(info.Systems, ", "))
 	}
-	if _, err := s.edit(ctx, files.Source, keyChange{path: []string{"connections", req.Name}}); err != nil {
+	if err := s.edit(ctx, files.Source, keyChange{path: []string{"connections", req.Name}}); err != nil {
 		return nil, err
 	}
 	old := targetOf(s.config.Runtime.Specs[info.Connector], info.Settings)

@@ -20,7 +20,6 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -106,6 +105,7 @@ func (s *Service) draftOptions(spec connectors.Spec, req *adminv1.SetupSide) (op
 type generated struct {
 	Draft
 	headers []*binding.Header
+	schema  connectors.Schema
 	listed  []string // the paths under the key bindings
 }
 
@@ -115,7 +115,7 @@ func generate(ctx context.Context, opts DraftOptions, p *pact.Pact) (*generated,
 		return nil, err
 	}
 	defer source.Close()
-	out := &generated{listed: source.Bindings}
+	out := &generated{listed: source.Bindings, schema: source.subject.Schema}
 	if out.Draft, err = source.Generate(ctx, p, nil); err != nil {
 		return nil, err
 	}
@@ -149,52 +149,24 @@ func (g *generated) isTaken(others []*binding.Header) bool {
 	})
 }
 
-var errNameUsed = errors.New("an earlier system with this name belonged to another pact or record type; choose another name")
-
-// install writes a binding file whose systems wait for StartSetup. The agent loads await_start before
-// the file exists, so that neither a concurrent reload nor a crash can start a system.
-func (s *Service) install(ctx context.Context, files *config.AgentFiles, g *generated) error {
-	var waits []keyChange
+// install adds a binding file whose systems wait for their start.
+func (c *proposal) install(g *generated) error {
 	for _, h := range g.headers {
-		waits = append(waits, keyChange{path: []string{"systems", h.System(), "await_start"}, value: true})
+		c.keys = append(c.keys, keyChange{path: []string{"systems", h.System(), "await_start"}, value: true})
+		c.files.AwaitStart[h.System()] = true
 	}
 	if dir := filepath.Dir(g.File); !slices.Contains(g.listed, g.File) && !slices.ContainsFunc(g.listed, func(p string) bool { return filepath.Clean(p) == dir }) {
-		g.File = s.path(filepath.Join(config.BindingsDir, filepath.Base(g.File)))
+		g.File = c.path(filepath.Join(config.BindingsDir, filepath.Base(g.File)))
 		if entries, _ := os.ReadDir(filepath.Dir(g.File)); len(entries) > 0 {
-			return adminrpc.Errorf(adminrpc.Refused, codeInvalid, "the key bindings in %s lists no directory for a new file", s.config.File).
+			return adminrpc.Errorf(adminrpc.Refused, codeInvalid, "the key bindings in %s lists no directory for a new file", c.config.File).
 				WithHint("ask the person who runs the agent to list a directory there")
 		}
 		var list []string
-		if n, ok := files.Document.Get("/bindings"); ok {
+		if n, ok := c.files.Document.Get("/bindings"); ok {
 			n.Decode(&list)
 		}
-		waits = append(waits, keyChange{path: []string{"bindings"}, value: append(list, config.BindingsDir)})
+		c.keys = append(c.keys, keyChange{path: []string{"bindings"}, value: append(list, config.BindingsDir)})
 	}
-	text, err := s.edit(ctx, files.Source, waits...)
-	if err != nil {
-		return err
-	}
-	if err = s.addFile(ctx, g); err == nil {
-		return nil
-	}
-	if removeErr := os.Remove(g.File); removeErr == nil || errors.Is(removeErr, fs.ErrNotExist) {
-		_ = s.replace(ctx, text, files.Source) // keys that stay behind have no effect
-	}
-	return err
-}
-
-func (s *Service) addFile(ctx context.Context, g *generated) error {
-	if err := atomicfile.MakeDirs(filepath.Dir(g.File)); err != nil {
-		return writeError(err)
-	}
-	if err := atomicfile.WriteFile(g.File, g.Text); err != nil {
-		return writeError(err)
-	}
-	stopped, err := s.reload(ctx)
-	for _, problem := range stopped {
-		if strings.Contains(problem.Message, "binding.other_pact") && slices.ContainsFunc(g.headers, func(h *binding.Header) bool { return h.System() == problem.Subject }) {
-			return errNameUsed
-		}
-	}
-	return err
+	c.texts[g.File] = g.Text
+	return nil
 }

@@ -30,28 +30,42 @@ const (
 	maxValueRunes = 120
 )
 
-// PreviewSetup implements SetupService. A read-only caller gets no samples, because nothing is shared yet.
-func (s *Service) PreviewSetup(ctx context.Context, req *adminv1.PreviewSetupRequest) (*adminv1.PreviewSetupResponse, error) {
-	files, err := s.read()
-	if err != nil {
-		return nil, err
+// addPlans starts a dry run of each edited system that has synced before. The agent can plan only with the active terms.
+func (c *proposal) addPlans(ctx context.Context) error {
+	for _, h := range c.bindingsOfPact() {
+		if !c.isEdited(h.System()) || !c.drafts[h.System()].Mapping.NeedsPlan || c.version != nil {
+			continue
+		}
+		file, source := h.Source()
+		resp, err := c.config.Agent.StartPlan(ctx, &adminv1.StartPlanRequest{File: file, Source: string(source)})
+		if err != nil {
+			c.config.Agent.CancelScans(ctx, c.resp.Plans...)
+			return err
+		}
+		c.resp.Plans = append(c.resp.Plans, resp.Plan)
 	}
-	pending, err := s.findSetup(files, req.Pact)
-	if err != nil {
-		return nil, err
-	}
-	p := pending.terms
-	resp := &adminv1.PreviewSetupResponse{PactActive: s.isActive(ctx, req.Pact), Revision: pending.revision(files)}
-	if recent := s.recentPreview(ctx, resp.Revision); recent != nil && recent.PactActive == resp.PactActive {
-		return recent, nil
+	return nil
+}
+
+// addSamples applies the waiting and the edited bindings to some records. A read-only caller gets no values, because
+// they may not be shared.
+func (c *proposal) addSamples(ctx context.Context) error {
+	s, files, p, resp := c.Service, c.files, c.terms, c.resp
+	headers := slices.DeleteFunc(c.bindingsOfPact(), func(h *binding.Header) bool {
+		return !files.AwaitStart[h.System()] && (!c.isEdited(h.System()) || len(resp.Plans) > 0)
+	})
+	isSaved := len(c.texts) == 0 && len(headers) > 0
+	if recent := s.recentPreview(ctx, resp.Revision); isSaved && recent != nil && recent.PactActive == resp.PactActive {
+		resp.Previews, resp.Warnings = recent.Previews, recent.Warnings
+		return nil
 	}
 	results := compile(files, p)
 	// Counting is slow with many tables, and a pact has no records before a partner or a started system shares some.
-	mayHaveRecords := len(p.Members) > 1 || len(pending.headers) < len(results)
+	mayHaveRecords := len(p.Members) > 1 || len(headers) < len(results)
 	timeouts := map[string]error{} // by connection, so that a system that hangs is awaited only once
 	open := openSystems{}
 	defer open.close()
-	for _, h := range pending.headers {
+	for _, h := range headers {
 		spec := s.config.Runtime.Specs[h.Connector()]
 		resp.Warnings = append(resp.Warnings, config.ChainWarnings(spec, h, files.Bindings)...)
 		out := &adminv1.SetupPreview{System: h.System(), RecordType: string(h.RecordIn(p))}
@@ -66,7 +80,7 @@ func (s *Service) PreviewSetup(ctx context.Context, req *adminv1.PreviewSetupReq
 		describeDirections(out, b, p.ViewFor(b.Record()), files.Site)
 		if mayHaveRecords {
 			if n, ok, err := s.config.CountCreates(ctx, h.System()); err != nil {
-				return nil, err
+				return err
 			} else if ok {
 				out.Created = new(uint32(n))
 			}
@@ -90,10 +104,10 @@ func (s *Service) PreviewSetup(ctx context.Context, req *adminv1.PreviewSetupReq
 	}
 	slices.Sort(resp.Warnings)
 	resp.Warnings = slices.Compact(resp.Warnings)
-	if !slices.ContainsFunc(resp.Previews, func(p *adminv1.SetupPreview) bool { return p.ReadError != "" }) {
+	if isSaved && !slices.ContainsFunc(resp.Previews, func(p *adminv1.SetupPreview) bool { return p.ReadError != "" }) {
 		s.lastPreview.Store(&storedPreview{resp, adminrpc.CallerFrom(ctx), s.config.Now()})
 	}
-	return resp, nil
+	return nil
 }
 
 // previewLifetime is how long a preview is reused. The last screens of the wizard would otherwise use up the quota of
@@ -101,13 +115,13 @@ func (s *Service) PreviewSetup(ctx context.Context, req *adminv1.PreviewSetupReq
 const previewLifetime = 2 * time.Minute
 
 type storedPreview struct {
-	resp   *adminv1.PreviewSetupResponse
+	resp   *adminv1.Proposal
 	caller adminrpc.Caller
 	at     time.Time
 }
 
 // recentPreview returns the caller's preview of a revision, or nil. The result must not be modified.
-func (s *Service) recentPreview(ctx context.Context, revision string) *adminv1.PreviewSetupResponse {
+func (s *Service) recentPreview(ctx context.Context, revision string) *adminv1.Proposal {
 	p := s.lastPreview.Load()
 	if p == nil || p.resp.Revision != revision || p.caller != adminrpc.CallerFrom(ctx) || s.config.Now().Sub(p.at) >= previewLifetime {
 		return nil
@@ -163,7 +177,7 @@ func (s *Service) openObject(ctx context.Context, open openSystems, b *binding.B
 }
 
 // sample reads the first records of a binding's system, and adds them to out, a part of resp.
-func (s *Service) sample(ctx context.Context, open openSystems, resp *adminv1.PreviewSetupResponse, out *adminv1.SetupPreview, b *binding.Binding) error {
+func (s *Service) sample(ctx context.Context, open openSystems, resp *adminv1.Proposal, out *adminv1.SetupPreview, b *binding.Binding) error {
 	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
 	object, err := s.openObject(ctx, open, b)

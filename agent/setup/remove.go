@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
@@ -25,7 +26,10 @@ func (s *Service) RemoveSync(ctx context.Context, req *adminv1.RemoveSyncRequest
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	files, err := s.readForSetup()
+	if err := s.checkSetup(); err != nil {
+		return nil, err
+	}
+	files, err := s.read()
 	if err != nil {
 		return nil, err
 	}
@@ -118,15 +122,23 @@ func (s *Service) removeBindings(ctx context.Context, files *config.AgentFiles, 
 	if len(listed) < len(list.Items()) {
 		changes = append(changes, keyChange{path: []string{"bindings"}, value: listed})
 	}
-	// The files go first, because their systems would start without their keys.
+	var removed []bindingfile.Replacement
 	for _, path := range paths {
-		if err := os.Remove(path); err != nil {
-			return writeError(err)
+		old, err := os.ReadFile(path)
+		if err != nil {
+			return invalidFiles(err)
 		}
+		removed = append(removed, bindingfile.Replacement{Path: path, Old: old})
+	}
+	next, err := setKeys(files.Source, changes...)
+	if err != nil {
+		return invalidFiles(err)
+	}
+	if err := s.replace(ctx, files.Source, next, removed...); err != nil {
+		return err
 	}
 	s.config.Audit.RecordCaller(ctx, "bindings removed", "", "system", strings.Join(systemsOf(headers), ", "))
-	_, err := s.edit(ctx, files.Source, changes...)
-	return err
+	return nil
 }
 
 // filesOf returns the paths of the files that have headers, sorted.

@@ -33,18 +33,18 @@ func newDatabaseFixture(t *testing.T) *fixture {
 	return f
 }
 
-func (f *fixture) create(connection string, scope map[string]string) *adminv1.CreateSetupResponse {
-	return must(f.CreateSetup(f.t.Context(), &adminv1.CreateSetupRequest{
-		Pact: "ticket", Sides: []*adminv1.SetupSide{{Connection: connection, Scope: scope}}, Prepare: adminv1.CreateSetupRequest_PREPARE_SKIP,
+func (f *fixture) create(connection string, scope map[string]string) *adminv1.Proposal {
+	return must(f.apply(f.t.Context(), &adminv1.SyncChange{
+		Pact: "ticket", Sides: []*adminv1.SetupSide{{Connection: connection, Scope: scope}}, Prepare: adminv1.SyncChange_PREPARE_SKIP,
 	}))
 }
 
-func (f *fixture) preview() *adminv1.PreviewSetupResponse {
-	return must(f.PreviewSetup(f.t.Context(), &adminv1.PreviewSetupRequest{Pact: "ticket"}))
+func (f *fixture) preview() *adminv1.Proposal {
+	return must(f.propose(f.t.Context(), &adminv1.SyncChange{Sample: true, Pact: "ticket"}))
 }
 
 func (f *fixture) start(revision string, existing bool) (any, error) {
-	return f.StartSetup(f.t.Context(), &adminv1.StartSetupRequest{Pact: "ticket", Revision: revision, Existing: existing})
+	return f.apply(f.t.Context(), &adminv1.SyncChange{Pact: "ticket", Revision: revision, Start: &adminv1.Start{Existing: existing}})
 }
 
 func TestRequestsCannotContainSQL(t *testing.T) {

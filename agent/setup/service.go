@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -9,22 +8,23 @@ import (
 	"io/fs"
 	"log/slog"
 	"net/http"
-	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 	"github.com/entente-sync/entente/proto/problem"
 )
@@ -49,6 +49,9 @@ type Pacts interface {
 	Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent)
 	GetPact(context.Context, *adminv1.GetPactRequest) (*adminv1.GetPactResponse, error)
 	CreatePact(context.Context, *adminv1.CreatePactRequest) (*adminv1.CreatePactResponse, error)
+	ProposePact(context.Context, *adminv1.ProposePactRequest) (*adminv1.ProposePactResponse, error)
+	AcceptProposal(context.Context, *adminv1.AcceptProposalRequest) (*adminv1.AcceptProposalResponse, error)
+	RejectProposal(context.Context, *adminv1.RejectProposalRequest) (*adminv1.RejectProposalResponse, error)
 	ErasePact(context.Context, *adminv1.ErasePactRequest) (*adminv1.ErasePactResponse, error)
 	LeavePact(context.Context, *adminv1.LeavePactRequest) (*adminv1.LeavePactResponse, error)
 }
@@ -59,8 +62,10 @@ type Config struct {
 	File    string
 	Runtime config.Runtime
 	Pacts   Pacts
-	// Reload makes the agent load its files, as agent.Supervisor.Reload does.
-	Reload func(context.Context) (*adminv1.ReloadConfigResponse, error)
+	// Agent calls whichever agent is running, for its drafts and scans.
+	Agent *admin.API
+	// Commit is agent.Supervisor.Commit.
+	Commit func(ctx context.Context, c *bindingfile.Change, sign func() error) error
 	// HasStandby is agent.Supervisor.HasStandby.
 	HasStandby func() bool
 	// CountCreates is agent.Supervisor.CountCreates.
@@ -109,90 +114,77 @@ func (s *Service) read() (*config.AgentFiles, error) {
 
 // readForChange is like read, and fails unless the agent's file is writable.
 func (s *Service) readForChange() (*config.AgentFiles, error) {
-	if !s.isWritable() {
-		return nil, adminrpc.Errorf(adminrpc.Refused, codeReadOnly, "the agent cannot write %s, so nothing was changed", s.config.File).
-			WithHint("ask the person who runs the agent to make this change in the file")
+	if err := s.checkWritable(); err != nil {
+		return nil, err
 	}
 	return s.read()
 }
 
-// readForSetup is like readForChange, and also fails if a takeover would undo the change.
-func (s *Service) readForSetup() (*config.AgentFiles, error) {
-	if s.config.HasStandby() {
-		return nil, adminrpc.Errorf(adminrpc.Refused, codeStandby, "the agent has a standby, which would not get the new system, so nothing was changed").
-			WithHint("ask the person who runs the agent to add the binding to both copies")
+func (s *Service) checkWritable() error {
+	if s.isWritable() {
+		return nil
 	}
-	return s.readForChange()
+	return adminrpc.Errorf(adminrpc.Refused, codeReadOnly, "the agent cannot write %s, so nothing was changed", s.config.File).
+		WithHint("ask the person who runs the agent to make this change in the file")
+}
+
+// checkSetup fails unless systems can be added and removed.
+func (s *Service) checkSetup() error {
+	if s.config.HasStandby() {
+		return errStandby()
+	}
+	return s.checkWritable()
+}
+
+func errStandby() error {
+	return adminrpc.Errorf(adminrpc.Refused, codeStandby, "the agent has a standby, which would not get the change, so nothing was changed").
+		WithHint("ask the person who runs the agent to change the binding files on both copies")
 }
 
 func (s *Service) isWritable() bool { return bindingfile.CheckWritable(s.config.File) == nil }
 
 func revisionOf(text []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(text)) }
 
-func errChanged(file string) error {
-	return adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "%s has changed in the meantime, so nothing was saved", filepath.Base(file)).
-		WithHint("open the page again, and repeat your change")
-}
-
 func invalidFiles(cause any) error {
 	return adminrpc.Errorf(adminrpc.Refused, codeInvalid, "nothing was changed, because the agent's files have an error: %v", cause).
 		WithHint("ask the person who runs the agent to correct the file")
 }
 
-// edit applies changes to the agent's file, whose text must be old, and returns the new text.
-func (s *Service) edit(ctx context.Context, old []byte, changes ...keyChange) ([]byte, error) {
+// withKeys returns the text of the agent's file with changes. It fails if that is invalid.
+func (s *Service) withKeys(old []byte, changes ...keyChange) ([]byte, error) {
 	next, err := setKeys(old, changes...)
-	if err == nil {
-		_, err = config.CheckAgent(s.config.File, next, s.runtime())
-	}
 	if err != nil {
 		return nil, invalidFiles(err)
 	}
-	return next, s.replace(ctx, old, next)
+	if _, err := config.CheckAgent(s.config.File, next, s.runtime()); err != nil {
+		return nil, invalidFiles(err)
+	}
+	return next, nil
 }
 
-// replace writes the agent's file, whose text must be old, and reloads. If the agent does not accept
-// next, it restores old.
-func (s *Service) replace(ctx context.Context, old, next []byte) error {
-	if err := s.checkUnchanged(old); err != nil {
-		return err
-	}
-	if err := atomicfile.Rewrite(s.config.File, next); err != nil {
-		return writeError(err)
-	}
-	_, err := s.reload(ctx)
-	if err == nil || s.checkUnchanged(next) != nil {
-		return err
-	}
-	if err := atomicfile.Rewrite(s.config.File, old); err != nil {
-		return writeError(err)
-	}
-	_, _ = s.reload(ctx) // only ends the notice about the rejected file
-	return err
-}
-
-func (s *Service) checkUnchanged(text []byte) error {
-	now, err := os.ReadFile(s.config.File)
+// edit applies changes to the agent's file, whose text must be old.
+func (s *Service) edit(ctx context.Context, old []byte, changes ...keyChange) error {
+	next, err := s.withKeys(old, changes...)
 	if err != nil {
+		return err
+	}
+	return s.replace(ctx, old, next)
+}
+
+// replace commits the agent's file, whose text must be old, together with other files.
+func (s *Service) replace(ctx context.Context, old, next []byte, others ...bindingfile.Replacement) error {
+	own := bindingfile.Replacement{Path: filepath.Base(s.config.File), Old: old, New: next}
+	return s.commit(ctx, &bindingfile.Change{Files: slices.Insert(others, 0, own)}, nil)
+}
+
+// commit is the only function that writes the agent's file and its bindings. It finishes even if the caller has left.
+func (s *Service) commit(ctx context.Context, c *bindingfile.Change, sign func() error) error {
+	c.By = service.Operator(ctx)
+	err := s.config.Commit(context.WithoutCancel(ctx), c, sign)
+	if err != nil && adminrpc.CodeOf(err) == "" {
 		return invalidFiles(err)
 	}
-	if !bytes.Equal(now, text) {
-		return errChanged(s.config.File)
-	}
-	return nil
-}
-
-// reload returns the stopped systems. It finishes even if the caller has left.
-func (s *Service) reload(ctx context.Context) ([]*adminv1.Problem, error) {
-	resp, err := s.config.Reload(context.WithoutCancel(ctx))
-	if err != nil {
-		return nil, err
-	}
-	if len(resp.Findings) > 0 {
-		f := resp.Findings[0]
-		return nil, invalidFiles(fmt.Sprintf("%s:%d: %s", f.File, f.Line, f.Message))
-	}
-	return resp.Stopped, nil
+	return err
 }
 
 func writeError(err error) error {

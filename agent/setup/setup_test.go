@@ -2,6 +2,7 @@ package setup
 
 import (
 	"context"
+	"errors"
 	"io"
 	"log/slog"
 	"maps"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/keys/credentials"
@@ -55,8 +57,9 @@ type fixture struct {
 	reject bool
 	amend  func(*pact.Pact) // nil, or changes the terms
 	// created has the pacts that the service has created, and left the names of those that it has left.
-	created map[crdt.Pact]*pact.Pact
-	left    []string
+	created   map[crdt.Pact]*pact.Pact
+	left      []string
+	proposals []*adminv1.PactVersion
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -70,7 +73,7 @@ func newFixture(t *testing.T) *fixture {
 		specs[spec.Name] = spec
 	}
 	f.Service = New(Config{
-		File: file, Runtime: config.Runtime{Specs: specs, Log: log}, Pacts: f, Reload: f.load, Audit: audit.New(data, log, time.Now), Now: time.Now,
+		File: file, Runtime: config.Runtime{Specs: specs, Log: log}, Pacts: f, Commit: f.commitFiles, Audit: audit.New(data, log, time.Now), Now: time.Now,
 		HasStandby:   func() bool { return false },
 		CountCreates: func(context.Context, string) (int, bool, error) { return 0, false, nil },
 		WasUsed: func(_ context.Context, system string) (bool, error) {
@@ -95,7 +98,11 @@ func (f *fixture) GetPact(_ context.Context, req *adminv1.GetPactRequest) (*admi
 	if p, _ := f.Terms(crdt.Pact(req.Pact)); p == nil {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "no such pact")
 	}
-	return &adminv1.GetPactResponse{Pact: &adminv1.PactInfo{State: adminv1.PactState_PACT_STATE_INVITED}}, nil
+	info := &adminv1.PactInfo{State: adminv1.PactState_PACT_STATE_INVITED}
+	if p := f.created[crdt.Pact(req.Pact)]; p != nil {
+		info.Active, info.Proposals = versionOf(p), f.proposals
+	}
+	return &adminv1.GetPactResponse{Pact: info, Self: &adminv1.PactAgent{Site: "acme"}}, nil
 }
 
 func (f *fixture) CreatePact(_ context.Context, req *adminv1.CreatePactRequest) (*adminv1.CreatePactResponse, error) {
@@ -115,12 +122,37 @@ func (f *fixture) LeavePact(_ context.Context, req *adminv1.LeavePactRequest) (*
 	return &adminv1.LeavePactResponse{}, nil
 }
 
-func (f *fixture) load(context.Context) (*adminv1.ReloadConfigResponse, error) {
+func (f *fixture) commitFiles(_ context.Context, c *bindingfile.Change, sign func() error) error {
 	if f.reject {
-		return &adminv1.ReloadConfigResponse{Findings: []*adminv1.Problem{{Message: "rejected"}}}, nil
+		return errors.New("rejected")
 	}
+	if err := f.changes().Save(c); err != nil {
+		return err
+	}
+	if c.Terms != nil {
+		must(0, sign())
+	}
+	f.load()
+	return nil
+}
+
+func (f *fixture) changes() bindingfile.Log {
+	return bindingfile.Log{AgentFile: f.config.File, Dir: f.path("data")}
+}
+
+func (f *fixture) load() {
+	must(f.changes().WriteDue(slices.Collect(maps.Values(f.created))))
 	f.loaded = append(f.loaded, must(config.CheckAgent(f.config.File, []byte(f.text()), f.runtime())).Config.Systems)
-	return &adminv1.ReloadConfigResponse{}, nil
+}
+
+func (f *fixture) apply(ctx context.Context, change *adminv1.SyncChange) (*adminv1.Proposal, error) {
+	resp, err := f.Apply(ctx, &adminv1.ApplyRequest{Change: change})
+	return resp.GetProposal(), err
+}
+
+func (f *fixture) propose(ctx context.Context, change *adminv1.SyncChange) (*adminv1.Proposal, error) {
+	resp, err := f.Propose(ctx, &adminv1.ProposeRequest{Change: change})
+	return resp.GetProposal(), err
 }
 
 func (f *fixture) text() string { return string(must(os.ReadFile(f.config.File))) }
@@ -233,8 +265,8 @@ func TestFileIsKeptIfTheChangeCannotBeMade(t *testing.T) {
 func TestNoSetupWithStandby(t *testing.T) {
 	f := newFixture(t)
 	f.config.HasStandby = func() bool { return true }
-	wantCode(t, codeStandby)(f.CreateSetup(t.Context(), &adminv1.CreateSetupRequest{}))
-	wantCode(t, codeStandby)(f.StartSetup(t.Context(), &adminv1.StartSetupRequest{}))
+	wantCode(t, codeStandby)(f.apply(t.Context(), &adminv1.SyncChange{Sides: []*adminv1.SetupSide{{}}}))
+	wantCode(t, codeStandby)(f.apply(t.Context(), &adminv1.SyncChange{Start: &adminv1.Start{}}))
 	if !f.list().HasStandby {
 		t.Error("the list of connections does not report the standby")
 	}
@@ -289,10 +321,10 @@ func TestRequestsCannotReachTheHost(t *testing.T) {
 		t.Errorf("the directory for files: %v", resp)
 	}
 	side := &adminv1.SetupSide{Connection: "x", Scope: map[string]string{"file": "../agent.yaml"}}
-	create := &adminv1.CreateSetupRequest{Pact: "ticket", Sides: []*adminv1.SetupSide{side}}
-	wantProblem(t, must(f.CreateSetup(t.Context(), create)).Problems, "file", "without a directory")
+	create := &adminv1.SyncChange{Pact: "ticket", Sides: []*adminv1.SetupSide{side}}
+	wantProblem(t, must(f.apply(t.Context(), create)).Problems, "file", "without a directory")
 	side.System = "../agent"
-	wantProblem(t, must(f.CreateSetup(t.Context(), create)).Problems, "system", "letters")
+	wantProblem(t, must(f.apply(t.Context(), create)).Problems, "system", "letters")
 }
 
 func TestValuesCannotAddKeys(t *testing.T) {
@@ -367,7 +399,7 @@ func TestSetupWaitsUntilItIsStarted(t *testing.T) {
 		must(tracker.Create(map[string]string{"title": "Printer jams"}))
 		must(tracker.Create(map[string]string{"title": "Scanner hums"}))
 	})
-	create := func(project string) *adminv1.CreateSetupResponse {
+	create := func(project string) *adminv1.Proposal {
 		return f.create("jira", map[string]string{"project": project})
 	}
 	wantProblem(t, create("").Problems, "project", "required")
@@ -386,17 +418,17 @@ func TestSetupWaitsUntilItIsStarted(t *testing.T) {
 	}
 	wantCode(t, codeInUse)(f.RemoveConnection(ctx, &adminv1.RemoveConnectionRequest{Name: "jira", Revision: f.list().Revision}))
 
-	preview := must(f.PreviewSetup(ctx, &adminv1.PreviewSetupRequest{Pact: "ticket"}))
+	preview := must(f.propose(ctx, &adminv1.SyncChange{Sample: true, Pact: "ticket"}))
 	if p := preview.Previews[0]; p.Shared != 2 || len(p.Errors) > 0 || !strings.Contains(p.String(), "Printer jams") || !slices.Contains(p.Sends, "comments") {
 		t.Errorf("preview: %v", preview)
 	}
 	viewer := adminrpc.WithCaller(ctx, adminrpc.Caller{ReadOnly: true})
-	if p := must(f.PreviewSetup(viewer, &adminv1.PreviewSetupRequest{Pact: "ticket"})).Previews[0]; p.Shared != 2 || len(p.Samples) > 0 {
+	if p := must(f.propose(viewer, &adminv1.SyncChange{Sample: true, Pact: "ticket"})).Previews[0]; p.Shared != 2 || len(p.Samples) > 0 {
 		t.Errorf("a viewer's preview: %v", p)
 	}
 	wantCode(t, adminrpc.CodeReadOnly)(f.ListScopes(viewer, &adminv1.ListScopesRequest{Connection: "jira"}))
-	wantCode(t, adminrpc.CodeStale)(f.StartSetup(ctx, &adminv1.StartSetupRequest{Pact: "ticket", Revision: "stale"}))
-	must(f.StartSetup(ctx, &adminv1.StartSetupRequest{Pact: "ticket", Revision: preview.Revision}))
+	wantCode(t, adminrpc.CodeStale)(f.apply(ctx, &adminv1.SyncChange{Pact: "ticket", Revision: "stale", Start: &adminv1.Start{}}))
+	must(f.apply(ctx, &adminv1.SyncChange{Pact: "ticket", Revision: preview.Revision, Start: &adminv1.Start{}}))
 	if got := f.loaded[len(f.loaded)-1]; len(got) != 1 || got[0].AwaitStart || got[0].BackfillBefore.IsZero() {
 		t.Errorf("after the start, the file is\n%s", f.text())
 	}
@@ -413,20 +445,20 @@ func TestSetupWithSeveralRecordTypes(t *testing.T) {
 			name = other
 		}
 	}
-	resp := must(f.CreateSetup(ctx, &adminv1.CreateSetupRequest{Sides: []*adminv1.SetupSide{{Connection: "shopify"}}, Pact: name}))
+	resp := must(f.apply(ctx, &adminv1.SyncChange{Sides: []*adminv1.SetupSide{{Connection: "shopify"}}, Pact: name}))
 	systems := must(f.ListSetups(ctx, nil)).Setups[0].Systems
 	if len(systems) < 2 {
 		t.Fatal(resp)
 	}
-	preview := func() *adminv1.PreviewSetupResponse {
-		return must(f.PreviewSetup(ctx, &adminv1.PreviewSetupRequest{Pact: name}))
+	preview := func() *adminv1.Proposal {
+		return must(f.propose(ctx, &adminv1.SyncChange{Sample: true, Pact: name}))
 	}
 	file := must(filepath.Glob(f.path("bindings/*.yaml")))[0]
 	text := must(os.ReadFile(file))
 	must(0, os.WriteFile(file, []byte(strings.Replace(string(text), "\nfields:\n", "\nfields:\n  unknown: x\n", 1)), 0o600))
-	wantCode(t, codeInvalid)(f.StartSetup(ctx, &adminv1.StartSetupRequest{Pact: name, Revision: preview().Revision}))
+	wantCode(t, codeInvalid)(f.apply(ctx, &adminv1.SyncChange{Pact: name, Revision: preview().Revision, Start: &adminv1.Start{}}))
 	must(0, os.WriteFile(file, text, 0o600))
-	must(f.StartSetup(ctx, &adminv1.StartSetupRequest{Pact: name, Existing: true, Revision: preview().Revision}))
+	must(f.apply(ctx, &adminv1.SyncChange{Pact: name, Revision: preview().Revision, Start: &adminv1.Start{Existing: true}}))
 	got := f.loaded[len(f.loaded)-1]
 	if len(got) != len(systems) || slices.ContainsFunc(got, func(s agent.System) bool { return s.AwaitStart || !s.BackfillBefore.IsZero() }) {
 		t.Errorf("after the start, the file is\n%s", f.text())

@@ -55,7 +55,7 @@ func TestPactFromFile(t *testing.T) {
 	if len(resp.Problems) > 0 || len(resp.Columns) != 3 || resp.Columns[0].Field != "asset_tag" {
 		t.Fatal(resp)
 	}
-	terms := f.created[crdt.Pact(f.createNew(&adminv1.CreateSetupRequest{Partner: "globex"}, &adminv1.SetupSide{Connection: "csv", Scope: scope}).Pact)]
+	terms := f.created[crdt.Pact(f.createNew(&adminv1.SyncChange{Partner: "globex"}, &adminv1.SetupSide{Connection: "csv", Scope: scope}).Pact)]
 	got := []string{fmt.Sprint(terms.Members, terms.Record, terms.Key)}
 	for _, field := range terms.Fields {
 		got = append(got, string(field.Name)+" "+string(field.Type))
@@ -83,8 +83,8 @@ func TestPactFromTable(t *testing.T) {
 	wantProblem(t, connect(""), "url", "this is a directory")
 	connect("/a.db")
 	f.connect(jirasim.Cloud())
-	create := func(table string) *adminv1.CreateSetupResponse {
-		return f.createNew(&adminv1.CreateSetupRequest{Prepare: adminv1.CreateSetupRequest_PREPARE_SKIP},
+	create := func(table string) *adminv1.Proposal {
+		return f.createNew(&adminv1.SyncChange{Prepare: adminv1.SyncChange_PREPARE_SKIP},
 			&adminv1.SetupSide{Connection: "db", Scope: map[string]string{"table": table}}, jiraSide(jirasim.Project, ""))
 	}
 	wantProblem(t, create("gone").Problems, "table", "does not exist")

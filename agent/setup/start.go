@@ -7,32 +7,24 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// pendingSetup has the bindings of one pact that wait for StartSetup.
-type pendingSetup struct {
-	terms   *pact.Pact
-	headers []*binding.Header
-}
-
 // revision covers everything that decides what a preview shows: the pact, the bindings as they were
 // read, and their connections. A replaced secret or login counts, because it may select another account.
-func (p *pendingSetup) revision(files *config.AgentFiles) string {
-	all := p.terms.Encode()
-	for _, h := range p.headers {
+func (c *proposal) revision() string {
+	files, all := c.files, append(c.terms.Encode(), c.agreement.OwnProposal().GetDocument()...)
+	for _, h := range c.bindingsOfPact() {
 		_, text := h.Source()
 		connection, _ := files.Document.Get(yamlfile.Join("/connections", h.Connection()))
 		login := auth.LoginID(connectors.Env{State: stateOf(files, h.Connection())})
@@ -58,7 +50,7 @@ func appendNode(out []byte, n yamlfile.Node) []byte {
 	return out
 }
 
-// waitingBindings returns the bindings of a pact that wait for StartSetup. It fails if there are none.
+// waitingBindings returns the bindings of a pact that wait for their start. It fails if there are none.
 func waitingBindings(files *config.AgentFiles, name string) ([]*binding.Header, error) {
 	headers := slices.DeleteFunc(slices.Clone(files.Bindings), func(h *binding.Header) bool { return string(h.Pact()) != name || !files.AwaitStart[h.System()] })
 	if len(headers) == 0 {
@@ -66,15 +58,6 @@ func waitingBindings(files *config.AgentFiles, name string) ([]*binding.Header, 
 			WithHint("its setup may be finished already")
 	}
 	return headers, nil
-}
-
-func (s *Service) findSetup(files *config.AgentFiles, name string) (_ *pendingSetup, err error) {
-	p := &pendingSetup{}
-	if p.headers, err = waitingBindings(files, name); err != nil {
-		return nil, err
-	}
-	p.terms, err = s.terms(crdt.Pact(name))
-	return p, err
 }
 
 // ListSetups implements SetupService.
@@ -131,100 +114,71 @@ func compile(files *config.AgentFiles, p *pact.Pact) map[*binding.Header]compile
 	return results
 }
 
-func (s *Service) isActive(ctx context.Context, name string) bool {
-	resp, err := s.config.Pacts.GetPact(ctx, &adminv1.GetPactRequest{Pact: name})
-	return err == nil && resp.Pact.State == adminv1.PactState_PACT_STATE_ACTIVE
-}
-
-// StartSetup implements SetupService.
-func (s *Service) StartSetup(ctx context.Context, req *adminv1.StartSetupRequest) (*adminv1.StartSetupResponse, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	files, err := s.readForSetup()
+// start lets the waiting systems sync.
+func (c *proposal) start(ctx context.Context) error {
+	headers, err := waitingBindings(c.files, c.req.Pact)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	pending, err := s.findSetup(files, req.Pact)
-	if err != nil {
-		return nil, err
+	if c.req.Revision == "" { // nobody has seen what it would share
+		return bindingfile.ErrStale()
 	}
-	p := pending.terms
-	if req.Revision != pending.revision(files) {
-		return nil, adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "the connection, the pact or the mapping has changed since the preview, so nothing was started").
-			WithHint("go back to the preview, and check it again")
-	}
-	recent := s.recentPreview(ctx, req.Revision)
-	isTimed := recent != nil && !slices.ContainsFunc(recent.Previews, (*adminv1.SetupPreview).GetUntimed)
-	var changes []keyChange
-	results, open := compile(files, p), openSystems{}
-	defer open.close()
-	for _, h := range pending.headers {
-		b, findings := results[h].binding, results[h].findings
-		if b == nil {
-			return nil, adminrpc.Errorf(adminrpc.Refused, codeInvalid, "the mapping of %s has an error: %s", h.System(), describeFinding(findings[0])).
+	results := compile(c.files, c.terms)
+	for _, h := range headers {
+		if results[h].binding == nil {
+			return adminrpc.Errorf(adminrpc.Refused, codeInvalid, "the mapping of %s has an error: %s", h.System(), describeFinding(results[h].findings[0])).
 				WithHint("correct it, and start again")
 		}
-		if !req.Existing && !isTimed {
-			if err := s.checkTimed(ctx, open, files, b, p); err != nil {
-				return nil, err
-			}
-		}
 		var before string
-		if !req.Existing {
-			before = s.config.Now().UTC().Format(time.RFC3339)
-		} else if _, inherited := lookup(files.Document, h.Connection(), "backfill_before"); inherited {
+		if !c.req.Start.Existing {
+			before = c.config.Now().UTC().Format(time.RFC3339)
+		} else if _, inherited := lookup(c.files.Document, h.Connection(), "backfill_before"); inherited {
 			before = time.Unix(0, 0).UTC().Format(time.RFC3339)
 		}
-		changes = append(changes, keyChange{path: []string{"systems", h.System()}})
+		c.keys = append(c.keys, keyChange{path: []string{"systems", h.System()}})
 		if before != "" {
-			changes = append(changes, keyChange{path: []string{"systems", h.System(), "backfill_before"}, value: before})
+			c.keys = append(c.keys, keyChange{path: []string{"systems", h.System(), "backfill_before"}, value: before})
 		}
 	}
-	if req.Distinct {
-		if err := pending.copyExisting(); err != nil {
-			return nil, err
+	if !c.req.Start.Existing {
+		if err := c.checkTimed(ctx); err != nil {
+			return err
 		}
 	}
-	if _, err := s.edit(ctx, files.Source, changes...); err != nil {
-		return nil, err
-	}
-	systems := systemsOf(pending.headers)
-	s.config.Audit.RecordCaller(ctx, "setup started", "", "system", strings.Join(systems, ", "), "pact", req.Pact, "existing records", req.Existing)
-	return &adminv1.StartSetupResponse{Systems: systems, Running: s.isActive(ctx, req.Pact)}, nil
+	return c.copyExisting(headers)
 }
 
 // copyExisting answers in advance the question of a hold about the records that both sides have. Records with a key
 // are linked by it, and need no answer.
-func (p *pendingSetup) copyExisting() error {
-	if !slices.ContainsFunc(p.terms.Views(), func(view *pact.Pact) bool { return len(view.Key) == 0 }) {
+func (c *proposal) copyExisting(headers []*binding.Header) error {
+	if !c.req.Start.Distinct || !slices.ContainsFunc(c.terms.Views(), func(view *pact.Pact) bool { return len(view.Key) == 0 }) {
 		return nil
 	}
-	for _, file := range filesOf(p.headers) {
-		text, err := os.ReadFile(file)
+	for _, file := range filesOf(headers) {
+		text, err := c.text(file)
 		if err != nil {
 			return invalidFiles(err)
 		}
-		if bytes.Contains(text, []byte("\non_existing:")) {
-			continue
-		}
-		if err := atomicfile.Rewrite(file, WithKey(text, "on_existing", "copy")); err != nil {
-			return writeError(err)
+		if !bytes.Contains(text, []byte("\non_existing:")) {
+			c.texts[file] = WithKey(text, "on_existing", "copy")
 		}
 	}
 	return nil
 }
 
-// checkTimed fails unless a sample shows that a system can leave out its existing records.
-func (s *Service) checkTimed(ctx context.Context, open openSystems, files *config.AgentFiles, b *binding.Binding, p *pact.Pact) error {
-	preview := &adminv1.SetupPreview{}
-	describeDirections(preview, b, p.ViewFor(b.Record()), files.Site)
-	if err := s.sample(ctx, open, &adminv1.PreviewSetupResponse{}, preview, b); err != nil {
-		return adminrpc.Errorf(adminrpc.Unavailable, codeSystem, "nothing was started, because %s", describeFailure(s.config.Runtime.Specs[b.Connector()], err)).
-			WithHint("%s", detailOf(err))
+// checkTimed fails unless a sample shows that the waiting systems can leave out their existing records.
+func (c *proposal) checkTimed(ctx context.Context) error {
+	if err := c.addSamples(ctx); err != nil {
+		return err
 	}
-	if preview.Untimed {
-		return adminrpc.Errorf(adminrpc.Refused, codeUntimed, "%s does not report when a record was changed, so its existing records cannot be left out; nothing was started", b.System()).
-			WithHint("share the existing records too, or add a condition to the mapping")
+	for _, p := range c.resp.Previews {
+		if p.ReadError != "" {
+			return adminrpc.Errorf(adminrpc.Unavailable, codeSystem, "nothing was started, because %s", p.ReadError)
+		}
+		if p.Untimed {
+			return adminrpc.Errorf(adminrpc.Refused, codeUntimed, "%s does not report when a record was changed, so its existing records cannot be left out; nothing was started", p.System).
+				WithHint("share the existing records too, or add a condition to the mapping")
+		}
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package setup
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -29,57 +28,24 @@ type side struct {
 	file *generated
 }
 
-// creation is the state of one CreateSetup. A step that finds a problem adds it to resp, and no later step runs.
-type creation struct {
-	*Service
-	req   *adminv1.CreateSetupRequest
-	resp  *adminv1.CreateSetupResponse
-	files *config.AgentFiles
-	sides []*side
-	terms *pact.Pact
-}
-
-// CreateSetup implements SetupService. It creates no pact and no file until it has generated all bindings.
-func (s *Service) CreateSetup(ctx context.Context, req *adminv1.CreateSetupRequest) (*adminv1.CreateSetupResponse, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	files, err := s.readForSetup()
-	if err != nil {
-		return nil, err
-	}
-	c := &creation{Service: s, req: req, resp: &adminv1.CreateSetupResponse{}, files: files}
-	for _, step := range []func(context.Context) error{c.readSides, c.chooseTerms, c.prepareDatabases, c.generateFiles, c.createPact} {
-		if err := step(ctx); err != nil {
-			return nil, err
-		}
-		if len(c.resp.Problems)+len(c.resp.Preparations) > 0 {
-			return c.resp, nil
-		}
-	}
-	if err := c.installFiles(ctx); err != nil {
-		return nil, err
-	}
-	return c.resp, nil
-}
-
-func (c *creation) reject(side int, rejected problems) {
+func (c *proposal) reject(side int, rejected problems) {
 	for _, p := range rejected {
 		p.Side = uint32(side)
 	}
 	c.resp.Problems = append(c.resp.Problems, rejected...)
 }
 
-func (c *creation) rejectf(side int, key, format string, args ...any) {
+func (c *proposal) rejectf(side int, key, format string, args ...any) {
 	var rejected problems
 	rejected.add(key, format, args...)
 	c.reject(side, rejected)
 }
 
-func (c *creation) rejectDraft(ctx context.Context, side int, err error) {
+func (c *proposal) rejectDraft(ctx context.Context, side int, err error) {
 	c.reject(side, explainDraft(ctx, c.sides[side].spec, c.sides[side].opts, err))
 }
 
-func (c *creation) note(side int, notes []string) {
+func (c *proposal) note(side int, notes []string) {
 	for _, note := range notes {
 		if note = c.sides[side].opts.Part.Connection + ": " + note; !slices.Contains(c.resp.Notes, note) {
 			c.resp.Notes = append(c.resp.Notes, note)
@@ -87,7 +53,7 @@ func (c *creation) note(side int, notes []string) {
 	}
 }
 
-func (c *creation) readSides(ctx context.Context) error {
+func (c *proposal) readSides(ctx context.Context) error {
 	if n := len(c.req.Sides); n < 1 || n > 2 || c.req.Pact == "" && (n == 1) != (c.req.Partner != "") {
 		return adminrpc.Invalidf("a sync needs two systems, or one system and a partner")
 	}
@@ -111,15 +77,12 @@ func (c *creation) readSides(ctx context.Context) error {
 	return nil
 }
 
-// chooseTerms sets c.terms, and the roles of the sides.
-func (c *creation) chooseTerms(ctx context.Context) (err error) {
-	if c.req.Pact != "" {
-		c.terms, err = c.Service.terms(crdt.Pact(c.req.Pact))
-	} else {
-		err = c.draftTerms(ctx)
-	}
-	if err != nil {
-		return err
+// chooseTerms sets the terms of a new pact, and the roles of the sides.
+func (c *proposal) chooseTerms(ctx context.Context) error {
+	if c.agreement == nil {
+		if err := c.draftTerms(ctx); err != nil {
+			return err
+		}
 	}
 	for i, one := range c.sides {
 		if c.terms != nil && len(c.terms.Members) == 1 && (i > 0 || len(c.bindingsOfPact()) > 0) {
@@ -129,11 +92,16 @@ func (c *creation) chooseTerms(ctx context.Context) (err error) {
 	return nil
 }
 
-func (c *creation) draftTerms(ctx context.Context) error {
+func (c *proposal) draftTerms(ctx context.Context) error {
 	name := c.freeName(ctx)
 	if name == "" {
 		c.rejectf(0, "name", "choose a name that no other sync has had, of up to %d lower-case letters, digits and hyphens", crdt.NameBytesMax)
 		return nil
+	}
+	if c.req.Exported != nil {
+		if c.importTerms(name); c.terms != nil || len(c.resp.Problems) > 0 {
+			return nil
+		}
 	}
 	if c.req.Builtin != "" {
 		var err error
@@ -160,7 +128,7 @@ func (c *creation) draftTerms(ctx context.Context) error {
 
 // freeName returns the name of the new pact, or "" if the requested one cannot be used. A hub has each name only
 // once, so the default begins with the site's, except for the sites that entente up has not named.
-func (c *creation) freeName(ctx context.Context) crdt.Pact {
+func (c *proposal) freeName(ctx context.Context) crdt.Pact {
 	isFree := func(name string) bool {
 		_, err := c.config.Pacts.GetPact(ctx, &adminv1.GetPactRequest{Pact: name})
 		// Bindings can outlive their pact, as after a restore. They would count as the first side of the new one.
@@ -180,17 +148,17 @@ func (c *creation) freeName(ctx context.Context) crdt.Pact {
 	return ""
 }
 
-func (c *creation) bindingsOfPact() []*binding.Header {
+func (c *proposal) bindingsOfPact() []*binding.Header {
 	return slices.DeleteFunc(slices.Clone(c.files.Bindings), func(h *binding.Header) bool { return h.Pact() != c.terms.Name })
 }
 
-func (c *creation) other() crdt.Site {
+func (c *proposal) other() crdt.Site {
 	return cmp.Or(crdt.Site(c.req.Partner), OtherSite(c.files.Site))
 }
 
 // view returns the terms for which the bindings are generated. Those of a single site get a second member, which
 // stands for the other side.
-func (c *creation) view() *pact.Pact {
+func (c *proposal) view() *pact.Pact {
 	view := *c.terms
 	if len(view.Members) == 1 {
 		view.Members = []crdt.Site{c.files.Site, c.other()}
@@ -202,7 +170,7 @@ func (c *creation) view() *pact.Pact {
 }
 
 // prepareDatabases first reads all databases, because the ranges of ids in each depend on the other.
-func (c *creation) prepareDatabases(ctx context.Context) error {
+func (c *proposal) prepareDatabases(ctx context.Context) error {
 	sources := make([]*Source, len(c.sides))
 	for i, one := range c.sides {
 		if !isDatabase(one.spec) {
@@ -221,7 +189,7 @@ func (c *creation) prepareDatabases(ctx context.Context) error {
 		}
 	}
 	for i, source := range sources {
-		if source == nil || c.req.Prepare == adminv1.CreateSetupRequest_PREPARE_SKIP {
+		if source == nil || c.req.Prepare == adminv1.SyncChange_PREPARE_SKIP {
 			continue
 		}
 		if err := c.prepare(ctx, i, source); err != nil {
@@ -231,14 +199,14 @@ func (c *creation) prepareDatabases(ctx context.Context) error {
 	return nil
 }
 
-func (c *creation) prepare(ctx context.Context, side int, source *Source) error {
+func (c *proposal) prepare(ctx context.Context, side int, source *Source) error {
 	plan, err := source.Prepare(ctx, c.view(), c.sides[side].opts.Other)
 	if err != nil {
 		return err
 	}
 	switch c.note(side, plan.Remarks); {
 	case len(plan.Statements) == 0:
-	case c.req.Prepare != adminv1.CreateSetupRequest_PREPARE_RUN:
+	case !c.applying || c.req.Prepare != adminv1.SyncChange_PREPARE_RUN:
 		c.resp.Preparations = append(c.resp.Preparations, &adminv1.Preparation{Connection: source.Name, Sql: plan.SQL()})
 	default:
 		err = plan.Apply(ctx)
@@ -250,7 +218,7 @@ func (c *creation) prepare(ctx context.Context, side int, source *Source) error 
 	return nil
 }
 
-func (c *creation) generateFiles(ctx context.Context) error {
+func (c *proposal) generateFiles(ctx context.Context) error {
 	others := slices.Clone(c.files.Bindings)
 	for i, one := range c.sides {
 		if err := c.generateFile(ctx, i, others); err != nil {
@@ -274,7 +242,7 @@ func (c *creation) generateFiles(ctx context.Context) error {
 }
 
 // otherPacts returns the other pacts that sync records of a side.
-func (c *creation) otherPacts(one *side) (names []crdt.Pact) {
+func (c *proposal) otherPacts(one *side) (names []crdt.Pact) {
 	for _, old := range c.files.Bindings {
 		overlaps := func(h *binding.Header) bool { return config.SharesRecords(one.spec, h, old) }
 		if old.Pact() != c.terms.Name && slices.ContainsFunc(one.file.headers, overlaps) {
@@ -285,7 +253,7 @@ func (c *creation) otherPacts(one *side) (names []crdt.Pact) {
 }
 
 // generateFile sets the file of a side, with names that none of the other bindings has.
-func (c *creation) generateFile(ctx context.Context, side int, others []*binding.Header) error {
+func (c *proposal) generateFile(ctx context.Context, side int, others []*binding.Header) error {
 	one, view := c.sides[side], c.view()
 	opts := one.opts
 	for n := 2; n < maxNameAttempts; {
@@ -323,33 +291,12 @@ func (c *creation) generateFile(ctx context.Context, side int, others []*binding
 // isPeer reports whether two bindings are for projects that would not copy each other's records unasked.
 func isPeer(a, b *binding.Header) bool { return a.Connector() == b.Connector() && a.IsPeer(b) }
 
-func (c *creation) createPact(ctx context.Context) error {
-	if c.req.Pact != "" {
-		return nil
-	}
-	_, err := c.config.Pacts.CreatePact(ctx, &adminv1.CreatePactRequest{Document: c.terms.Encode()})
-	if adminrpc.CodeOf(err) == "pact.name_taken" {
-		c.rejectf(0, "name", "the hub already has a sync named %s; choose another name", c.terms.Name)
-		return nil
-	}
-	return err
-}
-
-func (c *creation) installFiles(ctx context.Context) error {
-	for i, one := range c.sides {
-		files, err := c.read()
-		if err != nil {
+func (c *proposal) installFiles(context.Context) error {
+	for _, one := range c.sides {
+		if err := c.install(one.file); err != nil {
 			return err
 		}
-		if err := c.install(ctx, files, one.file); errors.Is(err, errNameUsed) {
-			c.rejectf(i, "system", "%v", err)
-			return nil
-		} else if err != nil {
-			return err
-		}
-		c.config.Audit.RecordCaller(ctx, "setup created", "", "system", strings.Join(systemsOf(one.file.headers), ", "), "pact", c.terms.Name, "file", one.file.File)
 	}
-	c.resp.Pact = string(c.terms.Name)
 	return nil
 }
 

@@ -17,9 +17,9 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-func (f *fixture) createNew(req *adminv1.CreateSetupRequest, sides ...*adminv1.SetupSide) *adminv1.CreateSetupResponse {
+func (f *fixture) createNew(req *adminv1.SyncChange, sides ...*adminv1.SetupSide) *adminv1.Proposal {
 	req.Sides = sides
-	return must(f.CreateSetup(f.t.Context(), req))
+	return must(f.apply(f.t.Context(), req))
 }
 
 func jiraSide(project, template string) *adminv1.SetupSide {
@@ -43,10 +43,10 @@ func TestSyncOfTwoProjects(t *testing.T) {
 	before := f.text()
 	scopes := must(f.ListScopes(ctx, &adminv1.ListScopesRequest{Connection: "jira"})).Scopes
 	other := scopes[slices.IndexFunc(scopes, func(s *adminv1.ScopeChoice) bool { return s.Value != jirasim.Project })].Value
-	create := func(second string) *adminv1.CreateSetupResponse {
+	create := func(second string) *adminv1.Proposal {
 		first := jiraSide(jirasim.Project, "escalate-from")
 		first.Label = "to-dev"
-		return f.createNew(&adminv1.CreateSetupRequest{Builtin: "ticket"}, first, jiraSide(second, "escalate-to"))
+		return f.createNew(&adminv1.SyncChange{Builtin: "ticket"}, first, jiraSide(second, "escalate-to"))
 	}
 	resp := create("NOPE")
 	if wantProblem(t, resp.Problems, "project", "NOPE"); resp.Problems[0].Side != 1 || len(f.created) > 0 || f.text() != before {
@@ -62,9 +62,10 @@ func TestSyncOfTwoProjects(t *testing.T) {
 	}
 	wantProblem(t, create(other).Problems, "", "already sync in "+name)
 
-	revision := must(f.PreviewSetup(ctx, &adminv1.PreviewSetupRequest{Pact: name})).Revision
-	if got := must(f.StartSetup(ctx, &adminv1.StartSetupRequest{Pact: name, Revision: revision, Existing: true, Distinct: true})).Systems; len(got) != 2 {
-		t.Errorf("started %v", got)
+	revision := must(f.propose(ctx, &adminv1.SyncChange{Sample: true, Pact: name})).Revision
+	must(f.apply(ctx, &adminv1.SyncChange{Pact: name, Revision: revision, Start: &adminv1.Start{Existing: true, Distinct: true}}))
+	if got := must(f.ListSetups(ctx, nil)).Setups; len(got) > 0 {
+		t.Errorf("did not start %v", got)
 	}
 	f.wantInBinding("acme-jira-2.yaml", "\non_existing: copy\n")
 
@@ -82,8 +83,8 @@ func TestSecondEscalationGetsItsOwnLabel(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.connect(jirasim.Cloud())
-	f.createNew(&adminv1.CreateSetupRequest{Builtin: "ticket", Partner: "globex"}, jiraSide(jirasim.Project, "escalate-from"))
-	resp := f.createNew(&adminv1.CreateSetupRequest{Builtin: "ticket", Partner: "initech"}, jiraSide(jirasim.Project, "escalate-from"))
+	f.createNew(&adminv1.SyncChange{Builtin: "ticket", Partner: "globex"}, jiraSide(jirasim.Project, "escalate-from"))
+	resp := f.createNew(&adminv1.SyncChange{Builtin: "ticket", Partner: "initech"}, jiraSide(jirasim.Project, "escalate-from"))
 	f.wantInBinding("acme-jira.yaml", `"\"escalate\" in it.labels"`)
 	f.wantInBinding("acme-jira-2.yaml", `"\"escalate-initech\" in it.labels"`)
 	if !strings.Contains(resp.String(), "the label escalate-initech") {
@@ -98,7 +99,7 @@ func TestSameLabelForTwoSyncsGetsAWarning(t *testing.T) {
 	for partner, want := range []bool{false, true} {
 		side := jiraSide(jirasim.Project, "escalate-from")
 		side.Label = "vendor"
-		resp := f.createNew(&adminv1.CreateSetupRequest{Builtin: "ticket", Partner: []string{"globex", "initech"}[partner]}, side)
+		resp := f.createNew(&adminv1.SyncChange{Builtin: "ticket", Partner: []string{"globex", "initech"}[partner]}, side)
 		if strings.Contains(resp.String(), "GOES TO BOTH") != want {
 			t.Errorf("sync %d: %v", partner+1, resp)
 		}
@@ -126,14 +127,14 @@ func TestSyncOfTwoDatabases(t *testing.T) {
 	f := newDatabaseFixture(t)
 	must(0, os.WriteFile(f.path(filesDir+"/empty.db"), nil, 0o600))
 	must(f.save(&adminv1.SaveConnectionRequest{Name: "copy", Connector: "sqlite", Settings: map[string]string{"url": "file://" + f.filesURLPath() + "/empty.db"}}))
-	create := func(prepare adminv1.CreateSetupRequest_Prepare) *adminv1.CreateSetupResponse {
-		return f.createNew(&adminv1.CreateSetupRequest{Prepare: prepare}, &adminv1.SetupSide{Connection: "db"}, &adminv1.SetupSide{Connection: "copy"})
+	create := func(prepare adminv1.SyncChange_Prepare) *adminv1.Proposal {
+		return f.createNew(&adminv1.SyncChange{Prepare: prepare}, &adminv1.SetupSide{Connection: "db"}, &adminv1.SetupSide{Connection: "copy"})
 	}
-	asked := create(adminv1.CreateSetupRequest_PREPARE_UNSPECIFIED)
+	asked := create(adminv1.SyncChange_PREPARE_UNSPECIFIED)
 	if !strings.Contains(asked.String(), "CREATE TABLE") || len(f.created) > 0 || must(os.Stat(f.path(filesDir+"/empty.db"))).Size() > 0 {
 		t.Fatalf("without consent, the result is %v, and the pacts are %v", asked, f.created)
 	}
-	resp := create(adminv1.CreateSetupRequest_PREPARE_RUN)
+	resp := create(adminv1.SyncChange_PREPARE_RUN)
 	if p := f.created[crdt.Pact(resp.Pact)]; p == nil || !p.PrimaryKey || len(p.Members) != 1 || !p.MayDelete("acme") {
 		t.Fatalf("got %v with the pact %+v", resp, p)
 	}
@@ -150,9 +151,9 @@ func TestPreviewOfManyTables(t *testing.T) {
 		}
 		must(0, db.Close())
 		must(f.save(&adminv1.SaveConnectionRequest{Name: "many", Connector: "sqlite", Settings: map[string]string{"url": "file://" + f.filesURLPath() + "/many.db"}}))
-		req := &adminv1.CreateSetupRequest{Partner: "globex", Prepare: adminv1.CreateSetupRequest_PREPARE_RUN}
+		req := &adminv1.SyncChange{Partner: "globex", Prepare: adminv1.SyncChange_PREPARE_RUN}
 		name := f.createNew(req, &adminv1.SetupSide{Connection: "many"}).Pact
-		return testing.AllocsPerRun(1, func() { must(f.PreviewSetup(t.Context(), &adminv1.PreviewSetupRequest{Pact: name})) })
+		return testing.AllocsPerRun(1, func() { must(f.propose(t.Context(), &adminv1.SyncChange{Sample: true, Pact: name})) })
 	}
 	if few, many := allocations(4), allocations(24); many > 12*few {
 		t.Errorf("six times the tables take %.0f times the work", many/few)

@@ -1,5 +1,5 @@
 // Package bindingfile reads and replaces one system's document in a binding file. The file's other
-// documents keep every byte.
+// documents keep every byte. A [Change] writes several files together.
 //
 // The new text may come from a remote administrator, so [File.Read] limits the files that it can name.
 //
@@ -19,7 +19,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/proto/adminrpc"
-	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -27,18 +26,14 @@ import (
 // safe for concurrent use.
 type File struct {
 	Path string
+	// People has the changed people files, by their paths relative to Path.
+	People map[string]string
 
 	stored  []byte // the content on disk
 	content []byte
 	system  string
 	index   int      // of the system's document
 	named   []string // the people files that the stored document names
-	people  *table   // a changed people file, or nil
-}
-
-type table struct {
-	name            string
-	stored, content []byte
 }
 
 // Open reads the file at path and finds the document of a system.
@@ -47,7 +42,12 @@ func Open(path, system string) (*File, error) {
 	if err != nil {
 		return nil, unreadable(path, err)
 	}
-	f := &File{Path: path, stored: content, content: content, system: system}
+	return Parse(path, content, system)
+}
+
+// Parse is like Open for a trusted content of the file.
+func Parse(path string, content []byte, system string) (*File, error) {
+	f := &File{Path: path, stored: content, content: content, system: system, People: map[string]string{}}
 	if documents := yamlfile.Split(content); len(documents) > 1 {
 		document, err := binding.Select(path, content, system)
 		if err != nil {
@@ -78,14 +78,11 @@ func Hash(content []byte) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// Hash returns the hash of the whole file as it was last read or written.
+// Hash returns the hash of the whole file as it was read.
 func (f *File) Hash() string { return Hash(f.stored) }
 
-// Changed returns the error for an edit that began with another content of f.
-func (f *File) Changed() error {
-	return adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "%s was changed in the meantime, so nothing was saved", filepath.Base(f.Path)).
-		WithHint("make your change again in the current file")
-}
+// Content returns the whole file with its changes.
+func (f *File) Content() []byte { return f.content }
 
 // Source returns the system's document. Its lines end with "\n".
 func (f *File) Source() string {
@@ -122,26 +119,14 @@ func (f *File) Header() (*binding.Header, []binding.Finding) {
 	return binding.LoadHeader(f.Path, binding.SourceFor(yamlfile.Split(f.content)[f.index], f.system), binding.Sources{Read: f.Read})
 }
 
-// Revisions returns the revision of each system in the file, or 0 for an invalid one.
-func (f *File) Revisions() []uint32 {
-	documents := binding.Split(f.content)
-	all := make([]uint32, len(documents))
-	for i, document := range documents {
-		if h, _ := binding.LoadHeader(f.Path, document, binding.Sources{Read: f.Read}); h != nil {
-			all[i] = h.Revision()
-		}
-	}
-	return all
-}
-
 // Read returns a people file by its path relative to f. Unless the document on disk names it, the file
 // must be in f's directory or below, also after following links. The error for any other file does
 // not reveal whether it exists or what it contains.
 func (f *File) Read(name string) (content []byte, err error) {
 	dir := filepath.Dir(f.Path)
 	switch {
-	case f.people != nil && f.people.name == name:
-		return f.people.content, nil
+	case f.People[name] != "":
+		return []byte(f.People[name]), nil
 	case slices.Contains(f.named, name):
 		return os.ReadFile(filepath.Join(dir, name))
 	}
@@ -157,8 +142,7 @@ func (f *File) Read(name string) (content []byte, err error) {
 	return content, nil
 }
 
-// EditPeople replaces a people file with the result of edit, whose lines end with "\n". It can be
-// called only once.
+// EditPeople replaces a people file with the result of edit, whose lines end with "\n".
 func (f *File) EditPeople(name string, edit func(source string) (string, error)) error {
 	stored, err := f.Read(name)
 	if err != nil {
@@ -171,40 +155,7 @@ func (f *File) EditPeople(name string, edit func(source string) (string, error))
 	if bytes.Contains(stored, []byte("\r\n")) {
 		source = strings.ReplaceAll(source, "\n", "\r\n")
 	}
-	f.people = &table{name, stored, []byte(source)}
-	return nil
-}
-
-// Write writes the changed files, each atomically. It fails with adminrpc.CodeStale if one differs from what
-// was read.
-func (f *File) Write() error {
-	if p := f.people; p != nil {
-		if err := f.rewrite(filepath.Join(filepath.Dir(f.Path), p.name), p.stored, p.content); err != nil {
-			return err
-		}
-	}
-	if err := f.rewrite(f.Path, f.stored, f.content); err != nil {
-		return err
-	}
-	f.stored = f.content
-	return nil
-}
-
-func (f *File) rewrite(path string, stored, content []byte) error {
-	if now, err := os.ReadFile(path); err != nil || !bytes.Equal(now, stored) {
-		return f.Changed()
-	}
-	if bytes.Equal(stored, content) {
-		return nil
-	}
-	err := CheckWritable(path)
-	if err == nil {
-		err = atomicfile.Rewrite(path, content)
-	}
-	if err != nil {
-		return adminrpc.Errorf(adminrpc.Refused, "config.read_only", "cannot write %s, so nothing was changed: %v", path, err).
-			WithHint("let the agent write to the file and its directory, or change the file where it is deployed from")
-	}
+	f.People[name] = source
 	return nil
 }
 

@@ -13,7 +13,6 @@ import (
 func (p *Pair) Adapt(api *admin.API) {
 	if p != nil {
 		api.AgentServiceClient = pairAgentService{api.AgentServiceClient, p}
-		api.BindingServiceClient = pairBindingService{api.BindingServiceClient, p}
 	}
 }
 
@@ -53,23 +52,4 @@ func (s pairAgentService) handOver(ctx context.Context) error {
 			WithHint("repeat the command on the active copy")
 	}
 	return nil
-}
-
-// pairBindingService refuses to apply a binding, which only this copy's store would have.
-type pairBindingService struct {
-	adminv1.BindingServiceClient
-	pair *Pair
-}
-
-func (s pairBindingService) StartPlan(ctx context.Context, req *adminv1.StartPlanRequest) (*adminv1.StartPlanResponse, error) {
-	if req.Apply && !s.pair.IsAlone() {
-		return nil, ErrApplyWithStandby()
-	}
-	return s.BindingServiceClient.StartPlan(ctx, req)
-}
-
-// ErrApplyWithStandby returns the refusal to change a binding while another copy may take over.
-func ErrApplyWithStandby() error {
-	return adminrpc.Errorf(adminrpc.Refused, codeApplyRefused, "with failover, a binding cannot be applied, because a takeover would undo it").
-		WithHint("check it with entente binding plan, then replace the binding file on both copies")
 }

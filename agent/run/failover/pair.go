@@ -31,7 +31,6 @@ import (
 // Codes of failover.
 const (
 	codeNotHandedOver = "failover.not_handed_over"
-	codeApplyRefused  = "failover.apply"
 )
 
 // Pair is a supervisor's part in a pair of an active and a standby copy: the lock, and the state that

@@ -16,6 +16,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/driver/uplink"
@@ -147,8 +148,8 @@ type Hooks struct {
 	Terms func(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent)
 	// HasStandby reports whether another copy may take over. It may be nil.
 	HasStandby func() bool
-	// Saved is shared by the agents of one Setup.
-	Saved *Saved
+	// Change has led to this configuration. It is zero if the files were edited by hand.
+	Change bindingfile.Change
 	// CheckLock fails if this copy has lost the lock under which the agent runs. It is nil without failover.
 	CheckLock func() error
 }
@@ -183,9 +184,6 @@ func (c *Config) SetDefaults() {
 	}
 	if c.Metrics == nil {
 		c.Metrics = prometheus.NewRegistry()
-	}
-	if c.Hooks.Saved == nil {
-		c.Hooks.Saved = NewSaved()
 	}
 	if c.Now == nil {
 		c.Now = time.Now

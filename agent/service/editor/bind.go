@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
@@ -129,14 +130,9 @@ func (d *draft) ruleFor(field, local string) string {
 	if !slices.Equal(d.locals(field), []string{local}) {
 		return ""
 	}
-	_, rule, _ := strings.Cut(yamlfile.Extract(d.source, "fields", field), ":")
-	first, block, isBlock := strings.Cut(rule, "\n")
-	if !isBlock {
-		return strings.TrimSpace(rule)
-	}
-	if first = strings.TrimSpace(first); first != "" && first[0] != '#' {
+	rule := bindingfile.Value(d.source, "fields", field)
+	if strings.Index(rule, "\n") > 0 { // neither one line nor a block
 		return ""
 	}
-	indent := block[:len(block)-len(strings.TrimLeft(block, " "))]
-	return strings.ReplaceAll("\n"+block, "\n"+indent, "\n")
+	return rule
 }

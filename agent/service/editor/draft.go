@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -101,12 +102,20 @@ func (d *draft) setMatch(expression string) error {
 	return d.set(formatExpression(expression), "match")
 }
 
-// setSource puts the draft into its file, in memory.
-func (d *draft) setSource() error {
-	if d.source == d.file.Source() {
+// useWaiting gives the draft the changes that wait for a version of its pact, if there are any.
+func (d *draft) useWaiting(changes bindingfile.Log, terms []byte) error {
+	contents, err := changes.Waiting(terms)
+	if err != nil {
+		return err
+	}
+	path, _ := filepath.Abs(d.file.Path)
+	if contents[path] == nil {
 		return nil
 	}
-	return d.file.SetSource(d.source)
+	if file, err := bindingfile.Parse(path, contents[path], d.system.Header.System()); err == nil { // or else the change removes the system
+		d.source = file.Source()
+	}
+	return nil
 }
 
 // setInRule is like set for a key of a field's rule, which may have the short form.
@@ -313,7 +322,9 @@ func (d *draft) apply(e *adminv1.DraftEdit) error {
 		return fmt.Errorf("the pact has no field %q", e.Field)
 	case e.Kind == adminv1.DraftEdit_KIND_RULE_KEY && e.Key == keyDirection && d.has("fields", e.Field):
 		return d.setDirection(f, e.Value)
-	case d.isCustom(e.Field):
+	case e.Kind == adminv1.DraftEdit_KIND_ADD_SENT, e.Kind == adminv1.DraftEdit_KIND_ADD_RECEIVED:
+		return d.addValue(e)
+	case d.isCustom(e.Field) && (e.Kind != adminv1.DraftEdit_KIND_LOCAL_FIELD || e.Value != ""):
 		return errCustom
 	case e.Kind == adminv1.DraftEdit_KIND_LOCAL_FIELD:
 		return d.bind(f, e.Value)

@@ -1,4 +1,4 @@
-// Package editor implements MappingService, which edits, checks, previews and saves drafts of
+// Package editor implements MappingService, which edits, checks and previews drafts of
 // bindings. A draft is the YAML text of one binding. Edits change only the lines that they concern.
 //
 // Within agent, it may import binding/..., store/... and service.
@@ -26,6 +26,8 @@ import (
 	"github.com/entente-sync/entente/proto/problem"
 )
 
+const codeEdit = "binding.edit"
+
 const (
 	// cacheTime is how long a system's fields and records are reused, so that typing causes no calls.
 	cacheTime = 30 * time.Second
@@ -43,13 +45,8 @@ const (
 type Agent interface {
 	// ConfiguredSystems returns the running and the stopped systems.
 	ConfiguredSystems() []System
-	// HasStandby reports whether another copy may take over. Save then fails.
+	// HasStandby reports whether another copy may take over.
 	HasStandby() bool
-	// OpenFile reads the binding file of a system.
-	OpenFile(system string) (*bindingfile.File, error)
-	// Save writes a file and activates its binding. It returns the new version,
-	// or 0 if the system is stopped.
-	Save(ctx context.Context, file *bindingfile.File, reason, planHash string) (uint64, error)
 }
 
 // System is a configured system.
@@ -70,11 +67,10 @@ type System struct {
 
 // Service implements adminv1.MappingServiceHandler.
 type Service struct {
-	env   *service.Env
-	agent Agent
-	dir   string // the agent's data directory
+	env     *service.Env
+	agent   Agent
+	changes bindingfile.Log
 
-	addMu   sync.Mutex // makes concurrent additions wait instead of failing
 	mu      sync.Mutex
 	schemas map[string]cachedSchema  // by system
 	records map[string]cachedRecords // by system
@@ -87,9 +83,9 @@ type cachedSchema struct {
 	at     time.Time
 }
 
-// New returns the service. dir is the agent's data directory.
-func New(env *service.Env, agent Agent, dir string) *Service {
-	return &Service{env: env, agent: agent, dir: dir, schemas: map[string]cachedSchema{}, records: map[string]cachedRecords{}}
+// New returns the service.
+func New(env *service.Env, agent Agent, changes bindingfile.Log) *Service {
+	return &Service{env: env, agent: agent, changes: changes, schemas: map[string]cachedSchema{}, records: map[string]cachedRecords{}}
 }
 
 // ListMappings returns a summary of each system's binding.
@@ -161,7 +157,7 @@ func (s *Service) open(ctx context.Context, name string) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	d.useSchema(s.schema(ctx, d.system))
+	d.useSchema(s.schema(ctx, d.system, cacheTime))
 	return d, nil
 }
 
@@ -178,7 +174,7 @@ func (s *Service) openFile(name string) (*draft, error) {
 			WithHint("invite the partner or accept the invitation first")
 	}
 	var err error
-	if d.file, err = s.agent.OpenFile(name); err != nil {
+	if d.file, err = bindingfile.Open(d.system.Header.File(), name); err != nil {
 		return nil, err
 	}
 	d.source = d.file.Source()
@@ -192,10 +188,10 @@ func (s *Service) cachedSchema(system System) cachedSchema {
 }
 
 // schema returns the fields of a system. After an error it has the last known ones.
-func (s *Service) schema(ctx context.Context, system System) cachedSchema {
+func (s *Service) schema(ctx context.Context, system System, maxAge time.Duration) cachedSchema {
 	cached := s.cachedSchema(system)
 	discoverer, ok := system.Object.(connectors.Discoverer)
-	if !ok || s.env.Now().Sub(cached.at) < cacheTime {
+	if !ok || s.env.Now().Sub(cached.at) < maxAge {
 		return cached
 	}
 	// The editor cancels a request at the next keystroke, which is not a failure of the system.
@@ -218,7 +214,7 @@ func (s *Service) lastKnownSchema(ctx context.Context, system System) cachedSche
 		return cached
 	}
 	loaded := make(chan cachedSchema, 1)
-	go func() { loaded <- s.schema(ctx, system) }()
+	go func() { loaded <- s.schema(ctx, system, cacheTime) }()
 	select {
 	case cached := <-loaded:
 		return cached
@@ -231,7 +227,7 @@ func (s *Service) lastKnownSchema(ctx context.Context, system System) cachedSche
 // edits of a read-only caller.
 func (s *Service) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest) (*adminv1.EditDraftResponse, error) {
 	if adminrpc.CallerFrom(ctx).ReadOnly {
-		req = &adminv1.EditDraftRequest{System: req.System, LastKnownFields: req.LastKnownFields}
+		req = &adminv1.EditDraftRequest{System: req.System, Terms: req.Terms, LastKnownFields: req.LastKnownFields}
 	}
 	if len(req.Edits) > maxEdits {
 		return nil, adminrpc.Invalidf("the request has %d edits, limit %d", len(req.Edits), maxEdits)
@@ -240,32 +236,31 @@ func (s *Service) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest) 
 	if err != nil {
 		return nil, err
 	}
-	if req.LastKnownFields {
+	switch {
+	case req.LastKnownFields:
 		d.useSchema(s.lastKnownSchema(ctx, d.system))
-	} else {
-		d.useSchema(s.schema(ctx, d.system))
+	case req.CurrentFields:
+		d.useSchema(s.schema(ctx, d.system, 0))
+	default:
+		d.useSchema(s.schema(ctx, d.system, cacheTime))
 	}
-	queue, err := s.readQueue(req.System)
-	if err != nil {
-		return nil, err
-	}
-	resp := &adminv1.EditDraftResponse{FileSource: d.source, FileHash: d.file.Hash(), FileDiffers: d.fileDiffers(), QueuedEdits: queue.request.GetEdits()}
+	resp := &adminv1.EditDraftResponse{FileSource: d.source, FileHash: d.file.Hash(), FileDiffers: d.fileDiffers(), PeopleFiles: d.file.People}
 	if resp.Mapping, err = s.summarize(d.system); err != nil {
 		return nil, err
 	}
 	if err := d.useTerms(req.Terms); err != nil {
 		return nil, err
 	}
-	edits := req.Edits
 	if req.Source != nil {
 		d.source = strings.ReplaceAll(*req.Source, "\r\n", "\n")
-	} else {
-		edits = slices.Concat(queue.editsFor(req.Terms), edits)
-	}
-	if resp.RejectedEdits, err = d.applyAll(ctx, edits); err != nil {
+	} else if err := d.useWaiting(s.changes, req.Terms); err != nil {
 		return nil, err
 	}
-	_, findings := s.check(d)
+	if resp.RejectedEdits, err = d.applyAll(ctx, req.Edits); err != nil {
+		return nil, err
+	}
+	b, findings := s.check(d)
+	resp.Compiles = b != nil
 	resp.Errors, resp.Warnings = problem.InFiles(yamlfile.Errors(findings)), problem.InFiles(yamlfile.Warnings(findings))
 	d.describe(resp)
 	return resp, nil
@@ -298,43 +293,4 @@ func (s *Service) check(d *draft) (*binding.Binding, []binding.Finding) {
 		findings = append(findings, unresolved...)
 	}
 	return b, yamlfile.Sort(findings)
-}
-
-// SaveDraft saves the draft of a system that needs no plan.
-func (s *Service) SaveDraft(ctx context.Context, req *adminv1.SaveDraftRequest) (*adminv1.SaveDraftResponse, error) {
-	if err := service.CheckLimits(req); err != nil {
-		return nil, err
-	}
-	d, err := s.open(ctx, req.System)
-	if err != nil {
-		return nil, err
-	}
-	m, err := s.summarize(d.system)
-	switch {
-	case err != nil:
-		return nil, err
-	case m.NeedsPlan:
-		return nil, adminrpc.Errorf(adminrpc.Refused, "plan.needed", "system %s is syncing, so a change needs a plan", req.System).WithHint("review the change first")
-	case req.FileHash != d.file.Hash():
-		return nil, d.file.Changed()
-	}
-	// A form corrects one field at a time, so the file's own differences from the system may remain.
-	_, old := s.check(d)
-	d.source = req.Source
-	b, findings := s.check(d)
-	added := slices.DeleteFunc(yamlfile.Errors(findings), func(f binding.Finding) bool {
-		return b != nil && slices.ContainsFunc(old, func(o binding.Finding) bool { return o.Path == f.Path && o.Message == f.Message })
-	})
-	if len(added) > 0 {
-		return nil, service.InvalidBinding(d.file.Path, added)
-	}
-	if err := d.setSource(); err != nil {
-		return nil, err
-	}
-	version, err := s.agent.Save(ctx, d.file, req.Reason, "")
-	if err != nil {
-		return nil, err
-	}
-	s.env.Audit(ctx, "binding saved", req.Reason, "system", req.System, "version", version)
-	return &adminv1.SaveDraftResponse{Version: uint32(version)}, nil
 }

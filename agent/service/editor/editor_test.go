@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
@@ -19,7 +20,6 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -78,7 +78,7 @@ func newFixture(t *testing.T) *fixture {
 	f.system.Header, _ = file.Header()
 	f.Service = New(&service.Env{
 		Site: "acme", Store: store.NewMemory(), Now: time.Now, AuditLog: audit.New(t.TempDir(), slog.New(slog.DiscardHandler), time.Now),
-	}, f, t.TempDir())
+	}, f, bindingfile.Log{Dir: t.TempDir()})
 	return f
 }
 
@@ -104,11 +104,6 @@ func (f *fixture) HasStandby() bool { return f.standby }
 
 func (f *fixture) OpenFile(system string) (*bindingfile.File, error) {
 	return bindingfile.Open(filepath.Join(f.dir, "all.yaml"), system)
-}
-
-func (f *fixture) Save(_ context.Context, file *bindingfile.File, _, _ string) (uint64, error) {
-	f.system.Header, _ = file.Header()
-	return 0, file.Write()
 }
 
 func (*fixture) Capabilities() connectors.Capabilities {
@@ -235,28 +230,6 @@ func TestNewTriggerAlsoUnshares(t *testing.T) {
 	}
 }
 
-func TestSaveDraft(t *testing.T) {
-	f := newFixture(t)
-	start := f.edit(nil)
-	save := func(source string) error {
-		_, err := f.SaveDraft(t.Context(), &adminv1.SaveDraftRequest{System: "desk", Source: source, FileHash: start.FileHash})
-		return err
-	}
-	for _, source := range []string{"", "[", document + after, strings.Replace(document, "desk", "one", 1), strings.Replace(document, "desk", "desk, scope: {path: /}", 1)} {
-		if save(source) == nil {
-			t.Errorf("saved %q", source)
-		}
-	}
-	changed := strings.Replace(document, "# short", "# shorter", 1)
-	if err := save(changed); err != nil {
-		t.Fatal(err)
-	}
-	if err := save(document); adminrpc.CodeOf(err) != adminrpc.CodeStale {
-		t.Errorf("saving over a changed file: got %v", err)
-	}
-	f.wantFile("all.yaml", before+changed+after)
-}
-
 func TestDraftCannotReadOtherFiles(t *testing.T) {
 	f := newFixture(t)
 	f.write("../outside.yaml", peopleText)
@@ -275,7 +248,7 @@ func TestDraftCannotReadOtherFiles(t *testing.T) {
 	}
 }
 
-func TestAddValueMapping(t *testing.T) {
+func TestAddValue(t *testing.T) {
 	f := newFixture(t)
 	choices, err := f.GetValueChoices(t.Context(), &adminv1.GetValueChoicesRequest{System: "desk", Field: "priority", Outgoing: true})
 	if err != nil || len(choices.Choices) != 3 || len(choices.Unmapped) != 1 || choices.Unmapped[0].Value != "Urgent" {
@@ -297,19 +270,19 @@ func TestAddValueMapping(t *testing.T) {
 		{"assignee", "kim@acme.example", "kim2", false, true},
 		{"assignee", "lee@acme.example", "ana", false, false},
 	} {
-		_, err := f.AddValueMapping(t.Context(), &adminv1.AddValueMappingRequest{System: "desk", Field: c.field, Outgoing: c.outgoing, Value: c.value, Target: c.target})
-		if (err == nil) != c.ok {
-			t.Errorf("%v: got %v", c, err)
+		resp := f.edit(nil, admin.AddValue("desk", c.field, c.outgoing, c.value, c.target).Bindings[0].Edits...)
+		if problems := append(resp.RejectedEdits, resp.Errors...); (len(problems) == 0) != c.ok {
+			t.Errorf("%v: got %v", c, problems)
+		}
+		if c.ok {
+			f.write("all.yaml", before+resp.Source+after)
+		}
+		for name, text := range resp.PeopleFiles {
+			f.write(name, text)
 		}
 	}
 	f.wantFile("all.yaml", before+strings.Replace(document, "High}", "[High, Urgent], top: {write: Urgent}}", 1)+after)
 	f.wantFile("people.yaml", peopleText+"  \"kim@acme.example\": [kim2, kim]\n")
-
-	f.write("all.yaml", before+document+after)
-	_, err = f.AddValueMapping(t.Context(), &adminv1.AddValueMappingRequest{System: "desk", Field: "priority", Outgoing: true, Value: "Urgent", Target: "top"})
-	if adminrpc.CodeOf(err) != adminrpc.CodeStale {
-		t.Errorf("a file with changes that are not loaded: got %v", err)
-	}
 }
 
 func TestReadOnlyIsReportedBeforeAnEdit(t *testing.T) {
@@ -330,9 +303,4 @@ func TestReadOnlyIsReportedBeforeAnEdit(t *testing.T) {
 		t.Fatal(err)
 	}
 	want("the agent cannot write " + path)
-	_, err := f.AddValueMapping(t.Context(), &adminv1.AddValueMappingRequest{System: "desk", Field: "priority", Outgoing: true, Value: "Urgent", Target: "top"})
-	if adminrpc.CodeOf(err) != "config.read_only" {
-		t.Errorf("got %v, want a refusal", err)
-	}
-	f.wantFile("all.yaml", before+document+after)
 }

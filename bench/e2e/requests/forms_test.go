@@ -169,7 +169,7 @@ func (f *forms) accept(choice ...string) {
 	f.right.save("Accept the change")
 	f.left.await("The proposal to", false)
 	rig.Eventually(f, "the rules for the new version", func() error {
-		if queued, _ := filepath.Glob(filepath.Join(f.acme.Agent.Dir, "data", "queued-edits", "*")); len(queued) > 0 { // the pattern is valid
+		if queued, _ := filepath.Glob(filepath.Join(f.acme.Agent.Dir, "data", "changes", "*")); len(queued) > 0 { // the pattern is valid
 			return fmt.Errorf("%v is still there", queued)
 		}
 		return nil

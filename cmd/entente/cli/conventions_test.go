@@ -136,7 +136,7 @@ func TestFlags(t *testing.T) {
 // Every command that prints a result supports all output formats.
 func TestOutputs(t *testing.T) {
 	textOnly := []string{ // servers, interactive commands, and commands that write files
-		"up", "agent login", "agent run", "hub run", "dev", "dev system", "completion", "hub cert init", "hub cert renew", "hub cert revoke", "hub init", "binding show",
+		"up", "agent login", "agent run", "hub run", "dev", "dev system", "completion", "hub cert init", "hub cert renew", "hub cert revoke", "hub init", "binding show", "sync export",
 	}
 	for _, c := range commands(t) {
 		name := strings.TrimPrefix(c.CommandPath(), "entente ")

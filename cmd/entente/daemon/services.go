@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -17,8 +18,8 @@ func (p *Process) mountServices(mux *http.ServeMux) {
 	p.Pacts.Handle(mux)
 	mux.Handle(adminv1.NewOwnHubServiceHandler(p.ownHub, adminrpc.HandlerOptions()))
 	setup.New(setup.Config{
-		File: p.File, Runtime: p.Runtime, Pacts: p.Pacts, Reload: p.Supervisor.Reload, HasStandby: p.Supervisor.HasStandby, Audit: p.Audit, Now: time.Now,
-		CountCreates: p.Supervisor.CountCreates, WasUsed: p.Supervisor.WasUsed,
+		File: p.File, Runtime: p.Runtime, Pacts: p.Pacts, Commit: p.Supervisor.Commit, HasStandby: p.Supervisor.HasStandby, Audit: p.Audit, Now: time.Now,
+		CountCreates: p.Supervisor.CountCreates, WasUsed: p.Supervisor.WasUsed, Agent: admin.Bind(adminrpc.NewLocalClient(mux)),
 	}).Handle(mux)
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -331,10 +332,9 @@ func (s *server) fix(ctx context.Context) error {
 	if len(holds) == 0 {
 		return errors.New("there is no hold; cause one first")
 	}
-	_, err = s.side(s.Gap.Site).api.AddValueMapping(ctx, &adminv1.AddValueMappingRequest{
-		System: holds[0].System, Field: holds[0].Field, Outgoing: true, Value: s.Gap.Value, Target: s.Gap.MapsTo, Reason: reason,
-	})
-	if err != nil {
+	change := admin.AddValue(holds[0].System, holds[0].Field, true, s.Gap.Value, s.Gap.MapsTo)
+	change.Reason = reason
+	if _, err := s.side(s.Gap.Site).api.ApplyChange(ctx, change); err != nil {
 		return err
 	}
 	return awaitStep(ctx, "the hold to clear", func() bool { return s.hasFixedHold(ctx) })

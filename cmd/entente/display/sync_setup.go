@@ -2,7 +2,11 @@ package display
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding/builtin"
@@ -53,33 +57,67 @@ func Builtins(systems ...*adminv1.ConnectorInfo) (names []string) {
 	return names
 }
 
-// StartSync is SetupService.StartSetup. For the existing records it also starts a backfill, which shows their progress.
-// A system with nothing to share in preview gets none, because the other would take that for a sign of existing records.
-func StartSync(ctx context.Context, api *admin.API, req *adminv1.StartSetupRequest, preview *adminv1.PreviewSetupResponse) (*adminv1.StartSetupResponse, error) {
-	resp, err := api.StartSetup(ctx, req)
-	if err != nil || !req.Existing || !resp.Running {
-		return resp, err
+// StartSync applies the start of a sync, of which the user has seen the given revision. For the existing records it also
+// starts a backfill, which shows their progress. A system with nothing to share in preview gets none, because the other
+// would take that for a sign of existing records.
+func StartSync(ctx context.Context, api *admin.API, preview *adminv1.Proposal, revision string, start *adminv1.Start) (*adminv1.Proposal, error) {
+	applied, err := api.ApplyChange(ctx, &adminv1.SyncChange{Pact: preview.Pact, Revision: revision, Start: start})
+	if err != nil {
+		return nil, err
 	}
-	for _, system := range resp.Systems {
-		if slices.ContainsFunc(preview.GetPreviews(), func(p *adminv1.SetupPreview) bool { return p.System == system && p.Shared == 0 && !p.More }) {
-			continue
+	for _, p := range preview.Previews {
+		if start.Existing && applied.PactActive && (p.Shared > 0 || p.More) {
+			_, _ = api.StartScan(ctx, &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_BACKFILL, Name: p.System}) // the records are shared in any case
 		}
-		_, _ = api.StartScan(ctx, &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_BACKFILL, Name: system}) // the records are shared in any case
 	}
-	return resp, nil
+	return applied, nil
+}
+
+// NeedsConfirmation reports whether a finished plan changes a record, or has not seen all.
+func NeedsConfirmation(plan *adminv1.Scan) bool {
+	outcome := plan.GetOutcome()
+	return len(plan.Problems)+len(outcome.GetEffects())+len(outcome.GetWarnings()) > 0 || outcome.GetBusy()+outcome.GetCounts().GetFailed() > 0
+}
+
+// PlanHashes returns the value of adminv1.SyncChange.Confirmed for finished plans.
+func PlanHashes(plans []*adminv1.Scan) string {
+	var hashes []string
+	for _, plan := range plans {
+		hashes = append(hashes, plan.Hash)
+	}
+	return strings.Join(hashes, ",")
 }
 
 // IsUntimed reports whether a setup cannot leave out its existing records.
-func IsUntimed(preview *adminv1.PreviewSetupResponse) bool {
+func IsUntimed(preview *adminv1.Proposal) bool {
 	return slices.ContainsFunc(preview.Previews, (*adminv1.SetupPreview).GetUntimed)
 }
 
 // IsBlocked reports whether a setup cannot be started, because a binding has an error.
-func IsBlocked(preview *adminv1.PreviewSetupResponse) bool {
+func IsBlocked(preview *adminv1.Proposal) bool {
 	return slices.ContainsFunc(preview.Previews, func(p *adminv1.SetupPreview) bool { return len(p.Errors) > 0 })
 }
 
 // Has reports whether a system belongs to the side.
 func (s Side) Has(system string) bool {
 	return slices.ContainsFunc(s.Mappings, func(m *adminv1.Mapping) bool { return m.System == system })
+}
+
+// Export returns the file of an exported sync, which is JSON.
+func Export(ctx context.Context, api *admin.API, sync string) ([]byte, error) {
+	resp, err := api.ExportSync(ctx, &adminv1.ExportSyncRequest{Pact: sync})
+	if err != nil {
+		return nil, err
+	}
+	content, err := protojson.MarshalOptions{Multiline: true}.Marshal(resp.Exported)
+	return append(content, '\n'), err
+}
+
+// ParseExport reads a result of [Export]. The error quotes nothing, because another file may have secrets.
+func ParseExport(content []byte) (*adminv1.SyncExport, error) {
+	exported := &adminv1.SyncExport{}
+	if protojson.Unmarshal(content, exported) != nil || len(exported.Sides) == 0 {
+		return nil, errors.New("this is not an exported sync")
+	}
+	return exported, nil
 }

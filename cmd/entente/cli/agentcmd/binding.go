@@ -2,6 +2,7 @@ package agentcmd
 
 import (
 	"cmp"
+	"fmt"
 	"io"
 	"slices"
 
@@ -50,17 +51,12 @@ func newBindingShow() *cobra.Command {
 			"entente binding plan.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			versions, err := querySystem(c.Context(), &agents, args, (*admin.API).Bindings)
+			v, err := findVersion(c, &agents, args[0], number, 0)
 			if err != nil {
 				return err
 			}
-			for _, v := range versions.items {
-				if number == 0 && v.Active || v.Number == number {
-					_, err := io.WriteString(c.OutOrStdout(), v.Source)
-					return err
-				}
-			}
-			return render.Usagef("the binding of %s has no version %d; see %s", args[0], number, render.Command(c, "entente binding ls"))
+			_, err = io.WriteString(c.OutOrStdout(), v.Source)
+			return err
 		},
 	}
 	agents.add(c)
@@ -79,25 +75,34 @@ func newBindingRollback() *cobra.Command {
 			"prints. Nothing is rolled back if the effect has changed in between. The agent's binding file is rewritten.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			p.req.System, p.req.Apply = args[0], !dryRun
-			if p.req.Version == 0 {
-				versions, err := querySystem(c.Context(), &p.agents, args, (*admin.API).Bindings)
-				if err != nil {
-					return err
-				}
-				active := slices.IndexFunc(versions.items, (*adminv1.BindingVersion).GetActive)
-				if active < 1 {
-					return render.Usagef("the binding of %s has no earlier version; see %s", args[0], render.Command(c, "entente binding ls"))
-				}
-				p.req.Version = versions.items[active-1].Number
+			v, err := findVersion(c, &p.agents, args[0], p.version, 1)
+			if err != nil {
+				return err
 			}
+			p.req.File, p.req.Source, p.version, p.applies = v.File, v.Source, v.Number, !dryRun
 			return p.run(c, args)
 		},
 	}
 	p.addFlags(c)
-	cmdutil.AddReasonFlag(c, &p.req.Reason)
-	c.Flags().Uint32Var(&p.req.Version, "to", 0, "version to activate (default: the previous one)")
-	c.Flags().StringVar(&p.req.Hash, "confirm", "", "roll back only if the effect matches the plan with this hash")
+	cmdutil.AddReasonFlag(c, &p.change.Reason)
+	c.Flags().Uint32Var(&p.version, "to", 0, "version to activate (default: the previous one)")
+	c.Flags().StringVar(&p.change.Confirmed, "confirm", "", "roll back only if the effect matches the plan with this hash")
 	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the plan without changing anything")
 	return c
+}
+
+// findVersion returns a version of a system's binding. For the number 0, it is the one that is age before the active one.
+func findVersion(c *cobra.Command, agents *selector, system string, number uint32, age int) (*adminv1.BindingVersion, error) {
+	versions, err := querySystem(c.Context(), agents, []string{system}, (*admin.API).Bindings)
+	if err != nil {
+		return nil, err
+	}
+	i, name := slices.IndexFunc(versions.items, func(v *adminv1.BindingVersion) bool { return v.Number == number }), fmt.Sprint("version ", number)
+	if number == 0 {
+		i, name = slices.IndexFunc(versions.items, (*adminv1.BindingVersion).GetActive)-age, "earlier version"
+	}
+	if i < 0 {
+		return nil, render.Usagef("the binding of %s has no %s; see %s", system, name, render.Command(c, "entente binding ls"))
+	}
+	return versions.items[i], nil
 }

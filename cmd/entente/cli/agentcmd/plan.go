@@ -2,12 +2,12 @@ package agentcmd
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -56,18 +56,18 @@ func newApply() *cobra.Command {
 			"is shown. Otherwise the agent writes it to its binding file, and resyncs all records in the background.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, args []string) error {
-			if p.req.Hash == "" { // the agent would apply the binding unconditionally
+			if p.change.Confirmed == "" { // it would apply the binding unconditionally
 				return render.Usagef("--confirm needs the hash printed by entente binding plan")
 			}
-			p.req.Apply = true
+			p.applies = true
 			return p.run(c, args)
 		},
 	}
 	p.addFileFlag(c)
 	p.addFlags(c)
-	cmdutil.AddReasonFlag(c, &p.req.Reason)
+	cmdutil.AddReasonFlag(c, &p.change.Reason)
 	c.Flags().StringVar(&p.req.System, "system", "", "select this system's binding in a file that has several")
-	c.Flags().StringVar(&p.req.Hash, "confirm", "", "hash printed by entente binding plan")
+	c.Flags().StringVar(&p.change.Confirmed, "confirm", "", "hash printed by entente binding plan")
 	cmdutil.RequireFlag(c, "confirm")
 	cmdutil.RequireFlag(c, "file")
 	return c
@@ -78,6 +78,9 @@ type planner struct {
 	agents   selector
 	req      adminv1.StartPlanRequest
 	selected string // the value of --system if there is also a file
+	version  uint32 // to roll back to, or 0
+	applies  bool
+	change   adminv1.SyncChange
 }
 
 func (p *planner) addFileFlag(c *cobra.Command) {
@@ -91,7 +94,7 @@ func (p *planner) addFlags(c *cobra.Command) {
 
 // run starts a plan, shows its progress and prints the outcome.
 func (p *planner) run(c *cobra.Command, _ []string) error {
-	if p.req.File != "" {
+	if p.req.File != "" && p.version == 0 {
 		source, err := readBinding(c.InOrStdin(), p.req.File, p.req.System)
 		if err != nil {
 			return render.UsageError(err)
@@ -106,7 +109,7 @@ func (p *planner) run(c *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	plan, err := awaitPlan(c, agent, started.Plan)
+	plan, err := p.finish(c, agent, started.Plan)
 	if err != nil {
 		return err
 	}
@@ -146,15 +149,45 @@ func readBinding(stdin io.Reader, file, system string) (source []byte, err error
 	return source, nil
 }
 
-// awaitPlan is awaitScans for one plan. It cancels the plan if the user stops waiting.
-func awaitPlan(c *cobra.Command, agent *client, plan *adminv1.Scan) (*adminv1.Scan, error) {
-	all := scansAt(agent, plan)
+// finish waits for a plan, and applies its binding if the command is to and the plan has the confirmed hash.
+func (p *planner) finish(c *cobra.Command, agent *client, plan *adminv1.Scan) (*adminv1.Scan, error) {
+	if p.applies {
+		p.change.Bindings = []*adminv1.BindingEdit{{System: plan.System, Source: &p.req.Source}}
+		proposal, err := agent.ProposeChange(c.Context(), &p.change)
+		if err != nil {
+			agent.CancelScans(c.Context(), plan)
+			return nil, err
+		}
+		p.change.Revision = proposal.Revision
+	}
+	plans, err := awaitPlans(c, agent, plan)
+	if err != nil {
+		return nil, err
+	}
+	if plan = plans[0]; !p.applies || plan.State != adminv1.Scan_STATE_DONE {
+		return plan, nil
+	}
+	if p.change.Confirmed = cmp.Or(p.change.Confirmed, plan.Hash); p.change.Confirmed != plan.Hash {
+		plan.State = adminv1.Scan_STATE_STALE
+		return plan, nil
+	}
+	if _, err := agent.ApplyChange(c.Context(), &p.change); err != nil {
+		return nil, err
+	}
+	active, err := findVersion(c, &p.agents, plan.System, 0, 0)
+	plan.State, plan.Version = adminv1.Scan_STATE_APPLIED, active.GetNumber()
+	return plan, err
+}
+
+// awaitPlans is awaitScans for plans. It cancels them if the user stops waiting.
+func awaitPlans(c *cobra.Command, agent *client, plans ...*adminv1.Scan) ([]*adminv1.Scan, error) {
+	all := scansAt(agent, slices.Clone(plans)...)
 	err := awaitScans(c, all)
 	if ctx := c.Context(); ctx.Err() != nil {
-		_, err := agent.SetScanState(context.WithoutCancel(ctx), &adminv1.SetScanStateRequest{Id: plan.Id, State: adminv1.Scan_STATE_CANCELED})
-		return nil, cmp.Or(err, ctx.Err())
+		agent.CancelScans(ctx, plans...)
+		return nil, ctx.Err()
 	}
-	return all.items[0], err
+	return all.items, err
 }
 
 func planSummary(p *adminv1.Scan) string {
@@ -186,8 +219,8 @@ func (p *planner) writePlan(w io.Writer, agent *client, plan *adminv1.Scan) erro
 	if p.selected != "" {
 		apply += " --system " + render.Quote(p.selected)
 	}
-	if p.req.System != "" {
-		apply = agent.command("binding rollback", plan.System, "--to", fmt.Sprint(p.req.Version), "--confirm", plan.Hash)
+	if p.version != 0 {
+		apply = agent.command("binding rollback", plan.System, "--to", fmt.Sprint(p.version), "--confirm", plan.Hash)
 	}
 	switch plan.State {
 	case adminv1.Scan_STATE_APPLIED:
@@ -207,9 +240,9 @@ func (p *planner) writePlan(w io.Writer, agent *client, plan *adminv1.Scan) erro
 		fmt.Fprintln(w, "this is a sample; plan all records before you apply the binding")
 	case plan.ActiveRevision == plan.CandidateRevision && plan.Paused:
 		render.Next(w, agent.command("agent resume", plan.System))
-	case plan.ActiveRevision == plan.CandidateRevision && p.req.System == "":
+	case plan.ActiveRevision == plan.CandidateRevision && p.req.System == "" && p.version == 0:
 		fmt.Fprintln(w, "this binding is already active; a saved binding file applies by itself, so plan a copy, or set manual_reload in the agent's file")
-	case p.req.System == "" || p.req.Version != 0:
+	case p.req.System == "":
 		render.Next(w, apply)
 	}
 	return nil

@@ -19,10 +19,10 @@ import (
 
 // NewSync returns "entente sync".
 func NewSync() *cobra.Command {
-	return cmdutil.NewGroup("sync", "Create, list and remove syncs without a browser",
-		"Create, list and remove syncs without a browser. A sync is a pact together with your bindings for it. These\n"+
+	return cmdutil.NewGroup("sync", "Create, change and remove syncs without a browser",
+		"Create, change and remove syncs without a browser. A sync is a pact together with your bindings for it. These\n"+
 			"commands need a running agent, such as that of entente up, and write its ordinary files.",
-		newSyncConnect(), newSyncCreate(), newSyncList(), newSyncShow(), newSyncRemove())
+		newSyncConnect(), newSyncCreate(), newSyncEdit(), newSyncExport(), newSyncList(), newSyncShow(), newSyncRemove())
 }
 
 // syncSummary is the structured output of "sync ls", and a part of that of "sync show".

@@ -3,6 +3,7 @@ package agentcmd
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -17,9 +18,9 @@ import (
 // syncCreation is one run of "sync create".
 type syncCreation struct {
 	accounts
-	agents                                         selector
-	template, label, kind, name, existing          string
-	renumber, try, noStart, skipStatements, public bool
+	agents                                                 selector
+	template, label, kind, name, existing, from            string
+	renumber, try, noStart, skipStatements, public, dryRun bool
 }
 
 func newSyncCreate() *cobra.Command {
@@ -49,6 +50,8 @@ the console or entente pact invite.`,
 	flags.StringVar(&f.kind, "kind", "", "a built-in pact such as ticket, or fields for all fields of the first system (default: the first that fits both)")
 	flags.StringVar(&f.name, "name", "", "name of the sync (default: the names of the systems)")
 	flags.StringVar(&f.existing, "existing", "", "also share the existing records: copy them, or ask if both sides have some (default: none, except from databases and files)")
+	flags.StringVar(&f.from, "from", "", "take the fields and rules from this file of entente sync export, instead of a template")
+	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "show the files, and what does not fit, without creating the sync")
 	flags.BoolVar(&f.public, "public", false, "write to a system even if everybody can read it, as with a public repository")
 	flags.BoolVar(&f.renumber, "renumber", false, "let each database assign its own ids, and translate the foreign keys")
 	flags.BoolVar(&f.try, "try", false, "after the start, take a marked record through the sync, as entente doctor --trial does")
@@ -56,6 +59,9 @@ the console or entente pact invite.`,
 	flags.BoolVar(&f.noStart, "no-start", false, "only write and check the files; the same command without this flag starts the sync")
 	flags.BoolVar(&f.skipStatements, "skip-statements", false, "continue although a database lacks something that needs SQL statements")
 	flags.BoolP("yes", "y", false, "run the SQL statements that a database needs without asking")
+	for _, name := range []string{"template", "label", "kind"} {
+		c.MarkFlagsMutuallyExclusive("from", name)
+	}
 	f.accounts.addFlags(c)
 	f.agents.addFlags(c)
 	return c
@@ -80,6 +86,13 @@ func (f *syncCreation) run(c *cobra.Command, args []string) error {
 		}
 		systems = append(systems, s)
 	}
+	if f.dryRun {
+		change, err := f.change(c, systems)
+		if err != nil {
+			return err
+		}
+		return changeSync(c, agent, change, true)
+	}
 	s, err := findUnfinished(c, agent, systems)
 	if err == nil && s == nil {
 		s, err = f.create(c, agent, systems)
@@ -98,9 +111,9 @@ func (f *syncCreation) run(c *cobra.Command, args []string) error {
 		}
 		return render.Done(c, "wrote the files of "+s.Title()+", which has not been started", next, result)
 	}
-	req := &adminv1.StartSetupRequest{Pact: s.Name, Revision: preview.Revision, Distinct: f.existing == "copy"}
+	req := &adminv1.Start{Distinct: f.existing == "copy"}
 	req.Existing = f.existing != "" || display.IsUntimed(preview) || slices.ContainsFunc(systems, func(s *system) bool { return s.connector.Database })
-	if _, err := display.StartSync(c.Context(), agent.API, req, preview); err != nil {
+	if _, err := display.StartSync(c.Context(), agent.API, preview, preview.Revision, req); err != nil {
 		return err
 	}
 	if err := f.runTrial(c, agent, s); err != nil {
@@ -130,9 +143,9 @@ func findUnfinished(c *cobra.Command, agent *client, systems []*system) (*displa
 	return nil, nil
 }
 
-// create writes the pact and the bindings, after it has prepared the databases.
-func (f *syncCreation) create(c *cobra.Command, agent *client, systems []*system) (*display.Sync, error) {
-	req := &adminv1.CreateSetupRequest{Builtin: f.kind, Name: f.name, Renumber: f.renumber}
+// change returns the edit of an empty sync that the flags ask for.
+func (f *syncCreation) change(c *cobra.Command, systems []*system) (*adminv1.SyncChange, error) {
+	req := &adminv1.SyncChange{Builtin: f.kind, Name: f.name, Renumber: f.renumber}
 	if fitting := display.Builtins(systems[0].connector, systems[1].connector); f.kind == "fields" {
 		req.Builtin = ""
 	} else if f.kind == "" && len(fitting) > 0 {
@@ -143,15 +156,34 @@ func (f *syncCreation) create(c *cobra.Command, agent *client, systems []*system
 		systems = []*system{systems[1], systems[0]}
 	}
 	template, _ := display.FindTemplate(cmp.Or(f.template, name))
-	fmt.Fprintf(c.ErrOrStderr(), "template %s, from %s to %s\n", template.Name, systems[0].side.Connection, systems[1].side.Connection)
 	for i, s := range systems {
 		s.side.Template, s.side.Label, s.side.Public = template.Sides[i], f.label, f.public
 		req.Sides = append(req.Sides, s.side)
 	}
 	if f.skipStatements {
-		req.Prepare = adminv1.CreateSetupRequest_PREPARE_SKIP
+		req.Prepare = adminv1.SyncChange_PREPARE_SKIP
 	}
-	resp, err := agent.CreateSetup(c.Context(), req)
+	if f.from == "" {
+		fmt.Fprintf(c.ErrOrStderr(), "template %s, from %s to %s\n", template.Name, systems[0].side.Connection, systems[1].side.Connection)
+		return req, nil
+	}
+	content, err := os.ReadFile(f.from)
+	if err != nil {
+		return nil, render.UsageError(err)
+	}
+	if req.Exported, err = display.ParseExport(content); err != nil {
+		return nil, render.Usagef("%s: %v", f.from, err)
+	}
+	return req, nil
+}
+
+// create writes the pact and the bindings, after it has prepared the databases.
+func (f *syncCreation) create(c *cobra.Command, agent *client, systems []*system) (*display.Sync, error) {
+	req, err := f.change(c, systems)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := agent.ApplyChange(c.Context(), req)
 	var printed []string
 	if len(resp.GetPreparations()) > 0 {
 		printed = resp.Notes // those about new tables do not come again once the tables exist
@@ -159,14 +191,14 @@ func (f *syncCreation) create(c *cobra.Command, agent *client, systems []*system
 		if err := confirmStatements(c, resp.Preparations, systems); err != nil {
 			return nil, err
 		}
-		req.Prepare = adminv1.CreateSetupRequest_PREPARE_RUN
-		resp, err = agent.CreateSetup(c.Context(), req)
+		req.Prepare = adminv1.SyncChange_PREPARE_RUN
+		resp, err = agent.ApplyChange(c.Context(), req)
+	}
+	if len(resp.GetProblems()) > 0 {
+		return nil, settingError(c, req.Sides[resp.Problems[0].Side].Connection, resp.Problems[0])
 	}
 	if err != nil {
 		return nil, err
-	}
-	if len(resp.Problems) > 0 {
-		return nil, settingError(c, req.Sides[resp.Problems[0].Side].Connection, resp.Problems[0])
 	}
 	render.PrintNotes(c, slices.DeleteFunc(resp.Notes, func(note string) bool { return slices.Contains(printed, note) }))
 	return display.FindSync(c.Context(), agent.API, resp.Pact)
@@ -188,8 +220,8 @@ func confirmStatements(c *cobra.Command, all []*adminv1.Preparation, systems []*
 }
 
 // check prints what the preflight has found, and fails if the sync must not start.
-func (f *syncCreation) check(c *cobra.Command, agent *client, s *display.Sync) (*adminv1.PreviewSetupResponse, error) {
-	preview, err := agent.PreviewSetup(c.Context(), &adminv1.PreviewSetupRequest{Pact: s.Name})
+func (f *syncCreation) check(c *cobra.Command, agent *client, s *display.Sync) (*adminv1.Proposal, error) {
+	preview, err := agent.ProposeChange(c.Context(), &adminv1.SyncChange{Pact: s.Name, Sample: true})
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -96,19 +97,17 @@ func (p *pages) addUsers(r *http.Request, query string, data *fixData) {
 // fix adds the mapping, and retries the group's holds.
 func (p *pages) fix(r *http.Request) (web.Response, error) {
 	form, filter := web.ReadForm(r), filterOf(r)
-	req := &adminv1.AddValueMappingRequest{
-		System: filter.System, Field: filter.Field, Outgoing: filter.GetOutgoing(), Value: form.Values.Get("value"), Target: form.Required("target"),
-	}
+	value, target := form.Values.Get("value"), form.Required("target")
 	if form.Valid() {
-		if _, err := p.api.AddValueMapping(r.Context(), req); err != nil {
+		if _, err := p.api.ApplyChange(r.Context(), admin.AddValue(filter.System, filter.Field, filter.GetOutgoing(), value, target)); err != nil {
 			form.Fail("target", web.ErrorText(err))
 		}
 	}
 	if !form.Valid() {
 		return p.fixPage(r, form)
 	}
-	message := fmt.Sprintf("Mapped “%s” to “%s”.", req.Value, req.Target)
-	if err := p.retryValue(r, filter, req.Value); err != nil {
+	message := fmt.Sprintf("Mapped “%s” to “%s”.", value, target)
+	if err := p.retryValue(r, filter, value); err != nil {
 		return web.RedirectWith(inboxPath, web.ToneWarn, message+" The records could not be retried yet. "+web.ErrorText(err)), nil
 	}
 	return web.Redirect(inboxPath, message+" The records with this value are syncing now."), nil

@@ -36,7 +36,7 @@ type fake struct {
 
 func newFake(t *testing.T) (*fake, *webtest.Client) {
 	f, c := &fake{}, webtest.New(t)
-	Register(c.Site, &admin.API{AgentServiceClient: f, HoldServiceClient: f, ConflictServiceClient: f, MappingServiceClient: f, RecordServiceClient: f})
+	Register(c.Site, &admin.API{AgentServiceClient: f, HoldServiceClient: f, ConflictServiceClient: f, MappingServiceClient: f, RecordServiceClient: f, SetupServiceClient: f})
 	return f, c
 }
 
@@ -141,8 +141,8 @@ func (*fake) GetValueChoices(_ context.Context, req *adminv1.GetValueChoicesRequ
 	return &adminv1.GetValueChoicesResponse{Choices: []*adminv1.ValueChoice{{Value: "high", Label: webtest.Hostile}}}, nil
 }
 
-func (f *fake) AddValueMapping(_ context.Context, req *adminv1.AddValueMappingRequest) (*adminv1.AddValueMappingResponse, error) {
-	return nil, f.change(req)
+func (f *fake) Apply(_ context.Context, req *adminv1.ApplyRequest) (*adminv1.ApplyResponse, error) {
+	return nil, f.change(req.Change)
 }
 
 func (f *fake) ChangeLink(_ context.Context, req *adminv1.ChangeLinkRequest) (*adminv1.ChangeLinkResponse, error) {
@@ -230,7 +230,7 @@ func TestFixAddsMappingAndRetries(t *testing.T) {
 	f.refusal = nil
 	c.Post(path, "value", webtest.Hostile, "target", "high").Follow().Want("to “high”")
 	f.wantChanges(t,
-		&adminv1.AddValueMappingRequest{System: "desk", Field: "priority", Outgoing: true, Value: webtest.Hostile, Target: "high"},
+		admin.AddValue("desk", "priority", true, webtest.Hostile, "high"),
 		&adminv1.ResolveHoldsRequest{Action: retry, Filter: &adminv1.HoldFilter{System: "desk", Code: g.Code, Field: "priority", Outgoing: new(true), Ids: []string{"a"}}})
 }
 

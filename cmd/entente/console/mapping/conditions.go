@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -46,7 +47,7 @@ func (e *editor) sharedFields() (all []*adminv1.LocalField) {
 		for _, o := range f.Options {
 			values = append(values, o.Value)
 		}
-		all = append(all, &adminv1.LocalField{Name: f.Name, Label: f.Name, Kind: f.Kind, Options: Agreed(values)})
+		all = append(all, &adminv1.LocalField{Name: f.Name, Label: f.Name, Kind: f.Kind, Options: fieldtable.Agreed(values)})
 	}
 	return all
 }
@@ -67,7 +68,7 @@ func (t conditions) Rows() (rows []condition) {
 		}
 	}
 	for i, c := range t.Trigger.Conditions {
-		local, title := Find(t.fields, c.Field), fmt.Sprintf("%sCondition %d: ", t.name, i+1)
+		local, title := fieldtable.Find(t.fields, c.Field), fmt.Sprintf("%sCondition %d: ", t.name, i+1)
 		operators := web.Options("OPERATOR_IS=is", "OPERATOR_IS_NOT=is not", "OPERATOR_EMPTY=is empty", "OPERATOR_NOT_EMPTY=is not empty", "OPERATOR_CONTAINS=contains")
 		options := ValueOptions("", local.Options)
 		switch local.Kind {

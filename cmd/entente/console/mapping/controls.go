@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -46,7 +47,7 @@ func (e *editor) findings(match func(path string) bool) findings {
 
 // FindingsAt returns the findings at a path of the YAML and below it.
 func (e *editor) FindingsAt(parent string) findings {
-	return e.findings(func(path string) bool { return IsUnder(path, parent) })
+	return e.findings(func(path string) bool { return fieldtable.IsUnder(path, parent) })
 }
 
 // The tabs besides the first, which is "", and that for the YAML.
@@ -74,13 +75,13 @@ func (e *editor) Tabs() []web.Option {
 // OtherFindings returns the errors that belong to no part of the tab.
 func (e *editor) OtherFindings() findings {
 	found := e.findings(func(path string) bool {
-		return !slices.ContainsFunc(tabPaths[e.Tab], func(parent string) bool { return IsUnder(path, parent) })
+		return !slices.ContainsFunc(tabPaths[e.Tab], func(parent string) bool { return fieldtable.IsUnder(path, parent) })
 	})
 	return findings{Errors: found.Errors}
 }
 
 // LocalLabel returns the label of a local field.
-func (e *editor) LocalLabel(name string) string { return Label(e.LocalFields, name) }
+func (e *editor) LocalLabel(name string) string { return fieldtable.Label(e.LocalFields, name) }
 
 // MatchControl returns the control for the trigger as an expression.
 func (e *editor) MatchControl() control {
@@ -161,7 +162,7 @@ func (e *editor) CreateControls() (all []control) {
 
 // RecordName returns the preview's record as users call it, such as "Ticket #3".
 func (e *editor) RecordName() string {
-	return Words(e.Mapping.RecordType) + " " + recordNumber(e.Preview.Record)
+	return fieldtable.Words(e.Mapping.RecordType) + " " + recordNumber(e.Preview.Record)
 }
 
 // recordNumber marks a number that would look like a count.
@@ -178,7 +179,7 @@ func (e *editor) Incoming(f *adminv1.FieldPreview) *control {
 	if i < 0 {
 		return nil
 	}
-	c := e.newControl("received."+f.Field, "Incoming "+Words(f.Field), f.Received, ValueOptions("", Agreed(e.Rules[i].PactValues))...)
+	c := e.newControl("received."+f.Field, "Incoming "+fieldtable.Words(f.Field), f.Received, ValueOptions("", fieldtable.Agreed(e.Rules[i].PactValues))...)
 	c.Disabled = false
 	return &c
 }

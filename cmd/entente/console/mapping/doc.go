@@ -2,14 +2,6 @@
 //
 // Within cmd/entente, it may import display and web.
 //
-// # The field table
-//
-// The package shows the fields of a sync as one table, and derives what a change of that table means for the
-// pact and for each binding.
-//
-// A table has a column for each of the site's systems. With a partner, whose mapping is private, its last column is
-// what the pact agrees. The pact between two systems of one site is not shown: a [Pair] of cells hides it.
-//
 // # Forms for fields
 //
 // The package serves the forms that change the field table of a sync: one to add a field, one to edit a field,

@@ -1,7 +1,6 @@
 package mapping
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -137,9 +136,7 @@ func (p *pages) load(r *http.Request, system string, form *web.Form) (*editor, e
 }
 
 func (p *pages) edit(r *http.Request) (web.Response, error) {
-	if id := r.PostForm.Get("plan"); id != "" { // the user is back from a review
-		_, _ = p.api.SetScanState(r.Context(), &adminv1.SetScanStateRequest{State: adminv1.Scan_STATE_CANCELED, Id: id}) // a plan that is gone needs no canceling
-	}
+	p.api.CancelScans(r.Context(), plansOf(web.ReadForm(r))...) // the user may be back from a review
 	e, err := p.load(r, r.PathValue("system"), web.ReadForm(r))
 	if err != nil {
 		return nil, err
@@ -169,29 +166,21 @@ func (p *pages) show(r *http.Request, e *editor, problem error) web.Response {
 	return p.views.Page("editor.html", "Rules of "+e.Place.Title, e).WithForm(form)
 }
 
-// check returns why the draft cannot be saved, or nil.
-func (e *editor) check() error {
-	switch {
-	case e.Outdated():
-		return errors.New("nothing was saved, because the mapping was changed while you were editing it")
-	case len(e.RejectedEdits) > 0, len(e.Errors) > 0 && e.Mapping.NeedsPlan: // otherwise the agent refuses only new errors
-		return errors.New("nothing was saved. Correct the marked problems, and try again")
-	}
-	return nil
-}
-
-// save saves a draft that needs no plan.
+// save begins the review of a draft.
 func (p *pages) save(r *http.Request) (web.Response, error) {
 	e, err := p.load(r, r.PathValue("system"), web.ReadForm(r))
-	if err != nil {
+	switch {
+	case err != nil:
 		return nil, err
+	case len(e.RejectedEdits) > 0:
+		return p.show(r, e, errors.New("nothing was saved. Correct the marked problems, and try again")), nil
+	case !e.Changed() && e.Mapping.NeedsPlan:
+		return p.show(r, e, errors.New("there are no changes to review")), nil
 	}
-	system := e.Mapping.System
-	if err = e.check(); err == nil && e.Changed() {
-		_, err = p.api.SaveDraft(r.Context(), &adminv1.SaveDraftRequest{System: system, Source: e.Source, FileHash: e.Hash})
-	}
+	change := &adminv1.SyncChange{Bindings: []*adminv1.BindingEdit{{System: e.Mapping.System, Source: &e.Source, FileHash: e.Hash}}}
+	response, err := p.startReview(r, &review{Change: change, Done: e.Back, Tab: e.Tab})
 	if err != nil {
 		return p.show(r, e, err), nil
 	}
-	return web.Redirect(cmp.Or(e.Back, pathOf(system)), "Saved the rules."), nil
+	return response, nil
 }

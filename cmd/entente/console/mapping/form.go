@@ -1,14 +1,19 @@
 package mapping
 
 import (
+	"cmp"
 	"embed"
 	"html/template"
 	"net/http"
+	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 //go:embed add.html edit.html
@@ -17,12 +22,12 @@ var formFiles embed.FS
 type formPages struct {
 	api   *admin.API
 	views *web.Templates
-	saver *Saver
+	rules *pages
 }
 
 // RegisterForms adds the pages below /syncs/NAME/fields to site.
 func RegisterForms(site *web.Site, api *admin.API) {
-	p := &formPages{api: api, saver: NewSaver(site, api), views: site.Parse(formFiles, template.FuncMap{"words": Words})}
+	p := &formPages{api: api, rules: newPages(site, api), views: site.Parse(formFiles, template.FuncMap{"words": fieldtable.Words})}
 	for _, method := range []string{http.MethodGet, http.MethodPost} {
 		site.Handle(method+" /syncs/{sync}/fields/new", p.withTarget(p.addField))
 		site.Handle(method+" /syncs/{sync}/fields/edit", p.withTarget(p.edit))
@@ -62,7 +67,7 @@ func (t target) URL(form string) string {
 }
 
 // nextTable loads the table that a change of the pact starts from.
-func (t target) nextTable(r *http.Request) (*Table, error) {
+func (t target) nextTable(r *http.Request) (*fieldtable.Table, error) {
 	if !t.isAdmin {
 		return nil, adminrpc.ReadOnlyError()
 	}
@@ -73,7 +78,7 @@ func (t target) nextTable(r *http.Request) (*Table, error) {
 	return table, err
 }
 
-func (t target) row(table *Table) (Row, error) {
+func (t target) row(table *fieldtable.Table) (fieldtable.Row, error) {
 	row, ok := table.Row(t.Field)
 	if !ok {
 		return row, web.NotFoundf("the sync %s has no such field", t.Name)
@@ -82,13 +87,37 @@ func (t target) row(table *Table) (Row, error) {
 }
 
 // apply makes a change, and returns to the table. done is the message for a change that has taken effect.
-func (t target) apply(r *http.Request, c *Change, done string) (web.Response, error) {
-	waitingFor, err := t.Apply(r.Context(), c)
+func (t target) apply(r *http.Request, e *adminv1.FieldEdit, done string) (web.Response, error) {
+	e.Record, e.Field = t.Record, t.Field
+	applied, err := t.api.ApplyChange(r.Context(), &adminv1.SyncChange{Pact: t.Name, Fields: []*adminv1.FieldEdit{e}})
 	if err != nil {
 		return nil, err
 	}
-	if len(waitingFor) > 0 {
-		return web.Redirect(t.Back, "Proposed the change to "+display.Join(waitingFor)+". It starts by itself once it is accepted, and the sync keeps running meanwhile."), nil
+	if len(applied.WaitingFor) > 0 {
+		return web.Redirect(t.Back, "Proposed the change to "+display.Join(applied.WaitingFor)+". It starts by itself once it is accepted, and the sync keeps running meanwhile."), nil
 	}
 	return web.Redirect(t.Back, done), nil
+}
+
+// FieldOptions returns an option for each of names, sorted by label, after an empty one unless none is "".
+func FieldOptions(fields []*adminv1.LocalField, none string, names []string) (options []web.Option) {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		options = append(options, web.Option{Value: name, Label: fieldtable.Label(fields, name)})
+	}
+	slices.SortStableFunc(options, func(a, b web.Option) int { return cmp.Compare(strings.ToLower(a.Label), strings.ToLower(b.Label)) })
+	if none == "" {
+		return options
+	}
+	return append([]web.Option{{Label: none}}, options...)
+}
+
+// ValueOptions returns an option for each value, after an empty one unless none is "". It returns nil without values.
+func ValueOptions(none string, values []*adminv1.ValueChoice) (options []web.Option) {
+	if none != "" && len(values) > 0 {
+		options = []web.Option{{Label: none}}
+	}
+	for _, v := range values {
+		options = append(options, web.Option{Value: v.Value, Label: v.Label})
+	}
+	return options
 }

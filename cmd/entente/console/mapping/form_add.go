@@ -1,11 +1,11 @@
 package mapping
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -24,7 +24,7 @@ type addForm struct {
 	Action, Intro, Button string
 }
 
-func newAddForm(t target, table *Table, action, button string) *addForm {
+func newAddForm(t target, table *fieldtable.Table, action, button string) *addForm {
 	data := &addForm{target: t, Action: action, Button: button}
 	if len(t.Partners) > 0 {
 		data.Button = "Propose to " + t.Partners[0]
@@ -62,19 +62,20 @@ func (p *formPages) addField(r *http.Request, t target) (web.Response, error) {
 		data.Intro += " Where both sides have one, the newer wins, and you can restore the other."
 	}
 	picks := data.pickFields(table, form, saving)
-	if Source(picks) < 0 && len(table.Columns) == 2 {
-		left, right := Cell{Column: table.Columns[0]}, Cell{Column: table.Columns[1]}
+	if fieldtable.Source(picks) < 0 && len(table.Columns) == 2 {
+		left, right := fieldtable.Cell{Column: table.Columns[0]}, fieldtable.Cell{Column: table.Columns[1]}
 		if right.Draft != nil {
 			right.Rule = &adminv1.FieldRule{}
 		}
-		data.Flow = &web.Field{Name: "flow", Label: "Direction", Options: flowOptions(Pair{Left: left, Right: right}, Both, Right, Left)}
+		data.Flow = &web.Field{Name: "flow", Label: "Direction", Options: flowOptions(fieldtable.Pair{Left: left, Right: right}, fieldtable.Both, fieldtable.Right, fieldtable.Left)}
 	}
 	if saving && form.Valid() {
-		c, err := table.AddField(picks, Flow(cmp.Or(form.Get("flow"), string(Both))))
-		var response web.Response
-		if err == nil {
-			response, err = t.apply(r, c, "Added the field "+Words(picks[0].Label)+".")
+		e := &adminv1.FieldEdit{Kind: adminv1.FieldEdit_KIND_ADD}
+		e.Direction, _ = fieldtable.Flow(form.Get("flow")).Directions()
+		for i, c := range table.Own() {
+			e.Choices = append(e.Choices, &adminv1.FieldEdit_Choice{System: c.System, Value: picks[i].Name})
 		}
+		response, err := t.apply(r, e, "Added the field "+fieldtable.Words(picks[0].Label)+".")
 		if err == nil {
 			return response, nil
 		}
@@ -84,7 +85,7 @@ func (p *formPages) addField(r *http.Request, t target) (web.Response, error) {
 }
 
 // pickFields adds each system's list, which fits the choices before it, and returns the choices up to the first gap.
-func (data *addForm) pickFields(table *Table, form *web.Form, saving bool) (picks []*adminv1.LocalField) {
+func (data *addForm) pickFields(table *fieldtable.Table, form *web.Form, saving bool) (picks []*adminv1.LocalField) {
 	for i, c := range table.Own() {
 		list := web.Field{Name: fmt.Sprint("field.", i), Label: "Field in " + c.Title}
 		if i > len(picks) {
@@ -102,9 +103,9 @@ func (data *addForm) pickFields(table *Table, form *web.Form, saving bool) (pick
 		case i == 0:
 			list.Help = "The list has the fields that do not sync yet. A text field can also name the other system's customer or organization."
 		case len(candidates) == 0:
-			list.Help = c.Title + " has no free field for " + Words(picks[0].Label) + ". Add a custom text field there, and come back."
+			list.Help = c.Title + " has no free field for " + fieldtable.Words(picks[0].Label) + ". Add a custom text field there, and come back."
 		default:
-			list.Help = "The list has the fields that fit " + Words(picks[0].Label) + "."
+			list.Help = "The list has the fields that fit " + fieldtable.Words(picks[0].Label) + "."
 		}
 		controls := []web.Field{list}
 		if chosen := slices.Index(names, form.Values.Get(list.Name)); chosen >= 0 {
@@ -112,7 +113,7 @@ func (data *addForm) pickFields(table *Table, form *web.Form, saving bool) (pick
 			if path := fmt.Sprint("path.", i); pick.Paths {
 				controls = append(controls, web.Field{Name: path, Label: "Field of the related record", Help: "Optional, such as email or manager.name. It can only be sent."})
 				if form.Get(path) != "" {
-					pick = Related(pick, form.Get(path))
+					pick = fieldtable.Related(pick, form.Get(path))
 				}
 			}
 			if picks = append(picks, pick); pick.ReadOnly {
@@ -126,7 +127,7 @@ func (data *addForm) pickFields(table *Table, form *web.Form, saving bool) (pick
 	return picks
 }
 
-func flowOptions(pair Pair, flows ...Flow) (options []web.Option) {
+func flowOptions(pair fieldtable.Pair, flows ...fieldtable.Flow) (options []web.Option) {
 	for _, f := range flows {
 		options = append(options, web.Option{Value: string(f), Label: pair.Describe(f)})
 	}
@@ -142,7 +143,7 @@ func (p *formPages) addValue(r *http.Request, t target) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	form, data, picks := web.ReadForm(r), newAddForm(t, table, "value", "Add the value"), map[string]string{}
+	form, data, e := web.ReadForm(r), newAddForm(t, table, "value", "Add the value"), &adminv1.FieldEdit{Kind: adminv1.FieldEdit_KIND_ADD_VALUE}
 	saving := r.Method == http.MethodPost && form.Get("save") != ""
 	data.Intro = "Give a value, such as a status, a counterpart of its own. Records that have it now are updated on the other side, and the sync keeps running."
 	for i, cell := range row.Cells[:len(table.Own())] {
@@ -155,18 +156,14 @@ func (p *formPages) addValue(r *http.Request, t target) (web.Response, error) {
 		}
 		list := web.Field{Name: fmt.Sprint("value.", i), Label: "Value in " + cell.Title, Type: "select", Options: ValueOptions("Choose…", values)}
 		if chosen := form.Values.Get(list.Name); slices.ContainsFunc(values, func(v *adminv1.ValueChoice) bool { return v.Value == chosen }) {
-			picks[cell.System] = chosen
+			e.Choices = append(e.Choices, &adminv1.FieldEdit_Choice{System: cell.System, Value: chosen})
 		} else if saving {
 			form.Fail(list.Name, "choose a value")
 		}
 		data.Lists = append(data.Lists, []web.Field{list})
 	}
 	if saving && form.Valid() {
-		c, err := table.AddValue(row, picks)
-		var response web.Response
-		if err == nil {
-			response, err = t.apply(r, c, "Added the value to "+row.Name()+".")
-		}
+		response, err := t.apply(r, e, "Added the value to "+row.Name()+".")
 		if err == nil {
 			return response, nil
 		}
@@ -177,23 +174,11 @@ func (p *formPages) addValue(r *http.Request, t target) (web.Response, error) {
 
 // turnOn turns on an option that needs a change of the pact.
 func (p *formPages) turnOn(r *http.Request, t target) (web.Response, error) {
-	table, err := t.nextTable(r)
-	if err != nil {
-		return nil, err
-	}
-	row, err := t.row(table)
-	if err != nil {
-		return nil, err
-	}
 	form := web.ReadForm(r)
-	for _, cell := range row.Cells {
-		if key := form.Get("key"); cell.System == form.Get("system") && slices.Contains(cell.Rule.GetOfferedKeys(), key) && cell.NeedsTerms(key) {
-			response, err := t.apply(r, table.TurnOn(row, cell, key), "Saved the change of "+row.Name()+".")
-			if err != nil {
-				return web.RedirectError(t.URL("edit"), err), nil
-			}
-			return response, nil
-		}
+	e := &adminv1.FieldEdit{Kind: adminv1.FieldEdit_KIND_OPTION, Key: form.Get("key"), Choices: []*adminv1.FieldEdit_Choice{{System: form.Get("system"), Value: "true"}}}
+	response, err := t.apply(r, e, "Saved the change of "+fieldtable.Words(t.Field)+".")
+	if err != nil {
+		return web.RedirectError(t.URL("edit"), err), nil
 	}
-	return web.RedirectWith(t.Back, web.ToneInfo, "This change is already made or proposed."), nil
+	return response, nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -14,7 +15,7 @@ import (
 // editForm is the data of edit.html.
 type editForm struct {
 	target
-	Row     Row
+	Row     fieldtable.Row
 	Systems []*side
 	Flows   []web.Field
 	Maps    []valueMap
@@ -27,7 +28,7 @@ type editForm struct {
 // formControl is a form control with the edit that its change stands for.
 type formControl struct {
 	web.Field
-	edit func(e Edits, value string)
+	edit func(e fieldtable.Edits, value string)
 }
 
 // valueMap has a list for each value of one column, with the values of the other.
@@ -37,7 +38,7 @@ type valueMap struct {
 }
 
 // add adds a control. Its list, if it has one, always includes its value.
-func (f *editForm) add(field web.Field, edit func(Edits, string)) web.Field {
+func (f *editForm) add(field web.Field, edit func(fieldtable.Edits, string)) web.Field {
 	if len(field.Options) > 0 && !slices.ContainsFunc(field.Options, func(o web.Option) bool { return o.Value == field.Value }) {
 		field.Options = append([]web.Option{{Value: field.Value, Label: cmp.Or(field.Value, "Choose…")}}, field.Options...)
 	}
@@ -46,7 +47,7 @@ func (f *editForm) add(field web.Field, edit func(Edits, string)) web.Field {
 	return field
 }
 
-func newEditForm(t target, table *Table, row Row, submitted *web.Form) *editForm {
+func newEditForm(t target, table *fieldtable.Table, row fieldtable.Row, submitted *web.Form) *editForm {
 	f := &editForm{target: t, Row: row, ReadOnly: table.ReadOnly()}
 	for _, cell := range row.Cells[:len(table.Own())] {
 		s := &side{Cell: cell, Hash: cmp.Or(submitted.Get("hash/"+cell.System), cell.Draft.FileHash)}
@@ -66,8 +67,8 @@ func newEditForm(t target, table *Table, row Row, submitted *web.Form) *editForm
 			flows = append(flows, pair.Flow())
 		}
 		f.Flows = append(f.Flows, f.add(web.Field{Name: fmt.Sprint("flow/", i), Label: label, Value: string(pair.Flow()), Options: flowOptions(pair, flows...)},
-			func(e Edits, flow string) { pair.SetFlow(e, Flow(flow)) }))
-		for _, p := range []Pair{pair, pair.Reversed()} {
+			func(e fieldtable.Edits, flow string) { pair.SetFlow(e, fieldtable.Flow(flow)) }))
+		for _, p := range []fieldtable.Pair{pair, pair.Reversed()} {
 			if p.HasValues() && p.Flows() {
 				f.addValueMap(p)
 			}
@@ -79,28 +80,28 @@ func newEditForm(t target, table *Table, row Row, submitted *web.Form) *editForm
 	return f
 }
 
-func (f *editForm) addLocalField(cell Cell) web.Field {
+func (f *editForm) addLocalField(cell fieldtable.Cell) web.Field {
 	field := web.Field{Name: "local/" + cell.System, Label: "Field in " + cell.Title, Value: strings.Join(cell.Rule.LocalFields, ""), Help: explainUnfit(cell)}
 	if field.Lazy = len(cell.Draft.LocalFields) == 0 && !cell.Rule.Collection; !field.Lazy { // otherwise the system's fields are unknown
 		field.Options = FieldOptions(cell.Draft.LocalFields, "Not synced", cell.FittingFields())
 	}
-	return f.add(field, func(e Edits, local string) { e.Add(cell, adminv1.DraftEdit_KIND_LOCAL_FIELD, "", local) })
+	return f.add(field, func(e fieldtable.Edits, local string) { e.Add(cell, adminv1.DraftEdit_KIND_LOCAL_FIELD, "", local) })
 }
 
 // explainUnfit returns why an unmapped field has no choices, or lacks the local field of the same name.
-func explainUnfit(cell Cell) string {
+func explainUnfit(cell fieldtable.Cell) string {
 	rule, locals := cell.Rule, cell.Draft.LocalFields
 	if rule.Source != "" || len(locals) == 0 {
 		return ""
 	}
 	i := slices.IndexFunc(locals, func(f *adminv1.LocalField) bool {
-		return strings.EqualFold(Words(f.Name), Words(rule.Field))
+		return strings.EqualFold(fieldtable.Words(f.Name), fieldtable.Words(rule.Field))
 	})
 	switch {
 	case rule.Collection && len(rule.CompatibleFields) == 0:
 		return fmt.Sprintf("Your system has no %s.", rule.Type)
 	case !rule.Collection && i >= 0 && !slices.Contains(rule.CompatibleFields, locals[i].Name):
-		label := Label(locals, locals[i].Name)
+		label := fieldtable.Label(locals, locals[i].Name)
 		if locals[i].ReadOnly {
 			return fmt.Sprintf("Your field %s cannot be chosen: it is read-only, or does not fit the pact's type, %s.", label, rule.Type)
 		}
@@ -111,7 +112,7 @@ func explainUnfit(cell Cell) string {
 	return ""
 }
 
-func (f *editForm) addValueMap(p Pair) {
+func (f *editForm) addValueMap(p fieldtable.Pair) {
 	m := valueMap{Title: "From " + p.Left.Title + " to " + p.Right.Title}
 	if p.Right.Rule == nil {
 		m.Title = p.Left.Title + " sends"
@@ -123,18 +124,18 @@ func (f *editForm) addValueMap(p Pair) {
 		if list.Lazy = p.Left.Rule == nil && len(p.Right.Local().Options) == 0; !list.Lazy { // otherwise the system takes any text
 			list.Options = append(web.Options("=Not mapped"), ValueOptions("", p.Targets(v.Value))...)
 		}
-		m.Lists = append(m.Lists, f.add(list, func(e Edits, to string) { p.Map(e, v.Value, to) }))
+		m.Lists = append(m.Lists, f.add(list, func(e fieldtable.Edits, to string) { p.Map(e, v.Value, to) }))
 	}
 	f.Maps = append(f.Maps, m)
 }
 
 // CanAddValue reports whether a system has a value that could get a counterpart of its own.
 func (f *editForm) CanAddValue() bool {
-	return f.Row.Field.Type == pact.TypeEnum && slices.ContainsFunc(f.Row.Cells, func(c Cell) bool { return len(c.SpareValues()) > 0 })
+	return f.Row.Field.Type == pact.TypeEnum && slices.ContainsFunc(f.Row.Cells, func(c fieldtable.Cell) bool { return len(c.SpareValues()) > 0 })
 }
 
 // Agreed returns the column of the agreement, or nil.
-func (f *editForm) Agreed() *Cell {
+func (f *editForm) Agreed() *fieldtable.Cell {
 	if last := f.Row.Cells[len(f.Row.Cells)-1]; last.Rule == nil {
 		return &last
 	}

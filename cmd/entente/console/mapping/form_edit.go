@@ -5,7 +5,9 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // The form for a field stores nothing. It carries each system's draft, and the hash of the file that the draft started
@@ -57,8 +59,8 @@ func (t target) load(r *http.Request, query Query, submitted *web.Form) (*editFo
 }
 
 // readEdits returns the edits of the controls that the user has changed.
-func (f *editForm) readEdits(submitted *web.Form) Edits {
-	edits := Edits{}
+func (f *editForm) readEdits(submitted *web.Form) fieldtable.Edits {
+	edits := fieldtable.Edits{}
 	if len(submitted.Values) == 0 {
 		return edits
 	}
@@ -86,20 +88,14 @@ func (f *editForm) rejection() error {
 }
 
 func (p *formPages) save(r *http.Request, f *editForm) (web.Response, error) {
-	var drafts []Draft
+	change := &adminv1.SyncChange{Pact: f.Name}
 	for _, side := range f.Systems {
-		switch d := side.Draft; {
-		case d.Source == d.FileSource && side.Hash == d.FileHash:
-		case side.Hash != d.FileHash:
-			return nil, errors.New("nothing was saved, because the mapping of " + side.Title + " was changed while you were editing it. Cancel, and repeat your change")
-		case len(side.Errors()) > 0, len(d.Errors) > 0 && d.Mapping.NeedsPlan:
-			return nil, errors.New("nothing was saved. Correct the marked problems, and try again")
-		default:
-			drafts = append(drafts, Draft{Mapping: d.Mapping, Source: d.Source, Hash: side.Hash})
+		if d := side.Draft; d.Source != d.FileSource || side.Hash != d.FileHash {
+			change.Bindings = append(change.Bindings, &adminv1.BindingEdit{System: side.System, Source: &d.Source, FileHash: side.Hash})
 		}
 	}
-	if len(drafts) == 0 {
+	if len(change.Bindings) == 0 {
 		return web.Redirect(f.Back, ""), nil
 	}
-	return p.saver.Save(r, drafts, f.Back)
+	return p.rules.startReview(r, &review{Change: change, Done: f.Back})
 }

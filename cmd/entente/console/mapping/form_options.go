@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -13,7 +14,7 @@ import (
 
 // side is the part of the form for one of the site's systems.
 type side struct {
-	Cell
+	fieldtable.Cell
 	Hash string
 	// LocalField is nil for a custom rule.
 	LocalField *web.Field
@@ -34,7 +35,7 @@ func (s *side) addOptions(f *editForm, submitted *web.Form) {
 			field.Name = key
 			s.Proposals = append(s.Proposals, field)
 		default:
-			s.Options = append(s.Options, f.add(field, func(e Edits, value string) {
+			s.Options = append(s.Options, f.add(field, func(e fieldtable.Edits, value string) {
 				e.Add(s.Cell, adminv1.DraftEdit_KIND_RULE_KEY, key, strings.TrimSpace(value))
 			}))
 		}
@@ -42,8 +43,8 @@ func (s *side) addOptions(f *editForm, submitted *web.Form) {
 }
 
 // reachesInternal reports whether another column may be able to add internal entries. Otherwise each would be held.
-func (s *side) reachesInternal(row Row) bool {
-	return slices.ContainsFunc(row.Cells, func(other Cell) bool {
+func (s *side) reachesInternal(row fieldtable.Row) bool {
+	return slices.ContainsFunc(row.Cells, func(other fieldtable.Cell) bool {
 		return other.Column != s.Column && (other.Rule == nil || slices.Contains(other.Rule.OfferedKeys, "receive_as"))
 	})
 }
@@ -57,9 +58,9 @@ func (s *side) option(key string) web.Field {
 		}
 	}
 	switch key {
-	case KeyNumbered:
+	case fieldtable.KeyNumbered:
 		check("The other side then sees “[1234] Printer jams”, and can no longer change the text.")
-	case KeyAsAuthor:
+	case fieldtable.KeyAsAuthor:
 		check("Both sides then share the authors' e-mail addresses. Nobody can verify them, so the other side can write in the name of your users.")
 	case "send_internal":
 		check("The other side can then read what only your staff sees, including existing entries.")
@@ -79,7 +80,7 @@ func (s *side) option(key string) web.Field {
 			field.Options = web.Options("=Like the comments", "internal=Internal, for staff only", "public=Public, also for customers")
 		}
 	case "default":
-		field.Options = ValueOptions("Nothing", Agreed(s.Rule.PactValues))
+		field.Options = ValueOptions("Nothing", fieldtable.Agreed(s.Rule.PactValues))
 	case "unmapped":
 		field.Value = cmp.Or(field.Value, "hold")
 		field.Options = web.Options("hold=Hold it in the inbox", "category=Treat it like others of its category", "keep=Leave the field as it is", "clear=Empty the field")
@@ -97,7 +98,7 @@ func (s *side) option(key string) web.Field {
 // when returns the pact's values with the labels of the values that the system gets for them.
 func (s *side) when() (all []*adminv1.ValueChoice) {
 	for _, row := range s.Rule.Receive {
-		choice := &adminv1.ValueChoice{Value: row.From.Value, Label: Words(row.From.Value)}
+		choice := &adminv1.ValueChoice{Value: row.From.Value, Label: fieldtable.Words(row.From.Value)}
 		for _, o := range s.Local().Options {
 			if o.Value == row.To && !strings.EqualFold(o.Label, choice.Label) {
 				choice.Label += " (" + o.Label + ")"
@@ -125,7 +126,7 @@ func (s *side) addNewConstant(submitted *web.Form) {
 		name := s.constantName(part)
 		return web.Field{Name: name, ID: fmt.Sprintf("c%x", name), Label: label, Value: shown.Get(name), Options: options, Lazy: true}
 	}
-	local := Find(s.Draft.LocalFields, shown.Get(s.constantName("field")))
+	local := fieldtable.Find(s.Draft.LocalFields, shown.Get(s.constantName("field")))
 	s.NewConstant = []web.Field{
 		control("when", "When it becomes", ValueOptions("Choose…", s.when())),
 		control("field", "Also set", FieldOptions(s.Draft.LocalFields, "Choose…", names)),
@@ -146,7 +147,7 @@ func (s *side) newConstant(submitted *web.Form) *adminv1.DraftEdit {
 }
 
 // readActions adds the edits of the side's buttons.
-func (s *side) readActions(edits Edits, submitted *web.Form) {
+func (s *side) readActions(edits fieldtable.Edits, submitted *web.Form) {
 	if submitted.Has("action", "suggestion="+s.System) {
 		edits.Add(s.Cell, adminv1.DraftEdit_KIND_ACCEPT_SUGGESTION, "", "")
 	}
@@ -161,7 +162,7 @@ func (s *side) readActions(edits Edits, submitted *web.Form) {
 }
 
 // LocalLabel returns the label of one of the system's fields.
-func (s *side) LocalLabel(name string) string { return Label(s.Draft.LocalFields, name) }
+func (s *side) LocalLabel(name string) string { return fieldtable.Label(s.Draft.LocalFields, name) }
 
 // OtherSettings describes the rule's settings that have no control.
 func (s *side) OtherSettings() (all []string) {

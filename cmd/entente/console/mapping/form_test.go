@@ -7,9 +7,10 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
-	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -21,9 +22,7 @@ type formAgent struct {
 	webtest.Systems
 	info *adminv1.PactInfo
 
-	edits     []*adminv1.DraftEdit
-	proposed  []*adminv1.ProposePactRequest
-	withdrawn []string
+	edits []*adminv1.DraftEdit
 }
 
 func serveForms(t *testing.T) (*webtest.Client, *formAgent) {
@@ -70,17 +69,13 @@ func (f *formAgent) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest
 	return f.Systems.EditDraft(ctx, req)
 }
 
-func (f *formAgent) ProposePact(_ context.Context, req *adminv1.ProposePactRequest) (*adminv1.ProposePactResponse, error) {
-	v := &adminv1.PactVersion{Number: 2, Hash: req.Reason, Document: req.Document, Members: f.info.Active.Members, Proposer: "acme"}
-	if !req.DryRun {
-		f.proposed, f.info.Proposals = append(f.proposed, req), append(f.info.Proposals, v)
-	}
-	return &adminv1.ProposePactResponse{Proposal: v, Pact: f.info}, nil
+func (*formAgent) Propose(context.Context, *adminv1.ProposeRequest) (*adminv1.ProposeResponse, error) {
+	return nil, bindingfile.ErrStale()
 }
 
-func (f *formAgent) RejectProposal(_ context.Context, req *adminv1.RejectProposalRequest) (*adminv1.RejectProposalResponse, error) {
-	f.withdrawn = append(f.withdrawn, req.Hash)
-	return &adminv1.RejectProposalResponse{}, nil
+func (f *formAgent) Apply(_ context.Context, req *adminv1.ApplyRequest) (*adminv1.ApplyResponse, error) {
+	f.Saved = append(f.Saved, req.Change)
+	return &adminv1.ApplyResponse{Proposal: &adminv1.Proposal{WaitingFor: []string{"globex"}}}, nil
 }
 
 func TestFormPages(t *testing.T) {
@@ -122,39 +117,33 @@ func TestOnlyChangedFormControlsAreEdits(t *testing.T) {
 	check("true", "key/desk/send_internal", "true")
 	f.Drafts[0].Rules[3].Keys = map[string]string{"send_internal": "true"}
 	check("")
-	c.Post("/syncs/tickets/fields/edit?field=comments", "hash/desk", "older", "save", "true").Want("was changed while you were editing it")
+	c.Post("/syncs/tickets/fields/edit?field=comments", "hash/desk", "older", "save", "true").Want("was changed in the meantime")
 }
 
-func TestFurtherFieldsJoinTheOwnProposal(t *testing.T) {
+func TestFormsSendFieldEdits(t *testing.T) {
 	c, f := serveForms(t)
 	const path = "/syncs/tickets/fields/new?back=%2Fsyncs%2Ftickets%2Ffields%3Fsetup%3D1"
 	c.Post(path, "field.0", "prio", "save", "true").Want("Choose a field")
-	if to := c.Post(path, "field.0", "order", "save", "true").Header.Get("Location"); to != "/syncs/tickets/fields?setup=1" || len(f.proposed) != 1 {
-		t.Fatalf("got %d proposals, and a redirect to %q", len(f.proposed), to)
+	if to := c.Post(path, "field.0", "order", "save", "true").Header.Get("Location"); to != "/syncs/tickets/fields?setup=1" || len(f.Saved) != 1 {
+		t.Fatalf("got %d proposals, and a redirect to %q", len(f.Saved), to)
 	}
 	c.Post("/syncs/tickets/fields/option?field=comments", "system", "desk", "key", "as_author").Follow().Want("Proposed the change to globex")
-	terms, err := pact.Decode(f.proposed[1].Document)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, kept := terms.Field("order"); !kept || string(f.Saved[1].BaseTerms) != string(f.proposed[0].Document) || len(f.withdrawn) != 1 {
-		t.Errorf("the second proposal does not replace the first: has the field %t, withdrawn %v", kept, f.withdrawn)
+	if added, option := f.Saved[0].Fields[0], f.Saved[1].Fields[0]; added.Choices[0].Value != "order" || option.Field != "comments" || option.Key != "as_author" {
+		t.Errorf("applied %v", f.Saved)
 	}
 	f.info.Proposals = []*adminv1.PactVersion{{Proposer: "globex"}}
-	if c.Post(path, "field.0", "order", "save", "true").Want("waiting for an answer"); len(f.proposed) != 2 {
-		t.Error("proposed a version that competes with the partner's")
-	}
+	c.Get(path).Want("waiting for an answer").WantNot(`id="save"`)
 }
 
 func TestExplainUnfit(t *testing.T) {
-	column := &Column{Draft: &adminv1.EditDraftResponse{LocalFields: []*adminv1.LocalField{{Name: "cost", Label: "cost", Kind: "text"}}}}
+	column := &fieldtable.Column{Draft: &adminv1.EditDraftResponse{LocalFields: []*adminv1.LocalField{{Name: "cost", Label: "cost", Kind: "text"}}}}
 	for rule, want := range map[*adminv1.FieldRule]string{
 		{Field: "cost", Type: "decimal"}:                                  "its type is text, and the pact needs decimal",
 		{Field: "due", Type: "date"}:                                      "None of your fields fits",
 		{Field: "notes", Type: "comments", Collection: true}:              "has no comments",
 		{Field: "cost", Type: "text", CompatibleFields: []string{"cost"}}: "",
 	} {
-		if got := explainUnfit(Cell{Column: column, Rule: rule}); !strings.Contains(got, want) || want == "" && got != "" {
+		if got := explainUnfit(fieldtable.Cell{Column: column, Rule: rule}); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%v: got %q, want %q", rule, got, want)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -28,7 +29,7 @@ type pages struct {
 func newPages(site *web.Site, api *admin.API) *pages {
 	return &pages{api: api, views: site.Parse(files, template.FuncMap{
 		"path": pathOf, "diff": diffLines, "recordNumber": recordNumber,
-		"words": Words, "actionText": admin.PlanActionText, "notificationText": admin.NotificationText,
+		"words": fieldtable.Words, "actionText": admin.PlanActionText, "notificationText": admin.NotificationText,
 	})}
 }
 
@@ -38,9 +39,8 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("GET /mappings/{system}", p.edit)
 	site.HandleQuery("POST /mappings/{system}", p.edit)
 	site.Handle("POST /mappings/{system}/save", p.save)
-	site.Handle("POST /mappings/{system}/review", func(r *http.Request) (web.Response, error) {
-		return p.review(r, r.PathValue("system"), web.ReadForm(r))
-	})
+	site.Handle("POST /mappings/{system}/review", p.continueReview)
+	site.Handle("POST /mappings/{system}/rollback", p.rollBack)
 	site.Handle("GET /mappings/{system}/history", p.history)
 	// A browser may ask for the address of a form's result again, such as after signing in.
 	site.Handle("GET /mappings/{system}/{step}", func(r *http.Request) (web.Response, error) {

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -26,9 +27,7 @@ type fake struct {
 	plan     *adminv1.Scan
 	planErr  error
 
-	edits   []*adminv1.DraftEdit
-	saved   []*adminv1.SaveDraftRequest
-	started []*adminv1.StartPlanRequest
+	edits []*adminv1.DraftEdit
 }
 
 func serve(t *testing.T) (*webtest.Client, *fake) {
@@ -106,16 +105,18 @@ func (*fake) PreviewDraft(_ context.Context, req *adminv1.PreviewDraftRequest) (
 	}}, nil
 }
 
-func (f *fake) SaveDraft(_ context.Context, req *adminv1.SaveDraftRequest) (*adminv1.SaveDraftResponse, error) {
-	f.saved = append(f.saved, req)
-	return &adminv1.SaveDraftResponse{}, nil
-}
-
-func (f *fake) StartPlan(_ context.Context, req *adminv1.StartPlanRequest) (*adminv1.StartPlanResponse, error) {
-	if f.started = append(f.started, req); f.planErr != nil {
-		return nil, f.planErr
+func (f *fake) Propose(_ context.Context, req *adminv1.ProposeRequest) (*adminv1.ProposeResponse, error) {
+	p := &adminv1.Proposal{Revision: "r"}
+	for _, e := range req.Change.Bindings {
+		if e.FileHash == "older" {
+			return nil, bindingfile.ErrStale()
+		}
+		p.Bindings = append(p.Bindings, &adminv1.Proposal_Text{Name: e.System, Before: "old\n", After: e.GetSource()})
+		if f.mappings[0].NeedsPlan {
+			p.Plans = append(p.Plans, f.plan)
+		}
 	}
-	return &adminv1.StartPlanResponse{Plan: f.plan}, nil
+	return &adminv1.ProposeResponse{Proposal: p}, f.planErr
 }
 
 func (f *fake) ListScans(context.Context, *adminv1.ListScansRequest) (*adminv1.ListScansResponse, error) {
@@ -191,29 +192,33 @@ func TestOnlyChangedControlsAreEdits(t *testing.T) {
 
 func TestReview(t *testing.T) {
 	c, f := serve(t)
-	post := func(pairs ...string) *webtest.Result {
-		return c.Post("/mappings/desk/review", append(pairs, "source", "my draft\n", "hash", "h")...)
+	post := func(confirmed string, pairs ...string) *webtest.Result {
+		change := `{"bindings": [{"system": "desk", "source": "my draft\n"}], "revision": "r", "confirmed": "` + confirmed + `"}`
+		return c.Post("/mappings/desk/review", append(pairs, "change", change, "plan", "p", "step", "status")...)
 	}
-	post("hash", "older").Want("changed elsewhere", "my draft")
-	if post("step", "apply").Status != http.StatusBadRequest || c.Viewer().Post("/mappings/desk/review").Status != http.StatusForbidden || len(f.started) > 0 {
-		t.Fatalf("started %v without a current file, a review or an administrator", f.started)
+	c.Post("/mappings/desk/save", "source", "my draft\n", "hash", "older").Want("changed elsewhere", "my draft")
+	if c.Post("/mappings/desk/review", "step", "apply").Status != http.StatusBadRequest || c.Viewer().Post("/mappings/desk/review").Status != http.StatusForbidden {
+		t.Fatal("continued without a review or an administrator")
 	}
-	post().Want("Added: + my draft", "1 of 2 records", "as Not set Very high", "All records Tags include “", "” or ")
-	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_STALE, Hash: "impact", Paused: true, Outcome: &adminv1.PlanOutcome{Effects: []*adminv1.PlanEffect{{
+	c.Post("/mappings/desk/save", "source", "my draft\n", "hash", "h").Want("Added: + my draft", "1 of 2 records", "as Not set Very high", "All records Tags include “", "” or ")
+	c.Post("/mappings/desk/rollback", "version", "1").Want("Added: + first", "back to version 1")
+	post("", "step", "apply", "impact", "seen").Want("Checking that the effect is still the same")
+
+	done := &adminv1.Scan{State: adminv1.Scan_STATE_DONE, Hash: "impact", Paused: true, Outcome: &adminv1.PlanOutcome{Effects: []*adminv1.PlanEffect{{
 		Action: &adminv1.PlanAction{Kind: "edited"}, Count: 1200,
 		Examples: []*adminv1.PlanExample{{Key: hostile, From: &adminv1.FieldValue{}, To: &adminv1.FieldValue{Text: hostile}}},
 	}}}}
-	post("step", "apply", "impact", "seen").Want("Nothing was applied", "Sent to the other sites", "1,200", `value="impact"`)
-	want := &adminv1.StartPlanRequest{System: "desk", Source: "my draft\n", FileHash: "h", Apply: true, Hash: "seen"}
-	if !proto.Equal(f.started[1], want) {
-		t.Errorf("got %v, want %v", f.started[1], want)
-	}
 	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_FAILED, ErrorMessage: hostile}
-	post("step", "status", "plan", "p1").Want("Nothing was changed", "my draft")
-	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_APPLIED, Version: 3}
-	post("step", "status", "plan", "p1").Follow().Want("Version 3 is active")
+	post("impact").Want("Nothing was changed", "my draft")
+	f.plan = done
+	if post("seen").Want("Nothing was applied", "Sent to the other sites", "1,200", `value="impact"`); len(f.Saved) > 0 {
+		t.Fatalf("applied %v without a confirmation of its effect", f.Saved)
+	}
+	if post("impact").Follow().Want("Saved the change"); len(f.Saved) != 1 || f.Saved[0].Revision != "r" {
+		t.Errorf("applied %v", f.Saved)
+	}
 	f.planErr = adminrpc.Errorf(adminrpc.Refused, "plan.running", "busy")
-	c.Post("/mappings/desk/review", "version", "1").Want("Added: + first", "Stop the other check")
+	c.Post("/mappings/desk/rollback", "version", "1").Want("Stop the other check")
 }
 
 func TestSavingReturnsToTheWizard(t *testing.T) {
@@ -226,55 +231,28 @@ func TestSavingReturnsToTheWizard(t *testing.T) {
 			t.Errorf("saving leads to %q", got)
 		}
 	}
-	if len(f.saved) != 1 {
-		t.Errorf("saved %v, want only the changed draft", f.saved)
+	if got := f.Saved[0].Bindings[0]; got.GetSource() != "new\n" || got.FileHash != "h" {
+		t.Errorf("saved %v", got)
 	}
 }
 
 // The form of a field may change two systems. Only a change that alters records waits for the user.
 func TestReviewOfSeveralSystems(t *testing.T) {
 	c, f := serve(t)
-	f.mappings = append(f.mappings, &adminv1.Mapping{System: "jira", Connection: "jira", Pact: "tickets", NeedsPlan: true})
-	poll := func(pairs ...string) *webtest.Result {
-		return c.Post("/mappings/desk/review", append(pairs, "step", "status", "plan", "p1", "source", "my draft\n", "hash", "h", "done", "/syncs/tickets")...)
+	post := func(step string) *webtest.Result {
+		return c.Post("/mappings/desk/review", "step", step, "plan", "p1", "plan", "p2", "change", `{"bindings": [{"system": "desk"}, {"system": "jira"}]}`, "done", "/mappings/desk")
 	}
-	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_DONE, Hash: "impact", Outcome: &adminv1.PlanOutcome{Effects: []*adminv1.PlanEffect{{Action: &adminv1.PlanAction{Kind: "edited"}}}}}
-	if poll().Want("Apply changes"); len(f.started) > 0 {
-		t.Fatalf("applied a change that alters records: %v", f.started)
+	for _, outcome := range []*adminv1.PlanOutcome{{Effects: []*adminv1.PlanEffect{{Action: &adminv1.PlanAction{Kind: "edited"}}}}, {Busy: 1}} {
+		f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_DONE, Hash: "impact", Outcome: outcome}
+		post("status").Want("Apply changes")
 	}
-	f.plan.Outcome.Effects = nil
-	if poll(); len(f.started) != 1 || !f.started[0].Apply || f.started[0].Hash != "impact" {
-		t.Fatalf("started %v, want the change without an effect to be applied", f.started)
+	if post("leave").Follow().Want("The change was not made.", "notice warn"); len(f.Saved) > 0 {
+		t.Fatalf("applied a change that may alter records: %v", f.Saved)
 	}
-	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_APPLIED}
-	poll("then.system", "jira", "then.source", "other\n", "then.hash", "h").Want("Effect on the records of jira", "/mappings/jira/review")
-	if next := f.started[1]; next.System != "jira" || next.Source != "other\n" || next.Apply {
-		t.Errorf("the next plan is %v", next)
+	f.plan.Outcome.Busy = 0
+	if post("status").Follow().Want("Saved the change"); len(f.Saved) != 1 || len(f.Saved[0].Bindings) != 2 {
+		t.Errorf("applied %v, want one change of both systems", f.Saved)
 	}
-	poll().Follow().Want("Saved the change")
-}
-
-// Systems are changed one after the other, so each step must say which of them still have their old rules.
-func TestReviewNamesUnchangedSystems(t *testing.T) {
-	c, f := serve(t)
-	f.mappings[0].Scope = nil // it would be part of the title
-	f.mappings = append(f.mappings, &adminv1.Mapping{System: "jira", Connection: "jira", Pact: "tickets", NeedsPlan: true})
-	post := func(system string, pairs ...string) *webtest.Result {
-		return c.Post("/mappings/"+system+"/review", append(pairs, "source", "my draft\n", "hash", "h", "done", "/mappings/desk")...)
-	}
-	first := func(pairs ...string) *webtest.Result {
-		return post("desk", append(pairs, "then.system", "jira", "then.source", "other\n", "then.hash", "h")...)
-	}
-	first().Want("not yet in effect in desk and jira")
-	first("step", "leave").Follow().Want("The change was not made in desk and jira.")
-	first("hash", "older").Follow().Want("The change was not made in desk and jira:", "changed while you were editing it")
-	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_APPLIED}
-	first("step", "status", "plan", "p1").Want("is saved in desk, but is not yet in effect in jira", `name="saved" value="desk"`)
-
-	// A record that is being written, as after the first system's change, makes the second wait for the user.
-	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_DONE, Outcome: &adminv1.PlanOutcome{Busy: 1}}
-	post("jira", "step", "status", "plan", "p1", "saved", "desk").Want("is saved in desk, but is not yet in effect in jira", "Apply changes").WantNot("notice ok")
-	post("jira", "step", "leave", "saved", "desk").Follow().Want("The change is saved in desk, but was not made in jira.", "notice warn")
 }
 
 func TestPreviewCallsOnlySharedRecordsShared(t *testing.T) {

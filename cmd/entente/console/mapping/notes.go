@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -39,7 +40,7 @@ func (e *editor) NoteForms() (forms []noteForm) {
 			Text: new(e.newControl(prefix+"text", title+"text", n.Text)),
 		}
 		form.Text.OnChange, form.Text.Code = true, strings.Contains(n.Text, "\n")
-		if f := Find(fields, n.Field); f.Kind == "enum" {
+		if f := fieldtable.Find(fields, n.Field); f.Kind == "enum" {
 			options := web.Options("=changes")
 			for _, o := range f.Options {
 				options = append(options, web.Option{Value: o.Value, Label: "becomes " + o.Label})

@@ -1,195 +1,180 @@
 package mapping
 
 import (
-	"context"
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
+
+	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// review is the page with the impact of a draft or of a rollback.
+// review is the page with the effect of a change on the records. It stores nothing: its form carries the change, and
+// the IDs of its plans.
 type review struct {
-	System, Title string
-	// Draft is nil for a rollback to Version.
-	Draft   *editor
-	Version uint32
-	// Done is the page to return to if the review did not begin in the editor. Then has the drafts of further systems.
-	Done string
-	Then []Draft
-	// Saved has the titles of the systems that have the change already. Unfinished warns that others lack it.
-	Saved      []string
-	Unfinished string
-	// Comparisons is empty in the answer to a poll, which needs only the plan.
-	Comparisons   []*comparison
-	before, after string
-	Reason        string
-	Applying      bool
+	Change *adminv1.SyncChange
+	// Done is the page to return to if the review did not begin in the editor, whose tab is Tab.
+	Done, Tab string
+	// Version is the number of the version to roll back to, or "".
+	Version string
 
-	Plan *adminv1.Scan
-	// State is the plan's, such as "running". It is "" if there is no plan.
-	State   string
-	Problem string
+	// Comparisons is empty in the answer to a poll, which needs only the plans.
+	Comparisons []*comparison
+	Plans       []*adminv1.Scan
+	Titles      map[string]string // by system
+	Problem     string
 	// Busy means that another plan is running.
 	Busy bool
 }
 
-// review starts a plan, shows its progress, or applies it, as the field "step" selects.
-func (p *pages) review(r *http.Request, system string, form *web.Form) (web.Response, error) {
-	ctx, step := r.Context(), form.Get("step")
-	v := &review{System: system, Reason: form.Get("reason"), Applying: step == "apply" || step == "status" && form.Get("applying") != ""}
-	if v.Then, v.Saved = readDrafts(form), form.Values["saved"]; web.IsLocalPath(form.Get("done")) {
+// First returns the edit of the system under whose address the review is.
+func (v *review) First() *adminv1.BindingEdit { return v.Change.Bindings[0] }
+
+// Encoded returns the change for the form.
+func (v *review) Encoded() (string, error) {
+	encoded, err := protojson.Marshal(v.Change)
+	return string(encoded), err
+}
+
+// State returns "running" or "done", or "" if a plan has no result.
+func (v *review) State() string {
+	state := ""
+	for _, plan := range v.Plans {
+		switch plan.State {
+		case adminv1.Scan_STATE_RUNNING:
+			state = "running"
+		case adminv1.Scan_STATE_DONE:
+			state = cmp.Or(state, "done")
+		default:
+			return ""
+		}
+	}
+	return state
+}
+
+// Impact returns what the user confirms.
+func (v *review) Impact() string { return display.PlanHashes(v.Plans) }
+
+func plansOf(form *web.Form) (plans []*adminv1.Scan) {
+	for _, id := range form.Values["plan"] {
+		plans = append(plans, &adminv1.Scan{Id: id})
+	}
+	return plans
+}
+
+// startReview proposes a change, and applies it at once if it needs no plan.
+func (p *pages) startReview(r *http.Request, v *review) (web.Response, error) {
+	v.Change.Plan = true
+	proposal, err := p.api.ProposeChange(r.Context(), v.Change)
+	if v.Busy = adminrpc.CodeOf(err) == "plan.running"; v.Busy {
+		v.Problem = "Another change of this system is being checked, and only one can be at a time."
+		return p.showReview(r, v), nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if v.Change.Revision, v.Plans = proposal.Revision, proposal.Plans; len(v.Plans) == 0 {
+		return p.apply(r, v)
+	}
+	for _, b := range proposal.Bindings {
+		h, err := p.loadHistory(r, b.Name, "")
+		if err != nil {
+			return nil, err
+		}
+		if b.Before == b.After { // the change is in the file already
+			b.Before = h.Active.GetSource()
+		}
+		c, err := p.compare(r.Context(), b.Name, b.Before, b.After)
+		if err != nil {
+			return nil, err
+		}
+		c.Title, v.Comparisons = p.locate(r.Context(), b.Name).Title, append(v.Comparisons, c)
+	}
+	return p.showReview(r, v), nil
+}
+
+func (p *pages) apply(r *http.Request, v *review) (web.Response, error) {
+	v.Change.Confirmed = v.Impact()
+	if _, err := p.api.ApplyChange(r.Context(), v.Change); err != nil {
+		return nil, err
+	}
+	return web.Redirect(cmp.Or(v.Done, pathOf(v.First().System)), "Saved the change."), nil
+}
+
+// continueReview does what the field "step" selects.
+func (p *pages) continueReview(r *http.Request) (web.Response, error) {
+	ctx, form := r.Context(), web.ReadForm(r)
+	v := &review{Change: &adminv1.SyncChange{}, Tab: form.Get("tab"), Version: form.Get("version"), Plans: plansOf(form)}
+	if protojson.Unmarshal([]byte(form.Get("change")), v.Change) != nil || len(v.Change.Bindings) == 0 {
+		return nil, adminrpc.Invalidf("review the change before you apply it")
+	}
+	if web.IsLocalPath(form.Get("done")) {
 		v.Done = form.Get("done")
 	}
-	if step == "leave" {
-		_, _ = p.api.SetScanState(ctx, &adminv1.SetScanStateRequest{State: adminv1.Scan_STATE_CANCELED, Id: form.Get("plan")}) // a plan that is gone needs no canceling
-		return web.RedirectWith(v.Done, web.ToneWarn, p.progress(ctx, v, "was not made")+"."), nil
-	}
-	if step == "status" { // before the draft is loaded, because applying it changes the file
-		var err error
-		if v.Plan, err = p.api.Scan(ctx, form.Get("plan")); err != nil {
-			v.Problem = "The agent is unreachable or has checked another change since, so the result is unknown. Look at the history, or check again."
-		}
-		switch applied := v.Plan.GetState() == adminv1.Scan_STATE_APPLIED; {
-		case applied && len(v.Then) > 0:
-			return p.reviewDrafts(r, v.Then, append(v.Saved, p.locate(ctx, system).Title), v.Done, v.Reason)
-		case applied && v.Done != "":
-			return web.Redirect(v.Done, "Saved the change."), nil
-		case applied:
-			return web.Redirect(pathOf(system), fmt.Sprintf("Version %d is active. All records are now being compared with it.", v.Plan.Version)), nil
-		case v.Done != "" && changesNothing(v.Plan):
-			step, v.Applying = "apply", true
-			form.Values.Set("impact", v.Plan.Hash)
+	next := p.startReview
+	switch form.Get("step") {
+	case "leave":
+		p.api.CancelScans(ctx, v.Plans...)
+		return web.RedirectWith(cmp.Or(v.Done, pathOf(v.First().System)), web.ToneWarn, "The change was not made."), nil
+	case "status":
+		next = p.pollReview
+	case "apply": // the plans run again, because the records may have changed
+		v.Change.Confirmed, v.Change.Reason = form.Get("impact"), form.Get("reason")
+	case "cancel":
+		for _, e := range v.Change.Bindings { // not each has a running plan
+			_, _ = p.api.SetScanState(ctx, &adminv1.SetScanStateRequest{Name: e.System, Kind: adminv1.Scan_KIND_PLAN, State: adminv1.Scan_STATE_CANCELED})
 		}
 	}
-	req, err := p.candidate(r, v, form)
+	response, err := next(r, v)
 	if err != nil {
-		return nil, err
+		p.api.CancelScans(ctx, v.Plans...)
+		v.Plans, v.Problem = nil, web.ErrorText(err)
+		return p.showReview(r, v), nil
 	}
-	if step != "status" {
-		if v.Draft != nil && v.Draft.check() != nil {
-			return p.refuse(r, v, v.Draft.check()), nil
-		}
-		if v.Draft != nil && !v.Draft.Changed() {
-			return p.refuse(r, v, errors.New("there are no changes to review")), nil
-		}
-		if req.Apply, req.Reason = v.Applying, v.Reason; req.Apply {
-			if req.Hash = form.Get("impact"); req.Hash == "" { // the agent would apply it unconditionally
-				return nil, adminrpc.Invalidf("review the change before you apply it")
-			}
-		}
-		p.startPlan(r, v, req, step == "cancel")
-	}
-	return p.showReview(r, v)
+	return response, nil
 }
 
-// changesNothing reports whether a finished plan has seen every record, and leaves all as they are.
-func changesNothing(plan *adminv1.Scan) bool {
-	outcome := plan.GetOutcome()
-	return plan.GetState() == adminv1.Scan_STATE_DONE && len(plan.Problems)+len(outcome.GetEffects())+len(outcome.GetWarnings()) == 0 &&
-		outcome.GetBusy() == 0 && outcome.GetCounts().GetFailed() == 0
-}
-
-// progress says which systems have the change, and says missing about the reviewed system and those after it.
-func (p *pages) progress(ctx context.Context, v *review, missing string) string {
-	titles := []string{p.locate(ctx, v.System).Title}
-	for _, d := range v.Then {
-		titles = append(titles, p.locate(ctx, d.Mapping.System).Title)
-	}
-	text := "The change "
-	if len(v.Saved) > 0 {
-		text += "is saved in " + strings.Join(v.Saved, " and ") + ", but "
-	}
-	return text + missing + " in " + strings.Join(titles, " and ")
-}
-
-// refuse shows why a draft cannot be reviewed.
-func (p *pages) refuse(r *http.Request, v *review, problem error) web.Response {
-	if v.Done != "" {
-		return web.RedirectError(v.Done, fmt.Errorf("%s: %w", p.progress(r.Context(), v, "was not made"), problem))
-	}
-	return p.show(r, v.Draft, problem)
-}
-
-// startPlan starts a plan, or with cancel stops the one that is in its way.
-func (p *pages) startPlan(r *http.Request, v *review, req *adminv1.StartPlanRequest, cancel bool) {
-	var err error
-	if cancel {
-		_, err = p.api.SetScanState(r.Context(), &adminv1.SetScanStateRequest{Name: v.System, Kind: adminv1.Scan_KIND_PLAN, State: adminv1.Scan_STATE_CANCELED})
-	} else {
-		var resp *adminv1.StartPlanResponse
-		resp, err = p.api.StartPlan(r.Context(), req)
-		v.Plan = resp.GetPlan()
-	}
-	if v.Busy = adminrpc.CodeOf(err) == "plan.running"; v.Busy {
-		v.Problem = "Another change of this system is being checked, and the agent checks one at a time."
-	} else if err != nil {
-		v.Problem = web.ErrorText(err)
-	}
-}
-
-func (p *pages) showReview(r *http.Request, v *review) (web.Response, error) {
-	ctx := r.Context()
-	if v.Title = p.locate(ctx, v.System).Title; v.Plan != nil {
-		v.State = strings.ToLower(strings.TrimPrefix(v.Plan.State.String(), "STATE_"))
-	}
-	if v.State == "failed" {
-		v.Problem = "Nothing was changed. " + v.Plan.ErrorMessage
-	}
-	if len(v.Saved)+len(v.Then) > 0 {
-		v.Unfinished = p.progress(ctx, v, "is not yet in effect") + ". Each system is checked and applied separately, so you may have to confirm each. " +
-			"If you leave this page earlier, the rest of the change is lost."
-	}
-	page := p.views.Page("review.html", "Review the change", v)
-	if r.Header.Get("HX-Request") != "" {
-		return page, nil
-	}
-	first, err := p.compare(ctx, v.System, v.before, v.after)
-	if err != nil {
-		return nil, err
-	}
-	first.Title, v.Comparisons = v.Title, []*comparison{first}
-	for _, d := range v.Then {
-		file, err := p.api.EditDraft(ctx, &adminv1.EditDraftRequest{System: d.Mapping.System})
+// pollReview applies the change once its plans have the confirmed effect. A form of a field needs no confirmation
+// unless records change.
+func (p *pages) pollReview(r *http.Request, v *review) (web.Response, error) {
+	for i := range v.Plans {
+		plan, err := p.api.Scan(r.Context(), v.Plans[i].Id)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("nothing was changed, because the result of the check is unknown: %w", err)
 		}
-		next, err := p.compare(ctx, d.Mapping.System, file.FileSource, d.Source)
-		if err != nil {
-			return nil, err
+		if v.Plans[i] = plan; plan.State == adminv1.Scan_STATE_FAILED {
+			return nil, errors.New("nothing was changed: " + plan.ErrorMessage)
 		}
-		next.Title, v.Comparisons = p.locate(ctx, d.Mapping.System).Title, append(v.Comparisons, next)
 	}
-	return page, nil
+	if v.State() == "done" && (v.Change.Confirmed == v.Impact() || v.Done != "" && !slices.ContainsFunc(v.Plans, display.NeedsConfirmation)) {
+		return p.apply(r, v)
+	}
+	return p.showReview(r, v), nil
 }
 
-// candidate reads the draft or the version to review into v, and returns the request for its plan.
-func (p *pages) candidate(r *http.Request, v *review, form *web.Form) (_ *adminv1.StartPlanRequest, err error) {
-	if !form.Values.Has("version") {
-		if v.Draft, err = p.load(r, v.System, form); err != nil {
-			return nil, err
-		}
-		v.before, v.after = v.Draft.FileSource, v.Draft.Source
-		if !v.Draft.FileDiffers {
-			return &adminv1.StartPlanRequest{System: v.System, Source: v.after, FileHash: v.Draft.Hash}, nil
-		}
+func (p *pages) showReview(r *http.Request, v *review) web.Response {
+	v.Titles = map[string]string{}
+	for _, e := range v.Change.Bindings {
+		v.Titles[e.System] = p.locate(r.Context(), e.System).Title
 	}
-	h, err := p.loadHistory(r, v.System, form.Get("version"))
+	return p.views.Page("review.html", "Review the change", v)
+}
+
+// rollBack begins the review of an earlier version.
+func (p *pages) rollBack(r *http.Request) (web.Response, error) {
+	h, err := p.loadHistory(r, r.PathValue("system"), r.PostFormValue("version"))
 	if err != nil {
 		return nil, err
 	}
-	v.before = h.Active.GetSource()
-	if v.Draft != nil {
-		return &adminv1.StartPlanRequest{System: v.System, Source: v.after, FileHash: v.Draft.Hash}, nil
-	}
-	v.Version, v.after = h.Selected.GetNumber(), h.Selected.GetSource()
-	return &adminv1.StartPlanRequest{System: v.System, Version: v.Version}, nil
+	change := &adminv1.SyncChange{Bindings: []*adminv1.BindingEdit{{System: h.System, Source: new(h.Selected.GetSource())}}}
+	return p.startReview(r, &review{Change: change, Version: r.PostFormValue("version")})
 }
 
 // history is the page with the versions of a binding.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -58,12 +59,12 @@ func KeyLabel(key string) string {
 		"send_internal": "Also send internal entries", "skip_tag": "Do not send comments that begin with", "receive_as": "Add received entries as",
 		"as_author": "Write comments as their authors", "live_mentions": "Keep mentions live", "create_missing": "Create missing items",
 		"numbered": "Put the number in front",
-	}[key], Words(key))
+	}[key], fieldtable.Words(key))
 }
 
 // settings lists the draft's settings as users read them.
 func (e *editor) settings() []setting {
-	words := Words
+	words := fieldtable.Words
 	all := []setting{{"Records to share", "Condition", e.MatchConditions().text()}, {"Records to receive", "Condition", e.AcceptConditions().text()}}
 	for _, key := range slices.Sorted(maps.Keys(e.Switches)) {
 		all = append(all, setting{"Options", switchTexts[key][0], map[bool]string{true: "On", false: "Off"}[e.Switches[key]]})

@@ -7,21 +7,17 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // Sync is a sync with the terms of its pact.
 type Sync struct {
 	*display.Sync
-	Site crdt.Site
-	// Terms are the active version, or else the one that is offered. They are nil if there is neither.
-	Terms *pact.Pact
-	// Proposals has those for the next version that are not rejected.
-	Proposals []*adminv1.PactVersion
+	*fieldtable.Agreement
 
 	api *admin.API
 }
@@ -36,31 +32,8 @@ func OpenSync(ctx context.Context, api *admin.API, name string) (*Sync, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, info := &Sync{Sync: found, Site: crdt.Site(resp.Self.GetSite()), api: api}, resp.Pact
-	var document []byte
-	switch {
-	case info.Active != nil:
-		document = info.Active.Document
-		s.Proposals = slices.DeleteFunc(slices.Clone(info.Proposals), func(v *adminv1.PactVersion) bool { return v.Rejection != nil })
-	case len(info.Proposals) > 0:
-		document = info.Proposals[0].Document
-	case len(info.Invitations) > 0:
-		document = info.Invitations[0].Document
-	default:
-		return s, nil
-	}
-	s.Terms, err = display.DecodePact(document)
-	return s, err
-}
-
-// OwnProposal returns the open proposal that further changes of this site extend, or nil.
-func (s *Sync) OwnProposal() *adminv1.PactVersion {
-	for _, v := range s.Proposals {
-		if v.Proposer == string(s.Site) && slices.Equal(v.Members, s.Pact.Active.GetMembers()) {
-			return v
-		}
-	}
-	return nil
+	agreement, err := fieldtable.NewAgreement(resp)
+	return &Sync{Sync: found, Agreement: agreement, api: api}, err
 }
 
 // RecordTypes returns the names of the pact's record types.
@@ -82,13 +55,13 @@ type Query struct {
 	Version *adminv1.PactVersion
 	// Sources and Edits make the columns drafts. They are keyed by system.
 	Sources map[string]string
-	Edits   Edits
+	Edits   fieldtable.Edits
 	// LastKnown is as adminv1.EditDraftRequest.LastKnownFields.
 	LastKnown bool
 }
 
 // Table loads the table of one record type.
-func (s *Sync) Table(ctx context.Context, q Query) (*Table, error) {
+func (s *Sync) Table(ctx context.Context, q Query) (*fieldtable.Table, error) {
 	terms := s.Terms
 	if q.Version != nil {
 		var err error
@@ -106,7 +79,7 @@ func (s *Sync) Table(ctx context.Context, q Query) (*Table, error) {
 	if !ok {
 		return nil, web.NotFoundf("the sync %s has no such record type", s.Name)
 	}
-	t := &Table{Sync: s, Terms: view}
+	t := &fieldtable.Table{Sync: s.Agreement, Terms: view}
 	group, ctx := errgroup.WithContext(ctx)
 	for _, side := range s.Sides {
 		// The systems of a binding's routes come after its own, and have the same rules.
@@ -114,7 +87,7 @@ func (s *Sync) Table(ctx context.Context, q Query) (*Table, error) {
 		if i < 0 {
 			continue
 		}
-		c := &Column{Title: side.Title, System: side.Mappings[i].System}
+		c := &fieldtable.Column{Title: side.Title, System: side.Mappings[i].System}
 		req := &adminv1.EditDraftRequest{System: c.System, Edits: q.Edits[c.System], Terms: q.Version.GetDocument(), LastKnownFields: q.LastKnown}
 		if source, ok := q.Sources[c.System]; ok {
 			req.Source = &source
@@ -127,9 +100,27 @@ func (s *Sync) Table(ctx context.Context, q Query) (*Table, error) {
 	}
 	switch {
 	case len(s.Partners) > 0:
-		t.Columns = append(t.Columns, &Column{Title: "Agreed with " + display.Join(s.Partners)})
+		t.Columns = append(t.Columns, &fieldtable.Column{Title: "Agreed with " + display.Join(s.Partners)})
 	case len(t.Columns) < 2:
-		t.Columns = append(t.Columns, &Column{Title: "Shared as"})
+		t.Columns = append(t.Columns, &fieldtable.Column{Title: "Shared as"})
 	}
 	return t, group.Wait()
+}
+
+// ProposedRows returns a row for each field that the site's own proposal adds to a table.
+func (s *Sync) ProposedRows(ctx context.Context, t *fieldtable.Table) (rows []fieldtable.Row) {
+	if s.OwnProposal() == nil {
+		return nil
+	}
+	next, err := s.Table(ctx, Query{Record: string(t.Terms.Record), Version: s.OwnProposal(), LastKnown: true})
+	if err != nil { // the proposal removes the record type
+		return nil
+	}
+	for _, row := range next.Rows() {
+		if _, exists := t.Terms.Field(row.Field.Name); !exists {
+			row.Waiting = true
+			rows = append(rows, row)
+		}
+	}
+	return rows
 }

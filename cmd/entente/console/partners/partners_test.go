@@ -30,6 +30,7 @@ var (
 
 // fakeAgent is the agent of acme, with at most one pact. It records the requests that make changes.
 type fakeAgent struct {
+	accepted *adminv1.PactVersion // the next GetPact reports it as active
 	adminv1.AgentServiceClient
 	adminv1.PactServiceClient
 	webtest.Systems
@@ -119,6 +120,10 @@ func (a *fakeAgent) ListPacts(context.Context, *adminv1.ListPactsRequest) (*admi
 }
 
 func (a *fakeAgent) GetPact(_ context.Context, req *adminv1.GetPactRequest) (*adminv1.GetPactResponse, error) {
+	if v := a.accepted; v != nil {
+		a.accepted = nil
+		return &adminv1.GetPactResponse{Pact: &adminv1.PactInfo{Active: v}}, nil
+	}
 	if req.Pact != a.info.GetName() {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, "pact.no_match", "no such pact").WithHint("see entente pact list")
 	}
@@ -139,10 +144,6 @@ func (a *fakeAgent) ProposePact(_ context.Context, req *adminv1.ProposePactReque
 		return resp, nil
 	}
 	return resp, a.record(req)
-}
-
-func (a *fakeAgent) AcceptProposal(_ context.Context, req *adminv1.AcceptProposalRequest) (*adminv1.AcceptProposalResponse, error) {
-	return &adminv1.AcceptProposalResponse{Pact: &adminv1.PactInfo{Active: a.info.Proposals[0]}}, a.record(req)
 }
 
 func (a *fakeAgent) RejectProposal(_ context.Context, req *adminv1.RejectProposalRequest) (*adminv1.RejectProposalResponse, error) {
@@ -344,7 +345,15 @@ func TestAcceptingAFieldQueuesTheOwnChoiceFirst(t *testing.T) {
 	c.Post(path, "answer", "accept", "own.0", "cf_1").Follow().Want("Version 2 has taken effect")
 	only[*adminv1.AcceptProposalRequest](t, a)
 	want := &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_LOCAL_FIELD, Field: "zone", Value: "cf_1"}
-	if len(a.Saved) != 1 || !slices.Equal(a.Saved[0].Terms, v.Document) || len(a.Saved[0].Edits) != 1 || !proto.Equal(a.Saved[0].Edits[0], want) {
+	if len(a.Saved) != 1 || a.Saved[0].Accept != v.Hash || len(a.Saved[0].Bindings[0].Edits) != 1 || !proto.Equal(a.Saved[0].Bindings[0].Edits[0], want) {
 		t.Errorf("saved %v, want %v for the proposed terms", a.Saved, want)
 	}
+}
+
+func (a *fakeAgent) Apply(ctx context.Context, req *adminv1.ApplyRequest) (*adminv1.ApplyResponse, error) {
+	if err := a.record(&adminv1.AcceptProposalRequest{Pact: req.Change.Pact, Hash: req.Change.Accept, Reason: req.Change.Reason}); err != nil {
+		return nil, err
+	}
+	a.accepted = a.info.Proposals[0]
+	return a.Systems.Apply(ctx, req)
 }

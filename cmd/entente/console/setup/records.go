@@ -72,8 +72,10 @@ func (p *pages) chooseRecords(r *http.Request) (web.Response, error) {
 		}
 		d.Earlier = nil
 	}
-	resp, err := p.api.CreateSetup(ctx, req)
-	form.SetError(err)
+	resp, err := p.api.ApplyChange(ctx, req)
+	if resp == nil {
+		form.SetError(err)
+	}
 	for _, problem := range resp.GetProblems() {
 		if slices.Contains([]string{"template", "label", "name", "public"}, problem.Path) {
 			form.Fail(problem.Path, problem.Message)
@@ -96,7 +98,7 @@ func (p *pages) chooseRecords(r *http.Request) (web.Response, error) {
 
 // findEarlier returns a sync of the same records that has never been started, or nil. The browser's back button and
 // a reload lead to such a request.
-func (p *pages) findEarlier(ctx context.Context, req *adminv1.CreateSetupRequest, sides []*scopeForm) (*display.Sync, error) {
+func (p *pages) findEarlier(ctx context.Context, req *adminv1.SyncChange, sides []*scopeForm) (*display.Sync, error) {
 	all, err := display.ListSyncs(ctx, p.api)
 	if err != nil {
 		return nil, err
@@ -241,10 +243,10 @@ func sideControl(side *scopeForm, partner string, forTickets, joins bool) web.Fi
 }
 
 // request returns what a form asks for, and the forms of its sides in the order of the request.
-func (d *recordsData) request(form *web.Form) (*adminv1.CreateSetupRequest, []*scopeForm) {
-	req := &adminv1.CreateSetupRequest{
+func (d *recordsData) request(form *web.Form) (*adminv1.SyncChange, []*scopeForm) {
+	req := &adminv1.SyncChange{
 		Name: form.Get("name"), Renumber: form.Get("renumber") == "true",
-		Prepare: adminv1.CreateSetupRequest_Prepare(adminv1.CreateSetupRequest_Prepare_value[form.Get("prepare")]),
+		Prepare: adminv1.SyncChange_Prepare(adminv1.SyncChange_Prepare_value[form.Get("prepare")]),
 	}
 	if kind := cmp.Or(form.Get("kind"), d.Kind.Value); kind != kindFields {
 		req.Builtin = kind

@@ -31,10 +31,10 @@ type fake struct {
 	plan     *adminv1.Scan
 	// The answers to the next requests.
 	saveResponse   *adminv1.SaveConnectionResponse
-	createResponse *adminv1.CreateSetupResponse
+	createResponse *adminv1.Proposal
 	// The last requests.
-	created  *adminv1.CreateSetupRequest
-	started  *adminv1.StartSetupRequest
+	created  *adminv1.SyncChange
+	started  *adminv1.Start
 	accepted *adminv1.AcceptInvitationRequest
 	removed  string
 }
@@ -45,7 +45,7 @@ func newClient(t *testing.T) (*webtest.Client, *fake) {
 		t.Fatal(err)
 	}
 	f := &fake{
-		terms: terms, saveResponse: &adminv1.SaveConnectionResponse{}, createResponse: &adminv1.CreateSetupResponse{Pact: "ops"},
+		terms: terms, saveResponse: &adminv1.SaveConnectionResponse{}, createResponse: &adminv1.Proposal{Pact: "ops"},
 		list: &adminv1.ListConnectionsResponse{Connections: []*adminv1.ConnectionInfo{
 			{Name: "jira", Connector: "jira", Title: "Jira", Settings: map[string]string{"url": hostile}}, {Name: "desk", Connector: "zendesk", Title: "Zendesk"},
 		}},
@@ -119,13 +119,23 @@ func (f *fake) ListSetups(context.Context, *adminv1.ListSetupsRequest) (*adminv1
 	return &adminv1.ListSetupsResponse{Setups: []*adminv1.PendingSetup{{Systems: []string{"desk", "jira"}}}}, nil
 }
 
-func (f *fake) CreateSetup(_ context.Context, req *adminv1.CreateSetupRequest) (*adminv1.CreateSetupResponse, error) {
-	f.created = req
-	return f.createResponse, nil
+func (f *fake) Apply(_ context.Context, req *adminv1.ApplyRequest) (*adminv1.ApplyResponse, error) {
+	if req.Change.Start == nil {
+		f.created = req.Change
+		return &adminv1.ApplyResponse{Proposal: f.createResponse}, nil
+	}
+	if f.started = req.Change.Start; req.Change.Revision != "r1" {
+		return nil, adminrpc.Invalidf("the file has changed")
+	}
+	return &adminv1.ApplyResponse{Proposal: &adminv1.Proposal{PactActive: true}}, nil
 }
 
-func (f *fake) PreviewSetup(context.Context, *adminv1.PreviewSetupRequest) (*adminv1.PreviewSetupResponse, error) {
-	return &adminv1.PreviewSetupResponse{Revision: "r1", PactActive: true, Previews: f.previews}, nil
+func (*fake) StartScan(context.Context, *adminv1.StartScanRequest) (*adminv1.StartScanResponse, error) {
+	return &adminv1.StartScanResponse{}, nil
+}
+
+func (f *fake) Propose(context.Context, *adminv1.ProposeRequest) (*adminv1.ProposeResponse, error) {
+	return &adminv1.ProposeResponse{Proposal: &adminv1.Proposal{Revision: "r1", PactActive: true, Previews: f.previews}}, nil
 }
 
 func (f *fake) CheckSetup(_ context.Context, req *adminv1.CheckSetupRequest) (*adminv1.CheckSetupResponse, error) {
@@ -137,13 +147,6 @@ func (f *fake) CheckSetup(_ context.Context, req *adminv1.CheckSetupRequest) (*a
 		check.Severity = problem.Critical
 	}
 	return &adminv1.CheckSetupResponse{Checks: []*adminv1.Problem{check}}, nil
-}
-
-func (f *fake) StartSetup(_ context.Context, req *adminv1.StartSetupRequest) (*adminv1.StartSetupResponse, error) {
-	if f.started = req; req.Revision != "r1" {
-		return nil, adminrpc.Invalidf("the file has changed")
-	}
-	return &adminv1.StartSetupResponse{Running: true}, nil
 }
 
 func (f *fake) RemoveSync(_ context.Context, req *adminv1.RemoveSyncRequest) (*adminv1.RemoveSyncResponse, error) {
@@ -210,12 +213,12 @@ func TestHelpDeskEscalatesByDefault(t *testing.T) {
 	if sides := f.created.Sides; f.created.Builtin != "ticket" || sides[0].Connection != "desk" || sides[0].Template != "escalate-from" || sides[1].Scope["project"] != "OPS" {
 		t.Errorf("sent %v", f.created)
 	}
-	f.createResponse = &adminv1.CreateSetupResponse{Problems: []*adminv1.Problem{{Side: 1, Path: "project", Message: "no such project"}}}
+	f.createResponse = &adminv1.Proposal{Problems: []*adminv1.Problem{{Side: 1, Path: "project", Message: "no such project"}}}
 	c.Post(path, append(form, "a.by-name", "NOPE")...).Want("No such project.", `value="NOPE"`, `class="fold" open`)
-	f.createResponse = &adminv1.CreateSetupResponse{Preparations: []*adminv1.Preparation{{Connection: "db", Sql: hostile}}}
+	f.createResponse = &adminv1.Proposal{Preparations: []*adminv1.Preparation{{Connection: "db", Sql: hostile}}}
 	c.Post(path, form...).Want("Run them and continue")
-	f.createResponse = &adminv1.CreateSetupResponse{Pact: "ops", Notes: []string{hostile}}
-	if c.Post(path, append(form, "prepare", "PREPARE_RUN")...).Want("Know this", "/syncs/ops/fields"); f.created.Prepare != adminv1.CreateSetupRequest_PREPARE_RUN {
+	f.createResponse = &adminv1.Proposal{Pact: "ops", Notes: []string{hostile}}
+	if c.Post(path, append(form, "prepare", "PREPARE_RUN")...).Want("Know this", "/syncs/ops/fields"); f.created.Prepare != adminv1.SyncChange_PREPARE_RUN {
 		t.Errorf("sent %v", f.created)
 	}
 }

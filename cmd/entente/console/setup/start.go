@@ -34,7 +34,7 @@ func columns(p *adminv1.SetupPreview) (names []string) {
 // setupData describes a sync that has not been started.
 type setupData struct {
 	Sync    *display.Sync
-	Preview *adminv1.PreviewSetupResponse
+	Preview *adminv1.Proposal
 	Sides   []*sideData
 	// Blocked means that a mapping has an error, and Failed that a check has failed.
 	Blocked, Failed, Untimed bool
@@ -69,7 +69,7 @@ func (p *pages) loadSetup(r *http.Request) (*setupData, web.Response, error) {
 		return nil, web.RedirectWith(s.Path(), web.ToneInfo, "This sync has already been started."), nil
 	}
 	d := &setupData{Sync: s, FieldsScreen: fieldsScreen(s, r.URL.Query().Get("partner"))}
-	if d.Preview, err = p.api.PreviewSetup(r.Context(), &adminv1.PreviewSetupRequest{Pact: s.Name}); err != nil {
+	if d.Preview, err = p.api.ProposeChange(r.Context(), &adminv1.SyncChange{Pact: s.Name, Sample: true}); err != nil {
 		return nil, nil, err
 	}
 	d.Blocked, d.Untimed = display.IsBlocked(d.Preview), display.IsUntimed(d.Preview)
@@ -168,16 +168,16 @@ func (p *pages) start(r *http.Request) (web.Response, error) {
 		return page, nil
 	}
 	answer := form.Get("existing")
-	resp, err := display.StartSync(r.Context(), p.api, &adminv1.StartSetupRequest{
-		Pact: d.Sync.Name, Revision: form.Get("revision"), Distinct: answer == existingCopy,
+	resp, err := display.StartSync(r.Context(), p.api, d.Preview, form.Get("revision"), &adminv1.Start{
+		Distinct: answer == existingCopy,
 		Existing: d.Untimed || answer == existingCopy || answer == existingDecide,
-	}, d.Preview)
+	})
 	switch form.SetError(err); {
 	case err != nil:
 		return page, nil
 	case len(d.Sync.Sides)+len(d.Sync.Partners) == 1:
 		return web.Redirect(web.URL(d.Sync.Path()+"/invite", "partner", r.URL.Query().Get("partner")), ""), nil
-	case !resp.Running:
+	case !resp.PactActive:
 		return web.Redirect(d.Sync.Path(), "The setup is complete. Syncing begins as soon as both sides have confirmed the invitation."), nil
 	case form.Get("trial") != "":
 		return p.trial(r)

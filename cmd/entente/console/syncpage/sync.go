@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -44,21 +45,22 @@ type fields struct {
 
 // table is the table of one record type, or the reason why it is missing.
 type table struct {
-	*mapping.Table
+	*fieldtable.Table
+	proposed        []fieldtable.Row
 	Record, Problem string
 }
 
 // AllRows returns the rows that sync or could, and those that are proposed.
-func (t table) AllRows() []mapping.Row { return append(t.Rows(), t.ProposedRows()...) }
+func (t table) AllRows() []fieldtable.Row { return append(t.Rows(), t.proposed...) }
 
 // Lines returns the first values of a row that has two cells.
-func (table) Lines(row mapping.Row) []mapping.Line {
+func (table) Lines(row fieldtable.Row) []fieldtable.Line {
 	if len(row.Cells) != 2 {
 		return nil
 	}
 	lines := row.Pairs()[0].Lines()
 	if len(lines) > maxLines {
-		return append(lines[:maxLines-1], mapping.Line{Left: "…", Right: "…"})
+		return append(lines[:maxLines-1], fieldtable.Line{Left: "…", Right: "…"})
 	}
 	return lines
 }
@@ -80,7 +82,7 @@ func loadFields(r *http.Request, s *mapping.Sync, lastKnown bool) fields {
 		case len(loaded.Own()) == 0 && len(s.Sides) > 0 && len(records) > 1: // none of the systems has such records
 			continue
 		default:
-			one.Table = loaded
+			one.Table, one.proposed = loaded, s.ProposedRows(r.Context(), loaded)
 		}
 		f.Tables = append(f.Tables, one)
 	}
@@ -173,7 +175,7 @@ func describeProposals(s *mapping.Sync) (all []proposal) {
 				verb = "remove"
 			}
 			if len(path) > 1 && path[len(path)-2] == "fields" {
-				parts = append(parts, verb+" the field "+mapping.Words(path[len(path)-1]))
+				parts = append(parts, verb+" the field "+fieldtable.Words(path[len(path)-1]))
 			} else {
 				parts = append(parts, "change other terms")
 			}

@@ -89,7 +89,7 @@ func TestProposals(t *testing.T) {
 	c.Get("/syncs/tickets").Want("globex proposes to add the field Zone", `href="/partners/tickets/proposals/h2">Review the change`)
 
 	v.Proposer, v.NeedsAcceptance, v.Missing = "acme", false, []string{"globex"}
-	f.Drafts[0].QueuedEdits = []*adminv1.DraftEdit{{Kind: adminv1.DraftEdit_KIND_LOCAL_FIELD, Field: "zone", Value: "cf_1"}}
+	f.Drafts[0].Rules = append(f.Drafts[0].Rules, &adminv1.FieldRule{Field: "zone", Source: "x", LocalFields: []string{"cf_1"}})
 	c.Get("/syncs/tickets").Want("The sync keeps running", "External ID", "Zone Waiting for an answer")
 
 	v.Rejection = &adminv1.PactRejection{Signature: &adminv1.PactSignature{Signer: &adminv1.PactAgent{Site: "globex"}}, Reason: webtest.Hostile}

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/console/mapping"
+	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -33,7 +33,7 @@ type pages struct {
 
 // Register adds the section's pages to site.
 func Register(site *web.Site, api *admin.API) {
-	p := &pages{api: api, views: site.Parse(files, template.FuncMap{"words": mapping.Words, "progress": display.Progress, "aloud": display.Words}), now: site.Now}
+	p := &pages{api: api, views: site.Parse(files, template.FuncMap{"words": fieldtable.Words, "progress": display.Progress, "aloud": display.Words}), now: site.Now}
 	site.Handle("GET /{$}", p.list)
 	site.Handle("GET /syncs", p.list)
 	site.Handle("GET /syncs/{sync}", p.withSync(p.show))

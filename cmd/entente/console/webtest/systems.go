@@ -16,8 +16,8 @@ type Systems struct {
 	// Drafts has the answer of EditDraft for each system. Each needs a Mapping.
 	Drafts      []*adminv1.EditDraftResponse
 	Connections []*adminv1.ConnectionInfo
-	// Saved has the requests of SaveEdits, except for dry runs.
-	Saved []*adminv1.SaveEditsRequest
+	// Saved has the requests of Apply.
+	Saved []*adminv1.SyncChange
 }
 
 // ListMappings returns those of s.Drafts.
@@ -39,12 +39,10 @@ func (s *Systems) EditDraft(_ context.Context, req *adminv1.EditDraftRequest) (*
 	return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no system %q", req.System)
 }
 
-// SaveEdits adds the request to s.Saved.
-func (s *Systems) SaveEdits(_ context.Context, req *adminv1.SaveEditsRequest) (*adminv1.SaveEditsResponse, error) {
-	if !req.DryRun {
-		s.Saved = append(s.Saved, req)
-	}
-	return &adminv1.SaveEditsResponse{}, nil
+// Apply adds the change to s.Saved.
+func (s *Systems) Apply(_ context.Context, req *adminv1.ApplyRequest) (*adminv1.ApplyResponse, error) {
+	s.Saved = append(s.Saved, req.Change)
+	return &adminv1.ApplyResponse{Proposal: &adminv1.Proposal{}}, nil
 }
 
 // ListConnections returns s.Connections.

@@ -255,28 +255,18 @@ func (x *ListBindingsResponse) GetNextPageToken() string {
 	return ""
 }
 
-// StartPlanRequest names the candidate by source, by system, or by both and file_hash.
-// Applying a candidate also writes it to the system's binding file.
+// StartPlanRequest names the candidate by source or by system.
 type StartPlanRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The text of the candidate, and its file name for error messages.
 	Source string `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
 	File   string `protobuf:"bytes,2,opt,name=file,proto3" json:"file,omitempty"`
-	// A stored version of a system's binding. Version 0 is the active one.
-	System  string `protobuf:"bytes,3,opt,name=system,proto3" json:"system,omitempty"`
-	Version uint32 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
+	// The system whose active binding is planned.
+	System string `protobuf:"bytes,3,opt,name=system,proto3" json:"system,omitempty"`
 	// The number of records to read. 0 means all.
 	Sample uint32 `protobuf:"varint,5,opt,name=sample,proto3" json:"sample,omitempty"`
 	// The limit in records per second. 0 means no limit.
-	Rate uint32 `protobuf:"varint,6,opt,name=rate,proto3" json:"rate,omitempty"`
-	// Activate the candidate when the plan is complete.
-	Apply bool `protobuf:"varint,7,opt,name=apply,proto3" json:"apply,omitempty"`
-	// If set, the candidate is activated only if the plan has this hash.
-	Hash   string `protobuf:"bytes,8,opt,name=hash,proto3" json:"hash,omitempty"`
-	Reason string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
-	// If set, source is a draft of MappingService for system, and the file must still have
-	// this hash.
-	FileHash      string `protobuf:"bytes,10,opt,name=file_hash,json=fileHash,proto3" json:"file_hash,omitempty"`
+	Rate          uint32 `protobuf:"varint,6,opt,name=rate,proto3" json:"rate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -332,13 +322,6 @@ func (x *StartPlanRequest) GetSystem() string {
 	return ""
 }
 
-func (x *StartPlanRequest) GetVersion() uint32 {
-	if x != nil {
-		return x.Version
-	}
-	return 0
-}
-
 func (x *StartPlanRequest) GetSample() uint32 {
 	if x != nil {
 		return x.Sample
@@ -351,34 +334,6 @@ func (x *StartPlanRequest) GetRate() uint32 {
 		return x.Rate
 	}
 	return 0
-}
-
-func (x *StartPlanRequest) GetApply() bool {
-	if x != nil {
-		return x.Apply
-	}
-	return false
-}
-
-func (x *StartPlanRequest) GetHash() string {
-	if x != nil {
-		return x.Hash
-	}
-	return ""
-}
-
-func (x *StartPlanRequest) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-func (x *StartPlanRequest) GetFileHash() string {
-	if x != nil {
-		return x.FileHash
-	}
-	return ""
 }
 
 type StartPlanResponse struct {
@@ -449,19 +404,13 @@ const file_entente_admin_v1_agent_bindings_proto_rawDesc = "" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\"|\n" +
 	"\x14ListBindingsResponse\x12<\n" +
 	"\bversions\x18\x01 \x03(\v2 .entente.admin.v1.BindingVersionR\bversions\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xfb\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x82\x01\n" +
 	"\x10StartPlanRequest\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12\x16\n" +
-	"\x06system\x18\x03 \x01(\tR\x06system\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\rR\aversion\x12\x16\n" +
+	"\x06system\x18\x03 \x01(\tR\x06system\x12\x16\n" +
 	"\x06sample\x18\x05 \x01(\rR\x06sample\x12\x12\n" +
-	"\x04rate\x18\x06 \x01(\rR\x04rate\x12\x14\n" +
-	"\x05apply\x18\a \x01(\bR\x05apply\x12\x12\n" +
-	"\x04hash\x18\b \x01(\tR\x04hash\x12\x16\n" +
-	"\x06reason\x18\t \x01(\tR\x06reason\x12\x1b\n" +
-	"\tfile_hash\x18\n" +
-	" \x01(\tR\bfileHash\"?\n" +
+	"\x04rate\x18\x06 \x01(\rR\x04rate\"?\n" +
 	"\x11StartPlanResponse\x12*\n" +
 	"\x04plan\x18\x01 \x01(\v2\x16.entente.admin.v1.ScanR\x04plan2\xca\x01\n" +
 	"\x0eBindingService\x12b\n" +

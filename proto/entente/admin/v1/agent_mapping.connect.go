@@ -41,18 +41,9 @@ const (
 	// MappingServicePreviewDraftProcedure is the fully-qualified name of the MappingService's
 	// PreviewDraft RPC.
 	MappingServicePreviewDraftProcedure = "/entente.admin.v1.MappingService/PreviewDraft"
-	// MappingServiceSaveDraftProcedure is the fully-qualified name of the MappingService's SaveDraft
-	// RPC.
-	MappingServiceSaveDraftProcedure = "/entente.admin.v1.MappingService/SaveDraft"
-	// MappingServiceSaveEditsProcedure is the fully-qualified name of the MappingService's SaveEdits
-	// RPC.
-	MappingServiceSaveEditsProcedure = "/entente.admin.v1.MappingService/SaveEdits"
 	// MappingServiceGetValueChoicesProcedure is the fully-qualified name of the MappingService's
 	// GetValueChoices RPC.
 	MappingServiceGetValueChoicesProcedure = "/entente.admin.v1.MappingService/GetValueChoices"
-	// MappingServiceAddValueMappingProcedure is the fully-qualified name of the MappingService's
-	// AddValueMapping RPC.
-	MappingServiceAddValueMappingProcedure = "/entente.admin.v1.MappingService/AddValueMapping"
 )
 
 // MappingServiceClient is a client for the entente.admin.v1.MappingService service.
@@ -63,18 +54,8 @@ type MappingServiceClient interface {
 	EditDraft(context.Context, *EditDraftRequest) (*EditDraftResponse, error)
 	// PreviewDraft maps one record of the system with a draft, in both directions.
 	PreviewDraft(context.Context, *PreviewDraftRequest) (*PreviewDraftResponse, error)
-	// SaveDraft saves and activates a draft without a plan. It fails if Mapping.needs_plan is set.
-	SaveDraft(context.Context, *SaveDraftRequest) (*SaveDraftResponse, error)
-	// SaveEdits saves the edits that begin to sync a field, or that belong to a new version of the
-	// pact. They need no plan. Edits for a version that is only proposed are queued, and the agent
-	// saves them when exactly that version takes effect.
-	SaveEdits(context.Context, *SaveEditsRequest) (*SaveEditsResponse, error)
 	// GetValueChoices returns the possible targets for a value that has no mapping.
 	GetValueChoices(context.Context, *GetValueChoicesRequest) (*GetValueChoicesResponse, error)
-	// AddValueMapping maps one more value in a field's value table or people table. It saves
-	// the file and activates the binding. All records are then compared in the background.
-	// It fails if the value already has another mapping.
-	AddValueMapping(context.Context, *AddValueMappingRequest) (*AddValueMappingResponse, error)
 }
 
 // NewMappingServiceClient constructs a client for the entente.admin.v1.MappingService service. By
@@ -109,29 +90,11 @@ func NewMappingServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
-		saveDraft: connect.NewClient[SaveDraftRequest, SaveDraftResponse](
-			httpClient,
-			baseURL+MappingServiceSaveDraftProcedure,
-			connect.WithSchema(mappingServiceMethods.ByName("SaveDraft")),
-			connect.WithClientOptions(opts...),
-		),
-		saveEdits: connect.NewClient[SaveEditsRequest, SaveEditsResponse](
-			httpClient,
-			baseURL+MappingServiceSaveEditsProcedure,
-			connect.WithSchema(mappingServiceMethods.ByName("SaveEdits")),
-			connect.WithClientOptions(opts...),
-		),
 		getValueChoices: connect.NewClient[GetValueChoicesRequest, GetValueChoicesResponse](
 			httpClient,
 			baseURL+MappingServiceGetValueChoicesProcedure,
 			connect.WithSchema(mappingServiceMethods.ByName("GetValueChoices")),
 			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		addValueMapping: connect.NewClient[AddValueMappingRequest, AddValueMappingResponse](
-			httpClient,
-			baseURL+MappingServiceAddValueMappingProcedure,
-			connect.WithSchema(mappingServiceMethods.ByName("AddValueMapping")),
 			connect.WithClientOptions(opts...),
 		),
 	}
@@ -142,10 +105,7 @@ type mappingServiceClient struct {
 	listMappings    *connect.Client[ListMappingsRequest, ListMappingsResponse]
 	editDraft       *connect.Client[EditDraftRequest, EditDraftResponse]
 	previewDraft    *connect.Client[PreviewDraftRequest, PreviewDraftResponse]
-	saveDraft       *connect.Client[SaveDraftRequest, SaveDraftResponse]
-	saveEdits       *connect.Client[SaveEditsRequest, SaveEditsResponse]
 	getValueChoices *connect.Client[GetValueChoicesRequest, GetValueChoicesResponse]
-	addValueMapping *connect.Client[AddValueMappingRequest, AddValueMappingResponse]
 }
 
 // ListMappings calls entente.admin.v1.MappingService.ListMappings.
@@ -175,36 +135,9 @@ func (c *mappingServiceClient) PreviewDraft(ctx context.Context, req *PreviewDra
 	return nil, err
 }
 
-// SaveDraft calls entente.admin.v1.MappingService.SaveDraft.
-func (c *mappingServiceClient) SaveDraft(ctx context.Context, req *SaveDraftRequest) (*SaveDraftResponse, error) {
-	response, err := c.saveDraft.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// SaveEdits calls entente.admin.v1.MappingService.SaveEdits.
-func (c *mappingServiceClient) SaveEdits(ctx context.Context, req *SaveEditsRequest) (*SaveEditsResponse, error) {
-	response, err := c.saveEdits.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
 // GetValueChoices calls entente.admin.v1.MappingService.GetValueChoices.
 func (c *mappingServiceClient) GetValueChoices(ctx context.Context, req *GetValueChoicesRequest) (*GetValueChoicesResponse, error) {
 	response, err := c.getValueChoices.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// AddValueMapping calls entente.admin.v1.MappingService.AddValueMapping.
-func (c *mappingServiceClient) AddValueMapping(ctx context.Context, req *AddValueMappingRequest) (*AddValueMappingResponse, error) {
-	response, err := c.addValueMapping.CallUnary(ctx, connect.NewRequest(req))
 	if response != nil {
 		return response.Msg, err
 	}
@@ -219,18 +152,8 @@ type MappingServiceHandler interface {
 	EditDraft(context.Context, *EditDraftRequest) (*EditDraftResponse, error)
 	// PreviewDraft maps one record of the system with a draft, in both directions.
 	PreviewDraft(context.Context, *PreviewDraftRequest) (*PreviewDraftResponse, error)
-	// SaveDraft saves and activates a draft without a plan. It fails if Mapping.needs_plan is set.
-	SaveDraft(context.Context, *SaveDraftRequest) (*SaveDraftResponse, error)
-	// SaveEdits saves the edits that begin to sync a field, or that belong to a new version of the
-	// pact. They need no plan. Edits for a version that is only proposed are queued, and the agent
-	// saves them when exactly that version takes effect.
-	SaveEdits(context.Context, *SaveEditsRequest) (*SaveEditsResponse, error)
 	// GetValueChoices returns the possible targets for a value that has no mapping.
 	GetValueChoices(context.Context, *GetValueChoicesRequest) (*GetValueChoicesResponse, error)
-	// AddValueMapping maps one more value in a field's value table or people table. It saves
-	// the file and activates the binding. All records are then compared in the background.
-	// It fails if the value already has another mapping.
-	AddValueMapping(context.Context, *AddValueMappingRequest) (*AddValueMappingResponse, error)
 }
 
 // NewMappingServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -261,29 +184,11 @@ func NewMappingServiceHandler(svc MappingServiceHandler, opts ...connect.Handler
 		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
-	mappingServiceSaveDraftHandler := connect.NewUnaryHandlerSimple(
-		MappingServiceSaveDraftProcedure,
-		svc.SaveDraft,
-		connect.WithSchema(mappingServiceMethods.ByName("SaveDraft")),
-		connect.WithHandlerOptions(opts...),
-	)
-	mappingServiceSaveEditsHandler := connect.NewUnaryHandlerSimple(
-		MappingServiceSaveEditsProcedure,
-		svc.SaveEdits,
-		connect.WithSchema(mappingServiceMethods.ByName("SaveEdits")),
-		connect.WithHandlerOptions(opts...),
-	)
 	mappingServiceGetValueChoicesHandler := connect.NewUnaryHandlerSimple(
 		MappingServiceGetValueChoicesProcedure,
 		svc.GetValueChoices,
 		connect.WithSchema(mappingServiceMethods.ByName("GetValueChoices")),
 		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	mappingServiceAddValueMappingHandler := connect.NewUnaryHandlerSimple(
-		MappingServiceAddValueMappingProcedure,
-		svc.AddValueMapping,
-		connect.WithSchema(mappingServiceMethods.ByName("AddValueMapping")),
 		connect.WithHandlerOptions(opts...),
 	)
 	return "/entente.admin.v1.MappingService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -294,14 +199,8 @@ func NewMappingServiceHandler(svc MappingServiceHandler, opts ...connect.Handler
 			mappingServiceEditDraftHandler.ServeHTTP(w, r)
 		case MappingServicePreviewDraftProcedure:
 			mappingServicePreviewDraftHandler.ServeHTTP(w, r)
-		case MappingServiceSaveDraftProcedure:
-			mappingServiceSaveDraftHandler.ServeHTTP(w, r)
-		case MappingServiceSaveEditsProcedure:
-			mappingServiceSaveEditsHandler.ServeHTTP(w, r)
 		case MappingServiceGetValueChoicesProcedure:
 			mappingServiceGetValueChoicesHandler.ServeHTTP(w, r)
-		case MappingServiceAddValueMappingProcedure:
-			mappingServiceAddValueMappingHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -323,18 +222,6 @@ func (UnimplementedMappingServiceHandler) PreviewDraft(context.Context, *Preview
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.MappingService.PreviewDraft is not implemented"))
 }
 
-func (UnimplementedMappingServiceHandler) SaveDraft(context.Context, *SaveDraftRequest) (*SaveDraftResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.MappingService.SaveDraft is not implemented"))
-}
-
-func (UnimplementedMappingServiceHandler) SaveEdits(context.Context, *SaveEditsRequest) (*SaveEditsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.MappingService.SaveEdits is not implemented"))
-}
-
 func (UnimplementedMappingServiceHandler) GetValueChoices(context.Context, *GetValueChoicesRequest) (*GetValueChoicesResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.MappingService.GetValueChoices is not implemented"))
-}
-
-func (UnimplementedMappingServiceHandler) AddValueMapping(context.Context, *AddValueMappingRequest) (*AddValueMappingResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.MappingService.AddValueMapping is not implemented"))
 }

@@ -53,6 +53,9 @@ const (
 	DraftEdit_KIND_NOTES DraftEdit_Kind = 12
 	// Set the local field key to value whenever field is written as when. An empty value removes it.
 	DraftEdit_KIND_CONSTANT DraftEdit_Kind = 13
+	// Like KIND_SEND_VALUE and KIND_RECEIVE_VALUE, but also for people, and only for a value that has no mapping.
+	DraftEdit_KIND_ADD_SENT     DraftEdit_Kind = 14
+	DraftEdit_KIND_ADD_RECEIVED DraftEdit_Kind = 15
 )
 
 // Enum value maps for DraftEdit_Kind.
@@ -72,6 +75,8 @@ var (
 		11: "KIND_ROUTES",
 		12: "KIND_NOTES",
 		13: "KIND_CONSTANT",
+		14: "KIND_ADD_SENT",
+		15: "KIND_ADD_RECEIVED",
 	}
 	DraftEdit_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED":       0,
@@ -88,6 +93,8 @@ var (
 		"KIND_ROUTES":            11,
 		"KIND_NOTES":             12,
 		"KIND_CONSTANT":          13,
+		"KIND_ADD_SENT":          14,
+		"KIND_ADD_RECEIVED":      15,
 	}
 )
 
@@ -478,12 +485,14 @@ type EditDraftRequest struct {
 	// Applied in order.
 	Edits []*DraftEdit `protobuf:"bytes,3,rep,name=edits,proto3" json:"edits,omitempty"`
 	// An encoded version of the pact to use instead of the active one. A draft that starts from the
-	// file then has the edits that are queued for that version.
+	// file then has the changes that wait for that version.
 	Terms []byte `protobuf:"bytes,4,opt,name=terms,proto3" json:"terms,omitempty"`
 	// Use the last known fields of the system, however old, and wait only briefly if there are none.
 	LastKnownFields bool `protobuf:"varint,5,opt,name=last_known_fields,json=lastKnownFields,proto3" json:"last_known_fields,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Read the fields of the system now.
+	CurrentFields bool `protobuf:"varint,6,opt,name=current_fields,json=currentFields,proto3" json:"current_fields,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EditDraftRequest) Reset() {
@@ -551,6 +560,13 @@ func (x *EditDraftRequest) GetLastKnownFields() bool {
 	return false
 }
 
+func (x *EditDraftRequest) GetCurrentFields() bool {
+	if x != nil {
+		return x.CurrentFields
+	}
+	return false
+}
+
 type EditDraftResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Mapping *Mapping               `protobuf:"bytes,1,opt,name=mapping,proto3" json:"mapping,omitempty"`
@@ -567,8 +583,10 @@ type EditDraftResponse struct {
 	Errors   []*Problem `protobuf:"bytes,7,rep,name=errors,proto3" json:"errors,omitempty"`
 	Warnings []*Problem `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// True if source is not valid YAML. The trigger and the rules are then empty.
-	Malformed bool     `protobuf:"varint,9,opt,name=malformed,proto3" json:"malformed,omitempty"`
-	Trigger   *Trigger `protobuf:"bytes,10,opt,name=trigger,proto3" json:"trigger,omitempty"`
+	Malformed bool `protobuf:"varint,9,opt,name=malformed,proto3" json:"malformed,omitempty"`
+	// True if the errors are only differences from the system and from its other bindings.
+	Compiles bool     `protobuf:"varint,25,opt,name=compiles,proto3" json:"compiles,omitempty"`
+	Trigger  *Trigger `protobuf:"bytes,10,opt,name=trigger,proto3" json:"trigger,omitempty"`
 	// One for each pact field that this site may read, the required ones first.
 	Rules       []*FieldRule  `protobuf:"bytes,11,rep,name=rules,proto3" json:"rules,omitempty"`
 	LocalFields []*LocalField `protobuf:"bytes,12,rep,name=local_fields,json=localFields,proto3" json:"local_fields,omitempty"`
@@ -588,8 +606,8 @@ type EditDraftResponse struct {
 	TakesNotes bool `protobuf:"varint,20,opt,name=takes_notes,json=takesNotes,proto3" json:"takes_notes,omitempty"`
 	// The system's collections, such as "worklogs".
 	Collections []string `protobuf:"bytes,21,rep,name=collections,proto3" json:"collections,omitempty"`
-	// The edits that wait for a version of the pact.
-	QueuedEdits []*DraftEdit `protobuf:"bytes,22,rep,name=queued_edits,json=queuedEdits,proto3" json:"queued_edits,omitempty"`
+	// The new text of the people files that the edits change, by their paths relative to the binding's file.
+	PeopleFiles map[string]string `protobuf:"bytes,24,rep,name=people_files,json=peopleFiles,proto3" json:"people_files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The keys of the binding's scope that a route can replace.
 	RouteKeys     []string `protobuf:"bytes,23,rep,name=route_keys,json=routeKeys,proto3" json:"route_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -689,6 +707,13 @@ func (x *EditDraftResponse) GetMalformed() bool {
 	return false
 }
 
+func (x *EditDraftResponse) GetCompiles() bool {
+	if x != nil {
+		return x.Compiles
+	}
+	return false
+}
+
 func (x *EditDraftResponse) GetTrigger() *Trigger {
 	if x != nil {
 		return x.Trigger
@@ -773,9 +798,9 @@ func (x *EditDraftResponse) GetCollections() []string {
 	return nil
 }
 
-func (x *EditDraftResponse) GetQueuedEdits() []*DraftEdit {
+func (x *EditDraftResponse) GetPeopleFiles() map[string]string {
 	if x != nil {
-		return x.QueuedEdits
+		return x.PeopleFiles
 	}
 	return nil
 }
@@ -1932,245 +1957,6 @@ func (x *FieldPreview) GetReceiveProblem() string {
 	return ""
 }
 
-type SaveDraftRequest struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	System string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
-	Source string                 `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
-	// From the EditDraft call that started the draft. A file with another hash is not changed.
-	FileHash      string `protobuf:"bytes,3,opt,name=file_hash,json=fileHash,proto3" json:"file_hash,omitempty"`
-	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SaveDraftRequest) Reset() {
-	*x = SaveDraftRequest{}
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[18]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SaveDraftRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SaveDraftRequest) ProtoMessage() {}
-
-func (x *SaveDraftRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[18]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SaveDraftRequest.ProtoReflect.Descriptor instead.
-func (*SaveDraftRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_mapping_proto_rawDescGZIP(), []int{18}
-}
-
-func (x *SaveDraftRequest) GetSystem() string {
-	if x != nil {
-		return x.System
-	}
-	return ""
-}
-
-func (x *SaveDraftRequest) GetSource() string {
-	if x != nil {
-		return x.Source
-	}
-	return ""
-}
-
-func (x *SaveDraftRequest) GetFileHash() string {
-	if x != nil {
-		return x.FileHash
-	}
-	return ""
-}
-
-func (x *SaveDraftRequest) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-type SaveDraftResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// 0 if the system is stopped. The version is then stored when it starts.
-	Version       uint32 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SaveDraftResponse) Reset() {
-	*x = SaveDraftResponse{}
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[19]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SaveDraftResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SaveDraftResponse) ProtoMessage() {}
-
-func (x *SaveDraftResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[19]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SaveDraftResponse.ProtoReflect.Descriptor instead.
-func (*SaveDraftResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_mapping_proto_rawDescGZIP(), []int{19}
-}
-
-func (x *SaveDraftResponse) GetVersion() uint32 {
-	if x != nil {
-		return x.Version
-	}
-	return 0
-}
-
-type SaveEditsRequest struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	System string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
-	// They may concern only fields that have no rule, or that terms change.
-	Edits []*DraftEdit `protobuf:"bytes,2,rep,name=edits,proto3" json:"edits,omitempty"`
-	// The document of a proposed version of the pact. Empty means the active version. The edits
-	// replace any that are queued.
-	Terms []byte `protobuf:"bytes,3,opt,name=terms,proto3" json:"terms,omitempty"`
-	// The document of a proposal that terms extend. The edits that are queued for it are kept.
-	BaseTerms []byte `protobuf:"bytes,4,opt,name=base_terms,json=baseTerms,proto3" json:"base_terms,omitempty"`
-	// Only check the edits.
-	DryRun        bool   `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	Reason        string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SaveEditsRequest) Reset() {
-	*x = SaveEditsRequest{}
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[20]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SaveEditsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SaveEditsRequest) ProtoMessage() {}
-
-func (x *SaveEditsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[20]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SaveEditsRequest.ProtoReflect.Descriptor instead.
-func (*SaveEditsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_mapping_proto_rawDescGZIP(), []int{20}
-}
-
-func (x *SaveEditsRequest) GetSystem() string {
-	if x != nil {
-		return x.System
-	}
-	return ""
-}
-
-func (x *SaveEditsRequest) GetEdits() []*DraftEdit {
-	if x != nil {
-		return x.Edits
-	}
-	return nil
-}
-
-func (x *SaveEditsRequest) GetTerms() []byte {
-	if x != nil {
-		return x.Terms
-	}
-	return nil
-}
-
-func (x *SaveEditsRequest) GetBaseTerms() []byte {
-	if x != nil {
-		return x.BaseTerms
-	}
-	return nil
-}
-
-func (x *SaveEditsRequest) GetDryRun() bool {
-	if x != nil {
-		return x.DryRun
-	}
-	return false
-}
-
-func (x *SaveEditsRequest) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-type SaveEditsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SaveEditsResponse) Reset() {
-	*x = SaveEditsResponse{}
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[21]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SaveEditsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SaveEditsResponse) ProtoMessage() {}
-
-func (x *SaveEditsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[21]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SaveEditsResponse.ProtoReflect.Descriptor instead.
-func (*SaveEditsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_mapping_proto_rawDescGZIP(), []int{21}
-}
-
 type GetValueChoicesRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	System string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
@@ -2184,7 +1970,7 @@ type GetValueChoicesRequest struct {
 
 func (x *GetValueChoicesRequest) Reset() {
 	*x = GetValueChoicesRequest{}
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2196,7 +1982,7 @@ func (x *GetValueChoicesRequest) String() string {
 func (*GetValueChoicesRequest) ProtoMessage() {}
 
 func (x *GetValueChoicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2209,7 +1995,7 @@ func (x *GetValueChoicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetValueChoicesRequest.ProtoReflect.Descriptor instead.
 func (*GetValueChoicesRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_mapping_proto_rawDescGZIP(), []int{22}
+	return file_entente_admin_v1_agent_mapping_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GetValueChoicesRequest) GetSystem() string {
@@ -2251,7 +2037,7 @@ type GetValueChoicesResponse struct {
 
 func (x *GetValueChoicesResponse) Reset() {
 	*x = GetValueChoicesResponse{}
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2263,7 +2049,7 @@ func (x *GetValueChoicesResponse) String() string {
 func (*GetValueChoicesResponse) ProtoMessage() {}
 
 func (x *GetValueChoicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2276,7 +2062,7 @@ func (x *GetValueChoicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetValueChoicesResponse.ProtoReflect.Descriptor instead.
 func (*GetValueChoicesResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_mapping_proto_rawDescGZIP(), []int{23}
+	return file_entente_admin_v1_agent_mapping_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetValueChoicesResponse) GetPeople() bool {
@@ -2305,137 +2091,6 @@ func (x *GetValueChoicesResponse) GetReadOnly() string {
 		return x.ReadOnly
 	}
 	return ""
-}
-
-type AddValueMappingRequest struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	System   string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
-	Field    string                 `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`
-	Outgoing bool                   `protobuf:"varint,3,opt,name=outgoing,proto3" json:"outgoing,omitempty"`
-	// The value without a mapping: local if outgoing, or else the pact's.
-	Value string `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`
-	// Its counterpart.
-	Target        string `protobuf:"bytes,5,opt,name=target,proto3" json:"target,omitempty"`
-	Reason        string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AddValueMappingRequest) Reset() {
-	*x = AddValueMappingRequest{}
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[24]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AddValueMappingRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AddValueMappingRequest) ProtoMessage() {}
-
-func (x *AddValueMappingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[24]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AddValueMappingRequest.ProtoReflect.Descriptor instead.
-func (*AddValueMappingRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_mapping_proto_rawDescGZIP(), []int{24}
-}
-
-func (x *AddValueMappingRequest) GetSystem() string {
-	if x != nil {
-		return x.System
-	}
-	return ""
-}
-
-func (x *AddValueMappingRequest) GetField() string {
-	if x != nil {
-		return x.Field
-	}
-	return ""
-}
-
-func (x *AddValueMappingRequest) GetOutgoing() bool {
-	if x != nil {
-		return x.Outgoing
-	}
-	return false
-}
-
-func (x *AddValueMappingRequest) GetValue() string {
-	if x != nil {
-		return x.Value
-	}
-	return ""
-}
-
-func (x *AddValueMappingRequest) GetTarget() string {
-	if x != nil {
-		return x.Target
-	}
-	return ""
-}
-
-func (x *AddValueMappingRequest) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-type AddValueMappingResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The new version of the binding.
-	Version       uint32 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AddValueMappingResponse) Reset() {
-	*x = AddValueMappingResponse{}
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[25]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AddValueMappingResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AddValueMappingResponse) ProtoMessage() {}
-
-func (x *AddValueMappingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[25]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AddValueMappingResponse.ProtoReflect.Descriptor instead.
-func (*AddValueMappingResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_mapping_proto_rawDescGZIP(), []int{25}
-}
-
-func (x *AddValueMappingResponse) GetVersion() uint32 {
-	if x != nil {
-		return x.Version
-	}
-	return 0
 }
 
 var File_entente_admin_v1_agent_mapping_proto protoreflect.FileDescriptor
@@ -2469,14 +2124,15 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x15\n" +
 	"\x13ListMappingsRequest\"M\n" +
 	"\x14ListMappingsResponse\x125\n" +
-	"\bmappings\x18\x01 \x03(\v2\x19.entente.admin.v1.MappingR\bmappings\"\xc7\x01\n" +
+	"\bmappings\x18\x01 \x03(\v2\x19.entente.admin.v1.MappingR\bmappings\"\xee\x01\n" +
 	"\x10EditDraftRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1b\n" +
 	"\x06source\x18\x02 \x01(\tH\x00R\x06source\x88\x01\x01\x121\n" +
 	"\x05edits\x18\x03 \x03(\v2\x1b.entente.admin.v1.DraftEditR\x05edits\x12\x14\n" +
 	"\x05terms\x18\x04 \x01(\fR\x05terms\x12*\n" +
-	"\x11last_known_fields\x18\x05 \x01(\bR\x0flastKnownFieldsB\t\n" +
-	"\a_source\"\x81\n" +
+	"\x11last_known_fields\x18\x05 \x01(\bR\x0flastKnownFields\x12%\n" +
+	"\x0ecurrent_fields\x18\x06 \x01(\bR\rcurrentFieldsB\t\n" +
+	"\a_source\"\xf6\n" +
 	"\n" +
 	"\x11EditDraftResponse\x123\n" +
 	"\amapping\x18\x01 \x01(\v2\x19.entente.admin.v1.MappingR\amapping\x12\x16\n" +
@@ -2488,7 +2144,8 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\x0erejected_edits\x18\x06 \x03(\v2\x19.entente.admin.v1.ProblemR\rrejectedEdits\x121\n" +
 	"\x06errors\x18\a \x03(\v2\x19.entente.admin.v1.ProblemR\x06errors\x125\n" +
 	"\bwarnings\x18\b \x03(\v2\x19.entente.admin.v1.ProblemR\bwarnings\x12\x1c\n" +
-	"\tmalformed\x18\t \x01(\bR\tmalformed\x123\n" +
+	"\tmalformed\x18\t \x01(\bR\tmalformed\x12\x1a\n" +
+	"\bcompiles\x18\x19 \x01(\bR\bcompiles\x123\n" +
 	"\atrigger\x18\n" +
 	" \x01(\v2\x19.entente.admin.v1.TriggerR\atrigger\x121\n" +
 	"\x05rules\x18\v \x03(\v2\x1b.entente.admin.v1.FieldRuleR\x05rules\x12?\n" +
@@ -2502,8 +2159,8 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\bswitches\x18\x13 \x03(\v21.entente.admin.v1.EditDraftResponse.SwitchesEntryR\bswitches\x12\x1f\n" +
 	"\vtakes_notes\x18\x14 \x01(\bR\n" +
 	"takesNotes\x12 \n" +
-	"\vcollections\x18\x15 \x03(\tR\vcollections\x12>\n" +
-	"\fqueued_edits\x18\x16 \x03(\v2\x1b.entente.admin.v1.DraftEditR\vqueuedEdits\x12\x1d\n" +
+	"\vcollections\x18\x15 \x03(\tR\vcollections\x12W\n" +
+	"\fpeople_files\x18\x18 \x03(\v24.entente.admin.v1.EditDraftResponse.PeopleFilesEntryR\vpeopleFiles\x12\x1d\n" +
 	"\n" +
 	"route_keys\x18\x17 \x03(\tR\trouteKeys\x1a?\n" +
 	"\x11CreateValuesEntry\x12\x10\n" +
@@ -2511,7 +2168,10 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
 	"\rSwitchesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\"\xa5\x02\n" +
+	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\x1a>\n" +
+	"\x10PeopleFilesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa5\x02\n" +
 	"\n" +
 	"DraftRoute\x12-\n" +
 	"\x04when\x18\x01 \x01(\v2\x19.entente.admin.v1.TriggerR\x04when\x12=\n" +
@@ -2532,7 +2192,7 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\x04when\x18\x01 \x01(\tR\x04when\x12\x1f\n" +
 	"\vlocal_field\x18\x02 \x01(\tR\n" +
 	"localField\x12\x14\n" +
-	"\x05value\x18\x03 \x01(\tR\x05value\"\xd4\x04\n" +
+	"\x05value\x18\x03 \x01(\tR\x05value\"\xfe\x04\n" +
 	"\tDraftEdit\x124\n" +
 	"\x04kind\x18\x01 \x01(\x0e2 .entente.admin.v1.DraftEdit.KindR\x04kind\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x10\n" +
@@ -2541,7 +2201,7 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\atrigger\x18\x05 \x01(\v2\x19.entente.admin.v1.TriggerR\atrigger\x12\x12\n" +
 	"\x04when\x18\x06 \x01(\tR\x04when\x124\n" +
 	"\x06routes\x18\a \x03(\v2\x1c.entente.admin.v1.DraftRouteR\x06routes\x121\n" +
-	"\x05notes\x18\b \x03(\v2\x1b.entente.admin.v1.DraftNoteR\x05notes\"\xa0\x02\n" +
+	"\x05notes\x18\b \x03(\v2\x1b.entente.admin.v1.DraftNoteR\x05notes\"\xca\x02\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10KIND_LOCAL_FIELD\x10\x01\x12\x11\n" +
@@ -2559,7 +2219,9 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\vKIND_ROUTES\x10\v\x12\x0e\n" +
 	"\n" +
 	"KIND_NOTES\x10\f\x12\x11\n" +
-	"\rKIND_CONSTANT\x10\r\"\xab\x01\n" +
+	"\rKIND_CONSTANT\x10\r\x12\x11\n" +
+	"\rKIND_ADD_SENT\x10\x0e\x12\x15\n" +
+	"\x11KIND_ADD_RECEIVED\x10\x0f\"\xab\x01\n" +
 	"\aTrigger\x12\x1e\n" +
 	"\n" +
 	"expression\x18\x01 \x01(\tR\n" +
@@ -2669,23 +2331,7 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\fsend_problem\x18\x06 \x01(\tR\vsendProblem\x12\x1a\n" +
 	"\breceived\x18\a \x01(\tR\breceived\x12\x18\n" +
 	"\awritten\x18\b \x01(\tR\awritten\x12'\n" +
-	"\x0freceive_problem\x18\t \x01(\tR\x0ereceiveProblem\"w\n" +
-	"\x10SaveDraftRequest\x12\x16\n" +
-	"\x06system\x18\x01 \x01(\tR\x06system\x12\x16\n" +
-	"\x06source\x18\x02 \x01(\tR\x06source\x12\x1b\n" +
-	"\tfile_hash\x18\x03 \x01(\tR\bfileHash\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"-\n" +
-	"\x11SaveDraftResponse\x12\x18\n" +
-	"\aversion\x18\x01 \x01(\rR\aversion\"\xc3\x01\n" +
-	"\x10SaveEditsRequest\x12\x16\n" +
-	"\x06system\x18\x01 \x01(\tR\x06system\x121\n" +
-	"\x05edits\x18\x02 \x03(\v2\x1b.entente.admin.v1.DraftEditR\x05edits\x12\x14\n" +
-	"\x05terms\x18\x03 \x01(\fR\x05terms\x12\x1d\n" +
-	"\n" +
-	"base_terms\x18\x04 \x01(\fR\tbaseTerms\x12\x17\n" +
-	"\adry_run\x18\x05 \x01(\bR\x06dryRun\x12\x16\n" +
-	"\x06reason\x18\x06 \x01(\tR\x06reason\"\x13\n" +
-	"\x11SaveEditsResponse\"b\n" +
+	"\x0freceive_problem\x18\t \x01(\tR\x0ereceiveProblem\"b\n" +
 	"\x16GetValueChoicesRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x1a\n" +
@@ -2694,24 +2340,12 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\x06people\x18\x01 \x01(\bR\x06people\x127\n" +
 	"\achoices\x18\x02 \x03(\v2\x1d.entente.admin.v1.ValueChoiceR\achoices\x129\n" +
 	"\bunmapped\x18\x03 \x03(\v2\x1d.entente.admin.v1.ValueChoiceR\bunmapped\x12\x1b\n" +
-	"\tread_only\x18\x04 \x01(\tR\breadOnly\"\xa8\x01\n" +
-	"\x16AddValueMappingRequest\x12\x16\n" +
-	"\x06system\x18\x01 \x01(\tR\x06system\x12\x14\n" +
-	"\x05field\x18\x02 \x01(\tR\x05field\x12\x1a\n" +
-	"\boutgoing\x18\x03 \x01(\bR\boutgoing\x12\x14\n" +
-	"\x05value\x18\x04 \x01(\tR\x05value\x12\x16\n" +
-	"\x06target\x18\x05 \x01(\tR\x06target\x12\x16\n" +
-	"\x06reason\x18\x06 \x01(\tR\x06reason\"3\n" +
-	"\x17AddValueMappingResponse\x12\x18\n" +
-	"\aversion\x18\x01 \x01(\rR\aversion2\xb4\x05\n" +
+	"\tread_only\x18\x04 \x01(\tR\breadOnly2\xa0\x03\n" +
 	"\x0eMappingService\x12b\n" +
 	"\fListMappings\x12%.entente.admin.v1.ListMappingsRequest\x1a&.entente.admin.v1.ListMappingsResponse\"\x03\x90\x02\x01\x12Y\n" +
 	"\tEditDraft\x12\".entente.admin.v1.EditDraftRequest\x1a#.entente.admin.v1.EditDraftResponse\"\x03\x90\x02\x01\x12b\n" +
-	"\fPreviewDraft\x12%.entente.admin.v1.PreviewDraftRequest\x1a&.entente.admin.v1.PreviewDraftResponse\"\x03\x90\x02\x01\x12T\n" +
-	"\tSaveDraft\x12\".entente.admin.v1.SaveDraftRequest\x1a#.entente.admin.v1.SaveDraftResponse\x12T\n" +
-	"\tSaveEdits\x12\".entente.admin.v1.SaveEditsRequest\x1a#.entente.admin.v1.SaveEditsResponse\x12k\n" +
-	"\x0fGetValueChoices\x12(.entente.admin.v1.GetValueChoicesRequest\x1a).entente.admin.v1.GetValueChoicesResponse\"\x03\x90\x02\x01\x12f\n" +
-	"\x0fAddValueMapping\x12(.entente.admin.v1.AddValueMappingRequest\x1a).entente.admin.v1.AddValueMappingResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
+	"\fPreviewDraft\x12%.entente.admin.v1.PreviewDraftRequest\x1a&.entente.admin.v1.PreviewDraftResponse\"\x03\x90\x02\x01\x12k\n" +
+	"\x0fGetValueChoices\x12(.entente.admin.v1.GetValueChoicesRequest\x1a).entente.admin.v1.GetValueChoicesResponse\"\x03\x90\x02\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
 	file_entente_admin_v1_agent_mapping_proto_rawDescOnce sync.Once
@@ -2726,7 +2360,7 @@ func file_entente_admin_v1_agent_mapping_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_mapping_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_entente_admin_v1_agent_mapping_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_entente_admin_v1_agent_mapping_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_entente_admin_v1_agent_mapping_proto_goTypes = []any{
 	(DraftEdit_Kind)(0),               // 0: entente.admin.v1.DraftEdit.Kind
 	(TriggerCondition_Operator)(0),    // 1: entente.admin.v1.TriggerCondition.Operator
@@ -2749,83 +2383,71 @@ var file_entente_admin_v1_agent_mapping_proto_goTypes = []any{
 	(*PreviewDraftRequest)(nil),       // 18: entente.admin.v1.PreviewDraftRequest
 	(*PreviewDraftResponse)(nil),      // 19: entente.admin.v1.PreviewDraftResponse
 	(*FieldPreview)(nil),              // 20: entente.admin.v1.FieldPreview
-	(*SaveDraftRequest)(nil),          // 21: entente.admin.v1.SaveDraftRequest
-	(*SaveDraftResponse)(nil),         // 22: entente.admin.v1.SaveDraftResponse
-	(*SaveEditsRequest)(nil),          // 23: entente.admin.v1.SaveEditsRequest
-	(*SaveEditsResponse)(nil),         // 24: entente.admin.v1.SaveEditsResponse
-	(*GetValueChoicesRequest)(nil),    // 25: entente.admin.v1.GetValueChoicesRequest
-	(*GetValueChoicesResponse)(nil),   // 26: entente.admin.v1.GetValueChoicesResponse
-	(*AddValueMappingRequest)(nil),    // 27: entente.admin.v1.AddValueMappingRequest
-	(*AddValueMappingResponse)(nil),   // 28: entente.admin.v1.AddValueMappingResponse
-	nil,                               // 29: entente.admin.v1.Mapping.ScopeEntry
-	nil,                               // 30: entente.admin.v1.EditDraftResponse.CreateValuesEntry
-	nil,                               // 31: entente.admin.v1.EditDraftResponse.SwitchesEntry
-	nil,                               // 32: entente.admin.v1.DraftRoute.ScopeEntry
-	nil,                               // 33: entente.admin.v1.DraftRoute.SetEntry
-	nil,                               // 34: entente.admin.v1.FieldRule.KeysEntry
-	nil,                               // 35: entente.admin.v1.PreviewDraftRequest.ReceivedEntry
-	nil,                               // 36: entente.admin.v1.PreviewDraftResponse.TitlesEntry
-	(*Problem)(nil),                   // 37: entente.admin.v1.Problem
+	(*GetValueChoicesRequest)(nil),    // 21: entente.admin.v1.GetValueChoicesRequest
+	(*GetValueChoicesResponse)(nil),   // 22: entente.admin.v1.GetValueChoicesResponse
+	nil,                               // 23: entente.admin.v1.Mapping.ScopeEntry
+	nil,                               // 24: entente.admin.v1.EditDraftResponse.CreateValuesEntry
+	nil,                               // 25: entente.admin.v1.EditDraftResponse.SwitchesEntry
+	nil,                               // 26: entente.admin.v1.EditDraftResponse.PeopleFilesEntry
+	nil,                               // 27: entente.admin.v1.DraftRoute.ScopeEntry
+	nil,                               // 28: entente.admin.v1.DraftRoute.SetEntry
+	nil,                               // 29: entente.admin.v1.FieldRule.KeysEntry
+	nil,                               // 30: entente.admin.v1.PreviewDraftRequest.ReceivedEntry
+	nil,                               // 31: entente.admin.v1.PreviewDraftResponse.TitlesEntry
+	(*Problem)(nil),                   // 32: entente.admin.v1.Problem
 }
 var file_entente_admin_v1_agent_mapping_proto_depIdxs = []int32{
-	29, // 0: entente.admin.v1.Mapping.scope:type_name -> entente.admin.v1.Mapping.ScopeEntry
+	23, // 0: entente.admin.v1.Mapping.scope:type_name -> entente.admin.v1.Mapping.ScopeEntry
 	3,  // 1: entente.admin.v1.ListMappingsResponse.mappings:type_name -> entente.admin.v1.Mapping
 	11, // 2: entente.admin.v1.EditDraftRequest.edits:type_name -> entente.admin.v1.DraftEdit
 	3,  // 3: entente.admin.v1.EditDraftResponse.mapping:type_name -> entente.admin.v1.Mapping
-	37, // 4: entente.admin.v1.EditDraftResponse.rejected_edits:type_name -> entente.admin.v1.Problem
-	37, // 5: entente.admin.v1.EditDraftResponse.errors:type_name -> entente.admin.v1.Problem
-	37, // 6: entente.admin.v1.EditDraftResponse.warnings:type_name -> entente.admin.v1.Problem
+	32, // 4: entente.admin.v1.EditDraftResponse.rejected_edits:type_name -> entente.admin.v1.Problem
+	32, // 5: entente.admin.v1.EditDraftResponse.errors:type_name -> entente.admin.v1.Problem
+	32, // 6: entente.admin.v1.EditDraftResponse.warnings:type_name -> entente.admin.v1.Problem
 	12, // 7: entente.admin.v1.EditDraftResponse.trigger:type_name -> entente.admin.v1.Trigger
 	14, // 8: entente.admin.v1.EditDraftResponse.rules:type_name -> entente.admin.v1.FieldRule
 	17, // 9: entente.admin.v1.EditDraftResponse.local_fields:type_name -> entente.admin.v1.LocalField
-	30, // 10: entente.admin.v1.EditDraftResponse.create_values:type_name -> entente.admin.v1.EditDraftResponse.CreateValuesEntry
+	24, // 10: entente.admin.v1.EditDraftResponse.create_values:type_name -> entente.admin.v1.EditDraftResponse.CreateValuesEntry
 	12, // 11: entente.admin.v1.EditDraftResponse.accept:type_name -> entente.admin.v1.Trigger
 	17, // 12: entente.admin.v1.EditDraftResponse.shared_fields:type_name -> entente.admin.v1.LocalField
 	8,  // 13: entente.admin.v1.EditDraftResponse.routes:type_name -> entente.admin.v1.DraftRoute
 	9,  // 14: entente.admin.v1.EditDraftResponse.notes:type_name -> entente.admin.v1.DraftNote
-	31, // 15: entente.admin.v1.EditDraftResponse.switches:type_name -> entente.admin.v1.EditDraftResponse.SwitchesEntry
-	11, // 16: entente.admin.v1.EditDraftResponse.queued_edits:type_name -> entente.admin.v1.DraftEdit
+	25, // 15: entente.admin.v1.EditDraftResponse.switches:type_name -> entente.admin.v1.EditDraftResponse.SwitchesEntry
+	26, // 16: entente.admin.v1.EditDraftResponse.people_files:type_name -> entente.admin.v1.EditDraftResponse.PeopleFilesEntry
 	12, // 17: entente.admin.v1.DraftRoute.when:type_name -> entente.admin.v1.Trigger
-	32, // 18: entente.admin.v1.DraftRoute.scope:type_name -> entente.admin.v1.DraftRoute.ScopeEntry
-	33, // 19: entente.admin.v1.DraftRoute.set:type_name -> entente.admin.v1.DraftRoute.SetEntry
+	27, // 18: entente.admin.v1.DraftRoute.scope:type_name -> entente.admin.v1.DraftRoute.ScopeEntry
+	28, // 19: entente.admin.v1.DraftRoute.set:type_name -> entente.admin.v1.DraftRoute.SetEntry
 	0,  // 20: entente.admin.v1.DraftEdit.kind:type_name -> entente.admin.v1.DraftEdit.Kind
 	12, // 21: entente.admin.v1.DraftEdit.trigger:type_name -> entente.admin.v1.Trigger
 	8,  // 22: entente.admin.v1.DraftEdit.routes:type_name -> entente.admin.v1.DraftRoute
 	9,  // 23: entente.admin.v1.DraftEdit.notes:type_name -> entente.admin.v1.DraftNote
 	13, // 24: entente.admin.v1.Trigger.conditions:type_name -> entente.admin.v1.TriggerCondition
 	1,  // 25: entente.admin.v1.TriggerCondition.operator:type_name -> entente.admin.v1.TriggerCondition.Operator
-	34, // 26: entente.admin.v1.FieldRule.keys:type_name -> entente.admin.v1.FieldRule.KeysEntry
+	29, // 26: entente.admin.v1.FieldRule.keys:type_name -> entente.admin.v1.FieldRule.KeysEntry
 	15, // 27: entente.admin.v1.FieldRule.send:type_name -> entente.admin.v1.ValueRow
 	15, // 28: entente.admin.v1.FieldRule.receive:type_name -> entente.admin.v1.ValueRow
 	10, // 29: entente.admin.v1.FieldRule.constants:type_name -> entente.admin.v1.DraftConstant
 	16, // 30: entente.admin.v1.ValueRow.from:type_name -> entente.admin.v1.ValueChoice
 	16, // 31: entente.admin.v1.LocalField.options:type_name -> entente.admin.v1.ValueChoice
-	35, // 32: entente.admin.v1.PreviewDraftRequest.received:type_name -> entente.admin.v1.PreviewDraftRequest.ReceivedEntry
+	30, // 32: entente.admin.v1.PreviewDraftRequest.received:type_name -> entente.admin.v1.PreviewDraftRequest.ReceivedEntry
 	20, // 33: entente.admin.v1.PreviewDraftResponse.fields:type_name -> entente.admin.v1.FieldPreview
 	2,  // 34: entente.admin.v1.PreviewDraftResponse.sharing:type_name -> entente.admin.v1.PreviewDraftResponse.Sharing
-	36, // 35: entente.admin.v1.PreviewDraftResponse.titles:type_name -> entente.admin.v1.PreviewDraftResponse.TitlesEntry
-	11, // 36: entente.admin.v1.SaveEditsRequest.edits:type_name -> entente.admin.v1.DraftEdit
-	16, // 37: entente.admin.v1.GetValueChoicesResponse.choices:type_name -> entente.admin.v1.ValueChoice
-	16, // 38: entente.admin.v1.GetValueChoicesResponse.unmapped:type_name -> entente.admin.v1.ValueChoice
-	4,  // 39: entente.admin.v1.MappingService.ListMappings:input_type -> entente.admin.v1.ListMappingsRequest
-	6,  // 40: entente.admin.v1.MappingService.EditDraft:input_type -> entente.admin.v1.EditDraftRequest
-	18, // 41: entente.admin.v1.MappingService.PreviewDraft:input_type -> entente.admin.v1.PreviewDraftRequest
-	21, // 42: entente.admin.v1.MappingService.SaveDraft:input_type -> entente.admin.v1.SaveDraftRequest
-	23, // 43: entente.admin.v1.MappingService.SaveEdits:input_type -> entente.admin.v1.SaveEditsRequest
-	25, // 44: entente.admin.v1.MappingService.GetValueChoices:input_type -> entente.admin.v1.GetValueChoicesRequest
-	27, // 45: entente.admin.v1.MappingService.AddValueMapping:input_type -> entente.admin.v1.AddValueMappingRequest
-	5,  // 46: entente.admin.v1.MappingService.ListMappings:output_type -> entente.admin.v1.ListMappingsResponse
-	7,  // 47: entente.admin.v1.MappingService.EditDraft:output_type -> entente.admin.v1.EditDraftResponse
-	19, // 48: entente.admin.v1.MappingService.PreviewDraft:output_type -> entente.admin.v1.PreviewDraftResponse
-	22, // 49: entente.admin.v1.MappingService.SaveDraft:output_type -> entente.admin.v1.SaveDraftResponse
-	24, // 50: entente.admin.v1.MappingService.SaveEdits:output_type -> entente.admin.v1.SaveEditsResponse
-	26, // 51: entente.admin.v1.MappingService.GetValueChoices:output_type -> entente.admin.v1.GetValueChoicesResponse
-	28, // 52: entente.admin.v1.MappingService.AddValueMapping:output_type -> entente.admin.v1.AddValueMappingResponse
-	46, // [46:53] is the sub-list for method output_type
-	39, // [39:46] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	31, // 35: entente.admin.v1.PreviewDraftResponse.titles:type_name -> entente.admin.v1.PreviewDraftResponse.TitlesEntry
+	16, // 36: entente.admin.v1.GetValueChoicesResponse.choices:type_name -> entente.admin.v1.ValueChoice
+	16, // 37: entente.admin.v1.GetValueChoicesResponse.unmapped:type_name -> entente.admin.v1.ValueChoice
+	4,  // 38: entente.admin.v1.MappingService.ListMappings:input_type -> entente.admin.v1.ListMappingsRequest
+	6,  // 39: entente.admin.v1.MappingService.EditDraft:input_type -> entente.admin.v1.EditDraftRequest
+	18, // 40: entente.admin.v1.MappingService.PreviewDraft:input_type -> entente.admin.v1.PreviewDraftRequest
+	21, // 41: entente.admin.v1.MappingService.GetValueChoices:input_type -> entente.admin.v1.GetValueChoicesRequest
+	5,  // 42: entente.admin.v1.MappingService.ListMappings:output_type -> entente.admin.v1.ListMappingsResponse
+	7,  // 43: entente.admin.v1.MappingService.EditDraft:output_type -> entente.admin.v1.EditDraftResponse
+	19, // 44: entente.admin.v1.MappingService.PreviewDraft:output_type -> entente.admin.v1.PreviewDraftResponse
+	22, // 45: entente.admin.v1.MappingService.GetValueChoices:output_type -> entente.admin.v1.GetValueChoicesResponse
+	42, // [42:46] is the sub-list for method output_type
+	38, // [38:42] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_mapping_proto_init() }
@@ -2841,7 +2463,7 @@ func file_entente_admin_v1_agent_mapping_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_mapping_proto_rawDesc), len(file_entente_admin_v1_agent_mapping_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   34,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -58,18 +58,16 @@ const (
 	// SetupServiceListColumnsProcedure is the fully-qualified name of the SetupService's ListColumns
 	// RPC.
 	SetupServiceListColumnsProcedure = "/entente.admin.v1.SetupService/ListColumns"
-	// SetupServiceCreateSetupProcedure is the fully-qualified name of the SetupService's CreateSetup
-	// RPC.
-	SetupServiceCreateSetupProcedure = "/entente.admin.v1.SetupService/CreateSetup"
+	// SetupServiceProposeProcedure is the fully-qualified name of the SetupService's Propose RPC.
+	SetupServiceProposeProcedure = "/entente.admin.v1.SetupService/Propose"
+	// SetupServiceApplyProcedure is the fully-qualified name of the SetupService's Apply RPC.
+	SetupServiceApplyProcedure = "/entente.admin.v1.SetupService/Apply"
+	// SetupServiceExportSyncProcedure is the fully-qualified name of the SetupService's ExportSync RPC.
+	SetupServiceExportSyncProcedure = "/entente.admin.v1.SetupService/ExportSync"
 	// SetupServiceListSetupsProcedure is the fully-qualified name of the SetupService's ListSetups RPC.
 	SetupServiceListSetupsProcedure = "/entente.admin.v1.SetupService/ListSetups"
-	// SetupServicePreviewSetupProcedure is the fully-qualified name of the SetupService's PreviewSetup
-	// RPC.
-	SetupServicePreviewSetupProcedure = "/entente.admin.v1.SetupService/PreviewSetup"
 	// SetupServiceCheckSetupProcedure is the fully-qualified name of the SetupService's CheckSetup RPC.
 	SetupServiceCheckSetupProcedure = "/entente.admin.v1.SetupService/CheckSetup"
-	// SetupServiceStartSetupProcedure is the fully-qualified name of the SetupService's StartSetup RPC.
-	SetupServiceStartSetupProcedure = "/entente.admin.v1.SetupService/StartSetup"
 	// SetupServiceDiscardSetupProcedure is the fully-qualified name of the SetupService's DiscardSetup
 	// RPC.
 	SetupServiceDiscardSetupProcedure = "/entente.admin.v1.SetupService/DiscardSetup"
@@ -97,17 +95,18 @@ type SetupServiceClient interface {
 	ListScopes(context.Context, *ListScopesRequest) (*ListScopesResponse, error)
 	// ListColumns reads the first line of a file. It refuses a caller who may only read.
 	ListColumns(context.Context, *ListColumnsRequest) (*ListColumnsResponse, error)
-	// CreateSetup writes a binding file for each side, as `entente binding init` would, and creates their pact
-	// unless one is named. The systems do not sync until StartSetup.
-	CreateSetup(context.Context, *CreateSetupRequest) (*CreateSetupResponse, error)
-	// ListSetups returns the binding files whose systems wait for StartSetup. It calls no system.
+	// Propose returns the files, the problems and a preview of a change, without making it. A read-only caller may
+	// set only SyncChange.pact and SyncChange.sample.
+	Propose(context.Context, *ProposeRequest) (*ProposeResponse, error)
+	// Apply makes a change completely, or not at all if the proposal has problems or preparations. Database statements
+	// run first, and stay in any case. A change that needs a new version of the pact takes effect together with it.
+	Apply(context.Context, *ApplyRequest) (*ApplyResponse, error)
+	// ExportSync returns the pact and the rules of a sync, without addresses, accounts and secrets.
+	ExportSync(context.Context, *ExportSyncRequest) (*ExportSyncResponse, error)
+	// ListSetups returns the binding files whose systems wait for their start. It calls no system.
 	ListSetups(context.Context, *ListSetupsRequest) (*ListSetupsResponse, error)
-	// PreviewSetup reads a sample of each system's records and applies the bindings to them.
-	PreviewSetup(context.Context, *PreviewSetupRequest) (*PreviewSetupResponse, error)
 	// CheckSetup runs the checks of `entente doctor` for the systems of a pact, or its trial.
 	CheckSetup(context.Context, *CheckSetupRequest) (*CheckSetupResponse, error)
-	// StartSetup lets the waiting systems of a pact sync, at once or when it becomes active.
-	StartSetup(context.Context, *StartSetupRequest) (*StartSetupResponse, error)
 	// DiscardSetup deletes the binding files of a pact whose systems have not been started.
 	DiscardSetup(context.Context, *DiscardSetupRequest) (*DiscardSetupResponse, error)
 	// RemoveSync leaves a pact, and deletes its binding files. The records stay in their systems, and so do the connections.
@@ -183,10 +182,24 @@ func NewSetupServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
-		createSetup: connect.NewClient[CreateSetupRequest, CreateSetupResponse](
+		propose: connect.NewClient[ProposeRequest, ProposeResponse](
 			httpClient,
-			baseURL+SetupServiceCreateSetupProcedure,
-			connect.WithSchema(setupServiceMethods.ByName("CreateSetup")),
+			baseURL+SetupServiceProposeProcedure,
+			connect.WithSchema(setupServiceMethods.ByName("Propose")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
+		apply: connect.NewClient[ApplyRequest, ApplyResponse](
+			httpClient,
+			baseURL+SetupServiceApplyProcedure,
+			connect.WithSchema(setupServiceMethods.ByName("Apply")),
+			connect.WithClientOptions(opts...),
+		),
+		exportSync: connect.NewClient[ExportSyncRequest, ExportSyncResponse](
+			httpClient,
+			baseURL+SetupServiceExportSyncProcedure,
+			connect.WithSchema(setupServiceMethods.ByName("ExportSync")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		listSetups: connect.NewClient[ListSetupsRequest, ListSetupsResponse](
@@ -196,23 +209,10 @@ func NewSetupServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
-		previewSetup: connect.NewClient[PreviewSetupRequest, PreviewSetupResponse](
-			httpClient,
-			baseURL+SetupServicePreviewSetupProcedure,
-			connect.WithSchema(setupServiceMethods.ByName("PreviewSetup")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
 		checkSetup: connect.NewClient[CheckSetupRequest, CheckSetupResponse](
 			httpClient,
 			baseURL+SetupServiceCheckSetupProcedure,
 			connect.WithSchema(setupServiceMethods.ByName("CheckSetup")),
-			connect.WithClientOptions(opts...),
-		),
-		startSetup: connect.NewClient[StartSetupRequest, StartSetupResponse](
-			httpClient,
-			baseURL+SetupServiceStartSetupProcedure,
-			connect.WithSchema(setupServiceMethods.ByName("StartSetup")),
 			connect.WithClientOptions(opts...),
 		),
 		discardSetup: connect.NewClient[DiscardSetupRequest, DiscardSetupResponse](
@@ -241,11 +241,11 @@ type setupServiceClient struct {
 	finishConnectionLogin *connect.Client[FinishConnectionLoginRequest, FinishConnectionLoginResponse]
 	listScopes            *connect.Client[ListScopesRequest, ListScopesResponse]
 	listColumns           *connect.Client[ListColumnsRequest, ListColumnsResponse]
-	createSetup           *connect.Client[CreateSetupRequest, CreateSetupResponse]
+	propose               *connect.Client[ProposeRequest, ProposeResponse]
+	apply                 *connect.Client[ApplyRequest, ApplyResponse]
+	exportSync            *connect.Client[ExportSyncRequest, ExportSyncResponse]
 	listSetups            *connect.Client[ListSetupsRequest, ListSetupsResponse]
-	previewSetup          *connect.Client[PreviewSetupRequest, PreviewSetupResponse]
 	checkSetup            *connect.Client[CheckSetupRequest, CheckSetupResponse]
-	startSetup            *connect.Client[StartSetupRequest, StartSetupResponse]
 	discardSetup          *connect.Client[DiscardSetupRequest, DiscardSetupResponse]
 	removeSync            *connect.Client[RemoveSyncRequest, RemoveSyncResponse]
 }
@@ -331,9 +331,27 @@ func (c *setupServiceClient) ListColumns(ctx context.Context, req *ListColumnsRe
 	return nil, err
 }
 
-// CreateSetup calls entente.admin.v1.SetupService.CreateSetup.
-func (c *setupServiceClient) CreateSetup(ctx context.Context, req *CreateSetupRequest) (*CreateSetupResponse, error) {
-	response, err := c.createSetup.CallUnary(ctx, connect.NewRequest(req))
+// Propose calls entente.admin.v1.SetupService.Propose.
+func (c *setupServiceClient) Propose(ctx context.Context, req *ProposeRequest) (*ProposeResponse, error) {
+	response, err := c.propose.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// Apply calls entente.admin.v1.SetupService.Apply.
+func (c *setupServiceClient) Apply(ctx context.Context, req *ApplyRequest) (*ApplyResponse, error) {
+	response, err := c.apply.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// ExportSync calls entente.admin.v1.SetupService.ExportSync.
+func (c *setupServiceClient) ExportSync(ctx context.Context, req *ExportSyncRequest) (*ExportSyncResponse, error) {
+	response, err := c.exportSync.CallUnary(ctx, connect.NewRequest(req))
 	if response != nil {
 		return response.Msg, err
 	}
@@ -349,27 +367,9 @@ func (c *setupServiceClient) ListSetups(ctx context.Context, req *ListSetupsRequ
 	return nil, err
 }
 
-// PreviewSetup calls entente.admin.v1.SetupService.PreviewSetup.
-func (c *setupServiceClient) PreviewSetup(ctx context.Context, req *PreviewSetupRequest) (*PreviewSetupResponse, error) {
-	response, err := c.previewSetup.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
 // CheckSetup calls entente.admin.v1.SetupService.CheckSetup.
 func (c *setupServiceClient) CheckSetup(ctx context.Context, req *CheckSetupRequest) (*CheckSetupResponse, error) {
 	response, err := c.checkSetup.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// StartSetup calls entente.admin.v1.SetupService.StartSetup.
-func (c *setupServiceClient) StartSetup(ctx context.Context, req *StartSetupRequest) (*StartSetupResponse, error) {
-	response, err := c.startSetup.CallUnary(ctx, connect.NewRequest(req))
 	if response != nil {
 		return response.Msg, err
 	}
@@ -414,17 +414,18 @@ type SetupServiceHandler interface {
 	ListScopes(context.Context, *ListScopesRequest) (*ListScopesResponse, error)
 	// ListColumns reads the first line of a file. It refuses a caller who may only read.
 	ListColumns(context.Context, *ListColumnsRequest) (*ListColumnsResponse, error)
-	// CreateSetup writes a binding file for each side, as `entente binding init` would, and creates their pact
-	// unless one is named. The systems do not sync until StartSetup.
-	CreateSetup(context.Context, *CreateSetupRequest) (*CreateSetupResponse, error)
-	// ListSetups returns the binding files whose systems wait for StartSetup. It calls no system.
+	// Propose returns the files, the problems and a preview of a change, without making it. A read-only caller may
+	// set only SyncChange.pact and SyncChange.sample.
+	Propose(context.Context, *ProposeRequest) (*ProposeResponse, error)
+	// Apply makes a change completely, or not at all if the proposal has problems or preparations. Database statements
+	// run first, and stay in any case. A change that needs a new version of the pact takes effect together with it.
+	Apply(context.Context, *ApplyRequest) (*ApplyResponse, error)
+	// ExportSync returns the pact and the rules of a sync, without addresses, accounts and secrets.
+	ExportSync(context.Context, *ExportSyncRequest) (*ExportSyncResponse, error)
+	// ListSetups returns the binding files whose systems wait for their start. It calls no system.
 	ListSetups(context.Context, *ListSetupsRequest) (*ListSetupsResponse, error)
-	// PreviewSetup reads a sample of each system's records and applies the bindings to them.
-	PreviewSetup(context.Context, *PreviewSetupRequest) (*PreviewSetupResponse, error)
 	// CheckSetup runs the checks of `entente doctor` for the systems of a pact, or its trial.
 	CheckSetup(context.Context, *CheckSetupRequest) (*CheckSetupResponse, error)
-	// StartSetup lets the waiting systems of a pact sync, at once or when it becomes active.
-	StartSetup(context.Context, *StartSetupRequest) (*StartSetupResponse, error)
 	// DiscardSetup deletes the binding files of a pact whose systems have not been started.
 	DiscardSetup(context.Context, *DiscardSetupRequest) (*DiscardSetupResponse, error)
 	// RemoveSync leaves a pact, and deletes its binding files. The records stay in their systems, and so do the connections.
@@ -496,10 +497,24 @@ func NewSetupServiceHandler(svc SetupServiceHandler, opts ...connect.HandlerOpti
 		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
-	setupServiceCreateSetupHandler := connect.NewUnaryHandlerSimple(
-		SetupServiceCreateSetupProcedure,
-		svc.CreateSetup,
-		connect.WithSchema(setupServiceMethods.ByName("CreateSetup")),
+	setupServiceProposeHandler := connect.NewUnaryHandlerSimple(
+		SetupServiceProposeProcedure,
+		svc.Propose,
+		connect.WithSchema(setupServiceMethods.ByName("Propose")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
+	setupServiceApplyHandler := connect.NewUnaryHandlerSimple(
+		SetupServiceApplyProcedure,
+		svc.Apply,
+		connect.WithSchema(setupServiceMethods.ByName("Apply")),
+		connect.WithHandlerOptions(opts...),
+	)
+	setupServiceExportSyncHandler := connect.NewUnaryHandlerSimple(
+		SetupServiceExportSyncProcedure,
+		svc.ExportSync,
+		connect.WithSchema(setupServiceMethods.ByName("ExportSync")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	setupServiceListSetupsHandler := connect.NewUnaryHandlerSimple(
@@ -509,23 +524,10 @@ func NewSetupServiceHandler(svc SetupServiceHandler, opts ...connect.HandlerOpti
 		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
-	setupServicePreviewSetupHandler := connect.NewUnaryHandlerSimple(
-		SetupServicePreviewSetupProcedure,
-		svc.PreviewSetup,
-		connect.WithSchema(setupServiceMethods.ByName("PreviewSetup")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
 	setupServiceCheckSetupHandler := connect.NewUnaryHandlerSimple(
 		SetupServiceCheckSetupProcedure,
 		svc.CheckSetup,
 		connect.WithSchema(setupServiceMethods.ByName("CheckSetup")),
-		connect.WithHandlerOptions(opts...),
-	)
-	setupServiceStartSetupHandler := connect.NewUnaryHandlerSimple(
-		SetupServiceStartSetupProcedure,
-		svc.StartSetup,
-		connect.WithSchema(setupServiceMethods.ByName("StartSetup")),
 		connect.WithHandlerOptions(opts...),
 	)
 	setupServiceDiscardSetupHandler := connect.NewUnaryHandlerSimple(
@@ -560,16 +562,16 @@ func NewSetupServiceHandler(svc SetupServiceHandler, opts ...connect.HandlerOpti
 			setupServiceListScopesHandler.ServeHTTP(w, r)
 		case SetupServiceListColumnsProcedure:
 			setupServiceListColumnsHandler.ServeHTTP(w, r)
-		case SetupServiceCreateSetupProcedure:
-			setupServiceCreateSetupHandler.ServeHTTP(w, r)
+		case SetupServiceProposeProcedure:
+			setupServiceProposeHandler.ServeHTTP(w, r)
+		case SetupServiceApplyProcedure:
+			setupServiceApplyHandler.ServeHTTP(w, r)
+		case SetupServiceExportSyncProcedure:
+			setupServiceExportSyncHandler.ServeHTTP(w, r)
 		case SetupServiceListSetupsProcedure:
 			setupServiceListSetupsHandler.ServeHTTP(w, r)
-		case SetupServicePreviewSetupProcedure:
-			setupServicePreviewSetupHandler.ServeHTTP(w, r)
 		case SetupServiceCheckSetupProcedure:
 			setupServiceCheckSetupHandler.ServeHTTP(w, r)
-		case SetupServiceStartSetupProcedure:
-			setupServiceStartSetupHandler.ServeHTTP(w, r)
 		case SetupServiceDiscardSetupProcedure:
 			setupServiceDiscardSetupHandler.ServeHTTP(w, r)
 		case SetupServiceRemoveSyncProcedure:
@@ -619,24 +621,24 @@ func (UnimplementedSetupServiceHandler) ListColumns(context.Context, *ListColumn
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.ListColumns is not implemented"))
 }
 
-func (UnimplementedSetupServiceHandler) CreateSetup(context.Context, *CreateSetupRequest) (*CreateSetupResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.CreateSetup is not implemented"))
+func (UnimplementedSetupServiceHandler) Propose(context.Context, *ProposeRequest) (*ProposeResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.Propose is not implemented"))
+}
+
+func (UnimplementedSetupServiceHandler) Apply(context.Context, *ApplyRequest) (*ApplyResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.Apply is not implemented"))
+}
+
+func (UnimplementedSetupServiceHandler) ExportSync(context.Context, *ExportSyncRequest) (*ExportSyncResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.ExportSync is not implemented"))
 }
 
 func (UnimplementedSetupServiceHandler) ListSetups(context.Context, *ListSetupsRequest) (*ListSetupsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.ListSetups is not implemented"))
 }
 
-func (UnimplementedSetupServiceHandler) PreviewSetup(context.Context, *PreviewSetupRequest) (*PreviewSetupResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.PreviewSetup is not implemented"))
-}
-
 func (UnimplementedSetupServiceHandler) CheckSetup(context.Context, *CheckSetupRequest) (*CheckSetupResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.CheckSetup is not implemented"))
-}
-
-func (UnimplementedSetupServiceHandler) StartSetup(context.Context, *StartSetupRequest) (*StartSetupResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.StartSetup is not implemented"))
 }
 
 func (UnimplementedSetupServiceHandler) DiscardSetup(context.Context, *DiscardSetupRequest) (*DiscardSetupResponse, error) {

@@ -23,55 +23,126 @@ const (
 )
 
 // Prepare selects what happens if a database lacks tables, grants or ranges for its ids.
-type CreateSetupRequest_Prepare int32
+type SyncChange_Prepare int32
 
 const (
 	// Return the statements, and change nothing.
-	CreateSetupRequest_PREPARE_UNSPECIFIED CreateSetupRequest_Prepare = 0
+	SyncChange_PREPARE_UNSPECIFIED SyncChange_Prepare = 0
 	// Run them as the connection's user.
-	CreateSetupRequest_PREPARE_RUN  CreateSetupRequest_Prepare = 1
-	CreateSetupRequest_PREPARE_SKIP CreateSetupRequest_Prepare = 2
+	SyncChange_PREPARE_RUN  SyncChange_Prepare = 1
+	SyncChange_PREPARE_SKIP SyncChange_Prepare = 2
 )
 
-// Enum value maps for CreateSetupRequest_Prepare.
+// Enum value maps for SyncChange_Prepare.
 var (
-	CreateSetupRequest_Prepare_name = map[int32]string{
+	SyncChange_Prepare_name = map[int32]string{
 		0: "PREPARE_UNSPECIFIED",
 		1: "PREPARE_RUN",
 		2: "PREPARE_SKIP",
 	}
-	CreateSetupRequest_Prepare_value = map[string]int32{
+	SyncChange_Prepare_value = map[string]int32{
 		"PREPARE_UNSPECIFIED": 0,
 		"PREPARE_RUN":         1,
 		"PREPARE_SKIP":        2,
 	}
 )
 
-func (x CreateSetupRequest_Prepare) Enum() *CreateSetupRequest_Prepare {
-	p := new(CreateSetupRequest_Prepare)
+func (x SyncChange_Prepare) Enum() *SyncChange_Prepare {
+	p := new(SyncChange_Prepare)
 	*p = x
 	return p
 }
 
-func (x CreateSetupRequest_Prepare) String() string {
+func (x SyncChange_Prepare) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (CreateSetupRequest_Prepare) Descriptor() protoreflect.EnumDescriptor {
+func (SyncChange_Prepare) Descriptor() protoreflect.EnumDescriptor {
 	return file_entente_admin_v1_agent_setup_proto_enumTypes[0].Descriptor()
 }
 
-func (CreateSetupRequest_Prepare) Type() protoreflect.EnumType {
+func (SyncChange_Prepare) Type() protoreflect.EnumType {
 	return &file_entente_admin_v1_agent_setup_proto_enumTypes[0]
 }
 
-func (x CreateSetupRequest_Prepare) Number() protoreflect.EnumNumber {
+func (x SyncChange_Prepare) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use CreateSetupRequest_Prepare.Descriptor instead.
-func (CreateSetupRequest_Prepare) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use SyncChange_Prepare.Descriptor instead.
+func (SyncChange_Prepare) EnumDescriptor() ([]byte, []int) {
 	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{26, 0}
+}
+
+type FieldEdit_Kind int32
+
+const (
+	FieldEdit_KIND_UNSPECIFIED FieldEdit_Kind = 0
+	// Sync the local fields in choices with each other. It needs one for each system.
+	FieldEdit_KIND_ADD FieldEdit_Kind = 1
+	// Stop syncing field.
+	FieldEdit_KIND_REMOVE FieldEdit_Kind = 2
+	// Use the local fields in choices for field.
+	FieldEdit_KIND_USE FieldEdit_Kind = 3
+	// Set direction.
+	FieldEdit_KIND_DIRECTION FieldEdit_Kind = 4
+	// Let the first value in choices arrive as the second.
+	FieldEdit_KIND_MAP FieldEdit_Kind = 5
+	// Give the values in choices a value of their own in the pact.
+	FieldEdit_KIND_ADD_VALUE FieldEdit_Kind = 6
+	// Set the rule's key to the value in choices; see FieldRule.offered_keys.
+	FieldEdit_KIND_OPTION FieldEdit_Kind = 7
+)
+
+// Enum value maps for FieldEdit_Kind.
+var (
+	FieldEdit_Kind_name = map[int32]string{
+		0: "KIND_UNSPECIFIED",
+		1: "KIND_ADD",
+		2: "KIND_REMOVE",
+		3: "KIND_USE",
+		4: "KIND_DIRECTION",
+		5: "KIND_MAP",
+		6: "KIND_ADD_VALUE",
+		7: "KIND_OPTION",
+	}
+	FieldEdit_Kind_value = map[string]int32{
+		"KIND_UNSPECIFIED": 0,
+		"KIND_ADD":         1,
+		"KIND_REMOVE":      2,
+		"KIND_USE":         3,
+		"KIND_DIRECTION":   4,
+		"KIND_MAP":         5,
+		"KIND_ADD_VALUE":   6,
+		"KIND_OPTION":      7,
+	}
+)
+
+func (x FieldEdit_Kind) Enum() *FieldEdit_Kind {
+	p := new(FieldEdit_Kind)
+	*p = x
+	return p
+}
+
+func (x FieldEdit_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (FieldEdit_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_entente_admin_v1_agent_setup_proto_enumTypes[1].Descriptor()
+}
+
+func (FieldEdit_Kind) Type() protoreflect.EnumType {
+	return &file_entente_admin_v1_agent_setup_proto_enumTypes[1]
+}
+
+func (x FieldEdit_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use FieldEdit_Kind.Descriptor instead.
+func (FieldEdit_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{28, 0}
 }
 
 // ConnectorSetting describes one setting of a connection or scope.
@@ -657,7 +728,7 @@ type ListConnectionsResponse struct {
 	// True if the agent cannot write the file.
 	ReadOnly bool `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	// True if the agent has a standby, or is one. A connection then changes only in this copy,
-	// and CreateSetup and StartSetup are refused.
+	// and Apply is refused.
 	HasStandby    bool `protobuf:"varint,5,opt,name=has_standby,json=hasStandby,proto3" json:"has_standby,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1546,7 +1617,7 @@ func (x *SourceColumn) GetField() string {
 	return ""
 }
 
-// PendingSetup is a binding file whose systems wait for StartSetup.
+// PendingSetup is a binding file whose systems wait for their start.
 type PendingSetup struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One for each record type.
@@ -1714,14 +1785,34 @@ func (x *SetupSide) GetPublic() bool {
 	return false
 }
 
-type CreateSetupRequest struct {
+// SyncChange is a sync with edits. A new sync is an edit of an empty one.
+type SyncChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// One or two. A new pact with one side needs a partner.
+	// The systems to add, which do not sync until they are started. A new pact needs two, or one and a partner.
 	Sides []*SetupSide `protobuf:"bytes,1,rep,name=sides,proto3" json:"sides,omitempty"`
 	// A pact that is active, proposed or offered in an invitation. If it is empty, a pact is created whose only
 	// member is this site.
-	Pact    string                     `protobuf:"bytes,2,opt,name=pact,proto3" json:"pact,omitempty"`
-	Prepare CreateSetupRequest_Prepare `protobuf:"varint,3,opt,name=prepare,proto3,enum=entente.admin.v1.CreateSetupRequest_Prepare" json:"prepare,omitempty"`
+	Pact    string             `protobuf:"bytes,2,opt,name=pact,proto3" json:"pact,omitempty"`
+	Prepare SyncChange_Prepare `protobuf:"varint,3,opt,name=prepare,proto3,enum=entente.admin.v1.SyncChange_Prepare" json:"prepare,omitempty"`
+	// The rules for sides, in place of those of a template.
+	Exported *SyncExport `protobuf:"bytes,8,opt,name=exported,proto3" json:"exported,omitempty"`
+	// The hash of a partner's proposal to accept. The edits then refer to that version.
+	Accept   string         `protobuf:"bytes,9,opt,name=accept,proto3" json:"accept,omitempty"`
+	Bindings []*BindingEdit `protobuf:"bytes,10,rep,name=bindings,proto3" json:"bindings,omitempty"`
+	// They are made after bindings, in order.
+	Fields []*FieldEdit `protobuf:"bytes,11,rep,name=fields,proto3" json:"fields,omitempty"`
+	Follow *Follow      `protobuf:"bytes,12,opt,name=follow,proto3" json:"follow,omitempty"`
+	// It needs revision, and excludes other edits.
+	Start *Start `protobuf:"bytes,13,opt,name=start,proto3" json:"start,omitempty"`
+	// Proposal.revision. If it is set, the call fails if the sync has changed since.
+	Revision string `protobuf:"bytes,14,opt,name=revision,proto3" json:"revision,omitempty"`
+	// For the histories and the audit log. The partners can read it if the pact changes.
+	Reason string `protobuf:"bytes,15,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The hashes of the plans that the user has confirmed, for the history.
+	Confirmed string `protobuf:"bytes,16,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
+	// They make Propose set Proposal.previews and Proposal.plans.
+	Sample bool `protobuf:"varint,17,opt,name=sample,proto3" json:"sample,omitempty"`
+	Plan   bool `protobuf:"varint,18,opt,name=plan,proto3" json:"plan,omitempty"`
 	// The built-in pact. If it is empty, the pact has the fields of the first side.
 	Builtin string `protobuf:"bytes,4,opt,name=builtin,proto3" json:"builtin,omitempty"`
 	// The site that will be invited.
@@ -1734,20 +1825,20 @@ type CreateSetupRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CreateSetupRequest) Reset() {
-	*x = CreateSetupRequest{}
+func (x *SyncChange) Reset() {
+	*x = SyncChange{}
 	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CreateSetupRequest) String() string {
+func (x *SyncChange) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CreateSetupRequest) ProtoMessage() {}
+func (*SyncChange) ProtoMessage() {}
 
-func (x *CreateSetupRequest) ProtoReflect() protoreflect.Message {
+func (x *SyncChange) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1759,86 +1850,166 @@ func (x *CreateSetupRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CreateSetupRequest.ProtoReflect.Descriptor instead.
-func (*CreateSetupRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SyncChange.ProtoReflect.Descriptor instead.
+func (*SyncChange) Descriptor() ([]byte, []int) {
 	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{26}
 }
 
-func (x *CreateSetupRequest) GetSides() []*SetupSide {
+func (x *SyncChange) GetSides() []*SetupSide {
 	if x != nil {
 		return x.Sides
 	}
 	return nil
 }
 
-func (x *CreateSetupRequest) GetPact() string {
+func (x *SyncChange) GetPact() string {
 	if x != nil {
 		return x.Pact
 	}
 	return ""
 }
 
-func (x *CreateSetupRequest) GetPrepare() CreateSetupRequest_Prepare {
+func (x *SyncChange) GetPrepare() SyncChange_Prepare {
 	if x != nil {
 		return x.Prepare
 	}
-	return CreateSetupRequest_PREPARE_UNSPECIFIED
+	return SyncChange_PREPARE_UNSPECIFIED
 }
 
-func (x *CreateSetupRequest) GetBuiltin() string {
+func (x *SyncChange) GetExported() *SyncExport {
+	if x != nil {
+		return x.Exported
+	}
+	return nil
+}
+
+func (x *SyncChange) GetAccept() string {
+	if x != nil {
+		return x.Accept
+	}
+	return ""
+}
+
+func (x *SyncChange) GetBindings() []*BindingEdit {
+	if x != nil {
+		return x.Bindings
+	}
+	return nil
+}
+
+func (x *SyncChange) GetFields() []*FieldEdit {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
+}
+
+func (x *SyncChange) GetFollow() *Follow {
+	if x != nil {
+		return x.Follow
+	}
+	return nil
+}
+
+func (x *SyncChange) GetStart() *Start {
+	if x != nil {
+		return x.Start
+	}
+	return nil
+}
+
+func (x *SyncChange) GetRevision() string {
+	if x != nil {
+		return x.Revision
+	}
+	return ""
+}
+
+func (x *SyncChange) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *SyncChange) GetConfirmed() string {
+	if x != nil {
+		return x.Confirmed
+	}
+	return ""
+}
+
+func (x *SyncChange) GetSample() bool {
+	if x != nil {
+		return x.Sample
+	}
+	return false
+}
+
+func (x *SyncChange) GetPlan() bool {
+	if x != nil {
+		return x.Plan
+	}
+	return false
+}
+
+func (x *SyncChange) GetBuiltin() string {
 	if x != nil {
 		return x.Builtin
 	}
 	return ""
 }
 
-func (x *CreateSetupRequest) GetPartner() string {
+func (x *SyncChange) GetPartner() string {
 	if x != nil {
 		return x.Partner
 	}
 	return ""
 }
 
-func (x *CreateSetupRequest) GetName() string {
+func (x *SyncChange) GetName() string {
 	if x != nil {
 		return x.Name
 	}
 	return ""
 }
 
-func (x *CreateSetupRequest) GetRenumber() bool {
+func (x *SyncChange) GetRenumber() bool {
 	if x != nil {
 		return x.Renumber
 	}
 	return false
 }
 
-// CreateSetupResponse has problems, preparations or a pact.
-type CreateSetupResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Problems     []*Problem             `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
-	Preparations []*Preparation         `protobuf:"bytes,2,rep,name=preparations,proto3" json:"preparations,omitempty"`
-	Pact         string                 `protobuf:"bytes,3,opt,name=pact,proto3" json:"pact,omitempty"`
-	// What the user should know before the start, such as tables that are left out.
-	Notes         []string `protobuf:"bytes,4,rep,name=notes,proto3" json:"notes,omitempty"`
+// BindingEdit changes the rules of one system.
+type BindingEdit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of a system, or of a connection that has only one in the sync. In the first edit, a system's name
+	// makes SyncChange.pact optional.
+	System string `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
+	// Replaces the binding's text before the edits.
+	Source *string `protobuf:"bytes,2,opt,name=source,proto3,oneof" json:"source,omitempty"`
+	// EditDraftResponse.file_hash. Without it, a file with changes that the agent has not loaded is refused.
+	FileHash      string       `protobuf:"bytes,3,opt,name=file_hash,json=fileHash,proto3" json:"file_hash,omitempty"`
+	Edits         []*DraftEdit `protobuf:"bytes,4,rep,name=edits,proto3" json:"edits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CreateSetupResponse) Reset() {
-	*x = CreateSetupResponse{}
+func (x *BindingEdit) Reset() {
+	*x = BindingEdit{}
 	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CreateSetupResponse) String() string {
+func (x *BindingEdit) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CreateSetupResponse) ProtoMessage() {}
+func (*BindingEdit) ProtoMessage() {}
 
-func (x *CreateSetupResponse) ProtoReflect() protoreflect.Message {
+func (x *BindingEdit) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1850,35 +2021,732 @@ func (x *CreateSetupResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CreateSetupResponse.ProtoReflect.Descriptor instead.
-func (*CreateSetupResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use BindingEdit.ProtoReflect.Descriptor instead.
+func (*BindingEdit) Descriptor() ([]byte, []int) {
 	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{27}
 }
 
-func (x *CreateSetupResponse) GetProblems() []*Problem {
+func (x *BindingEdit) GetSystem() string {
+	if x != nil {
+		return x.System
+	}
+	return ""
+}
+
+func (x *BindingEdit) GetSource() string {
+	if x != nil && x.Source != nil {
+		return *x.Source
+	}
+	return ""
+}
+
+func (x *BindingEdit) GetFileHash() string {
+	if x != nil {
+		return x.FileHash
+	}
+	return ""
+}
+
+func (x *BindingEdit) GetEdits() []*DraftEdit {
+	if x != nil {
+		return x.Edits
+	}
+	return nil
+}
+
+// FieldEdit changes one field in all systems of the site, and the pact if that is necessary.
+type FieldEdit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  FieldEdit_Kind         `protobuf:"varint,1,opt,name=kind,proto3,enum=entente.admin.v1.FieldEdit_Kind" json:"kind,omitempty"`
+	// The default is the pact's first record type.
+	Record string `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
+	// A field of the pact.
+	Field   string              `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
+	Choices []*FieldEdit_Choice `protobuf:"bytes,4,rep,name=choices,proto3" json:"choices,omitempty"`
+	// "send", "receive" or "both", which is the default, as the system of the first choice sees it.
+	Direction     string `protobuf:"bytes,5,opt,name=direction,proto3" json:"direction,omitempty"`
+	Key           string `protobuf:"bytes,6,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FieldEdit) Reset() {
+	*x = FieldEdit{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FieldEdit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FieldEdit) ProtoMessage() {}
+
+func (x *FieldEdit) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FieldEdit.ProtoReflect.Descriptor instead.
+func (*FieldEdit) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *FieldEdit) GetKind() FieldEdit_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return FieldEdit_KIND_UNSPECIFIED
+}
+
+func (x *FieldEdit) GetRecord() string {
+	if x != nil {
+		return x.Record
+	}
+	return ""
+}
+
+func (x *FieldEdit) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *FieldEdit) GetChoices() []*FieldEdit_Choice {
+	if x != nil {
+		return x.Choices
+	}
+	return nil
+}
+
+func (x *FieldEdit) GetDirection() string {
+	if x != nil {
+		return x.Direction
+	}
+	return ""
+}
+
+func (x *FieldEdit) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+// Follow brings a sync up to date with the tables and columns of its databases. Names are TABLE or TABLE.COLUMN.
+type Follow struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The new tables and columns to share, and those to report no more.
+	Share  []string `protobuf:"bytes,1,rep,name=share,proto3" json:"share,omitempty"`
+	Ignore []string `protobuf:"bytes,2,rep,name=ignore,proto3" json:"ignore,omitempty"`
+	// The new names, by the old ones.
+	Renames       map[string]string `protobuf:"bytes,3,rep,name=renames,proto3" json:"renames,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Follow) Reset() {
+	*x = Follow{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Follow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Follow) ProtoMessage() {}
+
+func (x *Follow) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Follow.ProtoReflect.Descriptor instead.
+func (*Follow) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *Follow) GetShare() []string {
+	if x != nil {
+		return x.Share
+	}
+	return nil
+}
+
+func (x *Follow) GetIgnore() []string {
+	if x != nil {
+		return x.Ignore
+	}
+	return nil
+}
+
+func (x *Follow) GetRenames() map[string]string {
+	if x != nil {
+		return x.Renames
+	}
+	return nil
+}
+
+// Start lets the waiting systems of a sync run, at once or when its pact becomes active.
+type Start struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Also share the existing records. Otherwise a record is shared when it is created or changed,
+	// which is refused if a preview is untimed or cannot read its system.
+	Existing bool `protobuf:"varint,1,opt,name=existing,proto3" json:"existing,omitempty"`
+	// Confirms that the two sides have no copies of each other's records. Without it and without a key, a hold
+	// asks that if both have records.
+	Distinct      bool `protobuf:"varint,2,opt,name=distinct,proto3" json:"distinct,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Start) Reset() {
+	*x = Start{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Start) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Start) ProtoMessage() {}
+
+func (x *Start) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Start.ProtoReflect.Descriptor instead.
+func (*Start) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *Start) GetExisting() bool {
+	if x != nil {
+		return x.Existing
+	}
+	return false
+}
+
+func (x *Start) GetDistinct() bool {
+	if x != nil {
+		return x.Distinct
+	}
+	return false
+}
+
+// Proposal is the effect of a SyncChange.
+type Proposal struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The reasons why the change cannot be applied.
+	Problems []*Problem `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
+	// While there are any, the files may be unknown.
+	Preparations []*Preparation `protobuf:"bytes,2,rep,name=preparations,proto3" json:"preparations,omitempty"`
+	// It is empty if there are problems or preparations.
+	Pact string `protobuf:"bytes,3,opt,name=pact,proto3" json:"pact,omitempty"`
+	// What the user should know first, such as tables that are left out.
+	Notes []string `protobuf:"bytes,4,rep,name=notes,proto3" json:"notes,omitempty"`
+	// The changes of the pact, one line for each.
+	Changes []string `protobuf:"bytes,5,rep,name=changes,proto3" json:"changes,omitempty"`
+	// The files that change, without the agent's own, and the edited bindings in them.
+	Files    []*Proposal_Text `protobuf:"bytes,6,rep,name=files,proto3" json:"files,omitempty"`
+	Bindings []*Proposal_Text `protobuf:"bytes,7,rep,name=bindings,proto3" json:"bindings,omitempty"`
+	// The hash of the pact, the bindings and the connections' settings before the change.
+	Revision string `protobuf:"bytes,8,opt,name=revision,proto3" json:"revision,omitempty"`
+	// One for each new, waiting or edited system that has no plan.
+	Previews []*SetupPreview `protobuf:"bytes,9,rep,name=previews,proto3" json:"previews,omitempty"`
+	// The started dry runs of the edited systems that have synced before. ScanService has their results. There are
+	// none if the pact changes.
+	Plans []*Scan `protobuf:"bytes,10,rep,name=plans,proto3" json:"plans,omitempty"`
+	// Other pacts that sync the same records.
+	Warnings []string `protobuf:"bytes,11,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// True if the pact is active. Otherwise syncing begins when it becomes active.
+	PactActive bool `protobuf:"varint,12,opt,name=pact_active,json=pactActive,proto3" json:"pact_active,omitempty"`
+	// The sites that have yet to accept the change.
+	WaitingFor []string `protobuf:"bytes,13,rep,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
+	// The new tables and columns that Follow neither shares nor ignores.
+	Unselected    []string `protobuf:"bytes,14,rep,name=unselected,proto3" json:"unselected,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Proposal) Reset() {
+	*x = Proposal{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Proposal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Proposal) ProtoMessage() {}
+
+func (x *Proposal) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
+func (*Proposal) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *Proposal) GetProblems() []*Problem {
 	if x != nil {
 		return x.Problems
 	}
 	return nil
 }
 
-func (x *CreateSetupResponse) GetPreparations() []*Preparation {
+func (x *Proposal) GetPreparations() []*Preparation {
 	if x != nil {
 		return x.Preparations
 	}
 	return nil
 }
 
-func (x *CreateSetupResponse) GetPact() string {
+func (x *Proposal) GetPact() string {
 	if x != nil {
 		return x.Pact
 	}
 	return ""
 }
 
-func (x *CreateSetupResponse) GetNotes() []string {
+func (x *Proposal) GetNotes() []string {
 	if x != nil {
 		return x.Notes
+	}
+	return nil
+}
+
+func (x *Proposal) GetChanges() []string {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *Proposal) GetFiles() []*Proposal_Text {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+func (x *Proposal) GetBindings() []*Proposal_Text {
+	if x != nil {
+		return x.Bindings
+	}
+	return nil
+}
+
+func (x *Proposal) GetRevision() string {
+	if x != nil {
+		return x.Revision
+	}
+	return ""
+}
+
+func (x *Proposal) GetPreviews() []*SetupPreview {
+	if x != nil {
+		return x.Previews
+	}
+	return nil
+}
+
+func (x *Proposal) GetPlans() []*Scan {
+	if x != nil {
+		return x.Plans
+	}
+	return nil
+}
+
+func (x *Proposal) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *Proposal) GetPactActive() bool {
+	if x != nil {
+		return x.PactActive
+	}
+	return false
+}
+
+func (x *Proposal) GetWaitingFor() []string {
+	if x != nil {
+		return x.WaitingFor
+	}
+	return nil
+}
+
+func (x *Proposal) GetUnselected() []string {
+	if x != nil {
+		return x.Unselected
+	}
+	return nil
+}
+
+type ProposeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Change        *SyncChange            `protobuf:"bytes,1,opt,name=change,proto3" json:"change,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProposeRequest) Reset() {
+	*x = ProposeRequest{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProposeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProposeRequest) ProtoMessage() {}
+
+func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
+func (*ProposeRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *ProposeRequest) GetChange() *SyncChange {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+type ProposeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Proposal      *Proposal              `protobuf:"bytes,1,opt,name=proposal,proto3" json:"proposal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProposeResponse) Reset() {
+	*x = ProposeResponse{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProposeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProposeResponse) ProtoMessage() {}
+
+func (x *ProposeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProposeResponse.ProtoReflect.Descriptor instead.
+func (*ProposeResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *ProposeResponse) GetProposal() *Proposal {
+	if x != nil {
+		return x.Proposal
+	}
+	return nil
+}
+
+type ApplyRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Change        *SyncChange            `protobuf:"bytes,1,opt,name=change,proto3" json:"change,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ApplyRequest) Reset() {
+	*x = ApplyRequest{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ApplyRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ApplyRequest) ProtoMessage() {}
+
+func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ApplyRequest.ProtoReflect.Descriptor instead.
+func (*ApplyRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *ApplyRequest) GetChange() *SyncChange {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+type ApplyResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Proposal      *Proposal              `protobuf:"bytes,1,opt,name=proposal,proto3" json:"proposal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ApplyResponse) Reset() {
+	*x = ApplyResponse{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ApplyResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ApplyResponse) ProtoMessage() {}
+
+func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ApplyResponse.ProtoReflect.Descriptor instead.
+func (*ApplyResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *ApplyResponse) GetProposal() *Proposal {
+	if x != nil {
+		return x.Proposal
+	}
+	return nil
+}
+
+// SyncExport is a sync apart from its connections.
+type SyncExport struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Site  string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
+	// The pact's file.
+	Pact          string             `protobuf:"bytes,2,opt,name=pact,proto3" json:"pact,omitempty"`
+	Sides         []*SyncExport_Side `protobuf:"bytes,3,rep,name=sides,proto3" json:"sides,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncExport) Reset() {
+	*x = SyncExport{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncExport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncExport) ProtoMessage() {}
+
+func (x *SyncExport) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncExport.ProtoReflect.Descriptor instead.
+func (*SyncExport) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *SyncExport) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
+}
+
+func (x *SyncExport) GetPact() string {
+	if x != nil {
+		return x.Pact
+	}
+	return ""
+}
+
+func (x *SyncExport) GetSides() []*SyncExport_Side {
+	if x != nil {
+		return x.Sides
+	}
+	return nil
+}
+
+type ExportSyncRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pact          string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportSyncRequest) Reset() {
+	*x = ExportSyncRequest{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportSyncRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportSyncRequest) ProtoMessage() {}
+
+func (x *ExportSyncRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportSyncRequest.ProtoReflect.Descriptor instead.
+func (*ExportSyncRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *ExportSyncRequest) GetPact() string {
+	if x != nil {
+		return x.Pact
+	}
+	return ""
+}
+
+type ExportSyncResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Exported      *SyncExport            `protobuf:"bytes,1,opt,name=exported,proto3" json:"exported,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportSyncResponse) Reset() {
+	*x = ExportSyncResponse{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportSyncResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportSyncResponse) ProtoMessage() {}
+
+func (x *ExportSyncResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportSyncResponse.ProtoReflect.Descriptor instead.
+func (*ExportSyncResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *ExportSyncResponse) GetExported() *SyncExport {
+	if x != nil {
+		return x.Exported
 	}
 	return nil
 }
@@ -1895,7 +2763,7 @@ type Preparation struct {
 
 func (x *Preparation) Reset() {
 	*x = Preparation{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1907,7 +2775,7 @@ func (x *Preparation) String() string {
 func (*Preparation) ProtoMessage() {}
 
 func (x *Preparation) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1920,7 +2788,7 @@ func (x *Preparation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preparation.ProtoReflect.Descriptor instead.
 func (*Preparation) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{28}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Preparation) GetConnection() string {
@@ -1945,7 +2813,7 @@ type ListSetupsRequest struct {
 
 func (x *ListSetupsRequest) Reset() {
 	*x = ListSetupsRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1957,7 +2825,7 @@ func (x *ListSetupsRequest) String() string {
 func (*ListSetupsRequest) ProtoMessage() {}
 
 func (x *ListSetupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1970,7 +2838,7 @@ func (x *ListSetupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSetupsRequest.ProtoReflect.Descriptor instead.
 func (*ListSetupsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{29}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{40}
 }
 
 type ListSetupsResponse struct {
@@ -1982,7 +2850,7 @@ type ListSetupsResponse struct {
 
 func (x *ListSetupsResponse) Reset() {
 	*x = ListSetupsResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1994,7 +2862,7 @@ func (x *ListSetupsResponse) String() string {
 func (*ListSetupsResponse) ProtoMessage() {}
 
 func (x *ListSetupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2007,7 +2875,7 @@ func (x *ListSetupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSetupsResponse.ProtoReflect.Descriptor instead.
 func (*ListSetupsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{30}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ListSetupsResponse) GetSetups() []*PendingSetup {
@@ -2017,128 +2885,12 @@ func (x *ListSetupsResponse) GetSetups() []*PendingSetup {
 	return nil
 }
 
-type PreviewSetupRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Pact          string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *PreviewSetupRequest) Reset() {
-	*x = PreviewSetupRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *PreviewSetupRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*PreviewSetupRequest) ProtoMessage() {}
-
-func (x *PreviewSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use PreviewSetupRequest.ProtoReflect.Descriptor instead.
-func (*PreviewSetupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{31}
-}
-
-func (x *PreviewSetupRequest) GetPact() string {
-	if x != nil {
-		return x.Pact
-	}
-	return ""
-}
-
-type PreviewSetupResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// One for each waiting system.
-	Previews []*SetupPreview `protobuf:"bytes,1,rep,name=previews,proto3" json:"previews,omitempty"`
-	// True if the pact is active. Otherwise syncing begins when it becomes active.
-	PactActive bool `protobuf:"varint,2,opt,name=pact_active,json=pactActive,proto3" json:"pact_active,omitempty"`
-	// Other pacts that sync the same records.
-	Warnings []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// The hash of the bindings, the connections' settings and the pact.
-	Revision      string `protobuf:"bytes,4,opt,name=revision,proto3" json:"revision,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *PreviewSetupResponse) Reset() {
-	*x = PreviewSetupResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *PreviewSetupResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*PreviewSetupResponse) ProtoMessage() {}
-
-func (x *PreviewSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use PreviewSetupResponse.ProtoReflect.Descriptor instead.
-func (*PreviewSetupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{32}
-}
-
-func (x *PreviewSetupResponse) GetPreviews() []*SetupPreview {
-	if x != nil {
-		return x.Previews
-	}
-	return nil
-}
-
-func (x *PreviewSetupResponse) GetPactActive() bool {
-	if x != nil {
-		return x.PactActive
-	}
-	return false
-}
-
-func (x *PreviewSetupResponse) GetWarnings() []string {
-	if x != nil {
-		return x.Warnings
-	}
-	return nil
-}
-
-func (x *PreviewSetupResponse) GetRevision() string {
-	if x != nil {
-		return x.Revision
-	}
-	return ""
-}
-
 // SetupPreview describes what one system would share.
 type SetupPreview struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	System     string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
 	RecordType string                 `protobuf:"bytes,2,opt,name=record_type,json=recordType,proto3" json:"record_type,omitempty"`
-	// Mistakes in the binding. StartSetup is refused while there are any.
+	// Mistakes in the binding. The start is refused while there are any.
 	Errors []string `protobuf:"bytes,3,rep,name=errors,proto3" json:"errors,omitempty"`
 	// Differences between the binding and the system's fields.
 	Warnings []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
@@ -2168,7 +2920,7 @@ type SetupPreview struct {
 
 func (x *SetupPreview) Reset() {
 	*x = SetupPreview{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2180,7 +2932,7 @@ func (x *SetupPreview) String() string {
 func (*SetupPreview) ProtoMessage() {}
 
 func (x *SetupPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2193,7 +2945,7 @@ func (x *SetupPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetupPreview.ProtoReflect.Descriptor instead.
 func (*SetupPreview) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{33}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SetupPreview) GetSystem() string {
@@ -2309,7 +3061,7 @@ type SetupSample struct {
 
 func (x *SetupSample) Reset() {
 	*x = SetupSample{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2321,7 +3073,7 @@ func (x *SetupSample) String() string {
 func (*SetupSample) ProtoMessage() {}
 
 func (x *SetupSample) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2334,7 +3086,7 @@ func (x *SetupSample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetupSample.ProtoReflect.Descriptor instead.
 func (*SetupSample) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{34}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SetupSample) GetNumber() string {
@@ -2380,7 +3132,7 @@ type CheckSetupRequest struct {
 
 func (x *CheckSetupRequest) Reset() {
 	*x = CheckSetupRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2392,7 +3144,7 @@ func (x *CheckSetupRequest) String() string {
 func (*CheckSetupRequest) ProtoMessage() {}
 
 func (x *CheckSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2405,7 +3157,7 @@ func (x *CheckSetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckSetupRequest.ProtoReflect.Descriptor instead.
 func (*CheckSetupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{35}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CheckSetupRequest) GetPact() string {
@@ -2447,7 +3199,7 @@ type CheckSetupResponse struct {
 
 func (x *CheckSetupResponse) Reset() {
 	*x = CheckSetupResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[36]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2459,7 +3211,7 @@ func (x *CheckSetupResponse) String() string {
 func (*CheckSetupResponse) ProtoMessage() {}
 
 func (x *CheckSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[36]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2472,7 +3224,7 @@ func (x *CheckSetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckSetupResponse.ProtoReflect.Descriptor instead.
 func (*CheckSetupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{36}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CheckSetupResponse) GetChecks() []*Problem {
@@ -2489,132 +3241,6 @@ func (x *CheckSetupResponse) GetOutside() []string {
 	return nil
 }
 
-type StartSetupRequest struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Pact  string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	// Also share the existing records. Otherwise a record is shared when it is created or changed,
-	// which is refused if a preview is untimed or cannot read its system.
-	Existing bool `protobuf:"varint,2,opt,name=existing,proto3" json:"existing,omitempty"`
-	// PreviewSetupResponse.revision. The call fails if anything that it covers has changed since.
-	Revision string `protobuf:"bytes,3,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Confirms that the two sides have no copies of each other's records. Without it and without a key, a hold
-	// asks that if both have records.
-	Distinct      bool `protobuf:"varint,4,opt,name=distinct,proto3" json:"distinct,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *StartSetupRequest) Reset() {
-	*x = StartSetupRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[37]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *StartSetupRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*StartSetupRequest) ProtoMessage() {}
-
-func (x *StartSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[37]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use StartSetupRequest.ProtoReflect.Descriptor instead.
-func (*StartSetupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{37}
-}
-
-func (x *StartSetupRequest) GetPact() string {
-	if x != nil {
-		return x.Pact
-	}
-	return ""
-}
-
-func (x *StartSetupRequest) GetExisting() bool {
-	if x != nil {
-		return x.Existing
-	}
-	return false
-}
-
-func (x *StartSetupRequest) GetRevision() string {
-	if x != nil {
-		return x.Revision
-	}
-	return ""
-}
-
-func (x *StartSetupRequest) GetDistinct() bool {
-	if x != nil {
-		return x.Distinct
-	}
-	return false
-}
-
-type StartSetupResponse struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Systems []string               `protobuf:"bytes,1,rep,name=systems,proto3" json:"systems,omitempty"`
-	// False if the systems still wait for their pact.
-	Running       bool `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *StartSetupResponse) Reset() {
-	*x = StartSetupResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[38]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *StartSetupResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*StartSetupResponse) ProtoMessage() {}
-
-func (x *StartSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[38]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use StartSetupResponse.ProtoReflect.Descriptor instead.
-func (*StartSetupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{38}
-}
-
-func (x *StartSetupResponse) GetSystems() []string {
-	if x != nil {
-		return x.Systems
-	}
-	return nil
-}
-
-func (x *StartSetupResponse) GetRunning() bool {
-	if x != nil {
-		return x.Running
-	}
-	return false
-}
-
 type DiscardSetupRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Pact          string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
@@ -2624,7 +3250,7 @@ type DiscardSetupRequest struct {
 
 func (x *DiscardSetupRequest) Reset() {
 	*x = DiscardSetupRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[39]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2636,7 +3262,7 @@ func (x *DiscardSetupRequest) String() string {
 func (*DiscardSetupRequest) ProtoMessage() {}
 
 func (x *DiscardSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[39]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +3275,7 @@ func (x *DiscardSetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardSetupRequest.ProtoReflect.Descriptor instead.
 func (*DiscardSetupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{39}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DiscardSetupRequest) GetPact() string {
@@ -2667,7 +3293,7 @@ type DiscardSetupResponse struct {
 
 func (x *DiscardSetupResponse) Reset() {
 	*x = DiscardSetupResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[40]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2679,7 +3305,7 @@ func (x *DiscardSetupResponse) String() string {
 func (*DiscardSetupResponse) ProtoMessage() {}
 
 func (x *DiscardSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[40]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2692,7 +3318,7 @@ func (x *DiscardSetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardSetupResponse.ProtoReflect.Descriptor instead.
 func (*DiscardSetupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{40}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{47}
 }
 
 type RemoveSyncRequest struct {
@@ -2706,7 +3332,7 @@ type RemoveSyncRequest struct {
 
 func (x *RemoveSyncRequest) Reset() {
 	*x = RemoveSyncRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[41]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2718,7 +3344,7 @@ func (x *RemoveSyncRequest) String() string {
 func (*RemoveSyncRequest) ProtoMessage() {}
 
 func (x *RemoveSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[41]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2731,7 +3357,7 @@ func (x *RemoveSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSyncRequest.ProtoReflect.Descriptor instead.
 func (*RemoveSyncRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{41}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RemoveSyncRequest) GetPact() string {
@@ -2756,7 +3382,7 @@ type RemoveSyncResponse struct {
 
 func (x *RemoveSyncResponse) Reset() {
 	*x = RemoveSyncResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[42]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2768,7 +3394,7 @@ func (x *RemoveSyncResponse) String() string {
 func (*RemoveSyncResponse) ProtoMessage() {}
 
 func (x *RemoveSyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[42]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2781,14 +3407,192 @@ func (x *RemoveSyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSyncResponse.ProtoReflect.Descriptor instead.
 func (*RemoveSyncResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{42}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{49}
+}
+
+// Choice is a local field or value, by its name or its label.
+type FieldEdit_Choice struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in BindingEdit. In KIND_MAP, "" stands for the values that are agreed with the partners.
+	System        string `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
+	Value         string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FieldEdit_Choice) Reset() {
+	*x = FieldEdit_Choice{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FieldEdit_Choice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FieldEdit_Choice) ProtoMessage() {}
+
+func (x *FieldEdit_Choice) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FieldEdit_Choice.ProtoReflect.Descriptor instead.
+func (*FieldEdit_Choice) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{28, 0}
+}
+
+func (x *FieldEdit_Choice) GetSystem() string {
+	if x != nil {
+		return x.System
+	}
+	return ""
+}
+
+func (x *FieldEdit_Choice) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+// Text is a file or a binding. Before is empty for a new one, and after for one that is deleted.
+type Proposal_Text struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A path relative to the agent's file, or a system.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Before        string `protobuf:"bytes,2,opt,name=before,proto3" json:"before,omitempty"`
+	After         string `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Proposal_Text) Reset() {
+	*x = Proposal_Text{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Proposal_Text) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Proposal_Text) ProtoMessage() {}
+
+func (x *Proposal_Text) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Proposal_Text.ProtoReflect.Descriptor instead.
+func (*Proposal_Text) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{31, 0}
+}
+
+func (x *Proposal_Text) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Proposal_Text) GetBefore() string {
+	if x != nil {
+		return x.Before
+	}
+	return ""
+}
+
+func (x *Proposal_Text) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+type SyncExport_Side struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Connector string                 `protobuf:"bytes,1,opt,name=connector,proto3" json:"connector,omitempty"`
+	// The YAML of each binding, with its people tables.
+	Bindings []string `protobuf:"bytes,2,rep,name=bindings,proto3" json:"bindings,omitempty"`
+	// The labels of the local fields that the bindings name, by which another installation finds its own.
+	Labels        map[string]string `protobuf:"bytes,3,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncExport_Side) Reset() {
+	*x = SyncExport_Side{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncExport_Side) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncExport_Side) ProtoMessage() {}
+
+func (x *SyncExport_Side) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncExport_Side.ProtoReflect.Descriptor instead.
+func (*SyncExport_Side) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{36, 0}
+}
+
+func (x *SyncExport_Side) GetConnector() string {
+	if x != nil {
+		return x.Connector
+	}
+	return ""
+}
+
+func (x *SyncExport_Side) GetBindings() []string {
+	if x != nil {
+		return x.Bindings
+	}
+	return nil
+}
+
+func (x *SyncExport_Side) GetLabels() map[string]string {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
 }
 
 var File_entente_admin_v1_agent_setup_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_setup.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb2\x01\n" +
+	"\"entente/admin/v1/agent_setup.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_mapping.proto\x1a\"entente/admin/v1/agent_scans.proto\x1a\x1dentente/admin/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb2\x01\n" +
 	"\x10ConnectorSetting\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05label\x18\x02 \x01(\tR\x05label\x12\x12\n" +
@@ -2924,11 +3728,24 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\n" +
 	"ScopeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xce\x02\n" +
-	"\x12CreateSetupRequest\x121\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xdf\x05\n" +
+	"\n" +
+	"SyncChange\x121\n" +
 	"\x05sides\x18\x01 \x03(\v2\x1b.entente.admin.v1.SetupSideR\x05sides\x12\x12\n" +
-	"\x04pact\x18\x02 \x01(\tR\x04pact\x12F\n" +
-	"\aprepare\x18\x03 \x01(\x0e2,.entente.admin.v1.CreateSetupRequest.PrepareR\aprepare\x12\x18\n" +
+	"\x04pact\x18\x02 \x01(\tR\x04pact\x12>\n" +
+	"\aprepare\x18\x03 \x01(\x0e2$.entente.admin.v1.SyncChange.PrepareR\aprepare\x128\n" +
+	"\bexported\x18\b \x01(\v2\x1c.entente.admin.v1.SyncExportR\bexported\x12\x16\n" +
+	"\x06accept\x18\t \x01(\tR\x06accept\x129\n" +
+	"\bbindings\x18\n" +
+	" \x03(\v2\x1d.entente.admin.v1.BindingEditR\bbindings\x123\n" +
+	"\x06fields\x18\v \x03(\v2\x1b.entente.admin.v1.FieldEditR\x06fields\x120\n" +
+	"\x06follow\x18\f \x01(\v2\x18.entente.admin.v1.FollowR\x06follow\x12-\n" +
+	"\x05start\x18\r \x01(\v2\x17.entente.admin.v1.StartR\x05start\x12\x1a\n" +
+	"\brevision\x18\x0e \x01(\tR\brevision\x12\x16\n" +
+	"\x06reason\x18\x0f \x01(\tR\x06reason\x12\x1c\n" +
+	"\tconfirmed\x18\x10 \x01(\tR\tconfirmed\x12\x16\n" +
+	"\x06sample\x18\x11 \x01(\bR\x06sample\x12\x12\n" +
+	"\x04plan\x18\x12 \x01(\bR\x04plan\x12\x18\n" +
 	"\abuiltin\x18\x04 \x01(\tR\abuiltin\x12\x18\n" +
 	"\apartner\x18\x05 \x01(\tR\apartner\x12\x12\n" +
 	"\x04name\x18\x06 \x01(\tR\x04name\x12\x1a\n" +
@@ -2936,12 +3753,90 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\aPrepare\x12\x17\n" +
 	"\x13PREPARE_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vPREPARE_RUN\x10\x01\x12\x10\n" +
-	"\fPREPARE_SKIP\x10\x02\"\xb9\x01\n" +
-	"\x13CreateSetupResponse\x125\n" +
+	"\fPREPARE_SKIP\x10\x02\"\x9d\x01\n" +
+	"\vBindingEdit\x12\x16\n" +
+	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1b\n" +
+	"\x06source\x18\x02 \x01(\tH\x00R\x06source\x88\x01\x01\x12\x1b\n" +
+	"\tfile_hash\x18\x03 \x01(\tR\bfileHash\x121\n" +
+	"\x05edits\x18\x04 \x03(\v2\x1b.entente.admin.v1.DraftEditR\x05editsB\t\n" +
+	"\a_source\"\xa8\x03\n" +
+	"\tFieldEdit\x124\n" +
+	"\x04kind\x18\x01 \x01(\x0e2 .entente.admin.v1.FieldEdit.KindR\x04kind\x12\x16\n" +
+	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
+	"\x05field\x18\x03 \x01(\tR\x05field\x12<\n" +
+	"\achoices\x18\x04 \x03(\v2\".entente.admin.v1.FieldEdit.ChoiceR\achoices\x12\x1c\n" +
+	"\tdirection\x18\x05 \x01(\tR\tdirection\x12\x10\n" +
+	"\x03key\x18\x06 \x01(\tR\x03key\x1a6\n" +
+	"\x06Choice\x12\x16\n" +
+	"\x06system\x18\x01 \x01(\tR\x06system\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\x90\x01\n" +
+	"\x04Kind\x12\x14\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\f\n" +
+	"\bKIND_ADD\x10\x01\x12\x0f\n" +
+	"\vKIND_REMOVE\x10\x02\x12\f\n" +
+	"\bKIND_USE\x10\x03\x12\x12\n" +
+	"\x0eKIND_DIRECTION\x10\x04\x12\f\n" +
+	"\bKIND_MAP\x10\x05\x12\x12\n" +
+	"\x0eKIND_ADD_VALUE\x10\x06\x12\x0f\n" +
+	"\vKIND_OPTION\x10\a\"\xb3\x01\n" +
+	"\x06Follow\x12\x14\n" +
+	"\x05share\x18\x01 \x03(\tR\x05share\x12\x16\n" +
+	"\x06ignore\x18\x02 \x03(\tR\x06ignore\x12?\n" +
+	"\arenames\x18\x03 \x03(\v2%.entente.admin.v1.Follow.RenamesEntryR\arenames\x1a:\n" +
+	"\fRenamesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"?\n" +
+	"\x05Start\x12\x1a\n" +
+	"\bexisting\x18\x01 \x01(\bR\bexisting\x12\x1a\n" +
+	"\bdistinct\x18\x02 \x01(\bR\bdistinct\"\x8a\x05\n" +
+	"\bProposal\x125\n" +
 	"\bproblems\x18\x01 \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\x12A\n" +
 	"\fpreparations\x18\x02 \x03(\v2\x1d.entente.admin.v1.PreparationR\fpreparations\x12\x12\n" +
 	"\x04pact\x18\x03 \x01(\tR\x04pact\x12\x14\n" +
-	"\x05notes\x18\x04 \x03(\tR\x05notes\"?\n" +
+	"\x05notes\x18\x04 \x03(\tR\x05notes\x12\x18\n" +
+	"\achanges\x18\x05 \x03(\tR\achanges\x125\n" +
+	"\x05files\x18\x06 \x03(\v2\x1f.entente.admin.v1.Proposal.TextR\x05files\x12;\n" +
+	"\bbindings\x18\a \x03(\v2\x1f.entente.admin.v1.Proposal.TextR\bbindings\x12\x1a\n" +
+	"\brevision\x18\b \x01(\tR\brevision\x12:\n" +
+	"\bpreviews\x18\t \x03(\v2\x1e.entente.admin.v1.SetupPreviewR\bpreviews\x12,\n" +
+	"\x05plans\x18\n" +
+	" \x03(\v2\x16.entente.admin.v1.ScanR\x05plans\x12\x1a\n" +
+	"\bwarnings\x18\v \x03(\tR\bwarnings\x12\x1f\n" +
+	"\vpact_active\x18\f \x01(\bR\n" +
+	"pactActive\x12\x1f\n" +
+	"\vwaiting_for\x18\r \x03(\tR\n" +
+	"waitingFor\x12\x1e\n" +
+	"\n" +
+	"unselected\x18\x0e \x03(\tR\n" +
+	"unselected\x1aH\n" +
+	"\x04Text\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06before\x18\x02 \x01(\tR\x06before\x12\x14\n" +
+	"\x05after\x18\x03 \x01(\tR\x05after\"F\n" +
+	"\x0eProposeRequest\x124\n" +
+	"\x06change\x18\x01 \x01(\v2\x1c.entente.admin.v1.SyncChangeR\x06change\"I\n" +
+	"\x0fProposeResponse\x126\n" +
+	"\bproposal\x18\x01 \x01(\v2\x1a.entente.admin.v1.ProposalR\bproposal\"D\n" +
+	"\fApplyRequest\x124\n" +
+	"\x06change\x18\x01 \x01(\v2\x1c.entente.admin.v1.SyncChangeR\x06change\"G\n" +
+	"\rApplyResponse\x126\n" +
+	"\bproposal\x18\x01 \x01(\v2\x1a.entente.admin.v1.ProposalR\bproposal\"\xb2\x02\n" +
+	"\n" +
+	"SyncExport\x12\x12\n" +
+	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
+	"\x04pact\x18\x02 \x01(\tR\x04pact\x127\n" +
+	"\x05sides\x18\x03 \x03(\v2!.entente.admin.v1.SyncExport.SideR\x05sides\x1a\xc2\x01\n" +
+	"\x04Side\x12\x1c\n" +
+	"\tconnector\x18\x01 \x01(\tR\tconnector\x12\x1a\n" +
+	"\bbindings\x18\x02 \x03(\tR\bbindings\x12E\n" +
+	"\x06labels\x18\x03 \x03(\v2-.entente.admin.v1.SyncExport.Side.LabelsEntryR\x06labels\x1a9\n" +
+	"\vLabelsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"'\n" +
+	"\x11ExportSyncRequest\x12\x12\n" +
+	"\x04pact\x18\x01 \x01(\tR\x04pact\"N\n" +
+	"\x12ExportSyncResponse\x128\n" +
+	"\bexported\x18\x01 \x01(\v2\x1c.entente.admin.v1.SyncExportR\bexported\"?\n" +
 	"\vPreparation\x12\x1e\n" +
 	"\n" +
 	"connection\x18\x01 \x01(\tR\n" +
@@ -2949,15 +3844,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x03sql\x18\x02 \x01(\tR\x03sql\"\x13\n" +
 	"\x11ListSetupsRequest\"L\n" +
 	"\x12ListSetupsResponse\x126\n" +
-	"\x06setups\x18\x01 \x03(\v2\x1e.entente.admin.v1.PendingSetupR\x06setups\")\n" +
-	"\x13PreviewSetupRequest\x12\x12\n" +
-	"\x04pact\x18\x01 \x01(\tR\x04pact\"\xab\x01\n" +
-	"\x14PreviewSetupResponse\x12:\n" +
-	"\bpreviews\x18\x01 \x03(\v2\x1e.entente.admin.v1.SetupPreviewR\bpreviews\x12\x1f\n" +
-	"\vpact_active\x18\x02 \x01(\bR\n" +
-	"pactActive\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12\x1a\n" +
-	"\brevision\x18\x04 \x01(\tR\brevision\"\x9e\x03\n" +
+	"\x06setups\x18\x01 \x03(\v2\x1e.entente.admin.v1.PendingSetupR\x06setups\"\x9e\x03\n" +
 	"\fSetupPreview\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1f\n" +
 	"\vrecord_type\x18\x02 \x01(\tR\n" +
@@ -2996,22 +3883,14 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\aoutside\x18\x04 \x01(\bR\aoutside\"a\n" +
 	"\x12CheckSetupResponse\x121\n" +
 	"\x06checks\x18\x01 \x03(\v2\x19.entente.admin.v1.ProblemR\x06checks\x12\x18\n" +
-	"\aoutside\x18\x02 \x03(\tR\aoutside\"{\n" +
-	"\x11StartSetupRequest\x12\x12\n" +
-	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x1a\n" +
-	"\bexisting\x18\x02 \x01(\bR\bexisting\x12\x1a\n" +
-	"\brevision\x18\x03 \x01(\tR\brevision\x12\x1a\n" +
-	"\bdistinct\x18\x04 \x01(\bR\bdistinct\"H\n" +
-	"\x12StartSetupResponse\x12\x18\n" +
-	"\asystems\x18\x01 \x03(\tR\asystems\x12\x18\n" +
-	"\arunning\x18\x02 \x01(\bR\arunning\")\n" +
+	"\aoutside\x18\x02 \x03(\tR\aoutside\")\n" +
 	"\x13DiscardSetupRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\"\x16\n" +
 	"\x14DiscardSetupResponse\"?\n" +
 	"\x11RemoveSyncRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"\x14\n" +
-	"\x12RemoveSyncResponse2\xd2\f\n" +
+	"\x12RemoveSyncResponse2\xb6\f\n" +
 	"\fSetupService\x12h\n" +
 	"\x0eListConnectors\x12'.entente.admin.v1.ListConnectorsRequest\x1a(.entente.admin.v1.ListConnectorsResponse\"\x03\x90\x02\x01\x12k\n" +
 	"\x0fListConnections\x12(.entente.admin.v1.ListConnectionsRequest\x1a).entente.admin.v1.ListConnectionsResponse\"\x03\x90\x02\x01\x12c\n" +
@@ -3022,15 +3901,15 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x15FinishConnectionLogin\x12..entente.admin.v1.FinishConnectionLoginRequest\x1a/.entente.admin.v1.FinishConnectionLoginResponse\x12\\\n" +
 	"\n" +
 	"ListScopes\x12#.entente.admin.v1.ListScopesRequest\x1a$.entente.admin.v1.ListScopesResponse\"\x03\x90\x02\x01\x12_\n" +
-	"\vListColumns\x12$.entente.admin.v1.ListColumnsRequest\x1a%.entente.admin.v1.ListColumnsResponse\"\x03\x90\x02\x01\x12Z\n" +
-	"\vCreateSetup\x12$.entente.admin.v1.CreateSetupRequest\x1a%.entente.admin.v1.CreateSetupResponse\x12\\\n" +
+	"\vListColumns\x12$.entente.admin.v1.ListColumnsRequest\x1a%.entente.admin.v1.ListColumnsResponse\"\x03\x90\x02\x01\x12S\n" +
+	"\aPropose\x12 .entente.admin.v1.ProposeRequest\x1a!.entente.admin.v1.ProposeResponse\"\x03\x90\x02\x01\x12H\n" +
+	"\x05Apply\x12\x1e.entente.admin.v1.ApplyRequest\x1a\x1f.entente.admin.v1.ApplyResponse\x12\\\n" +
 	"\n" +
-	"ListSetups\x12#.entente.admin.v1.ListSetupsRequest\x1a$.entente.admin.v1.ListSetupsResponse\"\x03\x90\x02\x01\x12b\n" +
-	"\fPreviewSetup\x12%.entente.admin.v1.PreviewSetupRequest\x1a&.entente.admin.v1.PreviewSetupResponse\"\x03\x90\x02\x01\x12W\n" +
+	"ExportSync\x12#.entente.admin.v1.ExportSyncRequest\x1a$.entente.admin.v1.ExportSyncResponse\"\x03\x90\x02\x01\x12\\\n" +
 	"\n" +
-	"CheckSetup\x12#.entente.admin.v1.CheckSetupRequest\x1a$.entente.admin.v1.CheckSetupResponse\x12W\n" +
+	"ListSetups\x12#.entente.admin.v1.ListSetupsRequest\x1a$.entente.admin.v1.ListSetupsResponse\"\x03\x90\x02\x01\x12W\n" +
 	"\n" +
-	"StartSetup\x12#.entente.admin.v1.StartSetupRequest\x1a$.entente.admin.v1.StartSetupResponse\x12]\n" +
+	"CheckSetup\x12#.entente.admin.v1.CheckSetupRequest\x1a$.entente.admin.v1.CheckSetupResponse\x12]\n" +
 	"\fDiscardSetup\x12%.entente.admin.v1.DiscardSetupRequest\x1a&.entente.admin.v1.DiscardSetupResponse\x12W\n" +
 	"\n" +
 	"RemoveSync\x12#.entente.admin.v1.RemoveSyncRequest\x1a$.entente.admin.v1.RemoveSyncResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
@@ -3047,127 +3926,161 @@ func file_entente_admin_v1_agent_setup_proto_rawDescGZIP() []byte {
 	return file_entente_admin_v1_agent_setup_proto_rawDescData
 }
 
-var file_entente_admin_v1_agent_setup_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_entente_admin_v1_agent_setup_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
 var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
-	(CreateSetupRequest_Prepare)(0),       // 0: entente.admin.v1.CreateSetupRequest.Prepare
-	(*ConnectorSetting)(nil),              // 1: entente.admin.v1.ConnectorSetting
-	(*ConnectorAuth)(nil),                 // 2: entente.admin.v1.ConnectorAuth
-	(*ConnectorInfo)(nil),                 // 3: entente.admin.v1.ConnectorInfo
-	(*ListConnectorsRequest)(nil),         // 4: entente.admin.v1.ListConnectorsRequest
-	(*ListConnectorsResponse)(nil),        // 5: entente.admin.v1.ListConnectorsResponse
-	(*ConnectionInfo)(nil),                // 6: entente.admin.v1.ConnectionInfo
-	(*ListConnectionsRequest)(nil),        // 7: entente.admin.v1.ListConnectionsRequest
-	(*ListConnectionsResponse)(nil),       // 8: entente.admin.v1.ListConnectionsResponse
-	(*SaveConnectionRequest)(nil),         // 9: entente.admin.v1.SaveConnectionRequest
-	(*SaveConnectionResponse)(nil),        // 10: entente.admin.v1.SaveConnectionResponse
-	(*TestConnectionRequest)(nil),         // 11: entente.admin.v1.TestConnectionRequest
-	(*TestConnectionResponse)(nil),        // 12: entente.admin.v1.TestConnectionResponse
-	(*RemoveConnectionRequest)(nil),       // 13: entente.admin.v1.RemoveConnectionRequest
-	(*RemoveConnectionResponse)(nil),      // 14: entente.admin.v1.RemoveConnectionResponse
-	(*BeginConnectionLoginRequest)(nil),   // 15: entente.admin.v1.BeginConnectionLoginRequest
-	(*BeginConnectionLoginResponse)(nil),  // 16: entente.admin.v1.BeginConnectionLoginResponse
-	(*FinishConnectionLoginRequest)(nil),  // 17: entente.admin.v1.FinishConnectionLoginRequest
-	(*FinishConnectionLoginResponse)(nil), // 18: entente.admin.v1.FinishConnectionLoginResponse
-	(*ListScopesRequest)(nil),             // 19: entente.admin.v1.ListScopesRequest
-	(*ListScopesResponse)(nil),            // 20: entente.admin.v1.ListScopesResponse
-	(*ScopeChoice)(nil),                   // 21: entente.admin.v1.ScopeChoice
-	(*ListColumnsRequest)(nil),            // 22: entente.admin.v1.ListColumnsRequest
-	(*ListColumnsResponse)(nil),           // 23: entente.admin.v1.ListColumnsResponse
-	(*SourceColumn)(nil),                  // 24: entente.admin.v1.SourceColumn
-	(*PendingSetup)(nil),                  // 25: entente.admin.v1.PendingSetup
-	(*SetupSide)(nil),                     // 26: entente.admin.v1.SetupSide
-	(*CreateSetupRequest)(nil),            // 27: entente.admin.v1.CreateSetupRequest
-	(*CreateSetupResponse)(nil),           // 28: entente.admin.v1.CreateSetupResponse
-	(*Preparation)(nil),                   // 29: entente.admin.v1.Preparation
-	(*ListSetupsRequest)(nil),             // 30: entente.admin.v1.ListSetupsRequest
-	(*ListSetupsResponse)(nil),            // 31: entente.admin.v1.ListSetupsResponse
-	(*PreviewSetupRequest)(nil),           // 32: entente.admin.v1.PreviewSetupRequest
-	(*PreviewSetupResponse)(nil),          // 33: entente.admin.v1.PreviewSetupResponse
-	(*SetupPreview)(nil),                  // 34: entente.admin.v1.SetupPreview
-	(*SetupSample)(nil),                   // 35: entente.admin.v1.SetupSample
-	(*CheckSetupRequest)(nil),             // 36: entente.admin.v1.CheckSetupRequest
-	(*CheckSetupResponse)(nil),            // 37: entente.admin.v1.CheckSetupResponse
-	(*StartSetupRequest)(nil),             // 38: entente.admin.v1.StartSetupRequest
-	(*StartSetupResponse)(nil),            // 39: entente.admin.v1.StartSetupResponse
-	(*DiscardSetupRequest)(nil),           // 40: entente.admin.v1.DiscardSetupRequest
-	(*DiscardSetupResponse)(nil),          // 41: entente.admin.v1.DiscardSetupResponse
-	(*RemoveSyncRequest)(nil),             // 42: entente.admin.v1.RemoveSyncRequest
-	(*RemoveSyncResponse)(nil),            // 43: entente.admin.v1.RemoveSyncResponse
-	nil,                                   // 44: entente.admin.v1.ConnectionInfo.SettingsEntry
-	nil,                                   // 45: entente.admin.v1.SaveConnectionRequest.SettingsEntry
-	nil,                                   // 46: entente.admin.v1.ListColumnsRequest.ScopeEntry
-	nil,                                   // 47: entente.admin.v1.SetupSide.ScopeEntry
-	nil,                                   // 48: entente.admin.v1.SetupSample.ValuesEntry
-	nil,                                   // 49: entente.admin.v1.SetupSample.ProblemsEntry
-	(*Problem)(nil),                       // 50: entente.admin.v1.Problem
-	(*timestamppb.Timestamp)(nil),         // 51: google.protobuf.Timestamp
+	(SyncChange_Prepare)(0),               // 0: entente.admin.v1.SyncChange.Prepare
+	(FieldEdit_Kind)(0),                   // 1: entente.admin.v1.FieldEdit.Kind
+	(*ConnectorSetting)(nil),              // 2: entente.admin.v1.ConnectorSetting
+	(*ConnectorAuth)(nil),                 // 3: entente.admin.v1.ConnectorAuth
+	(*ConnectorInfo)(nil),                 // 4: entente.admin.v1.ConnectorInfo
+	(*ListConnectorsRequest)(nil),         // 5: entente.admin.v1.ListConnectorsRequest
+	(*ListConnectorsResponse)(nil),        // 6: entente.admin.v1.ListConnectorsResponse
+	(*ConnectionInfo)(nil),                // 7: entente.admin.v1.ConnectionInfo
+	(*ListConnectionsRequest)(nil),        // 8: entente.admin.v1.ListConnectionsRequest
+	(*ListConnectionsResponse)(nil),       // 9: entente.admin.v1.ListConnectionsResponse
+	(*SaveConnectionRequest)(nil),         // 10: entente.admin.v1.SaveConnectionRequest
+	(*SaveConnectionResponse)(nil),        // 11: entente.admin.v1.SaveConnectionResponse
+	(*TestConnectionRequest)(nil),         // 12: entente.admin.v1.TestConnectionRequest
+	(*TestConnectionResponse)(nil),        // 13: entente.admin.v1.TestConnectionResponse
+	(*RemoveConnectionRequest)(nil),       // 14: entente.admin.v1.RemoveConnectionRequest
+	(*RemoveConnectionResponse)(nil),      // 15: entente.admin.v1.RemoveConnectionResponse
+	(*BeginConnectionLoginRequest)(nil),   // 16: entente.admin.v1.BeginConnectionLoginRequest
+	(*BeginConnectionLoginResponse)(nil),  // 17: entente.admin.v1.BeginConnectionLoginResponse
+	(*FinishConnectionLoginRequest)(nil),  // 18: entente.admin.v1.FinishConnectionLoginRequest
+	(*FinishConnectionLoginResponse)(nil), // 19: entente.admin.v1.FinishConnectionLoginResponse
+	(*ListScopesRequest)(nil),             // 20: entente.admin.v1.ListScopesRequest
+	(*ListScopesResponse)(nil),            // 21: entente.admin.v1.ListScopesResponse
+	(*ScopeChoice)(nil),                   // 22: entente.admin.v1.ScopeChoice
+	(*ListColumnsRequest)(nil),            // 23: entente.admin.v1.ListColumnsRequest
+	(*ListColumnsResponse)(nil),           // 24: entente.admin.v1.ListColumnsResponse
+	(*SourceColumn)(nil),                  // 25: entente.admin.v1.SourceColumn
+	(*PendingSetup)(nil),                  // 26: entente.admin.v1.PendingSetup
+	(*SetupSide)(nil),                     // 27: entente.admin.v1.SetupSide
+	(*SyncChange)(nil),                    // 28: entente.admin.v1.SyncChange
+	(*BindingEdit)(nil),                   // 29: entente.admin.v1.BindingEdit
+	(*FieldEdit)(nil),                     // 30: entente.admin.v1.FieldEdit
+	(*Follow)(nil),                        // 31: entente.admin.v1.Follow
+	(*Start)(nil),                         // 32: entente.admin.v1.Start
+	(*Proposal)(nil),                      // 33: entente.admin.v1.Proposal
+	(*ProposeRequest)(nil),                // 34: entente.admin.v1.ProposeRequest
+	(*ProposeResponse)(nil),               // 35: entente.admin.v1.ProposeResponse
+	(*ApplyRequest)(nil),                  // 36: entente.admin.v1.ApplyRequest
+	(*ApplyResponse)(nil),                 // 37: entente.admin.v1.ApplyResponse
+	(*SyncExport)(nil),                    // 38: entente.admin.v1.SyncExport
+	(*ExportSyncRequest)(nil),             // 39: entente.admin.v1.ExportSyncRequest
+	(*ExportSyncResponse)(nil),            // 40: entente.admin.v1.ExportSyncResponse
+	(*Preparation)(nil),                   // 41: entente.admin.v1.Preparation
+	(*ListSetupsRequest)(nil),             // 42: entente.admin.v1.ListSetupsRequest
+	(*ListSetupsResponse)(nil),            // 43: entente.admin.v1.ListSetupsResponse
+	(*SetupPreview)(nil),                  // 44: entente.admin.v1.SetupPreview
+	(*SetupSample)(nil),                   // 45: entente.admin.v1.SetupSample
+	(*CheckSetupRequest)(nil),             // 46: entente.admin.v1.CheckSetupRequest
+	(*CheckSetupResponse)(nil),            // 47: entente.admin.v1.CheckSetupResponse
+	(*DiscardSetupRequest)(nil),           // 48: entente.admin.v1.DiscardSetupRequest
+	(*DiscardSetupResponse)(nil),          // 49: entente.admin.v1.DiscardSetupResponse
+	(*RemoveSyncRequest)(nil),             // 50: entente.admin.v1.RemoveSyncRequest
+	(*RemoveSyncResponse)(nil),            // 51: entente.admin.v1.RemoveSyncResponse
+	nil,                                   // 52: entente.admin.v1.ConnectionInfo.SettingsEntry
+	nil,                                   // 53: entente.admin.v1.SaveConnectionRequest.SettingsEntry
+	nil,                                   // 54: entente.admin.v1.ListColumnsRequest.ScopeEntry
+	nil,                                   // 55: entente.admin.v1.SetupSide.ScopeEntry
+	(*FieldEdit_Choice)(nil),              // 56: entente.admin.v1.FieldEdit.Choice
+	nil,                                   // 57: entente.admin.v1.Follow.RenamesEntry
+	(*Proposal_Text)(nil),                 // 58: entente.admin.v1.Proposal.Text
+	(*SyncExport_Side)(nil),               // 59: entente.admin.v1.SyncExport.Side
+	nil,                                   // 60: entente.admin.v1.SyncExport.Side.LabelsEntry
+	nil,                                   // 61: entente.admin.v1.SetupSample.ValuesEntry
+	nil,                                   // 62: entente.admin.v1.SetupSample.ProblemsEntry
+	(*Problem)(nil),                       // 63: entente.admin.v1.Problem
+	(*DraftEdit)(nil),                     // 64: entente.admin.v1.DraftEdit
+	(*Scan)(nil),                          // 65: entente.admin.v1.Scan
+	(*timestamppb.Timestamp)(nil),         // 66: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
-	1,  // 0: entente.admin.v1.ConnectorAuth.settings:type_name -> entente.admin.v1.ConnectorSetting
-	1,  // 1: entente.admin.v1.ConnectorInfo.settings:type_name -> entente.admin.v1.ConnectorSetting
-	2,  // 2: entente.admin.v1.ConnectorInfo.auth:type_name -> entente.admin.v1.ConnectorAuth
-	1,  // 3: entente.admin.v1.ConnectorInfo.scope:type_name -> entente.admin.v1.ConnectorSetting
-	3,  // 4: entente.admin.v1.ListConnectorsResponse.connectors:type_name -> entente.admin.v1.ConnectorInfo
-	44, // 5: entente.admin.v1.ConnectionInfo.settings:type_name -> entente.admin.v1.ConnectionInfo.SettingsEntry
-	6,  // 6: entente.admin.v1.ListConnectionsResponse.connections:type_name -> entente.admin.v1.ConnectionInfo
-	45, // 7: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
-	50, // 8: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.Problem
-	50, // 9: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.Problem
-	50, // 10: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.Problem
-	21, // 11: entente.admin.v1.ListScopesResponse.scopes:type_name -> entente.admin.v1.ScopeChoice
-	46, // 12: entente.admin.v1.ListColumnsRequest.scope:type_name -> entente.admin.v1.ListColumnsRequest.ScopeEntry
-	50, // 13: entente.admin.v1.ListColumnsResponse.problems:type_name -> entente.admin.v1.Problem
-	24, // 14: entente.admin.v1.ListColumnsResponse.columns:type_name -> entente.admin.v1.SourceColumn
-	47, // 15: entente.admin.v1.SetupSide.scope:type_name -> entente.admin.v1.SetupSide.ScopeEntry
-	26, // 16: entente.admin.v1.CreateSetupRequest.sides:type_name -> entente.admin.v1.SetupSide
-	0,  // 17: entente.admin.v1.CreateSetupRequest.prepare:type_name -> entente.admin.v1.CreateSetupRequest.Prepare
-	50, // 18: entente.admin.v1.CreateSetupResponse.problems:type_name -> entente.admin.v1.Problem
-	29, // 19: entente.admin.v1.CreateSetupResponse.preparations:type_name -> entente.admin.v1.Preparation
-	25, // 20: entente.admin.v1.ListSetupsResponse.setups:type_name -> entente.admin.v1.PendingSetup
-	34, // 21: entente.admin.v1.PreviewSetupResponse.previews:type_name -> entente.admin.v1.SetupPreview
-	35, // 22: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.SetupSample
-	48, // 23: entente.admin.v1.SetupSample.values:type_name -> entente.admin.v1.SetupSample.ValuesEntry
-	49, // 24: entente.admin.v1.SetupSample.problems:type_name -> entente.admin.v1.SetupSample.ProblemsEntry
-	51, // 25: entente.admin.v1.SetupSample.updated:type_name -> google.protobuf.Timestamp
-	50, // 26: entente.admin.v1.CheckSetupResponse.checks:type_name -> entente.admin.v1.Problem
-	4,  // 27: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
-	7,  // 28: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
-	9,  // 29: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
-	11, // 30: entente.admin.v1.SetupService.TestConnection:input_type -> entente.admin.v1.TestConnectionRequest
-	13, // 31: entente.admin.v1.SetupService.RemoveConnection:input_type -> entente.admin.v1.RemoveConnectionRequest
-	15, // 32: entente.admin.v1.SetupService.BeginConnectionLogin:input_type -> entente.admin.v1.BeginConnectionLoginRequest
-	17, // 33: entente.admin.v1.SetupService.FinishConnectionLogin:input_type -> entente.admin.v1.FinishConnectionLoginRequest
-	19, // 34: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
-	22, // 35: entente.admin.v1.SetupService.ListColumns:input_type -> entente.admin.v1.ListColumnsRequest
-	27, // 36: entente.admin.v1.SetupService.CreateSetup:input_type -> entente.admin.v1.CreateSetupRequest
-	30, // 37: entente.admin.v1.SetupService.ListSetups:input_type -> entente.admin.v1.ListSetupsRequest
-	32, // 38: entente.admin.v1.SetupService.PreviewSetup:input_type -> entente.admin.v1.PreviewSetupRequest
-	36, // 39: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
-	38, // 40: entente.admin.v1.SetupService.StartSetup:input_type -> entente.admin.v1.StartSetupRequest
-	40, // 41: entente.admin.v1.SetupService.DiscardSetup:input_type -> entente.admin.v1.DiscardSetupRequest
-	42, // 42: entente.admin.v1.SetupService.RemoveSync:input_type -> entente.admin.v1.RemoveSyncRequest
-	5,  // 43: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
-	8,  // 44: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
-	10, // 45: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
-	12, // 46: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
-	14, // 47: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
-	16, // 48: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
-	18, // 49: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
-	20, // 50: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
-	23, // 51: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
-	28, // 52: entente.admin.v1.SetupService.CreateSetup:output_type -> entente.admin.v1.CreateSetupResponse
-	31, // 53: entente.admin.v1.SetupService.ListSetups:output_type -> entente.admin.v1.ListSetupsResponse
-	33, // 54: entente.admin.v1.SetupService.PreviewSetup:output_type -> entente.admin.v1.PreviewSetupResponse
-	37, // 55: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
-	39, // 56: entente.admin.v1.SetupService.StartSetup:output_type -> entente.admin.v1.StartSetupResponse
-	41, // 57: entente.admin.v1.SetupService.DiscardSetup:output_type -> entente.admin.v1.DiscardSetupResponse
-	43, // 58: entente.admin.v1.SetupService.RemoveSync:output_type -> entente.admin.v1.RemoveSyncResponse
-	43, // [43:59] is the sub-list for method output_type
-	27, // [27:43] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	2,  // 0: entente.admin.v1.ConnectorAuth.settings:type_name -> entente.admin.v1.ConnectorSetting
+	2,  // 1: entente.admin.v1.ConnectorInfo.settings:type_name -> entente.admin.v1.ConnectorSetting
+	3,  // 2: entente.admin.v1.ConnectorInfo.auth:type_name -> entente.admin.v1.ConnectorAuth
+	2,  // 3: entente.admin.v1.ConnectorInfo.scope:type_name -> entente.admin.v1.ConnectorSetting
+	4,  // 4: entente.admin.v1.ListConnectorsResponse.connectors:type_name -> entente.admin.v1.ConnectorInfo
+	52, // 5: entente.admin.v1.ConnectionInfo.settings:type_name -> entente.admin.v1.ConnectionInfo.SettingsEntry
+	7,  // 6: entente.admin.v1.ListConnectionsResponse.connections:type_name -> entente.admin.v1.ConnectionInfo
+	53, // 7: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
+	63, // 8: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.Problem
+	63, // 9: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.Problem
+	63, // 10: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.Problem
+	22, // 11: entente.admin.v1.ListScopesResponse.scopes:type_name -> entente.admin.v1.ScopeChoice
+	54, // 12: entente.admin.v1.ListColumnsRequest.scope:type_name -> entente.admin.v1.ListColumnsRequest.ScopeEntry
+	63, // 13: entente.admin.v1.ListColumnsResponse.problems:type_name -> entente.admin.v1.Problem
+	25, // 14: entente.admin.v1.ListColumnsResponse.columns:type_name -> entente.admin.v1.SourceColumn
+	55, // 15: entente.admin.v1.SetupSide.scope:type_name -> entente.admin.v1.SetupSide.ScopeEntry
+	27, // 16: entente.admin.v1.SyncChange.sides:type_name -> entente.admin.v1.SetupSide
+	0,  // 17: entente.admin.v1.SyncChange.prepare:type_name -> entente.admin.v1.SyncChange.Prepare
+	38, // 18: entente.admin.v1.SyncChange.exported:type_name -> entente.admin.v1.SyncExport
+	29, // 19: entente.admin.v1.SyncChange.bindings:type_name -> entente.admin.v1.BindingEdit
+	30, // 20: entente.admin.v1.SyncChange.fields:type_name -> entente.admin.v1.FieldEdit
+	31, // 21: entente.admin.v1.SyncChange.follow:type_name -> entente.admin.v1.Follow
+	32, // 22: entente.admin.v1.SyncChange.start:type_name -> entente.admin.v1.Start
+	64, // 23: entente.admin.v1.BindingEdit.edits:type_name -> entente.admin.v1.DraftEdit
+	1,  // 24: entente.admin.v1.FieldEdit.kind:type_name -> entente.admin.v1.FieldEdit.Kind
+	56, // 25: entente.admin.v1.FieldEdit.choices:type_name -> entente.admin.v1.FieldEdit.Choice
+	57, // 26: entente.admin.v1.Follow.renames:type_name -> entente.admin.v1.Follow.RenamesEntry
+	63, // 27: entente.admin.v1.Proposal.problems:type_name -> entente.admin.v1.Problem
+	41, // 28: entente.admin.v1.Proposal.preparations:type_name -> entente.admin.v1.Preparation
+	58, // 29: entente.admin.v1.Proposal.files:type_name -> entente.admin.v1.Proposal.Text
+	58, // 30: entente.admin.v1.Proposal.bindings:type_name -> entente.admin.v1.Proposal.Text
+	44, // 31: entente.admin.v1.Proposal.previews:type_name -> entente.admin.v1.SetupPreview
+	65, // 32: entente.admin.v1.Proposal.plans:type_name -> entente.admin.v1.Scan
+	28, // 33: entente.admin.v1.ProposeRequest.change:type_name -> entente.admin.v1.SyncChange
+	33, // 34: entente.admin.v1.ProposeResponse.proposal:type_name -> entente.admin.v1.Proposal
+	28, // 35: entente.admin.v1.ApplyRequest.change:type_name -> entente.admin.v1.SyncChange
+	33, // 36: entente.admin.v1.ApplyResponse.proposal:type_name -> entente.admin.v1.Proposal
+	59, // 37: entente.admin.v1.SyncExport.sides:type_name -> entente.admin.v1.SyncExport.Side
+	38, // 38: entente.admin.v1.ExportSyncResponse.exported:type_name -> entente.admin.v1.SyncExport
+	26, // 39: entente.admin.v1.ListSetupsResponse.setups:type_name -> entente.admin.v1.PendingSetup
+	45, // 40: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.SetupSample
+	61, // 41: entente.admin.v1.SetupSample.values:type_name -> entente.admin.v1.SetupSample.ValuesEntry
+	62, // 42: entente.admin.v1.SetupSample.problems:type_name -> entente.admin.v1.SetupSample.ProblemsEntry
+	66, // 43: entente.admin.v1.SetupSample.updated:type_name -> google.protobuf.Timestamp
+	63, // 44: entente.admin.v1.CheckSetupResponse.checks:type_name -> entente.admin.v1.Problem
+	60, // 45: entente.admin.v1.SyncExport.Side.labels:type_name -> entente.admin.v1.SyncExport.Side.LabelsEntry
+	5,  // 46: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
+	8,  // 47: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
+	10, // 48: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
+	12, // 49: entente.admin.v1.SetupService.TestConnection:input_type -> entente.admin.v1.TestConnectionRequest
+	14, // 50: entente.admin.v1.SetupService.RemoveConnection:input_type -> entente.admin.v1.RemoveConnectionRequest
+	16, // 51: entente.admin.v1.SetupService.BeginConnectionLogin:input_type -> entente.admin.v1.BeginConnectionLoginRequest
+	18, // 52: entente.admin.v1.SetupService.FinishConnectionLogin:input_type -> entente.admin.v1.FinishConnectionLoginRequest
+	20, // 53: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
+	23, // 54: entente.admin.v1.SetupService.ListColumns:input_type -> entente.admin.v1.ListColumnsRequest
+	34, // 55: entente.admin.v1.SetupService.Propose:input_type -> entente.admin.v1.ProposeRequest
+	36, // 56: entente.admin.v1.SetupService.Apply:input_type -> entente.admin.v1.ApplyRequest
+	39, // 57: entente.admin.v1.SetupService.ExportSync:input_type -> entente.admin.v1.ExportSyncRequest
+	42, // 58: entente.admin.v1.SetupService.ListSetups:input_type -> entente.admin.v1.ListSetupsRequest
+	46, // 59: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
+	48, // 60: entente.admin.v1.SetupService.DiscardSetup:input_type -> entente.admin.v1.DiscardSetupRequest
+	50, // 61: entente.admin.v1.SetupService.RemoveSync:input_type -> entente.admin.v1.RemoveSyncRequest
+	6,  // 62: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
+	9,  // 63: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
+	11, // 64: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
+	13, // 65: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
+	15, // 66: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
+	17, // 67: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
+	19, // 68: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
+	21, // 69: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
+	24, // 70: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
+	35, // 71: entente.admin.v1.SetupService.Propose:output_type -> entente.admin.v1.ProposeResponse
+	37, // 72: entente.admin.v1.SetupService.Apply:output_type -> entente.admin.v1.ApplyResponse
+	40, // 73: entente.admin.v1.SetupService.ExportSync:output_type -> entente.admin.v1.ExportSyncResponse
+	43, // 74: entente.admin.v1.SetupService.ListSetups:output_type -> entente.admin.v1.ListSetupsResponse
+	47, // 75: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
+	49, // 76: entente.admin.v1.SetupService.DiscardSetup:output_type -> entente.admin.v1.DiscardSetupResponse
+	51, // 77: entente.admin.v1.SetupService.RemoveSync:output_type -> entente.admin.v1.RemoveSyncResponse
+	62, // [62:78] is the sub-list for method output_type
+	46, // [46:62] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_setup_proto_init() }
@@ -3175,15 +4088,18 @@ func file_entente_admin_v1_agent_setup_proto_init() {
 	if File_entente_admin_v1_agent_setup_proto != nil {
 		return
 	}
+	file_entente_admin_v1_agent_mapping_proto_init()
+	file_entente_admin_v1_agent_scans_proto_init()
 	file_entente_admin_v1_common_proto_init()
-	file_entente_admin_v1_agent_setup_proto_msgTypes[33].OneofWrappers = []any{}
+	file_entente_admin_v1_agent_setup_proto_msgTypes[27].OneofWrappers = []any{}
+	file_entente_admin_v1_agent_setup_proto_msgTypes[42].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_setup_proto_rawDesc), len(file_entente_admin_v1_agent_setup_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   49,
+			NumEnums:      2,
+			NumMessages:   61,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

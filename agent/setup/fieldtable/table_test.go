@@ -1,4 +1,4 @@
-package mapping
+package fieldtable
 
 import (
 	"fmt"
@@ -18,7 +18,7 @@ func newTable(t *testing.T, columns ...[]*adminv1.LocalField) *Table {
 	if err != nil {
 		t.Fatal(err)
 	}
-	table := &Table{Sync: &Sync{Site: "acme", Terms: terms}, Terms: terms}
+	table := &Table{Sync: &Agreement{Site: "acme", Terms: terms}, Terms: terms}
 	for i, fields := range columns {
 		name := string(rune('a' + i))
 		table.Columns = append(table.Columns, &Column{Title: name, System: name, Draft: &adminv1.EditDraftResponse{LocalFields: fields}})

@@ -1,12 +1,18 @@
-package mapping
+// Package fieldtable shows the fields of a sync as one table, and derives what a change of that table means for the
+// pact and for each binding. It does no I/O.
+//
+// A table has a column for each of the site's systems. With a partner, whose mapping is private, its last column is
+// what the pact agrees. The pact between two systems of one site is not shown: a [Pair] of cells hides it.
+//
+// Within agent, it may import binding/....
+package fieldtable
 
 import (
 	"cmp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
-	"github.com/entente-sync/entente/cmd/entente/console/web"
-	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -14,7 +20,7 @@ import (
 
 // Table has the fields of one record type.
 type Table struct {
-	Sync *Sync
+	Sync *Agreement
 	// Terms is the view for the record type.
 	Terms   *pact.Pact
 	Columns []*Column
@@ -45,7 +51,8 @@ func (t *Table) ReadOnly() string {
 
 // Words returns a name from a pact, such as "in_progress", as users read it.
 func Words(name string) string {
-	return strings.TrimSuffix(web.Sentence(strings.ReplaceAll(name, "_", " ")), ".")
+	_, size := utf8.DecodeRuneInString(name)
+	return strings.ReplaceAll(strings.ToUpper(name[:size])+name[size:], "_", " ")
 }
 
 // Find returns the field with a name. An unknown one has only its name.
@@ -68,29 +75,6 @@ func Label(fields []*adminv1.LocalField, name string) string {
 		return Words(name)
 	}
 	return f.Label
-}
-
-// FieldOptions returns an option for each of names, sorted by label, after an empty one unless none is "".
-func FieldOptions(fields []*adminv1.LocalField, none string, names []string) (options []web.Option) {
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		options = append(options, web.Option{Value: name, Label: Label(fields, name)})
-	}
-	slices.SortStableFunc(options, func(a, b web.Option) int { return cmp.Compare(strings.ToLower(a.Label), strings.ToLower(b.Label)) })
-	if none == "" {
-		return options
-	}
-	return append([]web.Option{{Label: none}}, options...)
-}
-
-// ValueOptions returns an option for each value, after an empty one unless none is "". It returns nil without values.
-func ValueOptions(none string, values []*adminv1.ValueChoice) (options []web.Option) {
-	if none != "" && len(values) > 0 {
-		options = []web.Option{{Label: none}}
-	}
-	for _, v := range values {
-		options = append(options, web.Option{Value: v.Value, Label: v.Label})
-	}
-	return options
 }
 
 // Agreed returns values of a pact with their labels.
@@ -186,33 +170,6 @@ func (t *Table) cell(c *Column, f *pact.Field) Cell {
 	return cell
 }
 
-// ProposedRows returns a row for each field that the site's own proposal adds.
-func (t *Table) ProposedRows() (rows []Row) {
-	proposed, _ := display.Terms(t.Sync.OwnProposal()) // the agent has verified the document
-	if proposed == nil {
-		return nil
-	}
-	record, _ := proposed.RecordType(t.Terms.Record)
-	for i := range record.Fields {
-		f := &record.Fields[i]
-		if _, exists := t.Terms.Field(f.Name); exists {
-			continue
-		}
-		row := Row{Field: f, Waiting: true}
-		for _, c := range t.Columns {
-			cell := t.cell(c, f)
-			for _, e := range c.Draft.GetQueuedEdits() {
-				if e.Field == string(f.Name) && e.Kind == adminv1.DraftEdit_KIND_LOCAL_FIELD {
-					cell.Label = Label(c.Draft.LocalFields, e.Value)
-				}
-			}
-			row.Cells = append(row.Cells, cell)
-		}
-		rows = append(rows, row)
-	}
-	return rows
-}
-
 // Name returns the name by which users know the field.
 func (r Row) Name() string {
 	if last := r.Cells[len(r.Cells)-1]; last.Rule == nil {
@@ -234,4 +191,9 @@ func (c Cell) Warnings() []*adminv1.Problem { return c.about(c.Draft.GetWarnings
 
 func (c Cell) about(all []*adminv1.Problem) []*adminv1.Problem {
 	return slices.DeleteFunc(slices.Clone(all), func(f *adminv1.Problem) bool { return !IsUnder(f.Path, "/fields/"+string(c.Field.Name)) })
+}
+
+// FittingFields returns the names of the local fields that the cell can have.
+func (c Cell) FittingFields() []string {
+	return append(slices.DeleteFunc(slices.Clone(c.Rule.CompatibleFields), c.isUsed), c.Rule.LocalFields...)
 }

@@ -1,4 +1,4 @@
-package mapping
+package fieldtable
 
 import (
 	"cmp"
@@ -108,8 +108,8 @@ func (c Cell) allows(direction string) bool {
 	return slices.Contains(c.Rule.Directions, direction) && (direction == send || !c.Local().ReadOnly && c.Rule.Keys["numbered"] == "")
 }
 
-// directions returns those that the left and the right cell have for a flow.
-func (f Flow) directions() (left, right string) {
+// Directions returns those that the left and the right cell have for a flow.
+func (f Flow) Directions() (left, right string) {
 	switch f {
 	case Right:
 		return send, receive
@@ -123,14 +123,14 @@ func (f Flow) directions() (left, right string) {
 // Choices returns the flows that the pact and the systems allow.
 func (p Pair) Choices() []Flow {
 	return slices.DeleteFunc([]Flow{Both, Right, Left}, func(f Flow) bool {
-		left, right := f.directions()
+		left, right := f.Directions()
 		return !p.Left.allows(left) || !p.Right.allows(right)
 	})
 }
 
 // SetFlow adds the edits for a flow to e.
 func (p Pair) SetFlow(e Edits, f Flow) {
-	left, right := f.directions()
+	left, right := f.Directions()
 	e.Add(p.Left, adminv1.DraftEdit_KIND_RULE_KEY, "direction", left)
 	e.Add(p.Right, adminv1.DraftEdit_KIND_RULE_KEY, "direction", right)
 }

@@ -1,4 +1,4 @@
-package mapping
+package fieldtable
 
 import (
 	"cmp"
@@ -21,6 +21,17 @@ const (
 	// waiting is the category of statuses, and the extra value of the ticket pact, for tickets on hold.
 	waiting = "waiting"
 )
+
+// Change is a change of a table.
+type Change struct {
+	// Field is the field of the pact that it concerns.
+	Field string
+	// Terms is the whole new pact, or nil if that stays as it is.
+	Terms *pact.Pact
+	Edits Edits
+	// Reason appears in the histories, which the partners can read.
+	Reason string
+}
 
 // typesByKind has the pact's type for each kind of local field, and for each collection, that a form can add.
 var typesByKind = map[string]pact.FieldType{
@@ -261,9 +272,9 @@ func (c Cell) SpareValues() []*adminv1.ValueChoice {
 	return slices.DeleteFunc(c.Values(), func(v *adminv1.ValueChoice) bool { return c.isMain(v.Value) })
 }
 
-// addValue adds the edits to e by which the cell's value local stands for a new value of the pact. One that stands for
+// AddValue adds the edits to e by which the cell's value local stands for a new value of the pact. One that stands for
 // another value already keeps that meaning, and is only written.
-func (c Cell) addValue(e Edits, shared, local string) {
+func (c Cell) AddValue(e Edits, shared, local string) {
 	if c.isMain(local) {
 		e.Add(c, adminv1.DraftEdit_KIND_RECEIVE_VALUE, shared, local)
 	} else {
@@ -298,7 +309,7 @@ func (t *Table) AddValue(row Row, picks map[string]string) (*Change, error) {
 	c := &Change{Field: string(f.Name), Terms: t.termsWith(f), Edits: Edits{}, Reason: "Add the value " + Words(shared) + " to " + Words(string(f.Name))}
 	for _, cell := range row.Cells {
 		if local := picks[cell.System]; local != "" {
-			cell.addValue(c.Edits, shared, local)
+			cell.AddValue(c.Edits, shared, local)
 		}
 	}
 	return c, nil
@@ -331,4 +342,26 @@ func (t *Table) TurnOn(row Row, cell Cell, key string) *Change {
 	c.Edits.Add(cell, adminv1.DraftEdit_KIND_RULE_KEY, key, "true")
 	c.Terms = t.termsWith(f)
 	return c
+}
+
+// FollowWriters adds the edit to e that keeps the cell's direction valid if its field had other writers before.
+func (c Cell) FollowWriters(e Edits, before *pact.Field) {
+	if before == nil || c.Rule.GetSource() == "" || slices.Equal(before.Writers, c.Field.Writers) {
+		return
+	}
+	direction := c.direction()
+	if !slices.Contains(c.Rule.Directions, direction) {
+		direction = c.Rule.Directions[0]
+	}
+	e.Add(c, adminv1.DraftEdit_KIND_RULE_KEY, "direction", direction)
+}
+
+// SuggestValue returns the spare value of the cell that resembles a new value of the pact, or "".
+func (c Cell) SuggestValue(shared string) string {
+	for _, v := range c.SpareValues() {
+		if shared == waiting && isWaiting(v) || Words(v.Label) == Words(shared) {
+			return v.Value
+		}
+	}
+	return ""
 }

@@ -1,13 +1,11 @@
 package editor
 
 import (
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -22,67 +20,6 @@ func secondVersion(t *testing.T, fields string) *pact.Pact {
 
 func bindEdit(field, local string) []*adminv1.DraftEdit {
 	return []*adminv1.DraftEdit{{Kind: adminv1.DraftEdit_KIND_LOCAL_FIELD, Field: field, Value: local}}
-}
-
-func TestQueuedEditsWaitForExactlyTheirVersion(t *testing.T) {
-	const cost, rule = "  cost: {type: number}\n", "  cost: cost center\n"
-	for agreed, want := range map[string]string{cost: document + rule, cost + "  other: {type: text}\n": document} {
-		f := newFixture(t)
-		if _, err := f.SaveEdits(t.Context(), &adminv1.SaveEditsRequest{System: "desk", Edits: bindEdit("cost", "cost center"), Terms: secondVersion(t, cost).Encode()}); err != nil {
-			t.Fatal(err)
-		}
-		f.SaveQueued(t.Context())
-		if f.wantFile("all.yaml", before+document+after); len(f.edit(nil).QueuedEdits) != 1 {
-			t.Error("the edit does not wait")
-		}
-		f.system.Pact = secondVersion(t, agreed)
-		f.SaveQueued(t.Context())
-		if f.wantFile("all.yaml", before+want+after); len(f.edit(nil).QueuedEdits) != 0 {
-			t.Error("the edit is still queued")
-		}
-	}
-}
-
-func TestAProposalThatExtendsAnotherKeepsItsEdits(t *testing.T) {
-	f := newFixture(t)
-	first, second := secondVersion(t, "  cost: {type: number}\n"), secondVersion(t, "  cost: {type: number}\n  phase: {type: text}\n")
-	for _, req := range []*adminv1.SaveEditsRequest{
-		{System: "desk", Edits: bindEdit("cost", "cost center"), Terms: first.Encode()},
-		{System: "desk", Edits: bindEdit("phase", "state"), Terms: second.Encode(), BaseTerms: first.Encode()},
-	} {
-		if _, err := f.SaveEdits(t.Context(), req); err != nil {
-			t.Fatal(err)
-		}
-	}
-	f.system.Pact = second
-	f.SaveQueued(t.Context())
-	f.wantFile("all.yaml", before+document+"  cost: cost center\n  phase: state\n"+after)
-}
-
-func TestSaveEditsRefusesWhatNeedsAPlanOrDoesNotFit(t *testing.T) {
-	f := newFixture(t)
-	terms := secondVersion(t, "  cost: {type: date}\n").Encode()
-	for code, requests := range map[string][]*adminv1.SaveEditsRequest{
-		"plan.needed": {
-			{Edits: bindEdit("title", "state")},
-			{Edits: bindEdit("title", ""), Terms: terms},
-			{Edits: []*adminv1.DraftEdit{{Kind: adminv1.DraftEdit_KIND_MATCH, Field: "status", Value: "true"}}},
-		},
-		codeEdit:             {{Edits: bindEdit("cost", "cost center"), Terms: terms}, {Edits: bindEdit("status", "missing")}},
-		adminrpc.CodeStale:   {{Edits: bindEdit("status", "state"), Terms: f.system.Pact.Encode()}},
-		adminrpc.CodeInvalid: {{Terms: []byte("no pact")}},
-	} {
-		for _, req := range requests {
-			req.System = "desk"
-			if _, err := f.SaveEdits(t.Context(), req); adminrpc.CodeOf(err) != code {
-				t.Errorf("%v: got %v, want %s", req.Edits, err, code)
-			}
-		}
-	}
-	if _, err := os.Stat(f.queuePath("desk")); err == nil {
-		t.Error("a refused edit is queued")
-	}
-	f.wantFile("all.yaml", before+document+after)
 }
 
 // A partner may accept a further status on the command line, and choose no value for it.

@@ -1,0 +1,99 @@
+package bindingfile
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// mergeFile returns the file now with the differences between old and next, which win where both have changed a key.
+// A partner may accept a change days later, and the edits in between must stay.
+func mergeFile(old, next, now []byte) ([]byte, error) {
+	switch {
+	case bytes.Equal(now, old), bytes.Equal(now, next), next == nil:
+		return next, nil
+	case now == nil:
+		return nil, nil
+	}
+	_, before := documents(old)
+	added, after := documents(next)
+	names, current := documents(now)
+	var merged []string
+	for _, name := range names {
+		if before[name] != "" && after[name] == "" {
+			continue
+		}
+		text, err := mergeKeys(before[name], after[name], current[name])
+		if err != nil {
+			return nil, err
+		}
+		merged = append(merged, text)
+	}
+	for _, name := range added {
+		if before[name] == "" && current[name] == "" {
+			merged = append(merged, after[name])
+		}
+	}
+	return []byte(strings.Join(merged, "---\n")), nil
+}
+
+// documents returns the documents of a file by the names of their bindings, and those names in order.
+func documents(content []byte) (names []string, texts map[string]string) {
+	texts = map[string]string{}
+	for _, document := range yamlfile.Split(content) {
+		text := strings.Trim(strings.ReplaceAll(string(document), "\r\n", "\n"), "\n") + "\n"
+		name := yamlfile.Extract(text, "metadata", "name") + yamlfile.Extract(text, "system", "name")
+		names, texts[name] = append(names, name), text
+	}
+	return names, texts
+}
+
+// mergeKeys merges the mapping at path of three documents.
+func mergeKeys(old, next, now string, path ...string) (_ string, err error) {
+	if old == next {
+		return now, nil
+	}
+	for _, entry := range slices.Concat(nodeAt(next, path).Entries(), nodeAt(old, path).Entries()) {
+		at := append(slices.Clone(path), entry.Key)
+		switch value := Value(next, at...); {
+		case value == Value(old, at...), value == Value(now, at...):
+		case value == "":
+			now, err = yamlfile.Remove(now, at...)
+		case Value(now, at...) == "" && Value(old, at...) != "": // a rule that was removed must not share again
+		case nodeAt(next, at).Shape() == yamlfile.Mapping && nodeAt(now, at).Shape() == yamlfile.Mapping:
+			now, err = mergeKeys(old, next, now, at...)
+		default:
+			now, err = yamlfile.Set(now, value, at...)
+		}
+		if err != nil {
+			return "", err
+		}
+	}
+	return now, nil
+}
+
+func nodeAt(text string, path []string) (n yamlfile.Node) {
+	if doc, _ := yamlfile.Parse("", []byte(text)); doc != nil {
+		n = doc.Root()
+	}
+	for _, key := range path {
+		n, _ = n.Get(key)
+	}
+	return n
+}
+
+// keyPrefix matches a key with its colon, and with a comment that follows it.
+var keyPrefix = regexp.MustCompile(`^(?:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'|.*?):(?m: +(?:#.*)?|$)`)
+
+// Value returns the value at path in a document, in the form that yamlfile.Set takes, or "" if there is none.
+func Value(text string, path ...string) string {
+	value := keyPrefix.ReplaceAllString(yamlfile.Extract(text, path...), "")
+	block, isBlock := strings.CutPrefix(value, "\n")
+	if !isBlock {
+		return value
+	}
+	return strings.ReplaceAll(value, "\n"+block[:len(block)-len(strings.TrimLeft(block, " "))], "\n")
+}

@@ -1,0 +1,244 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/binding/tables"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// ExportSync implements SetupService.
+func (s *Service) ExportSync(ctx context.Context, req *adminv1.ExportSyncRequest) (*adminv1.ExportSyncResponse, error) {
+	if err := service.RefuseViewer(ctx, "export a sync"); err != nil {
+		return nil, err
+	}
+	files, err := s.read()
+	if err != nil {
+		return nil, err
+	}
+	c := s.newProposal(files, &adminv1.SyncChange{Pact: req.Pact})
+	if err := c.open(ctx); err != nil {
+		return nil, err
+	}
+	out := &adminv1.SyncExport{Site: string(files.Site), Pact: string(pactfile.Format(c.terms))}
+	sides, count := map[string]*adminv1.SyncExport_Side{}, map[string]int{}
+	for _, h := range slices.DeleteFunc(c.bindingsOfPact(), isRoute) {
+		// A connection has a further side for each further binding of a record type.
+		records := h.Connection() + "/" + string(h.RecordIn(c.terms))
+		count[records]++
+		key := fmt.Sprint(h.Connection(), "/", count[records])
+		if sides[key] == nil {
+			sides[key] = &adminv1.SyncExport_Side{Connector: h.Connector(), Labels: map[string]string{}}
+			out.Sides = append(out.Sides, sides[key])
+		}
+		if err := c.exportBinding(ctx, sides[key], h); err != nil {
+			return nil, err
+		}
+	}
+	// As in the templates, the side where records begin comes first. That tells two systems of one product apart.
+	if len(out.Sides) == 2 && (bindingfile.Value(out.Sides[1].Bindings[0], "direction") == string(mapping.Send) || bindingfile.Value(out.Sides[1].Bindings[0], "role") != "") {
+		slices.Reverse(out.Sides)
+	}
+	s.config.Audit.RecordCaller(ctx, "sync exported", "", "pact", req.Pact)
+	return &adminv1.ExportSyncResponse{Exported: out}, nil
+}
+
+func (c *proposal) exportBinding(ctx context.Context, side *adminv1.SyncExport_Side, h *binding.Header) error {
+	_, source := h.Source()
+	side.Bindings = append(side.Bindings, strings.TrimLeft(strings.ReplaceAll(string(source), "\r\n", "\n"), "\n"))
+	if isDatabase(c.config.Runtime.Specs[h.Connector()]) {
+		return nil
+	}
+	d, err := c.openDraft(ctx, h)
+	if err != nil {
+		return err
+	}
+	if d.SchemaError != "" {
+		return adminrpc.Errorf(adminrpc.Unavailable, codeSystem, "cannot read the fields of %s: %s", h.System(), d.SchemaError).WithHint("try again when the system is reachable")
+	}
+	for _, f := range d.LocalFields {
+		if f.Label != f.Name && slices.Contains(numberedName.FindAllString(d.Source, -1), f.Name) {
+			side.Labels[f.Name] = f.Label
+		}
+	}
+	return nil
+}
+
+// numberedName matches the names that each installation of a product assigns anew, such as customfield_10042.
+var numberedName = regexp.MustCompile(`\b[A-Za-z_]+\.?\d+\b`)
+
+// readExport pairs each requested side with the first free exported one of its connector, and gives it that side's
+// settings where it has none.
+func (c *proposal) readExport(context.Context) error {
+	if c.req.Exported == nil {
+		return nil
+	}
+	free := slices.Clone(c.req.Exported.Sides)
+	if len(free) != len(c.req.Sides) {
+		c.rejectf(0, "exported", "the exported sync needs %d of your systems, and not %d", len(free), len(c.req.Sides))
+		return nil
+	}
+	for i, requested := range c.req.Sides {
+		connection, err := c.describeConnection(c.files, requested.Connection)
+		if err != nil {
+			return err
+		}
+		j := slices.IndexFunc(free, func(s *adminv1.SyncExport_Side) bool {
+			return s.Connector == connection.Connector && len(s.Bindings) > 0
+		})
+		if j < 0 {
+			c.rejectf(i, "exported", "the exported sync has no rules for %s", connection.Title)
+			return nil
+		}
+		c.req.Exported.Sides[i], free = free[j], slices.Concat(free[:j], free[j+1:])
+		var headers []*binding.Header
+		for _, text := range c.req.Exported.Sides[i].Bindings {
+			h, findings := binding.LoadHeader("", []byte(text), binding.Sources{}) // so it can name no file
+			if h == nil {
+				c.rejectf(i, "exported", "the exported rules for %s are invalid: %s", connection.Title, describeFinding(findings[0]))
+				return nil
+			}
+			headers = append(headers, h)
+		}
+		c.imported = append(c.imported, headers)
+		requested.Template, requested.Label = templateFor(headers[0].Direction()).Name, ""
+		c.inheritScope(requested, c.config.Runtime.Specs[connection.Connector], headers, i == 0)
+	}
+	return nil
+}
+
+// inheritScope never takes the project or queue, which the user must choose. Of a database it takes the list of tables.
+func (c *proposal) inheritScope(side *adminv1.SetupSide, spec connectors.Spec, headers []*binding.Header, isFirst bool) {
+	side.Scope = maps.Collect(maps.All(side.Scope))
+	for i, setting := range c.describeConnector(spec).Scope {
+		var values []string
+		for _, h := range headers {
+			values = append(values, h.Scope()[setting.Key])
+		}
+		if i > 0 && len(headers) == 1 || i == 0 && isDatabase(spec) && isFirst {
+			side.Scope[setting.Key] = cmp.Or(side.Scope[setting.Key], strings.Join(values, ","))
+		}
+	}
+}
+
+// importTerms sets c.terms to the exported pact, unless that describes tables. Their types and ranges of ids must be
+// those of the new database.
+func (c *proposal) importTerms(name crdt.Pact) {
+	p, findings := pactfile.Load("", []byte(c.req.Exported.Pact))
+	if p == nil {
+		c.rejectf(0, "exported", "the exported fields are invalid: %s", describeFinding(findings[0]))
+		return
+	}
+	if c.req.Builtin = ""; p.Table != nil {
+		for _, one := range c.sides {
+			one.opts.Renumber = !p.PrimaryKey
+		}
+		return
+	}
+	own, exporter := []crdt.Site{c.files.Site}, crdt.Site(c.req.Exported.Site)
+	p.Name, p.Version, p.Hub, p.Former, p.Members = name, 1, "", nil, own
+	if slices.Contains(p.Deletes, exporter) {
+		p.Deletes = own
+	} else {
+		p.Deletes = nil
+	}
+	for _, record := range p.RecordTypes() {
+		for i := range record.Fields {
+			f := &record.Fields[i]
+			f.Since = 0
+			for _, sites := range []*[]crdt.Site{&f.Writers, &f.Readers} {
+				if slices.ContainsFunc(*sites, func(site crdt.Site) bool { return site != exporter }) {
+					c.rejectf(0, "exported", "the field %s has rights for a certain partner; agree the fields with the partner first, and then use the export for your system", f.Name)
+				} else if len(*sites) > 0 {
+					*sites = own
+				}
+			}
+		}
+	}
+	c.terms = p
+}
+
+// placeKeys are the keys of a binding that are about its system and sync, and not about its rules.
+var placeKeys = []string{"metadata", "pact", "system", "sync_with", "pass_to", "public", "on_existing"}
+
+// importRules replaces the rules in the generated files with the exported ones.
+func (c *proposal) importRules(context.Context) error {
+	for i, exported := range c.imported {
+		file := c.sides[i].file
+		var documents []string
+		var headers []*binding.Header
+		for _, from := range exported {
+			j := slices.IndexFunc(file.headers, func(h *binding.Header) bool { return h.RecordIn(c.terms) == from.RecordIn(c.terms) })
+			if j < 0 {
+				c.rejectf(i, "exported", "this system lacks the records of the type %s", from.RecordIn(c.terms))
+				continue
+			}
+			text, err := c.importBinding(i, from, file.headers[j])
+			if err != nil {
+				c.rejectf(i, "exported", "%v", err)
+			}
+			documents, headers = append(documents, strings.TrimRight(text, "\n")+"\n"), append(headers, file.headers[j])
+		}
+		file.Text, file.headers = []byte(strings.Join(documents, "---\n")), headers
+	}
+	return nil
+}
+
+// importBinding returns the rules of from for the system of to.
+func (c *proposal) importBinding(side int, from, to *binding.Header) (_ string, err error) {
+	for _, key := range slices.Sorted(maps.Keys(from.Scope())) {
+		if to.Scope()[key] == "" && key != tables.UnsharedTables && key != tables.UnsharedColumns { // it may limit the records
+			return "", fmt.Errorf("the setting %s of %s cannot be taken over; choose it for the new system, or copy the sync's files", key, from.System())
+		}
+	}
+	_, source := from.Source()
+	_, generated := to.Source()
+	text := numberedName.ReplaceAllStringFunc(string(source), func(name string) string { return c.findByLabel(side, name) })
+	keys := placeKeys
+	if len(from.Systems()) > 1 {
+		keys = append(slices.Clone(keys), "routes")
+		c.note(side, []string{"the routes are left out, because they lead to other projects of the exported sync; add them again"})
+	}
+	for _, key := range keys {
+		if value := bindingfile.Value(string(generated), key); value == "" {
+			text, err = yamlfile.Remove(text, key)
+		} else {
+			text, err = yamlfile.Set(text, value, key)
+		}
+		if err != nil {
+			return "", err
+		}
+	}
+	return text, nil
+}
+
+// findByLabel returns the side's name for a field of the exported system. Without a match, it returns a name that no
+// field has, because the old one may belong to an unrelated field that must not be shared.
+func (c *proposal) findByLabel(side int, name string) string {
+	label, known := c.req.Exported.Sides[side].Labels[name]
+	schema := c.sides[side].file.schema
+	if f, _ := schema.Field(name); !known || f.Label == label {
+		return name
+	}
+	if found := slices.DeleteFunc(slices.Clone(schema.Fields), func(f connectors.FieldSchema) bool { return f.Label != label }); len(found) == 1 {
+		return found[0].Name
+	}
+	c.note(side, []string{fmt.Sprintf("the exported sync uses the field %q, which is missing here or not unique; choose another one before the start", label)})
+	return "missing_" + scaffold.FieldName(label)
+}

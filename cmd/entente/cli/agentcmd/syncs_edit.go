@@ -1,0 +1,261 @@
+package agentcmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/rogpeppe/go-internal/diff"
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// syncEdit is one run of "sync edit".
+type syncEdit struct {
+	agents                                                                selector
+	change                                                                adminv1.SyncChange
+	dryRun, remove                                                        bool
+	field, record, direction                                              string
+	addFields, uses, pairs, addValues, options, matches, constants, files []string
+}
+
+func newSyncEdit() *cobra.Command {
+	var f syncEdit
+	c := &cobra.Command{
+		Use:   "edit NAME",
+		Short: "Change the fields and rules of a sync",
+		Long: `Show a change of a sync and its effect on the records, and then make it in all systems at once. If records would
+change, ask first. A change that a partner must accept takes effect when it does.
+
+SYSTEM is the name of a system or of its connection. Its fields and values can also be given by their labels. With a
+partner, --add-field and --add-value take only your system, and --map takes an agreed value without SYSTEM. For all other
+rules, edit the output of entente binding show, and pass it with --file.`,
+		Args: cobra.ExactArgs(1),
+		RunE: f.run,
+	}
+	flags := c.Flags()
+	flags.StringArrayVar(&f.addFields, "add-field", nil, "sync two fields with each other: `SYSTEM:FIELD=SYSTEM:FIELD`")
+	flags.StringVar(&f.field, "field", "", "the field to change, as entente sync show names it")
+	flags.StringVar(&f.record, "record", "", "the record type of the fields (default: the first)")
+	flags.BoolVar(&f.remove, "remove", false, "stop syncing the field")
+	flags.StringVar(&f.direction, "direction", "", "direction of the field or of the added ones: both, SYSTEM:send or SYSTEM:receive")
+	flags.StringArrayVar(&f.uses, "use", nil, "use another local field for the field: `SYSTEM:FIELD`")
+	flags.StringArrayVar(&f.pairs, "map", nil, "let a value of the field arrive as another: `SYSTEM:VALUE=SYSTEM:VALUE`")
+	flags.StringArrayVar(&f.addValues, "add-value", nil, "give values of the field a counterpart of their own: `SYSTEM:VALUE=SYSTEM:VALUE`")
+	flags.StringArrayVar(&f.options, "option", nil, "set a key of the field's rule: `SYSTEM:KEY=VALUE`")
+	flags.StringArrayVar(&f.matches, "match", nil, "share only the records that meet a condition: `SYSTEM:EXPRESSION`")
+	flags.StringArrayVar(&f.constants, "on-create", nil, "give new records a value: `SYSTEM:FIELD=VALUE`")
+	flags.StringArrayVarP(&f.files, "file", "f", nil, "replace the binding of the system that this file names; - reads standard input")
+	flags.StringVar(&f.change.Accept, "accept", "", "accept the partner's proposal with this hash together with the edits")
+	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "show the change without making it")
+	flags.BoolP("yes", "y", false, "do not ask for confirmation")
+	cmdutil.AddReasonFlag(c, &f.change.Reason)
+	f.agents.addFlags(c)
+	return c
+}
+
+func (f *syncEdit) run(c *cobra.Command, args []string) error {
+	if err := f.addBindingEdits(c); err != nil {
+		return render.UsageError(err)
+	}
+	if f.addFieldEdits(); proto.Equal(&f.change, &adminv1.SyncChange{Reason: f.change.Reason}) {
+		return render.Usagef("name a change, such as --add-field; see entente sync edit --help")
+	}
+	if f.field == "" && len(f.change.Fields) > len(f.addFields) {
+		return render.Usagef("name the field to change with --field")
+	}
+	agent, err := f.agents.client()
+	if err != nil {
+		return err
+	}
+	f.change.Pact = args[0]
+	return changeSync(c, agent, &f.change, f.dryRun)
+}
+
+// parseChoice parses [SYSTEM:]VALUE.
+func parseChoice(text string) *adminv1.FieldEdit_Choice {
+	if system, value, ok := strings.Cut(text, ":"); ok {
+		return &adminv1.FieldEdit_Choice{System: system, Value: value}
+	}
+	return &adminv1.FieldEdit_Choice{Value: text}
+}
+
+func (f *syncEdit) addFieldEdits() {
+	if record, field, ok := strings.Cut(f.field, "."); ok {
+		f.record, f.field = record, field
+	}
+	add := func(kind adminv1.FieldEdit_Kind, choices ...string) *adminv1.FieldEdit {
+		e := &adminv1.FieldEdit{Kind: kind, Record: f.record, Field: f.field}
+		for _, text := range choices {
+			e.Choices = append(e.Choices, parseChoice(text))
+		}
+		f.change.Fields = append(f.change.Fields, e)
+		return e
+	}
+	direction := parseChoice(f.direction)
+	for _, text := range f.addFields {
+		e := add(adminv1.FieldEdit_KIND_ADD, strings.Split(text, "=")...)
+		if e.Direction = direction.Value; e.Choices[len(e.Choices)-1].System == direction.System {
+			slices.Reverse(e.Choices)
+		}
+	}
+	if len(f.uses) > 0 {
+		add(adminv1.FieldEdit_KIND_USE, f.uses...)
+	}
+	if f.direction != "" && (f.field != "" || len(f.addFields) == 0) {
+		add(adminv1.FieldEdit_KIND_DIRECTION, f.direction).Direction = direction.Value
+	}
+	for _, text := range f.addValues {
+		add(adminv1.FieldEdit_KIND_ADD_VALUE, strings.Split(text, "=")...)
+	}
+	for _, text := range f.pairs {
+		add(adminv1.FieldEdit_KIND_MAP, strings.Split(text, "=")...)
+	}
+	for _, text := range f.options {
+		e := add(adminv1.FieldEdit_KIND_OPTION, text)
+		e.Key, e.Choices[0].Value, _ = strings.Cut(e.Choices[0].Value, "=")
+	}
+	if f.remove {
+		add(adminv1.FieldEdit_KIND_REMOVE)
+	}
+}
+
+func (f *syncEdit) addBindingEdits(c *cobra.Command) error {
+	for _, file := range f.files {
+		source, err := readBinding(c.InOrStdin(), file, "")
+		if err != nil {
+			return err
+		}
+		h, findings := binding.LoadHeader(file, source, binding.Sources{})
+		if h == nil {
+			return yamlfile.Err(findings)
+		}
+		f.change.Bindings = append(f.change.Bindings, &adminv1.BindingEdit{System: h.System(), Source: new(string(source))})
+	}
+	add := func(kind adminv1.DraftEdit_Kind, text string) *adminv1.DraftEdit {
+		choice := parseChoice(text)
+		e := &adminv1.DraftEdit{Kind: kind, Value: choice.Value}
+		f.change.Bindings = append(f.change.Bindings, &adminv1.BindingEdit{System: choice.System, Edits: []*adminv1.DraftEdit{e}})
+		return e
+	}
+	for _, text := range f.matches {
+		add(adminv1.DraftEdit_KIND_MATCH, text)
+	}
+	for _, text := range f.constants {
+		e := add(adminv1.DraftEdit_KIND_CREATE_VALUE, text)
+		e.Key, e.Value, _ = strings.Cut(e.Value, "=")
+	}
+	return nil
+}
+
+// changeSync shows the proposal for a change, and applies it unless dryRun is set.
+func changeSync(c *cobra.Command, agent *client, change *adminv1.SyncChange, dryRun bool) error {
+	change.Plan, change.Sample = true, dryRun
+	proposal, err := agent.ProposeChange(c.Context(), change)
+	if err != nil {
+		return err
+	}
+	if proposal.Plans, err = awaitPlans(c, agent, proposal.Plans...); err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(proposal.Plans, func(p *adminv1.Scan) bool { return p.State != adminv1.Scan_STATE_DONE }); i >= 0 {
+		return fmt.Errorf("nothing was changed, because the check of the records of %s has ended as %s", proposal.Plans[i].System, planSummary(proposal.Plans[i]))
+	}
+	if dryRun {
+		const summary = "nothing was changed"
+		return report(c, summary, proposal, render.ExitDone, func(w io.Writer) error {
+			defer fmt.Fprintln(w, summary)
+			return writeProposal(w, proposal)
+		})
+	}
+	if err := writeProposal(c.ErrOrStderr(), proposal); err != nil {
+		return err
+	}
+	if len(proposal.Preparations)+len(proposal.Changes) > 0 || slices.ContainsFunc(proposal.Plans, display.NeedsConfirmation) {
+		if err := render.Confirm(c, "Make this change?"); err != nil {
+			return err
+		}
+	}
+	if len(proposal.Preparations) > 0 {
+		change.Prepare = adminv1.SyncChange_PREPARE_RUN
+	}
+	change.Revision, change.Confirmed = proposal.Revision, display.PlanHashes(proposal.Plans)
+	applied, err := agent.ApplyChange(c.Context(), change)
+	if err != nil {
+		return err
+	}
+	summary := "changed " + change.Pact
+	switch {
+	case len(applied.Preparations) > 0:
+		return errors.New("nothing was changed, because a database has changed in the meantime; run the command again")
+	case len(applied.WaitingFor) > 0:
+		summary = "proposed the change to " + display.Join(applied.WaitingFor) + "; it takes effect when it is accepted"
+	case len(applied.Files)+len(applied.Changes)+len(proposal.Preparations) == 0 && change.Accept == "":
+		summary = change.Pact + " needs no change"
+	}
+	return render.Done(c, summary, agent.command("sync show", change.Pact), map[string]any{"name": change.Pact, "waiting_for": applied.WaitingFor})
+}
+
+func writeProposal(w io.Writer, proposal *adminv1.Proposal) error {
+	for _, line := range proposal.Changes {
+		fmt.Fprintln(w, render.OneLine(line))
+	}
+	for _, file := range proposal.Files {
+		fmt.Fprint(w, render.Printable(string(diff.Diff(file.Name, []byte(file.Before), file.Name, []byte(file.After)))))
+	}
+	for _, p := range proposal.Preparations {
+		fmt.Fprintf(w, "-- %s needs these statements:\n%s\n", p.Connection, render.Printable(p.Sql))
+	}
+	for _, plan := range proposal.Plans {
+		fmt.Fprintf(w, "%s: %s\n", plan.System, planSummary(plan))
+		if err := writeOutcome(w, plan); err != nil {
+			return err
+		}
+	}
+	for _, p := range proposal.Previews {
+		fmt.Fprintf(w, "%s: of %s, %d would be shared, and %d held\n", p.System, render.Count(int(p.Read), "sampled record"), p.Shared, p.Held)
+		for _, line := range slices.Concat(p.Errors, p.Warnings, []string{p.ReadError}) {
+			if line != "" {
+				fmt.Fprintf(w, "! %s: %s\n", p.System, render.OneLine(line))
+			}
+		}
+	}
+	for _, line := range slices.Concat(proposal.Notes, proposal.Warnings) {
+		fmt.Fprintln(w, "!", render.OneLine(line))
+	}
+	return nil
+}
+
+func newSyncExport() *cobra.Command {
+	var agents selector
+	c := &cobra.Command{
+		Use:   "export NAME",
+		Short: "Print the fields and rules of a sync, to use them for other systems",
+		Long: "Print the fields and rules of a sync, for entente sync create --from. The output has no addresses, accounts,\n" +
+			"secrets or records. It does have the names and e-mail addresses in the rules' tables of people.",
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			content, err := display.Export(c.Context(), agent.API, args[0])
+			if err != nil {
+				return err
+			}
+			_, err = c.OutOrStdout().Write(content)
+			return err
+		},
+	}
+	agents.add(c)
+	return c
+}
