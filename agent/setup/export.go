@@ -11,13 +11,13 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
-	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -50,10 +50,6 @@ func (s *Service) ExportSync(ctx context.Context, req *adminv1.ExportSyncRequest
 		if err := c.exportBinding(ctx, sides[key], h); err != nil {
 			return nil, err
 		}
-	}
-	// As in the templates, the side where records begin comes first. That tells two systems of one product apart.
-	if len(out.Sides) == 2 && (bindingfile.Value(out.Sides[1].Bindings[0], "direction") == string(mapping.Send) || bindingfile.Value(out.Sides[1].Bindings[0], "role") != "") {
-		slices.Reverse(out.Sides)
 	}
 	s.config.Audit.RecordCaller(ctx, "sync exported", "", "pact", req.Pact)
 	return &adminv1.ExportSyncResponse{Exported: out}, nil
@@ -94,6 +90,7 @@ func (c *proposal) readExport(context.Context) error {
 		c.rejectf(0, "exported", "the exported sync needs %d of your systems, and not %d", len(free), len(c.req.Sides))
 		return nil
 	}
+	isOneProduct := len(free) == 2 && free[0].Connector == free[1].Connector
 	for i, requested := range c.req.Sides {
 		connection, err := c.describeConnection(c.files, requested.Connection)
 		if err != nil {
@@ -115,6 +112,9 @@ func (c *proposal) readExport(context.Context) error {
 				return nil
 			}
 			headers = append(headers, h)
+		}
+		if isOneProduct {
+			c.resp.Notes = append(c.resp.Notes, fmt.Sprintf("system %d, %s, takes the rules of %s", i+1, requested.Connection, headers[0].System()))
 		}
 		c.imported = append(c.imported, headers)
 		requested.Template, requested.Label = templateFor(headers[0].Direction()).Name, ""
@@ -172,6 +172,29 @@ func (c *proposal) importTerms(name crdt.Pact) {
 		}
 	}
 	c.terms = p
+}
+
+// dropFurtherColumns removes the fields from terms that were drafted from a database, unless the exported pact has them.
+func (c *proposal) dropFurtherColumns() {
+	exported, _ := pactfile.Load("", []byte(c.req.Exported.Pact)) // importTerms has reported any errors
+	keep := func(record crdt.Type, fields []pact.Field) []pact.Field {
+		tested, _ := exported.RecordType(record)
+		return slices.DeleteFunc(fields, func(f pact.Field) bool {
+			_, known := tested.Field(f.Name)
+			if !known {
+				c.note(0, []string{fmt.Sprintf("%s.%s is not shared, because the exported sync lacks it", record, f.Name)})
+			}
+			return !known
+		})
+	}
+	c.terms.Fields = keep(c.terms.Record, c.terms.Fields)
+	for i := range c.terms.Related {
+		t := &c.terms.Related[i]
+		t.Fields = keep(t.Name, t.Fields)
+	}
+	if err := c.terms.Validate(); err != nil {
+		c.rejectf(0, "exported", "the tables differ too much from those of the exported sync: %v", err)
+	}
 }
 
 // placeKeys are the keys of a binding that are about its system and sync, and not about its rules.

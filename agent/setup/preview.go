@@ -13,10 +13,11 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/service/editor"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -25,7 +26,6 @@ import (
 // The limits of a preview, for each system.
 const (
 	maxRead       = 100
-	maxPages      = 5
 	maxSamples    = 5
 	maxValueRunes = 120
 )
@@ -204,33 +204,18 @@ func (s *Service) sample(ctx context.Context, open openSystems, resp *adminv1.Pr
 		b = b.ForSystem(schema, object.Capabilities())
 	}
 	selection := connectors.Selection{Fields: b.Selection().Fields, Paths: b.Selection().Paths}
-	var keys []connectors.Key
-	page := connectors.Page{More: true}
-	for i := 0; i < maxPages && page.More && len(keys) < maxRead; i++ {
-		if page, err = source.Scan(ctx, connectors.Query{Cursor: page.Next, Limit: maxRead - len(keys), KeysOnly: true}); err != nil {
-			return err
-		}
-		for _, item := range page.Items {
-			if item.Deleted == nil && !slices.Contains(keys, item.Key) {
-				keys = append(keys, item.Key)
-			}
-		}
+	records, more, err := service.ReadSample(ctx, source, object.Capabilities(), connectors.Query{Limit: maxRead, Select: selection})
+	out.More = more
+	for i := range records {
+		addRecord(out, b, b.WithNumberAndURL(&records[i]))
 	}
-	out.More = page.More
-	for _, result := range source.Read(ctx, keys, selection) {
-		if result.Err == nil {
-			addRecord(out, b, b.WithNumberAndURL(&result.Record))
-		} else if connectors.ClassOf(result.Err) != connectors.ClassNotFound {
-			return result.Err
-		}
-	}
-	return nil
+	return err
 }
 
 func addRecord(out *adminv1.SetupPreview, b *binding.Binding, record *connectors.Record) {
 	out.Read++
 	out.Untimed = out.Untimed || record.Updated.IsZero() && !b.Manual() && len(out.Sends) > 0
-	if matches, _ := b.InScope(record.Fields); !matches || record.Deleted || b.IsRestricted(record) || b.Manual() || record.IsTrial() || len(out.Sends) == 0 {
+	if matches, _ := b.InScope(record.Fields); !matches || b.IsRestricted(record) || b.Manual() || len(out.Sends) == 0 {
 		return
 	}
 	out.Shared++
@@ -244,7 +229,7 @@ func addRecord(out *adminv1.SetupPreview, b *binding.Binding, record *connectors
 		case t.SendHold != nil && !t.SendHold.Warning:
 			sample.Problems[field] = shorten(t.SendHold.Message)
 		default:
-			sample.Values[field] = shorten(display(t.Sent))
+			sample.Values[field] = shorten(editor.Display(t.Sent))
 		}
 	}
 	if len(sample.Problems) > 0 {
@@ -255,22 +240,6 @@ func addRecord(out *adminv1.SetupPreview, b *binding.Binding, record *connectors
 	} else if len(sample.Problems) > 0 && out.Held == 1 { // so that a count of held records has an example
 		out.Samples[maxSamples-1] = sample
 	}
-}
-
-func display(v value.Value) string {
-	switch v.Kind() {
-	case value.KindNull:
-		return ""
-	case value.KindText:
-		return v.AsText()
-	case value.KindList:
-		items := make([]string, v.Len())
-		for i := range items {
-			items[i] = display(v.At(i))
-		}
-		return strings.Join(items, ", ")
-	}
-	return v.String()
 }
 
 func shorten(text string) string {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sqlite"
@@ -119,6 +120,7 @@ func TestOnlyFromNowOnNeedsTimes(t *testing.T) {
 	}
 	wantCode(t, "setup.untimed")(f.start(preview.Revision, false))
 	must(0, os.Remove(f.path(filesDir+"/first.db")))
+	f.config.Now = func() time.Time { return time.Now().Add(previewLifetime) }
 	wantCode(t, codeSystem)(f.start(preview.Revision, false))
 }
 

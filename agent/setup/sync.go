@@ -121,7 +121,9 @@ func (c *proposal) draftTerms(ctx context.Context) error {
 		c.rejectDraft(ctx, 0, err)
 		return nil
 	}
-	c.terms.Name = name
+	if c.terms.Name = name; c.req.Exported != nil {
+		c.dropFurtherColumns()
+	}
 	c.note(0, source.TermsNotes())
 	return nil
 }

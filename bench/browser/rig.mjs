@@ -196,6 +196,7 @@ export async function startSystems(t, ...names) {
   const titles = async (name) => (await call(name) ?? []).map((ticket) => ticket.Fields.title);
   return {
     accounts, titles,
+    tickets: async (name) => await call(name) ?? [],
     write: (name, fields) => call(name, { method: 'POST', body: new URLSearchParams(fields) }),
     awaitTitle: (name, title) => until(`${title} in ${name}`, async () => (await titles(name)).includes(title)),
   };

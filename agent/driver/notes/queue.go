@@ -175,7 +175,7 @@ func (w *Writer) HandleNotice(n effect.Notice) {
 	}
 }
 
-// Rescan makes the writer check all records in the store. Call it when the binding changes.
+// Rescan makes the writer check all records in the store.
 func (w *Writer) Rescan() {
 	if w == nil {
 		return

@@ -1,6 +1,6 @@
 // Package check tests whether an agent could sync with its systems and hubs. Only [Trial] writes, and needs a running agent.
 //
-// Within agent, it may import admin/..., binding/..., core/..., driver/..., keys/... and spec.
+// Within agent, it may import admin/..., binding/..., core/..., driver/..., keys/..., service and spec.
 package check
 
 import (

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/recording"
 	"github.com/entente-sync/entente/crdt"
@@ -24,13 +25,10 @@ import (
 )
 
 const (
-	// sampleSize and sampleTime limit the sample, which may cost a call for each record.
+	// sampleSize limits the sample, which may cost a call for each record.
 	sampleSize = 50
-	sampleTime = 10 * time.Second
 	// sampleAge is how far back a system that can list by time is searched first.
 	sampleAge = 30 * 24 * time.Hour
-	// minRecent is the fewest recent records that make a sample.
-	minRecent = 10
 	// maxReported limits the different problems that are reported for a sample.
 	maxReported = 20
 )
@@ -44,8 +42,11 @@ func checkSample(ctx context.Context, c *spec.Config, s *spec.System, schema con
 	b := s.Binding.ForSystem(schema, s.Capabilities())
 	selection := b.Selection()
 	selection.Abbreviate = binding.LargeValues{Binding: b}.Abbreviated(schema)
-	records, err := readSample(ctx, recording.Source(source), selection, now(c), s.Capabilities())
-	out.addError(err)
+	query := connectors.Query{Limit: sampleSize, Select: selection, Since: now(c).Add(-sampleAge), Until: now(c).Add(time.Minute)}
+	records, _, err := service.ReadSample(ctx, recording.Source(source), s.Capabilities(), query)
+	if ctx.Err() == nil { // a slow system only gets a smaller sample
+		out.addError(err)
+	}
 	if len(records) == 0 {
 		reason := "no record could be sampled"
 		if ctx.Err() != nil {
@@ -62,53 +63,6 @@ func checkSample(ctx context.Context, c *spec.Config, s *spec.System, schema con
 			out.add(bindingCheck, checkStatuses(b, f, choicesOf(c, b, f), records, trialAdvice(s))...)
 		}
 	}
-}
-
-// readSample reads up to sampleSize live records, recent ones if the system can list those. After an error it
-// returns the records that it has read.
-func readSample(ctx context.Context, source connectors.Source, sel connectors.Selection, now time.Time, caps connectors.Capabilities) (records []connectors.Record, err error) {
-	deadline := time.Now().Add(sampleTime)
-	var page connectors.Page
-	if caps.TimeRanges {
-		page, err = source.Changes(ctx, connectors.Query{Limit: sampleSize, Select: sel, Since: now.Add(-sampleAge), Until: now.Add(time.Minute)})
-	}
-	if err != nil || len(page.Items) < minRecent {
-		page, err = source.Scan(ctx, connectors.Query{Limit: sampleSize, Select: sel})
-	}
-	var unread []connectors.Key
-	for _, item := range page.Items {
-		if item.Record != nil {
-			records = append(records, *item.Record)
-		} else if item.Deleted == nil {
-			unread = append(unread, item.Key)
-		}
-	}
-	for keys := range slices.Chunk(unread, max(caps.ReadBatch, 1)) {
-		for _, r := range readRecords(ctx, source, keys, sel) {
-			if r.Err == nil {
-				records = append(records, r.Record)
-			} else if connectors.ClassOf(r.Err) != connectors.ClassNotFound {
-				err = r.Err
-			}
-		}
-		if err != nil || time.Now().After(deadline) {
-			break
-		}
-	}
-	if ctx.Err() != nil { // a slow system only gets a smaller sample
-		err = nil
-	}
-	return slices.DeleteFunc(records, func(r connectors.Record) bool { return r.Deleted || r.IsTrial() }), err
-}
-
-// readRecords reads as the agent does, which does without optional comments if they are denied.
-func readRecords(ctx context.Context, source connectors.Source, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
-	results := source.Read(ctx, keys, sel)
-	if !sel.OptionalComments || !slices.ContainsFunc(results, func(r connectors.ReadResult) bool { return connectors.ClassOf(r.Err) == connectors.ClassDenied }) {
-		return results
-	}
-	sel.Collections = slices.DeleteFunc(slices.Clone(sel.Collections), func(c connectors.Collection) bool { return c == connectors.Comments })
-	return source.Read(ctx, keys, sel)
 }
 
 // checkAccount warns if the records show work under the connection's account that cannot be the agent's.

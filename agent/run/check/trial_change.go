@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
@@ -167,7 +168,7 @@ func (s *side) read(ctx context.Context) error {
 	if s.object == nil {
 		return nil
 	}
-	results := readRecords(ctx, s.object, []connectors.Key{s.rec.Key}, s.b.Selection())
+	results := service.ReadRecords(ctx, s.object, []connectors.Key{s.rec.Key}, s.b.Selection())
 	if len(results) != 1 {
 		return errors.New("the connector returned the wrong number of results")
 	}

@@ -101,7 +101,7 @@ func (s *Service) PreviewDraft(ctx context.Context, req *adminv1.PreviewDraftReq
 	}
 	for _, r := range append(examples, record) {
 		if titleLocal != "" {
-			resp.Titles[numberOf(r)] = display(r.Fields[titleLocal])
+			resp.Titles[numberOf(r)] = Display(r.Fields[titleLocal])
 		}
 	}
 	d.preview(resp, b, b.WithNumberAndURL(record), req.Received)
@@ -166,17 +166,12 @@ func (s *Service) readRecords(ctx context.Context, system System, query recordQu
 	s.mu.Unlock()
 	if s.env.Now().Sub(cached.at) >= cacheTime || !slices.Equal(cached.paths, paths) {
 		cached = cachedRecords{at: s.env.Now(), paths: paths}
-		page, err := source.Scan(ctx, connectors.Query{Limit: maxExamples, KeysOnly: true})
-		if err != nil {
+		records, _, err := service.ReadSample(ctx, source, system.Capabilities(), connectors.Query{Limit: maxExamples, Select: fieldsOnly})
+		if err != nil && len(records) == 0 && query.name == "" {
 			return cached, err
 		}
-		for _, item := range page.Items[:min(len(page.Items), maxExamples)] {
-			// An example that cannot be read is left out. Asking for it by name reports the error.
-			if r, err := connectors.ReadOne(ctx, source, item.Key, fieldsOnly); err == nil && !r.Deleted {
-				cached.examples = append(cached.examples, &r)
-			} else if ctx.Err() != nil {
-				return cached, ctx.Err()
-			}
+		for i := range records {
+			cached.examples = append(cached.examples, &records[i])
 		}
 	}
 	if query.name != "" && query != cached.query {
@@ -208,7 +203,7 @@ func (d *draft) preview(resp *adminv1.PreviewDraftResponse, b *binding.Binding, 
 	for _, t := range trials {
 		out := &adminv1.FieldPreview{
 			Field: string(t.Field), Sends: t.Direction != mapping.Receive, Receives: t.Direction != mapping.Send,
-			Local: d.displayLocal(t.Local), Sent: display(t.Sent), Received: display(t.Received),
+			Local: d.displayLocal(t.Local), Sent: Display(t.Sent), Received: Display(t.Received),
 		}
 		if t.SendHold != nil {
 			out.SendProblem = t.SendHold.Message
@@ -227,10 +222,10 @@ func (d *draft) preview(resp *adminv1.PreviewDraftResponse, b *binding.Binding, 
 func (d *draft) displayLocal(values map[string]value.Value) string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		f, text := d.local(name), display(values[name])
+		f, text := d.local(name), Display(values[name])
 		if f.Format != "" && values[name].Kind() == value.KindText { // formats such as ADF are not for reading
 			if markdown, err := markup.Read(markup.Format(f.Format), values[name].AsText()); err == nil {
-				text = display(value.Text(markdown))
+				text = Display(value.Text(markdown))
 			}
 		}
 		if text = cmp.Or(f.ValueLabels[text], text); len(values) > 1 {
@@ -241,7 +236,8 @@ func (d *draft) displayLocal(values map[string]value.Value) string {
 	return strings.Join(parts, "; ")
 }
 
-func display(v value.Value) string {
+// Display returns a value for a preview, shortened to 200 characters.
+func Display(v value.Value) string {
 	text := []rune(mapping.StatusText(v))
 	if v.Kind() == value.KindList {
 		var items []string

@@ -24,7 +24,7 @@ var names = flag.String("systems", "zendesk,jira", "simulators, or redmine and r
 // TestServe prints a line of JSON with the address of its API and each system's account, and runs until its input ends.
 //
 //	GET  /NAME  returns the tickets, as a user of the system sees them
-//	POST /NAME  creates a ticket from a form, or edits the one with its key; the field note adds an internal comment
+//	POST /NAME  creates a ticket from a form, or edits the one with its key; the field note adds an internal comment, and comment a public one
 func TestServe(t *testing.T) {
 	mux, accounts := http.NewServeMux(), map[string]any{}
 	for name := range strings.SplitSeq(*names, ",") {
@@ -44,6 +44,9 @@ func TestServe(t *testing.T) {
 		if c.Sim != nil {
 			user := c.Sim.Definition.UserAuth
 			account["user"] = map[string]string{"username": user.Username, "secret": user.Secret.Reveal()}
+		}
+		if c.Redmine != nil {
+			account["user"] = map[string]string{"secret": c.Redmine.Human.Token}
 		}
 		accounts[name] = account
 		mux.Handle("GET /"+name, respond(func(r *http.Request) (any, error) { return c.System.Tickets(r.Context()) }))
@@ -69,6 +72,8 @@ func write(r *http.Request, system day.System) (connectors.Key, error) {
 	switch {
 	case key == "":
 		return system.Create(r.Context(), fields)
+	case fields["comment"] != "":
+		return key, system.Comment(r.Context(), key, fields["comment"], false)
 	case fields["note"] != "":
 		return key, system.Comment(r.Context(), key, fields["note"], true)
 	}

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -103,12 +104,22 @@ func (s Side) Has(system string) bool {
 	return slices.ContainsFunc(s.Mappings, func(m *adminv1.Mapping) bool { return m.System == system })
 }
 
-// Export returns the file of an exported sync, which is JSON.
+// Export returns the file of an exported sync, which is JSON. Its sides are in the order of the sync's title, by which
+// users tell two systems of one product apart.
 func Export(ctx context.Context, api *admin.API, sync string) ([]byte, error) {
+	s, err := FindSync(ctx, api, sync)
+	if err != nil {
+		return nil, err
+	}
 	resp, err := api.ExportSync(ctx, &adminv1.ExportSyncRequest{Pact: sync})
 	if err != nil {
 		return nil, err
 	}
+	position := func(exported *adminv1.SyncExport_Side) int {
+		h, _ := binding.LoadHeader("", []byte(exported.Bindings[0]), binding.Sources{})
+		return slices.IndexFunc(s.Sides, func(side Side) bool { return h != nil && side.Has(h.System()) })
+	}
+	slices.SortStableFunc(resp.Exported.Sides, func(a, b *adminv1.SyncExport_Side) int { return position(a) - position(b) })
 	content, err := protojson.MarshalOptions{Multiline: true}.Marshal(resp.Exported)
 	return append(content, '\n'), err
 }

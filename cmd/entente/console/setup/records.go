@@ -77,7 +77,7 @@ func (p *pages) chooseRecords(r *http.Request) (web.Response, error) {
 		form.SetError(err)
 	}
 	for _, problem := range resp.GetProblems() {
-		if slices.Contains([]string{"template", "label", "name", "public"}, problem.Path) {
+		if slices.Contains([]string{"template", "label", "name", "public", "exported"}, problem.Path) {
 			form.Fail(problem.Path, problem.Message)
 		} else {
 			sides[problem.Side].mark(form, problem)
@@ -251,6 +251,12 @@ func (d *recordsData) request(form *web.Form) (*adminv1.SyncChange, []*scopeForm
 	if kind := cmp.Or(form.Get("kind"), d.Kind.Value); kind != kindFields {
 		req.Builtin = kind
 	}
+	if text := form.Get("exported"); text != "" {
+		var err error
+		if req.Exported, err = display.ParseExport([]byte(text)); err != nil {
+			form.Fail("exported", err.Error())
+		}
+	}
 	chosen, sides := form.Get("template"), slices.Clone(d.Sides)
 	if !slices.ContainsFunc(d.Template.Options, func(o web.Option) bool { return o.Value == chosen }) {
 		form.SetError(errors.New("choose how the systems work together"))
@@ -258,7 +264,7 @@ func (d *recordsData) request(form *web.Form) (*adminv1.SyncChange, []*scopeForm
 	templates := [2]string{chosen}
 	if name, reversed := strings.CutSuffix(chosen, reversedSuffix); len(sides) == 2 {
 		pair, _ := display.FindTemplate(name)
-		if templates = pair.Sides; reversed {
+		if templates = pair.Sides; reversed && req.Exported == nil {
 			slices.Reverse(sides)
 		}
 	}

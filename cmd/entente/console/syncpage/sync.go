@@ -213,3 +213,11 @@ func (p *pages) undelivered(ctx context.Context, s *mapping.Sync) string {
 	}
 	return ""
 }
+
+func (p *pages) export(r *http.Request, s *mapping.Sync) (web.Response, error) {
+	content, err := display.Export(r.Context(), p.api, s.Name)
+	if err != nil {
+		return nil, err
+	}
+	return web.Download(s.Name+".json", "application/json", content), nil
+}

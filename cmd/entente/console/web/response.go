@@ -1,6 +1,7 @@
 package web
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/csv"
 	"fmt"
@@ -96,19 +97,24 @@ func withParameters(path string, query url.Values, pairs []any) string {
 // CSV returns a download of rows, the first of which is the header. A cell that a spreadsheet would
 // evaluate gets a leading apostrophe (https://owasp.org/www-community/attacks/CSV_Injection).
 func CSV(filename string, rows [][]string) Response {
-	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "text/csv; charset=utf-8")
-		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": filename}))
-		out := csv.NewWriter(w)
-		defer out.Flush()
-		for _, row := range rows {
-			cells := make([]string, len(row))
-			for i, cell := range row {
-				cells[i] = inertCell(cell)
-			}
-			if out.Write(cells) != nil {
-				return // the browser has disconnected
-			}
+	var content bytes.Buffer
+	out := csv.NewWriter(&content)
+	for _, row := range rows {
+		cells := make([]string, len(row))
+		for i, cell := range row {
+			cells[i] = inertCell(cell)
 		}
+		_ = out.Write(cells) // a buffer does not fail
+	}
+	out.Flush()
+	return Download(filename, "text/csv; charset=utf-8", content.Bytes())
+}
+
+// Download returns a file for the browser to save.
+func Download(filename, mediaType string, content []byte) Response {
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", mediaType)
+		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": filename}))
+		_, _ = w.Write(content) // it fails if the browser has disconnected
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"html/template"
+	"io"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -156,11 +157,34 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
-	if err := r.ParseForm(); err != nil {
+	if err := parseForm(r); err != nil {
 		s.explain(adminrpc.Invalidf("the request is malformed or larger than %d MiB, so nothing was changed", maxBodyBytes>>20)).ServeHTTP(w, r)
 		return
 	}
 	s.mux.ServeHTTP(w, r)
+}
+
+// parseForm is r.ParseForm, and makes the content of an uploaded file the value of its field. A hidden field with the
+// same name can thus carry the file to a later request.
+func parseForm(r *http.Request) error {
+	if !strings.HasPrefix(r.Header.Get("Content-Type"), "multipart/form-data") {
+		return r.ParseForm()
+	}
+	if err := r.ParseMultipartForm(maxBodyBytes); err != nil {
+		return err
+	}
+	for name := range r.MultipartForm.File {
+		file, _, err := r.FormFile(name) // it is in memory, and needs no closing
+		if err != nil {
+			return err
+		}
+		content, err := io.ReadAll(file)
+		if err != nil {
+			return err
+		}
+		r.PostForm.Set(name, string(content))
+	}
+	return nil
 }
 
 // NotFoundf returns the error for an address that names nothing.
