@@ -127,7 +127,7 @@ type Supervisor struct {
 	gate    *gate
 	pair    *failover.Pair // nil without failover
 	calls   chan call
-	loaded  chan struct{}               // has a value if a stopped system has got its object
+	loaded  chan struct{}               // has a value if a stopped system has got its object, or a change is due
 	done    chan struct{}               // closed when no more calls are served
 	keyed   sync.Map                    // the names of the hubs for which the agent has the keys from after PactSource.Synced
 	current atomic.Pointer[spec.Config] // that of setup
@@ -347,7 +347,7 @@ func (s *Supervisor) runAgents(ctx context.Context) (err error) {
 		case <-s.config.Pacts.Changed():
 			s.applyPacts(ctx)
 		case <-s.loaded:
-			if s.stopAgent() == nil && s.start(ctx) == nil {
+			if s.restart(ctx) == nil {
 				c.Log.Info("a stopped system can start; the agent continues with it")
 			}
 		case call := <-s.calls:
@@ -383,12 +383,7 @@ func (s *Supervisor) agentConfig() spec.Config {
 	c.AdminSocket, c.Hooks.Reports, c.Hooks.IsOver, c.Hooks.AwaitKeys = "", s.reports, s.config.Pacts.IsOver, s.awaitKeys
 	c.Hooks.Health, c.Hooks.Metrics = &s.health, s.metrics
 	c.Hooks.Terms = s.config.Pacts.Terms
-	c.Hooks.Rebuild = func() {
-		select {
-		case s.loaded <- struct{}{}:
-		default:
-		}
-	}
+	c.Hooks.Rebuild = s.requestRestart
 	if s.pair != nil {
 		c.Hooks.HasStandby, c.TakeOver = s.HasStandby, s.takingOver
 		if tenure := s.pair.Tenure(); tenure != nil {
@@ -499,6 +494,9 @@ func (s *Supervisor) run(ctx context.Context, a *Agent) error {
 		s.agent, s.takingOver = a, false
 		s.pair.Adapt(a.API)
 		s.gate.open(admin.Handler(a.API), a.Handler(c.Metrics.(prometheus.Gatherer)))
+		if s.rejected.Load() == nil && s.isChangeDue() { // a pact has changed while the previous agent was stopping
+			s.requestRestart()
+		}
 		return nil
 	case <-exited:
 		return s.stopAgent()
@@ -544,13 +542,25 @@ func (s *Supervisor) applyPacts(ctx context.Context) {
 	}
 }
 
+func (s *Supervisor) requestRestart() {
+	select {
+	case s.loaded <- struct{}{}:
+	default:
+	}
+}
+
+// isChangeDue is also true after an error, which a reload then reports.
+func (s *Supervisor) isChangeDue() bool {
+	pacts, _ := s.config.Pacts.Active()
+	due, err := s.changes().Due(pacts)
+	return s.config.Loader != nil && (err != nil || len(due) > 0)
+}
+
 // restart replaces the agent. It first reloads if a change is due, or if files were rejected, which may have been written
 // for a new version of a pact. An error is also the result of s.stopAgent.
 func (s *Supervisor) restart(ctx context.Context) error {
-	pacts, _ := s.config.Pacts.Active()
-	due, err := s.changes().Due(pacts)
-	needsReload := err != nil || len(due) > 0 || s.rejected.Load() != nil && !s.setup.ManualReload
-	if needsReload && s.config.Loader != nil && s.reload(ctx, audit.ByAgent) == nil {
+	needsReload := s.isChangeDue() || s.rejected.Load() != nil && !s.setup.ManualReload
+	if needsReload && s.reload(ctx, audit.ByAgent) == nil {
 		return nil
 	}
 	if err := s.stopAgent(); err != nil {
