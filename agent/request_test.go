@@ -2,6 +2,7 @@ package agent
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -36,8 +37,8 @@ func TestEveryMethodEnforcesLimits(t *testing.T) {
 	api := reflect.ValueOf(a.API)
 	for i := range api.NumMethod() {
 		method, name := api.Method(i), api.Type().Method(i).Name
-		// A trace stores nothing. Package setup imports this one, so it tests RemoveSync itself.
-		if method.Type().NumIn() != 2 || method.Type().In(1).Kind() != reflect.Pointer || name == "TraceRecord" || name == "RemoveSync" {
+		// A trace stores nothing. Package setup imports this one, so it tests its methods itself.
+		if method.Type().NumIn() != 2 || method.Type().In(1).Kind() != reflect.Pointer || slices.Contains([]string{"TraceRecord", "RemoveSync", "ProposeChange", "ApplyChange"}, name) {
 			continue
 		}
 		for field, invalid := range map[string]any{

@@ -116,6 +116,7 @@ func TestRefusedChangesWriteNothing(t *testing.T) {
 	remove, halfValid := fieldChange(adminv1.FieldEdit_KIND_REMOVE, "labels", ""), fieldChange(adminv1.FieldEdit_KIND_ADD, "", "components")
 	halfValid.Fields = append(halfValid.Fields, fieldChange(adminv1.FieldEdit_KIND_ADD, "", "missing").Fields...)
 	wantCode(t, adminrpc.CodeInvalid)(s.api.ApplyChange(ctx, halfValid))
+	wantCode(t, adminrpc.CodeInvalid)(s.apply(ctx, &adminv1.SyncChange{Pact: "ops", Reason: strings.Repeat("x", 60_000)}))
 	wantCode(t, adminrpc.CodeReadOnly)(s.propose(adminrpc.WithCaller(ctx, adminrpc.Caller{ReadOnly: true}), remove))
 	if files := must(s.propose(ctx, remove)).Files; len(files) != 1 || files[0].Before != old || strings.Contains(files[0].After, "\n  labels:") {
 		t.Errorf("proposed %v", files)

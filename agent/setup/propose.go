@@ -258,14 +258,14 @@ func (c *proposal) loadFiles(context.Context) error {
 			}
 		}
 	}
+	if len(c.change.Files) > 0 && c.config.HasStandby() {
+		return errStandby()
+	}
 	return nil
 }
 
 // save commits the change, and signs its version of the pact.
 func (c *proposal) save(ctx context.Context) error {
-	if len(c.change.Files) > 0 && c.config.HasStandby() {
-		return errStandby()
-	}
 	c.change.Terms, c.change.Reason, c.change.Plan = c.version.GetDocument(), c.reason(), c.req.Confirmed
 	if c.agreement == nil {
 		c.change.Terms = c.terms.Encode()
