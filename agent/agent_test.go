@@ -43,13 +43,13 @@ func TestReadinessNamesTheProblem(t *testing.T) {
 			func(_ *hub, _ *memory.System, c *Config) { c.Dial = dialNothing }, "not connected to the hub: dial hub: no route",
 		},
 		"pact differs": {
-			func(h *hub, _ *memory.System, _ *Config) { h.document = []byte{1} }, "pact tickets: refused: pact.version",
+			func(h *hub, _ *memory.System, _ *Config) { h.document = []byte{1} }, "sync tickets: refused: pact.version",
 		},
 		"hub defers ops": {
 			func(h *hub, desk *memory.System, _ *Config) {
 				h.deferOps.Store(true)
 				desk.Create("ana", titled("printer"), time.Time{})
-			}, "pact tickets: the hub defers this agent's edits: " + string(wire.ReasonLeaderNone),
+			}, "sync tickets: the hub defers Entente's edits: " + string(wire.ReasonLeaderNone),
 		},
 		"system is down": {
 			func(_ *hub, desk *memory.System, _ *Config) {

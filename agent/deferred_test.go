@@ -46,7 +46,7 @@ func TestBrokenDeferredObjectStopsOnlyItsSystem(t *testing.T) {
 	s.reload("wiki", bindingOf("wiki"))
 	s.waitFor("the reason", func(status *adminv1.AgentStatus) bool {
 		return slices.ContainsFunc(status.Problems, func(p *adminv1.Problem) bool {
-			return p.Subject == "wiki" && strings.Contains(p.Message, run.CodeUnloaded) && strings.Contains(p.Message, "the program is broken")
+			return p.Subject == "wiki" && p.Instance == run.CodeUnloaded && strings.Contains(p.Message, "the program is broken")
 		})
 	})
 	s.systems["desk"].Create("ana", map[string]value.Value{"title": value.Text("meanwhile")}, time.Time{})

@@ -72,7 +72,7 @@ func TestInvalidJobRequestsAreRejected(t *testing.T) {
 	desk, ctx := newDesk(), t.Context()
 	a := start(t, newConfig(t, &hub{}, desk))
 	wantCode(t, adminrpc.CodeInvalid)(a.StartScan(ctx, &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_REBIND, Name: "desk"}))
-	wantError(t, `admin.not_found: the agent has no system "tickets"`)(a.StartScan(ctx, &adminv1.StartScanRequest{Kind: backfill, Name: "tickets"}))
+	wantError(t, `admin.not_found: there is no system "tickets"`)(a.StartScan(ctx, &adminv1.StartScanRequest{Kind: backfill, Name: "tickets"}))
 	wantCode(t, "job.filter")(a.StartScan(ctx, &adminv1.StartScanRequest{Kind: backfill, Name: "desk", Filter: "it."}))
 	wantCode(t, adminrpc.CodeInvalid)(a.SetScanState(ctx, &adminv1.SetScanStateRequest{Kind: adminv1.Scan_KIND_BACKFILL, Name: "desk", State: adminv1.Scan_STATE_DONE}))
 	wantError(t, "admin.not_found: the system has no job")(a.SetScanState(ctx, &adminv1.SetScanStateRequest{Kind: adminv1.Scan_KIND_BACKFILL, Name: "desk", State: adminv1.Scan_STATE_PAUSED}))

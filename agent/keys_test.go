@@ -69,7 +69,7 @@ func TestStatusReportsAMissingKeyUntilItArrives(t *testing.T) {
 	head := h.append(ops[1])
 	a.waitFor("the ops", func(s *adminv1.AgentStatus) bool { return s.Pacts[0].Cursor >= uint64(head) })
 	ahead.Store(int64(feed.KeyGrace))
-	waitForProblem("key.missing", "field title", "by site globex")
+	waitForProblem("key.missing", "field title", "by globex")
 
 	a.agent.SetKeyring(keyring.New(keys(0, 1)))
 	if s := a.waitUntilIdle(1); s.Holds != 0 {
@@ -115,7 +115,7 @@ func TestNoOpUsesTheOldKeyWhileTheAgentIsReplaced(t *testing.T) {
 			second, _ := pactfile.Load("pact.yaml", []byte(strings.Replace(pactText, "version: 1", "version: 2", 1)))
 			oldKeys, newKeys := keyringtest.Keys(first, agents[0], agents, 0), keyringtest.Keys(second, agents[0], agents, 1)
 			s.setPacts(keyring.New(oldKeys), first)
-			s.waitForLine("has no binding")
+			s.waitForLine("has no system")
 			s.reload("desk", bindingOf("desk"))
 			s.waitUntilIdle(0)
 			old := s.last.Load()

@@ -106,7 +106,7 @@ func TestFailedPlanChangesNothing(t *testing.T) {
 	}
 	for req, want := range map[*adminv1.StartPlanRequest]string{
 		{File: "new.yaml", Source: "kind: Binding"}:        "config.invalid",
-		changed("name: desk, conn", "name: desc, conn"):    "admin.not_found: the agent has no system",
+		changed("name: desk, conn", "name: desc, conn"):    "admin.not_found: there is no system",
 		changed("connector: memory", "connector: other"):   "config.file_only",
 		changed("memory}", "memory, scope: {project: X}}"): "config.file_only",
 	} {

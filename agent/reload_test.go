@@ -316,7 +316,7 @@ func TestReloadsLoseAndDuplicateNothingWhileEditsFlow(t *testing.T) {
 func TestInvalidBindingChangesNothing(t *testing.T) {
 	s, key := startPair(t, "")
 	for text, want := range map[string]string{
-		bindingOf("desk", "titel"):                                      `desk.yaml:8:3: binding.pact: /fields/titel: pact tickets has no field "titel"`,
+		bindingOf("desk", "titel"):                                      `desk.yaml:8:3: binding.pact: /fields/titel: sync tickets has no field "titel"`,
 		bindingOf("desk") + "colour: red\n":                             "desk.yaml:8:1: yaml.unknown_key",
 		strings.Replace(bindingOf("desk"), "tickets@1", "tikets", 1):    "desk.yaml:4:7: binding.pact",
 		strings.Replace(bindingOf("desk"), "tickets@1", "tickets@x", 1): `"x" is not a version number`,
@@ -364,7 +364,7 @@ func TestBindingForTheNextVersionAppliesWithIt(t *testing.T) {
 func TestBindingThatNoLongerFitsStopsOnlyItsSystem(t *testing.T) {
 	s, _ := startPair(t, otherField, "description")
 	s.activate(2, "")
-	status := s.waitForLine("system desk is stopped: binding.misfit: its binding does not fit version 2 of pact tickets: desk.yaml:8:3")
+	status := s.waitForLine("system desk is stopped: its rules do not fit version 2 of sync tickets: line 8: ")
 	if len(status.Systems) != 1 || status.Systems[0].System != "crm" || status.Ready {
 		t.Errorf("status = %v", status)
 	}
@@ -378,10 +378,10 @@ func TestBindingThatNoLongerFitsStopsOnlyItsSystem(t *testing.T) {
 
 func TestBindingWaitsForItsPact(t *testing.T) {
 	s := startSite(t, func(c *Config) { c.PausedBy = "ana" })
-	if status := s.waitForLine("entente pact invite"); !status.Ready {
+	if status := s.waitForLine("Set up a sync"); !status.Ready {
 		t.Errorf("an agent without pacts is not ready: %v", status)
 	}
-	if resp := s.reload("desk", bindingOf("desk")); len(resp.Findings) > 0 || len(resp.Stopped) != 1 || !strings.Contains(resp.Stopped[0].Message, "binding.waiting") {
+	if resp := s.reload("desk", bindingOf("desk")); len(resp.Findings) > 0 || len(resp.Stopped) != 1 || resp.Stopped[0].Instance != "binding.waiting" {
 		t.Errorf("reload: %v", resp)
 	}
 	s.systems["desk"].Create("ana", titled("printer"), time.Time{})
@@ -395,9 +395,13 @@ func TestBindingWaitsForItsPact(t *testing.T) {
 
 	wantCode(t, "ledger.not_ended")(nil, s.supervisor.ErasePact(t.Context(), "tickets"))
 	s.activate(0, "")
-	s.waitForLine("pact tickets is not active")
+	s.waitForLine("sync tickets is not active")
 	s.over.Store(true)
-	s.waitForLine("no longer takes part in pact tickets; remove desk.yaml")
+	for _, p := range s.waitForLine("sync tickets has ended, and can be removed").Problems {
+		if p.Subject == "desk" && (p.Blocking || p.Severity > problem.Info) {
+			t.Errorf("an ended sync is reported as a fault: %v", p)
+		}
+	}
 	s.over.Store(false)
 	s.activate(1, "")
 	if status, err := s.Status(t.Context()); err != nil || status.Systems[0].Linked != 1 {
@@ -481,7 +485,7 @@ func TestOnePactEndsAndIsErasedWhileTheOtherSyncs(t *testing.T) {
 	})
 
 	s.setPacts(nil, tickets)
-	s.waitForLine("pact notes is not active")
+	s.waitForLine("sync notes is not active")
 	s.systems["desk"].Create("ana", titled("lamp"), time.Time{})
 	s.waitForValues("crm", "title", "printer", "lamp")
 	if err := s.supervisor.ErasePact(t.Context(), "notes"); err != nil {

@@ -21,6 +21,9 @@ type Spec struct {
 	// TestedAgainst states what the connector was tested against: a real server,
 	// or a simulator and recordings.
 	TestedAgainst string
+	// Preparation lists what an administrator does in the system before connecting it, as sentences in the
+	// product's own terms. The console shows them as steps, so they name no setting's key, file or command.
+	Preparation []string
 
 	// Options and Scope are zero values of the struct types that hold the
 	// settings of a connection and of an object, or nil if there are none.

@@ -252,7 +252,7 @@ func (a *API) Scans(ctx context.Context, req *adminv1.ListScansRequest) ([]*admi
 func (a *API) Scan(ctx context.Context, id string) (*adminv1.Scan, error) {
 	all, err := a.Scans(ctx, &adminv1.ListScansRequest{Id: id})
 	if err == nil && (id == "" || len(all) == 0) {
-		err = adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no scan %q", id)
+		err = adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "there is no scan %q", id)
 	}
 	if err != nil {
 		return nil, err

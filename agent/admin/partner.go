@@ -19,14 +19,14 @@ const (
 
 var reasonTexts = map[adminv1.UnappliedReason]string{
 	adminv1.UnappliedReason_UNAPPLIED_REASON_QUEUED:         "queued at the partner",
-	adminv1.UnappliedReason_UNAPPLIED_REASON_REFUSED:        "refused by the partner's system or mapping",
-	adminv1.UnappliedReason_UNAPPLIED_REASON_HELD:           "held for the partner's operator",
+	adminv1.UnappliedReason_UNAPPLIED_REASON_REFUSED:        "refused by the partner's system or rules",
+	adminv1.UnappliedReason_UNAPPLIED_REASON_HELD:           "waiting in the partner's inbox",
 	adminv1.UnappliedReason_UNAPPLIED_REASON_DECLINED:       "declined by the partner",
 	adminv1.UnappliedReason_UNAPPLIED_REASON_WRITES_FAILING: "writes to the partner's system are failing",
 	adminv1.UnappliedReason_UNAPPLIED_REASON_PAUSED:         "the partner has paused syncing",
-	adminv1.UnappliedReason_UNAPPLIED_REASON_SYSTEM_DOWN:    "the partner's agent cannot reach its system or log in",
+	adminv1.UnappliedReason_UNAPPLIED_REASON_SYSTEM_DOWN:    "the partner cannot reach its system or log in",
 	adminv1.UnappliedReason_UNAPPLIED_REASON_NOT_SET_UP:     "the partner's system is not set up, or its sync has stopped",
-	adminv1.UnappliedReason_UNAPPLIED_REASON_OFFLINE:        "the partner's agent is not connected to the hub",
+	adminv1.UnappliedReason_UNAPPLIED_REASON_OFFLINE:        "the partner is not connected to the hub",
 	adminv1.UnappliedReason_UNAPPLIED_REASON_NOT_RECEIVED:   "not received by the partner",
 }
 

@@ -9,7 +9,7 @@ import (
 // planActionTexts is indexed by the kinds of journal entries.
 var planActionTexts = map[string]string{
 	"shared":          "newly shared",
-	"edited":          "sent to the other sites",
+	"edited":          "sent to the other sides",
 	"writing":         "written to this system",
 	"created":         "created in this system",
 	"refused":         "rejected by this system",

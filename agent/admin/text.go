@@ -81,28 +81,28 @@ func DescribeBrake(kind string) BrakeText { return brakeTexts[model.BrakeKind(ki
 
 var brakeTexts = map[model.BrakeKind]BrakeText{
 	model.BrakeDeleteOut: {
-		"local deletions", "the records are deleted in the pact, for every member",
-		"the records stay in the pact; a table that receives rows gets them back, and in other systems they stay deleted and unlinked",
+		"local deletions", "the records are deleted for every member",
+		"the records stay in the sync; a table that receives rows gets them back, and in other systems they stay deleted and unlinked",
 	},
 	model.BrakeCreateOut: {
-		"new local records", "the records are shared, and created at every member", "the records are not shared; retrying a hold shares one later",
+		"new local records", "the records are shared, and created at every member", "the records are not shared; you can retry one later to share it",
 	},
 	model.BrakeChangeOut: {
-		"local edits", "the edits are sent; a concurrent edit from another site causes a conflict",
+		"local edits", "the edits are sent; a concurrent edit from another side causes a conflict",
 		"the edits are overwritten with the shared values; new comments are not sent; unsubscribes are still sent",
 	},
 	model.BrakeDeleteIn: {
-		"incoming deletions", "the deletions are applied here, according to the binding", "the records stay here and no longer sync",
+		"incoming deletions", "the deletions are applied here, according to the rules", "the records stay here and no longer sync",
 	},
 	model.BrakeCreateIn: {
-		"new incoming records", "the records are created here", "the records are not created here; retrying a hold creates one later",
+		"new incoming records", "the records are created here", "the records are not created here; you can retry one later to create it",
 	},
 	model.BrakeChangeIn: {
 		"incoming edits", "the edits are written here", "the fields keep their local values until a newer version arrives; unsubscribes are still written",
 	},
 	model.BrakeRestored: {
 		"records that reverted to an older state, as after a restore from backup",
-		"the current values are sent as edits, and a table's missing rows as deletions; a concurrent edit from another site causes a conflict",
+		"the current values are sent as edits, and a table's missing rows as deletions; a concurrent edit from another side causes a conflict",
 		"the records are overwritten with the shared values; a table gets its missing rows back, and loses those that were deleted",
 	},
 	model.BrakeSyncLoop: {

@@ -268,7 +268,7 @@ tests:
 		`b.yaml:9:63: binding.test: /tests/0/expect/sent/title: one: got "x", want "y"`,
 		`b.yaml:10:42: binding.test: /tests/1/expect/sent: two: nothing is sent: the record does not satisfy match`,
 		`b.yaml:10:56: binding.test: /tests/1/expect/sent/title: two: field title: is required and would become empty`,
-		`b.yaml:11:36: binding.test: /tests/2/receive: three: status: no mapping for received status "closed"`,
+		`b.yaml:11:36: binding.test: /tests/2/receive: three: status: no counterpart for received status "closed"`,
 		`b.yaml:12:51: binding.test: /tests/3/expect/matches: four: got true, want false`,
 	}
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
@@ -317,13 +317,13 @@ fields:
 		got = append(got, f.Error())
 	}
 	want := []string{
-		`b.yaml:6:1: binding.required: /on_create: local field "category" is required to create a record (set it under on_create, or map it)`,
+		`b.yaml:6:1: binding.required: /on_create: local field "category" is required to create a record (give it a value for new records, or map it)`,
 		`b.yaml:6:22: binding.local_field: /on_create/tracker: "tracker" has no value "Incidnt" (did you mean "Incident"?)`,
 		`b.yaml:8:10: binding.local_field: /fields/title/field: the system has no field "sumary" (did you mean "summary"?)`,
-		`b.yaml:9:3: binding.map: /fields/status: no mapping for option "Opened" of local field "status" (add it to a row, or set unmapped: hold or unmapped: keep)`,
+		`b.yaml:9:3: binding.map: /fields/status: no counterpart for option "Opened" of local field "status" (choose its counterpart, or what happens to values without one)`,
 		`b.yaml:9:56: binding.local_field: /fields/status/map/in_progress: "status" has no value "Openned" (did you mean "Opened"?)`,
 		`b.yaml:10:10: binding.direction: /fields/votes/field: local field "votes" is read-only (set direction: send)`,
-		`b.yaml:11:10: binding.kind: /fields/hours/field: pact type decimal is not compatible with local field "summary", which is text (add map, or read and write)`,
+		`b.yaml:11:10: binding.kind: /fields/hours/field: shared type decimal is not compatible with local field "summary", which is text (add map, or read and write)`,
 	}
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

@@ -41,7 +41,7 @@ func (b Checks) CheckSchema(schema connectors.Schema) []Finding {
 	creates := CreatesRecords(b.Binding)
 	for _, f := range schema.Fields {
 		if creates && f.Required && !f.ReadOnly && !c.sets(&f) {
-			c.fail("binding.required", "/on_create", "set it under on_create, or map it",
+			c.fail("binding.required", "/on_create", "give it a value for new records, or map it",
 				"local field %q is required to create a record", f.Name)
 		}
 	}
@@ -128,7 +128,7 @@ func (c *schemaCheck) checkRule(r *mapping.Rule) {
 		case r.Table != nil && !r.Field.Type.IsSet():
 			c.checkTableOptions(r, i, f)
 		case r.Read == nil && !fits(r, f.Kind) && !FitsExact(r.Field, &f):
-			c.fail("binding.kind", path, conversionHint(r), "pact type %s is not compatible with local field %q, which is %s", r.Field.Type, name, f.Kind)
+			c.fail("binding.kind", path, conversionHint(r), "shared type %s is not compatible with local field %q, which is %s", r.Field.Type, name, f.Kind)
 		case r.Parts != nil && len(f.Items) > 0:
 			c.checkParts(r, f.Items)
 		case r.Read != nil && len(r.Locals) == 1:
@@ -214,7 +214,7 @@ func conversionHint(r *mapping.Rule) string {
 	case r.Field.Type == pact.TypeAddress:
 		return "replace field by parts"
 	case r.Field.Type == pact.TypeItems || r.Field.Type == pact.TypeTextList:
-		return "use a local field that holds a list"
+		return "use a local field that has a list"
 	}
 	return "add map, or read and write"
 }
@@ -284,8 +284,8 @@ func (c *schemaCheck) checkTableOptions(r *mapping.Rule, i int, f connectors.Fie
 	}
 	for _, label := range f.Values {
 		if !r.Table.HasLabel(i, label) {
-			c.fail("binding.map", r.Path, "add it to a row, or set unmapped: hold or unmapped: keep",
-				"no mapping for option %q of local field %q", label, f.Name)
+			c.fail("binding.map", r.Path, "choose its counterpart, or what happens to values without one",
+				"no counterpart for option %q of local field %q", label, f.Name)
 		}
 	}
 }

@@ -50,7 +50,7 @@ func (b Checks) CheckAudience(schema connectors.Schema) []Finding {
 	if !schema.Public || b.public || b.SendsOnly() {
 		return nil
 	}
-	return []Finding{b.doc.Finding(CodePublic, "/system", "add public: true to publish what arrives, or direction: send",
+	return []Finding{b.doc.Finding(CodePublic, "/system", "allow writing to a public project, or only send",
 		"everybody can read these records without signing in, so nothing is written to them")}
 }
 

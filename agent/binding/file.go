@@ -39,7 +39,7 @@ type file struct {
 	SyncWith  []string          `yaml:"sync_with" doc:"systems of other bindings, for other projects of the same account, that exchange records with this one; by default a record is in only one such project"`
 
 	PassTo []crdt.Pact `yaml:"pass_to" doc:"other pacts of this system through which the records, values, comments and files that arrive through this one may leave, as in a chain of suppliers; by default they stay in this system"`
-	Role   string      `yaml:"role" as:"role" doc:"desk: the other side is the team to which this desk escalates. It gets what arrives through the system's other bindings, as if they had pass_to, and /escalate and /link mean it. provider: the other side is a customer, whose tickets no other customer gets; default: neither"`
+	Role   string      `yaml:"role" as:"role" doc:"desk: the other side is the team to which this desk escalates. It gets what arrives through the system's other bindings, as if they had pass_to, and /escalate and /link mean it. provider: the other side is a customer, whose tickets no other customer gets. team, customer: the counterparts of these two; default: none"`
 	Public bool        `yaml:"public" doc:"write to the system even if everybody can read its records without signing in, as in a public repository; default false"`
 
 	Manual bool  `yaml:"manual" doc:"share a local record only when entente record sync names it; from then on it stays in sync; default false"`
@@ -157,7 +157,7 @@ const (
 
 var automationValues = []string{string(model.AutomationShare), string(model.AutomationLocal), string(model.AutomationRevert)}
 
-var roleValues = []string{string(model.RoleDesk), string(model.RoleProvider)}
+var roleValues = []string{string(model.RoleDesk), string(model.RoleProvider), string(model.RoleTeam), string(model.RoleCustomer)}
 
 var outOfScopeValues = []string{outOfScopeDetach, outOfScopeKeep}
 

@@ -17,7 +17,7 @@ func (l *loader) lint() {
 	for _, f := range l.pact.Key {
 		if _, isSet := fields.Get(string(f)); !isSet && fields.Shape() == yamlfile.Mapping {
 			l.doc.Fail("binding.required", "/fields", "map it; otherwise existing records would be duplicated",
-				"%s is one of the pact's fields that identify a record, so it must be mapped", f)
+				"%s is one of the sync's fields that identify a record, so it must be mapped", f)
 		}
 	}
 	writers := map[string]*mapping.Rule{}
@@ -73,8 +73,8 @@ func (l *loader) checkComplete(r *mapping.Rule) {
 		report = l.doc.Warn
 	}
 	if len(missing) > 0 {
-		report("binding.map", r.Path+"/map", "add the rows, or set unmapped: hold or unmapped: keep",
-			"no mapping for %s", strings.Join(missing, ", "))
+		report("binding.map", r.Path+"/map", "choose the counterparts, or what happens to values without one",
+			"no counterpart for %s", strings.Join(missing, ", "))
 	}
 }
 
@@ -125,7 +125,7 @@ func (l *loader) checkRoundTrip(r *mapping.Rule) {
 			return
 		}
 		if !got.Equal(v) {
-			l.doc.Fail("binding.expression", r.Path+"/read", "make read the inverse of write for every value that the pact allows",
+			l.doc.Fail("binding.expression", r.Path+"/read", "make read the inverse of write for every value that the sync allows",
 				"read(write(v)) is %s for the sample v = %s", mapping.Labels([]value.Value{got}), mapping.Labels([]value.Value{v}))
 			return
 		}
@@ -140,8 +140,8 @@ func (b Checks) CheckReaders(site crdt.Site) []Finding {
 		f := &b.pact.Fields[i]
 		path := yamlfile.Join("/fields", string(f.Name))
 		if _, mapped := b.doc.Get(path); mapped && !f.MayRead(site) {
-			out = append(out, b.doc.Finding("binding.pact", path, "remove the rule, or propose a pact version that adds "+string(site)+" to readers",
-				"the pact allows only %v to read %s", f.Readers, f.Name))
+			out = append(out, b.doc.Finding("binding.pact", path, "remove the rule, or propose a sync version that adds "+string(site)+" to readers",
+				"the sync allows only %v to read %s", f.Readers, f.Name))
 		}
 	}
 	return out

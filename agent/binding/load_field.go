@@ -21,7 +21,7 @@ func (l *loader) fields(n yamlfile.Node) {
 		return
 	}
 	if len(n.Entries()) == 0 {
-		n.Fail("binding.required", "add a rule, such as "+strings.Join(l.fieldNames()[:1], "")+": LOCAL_FIELD", "the binding maps no field")
+		n.Fail("binding.required", "add a rule, such as "+strings.Join(l.fieldNames()[:1], "")+": LOCAL_FIELD", "the rules map no field")
 	}
 	for _, e := range n.Entries() {
 		f, ok := l.pact.Field(crdt.Field(e.Key))
@@ -45,9 +45,9 @@ func (l *loader) fields(n yamlfile.Node) {
 // describeRecord names the binding's pact and, if that has several, its record type.
 func (l *loader) describeRecord() string {
 	if len(l.pact.Whole().Related) == 0 {
-		return "pact " + string(l.pact.Name)
+		return "sync " + string(l.pact.Name)
 	}
-	return "record type " + string(l.pact.Record) + " of pact " + string(l.pact.Name)
+	return "record type " + string(l.pact.Record) + " of sync " + string(l.pact.Name)
 }
 
 // checkCommon validates the keys that fields of all types have.
@@ -83,7 +83,7 @@ func (l *loader) checkUnmapped(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		l.doc.Fail("binding.invalid", n.Path+"/unmapped", "use hold or keep", "category applies only to an enum with one local field")
 	}
 	if in.Unmapped == unmappedClear && f.Required {
-		l.doc.Fail("binding.invalid", n.Path+"/unmapped", "use hold or keep", "the field is required by the pact and cannot be cleared")
+		l.doc.Fail("binding.invalid", n.Path+"/unmapped", "use hold or keep", "the field is required by the sync and cannot be cleared")
 	}
 }
 
@@ -112,7 +112,7 @@ func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		}
 		if len(f.Writers) > 0 && len(f.Writers) < cmp.Or(len(f.Readers), len(l.pact.Members)) {
 			n.Fail("binding.direction", "add direction: send if your site is the writer, or else direction: receive",
-				"the pact allows only %v to write this field", f.Writers)
+				"the sync allows only %v to write this field", f.Writers)
 		}
 		in.Direction = mapping.Both
 		return
@@ -271,7 +271,7 @@ func (l *loader) defaultValue(n yamlfile.Node, r *mapping.Rule, in *fieldFile) b
 	case r.Direction == mapping.Receive:
 		l.doc.Fail("binding.invalid", path, "remove the key", "default has no effect on a field that is only received")
 	case p != nil || v.IsNull() || r.Checker.Check(v) != nil:
-		l.doc.Fail("binding.invalid", path, valueHint(r.Field, in.Default), "invalid value for pact field %s", r.Field.Name)
+		l.doc.Fail("binding.invalid", path, valueHint(r.Field, in.Default), "invalid value for shared field %s", r.Field.Name)
 	default:
 		r.Default = v
 		return true

@@ -40,7 +40,7 @@ func checkTypedKeys(n yamlfile.Node, t pact.FieldType) bool {
 		{"empty", "consent", t == pact.TypeConsent},
 	} {
 		if node, ok := n.Get(k.key); ok && !k.applies {
-			node.FailKey("binding.invalid", "remove the key", "%s applies only to %s, but the pact's field is %s", k.key, k.types, t)
+			node.FailKey("binding.invalid", "remove the key", "%s applies only to %s, but the shared field is %s", k.key, k.types, t)
 			valid = false
 		}
 	}

@@ -80,11 +80,11 @@ func (l *loader) rowKey(f *pact.Field, e yamlfile.Entry) (value.Value, bool) {
 		}
 	}
 	if len(f.Choices()) > 0 && !slices.Contains(f.Choices(), e.Key) {
-		e.Value.FailKey("binding.pact", yamlfile.DidYouMean(e.Key, f.Choices()), "pact field %s has no value %q", f.Name, e.Key)
+		e.Value.FailKey("binding.pact", yamlfile.DidYouMean(e.Key, f.Choices()), "shared field %s has no value %q", f.Name, e.Key)
 		return v, false
 	}
 	if err := pact.CheckValue(f, v); err != nil {
-		e.Value.FailKey("binding.pact", "", "the pact does not allow this value: %s", err)
+		e.Value.FailKey("binding.pact", "", "the sync does not allow this value: %s", err)
 		return v, false
 	}
 	return v, true
@@ -119,7 +119,7 @@ func (l *loader) with(f *pact.Field, n yamlfile.Node) map[string]map[string]valu
 	out := map[string]map[string]value.Value{}
 	for _, e := range n.Entries() {
 		if !slices.Contains(f.Choices(), e.Key) {
-			e.Value.FailKey("binding.pact", yamlfile.DidYouMean(e.Key, f.Choices()), "pact field %s has no value %q", f.Name, e.Key)
+			e.Value.FailKey("binding.pact", yamlfile.DidYouMean(e.Key, f.Choices()), "shared field %s has no value %q", f.Name, e.Key)
 			continue
 		}
 		out[e.Key] = l.values(e.Value)

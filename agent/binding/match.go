@@ -162,6 +162,6 @@ func (l *loader) checkEmptyFields() {
 	}
 	for _, name := range slices.DeleteFunc(l.b.match.FailsIfEmpty(), isPseudoField) {
 		l.doc.Warn("binding.expression", "/match", fmt.Sprintf("test it first, as in it.%s != null && ...; compare a boolean with == true", name),
-			"match fails if %s is empty; such a record is held and does not sync", name)
+			"the condition for sharing fails if %s is empty; such a record waits in the inbox and does not sync", name)
 	}
 }

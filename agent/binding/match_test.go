@@ -106,7 +106,9 @@ func TestMatchThatFailsOnAnEmptyFieldHasAWarning(t *testing.T) {
 	} {
 		b := loadMatch(t, match)
 		_, p := b.InScope(locals{"x": value.Null()})
-		warned := slices.ContainsFunc(b.Warnings(), func(f binding.Finding) bool { return strings.HasPrefix(f.Message, "match fails if ") })
+		warned := slices.ContainsFunc(b.Warnings(), func(f binding.Finding) bool {
+			return strings.HasPrefix(f.Message, "the condition for sharing fails if ")
+		})
 		if warned != fails || (p != nil) != fails {
 			t.Errorf("%s: warned %t, problem %v", match, warned, p)
 		}

@@ -162,7 +162,7 @@ func (c *schemaCheck) sets(f *connectors.FieldSchema) bool {
 func (c *schemaCheck) checkCreateMissing(r *mapping.Rule, f connectors.FieldSchema) {
 	if slices.Contains(c.b.createMissing, f.Name) && !c.inField && (f.Lookup == nil || !f.Lookup.Creatable) {
 		c.fail("binding.invalid", r.Path+"/create_missing", "remove the key and add the values by hand, or let the account see the field's definition",
-			"the connector cannot create values of local field %q", f.Name)
+			"Entente cannot create values of local field %q", f.Name)
 	}
 }
 

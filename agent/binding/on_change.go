@@ -106,7 +106,7 @@ func changedTo(n yamlfile.Node, f *pact.Field) (values []string) {
 		if len(f.Choices()) == 0 {
 			item.Fail("binding.invalid", "remove to", "to applies only to a field with fixed values, and %s is a %s", f.Name, f.Type)
 		} else if !slices.Contains(f.Choices(), text) {
-			item.Fail("binding.invalid", yamlfile.DidYouMean(text, f.Choices()), "in the pact, %s is never %q", f.Name, text)
+			item.Fail("binding.invalid", yamlfile.DidYouMean(text, f.Choices()), "in the sync, %s is never %q", f.Name, text)
 		}
 		values = append(values, text)
 	}

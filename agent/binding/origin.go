@@ -23,6 +23,23 @@ type Neighbor struct {
 // Role returns the key role, or "".
 func (h *Header) Role() model.Role { return h.role }
 
+// Template returns the name of the template that sets the role or the direction that h has.
+func (h *Header) Template() string {
+	switch {
+	case h.role == model.RoleDesk:
+		return "escalate-from"
+	case h.role == model.RoleTeam:
+		return "escalate-to"
+	case h.role != "":
+		return string(h.role)
+	case h.direction == mapping.Send:
+		return "copy-from"
+	case h.direction == mapping.Receive:
+		return "copy-to"
+	}
+	return "mirror"
+}
+
 // PassesTo reports whether what arrives through h may leave through other, a binding of the same records. That
 // needs pass_to, except that a desk's escalation takes what its customers have sent. A binding that has only a
 // record's key has nothing to pass on.

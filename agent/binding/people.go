@@ -53,7 +53,7 @@ func readPeople(n yamlfile.Node) *mapping.People {
 		row := mapping.Row{Path: e.Value.Path}
 		address, p := mapping.ParsePerson(e.Key)
 		if p != nil || address.AsText() != e.Key {
-			e.Value.FailKey("binding.people", "write an email address in lower case", "%q is not a valid email address for a pact", e.Key)
+			e.Value.FailKey("binding.people", "write an email address in lower case", "%q is not a valid email address for a sync", e.Key)
 			continue
 		}
 		row.Value = address
@@ -180,7 +180,7 @@ func checkCommentPeople(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		}
 	}
 	if node, _ := n.Get("as_author"); in.AsAuthor && !slices.Contains(f.Share, "email") {
-		node.FailKey("binding.people", "add share: [email] to "+string(f.Name)+" in the pact", "as_author needs the authors' email addresses, which the pact does not share")
+		node.FailKey("binding.people", "add share: [email] to "+string(f.Name)+" in the sync", "as_author needs the authors' email addresses, which the sync does not share")
 	}
 }
 

@@ -169,7 +169,7 @@ func TestUnbundleRestoresOnlyUnchangedPeopleFiles(t *testing.T) {
 
 func TestAsAuthorNeedsSharedAddresses(t *testing.T) {
 	for fields, want := range map[string]string{
-		"fields: {comments: {field: comments, as_author: true}}": "the pact does not share",
+		"fields: {comments: {field: comments, as_author: true}}": "the sync does not share",
 		"fields: {title: {field: a, live_mentions: true}}":       "only to comments",
 	} {
 		if _, findings := loadFiles(t, fields, nil); len(findings) != 1 || !strings.Contains(findings[0].Message, want) {

@@ -112,7 +112,7 @@ func (h *Header) readRoutes(n yamlfile.Node, src []byte) {
 			continue
 		}
 		if r.When.Shape() == yamlfile.Absent && (r.Set.Shape() != yamlfile.Absent || r.Scope.Shape() == yamlfile.Absent) {
-			item.Fail("binding.invalid", "add when", "a route without when gets no new records, so it needs a scope and cannot have set")
+			item.Fail("binding.invalid", "add when", "a route without a condition gets no new records, so it needs a project or queue and cannot set values")
 		}
 		if r.Scope.Shape() != yamlfile.Absent {
 			r.system = h.addScope(r.Scope, scopes)
@@ -140,13 +140,13 @@ func (h *Header) addScope(n yamlfile.Node, scopes map[string]map[string]string) 
 			return system
 		}
 		if len(differences(scope, scopes[system], slices.Concat(projectKeys, kindKeys))) == 0 {
-			n.Fail("binding.invalid", overlapHint(scopes[system]), "this scope can have the same records as that of system %s, which would share them twice", system)
+			n.Fail("binding.invalid", overlapHint(scopes[system]), "this route can have the same records as system %s, which would share them twice", system)
 			return system
 		}
 	}
 	system := routeSystem(h.ownSystem, strings.Join(differences(scope, h.scope, slices.Concat(projectKeys, kindKeys)), " "))
 	if _, err := crdt.ParseSite(system); err != nil || scopes[system] != nil {
-		n.Fail("binding.invalid", "give this scope a binding of its own", "the system of this scope would be named %q, which is too long or taken", system)
+		n.Fail("binding.invalid", "give this scope a binding of its own", "the system of this route would be named %q, which is too long or taken", system)
 	}
 	scopes[system] = scope
 	return system
@@ -156,9 +156,9 @@ func (h *Header) addScope(n yamlfile.Node, scopes map[string]map[string]string) 
 func overlapHint(other map[string]string) string {
 	keys := slices.DeleteFunc(slices.Concat(projectKeys, kindKeys), func(key string) bool { return other[key] == "" })
 	if len(keys) == 0 {
-		return "name a project, queue, group or table under system.scope, and another one here; to choose a type or an owner, use set"
+		return "choose a project, queue, group or table for the system, and another one here; a type or an owner is a value to set"
 	}
-	return "give the key " + strings.Join(keys, " or ") + " another value in this scope; to choose a type or an owner, use set"
+	return "give the key " + strings.Join(keys, " or ") + " another value in this route; a type or an owner is a value to set"
 }
 
 // differences returns the values of mine for those keys that both scopes set differently.
@@ -208,7 +208,7 @@ func (h *Header) IsPeer(other *Header) bool {
 func (h *Header) CheckSyncWith(systems []string) (findings []Finding) {
 	for _, name := range h.syncWith {
 		if !slices.Contains(systems, name) && h.System() == h.ownSystem {
-			findings = append(findings, h.doc.Finding("binding.invalid", "/sync_with", yamlfile.DidYouMean(name, systems), "the agent has no system %q", name))
+			findings = append(findings, h.doc.Finding("binding.invalid", "/sync_with", yamlfile.DidYouMean(name, systems), "there is no system %q", name))
 		}
 	}
 	return findings

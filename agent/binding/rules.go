@@ -83,7 +83,7 @@ func digestRules(b *Binding) string {
 }
 
 func notMapped() *model.Problem {
-	return &model.Problem{Code: mapping.CodeUnmapped, Message: "the binding does not map this field", Keep: true}
+	return &model.Problem{Code: mapping.CodeUnmapped, Message: "the rules do not map this field", Keep: true}
 }
 
 // Merge calls mapping.Rule.Merge for the rule of f.

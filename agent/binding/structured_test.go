@@ -162,7 +162,7 @@ func TestInvalidStructuredRules(t *testing.T) {
 		"lines: {items: {sku: a}}":                                                             "binding.local_field",
 		"lines: {field: l, items: {quantity: a}}":                                              "binding.required: must be mapped",
 		"lines: {field: l, items: {sku: {field: a, direction: send}}}":                         "yaml.unknown_key",
-		"lines: {field: l, items: {sku: a, state: {field: b, map: {open: x}}}}":                "binding.map: no mapping for",
+		"lines: {field: l, items: {sku: a, state: {field: b, map: {open: x}}}}":                "binding.map: no counterpart for",
 		"consent: {field: a, default: subscribed}":                                             "binding.invalid: consent cannot have a default",
 		"consent: {field: a, map: {subscribed: x}, unmapped: keep}":                            "binding.invalid: must read and write unsubscribed",
 		"consent: {field: a, opt_out: true, empty: x}":                                         "binding.invalid: cannot be combined in this way",

@@ -65,9 +65,9 @@ func openPacts(path string) (*pacts.Service, error) {
 func ChainWarnings(spec connectors.Spec, h *binding.Header, bindings []*binding.Header) (warnings []string) {
 	for _, b := range bindings {
 		if h.Connection() == b.Connection() && h.CompetesWith(b) {
-			warnings = append(warnings, fmt.Sprintf("%[1]s is another project of this connection in the same pact. The two do not copy each other's records. "+
-				"A partner's new record is created in only one: that whose match it satisfies, or else %[2]s. To choose, add accept to the bindings; "+
-				"to mirror the two projects, add sync_with: [%[1]s]", b.System(), min(h.System(), b.System())))
+			warnings = append(warnings, fmt.Sprintf("%[1]s is another project of this system in the same sync. The two do not copy each other's records. "+
+				"A partner's new record is created in only one: that whose condition for sharing it meets, or else %[2]s. "+
+				"To choose, give each a condition for receiving", b.System(), min(h.System(), b.System())))
 		}
 		if !SharesRecords(spec, h, b) {
 			continue
@@ -83,17 +83,17 @@ func ChainWarnings(spec connectors.Spec, h *binding.Header, bindings []*binding.
 func describeNeighbors(h, other *binding.Header) string {
 	var text string
 	if h.HasSameMatch(other) {
-		text += "Both have the same label or match, so each record that you share GOES TO BOTH; to choose between them, give one another label. "
+		text += "Both have the same label or condition, so each record that you share GOES TO BOTH; to choose between them, give one another label. "
 	}
 	for _, way := range [][2]*binding.Header{{other, h}, {h, other}} {
 		if from, to := way[0], way[1]; from.Withholds(to) {
-			text += fmt.Sprintf("What arrives through %s does not go on to %s, unless the binding of %s has pass_to: [%[2]s]. ", from.Pact(), to.Pact(), from.System())
+			text += fmt.Sprintf("What arrives through %s does not go on to %s, unless the rules of %s pass it on. ", from.Pact(), to.Pact(), from.System())
 		}
 	}
 	if text == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s syncs the same records with pact %s. %s", other.File(), other.Pact(), strings.TrimSpace(text))
+	return fmt.Sprintf("%s syncs the same records in %s. %s", other.System(), other.Pact(), strings.TrimSpace(text))
 }
 
 // SharesRecords reports whether two bindings of one connection sync the same local records with different pacts.

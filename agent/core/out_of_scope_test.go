@@ -81,7 +81,7 @@ func TestUnsubscribeDoesNotReachUnsharedRecord(t *testing.T) {
 	acme.set("customer", lead, "consent", "unsubscribed")
 	w.runUntilIdle()
 	globex.wantPerson(customer, "customer", "subscribed")
-	globex.wantAlerts(1, "key.out_of_scope", "does not match the binding; an unsubscribe is waiting")
+	globex.wantAlerts(1, "key.out_of_scope", "does not meet the condition for sharing; an unsubscribe is waiting")
 
 	w.must(acme.tables["customer"].Delete(lead))
 	w.runUntilIdle()

@@ -22,13 +22,13 @@ func (l *list) addEngine() {
 	case l.Engine.Failed:
 		l.add(&adminv1.Problem{
 			Code: admin.CodeEngineFailed, Severity: problem.Critical, Blocking: true,
-			Message: "the agent has stopped", Remedy: "Read the end of its log, and restart it. Nothing is lost.",
+			Message: "Entente has stopped", Remedy: "Read the end of its log, and restart it. Nothing is lost.",
 		})
 	case l.Engine.StepRunning > maxStepDuration:
 		l.add(&adminv1.Problem{
 			Code: admin.CodeEngineStalled, Severity: problem.Critical, Blocking: true,
 			Message: fmt.Sprintf("a sync step has been running for %s", l.Engine.StepRunning.Round(time.Second)),
-			Remedy:  "Check the disk of the agent's data directory. Nothing is lost.",
+			Remedy:  "Check the disk of Entente's data directory. Nothing is lost.",
 		})
 	}
 }
@@ -48,12 +48,12 @@ var ratings = map[string]rating{
 		severity: problem.Critical, blocking: true,
 		remedy: "Free some space or enlarge the volume. Syncing then resumes by itself, and nothing is lost.",
 	},
-	admin.CodeConfigRejected: {severity: problem.Warning, remedy: "Correct the file. The agent then loads it."},
+	admin.CodeConfigRejected: {severity: problem.Warning, remedy: "Ask the person who runs Entente to correct the file, which is then loaded."},
 	admin.CodeHubDisconnected: {
 		severity: problem.Critical, grace: outageGrace, blocking: true, remedy: "Check the network, or ask the hub's operator.",
 	},
 	admin.CodeStandbyCheckFailed: {severity: problem.Warning, grace: delayGrace, blocking: true},
-	admin.CodeCopiesDiffer:       {severity: problem.Warning, grace: delayGrace, remedy: "Give both copies the same bindings and logins."},
+	admin.CodeCopiesDiffer:       {severity: problem.Warning, grace: delayGrace, remedy: "Give both copies the same rules and logins."},
 	admin.CodeSystemStopped:      {severity: problem.Critical, blocking: true},
 	admin.CodeSetupUnfinished:    {severity: problem.Warning, remedy: "Nothing is shared until you check the preview and start the sync in the console."},
 	admin.CodeKeyMissing:         {severity: problem.Warning, grace: outageGrace, blocking: true},
@@ -73,10 +73,15 @@ var ratings = map[string]rating{
 // WaitsForPact is the Instance of the report about a system that is stopped until its pact, or a version of it, is active.
 const WaitsForPact = "binding.waiting"
 
+// PactIsOver is the Instance of the report about a system whose pact has ended. That is no fault, and the other pacts go on.
+const PactIsOver = "ended"
+
 func (l *list) addReports() {
 	for _, p := range clone(l.Reports) {
 		r, known := ratings[p.Code]
 		switch {
+		case p.Code == admin.CodeSystemStopped && p.Instance == PactIsOver:
+			r = rating{severity: problem.Info}
 		case p.Code == admin.CodeSystemStopped && p.Instance == WaitsForPact && !l.runsAny(p.Pacts):
 			r.severity, r.grace = problem.Warning, setupGrace
 		case p.Code == string(wire.ReasonPactNotListed) && p.Blocking:

@@ -47,15 +47,15 @@ func (l *list) addHolds() {
 			continue
 		case h.Alerting > 0 && h.Code == model.CodeErased:
 			p.Count, p.Message = uint32(h.Alerting), count(h.Alerting, "erased record")+" still in the system"
-			p.Remedy = "Delete each copy there, or skip its hold if it must be kept."
+			p.Remedy = "Delete each copy there, or skip it in the inbox if it must be kept."
 		case h.Alerting > 0:
-			p.Count, p.Message = uint32(h.Alerting), count(h.Alerting, "hold")
+			p.Count, p.Message = uint32(h.Alerting), count(h.Alerting, "stopped change")
 			p.Remedy = "These changes wait until you fix their cause. Everything else keeps syncing."
 		case h.Pending > 0 && system != nil && l.isOverdue(l.waitOf(&h, system)):
 			p.Count, p.Since, p.Detail = uint32(h.Pending), timestamppb.New(h.PendingSince), ""
 			p.Message = fmt.Sprintf("system %s: %s waiting, the oldest for %s: %s",
 				h.System, count(h.Pending, "change"), l.Now.Sub(h.PendingSince).Round(time.Minute), h.PendingMessage)
-			p.Remedy = "Fix the cause, or acknowledge the holds to go without these changes. Everything else keeps syncing."
+			p.Remedy = "Fix the cause, or acknowledge it in the inbox to go without these changes. Everything else keeps syncing."
 			l.add(p)
 			continue
 		case h.Pending > 0 && h.Code == model.CodeRefWaiting:
@@ -96,7 +96,7 @@ func (l *list) brake(s *adminv1.SystemStatus, kind string) *adminv1.Problem {
 			p.Count, p.Since = p.Count+uint32(h.Alerting), timestamppb.New(h.Since)
 		}
 	}
-	p.Message = fmt.Sprintf("the brake %s is engaged, and holds %s (%d so far)", kind, cmp.Or(admin.DescribeBrake(kind).Changes, "changes"), p.Count)
+	p.Message = fmt.Sprintf("%s are stopped (%d so far)", cmp.Or(admin.DescribeBrake(kind).Changes, "changes"), p.Count)
 	return p
 }
 
@@ -112,8 +112,9 @@ func (l *list) addRestored(systems []*adminv1.SystemStatus) {
 			p.Pacts = append(p.Pacts, s.Pact)
 		}
 	}
-	p.Message = "records went back to an older state, as after a restore from a backup, in: " + strings.Join(names, ", ") + "; the brake restored holds them"
-	p.Remedy = "To bring them up to date from the partners, run entente brakes discard --all restored. " +
-		"To share their present state, so that the partners lose the newer changes too, run entente brakes release --all restored."
+	p.Message = "records went back to an older state, as after a restore from a backup, in: " + strings.Join(names, ", ") + "; they wait for your decision"
+	p.Command = []string{"brakes", "discard", "--all", string(model.BrakeRestored)}
+	p.Remedy = "To bring them up to date from the partners, discard these changes. " +
+		"To share their present state, so that the partners lose the newer changes too, release them."
 	l.add(p)
 }

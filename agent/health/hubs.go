@@ -52,15 +52,15 @@ func (l *list) addHubs() {
 // addDisconnected completes and lists the problem of a hub with which the agent has no session.
 func (l *list) addDisconnected(p *adminv1.Problem, label string, up *uplink.Status) {
 	p.Code, p.Message = admin.CodeHubDisconnected, fmt.Sprintf("not connected to %s: %s", label, up.Problem)
-	p.Remedy = "Changes wait on both sides, and sync when the connection is back. If this lasts, ask your network team or the hub's operator."
+	p.Remedy = "Changes wait on both sides, and sync when the hub is back. If this lasts, ask your network team or the hub's operator."
 	grace := outageGrace
 	switch {
 	case up.Revoked:
 		p.Code, p.Remedy, grace = string(wire.ReasonAgentRevoked), "Nothing syncs. Ask the hub's operator for a new token.", 0
 	case strings.Contains(up.Problem, admin.CodeCertificateExpired): // gRPC keeps only the text of a dialer's error
-		p.Code, p.Remedy = admin.CodeCertificateExpired, "The agent renews its certificate as soon as the hub allows. If this lasts, ask the hub's operator."
+		p.Code, p.Remedy = admin.CodeCertificateExpired, "Entente renews its certificate as soon as the hub allows. If this lasts, ask the hub's operator."
 	case up.Refusal != "" && l.Now.Sub(up.RefusedAt) < refusalMemory:
-		p.Code, p.Remedy = string(up.Refusal), "Changes wait on both sides, and nothing is lost. Ask the hub's operator to run entente hub status."
+		p.Code, p.Remedy = string(up.Refusal), "Changes wait on both sides, and nothing is lost. Ask the hub's operator to check the hub."
 		if !strings.Contains(up.Problem, p.Code) {
 			p.Message += fmt.Sprintf("; another attempt got %s: %s", up.Refusal, wire.Describe(up.Refusal).Text)
 		}
@@ -85,7 +85,7 @@ func (l *list) addSkew(subject, label string, ahead time.Duration, pacts []strin
 	}
 	l.addShared(label, outageGrace, &adminv1.Problem{
 		Code: admin.CodeClockSkew, Severity: problem.Warning, Subject: subject, Pacts: pacts,
-		Message: fmt.Sprintf("the clock of %s is %s %s the agent's", label, ahead.Abs().Round(time.Second), direction),
+		Message: fmt.Sprintf("the clock of %s is %s %s Entente's", label, ahead.Abs().Round(time.Second), direction),
 		Remedy:  "Enable NTP on both machines. With a wrong clock, the older of two concurrent edits can win.",
 	})
 }
@@ -94,7 +94,7 @@ func (l *list) addCertificates() {
 	// A certificate is renewed when a third of its lifetime is left. Half of that may pass without a warning.
 	certificateWarning := cmp.Or(l.CertificateLifetime, defaultCertificateLifetime) / 6
 	if at := l.Status.CertificateExpires; at != nil && at.AsTime().Sub(l.Now) < certificateWarning {
-		l.addExpiry("the agent's certificate", at.AsTime(), "The agent renews it as soon as the hub allows. Its log tells why the renewal fails.")
+		l.addExpiry("Entente's certificate", at.AsTime(), "Entente renews it as soon as the hub allows. Its log tells why the renewal fails.")
 	}
 	if at := l.Status.RootExpires; at != nil && at.AsTime().Sub(l.Now) < rootWarning {
 		l.addExpiry("the hub's root certificate", at.AsTime(), "Nothing syncs without it. Ask the hub's operator to replace it.")

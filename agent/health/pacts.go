@@ -16,8 +16,8 @@ import (
 func (l *list) addPacts() {
 	if len(l.Status.Pacts)+len(l.Status.StoppedSystems) == 0 {
 		l.add(&adminv1.Problem{
-			Code: admin.CodeNoPact, Severity: problem.Info, Message: "no pact is active",
-			Remedy: "Invite a partner with entente pact invite, or accept an invitation with entente pact accept.",
+			Code: admin.CodeNoPact, Severity: problem.Info, Message: "no sync is active",
+			Remedy: "Set up a sync, or accept a partner's invitation.",
 		})
 	}
 	for _, p := range l.Status.Pacts {
@@ -26,7 +26,7 @@ func (l *list) addPacts() {
 		case at.Refused != "":
 			l.add(aboutPact(p, &adminv1.Problem{
 				Code: admin.CodePactRefused, Severity: problem.Critical, Blocking: true, Message: "refused: " + at.Refused,
-				Remedy: "The pact does not sync. Check its state, or ask the hub's operator.", Command: []string{"pact", "show", p.Pact},
+				Remedy: "Nothing syncs. Check the sync's state, or ask the hub's operator.", Command: []string{"pact", "show", p.Pact},
 			}))
 		case up.Connected:
 			l.addSending(p, &at)
@@ -48,7 +48,7 @@ func (l *list) addPacts() {
 
 // aboutPact makes a pact the subject of p.
 func aboutPact(pact *adminv1.PactStatus, p *adminv1.Problem) *adminv1.Problem {
-	p.Subject, p.Pacts, p.Message = pact.Pact, []string{pact.Pact}, "pact "+pact.Pact+": "+p.Message
+	p.Subject, p.Pacts, p.Message = pact.Pact, []string{pact.Pact}, "sync "+pact.Pact+": "+p.Message
 	return p
 }
 
@@ -56,25 +56,25 @@ func aboutPact(pact *adminv1.PactStatus, p *adminv1.Problem) *adminv1.Problem {
 func (l *list) addSending(pact *adminv1.PactStatus, at *uplink.PactStatus) {
 	p := &adminv1.Problem{
 		Severity: problem.Warning, Instance: "sending", Blocking: true,
-		Remedy: "They are sent again, and nothing is lost. If this lasts, ask the hub's operator to run entente hub status.",
+		Remedy: "They are sent again, and nothing is lost. If this lasts, ask the hub's operator to check the hub.",
 	}
 	lag := pact.Lag.AsDuration()
 	overdue := l.isOverdue(wait{since: l.Now.Add(-lag), behind: l.loadOf(pact.Pact)})
 	switch {
 	case at.Reseeding:
 		p.Code, p.Remedy = admin.CodeReseeding, "Nothing is lost. If the numbers stop changing, ask the hub's operator."
-		p.Message = fmt.Sprintf("the hub was restored or lost data, or the pact has moved; edits wait until this agent has uploaded its state: "+
+		p.Message = fmt.Sprintf("the hub was restored or lost data, or the sync has moved; edits wait until Entente has uploaded its state: "+
 			"%d registers accepted, %d refused, at most %d remaining", pact.ReseedAccepted, pact.ReseedRefused, pact.ReseedRemaining)
 		if at.Delayed != "" {
 			p.Message += "; the hub defers the upload: " + describeReason(at.Delayed)
 		}
 	case at.Delayed != "":
-		p.Code, p.Message = string(at.Delayed), "the hub defers this agent's edits: "+describeReason(at.Delayed)
+		p.Code, p.Message = string(at.Delayed), "the hub defers Entente's edits: "+describeReason(at.Delayed)
 		if isRateLimit := at.Delayed == wire.ReasonQuotaOps || at.Delayed == wire.ReasonQuotaBytes; isRateLimit && !overdue {
 			p.Severity = problem.Info // as in every large initial sync
 		}
 	case at.Waiting != "":
-		p.Code, p.Message = string(at.Waiting), "this site's edits wait until there is room at the hub: "+describeReason(at.Waiting)
+		p.Code, p.Message = string(at.Waiting), "your side's edits wait until there is room at the hub: "+describeReason(at.Waiting)
 	case lag > maxDelay:
 		p.Code, p.Blocking, p.Message = admin.CodeOpsDelayed, false, fmt.Sprintf("the hub has not confirmed a change for %s", lag.Round(time.Second))
 	default:
@@ -96,7 +96,7 @@ func (l *list) addReceiving(pact *adminv1.PactStatus, at *uplink.PactStatus) {
 	case at.Reseeding:
 		return
 	case at.AwaitedVersion != 0:
-		p.Message = fmt.Sprintf("incoming edits wait until this agent has received version %d of the pact", at.AwaitedVersion)
+		p.Message = fmt.Sprintf("incoming edits wait until Entente has received version %d of the sync", at.AwaitedVersion)
 	case at.Cursor < at.Head:
 		p.Instance = fmt.Sprint(at.Cursor) // so that the wait starts anew with each step
 		p.Message = fmt.Sprintf("reading the feed, at %d of %d", at.Cursor, at.Head)
@@ -124,7 +124,7 @@ func (l *list) addStorage(pact *adminv1.PactStatus) {
 			add(m.HubRefusal, m.Site, "a storage limit, and the hub refuses its changes")
 		}
 		if m.Dropping {
-			add(admin.CodeOverLimit, m.Site, fmt.Sprintf("this agent's limit of %d bytes, and its changes are dropped", m.LimitBytes))
+			add(admin.CodeOverLimit, m.Site, fmt.Sprintf("Entente's limit of %d bytes, and its changes are dropped", m.LimitBytes))
 		}
 	}
 }
@@ -137,8 +137,8 @@ func (l *list) addUnbound(pact *adminv1.PactStatus) {
 	}
 	l.add(&adminv1.Problem{
 		Code: admin.CodeNoBinding, Severity: problem.Warning, Subject: pact.Pact, Pacts: []string{pact.Pact},
-		Message: "pact " + pact.Pact + " has no binding, so nothing syncs here",
-		Remedy:  "Connect a system in the console, write a binding with entente binding init, or restore the one that was removed.",
+		Message: "sync " + pact.Pact + " has no system, so nothing syncs here",
+		Remedy:  "Connect a system, or restore the one that was removed.",
 	})
 }
 

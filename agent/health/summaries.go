@@ -23,7 +23,7 @@ func (l *list) addSummaries(p *adminv1.PactStatus) {
 		if c := s.Check; c.GetDiffering()+c.GetUnreadable() > 0 {
 			differs := about(admin.CodePartnerDiffers, admin.CheckText(s, l.Now))
 			differs.Since, differs.Count = c.At, uint32(min(c.Differing+c.Unreadable, 1<<31))
-			differs.Remedy = "Ask " + s.Site + " to run entente verify, which lists the records and the remedies."
+			differs.Remedy = "Ask " + s.Site + " to verify the sync, which lists the records and the remedies."
 			l.add(differs)
 		}
 		if len(s.Unapplied) > 0 {
@@ -34,13 +34,13 @@ func (l *list) addSummaries(p *adminv1.PactStatus) {
 
 func (l *list) addUnapplied(p *adminv1.Problem, s *adminv1.PartnerSummary) {
 	p.Since, p.Severity, p.Command = s.Unapplied[0].Oldest, problem.Info, []string{"record", "unapplied", "--pact", p.Subject}
-	p.Remedy = "You need not enter them again. If this lasts, ask " + s.Site + " to run entente status."
+	p.Remedy = "You need not enter them again. If this lasts, ask " + s.Site + " to check its inbox and status."
 	for _, n := range s.Unapplied {
 		if p.Count += n.Changes; l.isUnappliedTooLong(n.Reason, n.Oldest.AsTime()) {
 			p.Severity = problem.Warning
 		}
 		if n.Reason == adminv1.UnappliedReason_UNAPPLIED_REASON_NOT_RECEIVED {
-			p.Remedy = "Ask " + s.Site + " to run entente status. If its agent runs and has read the feed, the hub withholds changes or reports."
+			p.Remedy = "Ask " + s.Site + " to check its status. If it is up to date, the hub withholds changes or reports."
 		}
 	}
 	l.add(p)

@@ -39,7 +39,7 @@ func TestProblemsFromSummaries(t *testing.T) {
 		},
 		{
 			&adminv1.PartnerSummary{Unapplied: counts{waits(held, 1, time.Minute)}},
-			problem.Info, "1 change of yours not applied, from 1 minute ago: held for the partner's operator",
+			problem.Info, "1 change of yours not applied, from 1 minute ago: waiting in the partner's inbox",
 		},
 		{
 			&adminv1.PartnerSummary{Unapplied: counts{waits(queued, 200, 5*time.Minute)}, More: true},
@@ -51,7 +51,7 @@ func TestProblemsFromSummaries(t *testing.T) {
 		},
 		{
 			&adminv1.PartnerSummary{Unapplied: counts{waits(declined, 1, 5*time.Hour), waits(held, 2, 3*time.Minute)}},
-			problem.Warning, "3 changes of yours not applied, the oldest from 5 hours ago: declined by the partner (1), held for the partner's operator (2)",
+			problem.Warning, "3 changes of yours not applied, the oldest from 5 hours ago: declined by the partner (1), waiting in the partner's inbox (2)",
 		},
 	} {
 		c.summary.Site, c.summary.Partner, c.summary.Reported = "globex", "globex", ago(0)

@@ -40,13 +40,13 @@ func (l *list) addConnections() {
 			l.add(&adminv1.Problem{
 				Code: admin.CodeAuthFailed, Severity: problem.Critical, Since: f.At, Subject: c.Connection, Pacts: pacts, Blocking: true,
 				Message: c.Connection + ": " + f.Message, Command: []string{"doctor"},
-				Remedy: "Correct the secret, or sign in again. The connection is paused and resumes when the credentials work. Nothing is lost.",
+				Remedy: "Correct the secret, or sign in again. The system is paused and resumes when the credentials work. Nothing is lost.",
 			})
 		}
 		if q := c.Quota; q.GetRemaining() < q.GetLimit()/10 && (q.ResetAt == nil || q.ResetAt.AsTime().After(l.Now)) {
 			l.addAfter(maxWait, &adminv1.Problem{
 				Code: admin.CodeQuotaLow, Severity: problem.Warning, Subject: c.Connection, Pacts: pacts,
-				Message: fmt.Sprintf("connection %s: only %d of %d API calls are left", c.Connection, q.Remaining, q.Limit),
+				Message: fmt.Sprintf("system %s: only %d of %d API calls are left", c.Connection, q.Remaining, q.Limit),
 				Remedy:  "An initial sync waits, and edits will when the quota is used up. Poll less often, or raise the quota.",
 			})
 		}
@@ -115,15 +115,15 @@ func (l *list) addShared(label string, grace time.Duration, p *adminv1.Problem) 
 var remedies = map[connectors.Class]string{
 	connectors.ClassUnavailable: "Check the URL, that the system runs, and that nothing locks it.",
 	connectors.ClassAmbiguous:   "Check the URL, that the system runs, and that nothing locks it.",
-	connectors.ClassThrottled:   "The agent waits as long as the system asks. If this lasts, poll less often or raise the system's limit.",
+	connectors.ClassThrottled:   "Entente waits as long as the system asks. If this lasts, poll less often or raise the system's limit.",
 	connectors.ClassDenied:      "Grant the account the permission.",
-	connectors.ClassMalformed:   "Check the connection's URL and proxy.",
+	connectors.ClassMalformed:   "Check the system's URL and proxy.",
 }
 
-const keepsTrying = " The agent keeps trying, and nothing is lost."
+const keepsTrying = " Entente keeps trying, and nothing is lost."
 
 func remedyFor(class connectors.Class) string {
-	return cmp.Or(remedies[class], "Correct the cause in the system or in the binding.") + keepsTrying
+	return cmp.Or(remedies[class], "Correct the cause in the system or in the rules.") + keepsTrying
 }
 
 // isMisconfigured reports whether a system responds, but its connector has found that it cannot sync until somebody
@@ -203,7 +203,7 @@ func (l *list) addWait(s *adminv1.SystemStatus, facts *System) bool {
 		}
 		l.add(aboutSystem(s, &adminv1.Problem{
 			Code: "system." + string(connectors.ClassAmbiguous), Severity: problem.Info, Instance: w.Record + w.Collection, Message: subject + " has no known result",
-			Remedy: "It is retried after " + formatTime(w.RetryAt.AsTime()) + " unless it appears first (ambiguous_wait). Other records keep syncing.",
+			Remedy: "It is retried after " + formatTime(w.RetryAt.AsTime()) + " unless it appears first. Other records keep syncing.",
 		}))
 	}
 	pending, age := s.PendingReads+s.PendingWrites+s.PendingAttachments, s.PendingAge.AsDuration()
@@ -315,7 +315,7 @@ func (l *list) addJob(s *adminv1.SystemStatus) {
 	progress := fmt.Sprintf("%d of %d", s.Job.Done, s.Job.Listed)
 	p := aboutSystem(s, &adminv1.Problem{
 		Code: admin.CodeJobRunning, Severity: problem.Info, Instance: progress, // so that the wait starts anew with each step
-		Message: "an initial sync, resync or rebind has done " + progress + " records",
+		Message: "the sync of existing records has done " + progress + " records",
 		Remedy:  "Live edits go first. It uses only a part of the API quota, and may wait for that.", Command: []string{"backfill", "status", s.System},
 	})
 	if l.isOverdue(wait{since: l.Now.Add(-l.age(p)), system: s}) {
@@ -329,7 +329,7 @@ func (l *list) addMisfits(s *adminv1.SystemStatus, facts *System) {
 	for _, field := range s.MissingFields {
 		l.add(aboutSystem(s, &adminv1.Problem{
 			Code: admin.CodeFieldMissing, Severity: problem.Warning, Instance: field, Message: fmt.Sprintf("field %q is missing or hidden and is not synced", field),
-			Remedy: "Restore the field or the account's right to read it, or change the binding.", Command: []string{"doctor"},
+			Remedy: "Restore the field or the account's right to read it, or change the rules.", Command: []string{"doctor"},
 		}))
 	}
 	if facts.Hidden != nil {

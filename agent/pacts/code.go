@@ -43,7 +43,7 @@ func ParseCode(text string) (Code, error) {
 	malformed := adminrpc.Errorf(adminrpc.Refused, ledger.ErrCode.Error(), "the invitation code is incomplete or mistyped").WithHint("copy all of it again")
 	if _, err := agenttoken.Parse(text); err == nil {
 		return Code{}, adminrpc.Errorf(adminrpc.Refused, ledger.ErrCode.Error(),
-			"this is a token from a hub's operator, and not an invitation code; pass it to entente agent init, or for a further hub to entente agent join")
+			"this is a token from a hub's operator, and not an invitation code; the person who runs Entente joins the hub with it, and your partner sends the code")
 	}
 	if later := laterCode.FindStringSubmatch(text); later != nil {
 		return Code{}, adminrpc.Errorf(adminrpc.Refused, ledger.ErrCode.Error(),
@@ -70,7 +70,7 @@ func (c Code) CheckSite(site crdt.Site) error {
 		return nil
 	}
 	return adminrpc.Errorf(adminrpc.Refused, string(wire.ReasonInviteWrongSite),
-		"the code is for a site named %s, but this one is named %s and cannot be renamed. The code was not used. Either run entente up CODE in a new, "+
+		"the code is for a company named %s, but yours is named %s and cannot be renamed. The code was not used. Either start Entente with the code in a new, "+
 			"empty directory, which can run beside this one, or ask your partner for a code for %[2]s, unless that is their name too", c.Token.Agent.Site, site)
 }
 

@@ -133,14 +133,14 @@ func (s *Service) ProposePact(ctx context.Context, req *adminv1.ProposePactReque
 	}
 	same := *d.Pact
 	if same.Version = active.Pact.Version; bytes.Equal(same.Encode(), active.Document) {
-		return nil, adminrpc.Errorf(adminrpc.Refused, codeUnchanged, "the document has the same terms as version %d of pact %s", same.Version, r.name)
+		return nil, adminrpc.Errorf(adminrpc.Refused, codeUnchanged, "the document has the same terms as version %d of sync %s", same.Version, r.name)
 	}
 	var v *ledger.Version
 	if d.Comment = req.Reason; req.DryRun {
 		if v, _, err = signed(r.chain, r.chain.Propose(r.id, d, s.config.Now().UnixMilli())); err != nil {
 			return nil, refusal(err)
 		}
-	} else if v, err = s.propose(ctx, r, d, "pact version proposed", req.Reason); err != nil {
+	} else if v, err = s.propose(ctx, r, d, "sync version proposed", req.Reason); err != nil {
 		return nil, err
 	}
 	return &adminv1.ProposePactResponse{Proposal: r.proposalInfo(r.chain, v), Pact: s.replica(r.name).info(true)}, nil
@@ -168,7 +168,7 @@ func (r *replica) findProposal(prefix string) (*ledger.Version, error) {
 		return !strings.HasPrefix(hex.EncodeToString(v.Hash[:]), strings.ToLower(prefix))
 	})
 	if len(matches) != 1 {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, codeNoMatch, "%d open proposals for pact %s match %q", len(matches), r.name, prefix).WithHint("give a hash from entente pact show")
+		return nil, adminrpc.Errorf(adminrpc.NotFound, codeNoMatch, "%d open proposals for sync %s match %q", len(matches), r.name, prefix).WithHint("give a hash from entente pact show")
 	}
 	return matches[0], nil
 }
@@ -195,12 +195,12 @@ func (s *Service) AcceptProposal(ctx context.Context, req *adminv1.AcceptProposa
 	case err != nil:
 		return nil, err
 	case v.Rejection != nil:
-		return nil, adminrpc.Errorf(adminrpc.Refused, ledger.ErrRejected.Error(), "site %s has rejected proposal %s", v.Rejection.Signer.Site, v.Hash)
+		return nil, adminrpc.Errorf(adminrpc.Refused, ledger.ErrRejected.Error(), "%s has rejected proposal %s", v.Rejection.Signer.Site, v.Hash)
 	case !r.isEndorsed(v):
-		return nil, adminrpc.Errorf(adminrpc.Refused, codeUnconfirmed, "no trusted agent in pact %s has signed proposal %s, so its new keys may be anybody's", r.name, v.Hash).
-			WithHint("wait until the inviter's agent has confirmed it")
+		return nil, adminrpc.Errorf(adminrpc.Refused, codeUnconfirmed, "no trusted installation in sync %s has signed proposal %s, so its new keys may be anybody's", r.name, v.Hash).
+			WithHint("wait until the inviter's installation has confirmed it")
 	case !v.SignedBy(s.self):
-		if _, err := s.sign(ctx, r, v.Accept(r.id, s.config.Now().UnixMilli()), "pact version accepted", req.Reason); err != nil {
+		if _, err := s.sign(ctx, r, v.Accept(r.id, s.config.Now().UnixMilli()), "sync version accepted", req.Reason); err != nil {
 			return nil, err
 		}
 	}
@@ -225,7 +225,7 @@ func (s *Service) RejectProposal(ctx context.Context, req *adminv1.RejectProposa
 		if err := s.submit(ctx, r.Hub, r.name, e); err != nil {
 			return nil, refusal(err)
 		}
-		s.audit.RecordCaller(ctx, "pact version rejected", req.Reason, "pact", r.name, "version", v.Pact.Version, "hash", v.Hash)
+		s.audit.RecordCaller(ctx, "sync version rejected", req.Reason, "pact", r.name, "version", v.Pact.Version, "hash", v.Hash)
 	}
 	return &adminv1.RejectProposalResponse{Pact: s.replica(r.name).info(true)}, nil
 }
@@ -255,7 +255,7 @@ func (s *Service) LeavePact(ctx context.Context, req *adminv1.LeavePactRequest) 
 		}
 		r.withdrawReply()
 		r.Invitations = nil
-		r.log(caller, "pact left", req.Reason)
+		r.log(caller, "sync left", req.Reason)
 		return nil
 	})
 	if err != nil {
@@ -321,7 +321,7 @@ func (s *Service) RotatePactKeys(ctx context.Context, req *adminv1.RotatePactKey
 		if r.chain.Active().Pact.Unencrypted {
 			return r.stateError("is not encrypted")
 		}
-		r.log(caller, "pact key rotation requested", req.Reason)
+		r.log(caller, "sync key rotation requested", req.Reason)
 		if err := r.createKeys(true); err != nil {
 			return refusal(err)
 		}
@@ -353,7 +353,7 @@ func (s *Service) RestoreTrust(ctx context.Context, req *adminv1.RestoreTrustReq
 				WithHint("it must first join the hub again with its recovery key")
 		}
 		r.Revoked = slices.Delete(r.Revoked, i, i+1)
-		r.log(caller, "agent trusted again", req.Reason, "agent", key.Name(), "fingerprint", fingerprint)
+		r.log(caller, "installation trusted again", req.Reason, "agent", key.Name(), "fingerprint", fingerprint)
 		return nil
 	})
 	if err != nil {
@@ -382,7 +382,7 @@ func (s *Service) ErasePact(ctx context.Context, req *adminv1.ErasePactRequest) 
 		if err := s.submit(ctx, r.Hub, r.name, e); err != nil {
 			return nil, refusal(err)
 		}
-		s.audit.RecordCaller(ctx, "pact erased at the hub", req.Reason, "pact", r.name)
+		s.audit.RecordCaller(ctx, "sync erased at the hub", req.Reason, "pact", r.name)
 	}
 	if req.Local {
 		if s.config.EraseData == nil {
@@ -391,7 +391,7 @@ func (s *Service) ErasePact(ctx context.Context, req *adminv1.ErasePactRequest) 
 		if err := s.config.EraseData(ctx, r.name); err != nil {
 			return nil, err
 		}
-		s.audit.RecordCaller(ctx, "local data of the pact erased", req.Reason, "pact", r.name)
+		s.audit.RecordCaller(ctx, "local data of the sync erased", req.Reason, "pact", r.name)
 		s.observe(r.name, func(r *replica) { r.dismiss(func(p report) bool { return !p.Alarm }) })
 	}
 	return &adminv1.ErasePactResponse{Pact: s.replica(r.name).info(true)}, nil

@@ -138,7 +138,7 @@ func TestHostilePartnerOutrunsTheEndOfThePact(t *testing.T) {
 	acme.remove("globex")
 	w.settle()
 	acme.expect(suspended, 2, codeAgentsChanged, codeSuspended)
-	acme.expectNotice("entente pact leave ops")
+	acme.expectNotice("to end it, leave ops")
 	acme.leave()
 	w.settle()
 	globex.expect(ended, 3, codeMemberGone)

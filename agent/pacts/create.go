@@ -18,7 +18,7 @@ func (s *Service) CreatePact(ctx context.Context, req *adminv1.CreatePactRequest
 		return nil, err
 	}
 	if !slices.Equal(terms.Members, []crdt.Site{s.self.Site}) {
-		return nil, adminrpc.Invalidf("the only member must be %s; other sites need an invitation", s.self.Site)
+		return nil, adminrpc.Invalidf("the only member must be %s; other sides need an invitation", s.self.Site)
 	}
 	hub, err := s.findHub(ctx, req.Hub)
 	if err != nil {
@@ -26,18 +26,18 @@ func (s *Service) CreatePact(ctx context.Context, req *adminv1.CreatePactRequest
 	}
 	r := s.replica(terms.Name)
 	if !r.isEmpty() || len(r.view.Entries()) > 0 {
-		return nil, errNameTaken("there is already a pact named %s", r.name)
+		return nil, errNameTaken("there is already a sync named %s", r.name)
 	}
 	e, err := ledger.Found(r.chain.Draft(terms).Pact, randomSecret(), s.config.Now().UnixMilli(), r.id)
 	if err != nil {
 		return nil, refusal(err)
 	}
 	if err := s.submit(ctx, hub.name, r.name, e); isNameTaken(err) {
-		return nil, errNameTaken("the hub has another pact named %s", r.name)
+		return nil, errNameTaken("the hub has another sync named %s", r.name)
 	} else if err != nil {
 		return nil, refusal(err)
 	}
-	s.audit.RecordCaller(ctx, "pact created", req.Reason, "pact", r.name)
+	s.audit.RecordCaller(ctx, "sync created", req.Reason, "pact", r.name)
 	s.upload(ctx, r.name)
 	return &adminv1.CreatePactResponse{Pact: s.replica(r.name).info(true)}, nil
 }

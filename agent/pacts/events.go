@@ -81,7 +81,7 @@ func (r *replica) auditChain(old *ledger.Ledger) {
 		if adopted && !r.awaits(v) { // it took effect before this agent joined or was rebuilt
 			details = append(details, "replayed", true)
 		}
-		r.log(last.Signer.Name(), "pact version took effect", v.Comment, details...)
+		r.log(last.Signer.Name(), "sync version took effect", v.Comment, details...)
 		r.Reports = slices.DeleteFunc(r.Reports, func(p report) bool { return p.Code == ledger.ErrRejected.Error() }) // superseded by v
 		r.dismiss(func(p report) bool {                                                                               // about a party that has rejoined
 			site, _, _ := strings.Cut(p.Subject, " ")
@@ -94,11 +94,11 @@ func (r *replica) auditChain(old *ledger.Ledger) {
 	}
 	for _, k := range r.chain.Keys {
 		if !adopted && k.Scope != ledger.ScopeIDs && old.Key(k.ID) == nil {
-			r.log(r.actor(k.Creator()), "pact key created", "", "key", k.ID, "scope", k.Scope, "signed", formatTime(k.CreatedMillis()))
+			r.log(r.actor(k.Creator()), "sync key created", "", "key", k.ID, "scope", k.Scope, "signed", formatTime(k.CreatedMillis()))
 		}
 	}
 	if e := r.chain.Erasure; e != nil && old.Erasure == nil && e.Signer != r.self {
-		r.log(e.Signer.Name(), "pact erased at the hub", "", "signed", formatTime(e.AtMillis))
+		r.log(e.Signer.Name(), "sync erased at the hub", "", "signed", formatTime(e.AtMillis))
 	}
 }
 
@@ -111,14 +111,14 @@ func (r *replica) checkConsent(previous, v *ledger.Version) {
 	}
 	consented := slices.ContainsFunc(except(previous.AgentsOf(r.self.Site), r.Revoked), v.SignedBy)
 	for _, key := range except(v.Agents, previous.Agents) {
-		cause := "although this site had canceled the invitation"
+		cause := "although your side had canceled the invitation"
 		if !slices.Contains(r.Withdrawn, v.Hash) {
 			if consented || key.Site != r.self.Site && previous.Pact.IsMember(key.Site) {
 				continue
 			}
-			cause = "without the signature of a trusted agent of this site"
+			cause = "without the signature of a trusted installation of your side"
 		}
-		r.raise(codeNoConsent, fmt.Sprintf("%x %s %d", v.Invitation[:], key.Name(), v.Pact.Version), "agent %s has joined in version %d %s. It gets no keys from this agent, "+
+		r.raise(codeNoConsent, fmt.Sprintf("%x %s %d", v.Invitation[:], key.Name(), v.Pact.Version), "installation %s has joined in version %d %s. It gets no keys from this one, "+
 			"but may get them from others; tell the members, and run %s", key.Name(), v.Pact.Version, cause, removeCommand(v, key))
 		r.revoke(key, audit.ByAgent, "it has joined "+cause)
 	}
@@ -140,24 +140,24 @@ func (r *replica) reportVersion(previous, v *ledger.Version) {
 	case v.SignedBy(r.self):
 		return
 	case !v.Lists(r.self) && v.Pact.IsMember(r.self.Site) && !slices.ContainsFunc(previous.AgentsOf(r.self.Site), v.SignedBy):
-		r.raise(codeRemoved, fmt.Sprint(number), "the partners have replaced this agent's keys in version %d, and another agent now acts for this site; if you did not ask for that, tell them and the hub's operator", number)
+		r.raise(codeRemoved, fmt.Sprint(number), "the partners have replaced this installation's keys in version %d, and another installation now acts for your side; if you did not ask for that, tell them and the hub's operator", number)
 		return
 	case !v.Lists(r.self):
-		r.report(codeRemoved, fmt.Sprint(number), "this agent is no longer in the pact since version %d, proposed by site %s; synced records stay in your systems", number, v.Proposer)
+		r.report(codeRemoved, fmt.Sprint(number), "this installation is no longer in the sync since version %d, proposed by %s; synced records stay in your systems", number, v.Proposer)
 		return
 	}
 	for _, site := range previous.Pact.Members {
 		subject, consequence := fmt.Sprint(site, " ", number), "it gets no new keys"
 		if v.Pact.Ended() {
-			consequence = "the pact has ended, and can be erased with entente pact erase"
+			consequence = "the sync has ended, and can be removed"
 		}
 		switch {
 		case hasLeft(previous, v, site):
-			r.report(codeMemberGone, subject, "site %s has left in version %d; %s", site, number, consequence)
+			r.report(codeMemberGone, subject, "%s has left in version %d; %s", site, number, consequence)
 		case !v.Pact.IsMember(site):
-			r.report(codeMemberGone, subject, "site %s was removed in version %d; %s", site, number, consequence)
+			r.report(codeMemberGone, subject, "%s was removed in version %d; %s", site, number, consequence)
 		case !slices.Equal(previous.AgentsOf(site), v.AgentsOf(site)):
-			r.report(codeAgentsChanged, subject, "the agents of site %s have changed in version %d; compare their fingerprints in entente pact show with that site", site, number)
+			r.report(codeAgentsChanged, subject, "the installations of %s have changed in version %d; compare their fingerprints with that partner", site, number)
 		}
 	}
 }
@@ -175,18 +175,18 @@ func (r *replica) auditPending() {
 			continue
 		}
 		for i, s := range v.Signatures {
-			action, reason := "pact version accepted", ""
+			action, reason := "sync version accepted", ""
 			if i == 0 {
-				action, reason = "pact version proposed", v.Comment
+				action, reason = "sync version proposed", v.Comment
 			}
 			if r.markAudited(s.Signer, "signature", v.Hash.String()) {
 				r.log(s.Signer.Name(), action, reason, "version", v.Pact.Version, "hash", v.Hash, "changed", r.changedKeys(v), "signed", formatTime(s.AtMillis))
 			}
 		}
 		if x := v.Rejection; x != nil && r.markAudited(x.Signer, "rejection", v.Hash.String()) {
-			r.log(x.Signer.Name(), "pact version rejected", x.Reason, "version", v.Pact.Version, "hash", v.Hash, "signed", formatTime(x.AtMillis))
+			r.log(x.Signer.Name(), "sync version rejected", x.Reason, "version", v.Pact.Version, "hash", v.Hash, "signed", formatTime(x.AtMillis))
 			if v.SignedBy(r.self) {
-				r.report(ledger.ErrRejected.Error(), v.Hash.String(), "site %s has rejected version %d (%s); see entente pact show", x.Signer.Site, v.Pact.Version, v.Hash)
+				r.report(ledger.ErrRejected.Error(), v.Hash.String(), "%s has rejected version %d (%s)", x.Signer.Site, v.Pact.Version, v.Hash)
 			}
 		}
 	}

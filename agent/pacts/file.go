@@ -160,8 +160,8 @@ func readReplicas(dataDir string, atRest *credentials.FileKey, id *ledger.Identi
 			return nil, fmt.Errorf("%s was written by a newer version of Entente: %w", path, err)
 		} else if err != nil {
 			r.damage = fmt.Errorf("%s is damaged: %w; start the agent, which fetches the pact from the hub again", path, err)
-			r.raise(codeFileDamaged, checksum(content)[:12], "its file was damaged (%v) and is kept as %s. The pact is fetched from the hub again, but open "+
-				"invitations and unconfirmed removals are lost; compare entente pact show with your partners", err, path+damagedSuffix)
+			r.raise(codeFileDamaged, checksum(content)[:12], "its file was damaged (%v) and is kept as %s. The sync is fetched from the hub again, but open "+
+				"invitations and unconfirmed removals are lost; compare the sync's members and keys with your partners", err, path+damagedSuffix)
 		}
 		replicas[name] = r
 	}

@@ -19,7 +19,7 @@ import (
 // count. A pact stays at the hub of its invitation until a version names another hub by its ID. The
 // agent then stores its own name for that hub, so that it finds it again without asking every hub.
 
-const hintJoin = "ask the operator of that hub for a token, and run entente agent join TOKEN --name NAME"
+const hintJoin = "ask the operator of that hub for a token, with which the person who runs Entente joins it"
 
 // link is the service's state of one hub. Service.mu guards the fields that change.
 type link struct {
@@ -114,7 +114,7 @@ func (s *Service) findHub(ctx context.Context, name string) (*link, error) {
 		name = ""
 	}
 	if name != "" && s.clients()[name] == nil {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, codeHubUnknown, "this agent has not joined a hub named %q", name).WithHint("%s", hintJoin)
+		return nil, adminrpc.Errorf(adminrpc.NotFound, codeHubUnknown, "Entente has not joined a hub named %q", name).WithHint("%s", hintJoin)
 	}
 	l := s.link(name)
 	return l, l.awaitViews(ctx)
@@ -123,7 +123,7 @@ func (s *Service) findHub(ctx context.Context, name string) (*link, error) {
 func (s *Service) appendAt(ctx context.Context, hub string, name crdt.Pact, entries ...ledger.Entry) error {
 	client := s.clients()[hub]
 	if client == nil {
-		return wire.Errorf(wire.ReasonHubUnreachable, "the agent's file has no hub %s", hubLabel(hub))
+		return wire.Errorf(wire.ReasonHubUnreachable, "Entente's configuration has no hub %s", hubLabel(hub))
 	}
 	return client.Append(ctx, name, entries...)
 }
@@ -204,7 +204,7 @@ func (s *Service) reconcile(r *replica) {
 		if !joined {
 			break
 		}
-		r.log(audit.ByAgent, "pact moved", "", "from", hubLabel(r.Hub), "to", hubLabel(name), "hub_id", id)
+		r.log(audit.ByAgent, "sync moved", "", "from", hubLabel(r.Hub), "to", hubLabel(name), "hub_id", id)
 		s.links[name].adopt(r)
 	}
 	inherit(r, s.config.Former)
@@ -217,9 +217,9 @@ func describeMove(r *replica, terms *pact.Pact) string {
 	case terms.Hub == r.chain.Active().Pact.Hub:
 		return ""
 	case joined:
-		return ". It moves the pact to hub " + hubLabel(name)
+		return ". It moves the sync to hub " + hubLabel(name)
 	}
-	return fmt.Sprintf(". It moves the pact to hub %s, which this agent has not joined or cannot reach; %s", terms.Hub, hintJoin)
+	return fmt.Sprintf(". It moves the sync to hub %s, which Entente has not joined or cannot reach; %s", terms.Hub, hintJoin)
 }
 
 // moveTarget returns the ID of the hub to which an operator wants to move a pact.
@@ -229,7 +229,7 @@ func (s *Service) moveTarget(ctx context.Context, r *replica, hub string) (strin
 		return "", err
 	}
 	if l.name == r.Hub {
-		return "", adminrpc.Errorf(adminrpc.Refused, codeUnchanged, "pact %s is on hub %s already", r.name, hubLabel(r.Hub))
+		return "", adminrpc.Errorf(adminrpc.Refused, codeUnchanged, "sync %s is on hub %s already", r.name, hubLabel(r.Hub))
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -251,7 +251,7 @@ func (s *Service) checkMove(ctx context.Context, r *replica, terms *pact.Pact) e
 	client, view := s.linkLocked(name).client, s.linkLocked(name).viewOf(r.name)
 	s.mu.Unlock()
 	if !joined {
-		return adminrpc.Errorf(adminrpc.Refused, codeHubUnknown, "version %d moves pact %s to hub %s, which this agent has not joined or cannot reach; nothing was signed",
+		return adminrpc.Errorf(adminrpc.Refused, codeHubUnknown, "version %d moves sync %s to hub %s, which Entente has not joined or cannot reach; nothing was signed",
 			terms.Version, r.name, terms.Hub).WithHint("%s; then try again", hintJoin)
 	}
 	ctx, cancel := context.WithTimeout(ctx, hubTimeout)
@@ -259,13 +259,13 @@ func (s *Service) checkMove(ctx context.Context, r *replica, terms *pact.Pact) e
 	reason, err := client.Refusal(ctx, r.name)
 	switch {
 	case err != nil:
-		return adminrpc.Errorf(adminrpc.Unavailable, string(wire.ReasonHubUnreachable), "hub %s cannot take pact %s now, so nothing was signed: %s",
+		return adminrpc.Errorf(adminrpc.Unavailable, string(wire.ReasonHubUnreachable), "hub %s cannot take sync %s now, so nothing was signed: %s",
 			hubLabel(name), r.name, printable(err.Error())).WithHint("see entente status, and try again")
 	case slices.ContainsFunc(view.Versions, func(v *ledger.Version) bool { return hasVersion(r.chain, v.Hash) }):
-		return adminrpc.Errorf(adminrpc.Refused, codeHubUsed, "pact %s has been on hub %s before, and cannot return to it; nothing was signed", r.name, hubLabel(name)).
-			WithHint("choose a hub that has never had the pact")
+		return adminrpc.Errorf(adminrpc.Refused, codeHubUsed, "sync %s has been on hub %s before, and cannot return to it; nothing was signed", r.name, hubLabel(name)).
+			WithHint("choose a hub that has never had the sync")
 	case reason != wire.ReasonPactUnknown || len(view.Entries()) > 0:
-		return adminrpc.Errorf(adminrpc.Refused, codeNameTaken, "hub %s has another pact named %s; nothing was signed", hubLabel(name), r.name).
+		return adminrpc.Errorf(adminrpc.Refused, codeNameTaken, "hub %s has another sync named %s; nothing was signed", hubLabel(name), r.name).
 			WithHint("choose another hub")
 	}
 	return nil

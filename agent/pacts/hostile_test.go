@@ -91,7 +91,7 @@ func TestHostileReplyIsNotSigned(t *testing.T) {
 				t.Fatal("the inviter has signed")
 			}
 			acme.expectNotice(c.want.Error())
-			acme.expectAudit(map[string]int{"agent: pact alarm": 1})
+			acme.expectAudit(map[string]int{"Entente: sync alarm": 1})
 		})
 	}
 }
@@ -178,7 +178,7 @@ func TestHostileHubAddsAMember(t *testing.T) {
 			t.Fatalf("the proposal is offered, or there is no alarm: %v", info)
 		}
 	}
-	acme.expectAudit(map[string]int{"agent: pact alarm": 1})
+	acme.expectAudit(map[string]int{"Entente: sync alarm": 1})
 }
 
 // An agent must not sign terms of which it sees only a part.
@@ -190,7 +190,7 @@ func TestProposalOfNewerVersionAsksForUpgrade(t *testing.T) {
 	w.showOnly(append(w.ledger.Entries(), append(proposal, unknownField, 1))...)
 	w.settle()
 	acme.expect(active, 1, "ledger.malformed")
-	if info := acme.show(); len(info.Proposals) > 0 || !strings.Contains(info.Notices[0].Message, "upgrade this agent") {
+	if info := acme.show(); len(info.Proposals) > 0 || !strings.Contains(info.Notices[0].Message, "upgrade Entente") {
 		t.Errorf("the proposal is offered, or the notice names another cause: %v", info)
 	}
 }

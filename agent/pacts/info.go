@@ -47,13 +47,13 @@ func (s *Service) markOutdated(r *replica, info *adminv1.PactInfo) *adminv1.Pact
 	if l := s.linkLocked(r.Hub); l.cutOff && !r.isOver() {
 		info.Notices = append(info.Notices, &adminv1.PactNotice{
 			Code:    string(wire.ReasonAgentRevoked),
-			Message: "the hub has revoked this agent, so this is the last state that it has seen; the members may have removed it since",
+			Message: "the hub has revoked this installation, so this is the last state that it has seen; the members may have removed it since",
 		})
 	} else if s.config.Hub != nil && !r.isOver() && (l.watchErr != nil || !l.isSynced()) {
 		info.Connecting = l.watchErr == nil
 		info.Notices = append(info.Notices, &adminv1.PactNotice{
 			Code:    string(wire.ReasonHubUnreachable),
-			Message: "the agent cannot reach the hub, so proposals and newer versions may be missing; this is retried, see entente status",
+			Message: "Entente cannot reach the hub, so proposals and newer versions may be missing; this is retried",
 		})
 	}
 	return info
@@ -126,6 +126,7 @@ func (d describer) invitation(inv *ledger.Invitation) *adminv1.PactInvitation {
 	return &adminv1.PactInvitation{
 		Id: hex.EncodeToString(inv.ID[:]), Pact: string(inv.Pact.Name), Site: string(inv.Site), Inviter: d.signature(inv.Signature),
 		ExpiresAt: timestamp(inv.ExpiresMillis), Document: inv.Pact.Encode(), Agents: d.agents(inv.Agents), Hash: invitationHash(inv),
+		Template: inv.Template,
 	}
 }
 

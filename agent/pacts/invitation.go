@@ -68,8 +68,8 @@ func (r *replica) settleInvitations() {
 		_, inv := r.withInvitation(own)
 		if inv == nil {
 			id := invitationName(r.codeOf(own).ID())
-			r.report(codeLapsed, id+" "+string(own.Site), "the invitation of site %s has lapsed, because the pact changed first; "+
-				"invite it again, or dismiss this notice with entente pact cancel %s %s", own.Site, r.name, id)
+			r.report(codeLapsed, id+" "+string(own.Site), "the invitation of %s has lapsed, because the sync changed first; "+
+				"invite it again, or cancel invitation %s to dismiss this notice", own.Site, id)
 		}
 		return inv == nil
 	})
@@ -83,8 +83,8 @@ func (r *replica) settleInvitations() {
 		}
 		own := &r.Invitations[i]
 		if err := r.checkReply(*own, v); err != nil {
-			r.raise(codeBadReply, invitationName(v.Invitation)+" "+err.Error(), "a reply to the invitation of site %s was refused, because %v. "+
-				"Nothing was shared. Ask the site whether it replied; if so, invite it again, and if not, tell the hub's operator", own.Site, err)
+			r.raise(codeBadReply, invitationName(v.Invitation)+" "+err.Error(), "a reply to the invitation of %s was refused, because %v. "+
+				"Nothing was shared. Ask the side whether it replied; if so, invite it again, and if not, tell the hub's operator", own.Site, err)
 			continue
 		}
 		own.Confirmed = &signedVersion{v.Accept(r.id, r.now), v.Hash, v.Previous}
@@ -175,6 +175,9 @@ func (s *Service) CreateInvitation(ctx context.Context, req *adminv1.CreateInvit
 	if err != nil {
 		return nil, err
 	}
+	if s.config.Template != nil {
+		o.template = s.config.Template(o.name)
+	}
 	hubName := req.Hub
 	if r := s.replica(o.name); hubName == "" && !isHomeless(r) {
 		hubName = r.Hub
@@ -200,7 +203,7 @@ func (s *Service) CreateInvitation(ctx context.Context, req *adminv1.CreateInvit
 	if err := s.submit(ctx, hub.name, o.name, inv.Entry); err != nil {
 		s.observe(o.name, func(r *replica) { r.deleteInvitation(inv.ID) })
 		if isNameTaken(err) && s.replica(o.name).chain.Active() == nil {
-			return nil, errNameTaken("the hub has another pact named %s", o.name)
+			return nil, errNameTaken("the hub has another sync named %s", o.name)
 		}
 		return nil, refusal(err)
 	}
@@ -242,7 +245,7 @@ func (r *replica) invite(o offer, code ledger.Code) (*ledger.Invitation, error) 
 		}
 	}
 	if open >= ledger.MaxPending {
-		return nil, r.stateError("has %d open invitations by this site", open).WithHint("cancel one first")
+		return nil, r.stateError("has %d open invitations by your side", open).WithHint("cancel one first")
 	}
 	own := invitation{Secret: code.Secret, Site: o.site, Fingerprint: o.fingerprint}
 	own.Entry = r.chain.Invite(r.id, code, d, o.site, r.now, r.now+o.ttl.Milliseconds())
@@ -260,7 +263,7 @@ func (r *replica) draftOffer(o offer) (ledger.Draft, error) {
 	active := r.chain.Active()
 	switch {
 	case terms != nil && r.isOver():
-		return ledger.Draft{}, errNameTaken("this site no longer takes part in pact %s, and a name cannot be used again", r.name)
+		return ledger.Draft{}, errNameTaken("your side no longer takes part in sync %s, and a name cannot be used again", r.name)
 	case active != nil || r.Reply != nil:
 		if err := r.checkChangeable(); err != nil {
 			return ledger.Draft{}, err
@@ -271,10 +274,10 @@ func (r *replica) draftOffer(o offer) (ledger.Draft, error) {
 	case terms == nil:
 		return ledger.Draft{}, errUnknown(r.name)
 	case o.site == r.self.Site:
-		return ledger.Draft{}, adminrpc.Invalidf("a new pact needs another site than %s", o.site)
+		return ledger.Draft{}, adminrpc.Invalidf("a new sync needs another side than %s", o.site)
 	}
 	if extra := except(terms.Members, members); len(extra) > 0 {
-		return ledger.Draft{}, adminrpc.Invalidf("the document lists site %s, which is neither a member nor invited; correct members in the document, and invite one site at a time", extra[0])
+		return ledger.Draft{}, adminrpc.Invalidf("the document lists %s, which is neither a member nor invited; correct members in the document, and invite one side at a time", extra[0])
 	}
 	switch isMember := active != nil && active.Pact.IsMember(o.site); {
 	case o.replace && !isMember:
@@ -286,6 +289,7 @@ func (r *replica) draftOffer(o offer) (ledger.Draft, error) {
 	next.Members = slices.Compact(slices.Sorted(slices.Values(members)))
 	next.Hub = "" // an invitation does not move the pact
 	d := r.chain.Draft(&next)
+	d.Template = o.template
 	if active == nil {
 		d.Agents = []ledger.PublicKey{r.self}
 	} else if o.replace {
@@ -314,11 +318,11 @@ func (s *Service) CancelInvitation(ctx context.Context, req *adminv1.CancelInvit
 			return err
 		}
 		if len(matches) != 1 {
-			return adminrpc.Errorf(adminrpc.NotFound, codeNoMatch, "%d open invitations to pact %s match", len(matches), r.name).WithHint("give an ID from entente pact show")
+			return adminrpc.Errorf(adminrpc.NotFound, codeNoMatch, "%d open invitations to sync %s match", len(matches), r.name).WithHint("give an ID from entente pact show")
 		}
 		inv := matches[0]
 		if inv.Signer != r.self {
-			return r.stateError("has this invitation from agent %s", inv.Signer.Name()).WithHint("cancel it on that agent, which has its secret")
+			return r.stateError("has this invitation from installation %s", inv.Signer.Name()).WithHint("cancel it on that installation, which has its secret")
 		}
 		resp.Invitation = r.describe().invitation(inv)
 		if c := r.Invitations[r.invitationIndex(inv.ID)].Confirmed; c != nil {
@@ -343,7 +347,7 @@ func (r *replica) checkUnused(prefix string) error {
 		key, active := v.Signatures[0].Signer, r.chain.Active()
 		if v.Invitation != (ledger.InvitationID{}) && strings.HasPrefix(hex.EncodeToString(v.Invitation[:]), strings.ToLower(prefix)) &&
 			key != r.self && v.SignedBy(r.self) && r.takesPart() && active.Lists(key) {
-			return r.stateError("has no such open invitation: invitation %s took effect in version %d, and agent %s has joined", invitationName(v.Invitation), v.Pact.Version, key.Name()).
+			return r.stateError("has no such open invitation: invitation %s took effect in version %d, and installation %s has joined", invitationName(v.Invitation), v.Pact.Version, key.Name()).
 				WithHint("to take it out again, run %s", removeCommand(active, key))
 		}
 	}

@@ -62,7 +62,7 @@ func (r *replica) grantKeys() error {
 		return err
 	}
 	if r.advance(next); len(grants) > 0 {
-		r.log(audit.ByAgent, "pact keys granted", "", "keys", len(grants), "version", next.Active().Pact.Version)
+		r.log(audit.ByAgent, "sync keys granted", "", "keys", len(grants), "version", next.Active().Pact.Version)
 	}
 	return nil
 }

@@ -81,7 +81,7 @@ func (r *replica) raise(code, subject, format string, args ...any) {
 	if r.report(code, subject, format, args...) {
 		p := &r.Reports[len(r.Reports)-1]
 		p.Alarm = true
-		r.unlogged = append(r.unlogged, auditEvent{by: audit.ByAgent, action: "pact alarm", reason: p.Message, details: []any{"code", code}, alarm: code + ": " + p.Message})
+		r.unlogged = append(r.unlogged, auditEvent{by: audit.ByAgent, action: "sync alarm", reason: p.Message, details: []any{"code", code}, alarm: code + ": " + p.Message})
 	}
 }
 
@@ -113,17 +113,17 @@ func (r *replica) findNotices() []notice {
 		all.add(codeFileWrite, "", "it does not sync, because its file cannot be written (%v); this is retried, so check the disk", r.saveErr)
 	}
 	if r.uploadErr != nil && len(r.uploads(false)) > 0 {
-		all.add(codeUpload, "", "the hub lacks versions, keys or invitations of this agent (%v); the upload is retried", r.uploadErr)
+		all.add(codeUpload, "", "the hub lacks versions, keys or invitations of Entente (%v); the upload is retried", r.uploadErr)
 	}
 	for _, own := range r.Invitations {
 		if _, inv := r.withInvitation(own); inv != nil && own.Confirmed == nil && r.now > inv.ExpiresMillis {
-			all.add(string(wire.ReasonInviteExpired), invitationName(inv.ID), "the invitation of site %s expired at %s; invite it again, or cancel the invitation", inv.Site, formatTime(inv.ExpiresMillis))
+			all.add(string(wire.ReasonInviteExpired), invitationName(inv.ID), "the invitation of %s expired at %s; invite it again, or cancel the invitation", inv.Site, formatTime(inv.ExpiresMillis))
 		}
 	}
 	for _, v := range r.current().Proposals {
 		if r.needsAcceptance(v) {
-			all.add(codeProposal, v.Hash.String(), "version %d (%s), proposed by site %s, needs this site's signature; review it with entente pact diff %s, then accept or reject it%s",
-				v.Pact.Version, v.Hash, v.Proposer, r.name, describeMove(r, v.Pact))
+			all.add(codeProposal, v.Hash.String(), "version %d (%s), proposed by %s, needs your answer; review it, then accept or reject it%s",
+				v.Pact.Version, v.Hash, v.Proposer, describeMove(r, v.Pact))
 		}
 	}
 	if r.takesPart() {
@@ -145,22 +145,22 @@ func (l *noticeList) addState(r *replica) {
 			"(entente pact invite %s --pact %s)", r.self.Fingerprint(), r.self.Site, r.name)
 	case r.state == adminv1.PactState_PACT_STATE_PENDING && r.hasView:
 		if v := r.view.Proposal(r.Reply.Hash); v != nil && v.Rejection != nil {
-			l.add(ledger.ErrRejected.Error(), "", "site %s has rejected this agent's acceptance (%q); ask for a new invitation, or give up with entente pact leave", v.Rejection.Signer.Site, v.Rejection.Reason)
+			l.add(ledger.ErrRejected.Error(), "", "%s has rejected your acceptance (%q); ask for a new invitation, or leave the sync", v.Rejection.Signer.Site, v.Rejection.Reason)
 		} else if v == nil && r.view.Invitation(r.Reply.Invitation) == nil {
-			l.add(codeLapsed, "", "the invitation by %s has expired or was canceled, or the pact changed first; ask for a new invitation, or give up with entente pact leave", r.Reply.Inviter)
+			l.add(codeLapsed, "", "the invitation by %s has expired or was canceled, or the sync changed first; ask for a new invitation, or leave the sync", r.Reply.Inviter)
 		}
 	case r.state == adminv1.PactState_PACT_STATE_SUSPENDED && awaitsHub(r):
-		l.add(codeHubUnknown, "", "it does not sync, because it has moved to hub %s, which this agent has not joined or cannot reach; %s", r.chain.Active().Pact.Hub, hintJoin)
+		l.add(codeHubUnknown, "", "it does not sync, because it has moved to hub %s, which Entente has not joined or cannot reach; %s", r.chain.Active().Pact.Hub, hintJoin)
 	case m.isStalled(r):
-		l.add(codeSuspended, "", "it does not sync: another version took effect before the removal that was to end it; to end it, run entente pact leave %s", r.name)
+		l.add(codeSuspended, "", "it does not sync: another version took effect before the removal that was to end it; to end it, leave %s", r.name)
 	case m.suspends() && !m.Complete:
-		l.add(codeSuspended, "", "it does not sync, because it changed during a removal; the other members must accept proposal %s, or you can withdraw it with entente pact reject", m.Hash)
+		l.add(codeSuspended, "", "it does not sync, because it changed during a removal; the other members must accept proposal %s, or you can withdraw it", m.Hash)
 	case m.suspends() && r.uploadErr != nil && !m.covers(r.self):
 		l.add(codeSuspended, "", "it does not sync until the hub has accepted the removal; this is retried")
 	case m == nil && r.takesPart() && r.joinedByWithdrawnReply():
-		l.add(codeSuspended, "", "it took effect although this site had withdrawn, and does not sync; tell the members with entente pact leave")
+		l.add(codeSuspended, "", "it took effect although your side had withdrawn, and does not sync; tell the members by leaving it")
 	case r.state == adminv1.PactState_PACT_STATE_WAITING_FOR_KEYS && r.keyErr == nil:
-		l.add(codeKeys, "", "it starts to sync when the agent of another member is online and has granted the pact's keys")
+		l.add(codeKeys, "", "it starts to sync when another member is online and has granted the sync's keys")
 	}
 }
 
@@ -173,7 +173,7 @@ func listsOtherKeys(r *replica) bool {
 
 func (l *noticeList) addKeys(r *replica) {
 	if r.keyErr != nil {
-		l.add(codeKeys, "own", "this agent cannot create or grant a key: %v", r.keyErr)
+		l.add(codeKeys, "own", "Entente cannot create or grant a key: %v", r.keyErr)
 	}
 	active := r.chain.Active()
 	for _, key := range r.Revoked {
@@ -190,7 +190,7 @@ func (l *noticeList) addKeys(r *replica) {
 		}
 		if k.IsGrantedTo(r.self) {
 			reported[creator] = true
-			l.add(codeKeys, creator.Name(), "key %s of agent %s cannot be unwrapped, so the edits that use it wait; tell that site", k.ID, creator.Name())
+			l.add(codeKeys, creator.Name(), "key %s of installation %s cannot be unwrapped, so the edits that use it wait; tell that side", k.ID, creator.Name())
 		} else if slices.Contains(r.chain.LeftOut(k), r.self) {
 			reported[creator] = true
 			l.add(codeExcluded, creator.Name(), "agent %s regards this agent as revoked and withholds its keys, so the new edits of %s cannot be read here; "+

@@ -56,8 +56,8 @@ func TestPairing(t *testing.T) {
 	if w.settle(); len(acme.Changed()) != 0 {
 		t.Error("Changed has a value without a change")
 	}
-	acme.expectAudit(map[string]int{"alice: invitation created": 1, "agent: invitation reply confirmed": 1, "acme/a1: pact version took effect": 1, "globex/a1: pact key created": 2})
-	globex.expectAudit(map[string]int{"alice: invitation accepted": 1, "acme/a1: pact version took effect": 1})
+	acme.expectAudit(map[string]int{"alice: invitation created": 1, "Entente: invitation reply confirmed": 1, "acme/a1: sync version took effect": 1, "globex/a1: sync key created": 2})
+	globex.expectAudit(map[string]int{"alice: invitation accepted": 1, "acme/a1: sync version took effect": 1})
 	if strings.Contains(acme.auditText()+globex.auditText(), "replayed") {
 		t.Error("the first version is marked as replayed")
 	}
@@ -101,8 +101,8 @@ func TestNewVersionNeedsEveryMember(t *testing.T) {
 	if acme.currentKey("") != key {
 		t.Error("a new field has rotated the key")
 	}
-	globex.expectAudit(map[string]int{"acme/a1: pact version proposed": 2, "alice: pact version rejected": 1, "alice: pact version accepted": 1, "globex/a1: pact version took effect": 1})
-	acme.expectAudit(map[string]int{"alice: pact version proposed": 2, "globex/a1: pact version rejected": 1, "globex/a1: pact version took effect": 1})
+	globex.expectAudit(map[string]int{"acme/a1: sync version proposed": 2, "alice: sync version rejected": 1, "alice: sync version accepted": 1, "globex/a1: sync version took effect": 1})
+	acme.expectAudit(map[string]int{"alice: sync version proposed": 2, "globex/a1: sync version rejected": 1, "globex/a1: sync version took effect": 1})
 	for _, a := range agents {
 		if text := a.auditText(); strings.Count(text, `"changed":"fields.urgency"`) < 3 || strings.Contains(text, "replayed") {
 			t.Errorf("both proposals and the version must name the changed key, and nothing is replayed:\n%s", text)
@@ -357,7 +357,7 @@ func TestPactIsSuspendedWhileItsFileCannotBeWritten(t *testing.T) {
 	}
 	w.settle()
 	acme.expect(active, 2, codeMemberGone)
-	acme.expectAudit(map[string]int{"initech/a1: pact version took effect": 1, "alice: pact left": 0})
+	acme.expectAudit(map[string]int{"initech/a1: sync version took effect": 1, "alice: sync left": 0})
 }
 
 func TestInvitationLapses(t *testing.T) {

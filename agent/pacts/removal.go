@@ -128,7 +128,7 @@ func (m *removal) isStalled(r *replica) bool {
 func (r *replica) dropRemoval() {
 	m, active := r.Removal, r.chain.Active()
 	remaining := slices.DeleteFunc(slices.Clone(active.Agents), func(k ledger.PublicKey) bool { return !m.covers(k) })
-	r.raise(codeRemovalDropped, m.Hash.String(), "the removal of %s was dropped, because version %d took effect first; if you still want it, run entente pact remove again",
+	r.raise(codeRemovalDropped, m.Hash.String(), "the removal of %s was dropped, because version %d took effect first; if you still want it, repeat it",
 		agentNames(remaining), active.Pact.Version)
 	if m.Suspends {
 		for _, key := range remaining {
@@ -165,14 +165,14 @@ func (r *replica) settleRemoval() {
 		if err != nil { // for example, a site would be left without an agent
 			for _, key := range active.Agents {
 				if m.covers(key) {
-					r.revoke(key, audit.ByAgent, "its removal no longer fits the pact")
+					r.revoke(key, audit.ByAgent, "its removal no longer fits the sync")
 				}
 			}
 			r.dropRemoval()
 			return
 		}
 		m = m.with(v, complete)
-		r.log(audit.ByAgent, "pact version proposed", "another version took effect before the removal", "version", v.Pact.Version, "hash", v.Hash, "changed", r.changedKeys(v))
+		r.log(audit.ByAgent, "sync version proposed", "another version took effect before the removal", "version", v.Pact.Version, "hash", v.Hash, "changed", r.changedKeys(v))
 	}
 	// All members that have decided on the removal gather behind the proposal with the lowest hash.
 	for _, other := range r.current().Proposals {
@@ -181,7 +181,7 @@ func (r *replica) settleRemoval() {
 		}
 		if v, complete, err := signed(r.chain, other.Accept(r.id, r.now)); err == nil {
 			m = m.with(v, complete)
-			r.log(audit.ByAgent, "pact version accepted", "it is the removal that this site has signed", "version", v.Pact.Version, "hash", v.Hash)
+			r.log(audit.ByAgent, "sync version accepted", "it is the removal that your side has signed", "version", v.Pact.Version, "hash", v.Hash)
 		}
 	}
 	r.Removal = m

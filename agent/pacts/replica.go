@@ -124,7 +124,7 @@ func (r *replica) setView(view *ledger.Ledger, invalid error) {
 	for _, k := range next.Keys {
 		if k.Creator() == r.self && old.Key(k.ID) == nil { // created before this agent was rebuilt
 			for _, key := range next.LeftOut(k) {
-				r.revoke(key, audit.ByAgent, "it was revoked before this agent was rebuilt")
+				r.revoke(key, audit.ByAgent, "it was revoked before Entente was rebuilt")
 			}
 		}
 	}
@@ -155,10 +155,10 @@ func (r *replica) reconcile(revocations []wire.Revocation) {
 	if r.viewErr != nil && !r.isEmpty() {
 		e := wire.LedgerError(r.viewErr)
 		if errors.Is(r.viewErr, crdt.ErrNewer) || errors.Is(r.viewErr, pact.ErrNewer) {
-			r.raise(string(e.Reason), "", "the hub shows a proposal or key that a newer version of Entente has written, and it is ignored; upgrade this agent")
+			r.raise(string(e.Reason), "", "the hub shows a proposal or key that a newer version of Entente has written, and it is ignored; upgrade Entente")
 		} else {
 			r.raise(string(e.Reason), "", "the hub shows an entry that is invalid or contradicts the stored versions, and it is ignored (%s); "+
-				"compare entente pact show with your partners, and tell the hub's operator", e.Message)
+				"compare the sync's members and keys with your partners, and tell the hub's operator", e.Message)
 		}
 	}
 	if r.takesPart() {
@@ -193,7 +193,7 @@ func inherit(r *replica, former []*ledger.Identity) {
 			continue
 		}
 		if next, err := r.id.Inherit(l, old, r.now); err != nil {
-			r.report(codeKeys, "former", "this agent's new keys cannot replace its former ones: %v", err)
+			r.report(codeKeys, "former", "Entente's new keys cannot replace its former ones: %v", err)
 		} else {
 			r.advance(next)
 		}
@@ -209,7 +209,7 @@ func isCovered(revocations []wire.Revocation, key ledger.PublicKey) bool {
 func (r *replica) revoke(key ledger.PublicKey, by, reason string) {
 	if key != r.self && !slices.Contains(r.Revoked, key) {
 		r.Revoked = append(r.Revoked, key)
-		r.log(by, "agent revoked", reason, "agent", key.Name(), "fingerprint", key.Fingerprint())
+		r.log(by, "installation revoked", reason, "agent", key.Name(), "fingerprint", key.Fingerprint())
 	}
 }
 

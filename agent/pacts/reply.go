@@ -54,7 +54,7 @@ func (s *Service) findInvitation(ctx context.Context, text string) (crdt.Pact, l
 		if r.takesPart() && slices.ContainsFunc(r.chain.Versions, func(v *ledger.Version) bool {
 			return v.Invitation == code.ID() && v.Signatures[0].Signer == r.self
 		}) {
-			return "", code, adminrpc.Errorf(adminrpc.Refused, codeAccepted, "this agent has already joined pact %s with this code", r.name)
+			return "", code, adminrpc.Errorf(adminrpc.Refused, codeAccepted, "Entente has already joined sync %s with this code", r.name)
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, hubTimeout)
@@ -62,7 +62,7 @@ func (s *Service) findInvitation(ctx context.Context, text string) (crdt.Pact, l
 	hub, name, err := s.findInvitationAtHubs(ctx, code.ID())
 	if wire.ReasonOf(err) == wire.ReasonInviteUnknown {
 		return "", code, adminrpc.Errorf(adminrpc.NotFound, string(wire.ReasonInviteUnknown),
-			"the hub has no such invitation: it was used or canceled, has expired, or the pact has changed; ask for a new code").
+			"the hub has no such invitation: it was used or canceled, has expired, or the sync has changed; ask for a new code").
 			WithHint("if the pact is on another hub, first join that hub with entente agent join")
 	}
 	if err != nil {
@@ -82,8 +82,8 @@ func (s *Service) findInvitation(ctx context.Context, text string) (crdt.Pact, l
 		hub.show(r)
 	})
 	if r := s.replica(name); r.Hub != hub.name {
-		return "", code, adminrpc.Errorf(adminrpc.Refused, codeNameTaken, "this agent has another pact named %s, on hub %s", name, hubLabel(r.Hub)).
-			WithHint("ask the inviter to give the new pact another name with --name")
+		return "", code, adminrpc.Errorf(adminrpc.Refused, codeNameTaken, "Entente has another sync named %s, on hub %s", name, hubLabel(r.Hub)).
+			WithHint("ask the inviter to give the new sync another name")
 	}
 	return name, code, nil
 }
@@ -107,15 +107,15 @@ func (r *replica) checkInvitation(code ledger.Code, fingerprint string, now time
 		return nil, adminrpc.Errorf(adminrpc.Refused, codeFingerprint, "the inviter %s has the fingerprint %s, not the expected one", inv.Signer.Name(), inv.Signer.Fingerprint()).
 			WithHint("do not accept; ask the inviter for its code and fingerprint again")
 	case inv.Site != r.self.Site:
-		return nil, refusal(wire.Errorf(wire.ReasonInviteWrongSite, "the invitation is for site %s, and this agent belongs to %s", inv.Site, r.self.Site))
+		return nil, refusal(wire.Errorf(wire.ReasonInviteWrongSite, "the invitation is for %s, and you are %s", inv.Site, r.self.Site))
 	case now.UnixMilli() > inv.ExpiresMillis:
 		return nil, refusal(wire.Errorf(wire.ReasonInviteExpired, "the invitation expired at %s", formatTime(inv.ExpiresMillis)))
 	case slices.ContainsFunc(r.view.Proposals, usedByOther):
-		return nil, adminrpc.Errorf(adminrpc.Refused, codeUsed, "another agent has used the invitation").WithHint("tell the inviter, who can still reject it, and ask for a new code")
+		return nil, adminrpc.Errorf(adminrpc.Refused, codeUsed, "another installation has used the invitation").WithHint("tell the inviter, who can still reject it, and ask for a new code")
 	case r.chain.Active() != nil && !r.isInStep():
-		return nil, refusal(wire.Errorf(wire.ReasonLedgerFork, "the invitation does not follow the versions of pact %s that this agent has stored", r.name))
+		return nil, refusal(wire.Errorf(wire.ReasonLedgerFork, "the invitation does not follow the versions of sync %s that Entente has stored", r.name))
 	case r.isListed():
-		return nil, r.stateError("lists this agent already")
+		return nil, r.stateError("lists Entente already")
 	case slices.ContainsFunc(inv.Agents, func(k ledger.PublicKey) bool { return k.Name() == r.self.Name() }):
 		return nil, r.stateError("lists other keys for %s", r.self.Name()).WithHint("ask for an invitation that replaces them")
 	}

@@ -28,7 +28,7 @@ const (
 )
 
 func errUnknown(name crdt.Pact) error {
-	return adminrpc.Errorf(adminrpc.NotFound, codeNoMatch, "this agent has no pact %q", name).WithHint("see entente pact list")
+	return adminrpc.Errorf(adminrpc.NotFound, codeNoMatch, "there is no sync %q", name).WithHint("see entente pact list")
 }
 
 func errNameTaken(format string, name crdt.Pact) error {
@@ -44,7 +44,7 @@ func isNameTaken(err error) bool {
 // stateError returns the error for a command that does not fit the pact. The message continues
 // "pact NAME ".
 func (r *replica) stateError(format string, args ...any) *adminrpc.Error {
-	return adminrpc.Errorf(adminrpc.Refused, codeState, "pact %s %s", r.name, fmt.Sprintf(format, args...))
+	return adminrpc.Errorf(adminrpc.Refused, codeState, "sync %s %s", r.name, fmt.Sprintf(format, args...))
 }
 
 // isRefusal reports whether the hub has answered a call with an error that a retry does not change.
@@ -66,7 +66,7 @@ func refusal(err error) error {
 	}
 	message := printable(strings.TrimPrefix(e.Error(), string(e.Reason)+": "))
 	if e.Retryable() {
-		return adminrpc.Errorf(adminrpc.Unavailable, string(e.Reason), "%s", message).WithHint("check with entente pact show whether the change arrived, and try again")
+		return adminrpc.Errorf(adminrpc.Unavailable, string(e.Reason), "%s", message).WithHint("check whether the change arrived, and try again")
 	}
 	return adminrpc.Errorf(adminrpc.Refused, printable(string(e.Reason)), "%s", message)
 }
@@ -79,6 +79,7 @@ type offer struct {
 	replace     bool
 	ttl         time.Duration
 	fingerprint *ledger.Fingerprint
+	template    string
 }
 
 func parseOffer(req *adminv1.CreateInvitationRequest) (o offer, err error) {

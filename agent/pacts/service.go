@@ -60,6 +60,8 @@ type Config struct {
 	// JoinHub joins the hub of a code's token unless the agent has done so before, and returns the hub's name. It
 	// may be nil.
 	JoinHub func(context.Context, agenttoken.Token) (string, error)
+	// Template returns the template of the agent's system in a pact, for its invitations. It may be nil.
+	Template func(crdt.Pact) string
 	// EraseData deletes the agent's local data of a pact that is no longer active.
 	EraseData func(context.Context, crdt.Pact) error
 	// FindMisfits returns the systems whose binding files do not fit the terms. Nil means none.
@@ -172,9 +174,13 @@ func (s *Service) Problems() (all []*adminv1.Problem) {
 	for _, r := range s.all() {
 		name := string(r.name)
 		for _, n := range r.notices {
+			verb := "show"
+			if n.Code == codeProposal {
+				verb = "diff"
+			}
 			all = append(all, &adminv1.Problem{
 				Code: n.Code, Subject: name, Instance: n.Subject, Pacts: []string{name}, Blocking: n.isProblem,
-				Message: "pact " + name + ": " + n.Message, Command: []string{"pact", "show", name},
+				Message: "sync " + name + ": " + n.Message, Command: []string{"pact", verb, name},
 			})
 		}
 	}
@@ -278,7 +284,7 @@ func (s *Service) update(name crdt.Pact, change func(*replica) error) (*replica,
 	}
 	s.reconcile(r)
 	if err := s.save(r); err != nil {
-		return nil, adminrpc.Errorf(adminrpc.Internal, codeFileWrite, "pact %s is unchanged: %v", name, err).WithHint("check the disk and try again")
+		return nil, adminrpc.Errorf(adminrpc.Internal, codeFileWrite, "sync %s is unchanged: %v", name, err).WithHint("check the disk and try again")
 	}
 	s.publish(r)
 	return r, nil

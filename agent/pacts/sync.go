@@ -152,7 +152,7 @@ func (l *link) awaitViews(ctx context.Context) error {
 	if isRefusal(cause) {
 		return refusal(cause)
 	}
-	return refusal(wire.Errorf(wire.ReasonHubUnreachable, "the hub has not sent its pacts yet: %v", cmp.Or(cause, ctx.Err())))
+	return refusal(wire.Errorf(wire.ReasonHubUnreachable, "the hub has not sent its syncs yet: %v", cmp.Or(cause, ctx.Err())))
 }
 
 // maintain uploads what a hub lacks, and makes the changes of its pacts that are due with time.

@@ -192,6 +192,17 @@ func (s *Supervisor) Hub() ([]string, uplink.Dialer) {
 	return c.Hub, c.Dial
 }
 
+// Template returns the template of the first system of a pact, or "" if it has none.
+func (s *Supervisor) Template(name crdt.Pact) string {
+	systems := s.current.Load().Systems
+	for i := range systems {
+		if h := systems[i].BindingHeader(); h.Pact() == name {
+			return h.Template()
+		}
+	}
+	return ""
+}
+
 // ServeHTTP serves /metrics, /healthz and /readyz, as an agent does. /activez passes except on a
 // standby.
 func (s *Supervisor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -199,7 +210,7 @@ func (s *Supervisor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.URL.Path == "/metrics": // never waits for an agent
 		metrics.MetricsHandler(s.config.Setup.Config.Metrics.(prometheus.Gatherer)).ServeHTTP(w, r)
 	case !wasOpen:
-		metrics.WriteHealth(w, []string{"the agent is starting"})
+		metrics.WriteHealth(w, []string{"Entente is starting"})
 	case r.URL.Path == "/activez" && s.IsActive():
 		metrics.WriteHealth(w, nil)
 	case r.URL.Path == "/activez":
@@ -279,7 +290,7 @@ func (s *Supervisor) AdminHandler() http.Handler {
 }
 
 func errStopping() error {
-	return adminrpc.Errorf(adminrpc.Unavailable, adminrpc.CodeNotRunning, "the agent is stopping")
+	return adminrpc.Errorf(adminrpc.Unavailable, adminrpc.CodeNotRunning, "Entente is stopping")
 }
 
 // supervise runs agents, and pauses while the disk is full.
@@ -287,7 +298,7 @@ func (s *Supervisor) supervise(ctx context.Context) error {
 	defer s.gate.open(
 		http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { adminrpc.WriteError(w, r, errStopping()) }),
 		http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			metrics.WriteHealth(w, []string{"the agent is stopping"})
+			metrics.WriteHealth(w, []string{"Entente is stopping"})
 		}))
 	defer close(s.done)
 	s.startTasks(ctx)
@@ -404,7 +415,7 @@ func (s *Supervisor) awaitKeys(ctx context.Context, hub string) error {
 	select {
 	case <-s.config.Pacts.Synced(hub):
 	case <-time.After(timeout):
-		return wire.Errorf(wire.ReasonHubUnreachable, "the hub has not sent its pacts and revocations yet")
+		return wire.Errorf(wire.ReasonHubUnreachable, "the hub has not sent its syncs and revocations yet")
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -506,7 +517,7 @@ func (s *Supervisor) run(ctx context.Context, a *Agent) error {
 // auditFirstStart records the options with which an operator started the process.
 func (s *Supervisor) auditFirstStart(c *spec.Config) {
 	if s.agent == nil && c.PausedBy != "" {
-		s.audit.Record(c.PausedBy, "agent started paused", "")
+		s.audit.Record(c.PausedBy, "started paused", "")
 	}
 	if c.TakeOver && s.pair == nil {
 		s.audit.Record(cmp.Or(s.config.StartedBy, "unknown"), "agent started with --take-over", "")

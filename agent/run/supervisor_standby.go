@@ -115,7 +115,7 @@ func (s *Supervisor) standBy(ctx context.Context) (*failover.Tenure, error) {
 // startStandby answers requests in place of an agent, until s.stopAgent is called.
 func (s *Supervisor) startStandby() error {
 	webhooks := &http.Server{ReadHeaderTimeout: bodyTimeout, Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, "this copy of the agent is a standby", http.StatusServiceUnavailable)
+		http.Error(w, "this copy of Entente is a standby", http.StatusServiceUnavailable)
 	})}
 	var serving sync.WaitGroup
 	if s.webhooks != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/health"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/service/editor"
 	"github.com/entente-sync/entente/agent/store"
@@ -27,7 +28,7 @@ const (
 func (set *Systems) loadBinding(tx store.Tx, s *System) (b *binding.Binding, stopped string, err error) {
 	h, pacts := s.config.BindingHeader(), set.config.Pacts
 	if !h.HasPact(pacts) {
-		return nil, spec.DescribeWait(h, set.config.Pact(h.Pact())), nil
+		return nil, spec.CodeWaiting + ": " + spec.DescribeWait(h, set.config.Pact(h.Pact())), nil
 	}
 	owner, err := pactrows.PactOf(tx, s.config.Name)
 	if err != nil {
@@ -41,7 +42,7 @@ func (set *Systems) loadBinding(tx store.Tx, s *System) (b *binding.Binding, sto
 	if err != nil {
 		return nil, "", err
 	}
-	misfit := fmt.Sprintf("does not fit version %d of pact %s", set.config.Pact(h.Pact()).Version, h.Pact())
+	misfit := fmt.Sprintf("do not fit version %d of sync %s", set.config.Pact(h.Pact()).Version, h.Pact())
 	fileKnown := state.Number > 0 && state.File == h.Revision()
 	if state.Number > 0 {
 		v, err := journal.GetBinding(tx, s.config.Name, state.Number)
@@ -56,7 +57,8 @@ func (set *Systems) loadBinding(tx store.Tx, s *System) (b *binding.Binding, sto
 	}
 	b, findings := s.config.FileBinding(set.config.Site, pacts)
 	if b == nil {
-		return nil, fmt.Sprintf(codeMisfit+": its binding %s: %v; the system starts when the file is corrected", misfit, yamlfile.Errors(findings)[0]), nil
+		first := yamlfile.Errors(findings)[0]
+		return nil, fmt.Sprintf(codeMisfit+": its rules %s: line %d: %s; the system starts when they are corrected", misfit, first.Line, first.Message), nil
 	}
 	if !fileKnown {
 		s.fileChanged = state.Number > 0
@@ -78,12 +80,15 @@ func (set *Systems) Problems() (all []*adminv1.Problem) {
 		if u := set.unloaded[s.name]; u != nil {
 			s.why = *u.why.Load()
 		}
-		code, _, _ := strings.Cut(s.why, ":")
+		code, why, _ := strings.Cut(s.why, ": ")
+		command := []string{"explain", code}
 		if h := s.header; set.config.Hooks.IsOver != nil && set.config.Hooks.IsOver(h.Pact()) {
-			code, s.why = "", fmt.Sprintf(spec.CodeWaiting+": this agent no longer takes part in pact %s; remove %s", h.Pact(), h.File())
+			code, why = health.PactIsOver, fmt.Sprintf("sync %s has ended, and can be removed", h.Pact())
+			command = []string{"sync", "rm", string(h.Pact())}
 		}
 		all = append(all, &adminv1.Problem{
-			Code: admin.CodeSystemStopped, Subject: s.name, Instance: code, Pacts: []string{string(s.header.Pact())}, Message: "system " + s.name + " is stopped: " + s.why,
+			Code: admin.CodeSystemStopped, Subject: s.name, Instance: code, Pacts: []string{string(s.header.Pact())}, Message: "system " + s.name + " is stopped: " + why,
+			Command: command,
 		})
 	}
 	return all

@@ -55,11 +55,11 @@ func (set *Systems) loadObjects() {
 // reportUnloaded sets the reason that the status shows, and logs it if it is new.
 func (set *Systems) reportUnloaded(s *unloadedSystem, err error) {
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = errors.New("the connector is still starting")
+		err = errors.New("Entente is still starting")
 	}
-	next := "the agent keeps trying"
+	next := "Entente keeps trying"
 	if set.config.Hooks.Rebuild == nil {
-		next = "restart the agent to try again"
+		next = "restart Entente to try again"
 	}
 	why := fmt.Sprintf(CodeUnloaded+": %v; %s", err, next)
 	if old := s.why.Swap(&why); old == nil || *old != why {

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/pactrows"
 )
 
-const reasonStartedPaused = "the agent was started paused"
+const reasonStartedPaused = "Entente was started paused"
 
 // InitialPauses returns the pauses with which the agent starts.
 func (set *Systems) InitialPauses() (all []event.PauseCommand) {

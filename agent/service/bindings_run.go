@@ -177,6 +177,6 @@ func (s *BindingService) addExamples(ctx context.Context, plan *adminv1.Scan) {
 	defer s.mu.Unlock()
 	if r := s.runs[plan.System]; r != nil && scanID(plan.System, r.id) == plan.Id && !adminrpc.CallerFrom(ctx).ReadOnly {
 		plan.Outcome = proto.CloneOf(r.report.Outcome)
-		s.env.AuditRead(ctx, "binding plan "+plan.Id, plan.System, "all")
+		s.env.AuditRead(ctx, "dry run of rules "+plan.Id, plan.System, "all")
 	}
 }

@@ -384,7 +384,7 @@ func (s *ConflictService) resolve(ctx context.Context, req resolveRequest, keep 
 	case err != nil:
 		return key, result, err
 	case result.Refusal.Code == pact.ReasonWriter:
-		return key, result, RefusalError(result.Refusal, "ask a site that may write the field to resolve the conflict")
+		return key, result, RefusalError(result.Refusal, "ask a side that may write the field to resolve the conflict")
 	case result.Refusal.Code != "":
 		return key, result, RefusalError(result.Refusal, "entente conflicts show "+key.Record.String())
 	}

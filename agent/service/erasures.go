@@ -89,7 +89,7 @@ func (s *ErasureService) findRecords(ctx context.Context, names []*adminv1.Recor
 		case !stored: // the ID of an entry or a hold
 			return nil, UnknownRecord(name.Record)
 		case !s.env.Pact(key.Pact).MayErase(s.env.Site, key.Type):
-			return nil, adminrpc.Errorf(adminrpc.Refused, effect.RefusedEraseDenied, "pact %s lets this site only read records of type %s", key.Pact, key.Type).
+			return nil, adminrpc.Errorf(adminrpc.Refused, effect.RefusedEraseDenied, "sync %s lets your side only read records of type %s", key.Pact, key.Type).
 				WithHint("ask a member that may edit them to erase the record")
 		}
 		keys = append(append(keys, key), twins...)

@@ -341,7 +341,7 @@ func (s *HoldService) ResolveHolds(ctx context.Context, req *adminv1.ResolveHold
 	case err != nil:
 		return nil, err
 	case len(holds) == 0 && req.PageToken == "":
-		return nil, adminrpc.Errorf(adminrpc.NotFound, "hold.unknown", "no hold matches; it may have been resolved already").WithHint("entente holds ls")
+		return nil, adminrpc.Errorf(adminrpc.NotFound, "hold.unknown", "no inbox item matches; it may have been resolved already").WithHint("entente holds ls")
 	case retry && req.Filter.GetRecord() == "" && len(req.Filter.GetIds()) == 0 && slices.ContainsFunc(holds, mayDuplicate):
 		return nil, adminrpc.Errorf(adminrpc.Refused, model.CodeLinkUnreadable, "these records may already exist at the partner, and a retry would duplicate them").
 			WithHint("set the agent up again with entente agent init --recovery-key-file, or use --record to retry each record that you know is new")
@@ -362,7 +362,7 @@ func (s *HoldService) ResolveHolds(ctx context.Context, req *adminv1.ResolveHold
 		}
 	}
 	resp.Resolved = resp.Matched - resp.Refused
-	s.env.Audit(ctx, "holds "+action, req.Reason, "matched", resp.Matched, "resolved", resp.Resolved,
+	s.env.Audit(ctx, "inbox items "+action, req.Reason, "matched", resp.Matched, "resolved", resp.Resolved,
 		"system", req.Filter.GetSystem(), "code", req.Filter.GetCode(), "field", req.Filter.GetField())
 	switch {
 	case resp.Resolved > 0 || resp.Refused == 0:
@@ -372,8 +372,8 @@ func (s *HoldService) ResolveHolds(ctx context.Context, req *adminv1.ResolveHold
 	case retry || lastRefusal.Temporary:
 		return nil, RefusalError(lastRefusal, "delete the record and try again, or close it and run: entente holds ack --code "+lastRefusal.Code)
 	}
-	return nil, adminrpc.Errorf(adminrpc.Refused, "hold.not_skippable", "this hold is on a whole record, and cannot be skipped").
-		WithHint("fix the cause and retry the holds, or acknowledge them to stop the alerts")
+	return nil, adminrpc.Errorf(adminrpc.Refused, "hold.not_skippable", "a whole record cannot be skipped").
+		WithHint("fix the cause and retry, or acknowledge it to stop the alerts")
 }
 
 // withChoiceFilter validates the choice of a request, and returns one that matches only the holds that offer it.
@@ -387,7 +387,7 @@ func withChoiceFilter(req *adminv1.ResolveHoldsRequest) (*adminv1.ResolveHoldsRe
 	case len(req.LinkBy) > 0 && model.Choice(req.Choice) != model.ChooseLink:
 		return nil, adminrpc.Invalidf("only the choice link compares fields")
 	case cmp.Or(req.Filter.GetCode(), code) != code:
-		return nil, adminrpc.Invalidf("%s is a choice for holds with the code %s", req.Choice, code)
+		return nil, adminrpc.Invalidf("%s is a choice for inbox items with the code %s", req.Choice, code)
 	}
 	req = proto.CloneOf(req)
 	req.Filter = cmp.Or(req.Filter, &adminv1.HoldFilter{})

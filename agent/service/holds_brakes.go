@@ -60,7 +60,7 @@ func (s *HoldService) inspectBrake(system, kind string) (resp *adminv1.GetBrakeR
 		}
 		i := slices.IndexFunc(all, func(b *adminv1.Brake) bool { return b.System == system && b.Kind == kind })
 		if i < 0 {
-			return adminrpc.Errorf(adminrpc.NotFound, "brake.unknown", "system %q has no engaged brake %q", system, kind).WithHint("entente brakes ls")
+			return adminrpc.Errorf(adminrpc.NotFound, "brake.unknown", "system %q has no stopped changes of kind %q", system, kind).WithHint("entente brakes ls")
 		}
 		contents, err := waits.ContentsOf(tx, system, model.BrakeKind(kind), brakeSampleSize)
 		if err != nil {
@@ -112,6 +112,6 @@ func (s *HoldService) ResolveBrake(ctx context.Context, req *adminv1.ResolveBrak
 		resp.Resolved += uint32(result.Done)
 		cmd.After = result.Next
 	}
-	s.env.Audit(ctx, "brake "+action, req.Reason, "system", req.System, "kind", req.Kind, "resolved", resp.Resolved)
+	s.env.Audit(ctx, "stopped changes "+action, req.Reason, "system", req.System, "kind", req.Kind, "resolved", resp.Resolved)
 	return resp, nil
 }

@@ -42,11 +42,11 @@ func HistoryError(err error, pactName crdt.Pact) error {
 	switch {
 	case reason == wire.ReasonHistoryDisabled:
 		e.Status = adminrpc.Refused
-		e.Hint = fmt.Sprintf("set limits.history_days in a new version of pact %s; the history starts with that version", pactName)
+		e.Hint = fmt.Sprintf("let the terms of sync %s keep a history; it starts with that version", pactName)
 	case reason == wire.ReasonHistoryOutOfRange:
 		e.Status, e.Hint = adminrpc.Refused, "use a later time"
 	case errors.Is(err, keyring.ErrUnverified), errors.Is(err, keyring.ErrForeignEntry):
-		e.Status, e.Code, e.Hint = adminrpc.Refused, "op.forged", "report this to the hub's operator and to that site"
+		e.Status, e.Code, e.Hint = adminrpc.Refused, "op.forged", "report this to the hub's operator and to that side"
 	case errors.Is(err, keyring.ErrNewerVersion):
 		e.Code, e.Hint = "hub.catching_up", "try again in a moment"
 	case reason == "" && errors.Is(err, context.DeadlineExceeded):

@@ -83,7 +83,7 @@ func (s *ScanService) startJobs(ctx context.Context, req *adminv1.StartScanReque
 			return nil, err
 		}
 	}
-	action := "backfill started"
+	action := "sync of existing records started"
 	if resync {
 		action = "resync started"
 	}
@@ -151,7 +151,7 @@ func checkFilter(ctx context.Context, source string, systems []*System) error {
 		schema, err := discoverer.Discover(ctx)
 		if err != nil {
 			return adminrpc.Errorf(adminrpc.Unavailable, "connection.failed", "cannot load the fields of system %s to check the filter: %s", system.Name, connectors.ClassOf(err)).
-				WithHint("check the system with entente doctor, then try again")
+				WithHint("check the system, then try again")
 		}
 		if err := filter.CheckSchema(system.Binding(), schema); err != nil {
 			return invalid(err)
@@ -196,5 +196,5 @@ func (s *ScanService) rewindFeeds(ctx context.Context, systems []*System) error 
 }
 
 func notFound(kind, name string) error {
-	return adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no %s %q", kind, name).WithHint("use a name from: entente status")
+	return adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "there is no %s %q", kind, name).WithHint("use a name from: entente status")
 }

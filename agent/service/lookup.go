@@ -17,7 +17,7 @@ const maxScanned = 1000
 
 // Errors of Record.
 var (
-	ErrNoMatch        = errors.New("no record in scope has this number or key")
+	ErrNoMatch        = errors.New("no record of the sync has this number or key")
 	ErrTooManyMatches = fmt.Errorf("no record has this key, and none of the first %d has this number", maxScanned)
 )
 

@@ -52,7 +52,7 @@ func (p *planner) matchPairs(ctx context.Context, keys []connectors.Key) error {
 	p.rows = make([]pairingRow, len(p.Pairs))
 	for i, pair := range p.Pairs {
 		p.rows[i].LinkPairResult = &adminv1.LinkPairResult{Pair: pair}
-		p.rows[i].fail(codeLocal, "system %s has no record with this number in the binding's scope", p.System)
+		p.rows[i].fail(codeLocal, "system %s has no record with this number in the synced project, queue or table", p.System)
 		unmatched[NormalizeNumber(pair.Local)] = append(unmatched[NormalizeNumber(pair.Local)], i)
 	}
 	// In many systems the key is the number.

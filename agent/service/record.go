@@ -268,7 +268,7 @@ func (e *Env) FindRecord(ctx context.Context, name, pactName string) (crdt.Key, 
 		}
 		var ids []string
 		for _, key := range found[:min(len(found), 5)] {
-			ids = append(ids, key.Record.String()+" in pact "+string(key.Pact))
+			ids = append(ids, key.Record.String()+" in sync "+string(key.Pact))
 		}
 		return crdt.Key{}, adminrpc.Errorf(adminrpc.Refused, "record.ambiguous", "%d records are named %q", len(found), name).
 			WithHint("write SYSTEM:NAME with one of: %s; or write a record ID, such as %s", strings.Join(systems, ", "), strings.Join(ids, " or "))
@@ -295,7 +295,7 @@ func ParseField(p *pact.Pact, name string) (crdt.Field, error) {
 	for i := range p.Fields {
 		names = append(names, string(p.Fields[i].Name))
 	}
-	owner := "pact " + string(p.Name)
+	owner := "sync " + string(p.Name)
 	if len(p.Whole().Related) > 0 {
 		owner = "record type " + string(p.Record) + " of " + owner
 	}

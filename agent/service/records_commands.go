@@ -275,7 +275,7 @@ func (s *RecordService) runSync(ctx context.Context, t *ticket, done string) (st
 	case adminv1.SyncRecordResponse_CAUSE_DELETED:
 		return "This ticket is not synced, because its copy was deleted.", nil
 	}
-	return fmt.Sprintf("This ticket is not shared with %s. Your administrator sees the reason with: entente record sync %s",
+	return fmt.Sprintf("This ticket is not shared with %s. Your administrator sees the reason by looking up %s under Records.",
 		t.partner(), cmp.Or(t.rec.Number, string(t.rec.Key))), nil
 }
 

@@ -150,10 +150,10 @@ func (s *RecordService) resolveChange(ctx context.Context, req *adminv1.ChangeLi
 	}
 	systems := slices.DeleteFunc(s.env.SystemsFor(record), func(system *System) bool { return req.System != "" && req.System != system.Name })
 	if len(systems) == 0 {
-		return nil, adminrpc.Invalidf("pact %s has no system %q for records of type %s at this agent", record.Pact, req.System, record.Type)
+		return nil, adminrpc.Invalidf("sync %s has no system %q for records of type %s here", record.Pact, req.System, record.Type)
 	}
 	if len(systems) > 1 {
-		return nil, adminrpc.Invalidf("pact %s has several systems at this agent", record.Pact).WithHint("add --system")
+		return nil, adminrpc.Invalidf("sync %s has several systems here", record.Pact).WithHint("add --system")
 	}
 	c := &linkChange{record: record, system: systems[0]}
 	switch req.Action {
@@ -266,7 +266,7 @@ func (s *RecordService) readLocal(ctx context.Context, system *System, name stri
 	switch {
 	case errors.Is(err, ErrNoMatch), errors.Is(err, ErrTooManyMatches):
 		return nil, adminrpc.Errorf(adminrpc.NotFound, notFoundCode, "%q in system %s: %v", name, system.Name, err).
-			WithHint("check the number and the binding's scope, or use the record's key")
+			WithHint("check the number and the synced project, queue or table, or use the record's key")
 	case err != nil:
 		return nil, readError(system.Name, err)
 	}
@@ -275,5 +275,5 @@ func (s *RecordService) readLocal(ctx context.Context, system *System, name stri
 
 func readError(system string, err error) error {
 	return adminrpc.Errorf(adminrpc.Unavailable, "connection.failed", "cannot read from system %s: %s", system, model.FaultOf(err).Message).
-		WithHint("check the system with entente doctor, then try again")
+		WithHint("check the system, then try again")
 }

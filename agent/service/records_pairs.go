@@ -27,7 +27,7 @@ func (s *RecordService) LinkPairs(ctx context.Context, req *adminv1.LinkPairsReq
 	case req.Since.AsTime().After(s.env.Now()):
 		return nil, adminrpc.Invalidf("--since is in the future")
 	case len(systems) != 1:
-		return nil, adminrpc.Invalidf("%d systems of this agent match", len(systems)).WithHint("name one with --system")
+		return nil, adminrpc.Invalidf("%d systems match", len(systems)).WithHint("name one with --system")
 	}
 	system := systems[0]
 	s.env.AuditRead(ctx, "plan of links", system.Name, "all")

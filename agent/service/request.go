@@ -50,7 +50,7 @@ func CheckLimits(req proto.Message) (err error) {
 
 // UnknownName returns the error for an unknown name. kind is "system" or "pact".
 func UnknownName(kind, name string) error {
-	return adminrpc.Errorf(adminrpc.NotFound, CodeUnknownName, "the agent has no %s %q", kind, name).WithHint("use a name from: entente status")
+	return adminrpc.Errorf(adminrpc.NotFound, CodeUnknownName, "there is no %s %q", kind, name).WithHint("use a name from: entente status")
 }
 
 // CheckPactFilter fails unless name is empty or a pact of the agent.

@@ -37,18 +37,18 @@ func describeAlarm(name crdt.Pact, a *reports.Alarm) string {
 	reread := fmt.Sprintf("run entente backfill resync %s to read the feed again", name)
 	switch a.Code {
 	case reports.CodeWithheld:
-		return fmt.Sprintf("%s reports changes that the hub never sent to this agent; %s; %s, and ask both if this alarm stays", a.Partner, fault, reread)
+		return fmt.Sprintf("%s reports changes that the hub never sent to Entente; %s; %s, and ask both if this alarm stays", a.Partner, fault, reread)
 	case reports.CodeDiverged:
-		return fmt.Sprintf("%s has read the same feed but reports another state; %s; at both sites, %s", a.Partner, fault, reread)
+		return fmt.Sprintf("%s has read the same feed but reports another state; %s; on both sides, %s", a.Partner, fault, reread)
 	case reports.CodePactFork:
-		return fmt.Sprintf("%s reports another pact document under the same version number; %s; compare the pact with that partner by phone", a.Partner, fault)
+		return fmt.Sprintf("%s reports another sync document under the same version number; %s; compare the sync with that partner by phone", a.Partner, fault)
 	case reports.CodeEpochSplit:
 		return fmt.Sprintf("%s is syncing with another epoch of the hub; %s; ask the hub's operator whether a restored hub runs beside the original", a.Partner, fault)
 	case reports.CodeBadHead:
-		return fmt.Sprintf("the head of %s is malformed, so the hub cannot be checked against it; ask that partner to check its agent", a.Partner)
+		return fmt.Sprintf("the head of %s is malformed, so the hub cannot be checked against it; ask that partner to check its status", a.Partner)
 	case reports.CodeOpLost:
 		return fmt.Sprintf("the hub acknowledged changes that its feed does not have, such as field %s of record %s; %s, and make the edits again if this alarm stays",
 			a.Key.Field, a.Key.Record, reread)
 	}
-	return "the hub's feed ends before changes that the hub had confirmed; ask its operator to restore it from a backup, so that the agents reseed it"
+	return "the hub's feed ends before changes that the hub had confirmed; ask its operator to restore it from a backup, so that the installations reseed it"
 }

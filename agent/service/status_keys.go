@@ -22,10 +22,10 @@ const maxKeyWaits = 1000
 func (s *StatusService) keyWait(tx store.Tx, name crdt.Pact) (*adminv1.Problem, error) {
 	p := &adminv1.Problem{
 		Code: admin.CodeKeyMissing, Subject: string(name), Pacts: []string{string(name)},
-		Remedy: "Check that the other members' agents are running.", Command: []string{"pact", "show", string(name)},
+		Remedy: "Check that the other members are online.", Command: []string{"pact", "show", string(name)},
 	}
 	if !s.Env.Keyring().HasCurrentKeys(name) {
-		p.Message = fmt.Sprintf("pact %s: this agent has no current encryption key, so nothing syncs until one arrives", name)
+		p.Message = fmt.Sprintf("sync %s: Entente has no current encryption key, so nothing syncs until one arrives", name)
 		return p, nil
 	}
 	waits, err := inbox.ListKeyWaits(tx, name, "", maxKeyWaits)
@@ -43,18 +43,18 @@ func (s *StatusService) keyWait(tx store.Tx, name crdt.Pact) (*adminv1.Problem, 
 			return nil, err
 		}
 		if p.Since = timestamppb.New(since); w.KeyID == inbox.DisclosureKeyID {
-			p.Message = fmt.Sprintf("pact %s: records from before this site joined arrive once their site has checked that they are still shared; "+
-				"record %s, by site %s, has waited for %s", name, w.Register.Record, r.Op.Author.Site, age)
-			p.Remedy = "Ask that site whether its agent and its binding are running."
+			p.Message = fmt.Sprintf("sync %s: records from before your side joined arrive once their side has checked that they are still shared; "+
+				"record %s, by %s, has waited for %s", name, w.Register.Record, r.Op.Author.Site, age)
+			p.Remedy = "Ask that partner whether its sync is running."
 			return p, nil
 		}
 		if !s.Env.Keyring().LacksKey(&r.Op) {
 			continue // the key has just arrived, or this site is no longer a reader
 		}
 		counts, err := inbox.CountKeyWaits(tx, name)
-		p.Message = fmt.Sprintf("pact %s: %d received values are applied once their encryption keys arrive; field %s of record %s, by site %s, has waited for %s",
+		p.Message = fmt.Sprintf("sync %s: %d received values are applied once their encryption keys arrive; field %s of record %s, by %s, has waited for %s",
 			name, counts.All, s.Env.Pact(name).FieldOf(w.Register), w.Register.Record, r.Op.Author.Site, age)
-		p.Remedy = "Check that the other members' agents are running, or edit the field again."
+		p.Remedy = "Check that the other members are online, or edit the field again."
 		return p, err
 	}
 	return nil, nil

@@ -58,7 +58,7 @@ func (s *StatusService) sendToSystems(ctx context.Context, name, action, reason 
 	systems = slices.DeleteFunc(slices.Clone(systems), func(system *System) bool { return system.AwaitStart })
 	if len(systems) == 0 {
 		return nil, adminrpc.Errorf(adminrpc.Refused, "setup.unfinished", "the system cannot be paused or resumed before its setup is finished").
-			WithHint("start it in the console, or remove its await_start from the agent's file")
+			WithHint("finish its setup first")
 	}
 	for _, system := range systems {
 		if _, err := s.Env.Command(func(now int64) event.Event { return build(now, system.Name) }); err != nil {

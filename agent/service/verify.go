@@ -99,7 +99,7 @@ func (s *ScanService) checkCanStart(ctx context.Context, req *adminv1.StartScanR
 				continue
 			}
 			return adminrpc.Errorf(adminrpc.Unavailable, "agent.hub_unreachable",
-				"cannot verify %s: the agent is not connected to the hub, so it may lack the latest changes of pact %s", system.Name, system.Pact.Name).
+				"cannot verify %s: Entente is not connected to the hub, so it may lack the latest changes of sync %s", system.Name, system.Pact.Name).
 				WithHint("entente status")
 		}
 	}
@@ -250,7 +250,7 @@ func describeFinding(system *System, subject verified.Subject, found *verified.F
 func (s *ScanService) RepairVerification(ctx context.Context, req *adminv1.RepairVerificationRequest) (*adminv1.RepairVerificationResponse, error) {
 	system := s.Env.System(req.System)
 	if system == nil {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, CodeUnknownName, "the agent has no system %q", req.System).WithHint("use a name from: entente status")
+		return nil, adminrpc.Errorf(adminrpc.NotFound, CodeUnknownName, "there is no system %q", req.System).WithHint("use a name from: entente status")
 	}
 	err := scanCommand(s.Env, system.Name, func(now int64) event.Event {
 		return event.RepairCommand{NowMillis: now, System: system.Name, StartedMillis: Millis(req.Started)}

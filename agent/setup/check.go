@@ -31,7 +31,7 @@ func (s *Service) CheckSetup(ctx context.Context, req *adminv1.CheckSetupRequest
 
 func (s *Service) runTrial(ctx context.Context, c *agent.Config, req *adminv1.CheckSetupRequest) (*adminv1.CheckSetupResponse, error) {
 	if !slices.ContainsFunc(c.Systems, func(system agent.System) bool { return string(system.BindingHeader().Pact()) == req.Pact }) {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no system in the sync %q", req.Pact)
+		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "there is no system in the sync %q", req.Pact)
 	}
 	s.config.Audit.RecordCaller(ctx, "trial requested", "", "pact", req.Pact, "may reach partners or the public", req.Outside)
 	steps, outside := check.Trial(ctx, c, admin.NewClient(c.AdminSocket), check.TrialRequest{Pact: crdt.Pact(req.Pact), System: req.System, Outside: req.Outside})

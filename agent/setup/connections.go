@@ -62,7 +62,7 @@ func (s *Service) describeConnection(files *config.AgentFiles, name string) (*ad
 	connector, _ := lookup(files.Document, name, "connector")
 	spec, ok := s.config.Runtime.Specs[connector]
 	if !ok || !config.IsConnectionName(name) {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no connection %q", name)
+		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "there is no system %q", name)
 	}
 	c := s.describeConnector(spec)
 	info := &adminv1.ConnectionInfo{Name: name, Connector: c.Name, Title: c.Title, FileOnly: c.FileOnly, Settings: map[string]string{keyMethod: methodNone}}
@@ -137,13 +137,13 @@ func (s *Service) planChange(files *config.AgentFiles, req *adminv1.SaveConnecti
 	} else if !config.IsConnectionName(req.Name) {
 		c.problems.add("name", "use up to 63 letters, digits, '.', '_' and '-', and begin with a letter or digit")
 	} else if hasConnection(files, req.Name) {
-		c.problems.add("name", "another connection has this name")
+		c.problems.add("name", "another system has this name")
 	} else if config.HasEnvOverride(yamlfile.Join("/connections", req.Name)) {
-		c.problems.add("name", "the agent's environment has settings for a connection with this name; choose another")
+		c.problems.add("name", "Entente's environment has settings for a system with this name; choose another")
 	}
 	var ok bool
 	if c.spec, ok = s.config.Runtime.Specs[old.Connector]; !ok {
-		return nil, adminrpc.Invalidf("there is no connector %q", old.Connector)
+		return nil, adminrpc.Invalidf("there is no kind of system named %q", old.Connector)
 	}
 	connector := s.describeConnector(c.spec)
 	if reason := cmp.Or(old.FileOnly, connector.FileOnly); reason != "" && (c.redirected || len(req.Settings) > 0 || reason == reasonEnv) {
@@ -151,7 +151,7 @@ func (s *Service) planChange(files *config.AgentFiles, req *adminv1.SaveConnecti
 	}
 	method := findAuth(connector, cmp.Or(req.Settings[keyMethod], old.Settings[keyMethod], connector.Auth[0].Method))
 	if method == nil {
-		return nil, adminrpc.Invalidf("connector %s does not have this authentication method", connector.Name)
+		return nil, adminrpc.Invalidf("%s does not have this authentication method", connector.Name)
 	}
 	if req.Connector != "" {
 		c.set("connector", req.Connector)
@@ -252,8 +252,8 @@ func (s *Service) planSettings(c *connectionChange, settings []*adminv1.Connecto
 }
 
 func (s *Service) errFileOnly(reason string) error {
-	return adminrpc.Errorf(adminrpc.Refused, codeFileOnly, "this connection cannot be set up in the console, because %s", reason).
-		WithHint("ask the person who runs the agent to write it in %s", s.config.File)
+	return adminrpc.Errorf(adminrpc.Refused, codeFileOnly, "this system cannot be set up in the console, because %s", reason).
+		WithHint("ask the person who runs Entente to add it to the configuration")
 }
 
 // SaveConnection implements SetupService.
@@ -302,7 +302,7 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 	if !req.SkipTest {
 		resp.Test = test(ctx, c.spec, env)
 		if s.recordTest(ctx, c.name, c.to, resp.Test); resp.Test.Severity == problem.Critical {
-			if strings.Contains(resp.Test.Detail, keyAllowPrivate+": true") { // as netguard.ErrBlocked advises
+			if strings.Contains(resp.Test.Detail, "is a private address") { // as netguard reports it
 				c.problems.add(keyAllowPrivate, "the host name leads to a private address; turn this on if the system is in your own network")
 				return &adminv1.SaveConnectionResponse{Problems: c.problems}, nil
 			}
@@ -328,7 +328,7 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 	if req.SameSystem {
 		details = append(details, "confirmed as the same system", true)
 	}
-	s.config.Audit.RecordCaller(ctx, "connection saved", "", details...)
+	s.config.Audit.RecordCaller(ctx, "system saved", "", details...)
 	return resp, nil
 }
 
@@ -400,7 +400,7 @@ func (s *Service) openConnection(name string) (*config.Connection, *adminv1.Conn
 
 // test verifies the address and the credentials of a connection.
 func test(ctx context.Context, spec connectors.Spec, env connectors.Env) *adminv1.Problem {
-	skipped := &adminv1.Problem{Severity: problem.Skipped, Message: "the connection can be tested once you have signed in"}
+	skipped := &adminv1.Problem{Severity: problem.Skipped, Message: "the system can be tested once you have signed in"}
 	if env.Auth.Method == connectors.AuthAuthorizationCode && auth.LoginID(env) == "" {
 		return skipped
 	}
@@ -423,7 +423,7 @@ func test(ctx context.Context, spec connectors.Spec, env connectors.Env) *adminv
 		skipped.Message = spec.Title + " cannot be tested by itself; it is called when you choose the records to sync"
 		return skipped
 	}
-	message := "the connection to " + spec.Title + " works"
+	message := "the access to " + spec.Title + " works"
 	if env.Auth.Method != connectors.AuthNone {
 		message += ", and the system accepts the credentials"
 	}
@@ -485,13 +485,13 @@ func (s *Service) RemoveConnection(ctx context.Context, req *adminv1.RemoveConne
 		return nil, err
 	}
 	if len(info.Systems) > 0 {
-		return nil, adminrpc.Errorf(adminrpc.Refused, codeInUse, "connection %s cannot be removed, because %s uses it", req.Name, strings.Join(info.Systems, ", "))
+		return nil, adminrpc.Errorf(adminrpc.Refused, codeInUse, "system %s cannot be removed, because %s uses it", req.Name, strings.Join(info.Systems, ", "))
 	}
 	if err := s.edit(ctx, files.Source, keyChange{path: []string{"connections", req.Name}}); err != nil {
 		return nil, err
 	}
 	old := targetOf(s.config.Runtime.Specs[info.Connector], info.Settings)
-	s.config.Audit.RecordCaller(ctx, "connection removed", "", append([]any{"connection", req.Name}, old.details("old ")...)...)
+	s.config.Audit.RecordCaller(ctx, "system removed", "", append([]any{"connection", req.Name}, old.details("old ")...)...)
 	secret, _ := lookup(files.Document, req.Name, keySecretFile)
 	s.removeUnusedSecret(secret)
 	return &adminv1.RemoveConnectionResponse{}, s.logOut(files, req.Name)

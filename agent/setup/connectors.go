@@ -39,7 +39,7 @@ func (s *Service) ListConnectors(context.Context, *adminv1.ListConnectorsRequest
 func (s *Service) describeConnector(spec connectors.Spec) *adminv1.ConnectorInfo {
 	info := &adminv1.ConnectorInfo{
 		Name: spec.Name, Title: spec.Title, Summary: spec.Summary, TestedAgainst: spec.TestedAgainst, Objects: spec.Objects,
-		Pacts: builtin.Supported(spec), Scope: describeOptions("", spec.Scope),
+		Pacts: builtin.Supported(spec), Scope: describeOptions("", spec.Scope), Preparation: spec.Preparation,
 	}
 	info.UntypedColumns, info.Group = hasUntypedColumns(spec), groupOf(spec.Name)
 	info.Database, info.HelpDesk = isDatabase(spec), info.Group == groupHelpDesks
@@ -47,7 +47,7 @@ func (s *Service) describeConnector(spec connectors.Spec) *adminv1.ConnectorInfo
 		info.Scope[0].Advanced, info.Scope[0].Required = false, info.Scope[0].Required && !info.Database
 	}
 	if spec.OutOfProcess {
-		info.FileOnly = "it runs a program on the agent's machine"
+		info.FileOnly = "it runs a program on Entente's machine"
 	} else if slices.ContainsFunc(options.Describe(spec.Options), func(o options.Option) bool { return o.Type == "mapping" && o.Required }) {
 		info.FileOnly = "its settings describe a whole API"
 	}
@@ -102,7 +102,7 @@ func (s *Service) addressHelp(connector string) string {
 	local := fileURL(s.filesURLPath())
 	example, ok := map[string]string{
 		"azuredevops": "https://dev.azure.com/ORGANIZATION",
-		"csv":         local + " for the files that you put into " + s.path(filesDir) + " on the agent's machine, or sftp://HOST/DIRECTORY",
+		"csv":         local + " for the files that you put into " + s.path(filesDir) + " on Entente's machine, or sftp://HOST/DIRECTORY",
 		"github":      "https://api.github.com",
 		"hubspot":     "https://api.hubapi.com",
 		"jira":        "https://COMPANY.atlassian.net",
@@ -113,7 +113,7 @@ func (s *Service) addressHelp(connector string) string {
 		"servicenow":  "https://INSTANCE.service-now.com",
 		"shopify":     "https://STORE.myshopify.com",
 		"slack":       "https://slack.com",
-		"sqlite":      local + "/NAME.db, after you have put the database into " + s.path(filesDir) + " on the agent's machine",
+		"sqlite":      local + "/NAME.db, after you have put the database into " + s.path(filesDir) + " on Entente's machine",
 		"stripe":      "https://api.stripe.com",
 		"zendesk":     "https://COMPANY.zendesk.com",
 	}[connector]

@@ -59,7 +59,7 @@ func (s *Service) terms(name crdt.Pact) (*pact.Pact, error) {
 	if p, _ := s.config.Pacts.Terms(name); p != nil && p.Name == name {
 		return p, nil
 	}
-	return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "pact %q has ended, or its invitation has expired", name).
+	return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "sync %q has ended, or its invitation has expired", name).
 		WithHint("invite the partner again, or discard this setup")
 }
 
@@ -78,14 +78,14 @@ func (s *Service) draftOptions(spec connectors.Spec, req *adminv1.SetupSide) (op
 	for key, text := range req.Scope {
 		if column, ok := strings.CutPrefix(key, typesPrefix); ok && hasUntypedColumns(spec) {
 			if _, problem := parseSetting(&adminv1.ConnectorSetting{}, text+" "+column); problem != "" || column == "" || strings.Contains(column, "/") {
-				rejected.add(key, "the type of this column can only be set in the binding's file")
+				rejected.add(key, "the type of this column can only be set in the YAML of the rules")
 			} else if text != "" {
 				opts.Part.Scope[key] = text
 			}
 		} else if slices.ContainsFunc(options.Describe(spec.Scope), func(o options.Option) bool { return o.Name == key && o.FileOnly }) {
-			rejected.add("", "the scope setting %s cannot be entered here; ask the person who runs the agent to write it in the binding file", key)
+			rejected.add("", "the setting %s cannot be entered here; ask the person who runs Entente to add it to the rules", key)
 		} else if !slices.ContainsFunc(settings, func(setting *adminv1.ConnectorSetting) bool { return setting.Key == key }) {
-			rejected.add("", "connector %s has no scope setting %q", spec.Name, key)
+			rejected.add("", "%s has no setting %q", spec.Name, key)
 		}
 	}
 	for i, setting := range settings {
@@ -158,8 +158,8 @@ func (c *proposal) install(g *generated) error {
 	if dir := filepath.Dir(g.File); !slices.Contains(g.listed, g.File) && !slices.ContainsFunc(g.listed, func(p string) bool { return filepath.Clean(p) == dir }) {
 		g.File = c.path(filepath.Join(config.BindingsDir, filepath.Base(g.File)))
 		if entries, _ := os.ReadDir(filepath.Dir(g.File)); len(entries) > 0 {
-			return adminrpc.Errorf(adminrpc.Refused, codeInvalid, "the key bindings in %s lists no directory for a new file", c.config.File).
-				WithHint("ask the person who runs the agent to list a directory there")
+			return adminrpc.Errorf(adminrpc.Refused, codeInvalid, "the configuration lists no directory for new rules").
+				WithHint("ask the person who runs Entente to list a directory there")
 		}
 		var list []string
 		if n, ok := c.files.Document.Get("/bindings"); ok {

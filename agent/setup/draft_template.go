@@ -58,14 +58,13 @@ func Templates() []Template {
 		{
 			Name: "provider", Summary: "share the tickets labeled with this customer's name, and receive its requests", forTickets: true, perPartner: true,
 			apply: func(e *templateEditor) {
-				e.shareWithPartner()
-				e.set("role", string(model.RoleProvider))
+				e.shareWithPartner(model.RoleProvider)
 				e.setInRule("comments", "receive_as", "public") // they are the customer's own words
 			},
 		},
 		{
 			Name: "customer", Summary: "share the tickets labeled with the provider's name, and receive those that it shares", forTickets: true, perPartner: true,
-			apply: (*templateEditor).shareWithPartner,
+			apply: func(e *templateEditor) { e.shareWithPartner(model.RoleCustomer) },
 		},
 		{
 			Name: "copy-from", Summary: "share all records, and receive nothing", direction: mapping.Send,
@@ -123,9 +122,9 @@ func (d *Source) applyTemplate(out *Draft, p *pact.Pact) error {
 	e.caps, e.audience = d.subject.Capabilities, connectors.AudienceOf(d.subject.Capabilities, d.subject.Schema)
 	switch t := d.template; {
 	case t.forTickets && builtin.Identify(p) != builtin.Ticket:
-		return optionErrorf("template", "%s needs the built-in pact ticket, or one that is based on it", t.Name)
+		return optionErrorf("template", "%s works only for tickets", t.Name)
 	case t.perPartner && e.partner == "":
-		return optionErrorf("template", "%s needs a pact of two sites, because all members of a pact see all its records", t.Name)
+		return optionErrorf("template", "%s needs a sync with one partner, because all members of a sync see all its records", t.Name)
 	}
 	before := d.check(b.Text, p)
 	if local, _ := e.rule("labels"); e.label != "" && local == "" && !d.template.sharesNone {
@@ -138,7 +137,7 @@ func (d *Source) applyTemplate(out *Draft, p *pact.Pact) error {
 		return fmt.Errorf("template %s: %w", d.template.Name, e.err)
 	}
 	if after := d.check(b.Text, p); yamlfile.Err(before) == nil && yamlfile.Err(after) != nil {
-		return optionErrorf("template", "%s does not fit this system and pact: %s", d.template.Name, yamlfile.Errors(after)[0].Message)
+		return optionErrorf("template", "%s does not fit this system and sync: %s", d.template.Name, yamlfile.Errors(after)[0].Message)
 	}
 	out.Notes = append(out.Notes, e.notes...)
 	return nil
@@ -160,7 +159,7 @@ func (d *Source) applyAudience(out *Draft, p *pact.Pact) error {
 		return optionErrorf("public", "%s; confirm that all that arrives may be published", readers)
 	default:
 		e.oneWay(mapping.Send)
-		out.Notes = append(out.Notes, readers+". So they are only sent, and nothing is written to them. To publish what arrives, set up the sync with --public")
+		out.Notes = append(out.Notes, readers+". So they are only sent, and nothing is written to them. To publish what arrives, allow writing to a public project when you set up the sync")
 	}
 	return e.err
 }
@@ -248,6 +247,7 @@ func (e *templateEditor) keepInternal(collection connectors.Collection) {
 // takeEscalations makes the binding of the team behind a desk. It sends only what the desk receives, and shares an
 // issue of its own only on request, as when the desk links a ticket to it.
 func (e *templateEditor) takeEscalations() {
+	e.set("role", string(model.RoleTeam))
 	if !e.hasMatch {
 		e.set("manual", "true")
 	}
@@ -268,8 +268,12 @@ func (e *templateEditor) splitFields(direction mapping.Direction) {
 
 // shareWithPartner shares the tickets that are labeled with the partner's name. No label syncs, because the others
 // may name further partners, or be remarks about this one.
-func (e *templateEditor) shareWithPartner() {
-	e.shareByLabel(PartnerLabel(e.partner))
+func (e *templateEditor) shareWithPartner(role model.Role) {
+	label := e.shareByLabel(PartnerLabel(e.partner))
+	if local, _ := e.rule("labels"); local != "" && role == model.RoleProvider { // so that staff can filter the requests by customer
+		e.set("on_create", fmt.Sprintf("{%s: [%s]}", yamlfile.FormatText(local), yamlfile.FormatText(label)))
+	}
+	e.set("role", string(role))
 	e.remove("fields", "labels")
 	e.remove("tests")
 }
@@ -319,7 +323,8 @@ func (e *templateEditor) has(path ...string) bool {
 }
 
 // shareByLabel shares the tickets that have a label. Without labels, staff share each ticket with a command.
-func (e *templateEditor) shareByLabel(label string) {
+// It returns the label that it has chosen.
+func (e *templateEditor) shareByLabel(label string) string {
 	local, _ := e.rule("labels")
 	// Two syncs with one label would both get every ticket, although staff mean one of them.
 	if e.label == "" && local != "" && !e.hasMatch && slices.ContainsFunc(e.otherSyncs, func(text string) bool { return strings.Contains(text, strconv.Quote(label)+" in ") }) {
@@ -334,6 +339,7 @@ func (e *templateEditor) shareByLabel(label string) {
 		e.set("match", yamlfile.FormatText(fmt.Sprintf("%q in %s", label, fieldExpression(local))))
 		e.setInRule("labels", "except", "["+yamlfile.FormatText(label)+"]") // so that the partner cannot end the sync
 	}
+	return label
 }
 
 // fieldExpression returns the CEL expression for a local field.

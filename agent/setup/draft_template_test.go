@@ -72,7 +72,7 @@ func TestWritingToPublicRepositoryNeedsConsent(t *testing.T) {
 		refused, sendsOnly bool
 		note               string
 	}{
-		{template: "mirror", sendsOnly: true, note: "--public"},
+		{template: "mirror", sendsOnly: true, note: "allow writing to a public project"},
 		{template: "escalate-to", refused: true},
 		{template: "mirror", consent: true, note: "everybody can read"},
 		{template: "escalate-to", consent: true, note: "everybody can read"},

@@ -253,7 +253,7 @@ func (c *proposal) checkDrafts(context.Context) error {
 			continue
 		}
 		if d.FileDiffers && !d.isFileKnown {
-			return adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "the file of %s has changes that the agent has not loaded, so nothing was saved", system).
+			return adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "the file of %s has changes that Entente has not loaded, so nothing was saved", system).
 				WithHint("review them in the system's rules, or undo them")
 		}
 		c.rejectIn(system, slices.DeleteFunc(slices.Clone(d.Errors), func(p *adminv1.Problem) bool {

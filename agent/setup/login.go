@@ -47,7 +47,7 @@ func (s *Service) BeginConnectionLogin(ctx context.Context, req *adminv1.BeginCo
 	}
 	s.cancelLogin(req.Name)
 	s.logins[login.State] = pendingLogin{login, req.Name, adminrpc.CallerFrom(ctx).String(), s.config.Now().Add(loginTimeout)}
-	s.config.Audit.RecordCaller(ctx, "connection login begun", "", "connection", req.Name)
+	s.config.Audit.RecordCaller(ctx, "system login begun", "", "connection", req.Name)
 	return &adminv1.BeginConnectionLoginResponse{Url: login.URL()}, nil
 }
 
@@ -65,7 +65,7 @@ func (s *Service) FinishConnectionLogin(ctx context.Context, req *adminv1.Finish
 		return nil, adminrpc.Errorf(adminrpc.Refused, codeLogin, "the sign-in to %s failed: %v", login.connection, err).
 			WithHint("check the client ID and secret, and sign in again")
 	}
-	s.config.Audit.RecordCaller(ctx, "connection logged in", "", "connection", login.connection)
+	s.config.Audit.RecordCaller(ctx, "system logged in", "", "connection", login.connection)
 	return &adminv1.FinishConnectionLoginResponse{Name: login.connection}, nil
 }
 

@@ -98,8 +98,8 @@ func (s *Service) releaseLog(ctx context.Context, connection string) error {
 func checkRemovable(files *config.AgentFiles, headers []*binding.Header) error {
 	for _, other := range files.Bindings {
 		if !slices.Contains(headers, other) && slices.ContainsFunc(headers, func(h *binding.Header) bool { return h.File() == other.File() }) {
-			return adminrpc.Errorf(adminrpc.Refused, codeInUse, "%s also has the binding of %s, so nothing was removed", other.File(), other.System()).
-				WithHint("ask the person who runs the agent to move that binding to a file of its own")
+			return adminrpc.Errorf(adminrpc.Refused, codeInUse, "%s also has the rules of %s, so nothing was removed", other.File(), other.System()).
+				WithHint("ask the person who runs Entente to move them to a file of their own")
 		}
 	}
 	return nil
@@ -137,7 +137,7 @@ func (s *Service) removeBindings(ctx context.Context, files *config.AgentFiles, 
 	if err := s.replace(ctx, files.Source, next, removed...); err != nil {
 		return err
 	}
-	s.config.Audit.RecordCaller(ctx, "bindings removed", "", "system", strings.Join(systemsOf(headers), ", "))
+	s.config.Audit.RecordCaller(ctx, "rules removed", "", "system", strings.Join(systemsOf(headers), ", "))
 	return nil
 }
 

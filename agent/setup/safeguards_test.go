@@ -53,7 +53,7 @@ func TestRequestsCannotContainSQL(t *testing.T) {
 	if slices.ContainsFunc(f.describeConnector(sqlite.Spec()).Scope, func(s *adminv1.ConnectorSetting) bool { return s.Key == "filter" }) {
 		t.Error("the form has the filter")
 	}
-	wantProblem(t, f.create("db", map[string]string{"table": "t", "filter": "1 = 1"}).Problems, "", "binding file")
+	wantProblem(t, f.create("db", map[string]string{"table": "t", "filter": "1 = 1"}).Problems, "", "add it to the rules")
 	f.create("db", map[string]string{"table": "t", "no_refs": `a], filter: "1 = 1", counters: [b`})
 	for _, h := range must(f.read()).Bindings {
 		if h.Scope()["filter"] != "" {
@@ -78,7 +78,7 @@ func TestMovingAStartedConnectionNeedsConfirmation(t *testing.T) {
 		{"auth.username": "other"},
 		{keyMethod: "oauth2_client_credentials", "auth.client_id": "x"},
 	} {
-		if wantProblem(t, change(settings, false), "same_system", "new connection"); f.text() != before {
+		if wantProblem(t, change(settings, false), "same_system", "as a new one"); f.text() != before {
 			t.Fatalf("%v was saved", settings)
 		}
 	}
@@ -137,12 +137,12 @@ func TestAuditHasTestsAndAddresses(t *testing.T) {
 	must(f.save(&adminv1.SaveConnectionRequest{Name: "jira", Secret: secret, SkipTest: true, Settings: map[string]string{"url": "https://new.example"}}))
 	events := must(f.config.Audit.ListAuditEvents(t.Context(), &adminv1.ListAuditEventsRequest{}))
 	for _, want := range []struct{ action, key, value string }{
-		{"connection tested", "result", "passed"},
-		{"connection tested", "result", "failed"},
-		{"connection tested", "url", first},
-		{"connection tested", "auth.token_url", first + "/probe"},
-		{"connection saved", "old url", first},
-		{"connection saved", "url", "https://new.example"},
+		{"system tested", "result", "passed"},
+		{"system tested", "result", "failed"},
+		{"system tested", "url", first},
+		{"system tested", "auth.token_url", first + "/probe"},
+		{"system saved", "old url", first},
+		{"system saved", "url", "https://new.example"},
 	} {
 		if !slices.ContainsFunc(events.Events, func(e *adminv1.AuditEvent) bool { return e.Action == want.action && e.Details[want.key] == want.value }) {
 			t.Errorf("no event %v in %v", want, events)

@@ -124,8 +124,8 @@ func (s *Service) checkWritable() error {
 	if s.isWritable() {
 		return nil
 	}
-	return adminrpc.Errorf(adminrpc.Refused, codeReadOnly, "the agent cannot write %s, so nothing was changed", s.config.File).
-		WithHint("ask the person who runs the agent to make this change in the file")
+	return adminrpc.Errorf(adminrpc.Refused, codeReadOnly, "Entente cannot write its configuration, so nothing was changed").
+		WithHint("ask the person who runs Entente to make this change in the file")
 }
 
 // checkSetup fails unless systems can be added and removed.
@@ -137,8 +137,8 @@ func (s *Service) checkSetup() error {
 }
 
 func errStandby() error {
-	return adminrpc.Errorf(adminrpc.Refused, codeStandby, "the agent has a standby, which would not get the change, so nothing was changed").
-		WithHint("ask the person who runs the agent to change the binding files on both copies")
+	return adminrpc.Errorf(adminrpc.Refused, codeStandby, "Entente has a standby, which would not get the change, so nothing was changed").
+		WithHint("ask the person who runs Entente to make the change on both copies")
 }
 
 func (s *Service) isWritable() bool { return bindingfile.CheckWritable(s.config.File) == nil }
@@ -146,8 +146,8 @@ func (s *Service) isWritable() bool { return bindingfile.CheckWritable(s.config.
 func revisionOf(text []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(text)) }
 
 func invalidFiles(cause any) error {
-	return adminrpc.Errorf(adminrpc.Refused, codeInvalid, "nothing was changed, because the agent's files have an error: %v", cause).
-		WithHint("ask the person who runs the agent to correct the file")
+	return adminrpc.Errorf(adminrpc.Refused, codeInvalid, "nothing was changed, because Entente's files have an error: %v", cause).
+		WithHint("ask the person who runs Entente to correct the file")
 }
 
 // withKeys returns the text of the agent's file with changes. It fails if that is invalid.
@@ -192,8 +192,8 @@ func writeError(err error) error {
 	if !errors.Is(err, fs.ErrPermission) {
 		code = codeInvalid
 	}
-	return adminrpc.Errorf(adminrpc.Refused, code, "the agent cannot write its files: %v", err).
-		WithHint("ask the person who runs the agent to check the disk and the permissions")
+	return adminrpc.Errorf(adminrpc.Refused, code, "Entente cannot write its files: %v", err).
+		WithHint("ask the person who runs Entente to check the disk and the permissions")
 }
 
 // findingsOf returns the findings that err wraps.

@@ -61,7 +61,7 @@ func parseSetting(setting *adminv1.ConnectorSetting, text string) (value any, pr
 	case len(text) > maxSettingBytes || strings.ContainsFunc(text, unicode.IsControl):
 		return nil, "enter one line of at most 8 KiB"
 	case strings.Contains(text, "${") || hasScheme(text, "env") || hasScheme(text, "file") && setting.Key != "url":
-		return nil, "references to files and variables cannot be entered here; write this setting in the agent's file"
+		return nil, "references to files and variables cannot be entered here; write this setting in Entente's configuration"
 	case setting.Values != nil && setting.Type != "list" && !slices.Contains(setting.Values, text):
 		return nil, "choose one of " + strings.Join(setting.Values, ", ")
 	}
@@ -126,19 +126,19 @@ func (s *Service) checkAddress(address string) string {
 	}
 	if rest, ok := strings.CutPrefix(u.Path+"/", s.filesURLPath()+"/"); ok && u.Host == "" && !slices.Contains(strings.Split(rest, "/"), "..") {
 		if err := atomicfile.MakeDirs(s.path(filesDir)); err != nil {
-			return "the agent cannot create the directory " + s.path(filesDir) + "; ask the person who runs it"
+			return "Entente cannot create the directory " + s.path(filesDir) + "; ask the person who runs it"
 		}
 		// The directory may be a link to a volume, but nothing in it may lead out of it.
 		root, rootErr := filepath.EvalSymlinks(s.path(filesDir))
 		target, err := filepath.EvalSymlinks(filepath.Join(root, rest))
 		if rootErr != nil || err != nil {
-			return "this path does not exist on the agent's machine; put your file into " + s.path(filesDir) + " first"
+			return "this path does not exist on Entente's machine; put your file into " + s.path(filesDir) + " first"
 		}
 		if relative, err := filepath.Rel(root, target); err == nil && filepath.IsLocal(relative) {
 			return ""
 		}
 	}
-	return "only paths in " + s.path(filesDir) + " can be entered here; for another path, write the connection in " + s.config.File
+	return "only paths in " + s.path(filesDir) + " can be entered here; for another path, write the system in " + s.config.File
 }
 
 // checkFileKind returns the problem of a local address that names a file although the connector needs

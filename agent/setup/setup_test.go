@@ -224,7 +224,7 @@ func TestConnectionLifeCycle(t *testing.T) {
 	req.SkipTest = true
 	must(f.save(req))
 	req.Secret = "another"
-	wantProblem(t, must(f.save(req)).Problems, "name", "another connection")
+	wantProblem(t, must(f.save(req)).Problems, "name", "another system")
 	if resp := must(f.TestConnection(t.Context(), &adminv1.TestConnectionRequest{Name: "jira"})); !strings.Contains(resp.Test.Message, "does not accept the credentials") {
 		t.Errorf("test with a wrong secret: %v", resp)
 	}
@@ -306,7 +306,7 @@ func TestRequestsCannotReachTheHost(t *testing.T) {
 	}
 	wantProblem(t, must(add("../x", "csv", "url", "sftp://files.example/in")).Problems, "name", "letters")
 	for _, value := range []string{"${HOME}", "env:HOME", "file:/etc/passwd"} {
-		wantProblem(t, must(add("x", "csv", "options.host_keys", value)).Problems, "options.host_keys", "agent's file")
+		wantProblem(t, must(add("x", "csv", "options.host_keys", value)).Problems, "options.host_keys", "Entente's configuration")
 	}
 	must(0, os.Mkdir(f.path(filesDir), 0o700))
 	inside := "file://" + f.filesURLPath()
@@ -491,9 +491,9 @@ func TestCreatingTheSameConnectionAgainChangesNothing(t *testing.T) {
 		t.Errorf("the same request again: %v", resp)
 	}
 	req.Secret = "of another account"
-	wantProblem(t, must(f.save(req)).Problems, "name", "another connection")
+	wantProblem(t, must(f.save(req)).Problems, "name", "another system")
 	req.Secret, req.Settings["auth.username"] = secret, "another"
-	wantProblem(t, must(f.save(req)).Problems, "name", "another connection")
+	wantProblem(t, must(f.save(req)).Problems, "name", "another system")
 	if f.text() != before || len(f.secrets()) != 1 {
 		t.Errorf("the secrets are %v, and the file:\n%s", f.secrets(), f.text())
 	}

@@ -39,7 +39,7 @@ func TestPactFromFile(t *testing.T) {
 		{"file", "gone.csv", "file", "has no file gone.csv"},
 		{"file", "other.csv", "key", "identifies a row"},
 		{"time_zone", "Mars", "time_zone", "unknown zone"},
-		{"types/a/b", "date", "types/a/b", "binding's file"},
+		{"types/a/b", "date", "types/a/b", "YAML of the rules"},
 	} {
 		wrong := maps.Clone(scope)
 		wrong[c.setting] = c.value

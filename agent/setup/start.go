@@ -126,7 +126,7 @@ func (c *proposal) start(ctx context.Context) error {
 	results := compile(c.files, c.terms)
 	for _, h := range headers {
 		if results[h].binding == nil {
-			return adminrpc.Errorf(adminrpc.Refused, codeInvalid, "the mapping of %s has an error: %s", h.System(), describeFinding(results[h].findings[0])).
+			return adminrpc.Errorf(adminrpc.Refused, codeInvalid, "the rules of %s have an error: %s", h.System(), describeFinding(results[h].findings[0])).
 				WithHint("correct it, and start again")
 		}
 		var before string
@@ -177,7 +177,7 @@ func (c *proposal) checkTimed(ctx context.Context) error {
 		}
 		if p.Untimed {
 			return adminrpc.Errorf(adminrpc.Refused, codeUntimed, "%s does not report when a record was changed, so its existing records cannot be left out; nothing was started", p.System).
-				WithHint("share the existing records too, or add a condition to the mapping")
+				WithHint("share the existing records too, or add a condition to the rules")
 		}
 	}
 	return nil

@@ -58,7 +58,7 @@ func (c *proposal) readSides(ctx context.Context) error {
 		return adminrpc.Invalidf("a sync needs two systems, or one system and a partner")
 	}
 	if site, err := crdt.ParseSite(c.req.Partner); c.req.Partner != "" && (err != nil || site == c.files.Site) {
-		c.rejectf(0, "partner", "use lower-case letters, digits and hyphens, and not the name of your own site")
+		c.rejectf(0, "partner", "use lower-case letters, digits and hyphens, and not your own name")
 	}
 	for i, requested := range c.req.Sides {
 		connection, err := c.describeConnection(c.files, requested.Connection)

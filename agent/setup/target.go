@@ -64,13 +64,13 @@ func (c *connectionChange) requireSameSystem(files *config.AgentFiles, systems [
 	if len(started) == 0 || maps.Equal(c.from, c.to) {
 		return
 	}
-	c.problems.add(keySameSystem, "the records of %s are already synced through this connection. If the new address or account leads to "+
+	c.problems.add(keySameSystem, "the records of %s are already synced with these settings. If the new address or account leads to "+
 		"other records, such as those of a test copy, they overwrite the records on the other side at once. Confirm that it is the same "+
-		"system, or else add a new connection", strings.Join(started, ", "))
+		"system, or else connect it as a new one", strings.Join(started, ", "))
 }
 
 // recordTest writes the audit log, because a test calls an address that the caller has chosen.
 func (s *Service) recordTest(ctx context.Context, name string, to target, test *adminv1.Problem) {
 	result := strings.Replace(problem.SeverityName(test.Severity), "critical", "failed", 1)
-	s.config.Audit.RecordCaller(ctx, "connection tested", "", append([]any{"connection", name, "result", result}, to.details("")...)...)
+	s.config.Audit.RecordCaller(ctx, "system tested", "", append([]any{"connection", name, "result", result}, to.details("")...)...)
 }

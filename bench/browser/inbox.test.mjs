@@ -62,13 +62,17 @@ test('the inbox resolves conflicts, holds and brakes', async (t) => {
   });
 
   await t.test('a hold is fixed, and the value arrives in the other system', async () => {
-    await tab.goto('/inbox');
-    await open('Priority: a value has no mapping');
+    await tab.goto('/syncs');
+    await tab.open(tab.link(/^Open /));
+    await tab.page.locator('#not-in-sync').getByText('Priority: a value has no counterpart').first().waitFor();
+    await tab.inspect('sync-not-in-sync');
+    await open('Open the inbox');
+    await open('Priority: a value has no counterpart');
     await tab.inspect('inbox-holds');
     await tab.check(tab.field(`Select ${acme.number}`));
     await tab.open(tab.button('Retry selected'));
-    await tab.see('Retrying 1 hold');
-    await open('Priority: a value has no mapping'); // the cause remains
+    await tab.see('Retrying 1 change');
+    await open('Priority: a value has no counterpart'); // the cause remains
     await open('Map “Lowest”');
     await tab.inspect('inbox-fix');
     await tab.open(tab.button('Save and retry'));

@@ -59,7 +59,7 @@ test('edit, review, apply and roll back a mapping', async (t) => {
   await settled();
 
   await tab.press(tab.button('YAML'));
-  const yaml = tab.field('The same draft as YAML');
+  const yaml = tab.field('The same rules as YAML');
   assert.match(await yaml.inputValue(), /match: 'it.summary != "Internal"'/);
   await tab.type(yaml, (await yaml.inputValue()).replace('high: High', 'high: [High, Lowest]'));
   await settled();
@@ -68,7 +68,7 @@ test('edit, review, apply and roll back a mapping', async (t) => {
 
   await tab.open(tab.button('Review changes'));
   await tab.see('Summary is not “Internal”');
-  await tab.see('Sent to the other sites');
+  await tab.see('Sent to the other sides');
   await tab.see(ticket.number);
   await tab.inspect('mapping-review');
   await tab.type(tab.field('Reason'), 'Lowest is high');

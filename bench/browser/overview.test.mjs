@@ -32,15 +32,15 @@ test('syncs, backfills and hub page', async (t) => {
   });
 
   await t.test('a dry run has a report', async () => {
-    await acme.open(acme.link('Backfills'));
-    await acme.open(acme.link('New backfill'));
+    await acme.open(acme.link(/^Existing records/));
+    await acme.open(acme.link('Sync existing records'));
     await acme.type(acme.field('Only records that match'), 'it.nonsense ==');
     await acme.open(acme.button('Start dry run'));
     assert.equal(await acme.field('Only records that match').getAttribute('aria-invalid'), 'true');
     await acme.inspect('backfill-form');
     await acme.type(acme.field('Only records that match'), '');
     await acme.open(acme.button('Start dry run'));
-    await acme.focus(acme.button('Start backfill'));
+    await acme.focus(acme.button('Sync these records'));
     await acme.see(`${tickets} of ${tickets} records`);
     await acme.inspect('backfill-report');
     const [download] = await Promise.all([acme.page.waitForEvent('download'), acme.press(acme.link('Download report'))]);
@@ -57,8 +57,8 @@ test('syncs, backfills and hub page', async (t) => {
     await acme.open(acme.button('Pause syncing'));
     await acme.see('is paused by');
 
-    await acme.open(acme.link('Backfills'));
-    await acme.confirm(acme.button('Start backfill'));
+    await acme.open(acme.link(/^Existing records/));
+    await acme.confirm(acme.button('Sync these records'));
     await acme.see(/Waiting because .* is paused/);
     await acme.inspect('backfill-waiting');
     await acme.open(acme.button('Pause'));
@@ -72,7 +72,7 @@ test('syncs, backfills and hub page', async (t) => {
     await acme.open(acme.link('Resume it under Syncs'));
     await acme.open(acme.link(/^Open /));
     await acme.open(acme.button(`Resume ${pact}`));
-    await acme.open(acme.link('Backfills'));
+    await acme.open(acme.link(/^Existing records/));
     await acme.see('Finished');
   });
 

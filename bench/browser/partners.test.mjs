@@ -40,7 +40,7 @@ test('partners change a pact, pause it and leave it', async (t) => {
   // This proposal would stop both systems. It is withdrawn while the partner reads it.
   await acme.open(acme.link('Members and keys'));
   await acme.open(acme.link('Edit as YAML'));
-  await acme.type(acme.field('The pact'), (await acme.field('The pact').inputValue()).replace(/^ {2}priority:.*\n/m, ''));
+  await acme.type(acme.field('The terms'), (await acme.field('The terms').inputValue()).replace(/^ {2}priority:.*\n/m, ''));
   await acme.inspect('partners-change');
   await acme.open(acme.button('Review the change'));
   await acme.see('stops syncing until you');
@@ -56,7 +56,6 @@ test('partners change a pact, pause it and leave it', async (t) => {
   await globex.open(globex.button('Accept the change'));
   await globex.see(/no longer open|has rejected/);
   await globex.goto(sync);
-  await globex.open(globex.link('Members and keys'));
 
   await acme.open(acme.link(/^Pause$/));
   await acme.type(acme.field('Reason'), 'Private reason');
@@ -74,12 +73,13 @@ test('partners change a pact, pause it and leave it', async (t) => {
   await acme.confirm(acme.button('Replace keys'));
   await acme.see('encrypted with new keys');
   await acme.inspect('partners-pact');
-  await globex.open(globex.link('Leave the pact'));
-  await globex.see('The pact ends permanently');
+  await globex.open(globex.link('Members and keys'));
+  await globex.open(globex.link('Leave the sync'));
+  await globex.see('The sync ends permanently');
   await globex.type(globex.field('Reason'), 'The contract has ended');
   await globex.inspect('partners-leave');
-  await globex.open(globex.button('Leave the pact'));
-  await globex.see('You have left pact');
+  await globex.open(globex.button('Leave the sync'));
+  await globex.see('You have left sync');
   await acme.see('The contract has ended');
   await acme.inspect('partners-ended');
 });

@@ -41,7 +41,9 @@ test('an administrator finds a record, reads its history and changes it', async 
   await tab.inspect('record-timeline');
 
   await tab.goto(record);
-  await tab.confirm(tab.button('Restore lost value'));
+  await tab.open(tab.link('Compare and choose'));
+  await tab.confirm(tab.button('Restore this value'));
+  await tab.goto(record);
   await demo.awaitTicket('globex', { key: globex.key, title: 'Checkout total ignores the discount code' });
   await tab.see('Restored from a conflict');
 

@@ -21,6 +21,9 @@ const timeout = 90_000;
 // Text that a partner might send: a formula, script, markup and a direction override.
 export const hostile = '=1+1 "><script>alert(1)</script><img src=x onerror=alert(2)> \u202Etxt.exe';
 
+// The patterns that the console's Go tests use too.
+const jargon = fs.readFileSync(new URL('../../cmd/entente/console/webtest/jargon.txt', import.meta.url), 'utf8').match(/^[^#\n].*/gm);
+
 function findChromium() {
   const candidates = ['chromium', 'chromium-browser', 'google-chrome']
     .flatMap((name) => process.env.PATH.split(path.delimiter).map((dir) => path.join(dir, name)));
@@ -345,7 +348,7 @@ class Tab {
   }
 
   // inspect checks the screen, wide in light colors and narrow in dark ones: no serious or critical finding of
-  // axe, no horizontal scrolling, and no direction override in its text. name identifies its screenshots.
+  // axe, no horizontal scrolling, and no direction override or jargon in its text. name identifies its screenshots.
   async inspect(name) {
     const { page } = this, dir = process.env.SCREENSHOTS;
     await page.waitForLoadState();
@@ -360,6 +363,7 @@ class Tab {
       if (dir) await page.screenshot({ path: path.join(dir, `${name}-${width}-${colorScheme}.png`), fullPage: true, caret: 'initial' });
       if (checked) problems.push(...(await page.evaluate(findProblems)).map((problem) => `${name} at ${width} px: ${problem}`));
     }
+    problems.push(...(await page.evaluate(findJargon, jargon)).map((passage) => `${name} has jargon: ${passage}`));
     assert.deepEqual(problems, []);
   }
 }
@@ -376,4 +380,17 @@ async function findProblems() {
   }
   if (/\p{Bidi_Control}/u.test(document.body.innerText)) problems.push('the text contains a direction-changing character');
   return problems;
+}
+
+// findJargon runs in the browser. It checks only an agent's console, and not the hub's page, the tour or a simulator.
+function findJargon(patterns) {
+  if (!document.querySelector('#nav a[href="/syncs"]')) return [];
+  const prose = (node) => {
+    if (node.nodeType !== Node.ELEMENT_NODE) return node.textContent;
+    if (node.matches('pre, textarea, noscript, [translate=no]')) return '';
+    const labels = ['aria-label', 'data-label', 'data-confirm', 'placeholder'].map((name) => node.getAttribute(name));
+    return [...labels, ...[...node.childNodes].map(prose)].join('\n');
+  };
+  const allowed = patterns.filter((p) => p.startsWith('!')).map((p) => p.slice(1)), banned = patterns.filter((p) => !p.startsWith('!'));
+  return prose(document.documentElement).replace(new RegExp(allowed.join('|'), 'gi'), '').match(new RegExp(`.{0,60}(${banned.join('|')}).{0,60}`, 'gi')) ?? [];
 }

@@ -27,6 +27,8 @@ test('one company syncs Zendesk with Jira in 1 command and 5 screens, and contin
   await tab.inspect('setup-2-records');
   await tab.open(tab.button('Continue'));
 
+  await tab.see('Shares all records where Tags include “escalate”');
+  await tab.see('Changes arrive as notes');
   await tab.inspect('setup-3-fields');
   await tab.open(tab.button('Continue'));
 
@@ -66,7 +68,7 @@ test('one company syncs Zendesk with Jira in 1 command and 5 screens, and contin
   await again.open(again.link('Replace secret'));
   await again.type(again.field('API token'), jira.secret);
   await again.open(again.button('Test and save'));
-  await again.open(again.button('Test connection'));
+  await again.open(again.button('Test access'));
   await again.see('accepts the credentials');
   await again.inspect('connection');
   await again.open(again.link('Edit'));
@@ -82,6 +84,8 @@ test('one company syncs a real Redmine with a real Request Tracker in 1 command 
   const up = await startUp(t), tab = await up.openLink();
   await connect(tab, 'Redmine', redmine);
   await connect(tab, 'Request Tracker', rt);
+  await tab.see('named EntenteKey, of the type “Enter one value”');
+  await tab.inspect('setup-1-preparation');
   await tab.open(tab.button('Test and continue'));
   await tab.select(tab.field(/^Project/), redmine.scope.project);
   await tab.select(tab.field(/^Queue/), rt.scope.queue);
@@ -92,6 +96,8 @@ test('one company syncs a real Redmine with a real Request Tracker in 1 command 
   await tab.open(tab.link(/^Continue$/));
   await tab.open(tab.button('Start syncing'));
   await tab.see('The sync has started');
+  await tab.see('only on request, such as /escalate');
+  await tab.inspect('sync-real');
   assert.equal(tab.screens.length, 5, tab.screens.join(', '));
   assert.equal(up.commands, 1);
 
@@ -146,6 +152,49 @@ test('a partner joins in 1 command and 3 screens', async (t) => {
   assert.ok(!(inviter.output + partner.output).includes(code), 'a log contains the code');
 });
 
+test('a provider adds customers without a warning, and gets their requests with their label', async (t) => {
+  const systems = await startSystems(t, 'jira', 'servicenow'), { jira, servicenow } = systems.accounts;
+  const acme = await (await startUp(t, '--site', 'acme')).openLink();
+  for (const customer of ['initech', 'globex']) {
+    await acme.goto('/setup');
+    await connect(acme, 'Jira', jira);
+    await acme.press(acme.button('Another company'));
+    await acme.type(acme.field('Short name of the company'), customer);
+    await acme.open(acme.button('Test and continue'));
+    await acme.select(acme.field(/^Project/), `(${jira.scope.project})`);
+    await acme.check(acme.field('We are their provider'));
+    await acme.open(acme.button('Continue'));
+    await acme.see(`Shares all records where Labels include “${customer}”`);
+    await acme.open(acme.button('Continue'));
+    await acme.inspect('setup-4-provider');
+    assert.deepEqual(await acme.page.locator('.notice.warn').allInnerTexts(), []);
+    await acme.open(acme.link(/^Continue$/));
+    await acme.open(acme.button('Start syncing'));
+  }
+  await acme.open(acme.button('Create the code'));
+  const globex = await (await startUp(t, (await acme.page.locator('#invitation-code').innerText()).trim())).openLink();
+  await connect(globex, 'ServiceNow', servicenow);
+  await globex.open(globex.button('Accept and continue'));
+  assert.ok(await globex.field('We are their customer').isChecked());
+  await globex.open(globex.button('Continue'));
+  await globex.open(globex.button('Start syncing'));
+  await globex.see('Up to date');
+
+  const key = await systems.write('servicenow', { title: 'Printer jams' });
+  await systems.write('servicenow', { key, note: '/escalate' });
+  await systems.awaitTitle('jira', 'Printer jams');
+  assert.equal((await systems.tickets('jira'))[0].Fields.labels, 'globex');
+
+  await acme.open(acme.link('Done'));
+  await acme.open(acme.link('Members and keys'));
+  await acme.open(acme.link('Remove globex'));
+  await acme.open(acme.button('Remove globex'));
+  await acme.goto('/syncs');
+  await acme.link('Remove the sync').waitFor();
+  await acme.see('Nothing needs your attention');
+  await acme.inspect('syncs-customer-removed');
+});
+
 test('an interrupted setup has shared nothing, and can be continued or dropped', async (t) => {
   const systems = await startSystems(t, 'jira', 'servicenow'), { jira, servicenow } = systems.accounts;
   await systems.write('jira', { title: 'Printer jams' });
@@ -185,7 +234,7 @@ test('an interrupted setup has shared nothing, and can be continued or dropped',
   await tab.open(tab.button('Continue'));
   await tab.press(tab.page.getByText('further check').first());
   await tab.open(tab.button('Run a full dry run'));
-  await tab.see('Held for a decision');
+  await tab.see('Waiting for a decision');
   await tab.inspect('setup-dry-run');
   await tab.open(tab.link('Back to the check'));
   await tab.open(tab.link(/^Continue$/));
@@ -219,6 +268,6 @@ test('an administrator signs in with OAuth', async (t) => {
   await tab.open(tab.button('Sign in with ServiceNow'));
   await tab.open(tab.link('Allow'));
   await tab.see('You are signed in');
-  await tab.confirm(tab.button('Remove connection'));
-  await tab.see('Removed the connection servicenow');
+  await tab.confirm(tab.button('Remove system'));
+  await tab.see('Removed the system servicenow');
 });

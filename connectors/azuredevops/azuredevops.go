@@ -34,7 +34,7 @@ type Scope struct {
 	Project         string   `yaml:"project,required" doc:"name of the project"`
 	Type            string   `yaml:"type" doc:"work item type; default Issue"`
 	Area            string   `yaml:"area" doc:"area path, beginning with the project; includes the areas below it, and receives new work items"`
-	WIQL            string   `yaml:"wiql" doc:"WIQL condition that narrows the scope, without ORDER BY"`
+	WIQL            string   `yaml:"wiql" doc:"WIQL condition that selects the work items, without ORDER BY"`
 	RestrictedAreas []string `yaml:"restricted_areas" doc:"area paths whose work items are confidential"`
 	HistoryFields   []string `yaml:"history_fields" doc:"reference names of custom fields whose edit times are taken from the history"`
 }
@@ -66,10 +66,14 @@ func Spec() connectors.Spec {
 		Title:         "Azure DevOps",
 		Summary:       "Work items of Azure DevOps Services and Azure DevOps Server.",
 		TestedAgainst: "a simulator, the official description of API version 7.1, and recordings; not a real Azure DevOps",
-		Options:       Options{},
-		Scope:         Scope{},
-		Objects:       []string{"workitem"},
-		Auth:          []connectors.AuthMethod{connectors.AuthToken, connectors.AuthClientCredentials, connectors.AuthAuthorizationCode},
+		Preparation: []string{
+			"Create an account that only Entente uses, with the Basic access level and the permission to edit work items.",
+			"Create a personal access token for this one organization, with “Work Items: Read & write”.",
+		},
+		Options: Options{},
+		Scope:   Scope{},
+		Objects: []string{"workitem"},
+		Auth:    []connectors.AuthMethod{connectors.AuthToken, connectors.AuthClientCredentials, connectors.AuthAuthorizationCode},
 		OAuth: connectors.OAuthEndpoint{
 			AuthURL: entraEndpoint + "authorize", TokenURL: entraEndpoint + "token", Scopes: []string{entraScope, "offline_access"},
 		},

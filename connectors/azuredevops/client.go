@@ -63,7 +63,7 @@ func (c *connection) incomplete(r httpx.Request, member string) error {
 }
 
 func (c *connection) notFound(what string) error {
-	return &connectors.Error{Class: connectors.ClassNotFound, System: c.env.Name, Op: "read", Message: what + " is not visible in this scope"}
+	return &connectors.Error{Class: connectors.ClassNotFound, System: c.env.Name, Op: "read", Message: what + " is not among the synced records"}
 }
 
 func hasClass(err error, class connectors.Class) bool { return connectors.ClassOf(err) == class }

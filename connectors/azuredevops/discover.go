@@ -79,7 +79,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 		result = o.checkDeletes(ctx)
 	}
 	if needs.CreatesValues(fieldIterationName) {
-		result.Unchecked = strings.TrimSuffix(`the permission "Create child nodes" for iterations, which create_missing needs; `+result.Unchecked, "; ")
+		result.Unchecked = strings.TrimSuffix(`the permission "Create child nodes" for iterations, to create missing ones; `+result.Unchecked, "; ")
 	}
 	return result
 }

@@ -86,7 +86,7 @@ func (o *object) operations(ctx context.Context, w connectors.Write, state itemS
 	case create && area.IsNull():
 		ops = append(ops, operation{"add", "/fields/" + fieldArea, o.scope.Area})
 	case named && !isUnder(area.AsText(), o.scope.Area):
-		return nil, o.client.Invalid(fieldArea, "the area is outside scope.area")
+		return nil, o.client.Invalid(fieldArea, "the area is outside the synced one")
 	}
 	links, err := o.linkOperations(w, relations)
 	if err != nil {

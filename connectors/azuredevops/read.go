@@ -84,7 +84,7 @@ func (o *object) readChunk(ctx context.Context, keys []connectors.Key, sel conne
 	}
 	results := map[connectors.Key]connectors.ReadResult{}
 	for _, w := range visible { // replaced below for those in scope
-		results[keyOf(w.ID)] = connectors.ReadResult{Err: connectors.MovedOut(o.env.Name, fmt.Sprint("read work item ", w.ID), "outside the scope's project, area, type or query")}
+		results[keyOf(w.ID)] = connectors.ReadResult{Err: connectors.MovedOut(o.env.Name, fmt.Sprint("read work item ", w.ID), "outside the synced project, area, type or query")}
 	}
 	for _, w := range items {
 		o.states.Put(w.ID, stateOf(w))

@@ -39,8 +39,11 @@ func Spec() connectors.Spec {
 		Title:         "CalDAV",
 		Summary:       "Events of a calendar, with recurrences, exceptions and attendees.",
 		TestedAgainst: "real Radicale 3.1.8 and Xandikos 0.2.8 servers",
-		Scope:         Scope{},
-		Objects:       []string{"event"},
+		Preparation: []string{
+			"Choose an account that may read and write the calendar. If the server offers app passwords, create one.",
+		},
+		Scope:   Scope{},
+		Objects: []string{"event"},
 		Auth: []connectors.AuthMethod{
 			connectors.AuthBasic, connectors.AuthToken, connectors.AuthAuthorizationCode, connectors.AuthJWTBearer,
 			connectors.AuthClientCredentials, connectors.AuthNone,

@@ -52,11 +52,11 @@ type Options struct {
 
 // Scope selects a file and describes its format.
 type Scope struct {
-	File         string            `yaml:"file,required" doc:"name of the file in the connection's directory, or a pattern such as export-*.csv, whose newest match is read"`
+	File         string            `yaml:"file,required" doc:"name of the file in the directory, or a pattern such as export-*.csv, whose newest match is read"`
 	Key          []string          `yaml:"key" doc:"columns that identify a row; default id"`
-	GenerateKey  bool              `yaml:"generate_key" doc:"a new row whose binding does not set the key column gets 32 hex digits as its key"`
-	Access       string            `yaml:"access" enum:"read_write,read_only,write_only" doc:"whether the agent reads or writes the file; default read_write, or read_only for a pattern"`
-	Columns      []string          `yaml:"columns" doc:"columns of a new file, or of one without a header; with this key, the agent creates a file that it has never seen"`
+	GenerateKey  bool              `yaml:"generate_key" doc:"a new row whose rules do not set the key column gets 32 hex digits as its key"`
+	Access       string            `yaml:"access" enum:"read_write,read_only,write_only" doc:"whether Entente reads or writes the file; default read_write, or read_only for a pattern"`
+	Columns      []string          `yaml:"columns" doc:"columns of a new file, or of one without a header; with this key, Entente creates a file that it has never seen"`
 	NoHeader     bool              `yaml:"no_header" doc:"the first line is a row; needs columns"`
 	Types        map[string]string `yaml:"types" doc:"types of the columns that are not text, with an optional format: {price: 'decimal 0,00', born: date DD.MM.YYYY}"`
 	TimeZone     string            `yaml:"time_zone" doc:"zone of times without an offset, such as Europe/Berlin; default UTC"`
@@ -76,11 +76,15 @@ func Spec() connectors.Spec {
 		Title:         "CSV files",
 		Summary:       "Rows of CSV files in a directory or on an SFTP server.",
 		TestedAgainst: "a local directory and a real OpenSSH 9.2 server",
-		Options:       Options{},
-		Scope:         Scope{},
-		Objects:       []string{objectType},
-		Auth:          []connectors.AuthMethod{connectors.AuthNone, connectors.AuthBasic},
-		Open:          open,
+		Preparation: []string{
+			"Give the file a header, and a column that identifies each row.",
+			"If the file is to be written, let the account create files in its directory.",
+		},
+		Options: Options{},
+		Scope:   Scope{},
+		Objects: []string{objectType},
+		Auth:    []connectors.AuthMethod{connectors.AuthNone, connectors.AuthBasic},
+		Open:    open,
 	}
 }
 

@@ -103,7 +103,7 @@ func (c *connection) installationID(ctx context.Context) (int64, error) {
 	case len(p.items) == 0:
 		return 0, c.client.Failure(r.Op, connectors.ClassUnauthenticated, "", "the app is not installed; install it on the account that owns the repository")
 	case len(p.items) > 1:
-		return 0, c.client.Failure(r.Op, connectors.ClassUnauthenticated, "options.installation_id", "the app has several installations; set installation_id")
+		return 0, c.client.Failure(r.Op, connectors.ClassUnauthenticated, "options.installation_id", "the app has several installations; enter the installation ID")
 	}
 	return p.items[0].ID, nil
 }
@@ -115,6 +115,6 @@ func appError(err error) error {
 		return err
 	}
 	return amend(err, func(e *connectors.Error) {
-		e.Class, e.Message = connectors.ClassUnauthenticated, "the app or its installation is unknown or suspended; check client_id and installation_id"
+		e.Class, e.Message = connectors.ClassUnauthenticated, "the app or its installation is unknown or suspended; check the app ID and the installation ID"
 	})
 }

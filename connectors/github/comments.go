@@ -39,7 +39,7 @@ func (o *object) checkEntry(w connectors.Write) string {
 	}
 	switch {
 	case w.Collection == connectors.Attachments && !o.storesFiles():
-		return "GitHub has no upload API for issues; set the option attachment_release to store files in a release"
+		return "GitHub has no upload API for issues; enter an attachment release in the system's settings to store files in a release"
 	case !supported[w.Kind]:
 		return "GitHub does not support this operation"
 	case w.Kind == connectors.WriteDeleteEntry:

@@ -47,7 +47,7 @@ func uploadOrigins(api string) []string {
 func (o *object) loadRelease(ctx context.Context) (release, error) {
 	r, err := fetch[release](ctx, o.connection, httpx.Request{Op: "read the release for attachments", Path: o.path("releases", "tags", o.options.AttachmentRelease)})
 	return r, reclassifyNotFound(err, connectors.ClassDenied,
-		"no published release has the tag in the option attachment_release; create it, and let the account write contents")
+		"no published release has the tag of the attachment release; create it, and let the account write contents")
 }
 
 var (

@@ -39,7 +39,7 @@ func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key
 		case connectors.ClassOf(err) == connectors.ClassNotFound:
 			// An empty result would let the caller create a duplicate.
 			return nil, o.client.Failure("find an issue", connectors.ClassDenied, "",
-				fmt.Sprintf("issue %d was created for this record and has left the scope; bring it back or delete it", number))
+				fmt.Sprintf("issue %d was created for this record and has left the synced records; bring it back or delete it", number))
 		default:
 			return nil, err
 		}

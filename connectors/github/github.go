@@ -52,10 +52,15 @@ func Spec() connectors.Spec {
 		Title:         "GitHub",
 		Summary:       "Issues of a repository on github.com or GitHub Enterprise Server.",
 		TestedAgainst: "a simulator checked against GitHub's API descriptions, Octokit's recordings and a third-party emulator; not the real GitHub",
-		Options:       Options{},
-		Scope:         Scope{},
-		Objects:       []string{"issue"},
-		Auth:          []connectors.AuthMethod{connectors.AuthToken, connectors.AuthApp, connectors.AuthAuthorizationCode},
+		Preparation: []string{
+			"Create a GitHub App, or an account that only Entente uses.",
+			"For the repository, grant it “Issues: read and write” and “Metadata: read”.",
+			"Install the app and generate a private key, or create a fine-grained personal access token for the account.",
+		},
+		Options: Options{},
+		Scope:   Scope{},
+		Objects: []string{"issue"},
+		Auth:    []connectors.AuthMethod{connectors.AuthToken, connectors.AuthApp, connectors.AuthAuthorizationCode},
 		OAuth: connectors.OAuthEndpoint{
 			AuthURL:  "https://github.com/login/oauth/authorize",
 			TokenURL: "https://github.com/login/oauth/access_token",
@@ -133,7 +138,7 @@ func (o *object) Capabilities() connectors.Capabilities {
 			connectors.Comments: {Add: true, Update: true, Delete: true, Complete: true, KeepsVersions: true, Format: connectors.FormatMarkdown, MaxLength: maxText},
 		},
 		UnlistedEntryChanges: true, // no list has the comments that were deleted or hidden
-		QuietAdvice:          "GitHub has no setting for this; each user can stop watching the repository until the backfill is done.",
+		QuietAdvice:          "GitHub has no setting for this; each user can stop watching the repository until the existing records are synced.",
 		MaxStaleness:         o.options.MaxStaleness,
 		Partition:            o.scope.Repository,
 		PageSize:             maxPageSize,

@@ -194,7 +194,7 @@ func (o *object) checkNotRenamed(op string, issues []issue) error {
 
 func (o *object) renamed(op string) error {
 	return o.client.Failure(op, connectors.ClassUnavailable, "scope.repository",
-		"repository "+o.scope.Repository+" was renamed or moved; put its new name in the binding")
+		"repository "+o.scope.Repository+" was renamed or moved; put its new name in the rules")
 }
 
 // overlap is the number of seconds for which a change may still appear in a

@@ -104,11 +104,11 @@ func (o *object) checkElements(field string, elements []string) string {
 	for _, e := range elements {
 		switch {
 		case field != fieldLabels && !loginPattern.MatchString(e):
-			return "GitHub needs a login; map e-mail addresses to logins with the binding's people table"
+			return "GitHub needs a login; map e-mail addresses to logins in the rules"
 		case strings.TrimSpace(e) == "" || utf8.RuneCountInString(e) > maxLabelName && field == fieldLabels:
 			return fmt.Sprintf("a label must have 1 to %d characters", maxLabelName)
 		case field == fieldLabels && o.isScopeLabel(e):
-			return "a label of the scope cannot be synced; list it under except in the binding"
+			return "a label that selects the issues cannot be synced; exclude it in the rules"
 		}
 	}
 	return ""
@@ -128,7 +128,7 @@ func (o *object) encode(ctx context.Context, p *plan, name string, v value.Value
 	case name == fieldParent:
 		p.parent = numberOf(connectors.Key(text))
 		if _, err := o.target(ctx, p.parent); connectors.ClassOf(err) == connectors.ClassNotFound {
-			return o.client.Failure(p.op, connectors.ClassInvalid, name, "the parent is not an issue in this scope")
+			return o.client.Failure(p.op, connectors.ClassInvalid, name, "the parent is not a synced issue")
 		} else if err != nil {
 			return err
 		}

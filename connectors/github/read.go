@@ -91,7 +91,7 @@ func (o *object) getIssue(ctx context.Context, number int) (issue, error) {
 }
 
 func (o *object) outOfScope(number int) error {
-	return connectors.MovedOut(o.env.Name, fmt.Sprint("read issue ", number), "a pull request, or lacks a label of the scope")
+	return connectors.MovedOut(o.env.Name, fmt.Sprint("read issue ", number), "a pull request, or lacks a label that selects the issues")
 }
 
 // record converts an issue. It fetches the selected lists that s lacks.
@@ -252,7 +252,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 	if len(scopes) == 0 {
 		result.Unchecked = "the permissions of the app or the fine-grained token, because GitHub does not list them with the repository"
 	} else if !slices.Contains(scopes, "repo") && (repo.Private || !slices.Contains(scopes, "public_repo")) {
-		missing = append(missing, "the token needs the scope repo")
+		missing = append(missing, "the token needs the OAuth scope repo")
 	}
 	if len(missing) > 0 {
 		result.Err = o.client.Failure(op, connectors.ClassDenied, "", strings.Join(missing, "; "))

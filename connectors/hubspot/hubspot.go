@@ -25,7 +25,7 @@ import (
 
 // Options are the settings of a connection.
 type Options struct {
-	AppID        int64         `yaml:"app_id" doc:"id of the HubSpot app, by which the connector recognizes its own changes; required unless the token is that of a legacy private app"`
+	AppID        int64         `yaml:"app_id" doc:"id of the HubSpot app, by which Entente recognizes its own changes; required unless the token is that of a legacy private app"`
 	Subscription string        `yaml:"subscription" setup:"target" doc:"name or id of the subscription type that the field consent stands for; default Marketing Information"`
 	LegalBasis   string        `yaml:"legal_basis" enum:"CONSENT_WITH_NOTICE,LEGITIMATE_INTEREST_CLIENT,LEGITIMATE_INTEREST_OTHER,LEGITIMATE_INTEREST_PQL,NON_GDPR,PERFORMANCE_OF_CONTRACT" doc:"legal basis that is recorded with a change of consent; required if the account has data privacy settings turned on"`
 	SearchLag    time.Duration `yaml:"search_lag" doc:"longest time that a change may be missing from search results; default 2m"`
@@ -61,10 +61,15 @@ func Spec() connectors.Spec {
 		Title:         "HubSpot",
 		Summary:       "Contacts, companies, deals and tickets of HubSpot.",
 		TestedAgainst: "a simulator, HubSpot's OpenAPI descriptions, and recordings; not a real HubSpot",
-		Options:       Options{},
-		Scope:         Scope{},
-		Objects:       objectNames(),
-		Auth:          []connectors.AuthMethod{connectors.AuthToken, connectors.AuthAuthorizationCode},
+		Preparation: []string{
+			"Create a private app that only Entente uses, with static authentication.",
+			"Let it read owners, and read and write the objects and schemas of each kind of record that will sync.",
+			"Install it, and copy its access token.",
+		},
+		Options: Options{},
+		Scope:   Scope{},
+		Objects: objectNames(),
+		Auth:    []connectors.AuthMethod{connectors.AuthToken, connectors.AuthAuthorizationCode},
 		OAuth: connectors.OAuthEndpoint{
 			AuthURL: "https://app.hubspot.com/oauth/authorize", TokenURL: "/oauth/" + apiVersion + "/token",
 			Scopes: []string{"oauth", "crm.objects.owners.read"},

@@ -93,7 +93,7 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 	switch {
 	case resp.Status == http.StatusUnauthorized && strings.Contains(e.Message, scopeMismatch):
 		e.Class = connectors.ClassDenied
-		e.Hint = "The token is valid, but lacks a scope. It needs read:jira-work, write:jira-work and read:jira-user, " +
+		e.Hint = "The token is valid, but lacks an OAuth scope. It needs read:jira-work, write:jira-work and read:jira-user, " +
 			"and for a service project also read:servicedesk-request, write:servicedesk-request and manage:servicedesk-customer."
 	case resp.Status < http.StatusInternalServerError && resp.Status != http.StatusTooManyRequests && isAnonymous(resp.Header):
 		e.Class, e.Field, e.Message = connectors.ClassUnauthenticated, "", credentialsRejected
@@ -106,7 +106,7 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 }
 
 func (c *connection) notFound(id string) error {
-	return c.client.Failure("read issue "+id, connectors.ClassNotFound, "", "the issue does not exist, is outside the scope, or is hidden from this account")
+	return c.client.Failure("read issue "+id, connectors.ClassNotFound, "", "the issue does not exist, is outside the synced records, or is hidden from this account")
 }
 
 func isNotFound(err error) bool { return connectors.ClassOf(err) == connectors.ClassNotFound }
@@ -114,5 +114,5 @@ func isNotFound(err error) bool { return connectors.ClassOf(err) == connectors.C
 // noAPI replaces a 404 for an endpoint that every Jira has, which must not be
 // mistaken for an issue that was not found.
 func (c *connection) noAPI(op string) error {
-	return c.client.Failure(op, connectors.ClassUnavailable, "", "no Jira API at this address; check url, deployment and cloud_id")
+	return c.client.Failure(op, connectors.ClassUnavailable, "", "no Jira API at this address; check the address, the deployment and the cloud ID")
 }

@@ -207,7 +207,7 @@ func (o *object) entryBody(c connectors.Collection, in connectors.EntryInput) (m
 	case o.desk != nil && c == connectors.Worklogs:
 		return nil, o.client.Invalid(string(c), "a worklog cannot be internal; nothing was written")
 	case o.desk == nil:
-		return nil, o.client.Invalid(string(c), "an internal entry needs internal_role or internal_group in the scope; nothing was written")
+		return nil, o.client.Invalid(string(c), "an internal entry needs an internal role or group in the project's settings; nothing was written")
 	}
 	text, err := o.richTextField("", "").Encode(value.Text(in.Body))
 	if err != nil {

@@ -238,7 +238,7 @@ func encodeADF(v value.Value) (any, error) {
 	}
 	var doc struct{ Type string }
 	if json.Unmarshal([]byte(v.AsText()), &doc) != nil || doc.Type != "doc" {
-		return nil, errors.New("the text is not an ADF document; remove format, read and write from this field in the binding")
+		return nil, errors.New("the text is not an ADF document; remove format, read and write from this field in the rules")
 	}
 	return json.RawMessage(v.AsText()), nil
 }

@@ -145,7 +145,7 @@ func (c *connection) resolveTeam(ctx context.Context, f field, v value.Value) (v
 func encodeAsset(v value.Value) (any, error) {
 	workspace, object, _ := strings.Cut(v.AsText(), ":")
 	if workspace == "" || !isID(object) {
-		return nil, errors.New("want the global id of an Assets object, WORKSPACE:OBJECT; use map in the binding to give objects names")
+		return nil, errors.New("want the global id of an Assets object, WORKSPACE:OBJECT; use map in the rules to give objects names")
 	}
 	return map[string]string{"workspaceId": workspace, "id": v.AsText(), "objectId": object}, nil
 }

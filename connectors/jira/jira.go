@@ -37,9 +37,9 @@ const (
 
 // Options are the settings of a connection.
 type Options struct {
-	Deployment string        `yaml:"deployment" setup:"target" enum:"cloud,datacenter" doc:"cloud for a site at atlassian.net, datacenter for your own server; default cloud"`
-	CloudID    string        `yaml:"cloud_id" setup:"target" doc:"id of the Cloud site, shown at URL/_edge/tenant_info; by default it is looked up for OAuth and for API tokens with scopes"`
-	GatewayURL string        `yaml:"gateway_url" setup:"target" doc:"API gateway for OAuth and for API tokens with scopes; default https://api.atlassian.com"`
+	Deployment string        `yaml:"deployment" setup:"target" enum:"cloud,datacenter" doc:"cloud for an address at atlassian.net, datacenter for your own server; default cloud"`
+	CloudID    string        `yaml:"cloud_id" setup:"target" doc:"id of the Cloud instance, shown at URL/_edge/tenant_info; by default it is looked up for OAuth and for API tokens with OAuth scopes"`
+	GatewayURL string        `yaml:"gateway_url" setup:"target" doc:"API gateway for OAuth and for API tokens with OAuth scopes; default https://api.atlassian.com"`
 	SearchLag  time.Duration `yaml:"search_lag" doc:"longest time that a change may be missing from Jira's search; default 5m"`
 }
 
@@ -53,9 +53,9 @@ func (o Options) textFormat() connectors.TextFormat {
 // Scope selects the issues of an object.
 type Scope struct {
 	Project       string   `yaml:"project,required" doc:"key of the project"`
-	IssueType     string   `yaml:"issue_type" doc:"type of the issues that the agent creates; default Task, or the first standard type if there is none"`
+	IssueType     string   `yaml:"issue_type" doc:"type of the issues that Entente creates; default Task, or the first standard type if there is none"`
 	JQL           string   `yaml:"jql" doc:"JQL condition that narrows the project, without ORDER BY"`
-	SetFields     []string `yaml:"set_fields" doc:"multi-value custom fields and links of custom types that the agent writes"`
+	SetFields     []string `yaml:"set_fields" doc:"multi-value custom fields and links of custom types that Entente writes"`
 	InternalRole  string   `yaml:"internal_role" doc:"project role to which internal comments and worklogs are restricted"`
 	InternalGroup string   `yaml:"internal_group" doc:"group to which they are restricted, instead of a role"`
 }
@@ -83,9 +83,15 @@ func Spec() connectors.Spec {
 		Title:         "Jira",
 		Summary:       "Issues of Jira Cloud and Jira Data Center.",
 		TestedAgainst: "a simulator, the official OpenAPI description of Jira Cloud, and recordings; not a real Jira",
-		Options:       Options{},
-		Scope:         Scope{},
-		Objects:       []string{"issue"},
+		Preparation: []string{
+			"Create an account that only Entente uses.",
+			"In the project, let it browse, create, edit, assign, link and transition issues, and add, edit and delete its own comments and attachments. " +
+				"Also give it the global permission “Browse users and groups”.",
+			"Create a token for it: in Jira Cloud an API token at id.atlassian.com, and in Data Center a personal access token in its profile.",
+		},
+		Options: Options{},
+		Scope:   Scope{},
+		Objects: []string{"issue"},
 		Auth: []connectors.AuthMethod{
 			connectors.AuthBasic, connectors.AuthToken, connectors.AuthAuthorizationCode, connectors.AuthClientCredentials,
 		},
@@ -202,7 +208,7 @@ func validateOptions(env connectors.Env, opts Options) error {
 	dataCenter := opts.Deployment == DataCenter
 	switch {
 	case !isBaseURL(env.URL):
-		return connectors.BadSetting(env.Name, "url", "want the address of the site, such as https://acme.atlassian.net")
+		return connectors.BadSetting(env.Name, "url", "want the address of Jira, such as https://acme.atlassian.net")
 	case !dataCenter && opts.Deployment != Cloud && opts.Deployment != "":
 		return connectors.BadSetting(env.Name, "options.deployment", "want cloud or datacenter, got %q", opts.Deployment)
 	case opts.SearchLag < 0:

@@ -20,10 +20,10 @@ import (
 // ServiceScope selects the requests of a Jira Service Management object.
 type ServiceScope struct {
 	Project        string   `yaml:"project,required" doc:"key of the service project"`
-	RequestType    string   `yaml:"request_type" doc:"type of the requests that the agent creates; default Get IT help"`
-	RequestTypeKey string   `yaml:"request_type_key" doc:"Data Center only: PORTAL-KEY/REQUEST-TYPE-KEY of request_type; required to create requests"`
+	RequestType    string   `yaml:"request_type" doc:"type of the requests that Entente creates; default Get IT help"`
+	RequestTypeKey string   `yaml:"request_type_key" doc:"Data Center only: PORTAL-KEY/REQUEST-TYPE-KEY of the request type; required to create requests"`
 	JQL            string   `yaml:"jql" doc:"JQL condition that narrows the project, without ORDER BY"`
-	SetFields      []string `yaml:"set_fields" doc:"multi-value custom fields and links of custom types that the agent writes"`
+	SetFields      []string `yaml:"set_fields" doc:"multi-value custom fields and links of custom types that Entente writes"`
 }
 
 const (
@@ -117,7 +117,7 @@ func (o *object) deskID(ctx context.Context) (string, error) {
 			}
 		}
 		return "", o.client.Failure(op, connectors.ClassInvalid, "scope.project",
-			o.project+" is not a service project that the account can access; use the jira connector for other projects")
+			o.project+" is not a service project that the account can access; connect it as Jira for other projects")
 	})
 }
 

@@ -235,7 +235,7 @@ func (o *object) setRequestType(ctx context.Context, e *edit, written value.Valu
 	case !exists:
 		return o.client.Invalid(fieldRequestType, fmt.Sprintf("the account cannot see the Request Type field; make it an agent of %s", o.project))
 	case !o.cloud && o.desk.requestTypeKey == "":
-		return o.client.Invalid(fieldRequestType, "Data Center needs request_type_key in the scope to create a request")
+		return o.client.Invalid(fieldRequestType, "Data Center needs the request type key to create a request")
 	}
 	maps.Copy(e.table, table)
 	e.fields[f.id] = cmp.Or(o.desk.requestTypeKey, it.ID)

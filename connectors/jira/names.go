@@ -145,7 +145,7 @@ func (o *object) addOrganization(ctx context.Context, name string) (string, erro
 	case 1:
 		org = all[0]
 	default:
-		return "", o.client.Invalid(fieldOrganizations, fmt.Sprintf("the name is ambiguous: the site has several organizations with it; add one to project %s", o.project))
+		return "", o.client.Invalid(fieldOrganizations, fmt.Sprintf("the name is ambiguous: Jira has several organizations with it; add one to project %s", o.project))
 	}
 	if !isID(org.ID) {
 		return "", o.client.Failure("create organization", connectors.ClassAmbiguous, "", "the response has no id")

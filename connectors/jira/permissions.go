@@ -30,8 +30,8 @@ func permissionsFor(n connectors.Needs, created map[string]bool) []permission {
 		{"MODIFY_REPORTER", "Modify reporter", n.Sets("reporter")},
 		{"USER_PICKER", "Browse users and groups (global)", n.Sets("assignee", "reporter")},
 		{"SCHEDULE_ISSUES", "Schedule issues", n.Sets("duedate", fieldSprint)},
-		{"ADMINISTER_PROJECTS", "Administer projects (for create_missing)", created[nounComponent] || created[nounVersion]},
-		{"MANAGE_SPRINTS_PERMISSION", "Manage sprints (for create_missing)", created[nounSprint]},
+		{"ADMINISTER_PROJECTS", "Administer projects (to create missing items)", created[nounComponent] || created[nounVersion]},
+		{"MANAGE_SPRINTS_PERMISSION", "Manage sprints (to create missing items)", created[nounSprint]},
 		{"RESOLVE_ISSUES", "Resolve issues", n.Sets("fixVersions")},
 		{"SET_ISSUE_SECURITY", "Set issue security", n.Sets(fieldSecurity)},
 		{"LINK_ISSUES", "Link issues", links || n.Links},
@@ -94,7 +94,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 		return connectors.WriteCheck{Err: &connectors.Error{
 			Class: connectors.ClassDenied, System: o.env.Name, Op: "check permissions",
 			Message: "the account lacks these permissions in " + o.project + ": " + strings.Join(missing, ", "),
-			Hint:    "Grant them under Project settings > Permissions, or remove the rules that need them from the binding.",
+			Hint:    "Grant them under Project settings > Permissions, or remove the rules that need them.",
 		}}
 	}
 	return connectors.WriteCheck{}

@@ -11,7 +11,7 @@ import (
 // and only if the account administers the project. Creates, transitions, comments and
 // attachments always notify, so the object does not declare Quiet.
 
-const quietAdvice = "A Jira administrator can give the project an empty notification scheme (Project settings > Notifications) until the backfill is done."
+const quietAdvice = "A Jira administrator can give the project an empty notification scheme (Project settings > Notifications) until the existing records are synced."
 
 // quietQuery returns the query parameters that suppress the notifications of a quiet
 // write. They are empty unless the account may use them: Data Center rejects the write.

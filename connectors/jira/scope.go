@@ -177,7 +177,7 @@ func (o *object) getInScope(ctx context.Context, id string, p parts) (*issue, er
 }
 
 func (o *object) movedOut(id string) error {
-	return connectors.MovedOut(o.env.Name, "read issue "+id, "in another project, or does not match scope.jql")
+	return connectors.MovedOut(o.env.Name, "read issue "+id, "in another project, or does not match the JQL condition")
 }
 
 // InScope implements connectors.ScopeChecker. JQL fails for an id that does not exist, unless its validation is

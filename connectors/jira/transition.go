@@ -58,9 +58,9 @@ func (c *connection) chooseTransition(iss *issue, e *edit) (*transition, error) 
 	case lacking == fieldComment:
 		return nil, c.client.Invalid(fieldStatus, fmt.Sprintf("the transition requires a comment; %s", commentAdvice))
 	case lacking != "":
-		return nil, c.client.Invalid(fieldStatus, fmt.Sprintf(`the transition requires the field %s; set it under "with" in the binding`, lacking))
+		return nil, c.client.Invalid(fieldStatus, fmt.Sprintf(`the transition requires the field %s; give it a value in the rule for the status`, lacking))
 	}
-	return nil, c.client.Invalid(fieldStatus, `this account has no transition from the current status to that one; describe the steps under "workflow" in the binding`)
+	return nil, c.client.Invalid(fieldStatus, `this account has no transition from the current status to that one; describe the workflow in the rule for the status`)
 }
 
 // missingField returns a field that t requires and that would stay empty, or "".

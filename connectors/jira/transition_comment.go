@@ -18,7 +18,7 @@ const (
 	// partner whose change caused it.
 	transitionMark = "transition"
 
-	commentAdvice = `set its text under "with" in the binding, as in with: {done: {comment: Fixed.}}`
+	commentAdvice = `set its text in the rule for the status`
 )
 
 func transitionCommentField() field {

@@ -69,10 +69,14 @@ func Spec() connectors.Spec {
 		Title:         "Mailchimp",
 		Summary:       "Members of a Mailchimp audience, and its campaigns and their activity (read-only).",
 		TestedAgainst: "a simulator, an OpenAPI description of the audience endpoints, and recordings; not a real Mailchimp account",
-		Options:       Options{},
-		Scope:         Scope{},
-		Objects:       []string{objectMember, objectCampaign, objectActivity},
-		Auth:          []connectors.AuthMethod{connectors.AuthToken, connectors.AuthAuthorizationCode},
+		Preparation: []string{
+			"As a user with the role Manager or higher, create an API key.",
+			"Pause the automations that welcome new members until the existing records are synced.",
+		},
+		Options: Options{},
+		Scope:   Scope{},
+		Objects: []string{objectMember, objectCampaign, objectActivity},
+		Auth:    []connectors.AuthMethod{connectors.AuthToken, connectors.AuthAuthorizationCode},
 		OAuth: connectors.OAuthEndpoint{
 			AuthURL: "https://login.mailchimp.com/oauth2/authorize", TokenURL: "https://login.mailchimp.com/oauth2/token",
 		},

@@ -38,7 +38,7 @@ const (
 // Options are the settings of a connection.
 type Options struct {
 	Mode           string `yaml:"mode" enum:"binlog,poll" doc:"how changes are read: from the binary log, or by polling, which needs no replication rights but reads every table at every poll; default binlog"`
-	MaxConnections int    `yaml:"max_connections" doc:"most connections for queries, in addition to one replication connection; default 4"`
+	MaxConnections int    `yaml:"max_connections" doc:"most sessions for queries, in addition to one for replication; default 4"`
 	TimeZone       string `yaml:"time_zone" doc:"zone of the times in datetime columns, which have none, such as Europe/Berlin or +08:00; default the server's time_zone"`
 	ZeroDates      string `yaml:"zero_dates" enum:"keep,as_null" doc:"as_null reads 0000-00-00 as NULL, and writes it for NULL in a NOT NULL column, except in a unique index; default keep"`
 }
@@ -53,11 +53,15 @@ func Spec() connectors.Spec {
 		Title:         "MySQL and MariaDB",
 		Summary:       "Rows of MySQL and MariaDB tables, from the binary log or by polling.",
 		TestedAgainst: "real MySQL 8.4 and MariaDB 10.11 servers",
-		Options:       Options{},
-		Scope:         Scope{},
-		Objects:       []string{sqlkit.Object},
-		Auth:          []connectors.AuthMethod{connectors.AuthBasic},
-		Open:          open,
+		Preparation: []string{
+			"Turn on the binary log with full rows, which is the default in MySQL 8.",
+			"Create a user that only Entente uses, with REPLICATION SLAVE, REPLICATION CLIENT and PROCESS, and the rights to read and write the tables.",
+		},
+		Options: Options{},
+		Scope:   Scope{},
+		Objects: []string{sqlkit.Object},
+		Auth:    []connectors.AuthMethod{connectors.AuthBasic},
+		Open:    open,
 	}
 }
 

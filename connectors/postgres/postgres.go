@@ -39,11 +39,11 @@ const (
 type Options struct {
 	Mode           string `yaml:"mode" enum:"logical,poll" doc:"how changes are read: logical replication, or polling, which needs no replication rights but reads every table at every poll; default logical"`
 	Publication    string `yaml:"publication" doc:"publication that contains the synced tables; default entente"`
-	Slot           string `yaml:"slot" setup:"file" doc:"name of the replication slot, which all tables share; by default derived from the database, the agent and the connection"`
-	Schema         string `yaml:"schema" doc:"schema in which the connector keeps its correlations table; default entente"`
-	SkipOrigins    string `yaml:"skip_origins" enum:"own,all" doc:"which writes are not synced: only the binding's own, or also all that have a replication origin, such as those of a subscription; default own"`
-	MaxWALMB       int    `yaml:"max_wal_mb" doc:"megabytes of WAL that the slot may retain before the agent drops it and lists the tables again; default 10240"`
-	MaxConnections int    `yaml:"max_connections" doc:"most connections for queries, in addition to one replication connection; default 4"`
+	Slot           string `yaml:"slot" setup:"file" doc:"name of the replication slot, which all tables share; by default derived from the database, Entente and the connection"`
+	Schema         string `yaml:"schema" doc:"schema in which Entente keeps its correlations table; default entente"`
+	SkipOrigins    string `yaml:"skip_origins" enum:"own,all" doc:"which writes are not synced: only the sync's own, or also all that have a replication origin, such as those of a subscription; default own"`
+	MaxWALMB       int    `yaml:"max_wal_mb" doc:"megabytes of WAL that the slot may retain before Entente drops it and lists the tables again; default 10240"`
+	MaxConnections int    `yaml:"max_connections" doc:"most sessions for queries, in addition to one for replication; default 4"`
 	TimeZone       string `yaml:"time_zone" doc:"zone of the times in timestamp columns, which have none, such as Europe/Berlin or +08:00; default the role's timezone on the server"`
 }
 
@@ -52,12 +52,12 @@ type Scope struct {
 	Table      string                       `yaml:"table,required" doc:"table as schema.name, without quotes; the default schema is public"`
 	Key        []string                     `yaml:"key" doc:"NOT NULL columns with a unique index that identify a row; default the primary key"`
 	Filter     string                       `yaml:"filter" setup:"file" doc:"SQL condition on the table's columns; other rows are neither read nor written"`
-	Counters   []string                     `yaml:"counters" doc:"integer columns that are changed by adding a difference, for pact fields of type counter"`
+	Counters   []string                     `yaml:"counters" doc:"integer columns that are changed by adding a difference, for shared fields of type counter"`
 	NoRefs     []string                     `yaml:"no_refs" doc:"foreign key columns that are synced as their values and not as references; * for all"`
 	Refs       []string                     `yaml:"refs" doc:"columns without a foreign key that are synced as references, each as COLUMN=TABLE"`
 	Children   map[string]sqlkit.ChildScope `yaml:"children" doc:"child tables whose rows are the items of a field, by the field's name: {lines: {table: order_lines, parent: order_id}}"`
-	Triggers   string                       `yaml:"triggers" enum:"skip,run" doc:"whether the table's triggers run for the agent's writes; with skip, nothing is written while one would; default skip"`
-	StableKeys bool                         `yaml:"stable_keys" doc:"a key names the same record even after the table was truncated or rebuilt, so changed rows open no holds"`
+	Triggers   string                       `yaml:"triggers" enum:"skip,run" doc:"whether the table's triggers run for Entente's writes; with skip, nothing is written while one would; default skip"`
+	StableKeys bool                         `yaml:"stable_keys" doc:"a key names the same record even after the table was truncated or rebuilt, so changed rows keep syncing"`
 	// The agent reads these; see package agent/binding/tables.
 	UnsharedColumns []string `yaml:"unshared_columns" setup:"file" doc:"columns that are not reported when they differ from a pact that describes the table"`
 	UnsharedTables  []string `yaml:"unshared_tables" setup:"file" doc:"tables of the connection that are not reported as new or unbound; * stands for all that the pact lacks"`
@@ -70,11 +70,15 @@ func Spec() connectors.Spec {
 		Title:         "PostgreSQL",
 		Summary:       "Rows of PostgreSQL tables, by logical replication or polling.",
 		TestedAgainst: "real PostgreSQL 15 and 17 servers",
-		Options:       Options{},
-		Scope:         Scope{},
-		Objects:       []string{sqlkit.Object},
-		Auth:          []connectors.AuthMethod{connectors.AuthBasic},
-		Open:          open,
+		Preparation: []string{
+			"Set wal_level to logical, and restart the server.",
+			"Create a role that only Entente uses, with LOGIN and REPLICATION, and the rights to read and write the tables.",
+		},
+		Options: Options{},
+		Scope:   Scope{},
+		Objects: []string{sqlkit.Object},
+		Auth:    []connectors.AuthMethod{connectors.AuthBasic},
+		Open:    open,
 	}
 }
 

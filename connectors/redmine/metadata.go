@@ -121,14 +121,19 @@ func (m *metadata) covers(i *issue) bool {
 		slices.Contains(m.enums[fieldTracker], i.Tracker)
 }
 
+// addCorrelationField is a step of the preparation, and the remedy if it was left out.
+const addCorrelationField = "Under Administration > Custom fields, add a field for issues named “Entente key”, with the format Text. " +
+	"Check all trackers, “Used as a filter”, and the project by name instead of “For all projects”. It prevents duplicates."
+
 // correlationField returns the id of the custom field for correlation keys.
 func (p *project) correlationField(m *metadata, op string) (int, error) {
 	name := p.conn.options.CorrelationField
 	i := slices.IndexFunc(m.custom, func(c customField) bool { return c.Name == name })
 	if i < 0 {
 		p.metadata.Invalidate() // so that a retry finds the field once it is added
-		return 0, p.conn.http.Failure(op, connectors.ClassInvalid, name,
-			"the project has no such custom field; ask an administrator to add it, or set options.correlation_field")
+		err := p.conn.http.Failure(op, connectors.ClassInvalid, name, "the project has no such custom field")
+		err.Hint = addCorrelationField
+		return 0, err
 	}
 	return m.custom[i].ID, nil
 }

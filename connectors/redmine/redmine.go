@@ -39,12 +39,19 @@ func Spec() connectors.Spec {
 		Title:         "Redmine",
 		Summary:       "Issues of a Redmine project, with notes, time entries and files.",
 		TestedAgainst: "a real Redmine 5.0.4 server",
-		Options:       Options{},
-		Scope:         Scope{},
-		Objects:       []string{"issue"},
-		Auth:          []connectors.AuthMethod{connectors.AuthToken, connectors.AuthBasic},
-		Bindings:      connectors.OneBinding(binding),
-		Open:          open,
+		Preparation: []string{
+			"Under Administration > Settings > API, turn on “Enable REST web service”.",
+			addCorrelationField,
+			"Create an account that only Entente uses, with English as its language. Make it a member of the project, in a role that may view, " +
+				"add and edit all issues, add and edit notes, and view and set private notes.",
+			"Sign in as that account, and copy the key under My account > API access key.",
+		},
+		Options:  Options{},
+		Scope:    Scope{},
+		Objects:  []string{"issue"},
+		Auth:     []connectors.AuthMethod{connectors.AuthToken, connectors.AuthBasic},
+		Bindings: connectors.OneBinding(binding),
+		Open:     open,
 	}
 }
 
@@ -130,7 +137,7 @@ func (p *project) Capabilities() connectors.Capabilities {
 		UnlistedEntryChanges: true, // notes and time entries change without their issue
 		// The REST API cannot suppress mail. Time entries never send any.
 		QuietAdvice: "A Redmine administrator can turn off Issue added and Issue updated " +
-			"(Administration > Settings > Email notifications, for all projects) until the backfill is done.",
+			"(Administration > Settings > Email notifications, for all projects) until the existing records are synced.",
 		Normalizes: []string{fieldDescription, string(connectors.Comments)},
 	}
 }

@@ -165,7 +165,7 @@ func (p *project) timeEntryChanges(ctx context.Context, pos position, limit int)
 func (p *project) writeTimeEntry(ctx context.Context, op string, w connectors.Write) (string, error) {
 	switch {
 	case p.conn.options.Activity == "":
-		return "", p.conn.http.Failure(op, connectors.ClassInvalid, "", "set options.activity to sync time entries")
+		return "", p.conn.http.Failure(op, connectors.ClassInvalid, "", "choose an activity in the system's settings to sync time entries")
 	case w.Kind != connectors.WriteDeleteEntry && w.Entry.Seconds <= 0:
 		return "", p.conn.http.Failure(op, connectors.ClassInvalid, "", "the time spent must be positive")
 	}

@@ -29,7 +29,7 @@ func (p *project) Write(ctx context.Context, ws []connectors.Write) []connectors
 			result.Key = w.Key
 			result.Entry, result.Err = p.writeEntry(ctx, w)
 		default:
-			result.Err = p.conn.http.Failure(w.Kind.String(), connectors.ClassInvalid, "", "the Redmine connector does not support this operation")
+			result.Err = p.conn.http.Failure(w.Kind.String(), connectors.ClassInvalid, "", "Entente does not support this operation in Redmine")
 		}
 		return result
 	})
@@ -96,7 +96,7 @@ func (p *project) update(ctx context.Context, w connectors.Write) (*connectors.R
 	}
 	for _, field := range derivedFields {
 		if _, ok := w.Fields[field]; ok && p.isDerived(before, field) {
-			return nil, p.conn.http.Failure(op, connectors.ClassInvalid, field, "Redmine computes this field from the issue's subtasks; see options.independent_fields")
+			return nil, p.conn.http.Failure(op, connectors.ClassInvalid, field, "Redmine computes this field from the issue's subtasks; if not, list it among the system's independent fields")
 		}
 	}
 	// Redmine 4 does not report the allowed statuses.

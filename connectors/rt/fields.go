@@ -177,12 +177,17 @@ func (m *metadata) customField(id string) (schema.Field, bool) {
 	return f, ok && f.Path == customValues+"."+id
 }
 
+// addCorrelationField is a step of the preparation, and the remedy if it was left out.
+const addCorrelationField = "Under Admin > Custom Fields > Create, add a field for tickets named EntenteKey, of the type “Enter one value”. " +
+	"Under “Applies to”, add it to the queue. It prevents duplicates."
+
 // correlationField returns the id of the custom field for correlation keys.
 func (q *queue) correlationField(m *metadata, op string) (string, error) {
 	if m.correlationID == "" {
 		q.metadata.Invalidate() // so that a retry finds the field once it is added
-		return "", q.conn.http.Failure(op, connectors.ClassInvalid, q.conn.options.CorrelationField,
-			"the queue has no such custom field; ask an administrator to add it, or set options.correlation_field")
+		err := q.conn.http.Failure(op, connectors.ClassInvalid, q.conn.options.CorrelationField, "the queue has no such custom field")
+		err.Hint = addCorrelationField
+		return "", err
 	}
 	return m.correlationID, nil
 }

@@ -28,7 +28,7 @@ func (c *connection) optionsOf(id string) *lookup.Directory {
 				return nil, err
 			}
 			if out.Type != "Select" {
-				return nil, c.http.Failure("read custom field", connectors.ClassInvalid, "", "the field has no options; remove create_missing from its rule")
+				return nil, c.http.Failure("read custom field", connectors.ClassInvalid, "", "the field has no options; its rule cannot create missing items")
 			}
 			for _, v := range out.Values {
 				// RT allows an option twice, as in two categories, and Perl may send a number.

@@ -35,12 +35,18 @@ func Spec() connectors.Spec {
 		Title:         "Request Tracker",
 		Summary:       "Tickets of a Request Tracker 5 queue, with messages, time worked and files.",
 		TestedAgainst: "a real Request Tracker 5.0.3 server",
-		Options:       Options{},
-		Scope:         Scope{},
-		Objects:       []string{"ticket"},
-		Auth:          []connectors.AuthMethod{connectors.AuthToken, connectors.AuthBasic},
-		Bindings:      connectors.OneBinding(binding),
-		Open:          open,
+		Preparation: []string{
+			addCorrelationField,
+			"Create a privileged user that only Entente uses, with English or no language, and an auth token for it.",
+			"On the queue, grant it SeeQueue, ShowTicket, ShowTicketComments, SeeCustomField, CreateTicket, ModifyTicket, ModifyCustomField, " +
+				"ReplyToTicket and CommentOnTicket. To set owners, add OwnTicket, TakeTicket, StealTicket and ReassignTicket.",
+		},
+		Options:  Options{},
+		Scope:    Scope{},
+		Objects:  []string{"ticket"},
+		Auth:     []connectors.AuthMethod{connectors.AuthToken, connectors.AuthBasic},
+		Bindings: connectors.OneBinding(binding),
+		Open:     open,
 	}
 }
 
@@ -132,7 +138,7 @@ func (q *queue) Capabilities() connectors.Capabilities {
 		Revisions: true, Conditional: true, History: true, Correlation: true, Deletes: true, DeleteEvidence: true, KeepsOldTexts: true,
 		Deltas: linkFields(), PageSize: pageSize, TimeRanges: true,
 		QuietAdvice: "An RT administrator can disable the queue's Notify and Autoreply scrips " +
-			"(Admin > Queues > Scrips) until the backfill is done.",
+			"(Admin > Queues > Scrips) until the existing records are synced.",
 		// RT converts line endings in messages and removes them from subjects.
 		Normalizes: []string{"Description", fieldContent, fieldSubject, string(connectors.Comments)},
 		Audience:   connectors.AudienceCustomer,

@@ -46,14 +46,14 @@ type Options struct {
 type Scope struct {
 	SObject         string   `yaml:"sobject" doc:"API name of the object, such as Lead or Shipment__c; default Case"`
 	Where           string   `yaml:"where" doc:"SOQL condition that selects the records, without the word WHERE"`
-	ExternalIDField string   `yaml:"external_id_field" doc:"unique External ID text field of 32 characters that only the agent writes; prevents duplicates"`
+	ExternalIDField string   `yaml:"external_id_field" doc:"unique External ID text field of 32 characters that only Entente writes; prevents duplicates"`
 	HistoryFields   []string `yaml:"history_fields" doc:"fields for which history tracking is on"`
 	Comments        string   `yaml:"comments" enum:"case_comments,feed" doc:"what is synced as comments; default case_comments for Case, otherwise feed"`
 	LinkField       string   `yaml:"link_field" doc:"text or URL field that shows the partner's record"`
 	RestrictedField string   `yaml:"restricted_field" doc:"checkbox that marks a record as confidential"`
 	PublicFiles     bool     `yaml:"public_files" doc:"without Experience Cloud, treat the files of users as public; default false"`
 	NotProvided     []string `yaml:"not_provided" doc:"required text fields, such as LastName, in which the text [not provided] stands for an empty value"`
-	Queue           string   `yaml:"queue" doc:"id of the queue that gets a record when its Owner is cleared; default: the agent's user"`
+	Queue           string   `yaml:"queue" doc:"id of the queue that gets a record when its Owner is cleared; default: Entente's user"`
 	DuplicateAlerts string   `yaml:"duplicate_alerts" enum:"save,hold" doc:"what happens to a record for which a duplicate rule with the action Allow shows an alert; default save"`
 }
 
@@ -85,13 +85,19 @@ func Spec() connectors.Spec {
 		Title:         "Salesforce",
 		Summary:       "Cases, contacts, accounts, leads, campaigns and any other standard or custom object of Salesforce.",
 		TestedAgainst: "a simulator and recordings; not a real Salesforce org",
-		Options:       Options{},
-		Scope:         Scope{},
-		Objects:       []string{"record"},
-		Auth:          []connectors.AuthMethod{connectors.AuthClientCredentials, connectors.AuthJWTBearer, connectors.AuthToken},
-		OAuth:         connectors.OAuthEndpoint{TokenURL: "/services/oauth2/token", Audience: "https://login.salesforce.com"},
-		Bindings:      bindings,
-		Open:          open,
+		Preparation: []string{
+			"Create a user that only Entente uses, with access to the API and to the objects that will sync.",
+			"Create an external client app with the OAuth scope api. Turn on its client credentials flow, and run it as that user.",
+			"On each object that will get new records, add a text field of length 32 that is Unique and an External ID. It prevents duplicates.",
+			"Turn on field history tracking for the fields that will sync.",
+		},
+		Options:  Options{},
+		Scope:    Scope{},
+		Objects:  []string{"record"},
+		Auth:     []connectors.AuthMethod{connectors.AuthClientCredentials, connectors.AuthJWTBearer, connectors.AuthToken},
+		OAuth:    connectors.OAuthEndpoint{TokenURL: "/services/oauth2/token", Audience: "https://login.salesforce.com"},
+		Bindings: bindings,
+		Open:     open,
 	}
 }
 

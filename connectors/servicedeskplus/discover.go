@@ -38,7 +38,7 @@ func (o *object) loadFields(ctx context.Context) (schema.Table, error) {
 	}
 	if connectors.ClassOf(err) == connectors.ClassNotFound {
 		// ClassNotFound would be taken as a statement about the record of the call.
-		return nil, o.client.Failure(r.Op, connectors.ClassUnavailable, "", "the server has no such module; check url and options.portal")
+		return nil, o.client.Failure(r.Op, connectors.ClassUnavailable, "", "the server has no such module; check the address and the portal")
 	}
 	if err != nil {
 		return nil, err

@@ -90,7 +90,7 @@ func TestRejectedCreateNamesTheMandatoryFields(t *testing.T) {
 	})}
 	create := connectors.Write{Kind: connectors.WriteCreate, Fields: values{"subject": value.Text("Printer"), "status": value.Text("Open")}}
 	err := connectors.WriteOne(t.Context(), openObject(t, s.env, requests, Scope{}), create).Err
-	const want = "ServiceDesk Plus requires values for mode, category: (code 4012); bind them, or give them values under on_create"
+	const want = "ServiceDesk Plus requires values for mode, category: (code 4012); map them, or give them values for new records"
 	if e := wantError(t, err, connectors.ClassInvalid, "mode"); e.Message != want {
 		t.Errorf("the message is %q, want %q", e.Message, want)
 	}

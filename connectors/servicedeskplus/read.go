@@ -42,7 +42,7 @@ func (o *object) fetch(ctx context.Context, key connectors.Key) (document, error
 		return nil, err
 	}
 	if !o.inScope(d) {
-		return nil, connectors.MovedOut(o.env.Name, "read "+o.describe(key), "outside the scope")
+		return nil, connectors.MovedOut(o.env.Name, "read "+o.describe(key), "outside the synced records")
 	}
 	if isTrashed(d) && o.module != requests {
 		return nil, o.notFound("read")
@@ -56,7 +56,7 @@ func (o *object) fetch(ctx context.Context, key connectors.Key) (document, error
 func (o *object) describe(key connectors.Key) string { return o.module.name + " " + string(key) }
 
 func (o *object) notFound(verb string) error {
-	return o.client.Failure(verb+" "+o.module.name, connectors.ClassNotFound, "", "no such record in this scope")
+	return o.client.Failure(verb+" "+o.module.name, connectors.ClassNotFound, "", "no such record among the synced ones")
 }
 
 // inScope ignores case, as the server's search does.

@@ -49,9 +49,9 @@ type Scope struct {
 	Group            string            `yaml:"group" doc:"sync only the records of this support group; new records get it"`
 	Site             string            `yaml:"site" doc:"sync only the records of this site; new records get it"`
 	Template         string            `yaml:"template" doc:"sync only the records of this template; new records get it"`
-	CorrelationField string            `yaml:"correlation_field" doc:"API name of a single-line additional field in which the agent marks the records that it creates"`
+	CorrelationField string            `yaml:"correlation_field" doc:"API name of a single-line additional field in which Entente marks the records that it creates"`
 	LinkField        string            `yaml:"link_field" doc:"API name of a single-line additional field that shows the partner's ticket; default: an internal note"`
-	OnClose          map[string]string `yaml:"on_close" doc:"values for the empty fields that a closing rule demands when the agent changes the status"`
+	OnClose          map[string]string `yaml:"on_close" doc:"values for the empty fields that a closing rule demands when Entente changes the status"`
 }
 
 const (
@@ -69,7 +69,7 @@ const (
 	scopeTTL = 5 * time.Second
 
 	quietAdvice = "ServiceDesk Plus cannot suppress notifications for a call; " +
-		"turn off the notification rules under Setup > Automation until the backfill is done."
+		"turn off the notification rules under Setup > Automation until the existing records are synced."
 )
 
 // Spec describes the connector.
@@ -79,13 +79,18 @@ func Spec() connectors.Spec {
 		Title:         "ServiceDesk Plus",
 		Summary:       "Requests, problems and changes of ManageEngine ServiceDesk Plus, Cloud and on-premises.",
 		TestedAgainst: "a simulator, a partial description of the Cloud API, and on-premises responses from 2022; not a real ServiceDesk Plus",
-		Options:       Options{},
-		Scope:         Scope{},
-		Objects:       []string{requests.name, problems.name, changes.name},
-		Auth:          []connectors.AuthMethod{connectors.AuthClientCredentials, connectors.AuthAuthorizationCode, connectors.AuthToken},
-		OAuth:         zohoEndpoint(dataCenters[0]),
-		Bindings:      connectors.OneBinding(binding),
-		Open:          open,
+		Preparation: []string{
+			"Create a technician that only Entente uses, with an e-mail address and a role that can view, add and edit requests and their notes.",
+			"Add a single-line additional field, such as “Entente ID”, to the template of new requests, and note its API name. It prevents duplicates.",
+			"For the cloud, sign in to the Zoho API console as that technician, and create a Self Client. On your own server, generate an API key.",
+		},
+		Options:  Options{},
+		Scope:    Scope{},
+		Objects:  []string{requests.name, problems.name, changes.name},
+		Auth:     []connectors.AuthMethod{connectors.AuthClientCredentials, connectors.AuthAuthorizationCode, connectors.AuthToken},
+		OAuth:    zohoEndpoint(dataCenters[0]),
+		Bindings: connectors.OneBinding(binding),
+		Open:     open,
 	}
 }
 
@@ -178,7 +183,7 @@ func validateOptions(env connectors.Env, opts Options) error {
 	case onPremises != usesKey:
 		return connectors.BadSetting(env.Name, "auth.method", "Cloud takes the OAuth methods, and an on-premises server (deployment: onprem) takes token")
 	case !strings.Contains(env.Auth.Username, "@"):
-		return connectors.BadSetting(env.Name, "auth.username", "want the e-mail address of the technician whose credentials the agent uses")
+		return connectors.BadSetting(env.Name, "auth.username", "want the e-mail address of the technician whose credentials Entente uses")
 	}
 	return nil
 }

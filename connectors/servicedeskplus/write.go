@@ -187,7 +187,7 @@ func explainMissing(w connectors.Write, err error) error {
 	case i >= 0:
 		e.Field = missing.fields[i]
 	case w.Kind == connectors.WriteCreate:
-		remedy = "bind them, or give them values under on_create"
+		remedy = "map them, or give them values for new records"
 	case setsStatus:
 		remedy = "fill them in, or give them values under scope.on_close"
 		e.Field, e.Hint = "status", "fill in these fields in ServiceDesk Plus, or give them values under scope.on_close"

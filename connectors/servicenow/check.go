@@ -166,7 +166,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 	for _, path := range slices.Sorted(maps.Keys(o.filter.required)) {
 		name, _, _ := strings.Cut(path, ".")
 		if f, _ := t.fields.Lookup(name); t.references[name] != "" && !f.ReadOnly && required[name] == "" && !needs.Sets(name, name+"."+fieldID, name+"."+t.targets[name].display) {
-			return connectors.WriteCheck{Err: o.client.Failure("check "+o.name, connectors.ClassInvalid, "scope.query", fmt.Sprintf("the condition on %s fits several records, so new ones would be outside the scope; set %s.sys_id under on_create", path, name))}
+			return connectors.WriteCheck{Err: o.client.Failure("check "+o.name, connectors.ClassInvalid, "scope.query", fmt.Sprintf("the condition on %s fits several records, so new ones would be outside the synced records; set %s.sys_id for new records", path, name))}
 		}
 	}
 	return connectors.WriteCheck{Unchecked: "the permissions to write, because ServiceNow evaluates its ACLs only in a write"}

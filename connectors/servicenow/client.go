@@ -378,5 +378,5 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 }
 
 func (o *object) notFound() error {
-	return o.client.Failure("read "+o.name, connectors.ClassNotFound, "", "the record does not exist, is outside the scope, or is hidden by an ACL")
+	return o.client.Failure("read "+o.name, connectors.ClassNotFound, "", "the record does not exist, is outside the synced records, or is hidden by an ACL")
 }

@@ -273,6 +273,6 @@ func (o *object) unreadable(tables ...string) *connectors.Error {
 	for i, name := range tables {
 		acls[i] = name + " and " + name + ".*"
 	}
-	return o.badScope("", "ACLs hide rows of %s from the account; it needs read ACLs for %s, which the script in docs/connectors/servicenow.md creates",
+	return o.badScope("", "ACLs hide rows of %s from the account; it needs read ACLs for %s, which the script in the manual's page on ServiceNow creates",
 		strings.Join(tables, ", "), strings.Join(acls, ", "))
 }

@@ -69,7 +69,7 @@ func parseFilter(text string) (filter, error) {
 		m := condition.FindStringSubmatch(term)
 		switch {
 		case strings.HasPrefix(term, "NQ"):
-			return filter{}, errors.New("^NQ is not supported; use ^OR, IN or a second binding")
+			return filter{}, errors.New("^NQ is not supported; use ^OR, IN or a second sync")
 		case strings.HasPrefix(term, "ORDERBY"), strings.HasPrefix(term, "GROUPBY"):
 			return filter{}, errors.New("remove ORDERBY and GROUPBY")
 		case m == nil, i == 0 && m[1] != "":
@@ -127,7 +127,7 @@ func (o *object) findTarget(ctx context.Context, table string, where []string) (
 	}
 	rows := results[0].rows
 	if len(rows) == 0 {
-		return "", o.badScope("scope.query", "the account sees no record of %s with %s, so new records would be outside the scope",
+		return "", o.badScope("scope.query", "the account sees no record of %s with %s, so new records would be outside the synced records",
 			table, strings.Join(where, " and "))
 	}
 	if len(rows) > 1 && len(rows) < limit {
@@ -160,7 +160,7 @@ func (o *object) verifyScope(rows []row) error {
 	for _, r := range rows {
 		for _, name := range o.guardFields() {
 			if _, ok := r[name]; !ok && !r.isDamaged() { // its read fails
-				return o.badScope("scope.query", "the scope depends on %s.%s, which does not exist or is hidden from the account", o.name, name)
+				return o.badScope("scope.query", "the query depends on %s.%s, which does not exist or is hidden from the account", o.name, name)
 			}
 		}
 	}
@@ -171,6 +171,6 @@ func (o *object) verifyScope(rows []row) error {
 // all records, so it is ClassUnavailable, which opens no holds.
 func (o *object) badScope(setting, format string, args ...any) *connectors.Error {
 	e := o.client.Failure("read "+o.name, connectors.ClassUnavailable, setting, fmt.Sprintf(format, args...))
-	e.Hint = "Correct the binding's scope, or the account's permissions in ServiceNow."
+	e.Hint = "Correct the table or query, or the account's permissions in ServiceNow."
 	return e
 }

@@ -35,7 +35,7 @@ func (o *object) explainMissing(ctx context.Context, keys []connectors.Key) (map
 		return nil, err
 	}
 	for _, r := range elsewhere[0].rows {
-		results[connectors.Key(r.id())] = connectors.ReadResult{Err: connectors.MovedOut(o.env.Name, "read "+o.name, "outside scope.query")}
+		results[connectors.Key(r.id())] = connectors.ReadResult{Err: connectors.MovedOut(o.env.Name, "read "+o.name, "outside the query")}
 	}
 	return results, nil
 }

@@ -151,7 +151,7 @@ func TestFilterWithAlternativesDoesNotWidenReads(t *testing.T) {
 	f.insert("incident", row{"category": "database"})
 	o := f.open(Scope{Table: "incident", Query: "category=network^ORcategory=database"})
 	f.read(o, a)
-	wantError(t, f.update(o, outside, row{"short_description": "x"}), connectors.ClassNotFound, "", "outside the scope")
+	wantError(t, f.update(o, outside, row{"short_description": "x"}), connectors.ClassNotFound, "", "outside the synced records")
 	if got := f.changes(o, new(connectors.Cursor), 1); len(got) != 2 {
 		t.Errorf("listed %v, want two records", got)
 	}

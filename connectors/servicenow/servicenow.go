@@ -38,7 +38,7 @@ type Scope struct {
 	Query            string `yaml:"query" doc:"encoded query that narrows the table, without ^NQ, ORDERBY and javascript:"`
 	History          string `yaml:"history" enum:"audit,none" doc:"audit reads edit times and authors from sys_audit; none is for a table that is not audited; default audit"`
 	Deletions        string `yaml:"deletions" enum:"audit,none" doc:"audit reads deletions from sys_audit_delete; default audit"`
-	CorrelationField string `yaml:"correlation_field" doc:"text field that marks the records that the agent creates, or none; default correlation_id"`
+	CorrelationField string `yaml:"correlation_field" doc:"text field that marks the records that Entente creates, or none; default correlation_id"`
 	RestrictedField  string `yaml:"restricted_field" doc:"true/false field that marks a record as restricted, such as u_confidential"`
 }
 
@@ -53,8 +53,8 @@ const (
 	// maxResponseBytes fits a batch of four full responses in Base64.
 	maxResponseBytes = 64 << 20
 
-	quietAdvice = "ServiceNow's API cannot suppress notifications. Until the backfill is done, add the condition " +
-		"\"Updated by is not\" the agent's account to the table's notifications."
+	quietAdvice = "ServiceNow's API cannot suppress notifications. Until the existing records are synced, add the condition " +
+		"\"Updated by is not\" Entente's account to the table's notifications."
 )
 
 // Spec describes the connector.
@@ -64,8 +64,13 @@ func Spec() connectors.Spec {
 		Title:         "ServiceNow",
 		Summary:       "Incidents, problems, changes, requested items and any other table of ServiceNow.",
 		TestedAgainst: "a simulator, an OpenAPI description of the Table API, and recordings; not a real instance",
-		Scope:         Scope{},
-		Objects:       []string{"record"},
+		Preparation: []string{
+			"Create a user that only Entente uses, with “Web service access only” and the role that works on the table, such as itil.",
+			"Give it read ACLs for the audit, journal and dictionary tables. The manual's page on ServiceNow has a script that creates them.",
+			"To sign in with a password, also give it the role snc_basic_auth_api_access, if the instance has that.",
+		},
+		Scope:   Scope{},
+		Objects: []string{"record"},
 		Auth: []connectors.AuthMethod{
 			connectors.AuthBasic, connectors.AuthClientCredentials, connectors.AuthAuthorizationCode, connectors.AuthToken,
 		},

@@ -58,12 +58,17 @@ func Spec() connectors.Spec {
 		Title:         "Shopify",
 		Summary:       "Products, variants, inventory, customers and orders of a Shopify store.",
 		TestedAgainst: "a simulator, Shopify's GraphQL schema, and recordings; not a real store",
-		Options:       Options{},
-		Objects:       []string{typeProduct, typeVariant, typeInventory, typeCustomer, typeOrder},
-		Auth:          []connectors.AuthMethod{connectors.AuthClientCredentials, connectors.AuthToken},
-		OAuth:         connectors.OAuthEndpoint{TokenURL: "/admin/oauth/access_token"},
-		Bindings:      bindings,
-		Open:          open,
+		Preparation: []string{
+			"In the Dev Dashboard of the store's own organization, create an app with access to the products, orders or customers that will sync.",
+			"For orders and customers, give it access to protected customer data and to all orders.",
+			"Install it in the store, and copy its client ID and secret.",
+		},
+		Options:  Options{},
+		Objects:  []string{typeProduct, typeVariant, typeInventory, typeCustomer, typeOrder},
+		Auth:     []connectors.AuthMethod{connectors.AuthClientCredentials, connectors.AuthToken},
+		OAuth:    connectors.OAuthEndpoint{TokenURL: "/admin/oauth/access_token"},
+		Bindings: bindings,
+		Open:     open,
 	}
 }
 

@@ -49,7 +49,11 @@ func Spec() connectors.Spec {
 		Name: "slack", Title: "Slack",
 		Summary:       "Posts a message for each record, with changes and comments in its thread. Write-only.",
 		TestedAgainst: "a simulator validated against Slack's OpenAPI description, and a third-party emulator; not a real workspace",
-		Options:       Options{}, Scope: Scope{}, Objects: []string{objectType},
+		Preparation: []string{
+			"Create an app in your workspace, and give its bot token the OAuth scopes chat:write, channels:history and channels:read.",
+			"Install it, and invite it to the channel.",
+		},
+		Options: Options{}, Scope: Scope{}, Objects: []string{objectType},
 		Auth:     []connectors.AuthMethod{connectors.AuthToken},
 		Bindings: connectors.OneBinding(binding), Open: open,
 	}

@@ -32,11 +32,14 @@ func Spec() connectors.Spec {
 		Title:         "SQLite",
 		Summary:       "Rows of tables in an SQLite file, by polling.",
 		TestedAgainst: "real SQLite database files",
-		Options:       Options{},
-		Scope:         Scope{},
-		Objects:       []string{sqlkit.Object},
-		Auth:          []connectors.AuthMethod{connectors.AuthNone},
-		Open:          open,
+		Preparation: []string{
+			"Turn on write-ahead logging, and give your application a busy timeout.",
+		},
+		Options: Options{},
+		Scope:   Scope{},
+		Objects: []string{sqlkit.Object},
+		Auth:    []connectors.AuthMethod{connectors.AuthNone},
+		Open:    open,
 	}
 }
 

@@ -62,11 +62,15 @@ func Spec() connectors.Spec {
 		Title:         "Stripe",
 		Summary:       "Customers and products with their prices, and payments and refunds (read-only).",
 		TestedAgainst: "a simulator, the official OpenAPI description, and stripe-mock; not a real Stripe account",
-		Options:       Options{},
-		Objects:       []string{typeCustomer, typeProduct, typePayment, typeRefund},
-		Auth:          []connectors.AuthMethod{connectors.AuthToken},
-		Bindings:      bindings,
-		Open:          open,
+		Preparation: []string{
+			"Create a restricted API key that may read events and payments, and write customers, products and prices.",
+			"Give each existing product that should sync the metadata key sku.",
+		},
+		Options:  Options{},
+		Objects:  []string{typeCustomer, typeProduct, typePayment, typeRefund},
+		Auth:     []connectors.AuthMethod{connectors.AuthToken},
+		Bindings: bindings,
+		Open:     open,
 	}
 }
 

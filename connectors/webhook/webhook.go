@@ -25,9 +25,12 @@ func Spec() connectors.Spec {
 		Name: "webhook", Title: "Webhook",
 		Summary:       "Sends each new record, change and comment to an HTTP endpoint as a signed event. Write-only.",
 		TestedAgainst: "a receiver that verifies signatures with the official Go library of Standard Webhooks",
-		Objects:       []string{objectType},
-		Auth:          []connectors.AuthMethod{connectors.AuthToken},
-		Bindings:      connectors.OneBinding(binding), Open: open,
+		Preparation: []string{
+			"Create a signing secret, and let the receiver verify each request with a Standard Webhooks library.",
+		},
+		Objects:  []string{objectType},
+		Auth:     []connectors.AuthMethod{connectors.AuthToken},
+		Bindings: connectors.OneBinding(binding), Open: open,
 	}
 }
 

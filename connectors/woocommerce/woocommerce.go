@@ -60,11 +60,16 @@ func Spec() connectors.Spec {
 		Title:         "WooCommerce",
 		Summary:       "Products, variants, stock, customers and orders of a WooCommerce store.",
 		TestedAgainst: "a simulator, recordings and a third party's OpenAPI description; a real WooCommerce only by hand",
-		Options:       Options{},
-		Objects:       []string{typeProduct, typeVariant, typeStock, typeCustomer, typeOrder},
-		Auth:          []connectors.AuthMethod{connectors.AuthBasic},
-		Bindings:      bindings,
-		Open:          open,
+		Preparation: []string{
+			"Create a WordPress administrator that only Entente uses.",
+			"Under WooCommerce > Settings > Advanced > REST API, add a key for it with Read/Write permission.",
+			"Choose permalinks other than Plain, and turn on “Manage stock”. Before you sync customers, turn off the “New account” e-mail.",
+		},
+		Options:  Options{},
+		Objects:  []string{typeProduct, typeVariant, typeStock, typeCustomer, typeOrder},
+		Auth:     []connectors.AuthMethod{connectors.AuthBasic},
+		Bindings: bindings,
+		Open:     open,
 	}
 }
 

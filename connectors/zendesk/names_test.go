@@ -15,7 +15,7 @@ func TestGroupsAndOrganizationsByName(t *testing.T) {
 	key := s.mustCreate(texts(fieldGroup, "Billing", fieldRequester, simkit.PeopleOf(simkit.Example).Customer.Email, fieldOrganization, "Contoso"))
 	must(t, s.set(key, texts(fieldOrganization, "Contoso Labs")).Err)
 	_ = wantError(t, s.set(key, texts(fieldOrganization, "Fabrikam")).Err, connectors.ClassInvalid, fieldOrganization, "requester")
-	_ = wantError(t, s.set(key, texts(fieldGroup, "New")).Err, connectors.ClassInvalid, fieldGroup, "create_missing")
+	_ = wantError(t, s.set(key, texts(fieldGroup, "New")).Err, connectors.ClassInvalid, fieldGroup, "create missing items")
 
 	// The cached metadata is too young to be loaded again for an unknown field.
 	must(t, s.write(connectors.Write{Kind: connectors.WriteUpdate, Key: key, Fields: texts(fieldGroup, "New"), CreateMissing: []string{fieldGroup}}).Err)

@@ -82,7 +82,7 @@ func (o *object) checkScope(ctx context.Context, s *snapshot) error {
 		return o.client.Failure(op, connectors.ClassNotFound, "", "the ticket was deleted")
 	}
 	if !scope.includes(s.ticket.GroupID, s.ticket.BrandID) {
-		return connectors.MovedOut(o.env.Name, op, "not in the scope's group or brand")
+		return connectors.MovedOut(o.env.Name, op, "not in the synced group or brand")
 	}
 	if into := s.mergedInto(); into != 0 {
 		e := o.client.Failure(op, connectors.ClassNotFound, "", "the ticket was merged into ticket "+formatID(into))

@@ -20,7 +20,7 @@ const (
 	// scopeProofTTL is how long a snapshot proves the scope to a call without safe_update.
 	scopeProofTTL = 10 * time.Second
 
-	closedHint = "a closed ticket can never be changed; create a follow-up in Zendesk, enter the change there, and dismiss this hold"
+	closedHint = "a closed ticket can never be changed; create a follow-up in Zendesk, enter the change there, and skip it here"
 )
 
 // recent returns a ticket in the scope as it was last read or written. It reads the

@@ -95,6 +95,6 @@ func (c *connection) agentID(ctx context.Context, ref string) (int64, error) {
 				return u.ID, nil
 			}
 		}
-		return 0, c.client.Failure(op, connectors.ClassInvalid, fieldAssignee, "no agent has this primary e-mail address")
+		return 0, c.client.Failure(op, connectors.ClassInvalid, fieldAssignee, "no team member has this primary e-mail address")
 	})
 }

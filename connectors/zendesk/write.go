@@ -101,7 +101,7 @@ func (o *object) encode(ctx context.Context, w connectors.Write) (*edit, error) 
 		body[customMember] = list
 	}
 	if group, ok := body["group_id"]; ok && scope.group != 0 && group != scope.group {
-		return nil, o.client.Failure("write", connectors.ClassInvalid, fieldGroup, "another group would take the ticket out of the scope")
+		return nil, o.client.Failure("write", connectors.ClassInvalid, fieldGroup, "another group would take the ticket out of the sync")
 	}
 	e := &edit{body, m, self.ID, scope}
 	return e, o.encodePeople(ctx, e)

@@ -59,9 +59,13 @@ func Spec() connectors.Spec {
 		Title:         "Zendesk",
 		Summary:       "Tickets of Zendesk Support.",
 		TestedAgainst: "a simulator, Zendesk's OpenAPI description, and recordings; not a real Zendesk",
-		Options:       Options{},
-		Scope:         Scope{},
-		Objects:       []string{"ticket"},
+		Preparation: []string{
+			"Create a team member that only Entente uses, with the administrator role, and add it to the groups that will sync.",
+			"Sign in as that member, and create a confidential OAuth client in Admin Center under Apps and integrations.",
+		},
+		Options: Options{},
+		Scope:   Scope{},
+		Objects: []string{"ticket"},
 		Auth: []connectors.AuthMethod{
 			connectors.AuthClientCredentials, connectors.AuthAuthorizationCode, connectors.AuthToken, connectors.AuthBasic,
 		},

@@ -100,6 +100,7 @@ type Invitation struct {
 	Pact          *pact.Pact
 	Agents        []PublicKey
 	ExpiresMillis int64
+	Template      string // as in Draft
 
 	document []byte
 }
@@ -110,6 +111,7 @@ func (l *Ledger) Invite(id *Identity, code Code, d Draft, site crdt.Site, nowMil
 	invitationID := code.ID()
 	m := &pactv1.Invitation{
 		Id: invitationID[:], Site: string(site), Document: d.Pact.Encode(), Agents: agentMessages(d.Agents), ExpiresMs: expiresMillis,
+		Template: d.Template,
 	}
 	return l.statement(id, nowMillis, &pactv1.Statement{Kind: &pactv1.Statement_Invitation{Invitation: m}})
 }
@@ -136,7 +138,7 @@ func (l *Ledger) InvitationFor(code Code) (*Invitation, error) {
 }
 
 func (l *Ledger) applyInvitation(s Statement, m *pactv1.Invitation) (*Ledger, error) {
-	inv := &Invitation{Statement: s, Site: crdt.Site(m.Site), ExpiresMillis: m.ExpiresMs, document: m.Document}
+	inv := &Invitation{Statement: s, Site: crdt.Site(m.Site), ExpiresMillis: m.ExpiresMs, Template: m.Template, document: m.Document}
 	var err error
 	if inv.Pact, err = pact.Decode(m.Document); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)

@@ -77,6 +77,8 @@ type Draft struct {
 	Pact    *pact.Pact
 	Agents  []PublicKey
 	Comment string
+	// Template names the inviter's way of working, such as "provider". Only an invitation has it.
+	Template string
 }
 
 // Draft returns the next version with the given terms. It sets the version number and the former

@@ -27,8 +27,8 @@ const FileName = "audit.jsonl"
 
 // Actors besides operators and partners.
 const (
-	ByAgent = "agent" // this agent, without an operator's command
-	ByHub   = "hub"   // the hub or its operator
+	ByAgent = "Entente" // this agent, without an operator's command
+	ByHub   = "hub"     // the hub or its operator
 )
 
 // actionDamaged stands in a listing for a line that cannot be decoded.

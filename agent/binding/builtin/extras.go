@@ -37,7 +37,7 @@ func Extras(builtinName string) []Extra {
 		{"parent", "The epic or the ticket that this one is part of, if that is shared too.", "{type: ref}"},
 		{"links", "The related tickets that are shared too.", "{type: set<ref>}"},
 		{"resolution", "Why the ticket is done.", "{type: enum, values: [fixed, wont_fix, duplicate]}"},
-		{waiting, "A status for tickets that are on hold. A system without one shows them as in progress.", ""},
+		{waiting, "A status for tickets that are waiting. A system without one shows them as in progress.", ""},
 	}
 }
 

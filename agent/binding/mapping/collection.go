@@ -254,7 +254,7 @@ func (r CollectionRule) InternalNotice(caps connectors.Capabilities) string {
 	switch c, known := caps.Collections[r.Local]; {
 	case !known:
 	case c.StaffOnly && !r.SendInternal:
-		return fmt.Sprintf("your users' %s are all internal in this system, and stay here unless the binding opts in", r.Local)
+		return fmt.Sprintf("your users' %s are all internal in this system, and stay here unless you choose to send internal ones", r.Local)
 	case !c.RecognizesInternal():
 		return fmt.Sprintf("this system cannot tell internal %s from public ones", r.Local)
 	}

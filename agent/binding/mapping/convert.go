@@ -39,7 +39,7 @@ func Coerce(t pact.FieldType, v value.Value) (value.Value, *model.Problem) {
 	if k := literal.KindOf(v); k != "" {
 		return value.Null(), &model.Problem{
 			Code: CodeType, Message: fmt.Sprintf("cannot convert this SQL %s to %s without changing it", k, t),
-			Suggestion: "change the value; between databases, set exact: true for the field in the pact",
+			Suggestion: "change the value; between databases, have the sync's terms copy the field exactly",
 		}
 	}
 	switch t {

@@ -250,7 +250,7 @@ func (r exactRule) encode(v value.Value) (value.Value, *model.Problem) {
 		if c != nil && c.NotNull {
 			return v, &model.Problem{
 				Code: CodeInvalid, Message: fmt.Sprintf("received NULL, but column %s is NOT NULL", r.Locals[0]),
-				Suggestion: "allow NULL in the column, or give the field a value at the site that sent it",
+				Suggestion: "allow NULL in the column, or give the field a value on the side that sent it",
 			}
 		}
 		return v, nil
@@ -268,7 +268,7 @@ func (r exactRule) encode(v value.Value) (value.Value, *model.Problem) {
 	if f := r.account; f != nil && !(limit{characters: f.MaxLength, bytes: f.MaxBytes, utf16: f.Syntax.UTF16}).allows(v.AsText()) {
 		return v, &model.Problem{
 			Code: CodeInvalid, Message: fmt.Sprintf("the received text is too long for %s, and an exact value is never shortened", f.Name),
-			Suggestion: "make the field longer, or shorten the text at the site that sent it",
+			Suggestion: "make the field longer, or shorten the text on the side that sent it",
 		}
 	}
 	return v, nil

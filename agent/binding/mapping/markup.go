@@ -37,7 +37,7 @@ func textProblem(prefix string, err error) *model.Problem {
 	}
 	return &model.Problem{
 		Code: CodeInvalid, Message: prefix + ": " + err.Error(),
-		Suggestion: "correct the text; if the system uses another markup, set format in the binding",
+		Suggestion: "correct the text; if the system uses another markup, choose that as its text format",
 	}
 }
 

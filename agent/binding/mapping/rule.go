@@ -140,7 +140,7 @@ func (r *Rule) Decode(current []value.Value) (value.Value, *model.Problem) {
 		if allNull(current) {
 			return r.Default, nil
 		}
-		return value.Null(), r.unmappedLocal(fmt.Sprintf("no mapping for %s %s", r.Field.Name, Labels(current)), current)
+		return value.Null(), r.unmappedLocal(fmt.Sprintf("no counterpart for %s %s", r.Field.Name, Labels(current)), current)
 	case allNull(current) && !r.Default.IsNull():
 		return r.Default, nil
 	case isExact(r):
@@ -186,7 +186,7 @@ func (r *Rule) unmapped(message string) *model.Problem {
 		p.Keep, p.UnknownPerson = !r.Field.Required, !r.Field.Required
 	}
 	if !r.KeepUnmapped {
-		p.Suggestion = "add it to the binding, or set unmapped: keep"
+		p.Suggestion = "choose its counterpart, or let the field keep its value in such cases"
 	}
 	return p
 }
@@ -334,7 +334,7 @@ func (r *Rule) Encode(v value.Value) ([]value.Value, *model.Problem) {
 		if v.IsNull() {
 			break
 		}
-		if p := r.unmapped(fmt.Sprintf("no mapping for received %s %s", r.Field.Name, Labels([]value.Value{v}))); p != nil {
+		if p := r.unmapped(fmt.Sprintf("no counterpart for received %s %s", r.Field.Name, Labels([]value.Value{v}))); p != nil {
 			return nil, p
 		}
 	case v.IsNull(): // expressions never see null

@@ -71,7 +71,7 @@ func trackFileContents(p *plan.Planner, l *collectionCtx) map[string]bool {
 // names its content by the hash.
 func replacedProblem(original bool) *model.Problem {
 	if original {
-		return &model.Problem{Code: model.CodeFileReplaced, Message: "the file's content changed after it was shared; the other sites keep the old content"}
+		return &model.Problem{Code: model.CodeFileReplaced, Message: "the file's content changed after it was shared; the other sides keep the old content"}
 	}
 	return &model.Problem{Code: model.CodeEntryCopyChanged, Message: "the content of the copy of another system's file changed; the change is not synced", Keep: true}
 }
@@ -99,7 +99,7 @@ func requestFileSum(p *plan.Planner, rule model.CollectionRule, c *connectors.En
 	}
 	child := p.EntryID(p.Shadow.Key, rule.Collection(), c.Key)
 	if c.Bytes > rule.BytesMax() {
-		holdEntry(p, rule, child, model.CodeFileSize, "the file is not sent, because it exceeds the binding's size limit", rule.ChoosesBytesMax())
+		holdEntry(p, rule, child, model.CodeFileSize, "the file is not sent, because it exceeds the size limit in the rules", rule.ChoosesBytesMax())
 		return true
 	}
 	if h, held := p.Hold(child, rule.Field()); held && h.Code == model.CodeFileSize {
@@ -118,7 +118,7 @@ func ensureFileFetched(p *plan.Planner, rule model.CollectionRule, e *entry) boo
 	if e.content["bytes"].AsInt() > rule.BytesMax() {
 		p.OpenHold(model.Hold{
 			Record: e.child, Key: p.Shadow.Key, Code: model.CodeFileSize, Version: e.version, Quiet: rule.ChoosesBytesMax(),
-			Message: "the file is not copied, because it exceeds the binding's size limit",
+			Message: "the file is not copied, because it exceeds the size limit in the rules",
 		})
 		return false
 	}

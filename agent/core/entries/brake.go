@@ -37,7 +37,7 @@ func brakeOutgoingEntry(p *plan.Planner, rule model.CollectionRule, child crdt.R
 	}
 	return p.ApplyBrake(model.BrakeChangeOut, model.Hold{
 		Record: child, Field: rule.Field(), Key: p.Shadow.Key, Outgoing: true,
-		Message: "the entry is not sent, because local changes exceeded the brake's hourly limit",
+		Message: "the entry is not sent, because local changes exceeded the hourly limit",
 	})
 }
 
@@ -54,7 +54,7 @@ func brakeIncomingEntry(p *plan.Planner, e *entry, kind connectors.WriteKind) bo
 	}
 	return p.ApplyBrake(model.BrakeChangeIn, model.Hold{
 		Record: e.child, Key: p.Shadow.Key, Version: e.version,
-		Message: "the entry is not written, because incoming changes exceeded the brake's hourly limit",
+		Message: "the entry is not written, because incoming changes exceeded the hourly limit",
 	})
 }
 

@@ -18,7 +18,7 @@ func isFromUnsharedRecord(p *plan.Planner, c *connectors.Entry) bool {
 func holdCarriedEntry(p *plan.Planner, rule model.CollectionRule, c *connectors.Entry, child crdt.RecordID) bool {
 	h := model.Hold{
 		Record: child, Field: rule.Field(), Key: p.Shadow.Key, Code: model.CodeEntryFromUnshared, Outgoing: true,
-		Message: "entry " + c.Key + " is not sent, because it came with the merge of " + string(c.MergedFrom) + ", which is not shared in this pact",
+		Message: "entry " + c.Key + " is not sent, because it came with the merge of " + string(c.MergedFrom) + ", which is not shared in this sync",
 	}
 	return p.HoldUnlessApproved(h)
 }

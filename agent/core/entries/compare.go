@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-const hiddenEntries = "the system does not return all entries to the agent's account"
+const hiddenEntries = "the system does not return all entries to Entente's account"
 
 // Compare returns the entries in which a read differs from the pact. Entry links only pair the entries, whose
 // contents it then compares. It leaves out the local entries that the binding does not send, and the files that stand

@@ -91,7 +91,7 @@ func holdPossibleCopy(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *con
 	}
 	return p.HoldUnrecognized(model.Hold{
 		Record: child, Field: l.rule.Field(), Key: p.Shadow.Key,
-		Message: "the agent's account added entry " + c.Key + ", and it may duplicate one that is synced already; it is not shared",
+		Message: "Entente's account added entry " + c.Key + ", and it may duplicate one that is synced already; it is not shared",
 	}, mayHaveAdded(in) || slices.ContainsFunc(p.Unconfirmed(), mayHaveAdded) || slices.ContainsFunc(known, repeats))
 }
 
@@ -105,7 +105,7 @@ func RemoveDuplicateEntry(p *plan.Planner) (opened bool) {
 			continue
 		}
 		if !p.Sys.Capabilities.Collections[link.Collection].Delete {
-			holdDuplicateEntry(p, p.Shadow.Key, link, "the connector cannot delete it")
+			holdDuplicateEntry(p, p.Shadow.Key, link, "Entente cannot delete it")
 			continue
 		}
 		w := connectors.Write{Kind: connectors.WriteDeleteEntry, Key: p.Rec.Key, Collection: link.Collection, Entry: connectors.EntryInput{Key: link.Key}}

@@ -102,9 +102,9 @@ func removeWithdrawn(p *plan.Planner, rule model.CollectionRule, e *entry, expos
 	var reason string
 	switch {
 	case !mayWriteEntries(p, rule):
-		reason = "the agent no longer writes to this record"
+		reason = "Entente no longer writes to this record"
 	case c == nil:
-		reason = "the agent cannot find it"
+		reason = "Entente cannot find it"
 	case changedHere && !e.deleted:
 		reason = "a user changed it here"
 	default:
@@ -147,8 +147,8 @@ func notRemovedMessage(copies []localCopy, atMillis int64, reason string) string
 	for i := range copies {
 		names = append(names, describeEntry(&copies[i].link, atMillis))
 	}
-	return strings.Join(names, ", as well as ") + " has content that its author withdrew or edited out, and the agent could not remove it (" + reason +
-		"); have an administrator remove it, and acknowledge this hold if it stays open"
+	return strings.Join(names, ", as well as ") + " has content that its author withdrew or edited out, and Entente could not remove it (" + reason +
+		"); have an administrator remove it, and acknowledge this if it stays open"
 }
 
 // reportCopy publishes whether this system's copy of e keeps withdrawn content.
@@ -194,7 +194,7 @@ func ReceiveCopyReport(p *plan.Planner, key crdt.Key) {
 	site, remote, _ := key.Field.HeldOf()
 	p.OpenHold(model.Hold{
 		Record: key.Record, Field: key.Field, Subject: collectionField(p.Pact, key), Key: p.Shadow.Key, Code: model.CodeEntryKeptElsewhere, Version: r.Op.ID(),
-		Message: fmt.Sprintf("%s was withdrawn or edited here, but its copy at %s (system %s) still has the old content; ask that site to remove it",
+		Message: fmt.Sprintf("%s was withdrawn or edited here, but its copy at %s (system %s) still has the old content; ask that side to remove it",
 			describeEntry(&link, decodeEntry(key.Record, &content, val).atMillis), site, remote),
 	})
 }

@@ -87,7 +87,7 @@ func holdWithdrawal(p *plan.Planner, l *collectionCtx, e *entry, link *shadow.En
 			p.SetUnshared(p.ChildKey(l.rule.Field(), e.child, ""), true)
 		}
 		holdEntry(p, l.rule, e.child, model.CodeEntryDeleteDenied, describeEntry(link, e.atMillis)+
-			" was deleted or is no longer sent, but the pact does not allow withdrawing it; ask the other sites to delete their copies", false)
+			" was deleted or is no longer sent, but the sync does not allow withdrawing it; ask the other sides to delete their copies", false)
 		return true
 	}
 	h, held := p.Hold(e.child, l.rule.Field())

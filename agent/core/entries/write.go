@@ -128,7 +128,7 @@ func copyEntry(p *plan.Planner, rule model.CollectionRule, e *entry, kind connec
 	w := connectors.Write{Kind: kind, Key: p.Rec.Key, Collection: rule.Collection(), Entry: input}
 	if kind == connectors.WriteAddEntry {
 		if at := plan.TakeoverDeadline(p, p.ChildKey(rule.Field(), e.child, pact.FieldEntry)); at != 0 {
-			p.WaitUntil(at, "the previous copy of the agent may have added an entry")
+			p.WaitUntil(at, "the previous copy of Entente may have added an entry")
 			return false
 		}
 		w.Correlation = p.Correlation(p.Pact, e.child)
@@ -181,7 +181,7 @@ func holdUnwritableEntry(p *plan.Planner, e *entry, w *connectors.Write) bool {
 	switch {
 	case w.Kind == connectors.WriteUpdateEntry && !c.Update:
 		h.Code, h.Message = model.CodeEntryUpdateUnsupported, "the original of entry "+w.Entry.Key+" in "+string(w.Collection)+
-			" changed, but this system can neither update nor delete it; correct it by hand, and acknowledge this hold"
+			" changed, but this system can neither update nor delete it; correct it by hand, and acknowledge this"
 	case e.internal() && !c.Internal:
 		h.Code, h.Message = model.CodeEntryInternal, "the entry is not copied, because it is internal and this system has no internal entries"
 	case w.Kind != connectors.WriteDeleteEntry && w.Entry.Body == "" && e.text("body") != "":
@@ -337,8 +337,8 @@ func holdIfPublished(p *plan.Planner, in *plan.Intent, c *connectors.Entry) {
 	if !in.Entry.Internal || c.Internal || i < 0 {
 		return
 	}
-	holdEntry(p, rules[i], in.Child, model.CodeEntryCopyChanged, "the agent added entry "+c.Key+" as internal, but the system made it public; "+
-		"make it internal, and check the system's rules and the permissions of the agent's account", false)
+	holdEntry(p, rules[i], in.Child, model.CodeEntryCopyChanged, "Entente added entry "+c.Key+" as internal, but the system made it public; "+
+		"make it internal, and check the system's rules and the permissions of Entente's account", false)
 }
 
 // keepsFailing reports whether the entry of an ambiguous add may be the cause: the system reported an

@@ -87,7 +87,7 @@ func (e *erasure) putCopy(t *txn.Txn, c *localCopy) error {
 		return err
 	case t.PactOf(c.System) == nil:
 		c.State = uint32(model.CopyTask)
-		return waits.OpenHold(t, e.describe(t, c).Task(&t.Env, "its system has no running binding"))
+		return waits.OpenHold(t, e.describe(t, c).Task(&t.Env, "its system does not sync"))
 	}
 	if err := waits.ResetBackoff(t, c.System, itemOf(c)); err != nil {
 		return err

@@ -100,7 +100,7 @@ func (e *erasure) requirePurge(tx store.Tx) error {
 // HandleCommand emits the tombstones of a record and its entries.
 func HandleCommand(t *txn.Txn, c event.EraseCommand) error {
 	if p := t.Config.Pacts[c.Record.Pact]; p == nil || !p.MayErase(t.Config.Site, c.Record.Type) || c.Record.Record == crdt.LeaseRecord() {
-		t.AddEffect(effect.Refuse(effect.RefusedEraseDenied, "the pact does not let this site erase the record"))
+		t.AddEffect(effect.Refuse(effect.RefusedEraseDenied, "the sync does not let your side erase the record"))
 		return nil
 	}
 	emitted, err := emitTombstones(t, c.Record, value.Bool(c.DeleteLocal))

@@ -178,7 +178,7 @@ func putReceived(t *txn.Txn, to *inbox.Receiver, received inbox.Record, r, old *
 func receiveErased(t *txn.Txn, received inbox.Record, r *crdt.Register, to *inbox.Receiver) error {
 	key, before := r.Op.Key, received.Erased()
 	if p := t.Config.Pacts[key.Pact]; key.Field.IsErasure() && (p == nil || p.CheckFeedOp(&r.Op) != "") {
-		return DropReceivedOp(t, key.Pact, &r.Op, model.CodeOpWithdrawnRight, "the pact does not allow it")
+		return DropReceivedOp(t, key.Pact, &r.Op, model.CodeOpWithdrawnRight, "the sync does not allow it")
 	}
 	if err := endReplacedKeyWait(t, r); err != nil {
 		return err
@@ -580,7 +580,7 @@ func journalReceived(t *txn.Txn, r *crdt.Register) {
 	site, system, link := key.Field.LinkOf()
 	if link && model.IsNullLink(t.Config.Keyring, r) {
 		t.AddJournalLine(key.Pact, key.Record, journal.Line{
-			Kind: journal.LeftScope, Code: "record.out_of_scope", Note: "at site " + string(site) + ", in system " + system + ": edits no longer sync to or from that system",
+			Kind: journal.LeftScope, Code: "record.out_of_scope", Note: "at " + string(site) + ", in system " + system + ": edits no longer sync to or from that system",
 		})
 		return
 	}

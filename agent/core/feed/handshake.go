@@ -161,7 +161,7 @@ func reopenOutbox(t *txn.Txn, e event.Handshake) error {
 		}
 		if !ok {
 			onBase := shadow.Version{ID: base.Pred, Origin: base.Origin}
-			if err := holdDroppedOp(t, &op, onBase, model.CodeKeyMissing, "the change cannot be sent to the restored hub, because this agent lacks its encryption key; edit the field again"); err != nil {
+			if err := holdDroppedOp(t, &op, onBase, model.CodeKeyMissing, "the change cannot be sent to the restored hub, because Entente lacks its encryption key; edit the field again"); err != nil {
 				return err
 			}
 			continue

@@ -51,7 +51,7 @@ func receiveWithinLimit(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) error {
 			err = receiveRegister(t, r, to, f.CaughtUp)
 		} else {
 			site.DroppingAt = limit
-			err = DropReceivedOp(t, e.Pact, &r.Op, model.CodeOpOverLimit, fmt.Sprintf("that site has reached this agent's limit of %d bytes", limit))
+			err = DropReceivedOp(t, e.Pact, &r.Op, model.CodeOpOverLimit, fmt.Sprintf("that side has reached Entente's limit of %d bytes", limit))
 		}
 		if err != nil {
 			return err

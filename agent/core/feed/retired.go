@@ -79,9 +79,9 @@ func checkLateOp(t *txn.Txn, r *crdt.Register, f *inbox.Feed) (code, reason stri
 	}
 	switch retired := t.Config.Keyring.RetiredIn(&r.Op); {
 	case retired != 0 && retired <= cutoff:
-		code, reason = model.CodeOpRetiredKey, fmt.Sprintf("it arrived after version %d of the pact had removed that agent's key", retired)
+		code, reason = model.CodeOpRetiredKey, fmt.Sprintf("it arrived after version %d of the sync had removed that installation's key", retired)
 	case withdrawn != 0 && withdrawn <= cutoff:
-		code, reason = model.CodeOpWithdrawnRight, fmt.Sprintf("it arrived after version %d of the pact had stopped allowing it", withdrawn)
+		code, reason = model.CodeOpWithdrawnRight, fmt.Sprintf("it arrived after version %d of the sync had stopped allowing it", withdrawn)
 	default:
 		return "", "", nil
 	}

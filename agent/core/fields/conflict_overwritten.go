@@ -206,7 +206,7 @@ func restoreLocally(t *txn.Txn, o *Overwritten, current *crdt.Register) (effect.
 		return effect.CommandResult{}, err
 	}
 	if sh == nil || sh.State() != shadow.Synced {
-		return effect.Refuse(effect.RefusedNotLinked, "the record is not synced with this site's system; enter the value there"), nil
+		return effect.Refuse(effect.RefusedNotLinked, "the record is not synced with your side's system; enter the value there"), nil
 	}
 	writing, err := intents.WriteOpen(t.Tx, o.System, o.Record)
 	if err != nil {

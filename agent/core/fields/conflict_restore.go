@@ -26,7 +26,7 @@ func OpenLoser(t *txn.Txn, p *pact.Pact, loser *crdt.Op) (value.Value, effect.Re
 	v, unreadable := t.Open(loser)
 	if unreadable != nil {
 		return v, effect.Refusal{
-			Code: effect.RefusedUnreadable, Message: "this agent cannot read the value: " + unreadable.Error(),
+			Code: effect.RefusedUnreadable, Message: "Entente cannot read the value: " + unreadable.Error(),
 			Temporary: errors.Is(unreadable, keyring.ErrKeyMissing),
 		}, nil
 	}
@@ -41,17 +41,17 @@ func CheckWritable(t *txn.Txn, p *pact.Pact, key crdt.Key) (effect.Refusal, erro
 	}
 	field, ok := p.FieldForRegister(key.Field)
 	if !ok || key.Type != p.Record {
-		return refuse(effect.RefusedNotRestorable, "this is not the value of a field; compare the record at both sites")
+		return refuse(effect.RefusedNotRestorable, "this is not the value of a field; compare the record on both sides")
 	}
 	if !field.MayWrite(t.Config.Site) {
-		return refuse(pact.ReasonWriter, "the pact does not let this site write the field")
+		return refuse(pact.ReasonWriter, "the sync does not let your side write the field")
 	}
 	lifecycle, err := t.DesiredRegister(key.Sibling(crdt.FieldLifecycle))
 	if err != nil {
 		return effect.Refusal{}, err
 	}
 	if l, err := crdt.DecodeLifecycle(lifecycle.Op.Value); err != nil || l.Deleted {
-		return refuse(effect.RefusedDeleted, "the record is deleted in the pact")
+		return refuse(effect.RefusedDeleted, "the record is deleted in the sync")
 	}
 	return effect.Refusal{}, nil
 }
@@ -74,7 +74,7 @@ func CheckRestoredValue(t *txn.Txn, p *pact.Pact, key crdt.Key, v value.Value) (
 		return refuse(effect.RefusedUnsubscribed, "the person has unsubscribed; only a new opt-in in one of the systems subscribes again")
 	}
 	if err := pact.CheckRegister(field, key, v); err != nil {
-		return refuse(pact.ReasonValue, "the pact no longer allows the value")
+		return refuse(pact.ReasonValue, "the sync no longer allows the value")
 	}
 	if problem := t.CheckSeal(key, v, false); problem != nil {
 		return refuse(problem.Code, problem.Message)

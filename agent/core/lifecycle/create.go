@@ -65,7 +65,7 @@ func createIfReady(p *plan.Planner, absent *plan.Intent) {
 	if mark := p.SharingEnd(life.Op.Key, p.System); mark != nil { // lifting the mark enqueues the record
 		p.Journal(p.ID, journal.Line{
 			Kind: journal.LeftScope, Code: "record.out_of_scope",
-			Note: "at site " + string(mark.Author.Site) + ": the record is not created here until that site shares it again",
+			Note: "at " + string(mark.Author.Site) + ": the record is not created here until that side shares it again",
 		})
 		cancelCreate(p)
 		return
@@ -95,7 +95,7 @@ func createIfReady(p *plan.Planner, absent *plan.Intent) {
 	if absent == nil || !absent.MayExist { // otherwise it passed the brake before the lookup
 		if p.ApplyBrake(model.BrakeCreateIn, model.Hold{
 			Record: p.ID, Version: life.Op.ID(),
-			Message: "more records were to be created here within an hour than the brake allows",
+			Message: "more records were to be created here within an hour than the limit allows",
 		}) {
 			return
 		}
@@ -138,7 +138,7 @@ func checkEarlierLink(p *plan.Planner, id crdt.RecordID, life *crdt.Register) bo
 	if r.IsZero() || model.IsNullLink(p.Config.Keyring, &r) {
 		return !r.IsZero()
 	}
-	code, message := model.CodeLinkUnreadable, "the record is linked to a local one, but this store cannot read the link; run entente record link to link them again"
+	code, message := model.CodeLinkUnreadable, "the record is linked to a local one, but this store cannot read the link; link them again"
 	link, readable := p.OpenLink(&r)
 	switch key := link.Key; {
 	case link.Unlinked:
@@ -149,7 +149,7 @@ func checkEarlierLink(p *plan.Planner, id crdt.RecordID, life *crdt.Register) bo
 		if !p.Record(id).KeyTaken {
 			return false
 		}
-		code, message = model.CodeReplaced, "the record's local key "+string(key)+" belongs to another record now; run entente record link if it exists under another key"
+		code, message = model.CodeReplaced, "the record's local key "+string(key)+" belongs to another record now; link it again if it exists under another key"
 	}
 	p.OpenHold(model.Hold{Record: id, Code: code, Version: life.Op.ID(), Message: message})
 	return true

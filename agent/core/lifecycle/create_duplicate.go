@@ -40,9 +40,9 @@ func removeDuplicate(p *plan.Planner, d *plan.Duplicate) {
 	reason := ""
 	switch {
 	case !p.Sys.Capabilities.Deletes:
-		reason = "the connector cannot delete records"
+		reason = "Entente cannot delete records"
 	case d.Deleted:
-		reason = "it is still there after the agent deleted it"
+		reason = "it is still there after Entente deleted it"
 	case sh == nil || sh.State().IsDetached() || sh.Created == d.CreatedMillis && mayHaveMoved(p.Rec):
 		reason = "it may be the only copy here"
 	case editedByUser(p, d.Create):
@@ -98,6 +98,6 @@ func HoldPossibleDuplicate(p *plan.Planner, id crdt.RecordID) (held bool) {
 	}
 	return p.HoldUnrecognized(model.Hold{
 		Record: id, Key: p.Rec.Key, Number: p.Rec.Number,
-		Message: "the agent's account created this record, and it may duplicate one that is synced already; it is not shared",
+		Message: "Entente's account created this record, and it may duplicate one that is synced already; it is not shared",
 	}, suspect)
 }

@@ -100,7 +100,7 @@ func holdUncertain(p *plan.Planner, create *plan.Intent, reason string) {
 	p.CloseWrite(create)
 	p.OpenHold(model.Hold{
 		Record: create.Record, Code: model.CodeLinkUncertain,
-		Message: "local record " + cmp.Or(p.Rec.Number, string(p.Rec.Key)) + " may be the copy of this record, but it does not match the binding, " +
-			"and " + reason + "; if it is the copy, run entente record link, and otherwise retry this hold",
+		Message: "local record " + cmp.Or(p.Rec.Number, string(p.Rec.Key)) + " may be the copy of this record, but it does not meet the condition for sharing, " +
+			"and " + reason + "; if it is the copy, link it, and otherwise retry",
 	})
 }

@@ -94,18 +94,18 @@ func siblingOf(p *plan.Planner) string {
 }
 
 func outOfScopeHold(p *plan.Planner, id crdt.RecordID, sibling string, a plan.Admission) model.Hold {
-	reason := "does not match the binding"
+	reason := "does not meet the condition for sharing"
 	switch {
 	case sibling != "":
 		reason = "is a " + string(p.PactOf(sibling).Record) + " here (system " + sibling + ")"
 	case p.Rec.Deleted:
 		reason = "is archived or deleted, and creating it would restore its old values; to share those, restore it in its system"
 	case a.Verdict == plan.Erased:
-		reason = "is the copy of an erased record; delete it, or link it with entente record sync --share-erased"
+		reason = "is the copy of an erased record; delete it, or have it shared again explicitly"
 	case a.Verdict == plan.Restricted:
 		reason = "is restricted"
 	case a.Matches:
-		reason = "is not shared yet; to share and link it, run entente record sync " + string(p.Rec.Key) + " --system " + p.System
+		reason = "is not shared yet; share it, and the two are linked"
 	}
 	return model.Hold{
 		Record: id, Key: p.Rec.Key, Number: p.Rec.Number, Code: model.CodeKeyOutOfScope,
@@ -167,7 +167,7 @@ func planUnsubscribe(p *plan.Planner, id crdt.RecordID) (newest crdt.Register, w
 func startUnsubscribe(p *plan.Planner, r *crdt.Register, writes map[string]value.Value) {
 	stopped := p.ApplyBrake(model.BrakeChangeIn, model.Hold{
 		Record: r.Op.Key.Record, Field: r.Op.Key.Field, Key: p.Rec.Key, Number: p.Rec.Number, Version: r.Op.ID(),
-		Message: "incoming edits exceeded the brake's hourly limit",
+		Message: "incoming edits exceeded the hourly limit",
 	})
 	if stopped {
 		return

@@ -41,7 +41,7 @@ func deferOrDecline(p *plan.Planner, life *crdt.Register) bool {
 	}
 	if placement.Interest == model.Declined && !p.DryRun {
 		p.Journal(id, journal.Line{
-			Kind: journal.LeftScope, Code: CodeDeclined, Note: "the binding's accept is false: the record is not created here until it is true",
+			Kind: journal.LeftScope, Code: CodeDeclined, Note: "the record is not created here until it meets the condition for receiving",
 		})
 	}
 	closeFieldHolds(p)

@@ -55,6 +55,6 @@ func deferCreateAfterRestart(p *plan.Planner) bool {
 	if c.MaxStaleness == 0 || p.Now >= searchable || !predatesStart(p, &p.Feed, new(p.Life(p.ID))) {
 		return false
 	}
-	RevisitCreate(p, searchable, "the system's search may still lack a create from before the agent started")
+	RevisitCreate(p, searchable, "the system's search may still lack a create from before Entente started")
 	return true
 }

@@ -26,8 +26,8 @@ func OtherAgent(p *plan.Planner, id crdt.RecordID) string {
 	} else if other == "" || p.HasUnreadableLinks(p.System, p.State) || p.LinkCount > 0 {
 		return ""
 	}
-	return "agent " + other + " of this site has linked records under the same system name, " + p.System +
-		"; set another system.name in the binding that was added last, such as " + p.System + "-" + string(p.Config.Agent) + ", then retry these holds"
+	return "installation " + other + " of your side has linked records under the same system name, " + p.System +
+		"; give the system that was added last another name, such as " + p.System + "-" + string(p.Config.Agent) + ", then retry"
 }
 
 // awaitKeyMatch reports whether the record must not be created yet, because a local one may have the same natural key. life is the
@@ -117,10 +117,10 @@ func mergeWithSameRecord(p *plan.Planner, life crdt.OpID) bool {
 	}
 	switch {
 	case len(same) > 1:
-		h.Message += ", and so has " + NameOf(same[1]) + "; change one of them and retry this hold"
+		h.Message += ", and so has " + NameOf(same[1]) + "; change one of them and retry"
 		p.OpenHold(h)
 	case !slices.Contains(p.Pact.Merges, p.Config.Site):
-		h.Message += "; if it is the same record, add this site to merge.grant in the pact and retry this hold"
+		h.Message += "; if it is the same record, let your side merge records in the sync's terms, and retry"
 		p.OpenHold(h)
 	case p.Shared.SameBusy:
 		p.WaitBriefly("a write must end before the record is merged with another")
@@ -142,9 +142,9 @@ func awaitDecision(p *plan.Planner, life *crdt.Register) bool {
 		return true
 	}
 	if !s.Comparable || len(s.Matches) > 1 { // until it is settled, no local record is shared
-		message := "not linked: site " + string(life.Op.Author.Site) + " does not publish this record's primary key or number; its binding needs share_number: true"
+		message := "not linked: " + string(life.Op.Author.Site) + " does not publish this record's primary key or number; it must choose to share its numbers"
 		if s.Comparable {
-			message = fmt.Sprintf("not linked: %d local records have the same %s, such as %s and %s; run entente record link for the right one",
+			message = fmt.Sprintf("not linked: %d local records have the same %s, such as %s and %s; link the right one",
 				len(s.Matches), cmp.Or(strings.Join(p.State.Existing.LinkBy, ", "), "number"), s.Matches[0].Key, s.Matches[1].Key)
 		}
 		p.Do(plan.AwaitDecision{Kind: model.ExistingUnmatched, Item: it})
@@ -190,7 +190,7 @@ func awaitReference(p *plan.Planner, life crdt.OpID) bool {
 		return true
 	}
 	alertMillis := p.Record(p.ID).Holds.OpeningTime(&h, p.Now) + valueGrace.Milliseconds()
-	h.Message = "not created yet: the required field " + string(d.Field) + " has no value; the site that shared the record may not share the one that it refers to"
+	h.Message = "not created yet: the required field " + string(d.Field) + " has no value; the side that shared the record may not share the one that it refers to"
 	if h.Quiet = p.Now < alertMillis; h.Quiet {
 		p.WaitUntil(alertMillis, "a required reference has no value")
 	}

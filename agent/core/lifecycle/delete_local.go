@@ -67,7 +67,7 @@ func holdDelete(p *plan.Planner, life *crdt.Register, sends bool) bool {
 	if p.Released && p.Sys.Capabilities.Table { // an operator has approved it
 		return false
 	}
-	h := p.OutgoingHold("", "more records were deleted here within an hour than the brake allows")
+	h := p.OutgoingHold("", "more records were deleted here within an hour than the limit allows")
 	h.Version = life.Op.ID()
 	return p.ApplyBrake(model.BrakeDeleteOut, h)
 }
@@ -115,7 +115,7 @@ func holdLateDelete(p *plan.Planner) (held bool) {
 	})
 	return p.HoldUnrecognized(model.Hold{
 		Record: p.Shadow.ID, Key: p.Shadow.Key,
-		Message: "the record was deleted here, possibly by an earlier delete of the agent that timed out; the deletion is not sent",
+		Message: "the record was deleted here, possibly by an earlier delete of Entente that timed out; the deletion is not sent",
 	}, suspect)
 }
 

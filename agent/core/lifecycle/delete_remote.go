@@ -58,7 +58,7 @@ func applyRemoteDelete(p *plan.Planner, life *crdt.Register, l *crdt.Lifecycle, 
 		applyDeletePolicy(p, life)
 		return
 	}
-	h.Message = "another site deleted this record" + reason
+	h.Message = "another side deleted this record" + reason
 	p.OpenHold(h)
 }
 
@@ -72,7 +72,7 @@ func reasonToHoldDelete(p *plan.Planner, life *crdt.Register, l *crdt.Lifecycle,
 	case policy.Delete && !p.Sys.Capabilities.Deletes:
 		return ", but this system cannot delete records"
 	case returned:
-		return ", but it was restored or came back into scope here since"
+		return ", but it was restored or selected again here since"
 	}
 	if hasEditUnseenByDelete(p, life, l) {
 		return " before it received a later edit"
@@ -81,7 +81,7 @@ func reasonToHoldDelete(p *plan.Planner, life *crdt.Register, l *crdt.Lifecycle,
 		return ", but an edit made here lost a conflict that is still open"
 	}
 	if slices.ContainsFunc(syncHolds(p), func(h *model.Hold) bool { return h.Outgoing }) {
-		return ", but an edit made here is still held"
+		return ", but an edit made here is still waiting"
 	}
 	if p.Sys.OnDelete.Delete && changedSinceDelete(p, life) {
 		return ", but it was changed here since"
@@ -172,7 +172,7 @@ func applyDeletePolicy(p *plan.Planner, life *crdt.Register) {
 	if !commented && !retried {
 		if p.ApplyBrake(model.BrakeDeleteIn, model.Hold{
 			Record: p.Shadow.ID, Key: p.Shadow.Key, Version: life.Op.ID(),
-			Message: "more records were deleted elsewhere within an hour than the brake allows",
+			Message: "more records were deleted elsewhere within an hour than the limit allows",
 		}) {
 			return
 		}
@@ -244,7 +244,7 @@ func retryDelete(p *plan.Planner, h model.Hold, attempts uint64, reason string) 
 	old, _ := p.Hold(h.Record, "")
 	// The count of attempts starts again in a dry run and after a restart, but the delete is as blocked as before.
 	alerts := old.Code == model.CodeReferenced && old.Version == h.Version && !old.Quiet
-	h.Code, h.Quiet, h.Message = model.CodeReferenced, !alerts && attempts < quietDeleteAttempts, "the record was deleted at another site, but "+reason
+	h.Code, h.Quiet, h.Message = model.CodeReferenced, !alerts && attempts < quietDeleteAttempts, "the record was deleted on another side, but "+reason
 	p.OpenHold(h)
 	p.BackOff(attempts, 0, "other records refer to it")
 }

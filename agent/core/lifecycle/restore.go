@@ -203,12 +203,12 @@ func HoldReusedKey(p *plan.Planner) bool {
 	changed := !checking && p.Shadow.KeySpace != "" && p.Rec.KeySpace != "" && p.Shadow.KeySpace != p.Rec.KeySpace
 	if changed && lostItems(p) {
 		p.OpenHold(p.OutgoingHold(model.CodeKeyReused, "a table was truncated or rebuilt, and this record has fewer items now; "+
-			"load them again, or run entente holds retry to remove them everywhere, or entente record unlink if it is another record"))
+			"load them again, or retry to remove them everywhere, or unlink it if it is another record"))
 		return true
 	}
 	if changed && !p.Rec.KeysKept && !sameNaturalKey(p) && plan.DiffersFromShadow(p.Context) {
 		p.OpenHold(p.OutgoingHold(model.CodeKeyReused, "this key may have been reused, as after a table was truncated, and it has other values now; "+
-			"run entente holds retry if it is the same record, or else entente record unlink"))
+			"retry if it is the same record, or else unlink it"))
 		return true
 	}
 	if p.Shadow.KeySpace != p.Rec.KeySpace {

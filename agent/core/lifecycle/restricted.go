@@ -72,7 +72,7 @@ func pauseRestricted(p *plan.Planner) {
 	// edits wait. A system that restricts new records by default would otherwise stop every copy
 	// unnoticed.
 	p.OpenHold(p.OutgoingHold(model.CodeRestricted, "the record is restricted in its system; nothing is sent or received "+
-		"until the restriction is lifted or the binding sets share_restricted"))
+		"until the restriction is lifted or the rules share restricted records too"))
 }
 
 func resumeRestricted(p *plan.Planner) {

@@ -130,7 +130,7 @@ func UpdateAbsenceHold(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field
 	switch {
 	case a.Moved:
 		h.Code, h.Quiet = model.CodeMissingElsewhere, true
-		h.Message = where + " was moved out of the shared scope; edits and comments made here do not reach it until it is back"
+		h.Message = where + " was moved out of the synced records; edits and comments made here do not reach it until it is back"
 	case !a.Merged:
 		h.Code = model.CodeMissingElsewhere
 		h.Message = where + " was moved, hidden or deleted; edits and comments made here do not reach it until it is back"

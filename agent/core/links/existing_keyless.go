@@ -166,8 +166,8 @@ func decide(t *txn.Txn, system string, st *state) error {
 	return waits.OpenHold(t, model.Hold{
 		System: system, Record: holdID(), Code: model.CodeExisting,
 		Message: fmt.Sprintf("this system and another one both have existing records of type %s, which has no key, so none of them is shared or created here. "+
-			"If they are different records, run: entente holds choose copy --system %[2]s. If they are copies of each other, run: entente holds choose link "+
-			"--system %[2]s, which matches equal primary keys or numbers, or add --link-by FIELD", t.PactOf(system).Record, system),
+			"If they are different records, choose copy. If they are copies of each other, choose link, "+
+			"which matches equal primary keys or numbers, or a field that you name", t.PactOf(system).Record),
 	})
 }
 
@@ -268,7 +268,7 @@ func advanceMatching(t *txn.Txn, system string) error {
 	if i := slices.IndexFunc(others, func(a announcement) bool { return a.loading }); i >= 0 {
 		return waits.OpenHold(t, model.Hold{
 			System: system, Record: holdID(), Code: model.CodeExisting, Quiet: true,
-			Message: "the existing records are being linked; those without a match are shared once site " + string(others[i].site) + " has shared all of its own",
+			Message: "the existing records are being linked; those without a match are shared once " + string(others[i].site) + " has shared all of its own",
 		})
 	}
 	if pending, err := waits.HasUntriedRecord(t, system); err != nil || pending {

@@ -180,7 +180,7 @@ func findBlocker(t *txn.Txn, system string, id crdt.RecordID, k plan.ForeignKey)
 		return nil, err
 	}
 	if sh == nil && !t.Config.Systems[k.System].LinkOnly {
-		return &blocker{k.System, owner, g.natural, false, "a row of system " + k.System + " that is created first, or is held"}, nil
+		return &blocker{k.System, owner, g.natural, false, "a row of system " + k.System + " that is created first, or waits in the inbox"}, nil
 	}
 	site := r.Op.Author.Site
 	for _, rival := range rivals {
@@ -198,7 +198,7 @@ func findBlocker(t *txn.Txn, system string, id crdt.RecordID, k plan.ForeignKey)
 		if err != nil || len(linked) > 0 {
 			return nil, err
 		}
-		return &blocker{k.System, owner, g.natural, true, "a key of system " + k.System + " under which site " + string(site) + " has or had another row"}, nil
+		return &blocker{k.System, owner, g.natural, true, "a key of system " + k.System + " under which " + string(site) + " has or had another row"}, nil
 	}
 	return nil, nil
 }
@@ -245,7 +245,7 @@ func NewTarget(t *txn.Txn, rc *plan.Context, old *model.Hold) (*plan.Dependency,
 		if !waiting {
 			continue
 		}
-		d := g.dependency("a row of system " + g.System + " that is synced first, or is held")
+		d := g.dependency("a row of system " + g.System + " that is synced first, or waits in the inbox")
 		if brief {
 			d.ListingMillis = since
 		}

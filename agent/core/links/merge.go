@@ -245,7 +245,7 @@ func rivalInMerge(t *txn.Txn, system string, source, target crdt.RecordID, sh *s
 	}
 	// After the loss of a store, this register is the only evidence that the target's copy was unshared.
 	if model.IsNullLink(t.Config.Keyring, &r) {
-		return "a record outside the binding's match", nil
+		return "a record that does not meet the condition for sharing", nil
 	}
 	link, _ := t.OpenLink(&r)
 	merge, err := t.DesiredRegister(plan.RegisterKey(t.PactOf(system), source, crdt.FieldMergedInto))

@@ -140,6 +140,8 @@ type Role string
 const (
 	RoleDesk     Role = "desk"     // it escalates tickets to the other side
 	RoleProvider Role = "provider" // the other side is one of its customers
+	RoleTeam     Role = "team"     // the other side is a desk
+	RoleCustomer Role = "customer" // the other side is its provider
 )
 
 // Neighbor is a system that syncs the same local records as another one, in another pact. It need not be in Config.Systems.

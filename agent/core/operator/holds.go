@@ -31,7 +31,7 @@ func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 	case err != nil:
 		return err
 	case !ok:
-		t.AddEffect(effect.Refuse(effect.RefusedNoHold, "there is no such hold; it may have been closed already"))
+		t.AddEffect(effect.Refuse(effect.RefusedNoHold, "there is no such inbox item; it may have been closed already"))
 		return nil
 	}
 	if e.Choice != "" {
@@ -46,7 +46,7 @@ func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 		return nil
 	}
 	if e.Skip && !h.IsSkippable() {
-		t.AddEffect(effect.Refuse(effect.RefusedWholeRecord, "the hold of a whole record cannot be skipped; fix the cause and retry it, or acknowledge it"))
+		t.AddEffect(effect.Refuse(effect.RefusedWholeRecord, "a whole record cannot be skipped; fix the cause and retry it, or acknowledge it"))
 		return nil
 	}
 	if e.Skip && h.IsConflict() {
@@ -69,7 +69,7 @@ func choose(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) (r effect.Com
 	case t.PactOf(h.System) == nil:
 		return effect.RefuseUnknownSystem(), nil
 	case h.Code != model.CodeFor(e.Choice):
-		return effect.Refuse(effect.RefusedNoHold, "the hold offers no such choice"), nil
+		return effect.Refuse(effect.RefusedNoHold, "the inbox item offers no such choice"), nil
 	case e.Choice.IsSide():
 		approval := model.Decision{Kind: model.Approved, Code: h.Code, Version: h.Version, AtMillis: t.Now, Choice: e.Choice, By: e.By}
 		if err := waits.Decide(t, h.System, h.Record, approval); err != nil {

@@ -69,9 +69,9 @@ func applyLink(t *txn.Txn, e event.LinkCommand) (r effect.CommandResult, err err
 	l, lifeErr := crdt.DecodeLifecycle(life.Op.Value)
 	switch {
 	case life.IsZero() || lifeErr != nil:
-		return effect.Refuse(effect.RefusedNoRecord, "the pact has no such record"), nil
+		return effect.Refuse(effect.RefusedNoRecord, "the sync has no such record"), nil
 	case l.Deleted:
-		return effect.Refuse(effect.RefusedRecordDeleted, "the record is deleted in the pact"), nil
+		return effect.Refuse(effect.RefusedRecordDeleted, "the record is deleted in the sync"), nil
 	case sh != nil && sh.Key == e.Key:
 		return effect.CommandResult{AlreadyDone: true}, nil
 	case sh != nil:

@@ -30,9 +30,9 @@ func applyMerge(t *txn.Txn, e event.MergeCommand) (r effect.CommandResult, err e
 	}
 	switch {
 	case p == nil || len(systems) == 0:
-		return effect.Refuse(effect.RefusedNoRecord, "this agent does not sync this type of record"), nil
+		return effect.Refuse(effect.RefusedNoRecord, "Entente does not sync this type of record"), nil
 	case !slices.Contains(p.Merges, t.Config.Site):
-		return effect.Refuse(effect.RefusedMergeDenied, "the pact does not allow this site to merge records; add the site to merge.grant in the pact"), nil
+		return effect.Refuse(effect.RefusedMergeDenied, "the sync does not allow your side to merge records; allow that in its terms"), nil
 	case e.Oversize:
 		return effect.Refuse(model.CodeRecordOversize, "the two records are too large to merge in one step; shorten their longest texts first"), nil
 	case target == source:
@@ -68,7 +68,7 @@ func checkMergeable(t *txn.Txn, p *pact.Pact, systems []string, both ...crdt.Rec
 			return r, err
 		}
 		if l, err := crdt.DecodeLifecycle(life.Op.Value); life.IsZero() || err != nil || l.Deleted {
-			return effect.Refuse(effect.RefusedNoRecord, "the pact has no record "+id.String()+", or it is deleted"), nil
+			return effect.Refuse(effect.RefusedNoRecord, "the sync has no record "+id.String()+", or it is deleted"), nil
 		}
 		for _, system := range systems {
 			if in, err := intents.Load(t, system, id); err != nil {

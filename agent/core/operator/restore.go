@@ -33,7 +33,7 @@ func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult
 	p := t.Config.View(e.Pact, e.Type)
 	systems := t.SystemsFor(e.Pact, e.Type)
 	if p == nil || len(systems) == 0 {
-		return refuse(effect.RefusedNoConflict, "this agent does not sync this type of record")
+		return refuse(effect.RefusedNoConflict, "Entente does not sync this type of record")
 	}
 	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
 	if fields.IsOverwrittenID(t, e.Op) {
@@ -115,20 +115,20 @@ func keepCurrent(t *txn.Txn, p *pact.Pact, c *fields.Conflict) (effect.CommandRe
 	_, readable := txn.ReadableValue(t, p, &c.Current)
 	switch site := fields.DecidingSite(p, key.Field, c.Loser.Author.Site); {
 	case site != "" && site != t.Config.Site:
-		return effect.Refuse(effect.RefusedOtherDecides, "the pact leaves this decision to site "+string(site)+", whose edit lost"), nil
+		return effect.Refuse(effect.RefusedOtherDecides, "the sync leaves this decision to "+string(site)+", whose edit lost"), nil
 	case c.Restoring:
 		return effect.Refuse(effect.RefusedResolved, resolvingMessage), nil
 	case !feed.CaughtUp || c.Current.Origin.IsZero():
 		return effect.RefuseForNow(effect.RefusedBusy, unsyncedMessage), nil
 	case !readable:
-		return effect.Refuse(effect.RefusedUnreadable, "this agent cannot read the current value"), nil
+		return effect.Refuse(effect.RefusedUnreadable, "Entente cannot read the current value"), nil
 	}
 	rc, err := systemForKeep(t, p, c)
 	if err != nil {
 		return effect.CommandResult{}, err
 	}
 	if rc == nil {
-		return effect.Refuse(effect.RefusedNotLinked, "the record has no local copy at this site"), nil
+		return effect.Refuse(effect.RefusedNotLinked, "the record has no local copy on this side"), nil
 	}
 	return effect.CommandResult{}, pipeline.Run(t, rc.System, rc.Shadow.ID, func(p *plan.Planner) { plan.KeepWinner(p, c.Conflict) })
 }

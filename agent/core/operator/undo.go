@@ -27,7 +27,7 @@ func applyUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 	p := t.Config.View(e.Pact, e.Type)
 	systems := t.SystemsFor(e.Pact, e.Type)
 	if p == nil || len(systems) == 0 {
-		return effect.Refuse(effect.RefusedNoConflict, "this agent does not sync this type of record"), nil
+		return effect.Refuse(effect.RefusedNoConflict, "Entente does not sync this type of record"), nil
 	}
 	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
 	counter, _, share := e.Field.ShareOf()
@@ -125,7 +125,7 @@ func (l *CounterLedger) IsReversal(op crdt.OpID) bool { return l.reversals[op] }
 func (l *CounterLedger) CheckUndo(op crdt.OpID) effect.Refusal {
 	switch {
 	case !l.isOwn(op.Author):
-		return effect.Refusal{Code: effect.RefusedForeignDelta, Message: "only the agent that sent a counter change can undo it"}
+		return effect.Refusal{Code: effect.RefusedForeignDelta, Message: "only the installation that sent a counter change can undo it"}
 	case l.undone[op]:
 		return effect.Refusal{Code: effect.RefusedAlreadyUndone, Message: "the counter change was already undone"}
 	case !l.emitted[op] || op.Author.Incarnation <= l.gap:
@@ -137,7 +137,7 @@ func (l *CounterLedger) CheckUndo(op crdt.OpID) effect.Refusal {
 // checkDeltaUndo is [CounterLedger.CheckUndo], but refuses until the feed has caught up.
 func checkDeltaUndo(t *txn.Txn, share crdt.Key, op crdt.OpID) (effect.Refusal, error) {
 	if feed, err := inbox.GetFeed(t.Tx, share.Pact); err != nil || !feed.CaughtUp {
-		return effect.Refusal{Code: effect.RefusedBusy, Message: "the agent has not caught up with the hub yet; try again shortly", Temporary: true}, err
+		return effect.Refusal{Code: effect.RefusedBusy, Message: "Entente has not caught up with the hub yet; try again shortly", Temporary: true}, err
 	}
 	l, err := LoadCounterLedger(t.Tx, t.Config, share)
 	if err != nil {

@@ -68,7 +68,7 @@ func (scalar) confirm(p *Planner, f crdt.Field, in *Intent) {
 	case ConfirmHoldReplaced:
 		holdReplaced(p, f, w, observed)
 	case ConfirmHoldKept:
-		holdOverridden(p, f, w, observed, "the system accepted the write but kept the old value; check that the agent's account may edit the field")
+		holdOverridden(p, f, w, observed, "the system accepted the write but kept the old value; check that Entente's account may edit the field")
 	case ConfirmIgnored:
 		why := shadow.UnsharedAutomation // a rule or a default has replaced the value
 		if isStatus(p, f) {
@@ -277,7 +277,7 @@ func captureOverwritten(p *Planner, f crdt.Field, trace WriteTrace) {
 	if problem != nil && problem.Code == model.CodeRefUnresolved && b.Sends(f) {
 		openFieldHold(p, model.Hold{
 			Field: f, Key: p.Shadow.Key, Code: model.CodeRefOverwritten,
-			Message: "a change from another site overwrote a local reference to a record that is not shared; set the reference again to keep it",
+			Message: "a change from another side overwrote a local reference to a record that is not shared; set the reference again to keep it",
 		})
 		return
 	}

@@ -103,7 +103,7 @@ func defendEdit(p *Planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 	case prefers && preferred == p.Author().Site && cur.Op.Author.Site != preferred:
 		emitPreferred(p, c, c.Value, c.Loser.Base.Origin)
 	case field.Conflict == pact.PolicyAsk:
-		holdConflict(p, c, model.CodeConflictAsk, "a concurrent edit at another site is newer; restore the local edit or skip the hold")
+		holdConflict(p, c, model.CodeConflictAsk, "a concurrent edit on another side is newer; restore the local edit or skip it")
 	case merges(field):
 		mergeEdits(p, c, defended, cur)
 	case field.Conflict == pact.PolicyMerge:
@@ -173,7 +173,7 @@ func mergeEdits(p *Planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 		noun = "value"
 	}
 	if defended.Merges >= maxMerges {
-		holdConflict(p, c, model.CodeConflictMerge, fmt.Sprintf("the %s was merged %d times, and other sites keep editing it", noun, defended.Merges))
+		holdConflict(p, c, model.CodeConflictMerge, fmt.Sprintf("the %s was merged %d times, and other sides keep editing it", noun, defended.Merges))
 		return
 	}
 	base, ok := findCommonAncestor(p, defended, &c.Loser, cur)
@@ -193,7 +193,7 @@ func mergeEdits(p *Planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 		return
 	}
 	if err := pact.CheckValue(field, val); err != nil {
-		holdConflict(p, c, model.CodeConflictMerge, "the pact does not allow the merged "+noun+": "+err.Error())
+		holdConflict(p, c, model.CodeConflictMerge, "the sync does not allow the merged "+noun+": "+err.Error())
 		return
 	}
 	op, ok := emit(p, &Op{
@@ -319,7 +319,7 @@ func resolveConcurrentCreate(p *Planner, c *Conflict, mine, theirs value.Value) 
 		keepReplaced(p, c.Loser.Key.Field, theirs)
 		emitPreferred(p, c, mine, desiredRegister(p, c.Loser.Key.Field).Origin)
 	case model.InitialSyncHold:
-		holdConflict(p, c, model.CodeConflictAsk, "both sides created the record with different values; restore the local value or skip the hold")
+		holdConflict(p, c, model.CodeConflictAsk, "both sides created the record with different values; restore the local value or skip it")
 	default:
 		keepReplaced(p, c.Loser.Key.Field, mine)
 		restateWinner(p, c, &DefendedEdit{})

@@ -454,4 +454,4 @@ func (r CounterReadBack) Decide() CounterAction {
 }
 
 // AmbiguousCounter is the message of a hold with model.CodeCounterAmbiguous.
-const AmbiguousCounter = "it is unknown which changes this number includes; correct it and retry the hold to make it the new total, or skip the hold to use the pact's total"
+const AmbiguousCounter = "it is unknown which changes this number includes; correct it and retry to make it the new total, or skip to use the shared total"

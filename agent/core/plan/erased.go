@@ -33,7 +33,7 @@ func (c *ErasedCopy) Hold(message string) model.Hold {
 	first := &c.Tombstones[0].Op
 	return model.Hold{
 		System: c.System, Record: c.ID(), Key: connectors.Key(c.Key), Number: c.Number, Code: model.CodeErased, Version: first.ID(),
-		Message: "site " + string(first.Author.Site) + " erased this record, " + message,
+		Message: string(first.Author.Site) + " erased this record, " + message,
 	}
 }
 
@@ -43,7 +43,7 @@ func (c *ErasedCopy) Task(e *Env, reason string) model.Hold {
 	if e.Config.Systems[c.System].Capabilities.Archives && !c.Expired {
 		action = "delete it permanently in its system (archiving keeps its data)"
 	}
-	return c.Hold("and it no longer syncs; " + action + ", or skip this hold if it is anonymized or must be kept (" + reason + ")")
+	return c.Hold("and it no longer syncs; " + action + ", or skip this if it is anonymized or must be kept (" + reason + ")")
 }
 
 // IsReplacedBy reports whether rc.Rec is a new record under the copy's key. A record that comes back from the trash or a backup is not, if

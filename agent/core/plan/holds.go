@@ -38,9 +38,9 @@ func holdUnmappableEdit(p *Planner, f crdt.Field, problem *model.Problem) {
 	want := desiredRegister(p, f)
 	switch previous, ok := want.readable(); {
 	case compareVersion(want, p.Shadow.Fields.Get(f).Version) == VersionNewer:
-		holdLocalEdit(p, f, problem.Code, problem.Message+", which blocks a newer value from another site", false)
+		holdLocalEdit(p, f, problem.Code, problem.Message+", which blocks a newer value from another side", false)
 	case ok && !previous.IsNull() && !f.IsPart():
-		holdLocalEdit(p, f, problem.Code, problem.Message+", so the other sites still have the previous reference", false)
+		holdLocalEdit(p, f, problem.Code, problem.Message+", so the other sides still have the previous reference", false)
 	default:
 		holdLocalEdit(p, f, problem.Code, problem.Message, problem.Keep)
 	}
@@ -53,7 +53,7 @@ func holdIncoming(p *Planner, f crdt.Field, version crdt.OpID, problem *model.Pr
 
 // holdNotWriter holds an edit of a field that this site may not write.
 func holdNotWriter(p *Planner, f crdt.Field) {
-	holdLocalEdit(p, f, pact.ReasonWriter, "the pact does not let this site write the field", false)
+	holdLocalEdit(p, f, pact.ReasonWriter, "the sync does not let your side write the field", false)
 }
 
 // holdOversizeSets holds each set that is too large, and closes the hold of one that no longer is.
@@ -98,14 +98,14 @@ func awaitsKey(p *model.Problem) bool { return p != nil && p.Code == model.CodeK
 
 // applyOutgoingBrake counts a local edit, and holds it if the brake stops it.
 func applyOutgoingBrake(p *Planner, f crdt.Field) (stopped bool) {
-	h := model.Hold{Field: f, Key: p.Shadow.Key, Outgoing: true, Message: "local edits exceeded the brake's hourly limit"}
+	h := model.Hold{Field: f, Key: p.Shadow.Key, Outgoing: true, Message: "local edits exceeded the hourly limit"}
 	h.Record = p.Shadow.ID
 	return p.ApplyBrake(model.BrakeChangeOut, h)
 }
 
 // applyIncomingBrake counts the write of a version of f, and holds it if the brake stops it.
 func applyIncomingBrake(p *Planner, f crdt.Field, version crdt.OpID) (stopped bool) {
-	h := model.Hold{Field: f, Key: p.Shadow.Key, Version: version, Message: "incoming edits exceeded the brake's hourly limit"}
+	h := model.Hold{Field: f, Key: p.Shadow.Key, Version: version, Message: "incoming edits exceeded the hourly limit"}
 	h.Record = p.Shadow.ID
 	return p.ApplyBrake(model.BrakeChangeIn, h)
 }

@@ -42,7 +42,7 @@ func (scalar) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val va
 }
 
 func holdMismatch(p *Planner, f crdt.Field) {
-	holdLocalEdit(p, f, codeInitialMismatch, "the two sides have different values at initial sync; make them equal, or skip the hold to use the pact's value", false)
+	holdLocalEdit(p, f, codeInitialMismatch, "the two sides have different values at initial sync; make them equal, or skip to use the shared value", false)
 }
 
 // replaceShared emits a local value over the version in r, which its user has never seen, and keeps that for restoring.
@@ -76,7 +76,7 @@ func (element) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val v
 		emitEditOver(p, f, observed, val, want, when)
 		return
 	case InitialHold:
-		holdLocalEdit(p, f, codeInitialMismatch, "only one side's set has this element at initial sync; make the sets equal, or skip the hold to use the pact's set", false)
+		holdLocalEdit(p, f, codeInitialMismatch, "only one side's set has this element at initial sync; make the sets equal, or skip to use the shared set", false)
 		return
 	case InitialRemove:
 		emitFieldOp(p, f, crdt.Absent(), editBase{}, when)

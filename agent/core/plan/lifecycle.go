@@ -87,7 +87,7 @@ func emitRevivedField(p *Planner, f crdt.Field, observed model.Tuple) {
 func emitInitialValue(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, base editBase) {
 	field, ok := p.Pact.FieldForRegister(f)
 	if !ok {
-		holdLocalEdit(p, f, pact.ReasonField, "the pact has no such field", false)
+		holdLocalEdit(p, f, pact.ReasonField, "the sync has no such field", false)
 		return
 	}
 	if !field.MayWrite(p.Author().Site) {

@@ -52,7 +52,7 @@ func detectLoop(p *Planner, f crdt.Field, observed model.Tuple, when EditTime) (
 		return false
 	}
 	holdLocalEdit(p, f, model.BrakeSyncLoop.Code(),
-		"this field changed right after each of the last ten writes, which looks like a sync loop; edit the field or retry the hold to resume", false)
+		"this field changed right after each of the last ten writes, which looks like a sync loop; edit the field or retry to resume", false)
 	return true
 }
 

@@ -70,9 +70,9 @@ func (e *Env) CheckKey(key crdt.Key) *model.Problem {
 	case err == nil:
 		return nil
 	case errors.Is(err, keyring.ErrNotReader):
-		return &model.Problem{Code: pact.ReasonWriter, Message: "the pact does not let this site write the field"}
+		return &model.Problem{Code: pact.ReasonWriter, Message: "the sync does not let your side write the field"}
 	}
-	return &model.Problem{Code: model.CodeKeyMissing, Message: "the edit is not sent, because this agent has no current encryption key"}
+	return &model.Problem{Code: model.CodeKeyMissing, Message: "the edit is not sent, because Entente has no current encryption key"}
 }
 
 // CheckSeal returns a Problem if v cannot be sealed for a register. See Op.Private.

@@ -78,7 +78,7 @@ func reportUnknownPerson(p *Planner, h model.Hold) (opened bool) {
 	old, _ := fieldHold(p, h.Field)
 	if h.Code, h.Quiet = model.CodePersonUnknown, true; isUnknownPerson(&old, h.Version) {
 		h.Code, h.Quiet, h.Value = model.CodeInvalid, false, ""
-		h.Message = "the system does not know the received person, and refused the substitute; check the binding's fallback: " + h.Message
+		h.Message = "the system does not know the received person, and refused the substitute; check the fallback user: " + h.Message
 	}
 	openFieldHold(p, h)
 	return true

@@ -172,9 +172,9 @@ func CheckRegister(keys *keyring.Keyring, p *pact.Pact, r *crdt.Register) (v val
 	}
 	if reason := p.CheckFeedOp(&r.Op); reason != "" {
 		if f, ok := p.FieldForKey(r.Op.Key); ok && reason == pact.ReasonVersion && f.Since > r.Op.PactVersion {
-			return value.Value{}, reason, describeOutdated(&r.Op, fmt.Sprintf("field %s: changed in version %d of the pact", f.Name, f.Since))
+			return value.Value{}, reason, describeOutdated(&r.Op, fmt.Sprintf("field %s: changed in version %d of the sync", f.Name, f.Since))
 		}
-		return value.Value{}, reason, fmt.Sprintf("the pact version that this site accepted does not allow this change by agent %s of site %s",
+		return value.Value{}, reason, fmt.Sprintf("the version of the sync that your side accepted does not allow this change by installation %s of %s",
 			r.Op.Author.Agent, r.Op.Author.Site)
 	}
 	if err != nil {
@@ -182,7 +182,7 @@ func CheckRegister(keys *keyring.Keyring, p *pact.Pact, r *crdt.Register) (v val
 		if errors.Is(err, keyring.ErrForged) {
 			code = model.CodeForged
 		}
-		return v, code, fmt.Sprintf("the change by agent %s of site %s is not applied: %v", r.Op.Author.Agent, r.Op.Author.Site, err)
+		return v, code, fmt.Sprintf("the change by installation %s of %s is not applied: %v", r.Op.Author.Agent, r.Op.Author.Site, err)
 	}
 	field, ok := p.ViewFor(r.Op.Key.Type).FieldForRegister(r.Op.Key.Field)
 	if !ok {
@@ -213,7 +213,7 @@ func OutdatedValue(p *pact.Pact, op *crdt.Op, v value.Value) string {
 }
 
 func describeOutdated(op *crdt.Op, problem string) string {
-	return fmt.Sprintf("%s, but this value was written under version %d; to sync it, edit it again at a site that has it, such as %s",
+	return fmt.Sprintf("%s, but this value was written under version %d; to sync it, edit it again on a side that has it, such as %s",
 		problem, op.PactVersion, op.Author.Site)
 }
 

@@ -55,7 +55,7 @@ func planRevert(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w 
 	if sh.Reverts >= maxReverts && (!sharesAutomations(p) || isRanked(p, f)) {
 		sh.Reverts = maxReverts - 1 // a retry writes once more
 		setShadow(p, f, sh)
-		hold.Code, hold.Message = model.CodeOverridden, "a rule of the system changes this field again each time the agent writes it back"
+		hold.Code, hold.Message = model.CodeOverridden, "a rule of the system changes this field again each time Entente writes it back"
 		openFieldHold(p, hold)
 		return w, false
 	}

@@ -166,9 +166,9 @@ func whyStalled(t *txn.Txn, referrer, target plan.Place) (string, error) {
 		return "has not been shared", err
 	}
 	if t.Config.Systems[target.System].LinkOnly {
-		return "has no record with the same natural key in system " + target.System + "; its binding creates none", nil
+		return "has no record with the same natural key in system " + target.System + "; its rules create none", nil
 	}
-	return "does not exist in system " + target.System + "; entente record trace shows why", nil
+	return "does not exist in system " + target.System + "; its timeline shows why", nil
 }
 
 // leadsTo reports whether the create of from waits for that of goal.
@@ -218,7 +218,7 @@ func UnsharedTargets(t *txn.Txn, rc *plan.Context) (unshared []plan.Place, first
 			if target.Underway {
 				first.Reason, first.Until = first.Reason+"is shared first", []wait.Until{at.Until(wait.Stalled)}
 			} else {
-				first.Reason += cmp.Or(target.Ambiguity, "is not shared; it may be missing, held, or outside the binding's match")
+				first.Reason += cmp.Or(target.Ambiguity, "is not shared; it may be missing, wait in the inbox, or not meet the condition for sharing")
 			}
 		}
 	}

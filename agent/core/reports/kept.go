@@ -40,7 +40,7 @@ func ReceiveKept(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 			err = waits.OpenHold(t, model.Hold{
 				System: system, Record: key.Record, Field: key.Field, Subject: crdt.Field(names[0]), Key: sh.Key,
 				Code: model.CodeEntryKeptElsewhere, Version: version,
-				Message: fmt.Sprintf("text in the field %s was redacted here, but the copy at %s (system %s) or its history still has it; ask that site to remove it",
+				Message: fmt.Sprintf("text in the field %s was redacted here, but the copy at %s (system %s) or its history still has it; ask that side to remove it",
 					strings.Join(names, ", "), site, remote),
 			})
 		}

@@ -24,7 +24,7 @@ type Number struct {
 }
 
 // ErrFeedBehind means that the agent has not yet received everything that the hub has.
-var ErrFeedBehind = errors.New("the agent has not yet received all records from the hub")
+var ErrFeedBehind = errors.New("Entente has not yet received all records from the hub")
 
 // Numbers returns the numbers that systems have published in a pact. It reads the whole
 // inbox, and fails with [ErrFeedBehind] until the feed has been read to its head once, and
@@ -48,7 +48,7 @@ func Numbers(tx store.Tx, keys *keyring.Keyring, p *pact.Pact) ([]Number, error)
 					return err
 				}
 			}
-			return fmt.Errorf("%w: the key of a number from site %s is missing", ErrFeedBehind, r.Op.Author.Site)
+			return fmt.Errorf("%w: the key of a number from %s is missing", ErrFeedBehind, r.Op.Author.Site)
 		}
 		if n, ok := numberIn(keys, &r); ok {
 			all = append(all, n)

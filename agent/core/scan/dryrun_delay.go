@@ -41,7 +41,7 @@ func VerifyUncreated(t *txn.Txn, system string, id crdt.RecordID) (v Verdict, er
 	case err != nil, placement.Interest == model.Elsewhere: // the comparison of a peer covers it
 		return ignored, err
 	case placement.IsLeftOut() && d.Reason == verified.Unwritten:
-		d.Reason, d.Code, d.Message = verified.Excluded, lifecycle.CodeDeclined, "the binding does not accept the record"
+		d.Reason, d.Code, d.Message = verified.Excluded, lifecycle.CodeDeclined, "the rules do not accept the record"
 	}
 	if d, _, err = explainByHold(t, system, id, "", d); err != nil {
 		return v, err

@@ -188,7 +188,7 @@ func confirmWrites(p *plan.Planner) plan.Mode {
 	}
 	attribution := plan.Attribute(p, p.OpenWrite())
 	if p.Rec, p.OwnAccount = attribution.Rec, attribution.OwnAccount; attribution.Wait {
-		p.WaitBriefly("the feed may show that a change under the agent's account was its own")
+		p.WaitBriefly("the feed may show that a change under Entente's account was its own")
 		return plan.Ignored
 	}
 	wasExempt := p.Shadow.Exempt

@@ -65,7 +65,7 @@ func deleteCopyOrAsk(p *plan.Planner, c *plan.ErasedCopy) {
 	case p.Deletion.Referrer != "":
 		openCopyTask(p, c, p.Deletion.Referrer+" refers to it")
 	case !c.Requested && !c.Deleting &&
-		p.ApplyBrake(model.BrakeDeleteIn, c.Hold("but more records were deleted or erased elsewhere within an hour than the brake allows")):
+		p.ApplyBrake(model.BrakeDeleteIn, c.Hold("but more records were deleted or erased elsewhere within an hour than the limit allows")):
 		p.Do(plan.SaveCopy{Copy: c, State: model.CopyTask})
 	default:
 		c.Deleting = true
@@ -87,7 +87,7 @@ func reasonAgainstDelete(p *plan.Planner, c *plan.ErasedCopy) string {
 	case !c.Requested && remote != "":
 		return remote
 	case !p.Sys.Capabilities.Deletes:
-		return "the connector cannot delete records"
+		return "Entente cannot delete records"
 	case !c.Linked:
 		return "it was not linked, or was restored since"
 	case c.CreatedMillis != model.Millis(p.Rec.Created), c.KeySpace != "" && c.KeySpace != p.Rec.KeySpace:
@@ -106,9 +106,9 @@ func reasonAgainstRemoteDelete(p *plan.Planner, c *plan.ErasedCopy) string {
 	case i < 0 && p.IsOwnAuthor(c.Tombstones[0].Op.Author):
 		return "its deletion here was not requested"
 	case i < 0:
-		return "the pact does not let that site delete"
+		return "the sync does not let that side delete"
 	case !p.Sys.OnDelete.Delete:
-		return "the binding's on_delete is not delete"
+		return "the rules do not apply deletions"
 	case !c.Synced || plan.Admit(p.Context, plan.Claim{Linked: true, Exempt: c.Exempt}).Verdict != plan.Admitted:
 		return "it was not shared any more, or had unsent changes"
 	case lifecycle.ChangedSince(p, c.WroteMillis, c.Tombstones[i].Op.Stamp):
@@ -128,7 +128,7 @@ func endCopyRead(p *plan.Planner, c *plan.ErasedCopy, fault *model.Fault) (ended
 	case fault.MergedInto != "":
 		openCopyTask(p, c, "it was merged into "+string(fault.MergedInto)+", which now has its data")
 	default:
-		openCopyTask(p, c, "the agent cannot read it")
+		openCopyTask(p, c, "Entente cannot read it")
 	}
 	return true
 }

@@ -141,12 +141,12 @@ func holdCollision(p *plan.Planner, h model.Hold, differing []crdt.Field) {
 	if more := len(differing) - len(names); more > 0 {
 		names = append(names, fmt.Sprintf("%d more", more))
 	}
-	other := "site " + string(h.Version.Author.Site)
+	other := string(h.Version.Author.Site)
 	if h.Version.Author.Site == p.Config.Site {
 		other = "another of your systems"
 	}
-	h.Message = fmt.Sprintf("%s has another %s with this primary key, which differs in: %s; nothing was overwritten. If they are the same row, run "+
-		"entente holds choose mine (keeps the values of %s) or theirs, with --record KEY or --all; otherwise give one of them another key",
+	h.Message = fmt.Sprintf("%s has another %s with this primary key, which differs in: %s; nothing was overwritten. If they are the same row, "+
+		"choose between the values of %s and theirs; otherwise give one of them another key",
 		other, p.Pact.Record, strings.Join(names, ", "), p.System)
 	p.Do(plan.IndexUnlinked{})
 	if refused, _ := p.Hold(p.ID, ""); refused.IsRefusedCreate() { // this row was the reason
@@ -177,8 +177,8 @@ func describeDuplicate(p *plan.Planner, sh *shadow.Record) string {
 	for _, f := range p.Pact.Key {
 		h, held := p.Hold(sh.ID, f)
 		if held {
-			return other + " has the same natural key in the pact, but shows another here, because its field " + string(f) +
-				" is held as " + h.Code + consequence
+			return other + " has the same natural key in the sync, but shows another here, because its field " + string(f) +
+				" is waiting because of " + h.Code + consequence
 		}
 	}
 	return other + " has the same natural key" + consequence

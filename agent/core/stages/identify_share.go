@@ -19,7 +19,7 @@ func deferSharing(p *plan.Planner) bool {
 		return true
 	}
 	held := lifecycle.HoldPossibleDuplicate(p, p.LocalID()) || holdIfLinksUnreadable(p) || awaitReference(p) ||
-		p.ApplyBrake(model.BrakeCreateOut, outgoingHold(p, p.LocalID(), "", "more records were to be shared within an hour than the brake allows"))
+		p.ApplyBrake(model.BrakeCreateOut, outgoingHold(p, p.LocalID(), "", "more records were to be shared within an hour than the limit allows"))
 	if held && len(p.Pact.Key) == 0 {
 		rememberExisting(p)
 	}

@@ -59,12 +59,12 @@ func updateKept(p *plan.Planner) {
 		if !version.IsZero() {
 			report[KeptPrefix+string(f)] = value.Text(version.String())
 			h.Code, h.Subject, h.Version = model.CodeEntryNotRemoved, f, version
-			h.Message = fmt.Sprintf("%s redacted text in the field %s, but the agent cannot remove it from this record or its history; "+
-				"have an administrator remove it, and acknowledge this hold if it stays open", version.Author.Site, f)
+			h.Message = fmt.Sprintf("%s redacted text in the field %s, but Entente cannot remove it from this record or its history; "+
+				"have an administrator remove it, and acknowledge this if it stays open", version.Author.Site, f)
 		} else if h.Code == "" && hasUnsentRedaction(p, f) {
 			h.Code, h.Subject = model.CodeEntryKeptElsewhere, f
 			h.Message = fmt.Sprintf("text in the field %s was redacted here, but the record is no longer shared, so its copies keep that text; "+
-				"ask the other sites to remove it, or erase the record", f)
+				"ask the other sides to remove it, or erase the record", f)
 		}
 	}
 	if !maps.EqualFunc(report, partsOf(old), value.Value.Equal) {

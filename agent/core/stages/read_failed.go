@@ -116,7 +116,7 @@ func holdAbsent(p *plan.Planner, fault *model.Fault) (poll bool) {
 		h.Code = model.CodeMergedHere
 		h.Message = fmt.Sprintf("the record was merged into %s, which receives its new comments and files; its fields are no longer synced", fault.MergedInto)
 		if a.Survivor = followMerge(p, fault.MergedInto); a.Survivor.IsZero() {
-			h.Message = fmt.Sprintf("the record was merged into %s, which is not shared; edits and comments from other sites are not written", fault.MergedInto)
+			h.Message = fmt.Sprintf("the record was merged into %s, which is not shared; edits and comments from other sides are not written", fault.MergedInto)
 		}
 	}
 	p.OpenHold(h)
@@ -125,7 +125,7 @@ func holdAbsent(p *plan.Planner, fault *model.Fault) (poll bool) {
 }
 
 func absenceHold(p *plan.Planner, fault *model.Fault) model.Hold {
-	message := cmp.Or(fault.Message, "the system no longer returns the record; it was deleted, moved or hidden from the agent's account")
+	message := cmp.Or(fault.Message, "the system no longer returns the record; it was deleted, moved or hidden from Entente's account")
 	return outgoingHold(p, p.ID, model.CodeNotFound, message)
 }
 

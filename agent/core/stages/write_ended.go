@@ -188,7 +188,7 @@ func holdRefused(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
 	case in.AppliesDelete():
 		p.OpenHold(model.Hold{
 			Record: in.Record, Key: in.Key, Code: model.CodeDeletedElsewhere, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID,
-			Message: "the record was deleted at another site, and this system rejected the binding's on_delete action: " + fault.Message,
+			Message: "the record was deleted on another side, and this system rejected the action for deleted records: " + fault.Message,
 		})
 	case in.IsEntryWrite():
 		entries.HoldRejectedEntry(p, in, fault)

@@ -133,7 +133,7 @@ func (l *Poller) fetchBatch(ctx context.Context, batch []effect.Read) ([]func(in
 // Record.ReadAt if the source uses HTTP.
 func ReadAll(ctx context.Context, source connectors.Source, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
 	malformed := connectors.ReadResult{Err: &connectors.Error{
-		Class: connectors.ClassMalformed, Op: "read", Message: "the connector's results do not match the requested keys",
+		Class: connectors.ClassMalformed, Op: "read", Message: "Entente's results do not match the requested keys",
 	}}
 	var firstResponse atomic.Pointer[time.Time]
 	results := recording.Source(source).Read(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotFirstResponseByte: func() {

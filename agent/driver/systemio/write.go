@@ -142,11 +142,11 @@ func (l *Writer) writeBatch(ctx context.Context, batch []*effect.Write) error {
 		w.Write.Select, w.Write.CreateMissing = sel, l.config.CreateMissing()
 		switch {
 		case ctx.Err() != nil:
-			results[i].Err = notSent("the agent is stopping")
+			results[i].Err = notSent("Entente is stopping")
 			continue
 		case waited && w.Write.Kind != connectors.WriteCreate:
 			// The write was planned from a read that is now too old to rely on.
-			results[i].Err = notSent("the connection was paused")
+			results[i].Err = notSent("the system was paused")
 			continue
 		case l.wouldBeAmbiguous(ctx, &w.Write):
 			results[i].Err = notSent("the system does not answer the polls; the write is sent once it does")
@@ -211,7 +211,7 @@ func (l *Writer) send(ctx context.Context, writes []connectors.Write) []connecto
 	results := recording.Sink(sink).Write(ctx, writes)
 	if len(results) != len(writes) {
 		l.config.Reach.End(nil)
-		return failAll(connectors.ClassAmbiguous, "the connector returned the wrong number of results")
+		return failAll(connectors.ClassAmbiguous, "Entente returned the wrong number of results")
 	}
 	l.config.Reach.End(results[0].Err)
 	l.config.Gate.Report(results[0].Err)
@@ -317,7 +317,7 @@ func (l *Writer) Find(ctx context.Context, f effect.Find) error {
 	var keys []connectors.Key
 	err := error(&connectors.Error{
 		Class: connectors.ClassInvalid, System: f.System, Op: "find",
-		Message: "the connector cannot look up correlation keys",
+		Message: "Entente cannot look up correlation keys",
 	})
 	if finder, ok := l.config.Connector.(connectors.Finder); ok {
 		l.config.Gate.Wait(ctx)

@@ -44,7 +44,7 @@ func (c *Service) FetchValue(ctx context.Context, p *pact.Pact, key crdt.Key, au
 		if err == nil {
 			return large.Expand(content)
 		}
-		first = cmp.Or(first, fmt.Errorf("site %s: %w", site, err))
+		first = cmp.Or(first, fmt.Errorf("%s: %w", site, err))
 	}
 	return value.Null(), first
 }

@@ -245,7 +245,7 @@ func (c *Service) openLocal(ctx context.Context, owner Owner, key connectors.Key
 	if from, ok := system.(connectors.Downloader); ok {
 		return from.Download(ctx, key, owner.Local)
 	}
-	return nil, &connectors.Error{Class: connectors.ClassDenied, Op: "download", Message: "the connector cannot download"}
+	return nil, &connectors.Error{Class: connectors.ClassDenied, Op: "download", Message: "Entente cannot download"}
 }
 
 // logFull reports an attachment that waits for room in the spool.
@@ -264,7 +264,7 @@ func faultOf(err error) *model.Fault {
 	case errors.As(err, &failure):
 		return model.FaultOf(err)
 	case errors.Is(err, ErrOversize):
-		return &model.Fault{Class: connectors.ClassInvalid, Message: "the file exceeds the size limit of the binding or of the agent's spool"}
+		return &model.Fault{Class: connectors.ClassInvalid, Message: "the file exceeds the size limit of the rules or of Entente's spool"}
 	}
 	return &model.Fault{Class: connectors.ClassUnavailable, Message: err.Error()}
 }
@@ -315,7 +315,7 @@ func (c *Service) receive(ctx context.Context, owner Owner, f keyring.File, blob
 	return c.config.Spool.Receive(owner, f.Sum, f.Bytes, func(from int64, to io.Writer) error {
 		client := c.client.Load()
 		if client == nil {
-			return wire.Errorf(wire.ReasonHubUnreachable, "no connection for attachments and large values")
+			return wire.Errorf(wire.ReasonHubUnreachable, "the hub cannot be reached for attachments and large values")
 		}
 		return decryptFrom(c.config.Keyring(), f, from, to, func(transfer io.Writer) error {
 			return client.Get(ctx, blob, from, transfer)

@@ -87,6 +87,9 @@ func (r *report) addError(err error) {
 		return
 	}
 	p := result(problem.Critical, err.Error(), adviceFor(err))
+	if e, ok := errors.AsType[*connectors.Error](err); ok && e.Class == connectors.ClassInvalid && e.Field != "" && e.Hint != "" && e.Err == nil {
+		p.Message = e.Field + ": " + e.Message // a step of the preparation is missing, so the failed call does not matter
+	}
 	if isThrottled(err) {
 		p = result(problem.Warning, "some checks were left out, because the system limits the number of requests", "the sync keeps to that limit; to check again, wait a minute")
 	}
@@ -110,7 +113,7 @@ func (r *report) addClock(ahead *time.Duration) {
 	case ahead == nil && isThrottled(r.err):
 		return
 	case ahead == nil && !r.canSync():
-		p = result(problem.Skipped, "did not report its time", "fix the connection first")
+		p = result(problem.Skipped, "did not report its time", "fix the access to the system first")
 	case ahead == nil:
 		p = result(problem.Skipped, "does not report its time", "check that the system's server uses NTP")
 		p.Party = r.owner
@@ -213,17 +216,17 @@ func checkConnection(ctx context.Context, conn spec.Connection) *report {
 			checker, _ = object.(connectors.Checker)
 		}
 	}
-	const later = "check again once it has a binding"
+	const later = "check again once a sync uses it"
 	if checker == nil {
-		out.replaceFirst(result(problem.Skipped, "was not checked, because its connector needs the scope of a binding for that", later))
+		out.replaceFirst(result(problem.Skipped, "was not checked, because that needs the project or table of a sync", later))
 		return out
 	}
 	switch err := checker.Check(ctx); {
 	case err == nil:
-		out.results[0].Message += ", accepts the credentials; it has no binding yet"
+		out.results[0].Message += ", accepts the credentials; no sync uses it yet"
 	case !direct && slices.Contains([]connectors.Class{connectors.ClassDenied, connectors.ClassNotFound, connectors.ClassInvalid}, connectors.ClassOf(err)):
 		// The binding may select a scope that the account can use.
-		out.replaceFirst(result(problem.Skipped, "was not checked, because it has no binding and the default scope fails: "+err.Error(), later))
+		out.replaceFirst(result(problem.Skipped, "was not checked, because no sync uses it and its default records cannot be read: "+err.Error(), later))
 	default:
 		out.addError(err)
 	}
@@ -273,7 +276,7 @@ func checkSystem(ctx context.Context, c *spec.Config, s *spec.System, out *repor
 		if listErr != nil && (out.err == nil || isThrottled(out.err)) {
 			out.addError(listErr)
 		} else if out.err == nil && len(page.Items) == 0 && !page.More {
-			out.results[0].Message += ", has no records in this scope"
+			out.results[0].Message += ", has no such records yet"
 		}
 	} else if called {
 		listErr = out.err
@@ -283,12 +286,12 @@ func checkSystem(ctx context.Context, c *spec.Config, s *spec.System, out *repor
 	switch {
 	case s.Binding == nil:
 		if out.err == nil {
-			out.results[0].Message += "; its binding was not checked"
+			out.results[0].Message += "; its rules were not checked"
 		}
 		out.remark(problem.Info, spec.DescribeWait(s.Header, c.Pact(s.Header.Pact())))
 	case isThrottled(listErr):
 	case listErr != nil && connectors.ClassOf(listErr) != connectors.ClassDenied:
-		out.add(bindingCheck, result(problem.Skipped, "the permissions and the binding were not checked", "fix the connection first"))
+		out.add(bindingCheck, result(problem.Skipped, "the permissions and the rules were not checked", "fix the access to the system first"))
 	default:
 		checkWrites(ctx, c, s, out)
 		checkBinding(ctx, c, s, listErr == nil, out)
@@ -314,7 +317,7 @@ func checkBinding(ctx context.Context, c *spec.Config, s *spec.System, listable 
 	out.remark(problem.Info, slices.Concat(notesLimitations(s), capabilityNotes(c.Site, s))...)
 	if fields := unguardedFields(s); len(fields) > 0 {
 		out.remark(problem.Info, fmt.Sprintf("the system has neither conditional writes nor a history for %s: "+
-			"an edit that a user saves within about one round trip before the agent writes the same field is lost", strings.Join(fields, ", ")))
+			"an edit that a user saves within about one round trip before Entente writes the same field is lost", strings.Join(fields, ", ")))
 	}
 	var schema connectors.Schema
 	if d, ok := s.Object.(connectors.Discoverer); ok {
@@ -358,7 +361,7 @@ func checkWrites(ctx context.Context, c *spec.Config, s *spec.System, out *repor
 	if writes.Unchecked != "" {
 		out.add(accessCheck, result(problem.Skipped, "not checked: "+writes.Unchecked, trialAdvice(s)))
 	} else if writes.Err == nil {
-		out.add(accessCheck, result(problem.Passed, "the account has the permissions for the binding's writes", ""))
+		out.add(accessCheck, result(problem.Passed, "the account has the permissions for the sync's writes", ""))
 	}
 }
 
@@ -415,10 +418,10 @@ func unguardedFields(s *spec.System) (fields []string) {
 func capabilityNotes(site crdt.Site, s *spec.System) []string {
 	var out []string
 	if binding.CreatesRecords(s.Binding) && !s.Capabilities().Correlation {
-		out = append(out, "the system cannot store a correlation key, so use an account that only the agent of "+string(site)+" uses")
+		out = append(out, "the system cannot store a correlation key, so use an account that only the installation of "+string(site)+" uses")
 	}
 	if _, checks := s.Object.(connectors.AbsenceChecker); !checks && !s.Capabilities().DeleteEvidence {
-		out = append(out, "the system does not report deletions, so a missing record opens a hold and is never deleted at other sites")
+		out = append(out, "the system does not report deletions, so a missing record opens an inbox item and is never deleted on other sides")
 	}
 	if warning := NotificationWarning(s.Binding, s.Capabilities()); warning != "" {
 		out = append(out, warning)
@@ -457,11 +460,11 @@ func adviceFor(err error) string {
 	}
 	return cmp.Or(e.Hint, map[connectors.Class]string{
 		connectors.ClassUnavailable:     "check the URL and the network, and that the system is running",
-		connectors.ClassDenied:          "give the account the permissions to read and write in this scope",
-		connectors.ClassUnauthenticated: "check the connection's auth settings and the content of its secret file",
-		connectors.ClassThrottled:       "wait, or lower the connection's rate in the agent's configuration",
-		connectors.ClassNotFound:        "check system.scope in the binding; it does not exist, or the account cannot see it",
-		connectors.ClassInvalid:         "check system.scope in the binding, and the connection's options in the agent's file",
+		connectors.ClassDenied:          "give the account the permissions to read and write these records",
+		connectors.ClassUnauthenticated: "check the account, and its password or token",
+		connectors.ClassThrottled:       "wait, or have Entente call the system less often",
+		connectors.ClassNotFound:        "check the chosen project, queue or table; it does not exist, or the account cannot see it",
+		connectors.ClassInvalid:         "check the chosen project, queue or table, and the system's settings",
 		connectors.ClassMalformed:       "check that the URL points to the API, and not to a login page or proxy",
 	}[e.Class])
 }
@@ -473,13 +476,13 @@ func notesLimitations(s *spec.System) []string {
 	if !writable || notes.CanComment(s.Capabilities(), settings) || !s.Object.Capabilities().Collections[connectors.Comments].Add {
 		return nil
 	}
-	const advice = "; the system has no internal comments (see notes.public in docs/guides/ticket-users.md)"
+	const advice = "; the system has no internal comments, and the rules allow no public notes"
 	_, native := s.Object.(connectors.Linker)
 	switch {
 	case settings.Links && !native && settings.LinkField == "":
-		return []string{"users see no partner links and no notes about lost or held edits" + advice}
+		return []string{"users see no partner links and no notes about lost or waiting edits" + advice}
 	case settings.Edits:
-		return []string{"users see no notes about lost or held edits" + advice}
+		return []string{"users see no notes about lost or waiting edits" + advice}
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func checkOwnRanges(ctx context.Context, c *spec.Config, p *pact.Pact, results [
 		return
 	}
 	if len(databases) > 2 {
-		results[databases[2].systems[0]].remark(problem.Warning, "only two databases of a site get separate ranges of ids, so let applications insert rows in at most those two")
+		results[databases[2].systems[0]].remark(problem.Warning, "only two databases of a side get separate ranges of ids, so let applications insert rows in at most those two")
 		return
 	}
 	found, err := ownCollisions(ctx, c, p, databases)
@@ -42,7 +42,7 @@ func checkOwnRanges(ctx context.Context, c *spec.Config, p *pact.Pact, results [
 				results[i].remark(problem.Info, "its ids "+collision.Problem)
 				continue
 			}
-			text := "the ids of " + collision.Column + " " + strings.Replace(collision.Problem, "another site", "the other database", 1)
+			text := "the ids of " + collision.Column + " " + strings.Replace(collision.Problem, "another side", "the other database", 1)
 			if len(collision.Statements) > 0 {
 				text += "; run: " + strings.Join(collision.Statements, "; ")
 			}

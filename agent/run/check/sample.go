@@ -81,7 +81,7 @@ func checkAccount(records []connectors.Record, caps connectors.Capabilities, nev
 		return nil
 	}
 	return []*adminv1.Problem{result(problem.Warning, fmt.Sprintf("a person or another program seems to use the account: it has worked on %d of %d sampled records, such as %s", len(touched), len(records), touched[0]),
-		"give the agent an account of its own, or the partner's changes appear under that person's name")}
+		"give Entente an account of its own, or the partner's changes appear under that person's name")}
 }
 
 // checkValues reports the values of the records that the agent would hold, each once.
@@ -92,7 +92,7 @@ func checkValues(b *binding.Binding, records []connectors.Record) []*adminv1.Pro
 		rec := b.WithNumberAndURL(&records[i])
 		matches, p := b.InScope(rec.Fields)
 		if p != nil {
-			key := cause{"match fails: " + p.Message, cmp.Or(p.Suggestion, "correct match in "+b.File())}
+			key := cause{"match fails: " + p.Message, cmp.Or(p.Suggestion, "correct the condition for sharing")}
 			affected[key] = append(affected[key], nameOf(rec))
 		}
 		if !matches || b.IsRestricted(rec) {
@@ -102,26 +102,26 @@ func checkValues(b *binding.Binding, records []connectors.Record) []*adminv1.Pro
 		forRecord := b.ForRecord(rec)
 		for _, f := range b.Fields() {
 			if _, p := forRecord.Get(f, model.Pick(rec.Fields, b.Locals(f))); b.Sends(f) && p != nil && !p.Keep && !p.Transient && !p.UnknownPerson {
-				key := cause{fmt.Sprintf("%s: %s: %s", f, p.Code, p.Message), cmp.Or(p.Suggestion, "correct the rule") + " (" + b.RulePosition(f) + ")"}
+				key := cause{fmt.Sprintf("%s: %s: %s", f, p.Code, p.Message), cmp.Or(p.Suggestion, "correct the rule")}
 				affected[key] = append(affected[key], nameOf(rec))
 			}
 		}
 	}
 	if len(affected) == 0 && matched == 0 {
-		return []*adminv1.Problem{result(problem.Skipped, fmt.Sprintf("not checked: values, because none of %d sampled records would be shared", len(records)), "if some should be, check match in "+b.File())}
+		return []*adminv1.Problem{result(problem.Skipped, fmt.Sprintf("not checked: values, because none of %d sampled records would be shared", len(records)), "if some should be, check the condition for sharing")}
 	}
 	if len(affected) == 0 {
-		return []*adminv1.Problem{result(problem.Passed, fmt.Sprintf("all values of %d sampled records have a mapping", matched), "")}
+		return []*adminv1.Problem{result(problem.Passed, fmt.Sprintf("all values of %d sampled records have a counterpart", matched), "")}
 	}
 	problems := slices.SortedFunc(maps.Keys(affected), func(a, b cause) int {
 		return cmp.Or(len(affected[b])-len(affected[a]), strings.Compare(a.message, b.message))
 	})
 	var items []*adminv1.Problem
 	for _, p := range problems[:min(len(problems), maxReported)] {
-		items = append(items, result(problem.Warning, fmt.Sprintf("%d of %d sampled records, such as %s, would be held: %s", len(affected[p]), len(records), affected[p][0], p.message), p.next))
+		items = append(items, result(problem.Warning, fmt.Sprintf("%d of %d sampled records, such as %s, would wait in the inbox: %s", len(affected[p]), len(records), affected[p][0], p.message), p.next))
 	}
 	if more := len(problems) - maxReported; more > 0 {
-		items = append(items, result(problem.Warning, fmt.Sprintf("%d more values would be held", more), "correct those above, and check again"))
+		items = append(items, result(problem.Warning, fmt.Sprintf("%d more values would wait in the inbox", more), "correct those above, and check again"))
 	}
 	return items
 }
@@ -160,8 +160,8 @@ func checkStatuses(b *binding.Binding, f crdt.Field, choices []string, records [
 	case len(missing) == 0:
 		return []*adminv1.Problem{result(problem.Passed, fmt.Sprintf("transitions lead to every value of %s", f), "")}
 	case complete:
-		return []*adminv1.Problem{result(problem.Warning, fmt.Sprintf("%s: the account has no transition from the sampled records' statuses that leads to %s; such changes would be held", f, list),
-			"allow the transitions for the account's role, or map other statuses ("+b.RulePosition(f)+")")}
+		return []*adminv1.Problem{result(problem.Warning, fmt.Sprintf("%s: the account has no transition from the sampled records' statuses that leads to %s; such changes would wait in the inbox", f, list),
+			"allow the transitions for the account's role, or map other statuses")}
 	}
 	return []*adminv1.Problem{result(problem.Skipped, fmt.Sprintf("not checked: whether %s can become %s, because the sampled records show no such transition", f, list), advice)}
 }

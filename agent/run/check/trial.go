@@ -82,7 +82,7 @@ func checkRunning(ctx context.Context, c *spec.Config, api *admin.API, name crdt
 	}
 	status, err := api.Status(ctx)
 	if err != nil {
-		return skip("the agent does not respond", "start the agent")
+		return skip("Entente does not respond", "start Entente")
 	}
 	for _, s := range c.Systems {
 		if s.BindingHeader().Pact() != name {
@@ -93,7 +93,7 @@ func checkRunning(ctx context.Context, c *spec.Config, api *admin.API, name crdt
 		case s.AwaitStart:
 			return skip("the sync has not been started", "start it, and run: entente doctor --trial "+s.Name)
 		case s.Binding == nil || i < 0:
-			return skip("the sync does not run in "+s.Name+" yet", "for the cause, run: entente status")
+			return skip("the sync does not run in "+s.Name+" yet", "the sync's status shows the cause")
 		case status.Systems[i].Pause != nil:
 			return skip(s.Name+" is paused", "resume it, and repeat the trial")
 		}
@@ -137,7 +137,7 @@ func (t *trial) reportWrite(s *side, what string, needed bool, err error) {
 	}
 	next := adviceFor(err)
 	if e, ok := errors.AsType[*connectors.Error](err); !ok || e.Class == connectors.ClassInvalid && e.Hint == "" {
-		next = "the agent's write would be held too; change the system's permissions, required fields or workflow, or " + s.b.File()
+		next = "the sync's write would be refused too; change the system's permissions, required fields or workflow, or its rules"
 	}
 	t.report(s, problem.Critical, next, "the %s was refused: %v", what, err)
 }
@@ -217,12 +217,12 @@ func (t *trial) share(ctx context.Context) bool {
 func (t *trial) sync(ctx context.Context, s *side) bool {
 	resp, err := t.api.SyncRecord(ctx, &adminv1.SyncRecordRequest{System: s.Name, Record: string(s.rec.Key), Wait: durationpb.New(arrivalWait), Reason: trialReason})
 	if err != nil {
-		t.report(s, problem.Critical, "", "the agent did not read %s: %v", nameOf(&s.rec), err)
+		t.report(s, problem.Critical, "", "Entente did not read %s: %v", nameOf(&s.rec), err)
 		return false
 	}
 	if resp.State != adminv1.SyncRecordResponse_STATE_SHARED && resp.State != adminv1.SyncRecordResponse_STATE_REFRESHED {
 		cause := strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(resp.Cause.String(), "CAUSE_")), "_", " ")
-		t.report(s, problem.Critical, "for the cause, run: entente status", "the agent did not send %s (%s)%s", nameOf(&s.rec), cause, describeHolds(resp.Holds))
+		t.report(s, problem.Critical, "the sync's status shows the cause", "Entente did not send %s (%s)%s", nameOf(&s.rec), cause, describeHolds(resp.Holds))
 		return false
 	}
 	return true
@@ -291,7 +291,7 @@ func (t *trial) awaitCopies(ctx context.Context) (copies []*side) {
 			t.report(t.origin, problem.Passed, "", "the copy of %s arrived at %s as %s", nameOf(&t.origin.rec), site, number)
 		} else {
 			t.report(t.origin, problem.Warning, "ask "+site+" to look for "+t.mark,
-				"%s reported no copy within a minute; its agent may be offline, decline the record, or keep its numbers private", site)
+				"%s reported no copy within a minute; its installation may be offline, decline the record, or keep its numbers private", site)
 		}
 	}
 	return copies
@@ -299,13 +299,13 @@ func (t *trial) awaitCopies(ctx context.Context) (copies []*side) {
 
 // reportMissing reports a change that has not arrived, with the holds that may explain that.
 func (t *trial) reportMissing(ctx context.Context, from, to *side, what string) {
-	t.report(to, problem.Critical, "for more about the cause, run: entente record trace "+t.record,
+	t.report(to, problem.Critical, "for more about the cause, see the timeline of record "+t.record,
 		"the %s did not arrive from %s within a minute%s", what, from.Name, describeHolds(t.explain(ctx).GetHolds()))
 }
 
 func describeHolds(holds []*adminv1.Hold) (text string) {
 	for _, h := range holds {
-		text += fmt.Sprintf("; %s holds %s: %s: %s", h.System, cmp.Or(h.Field, "a change"), h.Code, strings.TrimSuffix(h.Message, "."))
+		text += fmt.Sprintf("; %s has stopped %s: %s: %s", h.System, cmp.Or(h.Field, "a change"), h.Code, strings.TrimSuffix(h.Message, "."))
 	}
 	return text
 }
@@ -444,13 +444,13 @@ func (t *trial) unlink(ctx context.Context, s *side) {
 		req.Hash = resp.GetHash()
 		return resp.GetAlreadyDone() || resp.GetState() == adminv1.ChangeState_CHANGE_STATE_DONE
 	}) {
-		t.report(s, problem.Warning, "run: entente record unlink "+t.record+" --system "+s.Name, "could not unlink %s: %v", nameOf(&s.rec), err)
+		t.report(s, problem.Warning, "unlink record "+t.record+" from "+s.Name, "could not unlink %s: %v", nameOf(&s.rec), err)
 	}
 }
 
 // remove deletes a record, or else closes it. It reports whether the record is gone.
 func (t *trial) remove(ctx context.Context, s *side) bool {
-	err := errors.New("the connector does not delete records")
+	err := errors.New("Entente does not delete records")
 	if caps := s.Capabilities(); caps.Deletes && s.object != nil {
 		err = connectors.WriteOne(ctx, s.object, connectors.Write{Kind: connectors.WriteDelete, Key: s.rec.Key, Permanent: caps.Archives, Quiet: true}).Err
 	}

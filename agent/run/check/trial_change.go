@@ -119,7 +119,7 @@ func entryChange(from *side, name string, t pact.FieldType, entry connectors.Ent
 		return &change{name: name, obstacle: "this system does not send it"}
 	}
 	if !writable {
-		return &change{name: name, obstacle: "the connector cannot add it"}
+		return &change{name: name, obstacle: "Entente cannot add it"}
 	}
 	return &change{
 		name: name,
@@ -170,7 +170,7 @@ func (s *side) read(ctx context.Context) error {
 	}
 	results := service.ReadRecords(ctx, s.object, []connectors.Key{s.rec.Key}, s.b.Selection())
 	if len(results) != 1 {
-		return errors.New("the connector returned the wrong number of results")
+		return errors.New("Entente returned the wrong number of results")
 	}
 	if results[0].Err != nil {
 		return results[0].Err

@@ -174,7 +174,7 @@ func planType(ctx context.Context, c *spec.Config, systems []*spec.System) (tria
 func newTrial(c *spec.Config, origin *side, sides []*side) (*trial, error) {
 	switch {
 	case origin.b.SendsOnly():
-		return nil, errors.New("this system only sends, and is never written; entente verify compares the real records")
+		return nil, errors.New("this system only sends, and is never written; a verification compares the real records")
 	case origin.object == nil:
 		return nil, errors.New("the system cannot be both written and read")
 	case origin.b.Match() == "false" || !slices.ContainsFunc(origin.b.Fields(), origin.b.Sends):
@@ -221,7 +221,7 @@ type trialPlan struct {
 func planRecord(c *spec.Config, s *side) (*trialPlan, error) {
 	id, marked := randomHex(6), chooseMarked(c, s)
 	if marked == "" {
-		return nil, errors.New("it could not be marked: this system sends no free text, such as a title, that all its bindings read")
+		return nil, errors.New("it could not be marked: this system sends no free text, such as a title, that all its rules read")
 	}
 	p := &trialPlan{site: c.Site, mark: connectors.TrialText + id, shared: map[crdt.Field]value.Value{}, create: map[string]value.Value{}}
 	status, statuses := s.statuses()
@@ -284,7 +284,7 @@ func satisfyMatch(b *binding.Binding, create map[string]value.Value) error {
 		return errors.New("made-up values do not satisfy the match " + b.Match())
 	}
 	if !rec.IsTrial() {
-		return errors.New("the binding's rules would remove its mark")
+		return errors.New("the rules would remove its mark")
 	}
 	return nil
 }

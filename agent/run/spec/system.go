@@ -149,10 +149,8 @@ const CodeWaiting = "binding.waiting"
 // DescribeWait returns why a binding waits for its pact. active is nil if no version is active.
 func DescribeWait(h *binding.Header, active *pact.Pact) string {
 	if active != nil {
-		return fmt.Sprintf(CodeWaiting+": %s is for version %d of pact %s, but version %d is active; the system starts when all members have accepted that version",
-			h.File(), h.PactVersion(), h.Pact(), active.Version)
+		return fmt.Sprintf("its rules are for version %d of sync %s, but version %d is active; the system starts when all members have accepted that version",
+			h.PactVersion(), h.Pact(), active.Version)
 	}
-	return fmt.Sprintf(CodeWaiting+": pact %s is not active (see entente pact show); the system starts when it is. "+
-		"If the pact has not been created or accepted yet, one site runs entente pact invite and the other entente pact accept; "+
-		"if it has ended, remove %s", h.Pact(), h.File())
+	return fmt.Sprintf("sync %s is not active; the system starts when one side has invited the other, and that has accepted", h.Pact())
 }

@@ -52,7 +52,7 @@ func (d *draft) useTerms(document []byte) error {
 	}
 	terms, err := pact.Decode(document)
 	if err != nil || terms.Name != d.pact.Name {
-		return adminrpc.Invalidf("the terms are not a version of pact %s", d.pact.Name)
+		return adminrpc.Invalidf("the terms are not a version of sync %s", d.pact.Name)
 	}
 	d.system.Pact = terms
 	if d.pact = d.system.view(); d.pact == nil {
@@ -272,7 +272,7 @@ func (d *draft) applyAll(ctx context.Context, edits []*adminv1.DraftEdit) (rejec
 			return nil, err
 		}
 		if edited+len(d.source)*(len(edits)-i) > maxEditedBytes {
-			return nil, adminrpc.Invalidf("%d edits at once are too many for a mapping of %d KiB; make fewer, or edit the YAML", len(edits), len(d.source)>>10)
+			return nil, adminrpc.Invalidf("%d edits at once are too many for rules of %d KiB; make fewer, or edit the YAML", len(edits), len(d.source)>>10)
 		}
 		edited += len(d.source)
 		before := d.source
@@ -319,7 +319,7 @@ func (d *draft) apply(e *adminv1.DraftEdit) error {
 	f, ok := d.pact.Field(crdt.Field(e.Field))
 	switch {
 	case !ok:
-		return fmt.Errorf("the pact has no field %q", e.Field)
+		return fmt.Errorf("the sync has no field %q", e.Field)
 	case e.Kind == adminv1.DraftEdit_KIND_RULE_KEY && e.Key == keyDirection && d.has("fields", e.Field):
 		return d.setDirection(f, e.Value)
 	case e.Kind == adminv1.DraftEdit_KIND_ADD_SENT, e.Kind == adminv1.DraftEdit_KIND_ADD_RECEIVED:

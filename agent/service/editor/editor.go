@@ -106,7 +106,7 @@ func (s *Service) summarize(system System) (*adminv1.Mapping, error) {
 	h, running := system.Header, s.env.System(system.Header.System())
 	m := &adminv1.Mapping{
 		System: h.System(), Connection: h.Connection(), Connector: h.Connector(), Pact: string(h.Pact()),
-		Scope: h.Scope(), File: h.File(), Stopped: running == nil, ReadOnly: s.whyReadOnly(h),
+		Scope: h.Scope(), File: h.File(), Stopped: running == nil, ReadOnly: s.whyReadOnly(h), Template: h.Template(),
 	}
 	if view := system.view(); view != nil {
 		_, source := h.Source()
@@ -135,9 +135,9 @@ func (s *Service) summarize(system System) (*adminv1.Mapping, error) {
 func (s *Service) whyReadOnly(h *binding.Header) string {
 	switch {
 	case s.agent.HasStandby():
-		return "the agent has a standby, which would not get the change"
+		return "Entente has a standby, which would not get the change"
 	case bindingfile.CheckWritable(h.File()) != nil:
-		return "the agent cannot write " + h.File()
+		return "Entente cannot write the file of these rules"
 	}
 	return ""
 }
@@ -166,11 +166,11 @@ func (s *Service) openFile(name string) (*draft, error) {
 	systems := s.agent.ConfiguredSystems()
 	i := slices.IndexFunc(systems, func(s System) bool { return s.Header.System() == name })
 	if i < 0 {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no system %q", name)
+		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "there is no system %q", name)
 	}
 	d := &draft{system: systems[i], pact: systems[i].view(), site: s.env.Site}
 	if d.pact == nil {
-		return nil, adminrpc.Errorf(adminrpc.Refused, "binding.waiting", "pact %s is neither active nor proposed with the record type of system %s", d.system.Header.Pact(), name).
+		return nil, adminrpc.Errorf(adminrpc.Refused, "binding.waiting", "sync %s is neither active nor proposed with the record type of system %s", d.system.Header.Pact(), name).
 			WithHint("invite the partner or accept the invitation first")
 	}
 	var err error

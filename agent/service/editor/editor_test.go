@@ -296,11 +296,11 @@ func TestReadOnlyIsReportedBeforeAnEdit(t *testing.T) {
 	}
 	want("")
 	f.standby = true
-	want("the agent has a standby, which would not get the change")
+	want("Entente has a standby, which would not get the change")
 	f.standby = false
 	path := filepath.Join(f.dir, "all.yaml")
 	if err := os.Chmod(path, 0o400); err != nil {
 		t.Fatal(err)
 	}
-	want("the agent cannot write " + path)
+	want("Entente cannot write the file of these rules")
 }

@@ -96,7 +96,7 @@ func (s *Service) PreviewDraft(ctx context.Context, req *adminv1.PreviewDraftReq
 	if resp.Sharing, err = s.sharing(d.system, b, record); err != nil {
 		return nil, err
 	}
-	if err := s.env.AuditIfUnshared(ctx, "mapping preview", d.system.Header.System(), record); err != nil {
+	if err := s.env.AuditIfUnshared(ctx, "rules preview", d.system.Header.System(), record); err != nil {
 		return nil, err
 	}
 	for _, r := range append(examples, record) {

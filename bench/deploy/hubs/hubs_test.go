@@ -222,7 +222,7 @@ func TestPactMovesWhileAMemberIsOffline(t *testing.T) {
 	wantCode(t, acme.move("north"), "pact.hub_unknown")
 	wantCode(t, acme.move(admin.FirstHub), "pact.unchanged")
 	wantCode(t, acme.move("east"), "")
-	wantCode(t, globex.awaitProposal("entente agent join")(), "pact.hub_unknown")
+	wantCode(t, globex.awaitProposal("that hub for a token")(), "pact.hub_unknown")
 
 	// The old hub acknowledges a sale and a file of Acme, which Globex never reads there.
 	globex.stop()

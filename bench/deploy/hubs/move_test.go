@@ -40,9 +40,9 @@ func TestPactMovesUnderLoad(t *testing.T) {
 
 	acme.Entente("agent", "join", east.Token("acme"), "--name", "east")
 	await(t, acme, "signed version 2", "pact", "move", "tickets", "--hub", "east", "--yes")
-	await(t, globex, "entente agent join", "pact", "accept", "tickets", "--yes")
+	await(t, globex, "that hub for a token", "pact", "accept", "tickets", "--yes")
 	globex.Entente("agent", "join", east.Token("globex"), "--name", "new")
-	await(t, globex, "It moves the pact to hub new", "pact", "show", "tickets")
+	await(t, globex, "It moves the sync to hub new", "pact", "show", "tickets")
 	await(t, west, "ledger.not_ended", "hub", "erase", "tickets", "--yes")
 
 	kill(t, acme)

@@ -39,7 +39,7 @@ func TestHostileStandbyKeepsNoErasedRecord(t *testing.T) {
 		t.Fatal("the search misses the ticket")
 	}
 	s.await(second, "started the erasure", "record", "erase", key, "--yes")
-	s.await(second, "acme/main: the agent has erased its data", "record", "erase", "ls")
+	s.await(second, "acme/main: Entente has erased its data", "record", "erase", "ls")
 	first.Start()
 	rig.Eventually(t, "the standby's erasure", func() error { return checkLacks(first.Dir, "Zebulon") })
 	s.await(first, "is a standby; copy", "status")

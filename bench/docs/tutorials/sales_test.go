@@ -77,7 +77,7 @@ func checkOperatorCommands(t *testing.T, sales *page.Terminal, salesforce page.S
 	salesforce.Records("contact.contact").Edit(ada, page.Fields{"company": engines.Key})
 	sales.Await("entente record why Countess@example.com company", `is "Engines"`)
 	sales.Await("entente record sync Engines", "salesforce-crm-company: .* was refreshed")
-	sales.Await("entente record why Engines email", `record type company of pact crm has no field "email"`)
+	sales.Await("entente record why Engines email", `record type company of sync crm has no field "email"`)
 	sales.Await("entente record trace alan@example.com --field consent", "unsubscribed")
 	for _, command := range []string{"record trace alan@example.com", "record why alan@example.com consent", "conflicts --all"} {
 		if out := sales.Run("entente " + command); strings.Contains(out, "1970-01-01") {

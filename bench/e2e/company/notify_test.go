@@ -88,7 +88,7 @@ func TestNotifications(t *testing.T) {
 	}
 	stop := start()
 	defer func() { stop() }()
-	expect("warning: system tracker: 20 holds (create.refused)")
+	expect("warning: system tracker: 20 stopped changes (create.refused)")
 	rig.Until(t, "the delivery is stored", func() bool {
 		stored, _ := os.ReadFile(filepath.Join(dir, "notifications-slack.json"))
 		return strings.Contains(string(stored), "reported")

@@ -93,7 +93,7 @@ func TestHostileMember(t *testing.T) {
 		terms := *l.Active().Pact
 		terms.Deletes = []crdt.Site{"initech"}
 		check(t, initech.pacts.Append(t.Context(), pactName, l.Propose(initech.id, l.Draft(&terms), time.Now().UnixMilli())))
-		acme.awaitStatus(t, "pact.proposal", "proposed by site initech", "entente pact diff")
+		acme.awaitStatus(t, "pact.proposal", "proposed by initech", "needs your answer")
 		must(acme.RejectProposal(t.Context(), &adminv1.RejectProposalRequest{Hash: acme.awaitProposal(t)}))
 		if v := w.ledger().Active().Pact.Version; v != 2 {
 			t.Errorf("the hub has version %d", v)

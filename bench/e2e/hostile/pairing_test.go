@@ -116,7 +116,7 @@ func TestHostilePartnerStallsANewField(t *testing.T) {
 		terms := *w.terms
 		terms.Fields = append(slices.Clone(terms.Fields), pact.Field{Name: "urgency", Type: pact.TypeText})
 		must(acme.ProposePact(t.Context(), &adminv1.ProposePactRequest{Document: terms.Encode()}))
-		globex.awaitStatus(t, "pact.proposal", "version 2", "entente pact diff")
+		globex.awaitStatus(t, "pact.proposal", "version 2", "needs your answer")
 	})
 	acme.awaitVersion(t, 1)
 	w.unharmed(t, func() { globex.acceptProposal(t) })

@@ -142,7 +142,7 @@ func TestHostileNamesakeInAnotherPactIsPointedOut(t *testing.T) {
 	fake.Await("/readyz")
 	mustWarn := func(codeOrPact string) {
 		t.Helper()
-		if out := initech.Entente("pact", "accept", codeOrPact, "--dry-run"); !strings.Contains(out, "not those that you know for acme from pact support") {
+		if out := initech.Entente("pact", "accept", codeOrPact, "--dry-run"); !strings.Contains(out, "not those that you know for acme from sync support") {
 			t.Errorf("no warning about the keys:\n%s", out)
 		}
 	}

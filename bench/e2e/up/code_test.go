@@ -109,7 +109,7 @@ func TestRunningAgentJoinsByPasting(t *testing.T) {
 	partner := start(t, binary, rig.Dir(t))
 	paste := func(code string) string { return partner.post("/setup/code", "code", code) }
 
-	wantText(t, paste(inviter.invite("globex", "other")), "for a site named globex, but this one is named local", "entente up CODE in a new, empty directory")
+	wantText(t, paste(inviter.invite("globex", "other")), "for a company named globex, but yours is named local", "the code in a new, empty directory")
 	wantText(t, paste(inviter.Entente("hub", "token", "create", "--site", "initech", "-f", "hub/hub.yaml")), "and not an invitation code")
 	expired := inviter.invite("hooli", "expired", "--ttl", "1s")
 	expiry := time.Now().Add(time.Second)

@@ -12,7 +12,7 @@ var holdsText string
 
 // HoldText explains a hold to an administrator in the console. It names no commands.
 type HoldText struct {
-	// Title is a clause in lower case, such as "a value has no mapping".
+	// Title is a clause in lower case, such as "a value has no counterpart".
 	Title string
 	// Meaning is that of the code's Entry, or "" for an unknown code.
 	Meaning string
@@ -33,9 +33,7 @@ var holdTexts = sync.OnceValue(func() map[string]HoldText {
 	all, _ := All() // tests check that both files parse
 	listed, _ := parse(holdsText)
 	entries, texts := map[string]Entry{}, map[string]HoldText{}
-	plain := strings.NewReplacer("binding's match rule", "mapping's condition", "binding", "mapping", "natural key", "identifying value")
 	for _, e := range all {
-		e.Meaning, e.Next = plain.Replace(e.Meaning), plain.Replace(e.Next)
 		entries[e.Code], texts[e.Code] = e, generalHoldText(e.Meaning)
 	}
 	for _, h := range listed {

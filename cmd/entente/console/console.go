@@ -20,7 +20,7 @@ func ForAgent(api *admin.API, log *slog.Logger) *web.Site {
 		{Label: "Inbox", Path: "/inbox", Icon: "inbox"},
 		{Label: "New sync", Path: "/setup", Icon: "plus", AdminOnly: true},
 		{Label: "Records", Path: "/records", Icon: "record", Secondary: true},
-		{Label: "Backfills", Path: "/backfills", Icon: "backfill", Secondary: true},
+		{Label: "Existing records", Path: "/backfills", Icon: "backfill", Secondary: true},
 		{Label: "Audit log", Path: "/audit", Icon: "audit", Secondary: true},
 	}})
 	for _, register := range sections() {

@@ -20,7 +20,7 @@ func agentFrame(api *admin.API) func(context.Context) web.Frame {
 		defer cancel()
 		status, err := api.Status(ctx)
 		if err != nil && ctx.Err() != nil {
-			return web.Frame{Banners: []web.Banner{{Tone: web.ToneWait, Text: "The agent is starting or applying a change. Pages may be slow for a moment."}}}
+			return web.Frame{Banners: []web.Banner{{Tone: web.ToneWait, Text: "Entente is starting or applying a change. Pages may be slow for a moment."}}}
 		}
 		if err != nil {
 			return web.Frame{Banners: []web.Banner{{Tone: web.ToneBad, Text: web.ErrorText(err)}}}
@@ -28,7 +28,7 @@ func agentFrame(api *admin.API) func(context.Context) web.Frame {
 		pacts, _ := api.Pacts(ctx) // the pages of the syncs report this error
 		detail := "Entente console"
 		if status.Agent != "main" { // only a site with several agents gives them names
-			detail += " of agent " + status.Agent
+			detail += " of " + status.Agent
 		}
 		return web.Frame{Name: status.Site, Detail: detail, Counts: navCounts(status, pacts), Banners: syncpage.Banners(status, time.Now())}
 	}

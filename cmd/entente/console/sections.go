@@ -27,7 +27,6 @@ func sections() []func(*web.Site, *admin.API) {
 		inbox.Register,
 		partners.Register,
 		audit.Register,
-		partners.RegisterCodes,
 		records.Register,
 		// one on each line
 	}

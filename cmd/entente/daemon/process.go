@@ -102,6 +102,7 @@ func Open(opts Options) (*Process, error) {
 		Hub:         pacts.NewHub(func() ([]string, uplink.Dialer) { return p.Supervisor.Hub() }),
 		IsStandby:   func() bool { return !p.Supervisor.IsActive() },
 		EraseData:   func(ctx context.Context, name crdt.Pact) error { return p.Supervisor.ErasePact(ctx, name) },
+		Template:    func(name crdt.Pact) string { return p.Supervisor.Template(name) },
 		FindMisfits: p.findMisfits, OwnHub: opts.OwnHub, JoinHub: p.joinHub,
 	})
 	if err != nil {

@@ -24,7 +24,7 @@ func Terms(v *adminv1.PactVersion) (*pact.Pact, error) {
 func DecodePact(document []byte) (*pact.Pact, error) {
 	p, err := pact.Decode(document)
 	if err != nil {
-		return nil, fmt.Errorf("%w; use the same version of this program as the agent", err)
+		return nil, fmt.Errorf("%w; use the version of Entente that is running", err)
 	}
 	return p, nil
 }
@@ -65,17 +65,17 @@ func CheckHub(info *adminv1.PactInfo) error {
 // DescribeState returns a sentence about the state of a pact, without a period.
 func DescribeState(info *adminv1.PactInfo) string {
 	if IsOutdated(info) {
-		return "pact " + info.Name + " does not sync, because this agent is revoked"
+		return "sync " + info.Name + " does not sync, because this installation is revoked"
 	}
 	phrase := map[adminv1.PactState]string{
-		adminv1.PactState_PACT_STATE_INVITED:    "waits for the invited site to accept",
+		adminv1.PactState_PACT_STATE_INVITED:    "waits for the invited partner to accept",
 		adminv1.PactState_PACT_STATE_PENDING:    "waits for the members' signatures",
 		adminv1.PactState_PACT_STATE_ENDED:      "has ended",
-		adminv1.PactState_PACT_STATE_LEFT:       "does not sync, because this site has left",
-		adminv1.PactState_PACT_STATE_REMOVED:    "does not sync, because this site or agent was removed",
-		adminv1.PactState_PACT_STATE_NOT_LISTED: "does not list this agent's keys",
+		adminv1.PactState_PACT_STATE_LEFT:       "does not sync, because your side has left",
+		adminv1.PactState_PACT_STATE_REMOVED:    "does not sync, because you were removed",
+		adminv1.PactState_PACT_STATE_NOT_LISTED: "does not list this installation's keys",
 	}[info.State]
-	return "pact " + info.Name + " " + cmp.Or(phrase, "is "+StateName(info.State))
+	return "sync " + info.Name + " " + cmp.Or(phrase, "is "+StateName(info.State))
 }
 
 // Proposer names the site that has proposed v. If that site joins with v, it also names the inviter,
@@ -94,7 +94,7 @@ func Progress(v *adminv1.PactVersion) string {
 	case v.Rejection != nil:
 		return "rejected by " + v.Rejection.Signature.GetSigner().GetSite()
 	case v.Unconfirmed:
-		return "waiting for the inviter's agent to confirm it"
+		return "waiting for the inviter to confirm it"
 	}
 	return "waiting for " + Join(v.Missing) + " to accept it"
 }
@@ -139,7 +139,7 @@ func Outbox(status *adminv1.AgentStatus, name string) int {
 // OwnSiteWarning returns the warning about an invitation from an agent of the invited site, or "".
 func OwnSiteWarning(inv *adminv1.PactInvitation) string {
 	if inviter := inv.Inviter.GetSigner(); inviter.GetSite() == inv.Site {
-		return AgentName(inviter) + " can sign in the name of your site. Accept only if your own site runs that agent and made this code."
+		return AgentName(inviter) + " can sign in your name. Accept only if your own company runs that installation and made this code."
 	}
 	return ""
 }

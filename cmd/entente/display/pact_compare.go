@@ -39,7 +39,7 @@ func ComparePacts(history []*adminv1.PactVersion, prev, next *adminv1.PactVersio
 	}
 	if before != nil && before.Hub != after.Hub {
 		d.NewHub = after.Hub
-		d.Warnings = append(d.Warnings, "the pact moves to another hub and cannot move back; the history of earlier values stays at the old hub")
+		d.Warnings = append(d.Warnings, "the sync moves to another hub and cannot move back; the history of earlier values stays at the old hub")
 	}
 	old := map[string]string{}
 	for _, a := range prev.GetAgents() {
@@ -87,11 +87,11 @@ func PactWarnings(history []*adminv1.PactVersion, next *pact.Pact) (warnings []s
 		changedFields(prev, next, func(old, f *pact.Field) bool {
 			return f != nil && f.Since != next.Version && !f.Type.KeepsValuesOf(old.Type)
 		}))
-	warn(retyped, "the existing values of %s stop syncing until they are edited again. A site that lacks one gets a hold.")
+	warn(retyped, "the existing values of %s stop syncing until they are edited again. A side that lacks one gets an inbox item.")
 	warn(changedFields(prev, next, func(old, f *pact.Field) bool {
 		return f != nil && f.Since != next.Version && f.Type.KeepsValuesOf(old.Type) && isNarrower(f, old)
 	}),
-		"existing values of %s that this version does not allow stop syncing until they are edited again. A site that lacks one gets a hold.")
+		"existing values of %s that this version does not allow stop syncing until they are edited again. A side that lacks one gets an inbox item.")
 	return warnings, nil
 }
 
@@ -136,7 +136,7 @@ func NewMember(site string) string {
 }
 
 // RemovedMember returns the sentence about a version that removes site.
-func RemovedMember(site string) string { return "This version removes " + site + " from the pact." }
+func RemovedMember(site string) string { return "This version removes " + site + " from the sync." }
 
 // IsCurrent reports whether the terms of a pact file are based on the active version, if there is one.
 // Other terms may undo its changes.

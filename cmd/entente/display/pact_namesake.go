@@ -28,7 +28,7 @@ func NamesakeWarnings(pacts []*adminv1.PactInfo, agents []*adminv1.PactAgent, sk
 	}
 	for _, a := range agents {
 		if names := sites[a.Site]; len(names) > 0 {
-			warnings = append(warnings, fmt.Sprintf("The keys of %s are not those that you know for %s from pact %s, so this may be somebody else. "+
+			warnings = append(warnings, fmt.Sprintf("The keys of %s are not those that you know for %s from sync %s, so this may be somebody else. "+
 				"Before you accept, have %s confirm the fingerprint %s.", AgentName(a), a.Site, Join(names), a.Site, a.Fingerprint))
 		}
 	}

@@ -25,7 +25,7 @@ func TestNamesakeWarnings(t *testing.T) {
 		"other keys":           {agents{agent("acme", "main", "x")}, true},
 		"another agent name":   {agents{agent("acme", "main2", "x")}, true},
 	} {
-		if got := NamesakeWarnings(left, c.offered, "initech"); strings.Contains(strings.Join(got, ""), "from pact support") != c.warns {
+		if got := NamesakeWarnings(left, c.offered, "initech"); strings.Contains(strings.Join(got, ""), "from sync support") != c.warns {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}

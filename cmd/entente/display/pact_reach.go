@@ -21,7 +21,7 @@ func DescribeReach(address string, checked *adminv1.SetOwnHubAddressResponse) st
 	switch {
 	case checked.GetFailure() != "":
 		return fmt.Sprintf("Your hub does not answer at %s: %s. Check the name, and that the address leads to port %d of this machine. "+
-			"Some routers pass only connections from outside, so it may still work for your partner.", address, checked.Failure, checked.Hub.GetPort())
+			"Some routers pass only traffic from outside, so it may still work for your partner.", address, checked.Failure, checked.Hub.GetPort())
 	case IsLoopback(address):
 		return fmt.Sprintf("Your hub is at %s, so only a partner on this machine can reach it.", address)
 	case checked == nil:

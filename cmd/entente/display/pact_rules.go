@@ -46,7 +46,7 @@ func ExplainPact(p *pact.Pact, key string) []string {
 				tables = append(tables, fmt.Sprintf("%q", t.Table.Name))
 			}
 		}
-		s.add(len(tables) > 0, "The pact describes these tables, so that a site can create or find its own: %s.", Join(tables))
+		s.add(len(tables) > 0, "The sync describes these tables, so that a side can create or find its own: %s.", Join(tables))
 	case key == "key" || key == "primary_key" || path[0] == "related":
 		keys := map[bool][]string{} // by whether they are primary keys
 		for _, t := range p.RecordTypes() {
@@ -55,7 +55,7 @@ func ExplainPact(p *pact.Pact, key string) []string {
 			}
 		}
 		s.add(len(keys[false]) > 0, "Existing records with the same key are linked: %s.", Join(keys[false]))
-		s.add(len(keys[true]) > 0, "Rows keep their primary keys, and different rows with one key are held: %s.", Join(keys[true]))
+		s.add(len(keys[true]) > 0, "Rows keep their primary keys, and different rows with one key wait in the inbox: %s.", Join(keys[true]))
 	case key == "record":
 		var types []string
 		for _, t := range p.RecordTypes() {
@@ -63,10 +63,10 @@ func ExplainPact(p *pact.Pact, key string) []string {
 		}
 		s.add(true, "Shared records: %s.", Join(types))
 	case key == "delete":
-		s.add(len(p.Deletes) == 0, "Deleting a record deletes nothing at other sites.")
-		s.add(len(p.Deletes) > 0, "Deletes by %s are sent to all members; each binding decides whether to apply them.", Join(p.Deletes))
+		s.add(len(p.Deletes) == 0, "Deleting a record deletes nothing on other sides.")
+		s.add(len(p.Deletes) > 0, "Deletes by %s are sent to all members; each decides whether to apply them.", Join(p.Deletes))
 	case key == "hub":
-		s.add(p.Hub != "", "The pact runs on the hub with the ID %s.", p.Hub)
+		s.add(p.Hub != "", "The sync runs on the hub with the ID %s.", p.Hub)
 	case key == "merge":
 		s.add(len(p.Merges) > 0, "Duplicate records can be merged by %s.", Join(p.Merges))
 	case key == "limits":
@@ -85,8 +85,8 @@ func explainLimits(l pact.Limits) (s sentences) {
 	s.add(l.HistoryDays > 0, "The hub keeps replaced values for %s, and the members can read them.", count(l.HistoryDays, "day"))
 	s.add(l.OpsPerSecond > 0, "Each member can send at most %s per second.", count(l.OpsPerSecond, "change"))
 	s.add(l.BytesPerSecond > 0, "Each member can send at most %s per second.", size(int64(l.BytesPerSecond)))
-	s.add(l.Records > 0, "The pact has room for %s, including comments and attachments.", count(l.Records, "record"))
-	s.add(l.Registers > 0, "The pact has room for %s.", count(l.Registers, "field value"))
+	s.add(l.Records > 0, "The sync has room for %s, including comments and attachments.", count(l.Records, "record"))
+	s.add(l.Registers > 0, "The sync has room for %s.", count(l.Registers, "field value"))
 	s.add(l.StoredBytes > 0, "All members together can store at most %s at the hub.", size(l.StoredBytes))
 	s.add(l.MemberStoredBytes > 0, "Each member can store at most %s at the hub.", size(l.MemberStoredBytes))
 	return s
@@ -135,7 +135,7 @@ func fieldRules(f *pact.Field) (s sentences) {
 	s.add(f.Policy() == pact.PolicyAsk, "In a conflict, an administrator chooses the value.")
 	s.add(f.Policy() == pact.PolicyMerge, "In a conflict, the edits are merged.")
 	s.add(f.Policy() == pact.PolicyNewest && f.Type.DefaultPolicy() != pact.PolicyNewest, "In a conflict, the newest edit wins.")
-	s.add(f.Withdraw, "The site that wrote an entry can delete it at all sites.")
+	s.add(f.Withdraw, "The side that wrote an entry can delete it on all sides.")
 	s.add(f.Visibility == pact.VisibilityPublic, "Internal entries are never sent.")
 	s.add(f.Visibility == pact.VisibilityInternal, "Every copy is written as internal.")
 	s.add(len(f.Share) > 0 && f.Type != pact.TypeComments, "Shares the person's %s.", Join(f.Share))
@@ -144,7 +144,7 @@ func fieldRules(f *pact.Field) (s sentences) {
 	s.add(f.MaxLength > 0, "At most %s.", count(f.MaxLength, "character"))
 	s.add(f.Pattern != "", "Must match the pattern “%s”.", f.Pattern)
 	s.add(f.Default != "", "An empty field means “%s”.", f.Default)
-	s.add(f.Identifies, "Records of two sites that have a common element here are the same record.")
+	s.add(f.Identifies, "Records of two sides that have a common element here are the same record.")
 	s.add(f.Exact && f.Column == nil, "Copied exactly as the database stores it.")
 	if f.Column != nil {
 		s.add(true, "Column %q, of type %q.", f.Column.Name, f.Column.Type)
@@ -152,6 +152,6 @@ func fieldRules(f *pact.Field) (s sentences) {
 	s.add(f.Zone != "", "A local time in %s.", f.Zone)
 	s.add(f.NonNegative, "A total below zero raises an alert.")
 	s.add(len(f.Key) > 0, "Items are identified by %s.", Join(f.Key))
-	s.add(f.Since > 1, "Edits made before version %d of the pact are rejected.", f.Since)
+	s.add(f.Since > 1, "Edits made before version %d of the sync are rejected.", f.Since)
 	return s
 }

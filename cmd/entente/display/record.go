@@ -18,22 +18,22 @@ var events = map[string]string{
 	"writing":           "a write began",
 	"confirmed":         "the written value was read back",
 	"unchanged":         "the system already had an equivalent value, so nothing was written",
-	"echo":              "a change caused by the agent's own write was not sent",
+	"echo":              "a change caused by Entente's own write was not sent",
 	"unsent":            "a local edit was not sent, because the field is receive-only",
 	"kept_local":        "a change by an automation was not sent",
-	"overwritten":       "a local value that was not shared is overwritten; entente conflicts show has it",
+	"overwritten":       "a local value that was not shared is overwritten; it is kept as a conflict",
 	"kept_person":       "each side keeps its own person",
 	"overruled":         "a local edit was not sent, because it does not lift the unsubscribe",
 	"failed":            "a write failed",
 	"in_doubt":          "a write may or may not have taken effect",
 	"late":              "a write whose result was unknown took effect later",
-	"held":              "a hold was opened",
-	"hold_closed":       "a hold was closed",
+	"held":              "an inbox item was opened",
+	"hold_closed":       "an inbox item was closed",
 	"shared":            "the record was shared",
 	"created":           "the record was created",
-	"left_scope":        "the record left the scope and stopped syncing",
-	"reentered_scope":   "the record is in scope and syncs again",
-	"deleted_elsewhere": "another site's deletion was applied",
+	"left_scope":        "the record is no longer selected, and stopped syncing",
+	"reentered_scope":   "the record is selected and syncs again",
+	"deleted_elsewhere": "another side's deletion was applied",
 }
 
 // Event describes the kind of a TraceEvent. It returns a kind that explains itself unchanged.
@@ -112,18 +112,18 @@ func Quoted(v *adminv1.FieldValue) string {
 // SyncCause explains why a record was not synced. It returns "" if r has no cause.
 func SyncCause(r *adminv1.SyncRecordResponse) string {
 	return map[adminv1.SyncRecordResponse_Cause]string{
-		adminv1.SyncRecordResponse_CAUSE_HUB_UNREACHABLE: "the hub is unreachable; the agent continues when it is back",
-		adminv1.SyncRecordResponse_CAUSE_IN_PROGRESS:     "the agent is still working on it",
+		adminv1.SyncRecordResponse_CAUSE_HUB_UNREACHABLE: "the hub is unreachable; Entente continues when it is back",
+		adminv1.SyncRecordResponse_CAUSE_IN_PROGRESS:     "Entente is still working on it",
 		adminv1.SyncRecordResponse_CAUSE_PAUSED:          "the system is paused",
 		adminv1.SyncRecordResponse_CAUSE_RESTRICTED:      "it is restricted in its system; lift the restriction, or set share_restricted in " + r.BindingFile,
-		adminv1.SyncRecordResponse_CAUSE_ERASED:          "it was erased from the pact",
+		adminv1.SyncRecordResponse_CAUSE_ERASED:          "it was erased from the sync",
 		adminv1.SyncRecordResponse_CAUSE_UNLINKED:        "it was unlinked or excluded",
 		adminv1.SyncRecordResponse_CAUSE_MATCH_FAILED:    "the match in " + r.BindingFile + " fails for it: " + r.MatchError,
 		adminv1.SyncRecordResponse_CAUSE_NO_MATCH:        "it does not satisfy the match in " + r.BindingFile + "; change the record or the match",
 		adminv1.SyncRecordResponse_CAUSE_NO_FIELDS:       r.BindingFile + " sends no field",
-		adminv1.SyncRecordResponse_CAUSE_HELD:            "it is held",
-		adminv1.SyncRecordResponse_CAUSE_DELETED:         "it was deleted here or at another site",
-		adminv1.SyncRecordResponse_CAUSE_OUT_OF_SCOPE:    "it no longer satisfies the binding's match, or is restricted",
+		adminv1.SyncRecordResponse_CAUSE_HELD:            "it waits in the inbox",
+		adminv1.SyncRecordResponse_CAUSE_DELETED:         "it was deleted here or on another side",
+		adminv1.SyncRecordResponse_CAUSE_OUT_OF_SCOPE:    "it no longer satisfies the condition for sharing, or is restricted",
 	}[r.Cause]
 }
 
@@ -132,9 +132,9 @@ func SyncSummary(r *adminv1.SyncRecordResponse, cause string) string {
 	record := r.LocalRecord.System + ": " + cmp.Or(r.LocalRecord.Number, r.LocalRecord.Key)
 	switch r.State {
 	case adminv1.SyncRecordResponse_STATE_SHARED:
-		return record + " is now shared in pact " + r.Pact
+		return record + " is now shared in sync " + r.Pact
 	case adminv1.SyncRecordResponse_STATE_REFRESHED:
-		return record + " was refreshed in pact " + r.Pact
+		return record + " was refreshed in sync " + r.Pact
 	case adminv1.SyncRecordResponse_STATE_PENDING:
 		return record + " is not synced yet: " + cause
 	}

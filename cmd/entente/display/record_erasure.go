@@ -13,7 +13,7 @@ import (
 const MaxErasures = 1000
 
 // ErasureEffect describes what every erasure does.
-const ErasureEffect = "The hub and every member's agent delete the values, comments, files, conflicts and history. This cannot be undone."
+const ErasureEffect = "The hub and every member delete the values, comments, files, conflicts and history. This cannot be undone."
 
 var emailAddress = regexp.MustCompile(`\S@\w`)
 
@@ -50,13 +50,13 @@ func SearchGap(g *adminv1.SearchGap) string {
 	case adminv1.SearchGap_KIND_SYSTEM:
 		return "not all records of system " + g.Subject + " could be read (" + cmp.Or(g.Code, "it is stopped") + "); correct that and search again"
 	case adminv1.SearchGap_KIND_HISTORY:
-		return "the hub did not return the earlier values of pact " + g.Subject + " (" + g.Code + "); search again later"
+		return "the hub did not return the earlier values of sync " + g.Subject + " (" + g.Code + "); search again later"
 	case adminv1.SearchGap_KIND_FEED:
-		return "the agent has not received all changes of pact " + g.Subject + "; search again later"
+		return "Entente has not received all changes of sync " + g.Subject + "; search again later"
 	case adminv1.SearchGap_KIND_SEALED:
-		return "this site cannot read some values of pact " + g.Subject + "; ask the other members to search too"
+		return "your side cannot read some values of sync " + g.Subject + "; ask the other members to search too"
 	}
-	return "pact " + g.Subject + " is not active and was not searched; if it has ended, delete its data with entente pact erase"
+	return "sync " + g.Subject + " is not active and was not searched; if it has ended, remove it to delete its data"
 }
 
 // CopyAction returns what an erasure will do with the copy in one system.
@@ -65,7 +65,7 @@ func CopyAction(c *adminv1.PlannedCopy) string {
 	case adminv1.PlannedCopy_ACTION_DELETE:
 		return "will be deleted"
 	case adminv1.PlannedCopy_ACTION_DELETE_OR_TASK:
-		return "will be deleted if that site's binding allows it; otherwise its operator gets a task"
+		return "will be deleted if that side's rules allow it; otherwise its administrator gets a task"
 	case adminv1.PlannedCopy_ACTION_NONE:
 		return "is deleted already"
 	}
@@ -81,9 +81,9 @@ func ErasureReport(r *adminv1.ErasureReport) string {
 	}[r.Copies]
 	switch {
 	case !reported:
-		return "no report yet; the agent may be offline"
+		return "no report yet; it may be offline"
 	case r.Purged:
-		return "the agent has erased its data; " + copies
+		return "Entente has erased its data; " + copies
 	}
-	return "the agent is erasing its data; " + copies
+	return "Entente is erasing its data; " + copies
 }

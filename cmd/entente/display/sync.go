@@ -169,3 +169,15 @@ func partnersOf(p *adminv1.PactInfo, self string) []string {
 	slices.Sort(sites)
 	return slices.DeleteFunc(slices.Compact(sites), func(site string) bool { return site == self })
 }
+
+// Undelivered returns the consequence of ending a sync for the edits that the hub does not have, if there are any.
+func Undelivered(ctx context.Context, api *admin.API, name string) []string {
+	status, err := api.Status(ctx)
+	if err != nil {
+		return []string{"Edits that are on their way will not be delivered. They cannot be counted now."}
+	}
+	if n := Outbox(status, name); n > 0 {
+		return []string{count(n, "edit") + " of yours will not be delivered."}
+	}
+	return nil
+}

@@ -46,7 +46,7 @@ func (s *server) jwtBearer(ctx context.Context) (accessToken, error) {
 	params.Set("assertion", assertion)
 	token, err := s.request(ctx, clientcredentials.Config{AuthStyle: oauth2.AuthStyleInParams}, jwtBearerGrant, params)
 	if err != nil {
-		return accessToken{}, s.classify(err, "check auth.secret_file, auth.client_id, auth.username, auth.audience and this machine's clock")
+		return accessToken{}, s.classify(err, "check the private key, the client ID, the user name, the audience and this machine's clock")
 	}
 	return s.accessToken(token), nil
 }
@@ -56,7 +56,7 @@ func (s *server) jwtBearer(ctx context.Context) (accessToken, error) {
 func SignJWT(key connectors.Secret, claims map[string]any) (string, error) {
 	private, ok := parseRSAKey(key.Reveal())
 	if !ok {
-		return "", errors.New("auth.secret_file must contain an unencrypted RSA private key in PEM format")
+		return "", errors.New("the secret must be an unencrypted RSA private key in PEM format")
 	}
 	payload, err := json.Marshal(claims)
 	if err != nil {

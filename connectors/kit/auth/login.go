@@ -135,13 +135,13 @@ func (l *PendingLogin) finish(ctx context.Context, result callback) error {
 	params := url.Values{"code": {result.code}, "code_verifier": {l.verifier}, "redirect_uri": {l.redirect.String()}}
 	token, err := server.requestAsClient(ctx, "authorization_code", params)
 	if err != nil {
-		return server.classify(err, "check auth.client_id and auth.secret_file, and log in again")
+		return server.classify(err, "check the client ID and secret, and log in again")
 	}
 	login := grant{LoginID: rand.Text(), RefreshToken: token.RefreshToken}
 	if token.RefreshToken == "" {
 		if !token.Expiry.IsZero() {
 			return errors.New("the access token expires and the server issued no refresh token; " +
-				"add the scope for offline access (often offline_access) to auth.scopes")
+				"add the OAuth scope for offline access (often offline_access)")
 		}
 		login.AccessToken = token.AccessToken
 	}

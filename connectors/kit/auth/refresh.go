@@ -29,7 +29,7 @@ type grant struct {
 func loadGrant(env connectors.Env, key string) (grant, error) {
 	data, err := env.State.Get(key)
 	if err != nil {
-		e := newError(env, connectors.ClassUnavailable, "", "cannot read the stored login; it must belong to the user that runs the agent")
+		e := newError(env, connectors.ClassUnavailable, "", "cannot read the stored login; it must belong to the user that runs Entente")
 		e.Err = err
 		return grant{}, e
 	}
@@ -82,7 +82,7 @@ func (r *refresher) fetch(ctx context.Context) (accessToken, error) {
 	token, err := r.server.requestAsClient(ctx, "refresh_token", url.Values{"refresh_token": {current.RefreshToken}})
 	if err != nil {
 		if code, _ := rejection(err); code != invalidGrant {
-			remedy = "check auth.client_id and auth.secret_file, or " + remedy
+			remedy = "check the client ID and secret, or " + remedy
 		}
 		return accessToken{}, r.server.classify(err, remedy)
 	}
@@ -98,7 +98,7 @@ func (r *refresher) fetch(ctx context.Context) (accessToken, error) {
 func (r *refresher) save() (accessToken, error) {
 	if err := storeGrant(r.server.env, rotatedKey, r.unsaved.rotated); err != nil {
 		e := newError(r.server.env, connectors.ClassUnavailable, "",
-			"cannot store the new refresh token; fix the data directory without restarting the agent, or log in again")
+			"cannot store the new refresh token; fix the data directory without restarting Entente, or log in again")
 		e.Err = err
 		return accessToken{}, e
 	}

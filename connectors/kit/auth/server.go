@@ -65,7 +65,7 @@ func (s *server) clientCredentials(ctx context.Context) (accessToken, error) {
 	}
 	token, err := s.requestAsClient(ctx, "client_credentials", params)
 	if err != nil {
-		return accessToken{}, s.classify(err, "check auth.client_id, auth.secret_file and auth.scopes")
+		return accessToken{}, s.classify(err, "check the client ID, the secret and the OAuth scopes")
 	}
 	return s.accessToken(token), nil
 }
@@ -199,13 +199,13 @@ func (s *server) classify(err error, remedy string) *connectors.Error {
 		e.Message = fmt.Sprintf("the authorization server rejected the credentials (%s); %s", reason(code, response.ErrorDescription), remedy)
 	case errors.As(err, &response):
 		e.Status = response.Response.StatusCode
-		e.Message = fmt.Sprintf("the token endpoint failed (%s); if this persists, check auth.token_url", reason(response.ErrorCode, response.ErrorDescription))
+		e.Message = fmt.Sprintf("the token endpoint failed (%s); if this persists, check the token URL", reason(response.ErrorCode, response.ErrorDescription))
 	case errors.As(err, &setting):
 		e.Field, e.Message, e.Err = setting.Key, "cannot reach the token endpoint", setting
 	case errors.As(err, &network):
 		e.Message, e.Err = "cannot reach the token endpoint", network.Err
 	default:
-		e.Message = "the response of the token endpoint has no access token (probably a proxy or login page); check auth.token_url"
+		e.Message = "the response of the token endpoint has no access token (probably a proxy or login page); check the token URL"
 	}
 	return e
 }

@@ -103,7 +103,7 @@ func TestClientCredentials(t *testing.T) {
 		secret := "wrong"
 		f.env.Auth.Secret = connectors.SecretFunc(func() string { return secret })
 		s := f.source(t)
-		wantError(t, s, connectors.ClassUnauthenticated, "(invalid_client); check auth.client_id")
+		wantError(t, s, connectors.ClassUnauthenticated, "(invalid_client); check the client ID")
 		secret = clientSecret
 		first := token(t, s)
 		f.elapsed.Add(int64(50 * time.Minute))
@@ -147,7 +147,7 @@ func TestJWTBearer(t *testing.T) {
 	wantError(t, use(x509.MarshalPKCS1PrivateKey(otherKey)), connectors.ClassUnauthenticated, "invalid_grant")
 	wantError(t, use([]byte("garbage")), connectors.ClassUnauthenticated, "RSA private key")
 	f.env.Auth.OAuth.Audience = "https://login.example.com"
-	wantError(t, use(pkcs8), connectors.ClassUnauthenticated, "auth.audience")
+	wantError(t, use(pkcs8), connectors.ClassUnauthenticated, "the audience")
 	f.Audience = f.env.Auth.OAuth.Audience
 	token(t, use(pkcs8))
 }

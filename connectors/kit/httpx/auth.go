@@ -114,6 +114,6 @@ func (c *Client) confirmRejection(ctx context.Context, r Request, rejection *con
 		}
 	}
 	rejection.Class = connectors.ClassDenied
-	rejection.Hint = "The credentials are valid, but not for this API. Add it to the token's scopes or to the account's API access policy."
+	rejection.Hint = "The credentials are valid, but not for this API. Add it to the token's OAuth scopes or to the account's API access policy."
 	return rejection
 }

@@ -187,7 +187,7 @@ func TestRedirectToPrivateAddressNeedsAllowPrivate(t *testing.T) {
 		http.Redirect(w, r, "http://127.0.0.2:1/", http.StatusFound)
 	})
 	_, err := newClient(t, s.URL, newFakeClock()).Open(t.Context(), read)
-	wantError(t, err, connectors.ClassUnavailable, "set allow_private")
+	wantError(t, err, connectors.ClassUnavailable, "in a private network")
 	_, err = newClient(t, s.URL, newFakeClock(), withNetwork(connectors.Network{AllowPrivate: true})).Open(t.Context(), read)
 	if errors.Is(err, ErrBlocked) {
 		t.Errorf("with allow_private: %v", err)

@@ -29,6 +29,8 @@ const (
 	TTL = 10 * time.Minute
 	// CreateWait is how long a create without a response may still take effect.
 	CreateWait = 2 * time.Minute
+	// MaxCreates is the most items that a process adds to one list within an hour, because a partner chooses their names.
+	MaxCreates = 25
 )
 
 // ErrTooMany is the error of Source.List for a list that is too long to load.
@@ -84,6 +86,7 @@ type Directory struct {
 	found    cache.Map[search, []Item]
 	names    cache.Map[string, string] // by id; "" if there is no such item
 	creating chan struct{}             // a lock
+	created  []time.Time               // the recent attempts to create an item; guarded by creating
 	// generation is increased to forget all of found.
 	generation atomic.Int64
 }
@@ -205,7 +208,7 @@ func (s Source) Choose(items []Item, name string) (string, error) {
 	case len(similar) > 0:
 		return "", fmt.Errorf("%s spells the name of this %s in another case; rename it, or map the name", s.Owner, s.Noun)
 	case s.Create != nil:
-		return "", fmt.Errorf("%s has no %s with this name; add it, map the name to another, or set create_missing: true in the rule", s.Owner, s.Noun)
+		return "", fmt.Errorf("%s has no %s with this name; add it, map the name to another, or let the rule create missing items", s.Owner, s.Noun)
 	}
 	return "", fmt.Errorf("%s has no %s with this name; add it, or map the name to another", s.Owner, s.Noun)
 }
@@ -370,11 +373,20 @@ func (d *Directory) create(ctx context.Context, name string) ([]Item, error) {
 	if items, _, err := d.find(ctx, name, true); err != nil || len(items) > 0 {
 		return items, err
 	}
+	d.created = slices.DeleteFunc(d.created, func(at time.Time) bool { return d.env.Now().Sub(at) >= time.Hour })
+	if len(d.created) >= MaxCreates {
+		return nil, &connectors.Error{Class: connectors.ClassInvalid, System: d.env.Name, Op: "write", Message: fmt.Sprintf(
+			"%s has no %s with this name, and the limit of %d new ones an hour is reached; add it by hand, retry later, or skip the change",
+			d.source.Owner, d.source.Noun, MaxCreates)}
+	}
 	undo, err := d.recordAttempt(name)
 	if err != nil {
 		return nil, err
 	}
 	id, err := d.source.Create(ctx, strings.TrimSpace(name))
+	if err == nil || connectors.ClassOf(err) == connectors.ClassAmbiguous {
+		d.created = append(d.created, d.env.Now())
+	}
 	switch class := connectors.ClassOf(err); {
 	case err == nil && id != "":
 		created := []Item{{ID: id, Name: strings.TrimSpace(name)}}
@@ -382,7 +394,7 @@ func (d *Directory) create(ctx context.Context, name string) ([]Item, error) {
 		d.found.Put(search{name, d.generation.Load()}, created)
 		return created, nil
 	case err == nil, class == connectors.ClassAmbiguous:
-		return nil, d.unavailable("the outcome is unknown; the agent looks for it before it tries again", err)
+		return nil, d.unavailable("the outcome is unknown; Entente looks for it before it tries again", err)
 	}
 	undo()
 	if items, _, _ := d.find(ctx, name, true); len(items) > 0 { // somebody else was faster
@@ -400,14 +412,14 @@ func (d *Directory) recordAttempt(name string) (undo func(), err error) {
 	key := fmt.Sprintf("lookup/%x", sha256.Sum256([]byte(d.key+"\x00"+strings.ToLower(strings.TrimSpace(name)))))
 	stored, err := d.env.State.Get(key)
 	if err != nil {
-		return nil, d.unavailable("the agent's store cannot be read", err)
+		return nil, d.unavailable("Entente's store cannot be read", err)
 	}
 	now := d.env.Now()
 	if last, err := time.Parse(time.RFC3339, string(stored)); err == nil && now.Sub(last).Abs() < CreateWait {
-		return nil, d.unavailable("an earlier attempt may still take effect; the agent waits for it", nil)
+		return nil, d.unavailable("an earlier attempt may still take effect; Entente waits for it", nil)
 	}
 	if err := d.env.State.Set(key, []byte(now.Format(time.RFC3339))); err != nil {
-		return nil, d.unavailable("the agent's store cannot be written", err)
+		return nil, d.unavailable("Entente's store cannot be written", err)
 	}
 	return func() { _ = d.env.State.Set(key, nil) }, nil // a failure only delays the next attempt
 }

@@ -62,7 +62,7 @@ func TestANameIsNeverGuessed(t *testing.T) {
 	if id, err := d.ID(t.Context(), "group", "Net", true); id != "1" || err != nil {
 		t.Errorf("got %q, %v, want the active group", id, err)
 	}
-	for name, want := range map[string]string{"Twin": "ambiguous", "Old": "inactive", "net": "another case", "New": "create_missing"} {
+	for name, want := range map[string]string{"Twin": "ambiguous", "Old": "inactive", "net": "another case", "New": "create missing items"} {
 		_, err := d.ID(t.Context(), "group", name, name != "New")
 		e, _ := errors.AsType[*connectors.Error](err)
 		if e == nil || e.Class != connectors.ClassInvalid || e.Field != "group" || !strings.Contains(e.Message, want) || strings.Contains(e.Message, name) {
@@ -146,5 +146,25 @@ func TestARefusedCreateHoldsTheFieldAndDoesNotDelayTheNext(t *testing.T) {
 	}
 	if _, err := d.ID(t.Context(), "group", "New", true); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestCreatesAreLimited(t *testing.T) {
+	s := newSystem()
+	d := s.start()
+	var names []string
+	for i := range 60 {
+		names = append(names, strconv.Itoa(i))
+	}
+	_, err := d.IDs(t.Context(), "group", connectors.SetOf(names), true)
+	if e, _ := errors.AsType[*connectors.Error](err); e == nil || e.Class != connectors.ClassInvalid || e.Field != "group" || len(s.items) != MaxCreates {
+		t.Fatalf("got %v and %d items, want the field to be refused after %d", err, len(s.items), MaxCreates)
+	}
+	if _, err := d.ID(t.Context(), "group", s.items[0].Name, true); err != nil {
+		t.Errorf("an existing item: %v", err)
+	}
+	s.now = s.now.Add(time.Hour)
+	if _, err := d.ID(t.Context(), "group", "Later", true); err != nil {
+		t.Errorf("an hour later: %v", err)
 	}
 }

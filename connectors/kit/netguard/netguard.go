@@ -52,7 +52,7 @@ func (g Guard) Check(addr netip.Addr) error {
 	case !isPrivate(addr) || g.allowPrivate || addr == g.literal || g.localhost && addr.IsLoopback():
 		return nil
 	}
-	return fmt.Errorf("%w: %s is a private address; set allow_private: true to permit it", ErrBlocked, addr)
+	return fmt.Errorf("%w: %s is a private address; to permit it, state in the system's settings that it is in a private network", ErrBlocked, addr)
 }
 
 // DialContext is net.Dialer.DialContext with the guard applied and a timeout of

@@ -60,7 +60,7 @@ func TestDialChecksTheResolvedAddress(t *testing.T) {
 	defer listener.Close()
 	_, port, _ := net.SplitHostPort(listener.Addr().String())
 	_, err = New("desk.example.com", false).DialContext(t.Context(), "tcp", "localhost:"+port)
-	if !errors.Is(err, ErrBlocked) || !strings.Contains(err.Error(), "allow_private") {
+	if !errors.Is(err, ErrBlocked) || !strings.Contains(err.Error(), "in a private network") {
 		t.Errorf("without allow_private: %v", err)
 	}
 	conn, err := New("desk.example.com", true).DialContext(t.Context(), "tcp", "localhost:"+port)

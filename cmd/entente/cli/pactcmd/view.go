@@ -121,7 +121,7 @@ func describeProgress(v *adminv1.PactVersion) string {
 func describeOutcome(info *adminv1.PactInfo, self *adminv1.PactAgent, number uint32) string {
 	summary := display.DescribeState(info)
 	if info.GetActive().GetNumber() >= number {
-		summary = fmt.Sprintf("version %d of pact %s has taken effect; the pact%s", number, info.Name, strings.TrimPrefix(summary, "pact "+info.Name))
+		summary = fmt.Sprintf("version %d of pact %s has taken effect; the pact%s", number, info.Name, strings.TrimPrefix(summary, "sync "+info.Name))
 	}
 	for _, v := range info.Proposals {
 		if v.Number == number && v.Rejection == nil && signedBy(v, self) {

@@ -30,8 +30,8 @@ const (
 	maxExported = 100_000
 )
 
-// prominent lists the details that are shown without unfolding.
-var prominent = []string{"pact", "system", "connection", "site", "field", "role"}
+// prominent has the label of each of the details that are shown without unfolding.
+var prominent = map[string]string{"pact": "sync", "system": "system", "connection": "account", "site": "partner", "field": "field", "role": "role"}
 
 type pages struct {
 	api   *admin.API
@@ -131,8 +131,8 @@ type detail struct{ Name, Value string }
 // details returns the prominent details of an event, or else all others.
 func details(e *adminv1.AuditEvent, wantProminent bool) (list []detail) {
 	for _, key := range slices.Sorted(maps.Keys(e.Details)) {
-		if slices.Contains(prominent, key) == wantProminent {
-			list = append(list, detail{strings.ReplaceAll(key, "_", " "), e.Details[key]})
+		if label, ok := prominent[key]; ok == wantProminent {
+			list = append(list, detail{cmp.Or(label, key), e.Details[key]})
 		}
 	}
 	return list

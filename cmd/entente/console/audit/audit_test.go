@@ -40,7 +40,7 @@ func newClient(t *testing.T) (*webtest.Client, *fakeLog) {
 
 func TestListIsFilteredAndPaged(t *testing.T) {
 	c, log := newClient(t)
-	c.Get("/audit?from=2026-03-01&to=2026-03-01&action=link").Want("record linked", "pact ops", "page=older", "/audit/export?action=link", "/records/view?pact=ops")
+	c.Get("/audit?from=2026-03-01&to=2026-03-01&action=link").Want("record linked", "sync ops", "page=older", "/audit/export?action=link", "/records/view?pact=ops")
 	if req := log.last; !req.NewestFirst || req.Action != "link" || req.Until.AsTime().Sub(req.Since.AsTime()).Round(time.Second) != 24*time.Hour {
 		t.Errorf("the request is %v", req)
 	}

@@ -58,14 +58,14 @@ func (p *pages) list(r *http.Request) (web.Response, error) {
 		}
 	}
 	slices.SortStableFunc(data.Jobs, func(a, b job) int { return b.Started.AsTime().Compare(a.Started.AsTime()) })
-	return p.views.Page("list.html", "Backfills", data).Live(), nil
+	return p.views.Page("list.html", "Existing records", data).Live(), nil
 }
 
 // systemOptions returns the systems whose setup is finished.
 func systemOptions(status *adminv1.AgentStatus) (options []web.Option) {
 	for _, s := range status.Systems {
 		if s.Pause.GetReason() != admin.ReasonAwaitStart {
-			options = append(options, web.Option{Value: s.System, Label: s.System + " (pact " + s.Pact + ")"})
+			options = append(options, web.Option{Value: s.System, Label: s.System + " (sync " + s.Pact + ")"})
 		}
 	}
 	return options
@@ -79,7 +79,7 @@ func (p *pages) showForm(r *http.Request, form *web.Form) (web.Response, error) 
 	if err != nil {
 		return nil, err
 	}
-	return p.views.Page("new.html", "New backfill", systemOptions(status)).WithForm(form), nil
+	return p.views.Page("new.html", "Sync existing records", systemOptions(status)).WithForm(form), nil
 }
 
 // start starts a dry run, unless the form confirms the real job.
@@ -111,7 +111,7 @@ func (p *pages) start(r *http.Request) (web.Response, error) {
 			}
 			form.Fail("filter", message)
 		} else if adminrpc.CodeOf(err) == "job.running" {
-			form.Fail("system", "this system has an unfinished job. Wait until it ends, or cancel it on the Backfills page")
+			form.Fail("system", "this system has an unfinished job. Wait until it ends, or cancel it under Existing records")
 		} else {
 			form.SetError(err)
 		}
@@ -122,7 +122,7 @@ func (p *pages) start(r *http.Request) (web.Response, error) {
 	case req.DryRun:
 		return web.Redirect("/backfills", "Started a dry run for "+req.Name+". It changes nothing."), nil
 	}
-	return web.Redirect("/backfills", "Started the backfill of "+req.Name+"."), nil
+	return web.Redirect("/backfills", "Started to sync the existing records of "+req.Name+"."), nil
 }
 
 func (p *pages) setState(r *http.Request) (web.Response, error) {
@@ -160,7 +160,7 @@ func (p *pages) report(r *http.Request) (web.Response, error) {
 	}
 	i := slices.IndexFunc(all, func(j *adminv1.Scan) bool { return j.System == r.URL.Query().Get("system") })
 	if i < 0 {
-		return nil, web.NotFoundf("this system has had no backfill")
+		return nil, web.NotFoundf("this system has had no such job")
 	}
 	j := describe(all[i], nil)
 	rows := [][]string{{"system", "job", "state", "started", "filter", "outcome", "records", "description"}}

@@ -65,7 +65,7 @@ func TestProgressAndReasonsForWaiting(t *testing.T) {
 	f, c := serve(t, j)
 	c.Get("/backfills").Want("Running", "1,500 of 100,000 records", "12.5 records a second", "3 hours left", `max="100000" value="1500"`, "data-live")
 	c.Viewer().Get("/backfills").WantNot("/backfills/state", "/backfills/new")
-	c.Get("/backfills?system=other").Want("No backfills yet")
+	c.Get("/backfills?system=other").Want("Nothing has been started")
 	for code, want := range map[string]string{
 		"job.rate": "Running", "system.throttled": "API quota of jira. Next attempt: in 5 minutes", "system.paused": "jira is paused",
 		"hub.catching_up": "from the hub", "system.unauthenticated": "/connections/cloud", "system.unavailable": "does not respond",
@@ -75,12 +75,12 @@ func TestProgressAndReasonsForWaiting(t *testing.T) {
 	}
 	f.status.Hub.Connected, f.status.Systems[0].ActiveBrakes = false, []string{"create_out"}
 	f.status.Pacts[0].Outbox, f.status.Pacts[0].Partners = 1, []*adminv1.PartnerStatus{{Site: "globex"}}
-	c.Get("/backfills").Want("A brake is holding", "hub is reachable again", "globex is not syncing")
+	c.Get("/backfills").Want("over the hourly limit", "hub is reachable again", "globex is not syncing")
 }
 
 func TestDryRunComesFirst(t *testing.T) {
 	f, c := serve(t)
-	c.Get("/backfills/new?rate=7").Want("jira (pact tickets)", `value="7"`).WantNot("draft")
+	c.Get("/backfills/new?rate=7").Want("jira (sync tickets)", `value="7"`).WantNot("draft")
 	c.Post("/backfills/new", "system", "jira", "since", "yesterday", "rate", "-1").Want("date in the past", "whole number", `value="yesterday"`)
 	if r := c.Viewer().Post("/backfills/new", "system", "jira"); r.Status != http.StatusForbidden || f.started != nil {
 		t.Fatalf("a viewer got status %d; invalid requests started %v", r.Status, f.started)
@@ -94,10 +94,10 @@ func TestDryRunComesFirst(t *testing.T) {
 	j.DryRun, j.State, j.Since, j.Rate, j.BeyondBrake = true, adminv1.Scan_STATE_DONE, f.started.Since, 5, 490
 	j.Warnings = []*adminv1.NotificationWarning{{Site: "globex", System: "desk", Records: 2, Advice: webtest.Hostile}}
 	f.jobs = []*adminv1.Scan{j}
-	c.Get("/backfills").Want("Nothing was changed", "may hold 490", "may get an e-mail", "Start backfill", `name="since" value="2020-01-31"`, `name="rate" value="5"`)
+	c.Get("/backfills").Want("Nothing was changed", "may stop 490", "may get an e-mail", "Sync these records", `name="since" value="2020-01-31"`, `name="rate" value="5"`)
 	c.Get("/backfills/report.csv?system=jira").Want(",New,1490,", "'=cmd").WantNot(`"=cmd`, "\u202e")
 	c.Get("/backfills/report.csv?system=other").Want("Not found")
-	if c.Post("/backfills/new", "system", "jira", "confirmed", "true").Follow().Want("Started the backfill"); f.started.DryRun {
+	if c.Post("/backfills/new", "system", "jira", "confirmed", "true").Follow().Want("Started to sync the existing records"); f.started.DryRun {
 		t.Error("the confirmed job is a dry run")
 	}
 

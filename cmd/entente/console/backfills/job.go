@@ -46,8 +46,8 @@ type outcome struct {
 }
 
 var kindTitles = map[adminv1.Scan_Kind]string{
-	adminv1.Scan_KIND_BACKFILL: "Backfill", adminv1.Scan_KIND_RESYNC: "Resync", adminv1.Scan_KIND_REBIND: "Mapping update",
-	adminv1.Scan_KIND_VERIFY: "Verification", adminv1.Scan_KIND_PLAN: "Check of a mapping change",
+	adminv1.Scan_KIND_BACKFILL: "Initial sync", adminv1.Scan_KIND_RESYNC: "Resync", adminv1.Scan_KIND_REBIND: "Update after a change of rules",
+	adminv1.Scan_KIND_VERIFY: "Verification", adminv1.Scan_KIND_PLAN: "Check of changed rules",
 }
 
 // describe returns the view of a job. status may be nil.
@@ -81,7 +81,7 @@ func describe(from *adminv1.Scan, status *adminv1.AgentStatus) job {
 		j.RateValue = fmt.Sprint(j.Rate)
 	}
 	if j.BeyondBrake > 0 {
-		j.Cautions = append(j.Cautions, "The brake for new records may hold "+web.Number(j.BeyondBrake)+" of them until you release them in the inbox.")
+		j.Cautions = append(j.Cautions, "The hourly limit for new records may stop "+web.Number(j.BeyondBrake)+" of them until you release them in the inbox.")
 	}
 	for _, w := range j.Warnings {
 		j.Cautions = append(j.Cautions, admin.NotificationText(w))
@@ -95,8 +95,8 @@ func outcomes(n *adminv1.RecordCounts) []outcome {
 		{"Linked", "Matched to a record that is already shared", n.GetLinked()},
 		{"Changed", "Already shared, with differences", n.GetChanged()},
 		{"Unchanged", "Already in sync", n.GetUnchanged()},
-		{"Skipped", "Not selected by the mapping or the filter", n.GetSkipped()},
-		{"On hold", "Need a fix in the inbox", n.GetHeld()},
+		{"Skipped", "Not selected by the rules or the filter", n.GetSkipped()},
+		{"In the inbox", "Need a fix in the inbox", n.GetHeld()},
 		{"Failed", "Could not be read", n.GetFailed()},
 	}
 }
@@ -117,11 +117,11 @@ func jobWait(j *adminv1.Scan, status *adminv1.AgentStatus) web.Banner {
 	case "system.paused":
 		return web.Banner{Tone: web.TonePause, Text: "Waiting because " + j.System + " is paused.", Link: "/syncs", LinkText: "Resume it under Syncs"}
 	case "hub.catching_up":
-		return web.Banner{Tone: web.ToneWait, Text: "Waiting until the agent has received the latest changes from the hub."}
+		return web.Banner{Tone: web.ToneWait, Text: "Waiting until Entente has received the latest changes from the hub."}
 	case "system.unauthenticated", "system.denied":
-		return web.Banner{Tone: web.ToneBad, Text: "Waiting because " + j.System + " refuses the account.", Link: connection, LinkText: "Check the connection"}
+		return web.Banner{Tone: web.ToneBad, Text: "Waiting because " + j.System + " refuses the account.", Link: connection, LinkText: "Check the system"}
 	}
-	return web.Banner{Tone: web.ToneWarn, Text: "Waiting because " + j.System + " does not respond properly. This is retried.", Link: connection, LinkText: "Check the connection"}
+	return web.Banner{Tone: web.ToneWarn, Text: "Waiting because " + j.System + " does not respond properly. This is retried.", Link: connection, LinkText: "Check the system"}
 }
 
 // recordWaits returns why the records that a job has read may not have reached the partners.
@@ -131,9 +131,9 @@ func recordWaits(j *job, status *adminv1.AgentStatus) (waits []web.Banner) {
 		switch {
 		case s.System != j.System || j.Counts.GetHeld() == 0:
 		case len(s.ActiveBrakes) > 0:
-			waits = append(waits, web.Banner{Tone: web.ToneWarn, Text: "A brake is holding records until you release them.", Link: inbox, LinkText: "Review the brake"})
+			waits = append(waits, web.Banner{Tone: web.ToneWarn, Text: "Records over the hourly limit wait for your approval.", Link: inbox, LinkText: "Review them"})
 		case s.Holds > 0:
-			waits = append(waits, web.Banner{Tone: web.ToneWarn, Text: "Some records are on hold.", Link: inbox, LinkText: "Fix them in the inbox"})
+			waits = append(waits, web.Banner{Tone: web.ToneWarn, Text: "Some records could not sync.", Link: inbox, LinkText: "Fix them in the inbox"})
 		}
 	}
 	i := slices.IndexFunc(status.GetPacts(), func(p *adminv1.PactStatus) bool { return p.Pact == j.Pact })

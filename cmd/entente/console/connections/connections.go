@@ -118,7 +118,7 @@ func (p *pages) list(r *http.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.views.Page("list.html", "Connections", data).Live(), nil
+	return p.views.Page("list.html", "Systems", data).Live(), nil
 }
 
 type showData struct {
@@ -135,7 +135,7 @@ func (p *pages) find(r *http.Request) (showData, error) {
 	}
 	i := slices.IndexFunc(list.All, func(c connection) bool { return c.Name == r.PathValue("name") })
 	if i < 0 {
-		return showData{}, web.NotFoundf("there is no connection %q", r.PathValue("name"))
+		return showData{}, web.NotFoundf("there is no system %q", r.PathValue("name"))
 	}
 	return showData{connection: list.All[i], List: list, RedirectURL: RedirectURL(r)}, nil
 }
@@ -166,7 +166,7 @@ func (p *pages) remove(r *http.Request) (web.Response, error) {
 	if _, err := p.api.RemoveConnection(r.Context(), &adminv1.RemoveConnectionRequest{Name: name, Revision: r.PostFormValue("revision")}); err != nil {
 		return web.RedirectError(pathOf(name), err), nil
 	}
-	return web.Redirect("/connections", "Removed the connection "+name+"."), nil
+	return web.Redirect("/connections", "Removed the system "+name+"."), nil
 }
 
 // RedirectURL returns the address to register for an OAuth client. A console that is not on the
@@ -209,5 +209,5 @@ func findConnector(ctx context.Context, api *admin.API, name string) (*adminv1.C
 			return c, nil
 		}
 	}
-	return nil, web.NotFoundf("there is no connector %q", name)
+	return nil, web.NotFoundf("there is no kind of system named %q", name)
 }

@@ -86,12 +86,12 @@ func (f *fake) FinishConnectionLogin(_ context.Context, req *adminv1.FinishConne
 func TestHealth(t *testing.T) {
 	c, f := newClient(t)
 	c.Get("/connections").Want("Not used yet")
-	c.Post("/connections/jira/test").Want("It is down.", "Remove connection")
-	c.Viewer().Get("/connections/jira").WantNot("Test connection", "Replace secret", "Remove connection", "/edit")
+	c.Post("/connections/jira/test").Want("It is down.", "Remove system")
+	c.Viewer().Get("/connections/jira").WantNot("Test access", "Replace secret", "Remove system", "/edit")
 	f.list.Connections[0].Systems = []string{hostile}
 	failure := &adminv1.CallFailure{Message: hostile}
 	f.status.Systems = []*adminv1.SystemStatus{{Connection: "jira", LastFailure: failure}}
-	c.Get("/connections/jira").Want("Unreachable").WantNot("Remove connection")
+	c.Get("/connections/jira").Want("Unreachable").WantNot("Remove system")
 	f.status.Connections = []*adminv1.ConnectionStatus{{Connection: "jira", AuthFailure: failure, Quota: &adminv1.ConnectionQuota{Limit: 5000}}}
 	c.Get("/connections/jira").Want("Credentials rejected", "Replace secret", "5,000")
 	c.Post("/connections/jira/remove").Follow().Want("Removed", "No system is connected yet")
@@ -144,9 +144,9 @@ func TestSave(t *testing.T) {
 	}
 	c.Post("/connections/jira/secret").Want("This field is required.")
 	f.list.Connections = append(f.list.Connections, &adminv1.ConnectionInfo{Name: "own", Connector: "external"})
-	c.Get("/connections/own/edit").Want("it runs a program", "agent.yaml")
+	c.Get("/connections/own/edit").Want("it runs a program", "Ask the person who runs Entente")
 	f.list.ReadOnly = true
-	c.Get("/connections/jira/edit").Want("cannot write agent.yaml").WantNot("f-secret")
+	c.Get("/connections/jira/edit").Want("cannot write its configuration").WantNot("f-secret")
 }
 
 func TestLogin(t *testing.T) {

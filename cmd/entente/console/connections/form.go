@@ -108,7 +108,7 @@ func (p *pages) save(r *http.Request, d *formData, form *web.Form, req *adminv1.
 			form.SetError(errors.New(problem.Message))
 		}
 	}
-	message = "Saved the connection " + req.Name + "."
+	message = "Saved the system " + req.Name + "."
 	switch test := resp.GetTest(); {
 	case test.GetSeverity() == problem.Critical:
 		d.Test = test

@@ -45,6 +45,7 @@ func serve(t *testing.T) (*fake, *webtest.Client) {
 		},
 	}
 	c := webtest.New(t)
+	c.ForOperators = true
 	Register(c.Site, f)
 	return f, c.Viewer()
 }

@@ -24,7 +24,7 @@ type brakeData struct {
 func (p *pages) showBrake(r *http.Request) (web.Response, error) {
 	resp, err := p.api.GetBrake(r.Context(), &adminv1.GetBrakeRequest{System: r.FormValue("system"), Kind: r.FormValue("kind")})
 	if adminrpc.CodeOf(err) == "brake.unknown" {
-		return web.RedirectWith(inboxPath, web.ToneInfo, "This brake is no longer engaged."), nil
+		return web.RedirectWith(inboxPath, web.ToneInfo, "These changes are no longer stopped."), nil
 	}
 	if err != nil {
 		return nil, err

@@ -60,7 +60,7 @@ func (p *pages) exportConflicts(r *http.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	rows := [][]string{{"Pact", "Record", "Field", "Current value", "Current site", "Replaced value", "Replaced site", "Replaced edit's time", "Record ID"}}
+	rows := [][]string{{"Sync", "Record", "Field", "Current value", "Current side", "Replaced value", "Replaced side", "Replaced edit's time", "Record ID"}}
 	for _, c := range all {
 		rows = append(rows, []string{
 			c.Pact, conflictName(c), fieldLabel(c.Field), valueText(c.Current.GetValue()), c.Current.GetSite(),

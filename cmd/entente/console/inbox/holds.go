@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -20,7 +21,7 @@ import (
 const (
 	codeUnmapped = "value.unmapped"
 	codeRejected = "system.invalid"
-	goneMessage  = "These holds have been resolved."
+	goneMessage  = "These items have been resolved."
 )
 
 // action is a way to resolve holds.
@@ -54,7 +55,7 @@ func actionsOf(g *adminv1.HoldGroup) []action {
 	}
 	skip.Confirm = skip.Help
 	ack := action{
-		Name: "ack", Label: "Acknowledge", Help: "Stops the alerts. The holds stay open, and nothing else changes.",
+		Name: "ack", Label: "Acknowledge", Help: "Stops the alerts. The items stay open, and nothing else changes.",
 		action: adminv1.HoldAction_HOLD_ACTION_ACK, done: "Acknowledged %s.",
 	}
 	return slices.DeleteFunc(append(choicesOf(g.Code), retry, skip, ack), func(a action) bool {
@@ -70,14 +71,14 @@ func choicesOf(code string) []action {
 	switch code {
 	case "key.collision":
 		return []action{
-			choose("mine", "Keep ours", "They are the same row, and both sites get your values. The replaced ones can be restored."),
-			choose("theirs", "Take theirs", "They are the same row, and it gets the other site's values. The replaced ones can be restored."),
+			choose("mine", "Keep ours", "They are the same row, and both sides get your values. The replaced ones can be restored."),
+			choose("theirs", "Take theirs", "They are the same row, and it gets the other side's values. The replaced ones can be restored."),
 		}
 	case "initial_sync.existing":
 		return []action{
 			choose("copy", "Copy", "The two sides have different records, and each gets the other's. Any that both have will exist twice."),
 			choose("link", "Link", "Records with the same primary key or number are the same, and the others are copied. "+
-				"To compare a field instead, run entente holds choose link --link-by FIELD."),
+				"To compare a field instead, name it below."),
 		}
 	}
 	return nil
@@ -212,9 +213,12 @@ func (p *pages) resolveHolds(r *http.Request) (web.Response, error) {
 	form, actions := web.ReadForm(r), actionsOf(g)
 	i := slices.IndexFunc(actions, func(a action) bool { return a.Name == cmp.Or(form.Get("selected"), form.Get("all")) })
 	if i < 0 {
-		return web.RedirectWith(submitted(r), web.ToneBad, "This action is not possible for these holds."), nil
+		return web.RedirectWith(submitted(r), web.ToneBad, "This action is not possible for these items."), nil
 	}
 	req := &adminv1.ResolveHoldsRequest{Action: actions[i].action, Choice: actions[i].choice, Filter: filterOf(r), Reason: form.Get("reason")}
+	if req.Choice == "link" {
+		req.LinkBy = strings.Fields(strings.ReplaceAll(form.Get("link-by"), ",", " "))
+	}
 	if form.Get("selected") != "" {
 		if req.Filter.Ids = form.Values["id"]; len(req.Filter.Ids) == 0 {
 			return web.RedirectWith(submitted(r), web.ToneWarn, "Select at least one record first."), nil
@@ -230,7 +234,7 @@ func (p *pages) resolveHolds(r *http.Request) (web.Response, error) {
 	if err != nil {
 		return web.RedirectError(submitted(r), err), nil
 	}
-	message, target := fmt.Sprintf(actions[i].done, web.Count(resp.Resolved, "hold")), inboxPath
+	message, target := fmt.Sprintf(actions[i].done, web.Count(resp.Resolved, "change")), inboxPath
 	if resp.Resolved < g.Holds {
 		target = groupURL(g, "")
 	}

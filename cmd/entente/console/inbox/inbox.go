@@ -96,7 +96,7 @@ func (p *pages) list(r *http.Request) (web.Response, error) {
 		return nil, err
 	}
 	pact, system := r.FormValue("pact"), r.FormValue("system")
-	data := listData{Pacts: web.Options("=All pacts"), Systems: web.Options("=All systems"), Filtered: pact != "" || system != ""}
+	data := listData{Pacts: web.Options("=All syncs"), Systems: web.Options("=All systems"), Filtered: pact != "" || system != ""}
 	for _, s := range status.Pacts {
 		data.Pacts = append(data.Pacts, web.Option{Value: s.Pact, Label: s.Pact})
 	}
@@ -193,7 +193,7 @@ func holdCause(g *adminv1.HoldGroup) cause {
 func conflictCause(g *adminv1.ConflictGroup, mustDecide bool) cause {
 	c := cause{
 		Title: conflictTitle(g.Field), Next: "The newer edit applies. Keep it, or restore the one that it replaced.",
-		Amount: web.Count(g.Conflicts, "conflict"), Place: "pact " + g.Pact, Since: g.Since.AsTime(),
+		Amount: web.Count(g.Conflicts, "conflict"), Place: "sync " + g.Pact, Since: g.Since.AsTime(),
 		URL: conflictsURL(g.Pact, g.Field), Button: "Compare", Icon: "conflict", Tone: web.ToneInfo, urgency: mayBeReviewed, size: g.Conflicts, pact: g.Pact,
 	}
 	if g.Conflicts == 1 {
@@ -203,7 +203,7 @@ func conflictCause(g *adminv1.ConflictGroup, mustDecide bool) cause {
 	case mustDecide:
 		c.urgency, c.Tone, c.Who, c.Next = needsYou, web.ToneWarn, you, "The two sides differ until you choose a value."
 	case len(g.ByDecidingSite) > 0:
-		c.Who, c.Next = "Your partner", "The pact leaves the decision to the site whose edit was replaced."
+		c.Who, c.Next = "Your partner", "The sync leaves the decision to the side whose edit was replaced."
 	}
 	return c
 }

@@ -165,7 +165,7 @@ func TestInboxOrdersCauses(t *testing.T) {
 	f.brakes = []*adminv1.Brake{{System: "desk", Pact: "tickets", Kind: "delete_out", Waiting: 12}}
 	rest := c.Get("/inbox?system=desk").WantNot("12 records", "entente ").Text
 	for _, text := range []string{
-		"Local deletions were stopped", "Priority: a value has no mapping", "10,000 records", "An attachment cannot", "Your partner",
+		"Local deletions were stopped", "Priority: a value has no counterpart", "10,000 records", "An attachment cannot", "Your partner",
 		"Replaced edits to review", "Title: edited on both sides", "No action needed (1)",
 	} {
 		var found bool
@@ -191,9 +191,9 @@ func TestHoldsOfferOnlyTheirActions(t *testing.T) {
 	}
 	f.wantChanges(t)
 	filter := &adminv1.HoldFilter{System: "desk", Code: "create.refused", WholeRecord: true, Outgoing: new(false)}
-	c.Post(path, "all", "retry", "id", "a").Follow().Want("Retrying 1 hold")
+	c.Post(path, "all", "retry", "id", "a").Follow().Want("Retrying 1 change")
 	f.wantChanges(t, &adminv1.ResolveHoldsRequest{Action: retry, Filter: filter})
-	c.Post(path, "selected", "ack", "id", "a").Follow().Want("Acknowledged 1 hold")
+	c.Post(path, "selected", "ack", "id", "a").Follow().Want("Acknowledged 1 change")
 	filter.Ids = []string{"a"}
 	f.wantChanges(t, &adminv1.ResolveHoldsRequest{Action: ack, Filter: filter})
 	c.Get(groupURL(f.groups[0], "/export")).Want("'=cmd").WantNot("\u202E")
@@ -266,7 +266,7 @@ func TestBrakeIsDecided(t *testing.T) {
 	f.addGroup("brake.delete_out", "", 12, &adminv1.Hold{Number: webtest.Hostile})
 	f.brakes = []*adminv1.Brake{{System: "desk", Kind: "delete_out", Waiting: 12}}
 	path := brakeCause(f.brakes[0]).URL
-	c.Get(path).Want("Approve 12 changes", "The records are deleted in the pact", `value="abc"`)
+	c.Get(path).Want("Approve 12 changes", "The records are deleted for every member", `value="abc"`)
 	c.Viewer().Get(path).WantNot("Approve 12")
 	c.Post(path, "decision", "approve").Want("incomplete")
 	c.Post(path, "decision", "reject", "hash", "abc").Follow().Want("Rejected 12 changes")
@@ -293,6 +293,6 @@ func TestConflictIsDecided(t *testing.T) {
 		&adminv1.RestoreConflictRequest{Pact: "tickets", Record: "r", Field: "title", Op: "old", CurrentOp: "new"})
 	f.refusal = adminrpc.Errorf(adminrpc.Refused, "conflict.changed", "changed")
 	c.Post(path, "decision", "restore", "current", "older").Follow().Want("edited again while")
-	conflict.Obstacle, conflict.Current = "the record is deleted in the pact", nil
+	conflict.Obstacle, conflict.Current = "the record is deleted in the sync", nil
 	c.Get(path).Want("cannot be resolved here").WantNot("Keep this value", "Restore this value")
 }

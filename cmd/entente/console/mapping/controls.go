@@ -96,7 +96,7 @@ var switchTexts = map[string][2]string{
 	"manual":         {"Share a record only on request", "Staff then write /escalate or /link in an internal note, if commands are on. An administrator can also share it under Records."},
 	"notes/commands": {"Run commands in internal notes", "/escalate shares a ticket, /link OPS-12 lets it follow another, and /unlink and /sync do as they say."},
 	"notes/links":    {"Show the other side's number", "As a link, or else in an internal note."},
-	"notes/edits":    {"Tell users about edits that did not sync", "An internal note explains a lost conflict or a held change."},
+	"notes/edits":    {"Tell users about edits that did not sync", "An internal note explains a lost conflict or a stopped change."},
 	"notes/public":   {"Post these notes as public comments", "This system has no internal comments."},
 }
 

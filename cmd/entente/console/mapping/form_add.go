@@ -33,7 +33,7 @@ func newAddForm(t target, table *fieldtable.Table, action, button string) *addFo
 		data.Button = "Propose to your partners"
 	}
 	if reason := table.ReadOnly(); reason != "" {
-		data.Blocked = "This sync cannot be changed here, because " + reason + ". Ask the person who runs the agent."
+		data.Blocked = "This sync cannot be changed here, because " + reason + ". Ask the person who runs Entente."
 	} else if err := t.CheckChangeable(); err != nil {
 		data.Blocked = web.ErrorText(err)
 	}

@@ -103,11 +103,11 @@ func explainUnfit(cell fieldtable.Cell) string {
 	case !rule.Collection && i >= 0 && !slices.Contains(rule.CompatibleFields, locals[i].Name):
 		label := fieldtable.Label(locals, locals[i].Name)
 		if locals[i].ReadOnly {
-			return fmt.Sprintf("Your field %s cannot be chosen: it is read-only, or does not fit the pact's type, %s.", label, rule.Type)
+			return fmt.Sprintf("Your field %s cannot be chosen: it is read-only, or does not fit the sync's type, %s.", label, rule.Type)
 		}
-		return fmt.Sprintf("Your field %s cannot be chosen: its type is %s, and the pact needs %s.", label, locals[i].Kind, rule.Type)
+		return fmt.Sprintf("Your field %s cannot be chosen: its type is %s, and the sync needs %s.", label, locals[i].Kind, rule.Type)
 	case len(rule.CompatibleFields) == 0:
-		return fmt.Sprintf("None of your fields fits the pact's type, %s.", rule.Type)
+		return fmt.Sprintf("None of your fields fits the sync's type, %s.", rule.Type)
 	}
 	return ""
 }

@@ -83,13 +83,13 @@ func (s *side) option(key string) web.Field {
 		field.Options = ValueOptions("Nothing", fieldtable.Agreed(s.Rule.PactValues))
 	case "unmapped":
 		field.Value = cmp.Or(field.Value, "hold")
-		field.Options = web.Options("hold=Hold it in the inbox", "category=Treat it like others of its category", "keep=Leave the field as it is", "clear=Empty the field")
+		field.Options = web.Options("hold=Send it to the inbox", "category=Treat it like others of its category", "keep=Leave the field as it is", "clear=Empty the field")
 		if !slices.ContainsFunc(s.Local().Options, func(v *adminv1.ValueChoice) bool { return v.Category != "" }) {
 			field.Options = slices.Delete(field.Options, 1, 2)
 		}
 		if s.Field.Type == pact.TypePerson {
 			field.Label, field.Value, field.Help = "If a person is not found", cmp.Or(s.Rule.Keys[key], "keep"), "People are matched by e-mail address."
-			field.Options = web.Options("keep=Each side keeps its own person", "clear=Empty the field", "hold=Hold it in the inbox")
+			field.Options = web.Options("keep=Each side keeps its own person", "clear=Empty the field", "hold=Send it to the inbox")
 		}
 	}
 	return field

@@ -138,7 +138,7 @@ func TestFormsSendFieldEdits(t *testing.T) {
 func TestExplainUnfit(t *testing.T) {
 	column := &fieldtable.Column{Draft: &adminv1.EditDraftResponse{LocalFields: []*adminv1.LocalField{{Name: "cost", Label: "cost", Kind: "text"}}}}
 	for rule, want := range map[*adminv1.FieldRule]string{
-		{Field: "cost", Type: "decimal"}:                                  "its type is text, and the pact needs decimal",
+		{Field: "cost", Type: "decimal"}:                                  "its type is text, and the sync needs decimal",
 		{Field: "due", Type: "date"}:                                      "None of your fields fits",
 		{Field: "notes", Type: "comments", Collection: true}:              "has no comments",
 		{Field: "cost", Type: "text", CompatibleFields: []string{"cost"}}: "",

@@ -135,7 +135,7 @@ func (*fake) ListBindings(context.Context, *adminv1.ListBindingsRequest) (*admin
 
 func TestPages(t *testing.T) {
 	c, f := serve(t)
-	f.errors = []*adminv1.Problem{{Path: "/fields/title/read", Message: "bad read", Remedy: hostile}, {Path: "/brakes", Line: 7, Message: "bad brake"}}
+	f.errors = []*adminv1.Problem{{Path: "/fields/title/read", Message: "bad read", Remedy: hostile}, {Path: "/brakes", Line: 7, Message: "bad limit"}}
 	for path, want := range map[string]string{
 		"/desk":                   "Ticket #3 would be shared",
 		"/desk?tab=":              "No person is sent, because the person cannot be identified",
@@ -143,8 +143,8 @@ func TestPages(t *testing.T) {
 		"/desk?tab=receive":       "You can change this expression in the YAML view",
 		"/desk?tab=routes":        `<option value="SUP">Support`,
 		"/desk?tab=notes":         "Note 1: text",
-		"/desk?mode=expression":   "Bad brake.",
-		"/desk?tab=yaml":          "Line 7, column 0: Bad brake.",
+		"/desk?mode=expression":   "Bad limit.",
+		"/desk?tab=yaml":          "Line 7, column 0: Bad limit.",
 		"/desk?way=receive":       "Incoming Priority",
 		"/desk?record=gone":       "The preview returns when",
 		"/desk/history":           "Removed: − first",

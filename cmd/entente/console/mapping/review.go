@@ -206,7 +206,7 @@ func (p *pages) loadHistory(r *http.Request, system, number string) (*history, e
 		}
 	}
 	if number != "" && h.Selected == nil {
-		return nil, web.NotFoundf("the mapping of %s has no version %s", h.System, number)
+		return nil, web.NotFoundf("the rules of %s have no version %s", h.System, number)
 	}
 	slices.Reverse(h.Versions)
 	return h, nil

@@ -76,7 +76,7 @@ func (a *Answer) ask(cell fieldtable.Cell, before *pact.Field) {
 		if slices.Contains(before.Values, shared) || len(cell.Local().Options) == 0 || len(cell.Rule.Receive) == 0 {
 			continue
 		}
-		question := web.Field{Label: "Your value for " + name + " “" + fieldtable.Words(shared) + "” in " + cell.Title, Options: ValueOptions("Hold it in the inbox", cell.Values())}
+		question := web.Field{Label: "Your value for " + name + " “" + fieldtable.Words(shared) + "” in " + cell.Title, Options: ValueOptions("Send it to the inbox", cell.Values())}
 		question.Value = cell.SuggestValue(shared)
 		add(question, func(e fieldtable.Edits, local string) { cell.AddValue(e, shared, local) })
 	}

@@ -22,43 +22,31 @@ type confirmation struct {
 	Button       string
 }
 
-const recordsStay = "The records in every system stay as they are, and each site keeps what it has received."
+const recordsStay = "The records in every system stay as they are, and each side keeps what it has received."
 
-// undelivered returns the consequence of stopping a pact for the edits that the hub does not have.
-func (p *pages) undelivered(r *http.Request, c current) []string {
-	status, err := p.api.Status(r.Context())
-	if err != nil {
-		return []string{"Edits that have not reached the hub will not be delivered. They cannot be counted now."}
-	}
-	if n := display.Outbox(status, c.Name); n > 0 {
-		return []string{web.Count(n, "edit") + " of yours will not be delivered."}
-	}
-	return nil
-}
-
-const webhooksEnd = "The agent deletes the webhooks that it has registered only for this pact. Delete those that you have created by hand."
+const webhooksEnd = "Entente deletes the webhooks that it has registered only for this sync. Delete those that you have created by hand."
 
 func (p *pages) leave(r *http.Request, c current) (web.Response, error) {
 	if c.Over() {
-		return web.RedirectWith(pactPath(c.Name), web.ToneInfo, "You no longer take part in this pact."), nil
+		return web.RedirectWith(pactPath(c.Name), web.ToneInfo, "You no longer take part in this sync."), nil
 	}
-	form, posted := submitted(r)
+	form, posted := web.PostedForm(r)
 	if posted {
 		resp, err := p.api.LeavePact(r.Context(), &adminv1.LeavePactRequest{Pact: c.Name, Reason: form.Get("reason")})
 		if form.SetError(err); err == nil {
-			return web.Redirect("/syncs", "You have left pact "+c.Name+"."+uploadNote(resp.Pact)), nil
+			return web.Redirect("/syncs", "You have left sync "+c.Name+"."+uploadNote(resp.Pact)), nil
 		}
 	}
-	data := confirmation{c, []string{"Syncing stops at once. No other member has to agree.", recordsStay, webhooksEnd}, "Leave the pact"}
+	data := confirmation{c, []string{"Syncing stops at once. No other member has to agree.", recordsStay, webhooksEnd}, "Leave the sync"}
 	switch {
 	case c.Active == nil:
-		data.Consequences = []string{"Your invitations to this pact, or your acceptance, are withdrawn. Nothing has been shared."}
+		data.Consequences = []string{"Your invitations to this sync, or your acceptance, are withdrawn. Nothing has been shared."}
 	case display.EndsWithout(c.PactInfo, 1):
-		data.Consequences = append(data.Consequences, "The pact ends permanently. A new pact does not inherit the links between the records.")
+		data.Consequences = append(data.Consequences, "The sync ends permanently. A new sync does not inherit the links between the records.")
 	default:
 		data.Consequences = append(data.Consequences, "The other members continue with new keys. To return, you need a new invitation.")
 	}
-	data.Consequences = append(data.Consequences, p.undelivered(r, c)...)
+	data.Consequences = append(data.Consequences, display.Undelivered(r.Context(), p.api, c.Name)...)
 	return p.views.Page("confirm.html", "Leave "+c.Name+"?", data).WithForm(form), nil
 }
 
@@ -68,11 +56,11 @@ func (p *pages) remove(r *http.Request, c current) (web.Response, error) {
 		return nil, err
 	}
 	if site == c.Self.GetSite() || !slices.Contains(c.Active.GetMembers(), site) {
-		return nil, web.NotFoundf("pact %s has no such partner", c.Name)
+		return nil, web.NotFoundf("sync %s has no such partner", c.Name)
 	}
-	form, posted := submitted(r)
+	form, posted := web.PostedForm(r)
 	if posted && r.URL.Query().Get("version") != fmt.Sprint(c.Active.Number) { // the consequences depend on the members
-		return web.RedirectWith(pactPath(c.Name), web.ToneWarn, "The pact has changed meanwhile, so "+site+" was not removed. Check it, and try again."), nil
+		return web.RedirectWith(pactPath(c.Name), web.ToneWarn, "The sync has changed meanwhile, so "+site+" was not removed. Check it, and try again."), nil
 	}
 	if posted {
 		resp, err := p.api.RemoveFromPact(r.Context(), &adminv1.RemoveFromPactRequest{Pact: c.Name, Sites: []string{site}, Reason: form.Get("reason")})
@@ -82,7 +70,7 @@ func (p *pages) remove(r *http.Request, c current) (web.Response, error) {
 	}
 	data := confirmation{c, []string{"After its removal, " + site + " cannot read new changes.", recordsStay}, "Remove " + site}
 	if display.EndsWithout(c.PactInfo, 1) {
-		data.Consequences = append(append(data.Consequences, "Syncing stops at once, and the pact ends permanently."), p.undelivered(r, c)...)
+		data.Consequences = append(append(data.Consequences, "Syncing stops at once, and the sync ends permanently."), display.Undelivered(r.Context(), p.api, c.Name)...)
 	} else {
 		data.Consequences = append(data.Consequences, "The other remaining members must accept. Until then, "+site+" keeps syncing.")
 	}

@@ -18,7 +18,7 @@ import (
 func (p *pages) showVersion(r *http.Request, c current) (web.Response, error) {
 	i := slices.IndexFunc(c.History, func(v *adminv1.PactVersion) bool { return fmt.Sprint(v.Number) == r.PathValue("number") })
 	if i < 0 {
-		return nil, web.NotFoundf("pact %s has no such version", c.Name)
+		return nil, web.NotFoundf("sync %s has no such version", c.Name)
 	}
 	var prev *adminv1.PactVersion
 	if i > 0 {
@@ -35,7 +35,7 @@ func (p *pages) showVersion(r *http.Request, c current) (web.Response, error) {
 // reviewProposal shows a proposal, and accepts or rejects it. The path has the whole hash, and the page
 // does not update itself, so a user can only sign the text that was shown.
 func (p *pages) reviewProposal(r *http.Request, c current) (web.Response, error) {
-	form, posted := submitted(r)
+	form, posted := web.PostedForm(r)
 	i := slices.IndexFunc(c.Proposals, func(v *adminv1.PactVersion) bool { return v.Hash == r.PathValue("hash") })
 	if i < 0 || posted && c.Proposals[i].Rejection != nil {
 		return web.RedirectWith(c.SyncPath(), web.ToneWarn,
@@ -112,15 +112,15 @@ func (p *pages) change(r *http.Request, c current) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	form, posted := submitted(r)
+	form, posted := web.PostedForm(r)
 	data := &changePage{Pact: c, Base: fmt.Sprint(c.Active.Number), YAML: string(pactfile.Format(terms))}
 	page := p.views.Page("change.html", "Change "+c.Name, data).WithForm(form)
 	if !posted {
 		return page, nil
 	}
 	if data.Base = form.Get("base"); data.Base != fmt.Sprint(c.Active.Number) {
-		form.SetError(adminrpc.Errorf(adminrpc.Refused, "", "the pact has changed since you opened this page, so nothing was proposed").
-			WithHint("go back to the pact, and repeat your change in version %d", c.Active.Number))
+		form.SetError(adminrpc.Errorf(adminrpc.Refused, "", "the sync has changed since you opened this page, so nothing was proposed").
+			WithHint("go back to the sync, and repeat your change in version %d", c.Active.Number))
 		return page, nil
 	}
 	if form.Get("step") == "edit" {
@@ -156,7 +156,7 @@ func (data *changePage) loadYAML(form *web.Form) *pact.Pact {
 	case terms == nil:
 		form.Fail("yaml", "the text has "+web.Count(len(findings), "error"))
 	case string(terms.Name) != data.Pact.Name:
-		form.Fail("yaml", "the name of a pact cannot change")
+		form.Fail("yaml", "the name of a sync cannot change")
 	case !display.IsCurrent(terms, data.Pact.PactInfo):
 		form.Fail("yaml", fmt.Sprintf("the text is of version %d, so it may undo other changes; start from version %s", terms.Version, data.Base))
 	}

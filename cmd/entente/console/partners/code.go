@@ -2,8 +2,6 @@ package partners
 
 import (
 	"context"
-	"embed"
-	"html/template"
 	"net/http"
 	"net/url"
 	"slices"
@@ -12,7 +10,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/crdt"
@@ -21,30 +18,8 @@ import (
 	"github.com/entente-sync/entente/proto/ledger"
 )
 
-//go:embed code.html invite.html partner.html paste.html
-var codeFiles embed.FS
-
-type codePages struct {
-	api   *admin.API
-	views *web.Templates
-}
-
-// RegisterCodes adds /syncs/NAME/invite and /setup/code to site.
-func RegisterCodes(site *web.Site, api *admin.API) {
-	p := &codePages{api, site.Parse(codeFiles, template.FuncMap{"words": func(fingerprint string) []string { return strings.Fields(display.Words(fingerprint)) }})}
-	for path, h := range map[string]web.Handler{"/syncs/{name}/invite": p.invite, "/setup/code": p.paste} {
-		site.Handle("POST "+path, h)
-		site.Handle("GET "+path, func(r *http.Request) (web.Response, error) {
-			if user, _ := web.UserFrom(r.Context()); !user.Admin {
-				return nil, adminrpc.ReadOnlyError()
-			}
-			return h(r)
-		})
-	}
-}
-
 // paste asks for a partner's code, and opens its invitation.
-func (p *codePages) paste(r *http.Request) (web.Response, error) {
+func (p *pages) paste(r *http.Request) (web.Response, error) {
 	page := p.views.Page("paste.html", "Enter your partner's code", nil)
 	if r.Method != http.MethodPost {
 		return page, nil
@@ -82,7 +57,7 @@ type offer struct {
 func (o *offer) SyncPath() string { return "/syncs/" + url.PathEscape(o.Pact.Name) }
 
 // invite asks for the partner's name, shows what the partner would get and how it reaches the hub, and creates the code.
-func (p *codePages) invite(r *http.Request) (web.Response, error) {
+func (p *pages) invite(r *http.Request) (web.Response, error) {
 	ctx, form := r.Context(), web.ReadForm(r)
 	resp, err := p.api.GetPact(ctx, &adminv1.GetPactRequest{Pact: r.PathValue("name")})
 	if err != nil {
@@ -184,7 +159,7 @@ func (o *offer) describeTerms() error {
 
 // submit stores and checks the hub's address, and then creates the code unless only the check was asked for. Errors
 // go to the form.
-func (p *codePages) submit(ctx context.Context, o *offer, form *web.Form) {
+func (p *pages) submit(ctx context.Context, o *offer, form *web.Form) {
 	req := o.request(form)
 	if !form.Valid() {
 		return

@@ -41,7 +41,7 @@ func setUpCodes(t *testing.T) (*invitingAgent, *webtest.Client) {
 	v := &adminv1.PactVersion{Number: 1, Document: terms.Encode(), Members: []string{"acme", "globex"}}
 	a := &invitingAgent{info: &adminv1.PactInfo{Name: "ops", State: adminv1.PactState_PACT_STATE_ACTIVE, Active: v, History: []*adminv1.PactVersion{v}}}
 	c := webtest.New(t)
-	partners.RegisterCodes(c.Site, &admin.API{PactServiceClient: a, OwnHubServiceClient: a})
+	partners.Register(c.Site, &admin.API{PactServiceClient: a, OwnHubServiceClient: a})
 	return a, c
 }
 

@@ -3,7 +3,6 @@ package partners
 import (
 	"cmp"
 	"context"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -43,8 +42,6 @@ var typeNames = map[pact.FieldType]string{
 func typeName(t pact.FieldType) string {
 	return cmp.Or(typeNames[t], strings.TrimSuffix(web.Sentence(string(t)), "."))
 }
-
-func mappingPath(system string) string { return "/mappings/" + url.PathEscape(system) }
 
 // review is the data of the template "review": what a version changes, and what follows from it.
 type review struct {
@@ -101,7 +98,7 @@ func (c current) compare(prev, next *adminv1.PactVersion) (*review, error) {
 		}
 		switch path := strings.Split(changed.Key, "."); {
 		case path[0] == "agents":
-			one.Noun, one.Name = "the agent", strings.TrimPrefix(changed.Key, "agents.")
+			one.Noun, one.Name = "the installation", strings.TrimPrefix(changed.Key, "agents.")
 			r.AddsAgent = r.AddsAgent || changed.New != ""
 		case path[0] == "fields":
 			one.Noun, one.Name, one.Field = "the field", path[1], fields[path[1]]
@@ -147,7 +144,7 @@ func (p *pages) reviewNext(ctx context.Context, c current, next *adminv1.PactVer
 		r.Warnings = append(r.Warnings, display.RemovedMember(site))
 	}
 	if len(removed) > 0 && display.EndsWithout(c.PactInfo, len(removed)) {
-		r.Warnings = append(r.Warnings, "That ends the pact permanently.")
+		r.Warnings = append(r.Warnings, "That ends the sync permanently.")
 	}
 	p.checkBindings(ctx, r, next.Document)
 	return r, nil
@@ -157,7 +154,7 @@ func (p *pages) reviewNext(ctx context.Context, c current, next *adminv1.PactVer
 func (p *pages) checkBindings(ctx context.Context, r *review, document []byte) {
 	resp, err := p.api.CheckPactBindings(ctx, &adminv1.CheckPactBindingsRequest{Document: document})
 	if r.Misfits = resp.GetMisfits(); err != nil {
-		r.Warnings = append(r.Warnings, "Your mappings could not be checked against this version. "+web.ErrorText(err))
+		r.Warnings = append(r.Warnings, "Your rules could not be checked against this version. "+web.ErrorText(err))
 	}
 	for _, m := range r.Misfits { // the page omits the lines, so repeated messages add nothing
 		m.Findings = slices.CompactFunc(m.Findings, func(a, b *adminv1.Problem) bool { return a.Message == b.Message })
@@ -176,7 +173,7 @@ type version struct {
 func (c current) version(i int) version {
 	v := version{PactVersion: c.History[i]}
 	if i == 0 {
-		v.By, v.Summary = display.Proposer(nil, v.PactVersion), "The pact began."
+		v.By, v.Summary = display.Proposer(nil, v.PactVersion), "The sync began."
 		return v
 	}
 	v.By = display.Proposer(c.History[i-1], v.PactVersion)

@@ -5,6 +5,7 @@ import (
 	"html/template"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -13,7 +14,7 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-//go:embed change.html confirm.html pact.html parts.html proposal.html version.html
+//go:embed *.html
 var files embed.FS
 
 type pages struct {
@@ -21,12 +22,13 @@ type pages struct {
 	views *web.Templates
 }
 
-// Register adds the pages under /partners to site.
+// Register adds the pages under /partners, and those for invitation codes, to site.
 func Register(site *web.Site, api *admin.API) {
 	p := &pages{api, site.Parse(files, template.FuncMap{
 		"checkText":     func(s *adminv1.PartnerSummary) string { return admin.CheckText(s, site.Now()) },
 		"unappliedText": func(s *adminv1.PartnerSummary) string { return admin.UnappliedText(s, site.Now()) },
-		"pactPath":      pactPath, "typeName": typeName, "words": display.Words, "progress": display.Progress, "agentName": display.AgentName, "setupPath": setupPath,
+		"pactPath":      pactPath, "typeName": typeName, "words": display.Words, "fields": strings.Fields,
+		"describeState": display.DescribeState, "progress": display.Progress, "agentName": display.AgentName, "setupPath": setupPath,
 	})}
 	site.Handle("GET /partners/{pact}", p.withPact(p.show))
 	site.Handle("GET /partners/{pact}/versions/{number}", p.withPact(p.showVersion))
@@ -38,6 +40,8 @@ func Register(site *web.Site, api *admin.API) {
 		"/partners/{pact}/change": p.withPact(p.change),
 		"/partners/{pact}/remove": p.withPact(p.remove),
 		"/partners/{pact}/leave":  p.withPact(p.leave),
+		"/syncs/{name}/invite":    p.invite,
+		"/setup/code":             p.paste,
 	} {
 		site.Handle("GET "+path, adminOnly(h))
 		site.Handle("POST "+path, h)
@@ -109,14 +113,6 @@ func pactPath(name string) string { return "/partners/" + url.PathEscape(name) }
 
 // setupPath returns the wizard's page that adds a system to a pact.
 func setupPath(pact string) string { return web.URL("/setup", "sync", pact) }
-
-// submitted returns the request's form, and whether it was posted. The form of a GET is empty.
-func submitted(r *http.Request) (*web.Form, bool) {
-	if r.Method != http.MethodPost {
-		return &web.Form{}, false
-	}
-	return web.ReadForm(r), true
-}
 
 // uploadNote continues a message about a change that the hub does not have yet.
 func uploadNote(info *adminv1.PactInfo) string {

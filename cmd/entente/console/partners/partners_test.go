@@ -125,7 +125,7 @@ func (a *fakeAgent) GetPact(_ context.Context, req *adminv1.GetPactRequest) (*ad
 		return &adminv1.GetPactResponse{Pact: &adminv1.PactInfo{Active: v}}, nil
 	}
 	if req.Pact != a.info.GetName() {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, "pact.no_match", "no such pact").WithHint("see entente pact list")
+		return nil, adminrpc.Errorf(adminrpc.NotFound, "pact.no_match", "no such sync").WithHint("see entente pact list")
 	}
 	return &adminv1.GetPactResponse{Pact: a.info, Self: acme}, nil
 }
@@ -179,24 +179,14 @@ func TestSummaryOfAPartner(t *testing.T) {
 	c.Get("/partners/ops").Want("Not checked yet.").WantNot("not applied")
 	summary.Check = &adminv1.PartnerCheck{At: now, Matching: 4210, Differing: 2}
 	summary.Unapplied = []*adminv1.UnappliedCount{{Reason: adminv1.UnappliedReason_UNAPPLIED_REASON_PAUSED, Changes: 3, Oldest: now}}
-	c.Get("/partners/ops").Want("4,210 of 4,212 records match, checked just now.", "3 changes of yours not applied", "/records/unapplied?pact=ops")
+	c.Get("/partners/ops").Want("4,210 of 4,212 records match, checked just now.", "3 changes of yours not applied", "/syncs/ops#not-in-sync")
 }
 
-func TestStateOfEachSide(t *testing.T) {
-	a, c := setUp(t)
-	c.Get("/partners/ops").Want("ops Active", "acme (you) Connected", "globex Connected", `href="/syncs/ops"`)
-	a.status.Systems[0].Pause = &adminv1.Pause{System: "jira", By: "alice", Reason: "upgrade", Since: now, Until: now}
-	a.status.Pacts[0].PartnerPauses = []*adminv1.Pause{{Site: "globex", Notice: webtest.Hostile, Since: now}}
-	c.Get("/partners/ops").Want("ops Paused", "jira was paused by alice just now, until", "Reason: upgrade", "Paused by globex")
-	a.status.Systems[0].Pause.Reason, a.status.Pacts[0].PartnerPauses = admin.ReasonAwaitStart, nil
-	a.status.Pacts[0].Partners[0] = &adminv1.PartnerStatus{Site: "globex", LastSeen: now}
-	c.Get("/partners/ops").Want("/setup?sync=ops", "globex Offline", "Last seen just now").WantNot("Resume")
-	a.status.Systems, a.status.StoppedSystems = nil, a.status.Systems
-	c.Get("/partners/ops").Want("/mappings/jira")
-	a.status.StoppedSystems = nil
-	c.Get("/partners/ops").Want("/setup?sync=ops")
-	c.Get("/partners/ops/versions/1").Want("Adds the field title", "Adds the agent globex/main")
-	c.Get("/partners/other").Want("No such pact").WantNot("entente pact")
+func TestMembersAndVersions(t *testing.T) {
+	_, c := setUp(t)
+	c.Get("/partners/ops").Want("Sync ops is active", "acme (you)", "globex", `href="/syncs/ops"`)
+	c.Get("/partners/ops/versions/1").Want("Adds the field title", "Adds the installation globex/main")
+	c.Get("/partners/other").Want("No such sync").WantNot("entente pact")
 }
 
 func TestEveryStateWithoutTheHub(t *testing.T) {
@@ -204,10 +194,10 @@ func TestEveryStateWithoutTheHub(t *testing.T) {
 	a.status = nil
 	a.info.Notices = []*adminv1.PactNotice{
 		{Code: "hub.unreachable"},
-		{Code: "invite.lapsed", Subject: "abcd initech", Message: "it lapsed, or dismiss this notice with entente pact cancel"},
+		{Code: "invite.lapsed", Subject: "abcd initech", Message: "it lapsed, or cancel it"},
 		{Code: "pact.removed", Message: webtest.Hostile, Alarm: true},
 	}
-	c.Get("/partners/ops").Want("may be missing", "globex Unknown", "priority", "The pact lapsed.", "/invitations/abcd/cancel").WantNot("entente pact")
+	c.Get("/partners/ops").Want("may be missing", "globex", "priority", "The sync lapsed.", "/invitations/abcd/cancel").WantNot("entente pact")
 	for _, active := range []*adminv1.PactVersion{a.info.Active, nil} {
 		if a.info.Active = active; active == nil {
 			a.info.History = nil
@@ -262,7 +252,7 @@ func TestProposeChange(t *testing.T) {
 		"labels: {type: set<text>}", "size: {type: enum, values: [s, m], writers: [acme]}", 1)
 	form := []string{"yaml", edited}
 	c.Post(path, append(form, "base", "1")...).Want("Adds the field size", "You send", "Removes the field labels", `name="yaml"`)
-	c.Post(path, append(form, "base", "0", "step", "send")...).Want("The pact has changed", "size: {type: enum")
+	c.Post(path, append(form, "base", "0", "step", "send")...).Want("The sync has changed", "size: {type: enum")
 	c.Post(path, append(form, "base", "1", "step", "send")...).Follow().Want("You have proposed version 2")
 	req := only[*adminv1.ProposePactRequest](t, a)
 	file := string(pactfile.Format(must(pact.Decode(req.Document))))
@@ -316,7 +306,7 @@ func favorGlobex(p *pact.Pact) {
 
 func TestProposalShowsAllTerms(t *testing.T) {
 	a, c := setUp(t)
-	terms := []string{"the edit of globex wins", "delete it at all sites", "for 36525 days", "Deletes by globex", "The full pact", "history_days: 36525"}
+	terms := []string{"the edit of globex wins", "delete it on all sides", "for 36525 days", "Deletes by globex", "All terms, as YAML", "history_days: 36525"}
 	a.info.Proposals = []*adminv1.PactVersion{ticketVersion(2, favorGlobex)}
 	c.Get("/partners/ops/proposals/hash2").Want(terms...).Want("for 30 days", "Changed by globex.")
 }
@@ -325,7 +315,7 @@ func TestConnectingIsNotAProblem(t *testing.T) {
 	a, c := setUp(t)
 	a.status.Hub = &adminv1.UplinkStatus{Connecting: true}
 	a.info.Connecting, a.info.Notices = true, []*adminv1.PactNotice{{Code: "hub.unreachable"}}
-	c.Get("/partners/ops").Want("Connecting").WantNot("Not connected", "can be reached again")
+	c.Get("/partners/ops").WantNot("can be reached again")
 }
 
 func TestAcceptingAFieldQueuesTheOwnChoiceFirst(t *testing.T) {

@@ -1,5 +1,5 @@
 // Package records is the console's section for single records: the search, a record's fields and
-// timeline, and the actions on it, which are sync, link, unlink, undo, restore and erase.
+// timeline, and the actions on it, which are sync, link, unlink, undo and erase.
 //
 // Within cmd/entente, it may import codes, display and web.
 package records
@@ -50,9 +50,7 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("GET /records", p.search)
 	site.Handle("GET /records/view", p.view)
 	site.Handle("GET /records/timeline", p.timeline)
-	site.Handle("GET /records/unapplied", p.unapplied)
 	site.Handle("POST /records/sync", p.sync)
-	site.Handle("POST /records/restore", p.restore)
 	site.Handle("GET /records/link", p.linkForm)
 	site.Handle("POST /records/link", p.link)
 	site.Handle("POST /records/unlink", p.unlink)
@@ -87,14 +85,6 @@ func (p *pages) search(r *http.Request) (web.Response, error) {
 	return p.views.Page("search.html", "Records", data).WithForm(form), nil
 }
 
-func (p *pages) unapplied(r *http.Request) (web.Response, error) {
-	list, err := p.api.ListUnapplied(r.Context(), &adminv1.ListUnappliedRequest{Pact: r.FormValue("pact")})
-	if err != nil {
-		return nil, err
-	}
-	return p.views.Page("unapplied.html", "Changes not applied", list).Live(), nil
-}
-
 // recordName returns the first number of a record, or else its title.
 func recordName(r *adminv1.SharedRecord) string {
 	for _, c := range r.Copies {
@@ -124,7 +114,7 @@ func recordState(r *adminv1.SharedRecord) state {
 	}
 	switch {
 	case waiting > 0:
-		return state{web.ToneBad, web.Count(waiting, "hold")}
+		return state{web.ToneBad, web.Count(waiting, "stopped change")}
 	case r.Deleted:
 		return state{web.TonePause, "Deleted"}
 	case r.MergedInto != "":
@@ -154,7 +144,7 @@ func copyState(c *adminv1.SystemCopy) state {
 	}
 	return state{web.TonePause, map[adminv1.SystemCopy_State]string{
 		adminv1.SystemCopy_STATE_NOT_LINKED: "Not linked", adminv1.SystemCopy_STATE_PAUSED: "Paused",
-		adminv1.SystemCopy_STATE_RESTRICTED: "Restricted", adminv1.SystemCopy_STATE_OUT_OF_SCOPE: "Out of scope",
+		adminv1.SystemCopy_STATE_RESTRICTED: "Restricted", adminv1.SystemCopy_STATE_OUT_OF_SCOPE: "No longer selected",
 		adminv1.SystemCopy_STATE_DELETED_HERE: "Deleted here", adminv1.SystemCopy_STATE_DELETED_ELSEWHERE: "Deleted by a partner",
 	}[c.State]}
 }
@@ -164,7 +154,7 @@ func stopText(c *adminv1.SystemCopy) string {
 	place := c.System + " at " + c.Site
 	switch c.Stop {
 	case adminv1.SystemCopy_STOP_OUT_OF_SCOPE:
-		return "The record has left the scope of " + place + ". Your edits do not reach it, nor do your comments, and its edits do not arrive here. " +
+		return "The record is no longer selected in " + place + ". Your edits do not reach it, nor do your comments, and its edits do not arrive here. " +
 			"This lasts until " + c.Site + " shares the record again."
 	case adminv1.SystemCopy_STOP_MISSING:
 		return "The record in " + place + " was deleted, moved, hidden or merged. Your edits do not reach it. Ask " + c.Site + " whether that is intended."

@@ -143,10 +143,6 @@ func (f *fakeAgent) SyncRecord(context.Context, *adminv1.SyncRecordRequest) (*ad
 	}, nil
 }
 
-func (*fakeAgent) RestoreConflict(context.Context, *adminv1.RestoreConflictRequest) (*adminv1.RestoreConflictResponse, error) {
-	return nil, adminrpc.Errorf(adminrpc.Refused, "conflict.resolved", "the conflict is resolved").WithHint("entente conflicts show")
-}
-
 // confirm returns the state for a request's hash, and records a change that is made.
 func (f *fakeAgent) confirm(hash, change string) adminv1.ChangeState {
 	switch hash {
@@ -190,7 +186,7 @@ func (f *fakeAgent) wantChanges(t *testing.T, want string) {
 
 func TestSearch(t *testing.T) {
 	c, _ := newClient(t)
-	c.Get("/records").Want("Recently changed", "OPS-1 jira", "INC-7 globex", "1 hold", "page=older")
+	c.Get("/records").Want("Recently changed", "OPS-1 jira", "INC-7 globex", "1 stopped change", "page=older")
 	c.Get("/records/view?record=INC-7").Follow().Want("1 record found")
 	c.Get("/records?q=OPS-2").Want("No shared record has the number", "Enter words of the title", "Look it up in jira")
 	c.Get("/records/view?record=OPS-2&system=jira").Want("It was unlinked or excluded.", "Link it again").WantNot("Share now")
@@ -200,11 +196,10 @@ func TestSearch(t *testing.T) {
 func TestRecordPage(t *testing.T) {
 	c, _ := newClient(t)
 	c.Get("/records/view?record="+id).Want(
-		`href="https://snow.example/7"`, "Priority: a change could not be synced", "Restore lost value", "Sync now", "1 entry",
+		`href="https://snow.example/7"`, "Priority: a change could not be synced", "/inbox/conflict?", "Sync now", "1 entry",
 		"Set by ana in jira, 5 minutes ago. It won against a simultaneous edit at globex.", "No side has set this field.", "jira has a different version",
 	).WantNot("javascript:")
 	c.Post("/records/sync", "system", "jira", "record", id).Follow().Want("jira: 10 is not shared: the system is paused.")
-	c.Post("/records/restore", "record", id).Follow().Want("The conflict is resolved.").WantNot("entente conflicts")
 }
 
 func TestUnsharedRecordShowsTheCondition(t *testing.T) {
@@ -217,7 +212,7 @@ func TestPartnerNoLongerSyncs(t *testing.T) {
 	f.record = &adminv1.SharedRecord{Pact: "ops", Record: id, Copies: sharedRecord().Copies}
 	c.Get("/records").Want("Syncing")
 	for stop, reason := range map[adminv1.SystemCopy_Stop]string{
-		adminv1.SystemCopy_STOP_OUT_OF_SCOPE: "has left the scope", adminv1.SystemCopy_STOP_MISSING: "was deleted, moved",
+		adminv1.SystemCopy_STOP_OUT_OF_SCOPE: "is no longer selected", adminv1.SystemCopy_STOP_MISSING: "was deleted, moved",
 	} {
 		f.record.Copies[1].Stop = stop
 		c.Get("/records").Want("Not syncing with globex").WantNot("Syncing")
@@ -250,7 +245,7 @@ func TestTimeline(t *testing.T) {
 	c, _ := newClient(t)
 	page := c.Get("/records/timeline?record="+id).Want(
 		"From open to closed", "jira: written and read back", "PUT /issue 204", "0a1b2c3d", "Won, from acme", "waiting",
-		"jira: a write failed: no permission", "A hold was opened (jira)", "time of the poll",
+		"jira: a write failed: no permission", "An inbox item was opened (jira)", "time of the poll",
 	).WantNot("internal")
 	if n := strings.Count(page.Body, `name="op"`); n != 1 {
 		t.Errorf("%d edits can be undone, want only the current status", n)
@@ -277,7 +272,7 @@ func TestRelinkNeedsTwoConfirmations(t *testing.T) {
 
 func TestUndoNeedsACurrentPreview(t *testing.T) {
 	c, f := newClient(t)
-	c.Get("/records/undo").Want("Any site", "globex", "3 fields in ops")
+	c.Get("/records/undo").Want("Any side", "globex", "3 fields in ops")
 	c.Post("/records/undo", "since", "soon", "user", "ana").Want("Enter a date and a time", `value="ana"`)
 	c.Post("/records/undo", "since", "2026-03-02T10:00", "until", "2026-03-02T09:00").Want("The end must be later")
 	c.Post("/records/undo", "since", "2026-03-02T10:00").Want("1 field of 2 can be reverted", "does not revert comments", `value="2026-03-02T10:00"`).WantNot("null")
@@ -296,7 +291,7 @@ func TestViewerGetsNoActions(t *testing.T) {
 	for _, path := range []string{"/view?record=" + id, "/view?record=OPS-2&system=jira", "/timeline?record=" + id, "/link?record=" + id, "/undo"} {
 		c.Viewer().Get("/records" + path).WantNot(`method="post" action="/records`)
 	}
-	for _, action := range []string{"sync", "restore", "link", "unlink", "undo"} {
+	for _, action := range []string{"sync", "link", "unlink", "undo"} {
 		c.Viewer().Post(fmt.Sprint("/records/", action), "hash", "current").Want("Not allowed")
 	}
 	f.wantChanges(t, "")

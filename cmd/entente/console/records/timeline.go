@@ -41,8 +41,8 @@ type entry struct {
 type write struct {
 	System, Outcome, Calls string
 	Tone                   web.Tone
-	// Rule and Revision identify the mapping that was applied.
-	Rule, Revision string
+	// Revision identifies the mapping that was applied.
+	Revision string
 }
 
 func (p *pages) timeline(r *http.Request) (web.Response, error) {
@@ -148,7 +148,7 @@ func (b *timelineBuilder) add(e *adminv1.TraceEvent) {
 			}
 		}
 	case e.Kind == "unchanged" && edit != nil:
-		edit.Writes = append(edit.Writes, &write{System: e.System, Tone: web.ToneOK, Outcome: display.Event(e.Kind), Rule: e.Rule, Revision: e.Binding})
+		edit.Writes = append(edit.Writes, &write{System: e.System, Tone: web.ToneOK, Outcome: display.Event(e.Kind), Revision: e.Binding})
 	case e.Kind == "conflict":
 		winner := cmp.Or(b.versions[e.Base], &adminv1.FieldVersion{Op: e.Base})
 		b.entries = append(b.entries, &entry{Event: e, At: e.At, Tone: web.ToneWarn, Text: "Two sides changed the field at the same time", Winner: winner})
@@ -203,7 +203,7 @@ func (b *timelineBuilder) addWrite(e *adminv1.TraceEvent, edit *entry) {
 			b.edits[op] = edit
 		}
 	}
-	w := &write{System: e.System, Tone: web.ToneInfo, Outcome: "write sent", Rule: e.Rule, Revision: e.Binding}
+	w := &write{System: e.System, Tone: web.ToneInfo, Outcome: "write sent", Revision: e.Binding}
 	edit.Writes, b.writes[e.Write] = append(edit.Writes, w), append(b.writes[e.Write], w)
 }
 

@@ -17,11 +17,9 @@ func (f *fakeAgent) ListUnapplied(context.Context, *adminv1.ListUnappliedRequest
 
 func TestUnappliedChanges(t *testing.T) {
 	c, f := newClient(t)
-	c.Get("/records/unapplied").Want("None is known")
 	f.record, f.unapplied = sharedRecord(), []*adminv1.UnappliedChange{{
 		Partner: "globex", Pact: "ops", Record: id, Number: "OPS-1", Field: "priority",
 		Reason: adminv1.UnappliedReason_UNAPPLIED_REASON_WRITES_FAILING, Since: timestamppb.New(webtest.Now().Add(-5 * time.Minute)),
 	}}
-	c.Get("/records/unapplied?pact=ops").Want("OPS-1", "priority", "globex", "5 minutes ago", "system are failing")
 	c.Get("/records/view?record="+id).Want("Not applied by a partner", "system are failing")
 }

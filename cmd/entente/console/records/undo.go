@@ -47,7 +47,7 @@ func (p *pages) undoPage(r *http.Request, form *web.Form) (web.Response, error) 
 		Since        string
 		Undos        []*adminv1.Undo
 	}{
-		Pacts: web.Options(names...), Sites: append(web.Options("=Any site"), web.Options(slices.Compact(sites)...)...),
+		Pacts: web.Options(names...), Sites: append(web.Options("=Any side"), web.Options(slices.Compact(sites)...)...),
 		Since: time.Now().UTC().Add(-time.Hour).Format(inputTime), Undos: undos[:min(len(undos), maxUndosShown)],
 	}).WithForm(form), nil
 }

@@ -149,7 +149,7 @@ func explain(f *adminv1.ExplainFieldResponse) fieldRow {
 		switch {
 		case s.State == adminv1.FieldInSystem_STATE_NO_RECORD:
 		case s.Hold.GetField() != "":
-			row.Notes = append(row.Notes, "Held in "+s.System+". "+web.Sentence(clip(s.Hold.Message)))
+			row.Notes = append(row.Notes, "Waiting in "+s.System+". "+web.Sentence(clip(s.Hold.Message)))
 		case last == nil, s.State == adminv1.FieldInSystem_STATE_CURRENT:
 		case s.Rule == "":
 			row.Notes = append(row.Notes, "The field is not mapped in "+s.System+".")
@@ -172,7 +172,7 @@ func origin(shape adminv1.ExplainFieldResponse_Shape, e *adminv1.TraceEvent) str
 	case e.Code == "conflict.merged":
 		return "Merged from two simultaneous edits at " + e.Version.Site
 	case strings.HasPrefix(e.Code, "conflict."):
-		return "Set by the pact's rule for conflicts at " + e.Version.Site
+		return "Set by the sync's rule for conflicts at " + e.Version.Site
 	case shape == adminv1.ExplainFieldResponse_SHAPE_SCALAR:
 		return "Set " + author(e)
 	}
@@ -193,13 +193,13 @@ func author(e *adminv1.TraceEvent) string {
 
 // syncCause is display.SyncCause, with the mapping editor's words in place of files and their keys.
 func syncCause(r *adminv1.SyncRecordResponse) string {
-	const condition = "the mapping's condition under “Records to share”"
+	const condition = "the condition under “Records to share”"
 	return cmp.Or(map[adminv1.SyncRecordResponse_Cause]string{
 		adminv1.SyncRecordResponse_CAUSE_NO_MATCH:     "it does not meet " + condition + ": " + clip(r.Match),
 		adminv1.SyncRecordResponse_CAUSE_MATCH_FAILED: condition + " cannot be evaluated for it: " + r.MatchError,
 		adminv1.SyncRecordResponse_CAUSE_OUT_OF_SCOPE: "it no longer meets " + condition + ", or is restricted",
-		adminv1.SyncRecordResponse_CAUSE_RESTRICTED:   "it is restricted in its system; lift the restriction, or set share_restricted in the mapping's YAML view",
-		adminv1.SyncRecordResponse_CAUSE_NO_FIELDS:    "the mapping sends no field",
+		adminv1.SyncRecordResponse_CAUSE_RESTRICTED:   "it is restricted in its system; lift the restriction, or let the rules share restricted records",
+		adminv1.SyncRecordResponse_CAUSE_NO_FIELDS:    "the rules send no field",
 	}[r.Cause], display.SyncCause(r))
 }
 
@@ -222,16 +222,4 @@ func (p *pages) sync(r *http.Request) (web.Response, error) {
 		tone = web.ToneOK
 	}
 	return web.RedirectWith(back, tone, message), nil
-}
-
-func (p *pages) restore(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
-	req := &adminv1.RestoreConflictRequest{
-		Pact: form.Get("pact"), Record: form.Get("record"), Field: form.Get("field"), Op: form.Get("op"), CurrentOp: form.Get("current"),
-	}
-	back := recordURL(req.Pact, req.Record)
-	if _, err := p.api.RestoreConflict(r.Context(), req); err != nil {
-		return web.RedirectError(back, err), nil
-	}
-	return web.Redirect(back, "Restored the value. It is sent to all sides as a new edit."), nil
 }

@@ -46,7 +46,7 @@ func (p *pages) chooseRecords(r *http.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	form, posted := submitted(r)
+	form, posted := web.PostedForm(r)
 	page := p.views.Page("records.html", "Which records should sync?", d).WithForm(form)
 	if !posted {
 		return page, nil
@@ -154,6 +154,7 @@ func (p *pages) newRecordsForm(r *http.Request) (*recordsData, error) {
 		d.Template = pairControl(d.Sides[0], d.Sides[1], d.Kind.Value)
 	} else {
 		d.Template = sideControl(d.Sides[0], partner, d.HasLabels, d.terms != nil)
+		matchTemplate(&d.Template, query.Get("theirs"), partner)
 	}
 	return d, nil
 }
@@ -240,6 +241,22 @@ func sideControl(side *scopeForm, partner string, forTickets, joins bool) web.Fi
 		control.Value = "escalate-to"
 	}
 	return control
+}
+
+// counterparts has the template that matches each one of the other side.
+var counterparts = map[string]string{
+	"provider": "customer", "customer": "provider", "escalate-from": "escalate-to", "escalate-to": "escalate-from",
+	"copy-from": "copy-to", "copy-to": "copy-from", "mirror": "mirror",
+}
+
+// matchTemplate selects the counterpart of the partner's template, if the control offers it.
+func matchTemplate(control *web.Field, theirs, partner string) {
+	for i, o := range control.Options {
+		if o.Value == counterparts[theirs] {
+			control.Value = o.Value
+			control.Options[i].Help += " This matches the choice of " + partner + "."
+		}
+	}
 }
 
 // request returns what a form asks for, and the forms of its sides in the order of the request.

@@ -56,14 +56,14 @@ func (p *pages) ifPossible(screen web.Handler) web.Handler {
 		if err != nil {
 			return nil, err
 		}
-		reason := "A sync cannot be set up here, because the agent "
+		reason := "A sync cannot be set up here, because Entente "
 		switch user, _ := web.UserFrom(r.Context()); {
 		case !user.Admin:
 			reason = "Only an administrator can set up a sync."
 		case list.ReadOnly:
-			reason += "cannot write " + list.File + ". Ask the person who runs the agent."
+			reason += "cannot write its configuration. Ask the person who runs Entente."
 		case list.HasStandby:
-			reason += "has a standby, which would not get it. Ask the person who runs the agent."
+			reason += "has a standby, which would not get it. Ask the person who runs Entente."
 		default:
 			return screen(r)
 		}
@@ -90,12 +90,4 @@ func (p *pages) discard(r *http.Request) (web.Response, error) {
 // fieldsScreen returns the address of the third screen.
 func fieldsScreen(s *display.Sync, partner string) string {
 	return web.URL(s.Path()+"/fields", "setup", 1, "partner", partner)
-}
-
-// submitted returns the request's form, and whether it was posted. The form of a GET is empty.
-func submitted(r *http.Request) (*web.Form, bool) {
-	if r.Method != http.MethodPost {
-		return &web.Form{}, false
-	}
-	return web.ReadForm(r), true
 }

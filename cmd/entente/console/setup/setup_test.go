@@ -238,6 +238,8 @@ func TestInvitation(t *testing.T) {
 		t.Errorf("accepted %v, want the hash that was shown", f.accepted)
 	}
 	c.Get(next).Want(`value="escalate-to" checked`)
+	c.Get(next+"&theirs=copy-from").Want(`value="copy-to" checked`, "This matches the choice")
+	c.Get(next + "&theirs=unknown").Want(`value="escalate-to" checked`)
 	wantLocation(t, c.Post(next, "template", "escalate-to"), "/setup/check?invited=1&sync=ops")
 }
 

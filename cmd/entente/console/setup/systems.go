@@ -42,7 +42,7 @@ func (p *pages) chooseSystems(r *http.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	form, posted := submitted(r)
+	form, posted := web.PostedForm(r)
 	if !posted { // the user has come back from the next screen, or from a sign-in
 		form.Values = url.Values{"a": {prefixUse + query.Get("a")}, "b": {prefixUse + query.Get("b")}, "partner": {query.Get("partner")}}
 		if query.Get("partner") != "" {
@@ -111,7 +111,7 @@ func (p *pages) acceptInvitation(r *http.Request) (web.Response, error) {
 		return nil, err
 	}
 	inv := preview.Invitation
-	form, posted := submitted(r)
+	form, posted := web.PostedForm(r)
 	picked := applyPick(form)
 	if s, err := display.FindSync(ctx, p.api, inv.Pact); err != nil || len(s.Sides) == 0 {
 		c, err := p.loadCatalog(ctx)
@@ -135,7 +135,7 @@ func (p *pages) acceptInvitation(r *http.Request) (web.Response, error) {
 	if d.Picker == nil {
 		return web.Redirect((&display.Sync{Name: inv.Pact}).Path(), "You have accepted the invitation."), nil
 	}
-	return web.Redirect(web.URL("/setup/records", "sync", inv.Pact, "a", d.Picker.Connection.Name, "invited", 1), ""), nil
+	return web.Redirect(web.URL("/setup/records", "sync", inv.Pact, "a", d.Picker.Connection.Name, "invited", 1, "theirs", inv.Template), ""), nil
 }
 
 func (p *pages) describeInvitation(r *http.Request, preview *adminv1.PreviewInvitationResponse) (*invitationData, error) {
@@ -159,7 +159,7 @@ func (p *pages) describeInvitation(r *http.Request, preview *adminv1.PreviewInvi
 		d.Warnings = append(d.Warnings, "all members get the shared records: "+display.Join(terms.Members))
 	}
 	if warning := display.OwnSiteWarning(inv); warning != "" {
-		d.Warnings = append(d.Warnings, "agent "+warning)
+		d.Warnings = append(d.Warnings, "installation "+warning)
 	}
 	if earlier := display.EarlierPacts(pacts, inv.Pact); len(earlier) > 0 {
 		d.Warnings = append(d.Warnings, "a new sync does not inherit the links of "+display.Join(earlier)+", so connecting the same systems again can duplicate records")

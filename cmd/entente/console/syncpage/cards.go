@@ -77,13 +77,13 @@ func (s *snapshot) cardOf(sync *display.Sync, problems []entry) card {
 	case state == adminv1.PactState_PACT_STATE_INVITED:
 		c.Note = "Syncing begins when your partner accepts the invitation."
 	case state == adminv1.PactState_PACT_STATE_PENDING, state == adminv1.PactState_PACT_STATE_WAITING_FOR_KEYS:
-		c.Note = "Syncing begins when your partner's agent has confirmed that you joined."
+		c.Note = "Syncing begins when your partner has confirmed that you joined."
 	case state == adminv1.PactState_PACT_STATE_ACTIVE:
-		c.State, c.Note = "Starting", "The agent is applying a change."
+		c.State, c.Note = "Starting", "Entente is applying a change."
 	case display.IsOver(sync.Pact):
 		c.Tone, c.State, c.Note = web.ToneInfo, "Ended", "This sync has ended. The records stay in your systems."
 	default:
-		c.Tone, c.State, c.Note = web.ToneBad, "Interrupted", "The pact does not sync."
+		c.Tone, c.State, c.Note = web.ToneBad, "Interrupted", "The sync does not run."
 	}
 	c.Title = sync.Title()
 	return c

@@ -22,6 +22,7 @@ type fake struct {
 	adminv1.PactServiceClient
 	adminv1.ScanServiceClient
 	webtest.Systems
+	inbox fakeInbox
 	*adminv1.AgentStatus
 	pact    *adminv1.PactInfo
 	err     error // of GetActivity and PauseSystems
@@ -57,7 +58,10 @@ func newFake() *fake {
 
 func (f *fake) serve(t *testing.T) *webtest.Client {
 	c := webtest.New(t)
-	Register(c.Site, &admin.API{AgentServiceClient: f, PactServiceClient: f, ActivityServiceClient: f, MappingServiceClient: f, SetupServiceClient: f, ScanServiceClient: f})
+	Register(c.Site, &admin.API{
+		AgentServiceClient: f, PactServiceClient: f, ActivityServiceClient: f, MappingServiceClient: f, SetupServiceClient: f, ScanServiceClient: f,
+		HoldServiceClient: &f.inbox, ConflictServiceClient: &f.inbox, HistoryServiceClient: &f.inbox,
+	})
 	return c
 }
 
@@ -209,7 +213,7 @@ func TestStates(t *testing.T) {
 				f.report(problem.Warning, "value.unmapped", "jira", "holds").Count = 10000
 				f.report(problem.Info, admin.CodeConflictsOpen, "tickets", "conflicts")
 			},
-			want: []string{"2 things need", "Review brake", "10,000 changes on hold in jira", "/inbox?system=jira", "/inbox?pact=tickets"},
+			want: []string{"2 things need", "Review changes", "10,000 changes waiting in jira", "/inbox?system=jira", "/inbox?pact=tickets"},
 		},
 		"unknown code": {change: func(f *fake) { f.report(problem.Warning, "new.code", "jira") }, want: []string{"jira needs your attention", "alert(1)", "new.code"}},
 		"failed call":  {change: func(f *fake) { f.err = errors.New("broken") }, want: []string{"could not be loaded", "1,200"}},
@@ -260,14 +264,14 @@ func TestPauseOfASyncIsOneProblem(t *testing.T) {
 func TestPauseAndResume(t *testing.T) {
 	f := newFake()
 	c := f.serve(t)
-	c.Get("/pause?name=tickets").Want("Pause tickets", "Until I resume it")
+	c.Get("/pause?name=tickets").Want("Pause Jira OPS ⇄ globex", "Until I resume it")
 	c.Post("/pause", "name", "tickets", "for", "soon", "reason", "upgrade").Want("Choose how long", `value="upgrade"`)
 	c.Post("/pause", "name", "")
 	c.Post("/resume", "name", "").Want("Not found")
 	if r := c.Viewer().Post("/pause", "name", "tickets"); r.Status != http.StatusForbidden || f.paused != nil {
 		t.Fatalf("a viewer got status %d; invalid requests paused %v", r.Status, f.paused)
 	}
-	c.Post("/pause", "name", "tickets", "for", "4h", "reason", "upgrade", "notice", "back at four").Follow().Want("Paused tickets.")
+	c.Post("/pause", "name", "tickets", "for", "4h", "reason", "upgrade", "notice", "back at four").Follow().Want("Paused Jira OPS ⇄ globex.")
 	if p := f.paused; p.Name != "tickets" || p.Reason != "upgrade" || p.Notice != "back at four" || !p.Until.AsTime().Equal(at(4*time.Hour).AsTime()) {
 		t.Errorf("request = %v", p)
 	}

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -19,7 +20,15 @@ func (p *pages) askPause(r *http.Request) (web.Response, error) {
 }
 
 func (p *pages) pausePage(r *http.Request, name string) *web.Page {
-	return p.views.Page("pause.html", "Pause "+name, map[string]string{"Name": name, "Back": returnPath(r)})
+	return p.views.Page("pause.html", "Pause "+p.titleOfSync(r, name), map[string]string{"Name": name, "Back": returnPath(r)})
+}
+
+// titleOfSync returns the title of the sync with a name. It returns any other name, such as a system's, unchanged.
+func (p *pages) titleOfSync(r *http.Request, name string) string {
+	if s, err := display.FindSync(r.Context(), p.api, name); err == nil {
+		return s.Title()
+	}
+	return name
 }
 
 // returnPath returns the page in the parameter "back", or else the list.
@@ -48,7 +57,7 @@ func (p *pages) pause(r *http.Request) (web.Response, error) {
 	if !form.Valid() {
 		return p.pausePage(r, req.Name).WithForm(form), nil
 	}
-	return web.Redirect(returnPath(r), "Paused "+req.Name+"."), nil
+	return web.Redirect(returnPath(r), "Paused "+p.titleOfSync(r, req.Name)+"."), nil
 }
 
 func (p *pages) resume(r *http.Request) (web.Response, error) {
@@ -59,5 +68,5 @@ func (p *pages) resume(r *http.Request) (web.Response, error) {
 	if _, err := p.api.ResumeSystems(r.Context(), &adminv1.ResumeSystemsRequest{Name: name}); err != nil {
 		return web.RedirectError(returnPath(r), err), nil
 	}
-	return web.Redirect(returnPath(r), "Resumed "+name+". The changes that were made meanwhile sync now."), nil
+	return web.Redirect(returnPath(r), "Resumed "+p.titleOfSync(r, name)+". The changes that were made meanwhile sync now."), nil
 }

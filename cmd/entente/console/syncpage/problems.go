@@ -118,12 +118,12 @@ func (s *snapshot) mergePauses(all []entry, sync *display.Sync) []entry {
 
 // titles has a headline for each common code. %s stands for the subject, and %i for the instance.
 var titles = map[string]string{
-	admin.CodeEngineFailed:        "The agent has stopped syncing",
-	admin.CodeEngineStalled:       "The agent has stopped syncing",
-	admin.CodeDiskFull:            "The agent's disk is full",
+	admin.CodeEngineFailed:        "Entente has stopped syncing",
+	admin.CodeEngineStalled:       "Entente has stopped syncing",
+	admin.CodeDiskFull:            "Entente's disk is full",
 	admin.CodeHubDisconnected:     "The hub is unreachable",
 	admin.CodeHubSilent:           "The hub is unreachable",
-	"agent.revoked":               "The hub has revoked this agent",
+	"agent.revoked":               "The hub has revoked this installation",
 	"leader.none":                 "The hub has no leader",
 	"hub.disk_low":                "The hub's disk is full",
 	admin.CodeCertificateExpiring: "A certificate expires soon",
@@ -132,7 +132,7 @@ var titles = map[string]string{
 	admin.CodeConfigRejected:      "A change of the configuration was rejected",
 	admin.CodeCopiesDiffer:        "This standby differs from the active copy",
 	admin.CodeNoBinding:           "No system is connected to %s",
-	admin.CodePactRefused:         "The hub refuses the pact %s",
+	admin.CodePactRefused:         "The hub refuses the sync %s",
 	admin.CodeReseeding:           "The hub is recovering the data of %s",
 	admin.CodeOpsDelayed:          "Your changes in %s are waiting for the hub",
 	admin.CodeFeedBehind:          "Incoming changes in %s are waiting",
@@ -145,7 +145,7 @@ var titles = map[string]string{
 	admin.CodePartnerPaused:       "%i is paused",
 	codeProposal:                  "A partner proposes a change to %s",
 	"pact.member_gone":            "A partner no longer takes part in %s",
-	"pact.agents_changed":         "The agents of %s have changed",
+	"pact.agents_changed":         "The installations of %s have changed",
 	"pact.removed":                "You were removed from %s",
 	"pact.suspended":              "%s is suspended",
 	admin.CodeAuthFailed:          "The credentials of %s were rejected",
@@ -159,7 +159,7 @@ var titles = map[string]string{
 	admin.CodeFieldMissing:        "%s no longer has a mapped field",
 	admin.CodeVerifyDifferent:     "Records in %s differ",
 	admin.CodeVerifyUnreadable:    "Records in %s could not be checked",
-	admin.CodeJobRunning:          "A backfill of %s is running",
+	admin.CodeJobRunning:          "The existing records of %s are being synced",
 	admin.CodeSetupUnfinished:     "The setup of %s is not finished",
 }
 
@@ -167,15 +167,15 @@ func titleOf(p *adminv1.Problem) string {
 	title, known := titles[p.Code]
 	switch {
 	case hasCommand(p, "holds"):
-		return fmt.Sprintf("%s on hold in %s: %s", web.Count(p.Count, "change"), p.Subject, codes.ForHold(p.Code).Title)
+		return fmt.Sprintf("%s waiting in %s: %s", web.Count(p.Count, "change"), p.Subject, codes.ForHold(p.Code).Title)
 	case hasCommand(p, "brakes"):
-		return "A brake in " + p.Subject + " is holding changes"
+		return "A safety check in " + p.Subject + " has stopped changes"
 	case known:
 		return strings.NewReplacer("%s", p.Subject, "%i", p.Instance).Replace(title)
 	case p.Severity == problem.Info:
-		return "A note about " + cmp.Or(p.Subject, "the agent")
+		return "A note about " + cmp.Or(p.Subject, "Entente")
 	}
-	return cmp.Or(p.Subject, "The agent") + " needs your attention"
+	return cmp.Or(p.Subject, "Entente") + " needs your attention"
 }
 
 // hasCommand reports whether the command for a problem is the given one, or one of that group.
@@ -195,11 +195,13 @@ func (s *snapshot) addLink(e *entry) {
 	case e.Code == admin.CodeNoBinding:
 		e.Action, e.URL, e.AdminOnly = "Connect a system", web.URL("/setup", "sync", e.Subject), true
 	case e.Code == admin.CodePartnerUnapplied:
-		e.Action, e.URL = "Show the changes", web.URL("/records/unapplied", "pact", e.Subject)
+		e.Action, e.URL = "Show the changes", "/syncs/"+name+"#not-in-sync"
 	case e.Code == admin.CodeAuthFailed:
 		e.Action, e.URL = "Update credentials", "/connections/"+name
 	case e.Code == codeProposal:
 		e.Action, e.URL = "See the change", "/syncs/"+name
+	case e.Code == admin.CodeSystemStopped && e.Instance == "ended" && len(e.Pacts) > 0:
+		e.Action, e.URL, e.AdminOnly = "Remove the sync", "/syncs/"+url.PathEscape(e.Pacts[0])+"/remove", true
 	case e.Code == admin.CodeSystemStopped && e.Instance == "connector.not_started":
 		e.Action, e.URL = "Check systems", "/connections"
 	case e.Code == admin.CodeSystemStopped, e.Code == admin.CodeFieldMissing:
@@ -207,7 +209,7 @@ func (s *snapshot) addLink(e *entry) {
 	case hasCommand(e.Problem, "holds"):
 		e.Action, e.URL = "Fix in inbox", web.URL("/inbox", "system", e.Subject)
 	case hasCommand(e.Problem, "brakes"):
-		e.Action, e.URL = "Review brake", web.URL("/inbox/brake", "system", e.Subject, "kind", strings.TrimPrefix(e.Code, "brake."))
+		e.Action, e.URL = "Review changes", web.URL("/inbox/brake", "system", e.Subject, "kind", strings.TrimPrefix(e.Code, "brake."))
 	case hasCommand(e.Problem, "conflicts"):
 		e.Action, e.URL = "Review conflicts", web.URL("/inbox", "pact", e.Subject)
 	case hasCommand(e.Problem, "backfill"):
@@ -215,6 +217,6 @@ func (s *snapshot) addLink(e *entry) {
 	case hasCommand(e.Problem, "pact"):
 		e.Action, e.URL = "View members", "/partners/"+name
 	case isConnection:
-		e.Action, e.URL = "Check connection", "/connections/"+name
+		e.Action, e.URL = "Check system", "/connections/"+name
 	}
 }

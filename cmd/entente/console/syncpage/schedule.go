@@ -98,7 +98,7 @@ func readSchedule(form *web.Form, old schedule) schedule {
 func (s schedule) controls(settings map[string]string) []web.Field {
 	kinds := web.Options("=All the time", "quarter=Every 15 minutes", "hourly=Every hour", "daily=Once a day", "between=During certain hours")
 	if parseSchedule(settings["schedule"]).Kind == "custom" {
-		kinds = append(kinds, web.Option{Value: "custom", Label: "As in the agent's file: " + settings["schedule"]})
+		kinds = append(kinds, web.Option{Value: "custom", Label: "As in Entente's configuration: " + settings["schedule"]})
 	}
 	all := []web.Field{{Name: "kind", Label: "Sync", Value: s.Kind, Options: kinds}}
 	switch s.Kind {

@@ -2,7 +2,6 @@ package syncpage
 
 import (
 	"cmp"
-	"context"
 	"net/http"
 	"net/url"
 	"slices"
@@ -65,6 +64,11 @@ func (table) Lines(row fieldtable.Row) []fieldtable.Line {
 	return lines
 }
 
+// getsNotes reports whether a cell's system gets a note when the other side changes the field.
+func getsNotes(c fieldtable.Cell) bool {
+	return slices.ContainsFunc(c.Draft.GetNotes(), func(n *adminv1.DraftNote) bool { return n.Field == string(c.Field.Name) })
+}
+
 // Span returns the number of the table's HTML columns.
 func (t table) Span() int { return 2 * len(t.Columns) }
 
@@ -114,6 +118,7 @@ type syncData struct {
 	Problems     []entry
 	Changes      []proposal
 	Verification verification
+	Unsynced     *unsynced
 	Fields       fields
 	Systems      []side
 }
@@ -148,6 +153,7 @@ func (p *pages) show(r *http.Request, s *mapping.Sync) (web.Response, error) {
 	data.Problems = slices.DeleteFunc(problems, func(e entry) bool { return !e.affects(s.Name) || e.Code == codeProposal })
 	if data.Card.Note == "" {
 		data.Verification = p.loadVerification(ctx, s)
+		data.Unsynced = p.loadUnsynced(ctx, &data.Card, data.Verification.scans)
 	}
 	for _, one := range s.Sides {
 		running := slices.DeleteFunc(slices.Clone(data.Card.Systems), func(row system) bool {
@@ -198,20 +204,8 @@ func (p *pages) remove(r *http.Request, s *mapping.Sync) (web.Response, error) {
 			return web.Redirect("/syncs", "Removed the sync "+s.Title()+". The records stay in your systems."), nil
 		}
 	}
-	data := map[string]any{"Sync": s, "Undelivered": p.undelivered(r.Context(), s)}
+	data := map[string]any{"Sync": s, "Undelivered": display.Undelivered(r.Context(), p.api, s.Name)}
 	return p.views.Page("remove.html", "Remove "+s.Title()+"?", data).WithForm(form), nil
-}
-
-// undelivered returns the consequence of removing a sync for the edits that the hub does not have, or "".
-func (p *pages) undelivered(ctx context.Context, s *mapping.Sync) string {
-	status, err := p.api.Status(ctx)
-	if err != nil {
-		return "Edits that are on their way will not be delivered. They cannot be counted now."
-	}
-	if n := display.Outbox(status, s.Name); n > 0 {
-		return web.Count(n, "edit") + " of yours will not be delivered."
-	}
-	return ""
 }
 
 func (p *pages) export(r *http.Request, s *mapping.Sync) (web.Response, error) {

@@ -146,7 +146,7 @@ func TestSchedule(t *testing.T) {
 		}
 	}
 	f.Systems.Connections[0].Settings = map[string]string{"schedule": "5 4 1 * *"}
-	c.Get(path).Want("As in the agent's file: 5 4 1 * *")
+	c.Get(path).Want("As in Entente's configuration: 5 4 1 * *")
 	c.Post(path, "kind", "custom", "save", "true").Follow()
 	if _, changed := f.connection.Settings["schedule"]; changed {
 		t.Errorf("replaced a schedule that the form cannot show: %v", f.connection)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
+	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -33,7 +34,9 @@ type pages struct {
 
 // Register adds the section's pages to site.
 func Register(site *web.Site, api *admin.API) {
-	p := &pages{api: api, views: site.Parse(files, template.FuncMap{"words": fieldtable.Words, "progress": display.Progress, "aloud": display.Words}), now: site.Now}
+	p := &pages{api: api, views: site.Parse(files, template.FuncMap{
+		"sharing": mapping.Sharing, "getsNotes": getsNotes, "words": fieldtable.Words, "progress": display.Progress, "aloud": display.Words,
+	}), now: site.Now}
 	site.Handle("GET /{$}", p.list)
 	site.Handle("GET /syncs", p.list)
 	site.Handle("GET /syncs/{sync}", p.withSync(p.show))
@@ -57,7 +60,7 @@ func Banners(status *adminv1.AgentStatus, now time.Time) (banners []web.Banner) 
 		if f.ActiveCopy != "" {
 			active = "Use the console of " + f.ActiveCopy + ", which is active."
 		}
-		banners = append(banners, web.Banner{Tone: web.ToneInfo, Text: "This copy of the agent is a standby, so it has no records and makes no changes. " + active})
+		banners = append(banners, web.Banner{Tone: web.ToneInfo, Text: "This copy of Entente is a standby, so it has no records and makes no changes. " + active})
 	}
 	s := &snapshot{now: now, status: status}
 	outages := slices.DeleteFunc(s.problems(), func(e entry) bool { return e.Severity != problem.Critical })

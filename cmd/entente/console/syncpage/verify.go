@@ -12,9 +12,6 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// shownDifferences limits the records of each system that the page names.
-const shownDifferences = 10
-
 // verification sums up the last verifications of a sync's systems.
 type verification struct {
 	Tone web.Tone
@@ -22,13 +19,8 @@ type verification struct {
 	// At is when the oldest of them finished, or nil.
 	At      *timestamppb.Timestamp
 	Running bool
-	// Records has some of those that differ.
-	Records []differingRecord
-}
-
-type differingRecord struct {
-	*adminv1.DifferingRecord
-	System string
+	// scans has the verification of each system.
+	scans []*adminv1.Scan
 }
 
 func (p *pages) loadVerification(ctx context.Context, s *mapping.Sync) verification {
@@ -37,16 +29,7 @@ func (p *pages) loadVerification(ctx context.Context, s *mapping.Sync) verificat
 		return verification{Tone: web.ToneWait, Text: "The last verification is unavailable. " + web.ErrorText(err)}
 	}
 	v := summarizeVerifications(all)
-	for _, one := range all {
-		if one.State != adminv1.Scan_STATE_DONE || one.Differing == 0 || len(v.Records) >= shownDifferences {
-			continue
-		}
-		// The counts are complete without the examples.
-		list, _ := p.api.ListDifferingRecords(ctx, &adminv1.ListDifferingRecordsRequest{System: one.System, Started: one.Started, PageSize: shownDifferences})
-		for _, r := range list.GetRecords() {
-			v.Records = append(v.Records, differingRecord{r, one.System})
-		}
-	}
+	v.scans = all
 	return v
 }
 

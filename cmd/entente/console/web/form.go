@@ -189,3 +189,11 @@ func parseField(name string, args []any) (Field, error) {
 	}
 	return field, nil
 }
+
+// PostedForm returns the request's form, and whether it was posted. The form of a GET is empty.
+func PostedForm(r *http.Request) (*Form, bool) {
+	if r.Method != http.MethodPost {
+		return &Form{}, false
+	}
+	return ReadForm(r), true
+}

@@ -152,7 +152,7 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "no-store")
 	if s.origins.Check(r) != nil {
-		e := &adminrpc.Error{Message: "the request came from another web site, so nothing was changed"}
+		e := &adminrpc.Error{Message: "the request came from another website, so nothing was changed"}
 		s.errorPage(http.StatusForbidden, "Not allowed", e).ServeHTTP(w, r)
 		return
 	}

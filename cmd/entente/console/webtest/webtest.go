@@ -27,6 +27,8 @@ func Now() time.Time { return time.Date(2026, time.March, 2, 12, 0, 0, 0, time.U
 type Client struct {
 	// Site has no handlers at first.
 	Site *web.Site
+	// ForOperators turns the check for [Jargon] off, for the page of a hub.
+	ForOperators bool
 
 	t    testing.TB
 	user web.User
@@ -38,7 +40,9 @@ func New(t testing.TB) *Client {
 }
 
 // Viewer returns a viewer's client of the same site.
-func (c *Client) Viewer() *Client { return &Client{Site: c.Site, t: c.t, user: web.User{Name: "vera"}} }
+func (c *Client) Viewer() *Client {
+	return &Client{Site: c.Site, ForOperators: c.ForOperators, t: c.t, user: web.User{Name: "vera"}}
+}
 
 // Result is a response.
 type Result struct {
@@ -79,6 +83,9 @@ func (c *Client) Do(r *http.Request) *Result {
 	if strings.HasPrefix(w.Header().Get("Content-Type"), "text/html") {
 		var defects []string
 		result.Text, defects = Inspect(result.Body)
+		if found := Jargon(result.Body); len(found) > 0 && !c.ForOperators {
+			defects = append(defects, "jargon: "+strings.Join(found, " | "))
+		}
 		for _, defect := range defects {
 			c.t.Errorf("%s %s: %s", r.Method, r.URL, defect)
 		}

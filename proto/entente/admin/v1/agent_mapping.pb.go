@@ -264,7 +264,9 @@ type Mapping struct {
 	MappedFields uint32 `protobuf:"varint,12,opt,name=mapped_fields,json=mappedFields,proto3" json:"mapped_fields,omitempty"`
 	TotalFields  uint32 `protobuf:"varint,13,opt,name=total_fields,json=totalFields,proto3" json:"total_fields,omitempty"`
 	// Why changes cannot be saved, if so, such as "the agent has a standby".
-	ReadOnly      string `protobuf:"bytes,14,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
+	ReadOnly string `protobuf:"bytes,14,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
+	// The template that the binding's role and direction correspond to, such as "escalate-from".
+	Template      string `protobuf:"bytes,30,opt,name=template,proto3" json:"template,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -393,6 +395,13 @@ func (x *Mapping) GetTotalFields() uint32 {
 func (x *Mapping) GetReadOnly() string {
 	if x != nil {
 		return x.ReadOnly
+	}
+	return ""
+}
+
+func (x *Mapping) GetTemplate() string {
+	if x != nil {
+		return x.Template
 	}
 	return ""
 }
@@ -2097,7 +2106,7 @@ var File_entente_admin_v1_agent_mapping_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\n" +
-	"$entente/admin/v1/agent_mapping.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\"\xee\x03\n" +
+	"$entente/admin/v1/agent_mapping.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\"\x8a\x04\n" +
 	"\aMapping\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1e\n" +
 	"\n" +
@@ -2117,7 +2126,8 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"needs_plan\x18\v \x01(\bR\tneedsPlan\x12#\n" +
 	"\rmapped_fields\x18\f \x01(\rR\fmappedFields\x12!\n" +
 	"\ftotal_fields\x18\r \x01(\rR\vtotalFields\x12\x1b\n" +
-	"\tread_only\x18\x0e \x01(\tR\breadOnly\x1a8\n" +
+	"\tread_only\x18\x0e \x01(\tR\breadOnly\x12\x1a\n" +
+	"\btemplate\x18\x1e \x01(\tR\btemplate\x1a8\n" +
 	"\n" +
 	"ScopeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

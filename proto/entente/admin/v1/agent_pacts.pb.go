@@ -570,7 +570,9 @@ type PactInvitation struct {
 	Document []byte       `protobuf:"bytes,6,opt,name=document,proto3" json:"document,omitempty"`
 	Agents   []*PactAgent `protobuf:"bytes,7,rep,name=agents,proto3" json:"agents,omitempty"`
 	// Covers the document, the agents and the previous version.
-	Hash          string `protobuf:"bytes,8,opt,name=hash,proto3" json:"hash,omitempty"`
+	Hash string `protobuf:"bytes,8,opt,name=hash,proto3" json:"hash,omitempty"`
+	// The template of the inviter's system, such as "provider", or empty. The inviter chooses this text.
+	Template      string `protobuf:"bytes,9,opt,name=template,proto3" json:"template,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -657,6 +659,13 @@ func (x *PactInvitation) GetAgents() []*PactAgent {
 func (x *PactInvitation) GetHash() string {
 	if x != nil {
 		return x.Hash
+	}
+	return ""
+}
+
+func (x *PactInvitation) GetTemplate() string {
+	if x != nil {
+		return x.Template
 	}
 	return ""
 }
@@ -2765,7 +2774,7 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\"f\n" +
 	"\rPactRejection\x12=\n" +
 	"\tsignature\x18\x01 \x01(\v2\x1f.entente.admin.v1.PactSignatureR\tsignature\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xa3\x02\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xbf\x02\n" +
 	"\x0ePactInvitation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x12\n" +
@@ -2775,7 +2784,8 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"expires_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\x12\x1a\n" +
 	"\bdocument\x18\x06 \x01(\fR\bdocument\x123\n" +
 	"\x06agents\x18\a \x03(\v2\x1b.entente.admin.v1.PactAgentR\x06agents\x12\x12\n" +
-	"\x04hash\x18\b \x01(\tR\x04hash\"j\n" +
+	"\x04hash\x18\b \x01(\tR\x04hash\x12\x1a\n" +
+	"\btemplate\x18\t \x01(\tR\btemplate\"j\n" +
 	"\aPactKey\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05scope\x18\x02 \x01(\tR\x05scope\x129\n" +

@@ -357,7 +357,9 @@ type ConnectorInfo struct {
 	// True if the system is a database, whose scope may be empty or list several tables.
 	Database bool `protobuf:"varint,13,opt,name=database,proto3" json:"database,omitempty"`
 	// True if customers read the public comments.
-	HelpDesk      bool `protobuf:"varint,14,opt,name=help_desk,json=helpDesk,proto3" json:"help_desk,omitempty"`
+	HelpDesk bool `protobuf:"varint,14,opt,name=help_desk,json=helpDesk,proto3" json:"help_desk,omitempty"`
+	// The steps with which an administrator prepares the system, as sentences.
+	Preparation   []string `protobuf:"bytes,15,rep,name=preparation,proto3" json:"preparation,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -488,6 +490,13 @@ func (x *ConnectorInfo) GetHelpDesk() bool {
 		return x.HelpDesk
 	}
 	return false
+}
+
+func (x *ConnectorInfo) GetPreparation() []string {
+	if x != nil {
+		return x.Preparation
+	}
+	return nil
 }
 
 type ListConnectorsRequest struct {
@@ -3607,7 +3616,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\bsettings\x18\x03 \x03(\v2\".entente.admin.v1.ConnectorSettingR\bsettings\x12!\n" +
 	"\fsecret_label\x18\x04 \x01(\tR\vsecretLabel\x12\"\n" +
 	"\rsecret_is_key\x18\x05 \x01(\bR\vsecretIsKey\x12\x14\n" +
-	"\x05login\x18\x06 \x01(\bR\x05login\"\xee\x03\n" +
+	"\x05login\x18\x06 \x01(\bR\x05login\"\x90\x04\n" +
 	"\rConnectorInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x18\n" +
@@ -3623,7 +3632,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x0funtyped_columns\x18\v \x01(\bR\x0euntypedColumns\x12\x14\n" +
 	"\x05group\x18\f \x01(\tR\x05group\x12\x1a\n" +
 	"\bdatabase\x18\r \x01(\bR\bdatabase\x12\x1b\n" +
-	"\thelp_desk\x18\x0e \x01(\bR\bhelpDesk\"\x17\n" +
+	"\thelp_desk\x18\x0e \x01(\bR\bhelpDesk\x12 \n" +
+	"\vpreparation\x18\x0f \x03(\tR\vpreparation\"\x17\n" +
 	"\x15ListConnectorsRequest\"Y\n" +
 	"\x16ListConnectorsResponse\x12?\n" +
 	"\n" +

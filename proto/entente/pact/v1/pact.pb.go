@@ -659,9 +659,11 @@ type Invitation struct {
 	// The site of the invited agent.
 	Site string `protobuf:"bytes,2,opt,name=site,proto3" json:"site,omitempty"`
 	// The next version's document, and its agents except the invited one.
-	Document      []byte      `protobuf:"bytes,3,opt,name=document,proto3" json:"document,omitempty"`
-	Agents        []*AgentKey `protobuf:"bytes,4,rep,name=agents,proto3" json:"agents,omitempty"`
-	ExpiresMs     int64       `protobuf:"varint,5,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
+	Document  []byte      `protobuf:"bytes,3,opt,name=document,proto3" json:"document,omitempty"`
+	Agents    []*AgentKey `protobuf:"bytes,4,rep,name=agents,proto3" json:"agents,omitempty"`
+	ExpiresMs int64       `protobuf:"varint,5,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
+	// The template of the inviter's system, from which the invited site gets its default. It grants nothing.
+	Template      string `protobuf:"bytes,6,opt,name=template,proto3" json:"template,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -729,6 +731,13 @@ func (x *Invitation) GetExpiresMs() int64 {
 		return x.ExpiresMs
 	}
 	return 0
+}
+
+func (x *Invitation) GetTemplate() string {
+	if x != nil {
+		return x.Template
+	}
+	return ""
 }
 
 // Rejection rejects or withdraws a proposed version, or cancels an invitation.
@@ -881,7 +890,7 @@ const file_entente_pact_v1_pact_proto_rawDesc = "" +
 	"\anew_key\x18\x05 \x01(\v2\x14.entente.pact.v1.KeyH\x00R\x06newKey\x12,\n" +
 	"\x05grant\x18\x06 \x01(\v2\x14.entente.pact.v1.KeyH\x00R\x05grant\x124\n" +
 	"\aerasure\x18\a \x01(\v2\x18.entente.pact.v1.ErasureH\x00R\aerasureB\x06\n" +
-	"\x04kind\"\x9e\x01\n" +
+	"\x04kind\"\xba\x01\n" +
 	"\n" +
 	"Invitation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
@@ -889,7 +898,8 @@ const file_entente_pact_v1_pact_proto_rawDesc = "" +
 	"\bdocument\x18\x03 \x01(\fR\bdocument\x121\n" +
 	"\x06agents\x18\x04 \x03(\v2\x19.entente.pact.v1.AgentKeyR\x06agents\x12\x1d\n" +
 	"\n" +
-	"expires_ms\x18\x05 \x01(\x03R\texpiresMs\";\n" +
+	"expires_ms\x18\x05 \x01(\x03R\texpiresMs\x12\x1a\n" +
+	"\btemplate\x18\x06 \x01(\tR\btemplate\";\n" +
 	"\tRejection\x12\x16\n" +
 	"\x06target\x18\x01 \x01(\fR\x06target\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"\t\n" +
