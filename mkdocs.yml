@@ -98,6 +98,7 @@ nav:
       - Backfills: console/backfills.md
       - Partners: console/partners.md
       - Connections: console/connections.md
+      - Settings: console/settings.md
       - Audit log: console/audit.md
       - Hub page: console/hub.md
   - Connectors:

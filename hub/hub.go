@@ -283,6 +283,11 @@ func (h *Hub) Ledgers() *service.LedgerService { return h.ledgers }
 // Backup writes the node's current state to w as an unencrypted backup.
 func (h *Hub) Backup(ctx context.Context, w io.Writer) error { return h.backups.Stream(ctx, w) }
 
+// RescheduleBackups calls [backup.Runner.Reschedule].
+func (h *Hub) RescheduleBackups(ctx context.Context, s *backup.Schedule) {
+	h.backups.Reschedule(ctx, s)
+}
+
 // MakeExtraBackup stores a backup at the destination of the scheduled ones, if there is one.
 func (h *Hub) MakeExtraBackup(ctx context.Context) error { return h.backups.RunExtra(ctx) }
 

@@ -46,6 +46,12 @@ const ReasonAwaitStart = "its setup is not finished"
 // NoticeScheduled is the Pause.Notice of a system between two runs of its schedule.
 const NoticeScheduled = "it syncs on a schedule"
 
+// The section and the key of SettingsService with the address at which partners reach the agent's own hub.
+const (
+	SectionAddress   = "address"
+	KeyPublicAddress = "cluster/public_addresses"
+)
+
 // API is the admin API of one agent, either in this process or behind a socket. It is
 // safe for concurrent use.
 type API struct {
@@ -60,7 +66,7 @@ type API struct {
 	adminv1.HistoryServiceClient
 	adminv1.HoldServiceClient
 	adminv1.MappingServiceClient
-	adminv1.OwnHubServiceClient
+	adminv1.SettingsServiceClient
 	adminv1.PactServiceClient
 	adminv1.PersonServiceClient
 	adminv1.RecordServiceClient
@@ -87,7 +93,7 @@ func Bind(c *adminrpc.Client) *API {
 		HistoryServiceClient:  adminrpc.Bind(c, adminv1.NewHistoryServiceClient, timeout),
 		HoldServiceClient:     adminrpc.Bind(c, adminv1.NewHoldServiceClient, timeout),
 		MappingServiceClient:  adminrpc.Bind(c, adminv1.NewMappingServiceClient, timeout),
-		OwnHubServiceClient:   adminrpc.Bind(c, adminv1.NewOwnHubServiceClient, timeout),
+		SettingsServiceClient: adminrpc.Bind(c, adminv1.NewSettingsServiceClient),
 		PactServiceClient:     adminrpc.Bind(c, adminv1.NewPactServiceClient, timeout),
 		PersonServiceClient:   adminrpc.Bind(c, adminv1.NewPersonServiceClient),
 		RecordServiceClient:   adminrpc.Bind(c, adminv1.NewRecordServiceClient),

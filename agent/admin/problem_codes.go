@@ -12,6 +12,7 @@ const (
 	CodeCertificateExpired  = "agent.certificate_expired"
 	CodeClockSkew           = "clock.skew"
 	CodeConfigRejected      = "config.rejected"
+	CodeRecoveryFile        = "backup.recovery_file"
 	CodeCopiesDiffer        = "failover.copies_differ"
 	CodeStandbyCheckFailed  = "failover.check_failed"
 

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+	"unicode/utf8"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -29,6 +30,9 @@ import (
 // maxJournalDays is the upper limit of journal_days.
 const maxJournalDays = 3650
 
+// maxDisplayName limits the characters of display_name.
+const maxDisplayName = 60
+
 // minJournalBytes is the lower limit of journal_bytes.
 const minJournalBytes = 1 << 20
 
@@ -39,6 +43,8 @@ type agentFile struct {
 	Metadata struct {
 		Site crdt.Site      `yaml:"site,required" doc:"the site that this agent belongs to"`
 		Name crdt.AgentName `yaml:"name,required" doc:"name of the agent; must match its certificate"`
+
+		DisplayName string `yaml:"display_name" doc:"the site's name in its own console and notifications; default: site"`
 	} `yaml:"metadata,required" doc:"identity of the agent"`
 	Dir string `yaml:"dir,required" doc:"data directory, in which entente agent init puts the agent's keys"`
 
@@ -73,7 +79,7 @@ type agentFile struct {
 
 	Notifications *notificationsFile `yaml:"notifications" doc:"where to notify administrators of holds, brakes, alarms and paused connections; see docs/guides/notifications.md"`
 
-	Console *configfile.ConsoleSection `yaml:"console" doc:"the web console; default: off until entente agent console starts it on loopback; see docs/console/access.md"`
+	Console *configfile.ConsoleSection `yaml:"console" doc:"the web console; default: on loopback, once it has accounts or entente agent console starts it; see docs/console/access.md"`
 }
 
 // AgentSchema returns the JSON Schema of an agent's file, including the options of
@@ -93,6 +99,8 @@ func AgentSchema(specs map[string]connectors.Spec) *yamlfile.Schema {
 // Agent is an agent's loaded configuration.
 type Agent struct {
 	Config agent.Config
+	// DisplayName may be empty.
+	DisplayName string
 	// Metrics is the listen address of /metrics, /healthz and /readyz, or "" for none.
 	Metrics string
 	// Envs holds the settings of each connection, by name.
@@ -200,6 +208,9 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	if in.JournalDays < 0 || in.JournalDays > maxJournalDays {
 		r.Doc.Fail("yaml.value", "/journal_days", "", "is %d, want 1 to %d", in.JournalDays, maxJournalDays)
 	}
+	if utf8.RuneCountInString(in.Metadata.DisplayName) > maxDisplayName {
+		r.Doc.Fail("yaml.value", "/metadata/display_name", "", "is longer than %d characters", maxDisplayName)
+	}
 	if in.MemberStoredBytes < 0 {
 		r.Doc.Fail("yaml.value", "/member_stored_bytes", "", "is %d, want a positive number", in.MemberStoredBytes)
 	}
@@ -242,7 +253,7 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	out.Document, out.Failover, out.ChainWarnings = r.Doc, failoverConfig, setNeighbors(in, out.Config.Systems, rt)
 	out.Config.UnregisterWebhook = (&webhookRemover{*r, in.Dir, rt, opened}).unregister
 	out.Secrets, out.Config.AtRest = r.secrets(), r.key()
-	out.Console, out.FurtherHubs = console, furtherHubs
+	out.Console, out.FurtherHubs, out.DisplayName = console, furtherHubs, in.Metadata.DisplayName
 	for _, h := range furtherHubs {
 		out.Config.FurtherHubs = append(out.Config.FurtherHubs, agent.Hub{
 			Name: h.Name, Addresses: h.Addresses, Dial: agentDialer(h.Dialer, h.Credentials), CertificateExpiry: h.Credentials.Expiry,

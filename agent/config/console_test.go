@@ -8,8 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/config"
 )
 
-// A user who is removed from the file must not seem to have lost access while the old list applies.
-func TestConsoleChangeNeedsRestart(t *testing.T) {
+func TestOnlyTheConsolesListenerNeedsRestart(t *testing.T) {
 	unpackFile(t, "testdata/agent-webhooks-good.txtar", `console:
   listen: ":1"
   url: https://c.example
@@ -31,6 +30,12 @@ func TestConsoleChangeNeedsRestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile("agent.yaml", []byte(strings.Replace(string(text), "ann@", "bob@", 1)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if loaded, err := loader.Load(); err != nil || loaded.Console.OIDC.Admins[0] != "bob@c.example" {
+		t.Errorf("the new administrator was not loaded: %v", err)
+	}
+	if err := os.WriteFile("agent.yaml", []byte(strings.Replace(string(text), "https://c.", "https://d.", 1)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := loader.Load(); err == nil || !strings.Contains(err.Error(), "config.restart") {

@@ -66,7 +66,7 @@ func (in *agentFile) notifications(r *reader) notify.Config {
 	}
 	c := notify.Config{
 		Agent: fmt.Sprintf("%s/%s", in.Metadata.Site, in.Metadata.Name), Socket: in.socket(r), Dir: r.Path(in.Dir),
-		Interval: n.Interval, Destinations: map[string]notify.Sender{},
+		DisplayName: in.Metadata.DisplayName, Interval: n.Interval, Destinations: map[string]notify.Sender{},
 	}
 	// Messages contain commands, which must work in any directory. A path that is too long
 	// for a socket may work only as long as it is relative.

@@ -279,8 +279,7 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 	oldSecret, _ := lookup(files.Document, c.name, keySecretFile)
 	defer s.removeUnusedSecret(oldSecret)
 	if c.secret != "" {
-		// A new file, so that the running agent never sends the new secret to the old address.
-		name := config.SecretsDir + "/" + c.name + "." + rand.Text()[:8]
+		name := newSecretFile(c.name)
 		defer s.removeUnusedSecret(name)
 		if err := s.writeSecret(name, c.secret, files.AtRest); err != nil {
 			return nil, writeError(err)
@@ -330,6 +329,11 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 	}
 	s.config.Audit.RecordCaller(ctx, "connection saved", "", details...)
 	return resp, nil
+}
+
+// newSecretFile returns an unused name, so that the running agent never sends a new secret to an old address.
+func newSecretFile(owner string) string {
+	return config.SecretsDir + "/" + owner + "." + rand.Text()[:8]
 }
 
 func (s *Service) writeSecret(name, secret string, atRest *credentials.FileKey) error {

@@ -1,10 +1,11 @@
 // Package setup implements the admin API's SetupService, which changes the connections and syncs in the
 // files of a running agent. [Service.Propose] computes a change of a sync, and [Service.Apply] also commits it.
+// [Settings] implements SettingsService on the same files.
 //
 // Its callers are console users, who must not gain access to the agent's host. So the service accepts
 // only a fixed list of settings, chooses all file names itself, and never returns a secret.
 //
-// Within agent, it may import agent, admin/..., binding/..., core/..., keys/..., run/..., service/..., config and fieldtable.
+// Within agent, it may import agent, admin/..., binding/..., core/..., health/..., keys/..., run/..., service/..., config and fieldtable.
 //
 // # The first binding
 //

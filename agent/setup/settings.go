@@ -29,7 +29,12 @@ func settingPath(connection, key string) []string {
 
 // lookup returns a setting of a connection as a form shows it, and whether the agent's file has it.
 func lookup(doc *yamlfile.Document, connection, key string) (string, bool) {
-	n, ok := doc.Get(yamlfile.Join("/connections", connection) + "/" + strings.ReplaceAll(key, ".", "/"))
+	return lookupPath(doc, yamlfile.Join("/connections", connection)+"/"+strings.ReplaceAll(key, ".", "/"))
+}
+
+// lookupPath is like lookup for any key.
+func lookupPath(doc *yamlfile.Document, at string) (string, bool) {
+	n, ok := doc.Get(at)
 	switch n.Shape() {
 	case yamlfile.Scalar:
 		return textOf(n), ok

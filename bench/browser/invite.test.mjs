@@ -22,6 +22,8 @@ test('the inviter checks its address, and a running agent joins with the pasted 
   const lost = entente(inviter, 'pact', 'invite', 'globex', '--name', 'tickets').match(/entente-invite-\S+/)[0];
   await acme.goto('/syncs/tickets/invite?partner=globex');
   await acme.see('accepts no other machine');
+  await acme.open(acme.button('Create the code'));
+  await acme.see('Enter this first');
   await acme.type(acme.field('Public address'), 'hub.invalid');
   await acme.open(acme.button('Save and check'));
   await acme.see('does not answer at hub.invalid');

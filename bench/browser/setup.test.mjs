@@ -124,6 +124,7 @@ test('a partner joins in 1 command and 3 screens', async (t) => {
   await acme.open(acme.button('Continue'));
   await acme.open(acme.link(/^Continue$/));
   await acme.open(acme.button('Start syncing'));
+  await acme.type(acme.field('Public address'), '127.0.0.1');
   await acme.open(acme.button('Create the code'));
   const code = (await acme.page.locator('#invitation-code').innerText()).trim();
 

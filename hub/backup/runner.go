@@ -1,11 +1,13 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/entente-sync/entente/hub/replica"
@@ -23,7 +25,7 @@ type Runner struct {
 	Replica *replica.Replica
 	// Node and Software are recorded in each backup's header.
 	Node, Software string
-	// Schedule is nil if there are no scheduled backups.
+	// Schedule is the first schedule, or nil if there are no scheduled backups.
 	Schedule *Schedule
 	// CheckInterval is how often Run checks whether a backup is due.
 	CheckInterval time.Duration
@@ -32,7 +34,8 @@ type Runner struct {
 	Now                 func() time.Time
 	Log                 *slog.Logger
 
-	writing sync.Mutex // held while the destination is changed
+	rescheduled atomic.Pointer[Schedule]
+	writing     sync.Mutex // held while the destination is changed
 
 	mu       sync.Mutex
 	newest   Info
@@ -85,6 +88,7 @@ func (r *Runner) Run(ctx context.Context) {
 	var wait time.Duration
 	backoff := retry.Backoff{Min: 2 * r.CheckInterval, Max: max(scheduler.Interval/4, r.CheckInterval)}
 	for {
+		scheduler.Schedule = *r.CurrentSchedule()
 		if scheduler.Hub, _ = r.Replica.State().Hub(); !scheduler.Hub.IsZero() && r.Replica.Leading() {
 			newest, err := r.runOnce(ctx, scheduler)
 			if ctx.Err() != nil {
@@ -140,7 +144,7 @@ func (r *Runner) RunExtra(ctx context.Context) error {
 	}
 	r.writing.Lock()
 	defer r.writing.Unlock()
-	s, now := &Scheduler{Schedule: *r.Schedule, Source: r.export}, r.Now()
+	s, now := &Scheduler{Schedule: *r.CurrentSchedule(), Source: r.export}, r.Now()
 	s.Hub, _ = r.Replica.State().Hub() // without an ID, the export fails
 	created, err := s.create(ctx, s.name(now), now)
 	r.record(created, err)
@@ -181,5 +185,19 @@ func (r *Runner) Interval() time.Duration {
 	if r.Schedule == nil {
 		return 0
 	}
-	return r.Schedule.Interval
+	return r.CurrentSchedule().Interval
+}
+
+// CurrentSchedule returns the schedule, or nil.
+func (r *Runner) CurrentSchedule() *Schedule { return cmp.Or(r.rescheduled.Load(), r.Schedule) }
+
+// Reschedule replaces the schedule. It cannot turn scheduled backups on or off.
+func (r *Runner) Reschedule(ctx context.Context, next *Schedule) {
+	if r.Schedule == nil || next == nil {
+		return
+	}
+	if next.Interval < r.Interval() { // the newest backup would count as overdue until the next check
+		_ = r.RunExtra(ctx) // LastError reports a failure
+	}
+	r.rescheduled.Store(next)
 }

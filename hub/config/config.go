@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"reflect"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -82,6 +83,24 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 	if err != nil {
 		return nil, err
 	}
+	return in.load(r, path, log, metrics)
+}
+
+// CheckHub validates src as the next content of the hub config file at path.
+func CheckHub(path string, src []byte) error {
+	var in hubFile
+	r, err := configfile.Parse(path, src, reflect.TypeOf(in))
+	if err != nil {
+		return err
+	}
+	if findings := r.Doc.Decode(configfile.KindHub, &in); len(findings) > 0 {
+		return configfile.Invalid(findings)
+	}
+	_, err = in.load(r, path, nil, nil)
+	return err
+}
+
+func (in *hubFile) load(r *configfile.File, path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub, error) {
 	r.CheckAddress("/listen/agents", in.Listen.Agents)
 	r.CheckAddress("/listen/nodes", in.Listen.Nodes)
 	r.CheckAddress("/listen/websocket", in.Listen.WebSocket)

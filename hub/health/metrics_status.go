@@ -27,7 +27,7 @@ func (s Sources) Status(now time.Time) *adminv1.NodeStatus {
 }
 
 func (s Sources) backupStatus() *adminv1.BackupStatus {
-	schedule := s.Backups.Schedule
+	schedule := s.Backups.CurrentSchedule()
 	if schedule == nil {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"strings"
@@ -41,7 +42,7 @@ func messageID(parts ...any) string {
 func (c *Config) TestMessage(now time.Time) Message {
 	return Message{
 		ID: messageID(c.Agent, now.UnixNano()), Type: TypeTest, Agent: c.Agent,
-		Title: "Entente " + c.Agent + ": test message", Text: "Notifications reach this destination. Nothing is wrong.",
+		Title: "Entente " + cmp.Or(c.DisplayName, c.Agent) + ": test message", Text: "Notifications reach this destination. Nothing is wrong.",
 	}
 }
 
@@ -69,7 +70,7 @@ func (c *Config) message(e entry, records []string) Message {
 		}
 		m.Text = strings.Join(append(lines, "Run: "+m.Command), "\n")
 	}
-	m.ID, m.Title = messageID(c.Agent, e.Cause, e.Noticed.UnixNano(), m.Type), "Entente "+c.Agent+": "+title
+	m.ID, m.Title = messageID(c.Agent, e.Cause, e.Noticed.UnixNano(), m.Type), "Entente "+cmp.Or(c.DisplayName, c.Agent)+": "+title
 	return m
 }
 

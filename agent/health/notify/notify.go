@@ -43,6 +43,8 @@ type Sender interface {
 type Config struct {
 	// Agent is "site/name", and Socket the path of its admin socket.
 	Agent, Socket string
+	// DisplayName, unless it is empty, replaces Agent in titles.
+	DisplayName string
 	// Dir is the agent's data directory, which gets the files notifications-NAME.json.
 	Dir string
 	// Interval is the time between checks, and between attempts to deliver a message.
@@ -80,6 +82,17 @@ func Run(ctx context.Context, c Config) {
 		})
 	}
 	group.Wait()
+}
+
+// SendTest sends a test message to one of the destinations.
+func (c *Config) SendTest(ctx context.Context, destination string) error {
+	sender, ok := c.Destinations[destination]
+	if !ok {
+		return errors.New("this destination is turned off")
+	}
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	return sender.Send(ctx, c.TestMessage(time.Now()))
 }
 
 // watcher serves one destination.

@@ -2,7 +2,7 @@
 // subpackage that is built with package web and uses only the admin API.
 //
 // Within cmd/entente, it may import audit, backfills, connections, hubpage, inbox, mapping, partners, records,
-// setup, syncpage and web.
+// settings, setup, syncpage and web.
 package console
 
 import (
@@ -22,6 +22,7 @@ func ForAgent(api *admin.API, log *slog.Logger) *web.Site {
 		{Label: "Records", Path: "/records", Icon: "record", Secondary: true},
 		{Label: "Backfills", Path: "/backfills", Icon: "backfill", Secondary: true},
 		{Label: "Audit log", Path: "/audit", Icon: "audit", Secondary: true},
+		{Label: "Settings", Path: "/settings", Icon: "edit", Secondary: true, AdminOnly: true, Also: []string{"/people"}},
 	}})
 	for _, register := range sections() {
 		register(site, api)

@@ -2,12 +2,14 @@ package console
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/syncpage"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // frameTimeout limits how long a page waits for its frame. Calls wait while the agent reloads.
@@ -30,7 +32,13 @@ func agentFrame(api *admin.API) func(context.Context) web.Frame {
 		if status.Agent != "main" { // only a site with several agents gives them names
 			detail += " of agent " + status.Agent
 		}
-		return web.Frame{Name: status.Site, Detail: detail, Counts: navCounts(status, pacts), Banners: syncpage.Banners(status, time.Now())}
+		banners := syncpage.Banners(status, time.Now())
+		// The reminder waits until there is something to lose.
+		isLinked := slices.ContainsFunc(status.Systems, func(s *adminv1.SystemStatus) bool { return s.Linked > 0 })
+		if user, _ := web.UserFrom(ctx); user.Admin && isLinked && problem.Has(status.Problems, admin.CodeRecoveryFile) {
+			banners = append(banners, web.Banner{Tone: web.ToneInfo, Text: "The recovery file is still beside the backups that it opens.", Link: "/settings", LinkText: "Keep it elsewhere"})
+		}
+		return web.Frame{Name: status.Site, Detail: detail, Counts: navCounts(status, pacts), Banners: banners}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/partners"
 	"github.com/entente-sync/entente/cmd/entente/console/records"
+	"github.com/entente-sync/entente/cmd/entente/console/settings"
 	"github.com/entente-sync/entente/cmd/entente/console/setup"
 	"github.com/entente-sync/entente/cmd/entente/console/syncpage"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -29,6 +30,7 @@ func sections() []func(*web.Site, *admin.API) {
 		audit.Register,
 		partners.RegisterCodes,
 		records.Register,
+		settings.Register,
 		// one on each line
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 
 	"github.com/entente-sync/entente/agent/admin"
@@ -12,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/proto/adminrpc"
 	"github.com/entente-sync/entente/proto/identity/agenttoken"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -104,6 +106,10 @@ func ExplainJoin(err error, token agenttoken.Token) error {
 		return adminrpc.Errorf(e.Status, e.Code, "the server at %s is not your partner's hub, so the code was not sent to it", address).
 			WithHint("ask your partner to check the hub's public address, and to create a new code")
 	case string(wire.ReasonHubUnreachable):
+		if host, _, _ := net.SplitHostPort(address); configfile.IsLoopback(host) {
+			return adminrpc.Errorf(e.Status, e.Code, "cannot reach your partner's hub: the code has the address %s, which works only on their machine", address).
+				WithHint("ask your partner to set their public address and to create a new code; on the same machine, start their Entente and use the same code again")
+		}
 		return adminrpc.Errorf(e.Status, e.Code, "cannot reach your partner's hub: %s", e.Message).
 			WithHint("ask your partner whether Entente is running and their firewall allows connections to %s; then use the same code again", address)
 	}

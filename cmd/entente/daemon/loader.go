@@ -43,6 +43,7 @@ func (l setupLoader) setup(loaded *config.Agent) (agent.Setup, error) {
 		}
 		l.process.Pacts.Follow(ctx, hubs)
 	}}
+	tasks = append(tasks, func(context.Context) { l.process.console.Update(loaded.DisplayName, loaded.Console.OIDC) })
 	if loaded.Secrets.Key != nil {
 		tasks = append(tasks, func(ctx context.Context) { keepEncrypted(ctx, loaded.Secrets, l.log) })
 	}

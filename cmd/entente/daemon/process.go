@@ -14,7 +14,6 @@ import (
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/cmd/entente/console/access"
 	"github.com/entente-sync/entente/crdt"
-	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // Options configures [Open].
@@ -48,7 +47,7 @@ type Process struct {
 	Audit      *audit.Log
 
 	console *access.Server
-	ownHub  adminv1.OwnHubServiceHandler
+	ownHub  OwnHub     // may be nil
 	joining sync.Mutex // held by joinHub
 }
 
@@ -63,11 +62,7 @@ func (e *ListenError) Unwrap() error { return e.Err }
 // Open loads and validates the agent's files and opens its ports. It makes no connection.
 func Open(opts Options) (*Process, error) {
 	log := opts.Runtime.Log
-	p := &Process{Runtime: opts.Runtime, ownHub: noOwnHub{}}
-	var hubProblems func() []*adminv1.Problem
-	if opts.OwnHub != nil {
-		p.ownHub, hubProblems = opts.OwnHub, opts.OwnHub.Problems
-	}
+	p := &Process{Runtime: opts.Runtime, ownHub: opts.OwnHub}
 	loader := setupLoader{config.NewAgentLoader(opts.File, opts.Runtime), log, p}
 	loaded, err := loader.AgentLoader.Load()
 	if err != nil {
@@ -95,7 +90,7 @@ func Open(opts Options) (*Process, error) {
 	}
 	p.File, p.Initial, p.Audit = loaded.Config.File, loaded, audit.New(dir, log, time.Now)
 	consoleConfig := access.ConfigFrom(loaded.Console, dir)
-	consoleConfig.Command = "entente agent console"
+	consoleConfig.Command, consoleConfig.Accounts = "entente agent console", loaded.Config.AtRest
 	p.console = access.New(consoleConfig, p.Audit.Record, log)
 	p.Pacts, err = pacts.Open(pacts.Config{
 		Dir: dir, Identity: loaded.Credentials.Identity(), Former: loaded.Credentials.Former(), AtRest: loaded.Config.AtRest, Log: log,
@@ -109,7 +104,7 @@ func Open(opts Options) (*Process, error) {
 	}
 	p.Supervisor = agent.NewSupervisor(agent.SupervisorConfig{
 		Setup: setup, StartedBy: CurrentUser(), Loader: loader, Failover: loaded.Failover,
-		Pacts: p.Pacts, Problems: hubProblems, Services: p.mountServices, Tasks: append(p.tasks(), opts.Tasks...),
+		Pacts: p.Pacts, Problems: p.problems, Services: p.mountServices, Tasks: append(p.tasks(), opts.Tasks...),
 	})
 	return p, nil
 }

@@ -16,11 +16,13 @@ import (
 func (p *Process) mountServices(mux *http.ServeMux) {
 	p.console.Handle(mux)
 	p.Pacts.Handle(mux)
-	mux.Handle(adminv1.NewOwnHubServiceHandler(p.ownHub, adminrpc.HandlerOptions()))
-	setup.New(setup.Config{
+	files := setup.New(setup.Config{
 		File: p.File, Runtime: p.Runtime, Pacts: p.Pacts, Commit: p.Supervisor.Commit, HasStandby: p.Supervisor.HasStandby, Audit: p.Audit, Now: time.Now,
 		CountCreates: p.Supervisor.CountCreates, WasUsed: p.Supervisor.WasUsed, Agent: admin.Bind(adminrpc.NewLocalClient(mux)),
-	}).Handle(mux)
+	})
+	files.Handle(mux)
+	settings := setup.NewSettings(files, p.ownHub, p.console.RedirectURL)
+	mux.Handle(adminrpc.NoTimeout(adminv1.NewSettingsServiceHandler(settings, adminrpc.HandlerOptions())))
 }
 
 // tasks returns the functions that run as long as the process. p.Supervisor is set when they start.

@@ -6,6 +6,7 @@ import (
 
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/configfile"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // IsLoopback reports whether a hub's address works only on its own machine.
@@ -14,20 +15,31 @@ func IsLoopback(address string) bool {
 	return err == nil && configfile.IsLoopback(host)
 }
 
-// DescribeReach returns sentences about who can reach the agent's own hub at an address. checked is nil if the address
-// has not been tested.
-func DescribeReach(address string, checked *adminv1.SetOwnHubAddressResponse) string {
-	const unproven = " A check from here cannot show whether a firewall lets your partner in."
-	switch {
-	case checked.GetFailure() != "":
-		return fmt.Sprintf("Your hub does not answer at %s: %s. Check the name, and that the address leads to port %d of this machine. "+
-			"Some routers pass only connections from outside, so it may still work for your partner.", address, checked.Failure, checked.Hub.GetPort())
-	case IsLoopback(address):
+// DescribeReach returns a sentence about who can reach the agent's own hub at an address that has not been tested.
+func DescribeReach(address string) string {
+	if IsLoopback(address) {
 		return fmt.Sprintf("Your hub is at %s, so only a partner on this machine can reach it.", address)
-	case checked == nil:
-		return fmt.Sprintf("Your partner must be able to reach your hub at %s.", address)
-	case checked.PrivateNetwork:
-		return fmt.Sprintf("Your hub answers at %s, which here is an address in a private network. Your partner needs a way into it, such as a VPN.", address) + unproven
 	}
-	return fmt.Sprintf("Your hub answers at %s.", address) + unproven
+	return fmt.Sprintf("Your partner must be able to reach your hub at %s.", address)
+}
+
+// RateReach returns the result of a test of the public address of a hub that listens on port. failure is nil if the hub
+// has answered.
+func RateReach(address string, port int, isPrivate bool, failure error) *adminv1.Problem {
+	const unproven = " A check from here cannot show whether a firewall lets your partner in."
+	p := &adminv1.Problem{Severity: problem.Warning}
+	switch {
+	case address == "":
+		p.Message = "Your hub has no public address, so only a partner on this machine can reach it."
+	case failure != nil:
+		p.Message = fmt.Sprintf("Your hub does not answer at %s: %s. Check the name, and that the address leads to port %d of this machine. "+
+			"Some routers pass only connections from outside, so it may still work for your partner.", address, failure, port)
+	case IsLoopback(address):
+		p.Message = DescribeReach(address)
+	case isPrivate:
+		p.Message = fmt.Sprintf("Your hub answers at %s, which here is an address in a private network. Your partner needs a way into it, such as a VPN.", address) + unproven
+	default:
+		p.Severity, p.Message = problem.Passed, fmt.Sprintf("Your hub answers at %s.", address)+unproven
+	}
+	return p
 }

@@ -12,11 +12,11 @@ import (
 
 // ConsoleSection is the key console. Its methods accept nil, for a file without the key.
 type ConsoleSection struct {
-	Listen      string     `yaml:"listen,required" doc:"HOST:PORT of the console; an address other than loopback needs url, and tls or behind_proxy"`
+	Listen      string     `yaml:"listen" doc:"HOST:PORT of the console; an address other than loopback needs url, and tls or behind_proxy; default: a loopback port that depends on the data directory"`
 	URL         string     `yaml:"url" doc:"https://HOST at which browsers reach the console, without a path; default: from listen"`
 	TLS         *ServerTLS `yaml:"tls" doc:"certificate for HTTPS; default plain HTTP"`
 	BehindProxy bool       `yaml:"behind_proxy" doc:"allow plain HTTP on any address, because only a proxy that terminates TLS, or a forwarded loopback port, can reach it"`
-	OIDC        *oidcFile  `yaml:"oidc" doc:"single sign-on with OpenID Connect; default: only login links"`
+	OIDC        *oidcFile  `yaml:"oidc" doc:"single sign-on with OpenID Connect; default none"`
 }
 
 type oidcFile struct {
@@ -38,7 +38,7 @@ type Console struct {
 	URL string
 	// TLS is nil for plain HTTP.
 	TLS *tls.Config
-	// OIDC is nil if users sign in only with links.
+	// OIDC is nil without single sign-on.
 	OIDC *OIDC
 }
 
@@ -67,7 +67,9 @@ func (in *ConsoleSection) Load(f *File, read ReadFunc) Console {
 	if in == nil {
 		return Console{}
 	}
-	f.CheckListen("/console/listen", in.Listen)
+	if in.Fingerprint() != "" { // single sign-on alone works on the default port
+		f.CheckListen("/console/listen", in.Listen)
+	}
 	if host, _, err := net.SplitHostPort(in.Listen); err == nil && !IsLoopback(host) {
 		if in.TLS == nil && !in.BehindProxy {
 			f.Doc.Fail("config.invalid", "/console/listen", "add tls, or behind_proxy: true if a proxy terminates TLS, or listen on 127.0.0.1",
@@ -137,12 +139,12 @@ func (in *ConsoleSection) SetDefaults() {
 	}
 }
 
-// Fingerprint returns a text that changes with each setting.
+// Fingerprint returns a text that changes with each setting of the listener, or "" if there is none.
 func (in *ConsoleSection) Fingerprint() string {
-	if in == nil {
+	if in == nil || *in == (ConsoleSection{OIDC: in.OIDC}) {
 		return ""
 	}
-	return fmt.Sprintf("%q %q %t %#v %#v", in.Listen, in.URL, in.BehindProxy, in.TLS, in.OIDC)
+	return fmt.Sprintf("%q %q %t %#v", in.Listen, in.URL, in.BehindProxy, in.TLS)
 }
 
 // IsLoopback reports whether host, which has no port, is "localhost" or a loopback address.

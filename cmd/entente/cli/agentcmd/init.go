@@ -25,6 +25,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/daemon"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
+	hubconfig "github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	"github.com/entente-sync/entente/proto/identity/agenttoken"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
@@ -375,6 +376,10 @@ func (f *initFlags) setConnection(c *cobra.Command, specs map[string]connectors.
 func checkJoin(ctx context.Context, file string, settings *config.JoinSettings, o *credentials.JoinOptions) error {
 	if have, want := settings.Agent, o.Token.Agent; have != want {
 		return render.Usagef("%s is the file of agent %s/%s, but the token is for %s/%s; choose another directory with --dir", file, have.Site, have.Name, want.Site, want.Name)
+	}
+	hubFile := filepath.Join(filepath.Dir(file), cmdutil.HubFile)
+	if socket, err := hubconfig.HubSocket(hubFile); err == nil && filepath.Clean(socket) == filepath.Clean(settings.AdminSocket) {
+		return render.Usagef("this is the directory of a hub (%s), and an agent needs its own; choose one with --dir", hubFile)
 	}
 	if conn, err := adminrpc.Dial(ctx, settings.AdminSocket); err == nil {
 		_ = conn.Close()

@@ -1,18 +1,15 @@
 package agentcmd
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/config"
-	"github.com/entente-sync/entente/agent/health/notify"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
@@ -36,10 +33,7 @@ func newTestNotifications() *cobra.Command {
 			var failures []error
 			names := slices.Sorted(maps.Keys(loaded.Destinations))
 			for _, name := range names {
-				ctx, cancel := context.WithTimeout(c.Context(), notify.Timeout)
-				err := loaded.Destinations[name].Send(ctx, loaded.TestMessage(time.Now()))
-				cancel()
-				if err != nil {
+				if err := loaded.SendTest(c.Context(), name); err != nil {
 					failures = append(failures, fmt.Errorf("%s: %w", name, err))
 				}
 			}

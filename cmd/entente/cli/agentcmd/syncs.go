@@ -47,7 +47,9 @@ func summarizeSync(s *display.Sync, status *adminv1.AgentStatus) syncSummary {
 			}
 		}
 	}
-	problems := slices.DeleteFunc(slices.Clone(status.Problems), func(p *adminv1.Problem) bool { return len(p.Pacts) > 0 && !slices.Contains(p.Pacts, s.Name) })
+	problems := slices.DeleteFunc(slices.Clone(status.Problems), func(p *adminv1.Problem) bool {
+		return p.Code == admin.CodeRecoveryFile || len(p.Pacts) > 0 && !slices.Contains(p.Pacts, s.Name)
+	})
 	for _, p := range problems {
 		out.Problems = append(out.Problems, problem.Line(p))
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/run/check"
+	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/connectors"
@@ -170,7 +171,7 @@ func (d *doctor) checkRunningAgent(ctx context.Context, c *agent.Config) {
 	status, err := admin.NewClient(c.AdminSocket).Status(ctx)
 	if err != nil {
 		d.reportStopped(c)
-		return
+		status = &adminv1.AgentStatus{Problems: setup.RecoveryProblems(c.File)}
 	}
 	for _, p := range status.Problems {
 		d.add("sync", "agent", p.Severity, problem.User, remedyOf(p), "%s", p.Message)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,6 +21,7 @@ import (
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/config"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
@@ -71,6 +73,7 @@ that its state differs from the other nodes', it prints the cause and exits.`,
 type Node struct {
 	hub     *hub.Hub
 	loaded  *config.Hub
+	current atomic.Pointer[config.Hub] // as of the last Reload
 	agents  *movableListener
 	client  *admin.Client
 	console *access.Server
@@ -92,6 +95,7 @@ func OpenNode(ctx context.Context, file string, log *slog.Logger) (*Node, error)
 	}
 	n := &Node{loaded: loaded, console: newConsoleServer(access.ConfigFrom(loaded.Console, loaded.Config.Dir), log), fatal: make(chan error, 1), log: log}
 	n.agents, n.client = &movableListener{current: loaded.Config.AgentListener}, admin.NewClient(loaded.Config.AdminSocket)
+	n.current.Store(loaded)
 	loaded.Config.AgentListener = n.agents
 	loaded.Config.SoftwareVersion = cmdutil.Software()
 	loaded.Config.OnFatal = func(err error) { n.fatal <- err }
@@ -133,14 +137,29 @@ func (n *Node) Problems() []*adminv1.Problem { return n.hub.Problems() }
 // MakeExtraBackup calls [hub.Hub.MakeExtraBackup].
 func (n *Node) MakeExtraBackup(ctx context.Context) error { return n.hub.MakeExtraBackup(ctx) }
 
-// PublicAddresses returns cluster.public_addresses as it was at the node's start.
-func (n *Node) PublicAddresses() []string { return n.loaded.Config.PublicAddresses }
+// PublicAddresses returns cluster.public_addresses.
+func (n *Node) PublicAddresses() []string { return n.current.Load().Config.PublicAddresses }
 
 // Addr returns the address on which the node accepts agents.
 func (n *Node) Addr() *net.TCPAddr { return n.agents.Addr().(*net.TCPAddr) }
 
-// Listen makes the node accept agents on another address. After an error, it keeps the old one.
-func (n *Node) Listen(address string) error { return n.agents.move(address) }
+// Reload applies listen.agents, the result of PublicAddresses, and changes of an existing backup schedule from the
+// node's file. After an error, nothing has changed. Calls must not overlap.
+func (n *Node) Reload(ctx context.Context, file string) error {
+	next, err := config.LoadHub(file, n.log, nil)
+	if err != nil {
+		return err
+	}
+	if next.Agents != n.current.Load().Agents {
+		if err := n.agents.move(next.Agents); err != nil {
+			return adminrpc.Errorf(adminrpc.Refused, "start.listen", "the hub cannot accept other machines, so nothing was changed: %v", err).
+				WithHint("stop the program that uses port %d", n.Addr().Port)
+		}
+	}
+	n.hub.RescheduleBackups(ctx, next.Config.Backup)
+	n.current.Store(next)
+	return nil
+}
 
 // logWhenReady logs the first time that the node can serve agents.
 func logWhenReady(ctx context.Context, log *slog.Logger, h *hub.Hub) {

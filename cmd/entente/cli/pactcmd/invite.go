@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
@@ -97,8 +98,10 @@ func (f *inviteFlags) run(s *session, args []string) error {
 	if err != nil {
 		return err
 	}
-	inv, code, reach := resp.Invitation, resp.Code, display.DescribeReach(resp.HubAddress, checked)
-	if checked == nil && display.IsLoopback(resp.HubAddress) {
+	inv, code, reach := resp.Invitation, resp.Code, display.DescribeReach(resp.HubAddress)
+	if checked != "" {
+		reach = checked
+	} else if display.IsLoopback(resp.HubAddress) {
 		reach += " For a partner elsewhere, invite again with --hub-address HOST."
 	}
 	if f.save.Path != "" {
@@ -161,12 +164,16 @@ func (f *inviteFlags) run(s *session, args []string) error {
 	})
 }
 
-// setHubAddress applies --hub-address, and returns nil without that flag.
-func (f *inviteFlags) setHubAddress(s *session) (checked *adminv1.SetOwnHubAddressResponse, err error) {
-	if f.hubAddress != "" {
-		checked, err = s.SetOwnHubAddress(s.ctx, &adminv1.SetOwnHubAddressRequest{Address: f.hubAddress})
+// setHubAddress applies --hub-address, and returns the result of its test, or "" without that flag.
+func (f *inviteFlags) setHubAddress(s *session) (string, error) {
+	if f.hubAddress == "" {
+		return "", nil
 	}
-	return checked, err
+	resp, err := s.UpdateSettings(s.ctx, &adminv1.UpdateSettingsRequest{Section: admin.SectionAddress, Values: map[string]string{admin.KeyPublicAddress: f.hubAddress}})
+	if len(resp.GetProblems()) > 0 {
+		return "", render.Usagef("--hub-address: %s", resp.Problems[0].Message)
+	}
+	return resp.GetTest().GetMessage(), err
 }
 
 // maxRenames limits the other names that are tried if that of a built-in pact is taken.

@@ -3,12 +3,12 @@ package upcmd
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -27,8 +27,8 @@ func (u *up) announce(ctx context.Context) error {
 		return err
 	}
 	api := admin.NewClient(socket)
-	if files, _ := filepath.Glob(u.path(recoveryPattern)); len(files) > 0 { // a malformed directory name only hides the reminder
-		fmt.Fprintf(u.out, "Move %s off this machine, such as into a password manager.\nWithout it, the backups cannot be restored.\n\n", files[0])
+	if file := setup.RecoveryFile(u.path(cmdutil.AgentFile)); file != "" {
+		fmt.Fprintf(u.out, "Move %s off this machine, such as into a password manager.\nWithout it, the backups cannot be restored.\n\n", file)
 	}
 	if u.restoreFrom != "" {
 		fmt.Fprint(u.out, "The backup is restored, and all systems are paused. For each system that entente status lists, check what\n"+
@@ -51,7 +51,8 @@ func (u *up) announce(ctx context.Context) error {
 	if u.install {
 		stop = "Entente runs as a service.\nTo stop or remove that, run entente agent service stop or uninstall, with --name " + agentcmd.UpServiceName + "."
 	}
-	fmt.Fprintf(u.out, "Entente is running. Open its console:\n\n  %s\n\nThe link works once. For another one, run entente agent console. %s\n", link.Url, stop)
+	fmt.Fprintf(u.out, "Entente is running. Open its console:\n\n  %s\n\nThe link works once. With a password or passkey, sign in at the same address later.\n"+
+		"For another link, run entente agent console. %s\n", link.Url, stop)
 	return nil
 }
 

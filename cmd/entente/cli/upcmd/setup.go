@@ -51,10 +51,6 @@ const containerConsole = `
 console: {listen: ":7490", url: "http://127.0.0.1:7490", behind_proxy: true}
 `
 
-// recoveryPattern matches the name of a recovery file. The name has the start of the agent's fingerprint, so that
-// a new setup never overwrites the file of another.
-const recoveryPattern = "entente-recovery-*.txt"
-
 const recoveryFormat = cmdutil.RecoveryFileHeader + `
 # Keep it away from the machine that runs Entente. With it and the backups, anybody can read your data and credentials.
 # To restore: entente up --restore BACKUPS --recovery-key-file THIS-FILE
@@ -264,6 +260,7 @@ func (u *up) join(ctx context.Context, token agenttoken.Token, e *enrollment) er
 		if e.rootKey != "" {
 			text = fmt.Appendf(text, rootKeyFormat, e.rootKey)
 		}
+		// With the fingerprint in its name, a new setup never overwrites the file of another.
 		if err := atomicfile.WriteFile(u.path(fmt.Sprintf("entente-recovery-%.8s.txt", fingerprint)), text); err != nil {
 			return err
 		}

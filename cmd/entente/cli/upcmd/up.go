@@ -4,7 +4,7 @@
 // This package only creates those files and starts both programs, so all other commands work on them. A directory that
 // was set up with a partner's code has no hub.
 //
-// Within cmd/entente, it may import agentcmd, cmdutil, daemon, display, hubcmd and render.
+// Within cmd/entente, it may import access, agentcmd, cmdutil, daemon, display, hubcmd and render.
 package upcmd
 
 import (
@@ -191,7 +191,7 @@ func (u *up) run(c *cobra.Command, agent func(context.Context, daemon.OwnHub) er
 				return err
 			}
 		}
-		return agent(ctx, &ownHub{up: u, node: node, public: node.PublicAddresses()})
+		return agent(ctx, &ownHub{up: u, node: node})
 	})
 	return group.Wait()
 }

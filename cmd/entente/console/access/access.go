@@ -1,11 +1,11 @@
 // Package access serves the web console of an agent or a hub node behind a login.
 //
-// A [Server] owns the listener and the sessions. A user signs in with a one-time link from the
-// admin API's ConsoleService, or through an OpenID Connect provider. The server passes each
+// A [Server] owns the listener and the sessions. A user signs in with a one-time link from the admin API's
+// ConsoleService, with the password or passkey of an account, or through an OpenID Connect provider. The server passes each
 // request of a session to the console with the user in its context, both for the pages and for
 // the admin API, which refuses a viewer's changes and writes the user's name to the audit log.
 //
-// Links and sessions exist only in memory, so a restart signs every user out.
+// Links and sessions exist only in memory, so a restart signs every user out. Accounts are stored.
 //
 // Within cmd/entente, it may import web.
 package access
@@ -22,10 +22,11 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
-	"unicode"
 
 	"golang.org/x/net/netutil"
 	"golang.org/x/time/rate"
@@ -59,12 +60,14 @@ const (
 
 // The values of adminrpc.Caller.Via for console sessions.
 const (
-	viaLink = "console link"
-	viaOIDC = "console OIDC"
+	viaLink     = "console link"
+	viaOIDC     = "console OIDC"
+	viaPassword = "console password"
+	viaPasskey  = "console passkey"
 )
 
 // Config configures a [Server]. With the zero Config, the console is off until the first login link
-// is created, and then listens on a free loopback port.
+// is created, and then listens on a free loopback port. With accounts or OIDC, it is on from the start.
 type Config struct {
 	// Listener is the console's port. Run closes it.
 	Listener net.Listener
@@ -76,8 +79,10 @@ type Config struct {
 	URL string
 	// TLS is nil for plain HTTP.
 	TLS *tls.Config
-	// OIDC is nil if users sign in only with links.
+	// OIDC is nil without single sign-on. [Server.Update] replaces it.
 	OIDC *configfile.OIDC
+	// Accounts stores the accounts in DataDir. If it is nil, there are no passwords and passkeys.
+	Accounts Files
 	// ViewersOnly makes every user a viewer.
 	ViewersOnly bool
 	// Command is the command that creates a link, for the login page.
@@ -100,23 +105,66 @@ type Server struct {
 	now             func() time.Time
 	links, sessions *table
 	opened          chan struct{} // closed when listener is set
-	oidc            *relyingParty // nil without OIDC
+	ceremonies      *table        // of passkeys
+	accounts        accounts
+	settings        atomic.Pointer[settings]
 
 	mu       sync.Mutex
 	listener net.Listener
 	url      *url.URL // set with listener
 	stopped  bool
 	refusals *rate.Limiter
-	omitted  int // refusals since the last one that was recorded
+	omitted  int                 // refusals since the last one that was recorded
+	attempts *rate.Limiter       // with any password
+	failures [4096]*rate.Limiter // see reserveFailure
+}
+
+// settings is the part of the configuration that can change while a server runs.
+type settings struct {
+	name string
+	oidc *relyingParty // nil without OIDC
 }
 
 // New returns a server. It does no I/O.
 func New(config Config, audit AuditFunc, log *slog.Logger) *Server {
-	return &Server{
+	s := &Server{
 		config: config, audit: audit, log: log, now: time.Now, opened: make(chan struct{}),
 		links: newTable(LinkLifetime, LinkLifetime), sessions: newTable(sessionIdle, sessionLifetime),
-		refusals: rate.NewLimiter(rate.Every(refusalInterval), refusalBurst),
+		refusals: rate.NewLimiter(rate.Every(refusalInterval), refusalBurst), attempts: rate.NewLimiter(rate.Every(attemptInterval), attemptBurst),
+		ceremonies: newTable(LinkLifetime, LinkLifetime), accounts: accounts{files: config.Accounts, path: filepath.Join(config.DataDir, AccountsFile)},
 	}
+	s.Update("", config.OIDC)
+	return s
+}
+
+// Update sets the site's display name and the single sign-on, which may be empty and nil. If the provider or the users
+// of the latter change, its sessions end.
+func (s *Server) Update(name string, oidc *configfile.OIDC) {
+	next := &settings{name: name}
+	if oidc != nil {
+		next.oidc = &relyingParty{OIDC: *oidc, redirectURL: s.RedirectURL}
+	}
+	s.settings.Store(next)
+}
+
+// RedirectURL returns the redirect URI for single sign-on. It is only a path while the console is off.
+func (s *Server) RedirectURL() string {
+	select {
+	case <-s.opened:
+		return s.url.String() + callbackPath
+	default:
+		return callbackPath
+	}
+}
+
+// isValid reports whether the account or the single sign-on that has made a grant is unchanged.
+func (s *Server) isValid(g grant) bool {
+	if g.via == viaOIDC {
+		oidc := s.settings.Load().oidc
+		return oidc != nil && oidc.stamp() == g.stamp
+	}
+	a, _ := s.accounts.find(withID(g.account)) // a link has neither an account nor a stamp
+	return a.Stamp == g.stamp && s.now().Sub(g.signedIn) < sessionLifetime
 }
 
 // Handle adds ConsoleService to the mux of an admin socket.
@@ -128,14 +176,15 @@ func (s *Server) Handle(mux *http.ServeMux) {
 func (s *Server) CreateLoginLink(ctx context.Context, req *adminv1.CreateLoginLinkRequest) (*adminv1.CreateLoginLinkResponse, error) {
 	caller := adminrpc.CallerFrom(ctx)
 	g := grant{user: cmp.Or(req.User, caller.Name, "unknown"), via: viaLink, admin: req.Role == adminv1.ConsoleRole_CONSOLE_ROLE_ADMIN, path: req.Path}
+	g.isOperator = req.User == ""
 	switch {
-	case caller.Via == viaLink || caller.Via == viaOIDC: // the session could outlive its limit, and take any name
+	case slices.Contains([]string{viaLink, viaOIDC, viaPassword, viaPasskey}, caller.Via): // the session could outlive its limit, and take any name
 		return nil, adminrpc.Errorf(adminrpc.Denied, "console.session", "a console session cannot create login links")
 	case !g.admin && req.Role != adminv1.ConsoleRole_CONSOLE_ROLE_VIEWER:
 		return nil, adminrpc.Invalidf("the role must be admin or viewer")
 	case g.admin && s.config.ViewersOnly:
 		return nil, adminrpc.Invalidf("this console has only the role viewer")
-	case len(req.User) > maxUserBytes || strings.ContainsFunc(req.User, func(r rune) bool { return !unicode.IsPrint(r) }):
+	case !isValidName(req.User):
 		return nil, adminrpc.Invalidf("the user's name must be printable, and at most %d bytes long", maxUserBytes)
 	case req.Path != "" && !web.IsLocalPath(req.Path):
 		return nil, adminrpc.Invalidf("%q is not a path of the console, such as /inbox", req.Path)
@@ -177,9 +226,6 @@ func (s *Server) open() (_ string, err error) {
 			s.url.Scheme = "https"
 		}
 	}
-	if s.config.OIDC != nil {
-		s.oidc = &relyingParty{OIDC: *s.config.OIDC, redirectURL: s.url.String() + callbackPath}
-	}
 	close(s.opened)
 	return s.url.String(), nil
 }
@@ -213,9 +259,12 @@ func (s *Server) listenOnLoopback() (net.Listener, error) {
 // Run can be called only once.
 func (s *Server) Run(ctx context.Context, newSite func() *web.Site) error {
 	defer s.stop()
-	if s.config.Listener != nil {
+	if err := s.accounts.load(); err != nil {
+		s.log.Error("cannot read the console's accounts; restore or delete the file, and restart. Login links still work", "file", s.accounts.path, "error", err)
+	}
+	if s.config.Listener != nil || s.config.OIDC != nil || len(s.accounts.list()) > 0 {
 		if _, err := s.open(); err != nil {
-			return err
+			s.log.Error("the console has not started", "error", err)
 		}
 	}
 	select {

@@ -2,6 +2,7 @@ package access
 
 import (
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"embed"
 	"errors"
@@ -44,9 +45,10 @@ func (s *Server) handler(site *web.Site) http.Handler {
 	site.HandlePublic("GET /login", p.showLogin)
 	site.HandlePublic("POST /login", p.redeemLink)
 	site.HandlePublic("POST /logout", p.logout)
-	if s.oidc != nil {
-		site.HandlePublic("GET /login/oidc", p.startOIDC)
-		site.HandlePublic("GET "+callbackPath, p.finishOIDC)
+	site.HandlePublic("GET /login/oidc", p.withOIDC(p.startOIDC))
+	site.HandlePublic("GET "+callbackPath, p.withOIDC(p.finishOIDC))
+	if s.config.Accounts != nil {
+		p.handleAccounts(site)
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// A page whose DNS name an attacker points at this address sends its own name.
@@ -61,9 +63,9 @@ func (s *Server) handler(site *web.Site) http.Handler {
 		live := r.Header.Get(web.LiveHeader) != ""
 		g, ok := s.sessions.get(s.cookie(r, cookieSession), s.now(), !live)
 		switch {
-		case ok:
+		case ok && s.isValid(g):
 			ctx := web.WithUser(adminrpc.WithCaller(r.Context(), g.caller()), web.User{Name: g.user, Admin: g.admin})
-			site.ServeHTTP(w, r.WithContext(ctx))
+			site.ServeHTTP(w, r.WithContext(context.WithValue(ctx, sessionKey{}, g)))
 		case live || r.Header.Get("HX-Request") != "":
 			site.ServeHTTP(w, r) // answers 401, so the page keeps its data and the user's input
 		case r.Method == http.MethodGet || r.Method == http.MethodHead:
@@ -92,11 +94,11 @@ func (p pages) next(r *http.Request) string {
 	return localPath(cmp.Or(r.FormValue("next"), remembered))
 }
 
-func (p pages) loginPage(next string, form *web.Form) *web.Page {
-	data := struct {
-		Next, Command string
-		OIDC          bool
-	}{next, p.config.Command, p.oidc != nil}
+func (p pages) loginPage(r *http.Request, form *web.Form) *web.Page {
+	data := map[string]any{"Next": p.next(r), "Command": p.config.Command, "Accounts": len(p.accounts.list()) > 0, "Passkeys": p.passkeySite(r)}
+	if p.settings.Load().oidc != nil {
+		data["OIDC"] = p.url.String() + "/login/oidc" // its cookie must be on the host of the redirect URI
+	}
 	return p.views.Page("login.html", "Sign in", data).WithForm(form)
 }
 
@@ -104,9 +106,9 @@ func (p pages) loginPage(next string, form *web.Form) *web.Page {
 func (p pages) showLogin(r *http.Request) (web.Response, error) {
 	next := p.next(r)
 	if next == "" {
-		return p.loginPage("", &web.Form{}), nil
+		return p.loginPage(r, &web.Form{}), nil
 	}
-	return withCookies(p.loginPage(next, &web.Form{}), p.newCookie(cookieNext, url.QueryEscape(next), LinkLifetime)), nil
+	return withCookies(p.loginPage(r, &web.Form{}), p.newCookie(cookieNext, url.QueryEscape(next), LinkLifetime)), nil
 }
 
 func (p pages) redeemLink(r *http.Request) (web.Response, error) {
@@ -114,45 +116,55 @@ func (p pages) redeemLink(r *http.Request) (web.Response, error) {
 	form := &web.Form{} // without the link, which is a secret
 	if link == "" {
 		form.Fail("link", "paste your login link")
-		return p.loginPage(p.next(r), form), nil
+		return p.loginPage(r, form), nil
 	}
 	g, ok := p.links.take(link[strings.LastIndexByte(link, '#')+1:], p.now())
 	if !ok {
 		p.auditRefusal(r, adminrpc.Caller{Via: viaLink}, "the link is unknown, used or expired")
 		form.SetError(errors.New("this link has been used already, has expired, or is incomplete. Ask for a new one"))
-		return p.loginPage(p.next(r), form), nil
+		return p.loginPage(r, form), nil
 	}
 	return p.startSession(r, g, cmp.Or(g.path, p.next(r))), nil
 }
 
-func (p pages) startOIDC(r *http.Request) (web.Response, error) {
+// withOIDC passes the current provider to h.
+func (p pages) withOIDC(h func(*http.Request, *relyingParty) (web.Response, error)) web.Handler {
+	return func(r *http.Request) (web.Response, error) {
+		if oidc := p.settings.Load().oidc; oidc != nil {
+			return h(r, oidc)
+		}
+		return backToLogin(attempt{}, "Single sign-on is turned off."), nil
+	}
+}
+
+func (p pages) startOIDC(r *http.Request, oidc *relyingParty) (web.Response, error) {
 	a := newAttempt(p.next(r))
-	target, err := p.oidc.authURL(r.Context(), a)
+	target, err := oidc.authURL(r.Context(), a)
 	if err != nil {
 		return p.providerFailed(r, a, err), nil
 	}
 	return withCookies(http.RedirectHandler(target, http.StatusSeeOther), p.newCookie(cookieAttempt, a.encode(), LinkLifetime)), nil
 }
 
-func (p pages) finishOIDC(r *http.Request) (web.Response, error) {
+func (p pages) finishOIDC(r *http.Request, oidc *relyingParty) (web.Response, error) {
 	a, ok := decodeAttempt(p.cookie(r, cookieAttempt))
 	if !ok || r.FormValue("state") != a.state {
 		p.auditRefusal(r, adminrpc.Caller{Via: viaOIDC}, "the login has expired or was started in another browser")
 		return backToLogin(a, "The sign-in took too long, or was started in another browser or tab. Try again."), nil
 	}
-	return withCookies(p.redeemCode(r, a), p.newCookie(cookieAttempt, "", -time.Second)), nil
+	return withCookies(p.redeemCode(r, oidc, a), p.newCookie(cookieAttempt, "", -time.Second)), nil
 }
 
-func (p pages) redeemCode(r *http.Request, a attempt) web.Response {
+func (p pages) redeemCode(r *http.Request, oidc *relyingParty, a attempt) web.Response {
 	if code := r.FormValue("error"); code != "" {
 		p.auditRefusal(r, adminrpc.Caller{Via: viaOIDC}, fmt.Sprintf("the identity provider answered %.50q", code))
 		return backToLogin(a, "Your identity provider did not sign you in. Try again, or ask its administrator for access.")
 	}
-	c, err := p.oidc.identify(r.Context(), a, r.FormValue("code"))
+	c, err := oidc.identify(r.Context(), a, r.FormValue("code"))
 	if err != nil {
 		return p.providerFailed(r, a, err)
 	}
-	g, ok := p.oidc.grantFor(c)
+	g, ok := oidc.grantFor(c)
 	if !ok {
 		reason := "neither the e-mail address nor a group is listed in admins or viewers"
 		if c.verifiedEmail() == "" {
@@ -176,12 +188,19 @@ func backToLogin(a attempt, message string) web.Response {
 	return web.RedirectWith(web.URL("/login", "next", localPath(a.next)), web.ToneBad, message)
 }
 
-// startSession replaces the browser's session.
-func (p pages) startSession(r *http.Request, g grant, next string, details ...any) web.Response {
+// replaceSession ends the browser's session, and returns the cookie of a new one.
+func (p pages) replaceSession(r *http.Request, g grant) *http.Cookie {
 	p.sessions.take(p.cookie(r, cookieSession), p.now())
+	if g.signedIn.IsZero() { // a session that moves to another host name keeps its age
+		g.signedIn = p.now()
+	}
+	return p.newCookie(cookieSession, p.sessions.add(g, p.now()), 0)
+}
+
+// startSession signs the browser in.
+func (p pages) startSession(r *http.Request, g grant, next string, details ...any) web.Response {
 	p.audit(g.caller().String(), "signed in to the console", "", append(details, "role", g.role(), "address", clientAddress(r))...)
-	return withCookies(web.Redirect(cmp.Or(next, "/"), ""),
-		p.newCookie(cookieSession, p.sessions.add(g, p.now()), 0), p.newCookie(cookieNext, "", -time.Second))
+	return withCookies(web.Redirect(cmp.Or(next, "/"), ""), p.replaceSession(r, g), p.newCookie(cookieNext, "", -time.Second))
 }
 
 func (p pages) logout(r *http.Request) (web.Response, error) {

@@ -25,8 +25,13 @@ const issuerTimeout = 10 * time.Second
 // relyingParty is the client of one identity provider. It is safe for concurrent use.
 type relyingParty struct {
 	configfile.OIDC
-	redirectURL string
+	redirectURL func() string
 	provider    atomic.Pointer[oidc.Provider] // nil until discovery has succeeded
+}
+
+// stamp changes with the settings that decide who has which role.
+func (p *relyingParty) stamp() string {
+	return fmt.Sprintf("%q %q %q %q %q", p.Issuer, p.ClientID, p.GroupsClaim, p.Admins, p.Viewers)
 }
 
 // attempt is a login in progress. The browser keeps it in a cookie, so that anonymous requests use
@@ -67,7 +72,7 @@ func (p *relyingParty) discover(ctx context.Context) (_ *oidc.Provider, _ *oauth
 		return nil, nil, err
 	}
 	config := &oauth2.Config{
-		ClientID: p.ClientID, Endpoint: provider.Endpoint(), RedirectURL: p.redirectURL, Scopes: []string{oidc.ScopeOpenID, "email", "profile"},
+		ClientID: p.ClientID, Endpoint: provider.Endpoint(), RedirectURL: p.redirectURL(), Scopes: []string{oidc.ScopeOpenID, "email", "profile"},
 	}
 	// The scope is not standard: some providers need it, and others reject it.
 	if slices.Contains(supported.Scopes, "groups") {
@@ -136,7 +141,7 @@ func (p *relyingParty) grantFor(c claims) (grant, bool) {
 		// Equal lengths exclude Unicode folding, by which the Kelvin sign equals k.
 		return email != "" && len(entry) == len(email) && strings.EqualFold(entry, email)
 	}
-	g := grant{user: cmp.Or(email, c.text("preferred_username"), c.text("sub")), via: viaOIDC, admin: slices.ContainsFunc(p.Admins, matches)}
+	g := grant{user: cmp.Or(email, c.text("preferred_username"), c.text("sub")), via: viaOIDC, stamp: p.stamp(), admin: slices.ContainsFunc(p.Admins, matches)}
 	return g, g.admin || slices.ContainsFunc(p.Viewers, matches)
 }
 

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/go-webauthn/webauthn/webauthn"
+
 	"github.com/entente-sync/entente/proto/adminrpc"
 )
 
@@ -22,7 +24,17 @@ type grant struct {
 	via   string
 	admin bool
 	path  string // the first page, or ""; only links have one
+	// isOperator means that the link was made for the person at the shell, and not for somebody else.
+	isOperator bool
+	// account is the ID of the user's account, or "". stamp is that of the account or of the single sign-on.
+	account, stamp string
+	signedIn       time.Time
+	// ceremony is set instead of the above while a passkey is asked for.
+	ceremony *webauthn.SessionData
 }
+
+// hasAccountPage reports whether the user has an account or may create one. A viewer's link must stay temporary.
+func (g grant) hasAccountPage() bool { return g.account != "" || g.via == viaLink && g.admin }
 
 func (g grant) caller() adminrpc.Caller {
 	return adminrpc.Caller{Name: g.user, Via: g.via, ReadOnly: !g.admin}

@@ -31,7 +31,7 @@ const (
 )
 
 // prominent lists the details that are shown without unfolding.
-var prominent = []string{"pact", "system", "connection", "site", "field", "role"}
+var prominent = []string{"pact", "system", "connection", "site", "field", "user", "role", "section"}
 
 type pages struct {
 	api   *admin.API

@@ -23,6 +23,10 @@ func (f *Fields) Add(prefix string, settings []*adminv1.ConnectorSetting, values
 		switch {
 		case s.Type == "boolean":
 			field.Type = "checkbox"
+		case s.Type == "secret":
+			if field.Type = "password"; field.Value != "" {
+				field.Help, field.Required = "One is stored. Leave this empty to keep it.", false
+			}
 		case s.Type == "list":
 			field.Help += " Separate several with commas."
 		case len(s.Values) > 0:

@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/ledger"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 //go:embed code.html invite.html partner.html paste.html
@@ -70,6 +71,8 @@ type offer struct {
 	Earlier *adminv1.PactInvitation
 	// Hub is nil unless the pact is on a hub that this agent runs.
 	Hub *adminv1.OwnHub
+	// Revision is that of the settings with Hub's address.
+	Revision string
 	// Reach is the result of a check of Hub's address, or nil.
 	Reach *web.Banner
 
@@ -101,12 +104,8 @@ func (p *codePages) invite(r *http.Request) (web.Response, error) {
 	if err := o.describeTerms(); err != nil {
 		return nil, err
 	}
-	if o.Pact.Hub == "" {
-		own, err := p.api.GetOwnHub(ctx, &adminv1.GetOwnHubRequest{})
-		if err != nil {
-			return nil, err
-		}
-		o.Hub = own.Hub
+	if err := p.loadHub(ctx, o); err != nil {
+		return nil, err
 	}
 	if r.Method != http.MethodPost {
 		form = &web.Form{} // a link must not fill in the hub's address
@@ -190,15 +189,9 @@ func (p *codePages) submit(ctx context.Context, o *offer, form *web.Form) {
 		return
 	}
 	if o.Hub != nil && form.Values.Has("address") {
-		checked, err := p.api.SetOwnHubAddress(ctx, &adminv1.SetOwnHubAddressRequest{Address: form.Get("address")})
-		if err != nil {
-			form.Fail("address", web.ErrorText(err))
-			return
-		}
-		o.Hub, o.Reach = checked.Hub, describeReach(checked)
-		form.Values.Set("address", o.Hub.PublicAddress)
+		p.saveAddress(ctx, o, form)
 	}
-	if form.Get("action") == "check" {
+	if !form.Valid() || form.Get("action") == "check" {
 		return
 	}
 	created, err := p.api.CreateInvitation(ctx, req)
@@ -232,13 +225,44 @@ func (o *offer) request(form *web.Form) *adminv1.CreateInvitationRequest {
 	return req
 }
 
-func describeReach(checked *adminv1.SetOwnHubAddressResponse) *web.Banner {
-	address := checked.Hub.GetPublicAddress()
-	switch {
-	case address == "":
-		return &web.Banner{Tone: web.ToneWarn, Text: "Your hub has no public address, so only a partner on this machine can reach it."}
-	case checked.Failure != "" || checked.PrivateNetwork:
-		return &web.Banner{Tone: web.ToneWarn, Text: display.DescribeReach(address, checked)}
+// loadHub sets o.Hub if the pact is on a hub that this agent runs.
+func (p *codePages) loadHub(ctx context.Context, o *offer) error {
+	if o.Pact.Hub != "" {
+		return nil
 	}
-	return &web.Banner{Tone: web.ToneOK, Text: display.DescribeReach(address, checked)}
+	settings, err := p.api.GetSettings(ctx, &adminv1.GetSettingsRequest{})
+	for _, section := range settings.GetSections() {
+		if section.Name == admin.SectionAddress {
+			o.Hub, o.Revision = settings.Hub, section.Revision
+		}
+	}
+	return err
+}
+
+// saveAddress stores and checks the form's address. Errors go to the form.
+func (p *codePages) saveAddress(ctx context.Context, o *offer, form *web.Form) {
+	address := form.Get("address")
+	if address == "" && form.Get("action") != "check" {
+		form.Fail("address", "enter this first, because the code contains it. For a partner on this very machine, enter 127.0.0.1")
+		return
+	}
+	resp, err := p.api.UpdateSettings(ctx, &adminv1.UpdateSettingsRequest{
+		Section: admin.SectionAddress, Revision: form.Get("revision"), Values: map[string]string{admin.KeyPublicAddress: address},
+	})
+	if err == nil {
+		err = p.loadHub(ctx, o)
+	}
+	switch {
+	case err != nil:
+		form.Fail("address", web.ErrorText(err))
+	case len(resp.Problems) > 0:
+		form.Fail("address", resp.Problems[0].Message)
+	default:
+		o.Reach = &web.Banner{Tone: web.ToneOK, Text: resp.Test.GetMessage()}
+		if resp.Test.GetSeverity() >= problem.Warning {
+			o.Reach.Tone = web.ToneWarn
+		}
+		form.Values.Set("address", o.Hub.PublicAddress)
+		form.Values.Set("revision", o.Revision)
+	}
 }

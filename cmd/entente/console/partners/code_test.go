@@ -2,6 +2,7 @@ package partners_test
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"strings"
 	"testing"
@@ -26,9 +27,10 @@ var acmeStatus = &adminv1.PactAgent{Site: "acme", Agent: "main", Fingerprint: st
 
 type invitingAgent struct {
 	adminv1.PactServiceClient
+	adminv1.SettingsServiceClient
 	info     *adminv1.PactInfo
 	hub      *adminv1.OwnHub
-	failure  string
+	failure  error
 	created  []*adminv1.CreateInvitationRequest
 	canceled []string
 }
@@ -41,7 +43,7 @@ func setUpCodes(t *testing.T) (*invitingAgent, *webtest.Client) {
 	v := &adminv1.PactVersion{Number: 1, Document: terms.Encode(), Members: []string{"acme", "globex"}}
 	a := &invitingAgent{info: &adminv1.PactInfo{Name: "ops", State: adminv1.PactState_PACT_STATE_ACTIVE, Active: v, History: []*adminv1.PactVersion{v}}}
 	c := webtest.New(t)
-	partners.RegisterCodes(c.Site, &admin.API{PactServiceClient: a, OwnHubServiceClient: a})
+	partners.RegisterCodes(c.Site, &admin.API{PactServiceClient: a, SettingsServiceClient: a})
 	return a, c
 }
 
@@ -68,16 +70,17 @@ func (a *invitingAgent) OpenInvitation(_ context.Context, req *adminv1.OpenInvit
 	return &adminv1.OpenInvitationResponse{}, nil
 }
 
-func (a *invitingAgent) GetOwnHub(context.Context, *adminv1.GetOwnHubRequest) (*adminv1.GetOwnHubResponse, error) {
-	return &adminv1.GetOwnHubResponse{Hub: a.hub}, nil
+func (a *invitingAgent) GetSettings(context.Context, *adminv1.GetSettingsRequest) (*adminv1.GetSettingsResponse, error) {
+	return &adminv1.GetSettingsResponse{Hub: a.hub, Sections: []*adminv1.SettingsSection{{Name: admin.SectionAddress}}}, nil
 }
 
-func (a *invitingAgent) SetOwnHubAddress(_ context.Context, req *adminv1.SetOwnHubAddressRequest) (*adminv1.SetOwnHubAddressResponse, error) {
-	if strings.Contains(req.Address, "/") {
-		return nil, adminrpc.Invalidf("give a host name")
+func (a *invitingAgent) UpdateSettings(_ context.Context, req *adminv1.UpdateSettingsRequest) (*adminv1.UpdateSettingsResponse, error) {
+	address := req.Values[admin.KeyPublicAddress]
+	if strings.Contains(address, "/") {
+		return &adminv1.UpdateSettingsResponse{Problems: []*adminv1.Problem{{Message: "give a host name"}}}, nil
 	}
-	a.hub = &adminv1.OwnHub{Port: 7443, PublicAddress: req.Address}
-	return &adminv1.SetOwnHubAddressResponse{Hub: a.hub, Failure: a.failure}, nil
+	a.hub = &adminv1.OwnHub{Port: 7443, PublicAddress: address}
+	return &adminv1.UpdateSettingsResponse{Test: display.RateReach(address, 7443, false, a.failure)}, nil
 }
 
 func TestInviteAtASeparateHub(t *testing.T) {
@@ -101,14 +104,15 @@ func TestInviteAtASeparateHub(t *testing.T) {
 
 func TestInviteAtTheOwnHub(t *testing.T) {
 	a, c := setUpCodes(t)
-	a.hub, a.failure = &adminv1.OwnHub{Port: 7443, LoopbackOnly: true}, "connection refused"
+	a.hub, a.failure = &adminv1.OwnHub{Port: 7443, LoopbackOnly: true}, errors.New("connection refused")
 	c.Get(path+"?partner=initech&address=evil.example").Want("accepts no other machine", "TCP port 7443").WantNot("evil.example")
 	c.Post(path, "partner", "initech", "address", "https://acme.example").Want("Give a host name")
 	c.Post(path, "partner", "initech", "address", "acme.example:7443", "action", "check").Want("does not answer", "connection refused")
+	c.Post(path, "partner", "initech", "address", "").Want("Enter this first")
 	if a.created != nil {
 		t.Errorf("created %v", a.created)
 	}
-	a.failure = ""
+	a.failure = nil
 	c.Post(path, "partner", "initech", "address", "sync.acme.example:7443").Want(secretCode, "answers at sync.acme.example:7443", "cannot show whether a firewall", "entente up CODE")
 }
 

@@ -71,7 +71,7 @@ type snapshot struct {
 func (s *snapshot) problems() (all []entry) {
 	for _, p := range s.status.Problems {
 		isBrief := p.Severity == problem.Info && p.Blocking && s.now.Sub(p.Since.AsTime()) < briefWait
-		if !isBrief && p.Code != admin.CodeNoPact { // the page has an invitation to set one up
+		if !isBrief && p.Code != admin.CodeNoPact && p.Code != admin.CodeRecoveryFile { // the page and its frame offer to solve these
 			e := entry{Problem: p, Title: titleOf(p)}
 			s.addLink(&e)
 			all = append(all, e)

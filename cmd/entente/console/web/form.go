@@ -107,6 +107,8 @@ type Field struct {
 	Lazy bool
 	// List is the ID of a datalist with suggestions for a text.
 	List string
+	// Autocomplete lets browsers fill in a text, such as "username".
+	Autocomplete string
 }
 
 // Option is one choice of a Field. Help is shown beside a radio button or checkbox.
@@ -166,7 +168,7 @@ func parseField(name string, args []any) (Field, error) {
 		return Field{}, fmt.Errorf("field %s: want a label, and pairs of keys and values", name)
 	}
 	field := Field{Name: name, Label: fmt.Sprint(args[0])}
-	texts := map[string]*string{"id": &field.ID, "type": &field.Type, "value": &field.Value, "help": &field.Help}
+	texts := map[string]*string{"id": &field.ID, "type": &field.Type, "value": &field.Value, "help": &field.Help, "autocomplete": &field.Autocomplete}
 	for key, value := range dict(args[1:]...) {
 		var ok bool
 		switch key {

@@ -124,6 +124,9 @@ func (p *Page) render(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 		if site.config.Frame != nil {
 			data.Frame = site.config.Frame(r.Context())
 		}
+		if site.amendFrame != nil {
+			site.amendFrame(r, &data.Frame)
+		}
 		for _, item := range site.config.Nav {
 			if user.Admin || !item.AdminOnly {
 				isCurrent := func(path string) bool { return r.URL.Path == path || strings.HasPrefix(r.URL.Path, path+"/") }

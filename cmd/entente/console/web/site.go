@@ -51,6 +51,8 @@ type Frame struct {
 	// Counts holds the number of items that need attention, by NavItem.Path.
 	Counts  map[string]int
 	Banners []Banner
+	// HasAccountPage makes the user's name a link to /account.
+	HasAccountPage bool
 }
 
 // Banner is a message at the top of a page. Link and LinkText are optional.
@@ -86,11 +88,12 @@ type Handler func(*http.Request) (Response, error)
 // Site is the http.Handler of one console. It authenticates nobody: the server in front of it calls
 // [WithUser]. Register all handlers before the first request.
 type Site struct {
-	config  Config
-	mux     *http.ServeMux
-	origins *http.CrossOriginProtection
-	layout  *template.Template
-	views   *Templates
+	config     Config
+	mux        *http.ServeMux
+	origins    *http.CrossOriginProtection
+	layout     *template.Template
+	views      *Templates
+	amendFrame func(*http.Request, *Frame)
 }
 
 // NewSite returns a site that serves only the static files.
@@ -106,6 +109,9 @@ func NewSite(config Config) *Site {
 	s.HandleQuery("/", func(*http.Request) (Response, error) { return nil, NotFoundf("there is no page at this address") })
 	return s
 }
+
+// AmendFrame lets the server in front of the site change each result of Config.Frame.
+func (s *Site) AmendFrame(amend func(*http.Request, *Frame)) { s.amendFrame = amend }
 
 // Now returns the time of the site's clock.
 func (s *Site) Now() time.Time { return s.config.Now() }

@@ -10,6 +10,7 @@ function takeLoginToken() {
   history.replaceState(null, '', location.pathname + location.search);
   for (const e of document.querySelectorAll('[data-without-link], [data-form-error], #flash')) e.hidden = true;
   document.querySelector('[data-with-link]').hidden = false;
+  form.closest('details')?.toggleAttribute('open', true);
   button.classList.add('primary');
   button.focus();
   if (new URLSearchParams(location.search).has('now')) form.requestSubmit(button);

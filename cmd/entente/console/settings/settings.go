@@ -1,0 +1,109 @@
+// Package settings has the console's pages for the settings of the whole site, and for its recovery file.
+//
+// Within cmd/entente, it may import connections and web.
+package settings
+
+import (
+	"embed"
+	"errors"
+	"mime"
+	"net/http"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/connections"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
+)
+
+//go:embed *.html
+var files embed.FS
+
+type pages struct {
+	api   *admin.API
+	views *web.Templates
+}
+
+// Register adds /settings to site.
+func Register(site *web.Site, api *admin.API) {
+	p := &pages{api, site.Parse(files, nil)}
+	site.Handle("GET /settings", p.list)
+	site.Handle("GET /settings/{name}", p.edit)
+	site.Handle("POST /settings/{name}", p.edit)
+	site.Handle("POST /settings/recovery-file", p.takeRecoveryFile)
+}
+
+func (p *pages) list(r *http.Request) (web.Response, error) {
+	all, err := p.api.GetSettings(r.Context(), &adminv1.GetSettingsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	return p.views.Page("list.html", "Settings", all), nil
+}
+
+// sectionData is the data of section.html.
+type sectionData struct {
+	*adminv1.SettingsSection
+	connections.Fields
+}
+
+func (p *pages) edit(r *http.Request) (web.Response, error) {
+	all, err := p.api.GetSettings(r.Context(), &adminv1.GetSettingsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(all.Sections, func(s *adminv1.SettingsSection) bool { return s.Name == r.PathValue("name") })
+	if i < 0 {
+		return nil, web.NotFoundf("there are no such settings")
+	}
+	data := sectionData{SettingsSection: all.Sections[i]}
+	data.Add("", data.Settings, data.Values)
+	page := p.views.Page("section.html", data.Title, data)
+	if r.Method != http.MethodPost {
+		return page, nil
+	}
+	form := web.ReadForm(r)
+	req := &adminv1.UpdateSettingsRequest{Section: data.Name, Revision: form.Get("revision"), Values: map[string]string{}, Remove: form.Values.Has("remove")}
+	for _, setting := range data.Settings {
+		req.Values[setting.Key] = form.Get(setting.Key)
+	}
+	resp, err := p.api.UpdateSettings(r.Context(), req)
+	form.SetError(err)
+	for _, rejected := range resp.GetProblems() {
+		if rejected.Path == "" {
+			form.SetError(errors.New(rejected.Message))
+		} else {
+			form.Fail(rejected.Path, rejected.Message)
+		}
+	}
+	if !form.Valid() {
+		return page.WithForm(form), nil
+	}
+	result := web.Banner{Tone: web.ToneOK, Text: "Saved.", Link: "/settings"}
+	if resp.Test != nil {
+		result.Text += " " + web.Sentence(resp.Test.Message)
+	}
+	if resp.Test.GetSeverity() >= problem.Warning {
+		result.Tone, result.Link = web.ToneWarn, r.URL.Path
+	}
+	if resp.GeneratedSecret != "" {
+		return p.views.Page("secret.html", data.Title, map[string]any{"Result": result, "Secret": resp.GeneratedSecret, "Help": data.Help}), nil
+	}
+	return web.RedirectWith(result.Link, result.Tone, result.Text), nil
+}
+
+func (p *pages) takeRecoveryFile(r *http.Request) (web.Response, error) {
+	remove := r.PostForm.Has("remove")
+	file, err := p.api.TakeRecoveryFile(r.Context(), &adminv1.TakeRecoveryFileRequest{Remove: remove})
+	if err != nil {
+		return web.RedirectError("/settings", err), nil
+	}
+	if remove {
+		return web.Redirect("/settings", "The recovery file is no longer on this machine."), nil
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": file.Name}))
+		_, _ = w.Write(file.Content) // fails only if the browser has disconnected
+	}), nil
+}
