@@ -4,7 +4,7 @@
 // This package only creates those files and starts both programs, so all other commands work on them. A directory that
 // was set up with a partner's code has no hub.
 //
-// Within cmd/entente, it may import access, agentcmd, cmdutil, daemon, display, hubcmd and render.
+// Within cmd/entente, it may import agentcmd, cmdutil, console/access, daemon, display, hubcmd and render.
 package upcmd
 
 import (

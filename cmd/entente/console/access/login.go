@@ -124,6 +124,7 @@ func (p pages) redeemLink(r *http.Request) (web.Response, error) {
 		form.SetError(errors.New("this link has been used already, has expired, or is incomplete. Ask for a new one"))
 		return p.loginPage(r, form), nil
 	}
+	p.sessions.take(g.replaces, p.now())
 	return p.startSession(r, g, cmp.Or(g.path, p.next(r))), nil
 }
 

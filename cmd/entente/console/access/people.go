@@ -84,7 +84,7 @@ func (p pages) editOwnAccount(r *http.Request) (web.Response, error) {
 	}
 	change := form.Get("change")
 	if change == "host" { // cookies do not follow to the other host name
-		g.path = web.URL("/account", "next", p.next(r))
+		g.path, g.replaces = web.URL("/account", "next", p.next(r)), p.cookie(r, cookieSession)
 		return http.RedirectHandler(site.Origin+"/login?now#"+p.links.add(g, p.now()), http.StatusSeeOther), nil
 	}
 	var err error

@@ -24,6 +24,8 @@ type grant struct {
 	via   string
 	admin bool
 	path  string // the first page, or ""; only links have one
+	// replaces is the token of the session that ends when the link is used, or "".
+	replaces string
 	// isOperator means that the link was made for the person at the shell, and not for somebody else.
 	isOperator bool
 	// account is the ID of the user's account, or "". stamp is that of the account or of the single sign-on.
