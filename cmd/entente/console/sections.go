@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/partners"
 	"github.com/entente-sync/entente/cmd/entente/console/records"
+	"github.com/entente-sync/entente/cmd/entente/console/settings"
 	"github.com/entente-sync/entente/cmd/entente/console/setup"
 	"github.com/entente-sync/entente/cmd/entente/console/syncpage"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -28,6 +29,7 @@ func sections() []func(*web.Site, *admin.API) {
 		partners.Register,
 		audit.Register,
 		records.Register,
+		settings.Register,
 		// one on each line
 	}
 }

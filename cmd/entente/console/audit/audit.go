@@ -31,7 +31,7 @@ const (
 )
 
 // prominent has the label of each of the details that are shown without unfolding.
-var prominent = map[string]string{"pact": "sync", "system": "system", "connection": "account", "site": "partner", "field": "field", "role": "role"}
+var prominent = map[string]string{"pact": "sync", "system": "system", "connection": "account", "site": "partner", "field": "field", "role": "role", "user": "user", "section": "section"}
 
 type pages struct {
 	api   *admin.API
