@@ -89,7 +89,7 @@ func (t *roundTripTest) fail(path, want, got, format string, args ...any) {
 // checkRow checks that each local value of a row reads as the row's pact value and is not
 // rewritten.
 func (t *roundTripTest) checkRow(row mapping.Row) {
-	if row.WriteOnly || t.r.Direction == mapping.Receive {
+	if !row.IsRead() || t.r.Direction == mapping.Receive {
 		return
 	}
 	for _, tuple := range row.Tuples {
@@ -99,7 +99,7 @@ func (t *roundTripTest) checkRow(row mapping.Row) {
 		}
 		t.valuesChecked++
 		v, p := t.r.Get(model.Pick(local, t.r.Locals))
-		if p != nil || !v.Equal(row.Value) {
+		if _, paired := t.r.Paired(model.Pick(local, t.r.Locals)); p != nil || !paired && !v.Equal(row.Value) {
 			t.fail(row.Path, row.Value.String(), v.String(), "%s reads as a different value", mapping.Labels(tuple))
 			continue
 		}

@@ -175,10 +175,16 @@ func (o SchemaOptions) field(s yamlfile.Shapes, f *pact.Field) *yamlfile.Schema 
 
 // rowSchema returns the schema of the local side of a table row.
 func rowSchema(cell *yamlfile.Schema) *yamlfile.Schema {
-	return yamlfile.AnyOf(cell, yamlfile.ListOf(cell), &yamlfile.Schema{
-		Type: "object", Required: []string{"write"}, AdditionalProperties: yamlfile.Never(),
-		Properties: yamlfile.Properties{{Name: "write", Schema: &yamlfile.Schema{Description: "a local value that is written for this pact value, but read as another", AnyOf: []*yamlfile.Schema{cell}}}},
-	})
+	keyed := func(key, description string) *yamlfile.Schema {
+		return &yamlfile.Schema{
+			Type: "object", Required: []string{key}, AdditionalProperties: yamlfile.Never(),
+			Properties: yamlfile.Properties{{Name: key, Schema: &yamlfile.Schema{Description: description, AnyOf: []*yamlfile.Schema{cell}}}},
+		}
+	}
+	return yamlfile.AnyOf(cell, yamlfile.ListOf(cell),
+		keyed("write", "a local value that is written for this pact value, but read as another"),
+		keyed("set", "like write, and it also replaces the other values of its list"),
+		keyed("send", "a local value that is sent as this pact value, although a list has it"))
 }
 
 // localNames returns a schema that allows the names of the system's fields.

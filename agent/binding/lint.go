@@ -94,10 +94,11 @@ func (l *loader) checkUnambiguous(r *mapping.Rule) {
 		for i, tuple := range row.Tuples {
 			v, ok := r.Table.Read(tuple)
 			switch {
-			case row.WriteOnly && !ok:
+			case row.Kind == mapping.RowWrite && !ok:
 				l.doc.Fail("binding.map", row.Path, "remove write: to make it a normal row", "%s is written here, but no row reads it", mapping.Labels(tuple))
 			case i > 0 && r.Field.Type == pact.TypeEnum && !r.IsPart:
-			case !row.WriteOnly && !v.Equal(row.Value):
+			case row.Kind == mapping.RowList && r.Table.FirstList(tuple).Equal(row.Value): // a pair may read it instead
+			case row.IsRead() && !v.Equal(row.Value):
 				l.doc.Fail("binding.map", row.Path, "make one of the rows write-only: {write: VALUE}",
 					"%s is already mapped to %s", mapping.Labels(tuple), mapping.Labels([]value.Value{v}))
 			}

@@ -19,7 +19,7 @@ func identityTable(f *pact.Field, path string) *mapping.Table {
 	return mapping.NewTable(rows)
 }
 
-// table loads the map key. A row is `value: cell`, `value: [cells]` or `value: {write: cell}`,
+// table loads the map key. A row is `value: cell`, `value: [cells]` or `value: {KIND: cell}`,
 // where a cell is a local value. With several local fields, a cell is a list with one element per
 // field.
 func (l *loader) table(r *mapping.Rule, in *fieldFile) {
@@ -34,14 +34,8 @@ func (l *loader) table(r *mapping.Rule, in *fieldFile) {
 		}
 		row := mapping.Row{Value: v, Path: e.Value.Path}
 		cells := []yamlfile.Node{e.Value}
-		if write, writeOnly := e.Value.Get("write"); writeOnly {
-			row.WriteOnly = true
-			cells[0] = write
-			for _, other := range e.Value.Entries() {
-				if other.Key != "write" {
-					other.Value.UnknownKey(other.Key, []string{"write"})
-				}
-			}
+		if keys := e.Value.Entries(); len(keys) > 0 {
+			row.Kind, cells[0] = rowKind(r.Field, keys), keys[0].Value
 		} else if e.Value.Shape() == yamlfile.List {
 			cells = e.Value.Items()
 		}
@@ -64,6 +58,21 @@ func (l *loader) table(r *mapping.Rule, in *fieldFile) {
 		rows = append(rows, row)
 	}
 	r.Table, r.ExplicitTable = mapping.NewTable(rows), true
+}
+
+// rowKind validates the keys of a row that is a mapping.
+func rowKind(f *pact.Field, keys []yamlfile.Entry) mapping.RowKind {
+	for i, e := range keys {
+		switch {
+		case !slices.Contains(mapping.RowKeys(), e.Key):
+			e.Value.UnknownKey(e.Key, mapping.RowKeys())
+		case i > 0:
+			e.Value.FailKey("binding.map", "remove the key", "a row has only one of write, set and send")
+		case f.Type != pact.TypeEnum && e.Key != string(mapping.RowWrite):
+			e.Value.FailKey("binding.map", "use write", "%s applies only to enum fields", e.Key)
+		}
+	}
+	return mapping.RowKind(keys[0].Key)
 }
 
 // rowKey parses the pact value of a table row according to the field's type.

@@ -41,6 +41,14 @@ func (b *Binding) Meanings(f crdt.Field, local model.Tuple) []value.Value {
 	return nil
 }
 
+// Paired implements model.EnumBinding.
+func (b *Binding) Paired(f crdt.Field, local model.Tuple) (listed value.Value, ok bool) {
+	if r := b.fields[f]; r != nil {
+		return r.Paired(local)
+	}
+	return listed, false
+}
+
 // Translates implements model.LossyBinding.
 func (b *Binding) Translates(f crdt.Field) bool {
 	return b.fields[f] != nil && mapping.Translates(b.fields[f])

@@ -67,7 +67,7 @@ func ruleSamples(r *mapping.Rule) (out []value.Value) {
 	switch {
 	case r.Table != nil && r.IsPart:
 		for _, row := range r.Table.Rows {
-			if !row.WriteOnly {
+			if row.IsRead() {
 				out = append(out, row.Value)
 			}
 		}

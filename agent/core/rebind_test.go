@@ -70,6 +70,48 @@ func TestWaitingStatusAndWorkInProgressBothStay(t *testing.T) {
 	}
 }
 
+// acme's done wakes globex's ticket, and acme's new makes it wait. Globex's waiting is acme's too.
+func TestPairedStatuses(t *testing.T) {
+	t.Parallel()
+	const (
+		shared = "status: {type: enum, values: [open, in_progress, done, wake, park, ask]}"
+		dev    = "title: title, status: {field: status, unmapped: hold, map: {open: new, in_progress: [open, waiting], done: done%s}}"
+		desk   = "title: title, status: {field: status, unmapped: hold, map: {open: [open, new, waiting], in_progress: {write: open}, done: done%s}}"
+	)
+	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
+		w, acme, globex := newYAMLWorld(t, 1, caps, shared, fmt.Sprintf(dev, ""), fmt.Sprintf(desk, ""))
+		a, b := w.share("status", "new")
+		globex.reload(fmt.Sprintf(desk, ", wake: {set: open}, park: {set: waiting}, ask: {send: waiting}"))
+		acme.reload(fmt.Sprintf(dev, ", wake: {send: done}, park: {send: new}, ask: {set: waiting}"))
+		globex.wantField(b, "status", "open")
+		for _, step := range []struct {
+			at                       *site
+			status, atAcme, atGlobex string
+		}{
+			{globex, "waiting", "waiting", "waiting"},
+			{acme, "done", "done", "open"},
+			{globex, "new", "done", "new"},
+			{acme, "new", "new", "waiting"},
+			{acme, "open", "open", "open"},
+			{globex, "done", "done", "done"},
+			{globex, "waiting", "waiting", "waiting"},
+			{globex, "open", "new", "open"},
+			{acme, "done", "done", "open"},
+		} {
+			step.at.edit(map[*site]connectors.Key{acme: a, globex: b}[step.at], "status", step.status)
+			w.runUntilIdle()
+			acme.wantField(a, "status", step.atAcme)
+			globex.wantField(b, "status", step.atGlobex)
+		}
+		acme.reload(fmt.Sprintf(dev, ", wake: {write: done}, park: {send: new}, ask: {set: waiting}")) // the pair is undone
+		acme.wantField(a, "status", "done")
+		globex.wantField(b, "status", "open")
+		if lost := w.losers(); len(lost) > 0 {
+			t.Errorf("got the conflicts %v", lost)
+		}
+	})
+}
+
 // globex's help desk moves a ticket between its waiting statuses with each reply.
 func TestStatusThatStandsForSeveralValues(t *testing.T) {
 	t.Parallel()

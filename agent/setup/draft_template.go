@@ -104,11 +104,14 @@ func partnerOf(p *pact.Pact, site crdt.Site) crdt.Site {
 
 // applyTemplate sets the keys of the options' template in out. Options.Match takes the place of the template's selection.
 func (d *Source) applyTemplate(out *Draft, p *pact.Pact) error {
+	if err := d.addStatusName(&out.Binding, p); err != nil {
+		return err
+	}
 	if d.opts.Template == "" {
 		return nil
 	}
 	b := &out.Binding
-	e := templateEditor{binding: b, partner: partnerOf(p, d.Site), label: d.opts.Label, hasMatch: d.opts.Match != ""}
+	e := templateEditor{binding: b, namesStatus: hasStatusName(p), partner: partnerOf(p, d.Site), label: d.opts.Label, hasMatch: d.opts.Match != ""}
 	e.otherSide, e.target = "{$site}", cmp.Or(string(e.partner), string(p.Name))
 	if e.partner == OtherSite(d.Site) { // the other side is a system of this site
 		e.otherSide, e.target = "The other team", string(p.Name)
@@ -192,12 +195,13 @@ type templateEditor struct {
 	target     string
 	notes      []string
 	// otherSide names the other side in a note.
-	otherSide string
-	caps      connectors.Capabilities
-	audience  connectors.Audience
-	label     string // replaces the template's
-	hasMatch  bool   // the user has selected the records to share
-	err       error  // of the first edit that failed
+	otherSide   string
+	caps        connectors.Capabilities
+	audience    connectors.Audience
+	label       string // replaces the template's
+	namesStatus bool   // the pact has model.StatusName
+	hasMatch    bool   // the user has selected the records to share
+	err         error  // of the first edit that failed
 }
 
 func (e *templateEditor) set(key, value string) { setKey(e.binding, key, value) }
@@ -211,6 +215,7 @@ func (e *templateEditor) escalate() {
 	e.set("role", string(model.RoleDesk))
 	e.set("accept", `"false"`)
 	e.splitFields(mapping.Send)
+	e.remove("fields", model.StatusName)
 	for _, collection := range connectors.StandardCollections() {
 		e.keepInternal(collection)
 	}
@@ -221,7 +226,13 @@ func (e *templateEditor) escalate() {
 	}
 	e.remove("fields", "status")
 	e.remove("fields", "resolution")
-	e.set("on_change", `[{field: status, to: [done], note: "`+e.otherSide+` has resolved this. Please tell the customer."},`+
+	if e.namesStatus {
+		e.set("on_change", `[{field: status_name, note: "`+e.otherSide+` has set its status to {status_name}."}]`)
+		return
+	}
+	// The agreed statuses are broad: a rejected issue is done too.
+	e.set("on_change", `[{field: status, to: [done], note: "`+e.otherSide+` has closed this, with or without a fix."},`+
+		` {field: status, to: [in_progress], note: "`+e.otherSide+` has this in progress or on hold."},`+
 		` {field: status, note: "`+e.otherSide+` has set its status to {status}."}]`)
 }
 

@@ -8,16 +8,18 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/connectors/sim/githubsim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/simulators"
+	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 func TestEscalationLeavesEachSideItsStatus(t *testing.T) {
 	t.Parallel()
-	_, p, err := builtin.Pact(builtin.Ticket, "support", "acme", "globex")
+	_, p, err := builtin.PactWith(builtin.Ticket, []string{model.StatusName}, "support", "acme", "globex")
 	must(t, err)
 	for name, hasNotes := range map[string]bool{"zendesk": true, "servicenow": true, "github": false} {
 		d, _ := simulators.Lookup(name)
@@ -30,6 +32,31 @@ func TestEscalationLeavesEachSideItsStatus(t *testing.T) {
 		}
 		if strings.Contains(string(text), "\ntests:") {
 			t.Errorf("%s has test cases for rules that the template has changed:\n%s", name, text)
+		}
+	}
+}
+
+func TestTeamSendsItsOwnWordsForTheStatus(t *testing.T) {
+	t.Parallel()
+	_, p, err := builtin.PactWith(builtin.Ticket, []string{model.StatusName}, "support", "acme", "globex")
+	must(t, err)
+	for name, cases := range map[string]map[string][2]string{
+		"jira":        {"Done (Won't Do)": {"Done", "Won't Do"}, "Done": {"Done", "Done"}, "On Hold": {"On Hold"}},
+		"servicenow":  {"On Hold": {"3"}, "42": {"42"}, "Resolved (Duplicate)": {"6", "Duplicate"}},
+		"github":      {"closed (not_planned)": {"closed", "not_planned"}},
+		"azuredevops": {"Doing": {"Doing"}},
+	} {
+		d, _ := simulators.Lookup(name)
+		b, findings := binding.Load("", generateFrom(t, d, setup.DraftOptions{Part: config.Part{Scope: d.Scope}, Template: "escalate-to"}).Text, p)
+		must(t, yamlfile.Err(findings))
+		for want, texts := range cases {
+			var local model.Tuple
+			for i, field := range b.Locals(model.StatusName) {
+				local.Set(field, value.Text(texts[i]))
+			}
+			if got, problem := b.Get(model.StatusName, local); problem != nil || got.AsText() != want {
+				t.Errorf("%s: got %v, %v, want %q", name, got, problem, want)
+			}
 		}
 	}
 }
@@ -57,7 +84,7 @@ func TestEveryTemplateFitsEveryTicketSystem(t *testing.T) {
 
 func TestWritingToPublicRepositoryNeedsConsent(t *testing.T) {
 	t.Parallel()
-	_, p, err := builtin.Pact(builtin.Ticket, "support", "acme", "globex")
+	_, p, err := builtin.PactWith(builtin.Ticket, []string{model.StatusName}, "support", "acme", "globex")
 	must(t, err)
 	private, _ := simulators.Lookup("github")
 	public := private

@@ -73,7 +73,7 @@ connections:
 	source, err := setup.OpenSource(t.Context(), opts)
 	must(t, err)
 	defer source.Close()
-	_, p, err := builtin.Pact(builtin.Ticket, "support", "acme", "globex")
+	_, p, err := builtin.PactWith(builtin.Ticket, setup.ExtrasFor(builtin.Ticket, opts.Template), "support", "acme", "globex")
 	must(t, err)
 	return source.Generate(t.Context(), p, nil)
 }

@@ -105,7 +105,7 @@ func (c *proposal) draftTerms(ctx context.Context) error {
 	}
 	if c.req.Builtin != "" {
 		var err error
-		if _, c.terms, err = builtin.Pact(c.req.Builtin, name, c.files.Site); err != nil {
+		if _, c.terms, err = builtin.PactWith(c.req.Builtin, ExtrasFor(c.req.Builtin, c.sides[0].opts.Template), name, c.files.Site); err != nil {
 			return adminrpc.Invalidf("%v", err)
 		}
 		return nil

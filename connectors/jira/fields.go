@@ -94,7 +94,7 @@ func (c *connection) newSystemFields() fieldTable {
 		withNoun(newField("components", "Components", connectors.FieldSet, schema.Set(byName)), nounComponent),
 		withNoun(newField("fixVersions", "Fix versions", connectors.FieldSet, schema.Set(byName)), nounVersion),
 		withNoun(newField("versions", "Affects versions", connectors.FieldSet, schema.Set(byName)), nounVersion),
-		newField(fieldParent, "Parent", connectors.FieldRef, schema.Member("id")),
+		newField(fieldParent, "Parent", connectors.FieldRef, schema.Codec{Decode: schema.Member("id").Decode, Encode: encodeParent}),
 	} {
 		table[f.Name] = f
 	}
@@ -286,4 +286,12 @@ func decodeAny(raw any) (v value.Value, err error) {
 		return value.Map(members), nil
 	}
 	return value.Null(), nil
+}
+
+// encodeParent takes an id, or a key such as OPS-7, by which a user names the parent of new issues.
+func encodeParent(v value.Value) (any, error) {
+	if strings.Contains(v.AsText(), "-") {
+		return schema.Member("key").Encode(v)
+	}
+	return schema.Member("id").Encode(v)
 }

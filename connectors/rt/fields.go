@@ -22,8 +22,13 @@ const (
 	fieldPriority  = "Priority"
 	fieldOwner     = "Owner"
 	fieldRequestor = "Requestor"
-	fieldDue       = "Due"
-	fieldContent   = "Content" // the description; see description.go
+
+	// These are fields of the requestor, so the history of a ticket lacks them.
+	fieldRequestorName         = "RequestorName"
+	fieldRequestorOrganization = "RequestorOrganization"
+
+	fieldDue     = "Due"
+	fieldContent = "Content" // the description; see description.go
 )
 
 const (
@@ -119,6 +124,8 @@ func newMetadata(options Options, queueID, login string, custom []customField) *
 		{FieldSchema: def{Name: fieldOwner, Label: "Owner", Kind: connectors.FieldPerson}},
 		{FieldSchema: def{Name: fieldContent, Label: "Description", Kind: connectors.FieldRichText, Format: connectors.FormatPlain}},
 		{FieldSchema: def{Name: fieldRequestor, Label: "Requestor", Kind: connectors.FieldPerson}},
+		{FieldSchema: def{Name: fieldRequestorName, Label: "Requestor name", Kind: connectors.FieldText, ReadOnly: true}},
+		{FieldSchema: def{Name: fieldRequestorOrganization, Label: "Requestor organization", Kind: connectors.FieldText, ReadOnly: true}},
 		{FieldSchema: def{Name: fieldDue, Label: "Due", Kind: connectors.FieldTime}, Codec: schema.Codec{Decode: decodeTime, Encode: encodeTime}},
 	}}
 	for _, name := range linkFields() {

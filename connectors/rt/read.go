@@ -127,7 +127,7 @@ func (q *queue) record(ctx context.Context, t *ticket, history []transaction, se
 	if err := q.readChanges(ctx, m, history, &rec); err != nil {
 		return rec, err
 	}
-	if sel.HasField(fieldRequestor) {
+	if slices.ContainsFunc([]string{fieldRequestor, fieldRequestorName, fieldRequestorOrganization}, sel.HasField) {
 		if err := q.readRequestor(ctx, m, t, history, &rec); err != nil {
 			return rec, err
 		}

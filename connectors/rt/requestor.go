@@ -69,9 +69,9 @@ func (q *queue) readRequestor(ctx context.Context, m *metadata, t *ticket, histo
 	if err != nil {
 		return err
 	}
-	people := map[string]connectors.Person{}
+	people := map[string]user{}
 	for _, u := range users {
-		people[u.person().Ref()] = u.person()
+		people[u.person().Ref()] = u
 		apply(u.person().Ref(), true)
 	}
 	for _, e := range slices.Backward(events) {
@@ -85,11 +85,12 @@ func (q *queue) readRequestor(ctx context.Context, m *metadata, t *ticket, histo
 		}
 	}
 	rec.Fields[fieldRequestor] = schema.Text(first())
-	if person, ok := people[first()]; ok {
+	if u, ok := people[first()]; ok {
+		rec.Fields[fieldRequestorName], rec.Fields[fieldRequestorOrganization] = schema.Text(u.person().Name), schema.Text(u.Organization)
 		if rec.People == nil {
 			rec.People = map[string]connectors.Person{}
 		}
-		rec.People[first()] = person
+		rec.People[first()] = u.person()
 	}
 	return nil
 }

@@ -130,7 +130,8 @@ type queue struct {
 func (q *queue) Capabilities() connectors.Capabilities {
 	return connectors.Capabilities{
 		Revisions: true, Conditional: true, History: true, Correlation: true, Deletes: true, DeleteEvidence: true, KeepsOldTexts: true,
-		Deltas: linkFields(), PageSize: pageSize, TimeRanges: true,
+		HistoryLacks: []string{fieldRequestorName, fieldRequestorOrganization},
+		Deltas:       linkFields(), PageSize: pageSize, TimeRanges: true,
 		QuietAdvice: "An RT administrator can disable the queue's Notify and Autoreply scrips " +
 			"(Admin > Queues > Scrips) until the backfill is done.",
 		// RT converts line endings in messages and removes them from subjects.

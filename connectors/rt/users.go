@@ -27,6 +27,8 @@ type user struct {
 	Login string `json:"Name"`
 	Name  string `json:"RealName"`
 	Email string `json:"EmailAddress"`
+	// Organization is known only from connection.user.
+	Organization string
 }
 
 // person uses the login name as Person.ID.

@@ -303,7 +303,7 @@ func (o *object) summarize(ctx context.Context, q connectors.Query, items []conn
 		if t != nil && slices.Contains(q.Summarize, fieldAssignee) {
 			ids = append(ids, t.AssigneeID)
 		}
-		if t != nil && slices.Contains(q.Summarize, fieldRequester) {
+		if t != nil && (slices.Contains(q.Summarize, fieldRequester) || slices.Contains(q.Summarize, fieldRequesterName)) {
 			ids = append(ids, t.RequesterID)
 		}
 	}

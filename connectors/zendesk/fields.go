@@ -18,14 +18,15 @@ import (
 
 // Names of the fields that need more than a row in the table.
 const (
-	fieldSubject      = "subject"
-	fieldDescription  = "description"
-	fieldStatus       = "status"
-	fieldCustomStatus = "custom_status"
-	fieldAssignee     = "assignee"
-	fieldRequester    = "requester"
-	fieldGroup        = "group"
-	fieldTags         = "tags"
+	fieldSubject       = "subject"
+	fieldDescription   = "description"
+	fieldStatus        = "status"
+	fieldCustomStatus  = "custom_status"
+	fieldAssignee      = "assignee"
+	fieldRequester     = "requester"
+	fieldRequesterName = "requester_name"
+	fieldGroup         = "group"
+	fieldTags          = "tags"
 
 	customPrefix = "custom_field_"
 	// customMember collects the custom fields in the result of Table.Write, by id.
@@ -72,6 +73,7 @@ func (m *metadata) buildTable() {
 		enumField("type", "type", "question", "incident", "problem", "task"),
 		field(fieldAssignee, "assignee_id", connectors.FieldPerson, schema.Codec{Decode: decodeText}),
 		field(fieldRequester, "requester_id", connectors.FieldPerson, schema.Codec{Decode: decodeText}),
+		readOnly(fieldRequesterName, "requester_id", connectors.FieldText),
 		tags,
 		field("due_at", "due_at", connectors.FieldTime, schema.Codec{Decode: timeDecoder(value.Time)}),
 		field("problem", "problem_id", connectors.FieldRef, schema.Codec{Decode: decodeText, Encode: encodeID}),

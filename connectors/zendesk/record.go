@@ -95,7 +95,7 @@ func (s *snapshot) userIDs() []int64 {
 // resolvePerson replaces the user id in a person field with its Person.Ref. The account itself
 // reads as null, because it is the placeholder where Zendesk requires an assignee or a requester.
 func (b *recordBuilder) resolvePerson(field string, v value.Value) value.Value {
-	if field != fieldAssignee && field != fieldRequester {
+	if field != fieldAssignee && field != fieldRequester && field != fieldRequesterName {
 		return v
 	}
 	id := parseID(v.AsText())
@@ -103,6 +103,9 @@ func (b *recordBuilder) resolvePerson(field string, v value.Value) value.Value {
 		return value.Null()
 	}
 	p := b.users[id].person()
+	if field == fieldRequesterName {
+		return schema.Text(p.Name)
+	}
 	b.rec.People[p.Ref()] = p
 	return value.Text(p.Ref())
 }
@@ -146,7 +149,7 @@ func (b *recordBuilder) addAudits(audits []audit) {
 
 func (b *recordBuilder) addChange(a *audit, e *event) {
 	for _, f := range b.meta.table { // an organization has a field for its name and one for its id
-		if f.Path == e.FieldName && f.Name != fieldDescription {
+		if f.Path == e.FieldName && f.Name != fieldDescription && f.Name != fieldRequesterName {
 			b.addFieldChange(a, e, f)
 		}
 	}

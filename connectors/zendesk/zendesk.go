@@ -164,7 +164,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 func (o *object) Capabilities() connectors.Capabilities {
 	return connectors.Capabilities{
 		Revisions: true, ExactRevisions: true, History: true, Correlation: true, Deletes: true, DeleteEvidence: true,
-		HistoryLacks: []string{slaPrefix},
+		HistoryLacks: []string{slaPrefix, fieldRequesterName},
 		Deltas:       []string{fieldTags},
 		Normalizes:   []string{fieldSubject, fieldDescription, string(connectors.Comments)},
 		Audience:     connectors.AudienceCustomer,

@@ -139,6 +139,17 @@ func Supported(spec connectors.Spec) []string {
 	})
 }
 
+// StockTicketRules returns the body of a connector's ready ticket binding, with all extras and the product's defaults, or "".
+func StockTicketRules(spec connectors.Spec, options any) string {
+	if spec.Bindings == nil {
+		return ""
+	}
+	if all := spec.Bindings(Ticket, options); len(all) > 0 {
+		return all[0].Body
+	}
+	return ""
+}
+
 // Target is the system that a ready binding is written for.
 type Target struct {
 	// Site is the member that the binding is for.

@@ -37,6 +37,7 @@ func Extras(builtinName string) []Extra {
 		{"parent", "The epic or the ticket that this one is part of, if that is shared too.", "{type: ref}"},
 		{"links", "The related tickets that are shared too.", "{type: set<ref>}"},
 		{"resolution", "Why the ticket is done.", "{type: enum, values: [fixed, wont_fix, duplicate]}"},
+		{"status_name", "The status and resolution in the system's own words, which an escalation quotes in its notes.", "{type: text}"},
 		{waiting, "A status for tickets that are on hold. A system without one shows them as in progress.", ""},
 	}
 }
@@ -99,9 +100,19 @@ func baseOf(builtinName string, p *pact.Pact) (*pact.Pact, error) {
 	return base, err
 }
 
-func sameDefinition(a, b *pact.Field) bool {
-	return a.Type == b.Type && a.To == b.To && slices.Equal(a.Values, b.Values)
+// sameDefinition reports whether a field is like that of a built-in pact, apart from the values of pairs.
+func sameDefinition(got, want *pact.Field) bool {
+	return got.Type == want.Type && got.To == want.To && slices.Equal(slices.DeleteFunc(slices.Clone(got.Values), IsPairValue), want.Values)
 }
+
+const pairArrow = " → "
+
+// PairValue returns the value of an enum by which a value of one system arrives as exactly one of another system.
+// Its meaning never changes, so choosing another counterpart alters no existing record.
+func PairValue(from, to, system string) string { return from + pairArrow + to + " (" + system + ")" }
+
+// IsPairValue reports whether v has the form of a [PairValue].
+func IsPairValue(v string) bool { return strings.Contains(v, pairArrow) && strings.HasSuffix(v, ")") }
 
 // waitingRow matches the row of the waiting status under map and under with.
 var waitingRow = regexp.MustCompile(`(?m)^      waiting:.*\n`)

@@ -36,7 +36,7 @@ func (t *Table) withCategories(f *connectors.FieldSchema) *Table {
 	}
 	isGone := func(r Row) bool { return len(f.Values) > 0 && !slices.Contains(f.Values, LabelText(r.Tuples[0][0])) }
 	for i, r := range rows {
-		if !r.WriteOnly && isGone(r) {
+		if r.Kind == RowList && isGone(r) {
 			sorted := slices.SortedStableFunc(slices.Values(r.Tuples), func(a, b []value.Value) int { return cmp.Compare(rank(a), rank(b)) })
 			if f.CategoryOf(LabelText(sorted[0][0])) != connectors.CategoryCanceled {
 				rows[i].Tuples = sorted
@@ -44,7 +44,7 @@ func (t *Table) withCategories(f *connectors.FieldSchema) *Table {
 		}
 	}
 	for i, r := range rows {
-		if reader := t.indexOf(LabelText(r.Tuples[0][0])); r.WriteOnly && reader >= 0 && isGone(r) {
+		if reader := t.indexOf(LabelText(r.Tuples[0][0])); r.Kind == RowWrite && reader >= 0 && isGone(r) {
 			rows[i].Tuples = rows[reader].Tuples[:1]
 		}
 	}
@@ -62,7 +62,7 @@ func (t *Table) rowsOf(f *connectors.FieldSchema, c connectors.Category) []int {
 	switch i := slices.IndexFunc(t.Rows, func(r Row) bool { return r.Value.AsText() == string(c.Broad()) }); {
 	case i < 0:
 		return nil
-	case t.Rows[i].WriteOnly:
+	case t.Rows[i].Kind != RowList:
 		return t.listing(LabelText(t.Rows[i].Tuples[0][0]))
 	default:
 		return []int{i}
@@ -72,7 +72,7 @@ func (t *Table) rowsOf(f *connectors.FieldSchema, c connectors.Category) []int {
 // listing returns the indexes of the rows that list a local value.
 func (t *Table) listing(label string) (found []int) {
 	for i, r := range t.Rows {
-		if !r.WriteOnly && slices.ContainsFunc(r.Tuples, func(tuple []value.Value) bool { return LabelText(tuple[0]) == label }) {
+		if r.Kind == RowList && slices.ContainsFunc(r.Tuples, func(tuple []value.Value) bool { return LabelText(tuple[0]) == label }) {
 			found = append(found, i)
 		}
 	}
@@ -136,6 +136,9 @@ func (r *Rule) Detour(from, to string, next []string) string {
 // progress. A system without a waiting status has shown the ticket as in progress, and must not start over.
 func (r *Rule) afterWaiting(base value.Value, local model.Tuple) (v value.Value, ok bool) {
 	if r.Field.Type != pact.TypeEnum || base.AsText() != string(connectors.CategoryWaiting) {
+		return v, false
+	}
+	if _, paired := r.Paired(local); paired {
 		return v, false
 	}
 	v, meanings := value.Text(string(connectors.CategoryInProgress)), r.Meanings(local)

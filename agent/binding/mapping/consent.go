@@ -13,8 +13,8 @@ func OptOutTable(path string) *Table {
 	return NewTable([]Row{
 		{Value: value.Text(pact.Unsubscribed), Tuples: yes, Path: path},
 		{Value: value.Null(), Tuples: no, Path: path},
-		{Value: value.Text(pact.Subscribed), Tuples: no, WriteOnly: true, Path: path},
-		{Value: value.Text(pact.Pending), Tuples: no, WriteOnly: true, Path: path},
+		{Value: value.Text(pact.Subscribed), Tuples: no, Kind: RowWrite, Path: path},
+		{Value: value.Text(pact.Pending), Tuples: no, Kind: RowWrite, Path: path},
 	})
 }
 

@@ -37,7 +37,10 @@ func (t *Table) sortedRows() (rows []string) {
 		return nil
 	}
 	for _, row := range t.Rows {
-		b := fmt.Append(row.Value.Append(nil), row.WriteOnly)
+		b := fmt.Append(row.Value.Append(nil), row.Kind != RowList)
+		if row.isPair() {
+			b = append(b, row.Kind...)
+		}
 		for _, tuple := range row.Tuples {
 			b = appendTuple(b, tuple)
 		}

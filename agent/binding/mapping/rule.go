@@ -10,6 +10,7 @@ package mapping
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -302,9 +303,34 @@ func (r *Rule) Meanings(local model.Tuple) (all []value.Value) {
 	return all
 }
 
+// Paired reports whether a RowSend reads the local values. listed is the value of the list that has them, or null.
+func (r *Rule) Paired(local model.Tuple) (listed value.Value, ok bool) {
+	if r.Table == nil {
+		return listed, false
+	}
+	tuple := r.tupleOf(local)
+	_, ok = r.Table.find(RowSend, tuple)
+	return r.Table.FirstList(tuple), ok
+}
+
+// constantsOf returns the constants that go with v. A pair has those of the list with its local value, besides its own.
+func (r *Rule) constantsOf(v value.Value) map[string]value.Value {
+	own := r.With[v.AsText()]
+	if r.Table == nil {
+		return own
+	}
+	if row, _ := r.Table.row(v); row.isPair() {
+		all := map[string]value.Value{}
+		maps.Copy(all, r.With[r.Table.FirstList(row.Tuples[0]).AsText()])
+		maps.Copy(all, own)
+		return all
+	}
+	return own
+}
+
 // addConstants adds to writes the constants that go with v, for the fields that no user has filled.
 func (r *Rule) addConstants(writes *model.Tuple, v value.Value, local map[string]value.Value) {
-	for name, constant := range r.With[v.AsText()] {
+	for name, constant := range r.constantsOf(v) {
 		if current, ok := local[name]; !ok || !SameLocal(current, constant) && r.isUnfilled(name, current) {
 			writes.Set(name, constant)
 		}
@@ -387,17 +413,14 @@ func allNull(vs []value.Value) bool {
 	return !slices.ContainsFunc(vs, func(v value.Value) bool { return !Canonical(v).IsNull() })
 }
 
-// IsWriteOnly reports whether v has a write-only row, and therefore reads back as another value.
+// IsWriteOnly reports whether v has a row that reads back as another value.
 func (r *Rule) IsWriteOnly(v value.Value) bool {
 	if r.Table == nil {
 		return false
 	}
-	for _, row := range r.Table.Rows {
-		if row.WriteOnly && row.Value.Equal(v) {
-			return true
-		}
-	}
-	return false
+	tuple, ok := r.Table.Write(v)
+	read, _ := r.Table.Read(tuple)
+	return ok && !read.Equal(v)
 }
 
 // IntermediateWrite returns the write for a status on a transition path, with the constants of

@@ -17,22 +17,45 @@ type Table struct {
 // Row is a pact value with its local tuples.
 type Row struct {
 	Value  value.Value
-	Tuples [][]value.Value // the first is written; all are read, unless WriteOnly
-	// WriteOnly means that the tuple reads as the value of another row.
-	WriteOnly bool
-	Path      string
+	Tuples [][]value.Value // the first is written
+	Kind   RowKind
+	Path   string
 }
+
+// RowKind is the key in a row such as {write: VALUE}, which has one tuple.
+type RowKind string
+
+// The kinds of rows. RowSend in one system and RowSet in another pair two values directly. They are exceptions to the
+// lists, which stay as they are, so that a pair changes neither the other values nor the opposite direction.
+const (
+	RowList  RowKind = ""      // all tuples are read
+	RowWrite RowKind = "write" // the tuple is not read, and the others of its list stay
+	RowSet   RowKind = "set"   // the tuple is not read, and replaces the others of its list
+	RowSend  RowKind = "send"  // the tuple is read by this row, although a list has it
+)
+
+// RowKeys returns the kinds besides RowList.
+func RowKeys() []string { return []string{string(RowWrite), string(RowSet), string(RowSend)} }
+
+func (r Row) isPair() bool { return r.Kind == RowSet || r.Kind == RowSend }
+
+func (r Row) has(tuple []value.Value) bool {
+	return slices.ContainsFunc(r.Tuples, func(other []value.Value) bool { return sameTuple(other, tuple) })
+}
+
+// IsRead reports whether the row's tuples are sent as its value.
+func (r Row) IsRead() bool { return r.Kind == RowList || r.Kind == RowSend }
 
 // NewTable indexes rows. If several rows list a tuple, it reads as the first; see Lists.
 func NewTable(rows []Row) *Table {
 	t := &Table{Rows: rows, reads: map[string]value.Value{}, writes: map[string][]value.Value{}}
 	for _, r := range rows {
 		t.writes[string(r.Value.Canonical())] = r.Tuples[0]
-		if r.WriteOnly {
+		if !r.IsRead() {
 			continue
 		}
 		for _, tuple := range r.Tuples {
-			if key := string(appendTuple(nil, tuple)); !t.has(key) {
+			if key := string(appendTuple(nil, tuple)); r.Kind == RowSend || !t.has(key) {
 				t.reads[key] = r.Value
 			}
 		}
@@ -59,25 +82,43 @@ func (t *Table) Write(v value.Value) ([]value.Value, bool) {
 // Lists reports whether a tuple stands for the value of row: the row has it or, if the row is write-only, a
 // row that reads the written tuple does.
 func (t *Table) Lists(row Row, tuple []value.Value) bool {
-	if row.WriteOnly {
-		read, ok := t.Read(row.Tuples[0])
-		i := slices.IndexFunc(t.Rows, func(r Row) bool { return !r.WriteOnly && r.Value.Equal(read) })
-		if ok && i >= 0 {
-			row = t.Rows[i]
-		}
+	if list, ok := t.find(RowList, row.Tuples[0]); ok && !row.IsRead() {
+		row = list
 	}
-	return slices.ContainsFunc(row.Tuples, func(other []value.Value) bool { return sameTuple(other, tuple) })
+	return row.has(tuple)
 }
 
-// keeps reports whether a tuple needs no write when v is received. That is so if it stands for v, unless it
-// is the first of another list, which lacks the tuple that v writes.
+// find returns the first row of a kind that has a tuple.
+func (t *Table) find(kind RowKind, tuple []value.Value) (Row, bool) {
+	if i := slices.IndexFunc(t.Rows, func(r Row) bool { return r.Kind == kind && r.has(tuple) }); i >= 0 {
+		return t.Rows[i], true
+	}
+	return Row{}, false
+}
+
+// FirstList returns the pact value of the first list that has a tuple, or null.
+func (t *Table) FirstList(tuple []value.Value) value.Value {
+	list, _ := t.find(RowList, tuple)
+	return list.Value
+}
+
+// row returns the row of a pact value.
+func (t *Table) row(v value.Value) (Row, bool) {
+	if i := slices.IndexFunc(t.Rows, func(r Row) bool { return r.Value.Equal(v) }); i >= 0 {
+		return t.Rows[i], true
+	}
+	return Row{}, false
+}
+
+// keeps reports whether a tuple needs no write when v is received. That is so if it stands for v, unless either
+// is part of a pair, or it is the first of another list, which lacks the tuple that v writes.
 func (t *Table) keeps(v value.Value, tuple []value.Value) bool {
-	i := slices.IndexFunc(t.Rows, func(r Row) bool { return r.Value.Equal(v) })
-	if i < 0 || !t.Lists(t.Rows[i], tuple) {
+	row, ok := t.row(v)
+	if !ok || !t.Lists(row, tuple) {
 		return false
 	}
-	return sameTuple(t.Rows[i].Tuples[0], tuple) || !slices.ContainsFunc(t.Rows, func(r Row) bool {
-		return !r.WriteOnly && sameTuple(r.Tuples[0], tuple) && !t.Lists(r, t.Rows[i].Tuples[0])
+	return sameTuple(row.Tuples[0], tuple) || !row.isPair() && !slices.ContainsFunc(t.Rows, func(r Row) bool {
+		return sameTuple(r.Tuples[0], tuple) && (r.isPair() || r.Kind == RowList && !r.has(row.Tuples[0]))
 	})
 }
 
@@ -95,10 +136,10 @@ func appendTuple(b []byte, tuple []value.Value) []byte {
 	return b
 }
 
-// HasLabel reports whether a row that is not write-only has label in column i.
+// HasLabel reports whether a list has label in column i.
 func (t *Table) HasLabel(i int, label string) bool {
 	return slices.ContainsFunc(t.Rows, func(r Row) bool {
-		return !r.WriteOnly && slices.ContainsFunc(r.Tuples, func(tuple []value.Value) bool {
+		return r.Kind == RowList && slices.ContainsFunc(r.Tuples, func(tuple []value.Value) bool {
 			return LabelText(tuple[i]) == label
 		})
 	})

@@ -100,11 +100,17 @@ type PeopleRule interface {
 	People() (asAuthor, liveMentions bool)
 }
 
+// StatusName is the extra field of the ticket pact that has a system's own words for its status and resolution.
+const StatusName = "status_name"
+
 // EnumBinding is a Binding in which a local value may stand for several values of an enum, as a waiting
 // status does for both open and in progress. Its Get returns the first.
 type EnumBinding interface {
 	// Meanings returns the values of f that local stands for, or nil if f is not an enum with a table.
 	Meanings(f crdt.Field, local Tuple) []value.Value
+	// Paired reports whether local is paired directly with a value of another system. Get then returns the value
+	// of the pair, and listed is the one that it would return otherwise.
+	Paired(f crdt.Field, local Tuple) (listed value.Value, ok bool)
 }
 
 // LossyBinding is a Binding that can tell why a system does not get a value as it is.

@@ -130,6 +130,9 @@ func statusStep(p *Planner, f crdt.Field, local model.Tuple) int {
 	if !ok || problem != nil || !isStatus(p, f) {
 		return -1
 	}
+	if listed, paired := pairOf(p, f, local); paired {
+		val = listed
+	}
 	isInitial := func(name string) bool {
 		return slices.Contains([]string{"new", "open", "to_do", "todo", "backlog"}, name)
 	}

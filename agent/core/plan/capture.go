@@ -255,6 +255,11 @@ func inspectChange(p *Planner, f crdt.Field, observed model.Tuple) (c change) {
 	// A user's unsubscribe is sent even if the pact has one, because an opt-in may already follow that.
 	repeats := c.HasValue && c.Sends && !c.LateWrite && !c.Echo && prevails(p, f, observed)
 	c.EqualsPact = !repeats && c.readable && (c.wanted.Equal(withUnmappedParts(p, f, c.val, c.want)) || standsFor(p, f, observed, c.wanted))
+	if c.HasValue && c.Sends && (c.SameValue || c.EqualsPact) && changesPair(p, f, sh.Observed.Tuple(), observed) {
+		// The other system tells the two apart, so this is an edit unless the agent was about to write it.
+		isDue := compareVersion(c.want, sh.Version) == VersionNewer && needsNoWrite(p, f, c.wanted, observed)
+		c.SameValue, c.EqualsPact = false, c.EqualsPact && (isDue || c.wanted.Equal(c.val))
+	}
 	c.OwnPerson = isUnidentified(p, f, observed) || sh.Person != shadow.PersonShared && c.val.IsNull() && !c.EqualsPact
 	return c
 }

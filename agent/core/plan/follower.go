@@ -11,14 +11,14 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// IsFollowed reports whether followers receive the field f of p. Only an enum qualifies, because its
-// values cannot contain a customer's text.
+// IsFollowed reports whether followers receive the field f of p. Only an enum and the name of a status qualify,
+// because they do not contain a customer's text.
 func IsFollowed(p *pact.Pact, f crdt.Field) bool {
-	if f != "status" && f != "resolution" {
+	if f != "status" && f != "resolution" && f != model.StatusName {
 		return false
 	}
 	field, ok := p.Field(f)
-	return ok && field.Type == pact.TypeEnum
+	return ok && (field.Type == pact.TypeEnum || f == model.StatusName)
 }
 
 // FollowsSystem reports whether the follower sh follows a system of a site. The systems of one binding count as one, because

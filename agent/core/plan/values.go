@@ -62,6 +62,21 @@ func meaningsOf(p *Planner, f crdt.Field, local model.Tuple) []value.Value {
 	return nil
 }
 
+// pairOf returns [model.EnumBinding.Paired] for local values of f.
+func pairOf(p *Planner, f crdt.Field, local model.Tuple) (listed value.Value, ok bool) {
+	if b, ok := p.Config.Systems[p.System].Binding.(model.EnumBinding); ok {
+		return b.Paired(f, local)
+	}
+	return listed, false
+}
+
+// changesPair reports whether f has changed to or from a value that is paired directly.
+func changesPair(p *Planner, f crdt.Field, before, after model.Tuple) bool {
+	_, was := pairOf(p, f, before)
+	_, is := pairOf(p, f, after)
+	return (was || is) && !model.EqualTuple(before, after)
+}
+
 // standsFor reports whether val is among the values of an enum that local values of f stand for.
 func standsFor(p *Planner, f crdt.Field, local model.Tuple, val value.Value) bool {
 	return slices.ContainsFunc(meaningsOf(p, f, local), val.Equal)

@@ -69,12 +69,17 @@ func statusChange(_ *trialPlan, from *side) *change {
 		return &change{name: "status", obstacle: "this system sends no status that the trial could set"}
 	}
 	last := value.Text(statuses[len(statuses)-1])
+	local, _ := from.b.Put(f, last, nil)  // statuses has only writable ones
+	sent, problem := from.b.Get(f, local) // another value if the status is paired directly
+	if problem != nil {
+		sent = last
+	}
 	return &change{
 		name:         fmt.Sprintf("%s %s", f, last.AsText()),
 		write:        func(ctx context.Context) error { return from.set(ctx, f, last) },
 		isReceivedBy: func(s *side) bool { return s.b.Receives(f) },
 		hasArrived: func(_ context.Context, to *side) bool {
-			writes, problem := to.b.Put(f, last, to.rec.Fields)
+			writes, problem := to.b.Put(f, sent, to.rec.Fields)
 			return problem == nil && len(writes) == 0
 		},
 	}

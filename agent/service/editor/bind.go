@@ -58,7 +58,10 @@ func (d *draft) bind(f *pact.Field, local string) error {
 		return d.set(rule, "fields", field)
 	}
 	if rule := d.readyRule(f, local); rule != "" {
-		if err := d.set(rule, "fields", field); err != nil || len(f.Writers) == 0 {
+		if err := d.set(rule, "fields", field); err != nil {
+			return err
+		}
+		if err := d.allowPartialTable(f); err != nil || len(f.Writers) == 0 {
 			return err
 		}
 		return d.setDirection(f, d.directions(f)[0])
@@ -115,10 +118,15 @@ func (d *draft) mapByLabel(f *pact.Field) error {
 	return d.allowPartialTable(f)
 }
 
-// readyRule returns the ready binding's rule if f is an extra of the ticket pact, as ruleFor does.
+// readyRule returns the ready binding's rule if f is an enum or an extra of the ticket pact, as ruleFor does.
 func (d *draft) readyRule(f *pact.Field, local string) string {
-	if !slices.ContainsFunc(builtin.ExtraFields(), func(extra pact.Field) bool {
-		return extra.Name == f.Name && extra.Type == f.Type && slices.Equal(extra.Values, f.Values)
+	var values []string
+	for _, e := range d.ready.node("fields", string(f.Name), "map").Entries() {
+		values = append(values, e.Key)
+	}
+	own := slices.DeleteFunc(slices.Clone(f.Values), builtin.IsPairValue)
+	if (len(own) == 0 || !slices.Equal(own, values)) && !slices.ContainsFunc(builtin.ExtraFields(), func(extra pact.Field) bool {
+		return extra.Name == f.Name && extra.Type == f.Type && slices.Equal(extra.Values, own)
 	}) {
 		return ""
 	}

@@ -350,7 +350,20 @@ func formatScalar(text string, typed bool) string {
 	return yamlfile.FormatText(text)
 }
 
+// formatLocal returns a value of f from a form as YAML. Commas separate the elements of a set.
 func formatLocal(f *connectors.FieldSchema, text string) string {
+	if f.Kind == connectors.FieldRef {
+		text = strings.TrimPrefix(strings.TrimSpace(text), "#")
+	}
+	if f.Kind == connectors.FieldSet && text != "" {
+		var elements []string
+		for element := range strings.SplitSeq(text, ",") {
+			if element = strings.TrimSpace(element); element != "" {
+				elements = append(elements, yamlfile.FormatText(element))
+			}
+		}
+		return "[" + strings.Join(elements, ", ") + "]"
+	}
 	return formatScalar(text, f.Kind == connectors.FieldNumber || f.Kind == connectors.FieldBool)
 }
 

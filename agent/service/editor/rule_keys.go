@@ -208,7 +208,8 @@ func (d *draft) describeKeys(rule *adminv1.FieldRule, f *pact.Field, hasTable bo
 func describeConstants(with yamlfile.Node) (all []*adminv1.DraftConstant) {
 	for _, when := range with.Entries() {
 		for _, e := range when.Value.Entries() {
-			all = append(all, &adminv1.DraftConstant{When: when.Key, LocalField: e.Key, Value: cmp.Or(scalarText(e.Value), e.Value.Raw())})
+			text, _ := formText(e.Value)
+			all = append(all, &adminv1.DraftConstant{When: when.Key, LocalField: e.Key, Value: cmp.Or(text, e.Value.Raw())})
 		}
 	}
 	return all

@@ -81,15 +81,31 @@ func (d *draft) setAccept(t *adminv1.Trigger) error {
 	return d.set(create, "create")
 }
 
-// scalars returns the scalars of a mapping, and whether it has nothing else.
+// scalars returns the scalars and lists of a mapping as formatLocal takes them, and whether it has nothing else.
 func scalars(n yamlfile.Node) (values map[string]string, complete bool) {
 	values = map[string]string{}
 	for _, e := range n.Entries() {
-		if e.Value.Shape() == yamlfile.Scalar {
-			values[e.Key] = scalarText(e.Value)
+		if text, ok := formText(e.Value); ok {
+			values[e.Key] = text
 		}
 	}
 	return values, len(values) == len(n.Entries())
+}
+
+// formText is the inverse of formatLocal. It reports false if a form cannot show n.
+func formText(n yamlfile.Node) (string, bool) {
+	if n.Shape() != yamlfile.List {
+		return scalarText(n), n.Shape() == yamlfile.Scalar
+	}
+	var elements []string
+	for _, item := range n.Items() {
+		text, ok := item.Text()
+		if !ok || strings.Contains(text, ",") {
+			return "", false
+		}
+		elements = append(elements, text)
+	}
+	return strings.Join(elements, ", "), true
 }
 
 // routes returns the binding's routes, and whether they show all that it has.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -23,12 +25,11 @@ type table struct {
 	notation map[string]string // of the local values that are not texts
 }
 
-// row is a pact value with its local values. The first is written, and all are read unless the row is
-// write-only.
+// row is a pact value with its local values. The first is written, and the kind says how they are read.
 type row struct {
-	value     string
-	locals    []string
-	writeOnly bool
+	value  string
+	locals []string
+	kind   mapping.RowKind
 }
 
 // pactValues returns the values of an enum or bool, or else those in the field's table.
@@ -74,8 +75,8 @@ func readTable(n yamlfile.Node, local *connectors.FieldSchema) *table {
 	t := &table{local: local, notation: map[string]string{}}
 	for _, e := range n.Entries() {
 		r, cells := row{value: e.Key}, []yamlfile.Node{e.Value}
-		if write, ok := e.Value.Get("write"); ok {
-			r.writeOnly, cells[0] = true, write
+		if keys := e.Value.Entries(); len(keys) > 0 {
+			r.kind, cells[0] = mapping.RowKind(keys[0].Key), keys[0].Value
 		} else if e.Value.Shape() == yamlfile.List {
 			cells = e.Value.Items()
 		}
@@ -107,7 +108,12 @@ func (t *table) row(value string) row {
 
 // sent returns the pact value that a local value is sent as, or "".
 func (t *table) sent(local string) string {
-	if i := slices.IndexFunc(t.rows, func(r row) bool { return !r.writeOnly && slices.Contains(r.locals, local) }); i >= 0 {
+	return cmp.Or(t.find(mapping.RowSend, local), t.find(mapping.RowList, local))
+}
+
+// find returns the pact value of the first row of a kind that has a local value, or "".
+func (t *table) find(kind mapping.RowKind, local string) string {
+	if i := slices.IndexFunc(t.rows, func(r row) bool { return r.kind == kind && slices.Contains(r.locals, local) }); i >= 0 {
 		return t.rows[i].value
 	}
 	return ""
@@ -123,16 +129,27 @@ func (t *table) written(value string) string {
 
 // send returns the rows that change if local is sent as value, or not at all if that is "".
 func (t *table) send(local, value string) (changed []row) {
-	previous := t.sent(local)
-	if previous == value {
+	if t.sent(local) == value {
 		return nil
 	}
+	if paired := t.find(mapping.RowSend, local); paired != "" { // records may have that value, so its row stays
+		changed = []row{{paired, []string{local}, mapping.RowWrite}}
+		if value == "" { // a write-only row needs a reader
+			changed[0].kind = mapping.RowSet
+		}
+	}
+	switch {
+	case t.find(mapping.RowList, local) == value:
+		return changed
+	case builtin.IsPairValue(value) && cmp.Or(t.written(value), local) == local:
+		return append(changed, row{value, []string{local}, mapping.RowSend})
+	}
 	for _, r := range t.rows {
-		if r.writeOnly || r.value == value || !slices.Contains(r.locals, local) {
+		if r.kind != mapping.RowList || r.value == value || !slices.Contains(r.locals, local) {
 			continue
 		}
 		if len(r.locals) == 1 && value != "" {
-			r.writeOnly = true // receiving the previous value keeps working
+			r.kind = mapping.RowWrite // receiving the previous value keeps working
 		} else {
 			r.locals = slices.DeleteFunc(slices.Clone(r.locals), func(l string) bool { return l == local })
 		}
@@ -142,7 +159,7 @@ func (t *table) send(local, value string) (changed []row) {
 		return changed
 	}
 	r := t.row(value)
-	if r.writeOnly {
+	if r.kind != mapping.RowList {
 		r = row{value: value}
 	}
 	if !slices.Contains(r.locals, local) {
@@ -153,8 +170,8 @@ func (t *table) send(local, value string) (changed []row) {
 
 // receive returns the rows that change if value is written as local, or not at all if that is "".
 func (t *table) receive(value, local string) ([]row, error) {
-	r, sent := t.row(value), t.sent(local)
-	if r.writeOnly {
+	r, sent := t.row(value), t.find(mapping.RowList, local)
+	if r.kind != mapping.RowList {
 		r = row{value: value}
 	}
 	switch {
@@ -162,11 +179,13 @@ func (t *table) receive(value, local string) ([]row, error) {
 		return nil, nil
 	case local == "":
 		return []row{{value: value}}, nil
+	case builtin.IsPairValue(value):
+		return []row{{value, []string{local}, mapping.RowSet}}, nil
 	case sent == "" || sent == value:
 		r.locals = append([]string{local}, slices.DeleteFunc(slices.Clone(r.locals), func(l string) bool { return l == local })...)
 		return []row{r}, nil
 	case len(r.locals) == 0:
-		return []row{{value: value, locals: []string{local}, writeOnly: true}}, nil
+		return []row{{value: value, locals: []string{local}, kind: mapping.RowWrite}}, nil
 	}
 	return nil, fmt.Errorf("%q is sent as %q, so %q cannot be written as it; change how it is sent first", local, sent, value)
 }
@@ -178,8 +197,8 @@ func (t *table) format(r row) string {
 		cells[i] = cmp.Or(t.notation[local], formatLocal(t.local, local), `""`)
 	}
 	switch text := strings.Join(cells, ", "); {
-	case r.writeOnly:
-		return "{write: " + text + "}"
+	case r.kind != mapping.RowList:
+		return "{" + string(r.kind) + ": " + text + "}"
 	case len(cells) > 1:
 		return "[" + text + "]"
 	default:
@@ -187,7 +206,8 @@ func (t *table) format(r row) string {
 	}
 }
 
-// describe returns a row for each local value, and one for each of the pact's values.
+// describe returns a row for each local value, and one for each of the pact's values. A local value that is
+// paired directly has a second row, with the value that it would otherwise be sent as.
 func (t *table) describe(values []string) (send, receive []*adminv1.ValueRow) {
 	locals := slices.Clone(optionsOf(t.local))
 	for _, r := range t.rows {
@@ -199,6 +219,9 @@ func (t *table) describe(values []string) (send, receive []*adminv1.ValueRow) {
 	}
 	for _, from := range choices(t.local, locals) {
 		send = append(send, &adminv1.ValueRow{From: from, To: t.sent(from.Value)})
+		if listed := t.find(mapping.RowList, from.Value); listed != "" && listed != t.sent(from.Value) {
+			send = append(send, &adminv1.ValueRow{From: from, To: listed})
+		}
 	}
 	for _, from := range choices(nil, values) {
 		receive = append(receive, &adminv1.ValueRow{From: from, To: t.written(from.Value)})
@@ -234,7 +257,30 @@ func (d *draft) mapValue(f *pact.Field, outgoing bool, from, to string) (err err
 	if len(changed) == 0 {
 		return nil
 	}
+	if !outgoing && f.Name == "status" {
+		if err := d.addWaitingConstants(from, to); err != nil {
+			return err
+		}
+	}
 	return d.allowPartialTable(f)
+}
+
+// addWaitingConstants gives a status of the pact the constants that the system requires if local is its status for
+// tickets on hold. A binding lacks them as long as it never writes that status.
+func (d *draft) addWaitingConstants(status, local string) error {
+	stock, waiting := &draft{source: builtin.StockTicketRules(d.system.Connector, d.system.Options)}, string(connectors.CategoryWaiting)
+	if scalarText(stock.node("fields", "status", "map", waiting)) != local || d.has("fields", "status", keyConstants, status) {
+		return nil
+	}
+	for _, e := range stock.node("fields", "status", keyConstants, waiting).Entries() {
+		if !slices.Contains(d.local(e.Key).Values, scalarText(e.Value)) {
+			continue
+		}
+		if err := d.setConstant("status", status, e.Key, scalarText(e.Value)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // allowPartialTable states the default action for unmapped values, without which a table must be complete.

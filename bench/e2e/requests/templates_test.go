@@ -29,6 +29,7 @@ func TestTemplateEscalate(t *testing.T) {
 	forPairs(t, func(s *setup) {
 		desk, team := s.acme, s.globex
 		s.useTemplates("escalate-from", "escalate-to")
+		s.extras = "status_name"
 		s.start()
 		desk.create(fields{"title": "Forgot my password"})
 		team.create(fields{"title": "Refactor the parser"})
@@ -49,10 +50,10 @@ func TestTemplateEscalate(t *testing.T) {
 
 		// The team's status arrives only as a note.
 		team.edit(bug.Key, fields{"status": team.Start})
-		desk.await("Export fails", hasNote("globex has set its status to in progress."))
+		desk.await("Export fails", hasNote("globex has set its status to "+team.Start))
 		team.edit(bug.Key, fields{"status": team.Resolve})
-		desk.await("Export fails", hasNote("globex has resolved this."))
-		desk.await("No CSV file", hasNote("globex has resolved this."))
+		desk.await("Export fails", hasNote("globex has set its status to "+team.Resolve))
+		desk.await("No CSV file", hasNote("globex has set its status to "+team.Resolve))
 		s.settle()
 		desk.await("Export fails", hasField("status", desk.Hold))
 		desk.await("No CSV file", hasField("status", follower.Fields["status"]))

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -278,7 +279,7 @@ func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, 
 	case self == invited:
 		return nil, render.Usagef("%s is this agent's own site, and a new pact needs a partner; to add an agent to an existing pact, give its name with --pact", self)
 	default:
-		if _, terms, err = builtin.Pact(source, crdt.Pact(source), self, invited); err != nil {
+		if _, terms, err = builtin.PactWith(source, setup.ExtrasFor(source, f.binding.Template), crdt.Pact(source), self, invited); err != nil {
 			return nil, render.Usagef("--pact is not an active pact of this agent or a file, and there is %w", err)
 		}
 		f.mayRename = f.name == "" && !f.request.Replace

@@ -1,0 +1,78 @@
+package setup
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// ExtrasFor returns the extras that a new built-in pact gets if its first system has a template.
+func ExtrasFor(builtinName, template string) []string {
+	if builtinName == builtin.Ticket && strings.HasPrefix(template, "escalate-") {
+		return []string{model.StatusName}
+	}
+	return nil
+}
+
+func hasStatusName(p *pact.Pact) bool {
+	f, ok := p.Field(model.StatusName)
+	return ok && f.Type == pact.TypeText && builtin.Identify(p) == builtin.Ticket
+}
+
+// addStatusName adds the rule that sends the system's own status and resolution, such as "Done (Won't Do)", if p has
+// the field for them.
+func (d *Source) addStatusName(b *scaffold.Binding, p *pact.Pact) error {
+	e := templateEditor{binding: b}
+	local, _ := e.rule("status")
+	if f, _ := p.Field(model.StatusName); !hasStatusName(p) || !f.MayWrite(d.Site) || local == "" || e.has("write_only") {
+		return nil
+	}
+	status, _ := d.subject.Schema.Field(local)
+	locals, read := yamlfile.FormatText(local), labelExpression("value", status.ValueLabels)
+	if resolution, ok := d.resolutionField(); ok {
+		locals += ", " + yamlfile.FormatText(resolution.Name)
+		read = fmt.Sprintf(`%[1]s + (%[2]s in ["", %[1]s] ? "" : " (" + %[2]s + ")")`,
+			labelExpression(local, status.ValueLabels), labelExpression(resolution.Name, resolution.ValueLabels))
+	}
+	text, err := yamlfile.Set(string(b.Text), "\nfields: ["+locals+"]\ndirection: send\nread: '"+strings.ReplaceAll(read, "'", "''")+"'", "fields", model.StatusName)
+	if err != nil {
+		return err
+	}
+	b.Text = []byte(text)
+	for i, m := range b.Matches {
+		b.Matches[i].Certain = m.Certain || m.Field == model.StatusName
+	}
+	e.remove("tests")
+	return e.err
+}
+
+// resolutionField returns the field that the connector's ready binding has for a resolution.
+func (d *Source) resolutionField() (connectors.FieldSchema, bool) {
+	ready := templateEditor{binding: &scaffold.Binding{Text: []byte(builtin.StockTicketRules(d.Spec, d.Env.Options))}}
+	local, _ := ready.rule("resolution")
+	return d.subject.Schema.Field(local)
+}
+
+// labelExpression returns the CEL expression for the text that users see for a member of it, which may hold a code.
+func labelExpression(member string, labels map[string]string) string {
+	text := fmt.Sprintf(`string(it[?%q].orValue(""))`, member)
+	var entries []string
+	for _, code := range slices.Sorted(maps.Keys(labels)) {
+		if labels[code] != code {
+			entries = append(entries, fmt.Sprintf("%q: %q", code, labels[code]))
+		}
+	}
+	const maxBytes = 800 // an expression has a limit, and a rule repeats this one
+	if table := strings.Join(entries, ", "); table != "" && len(table) <= maxBytes {
+		return fmt.Sprintf("{%s}[?%[2]s].orValue(%[2]s)", table, text)
+	}
+	return text
+}
