@@ -87,6 +87,19 @@ test('adding a field takes 2 screens, and the table of a running sync can be cha
     await until('the status', async () => (await issue()).status.name === 'On Hold');
   });
 
+  await t.test('no row of the statuses changes another', async () => {
+    await tab.open(tab.link('Edit Status'));
+    await tab.select(tab.field('Done'), 'open');
+    await settled();
+    await tab.select(tab.field('To Do'), 'hold');
+    await settled();
+    assert.equal(await tab.field('Done').inputValue(), 'open');
+    await tab.open(tab.button('Save'));
+    await tab.link('Edit Status').waitFor();
+    await systems.write('jira', { key: (await search()).id, status: 'Done' });
+    await until('the status', async () => (await call(zendesk, `/api/v2/tickets/${key}`)).ticket.status === 'open');
+  });
+
   await t.test('a change that alters records is reviewed first', async () => {
     const notes = async () => JSON.stringify(await call(zendesk, `/api/v2/tickets/${key}/audits`));
     await systems.write('jira', { key: (await search()).id, note: 'Only for staff' });

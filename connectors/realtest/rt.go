@@ -129,6 +129,7 @@ Set($Timezone, 'Europe/Berlin');
 Set($MailCommand, 'testfile');
 Set($SendmailPath, '/bin/true');
 Set($BcryptCost, 4); # the default of 12 costs 0.2 s on every call with a token
+Set($UserSummaryExtraInfo, 'RealName, EmailAddress, Name, Organization');
 Set($LogToSyslog, undef);
 Set($LogToFile, undef);
 Set($LogToSTDERR, 'warning');

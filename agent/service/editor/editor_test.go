@@ -148,6 +148,7 @@ func TestEditsChangeOnlyTheirLines(t *testing.T) {
 		{adminv1.DraftEdit_KIND_LOCAL_FIELD, "title", "", "", "  title:   title   # short\n", ""},
 		{adminv1.DraftEdit_KIND_MATCH, "", "", `it.title != 'x'`, "fields:", "match: 'it.title != ''x'''\nfields:"},
 		{adminv1.DraftEdit_KIND_CREATE_VALUE, "", "cost center", "7", "fields:", "on_create:\n  cost center: 7\nfields:"},
+		{adminv1.DraftEdit_KIND_CREATE_VALUE, "", "labels", "a b, 7,", "fields:", "on_create:\n  labels: [a b, \"7\"]\nfields:"},
 		{adminv1.DraftEdit_KIND_ACCEPT_SUGGESTION, "", "", "", ".yaml}\n", ".yaml}\n  status:\n    field: state\n    map:\n      open: Open\n      closed: Closed\n    unmapped: hold\n"},
 	} {
 		resp := f.edit(nil, &adminv1.DraftEdit{Kind: c.kind, Field: c.field, Key: c.key, Value: c.value})

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors/kit/category"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -89,9 +90,11 @@ func Source(fields []*adminv1.LocalField) int {
 	return max(namedAsText(fields), slices.IndexFunc(fields, func(f *adminv1.LocalField) bool { return f.ReadOnly }))
 }
 
-// isUsed reports whether a rule of the column has a local field.
+// isUsed reports whether a rule of the column has a local field. That for the name of the status only quotes its fields.
 func (c *Column) isUsed(local string) bool {
-	return slices.ContainsFunc(c.Draft.Rules, func(r *adminv1.FieldRule) bool { return slices.Contains(r.LocalFields, local) })
+	return slices.ContainsFunc(c.Draft.Rules, func(r *adminv1.FieldRule) bool {
+		return r.Field != model.StatusName && slices.Contains(r.LocalFields, local)
+	})
 }
 
 // free returns the column's fields and collections that do not sync yet, and those that lead to related records.
@@ -298,9 +301,9 @@ func (t *Table) AddValue(row Row, picks map[string]string) (*Change, error) {
 		return nil, errors.New("each of these values has a counterpart of its own already; choose one that has none")
 	}
 	f := *row.Field
-	shared, at := spare[0].Label, len(f.Values)
+	shared, at := spare[0].Label, len(slices.DeleteFunc(slices.Clone(f.Values), builtin.IsPairValue))
 	if f.Name == "status" && !slices.Contains(f.Values, waiting) && !slices.ContainsFunc(spare, func(v *adminv1.ValueChoice) bool { return !isWaiting(v) }) {
-		shared, at = waiting, at-1 // as in the built-in pact, so that a later partner gets a ready binding
+		shared, at = waiting, max(at-1, 0) // as in the built-in pact, so that a later partner gets a ready binding
 	}
 	for n := 2; slices.ContainsFunc(f.Values, func(v string) bool { return strings.EqualFold(Words(v), Words(shared)) }); n++ {
 		shared = fmt.Sprint(spare[0].Label, " ", n)

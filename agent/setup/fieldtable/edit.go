@@ -126,9 +126,6 @@ func (t *Table) editValues(row Row, e *adminv1.FieldEdit) (_ *Change, err error)
 	if len(values) != 2 || len(e.Choices) != 2 {
 		return nil, errors.New("choose a value of each side")
 	}
-	c, p := &Change{Field: e.Field, Edits: Edits{}}, Pair{row.cellOf(e.Choices[0]), row.cellOf(e.Choices[1])}
-	if !p.Map(c.Edits, values[p.Left.System], values[p.Right.System]) {
-		return t.AddValue(row, values)
-	}
-	return c, nil
+	p := Pair{row.cellOf(e.Choices[0]), row.cellOf(e.Choices[1])}
+	return t.Map(p, values[p.Left.System], values[p.Right.System]), nil
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -143,7 +145,7 @@ func (c Cell) Values() (all []*adminv1.ValueChoice) {
 	for _, row := range c.Rule.Send {
 		all = append(all, row.From)
 	}
-	return all
+	return slices.CompactFunc(all, func(a, b *adminv1.ValueChoice) bool { return a.Value == b.Value })
 }
 
 func (c Cell) agreedValues() []string {
@@ -168,6 +170,27 @@ func (c Cell) sent(value string) string {
 	return lookUp(c.Rule.Send, value)
 }
 
+// listed is like sent, but disregards a direct pair, whose row precedes that of the list.
+func (c Cell) listed(value string) string {
+	for _, row := range slices.Backward(c.Rule.Send) {
+		if row.From.Value == value {
+			return row.To
+		}
+	}
+	return ""
+}
+
+// nameOf returns a name that only one of the cell's values has, which is usually its label.
+func (c Cell) nameOf(value string) string {
+	all := c.Values()
+	for _, v := range all {
+		if v.Value == value && !slices.ContainsFunc(all, func(other *adminv1.ValueChoice) bool { return other != v && other.Label == v.Label }) {
+			return v.Label
+		}
+	}
+	return value
+}
+
 // written returns the cell's value for one of the pact's, or "".
 func (c Cell) written(value string) string {
 	if c.Rule == nil {
@@ -190,32 +213,51 @@ func (p Pair) HasValues() bool {
 // Target returns the right cell's value for a value of the left one, or "".
 func (p Pair) Target(value string) string { return p.Right.written(p.Left.sent(value)) }
 
-// Map adds the edit to e after which the left cell's value from arrives as to, or not at all if that is "". It reports
-// false if that takes a further value in the pact.
-func (p Pair) Map(e Edits, from, to string) bool {
-	shared := p.Left.sent(from)
-	switch {
-	case p.Left.Rule == nil:
-		e.Add(p.Right, adminv1.DraftEdit_KIND_RECEIVE_VALUE, from, to)
-	case to == "", p.Right.Rule == nil:
-		e.Add(p.Left, adminv1.DraftEdit_KIND_SEND_VALUE, from, to)
-	case p.Left.isMain(from) && p.Right.written(shared) == "":
-		e.Add(p.Right, adminv1.DraftEdit_KIND_RECEIVE_VALUE, shared, to)
-	case p.Right.isMain(to):
-		e.Add(p.Left, adminv1.DraftEdit_KIND_SEND_VALUE, from, p.Right.sent(to))
-	case p.Left.isMain(from) && (p.Right.sent(to) == "" || p.Right.sent(to) == shared):
-		e.Add(p.Right, adminv1.DraftEdit_KIND_RECEIVE_VALUE, shared, to)
-	default:
-		return false
-	}
-	return true
+// IsDirect reports whether both cells are systems, and their field is an enum, which can get a value for any pair of theirs.
+func (p Pair) IsDirect() bool {
+	return p.Left.Rule != nil && p.Right.Rule != nil && p.Left.Field.Type == pact.TypeEnum
 }
 
-// Targets returns the values of the right cell that Map accepts for a value of the left one.
-func (p Pair) Targets(from string) []*adminv1.ValueChoice {
-	return slices.DeleteFunc(p.Right.Values(), func(to *adminv1.ValueChoice) bool {
-		return to.Value != p.Target(from) && !p.Map(Edits{}, from, to.Value)
-	})
+// CanUnmap reports whether a value of the left cell can be left without a counterpart. Between two systems, that must not
+// change the opposite direction.
+func (p Pair) CanUnmap(from string) bool {
+	return !p.IsDirect() || !p.Reversed().Flows() || p.Target(from) == "" || p.Left.written(p.Left.listed(from)) != from
+}
+
+// Map adds the edit to e after which the left cell's value from arrives as to, or not at all if that is "". It uses only
+// the pact's present values; see [Table.Map].
+func (p Pair) Map(e Edits, from, to string) {
+	shared := p.Left.sent(from)
+	if p.Left.Rule == nil || to != "" && (p.Right.sent(to) == "" || shared != "" && p.Right.sent(to) == shared) {
+		e.Add(p.Right, adminv1.DraftEdit_KIND_RECEIVE_VALUE, shared, to)
+	} else {
+		e.Add(p.Left, adminv1.DraftEdit_KIND_SEND_VALUE, from, p.Right.sent(to))
+	}
+}
+
+// Map returns the change after which the left cell's value from arrives as to. If the sync has only these two systems,
+// the pair gets a value of its own in the pact, so that all other values keep their counterparts.
+func (t *Table) Map(p Pair, from, to string) *Change {
+	f := *p.Left.Field
+	c := &Change{Field: string(f.Name), Edits: Edits{}}
+	switch {
+	case p.Target(from) == to:
+	case !p.IsDirect() || len(t.Columns) > 2 || to == "":
+		p.Map(c.Edits, from, to)
+	case p.Right.written(p.Left.listed(from)) == to: // back to the default
+		c.Edits.Add(p.Left, adminv1.DraftEdit_KIND_SEND_VALUE, from, p.Left.listed(from))
+	case p.Left.isMain(from) && p.Target(from) == "" && p.Right.sent(to) == "": // neither has a counterpart yet
+		p.Map(c.Edits, from, to)
+	default:
+		shared := builtin.PairValue(p.Left.nameOf(from), p.Right.nameOf(to), p.Right.System)
+		c.Edits.Add(p.Left, adminv1.DraftEdit_KIND_SEND_VALUE, from, shared)
+		c.Edits.Add(p.Right, adminv1.DraftEdit_KIND_RECEIVE_VALUE, shared, to)
+		if !slices.Contains(f.Values, shared) {
+			f.Values = append(slices.Clip(f.Values), shared)
+			c.Terms, c.Reason = t.termsWith(f), "Pair "+shared
+		}
+	}
+	return c
 }
 
 // Line relates values of two columns. Left or Right is "" for values without a counterpart.

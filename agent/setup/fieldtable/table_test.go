@@ -149,7 +149,7 @@ func statusTable(t *testing.T) (*Table, Row) {
 }
 
 func TestValuesHideThePact(t *testing.T) {
-	_, row := statusTable(t)
+	table, row := statusTable(t)
 	pair := row.Pairs()[0]
 	want := []Line{{"new", "todo", Both}, {"pending", "todo", Right}, {"new", "backlog", Left}, {"solved", "done", Both}, {"", "doing, hold", Left}}
 	if got := pair.Lines(); !slices.Equal(got, want) || row.Gaps() != 2 {
@@ -159,15 +159,17 @@ func TestValuesHideThePact(t *testing.T) {
 		pair           Pair
 		from, to, want string
 	}{
-		{pair, "pending", "doing", "a send_value pending in_progress"},
-		{pair, "new", "backlog", "b receive_value open backlog"},
+		{pair, "pending", "hold", "a send_value pending pending → hold (b); b receive_value pending → hold (b) hold"},
+		{pair, "pending", "todo", ""},
 		{pair, "pending", "", "a send_value pending"},
-		{pair, "pending", "hold", ""}, // needs a further value
-		{pair.Reversed(), "doing", "new", "a receive_value in_progress new"},
+		{pair.Reversed(), "done", "new", "a receive_value done → new (a) new; b send_value done done → new (a)"},
 	} {
-		edits := Edits{}
-		if ok := test.pair.Map(edits, test.from, test.to); ok != (test.want != "") || describe(edits) != test.want {
-			t.Errorf("%s to %s: got %q, want %q", test.from, test.to, describe(edits), test.want)
+		c := table.Map(test.pair, test.from, test.to)
+		if describe(c.Edits) != test.want || (c.Terms != nil) != strings.Contains(test.want, "→") {
+			t.Errorf("%s to %s: got %q and the terms %v, want %q", test.from, test.to, describe(c.Edits), c.Terms, test.want)
+		}
+		if c.Terms != nil && builtin.Identify(c.Terms) != builtin.Ticket {
+			t.Errorf("%s to %s: the pact no longer counts as one for tickets", test.from, test.to)
 		}
 	}
 }

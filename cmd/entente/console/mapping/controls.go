@@ -120,7 +120,22 @@ func (e *editor) checkBox(name, label, help string, on bool) control {
 
 // TakesConstant reports whether a form can set a local field to a constant.
 func TakesConstant(f *adminv1.LocalField) bool {
-	return !f.ReadOnly && slices.Contains([]string{"text", "richtext", "enum", "number", "bool", "person"}, f.Kind)
+	return !f.ReadOnly && slices.Contains([]string{"text", "richtext", "enum", "number", "bool", "person", "set", "ref"}, f.Kind)
+}
+
+// constantChoices returns the options for a constant in a local field, or else how to enter it.
+func constantChoices(f *adminv1.LocalField, none string) (options []web.Option, help string) {
+	switch f.Kind {
+	case "set":
+		var examples []string
+		for _, o := range f.Options[:min(len(f.Options), 5)] {
+			examples = append(examples, o.Value)
+		}
+		return nil, "One or several, with commas, such as: " + cmp.Or(strings.Join(examples, ", "), "support, customer")
+	case "ref":
+		return nil, "The ID of a record in this system. In Jira, enter its key, such as OPS-7."
+	}
+	return ValueOptions(none, f.Options), ""
 }
 
 // isWritten reports whether a rule writes a local field.
@@ -145,8 +160,9 @@ func (e *editor) CreateControls() (all []control) {
 	for _, f := range e.LocalFields {
 		value, set := e.CreateValues[f.Name]
 		if set || f.Name == e.NewValue || f.Required && !f.ReadOnly && !e.isWritten(f.Name) && len(e.FindingsAt("/on_create").Errors) > 0 {
-			c := e.newControl(editName(adminv1.DraftEdit_KIND_CREATE_VALUE, f.Name), e.LocalLabel(f.Name), value, ValueOptions("Not set", f.Options)...)
-			c.OnChange = true
+			options, help := constantChoices(f, "Not set")
+			c := e.newControl(editName(adminv1.DraftEdit_KIND_CREATE_VALUE, f.Name), e.LocalLabel(f.Name), value, options...)
+			c.OnChange, c.Help = true, help
 			all = append(all, c)
 		}
 	}

@@ -12,6 +12,9 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
+// valuePrefix begins the names of the lists of a valueMap.
+const valuePrefix = "value/"
+
 // editForm is the data of edit.html.
 type editForm struct {
 	target
@@ -23,6 +26,9 @@ type editForm struct {
 	ReadOnly string
 
 	controls []formControl
+	// pairs has the counterparts that the user has chosen between two systems. They may extend the pact, which a draft
+	// cannot, so they stay in their lists until the form is saved.
+	pairs []*adminv1.FieldEdit
 }
 
 // formControl is a form control with the edit that its change stands for.
@@ -70,7 +76,7 @@ func newEditForm(t target, table *fieldtable.Table, row fieldtable.Row, submitte
 			func(e fieldtable.Edits, flow string) { pair.SetFlow(e, fieldtable.Flow(flow)) }))
 		for _, p := range []fieldtable.Pair{pair, pair.Reversed()} {
 			if p.HasValues() && p.Flows() {
-				f.addValueMap(p)
+				f.addValueMap(p, submitted)
 			}
 		}
 	}
@@ -112,7 +118,7 @@ func explainUnfit(cell fieldtable.Cell) string {
 	return ""
 }
 
-func (f *editForm) addValueMap(p fieldtable.Pair) {
+func (f *editForm) addValueMap(p fieldtable.Pair, submitted *web.Form) {
 	m := valueMap{Title: "From " + p.Left.Title + " to " + p.Right.Title}
 	if p.Right.Rule == nil {
 		m.Title = p.Left.Title + " sends"
@@ -120,9 +126,19 @@ func (f *editForm) addValueMap(p fieldtable.Pair) {
 		m.Title = p.Right.Title + " receives"
 	}
 	for _, v := range p.Left.Values() {
-		list := web.Field{Name: "value/" + p.Left.System + "/" + p.Right.System + "/" + v.Value, Label: v.Label, Value: p.Target(v.Value)}
+		list := web.Field{Name: valuePrefix + p.Left.System + "/" + p.Right.System + "/" + v.Value, Label: v.Label, Value: p.Target(v.Value)}
 		if list.Lazy = p.Left.Rule == nil && len(p.Right.Local().Options) == 0; !list.Lazy { // otherwise the system takes any text
-			list.Options = append(web.Options("=Not mapped"), ValueOptions("", p.Targets(v.Value))...)
+			list.Options = append(web.Options("=Not mapped"), ValueOptions("", p.Right.Values())...)
+		}
+		if !p.CanUnmap(v.Value) {
+			list.Options = list.Options[1:]
+		}
+		if to := submitted.Values.Get(list.Name); p.IsDirect() && submitted.Values.Has(list.Name) && to != list.Value {
+			list.Value = to // so it is no edit of the drafts
+			f.pairs = append(f.pairs, &adminv1.FieldEdit{
+				Kind: adminv1.FieldEdit_KIND_MAP, Record: f.Record, Field: string(f.Row.Field.Name),
+				Choices: []*adminv1.FieldEdit_Choice{{System: p.Left.System, Value: v.Value}, {System: p.Right.System, Value: to}},
+			})
 		}
 		m.Lists = append(m.Lists, f.add(list, func(e fieldtable.Edits, to string) { p.Map(e, v.Value, to) }))
 	}

@@ -2,8 +2,10 @@ package mapping
 
 import (
 	"errors"
+	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -73,6 +75,9 @@ func (f *editForm) readEdits(submitted *web.Form) fieldtable.Edits {
 	}
 	for _, side := range f.Systems {
 		side.readActions(edits, submitted)
+		if slices.ContainsFunc(edits[side.System], func(e *adminv1.DraftEdit) bool { return e.Kind == adminv1.DraftEdit_KIND_LOCAL_FIELD }) {
+			maps.DeleteFunc(submitted.Values, func(name string, _ []string) bool { return strings.HasPrefix(name, valuePrefix) }) // they are the old field's
+		}
 	}
 	return edits
 }
@@ -88,9 +93,9 @@ func (f *editForm) rejection() error {
 }
 
 func (p *formPages) save(r *http.Request, f *editForm) (web.Response, error) {
-	change := &adminv1.SyncChange{Pact: f.Name}
+	change := &adminv1.SyncChange{Pact: f.Name, Fields: f.pairs}
 	for _, side := range f.Systems {
-		if d := side.Draft; d.Source != d.FileSource || side.Hash != d.FileHash {
+		if d := side.Draft; d.Source != d.FileSource || side.Hash != d.FileHash || len(f.pairs) > 0 {
 			change.Bindings = append(change.Bindings, &adminv1.BindingEdit{System: side.System, Source: &d.Source, FileHash: side.Hash})
 		}
 	}

@@ -78,8 +78,9 @@ func (e *editor) RouteForms() (forms []routeForm) {
 			form.Scope = append(form.Scope, c)
 		}
 		for _, name := range slices.Sorted(maps.Keys(r.Set)) {
-			c := e.newControl(prefix+"set."+name, "Set "+e.LocalLabel(name)+" to", r.Set[name], ValueOptions("", fieldtable.Find(e.LocalFields, name).Options)...)
-			c.OnChange = true
+			options, help := constantChoices(fieldtable.Find(e.LocalFields, name), "")
+			c := e.newControl(prefix+"set."+name, "Set "+e.LocalLabel(name)+" to", r.Set[name], options...)
+			c.OnChange, c.Help = true, help
 			form.Set = append(form.Set, c)
 		}
 		if names := e.settable(r.Set); len(names) > 0 && r.When.Expression != "" && !e.ReadOnly {

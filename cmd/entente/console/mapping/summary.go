@@ -81,6 +81,9 @@ func (e *editor) settings() []setting {
 		}
 		valueLabels := map[string]string{}
 		for _, v := range r.Send {
+			if valueLabels[v.From.Value] != "" { // the default that a pair replaces
+				continue
+			}
 			all, valueLabels[v.From.Value] = append(all, setting{part, "Send " + v.From.Label + " as", words(v.To)}), v.From.Label
 		}
 		for _, v := range r.Receive {

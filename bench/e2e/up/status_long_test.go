@@ -1,0 +1,181 @@
+//go:build servers && long
+
+package up_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/bench/e2e/day"
+	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// linked is a sync of two systems, desk and team, with one ticket.
+type linked struct {
+	*instance
+	desk, team *day.Company
+}
+
+const linkedTitle = "Crash"
+
+func startLinked(t *testing.T, template string, desk, team *day.Company) linked {
+	t.Helper()
+	in := start(t, rig.Binary(t), rig.Dir(t))
+	first := in.addSystem("desk", desk)
+	if queue := desk.Scope["queue"]; queue != "" {
+		first += ":" + queue
+	}
+	in.Entente("sync", "create", first, in.addSystem("team", team), "--template", template, "--name", "bugs", "--yes")
+	return linked{in, desk, team}
+}
+
+func (l linked) edit(args ...string) {
+	l.t.Helper()
+	l.Entente(append([]string{"sync", "edit", "bugs", "--yes"}, args...)...)
+}
+
+// await returns the ticket of a system once its text has want.
+func (l linked) await(c *day.Company, want string) (key connectors.Key) {
+	l.t.Helper()
+	rig.Eventually(l.t, want, func() error {
+		tickets, err := c.System.Tickets(l.t.Context())
+		i := slices.IndexFunc(tickets, func(t day.Ticket) bool { return t.Fields["title"] == linkedTitle })
+		if err != nil {
+			return err
+		}
+		if i < 0 || !strings.Contains(fmt.Sprint(tickets[i]), want) {
+			return fmt.Errorf("%s has %v", c.Connector, tickets)
+		}
+		key = tickets[i].Key
+		return nil
+	})
+	return key
+}
+
+// move sets a status in one system, waits for want in the other, and checks that the first keeps its status.
+func (l linked) move(from *day.Company, status string, to *day.Company, want string) {
+	l.t.Helper()
+	must(l.t, from.System.Edit(l.t.Context(), l.await(from, ""), map[string]string{"status": status}))
+	l.await(to, want)
+	rig.Eventually(l.t, "a sync without differences", func() error {
+		if out, err := l.Try("verify"); err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
+	})
+	l.await(from, "status:"+status)
+	l.await(to, want)
+}
+
+// pairInForm chooses the desk's status for one of the team in the console.
+func (l linked) pairInForm(from, to string) {
+	l.t.Helper()
+	if page := l.post("/syncs/bugs/fields/edit?field=status", "value/team/desk/"+from, to, "save", "true"); !strings.HasPrefix(page, "/syncs/bugs") {
+		l.t.Fatal(page)
+	}
+}
+
+func TestFixWakesTheEscalatedTicket(t *testing.T) {
+	t.Parallel()
+	desk, team := day.Simulate(t, "zendesk", false), day.Simulate(t, "jira", false)
+	l := startLinked(t, "escalate", desk, team)
+	jira := func(method, path, body string) string {
+		req, err := http.NewRequestWithContext(t.Context(), method, team.Connect[1]+"/rest/api/3/"+path, strings.NewReader(body))
+		must(t, err)
+		req.SetBasicAuth(team.Connect[5], team.Secret)
+		return callJSON(t, req)
+	}
+	jira(http.MethodPost, "issue", `{"fields":{"project":{"key":"OPS"},"issuetype":{"name":"Epic"},"summary":"Escalations"}}`)
+	l.edit("--on-create", "team:labels=desk, urgent", "--on-create", "team:parent=OPS-1", "--on-create", "team:components=Backend")
+	l.edit("--add-field", "desk:requester_name=team:External ID")
+	_, err := desk.System.Create(t.Context(), map[string]string{"title": linkedTitle, "labels": "escalate"})
+	must(t, err)
+	l.await(team, "")
+	wantText(t, jira(http.MethodGet, "issue/OPS-2", ""), `["desk","urgent"]`, `"key":"OPS-1"`, `"Backend"`, `"customfield_10050":"`)
+	l.move(team, "In Progress", desk, "has set its status to In Progress.")
+	l.move(team, "On Hold", desk, "has set its status to On Hold.")
+
+	l.edit("--field", "status", "--use", "desk:status", "--direction", "desk:receive")
+	l.pairInForm("Done", "open")
+	l.pairInForm("To Do", "hold")
+	l.move(team, "To Do", desk, "status:hold")
+	l.move(team, "Done", desk, "status:open")
+}
+
+func TestPairsOfAMirrorDoNotBounce(t *testing.T) {
+	t.Parallel()
+	desk, team := day.Simulate(t, "zendesk", false), day.Simulate(t, "jira", false)
+	l := startLinked(t, "mirror", desk, team)
+	_, err := desk.System.Create(t.Context(), map[string]string{"title": linkedTitle})
+	must(t, err)
+	l.move(team, "Done", desk, "status:solved")
+	l.pairInForm("To Do", "hold")
+	l.pairInForm("Done", "open")
+	l.move(team, "To Do", desk, "status:hold")
+	l.move(team, "Done", desk, "status:open")
+	l.move(desk, "pending", team, "status:Done")
+	l.edit("--field", "status", "--map", "team:Done=desk:solved", "--map", "desk:open=team:In Progress")
+	l.move(desk, "open", team, "status:In Progress")
+	l.move(team, "Done", desk, "status:solved")
+}
+
+func TestHoldInServiceNowGetsItsReason(t *testing.T) {
+	t.Parallel()
+	desk, team := day.Simulate(t, "servicenow", false), day.Simulate(t, "jira", false)
+	l := startLinked(t, "mirror", desk, team)
+	l.edit("--field", "status", "--map", "team:In Progress=desk:On Hold", "--map", "team:On Hold=desk:Resolved")
+	_, err := desk.System.Create(t.Context(), map[string]string{"title": linkedTitle})
+	must(t, err)
+	l.move(team, "In Progress", desk, "status:On Hold")
+	l.move(team, "On Hold", desk, "status:Resolved")
+}
+
+func TestRejectedIssueIsNotResolved(t *testing.T) {
+	t.Parallel()
+	desk, team := day.RealRT(t), day.RealRedmine(t)
+	_, err := team.Redmine.RunScript(`%w[Customer Company].each { |name|
+		IssueCustomField.create!(name: name, field_format: 'string', is_for_all: true, trackers: Tracker.all) }`, nil)
+	must(t, err)
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, desk.RT.URL+"/REST/2.0/user",
+		strings.NewReader(`{"Name":"carla","RealName":"Carla Cruz","EmailAddress":"carla@contoso.example","Organization":"Contoso Ltd"}`))
+	must(t, err)
+	req.Header.Set("Authorization", "token "+desk.RT.Admin.Token)
+	callJSON(t, req)
+	l := startLinked(t, "escalate", desk, team)
+	l.edit("--add-field", "desk:Requestor name=team:Customer", "--add-field", "desk:Requestor organization=team:Company")
+	ticket, err := desk.RT.Create(t.Context(), desk.RT.Human, map[string]any{"Subject": linkedTitle, "Requestor": "carla@contoso.example"})
+	must(t, err)
+	time.Sleep(time.Second) // RT's times are whole seconds, and a note from before the sync is no command
+	must(t, desk.RT.Comment(t.Context(), desk.RT.Human, ticket, "/escalate", true))
+	issue, err := team.Redmine.Issue(t.Context(), team.Redmine.Human, string(l.await(team, "")))
+	must(t, err)
+	wantText(t, fmt.Sprint(issue["custom_fields"]), "Carla Cruz", "Contoso Ltd")
+	l.move(team, "Rejected", desk, "has set its status to Rejected.")
+	l.move(team, "In Progress", desk, "has set its status to In Progress.")
+
+	l.edit("--field", "status", "--use", "desk:Status")
+	l.pairInForm("Rejected", "rejected")
+	l.move(team, "Rejected", desk, "status:rejected")
+	l.move(team, "Resolved", desk, "status:resolved")
+	l.move(desk, "open", team, "status:In Progress")
+}
+
+// callJSON sends a request that must succeed, and returns the response.
+func callJSON(t *testing.T, req *http.Request) string {
+	t.Helper()
+	req.Header.Set("Content-Type", "application/json")
+	resp, err := http.DefaultClient.Do(req)
+	must(t, err)
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	if err != nil || resp.StatusCode >= http.StatusBadRequest {
+		t.Fatalf("%s: %s, %v: %s", req.URL.Path, resp.Status, err, body)
+	}
+	return string(body)
+}
