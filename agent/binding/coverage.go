@@ -93,13 +93,16 @@ func (t *roundTripTest) checkRow(row mapping.Row) {
 		return
 	}
 	for _, tuple := range row.Tuples {
+		if row.Kind == mapping.RowList && t.r.Table.IsPaired(tuple) {
+			continue // the row of the pair has its own check
+		}
 		local := map[string]value.Value{}
 		for i, name := range t.r.Locals {
 			local[name] = tuple[i]
 		}
 		t.valuesChecked++
 		v, p := t.r.Get(model.Pick(local, t.r.Locals))
-		if _, paired := t.r.Paired(model.Pick(local, t.r.Locals)); p != nil || !paired && !v.Equal(row.Value) {
+		if p != nil || !v.Equal(row.Value) {
 			t.fail(row.Path, row.Value.String(), v.String(), "%s reads as a different value", mapping.Labels(tuple))
 			continue
 		}

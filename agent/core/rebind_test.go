@@ -112,6 +112,20 @@ func TestPairedStatuses(t *testing.T) {
 	})
 }
 
+func TestStatusOfAPairEndsWithIt(t *testing.T) {
+	t.Parallel()
+	const rules = "title: title, status: {field: status, map: {open: [new, open], done: [done, waiting], reject: {%s: waiting}}}"
+	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
+		w, acme, globex := newYAMLWorld(t, 1, caps, "status: {type: enum, values: [open, done, reject]}", fmt.Sprintf(rules, "send"), fmt.Sprintf(rules, "set"))
+		a, b := w.share("status", "new")
+		for _, status := range []string{"waiting", "done", "waiting"} {
+			acme.edit(a, "status", status)
+			w.runUntilIdle()
+			globex.wantField(b, "status", status)
+		}
+	})
+}
+
 // globex's help desk moves a ticket between its waiting statuses with each reply.
 func TestStatusThatStandsForSeveralValues(t *testing.T) {
 	t.Parallel()

@@ -242,7 +242,7 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (model.Tuple, *m
 	}
 	if local != nil {
 		own := model.Pick(local, r.Locals)
-		if current, p := r.Get(own); p == nil && (current.Equal(v) || r.Table != nil && r.Table.keeps(v, r.tupleOf(own)) || r.keepsUnsubscribe(current, v)) {
+		if current, p := r.Get(own); p == nil && (r.keeps(v, current, own) || r.keepsUnsubscribe(current, v)) {
 			return model.Tuple{}, nil
 		}
 	}
@@ -269,6 +269,15 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (model.Tuple, *m
 		r.addConstants(&writes, v, local)
 	}
 	return writes, nil
+}
+
+// keeps reports whether local values, which read as current, need no write when v is received.
+func (r *Rule) keeps(v, current value.Value, local model.Tuple) bool {
+	if r.Table == nil {
+		return current.Equal(v)
+	}
+	tuple := r.tupleOf(local)
+	return current.Equal(v) && !r.Table.IsPaired(tuple) || r.Table.keeps(v, tuple)
 }
 
 // Translates reports whether r or one of its parts has a setting that changes values.

@@ -102,6 +102,11 @@ func (t *Table) FirstList(tuple []value.Value) value.Value {
 	return list.Value
 }
 
+// IsPaired reports whether a pair sends or sets a tuple.
+func (t *Table) IsPaired(tuple []value.Value) bool {
+	return slices.ContainsFunc(t.Rows, func(r Row) bool { return r.isPair() && r.has(tuple) })
+}
+
 // row returns the row of a pact value.
 func (t *Table) row(v value.Value) (Row, bool) {
 	if i := slices.IndexFunc(t.Rows, func(r Row) bool { return r.Value.Equal(v) }); i >= 0 {
@@ -117,8 +122,8 @@ func (t *Table) keeps(v value.Value, tuple []value.Value) bool {
 	if !ok || !t.Lists(row, tuple) {
 		return false
 	}
-	return sameTuple(row.Tuples[0], tuple) || !row.isPair() && !slices.ContainsFunc(t.Rows, func(r Row) bool {
-		return sameTuple(r.Tuples[0], tuple) && (r.isPair() || r.Kind == RowList && !r.has(row.Tuples[0]))
+	return sameTuple(row.Tuples[0], tuple) || !row.isPair() && !t.IsPaired(tuple) && !slices.ContainsFunc(t.Rows, func(r Row) bool {
+		return sameTuple(r.Tuples[0], tuple) && r.Kind == RowList && !r.has(row.Tuples[0])
 	})
 }
 

@@ -20,6 +20,9 @@ func (scalar) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val va
 	if syncNewColumn(p, f, observed, val, want) {
 		return
 	}
+	if isStatus(p, f) { // a status that nobody has changed is as old as its record, whatever notes that has got since
+		when = EstimateEditTime(&p.Sys.Capabilities, p.Rec, p.Sys.Binding.Locals(f), observed, 0)
+	}
 	facts := InitialScalar{
 		Policy: p.Sys.OnInitialSync, Pact: pactValueOf(want), Local: !val.IsNull(),
 		Newer: !when.At.IsZero() && isAfter(p, when.At, want), ByAgent: writtenByAgent(p, f), NumberOrURL: p.Sys.Binding.UsesNumberOrURL(f),

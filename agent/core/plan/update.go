@@ -169,6 +169,9 @@ func planVersion(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w
 	}
 	var writes model.Tuple
 	equivalent := problem == nil && convertsTo(p, f, observed, r.Value) && !(f.IsPart() && describeElement(p.Sys.Binding, f).Outdated)
+	if equivalent && p.Shadow.Fields.Get(f).WroteMillis > 0 && len(meaningsOf(p, f, observed)) > 1 {
+		equivalent = needsNoWrite(p, f, r.Value, observed) // the agent may have written it for a pair, which has ended
+	}
 	if problem == nil && !equivalent {
 		writes, problem = p.Sys.Binding.Put(f, r.Value, p.Rec.Fields)
 	}

@@ -140,7 +140,7 @@ func TestRejectedIssueIsNotResolved(t *testing.T) {
 	t.Parallel()
 	desk, team := day.RealRT(t), day.RealRedmine(t)
 	_, err := team.Redmine.RunScript(`%w[Customer Company].each { |name|
-		IssueCustomField.create!(name: name, field_format: 'string', is_for_all: true, trackers: Tracker.all) }`, nil)
+		IssueCustomField.create!(name: name, field_format: 'string', projects: Project.all, trackers: Tracker.all) }`, nil)
 	must(t, err)
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, desk.RT.URL+"/REST/2.0/user",
 		strings.NewReader(`{"Name":"carla","RealName":"Carla Cruz","EmailAddress":"carla@contoso.example","Organization":"Contoso Ltd"}`))
@@ -160,10 +160,18 @@ func TestRejectedIssueIsNotResolved(t *testing.T) {
 	l.move(team, "In Progress", desk, "has set its status to In Progress.")
 
 	l.edit("--field", "status", "--use", "desk:Status")
+	l.await(desk, "status:open") // the developer's status is the newer one
 	l.pairInForm("Rejected", "rejected")
 	l.move(team, "Rejected", desk, "status:rejected")
 	l.move(team, "Resolved", desk, "status:resolved")
 	l.move(desk, "open", team, "status:In Progress")
+
+	_, err = team.Redmine.RunScript(`status = IssueStatus.create!(name: 'Deferred')
+		Tracker.all.to_a.product(Role.all.to_a) { |tracker, role|
+			WorkflowTransition.create!(tracker: tracker, role: role, old_status: IssueStatus.find_by!(name: 'In Progress'), new_status: status) }`, nil)
+	must(t, err)
+	l.edit("--field", "status", "--map", "desk:stalled=team:Deferred", "--map", "team:Deferred=desk:new")
+	l.move(desk, "stalled", team, "status:Deferred")
 }
 
 // callJSON sends a request that must succeed, and returns the response.
