@@ -89,10 +89,13 @@ func (t *roundTripTest) fail(path, want, got, format string, args ...any) {
 // checkRow checks that each local value of a row reads as the row's pact value and is not
 // rewritten.
 func (t *roundTripTest) checkRow(row mapping.Row) {
-	if row.WriteOnly || t.r.Direction == mapping.Receive {
+	if !row.IsRead() || t.r.Direction == mapping.Receive {
 		return
 	}
 	for _, tuple := range row.Tuples {
+		if row.Kind == mapping.RowList && t.r.Table.IsPaired(tuple) {
+			continue // the row of the pair has its own check
+		}
 		local := map[string]value.Value{}
 		for i, name := range t.r.Locals {
 			local[name] = tuple[i]
