@@ -111,6 +111,11 @@ func Open(c Config) (*Agent, error) {
 // build builds an agent on an open store. c must be valid and have its defaults. previous is the
 // agent that this process ran last, or nil.
 func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
+	if c.Hooks.IsOver != nil {
+		if err := pactrows.Retire(db, c.Site, c.Now().UnixMilli(), c.Hooks.IsOver); err != nil {
+			return nil, fmt.Errorf("keep the links of an ended sync: %w", err)
+		}
+	}
 	for _, p := range c.Pacts {
 		if replaced, err := pactrows.Claim(db, p.Name, c.Keyring.PactID(p.Name)); err != nil {
 			return nil, err

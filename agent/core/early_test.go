@@ -19,7 +19,7 @@ import (
 func (s *site) crashAfterEarlyWrites() {
 	errCrash := errors.New("crash")
 	var writes []effect.Effect
-	s.w.must(s.store.Update(func(tx store.Tx) error { return pactrows.MarkCurrent(tx, "desk", "ops") }))
+	s.w.must(s.store.Update(func(tx store.Tx) error { return pactrows.MarkCurrent(tx, "desk", "ops", "") }))
 	err := s.store.Update(func(tx store.Tx) error {
 		f, err := inbox.GetFeed(tx, "ops")
 		s.w.must(err)

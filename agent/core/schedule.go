@@ -117,6 +117,9 @@ func scheduleWork(t *txn.Txn, system string) error {
 	if err := links.AdvanceExisting(t, system, func() (bool, error) { return scan.IsBackfilling(t, system) }); err != nil {
 		return err
 	}
+	if err := seekOriginals(t, system); err != nil {
+		return err
+	}
 	if ready, err := links.MayRead(t, system); err != nil || !ready {
 		return err
 	}
@@ -133,6 +136,15 @@ func scheduleWork(t *txn.Txn, system string) error {
 		return err
 	}
 	_, err := startDueItems(t, system)
+	return err
+}
+
+// seekOriginals starts the sweeps that [plan.SeekOriginals] has asked for, if they are due.
+func seekOriginals(t *txn.Txn, system string) error {
+	due, err := links.EndSeeking(t, system)
+	for i := 0; err == nil && i < len(due); i++ {
+		err = scan.StartSweep(t, due[i])
+	}
 	return err
 }
 

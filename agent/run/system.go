@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/health/metrics"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cache"
 	"github.com/entente-sync/entente/crdt"
@@ -36,6 +37,9 @@ type System struct {
 	accountShared atomic.Bool
 	// incomplete means that a record has lacked some of its comments or files since watchHidden last looked.
 	incomplete atomic.Bool
+
+	lineage        shadow.Lineage
+	hasFormerLinks bool // when the system was loaded
 }
 
 // HandleNotice updates the counters, the lag and the notes of the system that a notice is about. It returns the notice

@@ -1,6 +1,8 @@
 package run
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -14,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -135,8 +138,12 @@ func coreSystem(set *Systems, s *System, b *binding.Binding, all bindingIndex) m
 	}
 	onExisting, linkBy := binding.OnExisting(b)
 	_, mirrored := s.Source.(*systemio.Mirror)
+	var lineage shadow.Lineage
+	if s.hasFormerLinks || len(s.Pact.Key) == 0 { // this saves a table two lookups for each row
+		lineage = s.lineage
+	}
 	return model.System{
-		IdlePoll: s.IdlePoll, WriteOnly: mirrored, Intake: intake, Peers: peers,
+		IdlePoll: s.IdlePoll, WriteOnly: mirrored, Intake: intake, Peers: peers, Lineage: lineage,
 		KeyTargets: binding.KeyTargets(b, all.active), OnExisting: onExisting, LinkBy: linkBy,
 		Record: b.Record(), Targets: targets, Siblings: b.Siblings(all.active), Neighbors: neighbors, LinkOnly: b.LinkOnly(),
 		Capabilities: caps, Concurrency: s.config.Concurrency, AmbiguousWait: s.config.AmbiguousWait,
@@ -209,13 +216,45 @@ func (set *Systems) configuredByType() map[crdt.Type][]*binding.Header {
 	return byType
 }
 
-// peersOf returns model.System.Peers for the binding b, from the bindings of its record type. Two connections with the
-// same address count as one account.
-func peersOf(b *binding.Binding, sameType []*binding.Header, connections []spec.Connection) (peers []string) {
+// loadLineages sets the lineage of each running system. The other sides of a sync are its partners or, without any, the addresses of
+// its other systems. Their projects do not count, so that a route makes no difference.
+func (set *Systems) loadLineages(tx store.Tx) (err error) {
+	addresses, byType := addressesOf(set.config.Connections), set.configuredByType()
+	for name, s := range set.Running {
+		b := s.Binding()
+		others := set.config.Keyring.PartnerKeys(b.Pact())
+		if len(others) == 0 {
+			peers := peersOf(b, byType[b.Record()], set.config.Connections)
+			for _, h := range byType[b.Record()] {
+				if h.Pact() == b.Pact() && h.System() != name && !slices.Contains(peers, h.System()) {
+					others = append(others, addresses[h.Connection()])
+				}
+			}
+		}
+		scope := maps.Clone(b.Scope())
+		maps.DeleteFunc(scope, func(key, _ string) bool { return binding.IsQueryKey(key) })
+		location := fmt.Sprintf("%q", []any{b.Connector(), cmp.Or(addresses[b.Connection()], b.Connection()), b.Object(), scope, b.Record()})
+		s.lineage = shadow.NewLineage(location, others)
+		if s.hasFormerLinks, err = s.lineage.HasLinks(tx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addressesOf returns the address of each connection, by name.
+func addressesOf(connections []spec.Connection) map[string]string {
 	addresses := map[string]string{}
 	for _, c := range connections {
 		addresses[c.Name] = strings.TrimRight(c.Address, "/")
 	}
+	return addresses
+}
+
+// peersOf returns model.System.Peers for the binding b, from the bindings of its record type. Two connections with the
+// same address count as one account.
+func peersOf(b *binding.Binding, sameType []*binding.Header, connections []spec.Connection) (peers []string) {
+	addresses := addressesOf(connections)
 	for _, h := range sameType {
 		address := addresses[b.Connection()]
 		sameAccount := h.Connection() == b.Connection() || address != "" && address == addresses[h.Connection()] && h.Connector() == b.Connector()

@@ -39,7 +39,14 @@ func (set *Systems) CatchUp() error {
 			return err
 		}
 	}
-	return nil
+	return set.store.Update(func(tx store.Tx) error {
+		for _, s := range set.Running {
+			if err := pactrows.MarkCurrent(tx, s.Name, s.Pact.Name, s.lineage); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // Start passes the background tasks of all systems to spawn.
@@ -76,9 +83,6 @@ func (set *Systems) Start(spawn func(func(context.Context) error)) {
 func (set *Systems) catchUp(s *System) error {
 	if s.behind {
 		if err := set.drivers.Engine.Step(func(now int64) event.Event { return event.RereadFeed{NowMillis: now, Pact: s.Pact.Name} }); err != nil {
-			return err
-		}
-		if err := set.store.Update(func(tx store.Tx) error { return pactrows.MarkCurrent(tx, s.Name, s.Pact.Name) }); err != nil {
 			return err
 		}
 	}

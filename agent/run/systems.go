@@ -90,7 +90,7 @@ func (set *Systems) loadSystems() error {
 			s.schema.Store(&connectors.Schema{})
 		}
 	}
-	return nil
+	return set.store.View(set.loadLineages)
 }
 
 // selectSystems adds each configured system to set.Running or set.stopped.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +15,8 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	coreplan "github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
@@ -38,6 +41,8 @@ type pairingRequest struct {
 	Store  store.Store
 	Source connectors.Source
 	Now    func() time.Time
+	// Others are the agent's systems in which the partner's number may name a record that is not shared yet.
+	Others []*System
 }
 
 // pairingPlan lists what to link.
@@ -99,8 +104,7 @@ func (p *planner) indexPartners() error {
 	}
 	p.partners = map[string][]crdt.RecordID{}
 	for _, n := range numbers {
-		own := n.Site == p.Config.Site && n.System == p.System
-		if own || p.Partner != "" && p.Partner != string(n.Site) && p.Partner != string(n.Site)+"/"+n.System {
+		if n.Site == p.Config.Site && n.System == p.System || !isPartner(p.Partner, n.Site, n.System) {
 			continue
 		}
 		for _, name := range []string{NormalizeNumber(n.Number), NormalizeNumber(n.URL)} {
@@ -109,22 +113,28 @@ func (p *planner) indexPartners() error {
 			}
 		}
 	}
-	if len(p.partners) == 0 {
+	if len(p.partners)+len(p.Others) == 0 {
 		return ErrNoNumbers
 	}
 	return nil
 }
 
 // resolve returns the row of a pair whose local record is rec.
-func (p *planner) resolve(pair *adminv1.LinkPair, rec *connectors.Record) (pairingRow, error) {
+func (p *planner) resolve(ctx context.Context, pair *adminv1.LinkPair, rec *connectors.Record) (pairingRow, error) {
 	row := pairingRow{LinkPairResult: &adminv1.LinkPairResult{Pair: pair}, Command: p.command(rec)}
 	ids := p.partners[NormalizeNumber(pair.Partner)]
 	if len(ids) == 0 {
-		row.fail(codePartner, "the partner has not shared a record with this number")
+		var err error
+		if ids, err = p.findOwn(ctx, &row, rec); err != nil || row.Code != "" {
+			return row, err
+		}
+	}
+	if len(ids) == 0 {
+		row.fail(codePartner, "the other side has not shared a record with this number")
 		return row, nil
 	}
 	if len(ids) > 1 {
-		row.fail(codeAmbiguous, "%d shared records have this number; add --partner, or use the URL", len(ids))
+		row.fail(codeAmbiguous, "%d records have this number; use the URL", len(ids))
 		return row, nil
 	}
 	row.Command.Record = ids[0]
@@ -141,6 +151,53 @@ func (p *planner) resolve(pair *adminv1.LinkPair, rec *connectors.Record) (pairi
 		row.fail(refusal.Code, "%s", refusal.Message)
 	}
 	return row, nil
+}
+
+// isPartner reports whether adminv1.LinkPairsRequest.Partner selects a system.
+func isPartner(partner string, site crdt.Site, system string) bool {
+	return partner == "" || partner == string(site) || partner == string(site)+"/"+system
+}
+
+// findOwn returns the IDs of the records in p.Others that have the partner's number of a row, and completes its command. local is
+// the row's local record.
+func (p *planner) findOwn(ctx context.Context, row *pairingRow, local *connectors.Record) (ids []crdt.RecordID, err error) {
+	isCopy := func(rec *connectors.Record) bool { return rec.CreatedBy.Self && rec.Correlation != "" }
+	number, address := splitAddress(row.Pair.Partner)
+	for _, other := range p.Others {
+		var rec *connectors.Record
+		err := Retry(ctx, func() (err error) {
+			rec, err = LookUpRecord(ctx, other.Source, number, nil, connectors.Selection{})
+			if errors.Is(err, ErrNoMatch) || errors.Is(err, ErrTooManyMatches) {
+				return nil
+			}
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		if rec == nil || address != "" && rec.URL != address {
+			continue
+		}
+		err = p.Store.View(func(tx store.Tx) error {
+			t, err := txn.NewDryRun(tx, p.Config, row.Command.NowMillis)
+			if err != nil {
+				return err
+			}
+			id, linked, err := t.RecordByKey(other.Name, rec.Key)
+			if ids = append(ids, cmp.Or(id, t.RecordID(other.Name, rec.Key))); linked {
+				return err
+			}
+			row.Command.OtherSystem, row.Command.OtherKey, row.Command.ByAgent = other.Name, rec.Key, isCopy(rec) || isCopy(local)
+			if coreplan.Admit(pipeline.NewContext(t, other.Name, rec, coreplan.ReadInfo{}), coreplan.Claim{}).Verdict != coreplan.Admitted {
+				row.fail(codePartner, "%s does not share this record: it does not meet the sync's condition, is restricted, or belongs to another sync", other.Name)
+			}
+			return cmp.Or(err, t.Err())
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return ids, nil
 }
 
 // command returns the command for a local record, without the partner's record.

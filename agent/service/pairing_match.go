@@ -28,7 +28,7 @@ func (p *planner) matchField(ctx context.Context, keys []connectors.Key) error {
 		if NormalizeNumber(partner) == "" {
 			return false, nil
 		}
-		row, err := p.resolve(&adminv1.LinkPair{Local: numberOf(rec), Partner: partner}, rec)
+		row, err := p.resolve(ctx, &adminv1.LinkPair{Local: numberOf(rec), Partner: partner}, rec)
 		p.rows = append(p.rows, row)
 		return false, err
 	})
@@ -52,7 +52,7 @@ func (p *planner) matchPairs(ctx context.Context, keys []connectors.Key) error {
 	p.rows = make([]pairingRow, len(p.Pairs))
 	for i, pair := range p.Pairs {
 		p.rows[i].LinkPairResult = &adminv1.LinkPairResult{Pair: pair}
-		p.rows[i].fail(codeLocal, "system %s has no record with this number in the binding's scope", p.System)
+		p.rows[i].fail(codeLocal, "system %s has no record with this number among those that the sync covers", p.System)
 		unmatched[NormalizeNumber(pair.Local)] = append(unmatched[NormalizeNumber(pair.Local)], i)
 	}
 	// In many systems the key is the number.
@@ -67,7 +67,7 @@ func (p *planner) matchPairs(ctx context.Context, keys []connectors.Key) error {
 	return p.read(ctx, append(named, others...), func(rec *connectors.Record) (done bool, err error) {
 		number, url := NormalizeNumber(numberOf(rec)), NormalizeNumber(rec.URL)
 		for _, i := range slices.Concat(unmatched[number], unmatched[url], unmatched[NormalizeNumber(string(rec.Key))]) {
-			if p.rows[i], err = p.resolve(p.Pairs[i], rec); err != nil {
+			if p.rows[i], err = p.resolve(ctx, p.Pairs[i], rec); err != nil {
 				return false, err
 			}
 		}

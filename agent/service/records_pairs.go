@@ -1,13 +1,19 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/reports"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -18,21 +24,22 @@ func (s *RecordService) LinkPairs(ctx context.Context, req *adminv1.LinkPairsReq
 	if err := CheckLimits(req); err != nil {
 		return nil, err
 	}
-	systems := slices.DeleteFunc(s.env.SystemsNamed(req.System), func(system *System) bool {
-		return req.Pact != "" && req.Pact != string(system.Pact.Name)
-	})
+	system, err := s.pairedSystem(req.System, req.Pact)
 	switch {
 	case (len(req.Pairs) == 0) == (req.Field == ""):
 		return nil, adminrpc.Invalidf("either pairs or a field is required")
 	case req.Since.AsTime().After(s.env.Now()):
 		return nil, adminrpc.Invalidf("--since is in the future")
-	case len(systems) != 1:
-		return nil, adminrpc.Invalidf("%d systems of this agent match", len(systems)).WithHint("name one with --system")
+	case err != nil:
+		return nil, err
 	}
-	system := systems[0]
+	others := slices.DeleteFunc(slices.Clone(s.env.SystemsFor(system.RecordKey(crdt.RecordID{}))), func(other *System) bool {
+		isPeer := other == system || slices.Contains(s.env.Engine.Core().Systems[system.Name].Peers, other.Name)
+		return isPeer || len(system.Pact.Members) > 1 || len(system.Pact.Key) > 0 || !isPartner(req.Partner, s.env.Site, other.Name)
+	})
 	s.env.AuditRead(ctx, "plan of links", system.Name, "all")
 	plan, err := planPairing(connectors.WithPriority(ctx, connectors.PriorityBackfill), pairingRequest{
-		LinkPairsRequest: req, System: system.Name, Config: s.env.DryRunConfig(nil), Store: s.env.Store, Source: system.Source, Now: s.env.Now,
+		LinkPairsRequest: req, System: system.Name, Config: s.env.DryRunConfig(nil), Store: s.env.Store, Source: system.Source, Now: s.env.Now, Others: others,
 	})
 	if err != nil {
 		return nil, pairingError(system.Name, req.Field, err)
@@ -59,6 +66,55 @@ func (s *RecordService) LinkPairs(ctx context.Context, req *adminv1.LinkPairsReq
 		err = s.applyPairs(ctx, plan)
 	}
 	return resp, err
+}
+
+// pairedSystem returns the system whose records are the local ones of some pairs.
+func (s *RecordService) pairedSystem(name, pact string) (*System, error) {
+	systems := slices.DeleteFunc(s.env.SystemsNamed(name), func(system *System) bool { return pact != "" && pact != string(system.Pact.Name) })
+	if len(systems) != 1 {
+		return nil, adminrpc.Invalidf("%d systems of this agent match", len(systems)).WithHint("name one with --system")
+	}
+	return systems[0], nil
+}
+
+// ListPairs returns the records that sync, without followers. It prefers the URL of the local record to its number, so that the pairs
+// cannot be linked in another system by mistake.
+func (s *RecordService) ListPairs(ctx context.Context, req *adminv1.ListPairsRequest) (*adminv1.ListPairsResponse, error) {
+	system, err := s.pairedSystem(req.System, req.Pact)
+	if err != nil {
+		return nil, err
+	}
+	s.env.AuditRead(ctx, "list of links", system.Name, "all")
+	resp := &adminv1.ListPairsResponse{}
+	return resp, s.env.Store.View(func(tx store.Tx) error {
+		keys := txn.Keys(txn.New(tx, s.env.Engine.Core(), 0))
+		return shadow.ActiveKeys(tx, system.Name, "", func(key connectors.Key) error {
+			sh, err := LinkedShadow(tx, system.Name, key)
+			if err != nil || sh == nil {
+				return err
+			}
+			numbers, err := reports.NumbersOf(tx, keys, system.RecordKey(sh.ID))
+			if err != nil {
+				return err
+			}
+			pair := &adminv1.LinkPair{Local: cmp.Or(sh.Number, string(key))}
+			for _, n := range numbers {
+				other, _, err := inbox.Shadow(tx, n.System, sh.ID)
+				switch own := n.Site == s.env.Site; {
+				case err != nil:
+					return err
+				case own && n.System == system.Name:
+					pair.Local = cmp.Or(n.URL, pair.Local)
+				case isPartner(req.Partner, n.Site, n.System) && (!own || other != nil && other.State() == shadow.Synced): // a number outlasts its link
+					pair.Partner = n.Number
+				}
+			}
+			if pair.Partner != "" {
+				resp.Pairs = append(resp.Pairs, pair)
+			}
+			return ctx.Err()
+		})
+	})
 }
 
 // applyPairs links the valid pairs. It excludes the records of an invalid pair, which

@@ -106,7 +106,7 @@ func captureEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connect
 		if captureLateEntry(p, l, in, c) {
 			return
 		}
-		if matchOwnEntry(p, l, c) || IsDeleteComment(p, l.rule.Collection(), c) {
+		if matchOwnEntry(p, l, c) || isFormerCopy(p, c) || IsDeleteComment(p, l.rule.Collection(), c) {
 			return
 		}
 		if textFileName.MatchString(c.Name) { // a lost store wrote it for a text that has changed since
@@ -197,7 +197,7 @@ func matchOwnEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry) (matc
 		linkEntry(p, l, c, e.child, sourceDigest)
 		return true
 	}
-	if e := findEnclosedEntry(p, l, c, unlinked); e != nil {
+	if e := cmp.Or(findEnclosedEntry(p, l, c, unlinked), findFormerOriginal(p, l, c, unlinked)); e != nil {
 		linkEntry(p, l, c, e.child, model.Digest(e.content))
 		return true
 	}

@@ -222,7 +222,7 @@ func (c *comparison) compareUnpaired(local *connectors.Entry) {
 		return
 	}
 	child := childIDOf(p, l, local)
-	if beforeCutoff(p, p.Shadow.ID, child, model.Millis(local.At)-p.ClockAhead.Milliseconds()) {
+	if isFormerCopy(p, local) || beforeCutoff(p, p.Shadow.ID, child, model.Millis(local.At)-p.ClockAhead.Milliseconds()) {
 		return
 	}
 	if p.IsErased(p.ChildKey(l.rule.Field(), child, "")) {

@@ -282,14 +282,35 @@ func skipCarriedEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry) bo
 	return true
 }
 
-// beforeCutoff reports whether another tool synced an entry before its record was paired.
-func beforeCutoff(p *plan.Planner, parent, child crdt.RecordID, atMillis int64) bool {
-	r := p.Desired(plan.RegisterKey(p.Pact, parent, crdt.CutoffField(p.Config.Site, p.System)))
+// Adopt sets the cutoff register of a record that has just got its former link back. In place of IDs, the register has the time up to
+// which the entries of the agent's account are copies, on the system's clock.
+func Adopt(p *plan.Planner, f *shadow.Former) {
+	if len(p.Sys.Binding.Collections()) > 0 {
+		ended := f.EndedMillis + (p.ClockAhead + plan.MinClockCorrection).Milliseconds()
+		p.SetRegister(p.Key(crdt.CutoffField(p.Config.Site, p.System)), value.List(value.Int(f.CutoffMillis), value.Int(ended)))
+	}
+}
+
+// isFormerCopy reports whether the agent's account added c before the record was adopted. Its original may not be shared yet.
+func isFormerCopy(p *plan.Planner, c *connectors.Entry) bool {
+	list, ok := loadCutoff(p, p.Shadow.ID)
+	return ok && c.Author.Self && list.Len() == 2 && list.At(1).Kind() == value.KindInt && model.Millis(c.At) <= list.At(1).AsInt()
+}
+
+// loadCutoff returns the value of a record's cutoff register, if it has a valid one.
+func loadCutoff(p *plan.Planner, id crdt.RecordID) (list value.Value, ok bool) {
+	r := p.Desired(plan.RegisterKey(p.Pact, id, crdt.CutoffField(p.Config.Site, p.System)))
 	if r.IsZero() {
-		return false
+		return list, false
 	}
 	list, unreadable := p.Open(&r.Op)
-	if unreadable != nil || list.Kind() != value.KindList || list.Len() == 0 {
+	return list, unreadable == nil && list.Kind() == value.KindList && list.Len() > 0
+}
+
+// beforeCutoff reports whether another tool synced an entry before its record was paired.
+func beforeCutoff(p *plan.Planner, parent, child crdt.RecordID, atMillis int64) bool {
+	list, ok := loadCutoff(p, parent)
+	if !ok {
 		return false
 	}
 	for i := 1; i < list.Len(); i++ {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
@@ -48,6 +49,26 @@ func findEnclosedEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry, u
 		}
 	}
 	return best
+}
+
+// findFormerOriginal is like findEnclosedEntry for a copy from an earlier sync, whose byline may have had another form. It compares only
+// letters and digits, because the copy has been converted to the system's markup.
+func findFormerOriginal(p *plan.Planner, l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
+	if len(unlinked) == 0 || !isFormerCopy(p, c) {
+		return nil
+	}
+	body, longest := wordsOf(l.rule.Text(c.Body, c.Format)), 0
+	for _, e := range unlinked {
+		isEarlier := e.atMillis <= model.Millis(c.At.Add(plan.MinClockCorrection-p.ClockAhead))
+		if text := wordsOf(e.text("body")); isEarlier && len(text) > longest && strings.Contains(" "+body+" ", " "+text+" ") {
+			best, longest = e, len(text)
+		}
+	}
+	return best
+}
+
+func wordsOf(text string) string {
+	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }), " ")
 }
 
 // addedAfterDeletion reports whether c was added after e was deleted. If c were linked as a copy of

@@ -157,6 +157,11 @@ type PairCommand struct {
 	ClockAhead time.Duration // as in Observed
 	// SinceMillis, unless zero, is when the other tool stopped. Later entries are synced.
 	SinceMillis int64
+	// OtherSystem and OtherKey are set if the other record is in a system of this agent, and is not shared yet. The two are then
+	// adopted. ByAgent means that an agent has created one of them, so that its copies of entries can be recognized.
+	OtherSystem string
+	OtherKey    connectors.Key
+	ByAgent     bool
 }
 
 // Now implements Event.

@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -56,7 +57,7 @@ func createIfReady(p *plan.Planner, absent *plan.Intent) {
 	if checkEarlierLink(p, p.ID, &life) {
 		return
 	}
-	if awaitKeyMatch(p, life.Op.ID()) {
+	if awaitAdoption(p) || awaitKeyMatch(p, life.Op.ID()) {
 		return
 	}
 	if p.CloseHoldWithCode(p.ID, model.CodeKeyOutOfScope); p.Sys.LinkOnly {
@@ -73,7 +74,7 @@ func createIfReady(p *plan.Planner, absent *plan.Intent) {
 	if deferOrDecline(p, &life) {
 		return
 	}
-	if mergeWithSameRecord(p, life.Op.ID()) {
+	if holdIfDeletedBetween(p, life.Op.ID()) || mergeWithSameRecord(p, life.Op.ID()) {
 		return
 	}
 	if awaitDecision(p, &life) {
@@ -119,7 +120,7 @@ func cancelCreate(p *plan.Planner) {
 
 // closeWaitingHolds closes the holds of a create that is no longer needed.
 func closeWaitingHolds(p *plan.Planner) {
-	p.CloseHoldWithCode(p.ID, model.CodeKeyOutOfScope, model.CodeLinkUncertain, model.CodeCreateRefused, model.CodeFailed, model.CodeAcceptFailed)
+	p.CloseHoldWithCode(p.ID, model.CodeKeyOutOfScope, model.CodeLinkUncertain, model.CodeCreateRefused, model.CodeFailed, model.CodeAcceptFailed, model.CodeDeletedHere)
 	p.SetSearch(p.ID, nil)
 	closeReferenceHolds(p)
 }
@@ -266,7 +267,7 @@ func PreviewCreate(p *plan.Planner) (needed, started bool) {
 	if r.Shadow != nil || p.Sys.LinkOnly || p.IsMerged(p.ID) || plan.IsDeleted(&life) || checkEarlierLink(p, p.ID, &life) || r.Write != nil {
 		return false, false
 	}
-	if p.SharingEnd(life.Op.Key, p.System) != nil {
+	if p.SharingEnd(life.Op.Key, p.System) != nil || len(p.Shared.Adoptable) > 0 || p.Shared.Former != shadow.FormerNone && !p.Shared.HasKey {
 		return false, false
 	}
 	if deferOrDecline(p, &life) {

@@ -30,6 +30,40 @@ func OtherAgent(p *plan.Planner, id crdt.RecordID) string {
 		"; set another system.name in the binding that was added last, such as " + p.System + "-" + string(p.Config.Agent) + ", then retry these holds"
 }
 
+// awaitAdoption reports whether the record must not be created, because it had a local one before, which may still exist.
+func awaitAdoption(p *plan.Planner) bool {
+	switch s := &p.Shared; {
+	case len(s.Adoptable) > 0:
+		for _, local := range s.Adoptable {
+			p.Enqueue(model.KeyItem(local.Key)) // the read links it, if the gate admits it
+		}
+	case s.Former == shadow.FormerNone, s.Scanned:
+		return s.Former == shadow.FormerUnlinked
+	default:
+		awaitFirstListing(p)
+	}
+	return true
+}
+
+// holdIfDeletedBetween holds a record whose local one is gone since an earlier sync. A table that only receives, or that has none of
+// its former rows, is meant to be filled again.
+func holdIfDeletedBetween(p *plan.Planner, life crdt.OpID) bool {
+	s := &p.Shared
+	if s.Former == shadow.FormerNone || s.HasKey && (p.Sys.KeepsDeletes || !p.State.HasFormerRows) {
+		return false
+	}
+	return p.HoldUnlessApproved(model.Hold{
+		Record: p.ID, Number: string(s.FormerKey), Code: model.CodeDeletedHere, Version: life,
+		Message: "the record was deleted here before this sync was created, but the other side still has it; delete it there too, or skip this hold to copy it back",
+	})
+}
+
+func awaitFirstListing(p *plan.Planner) {
+	// A millisecond for each queued item neither delays a small first load, nor slows down a large one with retries.
+	delay := max(min(p.State.Items, p.Config.MaxRetryDelay().Milliseconds()/10), model.MinRetryDelay.Milliseconds())
+	p.WaitUntil(p.Now+delay, "the system's existing records are read first")
+}
+
 // awaitKeyMatch reports whether the record must not be created yet, because a local one may have the same natural key. life is the
 // version of its lifecycle register, as in the functions below.
 func awaitKeyMatch(p *plan.Planner, life crdt.OpID) bool {
@@ -37,9 +71,7 @@ func awaitKeyMatch(p *plan.Planner, life crdt.OpID) bool {
 	case !s.HasKey:
 		return false
 	case !s.Scanned:
-		// A millisecond for each queued item neither delays a small first load, nor slows down a large one with retries.
-		delay := max(min(p.State.Items, p.Config.MaxRetryDelay().Milliseconds()/10), model.MinRetryDelay.Milliseconds())
-		p.WaitUntil(p.Now+delay, "the system's existing records are read first")
+		awaitFirstListing(p)
 	case p.Pact.PrimaryKey && awaitRivalRows(p):
 		p.WaitLonger("another record has its primary key")
 	case len(s.Unlinked) > 0:

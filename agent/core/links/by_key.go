@@ -58,13 +58,20 @@ func deriveKey(t *txn.Txn, system string, id crdt.RecordID) (key connectors.Key,
 			return "", false, err
 		}
 	}
+	key = rowKey(sys.Binding, p, values)
+	return key, own && key != "", nil
+}
+
+// rowKey returns the local key of a row whose primary key has the values of the pact's key, or "".
+func rowKey(b model.Binding, p *pact.Pact, values []value.Value) connectors.Key {
 	parts := make([]string, len(values))
 	for i, f := range p.Key {
-		if parts[i], ok = keyPart(sys.Binding, f, values[i]); !ok {
-			return "", false, nil
+		var ok bool
+		if parts[i], ok = keyPart(b, f, values[i]); !ok {
+			return ""
 		}
 	}
-	return connectors.JoinKey(parts), own, nil
+	return connectors.JoinKey(parts)
 }
 
 // keyPart returns the text of the column that has the value v of the key field f.

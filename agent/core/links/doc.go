@@ -6,6 +6,7 @@
 //
 //   - matches unlinked records by natural key ([MatchByKey]), and passes a link on to a record that
 //     moved or was recreated ([InheritLink]);
+//   - finds the link that a record had in an earlier sync, or before a restore ([LoadAdoption]);
 //   - keeps the followers of a record ([Follow]);
 //   - relinks local records when an operator merges two shared records ([SyncMergeState]);
 //   - reports records that their system no longer returns to the other sites ([ReportAbsent]), and

@@ -28,6 +28,9 @@ func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, gener
 	if err != nil {
 		return nil, err
 	}
+	if err := replaceFormer(t, system, id, key); err != nil {
+		return nil, err
+	}
 	if err := waits.LinkHolds(t, system, id, key); err != nil {
 		return nil, err
 	}
@@ -197,6 +200,9 @@ func EmitUnlink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key)
 }
 
 func emitUnlink(t *txn.Txn, system string, id crdt.RecordID, l model.Link) error {
+	if err := replaceFormer(t, system, id, l.Key); err != nil {
+		return err
+	}
 	if err := shadow.MarkUnlinked(t.Tx, system, id, l.Key); err != nil {
 		return err
 	}

@@ -83,6 +83,8 @@ type System struct {
 	// Peers are the other projects of the system's account that have the same record type of the pact, sorted. A record
 	// is in at most one of a system and its peers. They need not be in Config.Systems.
 	Peers []string
+	// Lineage has the links that the system may adopt. If it is "", the system adopts none.
+	Lineage shadow.Lineage
 	// SchemaPending means that Binding lacks the system's text formats. No record of the
 	// system is read or created until it has them.
 	SchemaPending bool

@@ -71,20 +71,25 @@ func choose(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) (r effect.Com
 	case h.Code != model.CodeFor(e.Choice):
 		return effect.Refuse(effect.RefusedNoHold, "the hold offers no such choice"), nil
 	case e.Choice.IsSide():
-		approval := model.Decision{Kind: model.Approved, Code: h.Code, Version: h.Version, AtMillis: t.Now, Choice: e.Choice, By: e.By}
-		if err := waits.Decide(t, h.System, h.Record, approval); err != nil {
-			return r, err
-		}
-		if err := waits.CloseHold(t, h.System, h.Record, ""); err != nil {
-			return r, err
-		}
-		return r, waits.EnqueueNow(t, h.System, model.KeyItem(h.Key))
+		return r, approve(t, h, e, model.KeyItem(h.Key))
 	}
 	refusal, err := links.ChooseForExisting(t, h.System, e.Choice, e.LinkBy)
 	if refusal != "" {
 		r = effect.Refuse(effect.RefusedNoHold, refusal)
 	}
 	return r, err
+}
+
+// approve closes the hold of an unlinked record, and queues the item that may now pass it.
+func approve(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand, it model.Item) error {
+	approval := model.Decision{Kind: model.Approved, Code: h.Code, Version: h.Version, AtMillis: t.Now, Choice: e.Choice, By: e.By}
+	if err := waits.Decide(t, h.System, h.Record, approval); err != nil {
+		return err
+	}
+	if err := waits.CloseHold(t, h.System, h.Record, ""); err != nil {
+		return err
+	}
+	return waits.EnqueueNow(t, h.System, it)
 }
 
 // resolveHold skips or acknowledges a hold, depending on e.Skip.
@@ -97,6 +102,8 @@ func resolveHold(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) error {
 	kind, _ := h.Brake()
 	ofEntry := h.Field != "" && (kind == model.BrakeDeleteOut || kind == model.BrakeRestored) // only the hold keeps the deletion of an entry from being sent
 	switch {
+	case e.Skip && h.Code == model.CodeDeletedHere && !h.Outgoing: // it was deleted between two syncs
+		return approve(t, h, e, model.RecordItem(h.Record))
 	case e.Skip && (kind == model.BrakeDeleteOut && !ofEntry || h.Code == model.CodeDeletedHere && t.Config.Systems[h.System].KeepsDeletes):
 		return pipeline.Run(t, h.System, h.Record, func(p *plan.Planner) { lifecycle.SkipLocalDelete(p, h) })
 	case e.Skip && (kind == model.BrakeDeleteIn || h.KeepsDeletedRecord()):

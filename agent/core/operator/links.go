@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -19,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 )
@@ -195,6 +197,9 @@ func applyUnlink(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) (r effect.C
 // HandlePair links two records like HandleLink, and sets the cutoff that excludes their existing
 // entries from syncing.
 func HandlePair(t *txn.Txn, e event.PairCommand) error {
+	if e.OtherSystem != "" {
+		return adoptPair(t, e)
+	}
 	result, err := applyLink(t, event.LinkCommand{NowMillis: e.NowMillis, System: e.System, Record: e.Record, Key: e.Key})
 	if err != nil {
 		return err
@@ -213,6 +218,42 @@ func HandlePair(t *txn.Txn, e event.PairCommand) error {
 	return pipeline.RunWithEntries(t, e.System, e.Record, func(p *plan.Planner) {
 		p.SetRegister(p.Key(crdt.CutoffField(t.Config.Site, e.System)), entries.CutoffValue(p, e))
 	})
+}
+
+// adoptPair gives two unlinked records of this agent a former link, which their next reads adopt.
+func adoptPair(t *txn.Txn, e event.PairCommand) error {
+	sides := [2]struct {
+		system string
+		key    connectors.Key
+	}{{e.OtherSystem, e.OtherKey}, {e.System, e.Key}}
+	for _, side := range sides {
+		if t.PactOf(side.system) == nil {
+			t.AddEffect(effect.RefuseUnknownSystem())
+			return nil
+		}
+		if _, linked, err := t.RecordByKey(side.system, side.key); err != nil || linked {
+			t.AddEffect(effect.Refuse(effect.RefusedAlreadyLinked, "the record in "+side.system+" is already linked to another; unlink it first"))
+			return err
+		}
+	}
+	f := shadow.Former{Record: e.Record, State: shadow.FormerSynced, CutoffMillis: e.SinceMillis, EndedMillis: cmp.Or(e.SinceMillis, t.Now)}
+	if !e.ByAgent {
+		f.CutoffMillis = f.EndedMillis
+	}
+	for _, side := range sides {
+		f.Copy, f.Exempt = side.system == e.System, side.system == e.System
+		if err := t.Config.Systems[side.system].Lineage.Put(t.Tx, side.key, f); err != nil {
+			return err
+		}
+		if err := shadow.PutUnlinked(t.Tx, side.system, e.Record, shadow.Unlinked{Key: side.key}); err != nil {
+			return err
+		}
+		if err := links.ClearUnlink(t, side.system, side.key); err != nil {
+			return err
+		}
+	}
+	t.AddEffect(effect.CommandResult{})
+	return waits.EnqueueNow(t, e.OtherSystem, model.KeyItem(e.OtherKey))
 }
 
 // HandleExclude marks a local record as unlinked, so that it is not shared.

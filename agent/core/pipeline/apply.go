@@ -275,6 +275,17 @@ func applyTask(r *run, task plan.Task) error {
 		return refs.OfferUniqueValues(t, r.Context)
 	case plan.WithdrawOffers:
 		return refs.WithdrawUniqueValues(t, system, id)
+	case plan.AwaitAdoption:
+		return shadow.PutUnlinked(t.Tx, system, r.Local.Adoption.Record, shadow.Unlinked{Key: r.Rec.Key})
+	case plan.FinishAdoption:
+		return withShadow(r, id, func(sh *shadow.Record) error { return links.FinishAdoption(t, system, sh) })
+	case plan.KeepUnlinked:
+		return links.EmitUnlink(t, system, links.UnlinkMarkerID(t, system, r.Rec.Key), r.Rec.Key)
+	case plan.SeekOriginals:
+		return links.SetSeeking(t, system, true)
+	case plan.NoteFormerRow:
+		return waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.HasFormerRows = true })
+
 	case plan.AnnounceExisting:
 		return links.Announce(t, system)
 	case plan.CopyExisting:

@@ -34,6 +34,9 @@ func loadLocal(r *run) {
 		loadRecord(r, m.Shadow.ID)
 	}
 	loadCreates(r)
+	if r.check(links.LoadAdoption(t, rc, local)); local.Adoption.Follows != "" {
+		loadRecord(r, local.Adoption.Record)
+	}
 	loadMatches(r)
 	if local.KeyMatch || r.Rec.Deleted || local.Copy != nil {
 		loadBlocked(r)
@@ -206,6 +209,7 @@ func loadShared(r *run) {
 		loadRecord(r, id)
 	}
 	shared.Placement, shared.ImpliedKey = get(record.Place(t, r.System, r.ID))(r), get(links.ImpliedKey(t, r.System, r.ID))(r)
+	r.check(links.LoadAdoptable(t, rc, &life, shared))
 	r.check(links.LoadSame(t, rc, r.ID, shared))
 	r.check(links.LoadExisting(t, rc, &life, shared))
 	shared.ForeignKey, shared.Reference = get(links.MissingKeyTarget(t, rc, r.ID, false))(r), get(refs.MissingTarget(t, r.System, r.ID))(r)

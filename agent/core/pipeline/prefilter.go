@@ -4,10 +4,12 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -73,6 +75,9 @@ func isKnownKey(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 		return selected, err
 	}
 	if erased, err := txn.ErasedRecordOf(t, system, key); err != nil || !erased.IsZero() {
+		return true, err
+	}
+	if f, err := links.FormerLink(t, system, key); err != nil || f.State != shadow.FormerNone {
 		return true, err
 	}
 	return refs.IsAwaited(t, system, key)

@@ -269,6 +269,12 @@ const (
 	OfferUniqueValues // let creates claim its unique values
 	WithdrawOffers    // undo that
 
+	AwaitAdoption  // index the local record under the shared one of its former link
+	FinishAdoption // index it if it is a follower, and queue the local records that wait for the shared one
+	KeepUnlinked   // publish that the local record is unlinked, as it was before
+	SeekOriginals  // sweep the sync's systems, once their former links are known
+	NoteFormerRow  // store that the table still has rows of an earlier sync
+
 	AnnounceExisting // tell the other sites that the system has existing records
 	CopyExisting     // decide to copy those
 	IndexExisting    // index the local record for linking

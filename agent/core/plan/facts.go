@@ -152,6 +152,11 @@ type LocalFacts struct {
 	Excluded  bool        // an operator has unlinked it
 	Selected  bool        // a backfill or an operator has asked to share it
 	Awaited   bool        // a record of another type refers to it
+
+	// Adoption is the link that it had in an earlier sync, or before a restore. Undecided means that this is not known yet.
+	Adoption  shadow.Former
+	Undecided bool
+
 	// Creates and LateCreates are the open and the unconfirmed creates that may have made it.
 	Creates, LateCreates []*Intent
 	OtherPactsCopy       bool // the agent has linked it in another pact, as the copy of a partner's record
@@ -205,6 +210,12 @@ type SharedFacts struct {
 	Owner           crdt.RecordID     // the record that owns a primary key
 	Rivals          []crdt.RecordID   // the other shared records with the key
 	Unlinked        []shadow.Unlinked // the local ones
+
+	// Former is the state of the link that the record had here in an earlier sync; FormerKey is set for a row. Adoptable has the local
+	// records that wait for the record to be shared. If there are none, Scanned is set as above.
+	Former    shadow.FormerState
+	FormerKey connectors.Key
+	Adoptable []shadow.Unlinked
 
 	Placement Placement
 	// Same has the local records that have one of its identifiers in SameField. SameBusy means that a system is writing either.

@@ -26,6 +26,10 @@ func (scalar) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val va
 		Rebuilt: p.IsRebuilding(), Unpublished: mayBeUnpublishedEdit(p, f, val, when),
 		LocalUnsubscribed: prevails(p, f, observed), PactUnsubscribed: pactPrevails(p, want),
 	}
+	if p.Local.Adoption.Copy && facts.Pact == PactUnwritten && facts.ByAgent && !facts.NumberOrURL { // as after its create, a default is no edit
+		setFirstValue(p, f, observed, shadow.UnsharedDefault)
+		return
+	}
 	switch facts.Decide() {
 	case InitialUseLocal:
 		replaceShared(p, f, observed, val, want, when)

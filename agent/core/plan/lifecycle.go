@@ -16,7 +16,10 @@ import (
 // Share emits the fields of a local record that the pact does not have yet.
 func Share(p *Planner) {
 	beginFields(p)
-	b := p.Sys.Binding
+	b, unsent := p.Sys.Binding, shadow.UnsharedDefault
+	if p.Local.Adoption.State != shadow.FormerNone { // its copy may have other values
+		unsent = shadow.UnsharedInitial
+	}
 	for _, f := range b.Fields() {
 		if !model.HasAll(p.Rec.Fields, b.Locals(f)) {
 			continue
@@ -24,7 +27,7 @@ func Share(p *Planner) {
 		if observed, _ := model.TupleOf(p.Rec.Fields, b.Locals(f)); sendsField(p, f) {
 			KindOf(p.Pact, f).share(p, f, observed)
 		} else {
-			setFirstValue(p, f, observed, shadow.UnsharedDefault)
+			setFirstValue(p, f, observed, unsent)
 		}
 	}
 }

@@ -150,6 +150,11 @@ func (p *Planner) LocalID() crdt.RecordID {
 	return p.DeriveRecordID(p.System, p.Rec.Key, p.ErasedAs[p.Rec.Key])
 }
 
+// FollowerID returns the ID of the placeholder with which the local record follows the record id.
+func (p *Planner) FollowerID(id crdt.RecordID) crdt.RecordID {
+	return p.DeriveID("follower", p.System, p.Rec.Key, id.String(), p.ErasedAs[p.Rec.Key])
+}
+
 // EntryID returns the result of [Env.DeriveEntryID].
 func (p *Planner) EntryID(key connectors.Key, collection connectors.Collection, entry string) crdt.RecordID {
 	return p.DeriveEntryID(p.System, key, collection, entry, p.ErasedAs[key])

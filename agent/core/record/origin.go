@@ -23,6 +23,11 @@ func LoadOrigin(t *txn.Txn, rc *plan.Context) error {
 		if err != nil {
 			return err
 		}
+		if replaced, err := isPredecessor(t, rc, &link); err != nil {
+			return err
+		} else if replaced {
+			continue
+		}
 		if !link.ID.IsZero() {
 			o.Links = append(o.Links, link)
 		}
@@ -42,6 +47,15 @@ func LoadOrigin(t *txn.Txn, rc *plan.Context) error {
 		}
 	}
 	return nil
+}
+
+// isPredecessor reports whether l is the link of an ended sync that this one adopts.
+func isPredecessor(t *txn.Txn, rc *plan.Context, l *plan.NeighborLink) (bool, error) {
+	if l.Shadow == nil || t.PactOf(l.System) != nil || rc.Sys.Lineage.IsAlone() {
+		return false, nil
+	}
+	f, err := rc.Sys.Lineage.ByKey(rc.Rec.Key).Load(t.Tx)
+	return f.Record == l.Shadow.Shared(), err
 }
 
 func loadNeighborLink(t *txn.Txn, rc *plan.Context, n model.Neighbor) (plan.NeighborLink, error) {

@@ -311,7 +311,8 @@ func describe(actions []plan.Action) string {
 		switch f := op.Key.Field; {
 		case f == crdt.FieldLifecycle:
 			add("emit", op.Key.Type, show(f, op.Value))
-
+		case f == crdt.CutoffField(acme.Site, "desk"):
+			add("adopt")
 		case !op.Private:
 			add("emit " + string(model.VisibleField(fieldName(f))) + "=" + show(f, op.Value))
 		}
@@ -338,6 +339,10 @@ func describe(actions []plan.Action) string {
 			add("wait")
 		case plan.Link, plan.LinkCreated:
 			add("link")
+		case plan.Task:
+			if text, ok := map[plan.Task]string{plan.AwaitAdoption: "await adoption", plan.KeepUnlinked: "unlink", plan.SeekOriginals: "seek"}[a]; ok {
+				add(text)
+			}
 		case plan.MarkUnshared:
 			add("stop sharing")
 		case plan.CloseCopy:

@@ -34,6 +34,9 @@ func Identify(p *plan.Planner) (linked bool) {
 		p.WaitBriefly("the feed may show that the record was shared before")
 		return false
 	}
+	if p.Local.Adoption.State != shadow.FormerNone || p.Local.Undecided {
+		return admitFormer(p)
+	}
 	return admit(p)
 }
 
@@ -93,7 +96,11 @@ func isCandidate(p *plan.Planner) bool {
 func Candidate(p *plan.Planner) (id crdt.RecordID, keyMatch bool) {
 	byKey, keyMatch := p.Local.ByKey, p.Local.KeyMatch
 	named, ok := p.CorrelatedID(p.Pact, p.Rec.Correlation)
-	switch {
+	switch f := &p.Local.Adoption; {
+	case isAdopting(p) && f.Follows != "":
+		return p.FollowerID(f.Record), false
+	case isAdopting(p):
+		return f.Record, false
 	case !ok || !p.Rec.CreatedBy.Self:
 	case p.Pact.PrimaryKey: // a table may keep the correlation key of a deleted row for the next one
 		if byKey == named { // a lost store may not have published the link
@@ -168,6 +175,10 @@ func claimOf(p *plan.Planner, id crdt.RecordID, keyMatch bool) (c plan.Claim) {
 	link, _ := p.OpenLink(&r)
 	named, _ := p.CorrelatedID(p.Pact, p.Rec.Correlation)
 	created := p.Rec.CreatedBy.Self && named == id
+	if isAdopting(p) { // unlike a link, a former one does not take a record from another sync
+		c.Exempt = p.Local.Adoption.Exempt && p.Claimant() == ""
+		return c
+	}
 	c.Linked = link.Key == p.Rec.Key && !link.Unlinked
 	c.Exempt = created && r.IsZero() || (created || c.Linked) && link.Exempt
 	return c
@@ -176,12 +187,12 @@ func claimOf(p *plan.Planner, id crdt.RecordID, keyMatch bool) (c plan.Claim) {
 // awaitsRequest reports whether a record is shared only on request, and nobody has made one. That applies to all records of a manual system,
 // and to those of a trial, which must reach only the sync that is tried.
 func awaitsRequest(p *plan.Planner) bool {
-	return (p.Sys.Manual || p.Rec.IsTrial()) && !p.Local.Selected
+	return (p.Sys.Manual || p.Rec.IsTrial()) && !isSelected(p)
 }
 
 // awaitsBackfill reports whether a record is old, and neither a backfill nor a reference from a record of another type has selected it.
 func awaitsBackfill(p *plan.Planner) bool {
-	return p.Sys.PredatesBackfill(p.Rec) && !p.Local.Selected && !p.Local.Awaited
+	return p.Sys.PredatesBackfill(p.Rec) && !isSelected(p) && !p.Local.Awaited
 }
 
 // IsMeantToBeShared reports whether the binding selects an unlinked record, and no operator has excluded it.

@@ -31,7 +31,7 @@ func relink(p *plan.Planner, exempt bool) (linked bool) {
 		return false
 	}
 	generation := p.Self.Generation
-	if r := p.LinkRegister(p.ID); p.Rec.CreatedBy.Self && r.IsZero() {
+	if r := p.LinkRegister(p.ID); p.Rec.CreatedBy.Self && r.IsZero() && !isAdopting(p) {
 		generation = 0 // the store was lost before it published the link: see plan.InitialScalar
 	}
 	link(p, generation)

@@ -1,6 +1,7 @@
 package notes
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -145,8 +146,25 @@ func (p *planner) changeTask(view *txn.Txn, sh *shadow.Record, rule *binding.Cha
 	n := &note{notemark.New(notemark.Change, op.ID().String()), []block{paragraph("%s", rule.Text(side, values))}}
 	return p.ifPending(view.Tx, &task{
 		record: sh.ID, key: sh.Key, subject: "change/" + string(rule.Field), digest: digestOf(op.ID().String()),
-		compose: func(*connectors.Record) (*note, error) { return n, nil },
+		compose: func(rec *connectors.Record) (*note, error) {
+			if op.Base.Pred.IsZero() && repeatsLastChange(rec, n) { // an adopted record has shared its value again
+				return nil, nil
+			}
+			return n, nil
+		},
 	})
+}
+
+// repeatsLastChange reports whether the last note of a change in rec has the text of n.
+func repeatsLastChange(rec *connectors.Record, n *note) bool {
+	for _, c := range slices.Backward(rec.Comments()) {
+		if mark := notemark.Of(&c); mark != "" && mark.Kind() == notemark.Change {
+			shown, _ := markup.VisibleText(cmp.Or(markup.Format(c.Format), markup.Plain), c.Body) // an unreadable note repeats nothing
+			text, err := markup.VisibleText(markup.Format(connectors.FormatMarkdown), n.blocks[0].text)
+			return err == nil && strings.HasPrefix(shown, text)
+		}
+	}
+	return false
 }
 
 // isNews reports whether op is a change by another system that was made after the record was shared, its local

@@ -107,6 +107,19 @@ func (k *Keyring) PactID(name crdt.Pact) [32]byte {
 	return k.pacts[name].ID
 }
 
+// PartnerKeys returns the signing keys of the other sites' current agents in a pact. Unlike a site's name, they identify a partner.
+func (k *Keyring) PartnerKeys(name crdt.Pact) (keys []string) {
+	if k == nil || k.pacts[name] == nil {
+		return nil
+	}
+	for _, a := range k.pacts[name].Authors {
+		if a.Until == 0 && a.Site != k.pacts[name].Site {
+			keys = append(keys, string(a.Key))
+		}
+	}
+	return keys
+}
+
 // Hubs returns Pact.Hub of each pact that is not on the first hub.
 func (k *Keyring) Hubs() map[crdt.Pact]string {
 	hubs := map[crdt.Pact]string{}

@@ -3,7 +3,7 @@
 // Rows are keyed by the name of a pact or a system. Both names can be used again after a pact has
 // ended, so the store also keeps the ID of each pact and the pact of each system.
 //
-// Within agent, it may import store, table and wait.
+// Within agent, it may import store, inbox, journal, shadow, table and wait.
 package pactrows
 
 import (
@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
@@ -79,9 +80,9 @@ func MarkBehind(tx store.Tx, stopped func(system string) bool) error {
 	})
 }
 
-// MarkCurrent records that a system belongs to a pact and is not behind its feed.
-func MarkCurrent(tx store.Tx, system string, pact crdt.Pact) error {
-	return table.BoundSystems.At(system).Put(tx, &agentv1.BoundSystem{Pact: string(pact)})
+// MarkCurrent records that a system belongs to a pact and is not behind its feed. [Retire] keeps its links under lineage.
+func MarkCurrent(tx store.Tx, system string, pact crdt.Pact, lineage shadow.Lineage) error {
+	return table.BoundSystems.At(system).Put(tx, &agentv1.BoundSystem{Pact: string(pact), Lineage: string(lineage)})
 }
 
 // Erase deletes the rows of a pact and of its systems. No running agent may have the pact. Erase
@@ -147,6 +148,16 @@ func ResetForErasure(db *store.Badger) error { return db.KeepOnly(table.SettingP
 
 // deleteRows deletes the matching rows with a prefix, in batches.
 func deleteRows(db store.Store, prefix table.Key, match func(store.Tx, table.Key) (bool, error)) error {
+	return visitRows(db, prefix, func(tx store.Tx, key table.Key) error {
+		if matches, err := match(tx, key); err != nil || !matches {
+			return err
+		}
+		return tx.Delete(key)
+	})
+}
+
+// visitRows calls visit for the rows with a prefix, in one transaction for each batch.
+func visitRows(db store.Store, prefix table.Key, visit func(store.Tx, table.Key) error) error {
 	for next := prefix; next != nil; {
 		from, visited := next, 0
 		next = nil
@@ -156,14 +167,7 @@ func deleteRows(db store.Store, prefix table.Key, match func(store.Tx, table.Key
 					next = key
 					return store.ErrStop
 				}
-				matches, err := match(tx, key)
-				if err != nil {
-					return err
-				}
-				if !matches {
-					return nil
-				}
-				return tx.Delete(key)
+				return visit(tx, key)
 			})
 		})
 		if err != nil {

@@ -37,7 +37,7 @@ func (in *instance) addSystem(name string, c *day.Company) string {
 		}
 	}
 	in.Entente(args...)
-	for _, key := range []string{"project", "repository", "table", "sobject"} {
+	for _, key := range []string{"project", "repository", "table", "sobject", "queue"} {
 		if value := c.Scope[key]; value != "" {
 			return name + ":" + value
 		}

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"html"
 	"io"
+	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -67,7 +68,12 @@ func (in *instance) post(path string, pairs ...string) string {
 	for pair := range slices.Chunk(pairs, 2) {
 		form.Set(pair[0], pair[1])
 	}
-	resp, err := in.console.PostForm(in.console.URL+path, form)
+	return in.read(in.console.PostForm(in.console.URL+path, form))
+}
+
+// read returns the target of a redirect, or else the page.
+func (in *instance) read(resp *http.Response, err error) string {
+	in.t.Helper()
 	must(in.t, err)
 	defer resp.Body.Close()
 	page, err := io.ReadAll(resp.Body)

@@ -57,7 +57,7 @@ func (a *agent) start() {
 		a.cfg.Pacts[p.pact.Name], a.cfg.Systems[string(p.site)] = p.pact, sys
 		keys = append(keys, keyringtest.FromLedger(p.ledger, agentOf("acme"), 0))
 		must(pactrows.Claim(a.store, p.pact.Name, p.keys.PactID(p.pact.Name)))
-		check(a.store.Update(func(tx store.Tx) error { return pactrows.MarkCurrent(tx, string(p.site), p.pact.Name) }))
+		check(a.store.Update(func(tx store.Tx) error { return pactrows.MarkCurrent(tx, string(p.site), p.pact.Name, "") }))
 	}
 	a.cfg.Keyring = keyring.New(keys...)
 	a.step(event.Opened{NowMillis: w.now, Entropy: ledgertest.Secret(w.rng.Uint64()), Recovery: a.recovery})

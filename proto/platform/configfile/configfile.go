@@ -92,7 +92,7 @@ func (f *File) Err() error {
 func OtherFormat(doc *yamlfile.Document, cause error) error {
 	code, advice := "data.newer", "run the newer version, or see docs/compatibility.md#go-back-to-an-older-version"
 	if errors.Is(cause, crdt.ErrOlder) {
-		code, advice = "data.older", "set the syncs up again in a new directory, where they link to the existing copies; see docs/compatibility.md#move-from-01"
+		code, advice = "data.older", "list the linked tickets with 0.1, set the syncs up again in a new directory, and import the list with entente record link --file; see docs/compatibility.md#move-from-01"
 	}
 	return Invalid([]yamlfile.Finding{doc.Finding(code, "/dir", "nothing was changed; "+advice, "%v", cause)})
 }

@@ -59,8 +59,7 @@ func newLink() *cobra.Command {
 	}
 	pairs.addFlags(c)
 	c.Flags().BoolVar(&follow, "follow", false, "make LOCAL a follower of RECORD")
-	c.MarkFlagsMutuallyExclusive("follow", "file")
-	c.MarkFlagsMutuallyExclusive("follow", "match-field")
+	c.MarkFlagsMutuallyExclusive("follow", "file", "match-field", "export")
 	l.addFlags(c)
 	return c
 }

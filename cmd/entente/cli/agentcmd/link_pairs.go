@@ -1,7 +1,6 @@
 package agentcmd
 
 import (
-	"bytes"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -13,21 +12,23 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 const linkPairsHelp = `
 
 With --file or --match-field, link many records that another tool has synced, without creating anything. Run this on an agent
-that was started with --paused, after the partner has shared its records. The file is CSV with two columns: the number or URL of
+that was started with --paused, after any partner has shared its records. The file is CSV with two columns: the number or URL of
 your record, then that of the partner's. An optional first line reads local,partner. Existing comments and attachments are not
-copied again. See
+copied again. --export prints such a file. See
 ` + render.RepositoryURL + `docs/tutorials/switch-from-another-tool.md for the steps.`
 
 // pairLinker holds the flags of the bulk form of entente record link.
 type pairLinker struct {
-	file string
-	req  adminv1.LinkPairsRequest
+	file   string
+	export bool
+	req    adminv1.LinkPairsRequest
 }
 
 func (p *pairLinker) addFlags(c *cobra.Command) {
@@ -36,10 +37,10 @@ func (p *pairLinker) addFlags(c *cobra.Command) {
 	c.Flags().StringVar(&p.req.Partner, "partner", "", "site, or site/system, whose numbers the pairs use (default: any)")
 	c.Flags().Var(pastTime(&p.req.Since), "since", "also sync comments and attachments made since this time, such as 2026-03-01T18:00:00Z")
 	c.Flags().BoolVar(&p.req.Partial, "partial", false, "link the valid pairs, and keep the local records of the others out of the sync")
-	c.MarkFlagsMutuallyExclusive("file", "match-field")
+	c.Flags().BoolVar(&p.export, "export", false, "print the linked pairs as CSV, in the form that --file takes")
 }
 
-func (p *pairLinker) selected() bool { return p.file != "" || p.req.Field != "" }
+func (p *pairLinker) selected() bool { return p.file != "" || p.req.Field != "" || p.export }
 
 // checkArgs validates the arguments of both forms of entente record link.
 func (p *pairLinker) checkArgs(c *cobra.Command, args []string) error {
@@ -60,7 +61,7 @@ func (p *pairLinker) run(c *cobra.Command, common *linker) error {
 		if err != nil {
 			return render.UsageError(err)
 		}
-		if p.req.Pairs, err = parsePairs(p.file, text); err != nil {
+		if p.req.Pairs, err = display.ParsePairs(p.file, text); err != nil {
 			return render.UsageError(err)
 		}
 	}
@@ -68,63 +69,26 @@ func (p *pairLinker) run(c *cobra.Command, common *linker) error {
 	if err != nil {
 		return err
 	}
+	if p.export {
+		return p.writeLinks(c, agent)
+	}
 	resp, err := agent.LinkPairs(c.Context(), &p.req)
 	if err != nil {
 		return err
 	}
-	return reportChange(c, pairsSummary(resp), resp, resp.State, resp.Hash, func(w io.Writer) error { return writePairs(w, agent, p.file, resp) })
+	return reportChange(c, display.PairsSummary(resp), resp, resp.State, resp.Hash, func(w io.Writer) error { return writePairs(w, agent, p.file, resp) })
 }
 
-// parsePairs reads CSV (RFC 4180). It also accepts what spreadsheets write: a byte order
-// mark, and semicolons or tabs between the columns.
-func parsePairs(name string, text []byte) ([]*adminv1.LinkPair, error) {
-	text = bytes.ToValidUTF8(bytes.TrimPrefix(text, []byte("\ufeff")), []byte("\uFFFD"))
-	reader := csv.NewReader(bytes.NewReader(text))
-	reader.FieldsPerRecord = -1
-	if i := bytes.IndexAny(text, ",;\t"); i >= 0 {
-		reader.Comma = rune(text[i])
+// writeLinks prints the pairs of a system as CSV.
+func (p *pairLinker) writeLinks(c *cobra.Command, agent *client) error {
+	resp, err := agent.ListPairs(c.Context(), &adminv1.ListPairsRequest{System: p.req.System, Pact: p.req.Pact, Partner: p.req.Partner})
+	if err != nil {
+		return err
 	}
-	var pairs []*adminv1.LinkPair
-	for first := true; ; first = false {
-		row, err := reader.Read()
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
-		}
-		line, _ := reader.FieldPos(0)
-		if len(row) != 2 || strings.TrimSpace(row[0]) == "" || strings.TrimSpace(row[1]) == "" {
-			return nil, fmt.Errorf("%s:%d: want two columns: your record's number, then the partner's", name, line)
-		}
-		pair := &adminv1.LinkPair{Line: uint32(line), Local: strings.TrimSpace(row[0]), Partner: strings.TrimSpace(row[1])}
-		if !first || !strings.EqualFold(pair.Local, "local") || !strings.EqualFold(pair.Partner, "partner") {
-			pairs = append(pairs, pair)
-		}
+	for _, pair := range resp.Pairs {
+		pair.Local, pair.Partner = inertCell(pair.Local), inertCell(pair.Partner)
 	}
-	if len(pairs) == 0 {
-		return nil, fmt.Errorf("%s has no pairs", name)
-	}
-	return pairs, nil
-}
-
-func pairsSummary(resp *adminv1.LinkPairsResponse) string {
-	var valid, already, invalid int
-	for _, r := range resp.Results {
-		switch {
-		case r.Code != "":
-			invalid++
-		case r.AlreadyDone:
-			already++
-		default:
-			valid++
-		}
-	}
-	verb := "to link"
-	if resp.State == adminv1.ChangeState_CHANGE_STATE_DONE {
-		verb = "linked"
-	}
-	return fmt.Sprintf("%s: %d %s, %d already linked, %d with a problem", resp.System, valid, verb, already, invalid)
+	return csv.NewWriter(c.OutOrStdout()).WriteAll(display.PairRows(resp.Pairs))
 }
 
 // writePairs lists the pairs that need attention, and then the totals.
@@ -147,7 +111,7 @@ func writePairs(w io.Writer, agent *client, file string, resp *adminv1.LinkPairs
 		}
 		t.Row(render.Clip(&r.Pair.Local), render.Clip(&r.Pair.Partner), note)
 	}
-	fmt.Fprintln(t, pairsSummary(resp))
+	fmt.Fprintln(t, display.PairsSummary(resp))
 	if resp.UnpairedLocal+resp.UnpairedPartner > 0 {
 		fmt.Fprintf(t, "in no pair: %d of your records and %d of the partner's; they will sync as new records\n", resp.UnpairedLocal, resp.UnpairedPartner)
 	}

@@ -265,8 +265,8 @@ func newSyncRemove() *cobra.Command {
 		Use:   "rm NAME",
 		Short: "End a sync, and delete its bindings",
 		Long: "End a sync for good, and delete its binding files and the agent's history of its records. The records stay in their\n" +
-			"systems, and the connections in the agent's file. A new sync needs another name, and does not inherit the links\n" +
-			"between the records: it copies back a record that was deleted on one side in between. To stop only for a while, use\n" +
+			"systems, and the connections in the agent's file. A new sync needs another name, and adopts the links between\n" +
+			"the records if it has the same systems and partners. To stop only for a while, use\n" +
 			"entente agent pause.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {

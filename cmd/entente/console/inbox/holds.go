@@ -51,6 +51,8 @@ func actionsOf(g *adminv1.HoldGroup) []action {
 	}
 	if g.Outgoing {
 		skip.Help = "Gives up the local edit. It is not sent, and the shared value may overwrite it."
+	} else if g.Code == "record.deleted_here" {
+		skip.Label, skip.Help = "Copy back", "Creates the record here again, from the other side."
 	}
 	skip.Confirm = skip.Help
 	ack := action{

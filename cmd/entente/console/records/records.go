@@ -45,7 +45,7 @@ func Register(site *web.Site, api *admin.API) {
 		"recordName": recordName, "recordURL": recordURL, "recordState": recordState, "copyState": copyState, "isLocal": isLocal,
 		"host": host, "clip": clip, "valueText": valueText, "label": label, "meaning": meaning,
 		"holdText": codes.ForHold, "syncCause": syncCause, "stopText": stopText, "changeText": admin.ChangeText, "reasonText": admin.ReasonText,
-		"personMatches": display.PersonMatches, "searchGap": display.SearchGap, "copyAction": display.CopyAction, "erasureReport": display.ErasureReport,
+		"pairsSummary": display.PairsSummary, "personMatches": display.PersonMatches, "searchGap": display.SearchGap, "copyAction": display.CopyAction, "erasureReport": display.ErasureReport,
 	})}
 	site.Handle("GET /records", p.search)
 	site.Handle("GET /records/view", p.view)
@@ -55,6 +55,9 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("POST /records/restore", p.restore)
 	site.Handle("GET /records/link", p.linkForm)
 	site.Handle("POST /records/link", p.link)
+	site.Handle("GET /records/links", p.pairsForm)
+	site.Handle("POST /records/links", p.importPairs)
+	site.Handle("GET /records/links.csv", p.exportPairs)
 	site.Handle("POST /records/unlink", p.unlink)
 	site.Handle("GET /records/undo", p.undoForm)
 	site.Handle("POST /records/undo", p.undo)

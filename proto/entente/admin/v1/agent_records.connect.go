@@ -43,6 +43,8 @@ const (
 	RecordServiceChangeLinkProcedure = "/entente.admin.v1.RecordService/ChangeLink"
 	// RecordServiceLinkPairsProcedure is the fully-qualified name of the RecordService's LinkPairs RPC.
 	RecordServiceLinkPairsProcedure = "/entente.admin.v1.RecordService/LinkPairs"
+	// RecordServiceListPairsProcedure is the fully-qualified name of the RecordService's ListPairs RPC.
+	RecordServiceListPairsProcedure = "/entente.admin.v1.RecordService/ListPairs"
 )
 
 // RecordServiceClient is a client for the entente.admin.v1.RecordService service.
@@ -56,6 +58,8 @@ type RecordServiceClient interface {
 	// LinkPairs links many local records to existing records of a partner. It may read
 	// every record of the system. Repeating an interrupted call completes it.
 	LinkPairs(context.Context, *LinkPairsRequest) (*LinkPairsResponse, error)
+	// ListPairs returns the links of a system in the form that LinkPairs takes.
+	ListPairs(context.Context, *ListPairsRequest) (*ListPairsResponse, error)
 }
 
 // NewRecordServiceClient constructs a client for the entente.admin.v1.RecordService service. By
@@ -94,6 +98,13 @@ func NewRecordServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 			connect.WithSchema(recordServiceMethods.ByName("LinkPairs")),
 			connect.WithClientOptions(opts...),
 		),
+		listPairs: connect.NewClient[ListPairsRequest, ListPairsResponse](
+			httpClient,
+			baseURL+RecordServiceListPairsProcedure,
+			connect.WithSchema(recordServiceMethods.ByName("ListPairs")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -103,6 +114,7 @@ type recordServiceClient struct {
 	syncRecord  *connect.Client[SyncRecordRequest, SyncRecordResponse]
 	changeLink  *connect.Client[ChangeLinkRequest, ChangeLinkResponse]
 	linkPairs   *connect.Client[LinkPairsRequest, LinkPairsResponse]
+	listPairs   *connect.Client[ListPairsRequest, ListPairsResponse]
 }
 
 // CheckRecord calls entente.admin.v1.RecordService.CheckRecord.
@@ -141,6 +153,15 @@ func (c *recordServiceClient) LinkPairs(ctx context.Context, req *LinkPairsReque
 	return nil, err
 }
 
+// ListPairs calls entente.admin.v1.RecordService.ListPairs.
+func (c *recordServiceClient) ListPairs(ctx context.Context, req *ListPairsRequest) (*ListPairsResponse, error) {
+	response, err := c.listPairs.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // RecordServiceHandler is an implementation of the entente.admin.v1.RecordService service.
 type RecordServiceHandler interface {
 	// CheckRecord reads one local record, and reports what keeps it from being shared.
@@ -152,6 +173,8 @@ type RecordServiceHandler interface {
 	// LinkPairs links many local records to existing records of a partner. It may read
 	// every record of the system. Repeating an interrupted call completes it.
 	LinkPairs(context.Context, *LinkPairsRequest) (*LinkPairsResponse, error)
+	// ListPairs returns the links of a system in the form that LinkPairs takes.
+	ListPairs(context.Context, *ListPairsRequest) (*ListPairsResponse, error)
 }
 
 // NewRecordServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -186,6 +209,13 @@ func NewRecordServiceHandler(svc RecordServiceHandler, opts ...connect.HandlerOp
 		connect.WithSchema(recordServiceMethods.ByName("LinkPairs")),
 		connect.WithHandlerOptions(opts...),
 	)
+	recordServiceListPairsHandler := connect.NewUnaryHandlerSimple(
+		RecordServiceListPairsProcedure,
+		svc.ListPairs,
+		connect.WithSchema(recordServiceMethods.ByName("ListPairs")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/entente.admin.v1.RecordService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case RecordServiceCheckRecordProcedure:
@@ -196,6 +226,8 @@ func NewRecordServiceHandler(svc RecordServiceHandler, opts ...connect.HandlerOp
 			recordServiceChangeLinkHandler.ServeHTTP(w, r)
 		case RecordServiceLinkPairsProcedure:
 			recordServiceLinkPairsHandler.ServeHTTP(w, r)
+		case RecordServiceListPairsProcedure:
+			recordServiceListPairsHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -219,4 +251,8 @@ func (UnimplementedRecordServiceHandler) ChangeLink(context.Context, *ChangeLink
 
 func (UnimplementedRecordServiceHandler) LinkPairs(context.Context, *LinkPairsRequest) (*LinkPairsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.RecordService.LinkPairs is not implemented"))
+}
+
+func (UnimplementedRecordServiceHandler) ListPairs(context.Context, *ListPairsRequest) (*ListPairsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.RecordService.ListPairs is not implemented"))
 }

@@ -1245,6 +1245,111 @@ func (x *LinkPairsResponse) GetUnpairedPartner() uint32 {
 	return 0
 }
 
+// The fields are as in LinkPairsRequest.
+type ListPairsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	System        string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
+	Pact          string                 `protobuf:"bytes,2,opt,name=pact,proto3" json:"pact,omitempty"`
+	Partner       string                 `protobuf:"bytes,3,opt,name=partner,proto3" json:"partner,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListPairsRequest) Reset() {
+	*x = ListPairsRequest{}
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListPairsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListPairsRequest) ProtoMessage() {}
+
+func (x *ListPairsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListPairsRequest.ProtoReflect.Descriptor instead.
+func (*ListPairsRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ListPairsRequest) GetSystem() string {
+	if x != nil {
+		return x.System
+	}
+	return ""
+}
+
+func (x *ListPairsRequest) GetPact() string {
+	if x != nil {
+		return x.Pact
+	}
+	return ""
+}
+
+func (x *ListPairsRequest) GetPartner() string {
+	if x != nil {
+		return x.Partner
+	}
+	return ""
+}
+
+type ListPairsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pairs         []*LinkPair            `protobuf:"bytes,1,rep,name=pairs,proto3" json:"pairs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListPairsResponse) Reset() {
+	*x = ListPairsResponse{}
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListPairsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListPairsResponse) ProtoMessage() {}
+
+func (x *ListPairsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListPairsResponse.ProtoReflect.Descriptor instead.
+func (*ListPairsResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *ListPairsResponse) GetPairs() []*LinkPair {
+	if x != nil {
+		return x.Pairs
+	}
+	return nil
+}
+
 var File_entente_admin_v1_agent_records_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_records_proto_rawDesc = "" +
@@ -1355,7 +1460,13 @@ const file_entente_admin_v1_agent_records_proto_rawDesc = "" +
 	"\x04hash\x18\x04 \x01(\tR\x04hash\x12:\n" +
 	"\aresults\x18\x05 \x03(\v2 .entente.admin.v1.LinkPairResultR\aresults\x12%\n" +
 	"\x0eunpaired_local\x18\x06 \x01(\rR\runpairedLocal\x12)\n" +
-	"\x10unpaired_partner\x18\a \x01(\rR\x0funpairedPartner*\x9f\x01\n" +
+	"\x10unpaired_partner\x18\a \x01(\rR\x0funpairedPartner\"X\n" +
+	"\x10ListPairsRequest\x12\x16\n" +
+	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
+	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x18\n" +
+	"\apartner\x18\x03 \x01(\tR\apartner\"E\n" +
+	"\x11ListPairsResponse\x120\n" +
+	"\x05pairs\x18\x01 \x03(\v2\x1a.entente.admin.v1.LinkPairR\x05pairs*\x9f\x01\n" +
 	"\n" +
 	"LinkAction\x12\x1b\n" +
 	"\x17LINK_ACTION_UNSPECIFIED\x10\x00\x12\x14\n" +
@@ -1363,14 +1474,15 @@ const file_entente_admin_v1_agent_records_proto_rawDesc = "" +
 	"\x12LINK_ACTION_UNLINK\x10\x02\x12\x15\n" +
 	"\x11LINK_ACTION_MERGE\x10\x03\x12\x17\n" +
 	"\x13LINK_ACTION_UNMERGE\x10\x04\x12\x16\n" +
-	"\x12LINK_ACTION_FOLLOW\x10\x052\xf8\x02\n" +
+	"\x12LINK_ACTION_FOLLOW\x10\x052\xd3\x03\n" +
 	"\rRecordService\x12_\n" +
 	"\vCheckRecord\x12$.entente.admin.v1.CheckRecordRequest\x1a%.entente.admin.v1.CheckRecordResponse\"\x03\x90\x02\x01\x12W\n" +
 	"\n" +
 	"SyncRecord\x12#.entente.admin.v1.SyncRecordRequest\x1a$.entente.admin.v1.SyncRecordResponse\x12W\n" +
 	"\n" +
 	"ChangeLink\x12#.entente.admin.v1.ChangeLinkRequest\x1a$.entente.admin.v1.ChangeLinkResponse\x12T\n" +
-	"\tLinkPairs\x12\".entente.admin.v1.LinkPairsRequest\x1a#.entente.admin.v1.LinkPairsResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
+	"\tLinkPairs\x12\".entente.admin.v1.LinkPairsRequest\x1a#.entente.admin.v1.LinkPairsResponse\x12Y\n" +
+	"\tListPairs\x12\".entente.admin.v1.ListPairsRequest\x1a#.entente.admin.v1.ListPairsResponse\"\x03\x90\x02\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
 	file_entente_admin_v1_agent_records_proto_rawDescOnce sync.Once
@@ -1385,7 +1497,7 @@ func file_entente_admin_v1_agent_records_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_records_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_entente_admin_v1_agent_records_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_entente_admin_v1_agent_records_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_entente_admin_v1_agent_records_proto_goTypes = []any{
 	(LinkAction)(0),               // 0: entente.admin.v1.LinkAction
 	(SyncRecordResponse_State)(0), // 1: entente.admin.v1.SyncRecordResponse.State
@@ -1402,45 +1514,50 @@ var file_entente_admin_v1_agent_records_proto_goTypes = []any{
 	(*LinkPair)(nil),              // 12: entente.admin.v1.LinkPair
 	(*LinkPairResult)(nil),        // 13: entente.admin.v1.LinkPairResult
 	(*LinkPairsResponse)(nil),     // 14: entente.admin.v1.LinkPairsResponse
-	(*durationpb.Duration)(nil),   // 15: google.protobuf.Duration
-	(*LocalRecord)(nil),           // 16: entente.admin.v1.LocalRecord
-	(*Hold)(nil),                  // 17: entente.admin.v1.Hold
-	(ChangeState)(0),              // 18: entente.admin.v1.ChangeState
-	(*FieldValue)(nil),            // 19: entente.admin.v1.FieldValue
-	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
+	(*ListPairsRequest)(nil),      // 15: entente.admin.v1.ListPairsRequest
+	(*ListPairsResponse)(nil),     // 16: entente.admin.v1.ListPairsResponse
+	(*durationpb.Duration)(nil),   // 17: google.protobuf.Duration
+	(*LocalRecord)(nil),           // 18: entente.admin.v1.LocalRecord
+	(*Hold)(nil),                  // 19: entente.admin.v1.Hold
+	(ChangeState)(0),              // 20: entente.admin.v1.ChangeState
+	(*FieldValue)(nil),            // 21: entente.admin.v1.FieldValue
+	(*timestamppb.Timestamp)(nil), // 22: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_agent_records_proto_depIdxs = []int32{
 	6,  // 0: entente.admin.v1.CheckRecordResponse.result:type_name -> entente.admin.v1.SyncRecordResponse
-	15, // 1: entente.admin.v1.SyncRecordRequest.wait:type_name -> google.protobuf.Duration
-	16, // 2: entente.admin.v1.SyncRecordResponse.local_record:type_name -> entente.admin.v1.LocalRecord
+	17, // 1: entente.admin.v1.SyncRecordRequest.wait:type_name -> google.protobuf.Duration
+	18, // 2: entente.admin.v1.SyncRecordResponse.local_record:type_name -> entente.admin.v1.LocalRecord
 	1,  // 3: entente.admin.v1.SyncRecordResponse.state:type_name -> entente.admin.v1.SyncRecordResponse.State
 	2,  // 4: entente.admin.v1.SyncRecordResponse.cause:type_name -> entente.admin.v1.SyncRecordResponse.Cause
-	17, // 5: entente.admin.v1.SyncRecordResponse.holds:type_name -> entente.admin.v1.Hold
+	19, // 5: entente.admin.v1.SyncRecordResponse.holds:type_name -> entente.admin.v1.Hold
 	7,  // 6: entente.admin.v1.SyncRecordResponse.copies:type_name -> entente.admin.v1.RecordCopy
 	0,  // 7: entente.admin.v1.ChangeLinkRequest.action:type_name -> entente.admin.v1.LinkAction
 	0,  // 8: entente.admin.v1.ChangeLinkResponse.action:type_name -> entente.admin.v1.LinkAction
-	18, // 9: entente.admin.v1.ChangeLinkResponse.state:type_name -> entente.admin.v1.ChangeState
+	20, // 9: entente.admin.v1.ChangeLinkResponse.state:type_name -> entente.admin.v1.ChangeState
 	10, // 10: entente.admin.v1.ChangeLinkResponse.changes:type_name -> entente.admin.v1.LinkFieldChange
-	16, // 11: entente.admin.v1.ChangeLinkResponse.followers:type_name -> entente.admin.v1.LocalRecord
-	19, // 12: entente.admin.v1.LinkFieldChange.value:type_name -> entente.admin.v1.FieldValue
+	18, // 11: entente.admin.v1.ChangeLinkResponse.followers:type_name -> entente.admin.v1.LocalRecord
+	21, // 12: entente.admin.v1.LinkFieldChange.value:type_name -> entente.admin.v1.FieldValue
 	12, // 13: entente.admin.v1.LinkPairsRequest.pairs:type_name -> entente.admin.v1.LinkPair
-	20, // 14: entente.admin.v1.LinkPairsRequest.since:type_name -> google.protobuf.Timestamp
+	22, // 14: entente.admin.v1.LinkPairsRequest.since:type_name -> google.protobuf.Timestamp
 	12, // 15: entente.admin.v1.LinkPairResult.pair:type_name -> entente.admin.v1.LinkPair
-	18, // 16: entente.admin.v1.LinkPairsResponse.state:type_name -> entente.admin.v1.ChangeState
+	20, // 16: entente.admin.v1.LinkPairsResponse.state:type_name -> entente.admin.v1.ChangeState
 	13, // 17: entente.admin.v1.LinkPairsResponse.results:type_name -> entente.admin.v1.LinkPairResult
-	3,  // 18: entente.admin.v1.RecordService.CheckRecord:input_type -> entente.admin.v1.CheckRecordRequest
-	5,  // 19: entente.admin.v1.RecordService.SyncRecord:input_type -> entente.admin.v1.SyncRecordRequest
-	8,  // 20: entente.admin.v1.RecordService.ChangeLink:input_type -> entente.admin.v1.ChangeLinkRequest
-	11, // 21: entente.admin.v1.RecordService.LinkPairs:input_type -> entente.admin.v1.LinkPairsRequest
-	4,  // 22: entente.admin.v1.RecordService.CheckRecord:output_type -> entente.admin.v1.CheckRecordResponse
-	6,  // 23: entente.admin.v1.RecordService.SyncRecord:output_type -> entente.admin.v1.SyncRecordResponse
-	9,  // 24: entente.admin.v1.RecordService.ChangeLink:output_type -> entente.admin.v1.ChangeLinkResponse
-	14, // 25: entente.admin.v1.RecordService.LinkPairs:output_type -> entente.admin.v1.LinkPairsResponse
-	22, // [22:26] is the sub-list for method output_type
-	18, // [18:22] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	12, // 18: entente.admin.v1.ListPairsResponse.pairs:type_name -> entente.admin.v1.LinkPair
+	3,  // 19: entente.admin.v1.RecordService.CheckRecord:input_type -> entente.admin.v1.CheckRecordRequest
+	5,  // 20: entente.admin.v1.RecordService.SyncRecord:input_type -> entente.admin.v1.SyncRecordRequest
+	8,  // 21: entente.admin.v1.RecordService.ChangeLink:input_type -> entente.admin.v1.ChangeLinkRequest
+	11, // 22: entente.admin.v1.RecordService.LinkPairs:input_type -> entente.admin.v1.LinkPairsRequest
+	15, // 23: entente.admin.v1.RecordService.ListPairs:input_type -> entente.admin.v1.ListPairsRequest
+	4,  // 24: entente.admin.v1.RecordService.CheckRecord:output_type -> entente.admin.v1.CheckRecordResponse
+	6,  // 25: entente.admin.v1.RecordService.SyncRecord:output_type -> entente.admin.v1.SyncRecordResponse
+	9,  // 26: entente.admin.v1.RecordService.ChangeLink:output_type -> entente.admin.v1.ChangeLinkResponse
+	14, // 27: entente.admin.v1.RecordService.LinkPairs:output_type -> entente.admin.v1.LinkPairsResponse
+	16, // 28: entente.admin.v1.RecordService.ListPairs:output_type -> entente.admin.v1.ListPairsResponse
+	24, // [24:29] is the sub-list for method output_type
+	19, // [19:24] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_records_proto_init() }
@@ -1456,7 +1573,7 @@ func file_entente_admin_v1_agent_records_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_records_proto_rawDesc), len(file_entente_admin_v1_agent_records_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   12,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

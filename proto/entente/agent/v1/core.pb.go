@@ -149,6 +149,8 @@ type SystemState struct {
 	// The earliest time after which a listing must have started for the rows that wait for it; 0 if none waits.
 	AwaitedMillis  int64 `protobuf:"varint,31,opt,name=awaited_millis,json=awaitedMillis" json:"awaited_millis,omitempty"`
 	CommandsMillis int64 `protobuf:"varint,50,opt,name=commands_millis,json=commandsMillis" json:"commands_millis,omitempty"` // since when notes are taken for commands; 0 if they are not
+	HasFormerRows  bool  `protobuf:"varint,51,opt,name=has_former_rows,json=hasFormerRows" json:"has_former_rows,omitempty"`  // a row was read that an earlier sync had linked
+	SeeksOriginals bool  `protobuf:"varint,52,opt,name=seeks_originals,json=seeksOriginals" json:"seeks_originals,omitempty"` // another system has copies whose links were lost, and no sweep has looked for their originals here
 	// These three are only for tables.
 	Generation     uint64 `protobuf:"varint,13,opt,name=generation" json:"generation,omitempty"`                               // of the store, once the links are restored for it
 	ImpliesLinks   bool   `protobuf:"varint,14,opt,name=implies_links,json=impliesLinks" json:"implies_links,omitempty"`       // the links that follow from a row's key are not published
@@ -318,6 +320,20 @@ func (x *SystemState) GetCommandsMillis() int64 {
 		return x.CommandsMillis
 	}
 	return 0
+}
+
+func (x *SystemState) GetHasFormerRows() bool {
+	if x != nil {
+		return x.HasFormerRows
+	}
+	return false
+}
+
+func (x *SystemState) GetSeeksOriginals() bool {
+	if x != nil {
+		return x.SeeksOriginals
+	}
+	return false
 }
 
 func (x *SystemState) GetGeneration() uint64 {
@@ -2910,7 +2926,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\n" +
 	"superseded\x18\a \x01(\x04R\n" +
 	"superseded\x12#\n" +
-	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\xfc\x06\n" +
+	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\xcd\a\n" +
 	"\vSystemState\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\fR\x06cursor\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\x03R\binFlight\x12#\n" +
@@ -2932,7 +2948,9 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\x04past\x18\v \x01(\v2\x1d.entente.agent.v1.PastListingR\x04past\x12=\n" +
 	"\bexisting\x18\x1e \x01(\v2!.entente.agent.v1.ExistingRecordsR\bexisting\x12%\n" +
 	"\x0eawaited_millis\x18\x1f \x01(\x03R\rawaitedMillis\x12'\n" +
-	"\x0fcommands_millis\x182 \x01(\x03R\x0ecommandsMillis\x12\x1e\n" +
+	"\x0fcommands_millis\x182 \x01(\x03R\x0ecommandsMillis\x12&\n" +
+	"\x0fhas_former_rows\x183 \x01(\bR\rhasFormerRows\x12'\n" +
+	"\x0fseeks_originals\x184 \x01(\bR\x0eseeksOriginals\x12\x1e\n" +
 	"\n" +
 	"generation\x18\r \x01(\x04R\n" +
 	"generation\x12#\n" +

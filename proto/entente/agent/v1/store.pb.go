@@ -1384,6 +1384,7 @@ type Link struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Record        []byte                 `protobuf:"bytes,1,opt,name=record" json:"record,omitempty"`
 	Inactive      bool                   `protobuf:"varint,2,opt,name=inactive" json:"inactive,omitempty"` // the local record is deleted or out of scope
+	Former        *FormerLink            `protobuf:"bytes,3,opt,name=former" json:"former,omitempty"`      // set instead of the others in the rows of a lineage
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1432,6 +1433,114 @@ func (x *Link) GetInactive() bool {
 	return false
 }
 
+func (x *Link) GetFormer() *FormerLink {
+	if x != nil {
+		return x.Former
+	}
+	return nil
+}
+
+// FormerLink is shadow.Former.
+type FormerLink struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Record        []byte                 `protobuf:"bytes,1,opt,name=record" json:"record,omitempty"`
+	State         uint32                 `protobuf:"varint,2,opt,name=state" json:"state,omitempty"`
+	Copy          bool                   `protobuf:"varint,3,opt,name=copy" json:"copy,omitempty"`
+	Exempt        bool                   `protobuf:"varint,4,opt,name=exempt" json:"exempt,omitempty"`
+	Follows       string                 `protobuf:"bytes,5,opt,name=follows" json:"follows,omitempty"`
+	CreatedMillis int64                  `protobuf:"varint,6,opt,name=created_millis,json=createdMillis" json:"created_millis,omitempty"`
+	CutoffMillis  int64                  `protobuf:"varint,7,opt,name=cutoff_millis,json=cutoffMillis" json:"cutoff_millis,omitempty"`
+	EndedMillis   int64                  `protobuf:"varint,8,opt,name=ended_millis,json=endedMillis" json:"ended_millis,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FormerLink) Reset() {
+	*x = FormerLink{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FormerLink) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FormerLink) ProtoMessage() {}
+
+func (x *FormerLink) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FormerLink.ProtoReflect.Descriptor instead.
+func (*FormerLink) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *FormerLink) GetRecord() []byte {
+	if x != nil {
+		return x.Record
+	}
+	return nil
+}
+
+func (x *FormerLink) GetState() uint32 {
+	if x != nil {
+		return x.State
+	}
+	return 0
+}
+
+func (x *FormerLink) GetCopy() bool {
+	if x != nil {
+		return x.Copy
+	}
+	return false
+}
+
+func (x *FormerLink) GetExempt() bool {
+	if x != nil {
+		return x.Exempt
+	}
+	return false
+}
+
+func (x *FormerLink) GetFollows() string {
+	if x != nil {
+		return x.Follows
+	}
+	return ""
+}
+
+func (x *FormerLink) GetCreatedMillis() int64 {
+	if x != nil {
+		return x.CreatedMillis
+	}
+	return 0
+}
+
+func (x *FormerLink) GetCutoffMillis() int64 {
+	if x != nil {
+		return x.CutoffMillis
+	}
+	return 0
+}
+
+func (x *FormerLink) GetEndedMillis() int64 {
+	if x != nil {
+		return x.EndedMillis
+	}
+	return 0
+}
+
 // LinkCount counts the links of a system.
 type LinkCount struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1446,7 +1555,7 @@ type LinkCount struct {
 
 func (x *LinkCount) Reset() {
 	*x = LinkCount{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1458,7 +1567,7 @@ func (x *LinkCount) String() string {
 func (*LinkCount) ProtoMessage() {}
 
 func (x *LinkCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1471,7 +1580,7 @@ func (x *LinkCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCount.ProtoReflect.Descriptor instead.
 func (*LinkCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *LinkCount) GetLinked() int64 {
@@ -1519,7 +1628,7 @@ type EntryLink struct {
 
 func (x *EntryLink) Reset() {
 	*x = EntryLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1531,7 +1640,7 @@ func (x *EntryLink) String() string {
 func (*EntryLink) ProtoMessage() {}
 
 func (x *EntryLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1544,7 +1653,7 @@ func (x *EntryLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryLink.ProtoReflect.Descriptor instead.
 func (*EntryLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EntryLink) GetChild() []byte {
@@ -1613,7 +1722,7 @@ type ChildLink struct {
 
 func (x *ChildLink) Reset() {
 	*x = ChildLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1625,7 +1734,7 @@ func (x *ChildLink) String() string {
 func (*ChildLink) ProtoMessage() {}
 
 func (x *ChildLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1638,7 +1747,7 @@ func (x *ChildLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildLink.ProtoReflect.Descriptor instead.
 func (*ChildLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ChildLink) GetEntryPath() string {
@@ -1658,7 +1767,7 @@ type LeftoverEntries struct {
 
 func (x *LeftoverEntries) Reset() {
 	*x = LeftoverEntries{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1670,7 +1779,7 @@ func (x *LeftoverEntries) String() string {
 func (*LeftoverEntries) ProtoMessage() {}
 
 func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1683,7 +1792,7 @@ func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftoverEntries.ProtoReflect.Descriptor instead.
 func (*LeftoverEntries) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *LeftoverEntries) GetKey() string {
@@ -1703,7 +1812,7 @@ type UnlinkedRecord struct {
 
 func (x *UnlinkedRecord) Reset() {
 	*x = UnlinkedRecord{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1715,7 +1824,7 @@ func (x *UnlinkedRecord) String() string {
 func (*UnlinkedRecord) ProtoMessage() {}
 
 func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1728,7 +1837,7 @@ func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkedRecord.ProtoReflect.Descriptor instead.
 func (*UnlinkedRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UnlinkedRecord) GetOutOfScope() bool {
@@ -1750,7 +1859,7 @@ type JournalPage struct {
 
 func (x *JournalPage) Reset() {
 	*x = JournalPage{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1762,7 +1871,7 @@ func (x *JournalPage) String() string {
 func (*JournalPage) ProtoMessage() {}
 
 func (x *JournalPage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1775,7 +1884,7 @@ func (x *JournalPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPage.ProtoReflect.Descriptor instead.
 func (*JournalPage) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JournalPage) GetAtMillis() int64 {
@@ -1813,7 +1922,7 @@ type JournalLines struct {
 
 func (x *JournalLines) Reset() {
 	*x = JournalLines{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1825,7 +1934,7 @@ func (x *JournalLines) String() string {
 func (*JournalLines) ProtoMessage() {}
 
 func (x *JournalLines) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1838,7 +1947,7 @@ func (x *JournalLines) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalLines.ProtoReflect.Descriptor instead.
 func (*JournalLines) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JournalLines) GetTemplates() []*JournalTemplate {
@@ -1866,7 +1975,7 @@ type JournalIndex struct {
 
 func (x *JournalIndex) Reset() {
 	*x = JournalIndex{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1878,7 +1987,7 @@ func (x *JournalIndex) String() string {
 func (*JournalIndex) ProtoMessage() {}
 
 func (x *JournalIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1891,7 +2000,7 @@ func (x *JournalIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalIndex.ProtoReflect.Descriptor instead.
 func (*JournalIndex) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JournalIndex) GetHashes() []uint32 {
@@ -1919,7 +2028,7 @@ type JournalPart struct {
 
 func (x *JournalPart) Reset() {
 	*x = JournalPart{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1931,7 +2040,7 @@ func (x *JournalPart) String() string {
 func (*JournalPart) ProtoMessage() {}
 
 func (x *JournalPart) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1944,7 +2053,7 @@ func (x *JournalPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPart.ProtoReflect.Descriptor instead.
 func (*JournalPart) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JournalPart) GetBytes() int64 {
@@ -1974,7 +2083,7 @@ type JournalState struct {
 
 func (x *JournalState) Reset() {
 	*x = JournalState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1986,7 +2095,7 @@ func (x *JournalState) String() string {
 func (*JournalState) ProtoMessage() {}
 
 func (x *JournalState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1999,7 +2108,7 @@ func (x *JournalState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalState.ProtoReflect.Descriptor instead.
 func (*JournalState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JournalState) GetBytes() int64 {
@@ -2049,7 +2158,7 @@ type JournalTemplate struct {
 
 func (x *JournalTemplate) Reset() {
 	*x = JournalTemplate{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2061,7 +2170,7 @@ func (x *JournalTemplate) String() string {
 func (*JournalTemplate) ProtoMessage() {}
 
 func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2074,7 +2183,7 @@ func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalTemplate.ProtoReflect.Descriptor instead.
 func (*JournalTemplate) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JournalTemplate) GetKind() string {
@@ -2164,7 +2273,7 @@ type BindingVersion struct {
 
 func (x *BindingVersion) Reset() {
 	*x = BindingVersion{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2176,7 +2285,7 @@ func (x *BindingVersion) String() string {
 func (*BindingVersion) ProtoMessage() {}
 
 func (x *BindingVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2189,7 +2298,7 @@ func (x *BindingVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindingVersion.ProtoReflect.Descriptor instead.
 func (*BindingVersion) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *BindingVersion) GetNumber() uint64 {
@@ -2261,7 +2370,7 @@ type ActiveBinding struct {
 
 func (x *ActiveBinding) Reset() {
 	*x = ActiveBinding{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2273,7 +2382,7 @@ func (x *ActiveBinding) String() string {
 func (*ActiveBinding) ProtoMessage() {}
 
 func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2286,7 +2395,7 @@ func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveBinding.ProtoReflect.Descriptor instead.
 func (*ActiveBinding) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ActiveBinding) GetNumber() uint64 {
@@ -2313,7 +2422,7 @@ type PactOrigin struct {
 
 func (x *PactOrigin) Reset() {
 	*x = PactOrigin{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2325,7 +2434,7 @@ func (x *PactOrigin) String() string {
 func (*PactOrigin) ProtoMessage() {}
 
 func (x *PactOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2338,7 +2447,7 @@ func (x *PactOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactOrigin.ProtoReflect.Descriptor instead.
 func (*PactOrigin) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PactOrigin) GetId() []byte {
@@ -2352,14 +2461,15 @@ func (x *PactOrigin) GetId() []byte {
 type BoundSystem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Pact          string                 `protobuf:"bytes,1,opt,name=pact" json:"pact,omitempty"`
-	Behind        bool                   `protobuf:"varint,2,opt,name=behind" json:"behind,omitempty"` // the pact's feed may have been read while the system was not running
+	Behind        bool                   `protobuf:"varint,2,opt,name=behind" json:"behind,omitempty"`  // the pact's feed may have been read while the system was not running
+	Lineage       string                 `protobuf:"bytes,3,opt,name=lineage" json:"lineage,omitempty"` // see model.System.Lineage; empty once its links have been retired
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BoundSystem) Reset() {
 	*x = BoundSystem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2371,7 +2481,7 @@ func (x *BoundSystem) String() string {
 func (*BoundSystem) ProtoMessage() {}
 
 func (x *BoundSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2384,7 +2494,7 @@ func (x *BoundSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundSystem.ProtoReflect.Descriptor instead.
 func (*BoundSystem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *BoundSystem) GetPact() string {
@@ -2399,6 +2509,13 @@ func (x *BoundSystem) GetBehind() bool {
 		return x.Behind
 	}
 	return false
+}
+
+func (x *BoundSystem) GetLineage() string {
+	if x != nil {
+		return x.Lineage
+	}
+	return ""
 }
 
 // Undo is a set of fields that an operator reverted together.
@@ -2417,7 +2534,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2429,7 +2546,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2442,7 +2559,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Undo) GetNumber() uint64 {
@@ -2507,7 +2624,7 @@ type UndoItem struct {
 
 func (x *UndoItem) Reset() {
 	*x = UndoItem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2519,7 +2636,7 @@ func (x *UndoItem) String() string {
 func (*UndoItem) ProtoMessage() {}
 
 func (x *UndoItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2532,7 +2649,7 @@ func (x *UndoItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoItem.ProtoReflect.Descriptor instead.
 func (*UndoItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *UndoItem) GetRecord() []byte {
@@ -2574,7 +2691,7 @@ type Usage_Site struct {
 
 func (x *Usage_Site) Reset() {
 	*x = Usage_Site{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2586,7 +2703,7 @@ func (x *Usage_Site) String() string {
 func (*Usage_Site) ProtoMessage() {}
 
 func (x *Usage_Site) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2635,7 +2752,7 @@ type OutboxPage_Exception struct {
 
 func (x *OutboxPage_Exception) Reset() {
 	*x = OutboxPage_Exception{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2647,7 +2764,7 @@ func (x *OutboxPage_Exception) String() string {
 func (*OutboxPage_Exception) ProtoMessage() {}
 
 func (x *OutboxPage_Exception) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2813,10 +2930,21 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\vseen_millis\x18\x02 \x01(\x03R\n" +
 	"seenMillis\x12#\n" +
 	"\rbefore_millis\x18\x03 \x01(\x03R\fbeforeMillis\x12%\n" +
-	"\x0eupdated_millis\x18\x04 \x01(\x03R\rupdatedMillis\":\n" +
+	"\x0eupdated_millis\x18\x04 \x01(\x03R\rupdatedMillis\"p\n" +
 	"\x04Link\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\fR\x06record\x12\x1a\n" +
-	"\binactive\x18\x02 \x01(\bR\binactive\"g\n" +
+	"\binactive\x18\x02 \x01(\bR\binactive\x124\n" +
+	"\x06former\x18\x03 \x01(\v2\x1c.entente.agent.v1.FormerLinkR\x06former\"\xef\x01\n" +
+	"\n" +
+	"FormerLink\x12\x16\n" +
+	"\x06record\x18\x01 \x01(\fR\x06record\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\rR\x05state\x12\x12\n" +
+	"\x04copy\x18\x03 \x01(\bR\x04copy\x12\x16\n" +
+	"\x06exempt\x18\x04 \x01(\bR\x06exempt\x12\x18\n" +
+	"\afollows\x18\x05 \x01(\tR\afollows\x12%\n" +
+	"\x0ecreated_millis\x18\x06 \x01(\x03R\rcreatedMillis\x12#\n" +
+	"\rcutoff_millis\x18\a \x01(\x03R\fcutoffMillis\x12!\n" +
+	"\fended_millis\x18\b \x01(\x03R\vendedMillis\"g\n" +
 	"\tLinkCount\x12\x16\n" +
 	"\x06linked\x18\x01 \x01(\x03R\x06linked\x12\x1a\n" +
 	"\binactive\x18\x02 \x01(\x03R\binactive\x12\x12\n" +
@@ -2883,10 +3011,11 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x04file\x18\x02 \x01(\rR\x04file\"\x1c\n" +
 	"\n" +
 	"PactOrigin\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\fR\x02id\"9\n" +
+	"\x02id\x18\x01 \x01(\fR\x02id\"S\n" +
 	"\vBoundSystem\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
-	"\x06behind\x18\x02 \x01(\bR\x06behind\"\xc7\x01\n" +
+	"\x06behind\x18\x02 \x01(\bR\x06behind\x12\x18\n" +
+	"\alineage\x18\x03 \x01(\tR\alineage\"\xc7\x01\n" +
 	"\x04Undo\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x1b\n" +
 	"\tat_millis\x18\x02 \x01(\x03R\batMillis\x12\x0e\n" +
@@ -2913,7 +3042,7 @@ func file_entente_agent_v1_store_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_store_proto_rawDescData
 }
 
-var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*Feed)(nil),                 // 0: entente.agent.v1.Feed
 	(*Buckets)(nil),              // 1: entente.agent.v1.Buckets
@@ -2934,61 +3063,63 @@ var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*Transition)(nil),           // 16: entente.agent.v1.Transition
 	(*Debounce)(nil),             // 17: entente.agent.v1.Debounce
 	(*Link)(nil),                 // 18: entente.agent.v1.Link
-	(*LinkCount)(nil),            // 19: entente.agent.v1.LinkCount
-	(*EntryLink)(nil),            // 20: entente.agent.v1.EntryLink
-	(*ChildLink)(nil),            // 21: entente.agent.v1.ChildLink
-	(*LeftoverEntries)(nil),      // 22: entente.agent.v1.LeftoverEntries
-	(*UnlinkedRecord)(nil),       // 23: entente.agent.v1.UnlinkedRecord
-	(*JournalPage)(nil),          // 24: entente.agent.v1.JournalPage
-	(*JournalLines)(nil),         // 25: entente.agent.v1.JournalLines
-	(*JournalIndex)(nil),         // 26: entente.agent.v1.JournalIndex
-	(*JournalPart)(nil),          // 27: entente.agent.v1.JournalPart
-	(*JournalState)(nil),         // 28: entente.agent.v1.JournalState
-	(*JournalTemplate)(nil),      // 29: entente.agent.v1.JournalTemplate
-	(*BindingVersion)(nil),       // 30: entente.agent.v1.BindingVersion
-	(*ActiveBinding)(nil),        // 31: entente.agent.v1.ActiveBinding
-	(*PactOrigin)(nil),           // 32: entente.agent.v1.PactOrigin
-	(*BoundSystem)(nil),          // 33: entente.agent.v1.BoundSystem
-	(*Undo)(nil),                 // 34: entente.agent.v1.Undo
-	(*UndoItem)(nil),             // 35: entente.agent.v1.UndoItem
-	(*Usage_Site)(nil),           // 36: entente.agent.v1.Usage.Site
-	(*OutboxPage_Exception)(nil), // 37: entente.agent.v1.OutboxPage.Exception
-	(*Position)(nil),             // 38: entente.agent.v1.Position
-	(*OpID)(nil),                 // 39: entente.agent.v1.OpID
-	(*LocalValue)(nil),           // 40: entente.agent.v1.LocalValue
-	(*Base)(nil),                 // 41: entente.agent.v1.Base
+	(*FormerLink)(nil),           // 19: entente.agent.v1.FormerLink
+	(*LinkCount)(nil),            // 20: entente.agent.v1.LinkCount
+	(*EntryLink)(nil),            // 21: entente.agent.v1.EntryLink
+	(*ChildLink)(nil),            // 22: entente.agent.v1.ChildLink
+	(*LeftoverEntries)(nil),      // 23: entente.agent.v1.LeftoverEntries
+	(*UnlinkedRecord)(nil),       // 24: entente.agent.v1.UnlinkedRecord
+	(*JournalPage)(nil),          // 25: entente.agent.v1.JournalPage
+	(*JournalLines)(nil),         // 26: entente.agent.v1.JournalLines
+	(*JournalIndex)(nil),         // 27: entente.agent.v1.JournalIndex
+	(*JournalPart)(nil),          // 28: entente.agent.v1.JournalPart
+	(*JournalState)(nil),         // 29: entente.agent.v1.JournalState
+	(*JournalTemplate)(nil),      // 30: entente.agent.v1.JournalTemplate
+	(*BindingVersion)(nil),       // 31: entente.agent.v1.BindingVersion
+	(*ActiveBinding)(nil),        // 32: entente.agent.v1.ActiveBinding
+	(*PactOrigin)(nil),           // 33: entente.agent.v1.PactOrigin
+	(*BoundSystem)(nil),          // 34: entente.agent.v1.BoundSystem
+	(*Undo)(nil),                 // 35: entente.agent.v1.Undo
+	(*UndoItem)(nil),             // 36: entente.agent.v1.UndoItem
+	(*Usage_Site)(nil),           // 37: entente.agent.v1.Usage.Site
+	(*OutboxPage_Exception)(nil), // 38: entente.agent.v1.OutboxPage.Exception
+	(*Position)(nil),             // 39: entente.agent.v1.Position
+	(*OpID)(nil),                 // 40: entente.agent.v1.OpID
+	(*LocalValue)(nil),           // 41: entente.agent.v1.LocalValue
+	(*Base)(nil),                 // 42: entente.agent.v1.Base
 }
 var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	4,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
-	38, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
+	39, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
 	5,  // 2: entente.agent.v1.Feed.reseed:type_name -> entente.agent.v1.Reseed
 	2,  // 3: entente.agent.v1.Buckets.buckets:type_name -> entente.agent.v1.Bucket
-	36, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
+	37, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
 	4,  // 5: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
 	1,  // 6: entente.agent.v1.Echo.buckets:type_name -> entente.agent.v1.Buckets
 	3,  // 7: entente.agent.v1.Echo.usage:type_name -> entente.agent.v1.Usage
-	38, // 8: entente.agent.v1.Echo.origin:type_name -> entente.agent.v1.Position
-	39, // 9: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
-	39, // 10: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
-	39, // 11: entente.agent.v1.OutboxPage.first:type_name -> entente.agent.v1.OpID
-	37, // 12: entente.agent.v1.OutboxPage.exceptions:type_name -> entente.agent.v1.OutboxPage.Exception
+	39, // 8: entente.agent.v1.Echo.origin:type_name -> entente.agent.v1.Position
+	40, // 9: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
+	40, // 10: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
+	40, // 11: entente.agent.v1.OutboxPage.first:type_name -> entente.agent.v1.OpID
+	38, // 12: entente.agent.v1.OutboxPage.exceptions:type_name -> entente.agent.v1.OutboxPage.Exception
 	16, // 13: entente.agent.v1.ShadowFieldDetails.transition:type_name -> entente.agent.v1.Transition
 	17, // 14: entente.agent.v1.ShadowFieldDetails.debounce:type_name -> entente.agent.v1.Debounce
-	40, // 15: entente.agent.v1.OverwrittenValue.locals:type_name -> entente.agent.v1.LocalValue
-	39, // 16: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
-	29, // 17: entente.agent.v1.JournalLines.templates:type_name -> entente.agent.v1.JournalTemplate
-	39, // 18: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
-	39, // 19: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
-	35, // 20: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
-	39, // 21: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
-	39, // 22: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
-	39, // 23: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
-	41, // 24: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	41, // 15: entente.agent.v1.OverwrittenValue.locals:type_name -> entente.agent.v1.LocalValue
+	40, // 16: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
+	19, // 17: entente.agent.v1.Link.former:type_name -> entente.agent.v1.FormerLink
+	30, // 18: entente.agent.v1.JournalLines.templates:type_name -> entente.agent.v1.JournalTemplate
+	40, // 19: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
+	40, // 20: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
+	36, // 21: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
+	40, // 22: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
+	40, // 23: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
+	40, // 24: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
+	42, // 25: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_store_proto_init() }
@@ -3003,7 +3134,7 @@ func file_entente_agent_v1_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_store_proto_rawDesc), len(file_entente_agent_v1_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   38,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

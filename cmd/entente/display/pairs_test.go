@@ -1,4 +1,4 @@
-package agentcmd
+package display
 
 import (
 	"fmt"
@@ -15,7 +15,7 @@ func TestParsePairs(t *testing.T) {
 		"1,\n":                                "pairs.csv:1: want two columns: your record's number, then the partner's",
 		"1,2\n3,\"4":                          `pairs.csv: parse error on line 2, column 5: extraneous or missing " in quoted-field`,
 	} {
-		pairs, err := parsePairs("pairs.csv", []byte(text))
+		pairs, err := ParsePairs("pairs.csv", []byte(text))
 		var rows []string
 		for _, p := range pairs {
 			rows = append(rows, fmt.Sprintf("{%d %s %s}", p.Line, p.Local, p.Partner))

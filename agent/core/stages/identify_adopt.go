@@ -1,0 +1,81 @@
+package stages
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/notemark"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/store/shadow"
+)
+
+// A former link only names the candidate for [admit], and stands for the request that has once shared the record. The original is
+// shared again under its old ID if the gate admits it. Its copies wait for that, and are then linked like any existing record.
+
+// isAdopting reports whether the former link names the record's candidate. A natural key needs none.
+func isAdopting(p *plan.Planner) bool {
+	f := &p.Local.Adoption
+	return f.State != shadow.FormerNone && len(p.Pact.Key) == 0 && (f.Follows == "" || f.State == shadow.FormerSynced && !p.Local.Selected)
+}
+
+// isSelected reports whether somebody has asked to share the record, in this sync or before.
+func isSelected(p *plan.Planner) bool {
+	state := p.Local.Adoption.State
+	return p.Local.Selected || !p.Local.Undecided && (state == shadow.FormerSynced || state == shadow.FormerLost)
+}
+
+// admitFormer is admit for a record that has had a link, or may have.
+func admitFormer(p *plan.Planner) (linked bool) {
+	f, keyed := &p.Local.Adoption, len(p.Pact.Key) > 0
+	if keyed && !p.State.HasFormerRows {
+		p.Do(plan.NoteFormerRow)
+	}
+	switch {
+	case p.Local.Undecided && !keyed:
+		p.Do(plan.SeekOriginals)
+	case !p.Local.Undecided && wasUnlinked(p):
+		p.Do(plan.KeepUnlinked)
+	case !isAdopting(p):
+		return admit(p)
+	case f.Copy && !p.IsShared(f.Record) && !p.Local.Selected:
+	case f.Follows != "":
+		linked = refollow(p)
+	default:
+		p.Existing = false // it needs no decision between copying and linking
+		linked = admit(p)
+	}
+	if linked {
+		entries.Adopt(p, f)
+		p.Do(plan.FinishAdoption)
+	} else if isAdopting(p) { // so that no second copy is created
+		p.Do(plan.AwaitAdoption)
+	}
+	return linked
+}
+
+// wasUnlinked reports whether the former link was ended on purpose: by an operator, or by a command that this store has not run.
+func wasUnlinked(p *plan.Planner) bool {
+	f := &p.Local.Adoption
+	if f.State == shadow.FormerUnlinked {
+		return true
+	}
+	unlinked := false
+	for _, note := range plan.Notes(p.Rec) {
+		c, ok := notemark.ParseCommand(&note)
+		isNew := f.State == shadow.FormerLost || model.Millis(note.At.Add(-p.ClockAhead)) > f.EndedMillis
+		isOurs := c.Argument == "" || c.Name == notemark.Link || slices.Contains(p.Sys.Addressees, strings.ToLower(c.Argument))
+		if ok && isNew && isOurs && notemark.MayRun(&note) && c.Name != notemark.Sync {
+			unlinked = c.Name == notemark.Unlink
+		}
+	}
+	return unlinked && !p.Local.Selected
+}
+
+// refollow makes the record a follower again. Confirm passes it through the gate, as after a command.
+func refollow(p *plan.Planner) (linked bool) {
+	link(p, p.Self.Generation)
+	p.EditLink().Follows = shadow.Followed{Record: p.Local.Adoption.Record, System: p.Local.Adoption.Follows}
+	return true
+}

@@ -1,0 +1,131 @@
+package pactrows
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// Retire keeps the links of the pacts that are over as [shadow.Former] links, which [Erase] leaves. It does so once for each system.
+// site is the agent's, which must not be running.
+func Retire(db store.Store, site crdt.Site, nowMillis int64, isOver func(crdt.Pact) bool) error {
+	var due []*retirement
+	err := db.View(func(tx store.Tx) error {
+		return table.BoundSystems.Range().Scan(tx, func(key table.Key, bound *agentv1.BoundSystem) error {
+			if l := shadow.Lineage(bound.Lineage); l != "" && !l.IsAlone() && isOver(crdt.Pact(bound.Pact)) {
+				due = append(due, &retirement{site: site, system: key.Text(0), pact: crdt.Pact(bound.Pact), lineage: l, nowMillis: nowMillis})
+			}
+			return nil
+		})
+	})
+	if err != nil {
+		return err
+	}
+	systemsOf, err := systemsByRevision(db, due)
+	for i := 0; err == nil && i < len(due); i++ {
+		err = due[i].run(db, systemsOf)
+	}
+	return err
+}
+
+// retirement is the part of Retire for one system.
+type retirement struct {
+	site      crdt.Site
+	system    string
+	pact      crdt.Pact
+	lineage   shadow.Lineage
+	nowMillis int64
+}
+
+// systemsByRevision returns the systems that have had each revision of a binding.
+func systemsByRevision(db store.Store, all []*retirement) (map[uint32][]string, error) {
+	systems := map[uint32][]string{}
+	return systems, db.View(func(tx store.Tx) error {
+		for _, r := range all {
+			versions, err := journal.ListBindings(tx, r.system)
+			if err != nil {
+				return err
+			}
+			for _, v := range versions {
+				systems[v.Revision] = append(systems[v.Revision], r.system)
+			}
+		}
+		return nil
+	})
+}
+
+// run keeps the unlinked records first, because their shared records may have been linked to others since.
+func (r *retirement) run(db store.Store, systemsOf map[uint32][]string) error {
+	err := visitRows(db, table.UnlinkMarks.At(r.system).Key(), func(tx store.Tx, row table.Key) error {
+		key := connectors.Key(row.Text(1))
+		id, _, err := shadow.UnlinkedFrom(tx, r.system, key)
+		if err != nil {
+			return err
+		}
+		return r.keep(tx, key, shadow.Former{Record: id, State: shadow.FormerUnlinked})
+	})
+	if err != nil {
+		return err
+	}
+	err = visitRows(db, table.Links.At(r.system).Key(), func(tx store.Tx, row table.Key) error {
+		return r.keepLink(tx, connectors.Key(row.Text(1)), systemsOf)
+	})
+	if err != nil {
+		return err
+	}
+	return db.Update(func(tx store.Tx) error {
+		return table.BoundSystems.At(r.system).Put(tx, &agentv1.BoundSystem{Pact: string(r.pact), Behind: true})
+	})
+}
+
+func (r *retirement) keepLink(tx store.Tx, key connectors.Key, systemsOf map[uint32][]string) error {
+	id, _, err := shadow.ByKey(tx, r.system, key)
+	if err != nil {
+		return err
+	}
+	sh, linked, err := inbox.Shadow(tx, r.system, id)
+	if err != nil || !linked {
+		return err
+	}
+	at, err := shadow.RowKey(tx, r.system, id)
+	if err != nil {
+		return err
+	}
+	life, err := inbox.Register(tx, at.Sibling(crdt.FieldLifecycle))
+	if err != nil {
+		return err
+	}
+	f := shadow.Former{Record: sh.Shared(), State: shadow.FormerPaused, Follows: sh.Follows.System, Created: sh.Created, EndedMillis: r.nowMillis}
+	if sh.State() == shadow.Synced {
+		f.State, f.Exempt = shadow.FormerSynced, sh.Exempt
+	}
+	origins := systemsOf[life.Op.Binding] // if they are unknown, no system waits for another
+	f.Copy = sh.IsFollower() || !life.IsZero() && life.Op.Author.Site != r.site || len(origins) > 0 && !slices.Contains(origins, r.system)
+	if f.CutoffMillis, err = r.cutoffOf(tx, at, sh); err != nil {
+		return err
+	}
+	return r.keep(tx, key, f)
+}
+
+// cutoffOf returns shadow.Former.CutoffMillis. The keys of the pact are gone, so the time of the register stands for its value.
+func (r *retirement) cutoffOf(tx store.Tx, at crdt.Key, sh *shadow.Record) (int64, error) {
+	if adopted, err := r.lineage.ByKey(sh.Key).Load(tx); err != nil || adopted.Record == sh.Shared() {
+		return adopted.CutoffMillis, err
+	}
+	cutoff, err := inbox.Register(tx, at.Sibling(crdt.CutoffField(r.site, r.system)))
+	return cutoff.Op.Stamp.Millis(), err
+}
+
+func (r *retirement) keep(tx store.Tx, key connectors.Key, f shadow.Former) error {
+	if err := r.lineage.Alone().ByKey(key).Put(tx, f); err != nil {
+		return err
+	}
+	return r.lineage.Put(tx, key, f)
+}

@@ -1,0 +1,108 @@
+package shadow
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// Lineage identifies a system's place in a sync, whatever the two are named: where its records are, and whom they sync with. When
+// a sync ends, its links are kept under their lineage, for the next sync that has it. They are rows of the table of links, and have
+// a hash in place of the local key.
+type Lineage string
+
+// NewLineage returns the lineage of the records at a location. others identifies the other sides of their sync, in any order.
+func NewLineage(location string, others []string) Lineage {
+	l := fmt.Sprintf("%.12x/", sha256.Sum256([]byte(location))) // no system's name has a slash
+	if len(others) > 0 {
+		l += fmt.Sprintf("%.12x", sha256.Sum256(fmt.Appendf(nil, "%q", slices.Compact(slices.Sorted(slices.Values(others))))))
+	}
+	return Lineage(l)
+}
+
+// Alone returns the lineage of the same location in a sync that has no other side yet.
+func (l Lineage) Alone() Lineage { return l[:strings.Index(string(l), "/")+1] }
+
+// IsAlone reports whether the sync has no other side yet. Its former links are those of all earlier syncs of the location.
+func (l Lineage) IsAlone() bool { return l != "" && l == l.Alone() }
+
+// ByKey returns the row of a local record's former link.
+func (l Lineage) ByKey(key connectors.Key) table.Row[Former] {
+	hash := sha256.Sum256([]byte(string(l) + string(key)))
+	return formerLinks.At(string(l), "k"+string(hash[:16]))
+}
+
+// ByRecord returns the row of a shared record's former link.
+func (l Lineage) ByRecord(id crdt.RecordID) table.Row[Former] {
+	return formerLinks.At(string(l), "r"+table.ID(id))
+}
+
+// Put stores the former link of a local record.
+func (l Lineage) Put(tx store.Tx, key connectors.Key, f Former) error {
+	if err := l.ByKey(key).Put(tx, f); err != nil {
+		return err
+	}
+	if f.Follows != "" && f.State == FormerPaused { // that says nothing about the followed record
+		return nil
+	}
+	return l.ByRecord(f.Record).Put(tx, f)
+}
+
+// HasLinks reports whether the lineage has any former link.
+func (l Lineage) HasLinks(tx store.Tx) (found bool, err error) {
+	err = formerLinks.Range(string(l)).Keys(tx, func(table.Key) error {
+		found = true
+		return store.ErrStop
+	})
+	return found, err
+}
+
+// Former is a link that a local record had before this sync, or this store, knew it.
+type Former struct {
+	Record crdt.RecordID // for a follower, the followed one
+	State  FormerState
+	// Copy means that another system has shared the record, and is to do so again.
+	Copy    bool
+	Exempt  bool   // as in Record
+	Follows string // Followed.System
+	Created int64  // as in Record
+	// CutoffMillis is the time up to which another tool had synced the entries, or 0. EndedMillis is the time up to which the agent's
+	// account may have added copies of entries.
+	CutoffMillis, EndedMillis int64
+}
+
+// FormerState is the state in which a [Former] link has ended.
+type FormerState uint32
+
+// The values of FormerState.
+const (
+	FormerNone     FormerState = iota // there is no such link, or a new one has replaced it
+	FormerSynced                      // the record was syncing
+	FormerPaused                      // it was deleted, restricted or no longer shared
+	FormerUnlinked                    // an operator had unlinked it
+	FormerLost                        // a restore has lost the link, and a correlation key shows it
+)
+
+var formerLinks = table.Convert(table.Links, encodeFormer, decodeFormer)
+
+func encodeFormer(f Former) *agentv1.Link {
+	return &agentv1.Link{Former: &agentv1.FormerLink{
+		Record: f.Record[:], State: uint32(f.State), Copy: f.Copy, Exempt: f.Exempt, Follows: f.Follows,
+		CreatedMillis: f.Created, CutoffMillis: f.CutoffMillis, EndedMillis: f.EndedMillis,
+	}}
+}
+
+func decodeFormer(d *table.Decoder, row *agentv1.Link) Former {
+	m := row.GetFormer()
+	return Former{
+		Record: d.ID(m.GetRecord()), State: FormerState(m.GetState()), Copy: m.GetCopy(), Exempt: m.GetExempt(), Follows: m.GetFollows(),
+		Created: m.GetCreatedMillis(), CutoffMillis: m.GetCutoffMillis(), EndedMillis: m.GetEndedMillis(),
+	}
+}

@@ -1,0 +1,295 @@
+//go:build servers && long
+
+package up_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"mime/multipart"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/bench/e2e/day"
+	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+)
+
+// escalation is a desk and the team behind it. Each text that it writes is unique, and must exist once in each system.
+type escalation struct {
+	*testing.T
+	in         *instance
+	desk, team *day.Company
+	create     []string // the command
+	texts      []string
+}
+
+// pair is a ticket and its issue.
+type pair struct{ ticket, issue connectors.Key }
+
+// forEachDesk runs a test with a desk that shares by a label, and with one that shares on request and has no keys for comments.
+func forEachDesk(t *testing.T, test func(*escalation)) {
+	t.Helper()
+	t.Parallel()
+	t.Run("zendesk-jira", func(t *testing.T) {
+		t.Parallel()
+		test(&escalation{T: t, desk: day.Simulate(t, "zendesk", false), team: day.Simulate(t, "jira", false)})
+	})
+	t.Run("rt-redmine", func(t *testing.T) {
+		t.Parallel()
+		test(&escalation{T: t, desk: day.RealRT(t), team: day.RealRedmine(t)})
+	})
+}
+
+// install starts a new installation with the sync.
+func (e *escalation) install(binary string, flags ...string) {
+	e.in = start(e.T, binary, rig.Dir(e), flags...)
+	e.create = []string{"sync", "create", e.in.addSystem("desk", e.desk), e.in.addSystem("team", e.team)}
+	e.in.Entente(e.create...)
+	time.Sleep(5 * time.Second) // a note from before the first poll is no command
+}
+
+func (e *escalation) tickets(c *day.Company) []day.Ticket {
+	tickets, err := c.System.Tickets(e.Context())
+	must(e, err)
+	return tickets
+}
+
+// await waits until the tickets of a system have a text n times.
+func (e *escalation) await(c *day.Company, text string, n int) {
+	e.Helper()
+	rig.Within(e, 2*time.Minute, fmt.Sprintf("%q %d times in %s", text, n, c.Name), func() error {
+		if all := fmt.Sprint(e.tickets(c)); strings.Count(all, text) != n {
+			time.Sleep(time.Second)
+			return errors.New(all)
+		}
+		return nil
+	})
+}
+
+func (e *escalation) newTicket(title, command string) connectors.Key {
+	key, err := e.desk.System.Create(e.Context(), map[string]string{"title": title, "description": "It *fails* on a_b & <c>.\n\n- first\n- second"})
+	must(e, err)
+	must(e, e.desk.System.Comment(e.Context(), key, command, true))
+	return key
+}
+
+func (e *escalation) escalate(title string) pair {
+	e.Helper()
+	key := e.newTicket(title, "/escalate")
+	e.await(e.team, title, 1)
+	issues := e.tickets(e.team)
+	return pair{key, issues[slices.IndexFunc(issues, func(issue day.Ticket) bool { return issue.Fields["title"] == title })].Key}
+}
+
+// talk adds a comment to each record of a pair, and a file to the ticket.
+func (e *escalation) talk(p pair, when string) {
+	must(e, e.desk.System.Comment(e.Context(), p.ticket, "Question "+when, false))
+	must(e, e.team.System.Comment(e.Context(), p.issue, "Answer "+when, false))
+	must(e, e.desk.System.Attach(e.Context(), p.ticket, simkit.File{Name: when + ".txt", Content: []byte(when)}))
+	e.texts = append(e.texts, "Question "+when, "Answer "+when, fmt.Sprint([]byte(when)))
+}
+
+// settle waits for all texts, and checks that nothing needs attention.
+func (e *escalation) settle() {
+	e.Helper()
+	for range 2 {
+		for _, text := range e.texts {
+			e.await(e.desk, text, 1)
+			e.await(e.team, text, 1)
+		}
+		e.in.Entente("verify")
+	}
+	wantText(e.T, e.in.Entente("holds", "ls"), "no holds")
+}
+
+// countNotes returns the number of the agent's notes, once it has had the time to write them.
+func (e *escalation) countNotes() int {
+	time.Sleep(15 * time.Second)
+	return strings.Count(fmt.Sprint(e.tickets(e.desk), e.tickets(e.team)), "syncnote")
+}
+
+func (e *escalation) wantNotes(want int) {
+	e.Helper()
+	if got := e.countNotes(); got != want {
+		e.Errorf("%d notes, want %d:\n%v\n%v", got, want, e.tickets(e.desk), e.tickets(e.team))
+	}
+}
+
+func TestRecreatedSyncAdoptsItsPairs(t *testing.T) {
+	forEachDesk(t, func(e *escalation) {
+		e.install(rig.Binary(e))
+		crash, quiet, ended := e.escalate("Crash"), e.escalate("Quiet"), e.escalate("Ended")
+		e.talk(crash, "before")
+		must(e, e.team.System.Edit(e.Context(), crash.issue, map[string]string{"status": "In Progress"}))
+		must(e, e.desk.System.Comment(e.Context(), ended.ticket, "/unlink", true))
+		issues := e.tickets(e.team)
+		e.newTicket("Same", "/link "+issues[slices.IndexFunc(issues, func(issue day.Ticket) bool { return issue.Key == quiet.issue })].Number)
+		e.await(e.desk, "now follows", 1)
+		e.await(e.desk, "Both tickets keep their content", 1)
+		e.settle()
+		notes := e.countNotes()
+
+		e.in.Entente("sync", "rm", "desk-team", "--yes")
+		e.talk(crash, "between")
+		e.in.Entente(e.create...)
+		must(e, e.desk.System.Comment(e.Context(), ended.ticket, "Confidential", false))
+		must(e, e.team.System.Comment(e.Context(), quiet.issue, "To both", false))
+		e.await(e.desk, "To both", 2)
+		e.settle()
+		wantText(e.T, e.in.Entente("conflicts", "ls"), "no conflicts")
+
+		e.in.Entente("sync", "rm", "desk-team-2", "--yes")
+		must(e, e.team.System.Edit(e.Context(), crash.issue, map[string]string{"title": "Renamed"}))
+		e.in.Entente(e.create...)
+		e.talk(crash, "after")
+		e.settle()
+		wantText(e.T, e.in.Entente("conflicts", "ls"), "Renamed")
+		e.wantNotes(notes)
+		e.await(e.team, "Confidential", 0)
+		e.await(e.team, "title:", 3)
+	})
+}
+
+func TestRestoredSyncAdoptsNewerPairs(t *testing.T) {
+	forEachDesk(t, func(e *escalation) {
+		e.install(rig.Binary(e))
+		dir, backups := e.in.Dir, filepath.Join(e.TempDir(), "backups")
+		must(e, e.in.Stop(time.Minute))
+		must(e, os.CopyFS(backups, os.DirFS(filepath.Join(dir, "backups"))))
+		e.in = start(e.T, e.in.binary, dir)
+		crash, ended := e.escalate("Crash"), e.escalate("Ended")
+		e.newTicket("Private", "Not for the team")
+		e.talk(crash, "before")
+		must(e, e.desk.System.Comment(e.Context(), ended.ticket, "/unlink", true))
+		e.await(e.desk, "Both tickets keep their content", 1)
+		e.settle()
+		notes := e.countNotes()
+
+		must(e, e.in.Kill())
+		e.talk(crash, "between")
+		must(e, e.desk.System.Comment(e.Context(), ended.ticket, "Confidential", false))
+		e.in = start(e.T, e.in.binary, rig.Dir(e), "--restore", backups, "--recovery-key-file", only(e.T, dir, "entente-recovery-*"))
+		e.in.awaitActive("desk-team")
+		rig.Eventually(e, "the resumed sync", func() error {
+			_, err := e.in.Try("agent", "resume", "desk-team")
+			return err
+		})
+		e.settle()
+		wantText(e.T, e.in.Entente("conflicts", "ls"), "no conflicts")
+		e.wantNotes(notes)
+		e.await(e.team, "Confidential", 0)
+		e.await(e.team, "title:", 2)
+	})
+}
+
+func TestLinksMoveToAnotherInstallation(t *testing.T) {
+	forEachDesk(t, func(e *escalation) {
+		e.install(rig.Binary(e))
+		crash := e.escalate("Crash")
+		e.talk(crash, "before")
+		e.settle()
+		links := e.in.Entente("record", "link", "--export", "--system", "desk")
+		wantText(e.T, e.in.read(e.in.console.Get(e.in.console.URL+"/records/links.csv?system=desk")), links)
+		must(e, e.in.Stop(time.Minute))
+
+		e.talk(crash, "between")
+		e.install(e.in.binary, "--paused")
+		wantText(e.T, e.in.upload(links+"999,999\n"), "1 to link", "Line 3", "Correct or remove")
+		_, hash, _ := strings.Cut(e.in.upload(links), `name="hash" value="`)
+		hash, _, _ = strings.Cut(hash, `"`)
+		wantText(e.T, e.in.post("/records/links", "pact", "desk-team", "system", "desk", "pairs", links, "hash", hash), "/syncs/desk-team")
+		e.in.Entente("agent", "resume", "--all")
+		e.settle()
+		e.await(e.team, "title:", 1)
+		rig.WriteFile(e, filepath.Join(e.in.Dir, "links.csv"), links)
+		wantText(e.T, e.in.Entente("record", "link", "--system", "desk", "--file", "links.csv"), "1 already linked")
+	})
+}
+
+// upload returns the console's preview of a file of links.
+func (in *instance) upload(links string) string {
+	var body bytes.Buffer
+	form := multipart.NewWriter(&body)
+	file, err := form.CreateFormFile("file", "links.csv")
+	must(in.t, err)
+	_, err = io.WriteString(file, links)
+	must(in.t, errors.Join(err, form.WriteField("pact", "desk-team"), form.WriteField("system", "desk"), form.Close()))
+	return in.read(in.console.Post(in.console.URL+"/records/links", form.FormDataContentType(), &body))
+}
+
+func TestRecreatedSyncWithAPartnerAdoptsItsPairs(t *testing.T) {
+	t.Parallel()
+	e := &escalation{T: t, desk: day.Simulate(t, "jira", false), team: day.Simulate(t, "jira", false)}
+	e.in = start(t, rig.Binary(t), rig.Dir(t), "--site", "acme")
+	e.in.connect(e.desk)
+	code := rig.InvitationCode(e.desk.Pact("invite", "globex", "--pact", "ticket"))
+	partner := start(t, e.in.binary, rig.Dir(t), code)
+	partner.connect(e.team)
+	e.team.Pact("accept", code)
+	key, err := e.desk.System.Create(t.Context(), map[string]string{"title": "Crash"})
+	must(t, err)
+	e.await(e.team, "Crash", 1)
+	crash := pair{key, e.tickets(e.team)[0].Key}
+	e.talk(crash, "before")
+	e.settle()
+
+	// The wizard starts the sync before the partner is invited, who has not removed the old one.
+	e.in.Entente("sync", "rm", "ticket", "--yes")
+	e.talk(crash, "between")
+	const sync = "acme-jira-globex"
+	wantText(t, e.in.post("/setup/records?a=jira&partner=globex", "template", "mirror", "a.project", "OPS"), sync)
+	_, revision, _ := strings.Cut(e.in.post("/setup/start?sync="+sync), `name="revision" value="`)
+	revision, _, _ = strings.Cut(revision, `"`)
+	wantText(t, e.in.post("/setup/start?partner=globex&sync="+sync, "revision", revision), "/invite?partner=globex")
+	e.talk(crash, "invited")
+	time.Sleep(10 * time.Second)
+	code, _, _ = strings.Cut(rig.InvitationCode(e.in.post("/syncs/"+sync+"/invite", "partner", "globex")), "<")
+	e.team.Pact("accept", code, "--system", "tracker")
+	e.settle()
+	wantText(t, partner.Entente("holds", "ls")+partner.Entente("conflicts", "ls"), "no holds", "no conflicts")
+	awaitTitles(t, e.desk, "Crash")
+	awaitTitles(t, e.team, "Crash")
+}
+
+func TestRowDeletedBetweenTwoSyncsStaysDeleted(t *testing.T) {
+	t.Parallel()
+	dir := rig.Dir(t)
+	shop := openSQLite(t, filepath.Join(dir, "shop.db"))
+	shop.run(shopSchema)
+	in := start(t, rig.Binary(t), dir)
+	in.Entente("sync", "create", "shop.db", "copy.db", "--yes")
+	copied := openSQLite(t, filepath.Join(dir, "copy.db"))
+	copied.await("1:Zoë:- 2:Ana:gift 3:Ana:late")
+	in.Entente("sync", "rm", "shop-copy", "--yes")
+	shop.run("DELETE FROM orders WHERE id = 3")
+	copied.run("DELETE FROM orders WHERE id = 2; INSERT INTO orders VALUES (9, 1, 'new')")
+	in.Entente("sync", "create", "shop.db", "copy.db", "--yes")
+	in.awaitHolds(2)
+	t.Log(in.Entente("holds", "ls"))
+	shop.await("1:Zoë:- 2:Ana:gift 9:Ana:new")
+	copied.await("1:Zoë:- 3:Ana:late 9:Ana:new")
+
+	copied.run("DELETE FROM orders WHERE id = 3")
+	in.awaitHolds(1)
+	in.Entente("holds", "skip", "--code", "record.deleted_here")
+	shop.run("INSERT INTO orders VALUES (3, 7, 'again')")
+	copied.await("1:Zoë:- 2:Ana:gift 3:Zoë:again 9:Ana:new")
+	in.awaitHolds(0)
+}
+
+func (in *instance) awaitHolds(want uint32) {
+	in.t.Helper()
+	rig.Eventually(in.t, fmt.Sprint(want, " holds"), func() error {
+		if status, err := in.API().Status(in.t.Context()); err != nil || status.Holds != want {
+			return errors.Join(err, errors.New(in.Entente("holds", "ls")))
+		}
+		return nil
+	})
+}

@@ -1,0 +1,82 @@
+package records
+
+import (
+	"errors"
+	"io"
+	"net/http"
+
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+func (p *pages) pairsForm(r *http.Request) (web.Response, error) {
+	return p.pairsPage(r, web.ReadForm(r), nil)
+}
+
+// pairsPage offers the links of a sync as a file, and asks for one. preview is nil until a file has been read.
+func (p *pages) pairsPage(r *http.Request, form *web.Form, preview *adminv1.LinkPairsResponse) (web.Response, error) {
+	status, err := p.api.Status(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	var systems []string
+	for _, s := range status.Systems {
+		if s.Pact == form.Get("pact") {
+			systems = append(systems, s.System)
+		}
+	}
+	if len(systems) == 0 {
+		return nil, web.NotFoundf("there is no such sync, or it is not running")
+	}
+	return p.views.Page("pairs.html", "Export or import links", struct {
+		Systems []web.Option
+		Preview *adminv1.LinkPairsResponse
+		Refused bool
+	}{web.Options(systems...), preview, preview.GetState() == adminv1.ChangeState_CHANGE_STATE_REFUSED}).WithForm(form), nil
+}
+
+func (p *pages) exportPairs(r *http.Request) (web.Response, error) {
+	system := web.ReadForm(r).Get("system")
+	resp, err := p.api.ListPairs(r.Context(), &adminv1.ListPairsRequest{System: system})
+	if err != nil {
+		return nil, err
+	}
+	return web.CSV("links-"+system+".csv", display.PairRows(resp.Pairs)), nil
+}
+
+// importPairs previews the pairs of an uploaded file, and links them if the form has the preview's hash.
+func (p *pages) importPairs(r *http.Request) (web.Response, error) {
+	text, err := readUpload(r)
+	if err != nil {
+		return nil, adminrpc.Invalidf("the file is too large, or did not arrive completely, so nothing was linked")
+	}
+	form := web.ReadForm(r)
+	form.Values.Set("pairs", string(text))
+	pairs, err := display.ParsePairs("the file", text)
+	if err != nil {
+		form.Fail("file", err.Error())
+		return p.pairsPage(r, form, nil)
+	}
+	resp, err := p.api.LinkPairs(r.Context(), &adminv1.LinkPairsRequest{Pact: form.Get("pact"), System: form.Get("system"), Pairs: pairs, Hash: form.Get("hash")})
+	switch form.SetError(err); {
+	case resp.GetState() == adminv1.ChangeState_CHANGE_STATE_DONE:
+		return web.Redirect("/syncs/"+form.Get("pact"), web.Sentence(display.PairsSummary(resp))), nil
+	case resp.GetState() == adminv1.ChangeState_CHANGE_STATE_STALE:
+		form.SetError(adminrpc.Invalidf("the records have changed since the preview, so nothing was linked; check it again"))
+	}
+	return p.pairsPage(r, form, resp)
+}
+
+// readUpload returns the uploaded file, or the copy of it that a preview sends back.
+func readUpload(r *http.Request) ([]byte, error) {
+	file, _, err := r.FormFile("file")
+	if errors.Is(err, http.ErrMissingFile) || errors.Is(err, http.ErrNotMultipart) {
+		return []byte(r.PostForm.Get("pairs")), nil
+	} else if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return io.ReadAll(file)
+}
