@@ -33,10 +33,15 @@ type escalation struct {
 // pair is a ticket and its issue.
 type pair struct{ ticket, issue connectors.Key }
 
-// forEachDesk runs a test with a desk that shares by a label, and with one that shares on request and has no keys for comments.
-func forEachDesk(t *testing.T, test func(*escalation)) {
-	t.Helper()
+// Zendesk shares by a label. RT shares on request, and has no keys for comments.
+func TestLinksOutliveTheirSync(t *testing.T) {
 	t.Parallel()
+	test := func(e *escalation) {
+		e.install(rig.Binary(e))
+		e.recreate()
+		e.restore()
+		e.move()
+	}
 	t.Run("zendesk-jira", func(t *testing.T) {
 		t.Parallel()
 		test(&escalation{T: t, desk: day.Simulate(t, "zendesk", false), team: day.Simulate(t, "jira", false)})
@@ -61,11 +66,11 @@ func (e *escalation) tickets(c *day.Company) []day.Ticket {
 	return tickets
 }
 
-// await waits until the tickets of a system have a text n times.
-func (e *escalation) await(c *day.Company, text string, n int) {
+// await waits until the tickets of a system have each text n times.
+func (e *escalation) await(c *day.Company, n int, texts ...string) {
 	e.Helper()
-	rig.Within(e, 2*time.Minute, fmt.Sprintf("%q %d times in %s", text, n, c.Name), func() error {
-		if all := fmt.Sprint(e.tickets(c)); strings.Count(all, text) != n {
+	rig.Within(e, 2*time.Minute, fmt.Sprintf("%q %d times in %s", texts, n, c.Name), func() error {
+		if all := fmt.Sprint(e.tickets(c)); slices.ContainsFunc(texts, func(text string) bool { return strings.Count(all, text) != n }) {
 			time.Sleep(time.Second)
 			return errors.New(all)
 		}
@@ -83,7 +88,7 @@ func (e *escalation) newTicket(title, command string) connectors.Key {
 func (e *escalation) escalate(title string) pair {
 	e.Helper()
 	key := e.newTicket(title, "/escalate")
-	e.await(e.team, title, 1)
+	e.await(e.team, 1, title)
 	issues := e.tickets(e.team)
 	return pair{key, issues[slices.IndexFunc(issues, func(issue day.Ticket) bool { return issue.Fields["title"] == title })].Key}
 }
@@ -100,13 +105,12 @@ func (e *escalation) talk(p pair, when string) {
 func (e *escalation) settle() {
 	e.Helper()
 	for range 2 {
-		for _, text := range e.texts {
-			e.await(e.desk, text, 1)
-			e.await(e.team, text, 1)
-		}
+		e.await(e.desk, 1, e.texts...)
+		e.await(e.team, 1, e.texts...)
 		e.in.Entente("verify")
 	}
 	wantText(e.T, e.in.Entente("holds", "ls"), "no holds")
+	e.Log("settled")
 }
 
 // countNotes returns the number of the agent's notes, once it has had the time to write them.
@@ -122,95 +126,89 @@ func (e *escalation) wantNotes(want int) {
 	}
 }
 
-func TestRecreatedSyncAdoptsItsPairs(t *testing.T) {
-	forEachDesk(t, func(e *escalation) {
-		e.install(rig.Binary(e))
-		crash, quiet, ended := e.escalate("Crash"), e.escalate("Quiet"), e.escalate("Ended")
-		e.talk(crash, "before")
-		must(e, e.team.System.Edit(e.Context(), crash.issue, map[string]string{"status": "In Progress"}))
-		must(e, e.desk.System.Comment(e.Context(), ended.ticket, "/unlink", true))
-		issues := e.tickets(e.team)
-		e.newTicket("Same", "/link "+issues[slices.IndexFunc(issues, func(issue day.Ticket) bool { return issue.Key == quiet.issue })].Number)
-		e.await(e.desk, "now follows", 1)
-		e.await(e.desk, "Both tickets keep their content", 1)
-		e.settle()
-		notes := e.countNotes()
+// recreate removes the sync and creates it again, twice.
+func (e *escalation) recreate() {
+	crash, quiet, ended := e.escalate("Crash"), e.escalate("Quiet"), e.escalate("Ended")
+	e.talk(crash, "before")
+	must(e, e.team.System.Edit(e.Context(), crash.issue, map[string]string{"status": "In Progress"}))
+	must(e, e.desk.System.Comment(e.Context(), ended.ticket, "/unlink", true))
+	issues := e.tickets(e.team)
+	e.newTicket("Same", "/link "+issues[slices.IndexFunc(issues, func(issue day.Ticket) bool { return issue.Key == quiet.issue })].Number)
+	e.await(e.desk, 1, "now follows")
+	e.await(e.desk, 1, "Both tickets keep their content")
+	e.settle()
+	notes := e.countNotes()
 
-		e.in.Entente("sync", "rm", "desk-team", "--yes")
-		e.talk(crash, "between")
-		e.in.Entente(e.create...)
-		must(e, e.desk.System.Comment(e.Context(), ended.ticket, "Confidential", false))
-		must(e, e.team.System.Comment(e.Context(), quiet.issue, "To both", false))
-		e.await(e.desk, "To both", 2)
-		e.settle()
-		wantText(e.T, e.in.Entente("conflicts", "ls"), "no conflicts")
+	e.in.Entente("sync", "rm", "desk-team", "--yes")
+	e.talk(crash, "between")
+	e.in.Entente(e.create...)
+	must(e, e.desk.System.Comment(e.Context(), ended.ticket, "Confidential", false))
+	must(e, e.team.System.Comment(e.Context(), quiet.issue, "To both", false))
+	e.await(e.desk, 2, "To both")
+	e.settle()
+	wantText(e.T, e.in.Entente("conflicts", "ls"), "no conflicts")
 
-		e.in.Entente("sync", "rm", "desk-team-2", "--yes")
-		must(e, e.team.System.Edit(e.Context(), crash.issue, map[string]string{"title": "Renamed"}))
-		e.in.Entente(e.create...)
-		e.talk(crash, "after")
-		e.settle()
-		wantText(e.T, e.in.Entente("conflicts", "ls"), "Renamed")
-		e.wantNotes(notes)
-		e.await(e.team, "Confidential", 0)
-		e.await(e.team, "title:", 3)
-	})
+	e.in.Entente("sync", "rm", "desk-team-2", "--yes")
+	must(e, e.team.System.Edit(e.Context(), crash.issue, map[string]string{"title": "Renamed"}))
+	e.in.Entente(e.create...)
+	e.talk(crash, "after")
+	e.settle()
+	wantText(e.T, e.in.Entente("conflicts", "ls"), "Renamed")
+	e.wantNotes(notes)
+	e.await(e.team, 0, "Confidential")
+	e.await(e.team, 3, "title:")
 }
 
-func TestRestoredSyncAdoptsNewerPairs(t *testing.T) {
-	forEachDesk(t, func(e *escalation) {
-		e.install(rig.Binary(e))
-		dir, backups := e.in.Dir, filepath.Join(e.TempDir(), "backups")
-		must(e, e.in.Stop(time.Minute))
-		must(e, os.CopyFS(backups, os.DirFS(filepath.Join(dir, "backups"))))
-		e.in = start(e.T, e.in.binary, dir)
-		crash, ended := e.escalate("Crash"), e.escalate("Ended")
-		e.newTicket("Private", "Not for the team")
-		e.talk(crash, "before")
-		must(e, e.desk.System.Comment(e.Context(), ended.ticket, "/unlink", true))
-		e.await(e.desk, "Both tickets keep their content", 1)
-		e.settle()
-		notes := e.countNotes()
+// restore goes back to a backup that is older than two pairs.
+func (e *escalation) restore() {
+	dir, backups := e.in.Dir, filepath.Join(e.TempDir(), "backups")
+	must(e, e.in.Stop(time.Minute))
+	must(e, os.CopyFS(backups, os.DirFS(filepath.Join(dir, "backups"))))
+	e.in = start(e.T, e.in.binary, dir)
+	freeze, ended := e.escalate("Freeze"), e.escalate("Dropped")
+	e.newTicket("Private", "Not for the team")
+	e.talk(freeze, "unsaved")
+	must(e, e.desk.System.Comment(e.Context(), ended.ticket, "/unlink", true))
+	e.await(e.desk, 2, "Both tickets keep their content")
+	e.settle()
+	notes := e.countNotes()
 
-		must(e, e.in.Kill())
-		e.talk(crash, "between")
-		must(e, e.desk.System.Comment(e.Context(), ended.ticket, "Confidential", false))
-		e.in = start(e.T, e.in.binary, rig.Dir(e), "--restore", backups, "--recovery-key-file", only(e.T, dir, "entente-recovery-*"))
-		e.in.awaitActive("desk-team")
-		rig.Eventually(e, "the resumed sync", func() error {
-			_, err := e.in.Try("agent", "resume", "desk-team")
-			return err
-		})
-		e.settle()
-		wantText(e.T, e.in.Entente("conflicts", "ls"), "no conflicts")
-		e.wantNotes(notes)
-		e.await(e.team, "Confidential", 0)
-		e.await(e.team, "title:", 2)
+	must(e, e.in.Kill())
+	e.talk(freeze, "offline")
+	must(e, e.desk.System.Comment(e.Context(), ended.ticket, "Confidential", false))
+	e.in = start(e.T, e.in.binary, rig.Dir(e), "--restore", backups, "--recovery-key-file", only(e.T, dir, "entente-recovery-*"))
+	e.in.awaitActive("desk-team-3")
+	rig.Eventually(e, "the resumed sync", func() error {
+		_, err := e.in.Try("agent", "resume", "desk-team-3")
+		return err
 	})
+	e.settle()
+	wantText(e.T, e.in.Entente("conflicts", "ls"), "no conflicts")
+	e.wantNotes(notes)
+	e.await(e.team, 0, "Confidential")
+	e.await(e.team, 5, "title:")
 }
 
-func TestLinksMoveToAnotherInstallation(t *testing.T) {
-	forEachDesk(t, func(e *escalation) {
-		e.install(rig.Binary(e))
-		crash := e.escalate("Crash")
-		e.talk(crash, "before")
-		e.settle()
-		links := e.in.Entente("record", "link", "--export", "--system", "desk")
-		wantText(e.T, e.in.read(e.in.console.Get(e.in.console.URL+"/records/links.csv?system=desk")), links)
-		must(e, e.in.Stop(time.Minute))
+// move takes the links to another installation.
+func (e *escalation) move() {
+	leak := e.escalate("Leak")
+	e.talk(leak, "exported")
+	e.settle()
+	links := e.in.Entente("record", "link", "--export", "--system", "desk")
+	wantText(e.T, e.in.read(e.in.console.Get(e.in.console.URL+"/records/links.csv?system=desk")), links)
+	must(e, e.in.Stop(time.Minute))
 
-		e.talk(crash, "between")
-		e.install(e.in.binary, "--paused")
-		wantText(e.T, e.in.upload(links+"999,999\n"), "1 to link", "Line 3", "Correct or remove")
-		_, hash, _ := strings.Cut(e.in.upload(links), `name="hash" value="`)
-		hash, _, _ = strings.Cut(hash, `"`)
-		wantText(e.T, e.in.post("/records/links", "pact", "desk-team", "system", "desk", "pairs", links, "hash", hash), "/syncs/desk-team")
-		e.in.Entente("agent", "resume", "--all")
-		e.settle()
-		e.await(e.team, "title:", 1)
-		rig.WriteFile(e, filepath.Join(e.in.Dir, "links.csv"), links)
-		wantText(e.T, e.in.Entente("record", "link", "--system", "desk", "--file", "links.csv"), "1 already linked")
-	})
+	e.talk(leak, "moving")
+	e.install(e.in.binary, "--paused")
+	wantText(e.T, e.in.upload(links+"999,999\n"), "4 to link", "Line 6", "Correct or remove")
+	_, hash, _ := strings.Cut(e.in.upload(links), `name="hash" value="`)
+	hash, _, _ = strings.Cut(hash, `"`)
+	wantText(e.T, e.in.post("/records/links", "pact", "desk-team", "system", "desk", "pairs", links, "hash", hash), "/syncs/desk-team")
+	e.in.Entente("agent", "resume", "--all")
+	e.settle()
+	e.await(e.team, 6, "title:")
+	rig.WriteFile(e, filepath.Join(e.in.Dir, "links.csv"), links)
+	wantText(e.T, e.in.Entente("record", "link", "--system", "desk", "--file", "links.csv"), "4 already linked")
 }
 
 // upload returns the console's preview of a file of links.
@@ -235,7 +233,7 @@ func TestRecreatedSyncWithAPartnerAdoptsItsPairs(t *testing.T) {
 	e.team.Pact("accept", code)
 	key, err := e.desk.System.Create(t.Context(), map[string]string{"title": "Crash"})
 	must(t, err)
-	e.await(e.team, "Crash", 1)
+	e.await(e.team, 1, "Crash")
 	crash := pair{key, e.tickets(e.team)[0].Key}
 	e.talk(crash, "before")
 	e.settle()

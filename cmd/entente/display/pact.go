@@ -109,7 +109,7 @@ func IsOver(info *adminv1.PactInfo) bool {
 	}
 }
 
-// EarlierPacts returns the pacts that are over, except the named one. A new pact does not inherit their
+// EarlierPacts returns the pacts that are over, except the named one. A new pact may adopt their
 // links, so pairing the same systems again duplicates records.
 func EarlierPacts(pacts []*adminv1.PactInfo, name string) (names []string) {
 	for _, p := range pacts {

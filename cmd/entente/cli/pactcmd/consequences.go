@@ -68,8 +68,8 @@ func (s *session) warnOfMisfits(w io.Writer, document []byte) bool {
 // agent no longer knows which systems an erased pact has synced.
 func warnOfDuplicates(w io.Writer, pacts []*adminv1.PactInfo, name string) {
 	if over := display.EarlierPacts(pacts, name); len(over) > 0 {
-		fmt.Fprintf(w, "WARNING: this agent has synced before, in pact %s, and a new pact does not inherit its links.\n"+
-			"If the same systems are paired again, records or comments are DUPLICATED. To prevent that, the accepting site\n"+
+		fmt.Fprintf(w, "WARNING: this agent has synced before, in pact %s. With the same partner and systems, its records sync again.\n"+
+			"If either agent was installed anew since, they are DUPLICATED instead. To prevent that, the accepting site\n"+
 			"starts its agent with --paused before it accepts, and links the records: see\n%sdocs/tutorials/switch-from-another-tool.md\n", display.Join(over), render.RepositoryURL)
 	}
 }

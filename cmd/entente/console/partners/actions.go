@@ -54,7 +54,7 @@ func (p *pages) leave(r *http.Request, c current) (web.Response, error) {
 	case c.Active == nil:
 		data.Consequences = []string{"Your invitations to this pact, or your acceptance, are withdrawn. Nothing has been shared."}
 	case display.EndsWithout(c.PactInfo, 1):
-		data.Consequences = append(data.Consequences, "The pact ends permanently. A new pact does not inherit the links between the records.")
+		data.Consequences = append(data.Consequences, "The pact ends permanently. A new one with the same partners links the same records again.")
 	default:
 		data.Consequences = append(data.Consequences, "The other members continue with new keys. To return, you need a new invitation.")
 	}

@@ -162,7 +162,7 @@ func (p *pages) describeInvitation(r *http.Request, preview *adminv1.PreviewInvi
 		d.Warnings = append(d.Warnings, "agent "+warning)
 	}
 	if earlier := display.EarlierPacts(pacts, inv.Pact); len(earlier) > 0 {
-		d.Warnings = append(d.Warnings, "a new sync does not inherit the links of "+display.Join(earlier)+", so connecting the same systems again can duplicate records")
+		d.Warnings = append(d.Warnings, "if "+display.Join(earlier)+" had the same partner and system, its records sync again; a new installation on either side can duplicate records")
 	}
 	misfits, err := p.api.CheckPactBindings(r.Context(), &adminv1.CheckPactBindingsRequest{Document: inv.Document})
 	if err != nil {
