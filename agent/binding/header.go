@@ -106,7 +106,7 @@ func readHeader(doc *yamlfile.Document, src []byte, in *file, connectors []strin
 
 // setSource sets the source and the revision.
 func (h *Header) setSource(src []byte, read func(path string) ([]byte, error)) []Finding {
-	bundled, findings := Bundle(h.doc.File, src, read)
+	bundled, findings := bundle(h.doc, src, read)
 	sum := sha256.Sum256(bytes.TrimLeft(bundled, "\n")) // see yamlfile.Split
 	h.source, h.revision = bundled, max(binary.BigEndian.Uint32(sum[:]), 1)
 	return findings

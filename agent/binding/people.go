@@ -113,6 +113,10 @@ func Bundle(name string, src []byte, read func(path string) ([]byte, error)) ([]
 	if doc == nil {
 		return src, findings
 	}
+	return bundle(doc, src, read)
+}
+
+func bundle(doc *yamlfile.Document, src []byte, read func(path string) ([]byte, error)) ([]byte, []Finding) {
 	fields, _ := doc.Root().Get("fields")
 	entries := fields.Entries()
 	for i := len(entries) - 1; i >= 0; i-- { // backward, so that earlier positions stay valid

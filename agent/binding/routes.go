@@ -21,7 +21,7 @@ import (
 
 const systemComment = "# This copy of the binding is that of system "
 
-var systemLine = regexp.MustCompile(`(?m)^` + systemComment + `(\S+)\r?\n?\z`)
+var systemLine = regexp.MustCompile(`^` + systemComment + `(\S+)\r?\n?\z`)
 
 // The keys of a scope that divide a connection's records. Those of projectKeys divide records of one kind.
 var (
@@ -66,7 +66,19 @@ func expand(document []byte) [][]byte {
 }
 
 // Document returns the text that a file has for a source, which may be that of a route's system.
-func Document(source []byte) []byte { return systemLine.ReplaceAll(source, nil) }
+func Document(source []byte) []byte {
+	document, _ := cutSystem(source)
+	return document
+}
+
+// cutSystem reverses SourceFor. system is "" unless the source is that of a route.
+func cutSystem(source []byte) (document []byte, system string) {
+	last := bytes.LastIndexByte(bytes.TrimSuffix(source, []byte("\n")), '\n') + 1
+	if m := systemLine.FindSubmatch(source[last:]); m != nil {
+		source, system = source[:last], string(m[1])
+	}
+	return slices.Clip(source), system
+}
 
 // SourceFor returns the source of one of the systems that a document covers.
 func SourceFor(document []byte, system string) []byte {
@@ -119,14 +131,14 @@ func (h *Header) readRoutes(n yamlfile.Node, src []byte) {
 		}
 		h.routes = append(h.routes, r)
 	}
-	if m := systemLine.FindSubmatch(src); m != nil {
-		scope, covered := scopes[string(m[1])]
+	if _, system := cutSystem(src); system != "" {
+		scope, covered := scopes[system]
 		if !covered {
-			h.doc.Fail("binding.invalid", "/routes", "change the agent's own binding file, which the agent reloads", "no route has the scope of system %s", m[1])
+			h.doc.Fail("binding.invalid", "/routes", "change the agent's own binding file, which the agent reloads", "no route has the scope of system %s", system)
 			return
 		}
 		h.system.Connection = h.Connection()
-		h.system.Name, h.scope = string(m[1]), scope
+		h.system.Name, h.scope = system, scope
 	}
 }
 
@@ -199,9 +211,11 @@ func (h *Header) IsPeer(other *Header) bool {
 		return false
 	}
 	differs := func(key string) bool { return !strings.EqualFold(h.scope[key], other.scope[key]) }
+	if slices.ContainsFunc(kindKeys, differs) {
+		return false
+	}
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(h.scope)), maps.Keys(other.scope))
-	return !slices.ContainsFunc(kindKeys, differs) &&
-		slices.ContainsFunc(keys, func(key string) bool { return differs(key) && (slices.Contains(projectKeys, key) || IsQueryKey(key)) })
+	return slices.ContainsFunc(keys, func(key string) bool { return differs(key) && (slices.Contains(projectKeys, key) || IsQueryKey(key)) })
 }
 
 // CheckSyncWith reports the names under sync_with that are not among the agent's systems.

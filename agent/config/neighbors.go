@@ -146,7 +146,8 @@ func sameObject(spec connectors.Spec, h, other *binding.Header) bool {
 // checkDuplicates adds a finding for each binding that is a duplicate of another, or names one that does not exist.
 func (r *reader) checkDuplicates(in *agentFile, bindings map[string]bindingRef, active []*pact.Pact, rt Runtime) {
 	var earlier []*binding.Header
-	for _, system := range sortedKeys(bindings) {
+	systems := sortedKeys(bindings)
+	for _, system := range systems {
 		h := bindings[system].Header
 		var p *pact.Pact
 		if i := slices.IndexFunc(active, func(p *pact.Pact) bool { return p.Name == h.Pact() }); i >= 0 {
@@ -156,7 +157,7 @@ func (r *reader) checkDuplicates(in *agentFile, bindings map[string]bindingRef, 
 			r.Findings = append(r.Findings, h.Finding("config.duplicate", "/system", DuplicateAdvice,
 				fmt.Sprintf("%s already syncs the same records with pact %s, so each record would be copied into the system again", same.File(), h.Pact())))
 		}
-		earlier, r.Findings = append(earlier, h), append(r.Findings, h.CheckSyncWith(sortedKeys(bindings))...)
+		earlier, r.Findings = append(earlier, h), append(r.Findings, h.CheckSyncWith(systems)...)
 	}
 }
 
@@ -186,8 +187,12 @@ func setNeighbors(in *agentFile, systems []agent.System, rt Runtime) map[string]
 	for i := range systems {
 		s := &systems[i]
 		mine := in.Connections[s.Connection]
-		spec := rt.Specs[mine.Connector]
-		for _, other := range systems {
+		spec, table := rt.Specs[mine.Connector], s.Header.Scope()["table"]
+		for j := range systems {
+			other := &systems[j]
+			if other.Header.Pact() == s.Header.Pact() && other.Header.Scope()["table"] != table {
+				continue
+			}
 			theirs := in.Connections[other.Connection]
 			if s.Connection != other.Connection && (mine.URL == "" || strings.TrimRight(mine.URL, "/") != strings.TrimRight(theirs.URL, "/")) {
 				continue

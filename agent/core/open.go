@@ -61,6 +61,7 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 			return err
 		}
 	}
+	announced := map[crdt.Pact]bool{}
 	for _, system := range slices.Sorted(maps.Keys(t.Config.Systems)) {
 		if err := intents.InitBackfillTimes(t, system, firstStart && t.Self.IsRecovered()); err != nil {
 			return err
@@ -79,7 +80,8 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 				return err
 			}
 		}
-		if e.Reload { // the lease lists the systems
+		if name := t.Config.Systems[system].Binding.Pact(); e.Reload && !announced[name] { // the lease lists the systems
+			announced[name] = true
 			if err := feed.AnnouncePauses(t, system); err != nil {
 				return err
 			}

@@ -65,6 +65,10 @@ func requestScheduling(t *txn.Txn, ev event.Event) {
 		systems = []string{e.System}
 	case event.Written:
 		systems = []string{e.System}
+	case event.ResumeCommand:
+		systems = []string{e.System}
+	case event.StartScanCommand:
+		systems = []string{e.System}
 	case event.FeedBatch:
 		systems = t.SystemsOf(e.Pact)
 	case event.Acked:

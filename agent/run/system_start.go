@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pactrows"
+	"github.com/entente-sync/entente/crdt"
 )
 
 const reasonStartedPaused = "the agent was started paused"
@@ -30,12 +31,13 @@ func (set *Systems) InitialPauses() (all []event.PauseCommand) {
 // CatchUp applies the changes of the configuration since the systems last ran. Call it after the core's first step,
 // and before the uplinks start.
 func (set *Systems) CatchUp() error {
+	reread := map[crdt.Pact]bool{}
 	for _, c := range set.config.Systems {
 		if err := set.endSetupPause(&c); err != nil {
 			return err
 		}
 		set.known[c.Name] = set.known[c.Name] || !c.AwaitStart
-		if err := set.catchUp(set.Running[c.Name]); err != nil {
+		if err := set.catchUp(set.Running[c.Name], reread); err != nil {
 			return err
 		}
 	}
@@ -72,12 +74,15 @@ func (set *Systems) Start(spawn func(func(context.Context) error)) {
 
 // catchUp starts the work that changes of the configuration require. It must run before the uplink
 // does. The feed is read again for a system that was not running, because the core queues a
-// received change only for the running ones.
-func (set *Systems) catchUp(s *System) error {
-	if s.behind {
+// received change only for the running ones. reread has the pacts for which that is done.
+func (set *Systems) catchUp(s *System, reread map[crdt.Pact]bool) error {
+	if s.behind && !reread[s.Pact.Name] {
+		reread[s.Pact.Name] = true
 		if err := set.drivers.Engine.Step(func(now int64) event.Event { return event.RereadFeed{NowMillis: now, Pact: s.Pact.Name} }); err != nil {
 			return err
 		}
+	}
+	if s.behind {
 		if err := set.store.Update(func(tx store.Tx) error { return pactrows.MarkCurrent(tx, s.Name, s.Pact.Name) }); err != nil {
 			return err
 		}

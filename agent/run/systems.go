@@ -126,12 +126,13 @@ func (set *Systems) selectSystems(tx store.Tx) error {
 
 // stopUnresolved stops the systems whose references no running system can resolve.
 func (set *Systems) stopUnresolved() {
+	active := set.activeBindings()
 	for _, c := range set.config.Systems {
 		s := set.Running[c.Name]
 		if s == nil {
 			continue
 		}
-		if _, findings := s.binding.Load().Targets(set.activeBindings()); len(findings) > 0 {
+		if _, findings := s.binding.Load().Targets(active); len(findings) > 0 {
 			why := fmt.Sprintf(codeMisfit+": %v; the system starts when that is corrected", findings[0])
 			set.config.Log.Warn("a system is stopped", "system", c.Name, "reason", why)
 			set.stopped = append(set.stopped, stoppedSystem{c.Name, why, c.BindingHeader()})

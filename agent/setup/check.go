@@ -26,6 +26,7 @@ func (s *Service) CheckSetup(ctx context.Context, req *adminv1.CheckSetupRequest
 		return s.runTrial(ctx, c, req)
 	}
 	c.Systems = slices.DeleteFunc(c.Systems, func(system agent.System) bool { return string(system.BindingHeader().Pact()) != req.Pact })
+	reportStep(ctx, "checking the systems")
 	return &adminv1.CheckSetupResponse{Checks: check.Systems(ctx, c)}, nil
 }
 

@@ -26,7 +26,10 @@ type Preparation struct {
 func (p *Preparation) SQL() string { return sqlschema.Format(p.database.schema.Dialect, p.Statements) }
 
 // Apply runs the statements as the connection's user, and stops at the first that fails.
-func (p *Preparation) Apply(ctx context.Context) error { return p.database.Exec(ctx, p.Statements) }
+func (p *Preparation) Apply(ctx context.Context) error {
+	reportStep(ctx, "running %d statements", len(p.Statements))
+	return p.database.Exec(ctx, p.Statements)
+}
 
 // Prepare returns what the database lacks to sync p. It needs Options.Prepare. A record type that has a binding
 // already is looked for where that says. other replaces Options.Other.
@@ -35,6 +38,7 @@ func (d *Source) Prepare(ctx context.Context, p *pact.Pact, other *sqlschema.Sch
 	if db == nil {
 		return nil, optionErrorf("from", "connection %s is not a database, so it has nothing to prepare", d.Name)
 	}
+	reportStep(ctx, "finding out what %s lacks", d.Name)
 	var listed []scaffold.Table
 	for _, a := range db.listed {
 		listed = append(listed, scaffold.Table{Record: crdt.Type(a.record), Scope: d.scopeOf(a.table)})

@@ -155,7 +155,8 @@ func (d *Source) locate(p *pact.Pact, choices map[crdt.Type]tables.Choice) ([]*t
 // readAllTables describes every table that can be synced, and notes the others.
 func (d *Source) readAllTables(ctx context.Context) error {
 	db := d.database
-	for _, definition := range db.schema.Tables {
+	for i, definition := range db.schema.Tables {
+		reportStep(ctx, "reading table %d of %d in %s", i+1, len(db.schema.Tables), d.Name)
 		if tables.TracksMigrations(definition) {
 			db.notes.Add("not shared: it belongs to a migration tool, which must run at each database; to share it anyway, name it in the list of tables", definition.Name)
 			continue
@@ -398,7 +399,8 @@ func (d *Source) bindTables(ctx context.Context, out *Draft, subject *scaffold.S
 	if err != nil {
 		return err
 	}
-	for _, place := range places {
+	for i, place := range places {
+		reportStep(ctx, "matching table %d of %d in %s", i+1, len(places), d.Name)
 		s := *subject
 		s.LinksOnly = place.View.Record == orderedProduct && place.Table.Name == tables.Name(db.schema, variants)
 		s.Scope = d.bindingScope(place, choices[place.View.Record].Scope)

@@ -127,7 +127,7 @@ func (d *Source) applyTemplate(out *Draft, p *pact.Pact) error {
 	case t.perPartner && e.partner == "":
 		return optionErrorf("template", "%s needs a pact of two sites, because all members of a pact see all its records", t.Name)
 	}
-	before := d.check(b.Text, p)
+	before := b.Text
 	if local, _ := e.rule("labels"); e.label != "" && local == "" && !d.template.sharesNone {
 		return optionErrorf("label", "these records have no labels in %s; leave the label out", d.Spec.Title)
 	}
@@ -137,7 +137,7 @@ func (d *Source) applyTemplate(out *Draft, p *pact.Pact) error {
 	if e.err != nil {
 		return fmt.Errorf("template %s: %w", d.template.Name, e.err)
 	}
-	if after := d.check(b.Text, p); yamlfile.Err(before) == nil && yamlfile.Err(after) != nil {
+	if after := d.check(b.Text, p); yamlfile.Err(after) != nil && yamlfile.Err(d.check(before, p)) == nil {
 		return optionErrorf("template", "%s does not fit this system and pact: %s", d.template.Name, yamlfile.Errors(after)[0].Message)
 	}
 	out.Notes = append(out.Notes, e.notes...)

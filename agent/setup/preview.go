@@ -65,7 +65,8 @@ func (c *proposal) addSamples(ctx context.Context) error {
 	timeouts := map[string]error{} // by connection, so that a system that hangs is awaited only once
 	open := openSystems{}
 	defer open.close()
-	for _, h := range headers {
+	for i, h := range headers {
+		reportStep(ctx, "reading sample %d of %d", i+1, len(headers))
 		spec := s.config.Runtime.Specs[h.Connector()]
 		resp.Warnings = append(resp.Warnings, config.ChainWarnings(spec, h, files.Bindings)...)
 		out := &adminv1.SetupPreview{System: h.System(), RecordType: string(h.RecordIn(p))}

@@ -84,6 +84,7 @@ type Service struct {
 	logins map[string]pendingLogin // by OAuth state
 
 	lastPreview atomic.Pointer[storedPreview]
+	progress    atomic.Pointer[adminv1.GetSetupProgressResponse]
 }
 
 // New returns a service. It does no I/O.
@@ -91,7 +92,7 @@ func New(c Config) *Service { return &Service{config: c, logins: map[string]pend
 
 // Handle adds the service to the handlers of an admin socket.
 func (s *Service) Handle(mux *http.ServeMux) {
-	mux.Handle(adminrpc.NoTimeout(adminv1.NewSetupServiceHandler(s, adminrpc.HandlerOptions())))
+	mux.Handle(adminrpc.NoTimeout(s.withProgress(adminv1.NewSetupServiceHandler(s, adminrpc.HandlerOptions()))))
 }
 
 // runtime keeps the service's calls out of the metrics and the log of the running connections.
@@ -179,6 +180,7 @@ func (s *Service) replace(ctx context.Context, old, next []byte, others ...bindi
 
 // commit is the only function that writes the agent's file and its bindings. It finishes even if the caller has left.
 func (s *Service) commit(ctx context.Context, c *bindingfile.Change, sign func() error) error {
+	reportStep(ctx, "loading the new setup")
 	c.By = service.Operator(ctx)
 	err := s.config.Commit(context.WithoutCancel(ctx), c, sign)
 	if err != nil && adminrpc.CodeOf(err) == "" {

@@ -69,10 +69,8 @@ func (p *Pact) RecordType(name crdt.Type) (RecordType, bool) {
 	if name == p.Record {
 		return p.firstType(), true
 	}
-	for _, t := range p.Related {
-		if t.Name == name {
-			return t, true
-		}
+	if i, ok := sort.Find(len(p.Related), func(i int) int { return cmp.Compare(name, p.Related[i].Name) }); ok {
+		return p.Related[i], true
 	}
 	return RecordType{}, false
 }

@@ -40,9 +40,8 @@ type Compiler struct {
 	env  map[string]*cel.Env // by the type of `it`
 }
 
-// NewCompiler returns a compiler. It is not safe for concurrent use.
-func NewCompiler() (Compiler, error) {
-	env, err := cel.NewEnv(
+var baseEnv = sync.OnceValues(func() (*cel.Env, error) {
+	return cel.NewEnv(
 		cel.OptionalTypes(),
 		ext.Strings(ext.StringsVersion(4)),
 		declareConversion(asList, replaceNull(types.NewRefValList(types.DefaultTypeAdapter, nil))),
@@ -55,6 +54,11 @@ func NewCompiler() (Compiler, error) {
 		cel.ParserRecursionLimit(64),
 		cel.RegexProgramSizeLimit(4096),
 	)
+})
+
+// NewCompiler returns a compiler. It is not safe for concurrent use.
+func NewCompiler() (Compiler, error) {
+	env, err := baseEnv()
 	if err != nil {
 		return Compiler{}, fmt.Errorf("CEL environment: %w", err)
 	}

@@ -163,10 +163,6 @@ func tableWish(s *sqlschema.Schema, view *pact.Pact, choice Choice) wish {
 // All equal names are assigned before any similar one.
 func assign(s *sqlschema.Schema, wishes []wish, existing []string) []string {
 	names, taken := make([]string, len(wishes)), map[string]bool{}
-	folded := map[string][]string{}
-	for _, name := range existing {
-		folded[sqlschema.Fold(name)] = append(folded[sqlschema.Fold(name)], name)
-	}
 	each := func(find func(wish) string) {
 		for i, w := range wishes {
 			if names[i] == "" {
@@ -184,6 +180,13 @@ func assign(s *sqlschema.Schema, wishes []wish, existing []string) []string {
 		}
 		return ""
 	})
+	if !slices.Contains(names, "") {
+		return names
+	}
+	folded := map[string][]string{}
+	for _, name := range existing {
+		folded[sqlschema.Fold(name)] = append(folded[sqlschema.Fold(name)], name)
+	}
 	each(func(w wish) string {
 		for _, name := range slices.Concat([]string{alternative(s, w.name), w.name}, w.others) {
 			if similar := free(folded[sqlschema.Fold(name)]); len(similar) == 1 {

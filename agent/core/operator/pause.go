@@ -20,10 +20,14 @@ func HandlePause(t *txn.Txn, e event.PauseCommand) error {
 	if !wasPaused {
 		p.SinceMillis = t.Now
 	}
+	isPrivate := p.Notice == "" && e.Notice == ""
 	p.UntilMillis, p.By, p.Reason, p.Notice = e.UntilMillis, e.By, e.Reason, e.Notice
 	t.AddEffect(effect.CommandResult{AlreadyDone: wasPaused})
 	if err := scan.PutPause(t, e.System, p); err != nil {
 		return err
+	}
+	if isPrivate {
+		return nil
 	}
 	return feed.AnnouncePauses(t, e.System)
 }
@@ -44,13 +48,16 @@ func ApplyInitialPauses(t *txn.Txn, all []event.PauseCommand) error {
 
 // HandleResume ends a system's pause and withdraws its notice.
 func HandleResume(t *txn.Txn, e event.ResumeCommand) error {
-	_, wasPaused, err := scan.GetPause(t.Tx, e.System)
+	p, wasPaused, err := scan.GetPause(t.Tx, e.System)
 	if err != nil {
 		return err
 	}
 	t.AddEffect(effect.CommandResult{AlreadyDone: !wasPaused})
 	if err := scan.EndPause(t, e.System); err != nil {
 		return err
+	}
+	if wasPaused && p.Notice == "" {
+		return nil
 	}
 	return feed.AnnouncePauses(t, e.System)
 }

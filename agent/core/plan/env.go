@@ -38,6 +38,15 @@ type Env struct {
 		pact    crdt.Pact
 		systems []string
 	}
+	typed struct { // the last result of SystemsFor
+		pact    crdt.Pact
+		record  crdt.Type
+		systems []string
+	}
+	view struct { // the last result of PactOf
+		system string
+		pact   *pact.Pact
+	}
 	positioned struct { // the last result of KeepsPosition
 		system string
 		keeps  bool
@@ -127,22 +136,34 @@ func (e *Env) SystemsOf(name crdt.Pact) []string {
 }
 
 // SystemsFor returns the names of the systems that sync records of type typ, or the parents of child
-// records of that type, sorted.
+// records of that type, sorted. The result must not be modified.
 func (e *Env) SystemsFor(name crdt.Pact, typ crdt.Type) []string {
-	systems, p := e.SystemsOf(name), e.Config.Pacts[name]
+	p := e.Config.Pacts[name]
 	if p == nil || len(p.Related) == 0 {
-		return systems
+		return e.SystemsOf(name)
 	}
-	record, _, _ := strings.Cut(string(typ), ".")
-	return slices.DeleteFunc(slices.Clone(systems), func(system string) bool {
-		return cmp.Or(e.Config.Systems[system].Record, p.Record) != cmp.Or(crdt.Type(record), p.Record)
-	})
+	parent, _, _ := strings.Cut(string(typ), ".")
+	if c, record := &e.typed, cmp.Or(crdt.Type(parent), p.Record); c.pact != name || c.record != record {
+		c.pact, c.record, c.systems = name, record, nil
+		for system, sys := range e.Config.Systems {
+			if cmp.Or(sys.Record, p.Record) == record && sys.Binding.Pact() == name {
+				c.systems = append(c.systems, system)
+			}
+		}
+		slices.Sort(c.systems)
+	}
+	return slices.Clip(e.typed.systems)
 }
 
 // PactOf returns the view of a system's pact. It returns nil if the system is not configured or this
 // site has not accepted its pact. The configuration may change between steps, so that can happen while
 // one of the system's calls is in flight.
-func (e *Env) PactOf(system string) *pact.Pact { return e.Config.PactOf(system) }
+func (e *Env) PactOf(system string) *pact.Pact {
+	if e.view.system != system {
+		e.view.system, e.view.pact = system, e.Config.PactOf(system)
+	}
+	return e.view.pact
+}
 
 // SystemNow returns the current time on the system's clock, in Unix milliseconds.
 func (e *Env) SystemNow(ahead time.Duration) int64 { return e.Now + ahead.Milliseconds() }

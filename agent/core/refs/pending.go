@@ -133,8 +133,8 @@ func IsTarget(t *txn.Txn, system string) bool {
 	if p == nil {
 		return false
 	}
-	for _, other := range t.SystemsOf(p.Name) {
-		if t.Config.Systems[other].Targets[p.Record] == system {
+	for _, other := range t.Config.Systems { // order does not matter
+		if other.Targets[p.Record] == system {
 			return true
 		}
 	}

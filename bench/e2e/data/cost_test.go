@@ -98,6 +98,34 @@ CREATE TABLE items (id integer PRIMARY KEY, order_id integer NOT NULL, name varc
 	})
 }
 
+// BenchmarkSetup measures "entente sync create" for tables of 8 columns and 10 rows: both of its runs, and the statements
+// between them. 300 tables should take 30 s.
+func BenchmarkSetup(b *testing.B) {
+	for _, n := range []int{30, 100, 300} {
+		b.Run(fmt.Sprint(n, "-tables"), func(b *testing.B) {
+			forEachServer(b, func(b *testing.B, source, target *site) {
+				var schema strings.Builder
+				for i := range n {
+					fmt.Fprintf(&schema, "CREATE TABLE t%d (id %s, parent integer, name varchar(60), n integer, total numeric(10,2), day date, note text, ok boolean, "+
+						"FOREIGN KEY (parent) REFERENCES t%d (id));\n", i, generatedKey[source.kind], i/10)
+					fmt.Fprintf(&schema, "INSERT INTO t%d (name) VALUES %s('last');\n", i, strings.Repeat("('row'), ", 9))
+				}
+				source.administer(schema.String())
+				source.install(target)
+				began := time.Now()
+				createSync(source, target, source.name, target.name)
+				b.ReportMetric(time.Since(began).Seconds(), "setup-s")
+				b.ReportMetric(source.cpuTime().Seconds(), "setup-CPU-s")
+				for i := range n {
+					target.awaitCount(10, fmt.Sprint("t", i))
+				}
+				b.ReportMetric(time.Since(began).Seconds(), "loaded-s")
+				b.ReportMetric(source.cpuTime().Seconds(), "loaded-CPU-s")
+			})
+		})
+	}
+}
+
 // BenchmarkUpIdle measures an "entente up" whose tables do not change. It has each table twice, as source and as target.
 // Another one without a sync runs beside it, and shows what the processes cost without any table.
 func BenchmarkUpIdle(b *testing.B) {

@@ -276,8 +276,14 @@ func (s *Schema) IDMax(t *Table, c *Column) int64 {
 	table = Fold(table)
 	for _, other := range s.Tables {
 		for _, o := range other.Columns {
-			stem, isID := strings.CutSuffix(Fold(o.Name), "id")
-			named := isID && slices.Contains([]string{stem, stem + "s", stem + "es", strings.TrimSuffix(stem, "y") + "ies"}, table)
+			if o.Type == c.Type {
+				continue
+			}
+			named := false
+			if strings.ContainsAny(o.Name, "dD") { // folding every name for every table is slow
+				stem, isID := strings.CutSuffix(Fold(o.Name), "id")
+				named = isID && slices.Contains([]string{stem, stem + "s", stem + "es", strings.TrimSuffix(stem, "y") + "ies"}, table)
+			}
 			shares := s.Dialect == sqlkit.Postgres && c.Sequence != nil && o.Sequence != nil && o.Sequence.Name == c.Sequence.Name
 			if named || shares || slices.ContainsFunc(other.ForeignKeys, func(key ForeignKey) bool {
 				i := slices.Index(key.Columns, o.Name)

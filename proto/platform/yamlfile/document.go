@@ -32,6 +32,7 @@ type Position struct{ Line, Column int }
 type Document struct {
 	File      string
 	root      *yaml.Node
+	padding   int // the empty lines before lines; see Split
 	lines     []string
 	positions map[string]Position // of values, by path; see At
 	keys      map[string]Position
@@ -47,7 +48,9 @@ func Parse(file string, src []byte) (*Document, []Finding) {
 		d.Fail("yaml.syntax", "", "", "the file has %d bytes, limit %d", len(src), MaxBytes)
 		return nil, d.findings
 	}
-	decoder := yaml.NewDecoder(bytes.NewReader(src))
+	content := bytes.TrimLeft(src, "\n")
+	d.padding = len(src) - len(content)
+	decoder := yaml.NewDecoder(bytes.NewReader(content))
 	var doc, second yaml.Node
 	if err := decoder.Decode(&doc); errors.Is(err, io.EOF) {
 		d.Fail("yaml.missing_key", "", "", "the file is empty")
@@ -56,20 +59,28 @@ func Parse(file string, src []byte) (*Document, []Finding) {
 		return nil, []Finding{d.syntaxFinding(err, src)}
 	}
 	if err := decoder.Decode(&second); err == nil {
-		d.positions[""] = Position{max(second.Line, 1), max(second.Column, 1)}
+		d.positions[""] = Position{d.padding + max(second.Line, 1), max(second.Column, 1)}
 		d.Fail("yaml.syntax", "", "move it to its own file", "the file has a second YAML document")
 	} else if !errors.Is(err, io.EOF) {
 		d.findings = append(d.findings, d.syntaxFinding(err, src))
 	}
 	if len(d.findings) == 0 && len(doc.Content) == 1 {
-		d.lines = strings.Split(string(src), "\n")
+		d.lines = strings.Split(string(content), "\n")
 		d.root = doc.Content[0]
+		shiftLines(d.root, d.padding)
 		d.walk(d.root, nil, "", 0)
 	}
 	if len(d.findings) > 0 || d.root == nil {
 		return nil, Sort(d.findings)
 	}
 	return d, nil
+}
+
+func shiftLines(n *yaml.Node, by int) {
+	n.Line += by
+	for _, child := range n.Content {
+		shiftLines(child, by)
+	}
 }
 
 // Load parses src, checks its apiVersion and kind, and decodes the other keys into out, which must
@@ -254,6 +265,7 @@ func (d *Document) syntaxFinding(err error, src []byte) Finding {
 		f.Line, _ = strconv.Atoi(m[1])
 		f.Message = m[2]
 	}
+	f.Line += d.padding
 	f.Message = clip(strings.ToValidUTF8(f.Message, "\uFFFD"))
 	return f
 }

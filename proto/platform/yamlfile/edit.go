@@ -105,7 +105,7 @@ func locate(src string, path []string) (*location, error) {
 		return nil, ErrLayout
 	}
 	e := &location{src: src, lines: []int{0}, node: doc.root}
-	for _, line := range doc.lines {
+	for _, line := range strings.Split(src, "\n") {
 		e.lines = append(e.lines, min(e.lines[len(e.lines)-1]+len(line)+1, len(src)))
 	}
 	for _, key := range path {

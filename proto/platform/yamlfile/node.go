@@ -108,10 +108,11 @@ func (n Node) Entries() []Entry {
 
 // Get returns the value under key of a mapping.
 func (n Node) Get(key string) (Node, bool) {
-	for _, e := range n.Entries() {
-		if e.Key == key {
-			return e.Value, true
-		}
+	if n.yaml == nil {
+		return Node{}, false
+	}
+	if i := keyIndex(n.yaml, key); i >= 0 {
+		return Node{Path: Join(n.Path, key), doc: n.doc, yaml: n.yaml.Content[i+1]}, true
 	}
 	return Node{}, false
 }
@@ -128,7 +129,7 @@ func (n Node) InnerPosition(line, column int) Position {
 	switch {
 	case line < 1 || column < 0:
 		return at
-	case block && at.Line+line <= len(n.doc.lines):
+	case block && at.Line+line <= n.doc.padding+len(n.doc.lines):
 		return Position{at.Line + line, n.doc.indent(at.Line) + column + 1}
 	case block || line > 1 || n.yaml.Style&yaml.FoldedStyle != 0:
 		return at
@@ -140,7 +141,7 @@ func (n Node) InnerPosition(line, column int) Position {
 
 // indent returns the indentation of the block scalar whose key is on the given line.
 func (d *Document) indent(line int) int {
-	for _, text := range d.lines[line:] {
+	for _, text := range d.lines[line-d.padding:] {
 		if inner := strings.TrimLeft(text, " "); strings.TrimSpace(inner) != "" {
 			return len(text) - len(inner)
 		}

@@ -17,11 +17,12 @@ func (n Node) Raw() string {
 
 // raw is like Node.Raw.
 func (d *Document) raw(n *yaml.Node) string {
-	if n.Line < 1 || n.Line > len(d.lines) {
+	i := n.Line - 1 - d.padding
+	if i < 0 || i >= len(d.lines) {
 		return ""
 	}
-	from, ok := offset(d.lines[n.Line-1], n.Column)
-	rest := strings.TrimRight(d.lines[n.Line-1][from:], "\r")
+	from, ok := offset(d.lines[i], n.Column)
+	rest := strings.TrimRight(d.lines[i][from:], "\r")
 	switch {
 	case !ok:
 		return ""

@@ -45,23 +45,30 @@ func Split(src []byte) [][]byte {
 // Span returns the offsets of the text of document i of [Split] in src. The text lacks the "---"
 // before it, but begins with a comment that follows on that line.
 func Span(src []byte, i int) (start, end int) {
-	if len(Split(src)) == 1 {
-		return 0, len(src)
-	}
-	hasContent := false
+	span := Spans(src)[i]
+	return span[0], span[1]
+}
+
+// Spans returns the [Span] of each document.
+func Spans(src []byte) (spans [][2]int) {
+	start, end, hasContent := 0, 0, false
 	for line := range bytes.Lines(src) {
 		switch {
 		case !separator.Match(line):
 			hasContent = hasContent || !noContent.Match(line)
-		case hasContent && i == 0:
-			return start, end
 		case hasContent:
-			i, hasContent, start = i-1, false, end+len(line)
+			spans, hasContent, start = append(spans, [2]int{start, end}), false, end+len(line)
 			if bytes.ContainsRune(line, '#') {
 				start = end + len("---")
 			}
 		}
 		end += len(line)
 	}
-	return start, end
+	if hasContent {
+		spans = append(spans, [2]int{start, end})
+	}
+	if len(spans) <= 1 || len(src) > MaxBytes {
+		return [][2]int{{0, len(src)}}
+	}
+	return spans
 }

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -41,10 +43,12 @@ act, and info if it is an ordinary wait. The console, notifications and metrics 
 For each partner, a line gives the result of its latest entente verify. Changes of yours that it
 has not applied are a problem; entente record unapplied lists them.
 
-With -o wide, DETACHED counts the records that were linked but no longer sync. Further lines give a
-digest of all that the agent has received in each pact, and tell when each partner's agent had the
-same. That checks the hub, not the systems. If you suspect the hub, compare the digest with your
-partner's by phone while nobody edits.`,
+The tables of a sync share one line, and a problem that many of them have is shown for the first few.
+
+With -o wide, each table has its own lines, and DETACHED counts the records that were linked but no
+longer sync. Further lines give a digest of all that the agent has received in each pact, and tell when
+each partner's agent had the same. That checks the hub, not the systems. If you suspect the hub, compare
+the digest with your partner's by phone while nobody edits.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			switch {
@@ -73,6 +77,11 @@ func showStatus(c *cobra.Command, agents *selector) error {
 	}
 	needsAction := func(s *adminv1.AgentStatus) bool { return problem.NeedsAction(s.Problems) }
 	return showList(c, statuses.items, "no agents", needsAction, func(w io.Writer) error {
+		if !render.Wide(c) {
+			for _, status := range statuses.items {
+				foldTables(status)
+			}
+		}
 		if err := writeStatusTable(w, statuses.items, render.Wide(c)); err != nil {
 			return err
 		}
@@ -110,6 +119,47 @@ func watchStatus(c *cobra.Command, agents *selector, every time.Duration) error 
 		}
 		if !retry.Sleep(ctx, every) {
 			return nil
+		}
+	}
+}
+
+// foldTables replaces the tables of each sync that has several by one system with their sums. Of their problems, it
+// keeps the first few with each code.
+func foldTables(s *adminv1.AgentStatus) {
+	isFolded := map[string]bool{}
+	for _, p := range s.Pacts {
+		isTable := func(system *adminv1.SystemStatus) bool { return system.Pact == p.Pact && system.Table }
+		sum, most := &adminv1.SystemStatus{Pact: p.Pact}, 0
+		tables, linked := map[string]int{}, map[string]uint32{} // by connection
+		for _, system := range s.Systems {
+			if !isTable(system) {
+				continue
+			}
+			tables[system.Connection]++
+			linked[system.Connection] += system.Linked
+			sum.PendingReads += system.PendingReads
+			sum.PendingWrites += system.PendingWrites
+			sum.InDoubt += system.InDoubt
+			sum.Holds += system.Holds
+			most, isFolded[system.System] = max(most, tables[system.Connection]), true
+		}
+		if most > 1 {
+			sum.System = fmt.Sprintf("%s (%d tables)", strings.Join(slices.Sorted(maps.Keys(tables)), ", "), most)
+			sum.Linked = slices.Min(slices.Collect(maps.Values(linked)))
+			s.Systems = append(slices.DeleteFunc(s.Systems, isTable), sum)
+		}
+	}
+	const shownMax = 5
+	alike := map[string][]*adminv1.Problem{}
+	s.Problems = slices.DeleteFunc(s.Problems, func(p *adminv1.Problem) bool {
+		if isFolded[p.Subject] {
+			alike[p.Code] = append(alike[p.Code], p)
+		}
+		return isFolded[p.Subject] && len(alike[p.Code]) > shownMax
+	})
+	for _, all := range alike {
+		if len(all) > shownMax {
+			all[shownMax-1].Message += fmt.Sprintf(" (-o wide shows %d more of this kind)", len(all)-shownMax)
 		}
 	}
 }

@@ -26,3 +26,18 @@ func TestStatusTableHasHoldsPerSystemAndConflictsPerPact(t *testing.T) {
 		t.Errorf("got %v and\n%s\nwant the rows %q", err, &out, want)
 	}
 }
+
+func TestStatusHasOneLineForTheTablesOfASync(t *testing.T) {
+	s := &adminv1.AgentStatus{Pacts: []*adminv1.PactStatus{{Pact: "shop"}}}
+	for _, name := range strings.Fields("a1 a2 a3 a4 b1 b2 b3 b4") {
+		s.Systems = append(s.Systems, &adminv1.SystemStatus{System: name, Connection: name[:1], Pact: "shop", Table: true, Linked: 10, Holds: 1})
+		s.Problems = append(s.Problems, &adminv1.Problem{Code: "system.paused", Subject: name})
+	}
+	foldTables(s)
+	if got := s.Systems[0]; len(s.Systems) != 1 || got.System != "a, b (4 tables)" || got.Linked != 40 || got.Holds != 8 {
+		t.Errorf("got the systems %v", s.Systems)
+	}
+	if len(s.Problems) != 5 || !strings.Contains(s.Problems[4].Message, "3 more") {
+		t.Errorf("got the problems %v", s.Problems)
+	}
+}

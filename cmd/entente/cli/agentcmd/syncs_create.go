@@ -183,7 +183,7 @@ func (f *syncCreation) create(c *cobra.Command, agent *client, systems []*system
 	if err != nil {
 		return nil, err
 	}
-	resp, err := agent.ApplyChange(c.Context(), req)
+	resp, err := withProgress(c, agent, agent.ApplyChange, req)
 	var printed []string
 	if len(resp.GetPreparations()) > 0 {
 		printed = resp.Notes // those about new tables do not come again once the tables exist
@@ -192,7 +192,7 @@ func (f *syncCreation) create(c *cobra.Command, agent *client, systems []*system
 			return nil, err
 		}
 		req.Prepare = adminv1.SyncChange_PREPARE_RUN
-		resp, err = agent.ApplyChange(c.Context(), req)
+		resp, err = withProgress(c, agent, agent.ApplyChange, req)
 	}
 	if len(resp.GetProblems()) > 0 {
 		return nil, settingError(c, req.Sides[resp.Problems[0].Side].Connection, resp.Problems[0])
@@ -221,11 +221,11 @@ func confirmStatements(c *cobra.Command, all []*adminv1.Preparation, systems []*
 
 // check prints what the preflight has found, and fails if the sync must not start.
 func (f *syncCreation) check(c *cobra.Command, agent *client, s *display.Sync) (*adminv1.Proposal, error) {
-	preview, err := agent.ProposeChange(c.Context(), &adminv1.SyncChange{Pact: s.Name, Sample: true})
+	preview, err := withProgress(c, agent, agent.ProposeChange, &adminv1.SyncChange{Pact: s.Name, Sample: true})
 	if err != nil {
 		return nil, err
 	}
-	resp, err := agent.CheckSetup(c.Context(), &adminv1.CheckSetupRequest{Pact: s.Name})
+	resp, err := withProgress(c, agent, agent.CheckSetup, &adminv1.CheckSetupRequest{Pact: s.Name})
 	if err != nil {
 		return nil, err
 	}

@@ -160,7 +160,7 @@ func (f *syncEdit) addBindingEdits(c *cobra.Command) error {
 // changeSync shows the proposal for a change, and applies it unless dryRun is set.
 func changeSync(c *cobra.Command, agent *client, change *adminv1.SyncChange, dryRun bool) error {
 	change.Plan, change.Sample = true, dryRun
-	proposal, err := agent.ProposeChange(c.Context(), change)
+	proposal, err := withProgress(c, agent, agent.ProposeChange, change)
 	if err != nil {
 		return err
 	}
@@ -189,7 +189,7 @@ func changeSync(c *cobra.Command, agent *client, change *adminv1.SyncChange, dry
 		change.Prepare = adminv1.SyncChange_PREPARE_RUN
 	}
 	change.Revision, change.Confirmed = proposal.Revision, display.PlanHashes(proposal.Plans)
-	applied, err := agent.ApplyChange(c.Context(), change)
+	applied, err := withProgress(c, agent, agent.ApplyChange, change)
 	if err != nil {
 		return err
 	}

@@ -32,15 +32,22 @@ func NewProgress(w io.Writer) *Progress {
 
 // Update shows that done of total records have been read, followed by suffix.
 func (p *Progress) Update(now time.Time, done, total int, suffix string) {
+	if p.bar {
+		full := min(barCells, barCells*done/max(total, 1))
+		p.Show(now, fmt.Sprintf("[%-*s] %d/%d%s", barCells, strings.Repeat("#", full), done, total, suffix))
+	} else {
+		p.Show(now, fmt.Sprintf("read %d of %d records%s", done, total, suffix))
+	}
+}
+
+// Show shows a line in place of the bar.
+func (p *Progress) Show(now time.Time, line string) {
 	switch {
 	case p.bar:
-		full := min(barCells, barCells*done/max(total, 1))
-		fmt.Fprintf(p.w, "%s[%-*s] %d/%d%s", clearLine, barCells, strings.Repeat("#", full), done, total, suffix)
-	case now.Sub(p.shown) >= lineInterval:
-		if line := fmt.Sprintf("read %d of %d records%s", done, total, suffix); line != p.line {
-			p.shown, p.line = now, line
-			fmt.Fprintln(p.w, line)
-		}
+		fmt.Fprint(p.w, clearLine+line)
+	case now.Sub(p.shown) >= lineInterval && line != p.line:
+		p.shown, p.line = now, line
+		fmt.Fprintln(p.w, line)
 	}
 }
 

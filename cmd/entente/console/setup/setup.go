@@ -42,11 +42,18 @@ func Register(site *web.Site, api *admin.API) {
 		site.Handle("POST "+path, screen)
 	}
 	site.Handle("GET /setup/check", p.ifPossible(p.check))
+	site.Handle("GET /setup/progress", p.progress)
 	site.Handle("GET /setup/trial", p.trial)
 	site.Handle("POST /setup/trial", p.trial)
 	site.Handle("POST /setup/dry-run", p.startDryRun)
 	site.Handle("GET /setup/dry-run", p.dryRun)
 	site.Handle("POST /setup/discard", p.discard)
+}
+
+// progress answers a page that waits for its form with the step that the agent is at.
+func (p *pages) progress(r *http.Request) (web.Response, error) {
+	resp, err := p.api.GetSetupProgress(r.Context(), &adminv1.GetSetupProgressRequest{})
+	return p.views.Fragment("progress.html", resp), err
 }
 
 // ifPossible returns a handler that shows a screen only if the user and the agent could save it.

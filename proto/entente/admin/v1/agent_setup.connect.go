@@ -73,6 +73,9 @@ const (
 	SetupServiceDiscardSetupProcedure = "/entente.admin.v1.SetupService/DiscardSetup"
 	// SetupServiceRemoveSyncProcedure is the fully-qualified name of the SetupService's RemoveSync RPC.
 	SetupServiceRemoveSyncProcedure = "/entente.admin.v1.SetupService/RemoveSync"
+	// SetupServiceGetSetupProgressProcedure is the fully-qualified name of the SetupService's
+	// GetSetupProgress RPC.
+	SetupServiceGetSetupProgressProcedure = "/entente.admin.v1.SetupService/GetSetupProgress"
 )
 
 // SetupServiceClient is a client for the entente.admin.v1.SetupService service.
@@ -111,6 +114,8 @@ type SetupServiceClient interface {
 	DiscardSetup(context.Context, *DiscardSetupRequest) (*DiscardSetupResponse, error)
 	// RemoveSync leaves a pact, and deletes its binding files. The records stay in their systems, and so do the connections.
 	RemoveSync(context.Context, *RemoveSyncRequest) (*RemoveSyncResponse, error)
+	// GetSetupProgress tells what a running call of this service is doing. It answers at once.
+	GetSetupProgress(context.Context, *GetSetupProgressRequest) (*GetSetupProgressResponse, error)
 }
 
 // NewSetupServiceClient constructs a client for the entente.admin.v1.SetupService service. By
@@ -227,6 +232,13 @@ func NewSetupServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 			connect.WithSchema(setupServiceMethods.ByName("RemoveSync")),
 			connect.WithClientOptions(opts...),
 		),
+		getSetupProgress: connect.NewClient[GetSetupProgressRequest, GetSetupProgressResponse](
+			httpClient,
+			baseURL+SetupServiceGetSetupProgressProcedure,
+			connect.WithSchema(setupServiceMethods.ByName("GetSetupProgress")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -248,6 +260,7 @@ type setupServiceClient struct {
 	checkSetup            *connect.Client[CheckSetupRequest, CheckSetupResponse]
 	discardSetup          *connect.Client[DiscardSetupRequest, DiscardSetupResponse]
 	removeSync            *connect.Client[RemoveSyncRequest, RemoveSyncResponse]
+	getSetupProgress      *connect.Client[GetSetupProgressRequest, GetSetupProgressResponse]
 }
 
 // ListConnectors calls entente.admin.v1.SetupService.ListConnectors.
@@ -394,6 +407,15 @@ func (c *setupServiceClient) RemoveSync(ctx context.Context, req *RemoveSyncRequ
 	return nil, err
 }
 
+// GetSetupProgress calls entente.admin.v1.SetupService.GetSetupProgress.
+func (c *setupServiceClient) GetSetupProgress(ctx context.Context, req *GetSetupProgressRequest) (*GetSetupProgressResponse, error) {
+	response, err := c.getSetupProgress.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // SetupServiceHandler is an implementation of the entente.admin.v1.SetupService service.
 type SetupServiceHandler interface {
 	// ListConnectors describes the connectors and their settings, sorted by title.
@@ -430,6 +452,8 @@ type SetupServiceHandler interface {
 	DiscardSetup(context.Context, *DiscardSetupRequest) (*DiscardSetupResponse, error)
 	// RemoveSync leaves a pact, and deletes its binding files. The records stay in their systems, and so do the connections.
 	RemoveSync(context.Context, *RemoveSyncRequest) (*RemoveSyncResponse, error)
+	// GetSetupProgress tells what a running call of this service is doing. It answers at once.
+	GetSetupProgress(context.Context, *GetSetupProgressRequest) (*GetSetupProgressResponse, error)
 }
 
 // NewSetupServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -542,6 +566,13 @@ func NewSetupServiceHandler(svc SetupServiceHandler, opts ...connect.HandlerOpti
 		connect.WithSchema(setupServiceMethods.ByName("RemoveSync")),
 		connect.WithHandlerOptions(opts...),
 	)
+	setupServiceGetSetupProgressHandler := connect.NewUnaryHandlerSimple(
+		SetupServiceGetSetupProgressProcedure,
+		svc.GetSetupProgress,
+		connect.WithSchema(setupServiceMethods.ByName("GetSetupProgress")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/entente.admin.v1.SetupService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case SetupServiceListConnectorsProcedure:
@@ -576,6 +607,8 @@ func NewSetupServiceHandler(svc SetupServiceHandler, opts ...connect.HandlerOpti
 			setupServiceDiscardSetupHandler.ServeHTTP(w, r)
 		case SetupServiceRemoveSyncProcedure:
 			setupServiceRemoveSyncHandler.ServeHTTP(w, r)
+		case SetupServiceGetSetupProgressProcedure:
+			setupServiceGetSetupProgressHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -647,4 +680,8 @@ func (UnimplementedSetupServiceHandler) DiscardSetup(context.Context, *DiscardSe
 
 func (UnimplementedSetupServiceHandler) RemoveSync(context.Context, *RemoveSyncRequest) (*RemoveSyncResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.RemoveSync is not implemented"))
+}
+
+func (UnimplementedSetupServiceHandler) GetSetupProgress(context.Context, *GetSetupProgressRequest) (*GetSetupProgressResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.GetSetupProgress is not implemented"))
 }

@@ -2145,7 +2145,7 @@ func (x *FieldEdit) GetKey() string {
 // Follow brings a sync up to date with the tables and columns of its databases. Names are TABLE or TABLE.COLUMN.
 type Follow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The new tables and columns to share, and those to report no more.
+	// The new tables and columns to share, and those to report no more. "*" stands for all others that are reported.
 	Share  []string `protobuf:"bytes,1,rep,name=share,proto3" json:"share,omitempty"`
 	Ignore []string `protobuf:"bytes,2,rep,name=ignore,proto3" json:"ignore,omitempty"`
 	// The new names, by the old ones.
@@ -2292,9 +2292,11 @@ type Proposal struct {
 	// The sites that have yet to accept the change.
 	WaitingFor []string `protobuf:"bytes,13,rep,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
 	// The new tables and columns that Follow neither shares nor ignores.
-	Unselected    []string `protobuf:"bytes,14,rep,name=unselected,proto3" json:"unselected,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Unselected []string `protobuf:"bytes,14,rep,name=unselected,proto3" json:"unselected,omitempty"`
+	// OLD=NEW for each missing table or column and each unselected one that may be it under a new name.
+	PossibleRenames []string `protobuf:"bytes,30,rep,name=possible_renames,json=possibleRenames,proto3" json:"possible_renames,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Proposal) Reset() {
@@ -2421,6 +2423,13 @@ func (x *Proposal) GetWaitingFor() []string {
 func (x *Proposal) GetUnselected() []string {
 	if x != nil {
 		return x.Unselected
+	}
+	return nil
+}
+
+func (x *Proposal) GetPossibleRenames() []string {
+	if x != nil {
+		return x.PossibleRenames
 	}
 	return nil
 }
@@ -3410,6 +3419,87 @@ func (*RemoveSyncResponse) Descriptor() ([]byte, []int) {
 	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{49}
 }
 
+type GetSetupProgressRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetSetupProgressRequest) Reset() {
+	*x = GetSetupProgressRequest{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetSetupProgressRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetSetupProgressRequest) ProtoMessage() {}
+
+func (x *GetSetupProgressRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetSetupProgressRequest.ProtoReflect.Descriptor instead.
+func (*GetSetupProgressRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{50}
+}
+
+type GetSetupProgressResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as "reading table 120 of 300 in shop". It is empty if no call has reported a step.
+	Step          string `protobuf:"bytes,1,opt,name=step,proto3" json:"step,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetSetupProgressResponse) Reset() {
+	*x = GetSetupProgressResponse{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetSetupProgressResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetSetupProgressResponse) ProtoMessage() {}
+
+func (x *GetSetupProgressResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetSetupProgressResponse.ProtoReflect.Descriptor instead.
+func (*GetSetupProgressResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *GetSetupProgressResponse) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
 // Choice is a local field or value, by its name or its label.
 type FieldEdit_Choice struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3422,7 +3512,7 @@ type FieldEdit_Choice struct {
 
 func (x *FieldEdit_Choice) Reset() {
 	*x = FieldEdit_Choice{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[54]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3434,7 +3524,7 @@ func (x *FieldEdit_Choice) String() string {
 func (*FieldEdit_Choice) ProtoMessage() {}
 
 func (x *FieldEdit_Choice) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[54]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3477,7 +3567,7 @@ type Proposal_Text struct {
 
 func (x *Proposal_Text) Reset() {
 	*x = Proposal_Text{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[56]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3489,7 +3579,7 @@ func (x *Proposal_Text) String() string {
 func (*Proposal_Text) ProtoMessage() {}
 
 func (x *Proposal_Text) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[56]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3539,7 +3629,7 @@ type SyncExport_Side struct {
 
 func (x *SyncExport_Side) Reset() {
 	*x = SyncExport_Side{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[57]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3551,7 +3641,7 @@ func (x *SyncExport_Side) String() string {
 func (*SyncExport_Side) ProtoMessage() {}
 
 func (x *SyncExport_Side) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[57]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3788,7 +3878,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"?\n" +
 	"\x05Start\x12\x1a\n" +
 	"\bexisting\x18\x01 \x01(\bR\bexisting\x12\x1a\n" +
-	"\bdistinct\x18\x02 \x01(\bR\bdistinct\"\x8a\x05\n" +
+	"\bdistinct\x18\x02 \x01(\bR\bdistinct\"\xb5\x05\n" +
 	"\bProposal\x125\n" +
 	"\bproblems\x18\x01 \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\x12A\n" +
 	"\fpreparations\x18\x02 \x03(\v2\x1d.entente.admin.v1.PreparationR\fpreparations\x12\x12\n" +
@@ -3808,7 +3898,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"waitingFor\x12\x1e\n" +
 	"\n" +
 	"unselected\x18\x0e \x03(\tR\n" +
-	"unselected\x1aH\n" +
+	"unselected\x12)\n" +
+	"\x10possible_renames\x18\x1e \x03(\tR\x0fpossibleRenames\x1aH\n" +
 	"\x04Text\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\tR\x06before\x12\x14\n" +
@@ -3890,7 +3981,10 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x11RemoveSyncRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"\x14\n" +
-	"\x12RemoveSyncResponse2\xb6\f\n" +
+	"\x12RemoveSyncResponse\"\x19\n" +
+	"\x17GetSetupProgressRequest\".\n" +
+	"\x18GetSetupProgressResponse\x12\x12\n" +
+	"\x04step\x18\x01 \x01(\tR\x04step2\xa6\r\n" +
 	"\fSetupService\x12h\n" +
 	"\x0eListConnectors\x12'.entente.admin.v1.ListConnectorsRequest\x1a(.entente.admin.v1.ListConnectorsResponse\"\x03\x90\x02\x01\x12k\n" +
 	"\x0fListConnections\x12(.entente.admin.v1.ListConnectionsRequest\x1a).entente.admin.v1.ListConnectionsResponse\"\x03\x90\x02\x01\x12c\n" +
@@ -3912,7 +4006,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"CheckSetup\x12#.entente.admin.v1.CheckSetupRequest\x1a$.entente.admin.v1.CheckSetupResponse\x12]\n" +
 	"\fDiscardSetup\x12%.entente.admin.v1.DiscardSetupRequest\x1a&.entente.admin.v1.DiscardSetupResponse\x12W\n" +
 	"\n" +
-	"RemoveSync\x12#.entente.admin.v1.RemoveSyncRequest\x1a$.entente.admin.v1.RemoveSyncResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
+	"RemoveSync\x12#.entente.admin.v1.RemoveSyncRequest\x1a$.entente.admin.v1.RemoveSyncResponse\x12n\n" +
+	"\x10GetSetupProgress\x12).entente.admin.v1.GetSetupProgressRequest\x1a*.entente.admin.v1.GetSetupProgressResponse\"\x03\x90\x02\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
 	file_entente_admin_v1_agent_setup_proto_rawDescOnce sync.Once
@@ -3927,7 +4022,7 @@ func file_entente_admin_v1_agent_setup_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_setup_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
 	(SyncChange_Prepare)(0),               // 0: entente.admin.v1.SyncChange.Prepare
 	(FieldEdit_Kind)(0),                   // 1: entente.admin.v1.FieldEdit.Kind
@@ -3981,21 +4076,23 @@ var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
 	(*DiscardSetupResponse)(nil),          // 49: entente.admin.v1.DiscardSetupResponse
 	(*RemoveSyncRequest)(nil),             // 50: entente.admin.v1.RemoveSyncRequest
 	(*RemoveSyncResponse)(nil),            // 51: entente.admin.v1.RemoveSyncResponse
-	nil,                                   // 52: entente.admin.v1.ConnectionInfo.SettingsEntry
-	nil,                                   // 53: entente.admin.v1.SaveConnectionRequest.SettingsEntry
-	nil,                                   // 54: entente.admin.v1.ListColumnsRequest.ScopeEntry
-	nil,                                   // 55: entente.admin.v1.SetupSide.ScopeEntry
-	(*FieldEdit_Choice)(nil),              // 56: entente.admin.v1.FieldEdit.Choice
-	nil,                                   // 57: entente.admin.v1.Follow.RenamesEntry
-	(*Proposal_Text)(nil),                 // 58: entente.admin.v1.Proposal.Text
-	(*SyncExport_Side)(nil),               // 59: entente.admin.v1.SyncExport.Side
-	nil,                                   // 60: entente.admin.v1.SyncExport.Side.LabelsEntry
-	nil,                                   // 61: entente.admin.v1.SetupSample.ValuesEntry
-	nil,                                   // 62: entente.admin.v1.SetupSample.ProblemsEntry
-	(*Problem)(nil),                       // 63: entente.admin.v1.Problem
-	(*DraftEdit)(nil),                     // 64: entente.admin.v1.DraftEdit
-	(*Scan)(nil),                          // 65: entente.admin.v1.Scan
-	(*timestamppb.Timestamp)(nil),         // 66: google.protobuf.Timestamp
+	(*GetSetupProgressRequest)(nil),       // 52: entente.admin.v1.GetSetupProgressRequest
+	(*GetSetupProgressResponse)(nil),      // 53: entente.admin.v1.GetSetupProgressResponse
+	nil,                                   // 54: entente.admin.v1.ConnectionInfo.SettingsEntry
+	nil,                                   // 55: entente.admin.v1.SaveConnectionRequest.SettingsEntry
+	nil,                                   // 56: entente.admin.v1.ListColumnsRequest.ScopeEntry
+	nil,                                   // 57: entente.admin.v1.SetupSide.ScopeEntry
+	(*FieldEdit_Choice)(nil),              // 58: entente.admin.v1.FieldEdit.Choice
+	nil,                                   // 59: entente.admin.v1.Follow.RenamesEntry
+	(*Proposal_Text)(nil),                 // 60: entente.admin.v1.Proposal.Text
+	(*SyncExport_Side)(nil),               // 61: entente.admin.v1.SyncExport.Side
+	nil,                                   // 62: entente.admin.v1.SyncExport.Side.LabelsEntry
+	nil,                                   // 63: entente.admin.v1.SetupSample.ValuesEntry
+	nil,                                   // 64: entente.admin.v1.SetupSample.ProblemsEntry
+	(*Problem)(nil),                       // 65: entente.admin.v1.Problem
+	(*DraftEdit)(nil),                     // 66: entente.admin.v1.DraftEdit
+	(*Scan)(nil),                          // 67: entente.admin.v1.Scan
+	(*timestamppb.Timestamp)(nil),         // 68: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	2,  // 0: entente.admin.v1.ConnectorAuth.settings:type_name -> entente.admin.v1.ConnectorSetting
@@ -4003,17 +4100,17 @@ var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	3,  // 2: entente.admin.v1.ConnectorInfo.auth:type_name -> entente.admin.v1.ConnectorAuth
 	2,  // 3: entente.admin.v1.ConnectorInfo.scope:type_name -> entente.admin.v1.ConnectorSetting
 	4,  // 4: entente.admin.v1.ListConnectorsResponse.connectors:type_name -> entente.admin.v1.ConnectorInfo
-	52, // 5: entente.admin.v1.ConnectionInfo.settings:type_name -> entente.admin.v1.ConnectionInfo.SettingsEntry
+	54, // 5: entente.admin.v1.ConnectionInfo.settings:type_name -> entente.admin.v1.ConnectionInfo.SettingsEntry
 	7,  // 6: entente.admin.v1.ListConnectionsResponse.connections:type_name -> entente.admin.v1.ConnectionInfo
-	53, // 7: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
-	63, // 8: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.Problem
-	63, // 9: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.Problem
-	63, // 10: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.Problem
+	55, // 7: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
+	65, // 8: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.Problem
+	65, // 9: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.Problem
+	65, // 10: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.Problem
 	22, // 11: entente.admin.v1.ListScopesResponse.scopes:type_name -> entente.admin.v1.ScopeChoice
-	54, // 12: entente.admin.v1.ListColumnsRequest.scope:type_name -> entente.admin.v1.ListColumnsRequest.ScopeEntry
-	63, // 13: entente.admin.v1.ListColumnsResponse.problems:type_name -> entente.admin.v1.Problem
+	56, // 12: entente.admin.v1.ListColumnsRequest.scope:type_name -> entente.admin.v1.ListColumnsRequest.ScopeEntry
+	65, // 13: entente.admin.v1.ListColumnsResponse.problems:type_name -> entente.admin.v1.Problem
 	25, // 14: entente.admin.v1.ListColumnsResponse.columns:type_name -> entente.admin.v1.SourceColumn
-	55, // 15: entente.admin.v1.SetupSide.scope:type_name -> entente.admin.v1.SetupSide.ScopeEntry
+	57, // 15: entente.admin.v1.SetupSide.scope:type_name -> entente.admin.v1.SetupSide.ScopeEntry
 	27, // 16: entente.admin.v1.SyncChange.sides:type_name -> entente.admin.v1.SetupSide
 	0,  // 17: entente.admin.v1.SyncChange.prepare:type_name -> entente.admin.v1.SyncChange.Prepare
 	38, // 18: entente.admin.v1.SyncChange.exported:type_name -> entente.admin.v1.SyncExport
@@ -4021,29 +4118,29 @@ var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	30, // 20: entente.admin.v1.SyncChange.fields:type_name -> entente.admin.v1.FieldEdit
 	31, // 21: entente.admin.v1.SyncChange.follow:type_name -> entente.admin.v1.Follow
 	32, // 22: entente.admin.v1.SyncChange.start:type_name -> entente.admin.v1.Start
-	64, // 23: entente.admin.v1.BindingEdit.edits:type_name -> entente.admin.v1.DraftEdit
+	66, // 23: entente.admin.v1.BindingEdit.edits:type_name -> entente.admin.v1.DraftEdit
 	1,  // 24: entente.admin.v1.FieldEdit.kind:type_name -> entente.admin.v1.FieldEdit.Kind
-	56, // 25: entente.admin.v1.FieldEdit.choices:type_name -> entente.admin.v1.FieldEdit.Choice
-	57, // 26: entente.admin.v1.Follow.renames:type_name -> entente.admin.v1.Follow.RenamesEntry
-	63, // 27: entente.admin.v1.Proposal.problems:type_name -> entente.admin.v1.Problem
+	58, // 25: entente.admin.v1.FieldEdit.choices:type_name -> entente.admin.v1.FieldEdit.Choice
+	59, // 26: entente.admin.v1.Follow.renames:type_name -> entente.admin.v1.Follow.RenamesEntry
+	65, // 27: entente.admin.v1.Proposal.problems:type_name -> entente.admin.v1.Problem
 	41, // 28: entente.admin.v1.Proposal.preparations:type_name -> entente.admin.v1.Preparation
-	58, // 29: entente.admin.v1.Proposal.files:type_name -> entente.admin.v1.Proposal.Text
-	58, // 30: entente.admin.v1.Proposal.bindings:type_name -> entente.admin.v1.Proposal.Text
+	60, // 29: entente.admin.v1.Proposal.files:type_name -> entente.admin.v1.Proposal.Text
+	60, // 30: entente.admin.v1.Proposal.bindings:type_name -> entente.admin.v1.Proposal.Text
 	44, // 31: entente.admin.v1.Proposal.previews:type_name -> entente.admin.v1.SetupPreview
-	65, // 32: entente.admin.v1.Proposal.plans:type_name -> entente.admin.v1.Scan
+	67, // 32: entente.admin.v1.Proposal.plans:type_name -> entente.admin.v1.Scan
 	28, // 33: entente.admin.v1.ProposeRequest.change:type_name -> entente.admin.v1.SyncChange
 	33, // 34: entente.admin.v1.ProposeResponse.proposal:type_name -> entente.admin.v1.Proposal
 	28, // 35: entente.admin.v1.ApplyRequest.change:type_name -> entente.admin.v1.SyncChange
 	33, // 36: entente.admin.v1.ApplyResponse.proposal:type_name -> entente.admin.v1.Proposal
-	59, // 37: entente.admin.v1.SyncExport.sides:type_name -> entente.admin.v1.SyncExport.Side
+	61, // 37: entente.admin.v1.SyncExport.sides:type_name -> entente.admin.v1.SyncExport.Side
 	38, // 38: entente.admin.v1.ExportSyncResponse.exported:type_name -> entente.admin.v1.SyncExport
 	26, // 39: entente.admin.v1.ListSetupsResponse.setups:type_name -> entente.admin.v1.PendingSetup
 	45, // 40: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.SetupSample
-	61, // 41: entente.admin.v1.SetupSample.values:type_name -> entente.admin.v1.SetupSample.ValuesEntry
-	62, // 42: entente.admin.v1.SetupSample.problems:type_name -> entente.admin.v1.SetupSample.ProblemsEntry
-	66, // 43: entente.admin.v1.SetupSample.updated:type_name -> google.protobuf.Timestamp
-	63, // 44: entente.admin.v1.CheckSetupResponse.checks:type_name -> entente.admin.v1.Problem
-	60, // 45: entente.admin.v1.SyncExport.Side.labels:type_name -> entente.admin.v1.SyncExport.Side.LabelsEntry
+	63, // 41: entente.admin.v1.SetupSample.values:type_name -> entente.admin.v1.SetupSample.ValuesEntry
+	64, // 42: entente.admin.v1.SetupSample.problems:type_name -> entente.admin.v1.SetupSample.ProblemsEntry
+	68, // 43: entente.admin.v1.SetupSample.updated:type_name -> google.protobuf.Timestamp
+	65, // 44: entente.admin.v1.CheckSetupResponse.checks:type_name -> entente.admin.v1.Problem
+	62, // 45: entente.admin.v1.SyncExport.Side.labels:type_name -> entente.admin.v1.SyncExport.Side.LabelsEntry
 	5,  // 46: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
 	8,  // 47: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
 	10, // 48: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
@@ -4060,24 +4157,26 @@ var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	46, // 59: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
 	48, // 60: entente.admin.v1.SetupService.DiscardSetup:input_type -> entente.admin.v1.DiscardSetupRequest
 	50, // 61: entente.admin.v1.SetupService.RemoveSync:input_type -> entente.admin.v1.RemoveSyncRequest
-	6,  // 62: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
-	9,  // 63: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
-	11, // 64: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
-	13, // 65: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
-	15, // 66: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
-	17, // 67: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
-	19, // 68: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
-	21, // 69: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
-	24, // 70: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
-	35, // 71: entente.admin.v1.SetupService.Propose:output_type -> entente.admin.v1.ProposeResponse
-	37, // 72: entente.admin.v1.SetupService.Apply:output_type -> entente.admin.v1.ApplyResponse
-	40, // 73: entente.admin.v1.SetupService.ExportSync:output_type -> entente.admin.v1.ExportSyncResponse
-	43, // 74: entente.admin.v1.SetupService.ListSetups:output_type -> entente.admin.v1.ListSetupsResponse
-	47, // 75: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
-	49, // 76: entente.admin.v1.SetupService.DiscardSetup:output_type -> entente.admin.v1.DiscardSetupResponse
-	51, // 77: entente.admin.v1.SetupService.RemoveSync:output_type -> entente.admin.v1.RemoveSyncResponse
-	62, // [62:78] is the sub-list for method output_type
-	46, // [46:62] is the sub-list for method input_type
+	52, // 62: entente.admin.v1.SetupService.GetSetupProgress:input_type -> entente.admin.v1.GetSetupProgressRequest
+	6,  // 63: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
+	9,  // 64: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
+	11, // 65: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
+	13, // 66: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
+	15, // 67: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
+	17, // 68: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
+	19, // 69: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
+	21, // 70: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
+	24, // 71: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
+	35, // 72: entente.admin.v1.SetupService.Propose:output_type -> entente.admin.v1.ProposeResponse
+	37, // 73: entente.admin.v1.SetupService.Apply:output_type -> entente.admin.v1.ApplyResponse
+	40, // 74: entente.admin.v1.SetupService.ExportSync:output_type -> entente.admin.v1.ExportSyncResponse
+	43, // 75: entente.admin.v1.SetupService.ListSetups:output_type -> entente.admin.v1.ListSetupsResponse
+	47, // 76: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
+	49, // 77: entente.admin.v1.SetupService.DiscardSetup:output_type -> entente.admin.v1.DiscardSetupResponse
+	51, // 78: entente.admin.v1.SetupService.RemoveSync:output_type -> entente.admin.v1.RemoveSyncResponse
+	53, // 79: entente.admin.v1.SetupService.GetSetupProgress:output_type -> entente.admin.v1.GetSetupProgressResponse
+	63, // [63:80] is the sub-list for method output_type
+	46, // [46:63] is the sub-list for method input_type
 	46, // [46:46] is the sub-list for extension type_name
 	46, // [46:46] is the sub-list for extension extendee
 	0,  // [0:46] is the sub-list for field type_name
@@ -4099,7 +4198,7 @@ func file_entente_admin_v1_agent_setup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_setup_proto_rawDesc), len(file_entente_admin_v1_agent_setup_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   61,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -156,6 +156,17 @@ document.addEventListener('submit', (event) => {
   dialog.showModal();
 }, true);
 
+// showProgress shows the steps of a slow setup while the browser waits for the next page.
+async function showProgress(idle = 0) {
+  await new Promise((resolve) => setTimeout(resolve, 1000));
+  const response = await fetch('/setup/progress', { headers: { 'X-Live': '1' }, redirect: 'manual' }).catch(() => null);
+  const text = response?.ok ? new DOMParser().parseFromString(await response.text(), 'text/html').body.textContent.trim() : '';
+  Object.assign(byId('progress'), { className: text && 'notice info', textContent: text });
+  if (text || idle < 5) showProgress(text ? 0 : idle + 1);
+}
+
+if (/^\/(setup|syncs)\//.test(location.pathname)) addEventListener('beforeunload', () => { showProgress(); });
+
 // The back button may restore a page that was left by submitting a form.
 addEventListener('pageshow', () => document.querySelectorAll('form[aria-busy]').forEach((form) => form.removeAttribute('aria-busy')));
 
