@@ -153,6 +153,9 @@ func (l *list) addFailure(s *adminv1.SystemStatus, facts *System) bool {
 		if isMisconfigured(e) {
 			p.Code, p.Message = admin.CodeSystemWarning, "it cannot sync until it is changed"
 		}
+		if strings.Contains(e.Message, "does not exist") && l.hasDrifted(s) {
+			adviseFollowing(p)
+		}
 	}
 	p.Message = fmt.Sprintf("system %s: %s: %s", s.System, p.Message, strings.TrimPrefix(err.Error(), ": "))
 	l.inheritStart(p)
@@ -324,9 +327,25 @@ func (l *list) addJob(s *adminv1.SystemStatus) {
 	l.add(p)
 }
 
+// hasDrifted reports whether the database of a system has other tables or columns than its pact.
+func (l *list) hasDrifted(s *adminv1.SystemStatus) bool {
+	return slices.ContainsFunc(l.Status.Systems, func(other *adminv1.SystemStatus) bool {
+		return other.Pact == s.Pact && other.Connection == s.Connection && strings.Contains(strings.Join(other.Warnings, ""), tables.FollowAdvice)
+	})
+}
+
+// adviseFollowing gives a problem of one pact the remedy for a migration.
+func adviseFollowing(p *adminv1.Problem) *adminv1.Problem {
+	p.Remedy, p.Command = "Let the sync follow its databases, and choose what to share.", []string{"sync edit", p.Pacts[0], "--follow"}
+	return p
+}
+
 // addMisfits lists the parts of a system that do not sync although its calls succeed.
 func (l *list) addMisfits(s *adminv1.SystemStatus, facts *System) {
 	for _, field := range s.MissingFields {
+		if l.hasDrifted(s) { // that warning names the column
+			break
+		}
 		l.add(aboutSystem(s, &adminv1.Problem{
 			Code: admin.CodeFieldMissing, Severity: problem.Warning, Instance: field, Message: fmt.Sprintf("field %q is missing or hidden and is not synced", field),
 			Remedy: "Restore the field or the account's right to read it, or change the binding.", Command: []string{"doctor"},
@@ -342,6 +361,11 @@ func (l *list) addMisfits(s *adminv1.SystemStatus, facts *System) {
 		p := &adminv1.Problem{
 			Code: admin.CodeSystemWarning, Severity: problem.Warning, Instance: strconv.Itoa(i), Message: warning,
 			Remedy: "Follow the message. Everything else keeps syncing.",
+		}
+		if text, _, ok := strings.Cut(warning, tables.FollowAdvice); ok {
+			p.Subject, p.Pacts, p.Instance, p.Message = s.Connection, []string{s.Pact}, "tables of "+s.Pact, text
+			l.add(adviseFollowing(p))
+			continue
 		}
 		// Nobody could ever clear the first, and a collision opens a hold. A project may lack a field on purpose.
 		if strings.Contains(warning, tables.Inseparable) || strings.HasPrefix(warning, binding.CodeNotOnScreen) {

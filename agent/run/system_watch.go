@@ -125,8 +125,8 @@ func (set *Systems) watchTables(ctx context.Context, conn spec.Connection) {
 	for {
 		var systems []*System
 		var bindings []*binding.Binding
-		for _, s := range set.Running {
-			if s.config.Connection == conn.Name {
+		for _, c := range set.Configured {
+			if s := set.Running[c.Name]; s != nil && c.Connection == conn.Name {
 				awaitCredentials(ctx, s)
 				systems, bindings = append(systems, s), append(bindings, s.binding.Load())
 			}
@@ -173,7 +173,7 @@ func Uncompared(ctx context.Context, set *Systems, name string) (all []*adminv1.
 			if name != "" && name != string(drift.Pact.Name) { // only one table was asked for
 				drift = &tables.Drift{Pact: drift.Pact, Bound: drift.Bound}
 			}
-			problem, leftOut := drift.Uncompared()
+			problem, leftOut := drift.Warning(), drift.Unshared()
 			if v.Pact, v.LeftOut = string(drift.Pact.Name), append(v.LeftOut, leftOut...); problem != "" {
 				v.Uncompared = append(v.Uncompared, problem)
 			}

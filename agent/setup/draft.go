@@ -52,7 +52,7 @@ type DraftOptions struct {
 	Other *sqlschema.Schema
 	// SyncWith becomes the key sync_with of each binding, unless it is empty.
 	SyncWith string
-	// Prepare means that only Source.Prepare or Source.Update will be called, so the listed tables need not exist.
+	// Prepare means that the database is only prepared or followed, so the listed tables need not exist.
 	Prepare bool
 	// These are optional: the system's name, the only record type to bind, the binding's match
 	// expression, and the path of its file.

@@ -38,7 +38,6 @@ func (d *Source) Prepare(ctx context.Context, p *pact.Pact, other *sqlschema.Sch
 	if db == nil {
 		return nil, optionErrorf("from", "connection %s is not a database, so it has nothing to prepare", d.Name)
 	}
-	reportStep(ctx, "finding out what %s lacks", d.Name)
 	var listed []scaffold.Table
 	for _, a := range db.listed {
 		listed = append(listed, scaffold.Table{Record: crdt.Type(a.record), Scope: d.scopeOf(a.table)})
@@ -54,14 +53,23 @@ func (d *Source) Prepare(ctx context.Context, p *pact.Pact, other *sqlschema.Sch
 	if err != nil {
 		return nil, err
 	}
+	return d.preparePlaces(ctx, places, choices, tables.Role{Site: d.role(), Other: other})
+}
+
+func (d *Source) preparePlaces(ctx context.Context, places []*tables.Place, choices map[crdt.Type]tables.Choice, role tables.Role) (_ *Preparation, err error) {
+	reportStep(ctx, "finding out what %s lacks", d.Name)
+	db := d.database
 	out := &Preparation{database: db}
-	if out.Script, err = tables.Prepare(ctx, db.Database, db.schema, places, tables.Role{Site: d.role(), Other: other}); err != nil {
+	if out.Script, err = tables.Prepare(ctx, db.Database, db.schema, places, role); err != nil {
 		if _, called := errors.AsType[*connectors.Error](err); called {
 			return nil, &SystemError{err}
 		}
 		return nil, optionErrorf("from", "%v", err)
 	}
-	for _, place := range slices.DeleteFunc(places, func(place *tables.Place) bool { return place.New || place.SendsOnly() }) {
+	for _, place := range places {
+		if place.New || place.SendsOnly() || place.Before != nil {
+			continue
+		}
 		layout, _, err := d.describe(ctx, d.existingScope(place, choices[place.View.Record]))
 		if err != nil {
 			return nil, err

@@ -403,27 +403,16 @@ func (d *Source) bindTables(ctx context.Context, out *Draft, subject *scaffold.S
 		reportStep(ctx, "matching table %d of %d in %s", i+1, len(places), d.Name)
 		s := *subject
 		s.LinksOnly = place.View.Record == orderedProduct && place.Table.Name == tables.Name(db.schema, variants)
-		s.Scope = d.bindingScope(place, choices[place.View.Record].Scope)
-		layout, capabilities, err := d.describe(ctx, s.Scope)
-		if err != nil {
-			return err
-		}
-		if refs := declaredRefs(place, layout); refs != "" {
-			s.Scope["refs"] = strings.TrimPrefix(s.Scope["refs"]+","+refs, ",")
-			if layout, capabilities, err = d.describe(ctx, s.Scope); err != nil {
-				return err
-			}
-		}
-		s.SharesNumber = tables.IsCopy(place.View) && len(place.View.Key) == 0
-		s.Schema, s.Capabilities, s.Known = layout.Schema(), capabilities, knownColumns(place, layout, d.role())
-		isCopy := place.View.PrimaryKey || len(db.listed) == 0
-		s.Deletes = isCopy && slices.ContainsFunc(p.Deletes, func(site crdt.Site) bool { return site != d.role() })
 		if len(places) > 1 || d.opts.Record == "" && d.opts.System == "" {
 			s.Name = builtin.SystemName(s.Name, place.View)
 		}
-		out.add(scaffold.New(&s, place.View), place.View.Record, len(places) > 1)
+		b, err := d.bindTable(ctx, &s, place, choices[place.View.Record].Scope)
+		if err != nil {
+			return err
+		}
+		out.add(b, place.View.Record, len(places) > 1)
 		subject.Schema = s.Schema
-		if d.noteTable(place, layout); place.View.Table != nil && place.View.Table.Site != d.role() {
+		if place.View.Table != nil && place.View.Table.Site != d.role() {
 			out.Warnings = append(out.Warnings, renamings(place, choices[place.View.Record].Scope != nil)...)
 		}
 	}
@@ -432,6 +421,27 @@ func (d *Source) bindTables(ctx context.Context, out *Draft, subject *scaffold.S
 	}
 	out.IsDatabase, out.Notes = true, db.notes.Lines()
 	return d.listUnshared(ctx, out, p)
+}
+
+// bindTable completes s for an existing table, and generates its binding. given is the scope that was chosen, or nil.
+func (d *Source) bindTable(ctx context.Context, s *scaffold.System, place *tables.Place, given map[string]string) (scaffold.Binding, error) {
+	s.Scope = d.bindingScope(place, given)
+	layout, capabilities, err := d.describe(ctx, s.Scope)
+	if err != nil {
+		return scaffold.Binding{}, err
+	}
+	if refs := declaredRefs(place, layout); refs != "" {
+		s.Scope["refs"] = strings.TrimPrefix(s.Scope["refs"]+","+refs, ",")
+		if layout, capabilities, err = d.describe(ctx, s.Scope); err != nil {
+			return scaffold.Binding{}, err
+		}
+	}
+	s.SharesNumber = tables.IsCopy(place.View) && len(place.View.Key) == 0
+	s.Schema, s.Capabilities, s.Known = layout.Schema(), capabilities, knownColumns(place, layout, d.role())
+	isCopy := place.View.PrimaryKey || len(d.database.listed) == 0
+	s.Deletes = isCopy && slices.ContainsFunc(place.View.Deletes, func(site crdt.Site) bool { return site != d.role() })
+	d.noteTable(place, layout)
+	return scaffold.New(s, place.View), nil
 }
 
 // renamings warns of each table and column that the pact shares under an unrelated name. The user has accepted the

@@ -117,7 +117,7 @@ func (c *proposal) steps() []step {
 	case c.req.Start != nil:
 		return []step{c.open, c.start, c.loadFiles}
 	}
-	return []step{c.open, c.accept, c.editBindings, c.editFields, c.checkDrafts, c.loadFiles}
+	return []step{c.open, c.accept, c.follow, c.editBindings, c.editFields, c.checkDrafts, c.loadFiles}
 }
 
 func (c *proposal) run(ctx context.Context, steps []step) error {

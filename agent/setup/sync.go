@@ -46,8 +46,12 @@ func (c *proposal) rejectDraft(ctx context.Context, side int, err error) {
 }
 
 func (c *proposal) note(side int, notes []string) {
+	c.noteOn(c.sides[side].opts.Part.Connection, notes)
+}
+
+func (c *proposal) noteOn(connection string, notes []string) {
 	for _, note := range notes {
-		if note = c.sides[side].opts.Part.Connection + ": " + note; !slices.Contains(c.resp.Notes, note) {
+		if note = connection + ": " + note; !slices.Contains(c.resp.Notes, note) {
 			c.resp.Notes = append(c.resp.Notes, note)
 		}
 	}
@@ -206,18 +210,23 @@ func (c *proposal) prepare(ctx context.Context, side int, source *Source) error 
 	if err != nil {
 		return err
 	}
-	switch c.note(side, plan.Remarks); {
+	c.runStatements(ctx, side, source.Name, plan)
+	return nil
+}
+
+// runStatements runs the statements for a connection if the request asks for that, and otherwise adds them to the response.
+func (c *proposal) runStatements(ctx context.Context, side int, connection string, plan *Preparation) {
+	switch c.noteOn(connection, plan.Remarks); {
 	case len(plan.Statements) == 0:
 	case !c.applying || c.req.Prepare != adminv1.SyncChange_PREPARE_RUN:
-		c.resp.Preparations = append(c.resp.Preparations, &adminv1.Preparation{Connection: source.Name, Sql: plan.SQL()})
+		c.resp.Preparations = append(c.resp.Preparations, &adminv1.Preparation{Connection: connection, Sql: plan.SQL()})
 	default:
-		err = plan.Apply(ctx)
-		c.config.Audit.RecordCaller(ctx, "database prepared", "", "connection", source.Name, "statements", len(plan.Statements), "complete", err == nil)
+		err := plan.Apply(ctx)
+		c.config.Audit.RecordCaller(ctx, "database prepared", "", "connection", connection, "statements", len(plan.Statements), "complete", err == nil)
 		if err != nil {
-			c.rejectf(side, "prepare", "%s could not run all statements: %s; ask the database's administrator to run the remaining ones", source.Name, detailOf(err))
+			c.rejectf(side, "prepare", "%s could not run all statements: %s; ask the database's administrator to run the remaining ones", connection, detailOf(err))
 		}
 	}
-	return nil
 }
 
 func (c *proposal) generateFiles(ctx context.Context) error {

@@ -24,7 +24,13 @@ WITH rel AS (
 	UNION ALL SELECT oid, relid, count(*) OVER (PARTITION BY oid) FROM rel, pg_partition_tree(oid) WHERE relkind = 'p' AND isleaf
 )`
 
-	relationsSQL = userRelations + `SELECT oid, nspname, relname, relkind, relpersistence FROM rel ORDER BY nspname <> 'public', nspname, relname`
+	relationsSQL = userRelations + `
+SELECT oid, nspname, relname, relkind, relpersistence, NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = rel.oid AND attisdropped)
+FROM rel ORDER BY nspname <> 'public', nspname, relname`
+
+	unlistedSQL = userRelations + `
+SELECT nspname, relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+WHERE relkind IN ('r', 'p') AND nspname !~ '^pg_' AND c.oid NOT IN (SELECT oid FROM rel)`
 
 	// A sequence belongs to a column if it is its identity or its default mentions it, whoever owns it.
 	allColumnsSQL = userRelations + `
@@ -73,8 +79,8 @@ var actions = map[string]string{"c": "cascade", "r": "restrict", "n": "set null"
 
 // Inspect implements sqlschema.Database.
 func (c *connection) Inspect(ctx context.Context) (*sqlschema.Schema, error) {
-	var results [5][]row
-	for i, query := range []string{relationsSQL, allColumnsSQL, allIndexesSQL, allForeignKeysSQL, typesSQL} {
+	var results [6][]row
+	for i, query := range []string{relationsSQL, allColumnsSQL, allIndexesSQL, allForeignKeysSQL, typesSQL, unlistedSQL} {
 		var err error
 		if results[i], err = c.query(ctx, query, c.options.Schema); err != nil {
 			return nil, c.failSetup("list the tables", err)
@@ -83,7 +89,7 @@ func (c *connection) Inspect(ctx context.Context) (*sqlschema.Schema, error) {
 	s := &sqlschema.Schema{Dialect: sqlkit.Postgres, Reserved: []string{"information_schema", c.options.Schema}, Types: map[string][]string{}}
 	byOID := map[string]*sqlschema.Table{}
 	for _, r := range results[0] {
-		t := &sqlschema.Table{Name: sqlschema.JoinName(r.text(1), r.text(2))}
+		t := &sqlschema.Table{Name: sqlschema.JoinName(r.text(1), r.text(2)), NeverDropped: r.bool(5)}
 		switch kind := r.text(3); {
 		case kind != "r" && kind != "p":
 			s.Views = append(s.Views, t.Name)
@@ -99,6 +105,9 @@ func (c *connection) Inspect(ctx context.Context) (*sqlschema.Schema, error) {
 		if t := byOID[r.text(0)]; t != nil {
 			t.Columns = append(t.Columns, inspectColumn(r))
 		}
+	}
+	for _, r := range results[5] {
+		s.Unlisted = append(s.Unlisted, sqlschema.JoinName(r.text(0), r.text(1)))
 	}
 	addConstraints(byOID, results[2], results[3])
 	for _, r := range results[4] {

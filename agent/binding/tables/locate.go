@@ -1,6 +1,6 @@
 // Package tables relates the record types of a pact to the tables of a database. [Locate] finds or names
-// the tables, [Prepare] plans what the database lacks, [Collisions] checks its sequences, and [FindDrift] finds
-// later changes.
+// the tables, [Prepare] plans what the database lacks, [Collisions] checks its sequences, [FindDrift] finds
+// later changes, and a [Revision] follows them.
 //
 // Within agent, it may import binding and mapping.
 package tables
@@ -34,10 +34,18 @@ type Place struct {
 	Parent   string
 	// Direction is that of the record type's binding, or "" for both.
 	Direction mapping.Direction
+	// Site replaces Role.Site for this table, unless it is "".
+	Site crdt.Site
+	// Before is the earlier view under which the table syncs already, or nil. Its sequences then stay as they are.
+	Before *pact.Pact
 
-	// scope is that of an existing binding, or nil.
+	// scope and bound are the scope and the columns of an existing binding, or nil.
 	scope map[string]string
+	bound map[crdt.Field]string
 }
+
+// Qualify returns TABLE.COLUMN.
+func (p *Place) Qualify(column string) string { return p.Table.Name + "." + column }
 
 // SendsOnly reports whether the agent only reads the table. Its rows, sequences and triggers then stay as they are.
 func (p *Place) SendsOnly() bool { return p.Direction == mapping.Send }
@@ -108,7 +116,7 @@ func Locate(p *pact.Pact, s *sqlschema.Schema, choices map[crdt.Type]Choice) ([]
 		}
 		choice := choices[place.View.Record]
 		if place.locateColumns(s, choice.Columns); choice.Columns != nil {
-			place.scope = choice.Scope
+			place.scope, place.bound = choice.Scope, choice.Columns
 		}
 	}
 	for _, place := range places {

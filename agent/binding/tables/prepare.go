@@ -154,7 +154,7 @@ func (p *planner) plan() {
 		}
 	}
 	for _, place := range all {
-		p.addLabels(place)
+		p.widen(place)
 	}
 	for _, place := range all {
 		p.defineColumns(place)
@@ -213,6 +213,8 @@ func (p *planner) defineColumns(place *Place) {
 		case t.Column(name) != nil || place.Children[f.Name] != nil || !f.MayRead(p.role.Site):
 		case place.New:
 			t.Columns = append(t.Columns, p.column(place, f))
+		case f.Column != nil && place.bound[f.Name] != "":
+			p.notes.Add("it was dropped or renamed, and is not added again", place.Qualify(name))
 		default:
 			p.added[place] = append(p.added[place], p.column(place, f))
 		}

@@ -161,7 +161,7 @@ func shareOf(s *sqlschema.Schema, place *Place, f *pact.Field, c *sqlschema.Colu
 	sites := slices.Sorted(slices.Values(slices.Concat(view.Members, view.Former)))
 	out := share{local: s.Dialect, sites: len(sites), limit: s.IDMax(place.Table, c)}
 	switch {
-	case len(sites) < 2 || place.SendsOnly():
+	case len(sites) < 2 || place.SendsOnly() || place.Before != nil:
 		return out, false
 	case view.Table != nil && f.Column != nil:
 		source := sqlkit.Dialect(view.Table.Dialect)
@@ -181,7 +181,7 @@ func shareOf(s *sqlschema.Schema, place *Place, f *pact.Field, c *sqlschema.Colu
 	if other := role.Other; other != nil {
 		out.onlyMySQL, out.oneServer = other.Dialect != sqlkit.MySQL, s.Server != "" && other.Server == s.Server
 	}
-	out.index = slices.Index(sites, role.Site)
+	out.index = slices.Index(sites, cmp.Or(place.Site, role.Site))
 	if place.Direction == mapping.Receive && out.index == 1 && out.sites == 2 && s.Dialect != sqlkit.Postgres {
 		out.source = "" // PostgreSQL's range is safe in either case
 	}

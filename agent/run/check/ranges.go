@@ -2,6 +2,7 @@ package check
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -69,8 +70,8 @@ func ownDatabases(c *spec.Config, p *pact.Pact, results []*report) (all []ownDat
 }
 
 // ownCollisions checks two databases as if the second were a partner's, as their setup did. Nothing records which of
-// them that was, so it returns the result of the order that needs fewer changes.
-func ownCollisions(ctx context.Context, c *spec.Config, p *pact.Pact, databases []ownDatabase) (best collisionsBySystem, err error) {
+// them that was, so for each table it returns the result of the order that needs fewer changes.
+func ownCollisions(ctx context.Context, c *spec.Config, p *pact.Pact, databases []ownDatabase) (all collisionsBySystem, err error) {
 	withPartner := *p
 	withPartner.Members = []crdt.Site{c.Site, c.Site + "-2"}
 	schemas := make([]*sqlschema.Schema, len(databases))
@@ -79,30 +80,42 @@ func ownCollisions(ctx context.Context, c *spec.Config, p *pact.Pact, databases 
 			return nil, err
 		}
 	}
-	isSource := func(s *sqlschema.Schema) bool { return p.Table == nil || p.Table.Dialect == string(s.Dialect) }
+	best := map[crdt.Type]collisionsBySystem{}
 	for source := range databases {
-		if !isSource(schemas[source]) && slices.ContainsFunc(schemas, isSource) {
-			continue
-		}
-		found := collisionsBySystem{}
+		found := map[crdt.Type]collisionsBySystem{}
 		for i, db := range databases {
 			role := tables.Role{Site: withPartner.Members[1], Other: schemas[1-i]}
 			if i == source {
 				role.Site = c.Site
 			}
 			for _, system := range db.systems {
-				collisions, err := findCollisions(ctx, db.Database, schemas[i], &withPartner, c.Systems[system].Binding, role)
+				b := c.Systems[system].Binding
+				t, _ := p.RecordType(b.Record())
+				isSource := func(s *sqlschema.Schema) bool { return t.Table == nil || t.Table.Dialect == string(s.Dialect) }
+				if !isSource(schemas[source]) && slices.ContainsFunc(schemas, isSource) {
+					continue
+				}
+				collisions, err := findCollisions(ctx, db.Database, schemas[i], &withPartner, b, role)
 				if err != nil {
 					return nil, err
 				}
+				if found[t.Name] == nil {
+					found[t.Name] = collisionsBySystem{}
+				}
 				if len(collisions) > 0 {
-					found[system] = collisions
+					found[t.Name][system] = collisions
 				}
 			}
 		}
-		if best == nil || len(found) < len(best) {
-			best = found
+		for record, collisions := range found {
+			if best[record] == nil || len(collisions) < len(best[record]) {
+				best[record] = collisions
+			}
 		}
 	}
-	return best, nil
+	all = collisionsBySystem{}
+	for _, collisions := range best {
+		maps.Copy(all, collisions)
+	}
+	return all, nil
 }

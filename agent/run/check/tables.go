@@ -36,8 +36,9 @@ func TableWarnings(ctx context.Context, c *spec.Config, conn spec.Connection, bi
 		}
 	}
 	for _, drift := range findDrift(c, schema, bindings) {
-		for system, lines := range drift.Warnings() {
-			warnings[system] = append(warnings[system], lines...)
+		if warning := drift.Warning(); warning != "" {
+			system := drift.Bound[0].Binding.System()
+			warnings[system] = append(warnings[system], warning)
 		}
 	}
 	return warnings, nil

@@ -53,6 +53,15 @@ func ReferenceLosses(source, target ColumnType) []string {
 	return nil
 }
 
+// IsWiderThan reports whether t stores every value of other, and more of the same kind. Both have one dialect.
+func (t ColumnType) IsWiderThan(other ColumnType) bool {
+	t.Collation, other.Collation = "", ""
+	wide, narrow := t.shape(), other.shape()
+	sameKind := wide.family == narrow.family || narrow.family == familyInt && wide.family == familyDecimal ||
+		narrow.family == familyDate && wide.family == familyTimestamp
+	return sameKind && len(t.Labels)+len(other.Labels) == 0 && len(valueLosses(&narrow, &wide)) == 0 && len(valueLosses(&wide, &narrow)) > 0
+}
+
 func oneWayLosses(from, to *shape, key bool) (losses []string) {
 	if to.NotNull && !from.NotNull {
 		losses = append(losses, "a row with NULL is held")

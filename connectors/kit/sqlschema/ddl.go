@@ -229,6 +229,31 @@ func (d *DDL) AddLabels(t *Table, c *Column, labels []string) {
 	}
 }
 
+// AlterColumn gives c the wider type of next, and lets it be NULL if next may. It reports false if no statement does
+// only that: SQLite has none, and MySQL defines the column anew, which fails for one end of a foreign key.
+func (d *DDL) AlterColumn(t *Table, c, next *Column) bool {
+	alter := "ALTER TABLE " + d.QuoteTable(t.Name)
+	isKey := slices.Contains(t.Key(), c.Name) || slices.ContainsFunc(t.ForeignKeys, func(key ForeignKey) bool { return slices.Contains(key.Columns, c.Name) })
+	switch {
+	case d.Dialect == sqlkit.Postgres:
+		if next.Type != c.Type {
+			d.Add(alter + " ALTER COLUMN " + d.Quote(c.Name) + " TYPE " + next.Type)
+		}
+		if c.NotNull && !next.NotNull {
+			d.Add(alter + " ALTER COLUMN " + d.Quote(c.Name) + " DROP NOT NULL")
+		}
+	case d.Dialect == sqlkit.SQLite, isKey, c.Generate == GenerateOther, c.Generate == GenerateComputed:
+		return false
+	default:
+		changed := *next
+		if base, _, isText := strings.Cut(next.Type, " CHARACTER SET "); isText && strings.Contains(c.Type, " COLLATE ") {
+			changed.Type = base + c.Type[strings.Index(c.Type, " COLLATE "):]
+		}
+		d.Add(alter + " MODIFY COLUMN " + d.column(t, &changed))
+	}
+	return true
+}
+
 func (d *DDL) column(t *Table, c *Column) string {
 	if base, _ := splitType(strings.TrimPrefix(c.Type, "public.")); d.Dialect == sqlkit.Postgres && extensions[base] != "" {
 		if _, exists := d.Types[base]; !exists {

@@ -79,6 +79,8 @@ type Schema struct {
 	// Tables are sorted by name. They include neither partitions nor the connector's own tables.
 	Tables []*Table
 	Views  []string
+	// Unlisted names the partitions and the tables of extensions.
+	Unlisted []string
 	// Hidden, if it is not empty, explains that the user may not see all tables, and how to change that.
 	Hidden string
 
@@ -113,6 +115,8 @@ type Table struct {
 	ForeignKeys []ForeignKey
 	// Unsupported, if it is not empty, says why the table cannot be synced and what to do.
 	Unsupported string
+	// NeverDropped means that the catalog proves that no column has been dropped. Only that of PostgreSQL can.
+	NeverDropped bool
 }
 
 // Column returns the column with exactly that name, or nil.

@@ -23,7 +23,8 @@ import (
 type syncEdit struct {
 	agents                                                                selector
 	change                                                                adminv1.SyncChange
-	dryRun, remove                                                        bool
+	tables                                                                adminv1.Follow
+	dryRun, remove, follow, skipStatements                                bool
 	field, record, direction                                              string
 	addFields, uses, pairs, addValues, options, matches, constants, files []string
 }
@@ -38,7 +39,10 @@ change, ask first. A change that a partner must accept takes effect when it does
 
 SYSTEM is the name of a system or of its connection. Its fields and values can also be given by their labels. With a
 partner, --add-field and --add-value take only your system, and --map takes an agreed value without SYSTEM. For all other
-rules, edit the output of entente binding show, and pass it with --file.`,
+rules, edit the output of entente binding show, and pass it with --file.
+
+After a migration, --follow finds the new, renamed, widened and dropped columns and tables of the sync's databases. It
+never drops one, and shares a new one only if --share names it, as TABLE or TABLE.COLUMN, or as '*' for all.`,
 		Args: cobra.ExactArgs(1),
 		RunE: f.run,
 	}
@@ -55,6 +59,11 @@ rules, edit the output of entente binding show, and pass it with --file.`,
 	flags.StringArrayVar(&f.matches, "match", nil, "share only the records that meet a condition: `SYSTEM:EXPRESSION`")
 	flags.StringArrayVar(&f.constants, "on-create", nil, "give new records a value: `SYSTEM:FIELD=VALUE`")
 	flags.StringArrayVarP(&f.files, "file", "f", nil, "replace the binding of the system that this file names; - reads standard input")
+	flags.BoolVar(&f.follow, "follow", false, "follow the changed tables and columns of the databases")
+	flags.StringSliceVar(&f.tables.Share, "share", nil, "with --follow, the new tables and columns to sync")
+	flags.StringSliceVar(&f.tables.Ignore, "ignore", nil, "with --follow, the tables and columns to leave out and report no more")
+	flags.StringToStringVar(&f.tables.Renames, "rename", nil, "with --follow, a table or column that has a new name: `OLD=NEW`")
+	flags.BoolVar(&f.skipStatements, "skip-statements", false, "continue although a database lacks something that needs SQL statements")
 	flags.StringVar(&f.change.Accept, "accept", "", "accept the partner's proposal with this hash together with the edits")
 	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "show the change without making it")
 	flags.BoolP("yes", "y", false, "do not ask for confirmation")
@@ -66,6 +75,12 @@ rules, edit the output of entente binding show, and pass it with --file.`,
 func (f *syncEdit) run(c *cobra.Command, args []string) error {
 	if err := f.addBindingEdits(c); err != nil {
 		return render.UsageError(err)
+	}
+	if f.follow || proto.Size(&f.tables) > 0 {
+		f.change.Follow = &f.tables
+	}
+	if f.skipStatements {
+		f.change.Prepare = adminv1.SyncChange_PREPARE_SKIP
 	}
 	if f.addFieldEdits(); proto.Equal(&f.change, &adminv1.SyncChange{Reason: f.change.Reason}) {
 		return render.Usagef("name a change, such as --add-field; see entente sync edit --help")
@@ -159,7 +174,7 @@ func (f *syncEdit) addBindingEdits(c *cobra.Command) error {
 
 // changeSync shows the proposal for a change, and applies it unless dryRun is set.
 func changeSync(c *cobra.Command, agent *client, change *adminv1.SyncChange, dryRun bool) error {
-	change.Plan, change.Sample = true, dryRun
+	change.Plan, change.Sample = true, dryRun && change.Follow == nil
 	proposal, err := withProgress(c, agent, agent.ProposeChange, change)
 	if err != nil {
 		return err
@@ -206,14 +221,8 @@ func changeSync(c *cobra.Command, agent *client, change *adminv1.SyncChange, dry
 }
 
 func writeProposal(w io.Writer, proposal *adminv1.Proposal) error {
-	for _, line := range proposal.Changes {
-		fmt.Fprintln(w, render.OneLine(line))
-	}
 	for _, file := range proposal.Files {
 		fmt.Fprint(w, render.Printable(string(diff.Diff(file.Name, []byte(file.Before), file.Name, []byte(file.After)))))
-	}
-	for _, p := range proposal.Preparations {
-		fmt.Fprintf(w, "-- %s needs these statements:\n%s\n", p.Connection, render.Printable(p.Sql))
 	}
 	for _, plan := range proposal.Plans {
 		fmt.Fprintf(w, "%s: %s\n", plan.System, planSummary(plan))
@@ -229,9 +238,7 @@ func writeProposal(w io.Writer, proposal *adminv1.Proposal) error {
 			}
 		}
 	}
-	for _, line := range slices.Concat(proposal.Notes, proposal.Warnings) {
-		fmt.Fprintln(w, "!", render.OneLine(line))
-	}
+	cmdutil.WriteChanges(w, proposal)
 	return nil
 }
 

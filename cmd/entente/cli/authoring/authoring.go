@@ -6,7 +6,7 @@ import (
 
 // BindingCommands returns this package's subcommands of "entente binding".
 func BindingCommands() []*cobra.Command {
-	return []*cobra.Command{newBindingInit(), newBindingPrepare(), newBindingUpdate(), newBindingTry(), newTest()}
+	return []*cobra.Command{newBindingInit(), newBindingPrepare(), newBindingTry(), newTest()}
 }
 
 // ConfigCommands returns this package's subcommands of "entente config".

@@ -2,6 +2,7 @@ package pactcmd
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -206,7 +207,12 @@ func (f *acceptFlags) acceptProposal(s *session, name string) error {
 	}
 	d.write(s.previewOutput())
 	s.writeNewHub(s.previewOutput(), d.Difference)
-	s.writeConsequences(s.previewOutput(), info.Active, proposal)
+	var change *adminv1.SyncChange
+	if !display.FollowsTables(s.ctx, s.API, info, proposal) {
+		s.writeConsequences(s.previewOutput(), info.Active, proposal)
+	} else if change, err = f.previewTables(s, info, proposal); err != nil {
+		return err
+	}
 	writeWarnings(s.previewOutput(), display.NamesakeWarnings(pacts, proposal.Agents, display.AllMembers(info)...))
 	if f.dryRun {
 		return render.Done(s.cmd, "preview only: nothing was changed", s.command("pact accept", name, "--confirm", short(proposal.Hash)), d)
@@ -214,11 +220,44 @@ func (f *acceptFlags) acceptProposal(s *session, name string) error {
 	if err := f.confirm(s, fmt.Sprintf("Sign version %d of pact %s?", proposal.Number, name)); err != nil {
 		return err
 	}
+	if change != nil {
+		return applyTables(s, change, proposal.Number)
+	}
 	resp, err := s.AcceptProposal(s.ctx, &adminv1.AcceptProposalRequest{Pact: name, Hash: proposal.Hash, Reason: f.reason})
 	if err != nil {
 		return err
 	}
 	return render.Done(s.cmd, describeOutcome(resp.Pact, self, proposal.Number), "", resp.Pact)
+}
+
+// previewTables prints what a proposal means for the site's databases, and returns the change that accepts it.
+func (f *acceptFlags) previewTables(s *session, info *adminv1.PactInfo, v *adminv1.PactVersion) (*adminv1.SyncChange, error) {
+	change := &adminv1.SyncChange{Pact: info.Name, Accept: v.Hash, Reason: f.reason}
+	proposal, err := s.ProposeChange(s.ctx, change)
+	if err != nil {
+		return nil, err
+	}
+	writeMemberChanges(s.previewOutput(), info.Active, v)
+	cmdutil.WriteChanges(s.previewOutput(), proposal)
+	if change.Revision = proposal.Revision; len(proposal.Preparations) > 0 {
+		change.Prepare = adminv1.SyncChange_PREPARE_RUN
+	}
+	return change, nil
+}
+
+func applyTables(s *session, change *adminv1.SyncChange, version uint32) error {
+	applied, err := s.ApplyChange(s.ctx, change)
+	if err != nil {
+		return err
+	}
+	if len(applied.Preparations) > 0 {
+		return errors.New("nothing was accepted, because a database has changed in the meantime; run the command again")
+	}
+	info, self, err := s.get(change.Pact)
+	if err != nil {
+		return err
+	}
+	return render.Done(s.cmd, describeOutcome(info, self, version), "", info)
 }
 
 // checkNewAgents returns an error unless the only key that a proposal adds has the given fingerprint.

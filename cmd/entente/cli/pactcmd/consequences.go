@@ -16,6 +16,11 @@ import (
 // writeConsequences describes what follows if next replaces the version active. It returns whether
 // that removes a member or stops a system.
 func (s *session) writeConsequences(w io.Writer, active, next *adminv1.PactVersion) (disruptive bool) {
+	removes := writeMemberChanges(w, active, next)
+	return s.warnOfMisfits(w, next.Document) || removes
+}
+
+func writeMemberChanges(w io.Writer, active, next *adminv1.PactVersion) (removes bool) {
 	added, removed := display.MemberChanges(active, next)
 	for _, site := range added {
 		fmt.Fprintln(w, display.NewMember(site))
@@ -23,7 +28,7 @@ func (s *session) writeConsequences(w io.Writer, active, next *adminv1.PactVersi
 	for _, site := range removed {
 		fmt.Fprintln(w, display.RemovedMember(site))
 	}
-	return s.warnOfMisfits(w, next.Document) || len(removed) > 0
+	return len(removed) > 0
 }
 
 // writeNewHub prints the name and address of the hub to which a version moves the pact, if it does. The

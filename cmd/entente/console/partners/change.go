@@ -43,7 +43,8 @@ func (p *pages) reviewProposal(r *http.Request, c current) (web.Response, error)
 	}
 	v := c.Proposals[i]
 	var answer *mapping.Answer
-	if user, _ := web.UserFrom(r.Context()); user.Admin && c.Active != nil && (v.NeedsAcceptance || form.Get("answer") == "accept") {
+	follows := display.FollowsTables(r.Context(), p.api, c.PactInfo, v)
+	if user, _ := web.UserFrom(r.Context()); !follows && user.Admin && c.Active != nil && (v.NeedsAcceptance || form.Get("answer") == "accept") {
 		s, err := mapping.OpenSync(r.Context(), p.api, c.Name)
 		if err != nil {
 			return nil, err
@@ -69,6 +70,9 @@ func (p *pages) reviewProposal(r *http.Request, c current) (web.Response, error)
 		return nil, err
 	}
 	data := map[string]any{"Pact": c, "Version": v, "By": display.Proposer(c.Active, v), "Review": consequences}
+	if follows {
+		data["Follow"], consequences.Misfits = web.URL(c.SyncPath()+"/follow", "accept", v.Hash), nil
+	}
 	if answer != nil {
 		data["Questions"] = answer.Questions
 		consequences.Misfits = slices.DeleteFunc(consequences.Misfits, func(m *adminv1.BindingMisfit) bool {

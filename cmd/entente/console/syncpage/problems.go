@@ -170,6 +170,8 @@ func titleOf(p *adminv1.Problem) string {
 		return fmt.Sprintf("%s on hold in %s: %s", web.Count(p.Count, "change"), p.Subject, codes.ForHold(p.Code).Title)
 	case hasCommand(p, "brakes"):
 		return "A brake in " + p.Subject + " is holding changes"
+	case hasCommand(p, "sync edit"):
+		return "The tables of " + p.Subject + " have changed"
 	case known:
 		return strings.NewReplacer("%s", p.Subject, "%i", p.Instance).Replace(title)
 	case p.Severity == problem.Info:
@@ -204,6 +206,8 @@ func (s *snapshot) addLink(e *entry) {
 		e.Action, e.URL = "Check systems", "/connections"
 	case e.Code == admin.CodeSystemStopped, e.Code == admin.CodeFieldMissing:
 		e.Action, e.URL = "View rules", "/mappings/"+name
+	case hasCommand(e.Problem, "sync edit"):
+		e.Action, e.URL, e.AdminOnly = "Follow the databases", "/syncs/"+url.PathEscape(e.Command[1])+"/follow", true
 	case hasCommand(e.Problem, "holds"):
 		e.Action, e.URL = "Fix in inbox", web.URL("/inbox", "system", e.Subject)
 	case hasCommand(e.Problem, "brakes"):

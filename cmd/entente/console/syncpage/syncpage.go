@@ -42,6 +42,7 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("GET /syncs/{sync}/export", p.withSync(p.export))
 	for _, method := range []string{http.MethodGet, http.MethodPost} {
 		site.Handle(method+" /syncs/{sync}/schedule", p.withSync(p.schedule))
+		site.Handle(method+" /syncs/{sync}/follow", p.withSync(p.follow))
 		site.Handle(method+" /syncs/{sync}/remove", p.withSync(p.remove))
 	}
 	site.Handle("GET /pause", p.askPause)
