@@ -36,6 +36,7 @@ type System struct {
 	accountShared atomic.Bool
 	// incomplete means that a record has lacked some of its comments or files since watchHidden last looked.
 	incomplete atomic.Bool
+	isOutdated atomic.Bool // the core lacks its schema
 }
 
 // HandleNotice updates the counters, the lag and the notes of the system that a notice is about. It returns the notice

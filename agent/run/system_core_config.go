@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/event"
@@ -58,13 +59,24 @@ func (set *Systems) Reconfigure() {
 	set.drivers.Wake(set.config.Now().UnixMilli()) // work may have become possible in any system
 }
 
+// reconfigureDelay, times the number of systems, lets the tables that load their schemas together share one new configuration.
+const reconfigureDelay = 500 * time.Microsecond
+
 // reconfigureSystem passes the schema of one system to the core, and starts the work that has waited for it.
 func reconfigureSystem(set *Systems, s *System) error {
+	s.isOutdated.Store(true)
+	time.Sleep(time.Duration(len(set.Running)) * reconfigureDelay)
 	set.configureMu.Lock()
-	next := *set.drivers.Engine.Core()
-	next.Systems = maps.Clone(next.Systems)
-	next.Systems[s.Name] = coreSystem(set, s, s.Binding(), indexBindings(set))
-	set.drivers.Engine.Configure(&next)
+	if s.isOutdated.Load() {
+		next, all := *set.drivers.Engine.Core(), indexBindings(set)
+		next.Systems = maps.Clone(next.Systems)
+		for name, other := range set.Running {
+			if other.isOutdated.Swap(false) {
+				next.Systems[name] = coreSystem(set, other, other.Binding(), all)
+			}
+		}
+		set.drivers.Engine.Configure(&next)
+	}
 	set.configureMu.Unlock()
 	return set.drivers.Engine.Step(func(now int64) event.Event { return event.Woken{NowMillis: now, System: s.Name} })
 }

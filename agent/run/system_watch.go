@@ -126,7 +126,7 @@ func (set *Systems) watchTables(ctx context.Context, conn spec.Connection) {
 		var systems []*System
 		var bindings []*binding.Binding
 		for _, c := range set.Configured {
-			if s := set.Running[c.Name]; s != nil && c.Connection == conn.Name {
+			if s := set.Running[c.Name]; s != nil && c.Connection == conn.Name && !c.AwaitStart {
 				awaitCredentials(ctx, s)
 				systems, bindings = append(systems, s), append(bindings, s.binding.Load())
 			}

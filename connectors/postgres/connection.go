@@ -38,6 +38,7 @@ type connection struct {
 	pool    *pgxpool.Pool
 	slot    *slot // unused in ModePoll
 	limiter *rate.Limiter
+	turns   chan struct{} // see takeTurn
 	zone    *sqlkit.Zone
 	offset  atomic.Pointer[time.Duration] // how far the server's clock is ahead
 
@@ -80,7 +81,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	}
 	c := &connection{
 		env: env, options: options, config: config.ConnConfig.Config.Copy(), pool: pool, zone: zone,
-		limiter: rate.NewLimiter(rate.Inf, 1), guardInterval: 10 * time.Second,
+		limiter: rate.NewLimiter(rate.Inf, 1), guardInterval: 10 * time.Second, turns: make(chan struct{}, options.MaxConnections),
 	}
 	if env.RatePerSecond > 0 {
 		c.limiter.SetLimit(rate.Limit(env.RatePerSecond))
@@ -140,6 +141,17 @@ func (c *connection) session(ctx context.Context, f func(context.Context, sessio
 	return f(ctx, session{conn.Conn().PgConn()})
 }
 
+// takeTurn limits how many tables check the catalog at once. If hundreds queued for a session before each of their queries,
+// their layouts would expire meanwhile, and they would never finish. If ctx ends first, the next query fails.
+func (c *connection) takeTurn(ctx context.Context) (release func()) {
+	select {
+	case c.turns <- struct{}{}:
+		return func() { <-c.turns }
+	case <-ctx.Done():
+		return func() {}
+	}
+}
+
 // query runs one statement in a pooled session.
 func (c *connection) query(ctx context.Context, sql string, args ...string) (rows []row, err error) {
 	err = c.session(ctx, func(ctx context.Context, s session) error {
@@ -195,7 +207,27 @@ func (s session) start(ctx context.Context, sql string, args []string) *pgconn.R
 	for i, a := range args {
 		params[i] = []byte(a)
 	}
+	if name := preparedQueries[sql]; name != "" && s.prepare(ctx, name, sql) {
+		return s.ExecPrepared(ctx, name, params, nil, nil)
+	}
 	return s.ExecParams(ctx, sql, params, nil, nil, nil)
+}
+
+// preparedQueries names the queries of the catalog that run for each table. Planning one takes longer than running it.
+var preparedQueries = map[string]string{
+	tableSQL: "table", columnsSQL: "columns", constraintsSQL: "constraints", triggersSQL: "triggers",
+	publicationSQL: "publication", identitySQL: "identity", writeGrantsSQL: "grants",
+}
+
+// prepare reports whether the session has the statement. If not, running it unprepared reports the reason.
+func (s session) prepare(ctx context.Context, name, sql string) bool {
+	if s.CustomData()[name] == nil {
+		if _, err := s.Prepare(ctx, name, sql, nil); err != nil {
+			return false
+		}
+		s.CustomData()[name] = true
+	}
+	return true
 }
 
 // quoteIdent quotes and joins the parts of an SQL name.

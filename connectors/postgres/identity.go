@@ -107,6 +107,10 @@ func (t *table) saveIdentity(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return t.storeIdentity(l)
+}
+
+func (t *table) storeIdentity(l *layout) error {
 	id, now := l.identity, t.conn.env.Now()
 	if old := t.saved.Load(); old != nil && old.OID == id.OID && old.File == id.File && slices.Equal(old.Key, id.Key) &&
 		(old.Horizon == id.Horizon || now.Sub(old.at) < horizonSaveInterval) {

@@ -102,6 +102,9 @@ func (t *logicalTable) Changes(ctx context.Context, q connectors.Query) (connect
 	if err != nil {
 		return connectors.Page{}, err
 	}
+	if len(q.Cursor) == 0 || at.Scanning {
+		defer t.conn.takeTurn(ctx)()
+	}
 	if len(q.Cursor) == 0 {
 		if at, err = t.restart(ctx, q.Select); err != nil {
 			return connectors.Page{}, t.Fail("list changes of", err)
@@ -117,7 +120,7 @@ func (t *logicalTable) Changes(ctx context.Context, q connectors.Query) (connect
 		page, at, err = t.follow(ctx, q, at)
 	}
 	if err == nil {
-		err = t.saveIdentity(ctx)
+		err = t.storeIdentity(t.Layouts.Peek())
 	}
 	if err != nil {
 		return connectors.Page{}, t.Fail("list changes of", err)
@@ -224,6 +227,7 @@ func (t *logicalTable) Unchanged(ctx context.Context, since connectors.Cursor, r
 
 // subscribe makes t.subscription continue at a cursor's position.
 func (t *logicalTable) subscribe(ctx context.Context, at logicalPosition, sel connectors.Selection) error {
+	defer t.conn.takeTurn(ctx)()
 	subscribed := t.subscription.Seek(at.position)
 	if t.subscription.TakeAltered() || !subscribed { // a stream may have ended because of a failover
 		t.Layouts.Invalidate()

@@ -22,32 +22,45 @@ fields:
   rating: {type: number, required: true, column: {type: integer}}
 `
 
-func TestWarningsNameTheRemedyForARenamedColumn(t *testing.T) {
+func TestDriftAndRenames(t *testing.T) {
 	p, findings := pactfile.Load("pact.yaml", []byte(shipperPact))
 	if p == nil {
 		t.Fatal(findings)
 	}
-	const renamed = "table shippers may have a renamed column, without which new rows wait or are incomplete: rating; if so, "
-	for _, c := range []struct{ columns, rules, first string }{
-		{"id stars", "rating: rating", renamed + "change the column of field rating to stars in shop.yaml, and run only: entente agent reload"},
-		{"id stars note", "rating: rating", renamed + "put the new names into the rules in shop.yaml"},
-		{"id stars", "rating: stars", ""},
-		{"id", "rating: rating", "table shippers lacks a column"},
-		{"id rating stars", "rating: rating", "table shippers has a new column"},
+	for _, c := range []struct {
+		columns, rules, stated string
+		neverDropped           bool
+		warning, renames       string // a certain rename ends with !
+	}{
+		{"id stars", "rating: rating", "", false, "shippers.rating (gone), shippers.stars (new)", "stars"},
+		{"id stars", "rating: rating", "", true, "shippers.rating (gone), shippers.stars (new)", "stars!"},
+		{"id stars pay", "rating: rating", "", true, "shippers.rating (gone), shippers.stars (new), shippers.pay (new)", "stars pay"},
+		{"id stars pay", "rating: rating", "pay", false, "shippers.rating (gone), shippers.stars (new), shippers.pay (new)", "pay!"},
+		{"id pay rating", "rating: old", "", false, "shippers.old (gone), shippers.pay (new), shippers.rating (new)", "rating!"},
+		{"id stars", "rating: stars", "", true, "", ""},
+		{"id", "rating: rating", "", false, "shippers.rating (gone)", ""},
+		{"id rating stars", "rating: rating", "", true, "shippers.stars (new)", ""},
 	} {
 		b, findings := binding.Load("shop.yaml", []byte("apiVersion: entente/v1\nkind: Binding\nmetadata: {name: db}\npact: shop\n"+
 			"system: {name: db, scope: {table: shippers}}\nfields: {id: id, "+c.rules+"}\n"), p)
 		if b == nil {
 			t.Fatal(findings)
 		}
-		table := &sqlschema.Table{Name: "shippers", PrimaryKey: []string{"id"}}
+		table := &sqlschema.Table{Name: "shippers", PrimaryKey: []string{"id"}, NeverDropped: c.neverDropped}
 		for name := range strings.FieldsSeq(c.columns) {
-			table.Columns = append(table.Columns, &sqlschema.Column{Name: name})
+			table.Columns = append(table.Columns, &sqlschema.Column{Name: name, Type: "integer"})
 		}
 		schema := &sqlschema.Schema{Dialect: sqlkit.Postgres, Tables: []*sqlschema.Table{table}}
-		got := strings.Join(FindDrift(p, schema, []*binding.Binding{b}, []*binding.Header{&b.Header}, "acme").Warnings()["db"], "\n")
-		if !strings.HasPrefix(got, c.first) || c.first == "" && got != "" {
-			t.Errorf("columns %s with the rule %s:\n got %s\nwant %s", c.columns, c.rules, got, c.first)
+		drift := FindDrift(p, schema, []*binding.Binding{b}, []*binding.Header{&b.Header}, "acme")
+		if c.warning != "" {
+			c.warning = "db differs from the sync in " + c.warning + FollowAdvice + "sync edit shop --follow"
+		}
+		var renames []string
+		for _, r := range drift.Renames(map[string]string{"shippers.rating": c.stated}) {
+			renames = append(renames, r.New+map[bool]string{true: "!"}[r.Certain])
+		}
+		if drift.Warning() != c.warning || strings.Join(renames, " ") != c.renames {
+			t.Errorf("%+v: got %q and %q", c, drift.Warning(), renames)
 		}
 	}
 }

@@ -8,6 +8,7 @@ package tables
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -99,13 +100,17 @@ func Name(s *sqlschema.Schema, table string) string {
 func Locate(p *pact.Pact, s *sqlschema.Schema, choices map[crdt.Type]Choice) ([]*Place, error) {
 	var places []*Place
 	var wanted []wish
-	for _, t := range p.RecordTypes() {
-		if choice, ok := choices[t.Name]; ok {
-			view := p.ViewFor(t.Name)
+	records := slices.Sorted(maps.Keys(choices))
+	if i := slices.Index(records, p.Whole().Record); i > 0 {
+		records = slices.Concat(records[i:i+1], records[:i], records[i+1:])
+	}
+	for _, record := range records {
+		if view, ok := p.View(record); ok {
+			choice := choices[record]
 			places, wanted = append(places, &Place{View: view, Direction: choice.Direction}), append(wanted, tableWish(s, view, choice))
 		}
 	}
-	var existing []string
+	existing := make([]string, 0, len(s.Tables))
 	for _, t := range s.Tables {
 		existing = append(existing, t.Name)
 	}

@@ -47,7 +47,8 @@ func (t *Txn) RunScheduling(schedule func(system string) error) (again bool, err
 			return false, err
 		}
 		done, _ = slices.BinarySearch(t.unscheduled, system)
-		t.unscheduled = slices.Delete(t.unscheduled, done, done+1)
+		copy(t.unscheduled[1:], t.unscheduled[:done]) // few precede it, and hundreds may follow
+		t.unscheduled = t.unscheduled[1:]
 	}
 	return len(t.unscheduled) > 0, nil
 }

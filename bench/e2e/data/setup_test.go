@@ -194,8 +194,8 @@ func TestVerifyNamesWhatItLeavesOut(t *testing.T) {
 			})
 			wantText(t, a.agent.Verify().Summary, wants...)
 		}
-		verify(3, "not compared", "log (no key", "notes (new)", "t.city (new)", "schema_migrations", "binding update --from acme --pact shop --ignore")
-		a.entente("binding", "update", "--from", a.name, "--pact", "shop", "--ignore")
+		verify(3, "not compared", "log (no key", "notes (new)", "t.city (new)", "schema_migrations", "entente sync edit shop --follow")
+		a.entente("sync", "edit", "shop", "--follow", "--ignore", "*", "--yes")
 		verify(0, "left out", "log", "notes", "t.city", "schema_migrations")
 	})
 }

@@ -58,6 +58,9 @@ func Builtins(systems ...*adminv1.ConnectorInfo) (names []string) {
 	return names
 }
 
+// maxBackfills is the most systems whose first load gets backfills. The status shows the progress of more tables.
+const maxBackfills = 50
+
 // StartSync applies the start of a sync, of which the user has seen the given revision. For the existing records it also
 // starts a backfill, which shows their progress. A system with nothing to share in preview gets none, because the other
 // would take that for a sign of existing records.
@@ -67,7 +70,7 @@ func StartSync(ctx context.Context, api *admin.API, preview *adminv1.Proposal, r
 		return nil, err
 	}
 	for _, p := range preview.Previews {
-		if start.Existing && applied.PactActive && (p.Shared > 0 || p.More) {
+		if start.Existing && applied.PactActive && len(preview.Previews) <= maxBackfills && (p.Shared > 0 || p.More) {
 			_, _ = api.StartScan(ctx, &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_BACKFILL, Name: p.System}) // the records are shared in any case
 		}
 	}

@@ -334,6 +334,9 @@ func (s *Subscription[P, T, C]) Seek(p P) bool {
 	if p.Before(s.start) {
 		return false
 	}
+	if len(s.changes) >= maxBuffered {
+		s.feed.broadcast() // Add waits for room
+	}
 	for len(s.changes) > 0 && !p.Before(s.changes[0].Position) {
 		s.changes = s.changes[1:]
 	}
@@ -341,7 +344,6 @@ func (s *Subscription[P, T, C]) Seek(p P) bool {
 		s.changes = nil
 	}
 	s.start, s.readAt = p, time.Now()
-	s.feed.broadcast()
 	return !s.ended || len(s.changes) > 0
 }
 

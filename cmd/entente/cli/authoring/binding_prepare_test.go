@@ -110,8 +110,6 @@ func (s *sqlSite) try(command string, args ...string) (stdout, stderr string, er
 	c := newBindingInit()
 	if command == "prepare" {
 		c = newBindingPrepare()
-	} else if command == "update" {
-		c = newBindingUpdate()
 	}
 	c.SetOut(&out)
 	c.SetErr(&remarks)
@@ -229,52 +227,12 @@ func TestPrepare(t *testing.T) {
 		b.sql("ALTER ROLE applied SUPERUSER")
 		b.want(b.run("prepare", "--pact", pact, "--apply")+b.run("prepare", "--pact", pact), "ran ", "needs no statement")
 	})
-	t.Run("update", func(t *testing.T) { testUpdate(t, pg) })
 	t.Run("plain", func(t *testing.T) { testPlainPact(newPostgresSite(t, pg, "b", "plain")) })
 	t.Run("hostile", func(t *testing.T) { testHostilePact(newPostgresSite(t, pg, "b", "hostile"), "postgres") })
 	t.Run("sqlite", func(t *testing.T) { testSQLite(t, pg, pact) })
 	for _, flavor := range []mysqltest.Flavor{mysqltest.MySQL, mysqltest.MariaDB} {
 		t.Run(string(flavor), func(t *testing.T) { testMySQL(t, flavor, pg, pact) })
 	}
-}
-
-func testUpdate(t *testing.T, pg *pgtest.Server) {
-	a, b := newPostgresSite(t, pg, "a", "growing"), newPostgresSite(t, pg, "b", "following")
-	a.sql("CREATE TYPE size AS ENUM ('m'); CREATE TABLE shirt (id int PRIMARY KEY, size size)")
-	b.sql("CREATE TABLE payroll (id int PRIMARY KEY)")
-	first, second := filepath.Join(a.dir, "shop.yaml"), filepath.Join(a.dir, "shop-2.yaml")
-	a.run("init", "--new-pact", first, "--partner", "b")
-	b.join(first)
-	for _, s := range []*sqlSite{a, b} {
-		s.must(os.WriteFile(filepath.Join(s.dir, "agent.yaml"), []byte(s.read("agent.yaml")+"bindings: [bindings]\n"), 0o600))
-		written, _ := filepath.Glob(filepath.Join(s.dir, "?-my-db*.yaml"))
-		s.must(os.Mkdir(filepath.Join(s.dir, "bindings"), 0o700))
-		s.must(os.Rename(written[0], filepath.Join(s.dir, "bindings", "shop.yaml")))
-		if out := s.run("update", "--pact", first, "--new-pact", second); strings.TrimSpace(out) != "nothing was changed" {
-			t.Errorf("without a change: %s", out)
-		}
-	}
-
-	a.sql("ALTER TABLE shirt ADD cost int")
-	a.want(a.run("update", "--pact", first), "has a new column, which is not synced: cost")
-	a.run("update", "--pact", first, "--ignore")
-	a.sql(`ALTER TYPE size ADD VALUE 's' BEFORE 'm'; ALTER TYPE size ADD VALUE 'l'; CREATE TABLE brand (id int PRIMARY KEY);
-		ALTER TABLE shirt ADD "Brand" int NOT NULL REFERENCES brand, ADD fits size; CREATE TABLE payroll (id int PRIMARY KEY)`)
-	a.want(a.run("update", "--pact", first, "--new-pact", second), "shares column shirt.Brand", "shares table brand", "binds column shirt.fits")
-	if strings.Contains(a.read("shop-2.yaml"), "cost") {
-		t.Error("the next version shares a column that was ignored")
-	}
-	b.want(b.run("update", "--pact", second), "lacks a column or an enum value of the pact: size, Brand, fits", "lacks a table of the pact: brand")
-	b.prepare(second)
-	b.want(b.sql("SELECT enum_range(NULL::size), pg_typeof((NULL::shirt).fits), count(*) FROM pg_constraint WHERE contype = 'f'"), "{s,m,l}|size|1")
-	if out := b.run("update", "--pact", second); strings.Contains(out, "payroll") || strings.Contains(out, "! ") {
-		t.Errorf("the partner's own table is bound, or drift is left: %s", out)
-	}
-	b.want(b.read("bindings/shop.yaml"), "pact: shop@2", "brand: Brand")
-
-	// The version was rejected.
-	a.want(a.run("update", "--pact", first, "--ignore"), "removed the rule for shirt.fits", "lacks the record type; remove its binding")
-	a.want(a.read("bindings/shop.yaml"), "pact: shop@1", "unshared_columns: [cost, Brand, fits, size]")
 }
 
 func testMySQL(t *testing.T, flavor mysqltest.Flavor, pg *pgtest.Server, postgresPact string) {

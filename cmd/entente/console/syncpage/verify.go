@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -56,7 +57,11 @@ func summarizeVerifications(all []*adminv1.Scan) (v verification) {
 	var failure string
 	for _, one := range all {
 		done, total = done+one.Done, total+max(one.Done, one.Total)
-		intended, uncompared = intended+one.Intended, append(uncompared, one.Uncompared...)
+		intended += one.Intended
+		for _, text := range one.Uncompared {
+			text, _, _ = strings.Cut(text, tables.FollowAdvice) // the page has a button for that
+			uncompared = append(uncompared, text)
+		}
 		switch one.State {
 		case adminv1.Scan_STATE_SKIPPED:
 		case adminv1.Scan_STATE_RUNNING, adminv1.Scan_STATE_PAUSED:
