@@ -46,6 +46,11 @@ SELECT table_name, column_name, data_type, column_key = 'PRI', extra = 'auto_inc
   (SELECT count(*) FROM information_schema.key_column_usage WHERE referenced_table_name = c.table_name)
 FROM information_schema.columns c JOIN information_schema.tables USING (table_schema, table_name)
 WHERE table_schema = 'shop' AND table_type = 'BASE TABLE' AND generation_expression = '' ORDER BY 1, ordinal_position`,
+	sqlite: `
+SELECT t.name, c.name, lower(c.type), pk, pk > 0 AND t.sql LIKE '%AUTOINCREMENT%',
+  (SELECT count(*) FROM pragma_foreign_key_list(t.name) WHERE "from" = c.name),
+  (SELECT count(*) FROM sqlite_master o, pragma_foreign_key_list(o.name) k WHERE k."table" = t.name)
+FROM sqlite_master t, pragma_table_info(t.name) c WHERE t.type = 'table' AND t.name NOT LIKE 'sqlite_%' ORDER BY 1, cid`,
 }
 
 func (s *site) tables() (all []*table) {

@@ -203,7 +203,7 @@ func TestCopyFollowsItsSource(t *testing.T) {
 	t.Parallel()
 	forEachPair(t, [][2]string{{postgres, sqlite}}, func(t *testing.T, a, b *site) {
 		a.administer("CREATE TABLE t (id int PRIMARY KEY, v text); INSERT INTO t VALUES (1, 'a')")
-		createSync(a, b, a.name, b.name, "--template", "copy", "--name", "shop")
+		createSync(a, b, a.name, b.name, "--template", "copy")
 		b.awaitRow("t")
 		a.exec("ALTER TABLE t RENAME id TO nr; ALTER TABLE t ADD n int DEFAULT 5; CREATE TABLE u (id serial PRIMARY KEY); INSERT INTO u DEFAULT VALUES")
 		b.exec("CREATE TABLE reports (id int PRIMARY KEY)")

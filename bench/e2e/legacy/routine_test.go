@@ -83,34 +83,31 @@ func TestRoutineWork(t *testing.T) {
 
 	sql(acme, `ALTER TYPE mood ADD VALUE 'sad'; ALTER TABLE seat ADD price int NOT NULL DEFAULT 7;
 		CREATE TABLE tag (id serial PRIMARY KEY, sku varchar(10) REFERENCES stock); INSERT INTO tag (sku) VALUES ('A')`)
-	for _, warning := range []string{"new column.*: price", "new enum value.*: mood", "new table.*: tag"} {
+	for _, warning := range []string{"seat.price .new", "stock.mood .other allowed values", "tag .new"} {
 		acme.Await("entente status", warning)
 	}
-	acme.Run("entente binding update --from postgres --pact shop --new-pact shop.yaml --force")
-	acme.Run(prepareAcme)
-	acme.Run("entente pact propose shop.yaml")
+	const statements = ` --dry-run 2>&1 | sed -n '/needs these statements/,/^$/p' | `
+	acme.Run("entente sync edit shop --follow --share '*'" + statements + "psql shop -v ON_ERROR_STOP=1")
+	acme.Run("entente sync edit shop --follow --share '*' --yes")
+	globex.Await("entente pact accept shop --dry-run", "share seat.price")
+	globex.Run("entente pact accept shop" + statements + "mysql shop")
 	globex.Await("entente pact accept shop --yes", "has taken effect")
-	globex.Await("entente status", "lacks a column or an enum value of the pact: price")
-	globex.Run(prepareGlobex)
-	globex.Run("entente binding update --from mysql --pact shop")
 	sql(acme, "UPDATE stock SET mood = 'sad'")
 	await("SELECT sum(price), (SELECT mood FROM stock), (SELECT sku FROM tag) FROM seat", "1400 sad A")
 
-	// The other direction, in which the site with the values binds last.
+	// The other direction.
 	sql(globex, "ALTER TABLE seat ADD note varchar(20) DEFAULT 'from globex', ADD secret int")
-	globex.Run("entente binding update --from mysql --pact shop --new-pact next.yaml && sed -i '/ secret:/d' next.yaml")
-	globex.Run("entente binding update --from mysql --pact shop && entente pact propose next.yaml")
+	globex.Run("entente sync edit shop --follow --share seat.note --ignore seat.secret --yes")
+	acme.Await("entente pact accept shop --dry-run", "share seat.note")
+	acme.Run("entente pact accept shop" + statements + "psql shop -v ON_ERROR_STOP=1")
 	acme.Await("entente pact accept shop --yes", "has taken effect")
-	acme.Run(strings.Replace(prepareAcme, "shop.yaml", "shop", 1))
-	acme.Run("entente binding update --from postgres --pact shop")
 	sql(acme, "UPDATE seat SET price = 8 WHERE id = 2")
 	await("SELECT price FROM seat WHERE id = 2", "8")
-	globex.Run("entente binding update --from mysql --pact shop && entente binding update --from mysql --pact shop --ignore")
 	await("SELECT count(*) FROM seat WHERE note = 'from globex'", "200")
 
 	for _, site := range []*page.Terminal{acme, globex} {
 		site.Await("entente holds", "no holds")
-		if out := site.Await("entente doctor", " 0 failed"); strings.Contains(out, "binding update") || !strings.Contains(out, "trigger sell") {
+		if out := site.Await("entente doctor", " 0 failed"); strings.Contains(out, "--follow") || !strings.Contains(out, "trigger sell") {
 			t.Errorf("the check reports drift, or does not list the trigger:\n%s", out)
 		}
 	}

@@ -94,7 +94,8 @@ func TestReleasedInterface(t *testing.T) {
 	for _, path := range releasedFiles(t, "interface.txt") {
 		released := readFacts(t, path)
 		for fact := range released {
-			if !now[fact] && !strings.Contains(fact, " requires ") {
+			isReplaced := strings.Contains(fact, " entente binding update") // by sync edit --follow; see CHANGELOG.md
+			if !now[fact] && !strings.Contains(fact, " requires ") && !isReplaced {
 				t.Errorf("%s has %q, and %s", path, fact, promise)
 			}
 		}
