@@ -37,6 +37,7 @@ type System struct {
 	accountShared atomic.Bool
 	// incomplete means that a record has lacked some of its comments or files since watchHidden last looked.
 	incomplete atomic.Bool
+	isOutdated atomic.Bool // the core lacks its schema
 
 	lineage        shadow.Lineage
 	hasFormerLinks bool // when the system was loaded

@@ -26,7 +26,10 @@ type Preparation struct {
 func (p *Preparation) SQL() string { return sqlschema.Format(p.database.schema.Dialect, p.Statements) }
 
 // Apply runs the statements as the connection's user, and stops at the first that fails.
-func (p *Preparation) Apply(ctx context.Context) error { return p.database.Exec(ctx, p.Statements) }
+func (p *Preparation) Apply(ctx context.Context) error {
+	reportStep(ctx, "running %d statements", len(p.Statements))
+	return p.database.Exec(ctx, p.Statements)
+}
 
 // Prepare returns what the database lacks to sync p. It needs Options.Prepare. A record type that has a binding
 // already is looked for where that says. other replaces Options.Other.
@@ -50,14 +53,23 @@ func (d *Source) Prepare(ctx context.Context, p *pact.Pact, other *sqlschema.Sch
 	if err != nil {
 		return nil, err
 	}
+	return d.preparePlaces(ctx, places, choices, tables.Role{Site: d.role(), Other: other})
+}
+
+func (d *Source) preparePlaces(ctx context.Context, places []*tables.Place, choices map[crdt.Type]tables.Choice, role tables.Role) (_ *Preparation, err error) {
+	reportStep(ctx, "finding out what %s lacks", d.Name)
+	db := d.database
 	out := &Preparation{database: db}
-	if out.Script, err = tables.Prepare(ctx, db.Database, db.schema, places, tables.Role{Site: d.role(), Other: other}); err != nil {
+	if out.Script, err = tables.Prepare(ctx, db.Database, db.schema, places, role); err != nil {
 		if _, called := errors.AsType[*connectors.Error](err); called {
 			return nil, &SystemError{err}
 		}
 		return nil, optionErrorf("from", "%v", err)
 	}
-	for _, place := range slices.DeleteFunc(places, func(place *tables.Place) bool { return place.New || place.SendsOnly() }) {
+	for _, place := range places {
+		if place.New || place.SendsOnly() || place.Before != nil {
+			continue
+		}
 		layout, _, err := d.describe(ctx, d.existingScope(place, choices[place.View.Record]))
 		if err != nil {
 			return nil, err

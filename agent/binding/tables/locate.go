@@ -1,6 +1,6 @@
 // Package tables relates the record types of a pact to the tables of a database. [Locate] finds or names
-// the tables, [Prepare] plans what the database lacks, [Collisions] checks its sequences, and [FindDrift] finds
-// later changes.
+// the tables, [Prepare] plans what the database lacks, [Collisions] checks its sequences, [FindDrift] finds
+// later changes, and a [Revision] follows them.
 //
 // Within agent, it may import binding and mapping.
 package tables
@@ -8,6 +8,7 @@ package tables
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -34,10 +35,18 @@ type Place struct {
 	Parent   string
 	// Direction is that of the record type's binding, or "" for both.
 	Direction mapping.Direction
+	// Site replaces Role.Site for this table, unless it is "".
+	Site crdt.Site
+	// Before is the earlier view under which the table syncs already, or nil. Its sequences then stay as they are.
+	Before *pact.Pact
 
-	// scope is that of an existing binding, or nil.
+	// scope and bound are the scope and the columns of an existing binding, or nil.
 	scope map[string]string
+	bound map[crdt.Field]string
 }
+
+// Qualify returns TABLE.COLUMN.
+func (p *Place) Qualify(column string) string { return p.Table.Name + "." + column }
 
 // SendsOnly reports whether the agent only reads the table. Its rows, sequences and triggers then stay as they are.
 func (p *Place) SendsOnly() bool { return p.Direction == mapping.Send }
@@ -91,13 +100,17 @@ func Name(s *sqlschema.Schema, table string) string {
 func Locate(p *pact.Pact, s *sqlschema.Schema, choices map[crdt.Type]Choice) ([]*Place, error) {
 	var places []*Place
 	var wanted []wish
-	for _, t := range p.RecordTypes() {
-		if choice, ok := choices[t.Name]; ok {
-			view := p.ViewFor(t.Name)
+	records := slices.Sorted(maps.Keys(choices))
+	if i := slices.Index(records, p.Whole().Record); i > 0 {
+		records = slices.Concat(records[i:i+1], records[:i], records[i+1:])
+	}
+	for _, record := range records {
+		if view, ok := p.View(record); ok {
+			choice := choices[record]
 			places, wanted = append(places, &Place{View: view, Direction: choice.Direction}), append(wanted, tableWish(s, view, choice))
 		}
 	}
-	var existing []string
+	existing := make([]string, 0, len(s.Tables))
 	for _, t := range s.Tables {
 		existing = append(existing, t.Name)
 	}
@@ -108,7 +121,7 @@ func Locate(p *pact.Pact, s *sqlschema.Schema, choices map[crdt.Type]Choice) ([]
 		}
 		choice := choices[place.View.Record]
 		if place.locateColumns(s, choice.Columns); choice.Columns != nil {
-			place.scope = choice.Scope
+			place.scope, place.bound = choice.Scope, choice.Columns
 		}
 	}
 	for _, place := range places {
@@ -163,10 +176,6 @@ func tableWish(s *sqlschema.Schema, view *pact.Pact, choice Choice) wish {
 // All equal names are assigned before any similar one.
 func assign(s *sqlschema.Schema, wishes []wish, existing []string) []string {
 	names, taken := make([]string, len(wishes)), map[string]bool{}
-	folded := map[string][]string{}
-	for _, name := range existing {
-		folded[sqlschema.Fold(name)] = append(folded[sqlschema.Fold(name)], name)
-	}
 	each := func(find func(wish) string) {
 		for i, w := range wishes {
 			if names[i] == "" {
@@ -184,6 +193,13 @@ func assign(s *sqlschema.Schema, wishes []wish, existing []string) []string {
 		}
 		return ""
 	})
+	if !slices.Contains(names, "") {
+		return names
+	}
+	folded := map[string][]string{}
+	for _, name := range existing {
+		folded[sqlschema.Fold(name)] = append(folded[sqlschema.Fold(name)], name)
+	}
 	each(func(w wish) string {
 		for _, name := range slices.Concat([]string{alternative(s, w.name), w.name}, w.others) {
 			if similar := free(folded[sqlschema.Fold(name)]); len(similar) == 1 {

@@ -79,6 +79,8 @@ type Schema struct {
 	// Tables are sorted by name. They include neither partitions nor the connector's own tables.
 	Tables []*Table
 	Views  []string
+	// Unlisted names the partitions and the tables of extensions.
+	Unlisted []string
 	// Hidden, if it is not empty, explains that the user may not see all tables, and how to change that.
 	Hidden string
 
@@ -113,6 +115,8 @@ type Table struct {
 	ForeignKeys []ForeignKey
 	// Unsupported, if it is not empty, says why the table cannot be synced and what to do.
 	Unsupported string
+	// NeverDropped means that the catalog proves that no column has been dropped. Only that of PostgreSQL can.
+	NeverDropped bool
 }
 
 // Column returns the column with exactly that name, or nil.
@@ -276,8 +280,14 @@ func (s *Schema) IDMax(t *Table, c *Column) int64 {
 	table = Fold(table)
 	for _, other := range s.Tables {
 		for _, o := range other.Columns {
-			stem, isID := strings.CutSuffix(Fold(o.Name), "id")
-			named := isID && slices.Contains([]string{stem, stem + "s", stem + "es", strings.TrimSuffix(stem, "y") + "ies"}, table)
+			if o.Type == c.Type {
+				continue
+			}
+			named := false
+			if strings.ContainsAny(o.Name, "dD") { // folding every name for every table is slow
+				stem, isID := strings.CutSuffix(Fold(o.Name), "id")
+				named = isID && slices.Contains([]string{stem, stem + "s", stem + "es", strings.TrimSuffix(stem, "y") + "ies"}, table)
+			}
 			shares := s.Dialect == sqlkit.Postgres && c.Sequence != nil && o.Sequence != nil && o.Sequence.Name == c.Sequence.Name
 			if named || shares || slices.ContainsFunc(other.ForeignKeys, func(key ForeignKey) bool {
 				i := slices.Index(key.Columns, o.Name)
