@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -50,10 +49,7 @@ func newConfigShow() *cobra.Command {
 			for _, warning := range cmdutil.EnvWarnings(file, specs) {
 				fmt.Fprintln(c.ErrOrStderr(), "WARNING:", render.Printable(warning))
 			}
-			if render.Structured(c) {
-				return render.Print(c, settings)
-			}
-			return writeSettings(c.OutOrStdout(), settings, origin || render.Wide(c))
+			return render.Show(c, settings, func(w *render.Text) { writeSettings(w, settings, origin || render.Wide(c)) })
 		},
 	}
 	addConfigFlag(c, &file)
@@ -62,8 +58,7 @@ func newConfigShow() *cobra.Command {
 	return c
 }
 
-func writeSettings(w io.Writer, settings []configfile.Setting, origin bool) error {
-	t := render.NewTable(w)
+func writeSettings(w *render.Text, settings []configfile.Setting, origin bool) {
 	for _, s := range settings {
 		text := "-"
 		switch v := s.Value.(type) {
@@ -74,12 +69,11 @@ func writeSettings(w io.Writer, settings []configfile.Setting, origin bool) erro
 			text = fmt.Sprint(v)
 		}
 		if origin {
-			t.Row(s.Key, text, s.Origin)
+			w.Row(s.Key, text, s.Origin)
 		} else {
-			t.Row(s.Key, text)
+			w.Row(s.Key, text)
 		}
 	}
-	return t.Flush()
 }
 
 func addConfigFlag(c *cobra.Command, file *string) {

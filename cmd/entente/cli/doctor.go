@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"io"
 	"log/slog"
 	"slices"
 	"strings"
@@ -115,7 +114,7 @@ func reportDoctor(c *cobra.Command, strict bool, findings []*adminv1.Problem) er
 	if i := slices.IndexFunc(findings, func(f *adminv1.Problem) bool { return f.Severity == problem.Critical }); i >= 0 {
 		result.Error = render.CheckError(exit, findings[i].Subject+": "+findings[i].Message, findings[i].Remedy)
 	}
-	return render.Report(c, result, exit, func(w io.Writer) error {
+	return render.Report(c, result, exit, func(w *render.Text) {
 		ok, failed, arrow := render.Marks(w)
 		marks := map[adminv1.Problem_Severity]string{problem.Passed: ok, problem.Info: "i", problem.Warning: "!", problem.Critical: failed, problem.Skipped: "-"}
 		for _, f := range doctor.Condense(findings) {
@@ -124,6 +123,5 @@ func reportDoctor(c *cobra.Command, strict bool, findings []*adminv1.Problem) er
 				fmt.Fprintf(w, "           %s %s: %s\n", arrow, f.Party, render.LinkDocs(f.Remedy))
 			}
 		}
-		return nil
 	})
 }

@@ -48,11 +48,7 @@ func newVersion() *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			v := readVersion()
-			if render.Structured(c) {
-				return render.Print(c, v)
-			}
-			_, err := fmt.Fprintln(c.OutOrStdout(), v)
-			return err
+			return render.Show(c, v, func(w *render.Text) { fmt.Fprintln(w, v) })
 		},
 	}
 	render.AddOutputFlag(c)

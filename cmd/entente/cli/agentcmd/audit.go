@@ -1,7 +1,6 @@
 package agentcmd
 
 import (
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -13,38 +12,30 @@ import (
 )
 
 func newAudit() *cobra.Command {
-	var agents selector
 	req := &adminv1.ListAuditEventsRequest{}
-	c := &cobra.Command{
+	c := withAgent(&cobra.Command{
 		Use:   "audit",
 		Short: "Show who accepted, changed, paused, released or revoked what",
 		Long: "Show the agent's audit log, oldest first. It has the actions of this site's operators, the partners' changes to\n" +
 			"pacts, revocations and key rotations. It contains no field values. To export it, use -o jsonl, or copy the\n" +
 			"file audit.jsonl from the agent's data directory.",
 		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			events, err := agent.AuditEvents(c.Context(), req)
-			if err != nil {
-				return err
-			}
-			return showList(c, events, "no events", always, func(w io.Writer) error {
-				table := render.NewTable(w, "TIME", "BY", "ACTION", "DETAILS", "REASON")
-				for _, e := range events {
-					var details []string
-					for _, key := range slices.Sorted(maps.Keys(e.Details)) {
-						details = append(details, key+"="+render.Quote(e.Details[key]))
-					}
-					table.Row(dateTime(e.Time), e.By, e.Action, strings.Join(details, " "), e.Reason)
+	}, func(c *cobra.Command, agent *client, _ []string) error {
+		events, err := agent.AuditEvents(c.Context(), req)
+		if err != nil {
+			return err
+		}
+		return showList(c, events, "no events", always, func(w *render.Text) {
+			w.Row("TIME", "BY", "ACTION", "DETAILS", "REASON")
+			for _, e := range events {
+				var details []string
+				for _, key := range slices.Sorted(maps.Keys(e.Details)) {
+					details = append(details, key+"="+render.Quote(e.Details[key]))
 				}
-				return table.Flush()
-			})
-		},
-	}
-	agents.addFlags(c)
+				w.Row(dateTime(e.Time), e.By, e.Action, strings.Join(details, " "), e.Reason)
+			}
+		})
+	})
 	c.Flags().Var(pastTime(&req.Since), "since", "only events at or after a date (2026-01-31), a time (RFC 3339) or a duration ago (30d)")
 	c.Flags().Var(pastTime(&req.Until), "until", "only events up to a date, a time or a duration ago")
 	c.Flags().StringVar(&req.Pact, "pact", "", "only events about this pact")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/spf13/cobra"
 
@@ -66,7 +65,7 @@ func (j *jobStarter) run(c *cobra.Command, args []string) error {
 			summary, exitCode = enumName(job.State)+prefixed(": ", job.ErrorMessage), render.ExitFailed
 		}
 	}
-	return report(c, summary, jobs, exitCode, func(w io.Writer) error { return writeJobs(w, jobs) })
+	return report(c, summary, jobs, exitCode, func(w *render.Text) { writeJobs(w, jobs) })
 }
 
 func newBackfillStart() *cobra.Command {
@@ -113,15 +112,15 @@ func newBackfillStatus() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return render.Show(c, jobs.items, func(w io.Writer) error { return writeJobs(w, jobs.items) })
+			return render.Show(c, jobs.items, func(w *render.Text) { writeJobs(w, jobs.items) })
 		},
 	}
 	agents.addFlags(c, "system")
 	return c
 }
 
-func writeJobs(w io.Writer, jobs []*adminv1.Scan) error {
-	t := render.NewTable(w, "SITE", "SYSTEM", "KIND", "STATE", "DONE", "PER SECOND", "ETA",
+func writeJobs(w *render.Text, jobs []*adminv1.Scan) {
+	w.Row("SITE", "SYSTEM", "KIND", "STATE", "DONE", "PER SECOND", "ETA",
 		"SHARED", "LINKED", "CHANGED", "HELD", "UNCHANGED", "SKIPPED", "FAILED", "WAITING FOR")
 	for _, j := range jobs {
 		state, progress, eta, n := enumName(j.State), fmt.Sprintf("%d/%d", j.Done, j.Total), "-", j.Counts
@@ -141,44 +140,36 @@ func writeJobs(w io.Writer, jobs []*adminv1.Scan) error {
 		if j.Remaining != nil {
 			eta = j.Remaining.AsDuration().String()
 		}
-		t.Row(j.Site, j.System, enumName(j.Kind), state, progress, fmt.Sprintf("%.1f", j.PerSecond), eta,
+		w.Row(j.Site, j.System, enumName(j.Kind), state, progress, fmt.Sprintf("%.1f", j.PerSecond), eta,
 			n.Shared, n.Linked, n.Changed, n.Held, n.Unchanged, n.Skipped, n.Failed, waitReason(j))
 	}
 	for _, j := range jobs {
 		if j.BeyondBrake > 0 {
-			fmt.Fprintf(t, "%s/%s: the create_out brake allows %d more records in this hour, so it may hold %d of the %d new ones\n",
+			fmt.Fprintf(w, "%s/%s: the create_out brake allows %d more records in this hour, so it may hold %d of the %d new ones\n",
 				j.Site, j.System, j.Counts.Shared-j.BeyondBrake, j.BeyondBrake, j.Counts.Shared)
 		}
-		writeWarnings(t, j.Warnings)
+		writeWarnings(w, j.Warnings)
 	}
-	return t.Flush()
 }
 
 // newSetJobState returns a command that moves a job to a state and suggests nextCommand.
 func newSetJobState(name, short string, state adminv1.Scan_State, nextCommand string) *cobra.Command {
-	var agents selector
 	req := &adminv1.SetScanStateRequest{Kind: adminv1.Scan_KIND_BACKFILL, State: state}
-	c := &cobra.Command{
+	c := withAgent(&cobra.Command{
 		Use:   name + " SYSTEM",
 		Short: short,
 		Long:  short + ". Records that the job has already processed stay synced, and live edits are not affected.",
 		Args:  cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			req.Name = args[0]
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			resp, err := agent.SetScanState(c.Context(), req)
-			if err != nil {
-				return err
-			}
-			job := resp.Scans[0]
-			summary := fmt.Sprintf("the %s of %s is %s", enumName(job.Kind), req.Name, enumName(job.State))
-			return render.Done(c, summary, agent.command(nextCommand, job.System), job)
-		},
-	}
-	agents.addFlags(c)
+	}, func(c *cobra.Command, agent *client, args []string) error {
+		req.Name = args[0]
+		resp, err := agent.SetScanState(c.Context(), req)
+		if err != nil {
+			return err
+		}
+		job := resp.Scans[0]
+		summary := fmt.Sprintf("the %s of %s is %s", enumName(job.Kind), req.Name, enumName(job.State))
+		return render.Done(c, summary, agent.command(nextCommand, job.System), job)
+	})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	return c
 }

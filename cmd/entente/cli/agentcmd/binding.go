@@ -27,13 +27,12 @@ func newBindingList() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return render.Show(c, versions.items, func(w io.Writer) error {
-				t := render.NewTable(w, "SITE", "SYSTEM", "VERSION", "REVISION", "ACTIVE", "APPLIED", "BY", "PLAN", "FILE", "REASON")
+			return render.Show(c, versions.items, func(w *render.Text) {
+				w.Row("SITE", "SYSTEM", "VERSION", "REVISION", "ACTIVE", "APPLIED", "BY", "PLAN", "FILE", "REASON")
 				for _, v := range versions.items {
-					t.Row(v.Site, v.System, v.Number, v.Revision, render.YesNo(v.Active), dateTime(v.At),
+					w.Row(v.Site, v.System, v.Number, v.Revision, render.YesNo(v.Active), dateTime(v.At),
 						cmp.Or(v.By, "(file)"), render.OrDash(v.Plan), v.File, render.OrDash(v.Reason))
 				}
-				return t.Flush()
 			})
 		},
 	}

@@ -3,7 +3,6 @@ package agentcmd
 import (
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -46,15 +45,14 @@ func newBrakesList(use, short string) *cobra.Command {
 				return err
 			}
 			waiting := func(b *adminv1.Brake) bool { return b.Waiting > 0 }
-			return showList(c, brakes.items, "no brakes are engaged", waiting, func(w io.Writer) error {
-				t := render.NewTable(w, "SITE", "SYSTEM", "PACT", "KIND", "WAITING", "DISCARDED", "SINCE", "STOPS")
+			return showList(c, brakes.items, "no brakes are engaged", waiting, func(w *render.Text) {
+				w.Row("SITE", "SYSTEM", "PACT", "KIND", "WAITING", "DISCARDED", "SINCE", "STOPS")
 				for _, b := range brakes.items {
-					t.Row(b.Site, b.System, b.Pact, b.Kind, b.Waiting, b.Discarded, dateTime(b.Since), admin.DescribeBrake(b.Kind).Changes)
+					w.Row(b.Site, b.System, b.Pact, b.Kind, b.Waiting, b.Discarded, dateTime(b.Since), admin.DescribeBrake(b.Kind).Changes)
 				}
 				if i := slices.IndexFunc(brakes.items, waiting); i >= 0 {
-					render.Next(t, brakes.agents[i].command("brakes show", brakes.items[i].System, brakes.items[i].Kind))
+					render.Next(w, brakes.agents[i].command("brakes show", brakes.items[i].System, brakes.items[i].Kind))
 				}
-				return t.Flush()
 			})
 		},
 	}
@@ -64,50 +62,38 @@ func newBrakesList(use, short string) *cobra.Command {
 }
 
 func newBrakeShow() *cobra.Command {
-	var agents selector
-	c := &cobra.Command{
+	return withAgent(&cobra.Command{
 		Use:   "show SYSTEM KIND",
 		Short: "Preview the effect of releasing or discarding a brake",
 		Long: "Show the first changes that a brake has stopped, and the effect of releasing or discarding them. Nothing is\n" +
 			"changed. The printed hash identifies this exact set of changes. KIND is as in entente brakes ls.",
 		Args: cobra.ExactArgs(2),
-		RunE: func(c *cobra.Command, args []string) error {
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			resp, err := agent.GetBrake(c.Context(), &adminv1.GetBrakeRequest{System: args[0], Kind: args[1]})
-			if err != nil {
-				return err
-			}
-			return render.Show(c, resp, func(w io.Writer) error { return writeBrake(w, agent, resp) })
-		},
-	}
-	agents.addFlags(c)
-	return c
+	}, func(c *cobra.Command, agent *client, args []string) error {
+		resp, err := agent.GetBrake(c.Context(), &adminv1.GetBrakeRequest{System: args[0], Kind: args[1]})
+		if err != nil {
+			return err
+		}
+		return render.Show(c, resp, func(w *render.Text) { writeBrake(w, agent, resp) })
+	})
 }
 
-func writeBrake(w io.Writer, agent *client, resp *adminv1.GetBrakeResponse) error {
+func writeBrake(w *render.Text, agent *client, resp *adminv1.GetBrakeResponse) {
 	b, text := resp.Brake, admin.DescribeBrake(resp.Brake.Kind)
 	fmt.Fprintf(w, "system %s, pact %s: %s are stopped since %s; %d waiting, %d discarded earlier\n",
 		b.System, b.Pact, text.Changes, dateTime(b.Since), b.Waiting, b.Discarded)
 	fmt.Fprintf(w, "if released: %s\nif discarded: %s\n", text.Release, text.Discard)
-	if err := writeHolds(w, resp.Sample); err != nil {
-		return err
-	}
+	writeHolds(w, resp.Sample)
 	if more := int(b.Waiting) - len(resp.Sample); more > 0 {
 		fmt.Fprintf(w, "and %d more\n", more)
 	}
 	fmt.Fprintln(w, "to release:", agent.command("brakes release", b.System, b.Kind, "--confirm", resp.Hash))
 	fmt.Fprintln(w, "to discard:", agent.command("brakes discard", b.System, b.Kind, "--confirm", resp.Hash))
-	return nil
 }
 
 func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short, long string) *cobra.Command {
-	var agents selector
 	var dryRun, all bool
 	req := &adminv1.ResolveBrakeRequest{Action: action}
-	c := &cobra.Command{
+	c := withAgent(&cobra.Command{
 		Use: enumName(action) + " SYSTEM KIND", Short: short, Long: long,
 		Args: func(c *cobra.Command, args []string) error {
 			if all {
@@ -115,36 +101,29 @@ func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short
 			}
 			return cobra.ExactArgs(2)(c, args)
 		},
-		RunE: func(c *cobra.Command, args []string) error {
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			if req.Kind = args[len(args)-1]; !all {
-				req.System = args[0]
-			}
-			if dryRun {
-				return previewBrake(c, agent, req)
-			}
-			var resp *adminv1.ResolveBrakeResponse
-			if all {
-				resp, err = agent.resolveAllBrakes(c.Context(), req)
-			} else {
-				resp, err = agent.ResolveBrake(c.Context(), req)
-			}
-			if err != nil {
-				return err
-			}
-			summary := pastTense + " " + render.Count(int(resp.Resolved), "change")
-			if action == adminv1.ResolveBrakeRequest_ACTION_RELEASE {
-				summary += partnerBrakeHint(req.Kind)
-			} else if req.Kind == restoredBrake {
-				summary += "\nif this is a database, its sequences went back too; run entente binding prepare and its SQL before you insert rows"
-			}
-			return render.Done(c, summary, agent.command("brakes ls"), resp)
-		},
-	}
-	agents.addFlags(c)
+	}, func(c *cobra.Command, agent *client, args []string) error {
+		if req.Kind = args[len(args)-1]; !all {
+			req.System = args[0]
+		}
+		if dryRun {
+			return previewBrake(c, agent, req)
+		}
+		resolve := agent.ResolveBrake
+		if all {
+			resolve = agent.resolveAllBrakes
+		}
+		resp, err := resolve(c.Context(), req)
+		if err != nil {
+			return err
+		}
+		summary := pastTense + " " + render.Count(resp.Resolved, "change")
+		if action == adminv1.ResolveBrakeRequest_ACTION_RELEASE {
+			summary += partnerBrakeHint(req.Kind)
+		} else if req.Kind == restoredBrake {
+			summary += "\nif this is a database, its sequences went back too; run entente binding prepare and its SQL before you insert rows"
+		}
+		return render.Done(c, summary, agent.command("brakes ls"), resp)
+	})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	c.Flags().StringVar(&req.Hash, "confirm", "", "proceed only if the stopped changes match this hash from --dry-run or entente brakes show")
 	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the effect without changing anything")
@@ -193,6 +172,6 @@ func previewBrake(c *cobra.Command, agent *client, req *adminv1.ResolveBrakeRequ
 	if req.Action == adminv1.ResolveBrakeRequest_ACTION_DISCARD {
 		effect = admin.DescribeBrake(req.Kind).Discard
 	}
-	summary := fmt.Sprintf("dry run: would %s %s: %s", enumName(req.Action), render.Count(int(resp.Brake.Waiting), "change"), effect)
+	summary := fmt.Sprintf("dry run: would %s %s: %s", enumName(req.Action), render.Count(resp.Brake.Waiting, "change"), effect)
 	return render.Done(c, summary, agent.command("brakes "+enumName(req.Action), req.System, req.Kind, "--confirm", resp.Hash), resp)
 }

@@ -3,7 +3,6 @@ package agentcmd
 import (
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -184,11 +183,10 @@ func (f *selector) checkName(ctx context.Context, kind, name string) error {
 
 // showList prints the items of a list, and then applies --exit-code. The text form of a list
 // without items is the line empty.
-func showList[T any](c *cobra.Command, items []T, empty string, found func(T) bool, text func(io.Writer) error) error {
+func showList[T any](c *cobra.Command, items []T, empty string, found func(T) bool, text func(*render.Text)) error {
 	if len(items) == 0 {
-		text = func(w io.Writer) error {
-			_, err := fmt.Fprintln(w, empty)
-			return err
+		text = func(w *render.Text) {
+			fmt.Fprintln(w, empty)
 		}
 	}
 	if err := render.Show(c, items, text); err != nil {
@@ -201,39 +199,33 @@ func always[T any](T) bool { return true }
 
 // report prints the outcome of an action, whose text form is written by text. Unless
 // exitCode is 0, the command then fails with it.
-func report(c *cobra.Command, summary string, result any, exitCode int, text func(io.Writer) error) error {
+func report(c *cobra.Command, summary string, result any, exitCode int, text func(*render.Text)) error {
 	if err := render.Show(c, render.Result{OK: exitCode == render.ExitDone, Summary: summary, Result: result}, text); err != nil {
 		return err
 	}
-	if exitCode != render.ExitDone {
-		return render.Exit(exitCode)
-	}
-	return nil
+	return render.Exit(exitCode)
 }
 
 // reportChange is like report for a command that previews its change unless it has
 // --confirm. It appends the state of the change and the command that makes it.
 // If hash is empty, there is nothing to apply and no next command is suggested.
-func reportChange(c *cobra.Command, summary string, result any, state adminv1.ChangeState, hash string, text func(io.Writer) error) error {
+func reportChange(c *cobra.Command, summary string, result any, state adminv1.ChangeState, hash string, text func(*render.Text)) error {
 	exitCode := render.ExitDone
 	if state == adminv1.ChangeState_CHANGE_STATE_STALE || state == adminv1.ChangeState_CHANGE_STATE_REFUSED {
 		exitCode = render.ExitInvalid
 	}
-	return report(c, summary, result, exitCode, func(w io.Writer) error {
-		if err := text(w); err != nil {
-			return err
-		}
+	return report(c, summary, result, exitCode, func(w *render.Text) {
+		text(w)
 		switch state {
 		case adminv1.ChangeState_CHANGE_STATE_PLANNED:
 			fmt.Fprintln(w, "preview only: nothing was changed")
 		case adminv1.ChangeState_CHANGE_STATE_STALE:
 			fmt.Fprintln(w, "nothing was changed: the result differs from the plan with that hash")
 		default:
-			return nil
+			return
 		}
 		if hash != "" {
 			render.Next(w, applyCommand(c, hash))
 		}
-		return nil
 	})
 }

@@ -42,16 +42,15 @@ func newConflictsList(use, short string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return showList(c, conflicts.items, "no conflicts", always, func(w io.Writer) error {
-				t := render.NewTable(w, "SITE", "PACT", "RECORD ID", "LOCAL RECORD", "FIELD", "STATE",
+			return showList(c, conflicts.items, "no conflicts", always, func(w *render.Text) {
+				w.Row("SITE", "PACT", "RECORD ID", "LOCAL RECORD", "FIELD", "STATE",
 					"LOSING AUTHOR", "EDITED", "LOSING VALUE", "CURRENT AUTHOR", "CURRENT VALUE", "OP")
 				for _, k := range conflicts.items {
-					t.Row(k.Site, k.Pact, k.Record, localNames(k.LocalRecords), k.Field, conflictState(k),
+					w.Row(k.Site, k.Pact, k.Record, localNames(k.LocalRecords), k.Field, conflictState(k),
 						author(k.Loser, ""), dateTime(k.Loser.At), cell(k.Loser.Value), author(k.Current, ""), cell(k.Current.Value), k.Loser.Op)
 				}
 				first := conflicts.items[0]
-				render.Next(t, conflicts.agents[0].command("conflicts show", recordArg(first.Record, first.LocalRecords)))
-				return t.Flush()
+				render.Next(w, conflicts.agents[0].command("conflicts show", recordArg(first.Record, first.LocalRecords)))
 			})
 		},
 	}
@@ -82,14 +81,13 @@ func newConflictsShow() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return render.Show(c, conflicts.items, func(w io.Writer) error {
+			return render.Show(c, conflicts.items, func(w *render.Text) {
 				for i, conflict := range conflicts.items {
 					writeConflict(w, conflicts.agents[i], conflict)
 				}
 				if len(conflicts.items) == 0 {
 					fmt.Fprintln(w, "no conflicts")
 				}
-				return nil
 			})
 		},
 	}
@@ -134,9 +132,8 @@ func writeVersion(w io.Writer, label string, v *adminv1.FieldVersion) {
 }
 
 func newConflictsRestore() *cobra.Command {
-	var agents selector
 	req := &adminv1.RestoreConflictRequest{}
-	c := &cobra.Command{
+	c := withAgent(&cobra.Command{
 		Use:   "restore RECORD FIELD --op OP",
 		Short: "Restore the value that lost a conflict",
 		Long: "Write the value that lost a conflict as a new edit, which syncs to all sites and resolves the conflict.\n" +
@@ -144,27 +141,21 @@ func newConflictsRestore() *cobra.Command {
 			"Repeating the command has no further effect.\n" +
 			recordHelp,
 		Args: cobra.ExactArgs(2),
-		RunE: func(c *cobra.Command, args []string) error {
-			req.Record, req.Field = args[0], args[1]
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			resp, err := agent.RestoreConflict(c.Context(), req)
-			if err != nil {
-				return err
-			}
-			summary := fmt.Sprintf("restored %s of record %s (op %s)", resp.Field, req.Record, resp.Op)
-			if resp.Op == "" {
-				summary = fmt.Sprintf("restoring %s of record %s in this site's system only, because the value cannot be sent", resp.Field, req.Record)
-			}
-			if resp.AlreadyDone {
-				summary = fmt.Sprintf("%s of record %s was already restored (op %s)", resp.Field, req.Record, resp.Op)
-			}
-			return render.Done(c, summary, agent.command("conflicts show", req.Record), resp)
-		},
-	}
-	agents.addFlags(c)
+	}, func(c *cobra.Command, agent *client, args []string) error {
+		req.Record, req.Field = args[0], args[1]
+		resp, err := agent.RestoreConflict(c.Context(), req)
+		if err != nil {
+			return err
+		}
+		summary := fmt.Sprintf("restored %s of record %s (op %s)", resp.Field, req.Record, resp.Op)
+		if resp.Op == "" {
+			summary = fmt.Sprintf("restoring %s of record %s in this site's system only, because the value cannot be sent", resp.Field, req.Record)
+		}
+		if resp.AlreadyDone {
+			summary = fmt.Sprintf("%s of record %s was already restored (op %s)", resp.Field, req.Record, resp.Op)
+		}
+		return render.Done(c, summary, agent.command("conflicts show", req.Record), resp)
+	})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	addPactFlag(c, &req.Pact)
 	c.Flags().StringVar(&req.Op, "op", "", "ID of the losing edit, from the OP column of entente conflicts ls")
@@ -173,28 +164,21 @@ func newConflictsRestore() *cobra.Command {
 }
 
 func newConflictsKeep() *cobra.Command {
-	var agents selector
 	req := &adminv1.KeepConflictRequest{}
-	c := &cobra.Command{
+	c := withAgent(&cobra.Command{
 		Use:   "keep RECORD FIELD --op OP",
 		Short: "Close a conflict and keep the current value",
 		Long: "Close a conflict at all sites without changing the field. The losing value can no longer be restored.\n" +
 			recordHelp,
 		Args: cobra.ExactArgs(2),
-		RunE: func(c *cobra.Command, args []string) error {
-			req.Record, req.Field = args[0], args[1]
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			resp, err := agent.KeepConflict(c.Context(), req)
-			if err != nil {
-				return err
-			}
-			return render.Done(c, fmt.Sprintf("kept the current %s of record %s", resp.Field, req.Record), agent.command("conflicts ls"), resp)
-		},
-	}
-	agents.addFlags(c)
+	}, func(c *cobra.Command, agent *client, args []string) error {
+		req.Record, req.Field = args[0], args[1]
+		resp, err := agent.KeepConflict(c.Context(), req)
+		if err != nil {
+			return err
+		}
+		return render.Done(c, fmt.Sprintf("kept the current %s of record %s", resp.Field, req.Record), agent.command("conflicts ls"), resp)
+	})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	addPactFlag(c, &req.Pact)
 	c.Flags().StringVar(&req.Op, "op", "", "ID of the losing edit, from the OP column of entente conflicts ls")

@@ -67,7 +67,7 @@ func newErase() *cobra.Command {
 	c.Flags().BoolVar(&f.search.SkipSystems, "skip-systems", false, "with --email, do not read your systems; misses addresses that are not shared")
 	c.Flags().BoolVar(&f.deleteLocal, "delete-local", false, "also delete the records in your own systems, instead of opening a task for each")
 	c.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "only show what would be erased")
-	c.Flags().BoolP("yes", "y", false, "do not ask for confirmation")
+	cmdutil.AddYesFlag(c)
 	c.AddCommand(newErasureList())
 	return c
 }
@@ -101,10 +101,9 @@ func (f *eraseFlags) run(c *cobra.Command, api *admin.API, names []string, listC
 		summary, exitCode = summary+"; other records may remain, see the warnings", render.ExitFailed
 	}
 	result := render.Object{"records": e.records, "found": e.found, "warnings": e.warnings, "erased": e.erased}
-	return report(c, summary, result, exitCode, func(w io.Writer) error {
+	return report(c, summary, result, exitCode, func(w *render.Text) {
 		fmt.Fprintln(w, summary)
 		render.Next(w, next)
-		return nil
 	})
 }
 
@@ -237,11 +236,10 @@ func newErasureList() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return showList(c, erasures.items, "no erasures", func(e *adminv1.Erasure) bool { return !e.Complete }, func(w io.Writer) error {
+			return showList(c, erasures.items, "no erasures", func(e *adminv1.Erasure) bool { return !e.Complete }, func(w *render.Text) {
 				for _, e := range erasures.items {
 					writeErasure(w, e)
 				}
-				return nil
 			})
 		},
 	}

@@ -68,9 +68,9 @@ func newHoldsChoose() *cobra.Command {
 				return err
 			}
 			if req.DryRun {
-				return render.Done(c, fmt.Sprintf("dry run: would choose %s for %s", req.Choice, render.Count(int(total.Matched), "hold")), "", total)
+				return render.Done(c, fmt.Sprintf("dry run: would choose %s for %s", req.Choice, render.Count(total.Matched, "hold")), "", total)
 			}
-			return render.Done(c, fmt.Sprintf("chose %s for %s", req.Choice, render.Count(int(total.Resolved), "hold")), agent.command("holds ls"), total)
+			return render.Done(c, fmt.Sprintf("chose %s for %s", req.Choice, render.Count(total.Resolved, "hold")), agent.command("holds ls"), total)
 		},
 	}
 	agents.addFlags(c)
@@ -98,19 +98,18 @@ func newHoldsList(use, short string) *cobra.Command {
 				return err
 			}
 			waiting := func(g *adminv1.HoldGroup) bool { return g.Waiting > 0 }
-			return showList(c, groups.items, "no holds", waiting, func(w io.Writer) error {
-				t := render.NewTable(w, "SITE", "SYSTEM", "CODE", "FIELD", "DIRECTION", "HOLDS", "NEED ACTION", "OLDEST", "EXAMPLE", "MESSAGE")
+			return showList(c, groups.items, "no holds", waiting, func(w *render.Text) {
+				w.Row("SITE", "SYSTEM", "CODE", "FIELD", "DIRECTION", "HOLDS", "NEED ACTION", "OLDEST", "EXAMPLE", "MESSAGE")
 				for _, g := range groups.items {
 					message := g.Oldest.Message
 					if needsCauseFlag(groups.items, g) {
 						message += " (--cause " + g.Cause + ")"
 					}
-					t.Row(g.Site, g.System, g.Code, render.OrDash(g.Field), direction(g.Outgoing), g.Holds, g.Waiting,
+					w.Row(g.Site, g.System, g.Code, render.OrDash(g.Field), direction(g.Outgoing), g.Holds, g.Waiting,
 						dateTime(g.Oldest.Since), admin.RecordName(g.Oldest), message)
 				}
 				i := max(0, slices.IndexFunc(groups.items, waiting))
-				writeNextSteps(t, groups.agents[i], groups.items[i], needsCauseFlag(groups.items, groups.items[i]))
-				return t.Flush()
+				writeNextSteps(w, groups.agents[i], groups.items[i], needsCauseFlag(groups.items, groups.items[i]))
 			})
 		},
 	}
@@ -193,7 +192,7 @@ func newHoldsShow() *cobra.Command {
 					return render.UsageError(err)
 				}
 			}
-			return showList(c, holds.items, "no holds", always, func(w io.Writer) error { return writeHolds(w, holds.items) })
+			return showList(c, holds.items, "no holds", always, func(w *render.Text) { writeHolds(w, holds.items) })
 		},
 	}
 	render.AddExitCodeFlag(c, "a hold is listed")
@@ -202,8 +201,8 @@ func newHoldsShow() *cobra.Command {
 	return c
 }
 
-func writeHolds(w io.Writer, holds []*adminv1.Hold) error {
-	t := render.NewTable(w, "SYSTEM", "KEY", "NUMBER", "FIELD", "CODE", "DIRECTION", "SINCE", "RECORD ID", "RESOLUTION", "MESSAGE")
+func writeHolds(w *render.Text, holds []*adminv1.Hold) {
+	w.Row("SYSTEM", "KEY", "NUMBER", "FIELD", "CODE", "DIRECTION", "SINCE", "RECORD ID", "RESOLUTION", "MESSAGE")
 	for _, h := range holds {
 		resolution := "-"
 		if h.Resolution != nil {
@@ -215,9 +214,8 @@ func writeHolds(w io.Writer, holds []*adminv1.Hold) error {
 		if h.Element != "" {
 			field += fmt.Sprintf(" %q", h.Element)
 		}
-		t.Row(h.System, render.OrDash(h.Key), render.OrDash(h.Number), field, h.Code, direction(h.Outgoing), dateTime(h.Since), h.Record, resolution, h.Message)
+		w.Row(h.System, render.OrDash(h.Key), render.OrDash(h.Number), field, h.Code, direction(h.Outgoing), dateTime(h.Since), h.Record, resolution, h.Message)
 	}
-	return t.Flush()
 }
 
 func newResolveHolds(action adminv1.HoldAction, pastTense, short, long string) *cobra.Command {
@@ -240,9 +238,9 @@ func newResolveHolds(action adminv1.HoldAction, pastTense, short, long string) *
 				return err
 			}
 			if req.DryRun {
-				return render.Done(c, fmt.Sprintf("dry run: would %s %s", enumName(action), render.Count(int(total.Matched), "hold")), "", total)
+				return render.Done(c, fmt.Sprintf("dry run: would %s %s", enumName(action), render.Count(total.Matched, "hold")), "", total)
 			}
-			summary := pastTense + " " + render.Count(int(total.Resolved), "hold")
+			summary := pastTense + " " + render.Count(total.Resolved, "hold")
 			if total.Refused > 0 && action == adminv1.HoldAction_HOLD_ACTION_RETRY {
 				summary += fmt.Sprintf("; left %d whose records were merged and still exist", total.Refused)
 			} else if total.Refused > 0 {

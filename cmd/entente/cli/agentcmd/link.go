@@ -3,7 +3,6 @@ package agentcmd
 import (
 	"cmp"
 	"fmt"
-	"io"
 
 	"github.com/spf13/cobra"
 
@@ -106,18 +105,16 @@ func (l *linker) run(c *cobra.Command, args []string) error {
 	if resp.AlreadyDone {
 		state = adminv1.ChangeState_CHANGE_STATE_DONE
 	}
-	return reportChange(c, summary, resp, state, resp.Hash, func(w io.Writer) error {
-		t := render.NewTable(w)
+	return reportChange(c, summary, resp, state, resp.Hash, func(w *render.Text) {
 		if len(resp.Changes) > 0 {
-			t.Row("CHANGED IN", "FIELD", "NEW VALUE")
+			w.Row("CHANGED IN", "FIELD", "NEW VALUE")
 		}
 		for _, change := range resp.Changes {
-			t.Row(cmp.Or(change.System, "pact"), change.Field, cell(change.Value))
+			w.Row(cmp.Or(change.System, "pact"), change.Field, cell(change.Value))
 		}
 		for _, f := range resp.Followers {
-			fmt.Fprintf(t, "already follows: %s %s\n", f.System, f.Number)
+			fmt.Fprintf(w, "already follows: %s %s\n", f.System, f.Number)
 		}
-		fmt.Fprintf(t, "%s: %s\n", resp.Site, summary)
-		return t.Flush()
+		fmt.Fprintf(w, "%s: %s\n", resp.Site, summary)
 	})
 }

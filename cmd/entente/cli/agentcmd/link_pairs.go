@@ -72,7 +72,7 @@ func (p *pairLinker) run(c *cobra.Command, common *linker) error {
 	if err != nil {
 		return err
 	}
-	return reportChange(c, pairsSummary(resp), resp, resp.State, resp.Hash, func(w io.Writer) error { return writePairs(w, agent, p.file, resp) })
+	return reportChange(c, pairsSummary(resp), resp, resp.State, resp.Hash, func(w *render.Text) { writePairs(w, agent, p.file, resp) })
 }
 
 // parsePairs reads CSV (RFC 4180). It also accepts what spreadsheets write: a byte order
@@ -128,8 +128,8 @@ func pairsSummary(resp *adminv1.LinkPairsResponse) string {
 }
 
 // writePairs lists the pairs that need attention, and then the totals.
-func writePairs(w io.Writer, agent *client, file string, resp *adminv1.LinkPairsResponse) error {
-	t, hasHeader := render.NewTable(w), false
+func writePairs(w *render.Text, agent *client, file string, resp *adminv1.LinkPairsResponse) {
+	hasHeader := false
 	for _, r := range resp.Results {
 		note := r.Code + ": " + r.Message
 		switch {
@@ -142,23 +142,22 @@ func writePairs(w io.Writer, agent *client, file string, resp *adminv1.LinkPairs
 			continue
 		}
 		if !hasHeader {
-			t.Row("LOCAL", "PARTNER", "NOTE")
+			w.Row("LOCAL", "PARTNER", "NOTE")
 			hasHeader = true
 		}
-		t.Row(render.Clip(&r.Pair.Local), render.Clip(&r.Pair.Partner), note)
+		w.Row(render.Clip(&r.Pair.Local), render.Clip(&r.Pair.Partner), note)
 	}
-	fmt.Fprintln(t, pairsSummary(resp))
+	fmt.Fprintln(w, pairsSummary(resp))
 	if resp.UnpairedLocal+resp.UnpairedPartner > 0 {
-		fmt.Fprintf(t, "in no pair: %d of your records and %d of the partner's; they will sync as new records\n", resp.UnpairedLocal, resp.UnpairedPartner)
+		fmt.Fprintf(w, "in no pair: %d of your records and %d of the partner's; they will sync as new records\n", resp.UnpairedLocal, resp.UnpairedPartner)
 	}
 	if resp.UnpairedPartner > 0 && slices.ContainsFunc(resp.Results, func(r *adminv1.LinkPairResult) bool { return r.Code != "" }) {
-		fmt.Fprintln(t, "warning: if a pair above has a mistyped number, correct it before you resume, or the partner's record is duplicated here")
+		fmt.Fprintln(w, "warning: if a pair above has a mistyped number, correct it before you resume, or the partner's record is duplicated here")
 	}
 	if resp.State == adminv1.ChangeState_CHANGE_STATE_REFUSED {
-		fmt.Fprintln(t, "nothing was linked: correct the pairs above, or add --partial to link the others")
+		fmt.Fprintln(w, "nothing was linked: correct the pairs above, or add --partial to link the others")
 	}
 	if resp.State == adminv1.ChangeState_CHANGE_STATE_DONE && resp.Paused {
-		render.Next(t, agent.command("agent resume", resp.System))
+		render.Next(w, agent.command("agent resume", resp.System))
 	}
-	return t.Flush()
 }

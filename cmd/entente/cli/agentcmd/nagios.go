@@ -47,10 +47,7 @@ func checkAgents(c *cobra.Command, agents *selector) error {
 	if err != nil {
 		return err
 	}
-	if exitCode != render.ExitDone {
-		return render.Exit(exitCode)
-	}
-	return nil
+	return render.Exit(exitCode)
 }
 
 // measuresOf returns the performance data of each system, in both directions together.

@@ -15,8 +15,7 @@ import (
 const pauseNameHelp = "NAME is a system, a binding, or a pact, which selects all of this agent's systems in that pact."
 
 // addPauseFlags adds the flags and the argument check that pause and resume share.
-func addPauseFlags(c *cobra.Command, agents *selector, reason *string) {
-	agents.addFlags(c)
+func addPauseFlags(c *cobra.Command, reason *string) {
 	cmdutil.AddReasonFlag(c, reason)
 	all := c.Flags().Bool("all", false, "select all systems of the agent")
 	c.Args = cobra.MatchAll(cobra.MaximumNArgs(1), func(_ *cobra.Command, args []string) error {
@@ -28,53 +27,41 @@ func addPauseFlags(c *cobra.Command, agents *selector, reason *string) {
 }
 
 func newPause() *cobra.Command {
-	var agents selector
 	req := &adminv1.PauseSystemsRequest{}
-	c := &cobra.Command{
+	c := withAgent(&cobra.Command{
 		Use:   "pause NAME | --all",
 		Short: "Pause syncing",
 		Long: "Stop syncing a system in both directions until it is resumed, even across restarts. The agent keeps recording\n" +
 			"which records change on either side, so nothing is lost and no backlog builds up in the system.\n" + pauseNameHelp,
-		RunE: func(c *cobra.Command, args []string) error {
-			req.Name = cmdutil.OptionalArg(args, 0)
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			resp, err := agent.PauseSystems(c.Context(), req)
-			if err != nil {
-				return err
-			}
-			return render.Done(c, pausedSystems(resp.Pauses), agent.command("agent resume", cmp.Or(req.Name, "--all")), resp.Pauses)
-		},
-	}
-	addPauseFlags(c, &agents, &req.Reason)
+	}, func(c *cobra.Command, agent *client, args []string) error {
+		req.Name = cmdutil.OptionalArg(args, 0)
+		resp, err := agent.PauseSystems(c.Context(), req)
+		if err != nil {
+			return err
+		}
+		return render.Done(c, pausedSystems(resp.Pauses), agent.command("agent resume", cmp.Or(req.Name, "--all")), resp.Pauses)
+	})
+	addPauseFlags(c, &req.Reason)
 	c.Flags().StringVar(&req.Notice, "notice", "", "message for the other sites, shown in their status (default: they are not notified)")
 	c.Flags().Var(&timeValue{target: &req.Until, future: true}, "until", "resume automatically after a duration (2h, 1d), or at a time (RFC 3339) or date (2026-01-31)")
 	return c
 }
 
 func newResume() *cobra.Command {
-	var agents selector
 	req := &adminv1.ResumeSystemsRequest{}
-	c := &cobra.Command{
+	c := withAgent(&cobra.Command{
 		Use:   "resume NAME | --all",
 		Short: "Resume syncing",
 		Long:  "Resume syncing a paused system. Changes made on either side during the pause are synced.\n" + pauseNameHelp,
-		RunE: func(c *cobra.Command, args []string) error {
-			req.Name = cmdutil.OptionalArg(args, 0)
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			resp, err := agent.ResumeSystems(c.Context(), req)
-			if err != nil {
-				return err
-			}
-			return render.Done(c, "resumed; "+pausedSystems(resp.Pauses), agent.command("status"), resp.Pauses)
-		},
-	}
-	addPauseFlags(c, &agents, &req.Reason)
+	}, func(c *cobra.Command, agent *client, args []string) error {
+		req.Name = cmdutil.OptionalArg(args, 0)
+		resp, err := agent.ResumeSystems(c.Context(), req)
+		if err != nil {
+			return err
+		}
+		return render.Done(c, "resumed; "+pausedSystems(resp.Pauses), agent.command("status"), resp.Pauses)
+	})
+	addPauseFlags(c, &req.Reason)
 	return c
 }
 

@@ -120,7 +120,7 @@ func (p *planner) run(c *cobra.Command, _ []string) error {
 	case adminv1.Scan_STATE_STALE:
 		exitCode = render.ExitInvalid
 	}
-	if err := report(c, planSummary(plan), plan, exitCode, func(w io.Writer) error { return p.writePlan(w, agent, plan) }); err != nil {
+	if err := report(c, planSummary(plan), plan, exitCode, func(w *render.Text) { p.writePlan(w, agent, plan) }); err != nil {
 		return err
 	}
 	return render.ExitIfFound(c, len(plan.Outcome.Effects) > 0)
@@ -196,7 +196,7 @@ func planSummary(p *adminv1.Scan) string {
 	}
 	n := p.Outcome.Counts
 	text := fmt.Sprintf("%s: %d unchanged, %d changed, %d newly shared, %d linked, %d held, %d skipped",
-		render.Count(int(p.Done), "record"), n.Unchanged, n.Changed, n.Shared, n.Linked, n.Held, n.Skipped)
+		render.Count(p.Done, "record"), n.Unchanged, n.Changed, n.Shared, n.Linked, n.Held, n.Skipped)
 	if n.Failed > 0 {
 		text += fmt.Sprintf(", %d unreadable", n.Failed)
 	}
@@ -206,14 +206,12 @@ func planSummary(p *adminv1.Scan) string {
 	return text
 }
 
-func (p *planner) writePlan(w io.Writer, agent *client, plan *adminv1.Scan) error {
+func (p *planner) writePlan(w *render.Text, agent *client, plan *adminv1.Scan) {
 	fmt.Fprintf(w, "%s: system %s, binding %s -> %s%s\n", plan.Site, plan.System, plan.ActiveRevision, plan.CandidateRevision,
 		prefixed(", changed: ", strings.Join(plan.Changed, ", ")))
 	fmt.Fprintln(w, planSummary(plan))
 	if plan.Outcome != nil {
-		if err := writeOutcome(w, plan); err != nil {
-			return err
-		}
+		writeOutcome(w, plan)
 	}
 	apply := agent.command("binding apply", "-f", p.req.File, "--confirm", plan.Hash)
 	if p.selected != "" {
@@ -227,11 +225,11 @@ func (p *planner) writePlan(w io.Writer, agent *client, plan *adminv1.Scan) erro
 		fmt.Fprintf(w, "applied as version %d; all records are now being compared under it\n", plan.Version)
 		fmt.Fprintln(w, "to revert:", agent.command("binding rollback", plan.System))
 		render.Next(w, agent.command("backfill status", plan.System))
-		return nil
+		return
 	case adminv1.Scan_STATE_STALE:
 		fmt.Fprintln(w, "not applied: the records, the pact or the active binding changed since the plan with that hash")
 		render.Next(w, apply)
-		return nil
+		return
 	}
 	fmt.Fprintln(w, "nothing was written")
 	switch {
@@ -245,38 +243,36 @@ func (p *planner) writePlan(w io.Writer, agent *client, plan *adminv1.Scan) erro
 	case p.req.System == "":
 		render.Next(w, apply)
 	}
-	return nil
 }
 
-func writeOutcome(w io.Writer, plan *adminv1.Scan) error {
-	outcome, t := plan.Outcome, render.NewTable(w)
+func writeOutcome(w *render.Text, plan *adminv1.Scan) {
+	outcome := plan.Outcome
 	if plan.Paused {
-		fmt.Fprintf(t, "%s is paused, so the plan shows everything that happens when it resumes\n", plan.System)
+		fmt.Fprintf(w, "%s is paused, so the plan shows everything that happens when it resumes\n", plan.System)
 	}
 	if len(outcome.Effects) > 0 {
 		verb := "would"
 		if plan.State == adminv1.Scan_STATE_APPLIED {
 			verb = "will"
 		}
-		fmt.Fprintf(t, "in %s: %s %s%s\n", plan.System, verb, describeTotals(outcome.Incoming), describeHolds(outcome))
-		fmt.Fprintf(t, "at the other sites: %s %s\n", verb, describeTotals(outcome.Outgoing))
-		t.Row("  COUNT", "FIELD", "EFFECT", "EXAMPLES")
+		fmt.Fprintf(w, "in %s: %s %s%s\n", plan.System, verb, describeTotals(outcome.Incoming), describeHolds(outcome))
+		fmt.Fprintf(w, "at the other sites: %s %s\n", verb, describeTotals(outcome.Outgoing))
+		w.Row("  COUNT", "FIELD", "EFFECT", "EXAMPLES")
 	}
 	for _, e := range outcome.Effects {
-		t.Row(fmt.Sprint("  ", e.Count), render.OrDash(e.Field), describeAction(e.Action), describeExamples(e.Examples, e.Count))
+		w.Row(fmt.Sprint("  ", e.Count), render.OrDash(e.Field), describeAction(e.Action), describeExamples(e.Examples, e.Count))
 	}
 	if outcome.ValidatedWrites > 0 {
-		fmt.Fprintf(t, "%s validated %s with its own dry run\n", plan.System, render.Count(int(outcome.ValidatedWrites), "write"))
+		fmt.Fprintf(w, "%s validated %s with its own dry run\n", plan.System, render.Count(outcome.ValidatedWrites, "write"))
 	}
-	writeWarnings(t, outcome.Warnings)
+	writeWarnings(w, outcome.Warnings)
 	for _, problem := range plan.Problems {
-		fmt.Fprintln(t, "note: the agent is not ready, so changes from other sites may be missing:", render.OneLine(problem.Message))
+		fmt.Fprintln(w, "note: the agent is not ready, so changes from other sites may be missing:", render.OneLine(problem.Message))
 	}
-	return t.Flush()
 }
 
 func describeTotals(t *adminv1.PlanTotals) string {
-	text := fmt.Sprintf("create %s, change %s", render.Count(int(t.Creates), "record"), render.Count(int(t.Fields), "field"))
+	text := fmt.Sprintf("create %s, change %s", render.Count(t.Creates, "record"), render.Count(t.Fields, "field"))
 	for _, field := range cmdutil.SortedKeys(t.Transitions) {
 		text += fmt.Sprintf(", change the %s of %d", field, t.Transitions[field])
 	}
@@ -334,13 +330,12 @@ func newPlanList() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return render.Show(c, plans.items, func(w io.Writer) error {
-				t := render.NewTable(w, "SITE", "ID", "SYSTEM", "STATE", "READ", "FROM", "TO", "HASH", "STARTED")
+			return render.Show(c, plans.items, func(w *render.Text) {
+				w.Row("SITE", "ID", "SYSTEM", "STATE", "READ", "FROM", "TO", "HASH", "STARTED")
 				for _, p := range plans.items {
-					t.Row(p.Site, p.Id, p.System, enumName(p.State), fmt.Sprintf("%d/%d", p.Done, p.Total),
+					w.Row(p.Site, p.Id, p.System, enumName(p.State), fmt.Sprintf("%d/%d", p.Done, p.Total),
 						p.ActiveRevision, p.CandidateRevision, render.OrDash(p.Hash), dateTime(p.Started))
 				}
-				return t.Flush()
 			})
 		},
 	}
@@ -349,23 +344,15 @@ func newPlanList() *cobra.Command {
 }
 
 func newPlanCancel() *cobra.Command {
-	var agents selector
-	c := &cobra.Command{
+	return withAgent(&cobra.Command{
 		Use:   "cancel ID",
 		Short: "Cancel a running plan",
 		Long:  "Cancel a running plan. This has no effect on any data, because plans do not write.",
 		Args:  cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			if _, err := agent.SetScanState(c.Context(), &adminv1.SetScanStateRequest{State: adminv1.Scan_STATE_CANCELED, Id: args[0]}); err != nil {
-				return err
-			}
-			return render.Done(c, "canceled plan "+args[0], agent.command("binding plan ls"), nil)
-		},
-	}
-	agents.addFlags(c)
-	return c
+	}, func(c *cobra.Command, agent *client, args []string) error {
+		if _, err := agent.SetScanState(c.Context(), &adminv1.SetScanStateRequest{State: adminv1.Scan_STATE_CANCELED, Id: args[0]}); err != nil {
+			return err
+		}
+		return render.Done(c, "canceled plan "+args[0], agent.command("binding plan ls"), nil)
+	})
 }

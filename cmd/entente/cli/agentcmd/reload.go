@@ -18,39 +18,30 @@ import (
 )
 
 func newReload() *cobra.Command {
-	var agents selector
-	c := &cobra.Command{
+	return withAgent(&cobra.Command{
 		Use:   "reload",
 		Short: "Make a running agent read its configuration again",
 		Long: "Make a running agent read its file, its bindings and their people tables again, and wait for the result. If a\n" +
 			"file is invalid, the previous configuration keeps running and the errors are shown. The agent also reloads on\n" +
 			"SIGHUP, and by itself when a file changes, unless its file sets manual_reload.",
 		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			agent, err := agents.client()
-			if err != nil {
-				return err
+	}, func(c *cobra.Command, agent *client, _ []string) error {
+		resp, err := agent.ReloadConfig(c.Context(), &adminv1.ReloadConfigRequest{})
+		if err != nil {
+			return err
+		}
+		summary, exitCode := "reloaded the configuration", render.ExitDone
+		if len(resp.Findings) > 0 {
+			summary, exitCode = "nothing was changed; the previous configuration keeps running", render.ExitInvalid
+		}
+		return report(c, summary, resp, exitCode, func(w *render.Text) {
+			writeReload(w, resp)
+			fmt.Fprintln(w, summary)
+			if len(resp.Findings) == 0 { // a reload calls no system, so that it works during an outage
+				fmt.Fprintln(w, "to check that the bindings fit their systems: entente doctor")
 			}
-			resp, err := agent.ReloadConfig(c.Context(), &adminv1.ReloadConfigRequest{})
-			if err != nil {
-				return err
-			}
-			summary, exitCode := "reloaded the configuration", render.ExitDone
-			if len(resp.Findings) > 0 {
-				summary, exitCode = "nothing was changed; the previous configuration keeps running", render.ExitInvalid
-			}
-			return report(c, summary, resp, exitCode, func(w io.Writer) error {
-				writeReload(w, resp)
-				_, err := fmt.Fprintln(w, summary)
-				if len(resp.Findings) == 0 { // a reload calls no system, so that it works during an outage
-					fmt.Fprintln(w, "to check that the bindings fit their systems: entente doctor")
-				}
-				return err
-			})
-		},
-	}
-	agents.addFlags(c)
-	return c
+		})
+	})
 }
 
 // writeReload prints the findings of a reload and the systems that do not run.

@@ -70,18 +70,21 @@ func (f *selector) sockets() ([]string, error) {
 	return paths, err
 }
 
-// Selector selects one running agent, for the commands of other packages.
-type Selector struct{ flags selector }
-
-// AddFlags adds the flags that select the agent and the output format. nameKeys are as in
-// render.AddOutputFlag.
-func (s *Selector) AddFlags(c *cobra.Command, nameKeys ...string) { s.flags.addFlags(c, nameKeys...) }
-
-// API returns the admin API of the selected agent. It fails if several are selected.
-func (s *Selector) API() (*admin.API, error) {
-	agent, err := s.flags.client()
-	if err != nil {
-		return nil, err
+// withAgent adds the flags that select one agent and the output format, and makes c call run with that agent.
+func withAgent(c *cobra.Command, run func(c *cobra.Command, agent *client, args []string) error, nameKeys ...string) *cobra.Command {
+	var agents selector
+	agents.addFlags(c, nameKeys...)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		agent, err := agents.client()
+		if err != nil {
+			return err
+		}
+		return run(c, agent, args)
 	}
-	return agent.API, nil
+	return c
+}
+
+// WithAPI makes c call run with the agent that its flags select. nameKeys are as in render.AddOutputFlag.
+func WithAPI(c *cobra.Command, run func(api *admin.API, args []string) error, nameKeys ...string) *cobra.Command {
+	return withAgent(c, func(_ *cobra.Command, agent *client, args []string) error { return run(agent.API, args) }, nameKeys...)
 }

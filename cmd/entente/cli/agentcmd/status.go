@@ -72,10 +72,8 @@ func showStatus(c *cobra.Command, agents *selector) error {
 		return err
 	}
 	needsAction := func(s *adminv1.AgentStatus) bool { return problem.NeedsAction(s.Problems) }
-	return showList(c, statuses.items, "no agents", needsAction, func(w io.Writer) error {
-		if err := writeStatusTable(w, statuses.items, render.Wide(c)); err != nil {
-			return err
-		}
+	return showList(c, statuses.items, "no agents", needsAction, func(w *render.Text) {
+		writeStatusTable(w, statuses.items, render.Wide(c))
 		for i, status := range statuses.items {
 			writeProblems(w, statuses.agents[i], status)
 			writeStatusDetails(w, status)
@@ -84,7 +82,6 @@ func showStatus(c *cobra.Command, agents *selector) error {
 				writeHeads(w, status)
 			}
 		}
-		return nil
 	})
 }
 
@@ -114,13 +111,12 @@ func watchStatus(c *cobra.Command, agents *selector, every time.Duration) error 
 	}
 }
 
-func writeStatusTable(w io.Writer, statuses []*adminv1.AgentStatus, wide bool) error {
-	t := render.NewTable(w)
+func writeStatusTable(w *render.Text, statuses []*adminv1.AgentStatus, wide bool) {
 	row := func(cells ...any) {
 		if !wide {
 			cells = cells[:len(cells)-1]
 		}
-		t.Row(cells...)
+		w.Row(cells...)
 	}
 	row("SITE", "AGENT", "READY", "HUB", "PACT", "FEED", "OUTBOX", "CONFLICTS", "SYSTEM", "LINKED", "WAITING", "IN DOUBT", "HOLDS", "DETACHED")
 	for _, s := range statuses {
@@ -159,7 +155,6 @@ func writeStatusTable(w io.Writer, statuses []*adminv1.AgentStatus, wide bool) e
 			add(dashes[:4], dashes)
 		}
 	}
-	return t.Flush()
 }
 
 // writeProblems prints the problems of an agent, and the command for each that needs action.
@@ -213,7 +208,7 @@ func writeStatusDetails(w io.Writer, s *adminv1.AgentStatus) {
 	}
 	for _, system := range s.Systems {
 		if n := system.PendingAttachments; n > 0 {
-			line("system %s: %s not transferred yet", system.System, render.Count(int(n), "attachment"))
+			line("system %s: %s not transferred yet", system.System, render.Count(n, "attachment"))
 		}
 	}
 }

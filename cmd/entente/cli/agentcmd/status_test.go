@@ -5,18 +5,21 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 func TestStatusTableHasHoldsPerSystemAndConflictsPerPact(t *testing.T) {
 	var out strings.Builder
-	err := writeStatusTable(&out, []*adminv1.AgentStatus{{
+	w := render.NewText(&out)
+	writeStatusTable(w, []*adminv1.AgentStatus{{
 		Site: "acme", Agent: "main", Holds: 2,
 		Pacts: []*adminv1.PactStatus{{Pact: "contact", Version: 1, Conflicts: 5}, {Pact: "ticket", Version: 3}},
 		Systems: []*adminv1.SystemStatus{
 			{System: "company", Pact: "contact"}, {System: "desk", Pact: "ticket"}, {System: "lead", Pact: "contact", Holds: 2},
 		},
 	}}, false)
+	err := w.Flush()
 	var rows []string
 	for line := range strings.Lines(out.String()) {
 		rows = append(rows, strings.Join(strings.Fields(line), " "))

@@ -3,7 +3,6 @@ package agentcmd
 import (
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -105,15 +104,14 @@ func newSyncList() *cobra.Command {
 				return err
 			}
 			needsAction := func(s syncSummary) bool { return s.needsAction }
-			return showList(c, all.items, "there are no syncs; create one with entente sync create", needsAction, func(w io.Writer) error {
-				t := render.NewTable(w, "NAME", "STATE", "RECORDS", "SYSTEMS")
+			return showList(c, all.items, "there are no syncs; create one with entente sync create", needsAction, func(w *render.Text) {
+				w.Row("NAME", "STATE", "RECORDS", "SYSTEMS")
 				for _, s := range all.items {
-					t.Row(s.Name, s.State, s.Linked, s.Title)
+					w.Row(s.Name, s.State, s.Linked, s.Title)
 				}
 				if i := slices.IndexFunc(all.items, needsAction); i >= 0 {
-					render.Next(t, all.agents[i].command("sync show", all.items[i].Name))
+					render.Next(w, all.agents[i].command("sync show", all.items[i].Name))
 				}
-				return t.Flush()
 			})
 		},
 	}
@@ -208,8 +206,8 @@ func (d *syncDetails) addRules(binding *adminv1.EditDraftResponse, side, sides i
 	}
 }
 
-func (d *syncDetails) write(w io.Writer) error {
-	fmt.Fprintf(w, "%s: %s, %s linked\n", render.OneLine(d.Title), d.State, render.Count(int(d.Linked), "record"))
+func (d *syncDetails) write(w *render.Text) {
+	fmt.Fprintf(w, "%s: %s, %s linked\n", render.OneLine(d.Title), d.State, render.Count(d.Linked, "record"))
 	for _, line := range d.Problems {
 		fmt.Fprintf(w, "! %s\n", render.OneLine(line))
 	}
@@ -221,47 +219,41 @@ func (d *syncDetails) write(w io.Writer) error {
 	}
 	fmt.Fprintf(w, "files: %s\n", render.OneLine(strings.Join(d.Files, ", ")))
 	if len(d.Fields) == 0 {
-		return nil
+		return
 	}
 	fmt.Fprintln(w)
-	t := render.NewTable(w, slices.Insert(append([]string{"FIELD"}, d.Columns...), 2, "")...)
+	header := []any{"FIELD"}
+	for _, title := range d.Columns {
+		header = append(header, title)
+	}
+	w.Row(slices.Insert(header, 2, "")...)
 	for _, f := range d.Fields {
 		cells := []any{f.Name}
 		for _, local := range append(f.Local, f.Name)[:len(d.Columns)] {
 			cells = append(cells, render.OrDash(local))
 		}
-		t.Row(slices.Insert(cells, 2, any(f.arrow()))...)
+		w.Row(slices.Insert(cells, 2, any(f.arrow()))...)
 	}
-	return t.Flush()
 }
 
 func newSyncShow() *cobra.Command {
-	var agents selector
-	c := &cobra.Command{
+	return withAgent(&cobra.Command{
 		Use:   "show NAME",
 		Short: "Show the health and the fields of a sync",
 		Long:  "Show the problems of a sync, its last verification, its files, and the fields of both sides. NAME is as in entente sync ls.",
 		Args:  cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			d, err := describeSync(c.Context(), agent.API, args[0])
-			if err != nil {
-				return err
-			}
-			return render.Show(c, d, d.write)
-		},
-	}
-	agents.addFlags(c)
-	return c
+	}, func(c *cobra.Command, agent *client, args []string) error {
+		d, err := describeSync(c.Context(), agent.API, args[0])
+		if err != nil {
+			return err
+		}
+		return render.Show(c, d, d.write)
+	})
 }
 
 func newSyncRemove() *cobra.Command {
-	var agents selector
 	req := &adminv1.RemoveSyncRequest{}
-	c := &cobra.Command{
+	c := withAgent(&cobra.Command{
 		Use:   "rm NAME",
 		Short: "End a sync, and delete its bindings",
 		Long: "End a sync for good, and delete its binding files and the agent's history of its records. The records stay in their\n" +
@@ -269,27 +261,21 @@ func newSyncRemove() *cobra.Command {
 			"between the records: it copies back a record that was deleted on one side in between. To stop only for a while, use\n" +
 			"entente agent pause.",
 		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			s, err := display.FindSync(c.Context(), agent.API, args[0])
-			if err != nil {
-				return err
-			}
-			if err := render.Confirm(c, "End "+render.OneLine(s.Title())+" for good?"); err != nil {
-				return err
-			}
-			req.Pact = s.Name
-			if _, err := agent.RemoveSync(c.Context(), req); err != nil {
-				return err
-			}
-			return render.Done(c, "removed "+s.Title()+"; its records stay in their systems", "", nil)
-		},
-	}
-	agents.addFlags(c)
+	}, func(c *cobra.Command, agent *client, args []string) error {
+		s, err := display.FindSync(c.Context(), agent.API, args[0])
+		if err != nil {
+			return err
+		}
+		if err := render.Confirm(c, "End "+render.OneLine(s.Title())+" for good?"); err != nil {
+			return err
+		}
+		req.Pact = s.Name
+		if _, err := agent.RemoveSync(c.Context(), req); err != nil {
+			return err
+		}
+		return render.Done(c, "removed "+s.Title()+"; its records stay in their systems", "", nil)
+	})
 	cmdutil.AddReasonFlag(c, &req.Reason)
-	c.Flags().BoolP("yes", "y", false, "do not ask for confirmation")
+	cmdutil.AddYesFlag(c)
 	return c
 }

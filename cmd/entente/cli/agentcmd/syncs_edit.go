@@ -3,7 +3,6 @@ package agentcmd
 import (
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -57,7 +56,7 @@ rules, edit the output of entente binding show, and pass it with --file.`,
 	flags.StringArrayVarP(&f.files, "file", "f", nil, "replace the binding of the system that this file names; - reads standard input")
 	flags.StringVar(&f.change.Accept, "accept", "", "accept the partner's proposal with this hash together with the edits")
 	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "show the change without making it")
-	flags.BoolP("yes", "y", false, "do not ask for confirmation")
+	cmdutil.AddYesFlag(c)
 	cmdutil.AddReasonFlag(c, &f.change.Reason)
 	f.agents.addFlags(c)
 	return c
@@ -171,13 +170,13 @@ func changeSync(c *cobra.Command, agent *client, change *adminv1.SyncChange, dry
 		return fmt.Errorf("nothing was changed, because the check of the records of %s has ended as %s", proposal.Plans[i].System, planSummary(proposal.Plans[i]))
 	}
 	if dryRun {
-		const summary = "nothing was changed"
-		return report(c, summary, proposal, render.ExitDone, func(w io.Writer) error {
-			defer fmt.Fprintln(w, summary)
-			return writeProposal(w, proposal)
+		return render.Report(c, render.Result{OK: true, Summary: "nothing was changed", Result: proposal}, render.ExitDone, func(w *render.Text) {
+			writeProposal(w, proposal)
 		})
 	}
-	if err := writeProposal(c.ErrOrStderr(), proposal); err != nil {
+	preview := render.NewText(c.ErrOrStderr())
+	writeProposal(preview, proposal)
+	if err := preview.Flush(); err != nil {
 		return err
 	}
 	if len(proposal.Preparations)+len(proposal.Changes) > 0 || slices.ContainsFunc(proposal.Plans, display.NeedsConfirmation) {
@@ -205,7 +204,7 @@ func changeSync(c *cobra.Command, agent *client, change *adminv1.SyncChange, dry
 	return render.Done(c, summary, agent.command("sync show", change.Pact), map[string]any{"name": change.Pact, "waiting_for": applied.WaitingFor})
 }
 
-func writeProposal(w io.Writer, proposal *adminv1.Proposal) error {
+func writeProposal(w *render.Text, proposal *adminv1.Proposal) {
 	for _, line := range proposal.Changes {
 		fmt.Fprintln(w, render.OneLine(line))
 	}
@@ -217,12 +216,10 @@ func writeProposal(w io.Writer, proposal *adminv1.Proposal) error {
 	}
 	for _, plan := range proposal.Plans {
 		fmt.Fprintf(w, "%s: %s\n", plan.System, planSummary(plan))
-		if err := writeOutcome(w, plan); err != nil {
-			return err
-		}
+		writeOutcome(w, plan)
 	}
 	for _, p := range proposal.Previews {
-		fmt.Fprintf(w, "%s: of %s, %d would be shared, and %d held\n", p.System, render.Count(int(p.Read), "sampled record"), p.Shared, p.Held)
+		fmt.Fprintf(w, "%s: of %s, %d would be shared, and %d held\n", p.System, render.Count(p.Read, "sampled record"), p.Shared, p.Held)
 		for _, line := range slices.Concat(p.Errors, p.Warnings, []string{p.ReadError}) {
 			if line != "" {
 				fmt.Fprintf(w, "! %s: %s\n", p.System, render.OneLine(line))
@@ -232,7 +229,6 @@ func writeProposal(w io.Writer, proposal *adminv1.Proposal) error {
 	for _, line := range slices.Concat(proposal.Notes, proposal.Warnings) {
 		fmt.Fprintln(w, "!", render.OneLine(line))
 	}
-	return nil
 }
 
 func newSyncExport() *cobra.Command {

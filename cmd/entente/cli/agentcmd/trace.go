@@ -3,7 +3,6 @@ package agentcmd
 import (
 	"context"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -35,17 +34,15 @@ func newTrace() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return render.Show(c, traces.items, func(w io.Writer) error {
-				t := render.NewTable(w)
+			return render.Show(c, traces.items, func(w *render.Text) {
 				for _, trace := range traces.items {
-					fmt.Fprintf(t, "%s: record %s (%s) of pact %s\n", trace.Site, trace.Record, localNames(trace.LocalRecords), trace.Pact)
+					fmt.Fprintf(w, "%s: record %s (%s) of pact %s\n", trace.Site, trace.Record, localNames(trace.LocalRecords), trace.Pact)
 					if req.AsOf != nil {
-						writePastFields(t, trace.Past, req.AsOf)
+						writePastFields(w, trace.Past, req.AsOf)
 					} else {
-						writeTimeline(t, trace)
+						writeTimeline(w, trace)
 					}
 				}
-				return t.Flush()
 			})
 		},
 	}
@@ -58,7 +55,7 @@ func newTrace() *cobra.Command {
 }
 
 // writeTimeline prints the events grouped by day, in UTC.
-func writeTimeline(t render.Table, trace *adminv1.TraceRecordResponse) {
+func writeTimeline(t *render.Text, trace *adminv1.TraceRecordResponse) {
 	var lastDay string
 	for _, e := range trace.Events {
 		if day := e.At.AsTime().Format(time.DateOnly); day != lastDay {
@@ -138,7 +135,7 @@ func codeAndNote(e *adminv1.TraceEvent) string {
 	return e.Code + prefixed(": ", e.Note)
 }
 
-func writePastFields(t render.Table, fields []*adminv1.PastField, at *timestamppb.Timestamp) {
+func writePastFields(t *render.Text, fields []*adminv1.PastField, at *timestamppb.Timestamp) {
 	fmt.Fprintf(t, "  as of %s UTC\n", dateTime(at))
 	t.Row("    FIELD", "VALUE", "AUTHOR", "SINCE", "OP")
 	for _, f := range fields {

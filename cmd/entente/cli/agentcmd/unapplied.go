@@ -33,12 +33,12 @@ func newUnapplied() *cobra.Command {
 				return err
 			}
 			found := func(l *adminv1.ListUnappliedResponse) bool { return len(l.Changes) > 0 }
-			return showList(c, lists.items, "no agents", found, func(w io.Writer) error {
+			return showList(c, lists.items, "no agents", found, func(w *render.Text) {
 				if !slices.ContainsFunc(lists.items, found) {
-					_, err := fmt.Fprintln(w, "no change is known to be unapplied")
-					return err
+					fmt.Fprintln(w, "no change is known to be unapplied")
+					return
 				}
-				return writeUnappliedTable(w, lists.items)
+				writeUnappliedTable(w, lists.items)
 			})
 		},
 	}
@@ -48,17 +48,16 @@ func newUnapplied() *cobra.Command {
 	return c
 }
 
-func writeUnappliedTable(w io.Writer, lists []*adminv1.ListUnappliedResponse) error {
-	t := render.NewTable(w, "SITE", "PACT", "SYSTEM", "RECORD", "FIELD", "PARTNER", "SINCE", "REASON")
+func writeUnappliedTable(w *render.Text, lists []*adminv1.ListUnappliedResponse) {
+	w.Row("SITE", "PACT", "SYSTEM", "RECORD", "FIELD", "PARTNER", "SINCE", "REASON")
 	for _, l := range lists {
 		for _, c := range l.Changes {
-			t.Row(l.Site, c.Pact, render.OrDash(c.System), cmp.Or(c.Number, c.Record), admin.ChangeText(c), c.Partner, dateTime(c.Since), admin.ReasonText(c.Reason))
+			w.Row(l.Site, c.Pact, render.OrDash(c.System), cmp.Or(c.Number, c.Record), admin.ChangeText(c), c.Partner, dateTime(c.Since), admin.ReasonText(c.Reason))
 		}
 	}
 	if slices.ContainsFunc(lists, (*adminv1.ListUnappliedResponse).GetMore) {
-		fmt.Fprintln(t, "there are more changes than are listed")
+		fmt.Fprintln(w, "there are more changes than are listed")
 	}
-	return t.Flush()
 }
 
 // writeUnapplied prints a line for each of a record's changes that a partner has not applied.

@@ -2,7 +2,6 @@ package agentcmd
 
 import (
 	"fmt"
-	"io"
 
 	"github.com/spf13/cobra"
 
@@ -14,9 +13,8 @@ import (
 )
 
 func newUndo() *cobra.Command {
-	var agents selector
 	req := &adminv1.UndoEditsRequest{}
-	c := &cobra.Command{
+	c := withAgent(&cobra.Command{
 		Use:   "undo",
 		Short: "Revert the edits of a site, user or binding revision",
 		Long: "Revert the edits that a site, user or binding revision made in a period. Each field gets its previous value\n" +
@@ -24,34 +22,27 @@ func newUndo() *cobra.Command {
 			"reverted. The pact's limits.history_days must be above 0. To revert an undo itself, pass its ID to --id.\n" +
 			previewHelp,
 		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			agent, err := agents.client()
-			if err != nil {
-				return err
+	}, func(c *cobra.Command, agent *client, _ []string) error {
+		resp, err := agent.UndoEdits(c.Context(), req)
+		if err != nil {
+			return err
+		}
+		hash := resp.Hash
+		if display.CountReverts(resp) == 0 {
+			hash = ""
+		}
+		return reportChange(c, display.UndoSummary(resp), resp, resp.State, hash, func(w *render.Text) {
+			w.Row("RECORD ID", "LOCAL RECORD", "FIELD", "AUTHOR", "EDITED", "CURRENT VALUE", "REVERT TO", "SKIP REASON")
+			for _, f := range resp.Fields {
+				w.Row(f.Record, localNames(f.LocalRecords), f.Field, author(f.Current, ""), dateTime(f.Current.At),
+					cell(f.Current.Value), cell(f.Previous), render.OrDash(f.Code))
 			}
-			resp, err := agent.UndoEdits(c.Context(), req)
-			if err != nil {
-				return err
+			fmt.Fprintf(w, "%s: %s\n", resp.Site, display.UndoSummary(resp))
+			if resp.Number != 0 {
+				fmt.Fprintln(w, "to revert this undo:", agent.command("record undo", "--id", fmt.Sprint(resp.Number)))
 			}
-			hash := resp.Hash
-			if display.CountReverts(resp) == 0 {
-				hash = ""
-			}
-			return reportChange(c, display.UndoSummary(resp), resp, resp.State, hash, func(w io.Writer) error {
-				t := render.NewTable(w, "RECORD ID", "LOCAL RECORD", "FIELD", "AUTHOR", "EDITED", "CURRENT VALUE", "REVERT TO", "SKIP REASON")
-				for _, f := range resp.Fields {
-					t.Row(f.Record, localNames(f.LocalRecords), f.Field, author(f.Current, ""), dateTime(f.Current.At),
-						cell(f.Current.Value), cell(f.Previous), render.OrDash(f.Code))
-				}
-				fmt.Fprintf(t, "%s: %s\n", resp.Site, display.UndoSummary(resp))
-				if resp.Number != 0 {
-					fmt.Fprintln(t, "to revert this undo:", agent.command("record undo", "--id", fmt.Sprint(resp.Number)))
-				}
-				return t.Flush()
-			})
-		},
-	}
-	agents.addFlags(c)
+		})
+	})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	addConfirmFlag(c, &req.Hash)
 	c.Flags().Var(pastTime(&req.Since), "since", "only edits since a date (2026-01-31), time (RFC 3339) or duration ago (7d, 12h)")
@@ -79,12 +70,11 @@ func newUndoList() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return render.Show(c, undos.items, func(w io.Writer) error {
-				t := render.NewTable(w, "SITE", "ID", "TIME", "BY", "PACT", "FIELDS", "SELECTION", "REASON")
+			return render.Show(c, undos.items, func(w *render.Text) {
+				w.Row("SITE", "ID", "TIME", "BY", "PACT", "FIELDS", "SELECTION", "REASON")
 				for _, u := range undos.items {
-					t.Row(u.Site, u.Number, dateTime(u.At), u.By, u.Pact, u.Fields, u.Selection, render.OrDash(u.Reason))
+					w.Row(u.Site, u.Number, dateTime(u.At), u.By, u.Pact, u.Fields, u.Selection, render.OrDash(u.Reason))
 				}
-				return t.Flush()
 			})
 		},
 	}

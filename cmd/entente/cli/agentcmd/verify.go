@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -128,7 +127,8 @@ func runRepair(c *cobra.Command, all scans) (before []differenceRow, err error) 
 	if render.Structured(c) || render.CSV(c) {
 		w = c.ErrOrStderr()
 	}
-	t, records, buffered := render.NewTable(w, "SITE", "SYSTEM", "RECORD", "WHAT", "REPAIR"), 0, 0
+	t, records, buffered := render.NewText(w), 0, 0
+	t.Row("SITE", "SYSTEM", "RECORD", "WHAT", "REPAIR")
 	err = eachDifference(c.Context(), all, false, func(page []differenceRow) error {
 		for _, row := range page {
 			if row.Outcome != outcomeDiffering {
@@ -181,10 +181,8 @@ func (v *verifier) report(c *cobra.Command, all scans, repaired []differenceRow)
 		if err := writeDifferencesCSV(c.Context(), c.OutOrStdout(), all, v.all); err != nil {
 			return err
 		}
-		if fmt.Fprintln(c.ErrOrStderr(), summary); exitCode != render.ExitDone {
-			return render.Exit(exitCode)
-		}
-		return nil
+		fmt.Fprintln(c.ErrOrStderr(), summary)
+		return render.Exit(exitCode)
 	}
 	result := render.Object{"verifications": all.items}
 	if render.Structured(c) {
@@ -196,16 +194,16 @@ func (v *verifier) report(c *cobra.Command, all scans, repaired []differenceRow)
 			result["before_repair"] = repaired
 		}
 	}
-	return report(c, summary, result, exitCode, func(w io.Writer) error {
+	return report(c, summary, result, exitCode, func(w *render.Text) {
 		if err := writeDifferences(c.Context(), w, all, v.all); err != nil {
-			return err
+			w.Fail(err)
+			return
 		}
-		t := render.NewTable(w, "SITE", "SYSTEM", "EQUAL", "DIFFERING", "UNREADABLE", "UNDER WAY", "INTENDED", "NOT SHARED", "CHECKED (UTC)")
+		w.Row("SITE", "SYSTEM", "EQUAL", "DIFFERING", "UNREADABLE", "UNDER WAY", "INTENDED", "NOT SHARED", "CHECKED (UTC)")
 		for _, v := range all.items {
-			t.Row(v.Site, v.System, v.Equal, v.Differing, v.Unreadable, v.UnderWay, v.Intended, v.Unshared, describeEnd(v))
+			w.Row(v.Site, v.System, v.Equal, v.Differing, v.Unreadable, v.UnderWay, v.Intended, v.Unshared, describeEnd(v))
 		}
-		fmt.Fprintln(t, render.OneLine(summary))
-		return t.Flush()
+		fmt.Fprintln(w, render.OneLine(summary))
 	})
 }
 

@@ -165,7 +165,7 @@ func rowsOf(agent *client, v *adminv1.Scan, record *adminv1.DifferingRecord) (ro
 	}
 	if record.Omitted > 0 && len(rows) > 0 {
 		base.Outcome, base.Kind, base.Reason = rows[len(rows)-1].Outcome, "record", "more"
-		base.Detail = "the record has " + render.Count(int(record.Omitted), "further difference")
+		base.Detail = "the record has " + render.Count(record.Omitted, "further difference")
 		rows = append(rows, base)
 	}
 	return slices.Compact(rows) // the elements of one set
@@ -173,7 +173,7 @@ func rowsOf(agent *client, v *adminv1.Scan, record *adminv1.DifferingRecord) (ro
 
 // flushLong adds rows to the count of those that t has buffered, and flushes t once they are many. Columns are aligned
 // only between two flushes.
-func flushLong(t render.Table, buffered *int, rows int) error {
+func flushLong(t *render.Text, buffered *int, rows int) error {
 	if *buffered += rows; *buffered < adminrpc.MaxPageSize {
 		return nil
 	}
@@ -182,26 +182,23 @@ func flushLong(t render.Table, buffered *int, rows int) error {
 }
 
 // writeDifferences prints a table of the differences, followed by each remedy once.
-func writeDifferences(ctx context.Context, w io.Writer, all scans, intended bool) error {
-	var t render.Table
+func writeDifferences(ctx context.Context, w *render.Text, all scans, intended bool) error {
 	var remedies []string
-	buffered := 0
+	hasHeader, buffered := false, 0
 	err := eachDifference(ctx, all, intended, func(page []differenceRow) error {
-		if t.Writer == nil {
-			t = render.NewTable(w, "SITE", "SYSTEM", "RECORD", "WHAT", "OUTCOME", "REASON", "DETAIL")
+		if !hasHeader {
+			hasHeader = true
+			w.Row("SITE", "SYSTEM", "RECORD", "WHAT", "OUTCOME", "REASON", "DETAIL")
 		}
 		for _, row := range page {
-			t.Row(row.Site, row.System, row.name(), row.what(), strings.ReplaceAll(row.Outcome, "_", " "), row.cause(), row.Detail)
+			w.Row(row.Site, row.System, row.name(), row.what(), strings.ReplaceAll(row.Outcome, "_", " "), row.cause(), row.Detail)
 			if line := row.cause() + ": " + row.Remedy; row.Remedy != "" && !slices.Contains(remedies, line) {
 				remedies = append(remedies, line)
 			}
 		}
-		return flushLong(t, &buffered, len(page))
+		return flushLong(w, &buffered, len(page))
 	})
-	if t.Writer == nil {
-		return err
-	}
-	if err := cmp.Or(err, t.Flush()); err != nil {
+	if !hasHeader {
 		return err
 	}
 	if len(remedies) > 0 {
@@ -210,7 +207,7 @@ func writeDifferences(ctx context.Context, w io.Writer, all scans, intended bool
 	for _, line := range remedies {
 		fmt.Fprintln(w, "  "+render.OneLine(line))
 	}
-	_, err = fmt.Fprintln(w)
+	fmt.Fprintln(w)
 	return err
 }
 

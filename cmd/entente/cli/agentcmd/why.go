@@ -35,12 +35,11 @@ func newWhy() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return render.Show(c, fields.items, func(w io.Writer) error {
+			return render.Show(c, fields.items, func(w *render.Text) {
 				for i, f := range fields.items {
 					writeExplanation(w, f)
 					render.Next(w, fields.agents[i].command("record trace", recordArg(f.Record, f.LocalRecords), "--field", f.Field))
 				}
-				return nil
 			})
 		},
 	}

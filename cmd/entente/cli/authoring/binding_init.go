@@ -116,13 +116,9 @@ func parseScope(settings []string) (map[string]string, error) {
 
 // initFlags holds the flags of "binding init".
 type initFlags struct {
-	agent, from, system, match, pact, newPact, partner, file string
-	record, object, template                                 string
-	public                                                   bool
-	scope                                                    []string
-	existing, onInitialSync                                  string
-	linkBy, references                                       []string
-	force, renumber                                          bool
+	BindingOptions
+	pact, partner string
+	force         bool
 }
 
 func newBindingInit() *cobra.Command {
@@ -141,26 +137,26 @@ func newBindingInit() *cobra.Command {
 			"For Salesforce and HubSpot, SCOPE may list objects, such as salesforce:Account,Contact or hubspot:companies,deals.\n" +
 			"--new-pact also proposes a pact. The system is only read, and no file is overwritten without --force.",
 		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
+		RunE: f.run,
 	}
-	cmdutil.AddAgentFlag(c, &f.agent)
-	c.Flags().StringVar(&f.from, "from", "", "connection in the agent's file and its project, queue or table, such as jira:OPS")
-	c.Flags().StringArrayVar(&f.scope, "scope", nil, ScopeUsage)
-	c.Flags().StringVar(&f.system, "system", "", "name of the synced system, if several bindings share the connection (default CONNECTION, or CONNECTION-AGENT if the site has another agent in the pact)")
-	c.Flags().StringVar(&f.record, "record", "", "bind only this record type of the pact (default: all that the connector has a ready binding for, or else the first)")
-	c.Flags().StringVar(&f.object, "object", "", "type of the local records, for a binding that is matched by name (default: the connector's first)")
-	c.Flags().StringVar(&f.match, "match", "", MatchUsage)
-	AddTemplateFlags(c, &f.template, &f.public)
+	cmdutil.AddAgentFlag(c, &f.AgentFile)
+	c.Flags().StringVar(&f.From, "from", "", "connection in the agent's file and its project, queue or table, such as jira:OPS")
+	c.Flags().StringArrayVar(&f.Scope, "scope", nil, ScopeUsage)
+	c.Flags().StringVar(&f.System, "system", "", "name of the synced system, if several bindings share the connection (default CONNECTION, or CONNECTION-AGENT if the site has another agent in the pact)")
+	c.Flags().StringVar(&f.Record, "record", "", "bind only this record type of the pact (default: all that the connector has a ready binding for, or else the first)")
+	c.Flags().StringVar(&f.Part.Object, "object", "", "type of the local records, for a binding that is matched by name (default: the connector's first)")
+	c.Flags().StringVar(&f.Match, "match", "", MatchUsage)
+	AddTemplateFlags(c, &f.Template, &f.Public)
 	c.Flags().StringVar(&f.pact, "pact", "", "pact file, or the name of an active or proposed pact of the agent")
-	c.Flags().StringVar(&f.newPact, "new-pact", "", "also generate a pact and write it to this file")
+	c.Flags().StringVar(&f.PactFile, "new-pact", "", "also generate a pact and write it to this file")
 	c.Flags().StringVar(&f.partner, "partner", "partner", "with --new-pact, the name of the partner's site")
-	c.Flags().BoolVar(&f.renumber, "renumber", false, "with --new-pact for a database, let each site assign its own ids, and translate the foreign keys")
-	c.Flags().StringArrayVar(&f.references, "reference", nil,
+	c.Flags().BoolVar(&f.Renumber, "renumber", false, "with --new-pact for a database, let each site assign its own ids, and translate the foreign keys")
+	c.Flags().StringArrayVar(&f.References, "reference", nil,
 		"with --new-pact for a database, declare a foreign key that has no constraint as `TABLE.COLUMN=TABLE`; leave the last part empty if the column is none; may be repeated")
-	c.Flags().StringVar(&f.existing, "existing", "", ExistingUsage)
-	c.Flags().StringSliceVar(&f.linkBy, "link-by", nil, "with --existing link, the pact fields that must be equal (default: the primary key or number)")
-	c.Flags().StringVar(&f.onInitialSync, "on-initial-sync", "", "whose values win if existing records differ: 'prefer SITE', newest or hold (default: hold for rows with a primary key, otherwise newest)")
-	c.Flags().StringVarP(&f.file, "file", "f", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml, where the agent's file expects it)")
+	c.Flags().StringVar(&f.Existing, "existing", "", ExistingUsage)
+	c.Flags().StringSliceVar(&f.LinkBy, "link-by", nil, "with --existing link, the pact fields that must be equal (default: the primary key or number)")
+	c.Flags().StringVar(&f.OnInitialSync, "on-initial-sync", "", "whose values win if existing records differ: 'prefer SITE', newest or hold (default: hold for rows with a primary key, otherwise newest)")
+	c.Flags().StringVarP(&f.File, "file", "f", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml, where the agent's file expects it)")
 	c.Flags().BoolVar(&f.force, "force", false, "overwrite existing files")
 	c.Flags().BoolP("yes", "y", false, "do not ask for confirmation after a warning, such as that another pact syncs the same records")
 	render.AddOutputFlag(c)
@@ -175,46 +171,41 @@ type initResult struct {
 }
 
 // open opens the system that the flags name.
-func (f *initFlags) open(ctx context.Context) (*setup.Source, error) {
-	scope, err := parseScope(f.scope)
-	if err != nil {
+func (o *BindingOptions) open(ctx context.Context) (_ *setup.Source, err error) {
+	opts := o.DraftOptions
+	opts.Part = config.ParsePart(o.From)
+	opts.Part.Object, opts.NewPact = o.Part.Object, o.PactFile != ""
+	if opts.Part.Scope, err = parseScope(o.Scope); err != nil {
 		return nil, err
 	}
-	rt, err := runtimeFor(f.agent)
-	if err != nil {
+	if opts.Runtime, err = runtimeFor(o.AgentFile); err != nil {
 		return nil, err
 	}
-	part := config.ParsePart(f.from)
-	part.Object, part.Scope = f.object, scope
-	s, err := setup.OpenSource(ctx, setup.DraftOptions{
-		AgentFile: f.agent, Runtime: rt, Part: part, System: f.system, Record: f.record, Match: f.match, Template: f.template, Public: f.public, File: f.file,
-		NewPact: f.newPact != "", PactFile: f.newPact, Renumber: f.renumber, References: f.references,
-		Existing: f.existing, LinkBy: f.linkBy, OnInitialSync: f.onInitialSync,
-	})
+	s, err := setup.OpenSource(ctx, opts)
 	if missing, ok := errors.AsType[*config.MissingScopeError](err); ok {
 		return nil, render.Usagef("--from needs the %s too; write --from %s", missing.Key, missing.Usage())
 	}
 	return s, withExitCode(err)
 }
 
-// generate generates the binding for p, and sets f.file.
+// generate generates the binding for p, and sets f.File.
 func (f *initFlags) generate(ctx context.Context, s *setup.Source, p *pact.Pact, invited []*adminv1.PactAgent) (initResult, error) {
 	out, err := s.Generate(ctx, p, invited)
-	f.file = out.File
-	if err == nil && out.Duplicate != "" && f.file != "-" {
+	f.File = out.File
+	if err == nil && out.Duplicate != "" && f.File != "-" {
 		err = render.Usagef("%s already syncs the same records with pact %s; %s", out.Duplicate, p.Name, config.DuplicateAdvice)
 	}
 	return initResult{out, f.pact}, withExitCode(err)
 }
 
-func (f *initFlags) run(c *cobra.Command) error {
-	if (f.pact == "") == (f.newPact == "") {
+func (f *initFlags) run(c *cobra.Command, _ []string) error {
+	if (f.pact == "") == (f.PactFile == "") {
 		return render.Usagef("specify either --pact PACT or --new-pact FILE")
 	}
-	if len(f.references) > 0 && f.newPact == "" {
+	if len(f.References) > 0 && f.PactFile == "" {
 		return render.Usagef("--reference applies only to --new-pact; an existing pact already says which fields are references")
 	}
-	if f.renumber && f.newPact == "" {
+	if f.Renumber && f.PactFile == "" {
 		return render.Usagef("--renumber applies only to --new-pact; an existing pact already says whether ids are kept")
 	}
 	s, err := f.open(c.Context())
@@ -234,7 +225,7 @@ func (f *initFlags) run(c *cobra.Command) error {
 		return err
 	}
 	render.PrintNotes(c, out.Notes)
-	if printWarnings(c, out.Warnings) && f.file != "-" {
+	if printWarnings(c, out.Warnings) && f.File != "-" {
 		if err := render.Confirm(c, "Write the binding?"); err != nil {
 			return err
 		}
@@ -243,24 +234,24 @@ func (f *initFlags) run(c *cobra.Command) error {
 	if proposed != nil {
 		files[f.pact] = proposed
 	}
-	if f.file != "-" {
-		if err := checkBindingDir(f.file); err != nil {
+	if f.File != "-" {
+		if err := checkBindingDir(f.File); err != nil {
 			return render.Usagef("%w; choose another file with -f, or print the binding with -f -", err)
 		}
-		files[f.file] = out.Text
+		files[f.File] = out.Text
 	}
 	if err := writeNewFiles(files, f.force); err != nil {
 		return err
 	}
-	if f.file == "-" {
+	if f.File == "-" {
 		_, err := c.OutOrStdout().Write(out.Text)
 		return err
 	}
-	next := "entente doctor -f " + render.Quote(f.agent)
+	next := "entente doctor -f " + render.Quote(f.AgentFile)
 	switch {
 	case out.IsDatabase && !slices.ContainsFunc(out.Matches, func(m scaffold.Match) bool { return !m.Certain }):
 		if proposed != nil {
-			next = prepareCommand(f.agent, s.Name, f.pact)
+			next = prepareCommand(f.AgentFile, s.Name, f.pact)
 		}
 	case !out.Ready:
 		next = "entente config lint " + render.Quote(out.File)
@@ -268,7 +259,7 @@ func (f *initFlags) run(c *cobra.Command) error {
 			next += " " + render.Quote(out.Pact)
 		}
 	}
-	return render.Done(c, f.summary(&out, setup.IsListed(f.file, s.Bindings)), next, &out)
+	return render.Done(c, f.summary(&out, setup.IsListed(f.File, s.Bindings)), next, &out)
 }
 
 // printWarnings prints warnings to standard error, and reports whether there were any.
@@ -281,13 +272,9 @@ func printWarnings(c *cobra.Command, warnings []string) bool {
 
 // summary describes a written binding and what the user must review.
 func (f *initFlags) summary(out *initResult, listed bool) string {
-	if out.Ready {
-		return f.readySummary(out, listed)
+	if !out.Ready {
+		return matchSummary(out)
 	}
-	return matchSummary(out)
-}
-
-func (f *initFlags) readySummary(out *initResult, listed bool) string {
 	var summary strings.Builder
 	fmt.Fprintf(&summary, "wrote the ready binding to %s\n", out.File)
 	var unbound []string
@@ -306,7 +293,7 @@ func (f *initFlags) readySummary(out *initResult, listed bool) string {
 		fmt.Fprintf(&summary, "edit %s before you continue\n", out.File)
 	}
 	if !listed {
-		fmt.Fprintf(&summary, "add the file to the bindings in %s before you continue\n", f.agent)
+		fmt.Fprintf(&summary, "add the file to the bindings in %s before you continue\n", f.AgentFile)
 	}
 	return strings.TrimSpace(summary.String())
 }
@@ -314,11 +301,11 @@ func (f *initFlags) readySummary(out *initResult, listed bool) string {
 // loadPact returns the pact to bind and sets f.pact to its path. With --new-pact, it
 // generates the pact and also returns its text.
 func (f *initFlags) loadPact(s *setup.Source) (p *pact.Pact, proposed []byte, err error) {
-	if f.newPact == "" {
+	if f.PactFile == "" {
 		p, err = s.Pact(f.pact)
 		return p, nil, err
 	}
-	f.pact = f.newPact
+	f.pact = f.PactFile
 	name, err := crdt.ParsePact(strings.TrimSuffix(filepath.Base(f.pact), filepath.Ext(f.pact)))
 	if err != nil {
 		return nil, nil, render.Usagef("--new-pact: the file name must be a valid pact name: %w", err)
@@ -394,18 +381,22 @@ const draftSuffix = ".draft"
 // NewBinding is a first binding that has not been written yet. A running agent would use it at once,
 // so one that cannot work with the system is written as a draft.
 type NewBinding struct {
-	result   initResult
-	flags    initFlags
-	listed   []string
-	sends    []string
-	cautions []string
+	result initResult
+	flags  initFlags
+	listed []string
+	// Sends lists what the binding will send to the other members, as phrases for the user.
+	Sends []string
+	// Cautions has a warning for each system that may e-mail its users about copied records, and for each field by
+	// which a partner can end the sync of a record.
+	Cautions []string
 }
 
-// BindingOptions are the flags of "binding init" that other commands have too.
+// BindingOptions are the flags of the commands that open a system for a binding.
 type BindingOptions struct {
-	From, System, Record, Match, Existing, Template string
-	Public                                          bool
-	Scope                                           []string
+	setup.DraftOptions
+	// From and Scope become DraftOptions.Part.
+	From  string
+	Scope []string
 }
 
 // Args returns the options that are set, as command-line arguments.
@@ -445,9 +436,8 @@ func (o *BindingOptions) InitCommand(pactName string) string {
 // fails if the binding's file exists. invited are the agents that an invitation to p lists, or nil if
 // this agent is not joining.
 func PrepareBinding(ctx context.Context, agentFile string, o *BindingOptions, p *pact.Pact, invited []*adminv1.PactAgent) (*NewBinding, error) {
-	b := &NewBinding{flags: initFlags{
-		agent: agentFile, from: o.From, system: o.System, record: o.Record, match: o.Match, scope: o.Scope, existing: o.Existing, template: o.Template, public: o.Public,
-	}}
+	b := &NewBinding{flags: initFlags{BindingOptions: *o}}
+	b.flags.AgentFile = agentFile
 	s, err := b.flags.open(ctx)
 	if err != nil {
 		return nil, err
@@ -457,14 +447,14 @@ func PrepareBinding(ctx context.Context, agentFile string, o *BindingOptions, p 
 	if b.result, err = b.flags.generate(ctx, s, p, invited); err != nil {
 		return nil, err
 	}
-	if _, err := os.Stat(b.flags.file); err == nil {
-		return nil, render.Usagef("%s exists; leave out --from to keep it, delete it if its pact has ended, or name a further system with --system", b.flags.file)
+	if _, err := os.Stat(b.flags.File); err == nil {
+		return nil, render.Usagef("%s exists; leave out --from to keep it, delete it if its pact has ended, or name a further system with --system", b.flags.File)
 	}
-	if err := checkBindingDir(b.flags.file); err != nil {
+	if err := checkBindingDir(b.flags.File); err != nil {
 		return nil, render.Usagef("--from: %w; nothing was signed. Leave out --from, and afterward print the binding with %s -f -",
 			err, o.InitCommand(string(p.Name)))
 	}
-	compiled, _ := binding.LoadAll(b.flags.file, b.result.Text, p) // Write reports the findings
+	compiled, _ := binding.LoadAll(b.flags.File, b.result.Text, p) // Write reports the findings
 	caps := make([]connectors.Capabilities, len(compiled))
 	for i, one := range compiled {
 		if caps[i], err = s.Capabilities(ctx, one); err != nil && len(one.CollectionRules()) > 0 {
@@ -472,21 +462,14 @@ func PrepareBinding(ctx context.Context, agentFile string, o *BindingOptions, p 
 		}
 		// Without its capabilities, the system has a finding, and nothing is copied.
 		if warning := check.NotificationWarning(one, caps[i]); err == nil && warning != "" {
-			b.cautions = append(b.cautions, warning)
+			b.Cautions = append(b.Cautions, warning)
 		}
-		b.cautions = append(b.cautions, matchCautions(one, p.ViewFor(one.Record()), s.Site)...)
+		b.Cautions = append(b.Cautions, matchCautions(one, p.ViewFor(one.Record()), s.Site)...)
 	}
-	b.cautions = append(b.cautions, b.result.Notes...)
-	b.sends = describeAllSends(compiled, o.Match, p, s.Site, caps)
+	b.Cautions = append(b.Cautions, b.result.Notes...)
+	b.Sends = describeAllSends(compiled, o.Match, p, s.Site, caps)
 	return b, nil
 }
-
-// Sends lists what the binding will send to the other members, as phrases for the user.
-func (b *NewBinding) Sends() []string { return b.sends }
-
-// Cautions returns a warning for each system that may e-mail its users about copied records, and for each
-// field by which a partner can end the sync of a record.
-func (b *NewBinding) Cautions() []string { return b.cautions }
 
 // Warn prints a warning for each other pact that syncs the same records, and reports whether there
 // is one. b may be nil.

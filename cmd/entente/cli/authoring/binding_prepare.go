@@ -2,20 +2,18 @@ package authoring
 
 import (
 	"fmt"
-	"io"
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/config"
-	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
 
 // prepareFlags holds the flags of "binding prepare".
 type prepareFlags struct {
-	agent, from, pact, template string
-	apply                       bool
+	BindingOptions
+	pact  string
+	apply bool
 }
 
 // prepareResult is the structured output of "binding prepare".
@@ -38,12 +36,12 @@ func newBindingPrepare() *cobra.Command {
 			"A database whose binding only sends needs only what reading takes, and its sequences and triggers stay as they are.\n" +
 			"TABLES limits it to some record types, or names their tables, as in entente binding init.",
 		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
+		RunE: f.run,
 	}
-	cmdutil.AddAgentFlag(c, &f.agent)
-	c.Flags().StringVar(&f.from, "from", "", "connection of a database in the agent's file")
+	cmdutil.AddAgentFlag(c, &f.AgentFile)
+	c.Flags().StringVar(&f.From, "from", "", "connection of a database in the agent's file")
 	c.Flags().StringVar(&f.pact, "pact", "", "pact file, or the name of an active or proposed pact of the agent")
-	c.Flags().StringVar(&f.template, "template", "", "copy-from or copy-to, if the binding does not exist yet and will have that template")
+	c.Flags().StringVar(&f.Template, "template", "", "copy-from or copy-to, if the binding does not exist yet and will have that template")
 	c.Flags().BoolVar(&f.apply, "apply", false, "run the statements instead of printing them")
 	render.AddOutputFlag(c)
 	cmdutil.RequireFlag(c, "from")
@@ -60,14 +58,11 @@ func prepareCommand(agentFile, connection, pact string) string {
 	return line
 }
 
-func (f *prepareFlags) run(c *cobra.Command) error {
-	rt, err := runtimeFor(f.agent)
+func (f *prepareFlags) run(c *cobra.Command, _ []string) error {
+	f.Prepare = true
+	s, err := f.open(c.Context())
 	if err != nil {
 		return err
-	}
-	s, err := setup.OpenSource(c.Context(), setup.DraftOptions{AgentFile: f.agent, Runtime: rt, Part: config.ParsePart(f.from), Template: f.template, Prepare: true})
-	if err != nil {
-		return withExitCode(err)
 	}
 	defer s.Close()
 	p, err := s.Pact(f.pact)
@@ -99,8 +94,7 @@ func (f *prepareFlags) run(c *cobra.Command) error {
 	if f.apply {
 		return render.Done(c, summary, "", &out)
 	}
-	return render.Show(c, render.Result{OK: true, Summary: summary, Result: &out}, func(w io.Writer) error {
-		_, err := io.WriteString(w, plan.SQL())
-		return err
+	return render.Show(c, render.Result{OK: true, Summary: summary, Result: &out}, func(w *render.Text) {
+		fmt.Fprint(w, plan.SQL())
 	})
 }

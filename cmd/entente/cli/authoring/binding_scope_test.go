@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/setup"
 )
 
 func TestBindingFromCSVFile(t *testing.T) {
@@ -50,7 +51,7 @@ connections:
 		}
 	}
 
-	o := &BindingOptions{From: "files:firms.csv", Record: "company", Scope: []string{"complete=atomic", "key=code", "delimiter=;", "encoding=windows-1252"}}
+	o := &BindingOptions{From: "files:firms.csv", DraftOptions: setup.DraftOptions{Record: "company"}, Scope: []string{"complete=atomic", "key=code", "delimiter=;", "encoding=windows-1252"}}
 	p, _ := pactfile.Load("shop.yaml", []byte(pactText))
 	b, err := PrepareBinding(t.Context(), "agent.yaml", o, p, nil)
 	if err != nil {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"slices"
@@ -41,7 +40,7 @@ func newBindingTry() *cobra.Command {
 			"format of the key \"local\" in a binding's test case.\n" +
 			"The exit code is 2 if a value is held or rejected, or the binding does not match the system.",
 		Args: cobra.MaximumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args) },
+		RunE: f.run,
 	}
 	c.Flags().StringVarP(&f.file, "file", "f", "", "the binding file")
 	c.Flags().StringVar(&f.system, "system", "", "select this system's binding in a file that has several")
@@ -130,7 +129,7 @@ func (f *tryFlags) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	result := render.Result{OK: out.ok(), Summary: "nothing was written", Result: out}
-	return render.Report(c, result, render.ExitInvalid, func(w io.Writer) error { return writeTryResult(w, b, &out) })
+	return render.Report(c, result, render.ExitInvalid, func(w *render.Text) { writeTryResult(w, b, &out) })
 }
 
 // ok reports whether nothing is held or rejected and the binding matches the system.
@@ -249,7 +248,7 @@ func textsOf(m map[string]value.Value) map[string]*string {
 	return out
 }
 
-func writeTryResult(w io.Writer, b *binding.Binding, out *tryResult) error {
+func writeTryResult(w *render.Text, b *binding.Binding, out *tryResult) {
 	outcome := "would be shared"
 	switch {
 	case out.Restricted:
@@ -260,19 +259,16 @@ func writeTryResult(w io.Writer, b *binding.Binding, out *tryResult) error {
 		outcome = "is not shared: match excludes it, so the mapping below does not apply"
 	}
 	fmt.Fprintf(w, "record %s of %s %s\n", render.Printable(out.Record), b.System(), outcome)
-	t := render.NewTable(w, "FIELD", "LOCAL", "PACT", "WRITTEN BACK", "RULE")
+	w.Row("FIELD", "LOCAL", "PACT", "WRITTEN BACK", "RULE")
 	var problems []yamlfile.Finding
 	for i := range out.Fields {
 		f := &out.Fields[i]
-		t.Row(f.Field, cellsOf(f.Local), f.pactCell(), f.writtenCell(), f.Rule)
+		w.Row(f.Field, cellsOf(f.Local), f.pactCell(), f.writtenCell(), f.Rule)
 		for _, problem := range []*yamlfile.Finding{f.Held, f.Refused} {
 			if problem != nil {
 				problems = append(problems, *problem)
 			}
 		}
-	}
-	if err := t.Flush(); err != nil {
-		return err
 	}
 	render.Findings(w, yamlfile.Sort(problems))
 	render.Findings(w, out.Findings)
@@ -286,7 +282,6 @@ func writeTryResult(w io.Writer, b *binding.Binding, out *tryResult) error {
 	if len(out.Unbound) > 0 {
 		fmt.Fprintf(w, "not bound: %s\n", strings.Join(out.Unbound, ", "))
 	}
-	return nil
 }
 
 // pactCell returns the PACT column: the value that is sent.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -13,8 +12,9 @@ import (
 
 // updateFlags holds the flags of "binding update".
 type updateFlags struct {
-	agent, from, pact, newPact string
-	ignore, force              bool
+	BindingOptions
+	pact, newPact string
+	ignore, force bool
 }
 
 func newBindingUpdate() *cobra.Command {
@@ -29,10 +29,10 @@ func newBindingUpdate() *cobra.Command {
 			"and then run entente binding prepare and this command. --ignore lists all differences in the bindings as unshared\n" +
 			"instead, so that they are no longer reported. TABLES limits the command to some tables.",
 		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
+		RunE: f.run,
 	}
-	cmdutil.AddAgentFlag(c, &f.agent)
-	c.Flags().StringVar(&f.from, "from", "", "connection of a database in the agent's file")
+	cmdutil.AddAgentFlag(c, &f.AgentFile)
+	c.Flags().StringVar(&f.From, "from", "", "connection of a database in the agent's file")
 	c.Flags().StringVar(&f.pact, "pact", "", "pact file, or the name of an active pact of the agent")
 	c.Flags().StringVar(&f.newPact, "new-pact", "", "also generate the next version of the pact and write it to this file")
 	c.Flags().BoolVar(&f.ignore, "ignore", false, "share and bind nothing, and stop reporting the present differences")
@@ -43,7 +43,7 @@ func newBindingUpdate() *cobra.Command {
 	return c
 }
 
-func (f *updateFlags) run(c *cobra.Command) error {
+func (f *updateFlags) run(c *cobra.Command, _ []string) error {
 	mode := setup.Bind
 	switch {
 	case f.ignore && f.newPact != "":
@@ -53,13 +53,10 @@ func (f *updateFlags) run(c *cobra.Command) error {
 	case f.newPact != "":
 		mode = setup.Share
 	}
-	rt, err := runtimeFor(f.agent)
+	f.Prepare = true
+	s, err := f.open(c.Context())
 	if err != nil {
 		return err
-	}
-	s, err := setup.OpenSource(c.Context(), setup.DraftOptions{AgentFile: f.agent, Runtime: rt, Part: config.ParsePart(f.from), Prepare: true})
-	if err != nil {
-		return withExitCode(err)
 	}
 	defer s.Close()
 	p, err := s.Pact(f.pact)
@@ -82,7 +79,7 @@ func (f *updateFlags) run(c *cobra.Command) error {
 		return err
 	}
 	if update.NewTables {
-		lines = append(lines, "a new table may need grants; run the SQL of: "+prepareCommand(f.agent, s.Name, f.pact))
+		lines = append(lines, "a new table may need grants; run the SQL of: "+prepareCommand(f.AgentFile, s.Name, f.pact))
 	}
 	if len(lines) == 0 {
 		lines = []string{"nothing was changed"}

@@ -2,7 +2,6 @@ package authoring
 
 import (
 	"fmt"
-	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -49,17 +48,14 @@ func newConnectorList() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if render.Structured(c) {
-				return render.Print(c, list)
-			}
-			t := render.NewTable(c.OutOrStdout())
-			for i := range list {
-				if i > 0 {
-					fmt.Fprintln(t)
+			return render.Show(c, list, func(w *render.Text) {
+				for i := range list {
+					if i > 0 {
+						fmt.Fprintln(w)
+					}
+					list[i].write(w, len(args) > 0)
 				}
-				list[i].write(t, len(args) > 0)
-			}
-			return t.Flush()
+			})
 		},
 	}
 	render.AddOutputFlag(c)
@@ -102,11 +98,11 @@ func describeConnector(spec connectors.Spec) connectorInfo {
 	return info
 }
 
-// write prints the connector to a tabwriter. explain adds a line for each setting.
-func (info *connectorInfo) write(w io.Writer, explain bool) {
+// write prints the connector. explain adds a line for each setting.
+func (info *connectorInfo) write(w *render.Text, explain bool) {
 	fmt.Fprintf(w, "%s (%s): %s\n", info.Name, info.Title, info.Summary)
 	row := func(label string, values ...string) {
-		fmt.Fprintf(w, "  %s\t%s\n", label, render.OrDash(strings.Join(values, ", ")))
+		w.Row("  "+label, render.OrDash(strings.Join(values, ", ")))
 	}
 	settings := func(label string, all []options.Option) {
 		if !explain {

@@ -2,7 +2,6 @@ package authoring
 
 import (
 	"fmt"
-	"io"
 
 	"github.com/spf13/cobra"
 
@@ -49,8 +48,7 @@ func (l lintResult) report(c *cobra.Command, ok bool) error {
 		l.Findings = []yamlfile.Finding{}
 	}
 	summary := fmt.Sprintf("%s: %s, %s", render.Count(l.Documents, "document"), render.Count(l.Errors, "error"), render.Count(l.Warnings, "warning"))
-	return render.Report(c, render.Result{OK: ok, Summary: summary, Result: l}, render.ExitInvalid, func(w io.Writer) error {
+	return render.Report(c, render.Result{OK: ok, Summary: summary, Result: l}, render.ExitInvalid, func(w *render.Text) {
 		render.Findings(w, l.Findings)
-		return nil
 	})
 }

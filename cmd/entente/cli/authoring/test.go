@@ -55,9 +55,8 @@ func reportTests(c *cobra.Command, allRows bool, r Report) error {
 	ok := r.Failed == 0 && (!allRows || r.Untested == 0)
 	summary := fmt.Sprintf("%s of %s: %d failed; %d of %s used by a case",
 		render.Count(r.Cases, "case"), render.Count(len(r.Bindings), "binding"), r.Failed, r.Rows-r.Untested, render.Count(r.Rows, "table row"))
-	return render.Report(c, render.Result{OK: ok, Summary: summary, Result: r}, render.ExitFailed, func(w io.Writer) error {
+	return render.Report(c, render.Result{OK: ok, Summary: summary, Result: r}, render.ExitFailed, func(w *render.Text) {
 		writeReport(w, r)
-		return nil
 	})
 }
 

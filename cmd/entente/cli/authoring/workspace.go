@@ -132,28 +132,14 @@ func (w *Workspace) readNearbyPact(file string) {
 
 // nearestPacts returns, for each pact name, the pact whose path is closest to file. A pact file
 // comes before an agent's active version, so that a binding can be checked against a proposal.
-func (w *Workspace) nearestPacts(file string) []*pact.Pact {
-	out := nearest(w.pacts, file)
-	for _, p := range nearest(w.agentPacts, file) {
-		if !slices.ContainsFunc(out, func(other *pact.Pact) bool { return other.Name == p.Name }) {
-			out = append(out, p)
-		}
-	}
-	return out
-}
-
-func nearest(pacts []pactSource, file string) []*pact.Pact {
-	best := map[string]pactSource{}
-	for _, p := range pacts {
-		name := string(p.pact.Name)
-		if other, ok := best[name]; !ok || commonPrefixLen(p.file, file) > commonPrefixLen(other.file, file) {
-			best[name] = p
-		}
-	}
-	var out []*pact.Pact
-	for _, p := range pacts {
-		if best[string(p.pact.Name)] == p {
-			out = append(out, p.pact)
+func (w *Workspace) nearestPacts(file string) (out []*pact.Pact) {
+	closer := func(a, b pactSource) int { return commonPrefixLen(b.file, file) - commonPrefixLen(a.file, file) }
+	seen := map[string]bool{}
+	for _, sources := range [][]pactSource{w.pacts, w.agentPacts} {
+		for _, p := range slices.SortedStableFunc(slices.Values(sources), closer) {
+			if name := string(p.pact.Name); !seen[name] {
+				seen[name], out = true, append(out, p.pact)
+			}
 		}
 	}
 	return out

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
@@ -30,13 +31,8 @@ type source struct {
 	inMarkdown bool // a block in a Markdown file
 }
 
-// lintedKinds returns the kinds of documents that this package reads.
-func lintedKinds() []string {
-	return []string{pactfile.Kind, binding.Kind, binding.KindTest, binding.KindPeople}
-}
-
-// serverKinds returns the kinds of documents that package config reads.
-func serverKinds() []string { return []string{configfile.KindAgent, configfile.KindHub} }
+// lintedKinds are the kinds of documents that this package reads.
+var lintedKinds = []string{pactfile.Kind, binding.Kind, binding.KindTest, binding.KindPeople}
 
 // walk reads the documents in the given files and directories. DIR/... is the same as DIR. In
 // directories, it ignores files without Entente's apiVersion, and skips testdata, hidden and
@@ -138,24 +134,19 @@ func (w *walker) addDocument(s source, explicit bool) {
 	if m := kindLine.FindSubmatch(s.src); m != nil {
 		s.kind = string(m[1])
 	}
-	for _, k := range lintedKinds() {
-		if s.kind == k {
-			w.sources = append(w.sources, s)
-			return
-		}
+	if slices.Contains(lintedKinds, s.kind) {
+		w.sources = append(w.sources, s)
+		return
 	}
-	for _, k := range append(serverKinds(), cmdutil.KindContexts) {
-		if s.kind == k && !explicit {
-			return
-		}
+	isServer := s.kind == configfile.KindAgent || s.kind == configfile.KindHub
+	if !explicit && (isServer || s.kind == cmdutil.KindContexts) {
+		return
 	}
 	doc, findings := yamlfile.Parse(s.file, s.src)
 	if doc != nil {
-		suggestion := yamlfile.DidYouMean(s.kind, lintedKinds())
-		for _, k := range serverKinds() {
-			if s.kind == k {
-				suggestion = "check it with entente doctor -f FILE"
-			}
+		suggestion := yamlfile.DidYouMean(s.kind, lintedKinds)
+		if isServer {
+			suggestion = "check it with entente doctor -f FILE"
 		}
 		findings = []yamlfile.Finding{doc.Finding("yaml.value", "/kind", suggestion, "a file of kind %q is not linted", s.kind)}
 	}

@@ -2,7 +2,6 @@ package cmdutil
 
 import (
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,9 +20,8 @@ func PrintLoginLink(c *cobra.Command, console adminv1.ConsoleServiceClient, req 
 	if err != nil {
 		return err
 	}
-	return render.Show(c, resp, func(w io.Writer) error {
+	return render.Show(c, resp, func(w *render.Text) {
 		fmt.Fprintf(c.ErrOrStderr(), "Open this link in a browser. It works once, until %s.\n", resp.ExpireTime.AsTime().Local().Format(time.TimeOnly))
-		_, err := fmt.Fprintln(w, resp.Url)
-		return err
+		fmt.Fprintln(w, resp.Url)
 	})
 }

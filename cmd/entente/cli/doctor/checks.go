@@ -30,17 +30,13 @@ const minFreeBytes = 256 << 20
 
 // checkAgent runs the checks for an agent.
 func (d *doctor) checkAgent(ctx context.Context, a *config.Agent) {
-	if d.wants("tls") {
-		d.checkExpiry("agent "+string(a.Config.Site)+"/"+string(a.Config.Name), a.Credentials.Certificate().Leaf, problem.User,
-			"start the agent, which renews it; if it is running, its log has the reason")
-	}
+	d.checkExpiry("agent "+string(a.Config.Site)+"/"+string(a.Config.Name), a.Credentials.Certificate().Leaf, problem.User,
+		"start the agent, which renews it; if it is running, its log has the reason")
 	for _, address := range a.Config.Hub {
 		d.checkHubPath(ctx, a.Dialer, a.Credentials.TLSConfig(), address)
 	}
 	for _, h := range a.FurtherHubs {
-		if d.wants("tls") {
-			d.checkExpiry("agent at hub "+h.Name, h.Credentials.Certificate().Leaf, problem.User, "start the agent, which renews it; if it is running, its log has the reason")
-		}
+		d.checkExpiry("agent at hub "+h.Name, h.Credentials.Certificate().Leaf, problem.User, "start the agent, which renews it; if it is running, its log has the reason")
 		for _, address := range h.Addresses {
 			d.checkHubPath(ctx, h.Dialer, h.Credentials.TLSConfig(), address)
 		}
@@ -145,11 +141,11 @@ func (d *doctor) checkAgentStore(ctx context.Context, c *agent.Config) {
 	format, err := store.FormatOf(dir)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
-		d.add("store", dir, problem.Passed, "", "", "does not exist yet; the agent creates it when it starts")
+		d.pass("store", dir, "does not exist yet; the agent creates it when it starts")
 	case err != nil:
 		d.add("store", dir, problem.Critical, problem.User, "check its permissions; if it is damaged, start the agent, which rebuilds it", "%v", err)
 	default:
-		d.add("store", dir, problem.Passed, "", "", "has format %d", format)
+		d.pass("store", dir, "has format %d", format)
 	}
 	d.checkFreeSpace(c.Dir, minFreeBytes)
 	if _, err := admin.NewClient(c.AdminSocket).Status(ctx); err != nil {
@@ -158,10 +154,10 @@ func (d *doctor) checkAgentStore(ctx context.Context, c *agent.Config) {
 				"no agent responds on %s, but process %d has not closed the store", c.AdminSocket, pid)
 			return
 		}
-		d.add("store", dir, problem.Passed, "", "", "is not in use; the agent is not running")
+		d.pass("store", dir, "is not in use; the agent is not running")
 		return
 	}
-	d.add("store", dir, problem.Passed, "", "", "is in use by the running agent")
+	d.pass("store", dir, "is in use by the running agent")
 }
 
 // checkRunningAgent reports the problems of the agent's process, if it is running. The process may
@@ -177,7 +173,7 @@ func (d *doctor) checkRunningAgent(ctx context.Context, c *agent.Config) {
 		d.setCode(p.Code)
 	}
 	if !problem.NeedsAction(status.Problems) && status.Ready {
-		d.add("sync", "agent", problem.Passed, "", "", "is running and ready")
+		d.pass("sync", "agent", "is running and ready")
 	}
 }
 
@@ -217,6 +213,6 @@ func (d *doctor) checkFreeSpace(dir string, needed int64) {
 	case free < needed:
 		d.add("store", dir, problem.Critical, problem.User, "free some space, or move dir to a larger volume", "only %d MiB free; at least %d MiB are needed", free>>20, needed>>20)
 	default:
-		d.add("store", dir, problem.Passed, "", "", "%d MiB of %d MiB free", free>>20, total>>20)
+		d.pass("store", dir, "%d MiB of %d MiB free", free>>20, total>>20)
 	}
 }

@@ -59,6 +59,13 @@ func (d *doctor) add(check, subject string, severity adminv1.Problem_Severity, w
 	d.report(&adminv1.Problem{Check: check, Subject: subject, Severity: severity, Message: fmt.Sprintf(format, args...), Remedy: next, Party: who}, redact(format, args))
 }
 
+// pass reports a success, if its check is selected.
+func (d *doctor) pass(check, subject, format string, args ...any) {
+	if d.wants(check) {
+		d.add(check, subject, problem.Passed, "", "", format, args...)
+	}
+}
+
 // report adds a finding. Unless it names another party, the user must act on it.
 func (d *doctor) report(p *adminv1.Problem, redacted string) {
 	if p.Party = cmp.Or(p.Party, problem.User); p.Severity == problem.Passed || p.Severity == problem.Info {

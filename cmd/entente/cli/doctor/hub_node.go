@@ -39,18 +39,16 @@ func (d *doctor) checkHubNode(ctx context.Context, h *hubconfig.Hub) {
 		}
 	}
 	if status, err := hubadmin.NewClient(h.Config.AdminSocket).GetHubStatus(ctx, &adminv1.GetHubStatusRequest{}); err == nil {
-		if d.wants("store") {
-			d.add("store", h.Config.Dir, problem.Passed, "", "", "is in use by the running node")
-		}
+		d.pass("store", h.Config.Dir, "is in use by the running node")
 		d.showHubProblems(status.Problems)
 		return
 	}
-	if d.wants("tls") && noCertificate == nil {
+	if noCertificate == nil {
 		d.checkExpiry("this node", chain[0], problem.HubOperator, "start the node, which renews it; if the intermediate CA expires too, run: entente hub cert renew")
 	}
 	if d.wants("store") {
 		d.checkFreeSpace(h.Config.Dir, h.Config.NeededBytes())
-		d.add("store", h.Config.Dir, problem.Passed, "", "", "is not in use; no node responds on %s", h.Config.AdminSocket)
+		d.pass("store", h.Config.Dir, "is not in use; no node responds on %s", h.Config.AdminSocket)
 	}
 	if d.wants("sync") {
 		d.add("sync", "hub", problem.Skipped, problem.HubOperator, "start the node", "only a running node reports the hub's problems")
@@ -63,7 +61,7 @@ func (d *doctor) showHubProblems(list []*adminv1.Problem) {
 			d.add(check, p.Code, p.Severity, problem.HubOperator, remedyOf(p), "%s", p.Message)
 		}
 	}
-	if d.wants("sync") && !problem.NeedsAction(list) {
-		d.add("sync", "hub", problem.Passed, "", "", "is healthy")
+	if !problem.NeedsAction(list) {
+		d.pass("sync", "hub", "is healthy")
 	}
 }

@@ -25,19 +25,13 @@ func (d *doctor) checkHubPath(ctx context.Context, dialer *hubdial.Dialer, confi
 		return
 	}
 	defer conn.Close()
-	switch {
-	case !d.wants("proxy"):
-	case conn.Path.Proxy == "":
-		d.add("proxy", subject, problem.Passed, "", "", "is reached directly")
-	default:
-		d.add("proxy", subject, problem.Passed, "", "", "is reached through %s", conn.Path.Proxy)
+	if conn.Path.Proxy == "" {
+		d.pass("proxy", subject, "is reached directly")
+	} else {
+		d.pass("proxy", subject, "is reached through %s", conn.Path.Proxy)
 	}
-	if d.wants("net") {
-		d.add("net", subject, problem.Passed, "", "", "accepts connections by %s", conn.Path)
-	}
-	if d.wants("tls") {
-		d.checkExpiry(subject, conn.ConnectionState().PeerCertificates[0], problem.HubOperator, "renew it")
-	}
+	d.pass("net", subject, "accepts connections by %s", conn.Path)
+	d.checkExpiry(subject, conn.ConnectionState().PeerCertificates[0], problem.HubOperator, "renew it")
 }
 
 // explainHubFailure reports why no path to the hub node e works. err is the dialer's error.

@@ -64,9 +64,7 @@ func (d *doctor) checkEndpoint(ctx context.Context, e *endpoint) {
 		return
 	}
 	defer conn.Close()
-	if d.wants("net") {
-		d.add("net", e.subject, problem.Passed, "", "", "accepts connections on %s", e.address)
-	}
+	d.pass("net", e.subject, "accepts connections on %s", e.address)
 	if d.wants("tls") {
 		d.checkTLS(ctx, e, host, conn)
 	}
@@ -81,7 +79,7 @@ func (d *doctor) checkDNS(ctx context.Context, subject, host string) bool {
 		d.add("net", subject, problem.Critical, problem.NetworkTeam, "add the name to DNS, or correct it in the configuration", "cannot resolve %s: %v", host, err)
 		return false
 	}
-	d.add("net", subject, problem.Passed, "", "", "%s resolves to %s", host, found[0])
+	d.pass("net", subject, "%s resolves to %s", host, found[0])
 	return true
 }
 
@@ -102,9 +100,9 @@ func (d *doctor) checkProxy(e *endpoint, proxy *url.URL, err error) {
 	case err != nil:
 		d.add("proxy", e.subject, problem.Critical, problem.User, "correct HTTPS_PROXY", "the proxy URL in the environment is invalid") // err may contain a password
 	case proxy == nil:
-		d.add("proxy", e.subject, problem.Passed, "", "", "is reached directly")
+		d.pass("proxy", e.subject, "is reached directly")
 	case e.proxied:
-		d.add("proxy", e.subject, problem.Passed, "", "", "is reached through %s://%s", proxy.Scheme, proxy.Host)
+		d.pass("proxy", e.subject, "is reached through %s://%s", proxy.Scheme, proxy.Host)
 	default:
 		d.add("proxy", e.subject, problem.Warning, problem.NetworkTeam, "allow direct connections to it", "is reached directly, although the environment sets a proxy for it")
 	}
@@ -134,7 +132,7 @@ func hostPort(u *url.URL) string {
 func (d *doctor) checkTLS(ctx context.Context, e *endpoint, host string, conn net.Conn) {
 	if e.plainHTTP {
 		if ip := net.ParseIP(host); host == "localhost" || ip != nil && ip.IsLoopback() {
-			d.add("tls", e.subject, problem.Passed, "", "", "uses plain HTTP on loopback")
+			d.pass("tls", e.subject, "uses plain HTTP on loopback")
 			return
 		}
 		d.add("tls", e.subject, problem.Warning, problem.SystemAdmin, "use its https address", "uses plain HTTP, so data and credentials are not encrypted")
@@ -180,12 +178,13 @@ func (d *doctor) checkTLS(ctx context.Context, e *endpoint, host string, conn ne
 func (d *doctor) checkExpiry(subject string, cert *x509.Certificate, who, next string) {
 	left, soon := cert.NotAfter.Sub(d.Now()), min(expiryWarning, cert.NotAfter.Sub(cert.NotBefore)/3)
 	switch {
+	case !d.wants("tls"):
 	case left <= 0:
 		d.add("tls", subject, problem.Critical, who, next, "the certificate expired on %s", formatDate(cert.NotAfter))
 	case left < soon:
 		d.add("tls", subject, problem.Warning, who, next, "the certificate expires on %s", formatDate(cert.NotAfter))
 	default:
-		d.add("tls", subject, problem.Passed, "", "", "the certificate, issued by %q, is valid until %s", cert.Issuer.String(), formatDate(cert.NotAfter))
+		d.pass("tls", subject, "the certificate, issued by %q, is valid until %s", cert.Issuer.String(), formatDate(cert.NotAfter))
 	}
 }
 

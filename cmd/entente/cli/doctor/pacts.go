@@ -60,7 +60,7 @@ func (d *doctor) checkOwnPacts(ctx context.Context, a *config.Agent) {
 		if wait, ok := pactWaits[p.State]; ok {
 			d.add("pact", subject, wait.state, problem.User, wait.next, "%s", wait.message)
 		} else if p.State == adminv1.PactState_PACT_STATE_ACTIVE {
-			d.add("pact", subject, problem.Passed, "", "", "version %d is active, with the members %s", p.Active.Number, strings.Join(p.Active.Members, ", "))
+			d.pass("pact", subject, "version %d is active, with the members %s", p.Active.Number, strings.Join(p.Active.Members, ", "))
 			if !slices.ContainsFunc(a.Config.Systems, func(s agent.System) bool { return string(s.Header.Pact()) == p.Name }) {
 				d.add("pact", subject, problem.Warning, problem.User, "write one with entente binding init --from CONNECTION:SCOPE --pact "+p.Name, "has no binding, so nothing syncs")
 			}

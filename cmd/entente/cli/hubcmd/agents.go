@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -52,14 +51,13 @@ func createAgentToken(c *cobra.Command, client *admin.Client, req *adminv1.Creat
 	if save.Path != "" {
 		return saveToken(c, save, resp.Token, resp.ExpireTime)
 	}
-	return render.Show(c, resp, func(w io.Writer) error {
+	return render.Show(c, resp, func(w *render.Text) {
 		commands := firstJoinCommand
 		if resp.HasJoined {
 			commands = rejoinCommands
 		}
 		fmt.Fprintf(c.ErrOrStderr(), "The token is valid once, until %s. Send it to %s, who runs:\n%s", formatTime(resp.ExpireTime), req.Site, commands)
-		_, err := fmt.Fprintln(w, resp.Token)
-		return err
+		fmt.Fprintln(w, resp.Token)
 	})
 }
 
@@ -127,8 +125,8 @@ After a restore, an agent that joined later than the backup is listed again at i
 		if err != nil {
 			return err
 		}
-		return render.Show(c, resp, func(w io.Writer) error {
-			t := render.NewTable(w, "SITE", "AGENT", "STATE", "JOINED", "KEY", "TOKEN EXPIRES", "REVOKED", "REASON")
+		return render.Show(c, resp, func(w *render.Text) {
+			w.Row("SITE", "AGENT", "STATE", "JOINED", "KEY", "TOKEN EXPIRES", "REVOKED", "REASON")
 			for _, e := range resp.Enrollments {
 				state := "invited"
 				if e.RevokeTime != nil {
@@ -136,10 +134,9 @@ After a restore, an agent that joined later than the backup is listed again at i
 				} else if e.EnrollTime != nil {
 					state = "active"
 				}
-				t.Row(e.Site, cmp.Or(e.Agent, "*"), state, formatTime(e.EnrollTime), fmt.Sprintf("%.*s", shortDigest, render.OrDash(e.KeyHash)),
+				w.Row(e.Site, cmp.Or(e.Agent, "*"), state, formatTime(e.EnrollTime), fmt.Sprintf("%.*s", shortDigest, render.OrDash(e.KeyHash)),
 					formatTime(e.TokenExpireTime), formatTime(e.RevokeTime), render.OrDash(e.RevokeReason))
 			}
-			return t.Flush()
 		})
 	})
 }

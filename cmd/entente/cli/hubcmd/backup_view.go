@@ -3,7 +3,6 @@ package hubcmd
 import (
 	"encoding/hex"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -75,24 +74,22 @@ func newPactViews(digests []command.PactDigest) []pactView {
 
 // show prints the view. The text form ends with footer, unless it is empty.
 func (v *backupView) show(c *cobra.Command, footer string) error {
-	return render.Show(c, v, func(w io.Writer) error {
-		t := render.NewTable(w)
-		t.Row("hub", v.Hub)
-		t.Row("epoch", v.Epoch)
-		t.Row("log entry", fmt.Sprintf("%d (term %d)", v.Index, v.Term))
-		t.Row("created", fmt.Sprintf("%s by node %s (%s)", v.Created.Format(time.RFC3339), v.Node, v.Software))
-		t.Row("voters", strings.Join(v.Voters, " "))
-		t.Row("encrypted", render.YesNo(v.Encrypted))
+	return render.Show(c, v, func(w *render.Text) {
+		w.Row("hub", v.Hub)
+		w.Row("epoch", v.Epoch)
+		w.Row("log entry", fmt.Sprintf("%d (term %d)", v.Index, v.Term))
+		w.Row("created", fmt.Sprintf("%s by node %s (%s)", v.Created.Format(time.RFC3339), v.Node, v.Software))
+		w.Row("voters", strings.Join(v.Voters, " "))
+		w.Row("encrypted", render.YesNo(v.Encrypted))
 		if v.Pacts != nil {
-			fmt.Fprintln(t)
-			t.Row("PACT", "VERSION", "HEAD", "REGISTERS", "AUTHORS", "DIGEST")
+			fmt.Fprintln(w)
+			w.Row("PACT", "VERSION", "HEAD", "REGISTERS", "AUTHORS", "DIGEST")
 			for _, p := range v.Pacts {
-				t.Row(p.Pact, p.Version, p.Head, p.Registers, p.Authors, p.Digest[:shortDigest])
+				w.Row(p.Pact, p.Version, p.Head, p.Registers, p.Authors, p.Digest[:shortDigest])
 			}
 		}
 		if footer != "" {
-			fmt.Fprintln(t, footer)
+			fmt.Fprintln(w, footer)
 		}
-		return t.Flush()
 	})
 }

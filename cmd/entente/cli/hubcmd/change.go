@@ -49,11 +49,7 @@ node with the least lag. Agents reconnect to the new leader automatically.`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	return new(nodeFlags).connect(c, func(client *admin.Client, args []string) error {
-		req := &adminv1.TransferLeadershipRequest{}
-		if len(args) > 0 {
-			req.Node = args[0]
-		}
-		resp, err := client.TransferLeadership(c.Context(), req)
+		resp, err := client.TransferLeadership(c.Context(), &adminv1.TransferLeadershipRequest{Node: cmdutil.OptionalArg(args, 0)})
 		if err != nil {
 			return err
 		}

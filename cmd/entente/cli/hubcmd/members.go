@@ -2,7 +2,6 @@ package hubcmd
 
 import (
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -29,16 +28,16 @@ is still catching up). LAG is the number of log entries that a node is behind th
 		if err != nil {
 			return err
 		}
-		return render.Show(c, resp, func(w io.Writer) error {
-			return writeMembers(w, resp, render.Command(c, "entente hub recover --dry-run"))
+		return render.Show(c, resp, func(w *render.Text) {
+			writeMembers(w, resp, render.Command(c, "entente hub recover --dry-run"))
 		})
 	})
 }
 
 // writeMembers prints the member table and the hub's health. It suggests
 // recoverCommand if there is no leader.
-func writeMembers(w io.Writer, resp *adminv1.ListMembersResponse, recoverCommand string) error {
-	t := render.NewTable(w, "NODE", "ROLE", "ALIVE", "LAG", "VERSION", "CERT EXPIRES", "AGENT ADDRESS")
+func writeMembers(w *render.Text, resp *adminv1.ListMembersResponse, recoverCommand string) {
+	w.Row("NODE", "ROLE", "ALIVE", "LAG", "VERSION", "CERT EXPIRES", "AGENT ADDRESS")
 	for _, m := range resp.Members {
 		alive, lag, expires := "-", "-", "-"
 		if m.Alive != nil {
@@ -48,19 +47,18 @@ func writeMembers(w io.Writer, resp *adminv1.ListMembersResponse, recoverCommand
 			expires = m.CertificateExpireTime.AsTime().Format(time.DateOnly)
 		}
 		role := strings.ToLower(strings.TrimPrefix(m.Role.String(), "MEMBER_ROLE_"))
-		t.Row(m.Name, role, alive, lag, render.OrDash(m.SoftwareVersion), expires, render.OrDash(m.AgentAddress))
+		w.Row(m.Name, role, alive, lag, render.OrDash(m.SoftwareVersion), expires, render.OrDash(m.AgentAddress))
 	}
 	switch resp.Health {
 	case adminv1.HubHealth_HUB_HEALTH_OK:
-		fmt.Fprintf(t, "hub %s: failure tolerance %d\n", resp.HubId, resp.GetFailureTolerance())
+		fmt.Fprintf(w, "hub %s: failure tolerance %d\n", resp.HubId, resp.GetFailureTolerance())
 	case adminv1.HubHealth_HUB_HEALTH_NO_LEADER:
-		fmt.Fprintf(t, "hub %s: no leader, so writes are rejected\n", resp.HubId)
-		fmt.Fprintln(t, "Start the other nodes. Only if they are permanently lost, stop this one and recover from it.")
-		render.Next(t, recoverCommand)
+		fmt.Fprintf(w, "hub %s: no leader, so writes are rejected\n", resp.HubId)
+		fmt.Fprintln(w, "Start the other nodes. Only if they are permanently lost, stop this one and recover from it.")
+		render.Next(w, recoverCommand)
 	default:
-		fmt.Fprintf(t, "hub %s: %s cannot reach leader %s; retry, or run this command on %[3]s\n", resp.HubId, resp.Node, resp.Leader)
+		fmt.Fprintf(w, "hub %s: %s cannot reach leader %s; retry, or run this command on %[3]s\n", resp.HubId, resp.Node, resp.Leader)
 	}
-	return t.Flush()
 }
 
 func newDigest() *cobra.Command {
@@ -79,12 +77,11 @@ can differ. A register is one field of one record.`,
 		if err != nil {
 			return err
 		}
-		return render.Show(c, resp, func(w io.Writer) error {
-			t := render.NewTable(w, "PACT", "VERSION", "REGISTERS", "DIGEST")
+		return render.Show(c, resp, func(w *render.Text) {
+			w.Row("PACT", "VERSION", "REGISTERS", "DIGEST")
 			for _, p := range resp.Pacts {
-				t.Row(p.Pact, p.Version, p.Registers, fmt.Sprintf("%.*s", shortDigest, p.Digest))
+				w.Row(p.Pact, p.Version, p.Registers, fmt.Sprintf("%.*s", shortDigest, p.Digest))
 			}
-			return t.Flush()
 		})
 	})
 }

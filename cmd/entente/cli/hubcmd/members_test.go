@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -17,7 +18,9 @@ func TestMembersShowsHealth(t *testing.T) {
 	} {
 		resp.HubId = "h"
 		var out strings.Builder
-		if err := writeMembers(&out, resp, "RECOVER"); err != nil || !strings.HasSuffix(out.String(), want) {
+		w := render.NewText(&out)
+		writeMembers(w, resp, "RECOVER")
+		if err := w.Flush(); err != nil || !strings.HasSuffix(out.String(), want) {
 			t.Errorf("output %q, error %v; want suffix %q", out.String(), err, want)
 		}
 	}

@@ -1,7 +1,6 @@
 package hubcmd
 
 import (
-	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -28,13 +27,12 @@ invitations. BYTES is the size of the members' data and of the ledger.`,
 		if err != nil {
 			return err
 		}
-		return render.Show(c, resp, func(w io.Writer) error {
-			t := render.NewTable(w, "PACT", "VERSION", "MEMBERS", "STATE", "PENDING", "REGISTERS", "BYTES")
+		return render.Show(c, resp, func(w *render.Text) {
+			w.Row("PACT", "VERSION", "MEMBERS", "STATE", "PENDING", "REGISTERS", "BYTES")
 			for _, p := range resp.Pacts {
 				state := strings.ToLower(strings.TrimPrefix(p.State.String(), "HUB_PACT_STATE_"))
-				t.Row(p.Pact, p.Version, strings.Join(p.Members, ","), state, p.Proposals+p.Invitations, p.Registers, p.StoredBytes+p.LedgerBytes)
+				w.Row(p.Pact, p.Version, strings.Join(p.Members, ","), state, p.Proposals+p.Invitations, p.Registers, p.StoredBytes+p.LedgerBytes)
 			}
-			return t.Flush()
 		})
 	})
 }

@@ -2,7 +2,6 @@ package hubcmd
 
 import (
 	"fmt"
-	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -41,7 +40,7 @@ Begin with --dry-run, which prints the ID of this hub. Pass that ID, not the nam
 				return err
 			}
 			view := newRecoveryView(cfg.Dir, request.DryRun, &result)
-			return render.Show(c, view, func(w io.Writer) error { return view.write(w, file) })
+			return render.Show(c, view, func(w *render.Text) { view.write(w, file) })
 		},
 	}
 	addConfigFlag(c, &file)
@@ -88,27 +87,25 @@ func newRecoveryView(dir string, dryRun bool, r *backup.RecoverResult) *recovery
 	return v
 }
 
-func (v *recoveryView) write(w io.Writer, file string) error {
+func (v *recoveryView) write(w *render.Text, file string) {
 	if v.Resumed {
 		fmt.Fprintln(w, "completed an interrupted recovery of", v.Dir)
 		render.Next(w, runCommand(file))
-		return nil
+		return
 	}
-	t := render.NewTable(w)
-	t.Row("hub", v.Hub)
-	t.Row("directory", v.Dir)
-	t.Row("members", strings.Join(v.Members, " "))
-	t.Row("committed", fmt.Sprintf("at least up to log entry %d", v.CommittedIndex))
-	t.Row("in doubt", fmt.Sprintf("%d later entries, up to %d in term %d; recovery keeps them", v.EntriesInDoubt, v.LastIndex, v.LastTerm))
-	t.Row("at risk", "newer changes that only the lost nodes had; agents upload those that they still have")
+	w.Row("hub", v.Hub)
+	w.Row("directory", v.Dir)
+	w.Row("members", strings.Join(v.Members, " "))
+	w.Row("committed", fmt.Sprintf("at least up to log entry %d", v.CommittedIndex))
+	w.Row("in doubt", fmt.Sprintf("%d later entries, up to %d in term %d; recovery keeps them", v.EntriesInDoubt, v.LastIndex, v.LastTerm))
+	w.Row("at risk", "newer changes that only the lost nodes had; agents upload those that they still have")
 	if v.DryRun {
-		fmt.Fprintln(t, "dry run: nothing was changed")
-		render.Next(t, fmt.Sprintf("entente hub recover -f %s --lose-others %s --reason 'majority lost'", render.Quote(file), v.Hub))
-		return t.Flush()
+		fmt.Fprintln(w, "dry run: nothing was changed")
+		render.Next(w, fmt.Sprintf("entente hub recover -f %s --lose-others %s --reason 'majority lost'", render.Quote(file), v.Hub))
+		return
 	}
-	t.Row("new epoch", fmt.Sprintf("%s (was %s), from log entry %d", v.Epoch, v.OldEpoch, v.Index))
-	t.Row("old data", filepath.Join(v.Dir, v.ArchiveDir)+"; delete it once the hub works")
-	fmt.Fprintln(t, "recovered: start this node, then start the others with empty directories")
-	render.Next(t, runCommand(file))
-	return t.Flush()
+	w.Row("new epoch", fmt.Sprintf("%s (was %s), from log entry %d", v.Epoch, v.OldEpoch, v.Index))
+	w.Row("old data", filepath.Join(v.Dir, v.ArchiveDir)+"; delete it once the hub works")
+	fmt.Fprintln(w, "recovered: start this node, then start the others with empty directories")
+	render.Next(w, runCommand(file))
 }

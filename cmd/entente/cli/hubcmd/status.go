@@ -39,7 +39,7 @@ The console, doctor and the metric entente_problem show the same list.`,
 		if err != nil {
 			return err
 		}
-		err = render.Show(c, status, func(w io.Writer) error {
+		err = render.Show(c, status, func(w *render.Text) {
 			fmt.Fprintln(w, summarize(status))
 			for _, p := range status.Problems {
 				fmt.Fprintln(w, problem.Text(p))
@@ -48,7 +48,6 @@ The console, doctor and the metric entente_problem show the same list.`,
 					render.Next(w, render.Command(c, "entente "+strings.Join(p.Command, " ")))
 				}
 			}
-			return nil
 		})
 		if err != nil {
 			return err
@@ -90,8 +89,5 @@ func writeNagios(w io.Writer, status *adminv1.GetHubStatusResponse, failure erro
 	if err != nil {
 		return err
 	}
-	if code != 0 {
-		return render.Exit(code)
-	}
-	return nil
+	return render.Exit(code)
 }

@@ -120,25 +120,24 @@ func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 	if err != nil {
 		return err
 	}
-	w := s.previewOutput()
+	w := render.NewText(s.previewOutput())
 	fmt.Fprintf(w, "%s invites %s to pact %s (invitation hash %s), with the members %s.\n\n",
 		display.AgentName(inv.Inviter.GetSigner()), inv.Site, inv.Pact, short(inv.Hash), display.Join(terms.Members))
 	if warning := display.OwnSiteWarning(inv); warning != "" {
 		fmt.Fprintf(w, "WARNING: %s\n\n", warning)
 	}
-	if err := writeSharing(w, terms, crdt.Site(inv.Site)); err != nil {
-		return err
-	}
+	writeSharing(w, terms, crdt.Site(inv.Site))
 	fmt.Fprintln(w)
 	f.binding.writeSends(w, binding)
 	fmt.Fprintln(w)
-	if err := writeAgents(w, append(inv.Agents, preview.Self), preview.Self); err != nil {
-		return err
-	}
+	writeAgents(w, append(inv.Agents, preview.Self), preview.Self)
 	fmt.Fprintln(w)
 	s.warnOfMisfits(w, inv.Document)
 	warnOfDuplicates(w, pacts, inv.Pact)
 	writeWarnings(w, display.NamesakeWarnings(pacts, inv.Agents, inv.Site))
+	if err := w.Flush(); err != nil {
+		return err
+	}
 	binding.Warn(s.cmd)
 	if f.dryRun {
 		source := s.cmd.Flags().Args()

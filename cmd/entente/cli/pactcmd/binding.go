@@ -61,10 +61,10 @@ func (f *bindingFlags) writeSends(w io.Writer, b *authoring.NewBinding) {
 		return
 	}
 	fmt.Fprintf(w, "From %s, your binding will send:\n", f.From)
-	for _, item := range b.Sends() {
+	for _, item := range b.Sends {
 		fmt.Fprintf(w, "  - %s\n", item)
 	}
-	for _, warning := range b.Cautions() {
+	for _, warning := range b.Cautions {
 		fmt.Fprintf(w, "\nWARNING: %s\n", warning)
 	}
 }

@@ -2,7 +2,6 @@ package pactcmd
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -111,9 +110,8 @@ func (s *session) reportProposal(before *adminv1.PactInfo, proposal *adminv1.Pac
 	if err != nil {
 		return err
 	}
-	return render.Report(s.cmd, render.Result{OK: true, Summary: summary, Result: result}, render.ExitFailed, func(w io.Writer) error {
+	return render.Report(s.cmd, render.Result{OK: true, Summary: summary, Result: result}, render.ExitFailed, func(w *render.Text) {
 		d.write(w)
-		return nil
 	})
 }
 

@@ -3,7 +3,6 @@ package pactcmd
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -138,11 +137,9 @@ func (f *inviteFlags) run(s *session, args []string) error {
 		fmt.Fprintln(&warning, "WARNING:", text)
 	}
 	note = strings.TrimSpace(note + "\n" + warning.String())
-	return render.Show(s.cmd, render.Result{OK: true, Summary: strings.TrimSpace(summary + "\n" + note), Result: resp}, func(w io.Writer) error {
+	return render.Show(s.cmd, render.Result{OK: true, Summary: strings.TrimSpace(summary + "\n" + note), Result: resp}, func(w *render.Text) {
 		fmt.Fprintf(w, "%s, which shares:\n\n", summary)
-		if err := writeSharing(w, offered, crdt.Site(self.Site)); err != nil {
-			return err
-		}
+		writeSharing(w, offered, crdt.Site(self.Site))
 		if binding != nil {
 			fmt.Fprintln(w)
 			f.binding.writeSends(w, binding)
@@ -156,8 +153,7 @@ func (f *inviteFlags) run(s *session, args []string) error {
 		} else {
 			fmt.Fprintf(w, "\n%s\nGive this code to %s, which runs entente up CODE. It works once, until %s:\n\n", reach, inv.Site, dateTime(inv.ExpiresAt))
 		}
-		_, err := fmt.Fprintf(w, "  %s\n", code)
-		return err
+		fmt.Fprintf(w, "  %s\n", code)
 	})
 }
 

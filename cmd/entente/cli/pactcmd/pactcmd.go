@@ -2,7 +2,7 @@
 // and joining, proposing and accepting versions, leaving and erasing.
 //
 // The text of a pact, and every comment and reason, may come from a partner. It is printed only
-// through render.Printable or a render.Table.
+// through render.Printable or render.Text.Row.
 //
 // Within cmd/entente, it may import agentcmd, authoring, cmdutil, display and render.
 package pactcmd
@@ -45,16 +45,7 @@ type session struct {
 
 // withAgent adds the flags that select an agent to c, and makes c call run.
 func withAgent(c *cobra.Command, run func(s *session, args []string) error, nameKeys ...string) *cobra.Command {
-	var selector agentcmd.Selector
-	selector.AddFlags(c, nameKeys...)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		api, err := selector.API()
-		if err != nil {
-			return err
-		}
-		return run(&session{api, c, c.Context()}, args)
-	}
-	return c
+	return agentcmd.WithAPI(c, func(api *admin.API, args []string) error { return run(&session{api, c, c.Context()}, args) }, nameKeys...)
 }
 
 func addSharedReasonFlag(c *cobra.Command, reason *string) {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -79,7 +80,9 @@ func TestProposalsAreUnknownWithoutTheHub(t *testing.T) {
 	for _, run := range []func(*session) error{
 		func(s *session) error { return new(acceptFlags).acceptProposal(s, "ticket") },
 		func(s *session) error { return s.diffProposals(a.info) },
-		func(s *session) error { return writeList(s.cmd.OutOrStdout(), []*adminv1.PactInfo{a.info}) },
+		func(s *session) error {
+			return render.Show(s.cmd, nil, func(w *render.Text) { writeList(w, []*adminv1.PactInfo{a.info}) })
+		},
 	} {
 		a.expect(t, "hub.unreachable: down", run)
 	}

@@ -3,7 +3,6 @@ package pactcmd
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,12 +35,9 @@ func newList() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return render.Show(s.cmd, pacts, func(w io.Writer) error {
-			if err := writeList(w, pacts); err != nil {
-				return err
-			}
-			_, err := fmt.Fprintf(w, "this agent is %s, with the fingerprint %s\nread aloud: %s\n", display.AgentName(self), self.Fingerprint, display.Words(self.Fingerprint))
-			return err
+		return render.Show(s.cmd, pacts, func(w *render.Text) {
+			writeList(w, pacts)
+			fmt.Fprintf(w, "this agent is %s, with the fingerprint %s\nread aloud: %s\n", display.AgentName(self), self.Fingerprint, display.Words(self.Fingerprint))
 		})
 	}, "name")
 }
@@ -51,12 +47,12 @@ func (s *session) self() (*adminv1.PactAgent, error) {
 	return resp.GetSelf(), err
 }
 
-func writeList(w io.Writer, pacts []*adminv1.PactInfo) error {
+func writeList(w *render.Text, pacts []*adminv1.PactInfo) {
 	if len(pacts) == 0 {
-		_, err := fmt.Fprintln(w, "no pacts; create one with entente pact invite, or join one with entente pact accept")
-		return err
+		fmt.Fprintln(w, "no pacts; create one with entente pact invite, or join one with entente pact accept")
+		return
 	}
-	table := render.NewTable(w, "PACT", "STATE", "VERSION", "MEMBERS", "OPEN")
+	w.Row("PACT", "STATE", "VERSION", "MEMBERS", "OPEN")
 	var unreachable error
 	for _, p := range pacts {
 		var open []string
@@ -77,13 +73,11 @@ func writeList(w io.Writer, pacts []*adminv1.PactInfo) error {
 			state = "unknown (this agent is revoked)"
 		}
 		unreachable = cmp.Or(unreachable, display.CheckHub(p))
-		table.Row(p.Name, state, version, render.OrDash(display.Join(p.Active.GetMembers())), render.OrDash(strings.Join(open, "; ")))
+		w.Row(p.Name, state, version, render.OrDash(display.Join(p.Active.GetMembers())), render.OrDash(strings.Join(open, "; ")))
 	}
-	err := table.Flush()
-	if err == nil && unreachable != nil {
-		_, err = fmt.Fprintln(w, unreachable)
+	if unreachable != nil {
+		fmt.Fprintln(w, unreachable)
 	}
-	return err
 }
 
 func newShow() *cobra.Command {
@@ -101,7 +95,7 @@ func newShow() *cobra.Command {
 			return err
 		}
 		if !document {
-			return render.Show(s.cmd, info, func(w io.Writer) error { return s.writePact(w, info, self) })
+			return render.Show(s.cmd, info, func(w *render.Text) { s.writePact(w, info, self) })
 		}
 		if info.Active == nil {
 			return render.Usagef("%s, so it has no version yet", display.DescribeState(info))
@@ -117,15 +111,13 @@ func newShow() *cobra.Command {
 	return c
 }
 
-func (s *session) writePact(w io.Writer, info *adminv1.PactInfo, self *adminv1.PactAgent) error {
+func (s *session) writePact(w *render.Text, info *adminv1.PactInfo, self *adminv1.PactAgent) {
 	fmt.Fprintln(w, display.DescribeState(info)+uploadNote(info))
 	if info.Hub != "" {
 		fmt.Fprintf(w, "it is on hub %s\n", info.Hub)
 	}
 	if info.Active != nil {
-		if err := writeActive(w, info, self); err != nil {
-			return err
-		}
+		writeActive(w, info, self)
 	}
 	if len(info.Invitations)+len(info.Proposals)+len(info.Notices) > 0 {
 		fmt.Fprintln(w)
@@ -142,37 +134,32 @@ func (s *session) writePact(w io.Writer, info *adminv1.PactInfo, self *adminv1.P
 	if slices.ContainsFunc(info.Proposals, (*adminv1.PactVersion).GetNeedsAcceptance) {
 		render.Next(w, s.command("pact diff", info.Name))
 	}
-	return nil
 }
 
-func writeActive(w io.Writer, info *adminv1.PactInfo, self *adminv1.PactAgent) error {
+func writeActive(w *render.Text, info *adminv1.PactInfo, self *adminv1.PactAgent) {
 	terms, err := display.Terms(info.Active)
 	if err != nil {
-		return err
+		w.Fail(err)
+		return
 	}
 	fmt.Fprintf(w, "version %d (%s) has the members %s\n\n", info.Active.Number, short(info.Active.Hash), display.Join(info.Active.Members))
-	if err := writeSharing(w, terms, crdt.Site(self.Site)); err != nil {
-		return err
-	}
+	writeSharing(w, terms, crdt.Site(self.Site))
 	for _, k := range info.Keys {
 		fmt.Fprintf(w, "This agent encrypts %s with key %s, created on %s.\n", cmp.Or(k.Scope, "values"), k.Id, dateTime(k.CreatedAt))
 	}
 	fmt.Fprintln(w)
-	if err := writeAgents(w, info.Active.Agents, self); err != nil {
-		return err
-	}
+	writeAgents(w, info.Active.Agents, self)
 	fmt.Fprintln(w)
-	table := render.NewTable(w, "VERSION", "PROPOSED", "BY", "SIGNED BY", "COMMENT")
+	w.Row("VERSION", "PROPOSED", "BY", "SIGNED BY", "COMMENT")
 	var prev *adminv1.PactVersion
 	for _, v := range info.History {
 		var signers []string
 		for _, signature := range v.Signatures {
 			signers = append(signers, display.AgentName(signature.Signer))
 		}
-		table.Row(v.Number, dateTime(v.ProposedAt), display.Proposer(prev, v), strings.Join(signers, ", "), v.Comment)
+		w.Row(v.Number, dateTime(v.ProposedAt), display.Proposer(prev, v), strings.Join(signers, ", "), v.Comment)
 		prev = v
 	}
-	return table.Flush()
 }
 
 func newDiff() *cobra.Command {
@@ -216,11 +203,10 @@ func (s *session) diffFile(file string) error {
 	if d.Warnings, err = display.PactWarnings(info.History, terms); err != nil {
 		return err
 	}
-	return render.Show(s.cmd, []difference{d}, func(w io.Writer) error {
+	return render.Show(s.cmd, []difference{d}, func(w *render.Text) {
 		if d.write(w); len(d.Changes) > 0 {
 			render.Next(w, s.command("pact propose", file))
 		}
-		return nil
 	})
 }
 
@@ -235,9 +221,8 @@ func (s *session) diffVersion(info *adminv1.PactInfo, number string) error {
 		if err != nil {
 			return err
 		}
-		return render.Show(s.cmd, []difference{d}, func(w io.Writer) error {
+		return render.Show(s.cmd, []difference{d}, func(w *render.Text) {
 			d.write(w)
-			return nil
 		})
 	}
 	return render.Usagef("version %q of pact %s has not taken effect; to see the proposals, leave out the version", number, info.Name)
@@ -255,7 +240,7 @@ func (s *session) diffProposals(info *adminv1.PactInfo) error {
 			return err
 		}
 	}
-	return render.Show(s.cmd, differences, func(w io.Writer) error {
+	return render.Show(s.cmd, differences, func(w *render.Text) {
 		if len(open) == 0 {
 			fmt.Fprintf(w, "pact %s has no open proposals\n", info.Name)
 		}
@@ -265,6 +250,5 @@ func (s *session) diffProposals(info *adminv1.PactInfo) error {
 				render.Next(w, s.command("pact accept", info.Name, "--confirm", short(v.Hash)))
 			}
 		}
-		return nil
 	})
 }

@@ -32,17 +32,14 @@ func quoted(text string) string {
 }
 
 // writeSharing describes what p shares, and in which direction, from the point of view of site.
-func writeSharing(w io.Writer, p *pact.Pact, site crdt.Site) error {
-	table := render.NewTable(w, "FIELD", "TYPE", "DIRECTION", "WRITTEN BY", "READ BY")
+func writeSharing(w *render.Text, p *pact.Pact, site crdt.Site) {
+	w.Row("FIELD", "TYPE", "DIRECTION", "WRITTEN BY", "READ BY")
 	for _, f := range display.PactFields(p, site) {
 		typ := string(f.Definition.Type)
 		if f.Definition.To != "" {
 			typ += " to " + string(f.Definition.To)
 		}
-		table.Row(f.Name, typ, string(f.Direction), f.Writers, f.Readers)
-	}
-	if err := table.Flush(); err != nil {
-		return err
+		w.Row(f.Name, typ, string(f.Direction), f.Writers, f.Readers)
 	}
 	for _, f := range display.PactFields(p, site) {
 		if len(f.Rules) > 0 {
@@ -55,11 +52,10 @@ func writeSharing(w io.Writer, p *pact.Pact, site crdt.Site) error {
 	if p.Unencrypted {
 		fmt.Fprintln(w, "WARNING:", display.Unencrypted)
 	}
-	return nil
 }
 
-func writeAgents(w io.Writer, agents []*adminv1.PactAgent, self *adminv1.PactAgent) error {
-	table := render.NewTable(w, "AGENT", "FINGERPRINT", "NOTE")
+func writeAgents(w *render.Text, agents []*adminv1.PactAgent, self *adminv1.PactAgent) {
+	w.Row("AGENT", "FINGERPRINT", "NOTE")
 	for _, a := range agents {
 		note := ""
 		if a.Revoked {
@@ -67,16 +63,12 @@ func writeAgents(w io.Writer, agents []*adminv1.PactAgent, self *adminv1.PactAge
 		} else if a.Fingerprint == self.GetFingerprint() {
 			note = "this agent"
 		}
-		table.Row(display.AgentName(a), a.Fingerprint, note)
-	}
-	if err := table.Flush(); err != nil {
-		return err
+		w.Row(display.AgentName(a), a.Fingerprint, note)
 	}
 	fmt.Fprintln(w, "\nTo compare the fingerprints by phone, read aloud:")
 	for _, a := range agents {
 		fmt.Fprintf(w, "  %s: %s\n", display.AgentName(a), display.Words(a.Fingerprint))
 	}
-	return nil
 }
 
 // difference is what a version changes, with a line that introduces it.

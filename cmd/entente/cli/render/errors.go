@@ -50,8 +50,13 @@ func EnvironmentError(err error) error { return &codedError{err, ExitEnvironment
 
 var errReported = errors.New("already reported")
 
-// Exit returns an error that ends a command with an exit code and no message.
-func Exit(code int) error { return &codedError{errReported, code} }
+// Exit returns an error that ends a command with an exit code and no message, or nil for ExitDone.
+func Exit(code int) error {
+	if code == ExitDone {
+		return nil
+	}
+	return &codedError{errReported, code}
+}
 
 // AddExitCodeFlag adds --exit-code to c. The condition completes the flag's help text.
 func AddExitCodeFlag(c *cobra.Command, condition string) {

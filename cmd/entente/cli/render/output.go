@@ -138,27 +138,26 @@ func observe(c *cobra.Command, result any) {
 }
 
 // Show prints v in a structured format, or calls text if the user asked for none.
-func Show(c *cobra.Command, v any, text func(io.Writer) error) error {
+func Show(c *cobra.Command, v any, text func(*Text)) error {
 	if Structured(c) {
 		return Print(c, v)
 	}
 	observe(c, v)
-	return text(c.OutOrStdout())
+	w := NewText(c.OutOrStdout())
+	text(w)
+	return w.Flush()
 }
 
 // Report prints the outcome of an action or check. The text form is the output of details followed
 // by the summary. If r is not OK, Report returns an error that sets the exit code to failure and
 // prints nothing more.
-func Report(c *cobra.Command, r Result, failure int, details func(io.Writer) error) error {
+func Report(c *cobra.Command, r Result, failure int, details func(*Text)) error {
 	if !r.OK && r.Error == nil && failure != ExitFailed {
 		r.Error = CheckError(failure, r.Summary, seeResult)
 	}
-	err := Show(c, r, func(w io.Writer) error {
-		if err := details(w); err != nil {
-			return err
-		}
-		_, err := fmt.Fprintln(w, r.Summary)
-		return err
+	err := Show(c, r, func(w *Text) {
+		details(w)
+		fmt.Fprintln(w, r.Summary)
 	})
 	if err == nil && !r.OK {
 		return Exit(failure)
@@ -168,10 +167,9 @@ func Report(c *cobra.Command, r Result, failure int, details func(io.Writer) err
 
 // Done prints the summary of a successful action and, unless it is empty, the next step.
 func Done(c *cobra.Command, summary, next string, result any) error {
-	return Show(c, Result{OK: true, Summary: summary, Result: result}, func(w io.Writer) error {
-		_, err := fmt.Fprintln(w, summary)
+	return Show(c, Result{OK: true, Summary: summary, Result: result}, func(w *Text) {
+		fmt.Fprintln(w, summary)
 		Next(w, next)
-		return err
 	})
 }
 

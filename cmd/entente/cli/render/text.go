@@ -12,26 +12,40 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// Table aligns rows in columns. Text without tabs that is written to it passes
-// through unchanged. The caller must call Flush.
-type Table struct{ *tabwriter.Writer }
+// Text is the text form of a result. It aligns consecutive rows in columns, and keeps the first error for Flush.
+type Text struct {
+	out  io.Writer
+	rows *tabwriter.Writer
+	err  error
+}
 
-// NewTable starts a table with the given header, which may be empty.
-func NewTable(w io.Writer, header ...string) Table {
-	t := Table{tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)}
-	if len(header) > 0 {
-		fmt.Fprintln(t, strings.Join(header, "\t"))
+// NewText returns a Text that writes to w. Rows appear with the next Write or Flush.
+func NewText(w io.Writer) *Text { return &Text{out: w, rows: tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)} }
+
+// Write ends the current table, and writes p unchanged. After an error, it writes nothing.
+func (t *Text) Write(p []byte) (n int, _ error) {
+	if t.Flush() == nil {
+		n, t.err = t.out.Write(p)
 	}
-	return t
+	return n, t.err
+}
+
+// Fail ends the output with err, unless that is nil.
+func (t *Text) Fail(err error) { t.err = cmp.Or(t.err, err) }
+
+// Flush ends the current table, and returns the first error.
+func (t *Text) Flush() error {
+	t.Fail(t.rows.Flush())
+	return t.err
 }
 
 // Row adds a row. Cells are formatted with %v and passed through OneLine.
-func (t Table) Row(cells ...any) {
+func (t *Text) Row(cells ...any) {
 	texts := make([]string, len(cells))
 	for i, cell := range cells {
 		texts[i] = OneLine(fmt.Sprint(cell))
 	}
-	fmt.Fprintln(t, strings.Join(texts, "\t"))
+	fmt.Fprintln(t.rows, strings.Join(texts, "\t"))
 }
 
 // Printable replaces control characters other than newline, so that text from a
@@ -73,7 +87,7 @@ func YesNo(b bool) string {
 }
 
 // Count returns n followed by the noun, with an "s" unless n is 1.
-func Count(n int, noun string) string {
+func Count[N int | uint32](n N, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}
