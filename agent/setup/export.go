@@ -153,21 +153,26 @@ func (c *proposal) importTerms(name crdt.Pact) {
 	}
 	own, exporter := []crdt.Site{c.files.Site}, crdt.Site(c.req.Exported.Site)
 	p.Name, p.Version, p.Hub, p.Former, p.Members = name, 1, "", nil, own
-	if slices.Contains(p.Deletes, exporter) {
-		p.Deletes = own
-	} else {
-		p.Deletes = nil
+	// inherit leaves of a right only the exporter's part, for this site. It reports whether a partner had a part.
+	inherit := func(sites *[]crdt.Site) bool {
+		old := *sites
+		if *sites = nil; slices.Contains(old, exporter) {
+			*sites = own
+		}
+		return len(old) > len(*sites)
 	}
+	inherit(&p.Deletes)
+	inherit(&p.Merges)
 	for _, record := range p.RecordTypes() {
 		for i := range record.Fields {
 			f := &record.Fields[i]
 			f.Since = 0
-			for _, sites := range []*[]crdt.Site{&f.Writers, &f.Readers} {
-				if slices.ContainsFunc(*sites, func(site crdt.Site) bool { return site != exporter }) {
-					c.rejectf(0, "exported", "the field %s has rights for a certain partner; agree the fields with the partner first, and then use the export for your system", f.Name)
-				} else if len(*sites) > 0 {
-					*sites = own
-				}
+			winner, prefers := f.Conflict.Preferred()
+			if prefers {
+				f.Conflict = pact.Prefer(c.files.Site)
+			}
+			if inherit(&f.Writers) || inherit(&f.Readers) || prefers && winner != exporter {
+				c.rejectf(0, "exported", "the field %s has rights for a certain partner; agree the fields with the partner first, and then use the export for your system", f.Name)
 			}
 		}
 	}
@@ -248,7 +253,8 @@ func (c *proposal) importBinding(side int, from, to *binding.Header) (_ string, 
 			return "", err
 		}
 	}
-	return text, nil
+	_, findings := binding.LoadHeader("", []byte(text), binding.Sources{}) // a replaced name may be a key that names a file
+	return text, yamlfile.Err(findings)
 }
 
 // findByLabel returns the side's name for a field of the exported system. Without a match, it returns a name that no

@@ -74,7 +74,7 @@ func (l Log) Save(c *Change) error {
 // SaveInverse stores the change that undoes c, however much of that is written.
 func (l Log) SaveInverse(c *Change) error {
 	inverse := &Change{By: c.By}
-	for _, r := range c.Files {
+	for _, r := range slices.Backward(c.Files) {
 		inverse.Files = append(inverse.Files, Replacement{r.Path, r.New, r.Old})
 	}
 	return l.store(inverse)

@@ -81,10 +81,21 @@ func TestMergeKeepsLaterEdits(t *testing.T) {
 		{"one table", "  a: {map: {p: 1}}\n", "  a: {map: {p: 1, 'q: r': 2}}\n", "  a: {map: {p: 3}}\n", "  a: {map: {p: 3, \"q: r\": 2}}\n"},
 		{"a block", "  a: a\n", "  a: a\n  b:\n    map:\n      p: 1\n", "  a: x\n", "  a: x\n  b:\n    map:\n      p: 1\n"},
 		{"a removal", "  a: a\n  b: b\n", "  a: a\n", "  a: x\n  b: b\n", "  a: x\n"},
+		{"a later choice of the field", "  a: a\n", "  a: {field: a, direction: send}\n", "  a: x\n", "  a: {field: x, direction: send}\n"},
+		{"a later direction", "  a: a\n", "  a: x\n", "  a: {field: a, direction: receive}\n", "  a: {field: x, direction: receive}\n"},
 		{"a later removal", "  a: a\n  b: b\n", "  a: a\n  b: x\n", "  a: a\n", "  a: a\n"},
 	} {
 		if got := must(mergeFile([]byte(first+c.old), []byte(first+c.next), []byte(first+c.now))); string(got) != first+c.want {
 			t.Errorf("%s: got\n%s", c.name, got)
 		}
+	}
+}
+
+// The agent must be able to load its files after a crash, so its own must not list one that is not restored yet.
+func TestChangeIsUndoneBackward(t *testing.T) {
+	l, c := newChange(t)
+	must(0, l.SaveInverse(c))
+	if last := must(l.Due(nil))[0].Files[2].Path; last != "agent.yaml" {
+		t.Errorf("%s is restored last", last)
 	}
 }

@@ -63,6 +63,8 @@ func mergeKeys(old, next, now string, path ...string) (_ string, err error) {
 		case value == "":
 			now, err = yamlfile.Remove(now, at...)
 		case Value(now, at...) == "" && Value(old, at...) != "": // a rule that was removed must not share again
+		case len(at) == 2 && at[0] == "fields" && Value(now, at...) != Value(old, at...):
+			now, err = mergeKeys(expandRule(old, at), expandRule(next, at), expandRule(now, at), at...)
 		case nodeAt(next, at).Shape() == yamlfile.Mapping && nodeAt(now, at).Shape() == yamlfile.Mapping:
 			now, err = mergeKeys(old, next, now, at...)
 		default:
@@ -73,6 +75,16 @@ func mergeKeys(old, next, now string, path ...string) (_ string, err error) {
 		}
 	}
 	return now, nil
+}
+
+// expandRule returns text with the long form of the rule at path, so that its keys can be merged one by one.
+func expandRule(text string, path []string) string {
+	if local, isShort := nodeAt(text, path).Text(); isShort {
+		if long, err := yamlfile.Set(text, "{field: "+yamlfile.FormatText(local)+"}", path...); err == nil {
+			return long
+		}
+	}
+	return text
 }
 
 func nodeAt(text string, path []string) (n yamlfile.Node) {

@@ -1,0 +1,50 @@
+package setup
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+func importing(exported *adminv1.SyncExport) *proposal {
+	return New(Config{}).newProposal(&config.AgentFiles{Site: "production"}, &adminv1.SyncChange{Exported: exported})
+}
+
+func TestImportGivesTheExportersRightsToTheNewSite(t *testing.T) {
+	_, p, err := builtin.Pact(builtin.Ticket, "ops", "globex", "test")
+	must(0, err)
+	importWith := func(preferred crdt.Site) *proposal {
+		title, _ := p.Field("title")
+		title.Conflict, p.Merges = pact.Prefer(preferred), p.Members
+		c := importing(&adminv1.SyncExport{Site: "test", Pact: string(pactfile.Format(p))})
+		c.importTerms("live")
+		return c
+	}
+	terms := importWith("test").terms
+	if title, _ := terms.Field("title"); terms.Validate() != nil || title.Conflict != pact.Prefer("production") || !slices.Equal(terms.Merges, terms.Members) {
+		t.Errorf("got %v for\n%s", terms.Validate(), pactfile.Format(terms))
+	}
+	wantProblem(t, importWith("globex").resp.Problems, "exported", "a certain partner")
+}
+
+func TestRenamedFieldsCannotMakeAnImportNameAFile(t *testing.T) {
+	const text = "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: a}\npact: ops\nsystem: {name: a}\nfields:\n  assignee: {field: owner, key1: ../secret}\n"
+	h, findings := binding.LoadHeader("", []byte(text), binding.Sources{})
+	if h == nil {
+		t.Fatal(findings)
+	}
+	c := importing(&adminv1.SyncExport{Sides: []*adminv1.SyncExport_Side{{Labels: map[string]string{"key1": "People"}}}})
+	c.sides = []*side{{file: &generated{schema: connectors.Schema{Fields: []connectors.FieldSchema{{Name: "people", Label: "People"}}}}}}
+	if got, err := c.importBinding(0, h, h); err == nil || !strings.Contains(err.Error(), "must be inline") {
+		t.Errorf("got %v and\n%s", err, got)
+	}
+}
