@@ -40,7 +40,7 @@ const CodeDiskFull = "agent.disk_full"
 const CodeStandby = "agent.standby"
 
 // ReasonAwaitStart is the Pause.Reason of a system whose setup is not finished. Only
-// SetupService.StartSetup ends such a pause.
+// SyncChange.start ends such a pause.
 const ReasonAwaitStart = "its setup is not finished"
 
 // NoticeScheduled is the Pause.Notice of a system between two runs of its schedule.

@@ -278,23 +278,25 @@ func (s *Supervisor) checkBindings(next *Setup) error {
 	return yamlfile.Err(all)
 }
 
-// findingsOf returns the findings that err wraps. If it wraps none, it becomes a finding for file.
-func findingsOf(err error, file string) []yamlfile.Finding {
-	var findings []yamlfile.Finding
-	var collect func(error)
-	collect = func(err error) {
-		switch e := err.(type) { //nolint:errorlint // it visits each wrapped error itself
-		case yamlfile.Finding:
-			findings = append(findings, e)
-		case interface{ Unwrap() error }:
-			collect(e.Unwrap())
-		case interface{ Unwrap() []error }:
-			for _, inner := range e.Unwrap() {
-				collect(inner)
-			}
+// FindingsOf returns the findings that err wraps, such as an error of [Supervisor.Commit].
+func FindingsOf(err error) (all []yamlfile.Finding) {
+	switch e := err.(type) { //nolint:errorlint // it visits each wrapped error itself
+	case yamlfile.Finding:
+		return []yamlfile.Finding{e}
+	case interface{ Unwrap() error }:
+		return FindingsOf(e.Unwrap())
+	case interface{ Unwrap() []error }:
+		for _, inner := range e.Unwrap() {
+			all = append(all, FindingsOf(inner)...)
 		}
 	}
-	if collect(err); err != nil && len(findings) == 0 {
+	return all
+}
+
+// findingsOf is like FindingsOf. If err wraps none, it becomes a finding for file.
+func findingsOf(err error, file string) []yamlfile.Finding {
+	findings := FindingsOf(err)
+	if err != nil && len(findings) == 0 {
 		return []yamlfile.Finding{{Code: "config.invalid", File: file, Message: err.Error()}}
 	}
 	return findings

@@ -21,6 +21,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/agent/run/check"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
@@ -353,7 +354,7 @@ func (s *Service) removeUnusedSecret(name string) {
 // explainRejection turns the findings about a connection into problems, and any others into an error.
 func explainRejection(name string, err error) (*adminv1.SaveConnectionResponse, error) {
 	var all problems
-	for _, f := range findingsOf(err) {
+	for _, f := range run.FindingsOf(err) {
 		rest, ok := strings.CutPrefix(f.Path+"/", yamlfile.Join("/connections", name)+"/")
 		if !ok {
 			continue

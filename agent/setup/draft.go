@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // draftTimeout limits each call to a system.
@@ -209,14 +210,25 @@ func (d *Source) Generate(ctx context.Context, p *pact.Pact, invited []*adminv1.
 	subject := d.subject
 	subject.SendsOnly = d.template.direction == mapping.Send
 	d.file = d.opts.File
-	neighbors, err := d.place(d.System, &subject, p, invited)
+	neighbors, err := d.place(&subject, p, invited)
 	if err != nil {
 		return Draft{}, err
 	}
 	d.neighbors = neighbors
-	out, err := d.generate(ctx, d.System, &subject, d.schemaErr, p)
-	out.Warnings = append(out.Warnings, chainWarnings(d.Spec, out.Text, neighbors)...)
-	out.Duplicate = findDuplicate(d.Spec, out.Text, neighbors, p)
+	out, err := d.generate(ctx, &subject, d.schemaErr, p)
+	var chains []string
+	for _, document := range yamlfile.Split(out.Text) {
+		h, _ := binding.LoadHeader("", document, binding.Sources{})
+		if h == nil {
+			continue
+		}
+		chains = append(chains, config.ChainWarnings(d.Spec, h, neighbors)...)
+		if same := config.FindDuplicate(d.Spec, h, neighbors, p); same != nil && same.System() != h.System() {
+			out.Duplicate = same.File()
+		}
+	}
+	slices.Sort(chains)
+	out.Warnings = append(out.Warnings, slices.Compact(chains)...)
 	return out, err
 }
 

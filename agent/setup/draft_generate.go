@@ -18,7 +18,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // recordTypes returns the names of the record types of p, beginning with the default.
@@ -31,11 +30,11 @@ func recordTypes(p *pact.Pact) (names []string) {
 
 // place sets the defaults of the system's name and of d.file, and returns the agent's other
 // bindings. invited are the agents of a pact that this agent is joining.
-func (d *Source) place(s *config.System, subject *scaffold.System, p *pact.Pact, invited []*adminv1.PactAgent) ([]*binding.Header, error) {
+func (d *Source) place(subject *scaffold.System, p *pact.Pact, invited []*adminv1.PactAgent) ([]*binding.Header, error) {
 	if _, ok := p.RecordType(crdt.Type(d.opts.Record)); !ok && d.opts.Record != "" {
 		return nil, optionErrorf("record", "pact %s has no record type %q; choose from %s", p.Name, d.opts.Record, strings.Join(recordTypes(p), ", "))
 	}
-	n, err := s.Neighbors(p.Name)
+	n, err := d.Neighbors(p.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -43,8 +42,8 @@ func (d *Source) place(s *config.System, subject *scaffold.System, p *pact.Pact,
 		n.PactAgents = invited
 	}
 	if d.opts.System == "" {
-		subject.Name = defaultSystemName(s, &n, p)
-		if partner := partnerOf(p, s.Site); d.template.perPartner && partner != "" {
+		subject.Name = defaultSystemName(d.System, &n, p)
+		if partner := partnerOf(p, d.Site); d.template.perPartner && partner != "" {
 			subject.Name = builtin.ValidName(subject.Name + "-" + string(partner))
 		}
 		if d.opts.Record != "" {
@@ -56,7 +55,7 @@ func (d *Source) place(s *config.System, subject *scaffold.System, p *pact.Pact,
 		if d.opts.Record == "" && len(p.Related) > 0 {
 			name += "-" + string(p.Name)
 		}
-		d.file = bindingPath(d.opts.AgentFile, s.Bindings, name+".yaml")
+		d.file = bindingPath(d.opts.AgentFile, d.Bindings, name+".yaml")
 	}
 	replaced, _ := os.Stat(d.file) // SameFile is false for nil
 	kept := slices.DeleteFunc(n.Bindings, func(b *binding.Header) bool {
@@ -64,29 +63,6 @@ func (d *Source) place(s *config.System, subject *scaffold.System, p *pact.Pact,
 		return os.SameFile(replaced, info)
 	})
 	return kept, nil
-}
-
-// chainWarnings returns warnings about other pacts that sync the same records as a binding in text.
-func chainWarnings(spec connectors.Spec, text []byte, neighbors []*binding.Header) (warnings []string) {
-	for _, document := range yamlfile.Split(text) {
-		if h, _ := binding.LoadHeader("", document, binding.Sources{}); h != nil {
-			warnings = append(warnings, config.ChainWarnings(spec, h, neighbors)...)
-		}
-	}
-	slices.Sort(warnings)
-	return slices.Compact(warnings)
-}
-
-// findDuplicate returns the file of another system's binding that one in text would duplicate, or "".
-func findDuplicate(spec connectors.Spec, text []byte, neighbors []*binding.Header, p *pact.Pact) string {
-	for _, document := range yamlfile.Split(text) {
-		if h, _ := binding.LoadHeader("", document, binding.Sources{}); h != nil {
-			if same := config.FindDuplicate(spec, h, neighbors, p); same != nil && same.System() != h.System() {
-				return same.File()
-			}
-		}
-	}
-	return ""
 }
 
 // defaultSystemName returns CONNECTION, or CONNECTION-AGENT if the site has another agent in the
@@ -109,7 +85,7 @@ func defaultSystemName(s *config.System, n *config.Neighbors, p *pact.Pact) stri
 
 // generate returns the ready binding for p, or else one that matches fields by name and type. The
 // latter fails with schemaErr, if that is not nil.
-func (d *Source) generate(ctx context.Context, s *config.System, subject *scaffold.System, schemaErr error, p *pact.Pact) (Draft, error) {
+func (d *Source) generate(ctx context.Context, subject *scaffold.System, schemaErr error, p *pact.Pact) (Draft, error) {
 	out := Draft{File: d.file}
 	if d.isFile() {
 		if out.Notes, schemaErr = d.fitFile(ctx, subject, p.ViewFor(crdt.Type(d.opts.Record))); schemaErr != nil {
@@ -124,7 +100,7 @@ func (d *Source) generate(ctx context.Context, s *config.System, subject *scaffo
 		if err := d.bindObjects(&out, subject, p); err != nil {
 			return out, err
 		}
-	} else if out.Binding, out.Ready = d.readyBinding(ctx, s, subject, p); !out.Ready {
+	} else if out.Binding, out.Ready = d.readyBinding(ctx, subject, p); !out.Ready {
 		if schemaErr != nil {
 			return out, schemaErr
 		}
@@ -170,9 +146,9 @@ func bindingPath(agentFile string, listed []string, name string) string {
 
 // readyBinding returns the connector's ready binding for p, if there is one. That of the ticket pact is
 // generated from the account. Its Findings are the remaining differences from the system's fields.
-func (d *Source) readyBinding(ctx context.Context, s *config.System, subject *scaffold.System, p *pact.Pact) (scaffold.Binding, bool) {
+func (d *Source) readyBinding(ctx context.Context, subject *scaffold.System, p *pact.Pact) (scaffold.Binding, bool) {
 	target := builtin.Target{
-		Site: s.Site, Name: subject.BindingName(), Connection: s.Name, System: subject.Name, Spec: s.Spec, Options: s.Env.Options, Scope: s.Scope,
+		Site: d.Site, Name: subject.BindingName(), Connection: d.Name, System: subject.Name, Spec: d.Spec, Options: d.Env.Options, Scope: d.Scope,
 		Record: crdt.Type(d.opts.Record),
 	}
 	text, err := builtin.Binding(p, target)

@@ -2,7 +2,6 @@ package setup
 
 import (
 	"bytes"
-	"slices"
 	"strconv"
 
 	"github.com/entente-sync/entente/agent/binding"
@@ -22,20 +21,13 @@ func addMatch(b *scaffold.Binding, expression string, schema connectors.Schema, 
 		return optionErrorf("", "--match does not apply to a file with several bindings, or to a ready binding that has a match; "+
 			"print it with entente binding init -f -, and edit match in each binding")
 	}
-	at := bytes.Index(b.Text, []byte("\nfields:")) + 1
-	line := 1 + bytes.Count(b.Text[:at], []byte("\n"))
-	b.Text = slices.Concat(b.Text[:at], []byte("match: "+strconv.Quote(expression)+"\n"), b.Text[at:])
-	for i := range b.Findings {
-		if b.Findings[i].Line >= line {
-			b.Findings[i].Line++
-		}
-	}
+	setKey(b, "match", strconv.Quote(expression))
 	compiled, findings := binding.Load("", b.Text, p)
 	if compiled != nil && len(schema.Fields) > 0 {
 		findings = append(findings, compiled.Checks().CheckSchema(schema)...)
 	}
 	for _, f := range yamlfile.Errors(findings) {
-		if f.Line == line {
+		if f.Path == "/match" {
 			return optionErrorf("match", "%s: %s", f.Code, f.Message)
 		}
 	}

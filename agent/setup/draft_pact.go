@@ -2,43 +2,14 @@ package setup
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 )
-
-// Header is the first line of a file.
-type Header struct {
-	Columns []connectors.FieldSchema
-	// Key has the key columns of the scope, which the file may lack.
-	Key []string
-}
-
-// ReadHeader returns the header of the file that opts select, or nil if the system is no file.
-func ReadHeader(ctx context.Context, opts DraftOptions) (*Header, error) {
-	s, err := OpenSystem(ctx, opts.AgentFile, opts.Part, opts.Runtime)
-	if err != nil {
-		return nil, err
-	}
-	defer s.Close()
-	reader, ok := s.Object.(connectors.HeaderReader)
-	if !ok {
-		return nil, nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, draftTimeout)
-	defer cancel()
-	h := &Header{}
-	if h.Columns, h.Key, err = reader.ReadHeader(ctx); err != nil {
-		return nil, &SystemError{err}
-	}
-	return h, nil
-}
 
 // Terms returns a pact with all fields of the system, whose only member is the agent's site. It needs Options.NewPact.
 // If plain is set, the pact describes no tables, because the other system is no database.

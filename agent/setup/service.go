@@ -196,21 +196,6 @@ func writeError(err error) error {
 		WithHint("ask the person who runs the agent to check the disk and the permissions")
 }
 
-// findingsOf returns the findings that err wraps.
-func findingsOf(err error) (all []yamlfile.Finding) {
-	switch e := err.(type) { //nolint:errorlint // it visits each wrapped error itself
-	case yamlfile.Finding:
-		return []yamlfile.Finding{e}
-	case interface{ Unwrap() error }:
-		return findingsOf(e.Unwrap())
-	case interface{ Unwrap() []error }:
-		for _, inner := range e.Unwrap() {
-			all = append(all, findingsOf(inner)...)
-		}
-	}
-	return all
-}
-
 // problems collects the reasons why a request is not applied.
 type problems []*adminv1.Problem
 

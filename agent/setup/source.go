@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -39,14 +40,14 @@ func (s *Service) ListColumns(ctx context.Context, req *adminv1.ListColumnsReque
 	}
 	spec := s.config.Runtime.Specs[connection.Connector]
 	opts, rejected := s.draftOptions(spec, &adminv1.SetupSide{Connection: req.Connection, Scope: req.Scope})
-	var header *Header
+	var columns []connectors.FieldSchema
 	if len(rejected) == 0 {
-		header, rejected = readHeader(ctx, spec, opts)
+		columns, rejected = readHeader(ctx, spec, opts)
 	}
 	resp := &adminv1.ListColumnsResponse{Problems: rejected}
-	if header != nil {
+	if len(columns) > 0 {
 		s.config.Audit.RecordRead(adminrpc.CallerFrom(ctx).String(), "column preview", req.Connection, "first line")
-		for _, c := range header.Columns {
+		for _, c := range columns {
 			resp.Columns = append(resp.Columns, &adminv1.SourceColumn{Name: strings.ToValidUTF8(c.Name, "?"), Field: scaffold.FieldName(c.Name)})
 		}
 	}
@@ -55,20 +56,31 @@ func (s *Service) ListColumns(ctx context.Context, req *adminv1.ListColumnsReque
 
 // readHeader returns the header of a file, or nil for another system. It returns both a header and a
 // problem if the file lacks a key column.
-func readHeader(ctx context.Context, spec connectors.Spec, opts DraftOptions) (header *Header, rejected problems) {
+func readHeader(ctx context.Context, spec connectors.Spec, opts DraftOptions) (columns []connectors.FieldSchema, rejected problems) {
 	if !hasUntypedColumns(spec) {
 		return nil, nil
 	}
-	header, err := ReadHeader(ctx, opts)
+	s, err := OpenSystem(ctx, opts.AgentFile, opts.Part, opts.Runtime)
 	if err != nil {
 		return nil, explainDraft(ctx, spec, opts, err)
 	}
-	if header != nil && slices.ContainsFunc(header.Key, func(name string) bool {
-		return !slices.ContainsFunc(header.Columns, func(c connectors.FieldSchema) bool { return c.Name == name })
+	defer s.Close()
+	reader, ok := s.Object.(connectors.HeaderReader)
+	if !ok {
+		return nil, nil
+	}
+	readCtx, cancel := context.WithTimeout(ctx, systemTimeout)
+	defer cancel()
+	columns, key, err := reader.ReadHeader(readCtx)
+	if err != nil {
+		return nil, explainDraft(ctx, spec, opts, &SystemError{err})
+	}
+	if slices.ContainsFunc(key, func(name string) bool {
+		return !slices.ContainsFunc(columns, func(c connectors.FieldSchema) bool { return c.Name == name })
 	}) {
 		rejected.add("key", "choose the column of %s that identifies a row", opts.Part.Name)
 	}
-	return header, rejected
+	return columns, rejected
 }
 
 // explainDraft attributes an error of package setup to a field of the request.
@@ -98,7 +110,7 @@ func explainDraft(ctx context.Context, spec connectors.Spec, opts DraftOptions, 
 		}
 		all.add(key, "%s (%v)", describeFailure(spec, err), err)
 	}
-	for _, f := range findingsOf(err) {
+	for _, f := range run.FindingsOf(err) {
 		key := ""
 		if f.Code == "config.scope" {
 			key = invalidScopeKey(opts, first, f.Message)

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -95,9 +93,7 @@ func compile(files *config.AgentFiles, p *pact.Pact) map[*binding.Header]compile
 			continue
 		}
 		file, text := h.Source()
-		b, findings := binding.LoadFrom(file, text, binding.Sources{Pacts: []*pact.Pact{p}, Read: func(path string) ([]byte, error) {
-			return os.ReadFile(filepath.Join(filepath.Dir(file), path))
-		}})
+		b, findings := binding.Load(file, text, p) // the source has its people inline
 		if results[h] = (compiled{b, yamlfile.Errors(findings)}); b != nil {
 			all = append(all, b)
 		}

@@ -34,6 +34,11 @@ type Side struct {
 	Pending bool
 }
 
+// Is reports whether the side has the connection of req and, unless its connector c is a database, the project.
+func (s Side) Is(c *adminv1.ConnectorInfo, req *adminv1.SetupSide) bool {
+	return s.Connection.Name == req.Connection && (c.Database || len(c.Scope) == 0 || s.Mappings[0].Scope[c.Scope[0].Key] == req.Scope[c.Scope[0].Key])
+}
+
 // Title returns a name such as "Zendesk Support ⇄ Jira OPS".
 func (s *Sync) Title() string {
 	var names []string

@@ -120,13 +120,7 @@ type system struct {
 	wasConnected bool
 }
 
-// is reports whether a side has the system's connection and, unless that is a database, its project.
-func (s *system) is(side display.Side) bool {
-	if side.Connection.Name != s.side.Connection {
-		return false
-	}
-	return s.connector.Database || len(s.connector.Scope) == 0 || side.Mappings[0].Scope[s.connector.Scope[0].Key] == s.side.Scope[s.connector.Scope[0].Key]
-}
+func (s *system) is(side display.Side) bool { return side.Is(s.connector, s.side) }
 
 // connect returns the system that an argument names, and adds its connection to the agent if that is new. mayCreate
 // allows an SQLite file that does not exist.

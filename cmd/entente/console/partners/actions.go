@@ -42,7 +42,7 @@ func (p *pages) leave(r *http.Request, c current) (web.Response, error) {
 	if c.Over() {
 		return web.RedirectWith(pactPath(c.Name), web.ToneInfo, "You no longer take part in this pact."), nil
 	}
-	form, posted := submitted(r)
+	form, posted := web.Submitted(r)
 	if posted {
 		resp, err := p.api.LeavePact(r.Context(), &adminv1.LeavePactRequest{Pact: c.Name, Reason: form.Get("reason")})
 		if form.SetError(err); err == nil {
@@ -70,7 +70,7 @@ func (p *pages) remove(r *http.Request, c current) (web.Response, error) {
 	if site == c.Self.GetSite() || !slices.Contains(c.Active.GetMembers(), site) {
 		return nil, web.NotFoundf("pact %s has no such partner", c.Name)
 	}
-	form, posted := submitted(r)
+	form, posted := web.Submitted(r)
 	if posted && r.URL.Query().Get("version") != fmt.Sprint(c.Active.Number) { // the consequences depend on the members
 		return web.RedirectWith(pactPath(c.Name), web.ToneWarn, "The pact has changed meanwhile, so "+site+" was not removed. Check it, and try again."), nil
 	}

@@ -35,7 +35,7 @@ func (p *pages) showVersion(r *http.Request, c current) (web.Response, error) {
 // reviewProposal shows a proposal, and accepts or rejects it. The path has the whole hash, and the page
 // does not update itself, so a user can only sign the text that was shown.
 func (p *pages) reviewProposal(r *http.Request, c current) (web.Response, error) {
-	form, posted := submitted(r)
+	form, posted := web.Submitted(r)
 	i := slices.IndexFunc(c.Proposals, func(v *adminv1.PactVersion) bool { return v.Hash == r.PathValue("hash") })
 	if i < 0 || posted && c.Proposals[i].Rejection != nil {
 		return web.RedirectWith(c.SyncPath(), web.ToneWarn,
@@ -112,7 +112,7 @@ func (p *pages) change(r *http.Request, c current) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	form, posted := submitted(r)
+	form, posted := web.Submitted(r)
 	data := &changePage{Pact: c, Base: fmt.Sprint(c.Active.Number), YAML: string(pactfile.Format(terms))}
 	page := p.views.Page("change.html", "Change "+c.Name, data).WithForm(form)
 	if !posted {

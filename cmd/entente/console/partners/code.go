@@ -32,15 +32,8 @@ type codePages struct {
 // RegisterCodes adds /syncs/NAME/invite and /setup/code to site.
 func RegisterCodes(site *web.Site, api *admin.API) {
 	p := &codePages{api, site.Parse(codeFiles, template.FuncMap{"words": func(fingerprint string) []string { return strings.Fields(display.Words(fingerprint)) }})}
-	for path, h := range map[string]web.Handler{"/syncs/{name}/invite": p.invite, "/setup/code": p.paste} {
-		site.Handle("POST "+path, h)
-		site.Handle("GET "+path, func(r *http.Request) (web.Response, error) {
-			if user, _ := web.UserFrom(r.Context()); !user.Admin {
-				return nil, adminrpc.ReadOnlyError()
-			}
-			return h(r)
-		})
-	}
+	site.HandleForm("/syncs/{name}/invite", p.invite)
+	site.HandleForm("/setup/code", p.paste)
 }
 
 // paste asks for a partner's code, and opens its invitation.

@@ -34,24 +34,9 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("POST /partners/{pact}/proposals/{hash}", p.withPact(p.reviewProposal))
 	site.Handle("POST /partners/{pact}/rotate", p.withPact(p.rotate))
 	site.Handle("POST /partners/{pact}/invitations/{id}/cancel", p.withPact(p.cancelInvitation))
-	for path, h := range map[string]web.Handler{
-		"/partners/{pact}/change": p.withPact(p.change),
-		"/partners/{pact}/remove": p.withPact(p.remove),
-		"/partners/{pact}/leave":  p.withPact(p.leave),
-	} {
-		site.Handle("GET "+path, adminOnly(h))
-		site.Handle("POST "+path, h)
-	}
-}
-
-// adminOnly hides a page from viewers, because it consists of a form.
-func adminOnly(h web.Handler) web.Handler {
-	return func(r *http.Request) (web.Response, error) {
-		if user, _ := web.UserFrom(r.Context()); !user.Admin {
-			return nil, adminrpc.ReadOnlyError()
-		}
-		return h(r)
-	}
+	site.HandleForm("/partners/{pact}/change", p.withPact(p.change))
+	site.HandleForm("/partners/{pact}/remove", p.withPact(p.remove))
+	site.HandleForm("/partners/{pact}/leave", p.withPact(p.leave))
 }
 
 // current is the pact that a request's path names.
@@ -109,14 +94,6 @@ func pactPath(name string) string { return "/partners/" + url.PathEscape(name) }
 
 // setupPath returns the wizard's page that adds a system to a pact.
 func setupPath(pact string) string { return web.URL("/setup", "sync", pact) }
-
-// submitted returns the request's form, and whether it was posted. The form of a GET is empty.
-func submitted(r *http.Request) (*web.Form, bool) {
-	if r.Method != http.MethodPost {
-		return &web.Form{}, false
-	}
-	return web.ReadForm(r), true
-}
 
 // uploadNote continues a message about a change that the hub does not have yet.
 func uploadNote(info *adminv1.PactInfo) string {

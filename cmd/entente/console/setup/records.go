@@ -46,7 +46,7 @@ func (p *pages) chooseRecords(r *http.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	form, posted := submitted(r)
+	form, posted := web.Submitted(r)
 	page := p.views.Page("records.html", "Which records should sync?", d).WithForm(form)
 	if !posted {
 		return page, nil
@@ -107,7 +107,7 @@ func (p *pages) findEarlier(ctx context.Context, req *adminv1.SyncChange, sides 
 		// Until the partner is invited, only the sync's name has it.
 		same := req.Pact == "" && len(s.Sides) == len(sides) && len(s.Partners) == 0 && strings.Contains(s.Name, req.Partner)
 		for i, form := range sides {
-			same = same && slices.ContainsFunc(s.Sides, func(side display.Side) bool { return form.selects(req.Sides[i], side) })
+			same = same && slices.ContainsFunc(s.Sides, func(side display.Side) bool { return side.Is(form.Connector, req.Sides[i]) })
 		}
 		if same && !slices.ContainsFunc(s.Sides, func(side display.Side) bool { return !side.Pending }) {
 			return s, nil

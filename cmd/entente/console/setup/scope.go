@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/connections"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
-	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -139,12 +138,6 @@ func (f *scopeForm) request(form *web.Form) *adminv1.SetupSide {
 		set(strings.TrimPrefix(column.Name, f.Prefix), column.Name)
 	}
 	return side
-}
-
-// selects reports whether the form's request has the connection of a side and, unless that is a database, its project.
-func (f *scopeForm) selects(req *adminv1.SetupSide, side display.Side) bool {
-	c := f.Connector
-	return side.Connection.Name == req.Connection && (c.Database || len(c.Scope) == 0 || side.Mappings[0].Scope[c.Scope[0].Key] == req.Scope[c.Scope[0].Key])
 }
 
 // mark marks the control of a problem, or else the whole form.

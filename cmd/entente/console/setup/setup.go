@@ -91,11 +91,3 @@ func (p *pages) discard(r *http.Request) (web.Response, error) {
 func fieldsScreen(s *display.Sync, partner string) string {
 	return web.URL(s.Path()+"/fields", "setup", 1, "partner", partner)
 }
-
-// submitted returns the request's form, and whether it was posted. The form of a GET is empty.
-func submitted(r *http.Request) (*web.Form, bool) {
-	if r.Method != http.MethodPost {
-		return &web.Form{}, false
-	}
-	return web.ReadForm(r), true
-}

@@ -162,7 +162,7 @@ func (p *pages) start(r *http.Request) (web.Response, error) {
 	if d == nil {
 		return instead, err
 	}
-	form, posted := submitted(r)
+	form, posted := web.Submitted(r)
 	page := p.views.Page("start.html", "Start "+d.Sync.Title(), d).WithForm(form)
 	if !posted {
 		return page, nil

@@ -42,7 +42,7 @@ func (p *pages) chooseSystems(r *http.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	form, posted := submitted(r)
+	form, posted := web.Submitted(r)
 	if !posted { // the user has come back from the next screen, or from a sign-in
 		form.Values = url.Values{"a": {prefixUse + query.Get("a")}, "b": {prefixUse + query.Get("b")}, "partner": {query.Get("partner")}}
 		if query.Get("partner") != "" {
@@ -111,7 +111,7 @@ func (p *pages) acceptInvitation(r *http.Request) (web.Response, error) {
 		return nil, err
 	}
 	inv := preview.Invitation
-	form, posted := submitted(r)
+	form, posted := web.Submitted(r)
 	picked := applyPick(form)
 	if s, err := display.FindSync(ctx, p.api, inv.Pact); err != nil || len(s.Sides) == 0 {
 		c, err := p.loadCatalog(ctx)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
-	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -118,9 +117,6 @@ func (s schedule) controls(settings map[string]string) []web.Field {
 }
 
 func (p *pages) schedule(r *http.Request, s *mapping.Sync) (web.Response, error) {
-	if user, _ := web.UserFrom(r.Context()); !user.Admin {
-		return nil, adminrpc.ReadOnlyError()
-	}
 	var connection *adminv1.ConnectionInfo
 	for _, side := range s.Sides {
 		if side.Connection.Name == r.URL.Query().Get("connection") {

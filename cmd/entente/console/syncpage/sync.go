@@ -12,7 +12,6 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
-	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -188,9 +187,6 @@ func describeProposals(s *mapping.Sync) (all []proposal) {
 }
 
 func (p *pages) remove(r *http.Request, s *mapping.Sync) (web.Response, error) {
-	if user, _ := web.UserFrom(r.Context()); !user.Admin {
-		return nil, adminrpc.ReadOnlyError()
-	}
 	form := web.ReadForm(r)
 	if r.Method == http.MethodPost {
 		_, err := p.api.RemoveSync(r.Context(), &adminv1.RemoveSyncRequest{Pact: s.Name, Reason: form.Get("reason")})

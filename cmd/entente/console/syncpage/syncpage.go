@@ -40,10 +40,8 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("GET /syncs/{sync}/fields", p.withSync(p.checkFields))
 	site.Handle("POST /syncs/{sync}/verify", p.withSync(p.verify))
 	site.Handle("GET /syncs/{sync}/export", p.withSync(p.export))
-	for _, method := range []string{http.MethodGet, http.MethodPost} {
-		site.Handle(method+" /syncs/{sync}/schedule", p.withSync(p.schedule))
-		site.Handle(method+" /syncs/{sync}/remove", p.withSync(p.remove))
-	}
+	site.HandleForm("/syncs/{sync}/schedule", p.withSync(p.schedule))
+	site.HandleForm("/syncs/{sync}/remove", p.withSync(p.remove))
 	site.Handle("GET /pause", p.askPause)
 	site.Handle("POST /pause", p.pause)
 	site.Handle("POST /resume", p.resume)

@@ -36,6 +36,14 @@ func ReadForm(r *http.Request) *Form {
 	return form
 }
 
+// Submitted returns the request's form, and whether it was posted. The form of a GET is empty.
+func Submitted(r *http.Request) (*Form, bool) {
+	if r.Method != http.MethodPost {
+		return &Form{}, false
+	}
+	return ReadForm(r), true
+}
+
 // Get returns a field's value without surrounding white space.
 func (f *Form) Get(name string) string { return strings.TrimSpace(f.Values.Get(name)) }
 

@@ -121,6 +121,17 @@ func (s *Site) Handle(pattern string, h Handler) {
 	})
 }
 
+// HandleForm registers the GET and the POST of a page that consists of a form, and is thus only for administrators.
+func (s *Site) HandleForm(path string, h Handler) {
+	s.Handle("POST "+path, h)
+	s.Handle("GET "+path, func(r *http.Request) (Response, error) {
+		if user, _ := UserFrom(r.Context()); !user.Admin {
+			return nil, adminrpc.ReadOnlyError()
+		}
+		return h(r)
+	})
+}
+
 // HandleQuery is like Handle for a POST without side effects, such as a preview, which viewers may
 // also send.
 func (s *Site) HandleQuery(pattern string, h Handler) {
