@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -267,7 +268,7 @@ func (c *sectionChange) save(ctx context.Context, writer *Service) error {
 	if err = c.file.check(next); err == nil {
 		return c.file.replace(ctx, writer, next)
 	}
-	for _, f := range findingsOf(err) {
+	for _, f := range run.FindingsOf(err) {
 		c.addFinding(f)
 	}
 	if len(c.problems) == 0 {

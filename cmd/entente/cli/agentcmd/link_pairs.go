@@ -4,7 +4,6 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strings"
@@ -76,7 +75,7 @@ func (p *pairLinker) run(c *cobra.Command, common *linker) error {
 	if err != nil {
 		return err
 	}
-	return reportChange(c, display.PairsSummary(resp), resp, resp.State, resp.Hash, func(w io.Writer) error { return writePairs(w, agent, p.file, resp) })
+	return reportChange(c, display.PairsSummary(resp), resp, resp.State, resp.Hash, func(w *render.Text) { writePairs(w, agent, p.file, resp) })
 }
 
 // writeLinks prints the pairs of a system as CSV.
@@ -92,8 +91,8 @@ func (p *pairLinker) writeLinks(c *cobra.Command, agent *client) error {
 }
 
 // writePairs lists the pairs that need attention, and then the totals.
-func writePairs(w io.Writer, agent *client, file string, resp *adminv1.LinkPairsResponse) error {
-	t, hasHeader := render.NewTable(w), false
+func writePairs(w *render.Text, agent *client, file string, resp *adminv1.LinkPairsResponse) {
+	hasHeader := false
 	for _, r := range resp.Results {
 		note := r.Code + ": " + r.Message
 		switch {
@@ -106,23 +105,22 @@ func writePairs(w io.Writer, agent *client, file string, resp *adminv1.LinkPairs
 			continue
 		}
 		if !hasHeader {
-			t.Row("LOCAL", "PARTNER", "NOTE")
+			w.Row("LOCAL", "PARTNER", "NOTE")
 			hasHeader = true
 		}
-		t.Row(render.Clip(&r.Pair.Local), render.Clip(&r.Pair.Partner), note)
+		w.Row(render.Clip(&r.Pair.Local), render.Clip(&r.Pair.Partner), note)
 	}
-	fmt.Fprintln(t, display.PairsSummary(resp))
+	fmt.Fprintln(w, display.PairsSummary(resp))
 	if resp.UnpairedLocal+resp.UnpairedPartner > 0 {
-		fmt.Fprintf(t, "in no pair: %d of your records and %d of the partner's; they will sync as new records\n", resp.UnpairedLocal, resp.UnpairedPartner)
+		fmt.Fprintf(w, "in no pair: %d of your records and %d of the partner's; they will sync as new records\n", resp.UnpairedLocal, resp.UnpairedPartner)
 	}
 	if resp.UnpairedPartner > 0 && slices.ContainsFunc(resp.Results, func(r *adminv1.LinkPairResult) bool { return r.Code != "" }) {
-		fmt.Fprintln(t, "warning: if a pair above has a mistyped number, correct it before you resume, or the partner's record is duplicated here")
+		fmt.Fprintln(w, "warning: if a pair above has a mistyped number, correct it before you resume, or the partner's record is duplicated here")
 	}
 	if resp.State == adminv1.ChangeState_CHANGE_STATE_REFUSED {
-		fmt.Fprintln(t, "nothing was linked: correct the pairs above, or add --partial to link the others")
+		fmt.Fprintln(w, "nothing was linked: correct the pairs above, or add --partial to link the others")
 	}
 	if resp.State == adminv1.ChangeState_CHANGE_STATE_DONE && resp.Paused {
-		render.Next(t, agent.command("agent resume", resp.System))
+		render.Next(w, agent.command("agent resume", resp.System))
 	}
-	return t.Flush()
 }

@@ -76,15 +76,13 @@ func showStatus(c *cobra.Command, agents *selector) error {
 		return err
 	}
 	needsAction := func(s *adminv1.AgentStatus) bool { return problem.NeedsAction(s.Problems) }
-	return showList(c, statuses.items, "no agents", needsAction, func(w io.Writer) error {
+	return showList(c, statuses.items, "no agents", needsAction, func(w *render.Text) {
 		if !render.Wide(c) {
 			for _, status := range statuses.items {
 				foldTables(status)
 			}
 		}
-		if err := writeStatusTable(w, statuses.items, render.Wide(c)); err != nil {
-			return err
-		}
+		writeStatusTable(w, statuses.items, render.Wide(c))
 		for i, status := range statuses.items {
 			writeProblems(w, statuses.agents[i], status)
 			writeStatusDetails(w, status)
@@ -93,7 +91,6 @@ func showStatus(c *cobra.Command, agents *selector) error {
 				writeHeads(w, status)
 			}
 		}
-		return nil
 	})
 }
 
@@ -164,13 +161,12 @@ func foldTables(s *adminv1.AgentStatus) {
 	}
 }
 
-func writeStatusTable(w io.Writer, statuses []*adminv1.AgentStatus, wide bool) error {
-	t := render.NewTable(w)
+func writeStatusTable(w *render.Text, statuses []*adminv1.AgentStatus, wide bool) {
 	row := func(cells ...any) {
 		if !wide {
 			cells = cells[:len(cells)-1]
 		}
-		t.Row(cells...)
+		w.Row(cells...)
 	}
 	row("SITE", "AGENT", "READY", "HUB", "PACT", "FEED", "OUTBOX", "CONFLICTS", "SYSTEM", "LINKED", "WAITING", "IN DOUBT", "HOLDS", "DETACHED")
 	for _, s := range statuses {
@@ -209,7 +205,6 @@ func writeStatusTable(w io.Writer, statuses []*adminv1.AgentStatus, wide bool) e
 			add(dashes[:4], dashes)
 		}
 	}
-	return t.Flush()
 }
 
 // writeProblems prints the problems of an agent, and the command for each that needs action.
@@ -263,7 +258,7 @@ func writeStatusDetails(w io.Writer, s *adminv1.AgentStatus) {
 	}
 	for _, system := range s.Systems {
 		if n := system.PendingAttachments; n > 0 {
-			line("system %s: %s not transferred yet", system.System, render.Count(int(n), "attachment"))
+			line("system %s: %s not transferred yet", system.System, render.Count(n, "attachment"))
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/crdt"
@@ -201,7 +202,7 @@ func (o *offer) request(form *web.Form) *adminv1.CreateInvitationRequest {
 }
 
 // loadHub sets o.Hub if the pact is on a hub that this agent runs.
-func (p *codePages) loadHub(ctx context.Context, o *offer) error {
+func (p *pages) loadHub(ctx context.Context, o *offer) error {
 	if o.Pact.Hub != "" {
 		return nil
 	}
@@ -215,7 +216,7 @@ func (p *codePages) loadHub(ctx context.Context, o *offer) error {
 }
 
 // saveAddress stores and checks the form's address. Errors go to the form.
-func (p *codePages) saveAddress(ctx context.Context, o *offer, form *web.Form) {
+func (p *pages) saveAddress(ctx context.Context, o *offer, form *web.Form) {
 	address := form.Get("address")
 	if address == "" && form.Get("action") != "check" {
 		form.Fail("address", "enter this first, because the code contains it. For a partner on this very machine, enter 127.0.0.1")

@@ -36,26 +36,11 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("POST /partners/{pact}/proposals/{hash}", p.withPact(p.reviewProposal))
 	site.Handle("POST /partners/{pact}/rotate", p.withPact(p.rotate))
 	site.Handle("POST /partners/{pact}/invitations/{id}/cancel", p.withPact(p.cancelInvitation))
-	for path, h := range map[string]web.Handler{
-		"/partners/{pact}/change": p.withPact(p.change),
-		"/partners/{pact}/remove": p.withPact(p.remove),
-		"/partners/{pact}/leave":  p.withPact(p.leave),
-		"/syncs/{name}/invite":    p.invite,
-		"/setup/code":             p.paste,
-	} {
-		site.Handle("GET "+path, adminOnly(h))
-		site.Handle("POST "+path, h)
-	}
-}
-
-// adminOnly hides a page from viewers, because it consists of a form.
-func adminOnly(h web.Handler) web.Handler {
-	return func(r *http.Request) (web.Response, error) {
-		if user, _ := web.UserFrom(r.Context()); !user.Admin {
-			return nil, adminrpc.ReadOnlyError()
-		}
-		return h(r)
-	}
+	site.HandleForm("/partners/{pact}/change", p.withPact(p.change))
+	site.HandleForm("/partners/{pact}/remove", p.withPact(p.remove))
+	site.HandleForm("/partners/{pact}/leave", p.withPact(p.leave))
+	site.HandleForm("/syncs/{name}/invite", p.invite)
+	site.HandleForm("/setup/code", p.paste)
 }
 
 // current is the pact that a request's path names.
