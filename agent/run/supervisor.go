@@ -138,6 +138,8 @@ type Supervisor struct {
 	metrics  *metrics.Metrics
 	// metricsErr is why metrics could not be registered.
 	metricsErr error
+	// adminHandler is shared by the socket and the console, so that the locks of its services cover both.
+	adminHandler func() http.Handler
 
 	// Only the goroutine of supervise uses the remaining fields.
 	setup        Setup
@@ -165,6 +167,7 @@ func NewSupervisor(c SupervisorConfig, build Builder) *Supervisor {
 	c.Setup.Config.SetDefaults()
 	s := &Supervisor{config: c, builder: build, gate: newGate(), calls: make(chan call), loaded: make(chan struct{}, 1), done: make(chan struct{})}
 	s.audit = audit.New(c.Setup.Config.Dir, c.Setup.Config.Log, c.Setup.Config.Now)
+	s.adminHandler = sync.OnceValue(s.newAdminHandler)
 	s.setSetup(c.Setup, nil)
 	if c.Failover != nil {
 		s.pair = failover.NewPair(*c.Failover, s.current.Load, func() <-chan struct{} { return c.Pacts.Synced("") })
@@ -275,7 +278,9 @@ func (s *Supervisor) Run(ctx context.Context) (err error) {
 }
 
 // AdminHandler returns a handler of the admin API. Its requests wait while no agent runs.
-func (s *Supervisor) AdminHandler() http.Handler {
+func (s *Supervisor) AdminHandler() http.Handler { return s.adminHandler() }
+
+func (s *Supervisor) newAdminHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		s.gate.serve(w, r, func(b *backend) http.Handler { return b.admin })

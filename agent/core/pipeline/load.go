@@ -126,6 +126,7 @@ func loadLink(r *run) {
 		return
 	}
 	loadConflicts(r)
+	loadCounterparts(r)
 	if r.linkedKey == r.Shadow.Key {
 		return
 	}
@@ -247,4 +248,16 @@ func hasSibling(t *txn.Txn, rc *plan.Context) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+func loadCounterparts(r *run) {
+	if r.Sys.Capabilities.Table || len(r.Pact.Members) > 1 {
+		return
+	}
+	r.Counterparts = map[string]*shadow.Record{}
+	for _, system := range r.t.SystemsFor(r.Pact.Name, r.Pact.Record) {
+		if sh := get(r.t.LoadShadow(system, r.ID))(r); sh != nil && system != r.System {
+			r.Counterparts[system] = sh
+		}
+	}
 }

@@ -47,6 +47,8 @@ type Facts struct {
 	Loops      map[crdt.Field]*Loop
 	HasSibling bool // one of Sys.Siblings or Sys.Neighbors syncs it too
 	Leftover   bool // entry links of an earlier link remain to be deleted
+	// Counterparts has its shadows in the agent's other systems, unless it is a row or has a partner. They must not be modified.
+	Counterparts map[string]*shadow.Record
 	// ForeignKeys has the targets that keep fields from being written. NewTarget keeps local changes from being sent, or is nil.
 	ForeignKeys map[crdt.Field]*Dependency
 	NewTarget   *Dependency

@@ -101,10 +101,10 @@ func remapField(p *Planner, f crdt.Field, newRule bool) {
 		})
 		return
 	}
-	if !newRule || val.Equal(wanted) || standsFor(p, f, observed, wanted) || isTruncationOf(p, f, wanted, observed) {
+	if !newRule || val.Equal(wanted) || isTruncationOf(p, f, wanted, observed) {
 		return
 	}
-	if needsNoWrite(p, f, wanted, observed) {
+	if (standsFor(p, f, observed, wanted) || needsNoWrite(p, f, wanted, observed)) && !isPairAwaited(p, f, observed) {
 		return // writing wanted would change nothing
 	}
 	if !b.Sends(f) {

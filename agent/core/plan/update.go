@@ -164,7 +164,7 @@ func compareVersion(r *Register, v shadow.Version) Version {
 // planVersion converts the value in r, and returns the write that gives it to f.
 func planVersion(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
 	problem := r.Problem
-	if awaitsKey(problem) {
+	if awaitsKey(problem) || awaitsPair(p, f, r) {
 		return w, false
 	}
 	var writes model.Tuple

@@ -77,6 +77,34 @@ func changesPair(p *Planner, f crdt.Field, before, after model.Tuple) bool {
 	return (was || is) && !model.EqualTuple(before, after)
 }
 
+// A new pair of values applies from a record's next change, unless the receiving system only now begins to sync the field. It would
+// then write the counterpart of the old value, such as "resolved" for a rejected issue. So the sender repeats its value as the pair's
+// (isPairAwaited), and the receiver writes nothing before that (awaitsPair).
+
+func isPairAwaited(p *Planner, f crdt.Field, local model.Tuple) bool {
+	for system, other := range p.Counterparts {
+		if p.Config.Systems[system].Binding.Receives(f) && other.Fields.Get(f).Version.ID.IsZero() {
+			_, paired := pairOf(p, f, local)
+			return paired
+		}
+	}
+	return false
+}
+
+func awaitsPair(p *Planner, f crdt.Field, r *Register) bool {
+	for system, other := range p.Counterparts {
+		b, sent := p.Config.Systems[system].Binding, other.Fields.Get(f)
+		enum, ok := b.(model.EnumBinding)
+		if !ok || !p.Shadow.Fields.Get(f).Version.ID.IsZero() || other.Binding == b.Revision() || sent.Version.ID != r.Op.ID() || !b.Sends(f) {
+			continue
+		}
+		if listed, paired := enum.Paired(f, sent.Observed.Tuple()); paired && listed.Equal(r.Value) {
+			return true
+		}
+	}
+	return false
+}
+
 // standsFor reports whether val is among the values of an enum that local values of f stand for.
 func standsFor(p *Planner, f crdt.Field, local model.Tuple, val value.Value) bool {
 	return slices.ContainsFunc(meaningsOf(p, f, local), val.Equal)

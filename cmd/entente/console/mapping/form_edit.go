@@ -104,3 +104,8 @@ func (p *formPages) save(r *http.Request, f *editForm) (web.Response, error) {
 	}
 	return p.rules.startReview(r, &review{Change: change, Done: f.Back})
 }
+
+// LacksPreview reports whether saving may alter records without a review, because no plan covers a change of the pact.
+func (f *editForm) LacksPreview() bool {
+	return len(f.pairs) > 0 && slices.ContainsFunc(f.Systems, func(s *side) bool { return s.Draft.Mapping.NeedsPlan && s.Draft.Source != s.Draft.FileSource })
+}

@@ -1,8 +1,6 @@
 package records
 
 import (
-	"errors"
-	"io"
 	"net/http"
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -48,13 +46,8 @@ func (p *pages) exportPairs(r *http.Request) (web.Response, error) {
 
 // importPairs previews the pairs of an uploaded file, and links them if the form has the preview's hash.
 func (p *pages) importPairs(r *http.Request) (web.Response, error) {
-	text, err := readUpload(r)
-	if err != nil {
-		return nil, adminrpc.Invalidf("the file is too large, or did not arrive completely, so nothing was linked")
-	}
 	form := web.ReadForm(r)
-	form.Values.Set("pairs", string(text))
-	pairs, err := display.ParsePairs("the file", text)
+	pairs, err := display.ParsePairs("the file", []byte(r.PostForm.Get("file")))
 	if err != nil {
 		form.Fail("file", err.Error())
 		return p.pairsPage(r, form, nil)
@@ -67,16 +60,4 @@ func (p *pages) importPairs(r *http.Request) (web.Response, error) {
 		form.SetError(adminrpc.Invalidf("the records have changed since the preview, so nothing was linked; check it again"))
 	}
 	return p.pairsPage(r, form, resp)
-}
-
-// readUpload returns the uploaded file, or the copy of it that a preview sends back.
-func readUpload(r *http.Request) ([]byte, error) {
-	file, _, err := r.FormFile("file")
-	if errors.Is(err, http.ErrMissingFile) || errors.Is(err, http.ErrNotMultipart) {
-		return []byte(r.PostForm.Get("pairs")), nil
-	} else if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	return io.ReadAll(file)
 }
