@@ -203,7 +203,7 @@ func (e *escalation) move() {
 	wantText(e.T, e.in.upload(links+"999,999\n"), "4 to link", "Line 6", "Correct or remove")
 	_, hash, _ := strings.Cut(e.in.upload(links), `name="hash" value="`)
 	hash, _, _ = strings.Cut(hash, `"`)
-	wantText(e.T, e.in.post("/records/links", "pact", "desk-team", "system", "desk", "pairs", links, "hash", hash), "/syncs/desk-team")
+	wantText(e.T, e.in.post("/records/links", "pact", "desk-team", "system", "desk", "file", links, "hash", hash), "/syncs/desk-team")
 	e.in.Entente("agent", "resume", "--all")
 	e.settle()
 	e.await(e.team, 6, "title:")
