@@ -278,7 +278,7 @@ func TestHostileEnvelopesAreHeld(t *testing.T) {
 			globex.wantCommentCount(b, 1)
 			globex.wantHoldCodes(c.code, c.code)
 			for field, h := range globex.holds() {
-				if !strings.Contains(h.Message, "agent other of site acme") {
+				if !strings.Contains(h.Message, "installation other of acme") {
 					t.Errorf("the hold of %q does not name the author: %s", field, h.Message)
 				}
 			}

@@ -100,7 +100,7 @@ func TestDuplicateOfHeldKeyIsExplained(t *testing.T) {
 	globex.addCustomer("anna")
 	w.runUntilIdle()
 	if all := globex.allHolds(); !slices.ContainsFunc(all, func(h model.Hold) bool {
-		return h.Code == "key.duplicate" && strings.Contains(h.Message, "shows another here, because its field name is held")
+		return h.Code == "key.duplicate" && strings.Contains(h.Message, "shows another here, because its field name is waiting")
 	}) {
 		t.Errorf("got the holds %+v", all)
 	}

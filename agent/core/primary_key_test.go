@@ -152,7 +152,7 @@ func collide(t *testing.T, seed uint64, concurrently bool) (w *world, acme, glob
 		w.fatalf("holds %q", got)
 	}
 	for _, h := range globex.allHolds() {
-		if !h.Quiet && !strings.Contains(h.Message, "site acme has another order with this primary key, which differs in: name;") {
+		if !h.Quiet && !strings.Contains(h.Message, "acme has another order with this primary key, which differs in: name;") {
 			w.fatalf("message %q", h.Message)
 		}
 	}

@@ -211,7 +211,7 @@ func TestReview(t *testing.T) {
 	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_FAILED, ErrorMessage: hostile}
 	post("impact").Want("Nothing was changed", "my draft")
 	f.plan = done
-	if post("seen").Want("Nothing was applied", "Sent to the other sites", "1,200", `value="impact"`); len(f.Saved) > 0 {
+	if post("seen").Want("Nothing was applied", "Sent to the other sides", "1,200", `value="impact"`); len(f.Saved) > 0 {
 		t.Fatalf("applied %v without a confirmation of its effect", f.Saved)
 	}
 	if post("impact").Follow().Want("Saved the change"); len(f.Saved) != 1 || f.Saved[0].Revision != "r" {
