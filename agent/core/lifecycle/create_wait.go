@@ -54,7 +54,7 @@ func holdIfDeletedBetween(p *plan.Planner, life crdt.OpID) bool {
 	}
 	return p.HoldUnlessApproved(model.Hold{
 		Record: p.ID, Number: string(s.FormerKey), Code: model.CodeDeletedHere, Version: life,
-		Message: "the record was deleted here before this sync was created, but the other side still has it; delete it there too, or skip this hold to copy it back",
+		Message: "the record was deleted here before this sync was created, but the other side still has it; delete it there too, or skip this to copy it back",
 	})
 }
 
