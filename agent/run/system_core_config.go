@@ -18,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -231,8 +232,10 @@ func (set *Systems) loadLineages(tx store.Tx) (err error) {
 				}
 			}
 		}
-		scope := maps.Clone(b.Scope())
-		maps.DeleteFunc(scope, func(key, _ string) bool { return binding.IsQueryKey(key) })
+		var scope string // the first key names the project, queue or table; a new sync may have other settings
+		if keys := options.Describe(s.config.Connector.Scope); len(keys) > 0 && !binding.IsQueryKey(keys[0].Name) {
+			scope = b.Scope()[keys[0].Name]
+		}
 		location := fmt.Sprintf("%q", []any{b.Connector(), cmp.Or(addresses[b.Connection()], b.Connection()), b.Object(), scope, b.Record()})
 		s.lineage = shadow.NewLineage(location, others)
 		if s.hasFormerLinks, err = s.lineage.HasLinks(tx); err != nil {

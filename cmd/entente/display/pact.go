@@ -110,7 +110,7 @@ func IsOver(info *adminv1.PactInfo) bool {
 }
 
 // EarlierPacts returns the pacts that are over, except the named one. A new pact may adopt their
-// links, so pairing the same systems again duplicates records.
+// links.
 func EarlierPacts(pacts []*adminv1.PactInfo, name string) (names []string) {
 	for _, p := range pacts {
 		if IsOver(p) && p.Name != name {
