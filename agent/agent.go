@@ -7,8 +7,8 @@
 // full disk. Package agent/config builds a
 // [Config] from YAML files.
 //
-// Within agent, it may import admin/..., core/..., driver/..., health/..., keys/..., run/..., service/... and
-// store/...
+// Within agent, it may import admin/..., binding/..., core/..., driver/..., health/..., keys/..., run/...,
+// service/... and store/...
 package agent
 
 import (

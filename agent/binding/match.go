@@ -22,7 +22,7 @@ func (b *Binding) InScope(local map[string]value.Value) (bool, *model.Problem) {
 	if b.match == nil {
 		return true, nil
 	}
-	matches, problem := b.view.evaluate(b.match, b.matchInput(local))
+	matches, problem := b.view.evaluate(b.match, matchInput(b, local))
 	if matches {
 		problem = checkExclusions(b.exclusions, local)
 	}

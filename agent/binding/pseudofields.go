@@ -74,7 +74,7 @@ func (b *Binding) IsRestricted(rec *connectors.Record) bool {
 
 // matchInput returns the fields that match sees. A record without $restricted, as in a test case,
 // is not restricted.
-func (b *Binding) matchInput(local map[string]value.Value) map[string]value.Value {
+func matchInput(b *Binding, local map[string]value.Value) map[string]value.Value {
 	if _, given := local[localRestricted]; given || !b.matchesRestricted {
 		return local
 	}

@@ -44,7 +44,7 @@ func (b *Binding) Meanings(f crdt.Field, local model.Tuple) []value.Value {
 // Paired implements model.EnumBinding.
 func (b *Binding) Paired(f crdt.Field, local model.Tuple) (listed value.Value, ok bool) {
 	if r := b.fields[f]; r != nil {
-		return r.Paired(local)
+		return mapping.Paired(r, local)
 	}
 	return listed, false
 }

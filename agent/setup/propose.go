@@ -14,6 +14,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/config"
@@ -29,9 +30,9 @@ import (
 // that Apply runs database statements. A step that finds a problem adds it to resp, and no later step runs.
 type proposal struct {
 	*Service
-	req      *adminv1.SyncChange
-	resp     *adminv1.Proposal
-	applying bool
+	req               *adminv1.SyncChange
+	resp              *adminv1.Proposal
+	applying, isSaved bool
 	// files has the present bindings, and after the step loadFiles the new ones.
 	files *config.AgentFiles
 
@@ -91,7 +92,11 @@ func (s *Service) Apply(ctx context.Context, req *adminv1.ApplyRequest) (*adminv
 			return nil, err
 		}
 	}
-	if err := c.run(ctx, append(c.steps(), c.save)); err != nil {
+	err = c.run(ctx, append(c.steps(), c.save))
+	if c.isSaved {
+		c.audit(ctx)
+	}
+	if err != nil {
 		return nil, err
 	}
 	return &adminv1.ApplyResponse{Proposal: c.resp}, nil
@@ -278,11 +283,8 @@ func (c *proposal) save(ctx context.Context) error {
 		c.rejectf(0, "name", "the hub already has a sync named %s; choose another name", c.terms.Name)
 		return nil
 	}
-	if err != nil {
-		return err
-	}
-	c.audit(ctx)
-	return nil
+	c.isSaved = err == nil || adminrpc.CodeOf(err) == admin.CodeConfigRejected
+	return err
 }
 
 func (c *proposal) reason() string {

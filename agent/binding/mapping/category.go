@@ -138,7 +138,7 @@ func (r *Rule) afterWaiting(base value.Value, local model.Tuple) (v value.Value,
 	if r.Field.Type != pact.TypeEnum || base.AsText() != string(connectors.CategoryWaiting) {
 		return v, false
 	}
-	if _, paired := r.Paired(local); paired {
+	if _, paired := Paired(r, local); paired {
 		return v, false
 	}
 	v, meanings := value.Text(string(connectors.CategoryInProgress)), r.Meanings(local)

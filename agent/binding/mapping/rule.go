@@ -242,7 +242,7 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (model.Tuple, *m
 	}
 	if local != nil {
 		own := model.Pick(local, r.Locals)
-		if current, p := r.Get(own); p == nil && (r.keeps(v, current, own) || r.keepsUnsubscribe(current, v)) {
+		if current, p := r.Get(own); p == nil && (keeps(r, v, current, own) || r.keepsUnsubscribe(current, v)) {
 			return model.Tuple{}, nil
 		}
 	}
@@ -272,7 +272,7 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (model.Tuple, *m
 }
 
 // keeps reports whether local values, which read as current, need no write when v is received.
-func (r *Rule) keeps(v, current value.Value, local model.Tuple) bool {
+func keeps(r *Rule, v, current value.Value, local model.Tuple) bool {
 	if r.Table == nil {
 		return current.Equal(v)
 	}
@@ -313,7 +313,7 @@ func (r *Rule) Meanings(local model.Tuple) (all []value.Value) {
 }
 
 // Paired reports whether a RowSend reads the local values. listed is the value of the list that has them, or null.
-func (r *Rule) Paired(local model.Tuple) (listed value.Value, ok bool) {
+func Paired(r *Rule, local model.Tuple) (listed value.Value, ok bool) {
 	if r.Table == nil {
 		return listed, false
 	}
@@ -323,7 +323,7 @@ func (r *Rule) Paired(local model.Tuple) (listed value.Value, ok bool) {
 }
 
 // constantsOf returns the constants that go with v. A pair has those of the list with its local value, besides its own.
-func (r *Rule) constantsOf(v value.Value) map[string]value.Value {
+func constantsOf(r *Rule, v value.Value) map[string]value.Value {
 	own := r.With[v.AsText()]
 	if r.Table == nil {
 		return own
@@ -339,7 +339,7 @@ func (r *Rule) constantsOf(v value.Value) map[string]value.Value {
 
 // addConstants adds to writes the constants that go with v, for the fields that no user has filled.
 func (r *Rule) addConstants(writes *model.Tuple, v value.Value, local map[string]value.Value) {
-	for name, constant := range r.constantsOf(v) {
+	for name, constant := range constantsOf(r, v) {
 		if current, ok := local[name]; !ok || !SameLocal(current, constant) && r.isUnfilled(name, current) {
 			writes.Set(name, constant)
 		}

@@ -57,7 +57,10 @@ func TestAdopt(t *testing.T) {
 		{"it is linked then", given{unlinked, copied, unmatched}, "link; adopt"},
 		{"unless another customer has it now", given{unlinked, copied, unmatched, claimed}, waits},
 		{"a follower waits too", given{unshared, follower}, waits},
-		{"it follows again", given{unlinked, follower, func(s *facts) { s.ID = s.FollowerID(s.ID); s.record(s.ID) }}, "link; adopt"},
+		{"it follows again", given{unlinked, follower, func(s *facts) {
+			s.ID = s.DeriveID("follower", s.System, s.Rec.Key, s.ID.String(), crdt.RecordID{})
+			s.record(s.ID)
+		}}, "link; adopt"},
 	}.run(t, sync)
 }
 

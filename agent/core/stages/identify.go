@@ -98,7 +98,7 @@ func Candidate(p *plan.Planner) (id crdt.RecordID, keyMatch bool) {
 	named, ok := p.CorrelatedID(p.Pact, p.Rec.Correlation)
 	switch f := &p.Local.Adoption; {
 	case isAdopting(p) && f.Follows != "":
-		return p.FollowerID(f.Record), false
+		return followerID(p, f.Record), false
 	case isAdopting(p):
 		return f.Record, false
 	case !ok || !p.Rec.CreatedBy.Self:

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // A former link only names the candidate for [admit], and stands for the request that has once shared the record. The original is
@@ -78,4 +79,9 @@ func refollow(p *plan.Planner) (linked bool) {
 	link(p, p.Self.Generation)
 	p.EditLink().Follows = shadow.Followed{Record: p.Local.Adoption.Record, System: p.Local.Adoption.Follows}
 	return true
+}
+
+// followerID returns the ID of the placeholder with which the local record follows the record id.
+func followerID(p *plan.Planner, id crdt.RecordID) crdt.RecordID {
+	return p.DeriveID("follower", p.System, p.Rec.Key, id.String(), p.ErasedAs[p.Rec.Key])
 }

@@ -4,7 +4,7 @@
 // A table has a column for each of the site's systems. With a partner, whose mapping is private, its last column is
 // what the pact agrees. The pact between two systems of one site is not shown: a [Pair] of cells hides it.
 //
-// Within agent, it may import binding/....
+// Within agent, it may import binding/... and core/...
 package fieldtable
 
 import (

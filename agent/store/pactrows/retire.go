@@ -63,7 +63,8 @@ func systemsByRevision(db store.Store, all []*retirement) (map[uint32][]string, 
 
 // run keeps the unlinked records first, because their shared records may have been linked to others since.
 func (r *retirement) run(db store.Store, systemsOf map[uint32][]string) error {
-	err := visitRows(db, table.UnlinkMarks.At(r.system).Key(), func(tx store.Tx, row table.Key) error {
+	linked, unlinked := shadow.KeyRanges(r.system)
+	err := visitRows(db, unlinked, func(tx store.Tx, row table.Key) error {
 		key := connectors.Key(row.Text(1))
 		id, _, err := shadow.UnlinkedFrom(tx, r.system, key)
 		if err != nil {
@@ -74,7 +75,7 @@ func (r *retirement) run(db store.Store, systemsOf map[uint32][]string) error {
 	if err != nil {
 		return err
 	}
-	err = visitRows(db, table.Links.At(r.system).Key(), func(tx store.Tx, row table.Key) error {
+	err = visitRows(db, linked, func(tx store.Tx, row table.Key) error {
 		return r.keepLink(tx, connectors.Key(row.Text(1)), systemsOf)
 	})
 	if err != nil {

@@ -106,3 +106,9 @@ func decodeFormer(d *table.Decoder, row *agentv1.Link) Former {
 		Created: m.GetCreatedMillis(), CutoffMillis: m.GetCutoffMillis(), EndedMillis: m.GetEndedMillis(),
 	}
 }
+
+// KeyRanges returns the prefixes of the rows for the linked and the unlinked records of a system. The second part of a
+// row's key is the local key.
+func KeyRanges(system string) (linked, unlinked table.Key) {
+	return table.Links.At(system).Key(), table.UnlinkMarks.At(system).Key()
+}

@@ -6,7 +6,6 @@ package settings
 import (
 	"embed"
 	"errors"
-	"mime"
 	"net/http"
 	"slices"
 
@@ -102,8 +101,5 @@ func (p *pages) takeRecoveryFile(r *http.Request) (web.Response, error) {
 	if remove {
 		return web.Redirect("/settings", "The recovery file is no longer on this machine."), nil
 	}
-	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": file.Name}))
-		_, _ = w.Write(file.Content) // fails only if the browser has disconnected
-	}), nil
+	return web.Download(file.Name, "text/plain; charset=utf-8", file.Content), nil
 }
