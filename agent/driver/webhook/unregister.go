@@ -131,13 +131,13 @@ func (s *Service) Notices() (notices []*adminv1.Problem) {
 		sub := all[path]
 		switch failure, failed := s.failures.Load(path); {
 		case sub.ByHand:
-			add(left, sub.Pact, "connection %s: no binding needs the webhook to %s, which was created by hand; "+
-				"delete it at %s, and remove the connection's webhook key unless another webhook uses it", sub.Connection, cmp.Or(sub.URL, "this agent"), sub.Address)
+			add(left, sub.Pact, "system %s: no sync needs the webhook to %s, which was created by hand; "+
+				"delete it at %s, and turn off the system's webhooks here unless another one is in use", sub.Connection, cmp.Or(sub.URL, "Entente"), sub.Address)
 		case failed:
-			add(left, sub.Pact, "connection %s: the webhook to %s could not be deleted: %v; "+
-				"the agent retries, or you can delete it at %s and then delete the file %s", sub.Connection, sub.URL, failure, sub.Address, path)
+			add(left, sub.Pact, "system %s: the webhook to %s could not be deleted: %v; "+
+				"Entente retries, or you can delete it at %s and then delete the file %s", sub.Connection, sub.URL, failure, sub.Address, path)
 		default:
-			add(admin.CodeWebhookDeleting, sub.Pact, "connection %s: a webhook is being deleted; keep the agent running until entente status no longer shows this", sub.Connection)
+			add(admin.CodeWebhookDeleting, sub.Pact, "system %s: a webhook is being deleted; keep Entente running until its status no longer shows this", sub.Connection)
 		}
 	}
 	return notices
