@@ -80,7 +80,8 @@ func (s *System) Close() error { return s.conn.conn.Close() }
 
 // OpenScope opens another object of the system's connection without network I/O. Close closes it too.
 func (s *System) OpenScope(scope map[string]string) (connectors.Object, error) {
-	object, errs := s.conn.object(s.Name, "", scope)
+	// A system may be named like its connection, and its stored state is that of another table.
+	object, errs := s.conn.object(s.Name+"--other", "", scope)
 	if len(errs) > 0 {
 		return nil, fmt.Errorf("%w: %s", configfile.ErrInvalid, errs[0].Message)
 	}

@@ -406,11 +406,11 @@ func (f *following) leaveOut(db *followed, doc *document, setting, name, qualifi
 	}
 }
 
-// wants reports whether a table or column of the pact is to be bound. One that an earlier version had was left unbound,
-// so it must be selected.
-func (f *following) wants(db *followed, name string, existed bool) bool {
-	wanted := f.selects(f.choice.Share, name, true) || !existed && !f.selects(f.choice.Ignore, name, false)
-	if wanted && (existed || f.req.Accept != "") { // otherwise the change of the pact names it
+// wants reports whether a table or column of the pact is to be bound. isOld means that it was left unbound before, or
+// belongs to another sync, so that it must be selected.
+func (f *following) wants(db *followed, name string, isOld bool) bool {
+	wanted := f.selects(f.choice.Share, name, true) || !isOld && !f.selects(f.choice.Ignore, name, false)
+	if wanted && (isOld || f.req.Accept != "") { // otherwise the change of the pact names it
 		f.changed(db, "share %s", name)
 	}
 	return wanted
@@ -421,6 +421,7 @@ func (f *following) selectPlaces(_ context.Context, db *followed) error {
 	for _, r := range f.openRenames(db) {
 		if before, after := r.Names(); !slices.Contains(f.resp.PossibleRenames, before+"="+after) {
 			f.resp.PossibleRenames = append(f.resp.PossibleRenames, before+"="+after)
+			f.resp.Unselected = append(slices.DeleteFunc(f.resp.Unselected, func(name string) bool { return name == after }), after)
 		}
 	}
 	for _, t := range db.drift.Bound {
@@ -430,7 +431,11 @@ func (f *following) selectPlaces(_ context.Context, db *followed) error {
 	}
 	others := slices.Concat(db.drift.Added, db.drift.Unusable)
 	for _, place := range db.drift.Unbound {
-		if _, existed := f.before.RecordType(place.View.Record); !f.wants(db, place.Table.Name, existed) {
+		_, existed := f.before.RecordType(place.View.Record)
+		inOtherSync := slices.ContainsFunc(db.others, func(h *binding.Header) bool {
+			return h.Connection() == db.Name && tables.Name(db.Tables(), h.Scope()["table"]) == place.Table.Name
+		})
+		if !f.wants(db, place.Table.Name, existed || inOtherSync) {
 			others = append(others, place.Table.Name)
 			continue
 		}

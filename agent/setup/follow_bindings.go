@@ -82,7 +82,8 @@ func (doc *document) unlist(setting string, matches func(string) bool) {
 }
 
 func (doc *document) rename(r tables.Rename) {
-	if r.Field == "" {
+	if scope := doc.header.Scope(); r.Field == "" {
+		doc.set(formatValue(cmp.Or(scope["first_name"], scope["table"])), "system", "scope", "first_name")
 		doc.set(formatValue(r.New), "system", "scope", "table")
 		return
 	}

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -33,7 +34,7 @@ type table struct {
 func newTable(c *connection, name string, scope Scope) *table {
 	t := &table{
 		conn: c, scope: scope, filter: "true", correlations: quoteIdent(c.options.Schema, "correlations"),
-		owner: uniqueName(name, c.config.Database, scope.Table), stateKey: "table_" + sqlkit.Digest(name),
+		owner: uniqueName(name, c.config.Database, qualify(cmp.Or(scope.FirstName, scope.Table))), stateKey: "table_" + sqlkit.Digest(name),
 	}
 	t.schema, t.name, _ = strings.Cut(scope.Table, ".")
 	t.quoted = quoteIdent(t.schema, t.name)

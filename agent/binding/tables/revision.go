@@ -42,9 +42,11 @@ func (r *Revision) Pact() *pact.Pact {
 		return nil
 	}
 	p, first := *r.next, r.types[0]
-	p.Record, p.Key, p.PrimaryKey, p.Fields, p.Table, p.Related = first.Name, first.Key, first.PrimaryKey, first.Fields, first.Table, nil
+	p.Record, p.Key, p.PrimaryKey, p.Fields, p.Table, p.Related = first.Name, first.Key, first.PrimaryKey, slices.Clone(first.Fields), first.Table, nil
 	for _, t := range r.types[1:] {
-		p.Related = append(p.Related, *t)
+		related := *t
+		related.Fields = slices.Clone(t.Fields) // later changes must not move them
+		p.Related = append(p.Related, related)
 	}
 	slices.SortFunc(p.Related, func(a, b pact.RecordType) int { return cmp.Compare(a.Name, b.Name) })
 	return &p

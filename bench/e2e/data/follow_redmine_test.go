@@ -49,6 +49,8 @@ func TestSyncFollowsAnUpgradeOfRedmine(t *testing.T) {
 	must(t, err)
 	rig.WriteFile(t, b.file, string(content))
 	onOneAgent(a, b, "")
+	follow(a, b, "--ignore", "changeset_parents") // it has no key
+	a.awaitLinked(2 * (countRows(redmineTables(a), a) - a.count("schema_migrations")))
 	b.exec("UPDATE trackers SET name = 'Defect'")
 	a.awaitRow("trackers WHERE name = 'Defect'")
 
@@ -58,13 +60,15 @@ func TestSyncFollowsAnUpgradeOfRedmine(t *testing.T) {
 	}
 	a.exec("UPDATE trackers SET description = 'It is broken'")
 	b.exec("UPDATE comments SET content = 'edited'")
-	out := follow(a, b, "--share", "*", "--ignore", "*", "--rename", "comments.comments=content")
+	out := follow(a, b, "--share", "*", "--rename", "comments.comments=content")
 	wantText(t, out, "new column users.twofa_scheme", "dropped column trackers.is_in_chlog", "dropped table open_id_authentication_nonces")
 	wantNoText(t, out, "ADD COLUMN", "CREATE TABLE")
 	a.awaitRow("comments WHERE content = 'edited'")
 	b.awaitRow("trackers WHERE description = 'It is broken'")
-	awaitEqual(t, "upgrade", slices.DeleteFunc(a.tables(), func(t *table) bool {
-		return t.name == "ar_internal_metadata" || strings.HasPrefix(t.name, "entente_")
-	}), a, b)
+	awaitEqual(t, "upgrade", redmineTables(a), a, b)
 	awaitQuiet(a, b)
+}
+
+func redmineTables(s *site) []*table {
+	return slices.DeleteFunc(s.tables(), func(t *table) bool { return t.name == "ar_internal_metadata" || strings.HasPrefix(t.name, "entente_") })
 }

@@ -1,6 +1,7 @@
 package sqltable
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -22,6 +23,7 @@ type Scope struct {
 	Children   map[string]sqlkit.ChildScope `yaml:"children" doc:"child tables whose rows are the items of a field, by the field's name: {lines: {table: order_lines, parent: order_id}}"`
 	Triggers   string                       `yaml:"triggers" enum:"skip,run" doc:"whether the table's triggers run for the agent's writes; with skip, nothing is written while one would; default skip"`
 	StableKeys bool                         `yaml:"stable_keys" doc:"a key names the same record even after the table was emptied or rebuilt, so changed rows open no holds"`
+	FirstName  string                       `yaml:"first_name" setup:"file" doc:"name that a renamed table had when it was first synced; without it, the rename looks like a restore"`
 	// The agent reads these; see package agent/binding/tables.
 	UnsharedColumns []string `yaml:"unshared_columns" setup:"file" doc:"columns that are not reported when they differ from a pact that describes the table"`
 	UnsharedTables  []string `yaml:"unshared_tables" setup:"file" doc:"tables of the connection that are not reported as new or unbound; * stands for all that the pact lacks"`
@@ -50,7 +52,7 @@ func (db *DB) Table(cfg connectors.ObjectConfig) (*Table, error) {
 		return nil, connectors.BadSetting(db.Env.Name, "scope.table", "name a table, without quotes")
 	}
 	t := &Table{
-		db: db, scope: scope, owner: fmt.Sprintf("%.20s_%s", cfg.Name, sqlkit.Digest(scope.Table, cfg.Name)),
+		db: db, scope: scope, owner: fmt.Sprintf("%.20s_%s", cfg.Name, sqlkit.Digest(cmp.Or(scope.FirstName, scope.Table), cfg.Name)),
 		stateKey: "table_" + sqlkit.Digest(cfg.Name),
 	}
 	t.Table = sqlkit.NewTable(sqlkit.TableConfig{Env: db.Env, Name: scope.Table, Owner: t.owner, StateKey: t.stateKey, Counters: scope.Counters}, executor{t})
