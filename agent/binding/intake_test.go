@@ -33,7 +33,7 @@ func TestInvalidReceivingRuleIsRefusedWithItsLine(t *testing.T) {
 		`accept: "size(it.comments) > 0"`:                                 "cannot read comments",
 		"accept: \"true\"\ncreate: false":                                 "accept has no effect",
 		"routes: {when: x}":                                               "list",
-		"routes: [{set: {issuetype: Bug}}]":                               "a route without when",
+		"routes: [{set: {issuetype: Bug}}]":                               "a route without a condition",
 		`routes: [{when: "true", scope: {issue_type: Bug}}]`:              "would share them twice",
 		`routes: [{scope: {project: A}}, {scope: {project: a}}]`:          "would share them twice",
 		`routes: [{scope: {project: A B}}, {scope: {project: A.B}}]`:      "too long or taken",

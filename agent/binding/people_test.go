@@ -86,8 +86,8 @@ func TestPeople(t *testing.T) {
 func TestInvalidPeopleFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"people: [a]": `p.yaml:3:1: yaml.value: /people: is a list, want a mapping (write KEY: VALUE, without dashes)`,
-		"people: {Ann@acme.example: ann, bob: b}": `p.yaml:3:10: binding.people: /people/Ann@acme.example: "Ann@acme.example" is not a valid email address for a pact (write an email address in lower case)
-p.yaml:3:33: binding.people: /people/bob: "bob" is not a valid email address for a pact (write an email address in lower case)`,
+		"people: {Ann@acme.example: ann, bob: b}": `p.yaml:3:10: binding.people: /people/Ann@acme.example: "Ann@acme.example" is not a valid email address for a sync (write an email address in lower case)
+p.yaml:3:33: binding.people: /people/bob: "bob" is not a valid email address for a sync (write an email address in lower case)`,
 		"people: {a@x.example: ann, b@x.example: [bob, ANN]}": `p.yaml:3:47: binding.people: /people/b@x.example/1: "ANN" is already mapped to a@x.example (remove one of them)`,
 		"people: {a@x.example: 7}":                            `p.yaml:3:23: yaml.value: /people/a@x.example: must be a user name or email address`,
 	} {

@@ -39,7 +39,7 @@ func TestChainWarningStatesWhetherRecordsPass(t *testing.T) {
 		{"role: provider", "role: provider"}: false, {"", "role: desk"}: false, {"direction: send", "direction: send"}: false,
 	} {
 		globex, initech := loadHeader(t, "pact: globex\nsystem: {name: a}\n"+keys[0]), loadHeader(t, "pact: initech\nsystem: {name: a}\n"+keys[1])
-		if got := config.ChainWarnings(connectors.Spec{}, initech, []*binding.Header{globex}); strings.Contains(strings.Join(got, ""), "pass_to: [initech]") != warns {
+		if got := config.ChainWarnings(connectors.Spec{}, initech, []*binding.Header{globex}); strings.Contains(strings.Join(got, ""), "does not go on to initech, unless") != warns {
 			t.Errorf("%q: %q", keys, got)
 		}
 	}

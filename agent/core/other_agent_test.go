@@ -68,7 +68,7 @@ func TestSystemNameOfAnotherAgent(t *testing.T) {
 	w.runUntilIdle()
 	globex.createRecord("", "plotter")
 	w.runUntilIdle()
-	lab.wantOnlyHolds(3, "link.other_agent", "agent main of this site")
+	lab.wantOnlyHolds(3, "link.other_agent", "installation main of your side")
 	if got := lab.link(id, own); got.Refusal.Code != "link.other_agent" {
 		t.Errorf("link: %+v", got)
 	}

@@ -173,7 +173,7 @@ func TestABreakageIsOneProblemWithItsCauseWithinThreeMinutes(t *testing.T) {
 		}, "warning record.erased", "1 erased record still in the system"},
 		"deleted at the partner": {func(a *agent) {
 			a.Holds = []health.Holds{{System: "desk", Code: "record.missing_elsewhere", Field: "~absent/globex/jira", Message: "gone", Since: start, Alerting: 1}}
-		}, "warning record.missing_elsewhere", "1 hold: gone"},
+		}, "warning record.missing_elsewhere", "1 stopped change: gone"},
 		"brake": {func(a *agent) {
 			a.desk.ActiveBrakes, a.Holds = []string{"delete_out"}, []health.Holds{{System: "desk", Code: "brake.delete_out", Since: start, Alerting: 70}}
 		}, "warning brake.delete_out", "70"},

@@ -60,7 +60,7 @@ func TestProblemsFromSummaries(t *testing.T) {
 		if c.want == "" && len(l.all) == 0 {
 			continue
 		}
-		if len(l.all) != 1 || l.all[0].Severity != c.severity || l.all[0].Message != "pact tickets: globex: "+c.want {
+		if len(l.all) != 1 || l.all[0].Severity != c.severity || l.all[0].Message != "sync tickets: globex: "+c.want {
 			t.Errorf("got %v, want %s %q", l.all, c.severity, c.want)
 		}
 	}

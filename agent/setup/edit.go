@@ -74,9 +74,10 @@ func (c *proposal) openDraft(ctx context.Context, h *binding.Header) (*draft, er
 // editDraft replaces the text of a draft with source after edits, and describes it under the present terms.
 func (c *proposal) editDraft(ctx context.Context, d *draft, source string, edits []*adminv1.DraftEdit) (err error) {
 	system := d.header.System()
-	if len(edits) > 0 && len(d.LocalFields) == 0 && d.SchemaError != "" {
-		return adminrpc.Errorf(adminrpc.Refused, codeSystem, "cannot read the fields of %s, so nothing was saved: %s", system, d.SchemaError).
-			WithHint("try again when the system is reachable")
+	if len(edits) > 0 {
+		if err := d.checkFields(); err != nil {
+			return err
+		}
 	}
 	d.EditDraftResponse, err = c.config.Agent.EditDraft(ctx, &adminv1.EditDraftRequest{System: system, Source: &source, Edits: edits, Terms: c.version.GetDocument()})
 	if err != nil {
@@ -184,6 +185,11 @@ func (c *proposal) editField(ctx context.Context, e *adminv1.FieldEdit) error {
 	if len(t.Own()) == 0 {
 		return adminrpc.Invalidf("none of your systems has these records; finish the setup first")
 	}
+	for _, column := range t.Own() {
+		if err := c.drafts[column.System].checkFields(); err != nil {
+			return err
+		}
+	}
 	change, err := t.Edit(e)
 	switch {
 	case err != nil:
@@ -273,4 +279,13 @@ func (c *proposal) checkDrafts(context.Context) error {
 		c.resp.Bindings = append(c.resp.Bindings, &adminv1.Proposal_Text{Name: system, Before: d.first.Source, After: d.Source})
 	}
 	return nil
+}
+
+// checkFields fails if the fields of the system are unknown, without which an edit would guess.
+func (d *draft) checkFields() error {
+	if len(d.LocalFields) > 0 || d.SchemaError == "" {
+		return nil
+	}
+	return adminrpc.Errorf(adminrpc.Refused, codeSystem, "cannot read the fields of %s, so nothing was saved: %s", d.header.System(), d.SchemaError).
+		WithHint("try again when the system is reachable")
 }

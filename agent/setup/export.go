@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/binding/tables"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -117,7 +118,10 @@ func (c *proposal) readExport(context.Context) error {
 			c.resp.Notes = append(c.resp.Notes, fmt.Sprintf("system %d, %s, takes the rules of %s", i+1, requested.Connection, headers[0].System()))
 		}
 		c.imported = append(c.imported, headers)
-		requested.Template, requested.Label = templateFor(headers[0].Direction()).Name, ""
+		requested.Template = templateFor(headers[0].Direction()).Name
+		if headers[0].Role() == model.RoleTeam { // it shares only on request
+			requested.Label = ""
+		}
 		c.inheritScope(requested, c.config.Runtime.Specs[connection.Connector], headers, i == 0)
 	}
 	return nil
@@ -238,9 +242,13 @@ func (c *proposal) importBinding(side int, from, to *binding.Header) (_ string, 
 	_, source := from.Source()
 	_, generated := to.Source()
 	text := numberedName.ReplaceAllStringFunc(string(source), func(name string) string { return c.findByLabel(side, name) })
-	keys := placeKeys
+	keys := slices.Clone(placeKeys)
+	if c.req.Sides[side].Label != "" {
+		keys = append(keys, "match")
+		c.note(side, []string{"the label replaces the exported condition for sharing"})
+	}
 	if len(from.Systems()) > 1 {
-		keys = append(slices.Clone(keys), "routes")
+		keys = append(keys, "routes")
 		c.note(side, []string{"the routes are left out, because they lead to other projects of the exported sync; add them again"})
 	}
 	for _, key := range keys {

@@ -33,8 +33,12 @@ const (
 // addPlans starts a dry run of each edited system that has synced before. The agent can plan only with the active terms.
 func (c *proposal) addPlans(ctx context.Context) error {
 	for _, h := range c.bindingsOfPact() {
-		if !c.isEdited(h.System()) || !c.drafts[h.System()].Mapping.NeedsPlan || c.version != nil {
+		if !c.isEdited(h.System()) || !c.drafts[h.System()].Mapping.NeedsPlan {
 			continue
+		}
+		if c.version != nil {
+			c.resp.Notes = append(c.resp.Notes, "a change that adds a field or a value is not tried on the records first; a field that begins to sync also does so in the existing ones")
+			return nil
 		}
 		file, source := h.Source()
 		resp, err := c.config.Agent.StartPlan(ctx, &adminv1.StartPlanRequest{File: file, Source: string(source)})

@@ -73,7 +73,7 @@ test('edit, review, apply and roll back a mapping', async (t) => {
   await tab.inspect('mapping-review');
   await tab.type(tab.field('Reason'), 'Lowest is high');
   await tab.press(tab.button('Apply changes'));
-  await tab.see('Version 2 is active');
+  await tab.see('Saved the change');
   const applied = read();
   assert.match(applied, /match: 'it.summary != "Internal"'/);
   assert.match(applied, /high: \[High, Lowest\]/);
@@ -86,7 +86,7 @@ test('edit, review, apply and roll back a mapping', async (t) => {
   await tab.open(tab.link('Version 1'));
   await tab.open(tab.button('Roll back to version 1'));
   await tab.press(tab.button(/^Roll back$/));
-  await tab.see('Version 3 is active');
+  await tab.see('Saved the change');
   assert.equal(read(), original, 'a rollback restores the file');
 
   // A link from the inbox opens a value. A file that changes meanwhile is not overwritten.
@@ -95,7 +95,7 @@ test('edit, review, apply and roll back a mapping', async (t) => {
   await tab.page.locator('#field:not([data-pending])').waitFor();
   fs.appendFileSync(file, '# edited by hand\n');
   await tab.open(tab.button('Save'));
-  await tab.see('was changed while you were editing it');
+  await tab.see('was changed in the meantime');
   assert.equal(await tab.field(/^Lowest$/).inputValue(), 'low', 'the draft is kept');
   await tab.inspect('mapping-outdated');
   assert.equal(read(), original + '# edited by hand\n');

@@ -24,7 +24,9 @@ func Share(p *Planner) {
 		if !model.HasAll(p.Rec.Fields, b.Locals(f)) {
 			continue
 		}
-		if observed, _ := model.TupleOf(p.Rec.Fields, b.Locals(f)); sendsField(p, f) {
+		// The status that an earlier sync has written may map back to another one than its copy has.
+		isEcho := unsent == shadow.UnsharedInitial && isStatus(p, f) && !p.Rec.CreatedBy.Self && writtenByAgent(p, f)
+		if observed, _ := model.TupleOf(p.Rec.Fields, b.Locals(f)); sendsField(p, f) && !isEcho {
 			KindOf(p.Pact, f).share(p, f, observed)
 		} else {
 			setFirstValue(p, f, observed, unsent)

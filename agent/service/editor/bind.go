@@ -44,6 +44,19 @@ func (d *draft) extras() map[string]string {
 	return byLocal
 }
 
+// chooseLocal is like bind. A desk that begins to sync the status only receives it, or an open ticket would reopen the
+// team's finished issue.
+func (d *draft) chooseLocal(f *pact.Field, local string) error {
+	isNew := local != "" && !d.has("fields", string(f.Name))
+	if err := d.bind(f, local); err != nil {
+		return err
+	}
+	if isNew && scalarText(d.node("role")) == "desk" && (f.Name == "status" || f.Name == "resolution") {
+		return d.setDirection(f, string(mapping.Receive))
+	}
+	return nil
+}
+
 // bind sets the local field of f's rule. The rule gets a new value table, and keeps its other keys.
 func (d *draft) bind(f *pact.Field, local string) error {
 	field := string(f.Name)

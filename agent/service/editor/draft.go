@@ -327,9 +327,9 @@ func (d *draft) apply(e *adminv1.DraftEdit) error {
 	case d.isCustom(e.Field) && (e.Kind != adminv1.DraftEdit_KIND_LOCAL_FIELD || e.Value != ""):
 		return errCustom
 	case e.Kind == adminv1.DraftEdit_KIND_LOCAL_FIELD:
-		return d.bind(f, e.Value)
+		return d.chooseLocal(f, e.Value)
 	case !d.has("fields", e.Field):
-		return errors.New("choose a local field first")
+		return errors.New("this field does not sync here yet; first choose the field to use for it")
 	case e.Kind == adminv1.DraftEdit_KIND_RULE_KEY:
 		return d.setKey(f, e.Key, e.Value)
 	case e.Kind == adminv1.DraftEdit_KIND_CONSTANT:

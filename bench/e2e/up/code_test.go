@@ -132,7 +132,7 @@ func TestRunningAgentJoinsByPasting(t *testing.T) {
 	words := regexp.MustCompile(`read aloud: (.*)`).FindStringSubmatch(inviter.Entente("pact", "list"))[1]
 	wantText(t, preview, "acme/main: "+words)
 	partner.awaitActive("first")
-	wantText(t, paste(code), "already joined pact first")
+	wantText(t, paste(code), "already joined sync first")
 	partner.wantSecret(code)
 
 	// The inviter's hub is a further one, to which the partner cannot admit anybody.

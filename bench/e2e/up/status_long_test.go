@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -101,7 +102,9 @@ func TestFixWakesTheEscalatedTicket(t *testing.T) {
 	l.move(team, "In Progress", desk, "has set its status to In Progress.")
 	l.move(team, "On Hold", desk, "has set its status to On Hold.")
 
-	l.edit("--field", "status", "--use", "desk:status", "--direction", "desk:receive")
+	l.edit("--field", "status", "--use", "desk:status", "--map", "team:On Hold=desk:pending")
+	l.await(desk, "status:pending")
+	l.move(desk, "solved", team, "status:On Hold")
 	l.pairInForm("Done", "open")
 	l.pairInForm("To Do", "hold")
 	l.move(team, "To Do", desk, "status:hold")
@@ -159,7 +162,7 @@ func TestRejectedIssueIsNotResolved(t *testing.T) {
 	l.move(team, "Rejected", desk, "has set its status to Rejected.")
 	l.move(team, "In Progress", desk, "has set its status to In Progress.")
 
-	l.edit("--field", "status", "--use", "desk:Status")
+	l.edit("--field", "status", "--use", "desk:Status", "--direction", "both")
 	l.await(desk, "status:open") // the developer's status is the newer one
 	l.pairInForm("Rejected", "rejected")
 	l.move(team, "Rejected", desk, "status:rejected")
@@ -186,4 +189,20 @@ func callJSON(t *testing.T, req *http.Request) string {
 		t.Fatalf("%s: %s, %v: %s", req.URL.Path, resp.Status, err, body)
 	}
 	return string(body)
+}
+
+func TestRecreatedSyncLeavesAPairedStatus(t *testing.T) {
+	t.Parallel()
+	desk, team := day.Simulate(t, "zendesk", false), day.Simulate(t, "jira", false)
+	l := startLinked(t, "mirror", desk, team)
+	l.edit("--field", "status", "--map", "team:Done=desk:open")
+	key, err := desk.System.Create(t.Context(), map[string]string{"title": linkedTitle})
+	must(t, err)
+	l.move(team, "Done", desk, "status:open")
+	rig.WriteFile(t, filepath.Join(l.Dir, "rules.json"), l.Entente("sync", "export", "bugs"))
+	l.Entente("sync", "rm", "bugs", "--yes")
+	l.Entente("sync", "create", "desk", "team:"+team.Scope["project"], "--from", "rules.json")
+	must(t, desk.System.Comment(t.Context(), key, "Still linked", false))
+	l.await(team, "Still linked")
+	l.move(desk, "open", team, "status:Done")
 }

@@ -59,9 +59,8 @@ the console or entente pact invite.`,
 	flags.BoolVar(&f.noStart, "no-start", false, "only write and check the files; the same command without this flag starts the sync")
 	flags.BoolVar(&f.skipStatements, "skip-statements", false, "continue although a database lacks something that needs SQL statements")
 	flags.BoolP("yes", "y", false, "run the SQL statements that a database needs without asking")
-	for _, name := range []string{"template", "label", "kind"} {
-		c.MarkFlagsMutuallyExclusive("from", name)
-	}
+	c.MarkFlagsMutuallyExclusive("from", "template")
+	c.MarkFlagsMutuallyExclusive("from", "kind")
 	f.accounts.addFlags(c)
 	f.agents.addFlags(c)
 	return c
