@@ -17,13 +17,20 @@ func createOrLookUp(p *plan.Planner, in *plan.Intent, life *crdt.Register) {
 		return
 	}
 	in.MayExist = true
-	p.Do(plan.AddWrite{Intent: in, InDoubt: restored})
+	p.Do(plan.AddWrite{Intent: in, InDoubt: restored && !isSharedSinceStart(p, life)})
 	if p.Sys.Capabilities.Correlation {
 		p.Do(plan.LookUp{Intent: in})
 		return
 	}
 	in.State, in.SinceMillis = plan.IntentInDoubt, p.Now
 	resolveAmbiguousCreate(p, in)
+}
+
+// isSharedSinceStart reports whether this run has shared a record that is newer than the run. Its op has no place in the feed yet, and
+// would count as older than the restore. The lookup then suffices, and the create need not wait for an earlier one to show.
+func isSharedSinceStart(p *plan.Planner, life *crdt.Register) bool {
+	started := max(p.Feed.RestartMillis, plan.IncarnationMillis(p.Self.Incarnation))
+	return p.Sys.Capabilities.Correlation && life.Op.Author == p.Author() && life.Op.Stamp.Millis()+p.Self.AheadMillis > started
 }
 
 // predatesStart reports whether an earlier run of the agent may have created a record, in a system

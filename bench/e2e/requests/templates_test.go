@@ -68,7 +68,7 @@ func TestTemplateEscalate(t *testing.T) {
 		desk.await("No CSV file", hasStage(desk, day.Done))
 		team.await("Export fails", hasStage(team, day.Done), hasReply("Thanks!"))
 		desk.await("Export fails", hasField("title", "Export fails"))
-		team.await("Export fails", hasField("title", "Export fails behind bad proxies"), lacksComment("/escalate"), lacksComment("has resolved"))
+		team.await("Export fails", hasField("title", "Export fails behind bad proxies"), lacksComment("/escalate"), lacksComment("has set its status"), lacksComment("has closed this"))
 		desk.wantNone("Refactor the parser")
 		team.wantNone("Forgot my password")
 	}, "zendesk-jira", "servicenow-azuredevops", "rt-redmine")
