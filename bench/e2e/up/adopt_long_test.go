@@ -38,10 +38,9 @@ func TestLinksOutliveTheirSync(t *testing.T) {
 	t.Parallel()
 	test := func(e *escalation) {
 		e.install(rig.Binary(e))
-		crash := e.escalate("Crash")
-		e.recreate(crash)
+		e.recreate()
 		e.restore()
-		e.move(crash)
+		e.move()
 	}
 	t.Run("zendesk-jira", func(t *testing.T) {
 		t.Parallel()
@@ -128,8 +127,8 @@ func (e *escalation) wantNotes(want int) {
 }
 
 // recreate removes the sync and creates it again, twice.
-func (e *escalation) recreate(crash pair) {
-	quiet, ended := e.escalate("Quiet"), e.escalate("Ended")
+func (e *escalation) recreate() {
+	crash, quiet, ended := e.escalate("Crash"), e.escalate("Quiet"), e.escalate("Ended")
 	e.talk(crash, "before")
 	must(e, e.team.System.Edit(e.Context(), crash.issue, map[string]string{"status": "In Progress"}))
 	must(e, e.desk.System.Comment(e.Context(), ended.ticket, "/unlink", true))
@@ -191,24 +190,25 @@ func (e *escalation) restore() {
 }
 
 // move takes the links to another installation.
-func (e *escalation) move(crash pair) {
-	e.talk(crash, "exported")
+func (e *escalation) move() {
+	leak := e.escalate("Leak")
+	e.talk(leak, "exported")
 	e.settle()
 	links := e.in.Entente("record", "link", "--export", "--system", "desk")
 	wantText(e.T, e.in.read(e.in.console.Get(e.in.console.URL+"/records/links.csv?system=desk")), links)
 	must(e, e.in.Stop(time.Minute))
 
-	e.talk(crash, "moving")
+	e.talk(leak, "moving")
 	e.install(e.in.binary, "--paused")
-	wantText(e.T, e.in.upload(links+"999,999\n"), "3 to link", "Line 5", "Correct or remove")
+	wantText(e.T, e.in.upload(links+"999,999\n"), "4 to link", "Line 6", "Correct or remove")
 	_, hash, _ := strings.Cut(e.in.upload(links), `name="hash" value="`)
 	hash, _, _ = strings.Cut(hash, `"`)
 	wantText(e.T, e.in.post("/records/links", "pact", "desk-team", "system", "desk", "file", links, "hash", hash), "/syncs/desk-team")
 	e.in.Entente("agent", "resume", "--all")
 	e.settle()
-	e.await(e.team, 5, "title:")
+	e.await(e.team, 6, "title:")
 	rig.WriteFile(e, filepath.Join(e.in.Dir, "links.csv"), links)
-	wantText(e.T, e.in.Entente("record", "link", "--system", "desk", "--file", "links.csv"), "3 already linked")
+	wantText(e.T, e.in.Entente("record", "link", "--system", "desk", "--file", "links.csv"), "4 already linked")
 }
 
 // upload returns the console's preview of a file of links.
