@@ -386,5 +386,7 @@ func (l *list) addVerified(s *adminv1.SystemStatus, v Verified) {
 		}
 	}
 	add(admin.CodeVerifyDifferent, v.Differing, "differed from the shared state", "Verify the system again to list the differences, and repair them.")
-	add(admin.CodeVerifyUnreadable, v.Unreadable, "could not be read", "Verify the system again to see why, and check the account's permissions.")
+	if v.Unreadable > 0 && !l.hasDrifted(s) { // that warning has the remedy for a missing column
+		add(admin.CodeVerifyUnreadable, v.Unreadable, "could not be read", "Verify the system again to see why, and check the account's permissions.")
+	}
 }

@@ -138,11 +138,10 @@ func migrateBothSides(t *testing.T, a, b *site) {
 	a.exec(`UPDATE customers SET email = 'new@x', city = 'Rome', salary = 7, total = 1.2345 WHERE id = 3;
 		INSERT INTO notes (customer_id, body) VALUES (1, 'early'); DELETE FROM labels WHERE id = 1; INSERT INTO labels VALUES (4, 'd')`)
 	b.exec("UPDATE customers SET city = 'Oslo' WHERE id = 2; UPDATE labels SET word = 'bb' WHERE id = 2")
-	a.await("the remedy", "true", func() string { return fmt.Sprint(strings.Contains(a.report("status"), "notes (new)")) })
-	status := a.report("status")
-	t.Log(status)
-	wantText(t, status, "sync edit shop --follow")
-	wantNoText(t, status, "binding")
+	a.await("the only remedy", "true", func() string { // a poll during the migration may fail once
+		status := a.report("status")
+		return fmt.Sprint(strings.Contains(status, "notes (new)") && strings.Contains(status, "sync edit shop --follow") && !strings.Contains(status, "binding"))
+	})
 	wantText(t, a.entente("sync", "edit", "shop", "--follow", "--dry-run"), "--rename customers.mail=customers.email", "--rename tags=labels", "not shared: ")
 
 	out := follow(a, b, "--rename", "customers.mail=email,tags=labels", "--share", "customers.city,notes", "--ignore", "customers.salary")
