@@ -111,7 +111,7 @@ connections:
 func TestSystemNamesAreValidAndDistinct(t *testing.T) {
 	p := &pact.Pact{Name: "shop", Record: "order_item"}
 	long := crdt.Type(strings.Repeat("x", 60))
-	for _, name := range []crdt.Type{"order-item", "media_type", "_", long + "a", long + "b"} {
+	for _, name := range []crdt.Type{"_", "media_type", "order-item", long + "a", long + "b"} {
 		p.Related = append(p.Related, pact.RecordType{Name: name})
 	}
 	seen := map[string]bool{}
