@@ -54,7 +54,7 @@ func (h *hubClient) connect() (*grpc.ClientConn, error) {
 	}
 	addresses, dial := h.nodes()
 	if h.closed || len(addresses) == 0 {
-		return nil, errors.New("Entente is stopping, or has no hub")
+		return nil, errors.New("this installation is stopping, or has no hub")
 	}
 	address := h.leader
 	if h.leader = ""; address == "" {

@@ -55,7 +55,7 @@ func (set *Systems) loadObjects() {
 // reportUnloaded sets the reason that the status shows, and logs it if it is new.
 func (set *Systems) reportUnloaded(s *unloadedSystem, err error) {
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = errors.New("Entente is still starting")
+		err = errors.New("it is still starting")
 	}
 	next := "Entente keeps trying"
 	if set.config.Hooks.Rebuild == nil {

@@ -91,7 +91,7 @@ test('the second week needs no shell, and neither duplicates nor loses anything'
     await tab.see('Saved the change');
   };
   const signIn = async (process) => {
-    tab = await process.newTab(origin);
+    tab = await process.newTab(process === up ? origin : new URL(process.link).origin); // each directory has its own address
     await tab.type(tab.field('Name'), 'Kim');
     await tab.type(tab.field('Password'), password);
     await tab.open(tab.button('Sign in'));
@@ -178,6 +178,7 @@ test('the second week needs no shell, and neither duplicates nor loses anything'
   await signIn(await startUp(t, '--restore', backups, '--recovery-key-file', recovery));
   await tab.inspect('week-restored');
   await tab.open(tab.button(/^Resume/));
+  await staff.escalate('Screen flickers');
   await staff.discuss('Printer jams');
   await checkAfter('restore', 'Scanner hums');
 

@@ -200,6 +200,6 @@ func TestScopeNamesAGroup(t *testing.T) {
 
 	f.insert("sys_user_group", row{"name": "Storage", "active": "true"})
 	ambiguous := f.open(Scope{Table: "incident", Query: "assignment_group.name=Storage"})
-	wantError(t, ambiguous.CheckWrites(t.Context(), connectors.Needs{}).Err, connectors.ClassInvalid, "scope.query", "on_create")
+	wantError(t, ambiguous.CheckWrites(t.Context(), connectors.Needs{}).Err, connectors.ClassInvalid, "scope.query", "for new records")
 	f.must(ambiguous.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"assignment_group"}}).Err)
 }

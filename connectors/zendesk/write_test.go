@@ -40,7 +40,7 @@ func TestSafeUpdate(t *testing.T) {
 
 	s.advance(time.Minute)
 	s.person(func(a *zendesksim.Account) error { return a.Move(key, zendesksim.BillingGroup) })
-	_ = wantError(t, s.comment(key, "<p>for another group</p>"), connectors.ClassNotFound, "", "scope")
+	_ = wantError(t, s.comment(key, "<p>for another group</p>"), connectors.ClassNotFound, "", "synced group")
 }
 
 func TestUpdateAfterTimestampWindowReturnsRecord(t *testing.T) {
@@ -123,7 +123,7 @@ func TestPeopleAndGroups(t *testing.T) {
 	s.scope.Group = "Billing"
 	key := s.mustCreate(texts(fieldRequester, "dana@example.org"))
 	_ = wantError(t, s.set(key, texts(fieldAssignee, "bob@example.com")).Err, connectors.ClassInvalid, fieldAssignee, "member of the group")
-	_ = wantError(t, s.set(key, texts(fieldAssignee, "grace@example.net")).Err, connectors.ClassInvalid, fieldAssignee, "no agent")
+	_ = wantError(t, s.set(key, texts(fieldAssignee, "grace@example.net")).Err, connectors.ClassInvalid, fieldAssignee, "no team member")
 	_ = wantError(t, s.set(key, texts(fieldGroup, "Support")).Err, connectors.ClassInvalid, fieldGroup, "scope")
 	wantFields(t, s.read(key), texts(fieldRequester, "dana@example.org", fieldGroup, "Billing"))
 

@@ -24,7 +24,7 @@ type Number struct {
 }
 
 // ErrFeedBehind means that the agent has not yet received everything that the hub has.
-var ErrFeedBehind = errors.New("Entente has not yet received all records from the hub")
+var ErrFeedBehind = errors.New("not all records have arrived from the hub yet")
 
 // Numbers returns the numbers that systems have published in a pact. It reads the whole
 // inbox, and fails with [ErrFeedBehind] until the feed has been read to its head once, and

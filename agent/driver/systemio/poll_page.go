@@ -48,9 +48,9 @@ func (l *Poller) fetchPage(ctx context.Context, list listFunc, q connectors.Quer
 func checkPage(cursor connectors.Cursor, page *connectors.Page) error {
 	switch {
 	case len(page.Next) == 0:
-		return errors.New("Entente returned an empty cursor")
+		return errors.New("the system returned an empty cursor")
 	case page.More && bytes.Equal(page.Next, cursor):
-		return errors.New("Entente announced another page but did not advance the cursor")
+		return errors.New("the system announced another page but did not advance the cursor")
 	}
 	return nil
 }

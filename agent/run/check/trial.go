@@ -450,7 +450,7 @@ func (t *trial) unlink(ctx context.Context, s *side) {
 
 // remove deletes a record, or else closes it. It reports whether the record is gone.
 func (t *trial) remove(ctx context.Context, s *side) bool {
-	err := errors.New("Entente does not delete records")
+	err := errors.New("records cannot be deleted in this system")
 	if caps := s.Capabilities(); caps.Deletes && s.object != nil {
 		err = connectors.WriteOne(ctx, s.object, connectors.Write{Kind: connectors.WriteDelete, Key: s.rec.Key, Permanent: caps.Archives, Quiet: true}).Err
 	}

@@ -175,7 +175,7 @@ func (s *side) read(ctx context.Context) error {
 	}
 	results := service.ReadRecords(ctx, s.object, []connectors.Key{s.rec.Key}, s.b.Selection())
 	if len(results) != 1 {
-		return errors.New("Entente returned the wrong number of results")
+		return errors.New("the system returned the wrong number of results")
 	}
 	if results[0].Err != nil {
 		return results[0].Err
