@@ -124,7 +124,7 @@ func TestPeopleAndGroups(t *testing.T) {
 	key := s.mustCreate(texts(fieldRequester, "dana@example.org"))
 	_ = wantError(t, s.set(key, texts(fieldAssignee, "bob@example.com")).Err, connectors.ClassInvalid, fieldAssignee, "member of the group")
 	_ = wantError(t, s.set(key, texts(fieldAssignee, "grace@example.net")).Err, connectors.ClassInvalid, fieldAssignee, "no team member")
-	_ = wantError(t, s.set(key, texts(fieldGroup, "Support")).Err, connectors.ClassInvalid, fieldGroup, "scope")
+	_ = wantError(t, s.set(key, texts(fieldGroup, "Support")).Err, connectors.ClassInvalid, fieldGroup, "out of the sync")
 	wantFields(t, s.read(key), texts(fieldRequester, "dana@example.org", fieldGroup, "Billing"))
 
 	s.scope.Group = ""

@@ -38,7 +38,7 @@ func FaultOf(err error) *Fault {
 	if err == nil {
 		return nil
 	}
-	f := &Fault{Class: connectors.ClassOf(err), Message: "Entente returned an unclassified error"}
+	f := &Fault{Class: connectors.ClassOf(err), Message: "the system returned an unclassified error"}
 	var e *connectors.Error
 	if errors.As(err, &e) {
 		f.Field, f.Message, f.RetryAfter, f.MergedInto = e.Field, e.Message, e.RetryAfter, e.MergedInto

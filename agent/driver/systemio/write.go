@@ -211,7 +211,7 @@ func (l *Writer) send(ctx context.Context, writes []connectors.Write) []connecto
 	results := recording.Sink(sink).Write(ctx, writes)
 	if len(results) != len(writes) {
 		l.config.Reach.End(nil)
-		return failAll(connectors.ClassAmbiguous, "Entente returned the wrong number of results")
+		return failAll(connectors.ClassAmbiguous, "the system returned the wrong number of results")
 	}
 	l.config.Reach.End(results[0].Err)
 	l.config.Gate.Report(results[0].Err)
