@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -332,6 +333,7 @@ func (f *following) role(db, source *followed) tables.Role {
 // countMoves returns how many sequences need statements if a new table comes from source. Choosing the fewest gives
 // the same source again once the statements have run, although both databases then have the table.
 func (f *following) countMoves(ctx context.Context, source *followed, p *pact.Pact, record crdt.Type) (n int, err error) {
+	highest := map[*followed]int64{}
 	for _, db := range f.databases {
 		places, err := db.locate(p, map[crdt.Type]tables.Choice{record: {}})
 		if err != nil {
@@ -342,8 +344,26 @@ func (f *following) countMoves(ctx context.Context, source *followed, p *pact.Pa
 			return 0, &SystemError{err}
 		}
 		n += len(collisions)
+		if highest[db], err = db.highestSourceID(ctx, places[0]); err != nil {
+			return 0, &SystemError{err}
+		}
+	}
+	// The source continues its own numbers, and would repeat those of the rows that it gets.
+	if highest[source] < slices.Max(slices.Collect(maps.Values(highest))) {
+		return math.MaxInt, nil
 	}
 	return n, nil
+}
+
+// highestSourceID returns the highest generated id of a table below the partners' range, or 0.
+func (db *followed) highestSourceID(ctx context.Context, place *tables.Place) (int64, error) {
+	for _, f := range place.View.Fields {
+		if c := place.Column(f.Name); !place.New && c != nil && c.Sequence != nil && f.Column != nil && f.Column.PartnerIDs > 1 {
+			id, _, err := db.database.Highest(ctx, place.Table, c, sqlschema.Range{Min: 1, Max: f.Column.PartnerIDs - 1})
+			return id, err
+		}
+	}
+	return 0, nil
 }
 
 func (f *following) proposeRevision(ctx context.Context) error {

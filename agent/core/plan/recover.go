@@ -110,6 +110,11 @@ func restoreShadowField(p *Planner, f crdt.Field, observed model.Tuple, was mode
 		closeHoldIfReverted(p, f)
 		return
 	}
+	if want.IsZero() && writtenByAgent(p, f) { // the default of a record that the agent has created was never sent
+		setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedDefault)
+		closeHoldIfReverted(p, f)
+		return
+	}
 	if was.HasVersion(&want.Op) {
 		adoptRegister(p, f, observed, want)
 		if isPerson(p, f) { // the values differ, or there would be nothing to recover

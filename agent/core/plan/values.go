@@ -98,8 +98,9 @@ func awaitsPair(p *Planner, f crdt.Field, r *Register) bool {
 		if !ok || !p.Shadow.Fields.Get(f).Version.ID.IsZero() || other.Binding == b.Revision() || sent.Version.ID != r.Op.ID() || !b.Sends(f) {
 			continue
 		}
-		if listed, paired := enum.Paired(f, sent.Observed.Tuple()); paired && listed.Equal(r.Value) {
-			return true
+		if _, paired := enum.Paired(f, sent.Observed.Tuple()); paired {
+			val, problem := b.Get(f, sent.Observed.Tuple())
+			return problem == nil && !val.Equal(r.Value)
 		}
 	}
 	return false

@@ -29,9 +29,6 @@ func startLinked(t *testing.T, template string, desk, team *day.Company) linked 
 	t.Helper()
 	in := start(t, rig.Binary(t), rig.Dir(t))
 	first := in.addSystem("desk", desk)
-	if queue := desk.Scope["queue"]; queue != "" {
-		first += ":" + queue
-	}
 	in.Entente("sync", "create", first, in.addSystem("team", team), "--template", template, "--name", "bugs", "--yes")
 	return linked{in, desk, team}
 }
