@@ -89,7 +89,7 @@ func TestTrialGoesThroughTheSync(t *testing.T) {
 	before, _, _ := strings.Cut(text, "  attachments:")
 	rig.WriteFile(t, path, before+"  attachments: {field: attachments, direction: receive, max: 10}\n")
 	in.Entente("agent", "reload")
-	in.wantFailure("the file did not arrive from desk within a minute; team holds", "doctor", "--check", "sync", "--trial", "team")
+	in.wantFailure("the file did not arrive from desk within a minute; team has stopped", "doctor", "--check", "sync", "--trial", "team")
 	awaitTitles(t, team, "")
 	in.wantNoTrace()
 }
@@ -102,7 +102,7 @@ func TestTrialPassesWithEveryTicketSystem(t *testing.T) {
 			in := start(t, rig.Binary(t), rig.Dir(t))
 			args := []string{"sync", "create", in.addSystem("first", first), in.addSystem("second", second), "--template", "mirror", "--try"}
 			if d.Name == "jsm-datacenter" { // its creates need a setting that only the binding's file can have
-				in.wantFailure("the copy did not arrive from second within a minute; first holds a change: create.refused", args...)
+				in.wantFailure("the copy did not arrive from second within a minute; first has stopped a change: create.refused", args...)
 				in.wantNoTrace()
 				return
 			}
