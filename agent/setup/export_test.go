@@ -43,6 +43,7 @@ func TestRenamedFieldsCannotMakeAnImportNameAFile(t *testing.T) {
 		t.Fatal(findings)
 	}
 	c := importing(&adminv1.SyncExport{Sides: []*adminv1.SyncExport_Side{{Labels: map[string]string{"key1": "People"}}}})
+	c.req.Sides = []*adminv1.SetupSide{{}}
 	c.sides = []*side{{file: &generated{schema: connectors.Schema{Fields: []connectors.FieldSchema{{Name: "people", Label: "People"}}}}}}
 	if got, err := c.importBinding(0, h, h); err == nil || !strings.Contains(err.Error(), "must be inline") {
 		t.Errorf("got %v and\n%s", err, got)
