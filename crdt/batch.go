@@ -3,10 +3,11 @@ package crdt
 import (
 	"bytes"
 	"cmp"
-	"crypto/sha256"
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"golang.org/x/crypto/blake2b"
 )
 
 // Limits of a batch. An op that is stored without the others needs a hash for each other change, and one for each
@@ -117,11 +118,11 @@ func (b *Batch) change(index uint8) *change {
 			c.digests[b.ops[i].op] = o.computeDigest()
 		}
 		const prefix = 0xff // differs from OpFormat, so that a change cannot pass for an op
-		input := append(make([]byte, 0, 1+ChangeOpsMax*sha256.Size), prefix)
+		input := append(make([]byte, 0, 1+ChangeOpsMax*len(c.hash)), prefix)
 		for i := range c.digests {
 			input = append(input, c.digests[i][:]...)
 		}
-		c.hash = sha256.Sum256(input)
+		c.hash = blake2b.Sum256(input)
 	})
 	return c
 }

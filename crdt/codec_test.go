@@ -2,7 +2,6 @@ package crdt_test
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -11,6 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"golang.org/x/crypto/blake2b"
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/crdt"
@@ -174,7 +174,7 @@ func TestDigestOmitsOnlyTheSignature(t *testing.T) {
 		op.Value = make([]byte, size)
 		unsigned := op
 		unsigned.Batch = nil
-		if op.Digest() != sha256.Sum256(unsigned.AppendCanonical(nil)) {
+		if op.Digest() != blake2b.Sum256(unsigned.AppendCanonical(nil)) {
 			t.Fatalf("wrong digest with a value of %d bytes", size)
 		}
 	}

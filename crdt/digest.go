@@ -1,15 +1,18 @@
 package crdt
 
 import (
-	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
 	"math/bits"
+
+	"golang.org/x/crypto/blake2b"
 )
 
-// Digest is the SHA-256 of an op's canonical encoding. Signing does not change it. It identifies
+// Digest is the BLAKE2b-256 (RFC 7693) of an op's canonical encoding. Signing does not change it. It identifies
 // the op's content, is what the author's signature covers, and is the final tie-breaker of the join.
-type Digest [sha256.Size]byte
+//
+// Each process hashes each op. On processors without instructions for SHA-256, that would take four times as long.
+type Digest [blake2b.Size256]byte
 
 // String returns 64 hexadecimal digits.
 func (d Digest) String() string { return hex.EncodeToString(d[:]) }
@@ -26,17 +29,9 @@ func (o *Op) Digest() Digest {
 	return o.computeDigest()
 }
 
-func (o *Op) computeDigest() (d Digest) {
-	var buf [digestBufferBytes]byte
-	b := o.appendHeader(buf[:0])
-	if len(o.Value) <= cap(b)-len(b) {
-		return sha256.Sum256(append(b, o.Value...))
-	}
-	h := sha256.New()
-	h.Write(b)
-	h.Write(o.Value)
-	h.Sum(d[:0])
-	return d
+func (o *Op) computeDigest() Digest {
+	b := o.appendHeader(make([]byte, 0, digestBufferBytes))
+	return blake2b.Sum256(append(b, o.Value...))
 }
 
 // Multiset is an order-independent digest of a set of ops: their count and the sum of their digests

@@ -83,7 +83,7 @@ type Op struct {
 // Opened is the content of an op's envelope. An op that has it may have only the envelope's header as its Value; see
 // [EnvelopeHeader]. Such an op can be read, but neither hashed nor sent.
 type Opened struct {
-	Value         []byte // the canonical encoding
+	Value         []byte // the encoding, which a hostile author may have made invalid
 	EnvelopeBytes int
 }
 

@@ -2,7 +2,6 @@ package crdt
 
 import (
 	"crypto/ed25519"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 )
@@ -36,7 +35,7 @@ func Sign(key ed25519.PrivateKey, pactID [32]byte, ops []*Op) error {
 // message returns the bytes that are signed.
 func (b *Batch) message(pactID [32]byte) []byte {
 	const domain = "entente batch 1\x00"
-	m := append(append(make([]byte, 0, len(domain)+(1+len(b.changes))*sha256.Size), domain...), pactID[:]...)
+	m := append(append(make([]byte, 0, len(domain)+(1+len(b.changes))*len(Digest{})), domain...), pactID[:]...)
 	for i := range b.changes {
 		m = append(m, b.change(uint8(i)).hash[:]...)
 	}

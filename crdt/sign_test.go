@@ -3,7 +3,6 @@ package crdt_test
 import (
 	"bytes"
 	"crypto/ed25519"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"math/big"
@@ -11,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/crypto/blake2b"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
@@ -118,7 +118,7 @@ func TestLoneOpNeedsFewHashes(t *testing.T) {
 
 // The signed message and the change are rebuilt here from docs/develop/formats.md.
 func TestFormat(t *testing.T) {
-	sum := func(parts ...[]byte) []byte { h := sha256.Sum256(slices.Concat(parts...)); return h[:] }
+	sum := func(parts ...[]byte) []byte { h := blake2b.Sum256(slices.Concat(parts...)); return h[:] }
 	var digests [][]byte
 	for _, op := range unsignedOps(5) {
 		digests = append(digests, sum(op.AppendCanonical(nil)))

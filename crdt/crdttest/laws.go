@@ -2,10 +2,11 @@ package crdttest
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
 	"slices"
+
+	"golang.org/x/crypto/blake2b"
 
 	"github.com/entente-sync/entente/crdt"
 )
@@ -72,7 +73,7 @@ func sortable(o *crdt.Op) string {
 	b = append(b, 0)
 	b = binary.BigEndian.AppendUint64(b, o.Author.Incarnation)
 	b = binary.BigEndian.AppendUint64(b, uint64(o.Seq))
-	digest := sha256.Sum256(o.AppendCanonical(nil))
+	digest := blake2b.Sum256(o.AppendCanonical(nil))
 	return string(append(b, digest[:]...))
 }
 

@@ -1,6 +1,7 @@
 package seal
 
 import (
+	"crypto/aes"
 	"crypto/cipher"
 	"encoding/binary"
 	"fmt"
@@ -31,11 +32,11 @@ type FileCipher struct{ aead cipher.AEAD }
 // NewFileCipher returns the cipher of f. The caller must seal only content that it has checked
 // against f.Sum, because other content would reuse the nonces.
 func NewFileCipher(k Key, f File) (*FileCipher, error) {
-	aead, err := k.deriveAEAD(fmt.Sprintf("entente file 1 %s %x %d", f.Entry, f.Sum, f.Bytes))
+	key, err := k.derive(fmt.Sprintf("entente file 1 %s %x %d", f.Entry, f.Sum, f.Bytes))
 	if err != nil {
 		return nil, err
 	}
-	return &FileCipher{aead}, nil
+	return &FileCipher{must(cipher.NewGCM(must(aes.NewCipher(key))))}, nil
 }
 
 // Format hides the key from every fmt verb.

@@ -6,10 +6,7 @@ package seal
 
 import (
 	"bytes"
-	"crypto/aes"
-	"crypto/cipher"
 	"crypto/hkdf"
-	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -17,6 +14,8 @@ import (
 	"hash"
 	"math/bits"
 	"sync"
+
+	"golang.org/x/crypto/blake2b"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -66,16 +65,15 @@ const ValueBytesMax = crdt.ValueBytesMax - 512
 // Cipher seals and opens values with one key. It is safe for concurrent use.
 type Cipher struct {
 	id      []byte
+	root    []byte // from which the value keys are derived
 	scratch sync.Pool
 }
 
 // scratch is the memory of one call of Seal or Open.
 type scratch struct {
 	mac         hash.Hash // with the key for nonces
-	kdf         hash.Hash // with the key for value keys
-	key         ValueKey
 	aad, padded []byte
-	sum         [sha256.Size]byte
+	sum         [blake2b.Size256]byte
 }
 
 // NewCipher derives the keys for encryption and for nonces from k. It returns ErrInvalid if the key
@@ -92,15 +90,15 @@ func NewCipher(k Key) (*Cipher, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Cipher{id: []byte(k.ID)}
-	c.scratch.New = func() any { return &scratch{mac: hmac.New(sha256.New, nonceKey), kdf: hmac.New(sha256.New, rootKey)} }
+	c := &Cipher{id: []byte(k.ID), root: rootKey}
+	c.scratch.New = func() any { return &scratch{mac: must(blake2b.New256(nonceKey))} }
 	return c, nil
 }
 
 // Format hides the keys from every fmt verb.
 func (c *Cipher) Format(f fmt.State, _ rune) { _, _ = fmt.Fprint(f, Key{ID: string(c.id)}) }
 
-// Seal pads v, encrypts it with AES-256-GCM under its [ValueKey] and returns the envelope. All fields of op
+// Seal pads v, encrypts it with XChaCha20-Poly1305 and returns the envelope. All fields of op
 // except Value are authenticated, so the envelope cannot be moved to another op. The nonce is a MAC of those
 // fields and v. Sealing is therefore deterministic, and different contents never share a nonce, even
 // with the same author and sequence number.
@@ -109,23 +107,26 @@ func (c *Cipher) Seal(op *crdt.Op, v value.Value) []byte {
 	defer c.scratch.Put(s)
 	s.aad, s.padded = appendAdditionalData(s.aad[:0], op, c.id), pad(v.Append(s.padded[:0]))
 	nonce := s.nonce()
-	aead := s.valueKey(nonce).aead()
+	aead := c.valueKey(nonce).aead()
 	out := make([]byte, 0, 2+len(c.id)+NonceBytes+len(s.padded)+aead.Overhead())
 	out = append(append(out, Format, byte(len(c.id))), c.id...)
 	out = append(out, nonce...)
-	return aead.Seal(out, nonce, s.padded, s.aad)
+	return aead.Seal(out, zeroNonce, s.padded, s.aad)
 }
 
 // Open decrypts op.Value. It returns ErrNewer or ErrInvalid for an unreadable envelope, ErrKey if
 // another key sealed it, and ErrForged if it was modified or sealed for another op.
-func (c *Cipher) Open(op *crdt.Op) (value.Value, error) {
+func (c *Cipher) Open(op *crdt.Op) (value.Value, error) { return decode(c.OpenEncoded(op)) }
+
+// OpenEncoded is like Open, but returns the value's encoding without checking it.
+func (c *Cipher) OpenEncoded(op *crdt.Op) ([]byte, error) {
 	body, err := c.bodyOf(op)
 	if err != nil {
-		return value.Value{}, err
+		return nil, err
 	}
 	s := c.scratch.Get().(*scratch)
 	defer c.scratch.Put(s)
-	return s.open(s.valueKey(body[:NonceBytes]), op, c.id, body)
+	return s.open(c.valueKey(body[:NonceBytes]), op, c.id, body)
 }
 
 // bodyOf returns the nonce and ciphertext of an envelope that names c's key.
@@ -142,15 +143,23 @@ func (c *Cipher) bodyOf(op *crdt.Op) ([]byte, error) {
 	return body, nil
 }
 
-func (s *scratch) open(key *ValueKey, op *crdt.Op, id, body []byte) (_ value.Value, err error) {
+func (s *scratch) open(key ValueKey, op *crdt.Op, id, body []byte) (_ []byte, err error) {
 	s.aad = appendAdditionalData(s.aad[:0], op, id)
-	s.padded, err = key.aead().Open(s.padded[:0], body[:NonceBytes], body[NonceBytes:], s.aad)
+	s.padded, err = key.aead().Open(s.padded[:0], zeroNonce, body[NonceBytes:], s.aad)
 	if err != nil {
-		return value.Value{}, fmt.Errorf("%w: op %s", ErrForged, op.ID())
+		return nil, fmt.Errorf("%w: op %s", ErrForged, op.ID())
 	}
 	plain, ok := bytes.CutSuffix(bytes.TrimRight(s.padded, "\x00"), []byte{padMark})
-	if !ok {
-		return value.Value{}, fmt.Errorf("%w: padding", ErrInvalid)
+	if !ok || len(plain) == 0 {
+		return nil, fmt.Errorf("%w: padding", ErrInvalid)
+	}
+	return bytes.Clone(plain), nil
+}
+
+// decode decodes the result of open.
+func decode(plain []byte, err error) (value.Value, error) {
+	if err != nil {
+		return value.Value{}, err
 	}
 	v, err := value.Decode(plain)
 	if err != nil {
@@ -193,21 +202,12 @@ func (k Key) derive(purpose string) ([]byte, error) {
 	return hkdf.Key(sha256.New, k.Secret[:], nil, purpose, 32)
 }
 
-// deriveAEAD returns AES-256-GCM with the key for one purpose.
-func (k Key) deriveAEAD(purpose string) (cipher.AEAD, error) {
-	key, err := k.derive(purpose)
+// must returns the result of a constructor that fails only for a key or nonce of the wrong length.
+func must[T any](v T, err error) T {
 	if err != nil {
-		return nil, err
+		panic(err)
 	}
-	return newAEAD(key)
-}
-
-func newAEAD(key []byte) (cipher.AEAD, error) {
-	block, err := aes.NewCipher(key)
-	if err != nil {
-		return nil, err
-	}
-	return cipher.NewGCM(block)
+	return v
 }
 
 func (s *scratch) nonce() []byte {

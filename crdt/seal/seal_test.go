@@ -2,11 +2,18 @@ package seal_test
 
 import (
 	"bytes"
+	"crypto/hkdf"
+	"crypto/sha256"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+
+	"golang.org/x/crypto/blake2b"
+	"golang.org/x/crypto/chacha20poly1305"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/seal"
@@ -244,5 +251,28 @@ func TestValueKeyOpensOneEnvelope(t *testing.T) {
 	old.Seq++
 	if _, err := c.ValueKey(&old); !errors.Is(err, seal.ErrForged) {
 		t.Errorf("the key of an envelope that was copied into another op: %v", err)
+	}
+}
+
+// The envelope is rebuilt here from docs/develop/formats.md, with the library's XChaCha20-Poly1305 in one piece.
+func TestFormat(t *testing.T) {
+	k, v := key("k1", 7), value.Text("hello")
+	op := sealed(t, k, linkOp(), v)
+	nonceKey, err1 := hkdf.Key(sha256.New, k.Secret[:], nil, "entente seal 1 nonce", 32)
+	rootKey, err2 := hkdf.Key(sha256.New, k.Secret[:], nil, "entente seal 1 value key", 32)
+	mac, err3 := blake2b.New256(nonceKey)
+	aead, err4 := chacha20poly1305.NewX(rootKey)
+	if err := errors.Join(err1, err2, err3, err4); err != nil {
+		t.Fatal(err)
+	}
+	bare := linkOp()
+	bare.Value = []byte(k.ID)
+	aad, padded := bare.AppendCanonical([]byte("entente value 1\x00")), make([]byte, 64)
+	copy(padded, append(v.Canonical(), 0x80))
+	mac.Write(slices.Concat(binary.BigEndian.AppendUint64(nil, uint64(len(aad))), aad, padded))
+	nonce := mac.Sum(nil)[:12]
+	want := aead.Seal(slices.Concat([]byte("\x01\x02k1"), nonce), slices.Concat(nonce, make([]byte, 12)), padded, aad)
+	if !bytes.Equal(op.Value, want) {
+		t.Errorf("envelope\n%x, want\n%x", op.Value, want)
 	}
 }

@@ -4,12 +4,15 @@ import (
 	"crypto/cipher"
 	"fmt"
 
+	"golang.org/x/crypto/chacha20"
+	"golang.org/x/crypto/chacha20poly1305"
+
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// ValueKey is the AES key of one envelope: an HMAC-SHA-256 of its nonce. It reveals nothing about
-// the [Key] or its other envelopes, so a holder of the Key can disclose single values.
+// ValueKey is the key of one envelope: the subkey that XChaCha20-Poly1305 (draft-irtf-cfrg-xchacha-03) derives from its nonce.
+// It reveals nothing about the [Key] or its other envelopes, so a holder of the Key can disclose single values.
 type ValueKey [32]byte
 
 // Format hides the key from every fmt verb.
@@ -18,17 +21,10 @@ func (ValueKey) Format(f fmt.State, _ rune) { _, _ = fmt.Fprint(f, "value key **
 // ValueKey returns the key of op's envelope, or an error of Open. It authenticates the envelope, because
 // a forged op could otherwise obtain the key of another value by copying its nonce.
 func (c *Cipher) ValueKey(op *crdt.Op) (ValueKey, error) {
-	body, err := c.bodyOf(op)
-	if err != nil {
+	if _, err := c.Open(op); err != nil {
 		return ValueKey{}, err
 	}
-	s := c.scratch.Get().(*scratch)
-	defer c.scratch.Put(s)
-	key := s.valueKey(body[:NonceBytes])
-	if _, err := s.open(key, op, c.id, body); err != nil {
-		return ValueKey{}, err
-	}
-	return *key, nil
+	return c.valueKey(Nonce(op.Value)), nil
 }
 
 // Open is like [Cipher.Open]. It returns ErrForged if k is the key of another envelope.
@@ -40,7 +36,7 @@ func (k ValueKey) Open(op *crdt.Op) (value.Value, error) {
 	if len(body) < NonceBytes {
 		return value.Value{}, fmt.Errorf("%w: body of %d bytes", ErrInvalid, len(body))
 	}
-	return new(scratch).open(&k, op, id, body)
+	return decode(new(scratch).open(k, op, id, body))
 }
 
 // Nonce returns the nonce of a sealed envelope, which it aliases, or nil.
@@ -52,18 +48,13 @@ func Nonce(envelope []byte) []byte {
 	return body[:NonceBytes:NonceBytes]
 }
 
-func (k *ValueKey) aead() cipher.AEAD {
-	aead, err := newAEAD(k[:])
-	if err != nil {
-		panic(err) // AES-GCM accepts every key of this length
-	}
-	return aead
-}
+func (k ValueKey) aead() cipher.AEAD { return must(chacha20poly1305.New(k[:])) }
 
-// valueKey returns the key for a nonce. The result is valid until the next call.
-func (s *scratch) valueKey(nonce []byte) *ValueKey {
-	s.kdf.Reset()
-	s.kdf.Write(nonce)
-	s.kdf.Sum(s.key[:0])
-	return &s.key
+// XChaCha20 gets an envelope's nonce followed by zeros. The first 16 bytes select the value key, so the nonce that remains is zero.
+var zeroNonce = make([]byte, chacha20poly1305.NonceSize)
+
+func (c *Cipher) valueKey(nonce []byte) ValueKey {
+	var padded [16]byte
+	copy(padded[:], nonce)
+	return ValueKey(must(chacha20.HChaCha20(c.root, padded[:])))
 }

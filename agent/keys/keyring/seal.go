@@ -60,7 +60,11 @@ func (k *Keyring) IDKey(name crdt.Pact) crdt.IDKey {
 
 // Encrypts reports whether the values of a pact are encrypted.
 func (k *Keyring) Encrypts(name crdt.Pact) bool {
-	return k != nil && (k.pacts[name] == nil || !k.pacts[name].Terms.Unencrypted)
+	if k == nil {
+		return false
+	}
+	p := k.pacts[name]
+	return p == nil || !p.Terms.Unencrypted
 }
 
 // Seal returns the envelope of v for op, which must be complete except for its value. The envelope
@@ -180,11 +184,11 @@ func (k *Keyring) Opened(op *crdt.Op) *crdt.Opened {
 	if err != nil {
 		return nil
 	}
-	v, err := c.Open(op)
+	encoded, err := c.OpenEncoded(op)
 	if err != nil {
 		return nil
 	}
-	return &crdt.Opened{Value: v.Canonical(), EnvelopeBytes: len(op.Value)}
+	return &crdt.Opened{Value: encoded, EnvelopeBytes: len(op.Value)}
 }
 
 // LacksKey reports whether Open would return ErrKeyMissing. It decrypts nothing unless op IsWithheld.

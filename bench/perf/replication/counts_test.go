@@ -22,7 +22,7 @@ var (
 	hubRead    = statement{"hub/state/record.go", "r.recordFlags = recordFlags{deleted: in.Bool()"}
 	hubWrite   = statement{"hub/state/record.go", "b = append(b, boolByte(r.deleted)"}
 	encoding   = statement{"crdt/batch_codec.go", "m.Base = encodeBase(o.Base)"}
-	hashing    = statement{"crdt/digest.go", "b := o.appendHeader(buf[:0])"}
+	hashing    = statement{"crdt/digest.go", "b := o.appendHeader(make([]byte, 0, digestBufferBytes))"}
 	// These reads are not on a row's way. An agent samples a table to notice that it was restored, and saves its position.
 	periodicReads = []statement{
 		{"agent/store/inbox/shadows.go", "c := row.copyOf(system)"},
