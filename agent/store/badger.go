@@ -52,7 +52,7 @@ const (
 	baseLevelBytes = levelZeroTables * memTableBytes
 	// Level 0 is compacted once it has levelZeroTables tables, and never exceeds levelZeroTablesMax.
 	// See awaitCompactions.
-	levelZeroTables    = 12
+	levelZeroTables    = 20
 	levelZeroTablesMax = levelZeroTables + 3
 )
 

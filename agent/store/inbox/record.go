@@ -125,6 +125,9 @@ func compareFields(a, b crdt.Field) int {
 	if len(a) != len(b) {
 		return len(a) - len(b)
 	}
+	if a != "" && a[0] != b[0] { // most names differ here, which saves a call
+		return int(a[0]) - int(b[0])
+	}
 	return strings.Compare(string(a), string(b))
 }
 

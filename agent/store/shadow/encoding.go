@@ -2,6 +2,7 @@ package shadow
 
 import (
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -42,6 +43,9 @@ func Write(w *table.Writer, r *Record, known []Known) {
 	}
 }
 
+// usualValueBytes is the length of most fields' Values.
+const usualValueBytes = 32
+
 // Read reverses Write.
 func Read(in *table.Reader, known []Known) *Record {
 	r, follower := new(Record), false
@@ -61,9 +65,11 @@ func Read(in *table.Reader, known []Known) *Record {
 	n := in.Count()
 	r.Fields.entries = slices.Grow(r.Fields.entries, n)[:n]
 	var wrote int64
+	var values strings.Builder // of all fields, in one allocation
+	values.Grow(usualValueBytes * n)
 	for i := range r.Fields.entries {
 		e := &r.Fields.entries[i]
-		if e.key = readField(in, &e.value, known); i > 0 && e.key <= r.Fields.entries[i-1].key {
+		if e.key = readField(in, &e.value, known, &values); i > 0 && e.key <= r.Fields.entries[i-1].key {
 			in.Fail("fields out of order")
 		}
 		wrote += in.Int()
@@ -101,7 +107,7 @@ func writeField(w *table.Writer, name crdt.Field, f *Field, known []Known) {
 	}
 }
 
-func readField(in *table.Reader, f *Field, known []Known) (name crdt.Field) {
+func readField(in *table.Reader, f *Field, known []Known, values *strings.Builder) (name crdt.Field) {
 	var k Known
 	switch number := in.Uint(); {
 	case number == 0:
@@ -115,7 +121,10 @@ func readField(in *table.Reader, f *Field, known []Known) (name crdt.Field) {
 	in.Flags(&sameOrigin, &sameValue, &hasDetails)
 	observed := in.Text()
 	if sameValue {
-		observed += string(k.Value)
+		start := values.Len()
+		values.WriteString(observed)
+		values.Write(k.Value)
+		observed = values.String()[start:]
 	}
 	if !sameOrigin {
 		k.Origin = in.Position()
