@@ -72,7 +72,12 @@ func (v *view) Get(key []byte) (value []byte, err error) {
 		return nil, nil
 	}
 	if err == nil {
-		value, err = item.ValueCopy([]byte{})
+		err = item.Value(func(b []byte) error { // Badger has copied b to the item, which only an iterator reuses
+			if value = b; b == nil {
+				value = []byte{}
+			}
+			return nil
+		})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
