@@ -167,6 +167,7 @@ func recordOfItem(t *txn.Txn, system string, it model.Item) (name string, id crd
 // queue, and have no hold. If there are none, it looks for such records at the front of the live
 // queue instead. Its cost does not depend on the number of records in the store.
 func WaitingRecords(tx store.Tx, system string, ids []crdt.RecordID, nowMillis int64) ([]crdt.RecordID, error) {
+	tx = table.BufferOf(tx) // each record needs the same rows
 	waiting, err := filterWaiting(tx, system, ids, nowMillis)
 	if err != nil || len(waiting) > 0 {
 		return waiting, err
