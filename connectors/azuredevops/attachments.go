@@ -129,7 +129,7 @@ func imagesIn(texts ...connectors.Entry) (images []connectors.Entry) {
 // file is not visible.
 func (o *object) measure(ctx context.Context, id string) (int64, error) {
 	body, err := o.openFile(ctx, id)
-	if isHidden(err) {
+	if httpx.IsHidden(err) {
 		return -1, nil
 	}
 	if err != nil {
@@ -142,7 +142,7 @@ func (o *object) measure(ctx context.Context, id string) (int64, error) {
 func (o *object) openFile(ctx context.Context, id string) (io.ReadCloser, error) {
 	r := o.request("download attachment "+id, http.MethodGet, o.wit("attachments", id))
 	r.Header = http.Header{"Accept": {"application/octet-stream"}}
-	return o.client.Open(ctx, r)
+	return o.Open(ctx, r)
 }
 
 // Download implements connectors.Downloader.
@@ -164,7 +164,7 @@ func (o *object) attach(ctx context.Context, w connectors.Write) connectors.Writ
 	item, err := o.modify(ctx, w, func(item *workItem) ([]operation, error) {
 		if file.URL == "" {
 			r := o.uploadRequest(w.Entry, item.text(fieldArea))
-			if _, err := o.client.JSON(ctx, r, &file); err != nil {
+			if _, err := o.JSON(ctx, r, &file); err != nil {
 				return nil, connectors.NotWritten(err)
 			}
 			if file.URL == "" {
@@ -201,11 +201,11 @@ func (o *object) detach(ctx context.Context, w connectors.Write) connectors.Writ
 // without the permission. That is an error only if a text of the work item still displays the file.
 // https://learn.microsoft.com/rest/api/azure/devops/wit/attachments/delete
 func (o *object) destroy(ctx context.Context, key connectors.Key, id string) error {
-	_, err := o.client.Do(ctx, o.request("delete attachment "+id, http.MethodDelete, o.wit("attachments", id), "api-version", "7.2-preview.4"))
+	_, err := o.Do(ctx, o.request("delete attachment "+id, http.MethodDelete, o.wit("attachments", id), "api-version", "7.2-preview.4"))
 	switch {
-	case err == nil, hasClass(err, connectors.ClassNotFound):
+	case err == nil, httpx.IsNotFound(err):
 		return nil
-	case !hasClass(err, connectors.ClassInvalid) && !hasClass(err, connectors.ClassDenied):
+	case !httpx.IsInvalid(err) && !httpx.IsDenied(err):
 		return err
 	}
 	rec, err := connectors.ReadOne(ctx, o, key, connectors.Selection{})
@@ -217,7 +217,7 @@ func (o *object) destroy(ctx context.Context, key connectors.Key, id string) err
 		shown = shown || strings.Contains(strings.ToLower(v.String()), id)
 	}
 	if shown {
-		return o.client.Invalid(string(connectors.Attachments), "the account cannot delete the file permanently, and a comment or field displays it")
+		return o.Invalid(string(connectors.Attachments), "the account cannot delete the file permanently, and a comment or field displays it")
 	}
 	return nil
 }

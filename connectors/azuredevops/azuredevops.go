@@ -101,8 +101,8 @@ func Spec() connectors.Spec {
 type connection struct {
 	directories lookup.Cache
 
-	env     connectors.Env
-	client  *httpx.Client
+	env connectors.Env
+	*httpx.Client
 	baseURL string
 	version string
 	format  connectors.TextFormat
@@ -145,18 +145,11 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	cache.SetTTL(metadataTTL, env.Now, &c.self, &c.projectIDs)
 	c.imageSizes.TTL, c.imageSizes.Now = 30*24*time.Hour, env.Now // attachments are immutable
 	var err error
-	if c.client, err = c.newClient(env); err != nil {
+	if c.Client, err = c.newClient(env); err != nil {
 		return nil, err
 	}
 	return c, nil
 }
-
-// Close implements connectors.Connection.
-func (c *connection) Close() error { return c.client.Close() }
-
-// Quota implements connectors.QuotaReporter. The unit is the throughput unit (TSTU), and
-// Azure DevOps reports it only when the account is near its limit.
-func (c *connection) Quota() (connectors.Quota, bool) { return c.client.Quota() }
 
 // object is the work items of one type in one project.
 type object struct {
@@ -227,6 +220,3 @@ func (o *object) Capabilities() connectors.Capabilities {
 		Partition: o.scope.Project,
 	}
 }
-
-// ClockOffset implements connectors.Clocked.
-func (o *object) ClockOffset() (time.Duration, bool) { return o.client.ClockOffset() }

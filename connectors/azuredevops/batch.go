@@ -62,7 +62,7 @@ func (o *object) sendPatches(ctx context.Context, patches []patch) []outcome {
 			if isQuietDenied(p.request, outcomes[i].err) {
 				outcomes[i].item, outcomes[i].err = o.sendWithNotifications(ctx, p.request)
 			}
-		case e.Class == connectors.ClassInvalid || isHidden(e) || isQuietDenied(p.request, e): // no request ran; find the one at fault
+		case e.Class == connectors.ClassInvalid || httpx.IsHidden(e) || isQuietDenied(p.request, e): // no request ran; find the one at fault
 			outcomes[i].item, outcomes[i].err = o.sendPatch(ctx, p.request)
 		default:
 			own := *e
@@ -77,13 +77,13 @@ func (o *object) batchOutcome(r httpx.Request, response batchResponse) outcome {
 	if class := httpx.Class(resp.Status, false); class != "" {
 		cause := connectors.Error{Class: class}
 		classify(resp, &cause)
-		e := o.client.Fail(r, cause.Class, cause.Field, cause.Message)
+		e := o.Fail(r, cause.Class, cause.Field, cause.Message)
 		e.Status = resp.Status
 		return outcome{err: e}
 	}
 	var item workItem
 	if err := resp.Decode(&item); err != nil {
-		return outcome{err: o.client.Unexpected(r, err.Error())}
+		return outcome{err: o.Unexpected(r, err.Error())}
 	}
 	if !item.isValid() {
 		return outcome{err: o.incomplete(r, "id")}

@@ -15,6 +15,7 @@ import (
 )
 
 func (c *connection) newClient(env connectors.Env) (*httpx.Client, error) {
+	// The quota is in throughput units (TSTU). Azure DevOps reports it only when the account is near its limit.
 	return httpx.New(httpx.Config{
 		Env: env, Classify: classify, ReadQuota: httpx.RateLimitHeaders, MaxBodyBytes: maxResponseBytes,
 		// The header asks for status 401 instead of the sign-in page. Proxies may drop it.
@@ -48,7 +49,7 @@ func (o *object) wit(segments ...string) string {
 // list calls an operation that returns {"count": n, "value": [...]}.
 func list[T any](ctx context.Context, c *connection, r httpx.Request) ([]T, error) {
 	var response struct{ Value []T }
-	if _, err := c.client.JSON(ctx, r, &response); err != nil {
+	if _, err := c.JSON(ctx, r, &response); err != nil {
 		return nil, err
 	}
 	if response.Value == nil {
@@ -59,18 +60,11 @@ func list[T any](ctx context.Context, c *connection, r httpx.Request) ([]T, erro
 
 // incomplete returns the error for a response that lacks a required member.
 func (c *connection) incomplete(r httpx.Request, member string) error {
-	return c.client.Unexpected(r, fmt.Sprintf("it has no valid %q", member))
+	return c.Unexpected(r, fmt.Sprintf("it has no valid %q", member))
 }
 
 func (c *connection) notFound(what string) error {
 	return &connectors.Error{Class: connectors.ClassNotFound, System: c.env.Name, Op: "read", Message: what + " is not among the synced records"}
-}
-
-func hasClass(err error, class connectors.Class) bool { return connectors.ClassOf(err) == class }
-
-// isHidden reports whether a resource does not exist or the account may not see it.
-func isHidden(err error) bool {
-	return hasClass(err, connectors.ClassNotFound) || hasClass(err, connectors.ClassDenied)
 }
 
 // withField sets Error.Field of a rejection that names no field.
@@ -138,7 +132,7 @@ func (c *connection) selfID(ctx context.Context) (string, error) {
 	return c.self.Get(ctx, func(ctx context.Context) (string, error) {
 		var response struct{ AuthenticatedUser struct{ ID string } }
 		r := c.accountRequest()
-		if _, err := c.client.JSON(ctx, r, &response); err != nil {
+		if _, err := c.JSON(ctx, r, &response); err != nil {
 			return "", err
 		}
 		if response.AuthenticatedUser.ID == "" {
@@ -152,7 +146,7 @@ func (o *object) projectID(ctx context.Context) (string, error) {
 	return o.projectIDs.Get(ctx, o.scope.Project, func(ctx context.Context) (string, error) {
 		var project struct{ ID string }
 		r := o.request("read the project", http.MethodGet, httpx.Path("_apis", "projects", o.scope.Project))
-		if _, err := o.client.JSON(ctx, r, &project); err != nil {
+		if _, err := o.JSON(ctx, r, &project); err != nil {
 			return "", err
 		}
 		if project.ID == "" {

@@ -77,7 +77,7 @@ func (o *object) fetchComments(ctx context.Context, key connectors.Key) ([]comme
 			Comments          []comment
 			ContinuationToken string
 		}
-		if _, err := o.client.JSON(ctx, r, &page); err != nil {
+		if _, err := o.JSON(ctx, r, &page); err != nil {
 			return nil, err
 		}
 		if page.Comments == nil || page.ContinuationToken != "" && page.ContinuationToken == r.Query.Get("continuationToken") {
@@ -96,7 +96,7 @@ func (o *object) fetchComments(ctx context.Context, key connectors.Key) ([]comme
 func (o *object) writeComment(ctx context.Context, w connectors.Write) connectors.WriteResult {
 	switch {
 	case w.Kind != connectors.WriteDeleteEntry && strings.TrimSpace(w.Entry.Body) == "":
-		return connectors.WriteResult{Err: o.client.Invalid(string(connectors.Comments), "a comment cannot be empty")}
+		return connectors.WriteResult{Err: o.Invalid(string(connectors.Comments), "a comment cannot be empty")}
 	case w.Kind == connectors.WriteAddEntry:
 		return o.addComment(ctx, w)
 	case !schema.IsID(w.Entry.Key):
@@ -113,7 +113,7 @@ func (o *object) writeComment(ctx context.Context, w connectors.Write) connector
 // notifications, and its test of /rev makes a late request fail.
 func (o *object) addComment(ctx context.Context, w connectors.Write) connectors.WriteResult {
 	item, err := o.patchDiscussion(ctx, w)
-	if w.Entry.Author != "" && (hasClass(err, connectors.ClassDenied) || hasClass(err, connectors.ClassInvalid)) {
+	if w.Entry.Author != "" && (httpx.IsDenied(err) || httpx.IsInvalid(err)) {
 		w.Entry.Author = ""
 		item, err = o.patchDiscussion(ctx, w)
 	}
@@ -132,7 +132,7 @@ func (o *object) patchDiscussion(ctx context.Context, w connectors.Write) (*work
 	}
 	if rev := o.states.Peek(idOf(w.Key)).rev; rev > 0 && (w.IfRevision == "" || revOf(w.IfRevision) == rev) {
 		item, err := o.sendPatch(ctx, o.patchRequest(w, append([]operation{testRev(rev)}, ops...)))
-		if !hasClass(err, connectors.ClassConflict) {
+		if connectors.ClassOf(err) != connectors.ClassConflict {
 			return item, err
 		}
 	}

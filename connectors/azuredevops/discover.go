@@ -66,12 +66,12 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 	}
 	for _, name := range needs.Fields {
 		if f, ok := m.fields.Lookup(name); ok && f.ReadOnly {
-			return connectors.WriteCheck{Err: o.client.Invalid(name, "the field is read-only")}
+			return connectors.WriteCheck{Err: o.Invalid(name, "the field is read-only")}
 		}
 	}
 	// A broken rule, such as a missing required field, shows that the permission exists.
 	err = o.DryRun(ctx, connectors.Write{Kind: connectors.WriteCreate, Fields: map[string]value.Value{fieldTitle: value.Text("Entente check")}})
-	if err != nil && !hasClass(err, connectors.ClassInvalid) {
+	if err != nil && !httpx.IsInvalid(err) {
 		return connectors.WriteCheck{Err: err}
 	}
 	var result connectors.WriteCheck
@@ -95,12 +95,12 @@ func (o *object) checkDeletes(ctx context.Context) connectors.WriteCheck {
 		"tokens", "$PROJECT:vstfs:///Classification/TeamProject/"+strings.ToLower(id))
 	granted, err := list[bool](ctx, o.connection, r)
 	switch {
-	case hasClass(err, connectors.ClassDenied):
+	case httpx.IsDenied(err):
 		return connectors.WriteCheck{Unchecked: "the permission to delete work items, because the token may not read permissions"}
 	case err != nil:
 		return connectors.WriteCheck{Err: err}
 	case !slices.Contains(granted, true):
-		return connectors.WriteCheck{Err: o.client.Fail(r, connectors.ClassDenied, "", `the account lacks the project permission "Delete and restore work items"`)}
+		return connectors.WriteCheck{Err: o.Fail(r, connectors.ClassDenied, "", `the account lacks the project permission "Delete and restore work items"`)}
 	}
 	return connectors.WriteCheck{}
 }

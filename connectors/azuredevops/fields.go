@@ -90,7 +90,7 @@ func (o *object) loadMetadata(ctx context.Context) (*metadata, error) {
 		States        []state
 		Transitions   map[string][]struct{ To string }
 	}
-	if _, err := o.client.JSON(ctx, o.request("read the type", http.MethodGet, o.wit("workitemtypes", o.scope.Type)), &itemType); err != nil {
+	if _, err := o.JSON(ctx, o.request("read the type", http.MethodGet, o.wit("workitemtypes", o.scope.Type)), &itemType); err != nil {
 		return nil, err
 	}
 	m := &metadata{selfID: selfID, workflow: connectors.Workflow{}}

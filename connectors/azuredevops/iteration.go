@@ -61,11 +61,11 @@ func (o *object) iterations() *lookup.Directory {
 		},
 		Create: func(ctx context.Context, name string) (string, error) {
 			if strings.ContainsAny(name, forbiddenInNode) {
-				return "", o.client.Invalid(fieldIterationName, "the name of an iteration cannot contain any of "+forbiddenInNode+"; map it to another")
+				return "", o.Invalid(fieldIterationName, "the name of an iteration cannot contain any of "+forbiddenInNode+"; map it to another")
 			}
 			r := o.request("create iteration", http.MethodPost, o.wit("classificationnodes", "iterations"))
 			r.Body = map[string]string{"name": name}
-			_, err := o.client.JSON(ctx, r, &node{})
+			_, err := o.JSON(ctx, r, &node{})
 			return o.scope.Project + `\` + name, err
 		},
 	})

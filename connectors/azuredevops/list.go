@@ -64,7 +64,7 @@ func (o *object) scan(ctx context.Context, q connectors.Query) (connectors.Page,
 // fetchListed is fetch for a listing, which one work item must not stop. If the response is malformed, it returns
 // only the keys, and the agent's reads find the one at fault.
 func (o *object) fetchListed(ctx context.Context, ids []int) (found []*workItem, unknown []connectors.Item, err error) {
-	if found, err = o.fetch(ctx, ids); !hasClass(err, connectors.ClassMalformed) || connectors.IsTooLarge(err) {
+	if found, err = o.fetch(ctx, ids); connectors.ClassOf(err) != connectors.ClassMalformed || connectors.IsTooLarge(err) {
 		return found, nil, err
 	}
 	for _, id := range ids {
@@ -131,10 +131,10 @@ type feedBatch[T any] struct {
 
 func readFeed[T any](ctx context.Context, c *connection, r httpx.Request) (feedBatch[T], error) {
 	var b feedBatch[T]
-	_, err := c.client.JSON(ctx, r, &b)
+	_, err := c.JSON(ctx, r, &b)
 	token := r.Query.Get("continuationToken")
 	switch {
-	case hasClass(err, connectors.ClassInvalid) && token != "":
+	case httpx.IsInvalid(err) && token != "":
 		return b, cursor.Expired(c.env.Name, "Azure DevOps rejects the continuation token")
 	case err != nil:
 		return b, err

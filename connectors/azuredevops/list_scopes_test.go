@@ -25,13 +25,13 @@ func TestListScopes(t *testing.T) {
 		f.sim.ServeHTTP(w, r)
 	})}
 	c := openObject(t, f.env, defaultScope).connection
-	if _, err := c.ListScopes(t.Context()); !hasClass(err, connectors.ClassDenied) {
+	if _, err := c.ListScopes(t.Context()); connectors.ClassOf(err) != connectors.ClassDenied {
 		t.Errorf("ListScopes without the scope: got %v", err)
 	}
 	f.must(c.Check(t.Context()))
 
 	f.env.Auth.Secret = connectors.NewSecret("wrong")
-	if err := openObject(t, f.env, defaultScope).connection.Check(t.Context()); !hasClass(err, connectors.ClassUnauthenticated) {
+	if err := openObject(t, f.env, defaultScope).connection.Check(t.Context()); connectors.ClassOf(err) != connectors.ClassUnauthenticated {
 		t.Errorf("Check with a wrong token: got %v", err)
 	}
 }

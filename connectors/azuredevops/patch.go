@@ -58,7 +58,7 @@ func (o *object) patchRequest(w connectors.Write, ops []operation) httpx.Request
 func (o *object) operations(ctx context.Context, w connectors.Write, state itemState, relations []relation) ([]operation, error) {
 	for name := range w.Deltas {
 		if !slices.Contains(o.Capabilities().Deltas, name) {
-			return nil, o.client.Invalid(name, "the field cannot be changed by a delta")
+			return nil, o.Invalid(name, "the field cannot be changed by a delta")
 		}
 	}
 	var err error
@@ -86,7 +86,7 @@ func (o *object) operations(ctx context.Context, w connectors.Write, state itemS
 	case create && area.IsNull():
 		ops = append(ops, operation{"add", "/fields/" + fieldArea, o.scope.Area})
 	case named && !isUnder(area.AsText(), o.scope.Area):
-		return nil, o.client.Invalid(fieldArea, "the area is outside the synced one")
+		return nil, o.Invalid(fieldArea, "the area is outside the synced one")
 	}
 	links, err := o.linkOperations(w, relations)
 	if err != nil {
@@ -109,9 +109,9 @@ func (o *object) writableField(ctx context.Context, name string) (schema.Field, 
 	f, ok := m.fields.Lookup(name)
 	switch {
 	case !ok:
-		return f, o.client.Invalid(name, "the work item type has no such field")
+		return f, o.Invalid(name, "the work item type has no such field")
 	case f.ReadOnly:
-		return f, o.client.Invalid(name, "the field is read-only")
+		return f, o.Invalid(name, "the field is read-only")
 	}
 	return f, nil
 }
@@ -119,7 +119,7 @@ func (o *object) writableField(ctx context.Context, name string) (schema.Field, 
 func (o *object) fieldOperations(f schema.Field, v value.Value, state itemState) ([]operation, error) {
 	raw, err := f.Encode(v)
 	if err != nil {
-		return nil, o.client.Invalid(f.Name, err.Error())
+		return nil, o.Invalid(f.Name, err.Error())
 	}
 	path, filled := "/fields/"+f.Name, slices.Contains(state.filled, f.Name)
 	switch empty := raw == nil || raw == ""; {
@@ -132,7 +132,7 @@ func (o *object) fieldOperations(f schema.Field, v value.Value, state itemState)
 	case f.Format == connectors.FormatHTML && formatOf(state.formats[f.Name]) == connectors.FormatMarkdown:
 		// A user has switched this field to Markdown, and it cannot be switched back.
 		if raw, err = markup.Read(markup.HTML, v.AsText()); err != nil {
-			return nil, o.client.Invalid(f.Name, "the text cannot be converted to Markdown, the format of this work item's field")
+			return nil, o.Invalid(f.Name, "the text cannot be converted to Markdown, the format of this work item's field")
 		}
 	case f.Format != connectors.FormatMarkdown:
 		return []operation{{"add", path, raw}}, nil

@@ -105,8 +105,8 @@ func (o *object) readChunk(ctx context.Context, keys []connectors.Key, sel conne
 func (o *object) readDeleted(ctx context.Context, id int) (connectors.Record, error) {
 	var entry struct{ Resource *workItem }
 	r := o.request(fmt.Sprint("look for work item ", id, " in the recycle bin"), http.MethodGet, o.wit("recyclebin", strconv.Itoa(id)))
-	_, err := o.client.JSON(ctx, r, &entry)
-	if err != nil && !isHidden(err) {
+	_, err := o.JSON(ctx, r, &entry)
+	if err != nil && !httpx.IsHidden(err) {
 		return connectors.Record{}, err
 	}
 	w := entry.Resource

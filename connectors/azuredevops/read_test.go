@@ -125,7 +125,7 @@ func TestRecycleBin(t *testing.T) {
 
 	r := f.alice.request("restore", "PATCH", f.alice.wit("recyclebin", string(key)))
 	r.Body = map[string]bool{"isDeleted": false}
-	_, err = f.alice.client.Do(t.Context(), r)
+	_, err = f.alice.Do(t.Context(), r)
 	f.must(err)
 	if item := f.changes(q)[key]; item.Key == "" || item.Deleted != nil || f.read(key).Deleted {
 		t.Errorf("after a restore the item is %+v", item)
@@ -137,7 +137,7 @@ func TestInlineImages(t *testing.T) {
 	paste := func(content string) string {
 		var file struct{ URL string }
 		entry := connectors.EntryInput{Name: "image.png", Content: strings.NewReader(content), Bytes: int64(len(content))}
-		_, err := f.alice.client.JSON(t.Context(), f.alice.uploadRequest(entry, ""), &file)
+		_, err := f.alice.JSON(t.Context(), f.alice.uploadRequest(entry, ""), &file)
 		f.must(err)
 		return `<div><img src="` + file.URL + `" alt="Image"></div>`
 	}

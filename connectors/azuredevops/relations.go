@@ -105,7 +105,7 @@ func (o *object) linkOperations(w connectors.Write, current []relation) ([]opera
 		before := l.targets(current)
 		ids, err := l.wanted(w, before)
 		if err != nil {
-			return nil, o.client.Invalid(l.name, err.Error())
+			return nil, o.Invalid(l.name, err.Error())
 		}
 		wanted[l.rel] = ids
 		for _, id := range ids {
@@ -127,7 +127,7 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 	const maxURLLength = 2083
 	suffix := " [entente:" + link.ID + "]"
 	if link.URL == "" || len(link.URL) > maxURLLength || len(suffix) > maxStringLength/2 {
-		e := o.client.Invalid("", "a hyperlink needs a URL of at most 2083 characters and a short ID")
+		e := o.Invalid("", "a hyperlink needs a URL of at most 2083 characters and a short ID")
 		e.Err = errors.ErrUnsupported
 		return e
 	}

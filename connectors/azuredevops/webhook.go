@@ -65,7 +65,7 @@ func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (tim
 			r.Idempotent = true
 		}
 		r.Body = s
-		if _, err := o.client.Do(ctx, r); err != nil {
+		if _, err := o.Do(ctx, r); err != nil {
 			return time.Time{}, err
 		}
 	}
@@ -154,7 +154,7 @@ func (o *object) UnregisterWebhook(ctx context.Context, address string) error {
 		return err
 	}
 	for _, s := range existing {
-		if _, err := o.client.Do(ctx, o.request("delete a service hook", http.MethodDelete, subscriptionsPath+"/"+httpx.Path(s.ID))); err != nil {
+		if _, err := o.Do(ctx, o.request("delete a service hook", http.MethodDelete, subscriptionsPath+"/"+httpx.Path(s.ID))); err != nil {
 			return err
 		}
 	}

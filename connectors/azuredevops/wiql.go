@@ -96,7 +96,7 @@ func (o *object) queryIDs(ctx context.Context, wiql string, after, limit int) ([
 		"query": fmt.Sprintf("SELECT [System.Id] FROM WorkItems WHERE %s AND [System.Id] > %d ORDER BY [System.Id]", wiql, after),
 	}
 	var response struct{ WorkItems []struct{ ID int } }
-	if _, err := o.client.JSON(ctx, r, &response); err != nil {
+	if _, err := o.JSON(ctx, r, &response); err != nil {
 		return nil, err
 	}
 	if response.WorkItems == nil {

@@ -46,7 +46,7 @@ func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.
 func (o *object) prepare(ctx context.Context, w connectors.Write) (ops []operation, ready bool, err error) {
 	if w.Kind == connectors.WriteCreate {
 		if w.Correlation != "" && !correlationPattern.MatchString(w.Correlation) {
-			return nil, false, o.client.Invalid("", "the correlation key must be 32 hex digits")
+			return nil, false, o.Invalid("", "the correlation key must be 32 hex digits")
 		}
 		if w.Fields, err = o.withScope(ctx, w.Fields); err != nil {
 			return nil, false, connectors.NotWritten(err)
@@ -58,7 +58,7 @@ func (o *object) prepare(ctx context.Context, w connectors.Write) (ops []operati
 			ops = append(ops, o.correlationOperation(w.Correlation))
 		}
 		if len(ops) == 0 {
-			return nil, false, o.client.Invalid(fieldTitle, "a work item needs a title")
+			return nil, false, o.Invalid(fieldTitle, "a work item needs a title")
 		}
 		return ops, true, nil
 	}
@@ -82,7 +82,7 @@ func (o *object) writeOne(ctx context.Context, w connectors.Write) connectors.Wr
 	case w.Kind == connectors.WriteDelete:
 		return o.sendInScope(ctx, w.Key, o.request("delete work item "+string(w.Key), http.MethodDelete, o.wit("workitems", string(w.Key))))
 	case w.Entry.Internal:
-		return connectors.WriteResult{Err: o.client.Invalid(string(w.Collection), "work items have no internal comments or attachments")}
+		return connectors.WriteResult{Err: o.Invalid(string(w.Collection), "work items have no internal comments or attachments")}
 	case w.Collection == connectors.Comments:
 		return o.writeComment(ctx, w)
 	case w.Collection == connectors.Attachments && w.Kind == connectors.WriteAddEntry:
@@ -90,7 +90,7 @@ func (o *object) writeOne(ctx context.Context, w connectors.Write) connectors.Wr
 	case w.Collection == connectors.Attachments && w.Kind == connectors.WriteDeleteEntry:
 		return o.detach(ctx, w)
 	}
-	return connectors.WriteResult{Err: o.client.Invalid(string(w.Collection), "Azure DevOps does not support this operation")}
+	return connectors.WriteResult{Err: o.Invalid(string(w.Collection), "Azure DevOps does not support this operation")}
 }
 
 // sendInScope sends a call without a useful response, if the work item is in the scope.
@@ -98,7 +98,7 @@ func (o *object) sendInScope(ctx context.Context, key connectors.Key, r httpx.Re
 	if _, err := o.fetchOne(ctx, key); err != nil {
 		return connectors.WriteResult{Err: connectors.NotWritten(err)}
 	}
-	_, err := o.client.Do(ctx, r)
+	_, err := o.Do(ctx, r)
 	return connectors.WriteResult{Receipt: connectors.Receipt{Key: key}, Err: err}
 }
 
@@ -110,7 +110,7 @@ func (o *object) modify(ctx context.Context, w connectors.Write, build func(*wor
 			return nil, connectors.NotWritten(err)
 		}
 		if w.IfRevision != "" && w.IfRevision != item.revision() {
-			return nil, o.client.Fail(o.patchRequest(w, nil), connectors.ClassConflict, "", "the work item has changed")
+			return nil, o.Fail(o.patchRequest(w, nil), connectors.ClassConflict, "", "the work item has changed")
 		}
 		o.timelines.observe(item)
 		ops, err := build(item)
@@ -121,7 +121,7 @@ func (o *object) modify(ctx context.Context, w connectors.Write, build func(*wor
 			return item, nil
 		}
 		item, err = o.sendPatch(ctx, o.patchRequest(w, append([]operation{testRev(item.Rev)}, ops...)))
-		if !hasClass(err, connectors.ClassConflict) || w.IfRevision != "" || attempt == maxPatchAttempts {
+		if connectors.ClassOf(err) != connectors.ClassConflict || w.IfRevision != "" || attempt == maxPatchAttempts {
 			return item, err
 		}
 	}
@@ -129,7 +129,7 @@ func (o *object) modify(ctx context.Context, w connectors.Write, build func(*wor
 
 func (o *object) sendPatch(ctx context.Context, r httpx.Request) (*workItem, error) {
 	var item workItem
-	_, err := o.client.JSON(ctx, r, &item)
+	_, err := o.JSON(ctx, r, &item)
 	if isQuietDenied(r, err) {
 		return o.sendWithNotifications(ctx, r)
 	}
@@ -147,7 +147,7 @@ func (o *object) sendPatch(ctx context.Context, r httpx.Request) (*workItem, err
 // isQuietDenied reports whether a write may have been denied only because it suppresses notifications.
 // That needs a permission which contributors lack.
 func isQuietDenied(r httpx.Request, err error) bool {
-	return connectors.ClassOf(err) == connectors.ClassDenied && r.Query.Has(quietParameter)
+	return httpx.IsDenied(err) && r.Query.Has(quietParameter)
 }
 
 // sendWithNotifications repeats a write for which isQuietDenied is true. If it succeeds, the object
@@ -207,7 +207,7 @@ func (o *object) DryRun(ctx context.Context, w connectors.Write) error {
 	r := o.patchRequest(w, ops)
 	r.Safe = true
 	r.Query.Set("validateOnly", "true")
-	_, err = o.client.JSON(ctx, r, &struct{}{})
+	_, err = o.JSON(ctx, r, &struct{}{})
 	return nameLinkField(err, w)
 }
 
@@ -223,5 +223,5 @@ func (o *object) dryRunOperations(ctx context.Context, w connectors.Write) ([]op
 		}
 		return o.operations(ctx, w, stateOf(item), item.Relations)
 	}
-	return nil, o.client.Invalid("", "only a create or an update can be validated")
+	return nil, o.Invalid("", "only a create or an update can be validated")
 }

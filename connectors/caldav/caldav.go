@@ -106,7 +106,7 @@ const (
 type connection struct {
 	env  connectors.Env
 	base *url.URL
-	http *httpx.Client
+	*httpx.Client
 }
 
 func open(env connectors.Env) (connectors.Connection, error) {
@@ -123,7 +123,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 		return nil, err
 	}
 	base, _ := url.Parse(env.URL) // httpx.New has checked it
-	return &connection{env: env, base: base, http: client}, nil
+	return &connection{env: env, base: base, Client: client}, nil
 }
 
 func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, error) {
@@ -136,8 +136,6 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	}
 	return &calendar{conn: c, name: name, id: digest(cfg.Name, c.env.URL, name), path: cache.Value[string]{TTL: pathTTL, Now: c.env.Now}}, nil
 }
-
-func (c *connection) Close() error { return c.http.Close() }
 
 // Check verifies the address and the credentials.
 func (c *connection) Check(ctx context.Context) error {
@@ -207,4 +205,4 @@ func (c *calendar) Check(ctx context.Context) error {
 	return err
 }
 
-func (c *calendar) ClockOffset() (time.Duration, bool) { return c.conn.http.ClockOffset() }
+func (c *calendar) ClockOffset() (time.Duration, bool) { return c.conn.ClockOffset() }

@@ -39,11 +39,11 @@ func (t discoveryTransport) Do(req *http.Request) (*http.Response, error) {
 
 // calendars lists the account's calendars.
 func (c *connection) calendars(ctx context.Context) ([]dav.Calendar, error) {
-	all, err := findCalendars(ctx, discoveryTransport{c.http}, strings.TrimRight(c.env.URL, "/")+"/")
+	all, err := findCalendars(ctx, discoveryTransport{c.Client}, strings.TrimRight(c.env.URL, "/")+"/")
 	if _, classified := errors.AsType[*connectors.Error](err); err == nil || classified {
 		return all, err
 	}
-	return nil, c.http.Failure(opDiscover, connectors.ClassMalformed, "",
+	return nil, c.Malformed(opDiscover,
 		"the server does not list the account's calendars; set url to its CalDAV address, or scope.calendar to the calendar's path")
 }
 
@@ -86,7 +86,7 @@ func (c *calendar) locate(ctx context.Context) (string, error) {
 		// Radicale would turn an event that is put into another collection into a new calendar.
 		found, err := c.conn.propfind(ctx, given, "<resourcetype/>")
 		if err == nil && found.Calendar == nil {
-			err = c.conn.http.Failure(opDiscover, connectors.ClassNotFound, "scope.calendar", c.name+" is not a calendar")
+			err = c.conn.Failure(opDiscover, connectors.ClassNotFound, "scope.calendar", c.name+" is not a calendar")
 		}
 		return strings.TrimRight(given, "/") + "/", err
 	}
@@ -102,7 +102,7 @@ func (c *calendar) locate(ctx context.Context) (string, error) {
 		}
 	}
 	if slices.Sort(paths); len(matches) != 1 {
-		return "", c.conn.http.Failure(opDiscover, connectors.ClassNotFound, "scope.calendar",
+		return "", c.conn.Failure(opDiscover, connectors.ClassNotFound, "scope.calendar",
 			fmt.Sprintf("%d calendars are named %q; set scope.calendar to one of these paths: %s", len(matches), c.name, strings.Join(paths, ", ")))
 	}
 	return strings.TrimRight(matches[0], "/") + "/", nil
@@ -111,10 +111,10 @@ func (c *calendar) locate(ctx context.Context) (string, error) {
 // missingCalendar makes the absence of the whole calendar an outage, so that it is not mistaken for
 // the absence of one event. Other errors are returned unchanged.
 func (c *calendar) missingCalendar(op string, err error) error {
-	if connectors.ClassOf(err) != connectors.ClassNotFound {
+	if !httpx.IsNotFound(err) {
 		return err
 	}
-	return c.conn.http.Failure(op, connectors.ClassUnavailable, "scope.calendar",
+	return c.conn.Failure(op, connectors.ClassUnavailable, "scope.calendar",
 		fmt.Sprintf("the calendar %q was not found; restore it or correct scope.calendar", c.name))
 }
 
@@ -136,7 +136,7 @@ func (c *calendar) CheckWrites(ctx context.Context, _ connectors.Needs) connecto
 		return connectors.WriteCheck{Unchecked: "the permission to write, because the server does not report privileges"}
 	}
 	if !slices.ContainsFunc(found.Privileges, writes) {
-		return connectors.WriteCheck{Err: c.conn.http.Failure("check", connectors.ClassDenied, "scope.calendar", "the account may only read the calendar")}
+		return connectors.WriteCheck{Err: c.conn.Failure("check", connectors.ClassDenied, "scope.calendar", "the account may only read the calendar")}
 	}
 	return connectors.WriteCheck{}
 }

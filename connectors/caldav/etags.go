@@ -64,7 +64,7 @@ func (c *calendar) listETags(ctx context.Context, path string) (report, error) {
 	out := report{members: map[connectors.Key]member{}}
 	for _, r := range status.Responses {
 		if statusCode(r.Status) == http.StatusInsufficientStorage {
-			return report{}, c.conn.http.Failure(opList, connectors.ClassUnavailable, "", "the server lists only a part of the calendar")
+			return report{}, c.conn.Failure(opList, connectors.ClassUnavailable, "", "the server lists only a part of the calendar")
 		}
 		if key, found := r.member(path), r.props(); key != "" && found.Calendar == nil && statusCode(r.Status) != http.StatusNotFound {
 			out.members[key] = member{etag: found.ETag}
@@ -180,5 +180,5 @@ func (s *snapshot) isReplacedBy(all report) bool {
 }
 
 func (c *calendar) stateError(err error) error {
-	return c.conn.http.Unavailable(fmt.Sprintf("use the stored state of %q", c.name), "", err)
+	return c.conn.Unavailable(fmt.Sprintf("use the stored state of %q", c.name), "", err)
 }

@@ -62,7 +62,7 @@ func (c *calendar) sync(ctx context.Context, path, token string) (report, error)
 			}
 		}
 		if status.SyncToken == "" || truncated && status.SyncToken == out.token { // DavMail answers any report with all events
-			e := c.conn.http.Fail(httpx.Request{Op: opList}, connectors.ClassMalformed, "", "the response has no new sync token")
+			e := c.conn.Fail(httpx.Request{Op: opList}, connectors.ClassMalformed, "", "the response has no new sync token")
 			e.Status = http.StatusMultiStatus
 			return report{}, e
 		}
@@ -239,13 +239,13 @@ func (c *calendar) page(ctx context.Context, p position, r report, limit int, ev
 	for _, key := range keys {
 		item := connectors.Item{Key: key}
 		switch res, ok := found[key]; {
-		case r.members[key].removed || connectors.ClassOf(res.err) == connectors.ClassNotFound:
+		case r.members[key].removed || httpx.IsNotFound(res.err):
 			if evidence {
 				item.Deleted = &connectors.Tombstone{}
 			}
 		case ok && res.err == nil:
 			result := c.record(key, res)
-			if connectors.ClassOf(result.Err) == connectors.ClassNotFound {
+			if httpx.IsNotFound(result.Err) {
 				continue // not an event
 			}
 			if result.Err == nil {

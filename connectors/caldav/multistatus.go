@@ -106,7 +106,7 @@ func (c *connection) multistatus(ctx context.Context, op, method, path, depth, b
 		Op: op, Method: method, Path: c.url(path), Safe: true, Header: http.Header{"Depth": {depth}},
 		ContentType: "application/xml; charset=utf-8", Body: []byte(xml.Header + body),
 	}
-	resp, err := c.http.Do(ctx, req)
+	resp, err := c.Do(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -116,12 +116,12 @@ func (c *connection) multistatus(ctx context.Context, op, method, path, depth, b
 		if syntax, ok := errors.AsType[*xml.SyntaxError](err); ok { // its text may quote an event
 			problem += fmt.Sprintf(" (invalid XML in line %d)", syntax.Line)
 		}
-		e := c.http.Unexpected(req, problem)
+		e := c.Unexpected(req, problem)
 		e.Status = resp.Status
 		return nil, e
 	}
 	if r := status.Responses; method == "PROPFIND" && len(r) == 1 && statusCode(r[0].Status) == http.StatusNotFound { // as Xandikos does
-		return nil, c.http.Fail(req, connectors.ClassNotFound, "", "the collection does not exist")
+		return nil, c.Fail(req, connectors.ClassNotFound, "", "the collection does not exist")
 	}
 	return &status, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/caldav/event"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // The agent puts a new event under a name that has its correlation key. A server may list it under another:
@@ -144,7 +145,7 @@ func (c *calendar) listedName(ctx context.Context, created creation, all *report
 	alias, uid := c.fetchOne(ctx, own), created.UID
 	if _, fields, err := c.parse(own, alias); err == nil {
 		uid = fields[event.UID].AsText()
-	} else if class := connectors.ClassOf(err); class != connectors.ClassNotFound && class != connectors.ClassInvalid {
+	} else if !httpx.IsNotFound(err) && !httpx.IsInvalid(err) {
 		return "", err
 	}
 	var likely []connectors.Key

@@ -42,7 +42,7 @@ func (c *calendar) responseError(op string, r *response) error {
 	if code < http.StatusBadRequest {
 		return nil
 	}
-	e := c.conn.http.Fail(httpx.Request{Op: op}, httpx.Class(code, true), "", http.StatusText(code))
+	e := c.conn.Fail(httpx.Request{Op: op}, httpx.Class(code, true), "", http.StatusText(code))
 	if e.Status = code; e.Class == connectors.ClassNotFound {
 		e.Message = "the event is not in the calendar"
 	}
@@ -62,7 +62,7 @@ func (c *calendar) multiget(ctx context.Context, path string, keys []connectors.
 	found := map[connectors.Key]resource{}
 	status, err := c.conn.multistatus(ctx, opRead, "REPORT", path, "1", body.String())
 	switch {
-	case isRefusal(err) && connectors.ClassOf(err) != connectors.ClassDenied || isServerError(err):
+	case isRefusal(err) && !httpx.IsDenied(err) || isServerError(err):
 		// One malformed entry can make the report fail or its XML invalid, and large ones exceed the limit. The
 		// server may also lack the report.
 		failures := 0
@@ -97,9 +97,9 @@ func (c *calendar) multiget(ctx context.Context, path string, keys []connectors.
 }
 
 func (c *calendar) get(ctx context.Context, path string, key connectors.Key) resource {
-	resp, err := c.conn.http.Do(ctx, httpx.Request{Op: "read " + string(key), Path: c.conn.url(path + string(key))})
+	resp, err := c.conn.Do(ctx, httpx.Get("read "+string(key), c.conn.url(path+string(key)), nil))
 	if err != nil {
-		if connectors.ClassOf(err) == connectors.ClassNotFound { // may be the calendar's absence
+		if httpx.IsNotFound(err) { // may be the calendar's absence
 			_, err = c.conn.propfind(ctx, path, "<resourcetype/>")
 			err = cmp.Or(c.missingCalendar(opRead, err), c.notFound(key))
 		}
@@ -109,12 +109,12 @@ func (c *calendar) get(ctx context.Context, path string, key connectors.Key) res
 }
 
 func (c *calendar) notFound(key connectors.Key) error {
-	return c.conn.http.Failure("read "+string(key), connectors.ClassNotFound, "", "the event is not in the calendar")
+	return c.conn.NotFound("read "+string(key), "the event is not in the calendar")
 }
 
 // invalid returns the error that makes the agent hold one malformed entry.
 func (c *calendar) invalid(key connectors.Key, reason string) error {
-	return c.conn.http.Failure("read "+string(key), connectors.ClassInvalid, "calendar-data",
+	return c.conn.Rejected("read "+string(key), "calendar-data",
 		"the calendar entry "+string(key)+" is malformed: "+reason+"; correct or delete it")
 }
 
@@ -125,7 +125,7 @@ func (c *calendar) parse(key connectors.Key, res resource) (*event.Event, map[st
 	e, fields, err := event.Parse(res.Data)
 	switch {
 	case errors.Is(err, event.ErrNotEvent):
-		return nil, nil, c.conn.http.Failure("read "+string(key), connectors.ClassNotFound, "", "the calendar entry is not an event")
+		return nil, nil, c.conn.NotFound("read "+string(key), "the calendar entry is not an event")
 	case err != nil:
 		return nil, nil, c.invalid(key, err.Error())
 	}

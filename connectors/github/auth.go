@@ -35,7 +35,7 @@ func (t accessToken) valid() bool { return t.Token != "" && !t.ExpiresAt.IsZero(
 func (c *connection) self(ctx context.Context) (string, error) {
 	return c.logins.Get(ctx, sha256.Sum256([]byte(c.env.Auth.Secret.Reveal())), func(ctx context.Context) (string, error) {
 		if c.env.Auth.Method != connectors.AuthApp {
-			u, err := fetch[user](ctx, c, httpx.Request{Op: "read the account", Path: "user"})
+			u, err := fetch[user](ctx, c, httpx.Get("read the account", "user", nil))
 			return u.Login, reclassifyNotFound(err, connectors.ClassUnavailable, "no GitHub API at this url; that of an Enterprise Server ends in /api/v3")
 		}
 		r, err := c.appRequest("read the app", "app")
@@ -50,13 +50,13 @@ func (c *connection) self(ctx context.Context) (string, error) {
 // appRequest returns a request that is authenticated as the app itself. See
 // "Generating a JSON Web Token (JWT) for a GitHub App" in GitHub's documentation.
 func (c *connection) appRequest(op, path string) (httpx.Request, error) {
-	badKey := c.client.Failure(op, connectors.ClassUnauthenticated, "auth.secret", "the secret is not the app's RSA private key in PEM format")
+	badKey := c.Failure(op, connectors.ClassUnauthenticated, "auth.secret", "the secret is not the app's RSA private key in PEM format")
 	key, err := jwt.ParseRSAPrivateKeyFromPEM([]byte(c.env.Auth.Secret.Reveal()))
 	if err != nil {
 		return httpx.Request{}, badKey
 	}
 	// GitHub allows ten minutes. The margins on both sides absorb clock drift.
-	offset, _ := c.client.ClockOffset()
+	offset, _ := c.ClockOffset()
 	now := c.env.Now().Add(offset)
 	signed, err := jwt.NewWithClaims(jwt.SigningMethodRS256, jwt.RegisteredClaims{
 		Issuer:    c.env.Auth.ClientID,
@@ -84,7 +84,7 @@ func (c *connection) installationToken(ctx context.Context) (string, time.Time, 
 	if err != nil {
 		return "", time.Time{}, appError(err)
 	}
-	offset, _ := c.client.ClockOffset()
+	offset, _ := c.ClockOffset()
 	return t.Token, t.ExpiresAt.Add(-offset), nil
 }
 
@@ -101,9 +101,9 @@ func (c *connection) installationID(ctx context.Context) (int64, error) {
 	case err != nil:
 		return 0, appError(err)
 	case len(p.items) == 0:
-		return 0, c.client.Failure(r.Op, connectors.ClassUnauthenticated, "", "the app is not installed; install it on the account that owns the repository")
+		return 0, c.Failure(r.Op, connectors.ClassUnauthenticated, "", "the app is not installed; install it on the account that owns the repository")
 	case len(p.items) > 1:
-		return 0, c.client.Failure(r.Op, connectors.ClassUnauthenticated, "options.installation_id", "the app has several installations; enter the installation ID")
+		return 0, c.Failure(r.Op, connectors.ClassUnauthenticated, "options.installation_id", "the app has several installations; enter the installation ID")
 	}
 	return p.items[0].ID, nil
 }
@@ -111,7 +111,7 @@ func (c *connection) installationID(ctx context.Context) (int64, error) {
 // appError makes a removed or suspended installation pause the connection, where
 // the plain status would open a hold for every record.
 func appError(err error) error {
-	if class := connectors.ClassOf(err); class != connectors.ClassNotFound && class != connectors.ClassDenied {
+	if !httpx.IsHidden(err) {
 		return err
 	}
 	return httpx.Amend(err, func(e *connectors.Error) {

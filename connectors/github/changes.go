@@ -216,7 +216,7 @@ func (o *object) detectDeletions(ctx context.Context, pos *position, head page[i
 		switch _, err := o.getIssue(ctx, number); {
 		case errors.Is(err, errDeleted):
 			pos.Deleted = append(pos.Deleted, number)
-		case err != nil && connectors.ClassOf(err) != connectors.ClassNotFound:
+		case err != nil && !httpx.IsNotFound(err):
 			return err
 		}
 	}
@@ -271,7 +271,7 @@ func pollSide[T resource](ctx context.Context, o *object, r httpx.Request, f *si
 		if caughtUp || p.next == "" {
 			return fresh, next, nil
 		}
-		if p, err = fetchPage[T](ctx, o.connection, httpx.Request{Op: r.Op, Path: p.next}); err != nil {
+		if p, err = fetchPage[T](ctx, o.connection, httpx.Get(r.Op, p.next, nil)); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -279,7 +279,7 @@ func pollSide[T resource](ctx context.Context, o *object, r httpx.Request, f *si
 }
 
 func (o *object) pollEvents(ctx context.Context, pos *position, size int) error {
-	r := httpx.Request{Op: "list events", Path: o.path("issues", "events"), Query: perPage(size)}
+	r := httpx.Get("list events", o.path("issues", "events"), perPage(size))
 	events, next, err := pollSide(ctx, o, r, pos.Events, func(e event) (int64, version) { return e.ID, version{At: e.CreatedAt.Unix()} })
 	if err != nil {
 		return err
@@ -298,7 +298,7 @@ func (o *object) pollEvents(ctx context.Context, pos *position, size int) error 
 }
 
 func (o *object) pollComments(ctx context.Context, pos *position, size int) error {
-	r := httpx.Request{Op: "list comments", Path: o.path("issues", "comments"), Query: perPage(size)}
+	r := httpx.Get("list comments", o.path("issues", "comments"), perPage(size))
 	r.Query.Set("sort", "updated")
 	r.Query.Set("direction", "desc")
 	comments, next, err := pollSide(ctx, o, r, pos.Comments, func(c comment) (int64, version) {
@@ -330,7 +330,7 @@ func (o *object) pollComments(ctx context.Context, pos *position, size int) erro
 		switch _, err := o.getIssue(ctx, number); {
 		case err == nil:
 			pos.add(number)
-		case connectors.ClassOf(err) != connectors.ClassNotFound:
+		case !httpx.IsNotFound(err):
 			return err
 		}
 	}

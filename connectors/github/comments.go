@@ -16,7 +16,7 @@ import (
 func (o *object) writeEntry(ctx context.Context, w connectors.Write) (string, error) {
 	op := fmt.Sprintf("%s in the %s of issue %s", w.Kind, w.Collection, w.Key)
 	if problem := o.checkEntry(w); problem != "" {
-		return "", o.client.Failure(op, connectors.ClassInvalid, string(w.Collection), problem)
+		return "", o.Rejected(op, string(w.Collection), problem)
 	}
 	t, err := o.target(ctx, numberOf(w.Key))
 	if err != nil {
@@ -53,7 +53,7 @@ func (o *object) checkEntry(w connectors.Write) string {
 }
 
 func (o *object) addComment(ctx context.Context, op string, t target, body string) (string, error) {
-	r := httpx.Request{Op: op, Method: http.MethodPost, Path: o.path("issues", t.number, "comments"), Body: map[string]string{"body": body}}
+	r := httpx.Post(op, o.path("issues", t.number, "comments"), map[string]string{"body": body})
 	c, err := fetch[comment](ctx, o.connection, r)
 	if err != nil {
 		return "", err
@@ -68,21 +68,21 @@ func (o *object) changeComment(ctx context.Context, op string, t target, w conne
 	}
 	isFile := m.file != nil && o.storesFiles()
 	if isFile != (w.Collection == connectors.Attachments) {
-		return o.client.Failure(op, connectors.ClassNotFound, "", "the entry is in another collection")
+		return o.NotFound(op, "the entry is in another collection")
 	}
 	if isFile && m.file.asset != 0 { // first, because only the comment leads to the asset
-		_, err := o.client.Do(ctx, httpx.Request{Op: op, Method: http.MethodDelete, Path: o.path("releases", "assets", m.file.asset)})
-		if err != nil && connectors.ClassOf(err) != connectors.ClassNotFound {
+		_, err := o.Do(ctx, httpx.Delete(op, o.path("releases", "assets", m.file.asset)))
+		if err != nil && !httpx.IsNotFound(err) {
 			return err
 		}
 	}
-	r := httpx.Request{Op: op, Method: http.MethodDelete, Path: o.path("issues", "comments", w.Entry.Key)}
+	r := httpx.Delete(op, o.path("issues", "comments", w.Entry.Key))
 	if w.Kind == connectors.WriteUpdateEntry {
 		r.Method, r.Body = http.MethodPatch, map[string]string{"body": m.appendTo(w.Entry.Body)}
 		_, err := fetch[comment](ctx, o.connection, r)
 		return err
 	}
-	resp, err := o.client.Do(ctx, r)
+	resp, err := o.Do(ctx, r)
 	if err == nil && resp.Status != http.StatusNoContent {
 		return o.malformed(r)
 	}
@@ -92,7 +92,7 @@ func (o *object) changeComment(ctx context.Context, op string, t target, w conne
 // ownComment returns the marker of a comment that the account wrote on the issue.
 // Comment ids are valid across the repository, so the issue has to be checked.
 func (o *object) ownComment(ctx context.Context, op string, t target, key string) (marker, error) {
-	noComment := o.client.Failure(op, connectors.ClassNotFound, "", "the issue has no such comment")
+	noComment := o.NotFound(op, "the issue has no such comment")
 	id, err := strconv.ParseUint(key, 10, 63)
 	if err != nil {
 		return marker{}, noComment
@@ -101,14 +101,14 @@ func (o *object) ownComment(ctx context.Context, op string, t target, key string
 	if err != nil {
 		return marker{}, err
 	}
-	c, err := fetch[comment](ctx, o.connection, httpx.Request{Op: op, Path: o.path("issues", "comments", id)})
+	c, err := fetch[comment](ctx, o.connection, httpx.Get(op, o.path("issues", "comments", id), nil))
 	switch {
 	case err != nil:
 		return marker{}, err
 	case o.numberIn(c.IssueURL) != t.number:
 		return marker{}, noComment
 	case !c.User.is(self):
-		return marker{}, o.client.Failure(op, connectors.ClassDenied, "", "the comment belongs to another account")
+		return marker{}, o.Denied(op, "the comment belongs to another account")
 	}
 	_, m := cutMarker(c.Body, c.User, self)
 	return m, nil

@@ -24,9 +24,9 @@ const apiVersion = "2022-11-28"
 type connection struct {
 	directories lookup.Cache
 
-	env        connectors.Env
-	options    Options
-	client     *httpx.Client
+	env     connectors.Env
+	options Options
+	*httpx.Client
 	graphQLURL string
 	// logins is keyed by a hash of the secret, since a new secret may belong to
 	// another account.
@@ -54,7 +54,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 		c.graphQLURL = root + "/api/graphql"
 	}
 	var err error
-	c.client, err = httpx.New(httpx.Config{
+	c.Client, err = httpx.New(httpx.Config{
 		Env:          env,
 		Header:       http.Header{"Accept": {"application/vnd.github+json"}, "X-Github-Api-Version": {apiVersion}},
 		AppToken:     c.installationToken,
@@ -85,19 +85,13 @@ func validate(env connectors.Env, options Options) error {
 	return nil
 }
 
-// Close implements connectors.Connection.
-func (c *connection) Close() error { return c.client.Close() }
-
-// Quota implements connectors.QuotaReporter.
-func (c *connection) Quota() (connectors.Quota, bool) { return c.client.Quota() }
-
 func (c *connection) usesGraphQL() bool { return c.options.API != "rest" }
 
 func (c *connection) storesFiles() bool { return c.options.AttachmentRelease != "" }
 
 // malformed returns the error for valid JSON that lacks a required member.
 func (c *connection) malformed(r httpx.Request) error {
-	return c.client.Unexpected(r, "it lacks a member or a header of GitHub's API; check the url and the proxy")
+	return c.Unexpected(r, "it lacks a member or a header of GitHub's API; check the url and the proxy")
 }
 
 // A resource is a decoded response that can check its required members.
@@ -106,7 +100,7 @@ type resource interface{ valid() bool }
 // fetch sends r and decodes one resource.
 func fetch[T resource](ctx context.Context, c *connection, r httpx.Request) (T, error) {
 	var out T
-	if _, err := c.client.JSON(ctx, r, &out); err != nil {
+	if _, err := c.JSON(ctx, r, &out); err != nil {
 		return out, err
 	}
 	if !out.valid() {

@@ -61,7 +61,7 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 
 // reclassifyNotFound replaces a ClassNotFound that is not about a record.
 func reclassifyNotFound(err error, class connectors.Class, message string) error {
-	if connectors.ClassOf(err) != connectors.ClassNotFound {
+	if !httpx.IsNotFound(err) {
 		return err
 	}
 	return httpx.Amend(err, func(e *connectors.Error) { e.Class, e.Message = class, message })
@@ -70,7 +70,7 @@ func reclassifyNotFound(err error, class connectors.Class, message string) error
 // repositoryError explains a 404 from an endpoint of the repository itself. GitHub does not distinguish a
 // wrong name from a missing permission.
 func (o *object) repositoryError(err error) error {
-	if connectors.ClassOf(err) != connectors.ClassNotFound {
+	if !httpx.IsNotFound(err) {
 		return err
 	}
 	return httpx.Amend(err, func(e *connectors.Error) {

@@ -3,7 +3,6 @@ package github
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -114,7 +113,7 @@ func (o *object) Discover(ctx context.Context) (connectors.Schema, error) {
 	if err != nil {
 		return connectors.Schema{}, err
 	}
-	repo, err := fetch[repository](ctx, o.connection, httpx.Request{Op: "read the repository", Path: o.path()})
+	repo, err := fetch[repository](ctx, o.connection, httpx.Get("read the repository", o.path(), nil))
 	if err != nil {
 		return connectors.Schema{}, o.repositoryError(err)
 	}
@@ -133,7 +132,7 @@ func (o *object) milestones() *lookup.Directory {
 	return o.directories.Directory(o.env, "milestones/"+strings.ToLower(o.scope.Repository), lookup.Source{
 		Noun: fieldMilestone, Owner: "the repository", List: o.listMilestones, Unique: true,
 		Create: func(ctx context.Context, title string) (string, error) {
-			r := httpx.Request{Op: "create milestone", Method: http.MethodPost, Path: o.path("milestones"), Body: map[string]string{"title": title}}
+			r := httpx.Post("create milestone", o.path("milestones"), map[string]string{"title": title})
 			m, err := fetch[milestone](ctx, o.connection, r)
 			return strconv.Itoa(m.Number), err
 		},
@@ -142,7 +141,7 @@ func (o *object) milestones() *lookup.Directory {
 
 // listMilestones includes the closed ones, which an issue can still get.
 func (o *object) listMilestones(ctx context.Context) ([]lookup.Item, error) {
-	r := httpx.Request{Op: "list milestones", Path: o.path("milestones"), Query: perPage(maxPageSize)}
+	r := httpx.Get("list milestones", o.path("milestones"), perPage(maxPageSize))
 	r.Query.Set("state", "all")
 	milestones, err := fetchAll(ctx, o.connection, r, func(m milestone) int64 { return int64(m.Number) })
 	return mapSlice(milestones, func(m milestone) lookup.Item { return lookup.Item{ID: strconv.Itoa(m.Number), Name: m.Title} }), o.repositoryError(err)

@@ -45,7 +45,7 @@ func uploadOrigins(api string) []string {
 }
 
 func (o *object) loadRelease(ctx context.Context) (release, error) {
-	r, err := fetch[release](ctx, o.connection, httpx.Request{Op: "read the release for attachments", Path: o.path("releases", "tags", o.options.AttachmentRelease)})
+	r, err := fetch[release](ctx, o.connection, httpx.Get("read the release for attachments", o.path("releases", "tags", o.options.AttachmentRelease), nil))
 	return r, reclassifyNotFound(err, connectors.ClassDenied,
 		"no published release has the tag of the attachment release; create it, and let the account write contents")
 }
@@ -84,7 +84,7 @@ func (o *object) attach(ctx context.Context, op string, t target, w connectors.W
 
 func (o *object) upload(ctx context.Context, op string, t target, e connectors.EntryInput) (asset, error) {
 	if e.Content == nil || e.Bytes < 0 {
-		return asset{}, o.client.Failure(op, connectors.ClassInvalid, string(connectors.Attachments), "the file has no content")
+		return asset{}, o.Rejected(op, string(connectors.Attachments), "the file has no content")
 	}
 	rel, err := o.release.Get(ctx, o.loadRelease)
 	if err != nil {
@@ -125,11 +125,11 @@ func (o *object) Download(ctx context.Context, key connectors.Key, attachment st
 	case err != nil:
 		return nil, err
 	case m.file == nil:
-		return nil, o.client.Failure(op, connectors.ClassNotFound, "", "the issue has no such attachment")
+		return nil, o.NotFound(op, "the issue has no such attachment")
 	case m.file.asset == 0:
 		return http.NoBody, nil
 	}
-	return o.client.Open(ctx, httpx.Request{
+	return o.Open(ctx, httpx.Request{
 		Op: op, Path: o.path("releases", "assets", m.file.asset), Header: http.Header{"Accept": {"application/octet-stream"}},
 	})
 }

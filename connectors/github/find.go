@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // createdIndex maps correlation keys to the issues that the account created.
@@ -36,9 +37,9 @@ func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key
 		case err == nil:
 			keys = append(keys, keyOf(number))
 		case errors.Is(err, errDeleted):
-		case connectors.ClassOf(err) == connectors.ClassNotFound:
+		case httpx.IsNotFound(err):
 			// An empty result would let the caller create a duplicate.
-			return nil, o.client.Failure("find an issue", connectors.ClassDenied, "",
+			return nil, o.Denied("find an issue",
 				fmt.Sprintf("issue %d was created for this record and has left the synced records; bring it back or delete it", number))
 		default:
 			return nil, err
@@ -57,14 +58,14 @@ func (o *object) lookUpCreated(ctx context.Context, correlation string) ([]int, 
 	case x.lock <- struct{}{}:
 		defer func() { <-x.lock }()
 	case <-ctx.Done():
-		return nil, o.client.Unavailable("find an issue", "", ctx.Err())
+		return nil, o.Unavailable("find an issue", "", ctx.Err())
 	}
 	if !strings.EqualFold(x.login, self) {
 		x.login, x.since, x.numbers = self, 0, map[string][]int{}
 	}
 	// An issue can appear late, behind the position. If the listing takes long, that
 	// can happen to any issue updated shortly before it began.
-	offset, _ := o.client.ClockOffset()
+	offset, _ := o.ClockOffset()
 	watermark := o.env.Now().Add(offset).Unix() - o.overlap() - 1
 	for since, more := x.since, true; more; {
 		var issues []issue
@@ -73,7 +74,7 @@ func (o *object) lookUpCreated(ctx context.Context, correlation string) ([]int, 
 		}
 		for _, is := range issues {
 			if is.damaged && (is.Body == "" || !is.User.is(self)) { // it may have the marker
-				return nil, o.client.Failure("find an issue", connectors.ClassMalformed, "", "issue "+string(keyOf(is.Number))+" cannot be decoded")
+				return nil, o.Malformed("find an issue", "issue "+string(keyOf(is.Number))+" cannot be decoded")
 			}
 			if _, m := cutMarker(is.Body, is.User, self); m.correlation != "" && !slices.Contains(x.numbers[m.correlation], is.Number) {
 				x.numbers[m.correlation] = append(x.numbers[m.correlation], is.Number)

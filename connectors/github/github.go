@@ -168,6 +168,3 @@ func (o *object) Capabilities() connectors.Capabilities {
 	c.Collections[connectors.Attachments] = connectors.CollectionCapabilities{Add: o.storesFiles(), Delete: o.storesFiles(), Complete: true}
 	return c
 }
-
-// ClockOffset implements connectors.Clocked.
-func (o *object) ClockOffset() (time.Duration, bool) { return o.client.ClockOffset() }

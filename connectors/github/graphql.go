@@ -178,7 +178,7 @@ func (c *connection) graphQL(ctx context.Context, op, query string, variables ma
 		Data   any
 		Errors []graphError
 	}{Data: data}
-	resp, err := c.client.JSON(ctx, r, &body)
+	resp, err := c.JSON(ctx, r, &body)
 	if err != nil {
 		return nil, reclassifyNotFound(err, connectors.ClassUnavailable, "there is no GraphQL API at this url; set the option api to rest")
 	}
@@ -186,7 +186,7 @@ func (c *connection) graphQL(ctx context.Context, op, query string, variables ma
 		if len(e.Path) > 1 && e.Extensions.Code == "" {
 			continue
 		}
-		out := c.client.Fail(r, connectors.ClassAmbiguous, "", strings.TrimSpace("GraphQL error "+e.Type)+": "+e.Message)
+		out := c.Fail(r, connectors.ClassAmbiguous, "", strings.TrimSpace("GraphQL error "+e.Type)+": "+e.Message)
 		switch {
 		case strings.HasPrefix(e.Type, "RATE_LIMIT"):
 			out.Class, out.RetryAfter = connectors.ClassThrottled, rateLimitWait(resp.Header)
@@ -270,7 +270,7 @@ func (o *object) mutateIssue(ctx context.Context, op string, input map[string]an
 func (o *object) deleteIssue(ctx context.Context, key connectors.Key) error {
 	op := "delete issue " + string(key)
 	if !o.usesGraphQL() {
-		return o.client.Failure(op, connectors.ClassInvalid, "", "only GraphQL can delete issues, and the option api is rest")
+		return o.Rejected(op, "", "only GraphQL can delete issues, and the option api is rest")
 	}
 	is, err := o.getIssue(ctx, numberOf(key))
 	if err != nil {

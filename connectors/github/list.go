@@ -161,7 +161,7 @@ func (o *object) listIssues(filter url.Values, direction string, size int) httpx
 	query := perPage(size)
 	maps.Copy(query, filter)
 	maps.Copy(query, url.Values{"state": {"all"}, "sort": {"updated"}, "direction": {direction}})
-	return httpx.Request{Op: "list issues", Path: o.path("issues"), Query: query}
+	return httpx.Get("list issues", o.path("issues"), query)
 }
 
 // issuesSince returns the next issues that were updated at or after since. If more
@@ -193,7 +193,7 @@ func (o *object) checkNotRenamed(op string, issues []issue) error {
 }
 
 func (o *object) renamed(op string) error {
-	return o.client.Failure(op, connectors.ClassUnavailable, "scope.repository",
+	return o.Failure(op, connectors.ClassUnavailable, "scope.repository",
 		"repository "+o.scope.Repository+" was renamed or moved; put its new name in the rules")
 }
 

@@ -24,7 +24,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 	if _, err := c.self(ctx); err != nil {
 		return nil, err
 	}
-	r := httpx.Request{Op: "list repositories", Path: "user/repos", Query: url.Values{"per_page": {strconv.Itoa(maxPageSize)}}}
+	r := httpx.Get("list repositories", "user/repos", url.Values{"per_page": {strconv.Itoa(maxPageSize)}})
 	fetchRepositories := fetchPage[repository]
 	if c.env.Auth.Method == connectors.AuthApp {
 		r.Path, fetchRepositories = "installation/repositories", fetchInstalledRepositories
@@ -32,7 +32,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 	names := map[string]string{}
 	for range maxRepositories / maxPageSize {
 		p, err := fetchRepositories(ctx, c, r)
-		if connectors.ClassOf(err) == connectors.ClassDenied {
+		if httpx.IsDenied(err) {
 			break
 		}
 		if err != nil {
@@ -46,7 +46,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 		if p.next == "" {
 			break
 		}
-		r = httpx.Request{Op: r.Op, Path: p.next}
+		r = httpx.Get(r.Op, p.next, nil)
 	}
 	return names, nil
 }
@@ -54,7 +54,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 // fetchInstalledRepositories is fetchPage for the list of an installation, which is wrapped in an object.
 func fetchInstalledRepositories(ctx context.Context, c *connection, r httpx.Request) (page[repository], error) {
 	var body struct{ Repositories []repository }
-	resp, err := c.client.JSON(ctx, r, &body)
+	resp, err := c.JSON(ctx, r, &body)
 	if err != nil {
 		return page[repository]{}, err
 	}

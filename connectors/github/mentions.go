@@ -19,8 +19,8 @@ func (c *connection) nameMentions(ctx context.Context, rec *connectors.Record) e
 	return mention.Resolve(ctx, rec, mentionPattern, func(ctx context.Context, login string) (string, error) {
 		return c.names.Get(ctx, strings.ToLower(login), func(ctx context.Context) (string, error) {
 			var profile struct{ Name, Type string }
-			err := c.client.Get(ctx, "read a mentioned user", httpx.Path("users", login), nil, &profile)
-			if class := connectors.ClassOf(err); class == connectors.ClassNotFound || class == connectors.ClassDenied || err == nil && profile.Type != "User" {
+			err := c.Get(ctx, "read a mentioned user", httpx.Path("users", login), nil, &profile)
+			if httpx.IsHidden(err) || err == nil && profile.Type != "User" {
 				return "", nil
 			}
 			return profile.Name, err

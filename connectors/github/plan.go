@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -38,7 +39,7 @@ func (p *plan) sets(field string) bool {
 func (o *object) plan(ctx context.Context, op string, w connectors.Write) (*plan, error) {
 	p := &plan{op: op, w: w, members: map[string]any{}}
 	invalid := func(field, problem string) error {
-		return o.client.Failure(op, connectors.ClassInvalid, field, problem)
+		return o.Rejected(op, field, problem)
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.Deltas)) {
 		if problem := o.checkDelta(p, name); problem != "" {
@@ -127,8 +128,8 @@ func (o *object) encode(ctx context.Context, p *plan, name string, v value.Value
 	case name == fieldParent && text == "":
 	case name == fieldParent:
 		p.parent = numberOf(connectors.Key(text))
-		if _, err := o.target(ctx, p.parent); connectors.ClassOf(err) == connectors.ClassNotFound {
-			return o.client.Failure(p.op, connectors.ClassInvalid, name, "the parent is not a synced issue")
+		if _, err := o.target(ctx, p.parent); httpx.IsNotFound(err) {
+			return o.Rejected(p.op, name, "the parent is not a synced issue")
 		} else if err != nil {
 			return err
 		}

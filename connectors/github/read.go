@@ -69,9 +69,9 @@ func (o *object) readREST(ctx context.Context, key connectors.Key, sel connector
 // getIssue returns an issue that is in scope. Any other is ClassNotFound, and the
 // error of a deleted one wraps errDeleted.
 func (o *object) getIssue(ctx context.Context, number int) (issue, error) {
-	r := httpx.Request{Op: fmt.Sprint("read issue ", number), Path: o.path("issues", number)}
+	r := httpx.Get(fmt.Sprint("read issue ", number), o.path("issues", number), nil)
 	if number == 0 {
-		return issue{}, o.client.Failure("read an issue", connectors.ClassNotFound, "", "the key is not an issue number")
+		return issue{}, o.NotFound("read an issue", "the key is not an issue number")
 	}
 	is, err := fetch[issue](ctx, o.connection, r)
 	if err != nil {
@@ -101,7 +101,7 @@ func (o *object) record(ctx context.Context, s snapshot, sel connectors.Selectio
 		return connectors.Record{}, err
 	}
 	list := func(name string) httpx.Request {
-		return httpx.Request{Op: fmt.Sprint("read the ", name, " of issue ", s.Number), Path: o.path("issues", s.Number, name), Query: perPage(maxPageSize)}
+		return httpx.Get(fmt.Sprint("read the ", name, " of issue ", s.Number), o.path("issues", s.Number, name), perPage(maxPageSize))
 	}
 	if o.selectsHistory(sel) && !s.hasEvents {
 		if s.events, err = fetchAll(ctx, o.connection, list("timeline"), eventID); err != nil {
@@ -186,7 +186,7 @@ func (o *object) setEntries(rec *connectors.Record, list []comment, self string)
 }
 
 func (o *object) loadRepository(ctx context.Context) (repository, error) {
-	r := httpx.Request{Op: "read the repository", Path: o.path()}
+	r := httpx.Get("read the repository", o.path(), nil)
 	repo, err := fetch[repository](ctx, o.connection, r)
 	if err != nil {
 		return repository{}, o.repositoryError(err)
@@ -213,7 +213,7 @@ func (o *object) Check(ctx context.Context) error {
 		return err
 	}
 	if !repo.HasIssues {
-		return o.client.Failure("check", connectors.ClassDenied, "", "issues are turned off in the settings of "+o.scope.Repository)
+		return o.Denied("check", "issues are turned off in the settings of "+o.scope.Repository)
 	}
 	if _, err := fetchPage[issue](ctx, o.connection, o.listIssues(nil, "desc", 1)); err != nil {
 		return o.repositoryError(err)
@@ -234,7 +234,7 @@ func (o *object) Check(ctx context.Context) error {
 func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
 	const op = "check permissions"
 	var repo repository
-	resp, err := o.client.JSON(ctx, httpx.Request{Op: op, Path: o.path()}, &repo)
+	resp, err := o.JSON(ctx, httpx.Get(op, o.path(), nil), &repo)
 	if err != nil {
 		return connectors.WriteCheck{Err: o.repositoryError(err)}
 	}
@@ -255,7 +255,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 		missing = append(missing, "the token needs the OAuth scope repo")
 	}
 	if len(missing) > 0 {
-		result.Err = o.client.Failure(op, connectors.ClassDenied, "", strings.Join(missing, "; "))
+		result.Err = o.Denied(op, strings.Join(missing, "; "))
 	}
 	return result
 }

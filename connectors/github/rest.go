@@ -179,7 +179,7 @@ type page[T any] struct {
 }
 
 func fetchPage[T resource](ctx context.Context, c *connection, r httpx.Request) (page[T], error) {
-	resp, err := c.client.Do(ctx, r)
+	resp, err := c.Do(ctx, r)
 	if err != nil {
 		return page[T]{}, err
 	}
@@ -192,7 +192,7 @@ func fetchPage[T resource](ctx context.Context, c *connection, r httpx.Request) 
 	}
 	var items []httpx.Partial[T]
 	if err := resp.Decode(&items); err != nil {
-		return page[T]{}, c.client.Unexpected(r, err.Error())
+		return page[T]{}, c.Unexpected(r, err.Error())
 	}
 	if items == nil {
 		return page[T]{}, c.malformed(r)
@@ -201,7 +201,7 @@ func fetchPage[T resource](ctx context.Context, c *connection, r httpx.Request) 
 		is, isIssue := any(&item.Value).(*issue)
 		switch {
 		case item.Damaged && (!isIssue || !item.Value.valid()):
-			return page[T]{}, c.client.Unexpected(r, fmt.Sprintf("in element %d, %v", i, item.Err))
+			return page[T]{}, c.Unexpected(r, fmt.Sprintf("in element %d, %v", i, item.Err))
 		case !item.Value.valid():
 			return page[T]{}, c.malformed(r)
 		}
@@ -246,9 +246,9 @@ func fetchPages[T resource](ctx context.Context, c *connection, r httpx.Request,
 			break
 		}
 		if earlier = append(earlier, r); len(earlier) >= maxPages {
-			return nil, false, c.client.Failure(r.Op, connectors.ClassMalformed, "", fmt.Sprintf("the list has more than %d pages", maxPages))
+			return nil, false, c.Malformed(r.Op, fmt.Sprintf("the list has more than %d pages", maxPages))
 		}
-		r = httpx.Request{Op: r.Op, Path: p.next}
+		r = httpx.Get(r.Op, p.next, nil)
 	}
 	for _, r := range slices.Backward(earlier) {
 		p, err := fetchPage[T](ctx, c, r)

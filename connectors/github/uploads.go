@@ -93,7 +93,7 @@ func (o *object) downloadUpload(ctx context.Context, op string, number int, key 
 	if err != nil {
 		return nil, err
 	}
-	list, err := fetchAll(ctx, o.connection, httpx.Request{Op: op, Path: o.path("issues", number, "comments"), Query: perPage(maxPageSize)},
+	list, err := fetchAll(ctx, o.connection, httpx.Get(op, o.path("issues", number, "comments"), perPage(maxPageSize)),
 		func(c comment) int64 { return c.ID })
 	if err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func (o *object) downloadUpload(ctx context.Context, op string, number int, key 
 		if signed != nil {
 			r.Path, r.Query, r.NoAuth = signed.Scheme+"://"+signed.Host+signed.EscapedPath(), signed.Query(), true
 		}
-		return o.client.Open(ctx, r)
+		return o.Open(ctx, r)
 	})
 }
 
@@ -127,7 +127,7 @@ func (o *object) signedURL(ctx context.Context, op string, number int, u inline.
 	var text struct {
 		HTML string `json:"body_html"`
 	}
-	if _, err := o.client.JSON(ctx, r, &text); err != nil {
+	if _, err := o.JSON(ctx, r, &text); err != nil {
 		return nil, err
 	}
 	for _, m := range imageSource.FindAllStringSubmatch(text.HTML, -1) {

@@ -48,7 +48,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 		}
 	}
 	if httpx.DecodeJSON(body, &payload) != nil || payload.Repository.FullName == "" {
-		return nil, c.client.Failure("parse a webhook", connectors.ClassMalformed, "", "the body is not an event of a GitHub repository")
+		return nil, c.Malformed("parse a webhook", "the body is not an event of a GitHub repository")
 	}
 	if payload.Issue.PullRequest != nil {
 		return nil, nil
@@ -69,7 +69,7 @@ type hook struct {
 func (h hook) valid() bool { return h.ID > 0 }
 
 func (o *object) listHooks(ctx context.Context, op string) ([]hook, error) {
-	r := httpx.Request{Op: op, Path: o.path("hooks"), Query: perPage(maxPageSize)}
+	r := httpx.Get(op, o.path("hooks"), perPage(maxPageSize))
 	return fetchAll(ctx, o.connection, r, func(h hook) int64 { return h.ID })
 }
 
@@ -78,7 +78,7 @@ func (o *object) listHooks(ctx context.Context, op string) ([]hook, error) {
 func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (time.Time, error) {
 	const op = "register a webhook"
 	if w.Secret.IsZero() {
-		return time.Time{}, o.client.Failure(op, connectors.ClassInvalid, "", "the webhook secret is empty")
+		return time.Time{}, o.Rejected(op, "", "the webhook secret is empty")
 	}
 	explain := func(err error) error {
 		return reclassifyNotFound(err, connectors.ClassDenied, "the account may not manage the webhooks of "+o.scope.Repository+"; grant that, or add the webhook by hand")
@@ -87,10 +87,10 @@ func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (tim
 	if err != nil {
 		return time.Time{}, explain(connectors.NotWritten(err))
 	}
-	r := httpx.Request{Op: op, Method: http.MethodPost, Path: o.path("hooks"), Body: map[string]any{
+	r := httpx.Post(op, o.path("hooks"), map[string]any{
 		"active": true, "events": o.webhookEvents(),
 		"config": map[string]string{"url": w.URL, "content_type": "json", "secret": w.Secret.Reveal()},
-	}}
+	})
 	if i := slices.IndexFunc(hooks, func(h hook) bool { return h.Config.URL == w.URL }); i >= 0 {
 		r.Method, r.Path = http.MethodPatch, o.path("hooks", hooks[i].ID)
 	}
@@ -106,7 +106,7 @@ func (o *object) UnregisterWebhook(ctx context.Context, address string) error {
 		return err
 	}
 	if i := slices.IndexFunc(hooks, func(h hook) bool { return h.Config.URL == address }); i >= 0 {
-		_, err = o.client.Do(ctx, httpx.Request{Op: op, Method: http.MethodDelete, Path: o.path("hooks", hooks[i].ID)})
+		_, err = o.Do(ctx, httpx.Delete(op, o.path("hooks", hooks[i].ID)))
 	}
 	return err
 }

@@ -48,7 +48,7 @@ func (o *object) target(ctx context.Context, number int) (target, error) {
 func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
 	return batch.WriteEach(ctx, ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
 		if w.Correlation != "" && !correlationPattern.MatchString(w.Correlation) {
-			return connectors.WriteResult{Err: o.client.Failure(w.Kind.String(), connectors.ClassInvalid, "", "the correlation key must be 32 hex digits")}
+			return connectors.WriteResult{Err: o.Rejected(w.Kind.String(), "", "the correlation key must be 32 hex digits")}
 		}
 		result := connectors.WriteResult{Receipt: connectors.Receipt{Key: w.Key}}
 		switch w.Kind {
@@ -71,7 +71,7 @@ func (o *object) create(ctx context.Context, w connectors.Write) (connectors.Key
 		return "", err
 	}
 	if !p.sets(fieldTitle) {
-		return "", o.client.Failure(p.op, connectors.ClassInvalid, fieldTitle, "a new issue needs a title")
+		return "", o.Rejected(p.op, fieldTitle, "a new issue needs a title")
 	}
 	members := maps.Clone(p.members)
 	if !p.sets(fieldLabels) {
@@ -85,7 +85,7 @@ func (o *object) create(ctx context.Context, w connectors.Write) (connectors.Key
 	if err := o.checkPushAccess(ctx, p, members); err != nil {
 		return "", err
 	}
-	is, err := fetch[issue](ctx, o.connection, httpx.Request{Op: p.op, Method: http.MethodPost, Path: o.path("issues"), Body: members})
+	is, err := fetch[issue](ctx, o.connection, httpx.Post(p.op, o.path("issues"), members))
 	if err != nil {
 		return "", httpx.Amend(o.repositoryError(err), func(e *connectors.Error) { e.Field = p.fieldOf(e.Field) })
 	}
@@ -120,7 +120,7 @@ func (o *object) checkPushAccess(ctx context.Context, p *plan, members map[strin
 		}
 		if o.lacksPushAccess(repo) {
 			o.repository.Invalidate()
-			return o.client.Failure(p.op, connectors.ClassDenied, p.fieldOf(name), "the account needs write access to the repository to set this field")
+			return o.Failure(p.op, connectors.ClassDenied, p.fieldOf(name), "the account needs write access to the repository to set this field")
 		}
 	}
 	return nil
@@ -207,12 +207,12 @@ func (o *object) ignored(p *plan, field string) error {
 	case fieldAssignee, fieldAssignees:
 		reason = "the account needs write access, and assignees need access to the repository"
 	}
-	return o.client.Failure(p.op, connectors.ClassInvalid, field, "GitHub ignored the field: "+reason)
+	return o.Rejected(p.op, field, "GitHub ignored the field: "+reason)
 }
 
 func (o *object) patchAction(p *plan, t target, members map[string]any) action {
 	return action{run: func(ctx context.Context) error {
-		is, err := fetch[issue](ctx, o.connection, httpx.Request{Op: p.op, Method: http.MethodPatch, Path: o.path("issues", t.number), Body: members})
+		is, err := fetch[issue](ctx, o.connection, httpx.Patch(p.op, o.path("issues", t.number), members))
 		if err != nil {
 			return httpx.Amend(err, func(e *connectors.Error) { e.Field = p.fieldOf(e.Field) })
 		}
@@ -229,9 +229,9 @@ func (o *object) labelActions(p *plan, t target) []action {
 	d := p.w.Deltas[fieldLabels]
 	for _, name := range d.Remove {
 		actions = append(actions, action{fieldLabels, func(ctx context.Context) error {
-			r := httpx.Request{Op: p.op, Method: http.MethodDelete, Path: o.path("issues", t.number, "labels", name)}
-			_, err := o.client.JSON(ctx, r, &[]label{}) // only the remaining labels confirm the removal
-			if connectors.ClassOf(err) != connectors.ClassNotFound {
+			r := httpx.Delete(p.op, o.path("issues", t.number, "labels", name))
+			_, err := o.JSON(ctx, r, &[]label{}) // only the remaining labels confirm the removal
+			if !httpx.IsNotFound(err) {
 				return err
 			}
 			// A 404 may be about the label, the issue or a missing permission.
@@ -244,8 +244,8 @@ func (o *object) labelActions(p *plan, t target) []action {
 	}
 	if len(d.Add) > 0 {
 		actions = append(actions, action{fieldLabels, func(ctx context.Context) error {
-			r := httpx.Request{Op: p.op, Method: http.MethodPost, Path: o.path("issues", t.number, "labels"), Body: map[string]any{"labels": d.Add}}
-			_, err := o.client.JSON(ctx, r, &[]label{})
+			r := httpx.Post(p.op, o.path("issues", t.number, "labels"), map[string]any{"labels": d.Add})
+			_, err := o.JSON(ctx, r, &[]label{})
 			return err
 		}})
 	}

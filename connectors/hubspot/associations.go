@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
-	"net/http"
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
@@ -85,7 +84,7 @@ func (o *object) readLinks(ctx context.Context, keys []connectors.Key, plural st
 			}
 		}
 	}
-	return nil, o.client.Failure(op, connectors.ClassMalformed, "", "the list does not end")
+	return nil, o.Malformed(op, "the list does not end")
 }
 
 // readAssociations adds the selected association fields to the records.
@@ -128,7 +127,7 @@ func (o *object) setLinks(ctx context.Context, c *change, a association, want []
 			add = append(add, input)
 		}
 	}
-	r := httpx.Request{Op: "associate " + a.plural, Method: http.MethodPost, Path: o.associationsPath(a.plural, "create")}
+	r := httpx.Post("associate "+a.plural, o.associationsPath(a.plural, "create"), nil)
 	for chunk := range slices.Chunk(add, writeBatch) {
 		r.Body = body{"inputs": chunk}
 		l, err := fetch[struct{}](ctx, o.connection, r)
@@ -136,7 +135,7 @@ func (o *object) setLinks(ctx context.Context, c *change, a association, want []
 			return err
 		}
 		if c.applied = true; len(l.Errors) > 0 {
-			return o.client.Fail(r, connectors.ClassInvalid, a.field, l.Errors[0].Message)
+			return o.Fail(r, connectors.ClassInvalid, a.field, l.Errors[0].Message)
 		}
 	}
 	if a.primary && len(want) > 0 {
@@ -145,7 +144,7 @@ func (o *object) setLinks(ctx context.Context, c *change, a association, want []
 	r.Path = o.associationsPath(a.plural, "archive")
 	for chunk := range slices.Chunk(slices.DeleteFunc(have, func(id string) bool { return slices.Contains(want, id) }), writeBatch) {
 		r.Body = body{"inputs": []body{{"from": from, "to": inputs(chunk)}}}
-		if _, err := o.client.Do(ctx, r); err != nil {
+		if _, err := o.Do(ctx, r); err != nil {
 			return err
 		}
 		c.applied = true

@@ -71,12 +71,12 @@ type list[T any] struct {
 // fetch makes a call whose response is a list.
 func fetch[T any](ctx context.Context, c *connection, r httpx.Request) (list[T], error) {
 	var l list[T]
-	resp, err := c.client.JSON(ctx, r, &l)
+	resp, err := c.JSON(ctx, r, &l)
 	if err != nil {
 		return l, err
 	}
 	if l.Results == nil && l.Errors == nil {
-		return l, c.client.Unexpected(r, "it has neither results nor errors")
+		return l, c.Unexpected(r, "it has neither results nor errors")
 	}
 	l.date = resp.Date
 	return l, nil
@@ -91,7 +91,7 @@ func fetchListing(ctx context.Context, c *connection, r httpx.Request) (list[row
 	l := list[row]{Paging: page.Paging, Errors: page.Errors, date: page.date}
 	for _, listed := range page.Results {
 		if listed.Damaged && !isID(listed.Value.ID) {
-			return list[row]{}, c.client.Unexpected(r, "a record has no valid id: "+listed.Err.Error())
+			return list[row]{}, c.Unexpected(r, "a record has no valid id: "+listed.Err.Error())
 		}
 		listed.Value.damaged = listed.Damaged
 		l.Results = append(l.Results, listed.Value)
@@ -109,7 +109,7 @@ func fetchBatch[T any](ctx context.Context, c *connection, r httpx.Request) ([]T
 	}
 	for _, e := range l.Errors {
 		if e.Category != "OBJECT_NOT_FOUND" {
-			return nil, c.client.Fail(r, connectors.ClassUnavailable, "", "a part of the batch failed: "+e.Message)
+			return nil, c.Fail(r, connectors.ClassUnavailable, "", "a part of the batch failed: "+e.Message)
 		}
 	}
 	return l.Results, nil

@@ -51,7 +51,7 @@ func (c *connection) loadSubscription(ctx context.Context) (int64, error) {
 		ID   json.Number
 		Name string
 	}
-	l, err := fetch[definition](ctx, c, httpx.Request{Op: op, Path: preferencesPath + "definitions"})
+	l, err := fetch[definition](ctx, c, httpx.Get(op, preferencesPath+"definitions", nil))
 	if err != nil {
 		return 0, err
 	}
@@ -62,7 +62,7 @@ func (c *connection) loadSubscription(ctx context.Context) (int64, error) {
 		}
 		names = append(names, d.Name)
 	}
-	return 0, c.client.Failure(op, connectors.ClassInvalid, "options.subscription", "no subscription type has this name or id; the account has "+strings.Join(names, ", "))
+	return 0, c.Rejected(op, "options.subscription", "no subscription type has this name or id; the account has "+strings.Join(names, ", "))
 }
 
 // readConsent adds fieldConsent to contacts. It is left out if HubSpot rejects the address.
@@ -95,7 +95,7 @@ func (o *object) readConsent(ctx context.Context, found records, rows []row, sel
 		consent, ok := known[address]
 		if !ok {
 			consent, err = o.consent(ctx, address)
-			if connectors.ClassOf(err) == connectors.ClassInvalid {
+			if httpx.IsInvalid(err) {
 				continue
 			}
 			if err != nil {
@@ -142,13 +142,13 @@ func (c *connection) consent(ctx context.Context, address string) (string, error
 	if err != nil {
 		return "", err
 	}
-	l, err := fetch[status](ctx, c, httpx.Request{Op: op, Path: preferencesPath + httpx.Path("statuses", address), Query: emailChannel()})
+	l, err := fetch[status](ctx, c, httpx.Get(op, preferencesPath+httpx.Path("statuses", address), emailChannel()))
 	if err != nil {
 		return "", c.addressError(err)
 	}
 	for _, e := range l.Errors {
 		if e.Category != "OBJECT_NOT_FOUND" {
-			return "", c.client.Failure(op, connectors.ClassUnavailable, "", "HubSpot reported the error "+e.Category)
+			return "", c.Failure(op, connectors.ClassUnavailable, "", "HubSpot reported the error "+e.Category)
 		}
 	}
 	return consentOf(l.Results, subscription), nil
@@ -173,7 +173,7 @@ type consentWrite struct{ address, consent string }
 // conditional write. So the connector overrides only an unsubscribe that a Read has reported.
 func (o *object) planConsent(ctx context.Context, c *change, stored row) (*consentWrite, error) {
 	refuse := func(class connectors.Class, message string) (*consentWrite, error) {
-		return nil, o.client.Failure("write consent", class, fieldConsent, message)
+		return nil, o.Failure("write consent", class, fieldConsent, message)
 	}
 	old := strings.ToLower(stored.Properties[propertyEmail])
 	address := old
@@ -230,10 +230,10 @@ func (c *connection) setConsent(ctx context.Context, w consentWrite) error {
 	if c.opts.LegalBasis != "" {
 		request["legalBasis"], request["legalBasisExplanation"] = c.opts.LegalBasis, "Synced by Entente from another system."
 	}
-	r := httpx.Request{Op: "write consent", Method: http.MethodPost, Path: preferencesPath + httpx.Path("statuses", w.address), Body: request}
+	r := httpx.Post("write consent", preferencesPath+httpx.Path("statuses", w.address), request)
 	l, err := fetch[status](ctx, c, r)
 	if err == nil && (len(l.Errors) > 0 || consentOf(l.Results, subscription) != w.consent) {
-		err = c.client.Failure(r.Op, connectors.ClassInvalid, fieldConsent, "HubSpot did not apply the subscription status")
+		err = c.Rejected(r.Op, fieldConsent, "HubSpot did not apply the subscription status")
 	}
 	return blame(httpx.Amend(err, func(e *connectors.Error) { e.Message = strings.ReplaceAll(e.Message, w.address, "…") }), fieldConsent)
 }

@@ -111,9 +111,9 @@ func Spec() connectors.Spec {
 
 // connection is one app in one HubSpot account.
 type connection struct {
-	env    connectors.Env
-	opts   Options
-	client *httpx.Client
+	env  connectors.Env
+	opts Options
+	*httpx.Client
 
 	app          cache.Value[string]
 	owners       cache.Value[owners]
@@ -141,16 +141,10 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &connection{env: env, opts: opts, client: client}
+	c := &connection{env: env, opts: opts, Client: client}
 	cache.SetTTL(metadataTTL, env.Now, &c.app, &c.owners, &c.subscription)
 	return c, nil
 }
-
-// Close implements connectors.Connection.
-func (c *connection) Close() error { return c.client.Close() }
-
-// Quota implements connectors.QuotaReporter.
-func (c *connection) Quota() (connectors.Quota, bool) { return c.client.Quota() }
 
 // object is the records of one type in one scope.
 type object struct {
@@ -215,9 +209,6 @@ func (o *object) Capabilities() connectors.Capabilities {
 	return caps
 }
 
-// ClockOffset implements connectors.Clocked.
-func (o *object) ClockOffset() (time.Duration, bool) { return o.client.ClockOffset() }
-
 // CheckWrites implements connectors.WriteChecker. HubSpot lists the scopes only for the token of a legacy private app.
 func (o *object) CheckWrites(ctx context.Context, _ connectors.Needs) connectors.WriteCheck {
 	const op = "check scopes"
@@ -235,7 +226,7 @@ func (o *object) CheckWrites(ctx context.Context, _ connectors.Needs) connectors
 	needed := "crm.objects." + o.plural + ".write"
 	// The legacy scope "tickets" covers reads and writes.
 	if !slices.Contains(info.Scopes, needed) && (o.name != typeTicket || !slices.Contains(info.Scopes, "tickets")) {
-		return connectors.WriteCheck{Err: o.client.Failure(op, connectors.ClassDenied, "", "the app lacks the scope "+needed)}
+		return connectors.WriteCheck{Err: o.Denied(op, "the app lacks the scope "+needed)}
 	}
 	return connectors.WriteCheck{Unchecked: "the scopes for properties, notes and consent; the app has the scope to write records"}
 }

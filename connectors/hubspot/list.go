@@ -113,7 +113,7 @@ func (o *object) list(ctx context.Context, q connectors.Query, after string, arc
 	if after != "" {
 		query.Set("after", after)
 	}
-	return fetchListing(ctx, o.connection, httpx.Request{Op: "list " + o.plural, Path: objectsPath + o.plural, Query: query})
+	return fetchListing(ctx, o.connection, httpx.Get("list "+o.plural, objectsPath+o.plural, query))
 }
 
 // Changes implements connectors.Source.
@@ -181,7 +181,7 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 func (o *object) listArchive(ctx context.Context, q connectors.Query, p position) (connectors.Page, error) {
 	l, err := o.list(ctx, q, p.After, true)
 	// HubSpot does not list the deleted records of every type. A sweep finds those.
-	if err != nil && connectors.ClassOf(err) != connectors.ClassInvalid {
+	if err != nil && !httpx.IsInvalid(err) {
 		return connectors.Page{}, err
 	}
 	p.Archived.Observe(l.date.Add(-o.opts.SearchLag))

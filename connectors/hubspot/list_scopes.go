@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // maxPipelines limits the pipelines that ListScopes returns.
@@ -19,7 +20,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 	labels := map[string]string{}
 	for _, t := range []struct{ plural, title string }{{"tickets", "Tickets"}, {"deals", "Deals"}} {
 		l, err := c.listPipelines(ctx, t.plural)
-		if connectors.ClassOf(err) == connectors.ClassDenied {
+		if httpx.IsDenied(err) {
 			continue
 		}
 		if err != nil {

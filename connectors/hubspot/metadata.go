@@ -130,7 +130,7 @@ func (t *objectType) isExtra(name string) bool {
 // loadMetadata reads the properties and what their values refer to.
 // https://developers.hubspot.com/docs/guides/api/crm/properties
 func (o *object) loadMetadata(ctx context.Context) (*metadata, error) {
-	properties, err := fetch[property](ctx, o.connection, httpx.Request{Op: "list properties", Path: propertiesPath + o.plural})
+	properties, err := fetch[property](ctx, o.connection, httpx.Get("list properties", propertiesPath+o.plural, nil))
 	if err != nil {
 		return nil, err
 	}
@@ -165,10 +165,7 @@ type tokenInfo struct {
 // for legacy private apps, and its 404 can be an HTML page.
 // https://developers.hubspot.com/docs/apps/legacy-apps/private-apps/overview
 func (c *connection) describeToken(ctx context.Context, op string) (info tokenInfo, err error) {
-	_, err = c.client.JSON(ctx, httpx.Request{
-		Op: op, Method: http.MethodPost, Safe: true, Path: "oauth/v2/private-apps/get/access-token-info",
-		Body: body{"tokenKey": c.env.Auth.Secret.Reveal()},
-	}, &info)
+	_, err = c.JSON(ctx, httpx.SafePost(op, "oauth/v2/private-apps/get/access-token-info", body{"tokenKey": c.env.Auth.Secret.Reveal()}), &info)
 	if e, ok := errors.AsType[*connectors.Error](err); ok && (e.Status == http.StatusNotFound || e.Class == connectors.ClassInvalid) {
 		return tokenInfo{}, nil
 	}
@@ -186,13 +183,13 @@ func (c *connection) loadApp(ctx context.Context) (string, error) {
 		}
 	}
 	if info.AppID <= 0 {
-		return "", c.client.Failure(op, connectors.ClassInvalid, "options.app_id", "HubSpot does not name the app of this token; set the app's id")
+		return "", c.Rejected(op, "options.app_id", "HubSpot does not name the app of this token; set the app's id")
 	}
 	return strconv.FormatInt(info.AppID, 10), nil
 }
 
 func (c *connection) loadOwners(ctx context.Context) (all owners, err error) {
-	r := httpx.Request{Op: "list owners", Path: "crm/owners/" + apiVersion, Query: url.Values{"limit": {"500"}}}
+	r := httpx.Get("list owners", "crm/owners/"+apiVersion, url.Values{"limit": {"500"}})
 	for range maxPages {
 		page, err := fetch[owner](ctx, c, r)
 		if err != nil {
@@ -203,13 +200,13 @@ func (c *connection) loadOwners(ctx context.Context) (all owners, err error) {
 		}
 		r.Query.Set("after", page.Paging.Next.After)
 	}
-	return nil, c.client.Failure(r.Op, connectors.ClassMalformed, "", "the list does not end")
+	return nil, c.Malformed(r.Op, "the list does not end")
 }
 
 const opListPipelines = "list pipelines"
 
 func (c *connection) listPipelines(ctx context.Context, plural string) (list[pipeline], error) {
-	return fetch[pipeline](ctx, c, httpx.Request{Op: opListPipelines, Path: httpx.Path("crm", "pipelines", apiVersion, plural)})
+	return fetch[pipeline](ctx, c, httpx.Get(opListPipelines, httpx.Path("crm", "pipelines", apiVersion, plural), nil))
 }
 
 func (o *object) loadPipelines(ctx context.Context) ([]pipeline, error) {
@@ -232,7 +229,7 @@ func (o *object) loadPipelines(ctx context.Context) ([]pipeline, error) {
 		choices = append(choices, p.ID+" ("+p.Label+")")
 	}
 	if inScope == nil {
-		e := o.client.Failure(opListPipelines, connectors.ClassInvalid, "scope.pipeline", "no pipeline has this id; the account has "+strings.Join(choices, ", "))
+		e := o.Rejected(opListPipelines, "scope.pipeline", "no pipeline has this id; the account has "+strings.Join(choices, ", "))
 		if o.name == typeTicket {
 			e.Hint = "These are the pipelines of tickets. For one of deals, set the kind of records (object) to deal."
 		}
@@ -245,10 +242,10 @@ func (o *object) loadPipelines(ctx context.Context) ([]pipeline, error) {
 func (o *object) ensureCorrelation(ctx context.Context, m *metadata) error {
 	const op = "create the property " + correlationProperty
 	if m.correlation == nil {
-		_, createErr := o.client.Do(ctx, httpx.Request{Op: op, Method: http.MethodPost, Path: propertiesPath + o.plural, Body: body{
+		_, createErr := o.Do(ctx, httpx.Post(op, propertiesPath+o.plural, body{
 			"name": correlationProperty, "label": "Entente ID", "type": "string", "fieldType": "text", "groupName": o.group,
 			"description": "Prevents duplicates when Entente creates a record. Do not edit.", "hasUniqueValue": true,
-		}})
+		}))
 		// Whatever the outcome, another binding or an administrator may have created it.
 		o.meta.Invalidate()
 		var err error
@@ -256,12 +253,12 @@ func (o *object) ensureCorrelation(ctx context.Context, m *metadata) error {
 			return err
 		}
 		if m.correlation == nil {
-			return cmp.Or(createErr, error(o.client.Failure(op, connectors.ClassUnavailable, "", "HubSpot does not list the new property yet")))
+			return cmp.Or(createErr, error(o.Failure(op, connectors.ClassUnavailable, "", "HubSpot does not list the new property yet")))
 		}
 	}
 	if !m.correlation.HasUniqueValue {
 		o.meta.Invalidate()
-		return o.client.Failure(op, connectors.ClassInvalid, "", "the property exists but does not require unique values; delete it in HubSpot")
+		return o.Rejected(op, "", "the property exists but does not require unique values; delete it in HubSpot")
 	}
 	return nil
 }

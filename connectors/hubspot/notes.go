@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"net/http"
 	"slices"
 	"strconv"
 
@@ -67,7 +66,7 @@ func (o *object) readNotes(ctx context.Context, m *metadata, found records, sel 
 func (o *object) addNote(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
 	const op = "add note"
 	if o.name != typeTicket || w.Collection != connectors.Comments || w.Entry.Internal {
-		return connectors.Receipt{}, o.client.Failure(op, connectors.ClassInvalid, string(w.Collection), "only comments that are not internal can be added, and only to tickets")
+		return connectors.Receipt{}, o.Rejected(op, string(w.Collection), "only comments that are not internal can be added, and only to tickets")
 	}
 	if _, err := o.current(ctx, w.Key); err != nil {
 		return connectors.Receipt{}, err
@@ -84,24 +83,24 @@ func (o *object) addNote(ctx context.Context, w connectors.Write) (connectors.Re
 func (o *object) changeNote(ctx context.Context, w connectors.Write) error {
 	op, deletes := "change a note of ticket "+string(w.Key), w.Kind == connectors.WriteDeleteEntry
 	if o.name != typeTicket || w.Collection != connectors.Comments || w.Entry.Internal && !deletes {
-		return o.client.Failure(op, connectors.ClassInvalid, string(w.Collection), "only comments of tickets can be changed, and they cannot be made internal")
+		return o.Rejected(op, string(w.Collection), "only comments of tickets can be changed, and they cannot be made internal")
 	}
 	rec, err := connectors.ReadOne(ctx, o, w.Key, connectors.Selection{Fields: []string{}})
 	if err != nil {
 		return connectors.NotWritten(err)
 	}
 	if !slices.ContainsFunc(rec.Comments(), func(e connectors.Entry) bool { return e.Key == w.Entry.Key }) {
-		return o.client.Failure(op, connectors.ClassNotFound, "", "the ticket has no such note")
+		return o.NotFound(op, "the ticket has no such note")
 	}
 	text, path := w.Entry.Body, objectsPath+httpx.Path("notes", w.Entry.Key)
 	if deletes {
 		text = ""
 	}
-	if _, err := o.client.Do(ctx, httpx.Request{Op: op, Method: http.MethodPatch, Path: path, Body: body{"properties": body{propertyNoteBody: text}}}); err != nil {
+	if _, err := o.Do(ctx, httpx.Patch(op, path, body{"properties": body{propertyNoteBody: text}})); err != nil {
 		return err
 	}
 	if deletes {
-		_, err = o.client.Do(ctx, httpx.Request{Op: op, Method: http.MethodDelete, Path: path})
+		_, err = o.Do(ctx, httpx.Delete(op, path))
 	}
 	return err
 }
@@ -109,11 +108,11 @@ func (o *object) changeNote(ctx context.Context, w connectors.Write) error {
 // post creates one record and returns its id.
 func (c *connection) post(ctx context.Context, op, plural string, input body) (string, error) {
 	var created row
-	if _, err := c.client.JSON(ctx, httpx.Request{Op: op, Method: http.MethodPost, Path: objectsPath + plural, Body: input}, &created); err != nil {
+	if _, err := c.JSON(ctx, httpx.Post(op, objectsPath+plural, input), &created); err != nil {
 		return "", err
 	}
 	if !isID(created.ID) {
-		return "", c.client.Failure(op, connectors.ClassAmbiguous, "", "the response lacks the id")
+		return "", c.Unconfirmed(op, "the response lacks the id")
 	}
 	return created.ID, nil
 }

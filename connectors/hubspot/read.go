@@ -108,7 +108,7 @@ func (o *object) readRows(ctx context.Context, keys []connectors.Key, properties
 // locate returns the row of a key. The error is ClassNotFound if there is none, or if the row is
 // outside the scope or has absorbed the record in a merge.
 func (o *object) locate(rows []row, key connectors.Key) (row, error) {
-	e := o.client.Failure("read "+o.name+" "+string(key), connectors.ClassNotFound, "", "the record does not exist or is outside the scope")
+	e := o.NotFound("read "+o.name+" "+string(key), "the record does not exist or is outside the scope")
 	if i := slices.IndexFunc(rows, func(r row) bool { return r.key() == key }); i >= 0 {
 		if !o.inScope(rows[i]) {
 			return rows[i], connectors.MovedOut(o.env.Name, e.Op, "in another pipeline")

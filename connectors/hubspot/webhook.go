@@ -24,7 +24,7 @@ var signedURL = strings.NewReplacer(
 // https://developers.hubspot.com/docs/guides/apps/authentication/validating-requests
 func (c *connection) verify(header http.Header, payload []byte, secret connectors.Secret) error {
 	reject := func(field, message string) error {
-		return c.client.Failure("verify webhook", connectors.ClassUnauthenticated, field, message)
+		return c.Failure("verify webhook", connectors.ClassUnauthenticated, field, message)
 	}
 	if c.opts.WebhookURL == "" {
 		return reject("options.webhook_url", "HubSpot signs the target URL, so this option must be set")
@@ -34,7 +34,7 @@ func (c *connection) verify(header http.Header, payload []byte, secret connector
 	if !signature.MatchesBase64(secret.Reveal(), signed, header.Get("X-HubSpot-Signature-v3")) {
 		return reject("", "the signature is missing or wrong; check the client secret and options.webhook_url")
 	}
-	offset, _ := c.client.ClockOffset()
+	offset, _ := c.ClockOffset()
 	if ms, err := strconv.ParseInt(timestamp, 10, 64); err != nil || c.env.Now().Add(offset).Sub(time.UnixMilli(ms)).Abs() > maxWebhookAge {
 		return reject("", "the delivery is more than five minutes old")
 	}
@@ -53,7 +53,7 @@ func (c *connection) ParseWebhook(header http.Header, payload []byte, secret con
 		MergedObjectIDs                                                          []int64
 	}
 	if err := httpx.DecodeJSON(payload, &events); err != nil {
-		return nil, c.client.Failure("parse webhook", connectors.ClassMalformed, "", err.Error())
+		return nil, c.Malformed("parse webhook", err.Error())
 	}
 	var hints []connectors.Hint
 	for _, e := range events {

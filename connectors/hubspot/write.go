@@ -50,7 +50,7 @@ func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.
 		case connectors.WriteUpdateEntry, connectors.WriteDeleteEntry:
 			results[i] = batch.Result(connectors.Receipt{Key: w.Key}, o.changeNote(ctx, w))
 		default:
-			results[i].Err = o.client.Failure(w.Kind.String(), connectors.ClassInvalid, "", "the connector does not support this operation")
+			results[i].Err = o.Rejected(w.Kind.String(), "", "the connector does not support this operation")
 		}
 	}
 	for chunk := range slices.Chunk(creates, writeBatch) {
@@ -76,7 +76,7 @@ func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.
 // encode validates and converts the fields of a change. It returns the metadata that it used.
 func (o *object) encode(ctx context.Context, c *change) (*metadata, error) {
 	invalid := func(field, message string) (*metadata, error) {
-		return nil, o.client.Failure(c.Kind.String(), connectors.ClassInvalid, field, message)
+		return nil, o.Rejected(c.Kind.String(), field, message)
 	}
 	for name := range c.Deltas {
 		return invalid(name, "HubSpot cannot apply a delta")
@@ -214,10 +214,8 @@ func (o *object) send(ctx context.Context, action string, changes []*change, sin
 			in[i]["objectWriteTraceId"] = c.Correlation // asks for a partial result instead of a conflict
 		}
 	}
-	l, err := fetch[row](ctx, o.connection, httpx.Request{
-		Op: action + " " + o.plural, Method: http.MethodPost, Path: objectsPath + o.plural + "/batch/" + action, Body: body{"inputs": in},
-	})
-	if connectors.ClassOf(err) == connectors.ClassInvalid {
+	l, err := fetch[row](ctx, o.connection, httpx.Post(action+" "+o.plural, objectsPath+o.plural+"/batch/"+action, body{"inputs": in}))
+	if httpx.IsInvalid(err) {
 		o.send(ctx, action, changes[:len(changes)/2], single)
 		o.send(ctx, action, changes[len(changes)/2:], single)
 		return
@@ -242,7 +240,7 @@ func (o *object) send(ctx context.Context, action string, changes []*change, sin
 
 func (o *object) create(ctx context.Context, c *change) {
 	id, err := o.post(ctx, "create "+o.name, o.plural, o.input(c))
-	if connectors.ClassOf(err) == connectors.ClassInvalid {
+	if httpx.IsInvalid(err) {
 		// The record with the same address or correlation key may be from an earlier attempt.
 		keys, findErr := o.Find(ctx, c.Correlation)
 		if findErr != nil {
@@ -255,10 +253,8 @@ func (o *object) create(ctx context.Context, c *change) {
 }
 
 func (o *object) patch(ctx context.Context, c *change) {
-	_, err := o.client.Do(ctx, httpx.Request{
-		Op: "update " + o.name + " " + string(c.Key), Method: http.MethodPatch, Path: objectsPath + httpx.Path(o.plural, string(c.Key)),
-		Body: body{"properties": c.properties},
-	})
+	_, err := o.Do(ctx, httpx.Patch("update "+o.name+" "+string(c.Key), objectsPath+httpx.Path(o.plural, string(c.Key)),
+		body{"properties": c.properties}))
 	if e, ok := err.(*connectors.Error); ok && e.Status == http.StatusNotFound { //nolint:errorlint // Do returns this type
 		// HubSpot's 404 can be an HTML page, which looks like that of a proxy.
 		if _, readErr := o.current(ctx, c.Key); readErr != nil {
@@ -306,8 +302,6 @@ func (o *object) archive(ctx context.Context, key connectors.Key) error {
 		return err
 	}
 	o.seen.Delete(key)
-	_, err := o.client.Do(ctx, httpx.Request{
-		Op: "delete " + o.name + " " + string(key), Method: http.MethodDelete, Path: objectsPath + httpx.Path(o.plural, string(key)),
-	})
+	_, err := o.Do(ctx, httpx.Delete("delete "+o.name+" "+string(key), objectsPath+httpx.Path(o.plural, string(key))))
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/category"
 	"github.com/entente-sync/entente/connectors/kit/condition"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -75,7 +76,7 @@ func (o *object) editScreen(ctx context.Context, typeID string) (map[string]fiel
 		return map[string]fieldMeta{}, nil
 	}
 	page, err := o.searchPage(ctx, search{jql: o.projectJQL() + " AND issuetype = " + typeID + " AND resolution IS EMPTY", limit: 1}, position{})
-	if connectors.ClassOf(err) == connectors.ClassInvalid || err == nil && len(page.issues) == 0 {
+	if httpx.IsInvalid(err) || err == nil && len(page.issues) == 0 {
 		return map[string]fieldMeta{}, nil
 	}
 	if err != nil {
@@ -83,7 +84,7 @@ func (o *object) editScreen(ctx context.Context, typeID string) (map[string]fiel
 	}
 	var meta struct{ Fields map[string]fieldMeta }
 	err = o.get(ctx, "read edit screen", "issue/"+page.issues[0].ID+"/editmeta", nil, &meta)
-	if class := connectors.ClassOf(err); class != connectors.ClassNotFound && class != connectors.ClassDenied && err != nil {
+	if !httpx.IsHidden(err) && err != nil {
 		return nil, err
 	}
 	return meta.Fields, nil

@@ -56,7 +56,7 @@ func (o *object) Download(ctx context.Context, key connectors.Key, attachmentID 
 		return nil, err
 	}
 	if a == nil {
-		return nil, o.client.Failure(r.Op, connectors.ClassNotFound, "", "the issue has no such attachment")
+		return nil, o.NotFound(r.Op, "the issue has no such attachment")
 	}
 	if o.cloud {
 		// Without this parameter Jira redirects to a media host.
@@ -66,14 +66,14 @@ func (o *object) Download(ctx context.Context, key connectors.Key, attachmentID 
 	}
 	var body io.ReadCloser
 	err = o.route(ctx, r, func(r httpx.Request) (err error) {
-		body, err = o.client.Open(ctx, r)
+		body, err = o.Open(ctx, r)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
 	// A login page instead of the file also has status 200.
-	wrongSize := o.client.Failure(r.Op, connectors.ClassUnavailable, "", "the content does not have the size that Jira states")
+	wrongSize := o.Failure(r.Op, connectors.ClassUnavailable, "", "the content does not have the size that Jira states")
 	return struct {
 		io.Reader
 		io.Closer
@@ -99,9 +99,9 @@ func (o *object) addAttachment(ctx context.Context, id string, in connectors.Ent
 	const name = string(connectors.Attachments)
 	switch {
 	case in.Internal && o.desk == nil:
-		return "", o.client.Invalid(name, "Jira cannot restrict an attachment; nothing was written")
+		return "", o.Invalid(name, "Jira cannot restrict an attachment; nothing was written")
 	case in.Content == nil || in.Name == "":
-		return "", o.client.Invalid(name, "an attachment needs a name and content")
+		return "", o.Invalid(name, "an attachment needs a name and content")
 	}
 	if err := o.checkScope(ctx, id); err != nil {
 		return "", connectors.NotWritten(err)
@@ -118,7 +118,7 @@ func (o *object) addAttachment(ctx context.Context, id string, in connectors.Ent
 		return "", err
 	}
 	if len(added) != 1 || !isID(added[0].ID) {
-		return "", o.client.Failure(op, connectors.ClassAmbiguous, "", "the response does not describe the attachment")
+		return "", o.Unconfirmed(op, "the response does not describe the attachment")
 	}
 	return added[0].ID, nil
 }

@@ -27,8 +27,8 @@ func (c *connection) do(ctx context.Context, r httpx.Request, out any) (*httpx.R
 	err := c.route(ctx, r, func(r httpx.Request) (err error) {
 		// Jira serves some reads anonymously if the credentials are wrong. An empty
 		// search result would then move the cursor past changes.
-		if resp, err = c.client.Do(ctx, r); err == nil && isRead && isAnonymous(resp.Header) {
-			return c.client.Fail(r, connectors.ClassUnauthenticated, "", credentialsRejected)
+		if resp, err = c.Do(ctx, r); err == nil && isRead && isAnonymous(resp.Header) {
+			return c.Fail(r, connectors.ClassUnauthenticated, "", credentialsRejected)
 		}
 		return err
 	})
@@ -39,17 +39,17 @@ func (c *connection) do(ctx context.Context, r httpx.Request, out any) (*httpx.R
 	case resp.Status == http.StatusNoContent && !isRead:
 	case out != nil:
 		if err := resp.Decode(out); err != nil {
-			return nil, c.client.Unexpected(r, err.Error())
+			return nil, c.Unexpected(r, err.Error())
 		}
 	case resp.Status == http.StatusOK:
 		// Jira confirms these writes with 201 or 204. A proxy's login page has 200.
-		return nil, c.client.Unexpected(r, "its status is 200; check the URL and any proxy")
+		return nil, c.Unexpected(r, "its status is 200; check the URL and any proxy")
 	}
 	return resp, nil
 }
 
 func (c *connection) get(ctx context.Context, op, path string, query url.Values, out any) error {
-	_, err := c.do(ctx, httpx.Request{Op: op, Path: path, Query: query}, out)
+	_, err := c.do(ctx, httpx.Get(op, path, query), out)
 	return err
 }
 
@@ -106,13 +106,11 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 }
 
 func (c *connection) notFound(id string) error {
-	return c.client.Failure("read issue "+id, connectors.ClassNotFound, "", "the issue does not exist, is outside the synced records, or is hidden from this account")
+	return c.NotFound("read issue "+id, "the issue does not exist, is outside the synced records, or is hidden from this account")
 }
-
-func isNotFound(err error) bool { return connectors.ClassOf(err) == connectors.ClassNotFound }
 
 // noAPI replaces a 404 for an endpoint that every Jira has, which must not be
 // mistaken for an issue that was not found.
 func (c *connection) noAPI(op string) error {
-	return c.client.Failure(op, connectors.ClassUnavailable, "", "no Jira API at this address; check the address, the deployment and the cloud ID")
+	return c.Failure(op, connectors.ClassUnavailable, "", "no Jira API at this address; check the address, the deployment and the cloud ID")
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cache"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // correlationProperty is the entity property that holds Write.Correlation. It is
@@ -128,7 +129,7 @@ func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key
 	var keys []connectors.Key
 	for _, id := range o.created.lookup(correlation) {
 		switch iss, err := o.getIssue(ctx, id, parts{}); {
-		case isNotFound(err):
+		case httpx.IsNotFound(err):
 		case err != nil:
 			return nil, err
 		case iss.Fields.Project.Key == o.project:
@@ -174,7 +175,7 @@ func (o *object) indexIssues(ctx context.Context, issues []*issue) error {
 		correlation, known := o.correlations.get(issueRef(iss.ID))
 		if !known && !o.cloud {
 			var err error
-			if iss, err = o.getIssue(ctx, iss.ID, parts{correlation: true}); isNotFound(err) {
+			if iss, err = o.getIssue(ctx, iss.ID, parts{correlation: true}); httpx.IsNotFound(err) {
 				continue
 			} else if err != nil {
 				return err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/category"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // Discover implements connectors.Discoverer. Options and required fields are those
@@ -166,7 +167,7 @@ func (o *object) Check(ctx context.Context) error {
 		}
 	}
 	page, err := o.searchPage(ctx, search{jql: o.scopeJQL(), limit: 1}, position{})
-	if connectors.ClassOf(err) == connectors.ClassInvalid && o.filter != "" {
+	if httpx.IsInvalid(err) && o.filter != "" {
 		return connectors.BadSetting(o.env.Name, "scope.jql", "%v", err)
 	}
 	if err != nil {

@@ -163,10 +163,10 @@ func (r *reader) entries(ctx context.Context, iss *issue, c connectors.Collectio
 		}
 		body, err := r.richTextField("", "").Decode(e.Body)
 		if !isID(e.ID) {
-			return nil, r.client.Failure("read issue "+iss.ID, connectors.ClassMalformed, string(c), "an entry has no id")
+			return nil, r.Failure("read issue "+iss.ID, connectors.ClassMalformed, string(c), "an entry has no id")
 		}
 		if err != nil {
-			return nil, r.client.Failure("read issue "+iss.ID, connectors.ClassMalformed, string(c), "the text of entry "+e.ID+" is not in the deployment's format: "+err.Error())
+			return nil, r.Failure("read issue "+iss.ID, connectors.ClassMalformed, string(c), "the text of entry "+e.ID+" is not in the deployment's format: "+err.Error())
 		}
 		out.Body = body.AsText()
 		entries[i] = out
@@ -191,13 +191,13 @@ func (c *connection) listEntries(ctx context.Context, id string, collection conn
 		list := page.entries()
 		switch {
 		case list == nil:
-			return nil, c.client.Failure(op, connectors.ClassMalformed, "", "the response has no list of entries")
+			return nil, c.Malformed(op, "the response has no list of entries")
 		case len(all) > 0 && (len(list) == 0 || list[0].ID != all[start].ID):
-			return nil, c.client.Failure(op, connectors.ClassUnavailable, "", "the list changed while it was read")
+			return nil, c.Failure(op, connectors.ClassUnavailable, "", "the list changed while it was read")
 		case start+len(list) >= page.Total:
 			return append(all[:start], list...), nil
 		case start+len(list) <= len(all):
-			return nil, c.client.Failure(op, connectors.ClassMalformed, "", "the list ends before its stated total")
+			return nil, c.Malformed(op, "the list ends before its stated total")
 		}
 		all = append(all[:start], list...)
 	}
@@ -208,13 +208,13 @@ func (o *object) entryBody(c connectors.Collection, in connectors.EntryInput) (m
 	switch {
 	case !in.Internal || o.internal != nil:
 	case o.desk != nil && c == connectors.Worklogs:
-		return nil, o.client.Invalid(string(c), "a worklog cannot be internal; nothing was written")
+		return nil, o.Invalid(string(c), "a worklog cannot be internal; nothing was written")
 	case o.desk == nil:
-		return nil, o.client.Invalid(string(c), "an internal entry needs an internal role or group in the project's settings; nothing was written")
+		return nil, o.Invalid(string(c), "an internal entry needs an internal role or group in the project's settings; nothing was written")
 	}
 	text, err := o.richTextField("", "").Encode(value.Text(in.Body))
 	if err != nil {
-		return nil, o.client.Invalid(string(c), err.Error())
+		return nil, o.Invalid(string(c), err.Error())
 	}
 	body := map[string]any{}
 	if in.Internal && o.internal != nil {
@@ -272,7 +272,7 @@ func (o *object) addEntry(ctx context.Context, id string, w connectors.Write) (s
 		return "", err
 	}
 	if !isID(added.ID) {
-		return "", o.client.Failure(op, connectors.ClassAmbiguous, "", "the response has no id")
+		return "", o.Unconfirmed(op, "the response has no id")
 	}
 	if hidden, known := added.hiddenFromCustomers(); hasCustomers && w.Entry.Internal && known && !hidden {
 		return "", o.withdrawPublished(ctx, op, id, added.ID)
@@ -300,7 +300,7 @@ func (o *object) updateEntry(ctx context.Context, id string, w connectors.Write)
 	name := collectionFields[w.Collection]
 	op, path := "update "+name+" of issue "+id, "issue/"+id+"/"+name+"/"+w.Entry.Key
 	if !isID(w.Entry.Key) {
-		return o.client.Failure(op, connectors.ClassNotFound, "", "no such entry")
+		return o.NotFound(op, "no such entry")
 	}
 	current := make([]entry, 1)
 	if err := o.get(ctx, op, path, url.Values{"expand": {"properties"}}, &current[0]); err != nil {

@@ -133,7 +133,7 @@ func (c *connection) resolveTeam(ctx context.Context, f field, v value.Value) (v
 			}
 		}
 		if len(ids) != 1 {
-			return "", c.client.Invalid(f.Name, fmt.Sprintf("%d teams that this account can see have the name, want 1; create or rename the team in Jira", len(ids)))
+			return "", c.Invalid(f.Name, fmt.Sprintf("%d teams that this account can see have the name, want 1; create or rename the team in Jira", len(ids)))
 		}
 		return ids[0], nil
 	})

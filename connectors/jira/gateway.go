@@ -39,7 +39,7 @@ func (c *connection) route(ctx context.Context, r httpx.Request, call func(httpx
 			return rejection
 		}
 		if r.Content != nil {
-			return c.client.Fail(r, connectors.ClassUnavailable, "", "the token works only at Atlassian's gateway, where the upload must be repeated")
+			return c.Fail(r, connectors.ClassUnavailable, "", "the token works only at Atlassian's gateway, where the upload must be repeated")
 		}
 	}
 	id, err := c.cloudID.Get(ctx, c.loadCloudID)
@@ -56,8 +56,8 @@ func (c *connection) probeGateway(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r := httpx.Request{Op: "read the account", Path: gatewayBase(c.gateway, id) + "/" + c.apiPath + "myself"}
-	if _, err := c.client.Do(ctx, r); connectors.ClassOf(err) != connectors.ClassDenied {
+	r := httpx.Get("read the account", gatewayBase(c.gateway, id)+"/"+c.apiPath+"myself", nil)
+	if _, err := c.Do(ctx, r); !httpx.IsDenied(err) {
 		return err
 	}
 	return nil // the token is valid and lacks a scope, which the call itself will report
@@ -67,12 +67,12 @@ func (c *connection) probeGateway(ctx context.Context) error {
 func (c *connection) loadCloudID(ctx context.Context) (string, error) {
 	r := httpx.Request{Op: "look up the cloud id", Path: "_edge/tenant_info", NoAuth: true}
 	var info struct{ CloudID string }
-	_, err := c.client.JSON(ctx, r, &info)
+	_, err := c.JSON(ctx, r, &info)
 	switch class := connectors.ClassOf(err); {
 	case class == connectors.ClassUnavailable, class == connectors.ClassThrottled:
 		return "", err
 	case info.CloudID == "": // must not look like a missing or forbidden issue
-		return "", c.client.Fail(r, connectors.ClassUnavailable, "options.cloud_id", "Jira does not report its cloud id; check the address, or set the id")
+		return "", c.Fail(r, connectors.ClassUnavailable, "options.cloud_id", "Jira does not report its cloud id; check the address, or set the id")
 	}
 	return info.CloudID, nil
 }

@@ -107,7 +107,7 @@ func (c *connection) pastValue(ctx context.Context, iss *issue, f field, id, tex
 		date, _, _ := strings.Cut(cmp.Or(id, text), " ")
 		v, err := f.Decode(date)
 		if err != nil {
-			return v, c.client.Failure("read issue "+iss.ID, connectors.ClassMalformed, f.Name, "changelog: "+err.Error())
+			return v, c.Failure("read issue "+iss.ID, connectors.ClassMalformed, f.Name, "changelog: "+err.Error())
 		}
 		return v, nil
 	case f.Kind == connectors.FieldPerson && id != "":

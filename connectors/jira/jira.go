@@ -125,8 +125,8 @@ func Spec() connectors.Spec {
 
 // connection is one account on one Jira site.
 type connection struct {
-	env     connectors.Env
-	client  *httpx.Client
+	env connectors.Env
+	*httpx.Client
 	cloud   bool
 	service bool   // whether this is the jsm connector
 	apiPath string // "rest/api/3/"
@@ -196,10 +196,10 @@ func openConnection(env connectors.Env, service bool) (connectors.Connection, er
 		env.Auth.OAuth.Scopes = slices.DeleteFunc(slices.Clone(env.Auth.OAuth.Scopes), func(s string) bool { return s == "offline_access" })
 	}
 	var err error
-	c.client, err = httpx.New(httpx.Config{
+	c.Client, err = httpx.New(httpx.Config{
 		Env: env, Classify: classify, ReadQuota: httpx.RateLimitHeaders, MaxBodyBytes: maxResponseBytes, OtherOrigins: origins,
 		// Several operations answer 401 if the account lacks a permission.
-		Probe: httpx.Request{Op: "read the account", Path: c.apiPath + "myself"},
+		Probe: httpx.Get("read the account", c.apiPath+"myself", nil),
 	})
 	if err != nil {
 		return nil, err
@@ -234,12 +234,6 @@ func validateOptions(env connectors.Env, opts Options) error {
 	}
 	return nil
 }
-
-// Close implements connectors.Connection.
-func (c *connection) Close() error { return c.client.Close() }
-
-// Quota implements connectors.QuotaReporter.
-func (c *connection) Quota() (connectors.Quota, bool) { return c.client.Quota() }
 
 // object is the issues of one project, narrowed by an optional JQL condition.
 type object struct {
@@ -334,6 +328,3 @@ func (o *object) Capabilities() connectors.Capabilities {
 	}
 	return caps
 }
-
-// ClockOffset implements connectors.Clocked.
-func (o *object) ClockOffset() (time.Duration, bool) { return o.client.ClockOffset() }

@@ -98,7 +98,7 @@ func listDesk[T any](ctx context.Context, c *connection, op, path string, query 
 			return all, nil
 		}
 		if len(page.Values) == 0 {
-			return nil, c.client.Failure(op, connectors.ClassMalformed, "", "an empty page is not the last one")
+			return nil, c.Malformed(op, "an empty page is not the last one")
 		}
 	}
 }
@@ -115,7 +115,7 @@ func (o *object) deskID(ctx context.Context) (string, error) {
 				return d.ID, nil
 			}
 		}
-		return "", o.client.Failure(op, connectors.ClassInvalid, "scope.project",
+		return "", o.Rejected(op, "scope.project",
 			o.project+" is not a service project that the account can access; connect it as Jira for other projects")
 	})
 }
@@ -144,7 +144,7 @@ func (o *object) requestType(ctx context.Context, choice string) (deskItem, erro
 			return matches[0], nil
 		}
 	}
-	return deskItem{}, o.client.Invalid(fieldRequestType, fmt.Sprintf("project %s has %d values with this name, want 1; add or rename it in the project's settings", o.project, len(matches)))
+	return deskItem{}, o.Invalid(fieldRequestType, fmt.Sprintf("project %s has %d values with this name, want 1; add or rename it in the project's settings", o.project, len(matches)))
 }
 
 // configuredRequestType returns ServiceScope.RequestType, or an error that lists the choices.
@@ -172,8 +172,8 @@ func deskNames(items []deskItem) []string {
 // comments of other accounts internal, and lists organizations only for agents.
 func (o *object) checkAgent(ctx context.Context) error {
 	_, err := o.listOrganizations(ctx)
-	if connectors.ClassOf(err) == connectors.ClassDenied {
-		return o.client.Failure("check", connectors.ClassDenied, "",
+	if httpx.IsDenied(err) {
+		return o.Denied("check",
 			"the account is not an agent of "+o.project+"; give it a Jira Service Management license and the role Service Desk Team")
 	}
 	return err

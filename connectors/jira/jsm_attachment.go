@@ -121,7 +121,7 @@ func (o *object) checkFileReferences(ctx context.Context, id string, w connector
 		return connectors.NotWritten(err)
 	}
 	if slices.ContainsFunc(rec.Attachments(), func(f connectors.Entry) bool { return f.Internal && refersToFile(w.Entry.Body, f.Name) }) {
-		return o.client.Invalid(string(w.Collection), "the comment refers to an internal attachment and would show it to the customer; nothing was written")
+		return o.Invalid(string(w.Collection), "the comment refers to an internal attachment and would show it to the customer; nothing was written")
 	}
 	return nil
 }
@@ -143,7 +143,7 @@ func (o *object) attachToRequest(ctx context.Context, id string, file httpx.File
 		return "", connectors.NotWritten(err)
 	}
 	if len(uploaded.TemporaryAttachments) != 1 {
-		return "", o.client.Failure(op, connectors.ClassUnavailable, "", "the response does not describe the uploaded file")
+		return "", o.Failure(op, connectors.ClassUnavailable, "", "the response does not describe the uploaded file")
 	}
 	attach := deskRequest(op, http.MethodPost, "request/"+id+"/attachment")
 	attach.Body = map[string]any{"temporaryAttachmentIds": []string{uploaded.TemporaryAttachments[0].TemporaryAttachmentID}, "public": !internal}
@@ -154,5 +154,5 @@ func (o *object) attachToRequest(ctx context.Context, id string, file httpx.File
 	if files := attached.Attachments.Values; len(files) == 1 && isID(files[0].id()) {
 		return files[0].id(), nil
 	}
-	return "", o.client.Failure(op, connectors.ClassAmbiguous, "", "the response does not describe the attachment")
+	return "", o.Unconfirmed(op, "the response does not describe the attachment")
 }

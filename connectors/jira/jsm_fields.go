@@ -206,7 +206,7 @@ func (o *object) encodeDeskChoices(ctx context.Context, name string, v value.Val
 		return it.ID, err
 	}
 	if !v.IsNull() && v.Kind() != value.KindList {
-		return nil, o.client.Invalid(name, "want a set of names")
+		return nil, o.Invalid(name, "want a set of names")
 	}
 	ids := []json.Number{}
 	for _, choice := range connectors.Elements(v) {
@@ -233,9 +233,9 @@ func (o *object) setRequestType(ctx context.Context, e *edit, written value.Valu
 	f, exists := table[fieldRequestType]
 	switch {
 	case !exists:
-		return o.client.Invalid(fieldRequestType, fmt.Sprintf("the account cannot see the Request Type field; make it an agent of %s", o.project))
+		return o.Invalid(fieldRequestType, fmt.Sprintf("the account cannot see the Request Type field; make it an agent of %s", o.project))
 	case !o.cloud && o.desk.requestTypeKey == "":
-		return o.client.Invalid(fieldRequestType, "Data Center needs the request type key to create a request")
+		return o.Invalid(fieldRequestType, "Data Center needs the request type key to create a request")
 	}
 	maps.Copy(e.table, table)
 	e.fields[f.id] = cmp.Or(o.desk.requestTypeKey, it.ID)

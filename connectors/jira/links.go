@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -25,7 +26,7 @@ type linkEnd struct {
 func (c *connection) loadLinkFields(ctx context.Context) (fieldTable, error) {
 	var response struct{ IssueLinkTypes []linkType }
 	// Jira responds with 404 if linking is turned off.
-	if err := c.get(ctx, "list link types", "issueLinkType", nil, &response); err != nil && !isNotFound(err) {
+	if err := c.get(ctx, "list link types", "issueLinkType", nil, &response); err != nil && !httpx.IsNotFound(err) {
 		return nil, err
 	}
 	table := fieldTable{}
@@ -91,8 +92,8 @@ func (c *connection) linkSteps(iss *issue, f field, change func(value.Value) val
 		body := map[string]map[string]string{"type": {"id": f.link.typeID}, "inwardIssue": {"id": from}, "outwardIssue": {"id": to}}
 		steps = append(steps, step{f.Name, func(ctx context.Context) error {
 			err := c.send(ctx, "link issue "+iss.ID, http.MethodPost, "issueLink", body, nil)
-			if isNotFound(err) {
-				return c.client.Invalid(f.Name, "the issue to link to is not visible, or the account lacks the Link issues permission")
+			if httpx.IsNotFound(err) {
+				return c.Invalid(f.Name, "the issue to link to is not visible, or the account lacks the Link issues permission")
 			}
 			return err
 		}})
@@ -109,7 +110,7 @@ func (c *connection) linkSteps(iss *issue, f field, change func(value.Value) val
 }
 
 func ignoreNotFound(err error) error {
-	if isNotFound(err) {
+	if httpx.IsNotFound(err) {
 		return nil
 	}
 	return err

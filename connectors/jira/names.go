@@ -101,7 +101,7 @@ func (o *object) createProjectItem(ctx context.Context, noun, name string) (stri
 			return "", connectors.NotWritten(err)
 		}
 		if !isID(project.ID) {
-			return "", connectors.NotWritten(o.client.Failure("read project", connectors.ClassMalformed, "", "the response has no id"))
+			return "", connectors.NotWritten(o.Malformed("read project", "the response has no id"))
 		}
 		body = map[string]any{"name": name, "projectId": json.Number(project.ID)}
 	}
@@ -145,10 +145,10 @@ func (o *object) addOrganization(ctx context.Context, name string) (string, erro
 	case 1:
 		org = all[0]
 	default:
-		return "", o.client.Invalid(fieldOrganizations, fmt.Sprintf("the name is ambiguous: Jira has several organizations with it; add one to project %s", o.project))
+		return "", o.Invalid(fieldOrganizations, fmt.Sprintf("the name is ambiguous: Jira has several organizations with it; add one to project %s", o.project))
 	}
 	if !isID(org.ID) {
-		return "", o.client.Failure("create organization", connectors.ClassAmbiguous, "", "the response has no id")
+		return "", o.Unconfirmed("create organization", "the response has no id")
 	}
 	r := deskRequest("add organization to the project", http.MethodPost, "servicedesk/"+desk+"/organization")
 	r.Body = map[string]any{"organizationId": json.Number(org.ID)}

@@ -79,7 +79,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 		keys = append(keys, p.key, p.forAll())
 	}
 	granted, err := o.loadPermissions(ctx, slices.Compact(keys)...)
-	if isNotFound(err) || connectors.ClassOf(err) == connectors.ClassDenied {
+	if httpx.IsHidden(err) {
 		return connectors.WriteCheck{Unchecked: "the permissions to write, because Jira did not list them: " + err.Error()}
 	}
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"net/url"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // Jira can suppress notifications only for edits of fields and, on Cloud, for worklogs,
@@ -31,7 +32,7 @@ func (o *object) quietQuery(ctx context.Context, quiet bool) (url.Values, error)
 
 func (o *object) loadAdministers(ctx context.Context) (bool, error) {
 	granted, err := o.loadPermissions(ctx, "ADMINISTER", "ADMINISTER_PROJECTS")
-	if isNotFound(err) || connectors.ClassOf(err) == connectors.ClassDenied {
+	if httpx.IsHidden(err) {
 		return false, nil
 	}
 	return granted["ADMINISTER"].HavePermission || granted["ADMINISTER_PROJECTS"].HavePermission, err

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -197,15 +196,15 @@ func (c *connection) bulkFetch(ctx context.Context, ids []string, p parts) (issu
 		Issues      []json.RawMessage // decoded one by one, so that one bad issue fails alone
 		IssueErrors []struct{ ID string }
 	}
-	request := httpx.Request{Op: op, Method: http.MethodPost, Path: "/" + c.apiPath + "issue/bulkfetch", Body: body, Safe: true}
+	request := httpx.SafePost(op, "/"+c.apiPath+"issue/bulkfetch", body)
 	_, err = c.do(ctx, request, &response)
 	switch {
-	case isNotFound(err):
+	case httpx.IsNotFound(err):
 		return nil, nil, c.noAPI(op)
 	case err != nil:
 		return nil, nil, err
 	case response.Issues == nil && response.IssueErrors == nil:
-		return nil, nil, c.client.Unexpected(request, "it has no list of issues")
+		return nil, nil, c.Unexpected(request, "it has no list of issues")
 	}
 	failed = map[string]error{}
 	for _, e := range response.IssueErrors {
@@ -213,7 +212,7 @@ func (c *connection) bulkFetch(ctx context.Context, ids []string, p parts) (issu
 		switch iss, err := c.getIssue(ctx, e.ID, p); {
 		case err == nil:
 			issues = append(issues, iss)
-		case !isNotFound(err):
+		case !httpx.IsNotFound(err):
 			failed[e.ID] = err
 		}
 	}
@@ -228,10 +227,10 @@ func (c *connection) bulkFetch(ctx context.Context, ids []string, p parts) (issu
 		}
 		var header struct{ ID string }
 		if json.Unmarshal(raw, &header) != nil || !isID(header.ID) {
-			return nil, nil, c.client.Unexpected(request, "an issue has no valid id: "+problem)
+			return nil, nil, c.Unexpected(request, "an issue has no valid id: "+problem)
 		}
 		request.Op = "read issue " + header.ID
-		failed[header.ID] = c.client.Unexpected(request, problem)
+		failed[header.ID] = c.Unexpected(request, problem)
 	}
 	return issues, failed, nil
 }
@@ -250,12 +249,12 @@ func (c *connection) getIssue(ctx context.Context, id string, p parts) (*issue, 
 	iss := &issue{}
 	err := c.get(ctx, "read issue "+id, "issue/"+id, query, iss)
 	switch {
-	case !c.cloud && connectors.ClassOf(err) == connectors.ClassDenied:
+	case !c.cloud && httpx.IsDenied(err):
 		return nil, c.notFound(id) // Data Center responds with 403 for a hidden issue
 	case err != nil:
 		return nil, err
 	case iss.ID != id || !iss.valid() || iss.Fields.Project.Key == "":
-		return nil, c.client.Failure("read issue "+id, connectors.ClassMalformed, "", "the response is not the requested issue")
+		return nil, c.Malformed("read issue "+id, "the response is not the requested issue")
 	}
 	return iss, nil
 }
@@ -303,7 +302,7 @@ func (r *reader) record(ctx context.Context, iss *issue) (connectors.Record, err
 		return connectors.Record{}, err
 	}
 	if iss.Changelog == nil {
-		return connectors.Record{}, r.client.Failure("read issue "+iss.ID, connectors.ClassMalformed, "", "the response has no changelog")
+		return connectors.Record{}, r.Malformed("read issue "+iss.ID, "the response has no changelog")
 	}
 	if err := r.completeChangelog(ctx, iss); err != nil {
 		return connectors.Record{}, err
@@ -344,7 +343,7 @@ func (r *reader) setFields(rec *connectors.Record, iss *issue) error {
 			continue
 		}
 		if err != nil {
-			return r.client.Failure("read issue "+iss.ID, connectors.ClassMalformed, name, "$.fields."+f.id+": "+err.Error())
+			return r.Failure("read issue "+iss.ID, connectors.ClassMalformed, name, "$.fields."+f.id+": "+err.Error())
 		}
 		rec.Fields[name] = v
 		if f.people {

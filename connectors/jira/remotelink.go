@@ -34,7 +34,7 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 		return err
 	}
 	if saved.ID == 0 {
-		return o.client.Failure(op, connectors.ClassAmbiguous, "", "the response has no id")
+		return o.Unconfirmed(op, "the response has no id")
 	}
 	return nil
 }

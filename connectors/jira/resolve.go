@@ -17,7 +17,7 @@ func (o *object) Resolve(ctx context.Context, number string) (connectors.Key, er
 	const op = "look up issue key"
 	number = strings.ToUpper(number)
 	if !issueKeyPattern.MatchString(number) {
-		return "", o.client.Failure(op, connectors.ClassNotFound, "", "not an issue key")
+		return "", o.NotFound(op, "not an issue key")
 	}
 	var found struct {
 		ID string `json:"id"`

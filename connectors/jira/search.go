@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -63,7 +62,7 @@ func (o *object) searchPage(ctx context.Context, q search, from position) (searc
 		page, err := o.searchAfter(ctx, q, from.After)
 		// JQL compares only with an existing issue. The query fails if that issue was
 		// deleted, and finds nothing if it was moved to another project.
-		lost := connectors.ClassOf(err) == connectors.ClassInvalid || err == nil && len(page.issues) == 0
+		lost := httpx.IsInvalid(err) || err == nil && len(page.issues) == 0
 		if lost && from.After > 0 {
 			from = position{Listed: from.Listed}
 			restarts++
@@ -82,11 +81,11 @@ func (o *object) searchPage(ctx context.Context, q search, from position) (searc
 		}
 		from = page.next
 	}
-	return searchPage{}, o.client.Failure("search issues", connectors.ClassUnavailable, "", "the search had to start over several times")
+	return searchPage{}, o.Failure("search issues", connectors.ClassUnavailable, "", "the search had to start over several times")
 }
 
 func (o *object) searchAfter(ctx context.Context, q search, after int64) (searchPage, error) {
-	r := httpx.Request{Op: "search issues", Method: http.MethodPost, Path: "search", Body: o.searchBody(q, after), Safe: true}
+	r := httpx.SafePost("search issues", "search", o.searchBody(q, after))
 	if o.cloud {
 		r.Path = "search/jql"
 	}
@@ -98,17 +97,17 @@ func (o *object) searchAfter(ctx context.Context, q search, after int64) (search
 	resp, err := o.do(ctx, r, &found)
 	more := found.NextPageToken != "" || found.Total > len(found.Issues)
 	switch {
-	case isNotFound(err):
+	case httpx.IsNotFound(err):
 		return searchPage{}, o.noAPI(r.Op)
 	case err != nil:
 		return searchPage{}, err
 	case found.Issues == nil || more && len(found.Issues) == 0:
-		return searchPage{}, o.client.Failure(r.Op, connectors.ClassMalformed, "", "the response has no issues")
+		return searchPage{}, o.Malformed(r.Op, "the response has no issues")
 	}
 	page := searchPage{issues: found.Issues}
 	for _, iss := range found.Issues {
 		if !iss.valid() || iss.number() <= after {
-			return searchPage{}, o.client.Failure(r.Op, connectors.ClassMalformed, "", "an issue is incomplete or out of order")
+			return searchPage{}, o.Malformed(r.Op, "an issue is incomplete or out of order")
 		}
 		after = iss.number()
 		if iss.Fields.Updated.After(page.at) {

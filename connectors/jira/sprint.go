@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/lookup"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
@@ -140,7 +141,7 @@ func (o *object) sprintBoards(ctx context.Context, limit int) (out []sprintBoard
 	}
 	for _, b := range boards {
 		b.sprints, err = listAgile[sprint](ctx, o.connection, "list sprints", "board/"+strconv.FormatInt(b.ID, 10)+"/sprint", nil)
-		if connectors.ClassOf(err) == connectors.ClassInvalid { // a team-managed board without the feature
+		if httpx.IsInvalid(err) { // a team-managed board without the feature
 			continue
 		}
 		if err != nil {
@@ -171,7 +172,7 @@ func (o *object) createSprint(ctx context.Context, name string) (string, error) 
 		return "", connectors.NotWritten(err)
 	}
 	if len(boards) != 1 {
-		return "", o.client.Invalid(fieldSprint, fmt.Sprintf("the sprint is missing, and project %s has %d boards with sprints; create it on the right one", o.project, len(boards)))
+		return "", o.Invalid(fieldSprint, fmt.Sprintf("the sprint is missing, and project %s has %d boards with sprints; create it on the right one", o.project, len(boards)))
 	}
 	var created sprint
 	err = o.send(ctx, "create sprint", http.MethodPost, agilePath+"sprint", map[string]any{"name": name, "originBoardId": boards[0].ID}, &created)

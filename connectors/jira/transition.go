@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // targets returns the statuses that the transitions lead to.
@@ -56,11 +56,11 @@ func (c *connection) chooseTransition(iss *issue, e *edit) (*transition, error) 
 	case best != nil:
 		return best, nil
 	case lacking == fieldComment:
-		return nil, c.client.Invalid(fieldStatus, fmt.Sprintf("the transition requires a comment; %s", commentAdvice))
+		return nil, c.Invalid(fieldStatus, fmt.Sprintf("the transition requires a comment; %s", commentAdvice))
 	case lacking != "":
-		return nil, c.client.Invalid(fieldStatus, fmt.Sprintf(`the transition requires the field %s; give it a value in the rule for the status`, lacking))
+		return nil, c.Invalid(fieldStatus, fmt.Sprintf(`the transition requires the field %s; give it a value in the rule for the status`, lacking))
 	}
-	return nil, c.client.Invalid(fieldStatus, `this account has no transition from the current status to that one; describe the workflow in the rule for the status`)
+	return nil, c.Invalid(fieldStatus, `this account has no transition from the current status to that one; describe the workflow in the rule for the status`)
 }
 
 // missingField returns a field that t requires and that would stay empty, or "".
@@ -119,8 +119,8 @@ func (o *object) loadStatuses(ctx context.Context) ([]issueTypeStatuses, error) 
 	const op = "list statuses"
 	var types []issueTypeStatuses
 	err := o.get(ctx, op, "project/"+o.project+"/statuses", nil, &types)
-	if isNotFound(err) {
-		return nil, o.client.Failure(op, connectors.ClassInvalid, "scope.project", "project "+o.project+" does not exist, or the account lacks the Browse projects permission")
+	if httpx.IsNotFound(err) {
+		return nil, o.Rejected(op, "scope.project", "project "+o.project+" does not exist, or the account lacks the Browse projects permission")
 	}
 	return types, err
 }
@@ -147,7 +147,7 @@ func (o *object) checkStatusExists(ctx context.Context, status string) error {
 		return err
 	}
 	if names := statusNames(types); !slices.Contains(names, status) {
-		return o.client.Invalid(fieldStatus, fmt.Sprintf("project %s has no such status; it has %s", o.project, strings.Join(names, ", ")))
+		return o.Invalid(fieldStatus, fmt.Sprintf("project %s has no such status; it has %s", o.project, strings.Join(names, ", ")))
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func (o *object) transitionComment(text string) (body map[string]any, err error)
 		text, err = markup.Write(markup.Format(o.format), text, "")
 	}
 	if err != nil {
-		return nil, o.client.Invalid(fieldComment, err.Error())
+		return nil, o.Invalid(fieldComment, err.Error())
 	}
 	if body, err = o.entryBody(connectors.Comments, connectors.EntryInput{Body: text}); err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -72,12 +73,12 @@ func (c *connection) myself(ctx context.Context) (*user, error) {
 		var u user
 		err := c.get(ctx, "read own account", "myself", nil, &u)
 		switch {
-		case isNotFound(err):
+		case httpx.IsNotFound(err):
 			return nil, c.noAPI("read own account")
 		case err != nil:
 			return nil, err
 		case u.stableID() == "":
-			return nil, c.client.Failure("read own account", connectors.ClassMalformed, "", "the response has no account id")
+			return nil, c.Malformed("read own account", "the response has no account id")
 		}
 		return &u, nil
 	})
@@ -154,7 +155,7 @@ func (c *connection) findAccount(ctx context.Context, name, address string) (str
 		exact = hidden
 	}
 	if len(exact) != 1 {
-		return "", c.client.Invalid(name, fmt.Sprintf("%d Jira users that this account can see have the e-mail address; map the person to an account id", len(exact)))
+		return "", c.Invalid(name, fmt.Sprintf("%d Jira users that this account can see have the e-mail address; map the person to an account id", len(exact)))
 	}
 	return exact[0], nil
 }

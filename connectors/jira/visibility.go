@@ -110,9 +110,9 @@ func (o *object) keepVisibility(body map[string]any, current *entry, w connector
 	hasCustomers := w.Collection == connectors.Comments && o.hasCustomers()
 	switch internal := current.isInternal(hasCustomers); {
 	case internal && !w.Entry.Internal:
-		return o.client.Invalid(string(w.Collection), "the entry is internal in Jira, and the update would make it public; change its visibility in Jira first")
+		return o.Invalid(string(w.Collection), "the entry is internal in Jira, and the update would make it public; change its visibility in Jira first")
 	case !internal && w.Entry.Internal && hasCustomers:
-		return o.client.Invalid(string(w.Collection), "customers can see the comment, and the update is internal; change its visibility in Jira first")
+		return o.Invalid(string(w.Collection), "customers can see the comment, and the update is internal; change its visibility in Jira first")
 	case current.Visibility != nil:
 		body["visibility"] = current.Visibility // it may be narrower than ours
 	case internal:
@@ -136,9 +136,9 @@ func (o *object) keepVisibility(body map[string]any, current *entry, w connector
 func (o *object) withdrawPublished(ctx context.Context, op, id, commentID string) error {
 	err := o.send(context.WithoutCancel(ctx), op, http.MethodDelete, "issue/"+id+"/comment/"+commentID, nil, nil)
 	if ignoreNotFound(err) != nil {
-		return o.client.Failure(op, connectors.ClassAmbiguous, "", "Jira made the internal comment "+commentID+" public, and it could not be deleted; delete it in Jira")
+		return o.Unconfirmed(op, "Jira made the internal comment "+commentID+" public, and it could not be deleted; delete it in Jira")
 	}
-	return o.client.Invalid(string(connectors.Comments), "Jira made an internal comment public, so it was deleted again; check the project's automation rules and apps")
+	return o.Invalid(string(connectors.Comments), "Jira made an internal comment public, so it was deleted again; check the project's automation rules and apps")
 }
 
 // isRestricted reports whether the issue has a security level or, in a team-managed project, is

@@ -77,7 +77,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 	}
 	var event webhookEvent
 	if err := httpx.DecodeJSON(body, &event); err != nil {
-		return nil, c.client.Failure("parse webhook", connectors.ClassMalformed, "", err.Error())
+		return nil, c.Malformed("parse webhook", err.Error())
 	}
 	project, _, _ := strings.Cut(event.Issue.Key, "-")
 	revision := event.revision()
@@ -120,9 +120,9 @@ func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (tim
 	const byHand = "create the webhook in Jira's administration instead"
 	switch {
 	case w.Secret.IsZero():
-		return time.Time{}, o.client.Failure(op, connectors.ClassInvalid, "webhook.secret_file", "the secret is empty")
+		return time.Time{}, o.Rejected(op, "webhook.secret_file", "the secret is empty")
 	case o.cloud && usesOAuth(o.env.Auth):
-		return time.Time{}, o.client.Failure(op, connectors.ClassDenied, "", "an OAuth app cannot register a signed webhook; "+byHand)
+		return time.Time{}, o.Denied(op, "an OAuth app cannot register a signed webhook; "+byHand)
 	}
 	// The filter is the whole project, so that an issue that leaves Scope.JQL is reported.
 	name := o.webhookName()
@@ -139,7 +139,7 @@ func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (tim
 	switch connectors.ClassOf(err) {
 	case "":
 	case connectors.ClassDenied, connectors.ClassNotFound:
-		return time.Time{}, o.client.Failure(op, connectors.ClassDenied, "", "this needs the Administer Jira permission, and on Data Center version 10; "+byHand)
+		return time.Time{}, o.Denied(op, "this needs the Administer Jira permission, and on Data Center version 10; "+byHand)
 	default:
 		return time.Time{}, connectors.NotWritten(err)
 	}

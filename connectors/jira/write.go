@@ -45,7 +45,7 @@ func (o *object) write(ctx context.Context, w connectors.Write) connectors.Write
 	case w.Kind == connectors.WriteDeleteEntry && isFile:
 		result.Err = o.deleteAttachment(ctx, id, w.Entry.Key)
 	default:
-		result.Err = o.client.Invalid(string(w.Collection), fmt.Sprintf("the operation %q is not supported", w.Kind))
+		result.Err = o.Invalid(string(w.Collection), fmt.Sprintf("the operation %q is not supported", w.Kind))
 	}
 	o.nameField(result.Err)
 	return result
@@ -108,11 +108,11 @@ func (o *object) newEdit(ctx context.Context, w connectors.Write) (*edit, error)
 		case err != nil:
 			return nil, err
 		case name == fieldStatus && v.AsText() == "":
-			return nil, o.client.Invalid(name, "the status cannot be empty")
+			return nil, o.Invalid(name, "the status cannot be empty")
 		case name == fieldStatus:
 			e.status = v.AsText()
 		case name == fieldComment && w.Fields[fieldStatus].IsNull() && !v.IsNull():
-			return nil, o.client.Invalid(name, fmt.Sprintf("this field is the comment of a transition; %s", commentAdvice))
+			return nil, o.Invalid(name, fmt.Sprintf("this field is the comment of a transition; %s", commentAdvice))
 		case name == fieldComment:
 			if e.comment, err = o.transitionComment(v.AsText()); err != nil {
 				return nil, err
@@ -130,7 +130,7 @@ func (o *object) newEdit(ctx context.Context, w connectors.Write) (*edit, error)
 	for _, name := range slices.Sorted(maps.Keys(w.Deltas)) {
 		_, alsoSet := w.Fields[name]
 		if w.Kind != connectors.WriteUpdate || !slices.Contains(o.sets, name) || w.Deltas[name].By != 0 || alsoSet {
-			return nil, o.client.Invalid(name, "the field cannot take this delta")
+			return nil, o.Invalid(name, "the field cannot take this delta")
 		}
 		if err := o.addDelta(ctx, e, name, w.Deltas[name]); err != nil {
 			return nil, err
@@ -172,9 +172,9 @@ func (o *object) encode(ctx context.Context, table fieldTable, name string, v va
 	f, known := table[name]
 	switch {
 	case !known:
-		return nil, o.client.Invalid(name, "no such field; custom fields are named by id, such as customfield_10020")
+		return nil, o.Invalid(name, "no such field; custom fields are named by id, such as customfield_10020")
 	case f.ReadOnly:
-		return nil, o.client.Invalid(name, "the field is read-only")
+		return nil, o.Invalid(name, "the field is read-only")
 	case name == fieldRequestType, name == fieldOrganizations:
 		return o.encodeDeskChoices(ctx, name, v)
 	case f.team:
@@ -190,10 +190,10 @@ func (o *object) encode(ctx context.Context, table fieldTable, name string, v va
 	}
 	raw, err := f.Encode(v)
 	if err != nil {
-		return nil, o.client.Invalid(name, err.Error())
+		return nil, o.Invalid(name, err.Error())
 	}
 	if f.link != nil && slices.ContainsFunc(connectors.Elements(v), func(id string) bool { return !isID(id) }) {
-		return nil, o.client.Invalid(name, "a link must be the numeric id of an issue")
+		return nil, o.Invalid(name, "a link must be the numeric id of an issue")
 	}
 	return raw, nil
 }
@@ -271,7 +271,7 @@ func (o *object) create(ctx context.Context, w connectors.Write) (connectors.Key
 		return "", err
 	}
 	if !isID(created.ID) {
-		return "", o.client.Failure(op, connectors.ClassAmbiguous, "", "the response has no id")
+		return "", o.Unconfirmed(op, "the response has no id")
 	}
 	o.created.add(created.ID, w.Correlation)
 	o.correlations.put(issueRef(created.ID), w.Correlation)
@@ -349,7 +349,7 @@ func (o *object) update(ctx context.Context, id string, w connectors.Write) (*co
 	}
 	if _, has := e.fields[fieldParent]; has && !o.cloud {
 		// Data Center would respond with success and change nothing.
-		return nil, o.client.Invalid(fieldParent, "Data Center's API cannot change the parent of an issue; move it in Jira")
+		return nil, o.Invalid(fieldParent, "Data Center's API cannot change the parent of an issue; move it in Jira")
 	}
 	if !e.needsSteps() {
 		return o.updateFields(ctx, id, e, w.Select)
@@ -357,7 +357,7 @@ func (o *object) update(ctx context.Context, id string, w connectors.Write) (*co
 	check, checked := o.recent.consume(o, id)
 	if t := check.plainTransition(e.status); checked && t != nil && len(w.Fields)+len(w.Deltas) == 1 {
 		// If Jira rejects it, the issue may have changed since it was read.
-		if err := o.transition(ctx, id, t.ID, &edit{}); connectors.ClassOf(err) != connectors.ClassInvalid {
+		if err := o.transition(ctx, id, t.ID, &edit{}); !httpx.IsInvalid(err) {
 			return nil, err
 		}
 	}

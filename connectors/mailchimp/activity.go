@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -122,7 +123,7 @@ func (o *activity) Changes(ctx context.Context, q connectors.Query) (connectors.
 		fields: []string{"email_id", "activity.action"},
 	}
 	recipients, clock, err := getPage[recipient](ctx, o.connection, col, nil, c.Offset, q.PageSize(maxCount-1))
-	if err != nil && connectors.ClassOf(err) != connectors.ClassNotFound { // the campaign may just have been deleted
+	if err != nil && !httpx.IsNotFound(err) { // the campaign may just have been deleted
 		return connectors.Page{}, err
 	}
 	items, err := o.items(ctx, c.Campaign, recipients)
@@ -222,12 +223,12 @@ func (o *activity) Read(ctx context.Context, keys []connectors.Key, sel connecto
 		}
 		op := "read activity " + string(key)
 		var r recipient
-		err = o.client.Get(ctx, op, apiPath("reports", campaign, "email-activity", doc.text("id")), nil, &r)
+		err = o.Get(ctx, op, apiPath("reports", campaign, "email-activity", doc.text("id")), nil, &r)
 		switch {
 		case err != nil:
 			return connectors.Record{}, err
 		case r.ListID == "":
-			return connectors.Record{}, o.lacks(op, "the audience")
+			return connectors.Record{}, o.Lacks(op, "the audience")
 		case r.ListID != o.id:
 			return connectors.Record{}, o.notFound(op)
 		}

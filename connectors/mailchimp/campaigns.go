@@ -80,7 +80,7 @@ func (o *campaigns) Changes(ctx context.Context, q connectors.Query) (connectors
 	for _, doc := range all {
 		id, hash := member(doc).text("id"), hashOf(doc)
 		if !idSyntax.MatchString(id) {
-			return connectors.Page{}, o.lacks(col.op, "the id of a campaign")
+			return connectors.Page{}, o.Lacks(col.op, "the id of a campaign")
 		}
 		if old, known := c.Listed[id]; !known || old != hash {
 			if len(page.Items) == q.PageSize(maxCount-1) {
@@ -107,11 +107,11 @@ func (o *campaigns) Read(ctx context.Context, keys []connectors.Key, sel connect
 		}
 		op := "read campaign " + string(key)
 		var doc map[string]any
-		if err := o.client.Get(ctx, op, apiPath("campaigns", string(key)), url.Values{"fields": {strings.Join(campaignPaths, ",")}}, &doc); err != nil {
+		if err := o.Get(ctx, op, apiPath("campaigns", string(key)), url.Values{"fields": {strings.Join(campaignPaths, ",")}}, &doc); err != nil {
 			return connectors.Record{}, err
 		}
 		if doc["id"] != string(key) {
-			return connectors.Record{}, o.lacks(op, "the campaign")
+			return connectors.Record{}, o.Lacks(op, "the campaign")
 		}
 		if recipients, _ := doc["recipients"].(map[string]any); recipients["list_id"] != o.id {
 			return connectors.Record{}, o.notFound(op)

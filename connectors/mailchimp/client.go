@@ -44,17 +44,17 @@ func getPage[T any](ctx context.Context, c *connection, col collection, filter u
 		query.Set("fields", col.array+"."+strings.Join(col.fields, ","+col.array+"."))
 	}
 	var body map[string]json.RawMessage
-	r := httpx.Request{Op: col.op, Path: apiPath(col.path...), Query: query}
-	resp, err := c.client.JSON(ctx, r, &body)
+	r := httpx.Get(col.op, apiPath(col.path...), query)
+	resp, err := c.JSON(ctx, r, &body)
 	if err != nil {
 		return nil, time.Time{}, err
 	}
 	var elements []T
 	if err := httpx.DecodeJSON(body[col.array], &elements); err != nil && body[col.array] != nil {
-		return nil, resp.Date, c.client.Unexpected(r, "in "+col.array+", "+err.Error())
+		return nil, resp.Date, c.Unexpected(r, "in "+col.array+", "+err.Error())
 	}
 	if elements == nil {
-		return nil, resp.Date, c.lacks(col.op, "a valid list of "+col.array)
+		return nil, resp.Date, c.Lacks(col.op, "a valid list of "+col.array)
 	}
 	return elements, resp.Date, nil
 }
@@ -70,12 +70,8 @@ func getAll[T any](ctx context.Context, c *connection, col collection, filter ur
 	}
 }
 
-func (c *connection) lacks(op, what string) error {
-	return c.client.Failure(op, connectors.ClassMalformed, "", "the response lacks "+what)
-}
-
 func (c *connection) notFound(op string) error {
-	return c.client.Failure(op, connectors.ClassNotFound, "", "the audience has no such record")
+	return c.NotFound(op, "the audience has no such record")
 }
 
 // emailAddress matches the addresses in Mailchimp's messages, which need not be in the request.

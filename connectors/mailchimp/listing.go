@@ -66,12 +66,12 @@ func (a audience) listMembers(ctx context.Context, p *position, status string, f
 	case err != nil:
 		return nil, false, a.explainMissing(col.op, err)
 	case clock.IsZero():
-		return nil, false, a.lacks(col.op, "a Date header; check whether a proxy removes it")
+		return nil, false, a.Lacks(col.op, "a Date header; check whether a proxy removes it")
 	}
 	p.Observe(clock.Add(-commitLag))
 	for _, m := range page {
 		if !idSyntax.MatchString(m.key()) {
-			return nil, false, a.lacks(col.op, "the contact_id of a member")
+			return nil, false, a.Lacks(col.op, "the contact_id of a member")
 		}
 	}
 	if anchors > 0 && (len(page) == 0 || anchorOf(page[0]) != p.Anchor) {

@@ -106,8 +106,8 @@ func Spec() connectors.Spec {
 
 // connection is one Mailchimp account.
 type connection struct {
-	env       connectors.Env
-	client    *httpx.Client
+	env connectors.Env
+	*httpx.Client
 	webhookMu sync.Mutex // the objects of an audience share one webhook
 }
 
@@ -135,15 +135,12 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &connection{env: env, client: client}, nil
+	return &connection{env: env, Client: client}, nil
 }
-
-// Close implements connectors.Connection.
-func (c *connection) Close() error { return c.client.Close() }
 
 // Check implements connectors.Checker.
 func (c *connection) Check(ctx context.Context) error {
-	return c.client.Get(ctx, "ping", apiPath("ping"), nil, &struct{}{})
+	return c.Get(ctx, "ping", apiPath("ping"), nil, &struct{}{})
 }
 
 // Object implements connectors.Connection.
@@ -174,7 +171,7 @@ type audience struct {
 // Check implements connectors.Checker.
 func (a audience) Check(ctx context.Context) error {
 	const op = "read audience"
-	err := a.client.Get(ctx, op, apiPath("lists", a.id), url.Values{"fields": {"id"}}, &struct{}{})
+	err := a.Get(ctx, op, apiPath("lists", a.id), url.Values{"fields": {"id"}}, &struct{}{})
 	return a.explainMissing(op, err)
 }
 
@@ -183,14 +180,14 @@ func (a audience) Check(ctx context.Context) error {
 func (m *members) CheckWrites(ctx context.Context, _ connectors.Needs) connectors.WriteCheck {
 	const op = "check permissions"
 	var account struct{ Role string }
-	if err := m.client.Get(ctx, op, apiPath(), url.Values{"fields": {"role"}}, &account); err != nil {
+	if err := m.Get(ctx, op, apiPath(), url.Values{"fields": {"role"}}, &account); err != nil {
 		return connectors.WriteCheck{Err: err}
 	}
 	switch account.Role {
 	case "owner", "admin", "manager":
 		return connectors.WriteCheck{}
 	case "viewer", "author":
-		return connectors.WriteCheck{Err: m.client.Failure(op, connectors.ClassDenied, "", "the key's user has the role "+account.Role+", but needs Manager or higher")}
+		return connectors.WriteCheck{Err: m.Denied(op, "the key's user has the role "+account.Role+", but needs Manager or higher")}
 	}
 	return connectors.WriteCheck{Unchecked: "the permissions to write, because Mailchimp reports no known role"}
 }
@@ -198,11 +195,8 @@ func (m *members) CheckWrites(ctx context.Context, _ connectors.Needs) connector
 // explainMissing rewords the error for an unknown audience, which would otherwise be taken as a
 // statement about a record.
 func (a audience) explainMissing(op string, err error) error {
-	if connectors.ClassOf(err) == connectors.ClassNotFound {
-		return a.client.Failure(op, connectors.ClassDenied, "scope.audience", "the account has no audience with this id")
+	if httpx.IsNotFound(err) {
+		return a.Failure(op, connectors.ClassDenied, "scope.audience", "the account has no audience with this id")
 	}
 	return err
 }
-
-// ClockOffset implements connectors.Clocked.
-func (a audience) ClockOffset() (time.Duration, bool) { return a.client.ClockOffset() }

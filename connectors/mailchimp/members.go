@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/cache"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
@@ -133,14 +134,14 @@ func (a audience) getMember(ctx context.Context, key string) (member, error) {
 		return nil, a.notFound("read member")
 	}
 	var doc member
-	err := a.client.Get(ctx, op, apiPath("lists", a.id, "members", key), url.Values{"exclude_fields": {"_links"}}, &doc)
+	err := a.Get(ctx, op, apiPath("lists", a.id, "members", key), url.Values{"exclude_fields": {"_links"}}, &doc)
 	switch {
-	case connectors.ClassOf(err) == connectors.ClassNotFound:
-		return nil, a.client.Failure(op, connectors.ClassNotFound, "", "the audience has no such member; it may have been permanently deleted")
+	case httpx.IsNotFound(err):
+		return nil, a.NotFound(op, "the audience has no such member; it may have been permanently deleted")
 	case err != nil:
 		return nil, err
 	case doc.key() == "":
-		return nil, a.lacks(op, "the contact_id")
+		return nil, a.Lacks(op, "the contact_id")
 	case doc.key() != key:
 		return nil, a.notFound(op)
 	}

@@ -36,7 +36,7 @@ func webhookKey(audience string, secret connectors.Secret) string {
 func (c *connection) storedWebhook(op, audience string, secret connectors.Secret) (webhook, error) {
 	data, err := c.env.State.Get(webhookKey(audience, secret))
 	if err != nil {
-		return webhook{}, c.client.Unavailable(op, "read the signing secret", err)
+		return webhook{}, c.Unavailable(op, "read the signing secret", err)
 	}
 	var hook webhook
 	_ = json.Unmarshal(data, &hook) // a damaged one is registered again
@@ -62,7 +62,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 		}
 	}
 	if formErr != nil || audience == "" {
-		return nil, c.client.Failure("parse webhook", connectors.ClassMalformed, "", "the body is not a form with the id of an audience")
+		return nil, c.Malformed("parse webhook", "the body is not a form with the id of an audience")
 	}
 	return []connectors.Hint{{Partition: audience}}, nil // an event has no contact_id
 }
@@ -72,7 +72,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 func (a audience) RegisterWebhook(ctx context.Context, w connectors.Webhook) (time.Time, error) {
 	const op = "register webhook"
 	if w.Secret.IsZero() {
-		return time.Time{}, a.client.Failure(op, connectors.ClassInvalid, "webhook.secret_file", "the secret is empty")
+		return time.Time{}, a.Rejected(op, "webhook.secret_file", "the secret is empty")
 	}
 	a.webhookMu.Lock()
 	defer a.webhookMu.Unlock()
@@ -81,7 +81,7 @@ func (a audience) RegisterWebhook(ctx context.Context, w connectors.Webhook) (ti
 		return time.Time{}, err
 	}
 	var list struct{ Webhooks []webhook }
-	if err := a.client.Get(ctx, op, apiPath("lists", a.id, "webhooks"), nil, &list); err != nil {
+	if err := a.Get(ctx, op, apiPath("lists", a.id, "webhooks"), nil, &list); err != nil {
 		return time.Time{}, a.explainMissing(op, connectors.NotWritten(err))
 	}
 	for _, hook := range list.Webhooks {
@@ -89,8 +89,8 @@ func (a audience) RegisterWebhook(ctx context.Context, w connectors.Webhook) (ti
 		case hook.ID == stored.ID && hook.URL == w.URL:
 			return time.Time{}, nil
 		case hook.ID == stored.ID || hook.URL == w.URL:
-			r := httpx.Request{Op: op, Method: http.MethodDelete, Path: apiPath("lists", a.id, "webhooks", hook.ID)}
-			if _, err := a.client.Do(ctx, r); err != nil {
+			r := httpx.Delete(op, apiPath("lists", a.id, "webhooks", hook.ID))
+			if _, err := a.Do(ctx, r); err != nil {
 				return time.Time{}, err
 			}
 		}
@@ -101,22 +101,22 @@ func (a audience) RegisterWebhook(ctx context.Context, w connectors.Webhook) (ti
 // createWebhook includes changes through the API, which other integrations use too.
 func (a audience) createWebhook(ctx context.Context, op, address string, secret connectors.Secret) error {
 	var hook webhook
-	if _, err := a.client.JSON(ctx, httpx.Request{Op: op, Method: http.MethodPost, Path: apiPath("lists", a.id, "webhooks"), Body: map[string]any{
+	if _, err := a.JSON(ctx, httpx.Post(op, apiPath("lists", a.id, "webhooks"), map[string]any{
 		"url":     address,
 		"events":  map[string]bool{"subscribe": true, "unsubscribe": true, "profile": true, "upemail": true, "cleaned": true, "campaign": true},
 		"sources": map[string]bool{"user": true, "admin": true, "api": true},
-	}}, &hook); err != nil {
+	}), &hook); err != nil {
 		return err
 	}
 	if hook.ID == "" || hook.SigningSecret == "" {
-		return a.client.Failure(op, connectors.ClassAmbiguous, "", "the response lacks the signing secret, so deliveries cannot be verified; the agent polls instead")
+		return a.Unconfirmed(op, "the response lacks the signing secret, so deliveries cannot be verified; the agent polls instead")
 	}
 	data, err := json.Marshal(hook) //nolint:gosec // storing the secret is the purpose
 	if err == nil {
 		err = a.env.State.Set(webhookKey(a.id, secret), data)
 	}
 	if err != nil {
-		return a.client.Unavailable(op, "store the signing secret", err)
+		return a.Unavailable(op, "store the signing secret", err)
 	}
 	return nil
 }
@@ -125,12 +125,12 @@ func (a audience) createWebhook(ctx context.Context, op, address string, secret 
 func (a audience) UnregisterWebhook(ctx context.Context, address string) error {
 	const op = "delete webhook"
 	var list struct{ Webhooks []webhook }
-	if err := a.client.Get(ctx, op, apiPath("lists", a.id, "webhooks"), nil, &list); err != nil {
+	if err := a.Get(ctx, op, apiPath("lists", a.id, "webhooks"), nil, &list); err != nil {
 		return a.explainMissing(op, err)
 	}
 	for _, hook := range list.Webhooks {
 		if hook.URL == address { // an audience has at most one for a URL
-			_, err := a.client.Do(ctx, httpx.Request{Op: op, Method: http.MethodDelete, Path: apiPath("lists", a.id, "webhooks", hook.ID)})
+			_, err := a.Do(ctx, httpx.Delete(op, apiPath("lists", a.id, "webhooks", hook.ID)))
 			return err
 		}
 	}

@@ -34,7 +34,7 @@ func (m *members) Write(ctx context.Context, ws []connectors.Write) []connectors
 		case w.Kind == connectors.WriteDelete:
 			err = m.archive(ctx, string(w.Key))
 		default:
-			err = m.client.Failure(w.Kind.String(), connectors.ClassInvalid, string(w.Collection), "a member has no comments or files")
+			err = m.Rejected(w.Kind.String(), string(w.Collection), "a member has no comments or files")
 		}
 		return connectors.WriteResult{Receipt: connectors.Receipt{Key: w.Key}, Record: rec, Err: err}
 	})
@@ -53,7 +53,7 @@ type change struct {
 
 func (m *members) prepare(ctx context.Context, w connectors.Write) (c change, err error) {
 	reject := func(field, message string) (change, error) {
-		return c, m.client.Failure(w.Kind.String(), connectors.ClassInvalid, field, message)
+		return c, m.Rejected(w.Kind.String(), field, message)
 	}
 	if c.table, err = m.fields.Get(ctx, m.loadFields); err != nil {
 		return c, connectors.NotWritten(err)
@@ -106,11 +106,11 @@ func (m *members) save(ctx context.Context, w connectors.Write, c change, method
 		Query: url.Values{"skip_merge_validation": {"true"}},
 	}
 	var doc member
-	if _, err := m.client.JSON(ctx, r, &doc); err != nil {
+	if _, err := m.JSON(ctx, r, &doc); err != nil {
 		return "", nil, err
 	}
 	if !idSyntax.MatchString(doc.key()) {
-		return "", nil, m.client.Fail(r, connectors.ClassAmbiguous, "", "the response lacks the contact_id")
+		return "", nil, m.Fail(r, connectors.ClassAmbiguous, "", "the response lacks the contact_id")
 	}
 	tags, complete := doc.tags()
 	if rec, err := m.record(c.table, doc, tags, w.Select); err == nil && complete {
@@ -183,7 +183,7 @@ func (m *members) prepareClearStatus(ctx context.Context, key string, body map[s
 		return err
 	}
 	if status := current.text(fieldStatus); status == "unsubscribed" || status == "cleaned" {
-		return m.client.Failure("update member", connectors.ClassInvalid, fieldStatus, "the member is "+status+", and the agent does not erase that status")
+		return m.Rejected("update member", fieldStatus, "the member is "+status+", and the agent does not erase that status")
 	}
 	body[fieldEmail] = cmp.Or(member(body).text(fieldEmail), current.text(fieldEmail))
 	body[fieldStatus], body["status_if_new"] = statusNone, statusNone
@@ -218,10 +218,8 @@ func (m *members) changeTags(ctx context.Context, key string, d connectors.Delta
 	for _, name := range d.Add {
 		tags = append(tags, map[string]string{"name": name, "status": "active"})
 	}
-	_, err = m.client.Do(ctx, httpx.Request{
-		Op: "change tags of member " + key, Method: http.MethodPost, Path: apiPath("lists", m.id, "members", doc.text("id"), "tags"),
-		Body: map[string]any{"tags": tags, "is_syncing": quiet},
-	})
+	_, err = m.Do(ctx, httpx.Post("change tags of member "+key, apiPath("lists", m.id, "members", doc.text("id"), "tags"),
+		map[string]any{"tags": tags, "is_syncing": quiet}))
 	return err
 }
 
@@ -235,7 +233,7 @@ func (m *members) archive(ctx context.Context, key string) error {
 	if doc.text(fieldStatus) == statusArchived {
 		return m.notFound(op)
 	}
-	_, err = m.client.Do(ctx, httpx.Request{Op: op, Method: http.MethodDelete, Path: apiPath("lists", m.id, "members", key)})
+	_, err = m.Do(ctx, httpx.Delete(op, apiPath("lists", m.id, "members", key)))
 	return err
 }
 
@@ -247,9 +245,6 @@ func (m *members) deletePermanently(ctx context.Context, key string) error {
 	if err != nil {
 		return connectors.NotWritten(err)
 	}
-	_, err = m.client.Do(ctx, httpx.Request{
-		Op: "permanently delete member " + key, Method: http.MethodPost,
-		Path: apiPath("lists", m.id, "members", doc.text("id"), "actions", "delete-permanent"),
-	})
+	_, err = m.Do(ctx, httpx.Post("permanently delete member "+key, apiPath("lists", m.id, "members", doc.text("id"), "actions", "delete-permanent"), nil))
 	return err
 }

@@ -41,11 +41,11 @@ func (p *project) addNoteAsAuthor(ctx context.Context, op string, before *issue,
 	if login == "" {
 		return false, nil
 	}
-	_, err = p.conn.http.Do(ctx, httpx.Request{
+	_, err = p.conn.Do(ctx, httpx.Request{
 		Op: op, Method: http.MethodPut, Path: issuePath(w.Key), Header: http.Header{"X-Redmine-Switch-User": {login}},
 		Body: map[string]any{"issue": map[string]any{"notes": withOnBehalfMark(text)}},
 	})
-	if class := connectors.ClassOf(err); isHidden(err) || class == connectors.ClassInvalid || class == connectors.ClassConflict {
+	if class := connectors.ClassOf(err); httpx.IsHidden(err) || class == connectors.ClassInvalid || class == connectors.ClassConflict {
 		return false, nil // the user is locked, or lacks a permission
 	}
 	if err != nil {
@@ -64,9 +64,9 @@ func (p *project) loginOf(ctx context.Context, email string) (string, error) {
 	var out struct{ User struct{ Login string } }
 	id, err := p.userID(ctx, email)
 	if err == nil {
-		err = p.conn.http.Get(ctx, "read user", "users/"+strconv.Itoa(id)+".json", nil, &out)
+		err = p.conn.Get(ctx, "read user", "users/"+strconv.Itoa(id)+".json", nil, &out)
 	}
-	if isHidden(err) || connectors.ClassOf(err) == connectors.ClassInvalid {
+	if httpx.IsRefusal(err) {
 		return "", nil
 	}
 	return out.User.Login, err

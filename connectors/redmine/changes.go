@@ -208,12 +208,12 @@ func (p *project) issueChanges(ctx context.Context, q connectors.Query, pos posi
 
 func (p *project) listIssues(ctx context.Context, query url.Values) (list issueList, err error) {
 	const op = "list issues"
-	if list.response, err = p.conn.http.JSON(ctx, httpx.Request{Op: op, Path: "issues.json", Query: query}, &list); err != nil {
+	if list.response, err = p.conn.JSON(ctx, httpx.Get(op, "issues.json", query), &list); err != nil {
 		return list, err
 	}
 	invalid := func(i issue) bool { return i.ID <= 0 || i.Updated.Unix() <= 0 }
 	if list.Issues == nil || list.Total == nil || slices.ContainsFunc(list.Issues, invalid) {
-		return list, p.conn.http.Missing(op, "issues")
+		return list, p.conn.Missing(op, "issues")
 	}
 	return list, nil
 }

@@ -21,7 +21,7 @@ func (p *project) checkFormat(ctx context.Context, m *metadata) error {
 	if m.newestIssue == 0 {
 		return nil
 	}
-	res, err := p.conn.http.Do(ctx, httpx.Request{
+	res, err := p.conn.Do(ctx, httpx.Request{
 		Op: "read text formatting", Path: httpx.Path("issues", strconv.Itoa(m.newestIssue)), Header: http.Header{"Accept": {"text/html"}},
 	})
 	if err != nil {

@@ -44,7 +44,7 @@ func (p *project) readJournals(ctx context.Context, m *metadata, table schema.Ta
 	deltas := map[string]connectors.Delta{} // of sets, by Change.ID
 	for _, j := range i.Journals {
 		if j.ID <= 0 || j.Created.IsZero() {
-			return p.conn.http.Missing("read issue "+string(rec.Key), "journals")
+			return p.conn.Missing("read issue "+string(rec.Key), "journals")
 		}
 		actor, err := p.actor(ctx, m, j.User)
 		if err != nil {
@@ -134,7 +134,7 @@ func (p *project) writeNote(ctx context.Context, op string, i *issue, w connecto
 	case w.Kind == connectors.WriteDeleteEntry:
 		body = map[string]any{"notes": ""}
 	case w.Entry.Body == "":
-		return p.conn.http.Failure(op, connectors.ClassInvalid, "", "Redmine does not store empty notes")
+		return p.conn.Rejected(op, "", "Redmine does not store empty notes")
 	case w.Kind == connectors.WriteAddEntry:
 		if w.Entry.Internal {
 			if err := p.checkPrivateNotes(ctx, op); err != nil {
@@ -173,7 +173,7 @@ func (p *project) addNote(ctx context.Context, op string, before *issue, body ma
 		return err
 	}
 	if !slices.ContainsFunc(added, func(j journal) bool { return j.Notes != "" }) {
-		return p.conn.http.Failure(op, connectors.ClassDenied, "", `Redmine ignored the note; the role lacks "Add notes" for the issue's tracker`)
+		return p.conn.Denied(op, `Redmine ignored the note; the role lacks "Add notes" for the issue's tracker`)
 	}
 	return nil
 }
@@ -182,7 +182,7 @@ func (p *project) addNote(ctx context.Context, op string, before *issue, body ma
 func (p *project) newJournals(ctx context.Context, op string, before *issue) ([]journal, error) {
 	after, err := p.getIssue(ctx, before.key(), "journals")
 	if err != nil {
-		return nil, p.conn.http.Failure(op, connectors.ClassAmbiguous, "", "the note could not be read back: "+err.Error())
+		return nil, p.conn.Unconfirmed(op, "the note could not be read back: "+err.Error())
 	}
 	return slices.DeleteFunc(slices.Clone(after.Journals), func(j journal) bool {
 		return slices.ContainsFunc(before.Journals, func(old journal) bool { return old.ID == j.ID })

@@ -19,7 +19,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 			Projects []struct{ Identifier, Name string }
 		}
 		query := url.Values{"offset": {strconv.Itoa(offset)}, "limit": {strconv.Itoa(pageSize)}}
-		if err := c.http.Get(ctx, "list projects", "projects.json", query, &page); err != nil {
+		if err := c.Get(ctx, "list projects", "projects.json", query, &page); err != nil {
 			return nil, err
 		}
 		for _, p := range page.Projects {

@@ -3,7 +3,6 @@ package redmine
 import (
 	"context"
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -33,10 +32,8 @@ func (p *project) directory(field string) *lookup.Directory {
 	}
 	source.Create = func(ctx context.Context, name string) (string, error) {
 		var created map[string]schema.Option
-		_, err := p.conn.http.JSON(ctx, httpx.Request{
-			Op: "create " + source.Noun, Method: http.MethodPost, Path: httpx.Path("projects", p.identifier, resource),
-			Body: map[string]any{member: map[string]string{"name": name}},
-		}, &created)
+		_, err := p.conn.JSON(ctx, httpx.Post("create "+source.Noun, httpx.Path("projects", p.identifier, resource),
+			map[string]any{member: map[string]string{"name": name}}), &created)
 		if created[member].ID <= 0 {
 			return "", err
 		}
@@ -52,7 +49,7 @@ func (p *project) listCategories(ctx context.Context) (items []lookup.Item, err 
 			Categories schema.Index `json:"issue_categories"`
 		}
 	}
-	err = p.conn.http.Get(ctx, "list categories", httpx.Path("projects", p.identifier+".json"), url.Values{"include": {"issue_categories"}}, &out)
+	err = p.conn.Get(ctx, "list categories", httpx.Path("projects", p.identifier+".json"), url.Values{"include": {"issue_categories"}}, &out)
 	for _, c := range out.Project.Categories {
 		items = append(items, lookup.Item{ID: strconv.Itoa(c.ID), Name: c.Name})
 	}
@@ -67,7 +64,7 @@ func (p *project) listVersions(ctx context.Context) (items []lookup.Item, err er
 			Status string
 		}
 	}
-	err = p.conn.http.Get(ctx, "list versions", httpx.Path("projects", p.identifier, "versions.json"), nil, &out)
+	err = p.conn.Get(ctx, "list versions", httpx.Path("projects", p.identifier, "versions.json"), nil, &out)
 	for _, v := range out.Versions {
 		items = append(items, lookup.Item{ID: strconv.Itoa(v.ID), Name: v.Name, Retired: v.Status != "open"})
 	}

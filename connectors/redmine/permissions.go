@@ -51,7 +51,7 @@ func (p *project) loadRoles(ctx context.Context, user string) (roles []role, adm
 			}
 		}
 	}
-	if err := p.conn.http.Get(ctx, op, "users/"+user+".json", url.Values{"include": {"memberships"}}, &account); err != nil {
+	if err := p.conn.Get(ctx, op, "users/"+user+".json", url.Values{"include": {"memberships"}}, &account); err != nil {
 		return nil, false, err
 	}
 	if account.User.Admin {
@@ -63,7 +63,7 @@ func (p *project) loadRoles(ctx context.Context, user string) (roles []role, adm
 		}
 		for _, r := range membership.Roles {
 			var out struct{ Role role }
-			if err := p.conn.http.Get(ctx, op, "roles/"+strconv.Itoa(r.ID)+".json", nil, &out); err != nil && !isHidden(err) {
+			if err := p.conn.Get(ctx, op, "roles/"+strconv.Itoa(r.ID)+".json", nil, &out); err != nil && !httpx.IsHidden(err) {
 				return nil, false, err
 			}
 			roles = append(roles, out.Role)
@@ -93,7 +93,7 @@ func (p *project) CheckWrites(ctx context.Context, needs connectors.Needs) conne
 	case admin:
 		return connectors.WriteCheck{}
 	case len(roles) == 0:
-		return connectors.WriteCheck{Err: p.conn.http.Failure("check permissions", connectors.ClassDenied, "", "the account is not a member of the project")}
+		return connectors.WriteCheck{Err: p.conn.Denied("check permissions", "the account is not a member of the project")}
 	}
 	notes, times := needs.Adds(connectors.Comments), needs.Adds(connectors.Worklogs)
 	var missing []string
@@ -122,7 +122,7 @@ func (p *project) CheckWrites(ctx context.Context, needs connectors.Needs) conne
 	case slices.ContainsFunc(roles, func(r role) bool { return r.Permissions == nil }):
 		return connectors.WriteCheck{Unchecked: list + ", because a role of the account cannot be read"}
 	default:
-		return connectors.WriteCheck{Err: p.conn.http.Failure("check permissions", connectors.ClassDenied, "", "the account's roles lack these permissions: "+list)}
+		return connectors.WriteCheck{Err: p.conn.Denied("check permissions", "the account's roles lack these permissions: "+list)}
 	}
 }
 
@@ -188,7 +188,7 @@ func (p *project) checkPrivateNotes(ctx context.Context, op string) error {
 		return err
 	}
 	if !admin && !slices.ContainsFunc(roles, func(r role) bool { return r.has("set_notes_private") }) {
-		return p.conn.http.Failure(op, connectors.ClassDenied, "", `the role lacks "Set notes as private", so Redmine would make the note public`)
+		return p.conn.Denied(op, `the role lacks "Set notes as private", so Redmine would make the note public`)
 	}
 	return nil
 }
@@ -198,7 +198,7 @@ func (p *project) checkPrivateNotes(ctx context.Context, op string) error {
 func (p *project) writesPrivateNotes(ctx context.Context, user int) (bool, error) {
 	return p.staff.Get(ctx, user, func(ctx context.Context) (bool, error) {
 		roles, admin, err := p.loadRoles(ctx, strconv.Itoa(user))
-		if isHidden(err) {
+		if httpx.IsHidden(err) {
 			return false, nil
 		}
 		return admin || slices.ContainsFunc(roles, func(r role) bool { return r.has("set_notes_private") }), err

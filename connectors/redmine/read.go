@@ -76,15 +76,15 @@ func issuePath(key connectors.Key) string { return httpx.Path("issues", string(k
 // operation on an existing issue starts with it.
 func (p *project) getIssue(ctx context.Context, key connectors.Key, include string) (*issue, error) {
 	if !schema.IsID(key) {
-		return nil, p.conn.http.Failure("read issue", connectors.ClassNotFound, "", "the key is not an issue id")
+		return nil, p.conn.NotFound("read issue", "the key is not an issue id")
 	}
 	m, err := p.metadata.Get(ctx, p.loadMetadata)
 	if err != nil {
 		return nil, err
 	}
 	op := "read issue " + string(key)
-	request := httpx.Request{Op: op, Path: issuePath(key), Query: url.Values{"include": {include}}}
-	res, err := p.conn.http.Do(ctx, request)
+	request := httpx.Get(op, issuePath(key), url.Values{"include": {include}})
+	res, err := p.conn.Do(ctx, request)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +93,7 @@ func (p *project) getIssue(ctx context.Context, key connectors.Key, include stri
 	case err != nil:
 		return nil, err
 	case i.key() != key:
-		return nil, p.conn.http.Missing(op, "id")
+		return nil, p.conn.Missing(op, "id")
 	case i.Project.ID != m.projectID:
 		return nil, connectors.MovedOut(p.conn.env.Name, op, "in another project")
 	}
@@ -103,7 +103,7 @@ func (p *project) getIssue(ctx context.Context, key connectors.Key, include stri
 // parseIssue returns the issue in the response to r. The Field of an error is the invalid member.
 func (p *project) parseIssue(r httpx.Request, res *httpx.Response) (*issue, error) {
 	unexpected := func(member, problem string) error {
-		e := p.conn.http.Unexpected(r, problem)
+		e := p.conn.Unexpected(r, problem)
 		e.Field = member
 		return e
 	}

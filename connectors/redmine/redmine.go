@@ -65,8 +65,8 @@ const cacheTTL = 10 * time.Minute
 type connection struct {
 	env     connectors.Env
 	options Options
-	http    *httpx.Client
-	emails  cache.Map[int, string] // by user id; "" if hidden
+	*httpx.Client
+	emails cache.Map[int, string] // by user id; "" if hidden
 
 	directories lookup.Cache
 }
@@ -85,7 +85,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &connection{env: env, options: options, http: client, emails: cache.Map[int, string]{TTL: cacheTTL, Now: env.Now}}, nil
+	return &connection{env: env, options: options, Client: client, emails: cache.Map[int, string]{TTL: cacheTTL, Now: env.Now}}, nil
 }
 
 func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, error) {
@@ -101,8 +101,6 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	cache.SetTTL(time.Hour, c.env.Now, &p.logins)
 	return p, nil
 }
-
-func (c *connection) Close() error { return c.http.Close() }
 
 // project is the object for the issues of one project.
 type project struct {
@@ -157,9 +155,9 @@ func (p *project) Check(ctx context.Context) error {
 }
 
 // ClockOffset is known only if a web server in front of Redmine sets the Date header.
-func (p *project) ClockOffset() (time.Duration, bool) { return p.conn.http.ClockOffset() }
+func (p *project) ClockOffset() (time.Duration, bool) { return p.conn.ClockOffset() }
 
 // Check verifies the address and the credentials.
 func (c *connection) Check(ctx context.Context) error {
-	return c.http.Get(ctx, "read own account", "users/current.json", nil, new(struct{}))
+	return c.Get(ctx, "read own account", "users/current.json", nil, new(struct{}))
 }

@@ -31,21 +31,16 @@ func (p *project) actor(ctx context.Context, m *metadata, user schema.Option) (c
 func (p *project) loadEmail(ctx context.Context, id int) (string, error) {
 	const op = "read user"
 	var out struct{ User *struct{ Mail string } }
-	err := p.conn.http.Get(ctx, op, "users/"+strconv.Itoa(id)+".json", nil, &out)
+	err := p.conn.Get(ctx, op, "users/"+strconv.Itoa(id)+".json", nil, &out)
 	switch {
-	case isHidden(err):
+	case httpx.IsHidden(err):
 		return "", nil
 	case err != nil:
 		return "", err
 	case out.User == nil:
-		return "", p.conn.http.Missing(op, "user")
+		return "", p.conn.Missing(op, "user")
 	}
 	return strings.ToLower(out.User.Mail), nil
-}
-
-func isHidden(err error) bool {
-	class := connectors.ClassOf(err)
-	return class == connectors.ClassNotFound || class == connectors.ClassDenied
 }
 
 // userID resolves a Person.Ref.
@@ -69,11 +64,11 @@ func (p *project) findMember(ctx context.Context, email string) (int, error) {
 		}
 		calls++
 		query := url.Values{"limit": {strconv.Itoa(pageSize)}, "offset": {strconv.Itoa(offset)}}
-		if err := p.conn.http.Get(ctx, op, httpx.Path("projects", p.identifier, "memberships.json"), query, &page); err != nil {
+		if err := p.conn.Get(ctx, op, httpx.Path("projects", p.identifier, "memberships.json"), query, &page); err != nil {
 			return 0, err
 		}
 		if page.Memberships == nil {
-			return 0, p.conn.http.Missing(op, "memberships")
+			return 0, p.conn.Missing(op, "memberships")
 		}
 		for _, member := range page.Memberships {
 			if member.User == nil || calls >= maxMemberCalls {
@@ -92,10 +87,10 @@ func (p *project) findMember(ctx context.Context, email string) (int, error) {
 		}
 		offset += len(page.Memberships)
 		if last := len(page.Memberships) == 0 || page.Total > 0 && offset >= page.Total; last && calls < maxMemberCalls {
-			return 0, p.conn.http.Failure(op, connectors.ClassInvalid, fieldAssignee, "no member of the project has this e-mail address, or the address is hidden")
+			return 0, p.conn.Rejected(op, fieldAssignee, "no member of the project has this e-mail address, or the address is hidden")
 		}
 	}
 	// Not ClassInvalid, which would mean that the person is unknown. The retry skips the cached members.
-	return 0, p.conn.http.Failure(op, connectors.ClassThrottled, fieldAssignee,
+	return 0, p.conn.Failure(op, connectors.ClassThrottled, fieldAssignee,
 		fmt.Sprintf("the e-mail address was not found in %d calls; the next attempt checks the remaining members", maxMemberCalls))
 }

@@ -18,7 +18,7 @@ import (
 func (o *object) openBase64(ctx context.Context, call *call, size int64) (io.ReadCloser, error) {
 	const maxBuffered = 512 << 10
 	if size == 0 || size > maxBuffered {
-		body, err := o.conn.client.Open(ctx, call.Request)
+		body, err := o.conn.Open(ctx, call.Request)
 		if err != nil {
 			return nil, err
 		}

@@ -312,7 +312,7 @@ func (o *object) openFile(ctx context.Context, op string, f file) (io.ReadCloser
 	}
 	if o.files.content == nil {
 		call.Header.Set("Accept", cmp.Or(call.Header.Get("Accept"), "*/*"))
-		return o.conn.client.Open(ctx, call.Request)
+		return o.conn.Open(ctx, call.Request)
 	}
 	return o.openBase64(ctx, call, f.Bytes)
 }

@@ -162,7 +162,7 @@ func (c *connection) fetchPage(ctx context.Context, op string, l *listing, vars 
 		}
 	}
 	resp, err := c.send(ctx, call)
-	if class := connectors.ClassOf(err); at.Pages > 0 && class == connectors.ClassNotFound && (by == byPage || by == byOffset) && l.more == nil && l.total == nil {
+	if at.Pages > 0 && httpx.IsNotFound(err) && (by == byPage || by == byOffset) && l.more == nil && l.total == nil {
 		return page{}, nil // the usual response of Django REST framework after the last page
 	} else if err != nil {
 		return page{}, err

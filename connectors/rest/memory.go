@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -191,7 +192,7 @@ func (o *object) warnOfEmptyPaths(ctx context.Context) (warnings []string, err e
 		if err == nil {
 			r.document, err = o.withIncludes(ctx, key, r.document, connectors.Selection{})
 		}
-		if connectors.ClassOf(err) == connectors.ClassNotFound {
+		if httpx.IsNotFound(err) {
 			return true, nil
 		}
 		read++

@@ -120,7 +120,7 @@ func (o *object) Capabilities() connectors.Capabilities {
 }
 
 // ClockOffset implements connectors.Clocked.
-func (o *object) ClockOffset() (time.Duration, bool) { return o.conn.client.ClockOffset() }
+func (o *object) ClockOffset() (time.Duration, bool) { return o.conn.ClockOffset() }
 
 // Discover implements connectors.Discoverer.
 func (o *object) Discover(ctx context.Context) (s connectors.Schema, err error) {
@@ -505,7 +505,7 @@ func (o *object) Find(ctx context.Context, correlation string) (keys []connector
 			return true, nil
 		}
 		if o.read != nil && !o.find.complete { // the listing may be abridged
-			if r.document, err = o.fetch(ctx, op, key); connectors.ClassOf(err) == connectors.ClassNotFound {
+			if r.document, err = o.fetch(ctx, op, key); httpx.IsNotFound(err) {
 				return true, nil
 			} else if err != nil {
 				return false, err

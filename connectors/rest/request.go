@@ -261,7 +261,7 @@ func (c *connection) do(ctx context.Context, op string, r *request, vars templat
 
 // send sends a call. An error in the body is returned like one in the status.
 func (c *connection) send(ctx context.Context, call *call) (response, error) {
-	raw, err := c.client.Do(ctx, call.Request)
+	raw, err := c.Do(ctx, call.Request)
 	if e, ok := errors.AsType[*connectors.Error](err); ok {
 		return response{}, call.finish(e)
 	}
@@ -271,7 +271,7 @@ func (c *connection) send(ctx context.Context, call *call) (response, error) {
 	resp := response{document{vars: responseVars(raw, call.vars)}, raw}
 	enveloped := call.source.graphQL != "" || call.source.rpc != nil
 	if err := raw.Decode(&resp.json); err != nil && (enveloped || !call.source.write && raw.Status != http.StatusNoContent) {
-		return response{}, call.finish(c.client.Unexpected(call.Request, err.Error()))
+		return response{}, call.finish(c.Unexpected(call.Request, err.Error()))
 	}
 	var e *connectors.Error
 	if enveloped {
@@ -280,7 +280,7 @@ func (c *connection) send(ctx context.Context, call *call) (response, error) {
 	reason := cmp.Or(e, &connectors.Error{}).Message
 	e = cmp.Or(c.matchError(resp.document, connectors.ClassInvalid, reason), e)
 	if e != nil {
-		redacted := c.client.Fail(call.Request, e.Class, e.Field, e.Message)
+		redacted := c.Fail(call.Request, e.Class, e.Field, e.Message)
 		redacted.Err = e.Err
 		return response{}, call.finish(redacted)
 	}

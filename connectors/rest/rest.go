@@ -50,8 +50,8 @@ func Spec() connectors.Spec {
 }
 
 type connection struct {
-	env         connectors.Env
-	client      *httpx.Client
+	env connectors.Env
+	*httpx.Client
 	common      *request // the headers and query of all requests
 	commonQuery map[string]any
 	rpcBody     *template.Template // nil for JSON-RPC 2.0
@@ -137,7 +137,7 @@ func (c *compiler) connection(env connectors.Env, in Options) (*connection, erro
 	case c.usesSecret && (env.Auth.Method == connectors.AuthToken || env.Auth.Method == connectors.AuthBasic):
 		cfg.Env.Auth.Method = connectors.AuthNone // the client still redacts the secret
 	}
-	if conn.client, err = httpx.New(cfg); err != nil {
+	if conn.Client, err = httpx.New(cfg); err != nil {
 		return nil, err
 	}
 	if c.err != nil {
@@ -165,9 +165,6 @@ func (q *Quota) read(h http.Header) (connectors.Quota, bool) {
 	return connectors.Quota{Limit: int64(limit), Remaining: max(0, int64(remaining)), ResetUnix: reset}, limitErr == nil && remainingErr == nil
 }
 
-// Quota implements connectors.QuotaReporter.
-func (c *connection) Quota() (connectors.Quota, bool) { return c.client.Quota() }
-
 // login returns the function that obtains a session token.
 func (c *connection) login(compiler *compiler, in *Login) func(context.Context) (string, time.Time, error) {
 	r := compiler.request("options.login", in.Request, http.MethodGet)
@@ -179,7 +176,7 @@ func (c *connection) login(compiler *compiler, in *Login) func(context.Context) 
 		}
 		call.NoAuth = true
 		resp, err := c.send(ctx, call)
-		if class := connectors.ClassOf(err); class == connectors.ClassInvalid || class == connectors.ClassDenied || class == connectors.ClassNotFound {
+		if httpx.IsRefusal(err) {
 			err = c.reclassify(call.Op, connectors.ClassUnauthenticated, err)
 		}
 		if err != nil {
@@ -216,7 +213,7 @@ func (c *connection) self(ctx context.Context) (string, error) {
 
 // notARecord keeps the 404 of an auxiliary request from looking like a missing record.
 func (c *connection) notARecord(op string, err error) error {
-	if connectors.ClassOf(err) == connectors.ClassNotFound {
+	if httpx.IsNotFound(err) {
 		return c.reclassify(op, connectors.ClassInvalid, err)
 	}
 	return err
@@ -264,6 +261,3 @@ func (c *connection) object(objectName, text string) (connectors.Object, error) 
 	}
 	return o, nil
 }
-
-// Close implements connectors.Connection.
-func (c *connection) Close() error { return c.client.Close() }

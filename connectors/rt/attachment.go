@@ -60,7 +60,7 @@ func (q *queue) listFiles(ctx context.Context, set messageSet, messages []json.N
 		files = slices.DeleteFunc(files, func(f file) bool { return !f.isFile() })
 		for _, f := range files {
 			if _, err := f.ContentLength.Int64(); err != nil || !schema.IsID(f.ID) || f.Created.Unix() <= 0 || f.Creator.Login == "" {
-				return nil, q.conn.http.Missing(op, "attachments")
+				return nil, q.conn.Missing(op, "attachments")
 			}
 		}
 		return files, err
@@ -122,16 +122,16 @@ func (q *queue) readFiles(ctx context.Context, m *metadata, set messageSet, hist
 func (q *queue) attach(ctx context.Context, op string, w connectors.Write) error {
 	switch {
 	case w.Entry.Content == nil:
-		return q.conn.http.Failure(op, connectors.ClassInvalid, "", "the attachment has no content")
+		return q.conn.Rejected(op, "", "the attachment has no content")
 	case w.Entry.Bytes == 0:
-		return q.conn.http.Failure(op, connectors.ClassInvalid, "", "RT does not accept empty files")
+		return q.conn.Rejected(op, "", "RT does not accept empty files")
 	}
 	boundary := rand.Text() // unpredictable, so that no file can contain it
 	head := "--" + boundary + "\r\nContent-Disposition: form-data; name=\"JSON\"\r\n\r\n{}\r\n--" + boundary +
 		"\r\nContent-Disposition: form-data; name=\"Attachments\"; filename=\"" + sanitizeFilename(w.Entry.Name) +
 		"\"\r\nContent-Type: " + uploadType(w.Entry.Media) + "\r\n\r\n"
 	tail := "\r\n--" + boundary + "--\r\n"
-	_, err := q.conn.http.Do(ctx, httpx.Request{
+	_, err := q.conn.Do(ctx, httpx.Request{
 		Op: op, Method: http.MethodPost, Path: messagePath(w.Key, w.Entry.Internal),
 		ContentType:  "multipart/form-data; boundary=" + boundary,
 		Content:      io.MultiReader(strings.NewReader(head), w.Entry.Content, strings.NewReader(tail)),
@@ -170,7 +170,7 @@ func (q *queue) Download(ctx context.Context, key connectors.Key, attachment str
 	}
 	d := &download{conn: q.conn, op: "download from ticket " + string(key)}
 	if !schema.IsID(attachment) {
-		return nil, q.conn.http.Failure(d.op, connectors.ClassNotFound, "", "the key is not a file id")
+		return nil, q.conn.NotFound(d.op, "the key is not a file id")
 	}
 	query := fileFields()
 	query["query"] = encodeQuery(condition{"id", "=", attachment})
@@ -179,9 +179,9 @@ func (q *queue) Download(ctx context.Context, key connectors.Key, attachment str
 		return nil, err
 	}
 	if !slices.ContainsFunc(files, func(f file) bool { return f.ID.String() == attachment && f.isFile() }) {
-		return nil, q.conn.http.Failure(d.op, connectors.ClassNotFound, "", "the ticket has no such file")
+		return nil, q.conn.NotFound(d.op, "the ticket has no such file")
 	}
-	body, err := q.conn.http.Open(ctx, httpx.Request{Op: d.op, Path: apiPath("attachment", attachment)})
+	body, err := q.conn.Open(ctx, httpx.Get(d.op, apiPath("attachment", attachment), nil))
 	if err != nil {
 		return nil, err
 	}
@@ -215,5 +215,5 @@ func (d *download) classify(err error) error {
 	if errors.As(err, &transport) {
 		return transport
 	}
-	return d.conn.http.Failure(d.op, connectors.ClassMalformed, "Content", "the content is missing or incomplete: "+err.Error())
+	return d.conn.Failure(d.op, connectors.ClassMalformed, "Content", "the content is missing or incomplete: "+err.Error())
 }

@@ -126,7 +126,7 @@ func (q *queue) ticketPage(ctx context.Context, m *metadata, query connectors.Qu
 	page := connectors.Page{More: len(tickets) == limit}
 	for _, t := range tickets {
 		if pos.LastTicket = number(t.ID); pos.LastTicket <= 0 {
-			return connectors.Page{}, q.conn.http.Missing(op, "id")
+			return connectors.Page{}, q.conn.Missing(op, "id")
 		}
 		if t.LastUpdated.IsZero() || !t.LastUpdated.Before(pos.Since) && query.InRange(t.LastUpdated) {
 			page.Items = append(page.Items, connectors.Item{Key: connectors.Key(t.ID), Summary: q.summary(m, query, &t)})
@@ -242,7 +242,7 @@ func (q *queue) listTransactions(ctx context.Context, m *metadata, condition, or
 	var newest time.Time
 	for _, r := range rows {
 		if !schema.IsID(r.Ticket) || r.Created.Unix() <= 0 {
-			return nil, time.Time{}, q.conn.http.Missing("list transactions", "items")
+			return nil, time.Time{}, q.conn.Missing("list transactions", "items")
 		}
 		if r.Created.After(newest) {
 			newest = r.Created
@@ -263,7 +263,7 @@ func (q *queue) search(ctx context.Context, collection, sql, fields, order strin
 		return nil, nil, err
 	}
 	if slices.ContainsFunc(rows, func(r row) bool { return number(r.ID) <= 0 }) {
-		return nil, nil, q.conn.http.Missing(op, "id")
+		return nil, nil, q.conn.Missing(op, "id")
 	}
 	return rows, res, nil
 }

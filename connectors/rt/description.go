@@ -2,7 +2,6 @@ package rt
 
 import (
 	"context"
-	"net/http"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
@@ -55,15 +54,15 @@ func (q *queue) addDescription(ctx context.Context, op string, key connectors.Ke
 	if text != "" {
 		content = descriptionPrefix + text
 	}
-	r := httpx.Request{Op: op, Method: http.MethodPost, Path: messagePath(key, true), Body: map[string]any{
+	r := httpx.Post(op, messagePath(key, true), map[string]any{
 		"Subject": descriptionSubject, "Content": content, "ContentType": mimePlain,
-	}}
-	_, err := q.conn.http.Do(ctx, r)
+	})
+	_, err := q.conn.Do(ctx, r)
 	switch class := connectors.ClassOf(err); {
 	case class == connectors.ClassInvalid || class == connectors.ClassDenied:
-		return q.conn.http.Fail(r, class, fieldContent, "RT rejected the comment with the new description; the account needs CommentOnTicket")
+		return q.conn.Fail(r, class, fieldContent, "RT rejected the comment with the new description; the account needs CommentOnTicket")
 	case err != nil && changed:
-		return q.conn.http.Fail(r, connectors.ClassAmbiguous, fieldContent, "the other fields were written, but the new description failed: "+string(class))
+		return q.conn.Fail(r, connectors.ClassAmbiguous, fieldContent, "the other fields were written, but the new description failed: "+string(class))
 	}
 	return err
 }

@@ -90,11 +90,11 @@ func (q *queue) loadMetadata(ctx context.Context) (*metadata, error) {
 		Lifecycle string
 		Custom    []customField `json:"TicketCustomFields"`
 	}
-	if err := q.conn.http.Get(ctx, op, apiPath("queue", q.name), nil, &out); err != nil {
+	if err := q.conn.Get(ctx, op, apiPath("queue", q.name), nil, &out); err != nil {
 		return nil, err
 	}
 	if !schema.IsID(out.ID) {
-		return nil, q.conn.http.Missing(op, "id")
+		return nil, q.conn.Missing(op, "id")
 	}
 	m := newMetadata(q.conn.options, out.ID.String(), login, out.Custom)
 	m.lifecycle = out.Lifecycle
@@ -192,7 +192,7 @@ const addCorrelationField = "Under Admin > Custom Fields > Create, add a field f
 func (q *queue) correlationField(m *metadata, op string) (string, error) {
 	if m.correlationID == "" {
 		q.metadata.Invalidate() // so that a retry finds the field once it is added
-		err := q.conn.http.Failure(op, connectors.ClassInvalid, q.conn.options.CorrelationField, "the queue has no such custom field")
+		err := q.conn.Rejected(op, q.conn.options.CorrelationField, "the queue has no such custom field")
 		err.Hint = addCorrelationField
 		return "", err
 	}

@@ -76,7 +76,7 @@ func (q *queue) listHistory(ctx context.Context, key connectors.Key) ([]transact
 		return !schema.IsID(tx.ID) || tx.Created.Unix() <= 0 || tx.Creator.Login == ""
 	}
 	if slices.ContainsFunc(history, invalid) {
-		return nil, q.conn.http.Missing(op, "history")
+		return nil, q.conn.Missing(op, "history")
 	}
 	return history, err
 }

@@ -85,7 +85,7 @@ func (q *queue) sampleTicket(ctx context.Context, sql string) (t *ticket, inacti
 	}
 	id := rows[0].ID.String()
 	t = &ticket{}
-	if err := q.conn.http.Get(ctx, "read ticket "+id, apiPath("ticket", id), nil, t); err != nil {
+	if err := q.conn.Get(ctx, "read ticket "+id, apiPath("ticket", id), nil, t); err != nil {
 		return nil, false, err
 	}
 	rows, _, err = q.search(ctx, "tickets", fmt.Sprintf("id = %s AND Status = '__Inactive__'", id), "", "DESC", 1)

@@ -24,12 +24,12 @@ func listPage[T any](ctx context.Context, c *connection, op, path string, query 
 	var page struct {
 		Items []T `json:"items"`
 	}
-	res, err := c.http.JSON(ctx, httpx.Request{Op: op, Path: path, Query: query}, &page)
+	res, err := c.JSON(ctx, httpx.Get(op, path, query), &page)
 	if err != nil {
 		return nil, nil, err
 	}
 	if page.Items == nil {
-		return nil, nil, c.http.Missing(op, "items")
+		return nil, nil, c.Missing(op, "items")
 	}
 	return page.Items, res, nil
 }
@@ -49,5 +49,5 @@ func listAll[T any](ctx context.Context, c *connection, op, path string, query u
 			return all, nil
 		}
 	}
-	return nil, c.http.Failure(op, connectors.ClassMalformed, "items", fmt.Sprintf("the listing exceeds %d pages or %d MiB", maxPages, maxListBytes>>20))
+	return nil, c.Failure(op, connectors.ClassMalformed, "items", fmt.Sprintf("the listing exceeds %d pages or %d MiB", maxPages, maxListBytes>>20))
 }

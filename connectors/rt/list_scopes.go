@@ -32,11 +32,11 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 			Pages *int // null unless the account may see all queues
 		}
 		query := url.Values{"fields": {"Name"}, "page": {strconv.Itoa(number)}, "per_page": {strconv.Itoa(pageSize)}}
-		if err := c.http.Get(ctx, op, apiPath("queues", "all"), query, &page); err != nil {
+		if err := c.Get(ctx, op, apiPath("queues", "all"), query, &page); err != nil {
 			return nil, err
 		}
 		if page.Items == nil {
-			return nil, c.http.Missing(op, "items")
+			return nil, c.Missing(op, "items")
 		}
 		for _, q := range page.Items {
 			if strings.Contains(q.Name, "/") {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -24,11 +23,11 @@ func (c *connection) optionsOf(id string) *lookup.Directory {
 				Type   string
 				Values []any
 			}
-			if err := c.http.Get(ctx, "read custom field", apiPath("customfield", id), nil, &out); err != nil {
+			if err := c.Get(ctx, "read custom field", apiPath("customfield", id), nil, &out); err != nil {
 				return nil, err
 			}
 			if out.Type != "Select" {
-				return nil, c.http.Failure("read custom field", connectors.ClassInvalid, "", "the field has no options; its rule cannot create missing items")
+				return nil, c.Rejected("read custom field", "", "the field has no options; its rule cannot create missing items")
 			}
 			for _, v := range out.Values {
 				// RT allows an option twice, as in two categories, and Perl may send a number.
@@ -39,8 +38,8 @@ func (c *connection) optionsOf(id string) *lookup.Directory {
 			return items, nil
 		},
 		Create: func(ctx context.Context, name string) (string, error) {
-			r := httpx.Request{Op: "create option", Method: http.MethodPost, Path: apiPath("customfield", id, "value"), Body: map[string]string{"Name": name}}
-			_, err := c.http.JSON(ctx, r, &struct{ ID json.Number }{})
+			r := httpx.Post("create option", apiPath("customfield", id, "value"), map[string]string{"Name": name})
+			_, err := c.JSON(ctx, r, &struct{ ID json.Number }{})
 			return name, err
 		},
 	})

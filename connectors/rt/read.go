@@ -69,7 +69,7 @@ func (q *queue) Read(ctx context.Context, keys []connectors.Key, sel connectors.
 // getTicket enforces the scope: a ticket of another queue is ClassNotFound.
 func (q *queue) getTicket(ctx context.Context, key connectors.Key) (*ticket, error) {
 	if !schema.IsID(key) {
-		return nil, q.conn.http.Failure("read ticket", connectors.ClassNotFound, "", "the key is not a ticket id")
+		return nil, q.conn.NotFound("read ticket", "the key is not a ticket id")
 	}
 	m, err := q.metadata.Get(ctx, q.loadMetadata)
 	if err != nil {
@@ -77,7 +77,7 @@ func (q *queue) getTicket(ctx context.Context, key connectors.Key) (*ticket, err
 	}
 	op, t := "read ticket "+string(key), &ticket{}
 	query := url.Values{"fields[Owner]": {userFields}, "fields[Creator]": {userFields}}
-	res, err := q.conn.http.JSON(ctx, httpx.Request{Op: op, Path: apiPath("ticket", string(key)), Query: query}, t)
+	res, err := q.conn.JSON(ctx, httpx.Get(op, apiPath("ticket", string(key)), query), t)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func (q *queue) getTicket(ctx context.Context, key connectors.Key) (*ticket, err
 		fieldPriority: errPriority != nil, "Created": t.Created.Unix() <= 0, "LastUpdated": t.LastUpdated.Unix() <= 0,
 	} {
 		if invalid {
-			return nil, q.conn.http.Missing(op, member)
+			return nil, q.conn.Missing(op, member)
 		}
 	}
 	switch {

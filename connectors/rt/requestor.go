@@ -103,7 +103,7 @@ func (c *connection) encodeRequestor(ref string) ([]string, error) {
 		return []string{}, nil
 	}
 	if address, err := mail.ParseAddress(ref); err != nil || address.Address != ref {
-		return nil, c.http.Failure("write ticket", connectors.ClassInvalid, fieldRequestor, "the requestor must be one e-mail address")
+		return nil, c.Rejected("write ticket", fieldRequestor, "the requestor must be one e-mail address")
 	}
 	return []string{ref}, nil
 }

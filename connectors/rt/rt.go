@@ -69,9 +69,9 @@ type connection struct {
 
 	env     connectors.Env
 	options Options
-	http    *httpx.Client
-	users   cache.Map[string, user]   // by number or login name
-	logins  cache.Map[string, string] // by Person.Ref
+	*httpx.Client
+	users  cache.Map[string, user]   // by number or login name
+	logins cache.Map[string, string] // by Person.Ref
 }
 
 func open(env connectors.Env) (connectors.Connection, error) {
@@ -85,7 +85,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &connection{env: env, options: options, http: client}
+	c := &connection{env: env, options: options, Client: client}
 	cache.SetTTL(cacheTTL, env.Now, &c.users, &c.logins)
 	return c, nil
 }
@@ -110,8 +110,6 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	q.tickets.Max, q.histories.Max, q.bodies.Max, q.files.Max = recentTickets, recentTickets, recentTickets, recentTickets
 	return q, nil
 }
-
-func (c *connection) Close() error { return c.http.Close() }
 
 func apiPath(segments ...string) string { return "REST/2.0/" + httpx.Path(segments...) }
 
@@ -155,7 +153,7 @@ func (q *queue) Check(ctx context.Context) error {
 	return err
 }
 
-func (q *queue) ClockOffset() (time.Duration, bool) { return q.conn.http.ClockOffset() }
+func (q *queue) ClockOffset() (time.Duration, bool) { return q.conn.ClockOffset() }
 
 // CheckWrites implements connectors.WriteChecker. A queue has the link "create" if the account has the right
 // CreateTicket. Only an administrator can list the other rights.
@@ -165,12 +163,12 @@ func (q *queue) CheckWrites(ctx context.Context, needs connectors.Needs) connect
 	var out struct {
 		Links []link `json:"_hyperlinks"`
 	}
-	if err := q.conn.http.Get(ctx, op, apiPath("queue", q.name), nil, &out); err != nil {
+	if err := q.conn.Get(ctx, op, apiPath("queue", q.name), nil, &out); err != nil {
 		return connectors.WriteCheck{Err: err}
 	}
 	result := connectors.WriteCheck{Unchecked: "the rights other than CreateTicket, because RT shows them only to administrators"}
 	if needs.Creates && len(out.Links) > 0 && !slices.Contains(out.Links, link{"create"}) {
-		result.Err = q.conn.http.Failure(op, connectors.ClassDenied, "", "the account lacks the right CreateTicket in the queue")
+		result.Err = q.conn.Denied(op, "the account lacks the right CreateTicket in the queue")
 	}
 	return result
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -56,16 +57,16 @@ func (c *connection) accountLogin(ctx context.Context) (string, error) {
 	if c.env.Auth.Method != connectors.AuthBasic {
 		match := tokenPattern.FindStringSubmatch(c.env.Auth.Secret.Reveal())
 		if match == nil {
-			return "", c.http.Failure(op, connectors.ClassUnauthenticated, "auth", "the secret is not an RT 5 auth token, which looks like 1-27-0123abcd")
+			return "", c.Failure(op, connectors.ClassUnauthenticated, "auth", "the secret is not an RT 5 auth token, which looks like 1-27-0123abcd")
 		}
 		id = match[1]
 	}
 	var account user
-	if err := c.http.Get(ctx, op, apiPath("user", id), nil, &account); err != nil {
+	if err := c.Get(ctx, op, apiPath("user", id), nil, &account); err != nil {
 		return "", err
 	}
 	if account.Login == "" {
-		return "", c.http.Missing(op, "Name")
+		return "", c.Missing(op, "Name")
 	}
 	return account.Login, nil
 }
@@ -74,8 +75,8 @@ func (c *connection) accountLogin(ctx context.Context) (string, error) {
 func (c *connection) user(ctx context.Context, id string) (user, error) {
 	return c.users.Get(ctx, id, func(ctx context.Context) (user, error) {
 		var u user
-		err := c.http.Get(ctx, "read user", apiPath("user", id), nil, &u)
-		if class := connectors.ClassOf(err); class == connectors.ClassNotFound || class == connectors.ClassDenied {
+		err := c.Get(ctx, "read user", apiPath("user", id), nil, &u)
+		if httpx.IsHidden(err) {
 			return user{}, nil
 		}
 		return u, err
@@ -98,13 +99,13 @@ func (c *connection) ownerLogin(ctx context.Context, ref string) (string, error)
 			}
 			for _, u := range users {
 				if u.Login == "" {
-					return "", c.http.Missing(op, "Name")
+					return "", c.Missing(op, "Name")
 				}
 				if strings.EqualFold(u.Email, ref) || strings.EqualFold(u.Login, ref) {
 					return u.Login, nil
 				}
 			}
 		}
-		return "", c.http.Failure(op, connectors.ClassInvalid, fieldOwner, "no user has this e-mail address or login name")
+		return "", c.Rejected(op, fieldOwner, "no user has this e-mail address or login name")
 	})
 }

@@ -57,8 +57,7 @@ func (r reader) loadFirst(ctx context.Context, q connectors.Query, c *changeCurs
 // abandonJob makes the load continue with REST queries if err is permanent, as for a
 // failed or expired job or a missing permission. It returns other errors.
 func (r reader) abandonJob(p *pass, err error) error {
-	switch connectors.ClassOf(err) {
-	case connectors.ClassInvalid, connectors.ClassDenied, connectors.ClassNotFound:
+	if httpx.IsRefusal(err) {
 		r.env.Log.Warn("the bulk query failed; the first load continues without it", "error", err)
 		p.Bulk = bulkState{Decided: true}
 		return nil
@@ -78,12 +77,10 @@ func (r reader) startJob(ctx context.Context, conditions []string) (string, erro
 		return "", err
 	}
 	var job jobInfo
-	_, err = r.client.JSON(ctx, httpx.Request{
-		Op: op, Method: http.MethodPost, Path: apiPath + "jobs/query", Safe: true,
-		Body: map[string]string{"operation": "query", "query": r.selectInScope([]string{"Id"}, conditions...)},
-	}, &job)
+	_, err = r.JSON(ctx, httpx.SafePost(op, apiPath+"jobs/query",
+		map[string]string{"operation": "query", "query": r.selectInScope([]string{"Id"}, conditions...)}), &job)
 	if err == nil && job.ID == "" {
-		return "", r.client.Missing(op, "id")
+		return "", r.Missing(op, "id")
 	}
 	return job.ID, err
 }
@@ -92,24 +89,24 @@ func (r reader) awaitJob(ctx context.Context, id string) error {
 	const op = "wait for a bulk query"
 	for waited := time.Duration(0); waited < maxJobWait; {
 		var job jobInfo
-		if err := r.client.Get(ctx, op, apiPath+httpx.Path("jobs", "query", id), nil, &job); err != nil {
+		if err := r.Get(ctx, op, apiPath+httpx.Path("jobs", "query", id), nil, &job); err != nil {
 			return err
 		}
 		switch job.State {
 		case "JobComplete":
 			return nil
 		case "Failed", "Aborted":
-			return r.client.Failure(op, connectors.ClassInvalid, "", "the job's state is "+job.State+" "+job.ErrorMessage)
+			return r.Rejected(op, "", "the job's state is "+job.State+" "+job.ErrorMessage)
 		}
 		pause := min(max(waited, time.Second), 30*time.Second)
 		select {
 		case <-ctx.Done():
-			return r.client.Unavailable(op, "", ctx.Err())
+			return r.Unavailable(op, "", ctx.Err())
 		case <-time.After(pause):
 			waited += pause
 		}
 	}
-	return r.client.Failure(op, connectors.ClassInvalid, "", "the job did not finish within "+maxJobWait.String())
+	return r.Rejected(op, "", "the job did not finish within "+maxJobWait.String())
 }
 
 // readJob returns one page of a job's result, and whether that was the last.
@@ -121,7 +118,7 @@ func (r reader) readJob(ctx context.Context, b *bulkState, limit int) (items []c
 	} else if err := r.awaitJob(ctx, b.Job); err != nil {
 		return nil, false, err
 	}
-	resp, err := r.client.Do(ctx, httpx.Request{
+	resp, err := r.Do(ctx, httpx.Request{
 		Op: op, Path: apiPath + httpx.Path("jobs", "query", b.Job, "results"), Query: query, Header: http.Header{"Accept": {"text/csv"}},
 	})
 	if err != nil {
@@ -130,11 +127,11 @@ func (r reader) readJob(ctx context.Context, b *bulkState, limit int) (items []c
 	lines, err := csv.NewReader(bytes.NewReader(resp.Body)).ReadAll()
 	b.Locator = resp.Header.Get("Sforce-Locator")
 	if err != nil || b.Locator == "" || resp.Header.Get("Sforce-NumberOfRecords") != strconv.Itoa(max(len(lines)-1, 0)) {
-		return nil, false, r.client.Failure(op, connectors.ClassMalformed, "", "the response has no valid page of results")
+		return nil, false, r.Malformed(op, "the response has no valid page of results")
 	}
 	for _, line := range lines[min(1, len(lines)):] { // after the header
 		if !isID(line[0], r.m.KeyPrefix) {
-			return nil, false, r.client.Missing(op, "Id")
+			return nil, false, r.Missing(op, "Id")
 		}
 		items = append(items, connectors.Item{Key: connectors.Key(line[0])})
 	}

@@ -123,7 +123,7 @@ func (r reader) queryPass(ctx context.Context, p *pass, queries ...string) ([]qu
 	case err != nil:
 		return nil, err
 	case clock.IsZero():
-		return nil, r.client.Failure(op, connectors.ClassMalformed, "", "the response has no Date header; check whether a proxy removes it")
+		return nil, r.Malformed(op, "the response has no Date header; check whether a proxy removes it")
 	case p.Began.IsZero():
 		p.Began = clock
 	}
@@ -238,12 +238,10 @@ func (r reader) readDeleteLog(ctx context.Context, c *changeCursor) ([]connector
 		start = oldest
 	}
 	var log deleteLog
-	_, err := r.client.JSON(ctx, httpx.Request{
-		Op: op, Path: apiPath + httpx.Path("sobjects", r.m.Name, "deleted"),
-		Query: url.Values{"start": {start.Add(-time.Hour).UTC().Format(time.RFC3339)}, "end": {now.UTC().Format(time.RFC3339)}},
-	}, &log)
+	_, err := r.JSON(ctx, httpx.Get(op, apiPath+httpx.Path("sobjects", r.m.Name, "deleted"),
+		url.Values{"start": {start.Add(-time.Hour).UTC().Format(time.RFC3339)}, "end": {now.UTC().Format(time.RFC3339)}}), &log)
 	c.DeleteLog = now
-	if class := connectors.ClassOf(err); class == connectors.ClassInvalid || class == connectors.ClassNotFound || class == connectors.ClassDenied {
+	if httpx.IsRefusal(err) {
 		r.env.Log.Warn("the delete log is not available; a record that leaves the recycle bin early opens a hold", "error", err)
 		return nil, nil
 	}

@@ -86,7 +86,7 @@ func (o *object) commentValues(m *metadata, w connectors.Write) (map[string]any,
 		problem = fmt.Sprintf("a case comment is limited to %d bytes", k.maxBytes)
 	}
 	if problem != "" {
-		return nil, o.client.Failure(w.Kind.String(), connectors.ClassInvalid, string(connectors.Comments), problem)
+		return nil, o.Rejected(w.Kind.String(), string(connectors.Comments), problem)
 	}
 	values := map[string]any{k.body: body}
 	if k == &caseComments {

@@ -56,12 +56,12 @@ type metadata struct {
 func (c *connection) describe(ctx context.Context, sobject string) (description, error) {
 	op := "describe " + sobject
 	var d description
-	err := c.client.Get(ctx, op, apiPath+httpx.Path("sobjects", sobject, "describe"), nil, &d)
+	err := c.Get(ctx, op, apiPath+httpx.Path("sobjects", sobject, "describe"), nil, &d)
 	switch {
-	case connectors.ClassOf(err) == connectors.ClassNotFound: // would be taken as a statement about a record
-		return d, c.client.Failure(op, connectors.ClassDenied, "scope.sobject", "the object does not exist, or the user may not read it")
+	case httpx.IsNotFound(err): // would be taken as a statement about a record
+		return d, c.Failure(op, connectors.ClassDenied, "scope.sobject", "the object does not exist, or the user may not read it")
 	case err == nil && len(d.Fields) == 0:
-		return d, c.client.Missing(op, "fields")
+		return d, c.Missing(op, "fields")
 	}
 	return d, err
 }
@@ -143,7 +143,7 @@ func newMetadata(d description, scope Scope) *metadata {
 func (o *object) validateScope(m *metadata) error {
 	op := "describe " + m.Name
 	if m.columns["SystemModstamp"] == nil {
-		return o.client.Failure(op, connectors.ClassDenied, "scope.sobject", "the object has no SystemModstamp, so its changes cannot be listed")
+		return o.Failure(op, connectors.ClassDenied, "scope.sobject", "the object has no SystemModstamp, so its changes cannot be listed")
 	}
 	for _, s := range []struct {
 		key, name, want string
@@ -158,16 +158,16 @@ func (o *object) validateScope(m *metadata) error {
 		{"restricted_field", o.scope.RestrictedField, "a checkbox", func(c *column) bool { return c.Type == "boolean" }},
 	} {
 		if c := m.columns[s.name]; s.name != "" && (c == nil || !s.suits(c)) {
-			return o.client.Failure(op, connectors.ClassDenied, "scope."+s.key, fmt.Sprintf("%s must be %s that the user can see", s.name, s.want))
+			return o.Failure(op, connectors.ClassDenied, "scope."+s.key, fmt.Sprintf("%s must be %s that the user can see", s.name, s.want))
 		}
 	}
 	for _, name := range o.scope.NotProvided {
 		if f := m.fields[name]; f == nil || !f.notProvided {
-			return o.client.Failure(op, connectors.ClassDenied, "scope.not_provided", name+" must be a text field that the user can see")
+			return o.Failure(op, connectors.ClassDenied, "scope.not_provided", name+" must be a text field that the user can see")
 		}
 	}
 	if len(o.scope.HistoryFields) > 0 && m.children[histories] == "" {
-		return o.client.Failure(op, connectors.ClassDenied, "scope.history_fields", "history tracking is off for the object; turn it on, or remove the setting")
+		return o.Failure(op, connectors.ClassDenied, "scope.history_fields", "history tracking is off for the object; turn it on, or remove the setting")
 	}
 	return nil
 }
@@ -217,7 +217,7 @@ func (o *object) Identify(ctx context.Context) (name, idField string, err error)
 // https://developer.salesforce.com/docs/atlas.en-us.object_reference.meta/object_reference/sforce_api_objects_casestatus.htm
 func (o *object) caseStatuses(ctx context.Context, values []string) (map[connectors.Category][]string, error) {
 	rows, err := o.queryRows(ctx, "list case statuses", selectFrom([]string{"ApiName", "MasterLabel", "IsClosed", "IsDefault"}, "CaseStatus"))
-	if class := connectors.ClassOf(err); err != nil && class != connectors.ClassInvalid && class != connectors.ClassDenied {
+	if err != nil && !httpx.IsInvalid(err) && !httpx.IsDenied(err) {
 		return nil, err
 	}
 	statuses := make([]category.Status, len(values))
@@ -272,7 +272,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 		}
 	}
 	if slices.Sort(missing); missing != nil {
-		return connectors.WriteCheck{Err: o.client.Failure(op, connectors.ClassDenied, "", "the user lacks these permissions: "+strings.Join(missing, ", "))}
+		return connectors.WriteCheck{Err: o.Denied(op, "the user lacks these permissions: "+strings.Join(missing, ", "))}
 	}
 	var unchecked []string
 	if len(needs.Collections) > 0 {

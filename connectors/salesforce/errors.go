@@ -89,7 +89,7 @@ func (c *connection) embeddedError(r httpx.Request, class connectors.Class, errs
 	if len(errs) > 0 {
 		errs[0].explain(&e)
 	}
-	failure := c.client.Fail(r, e.Class, e.Field, e.Message)
+	failure := c.Fail(r, e.Class, e.Field, e.Message)
 	failure.RetryAfter = e.RetryAfter
 	return failure
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"io"
 	"mime"
-	"net/http"
 	"path"
 	"slices"
 	"strconv"
@@ -85,7 +84,7 @@ func (o *object) findEntry(ctx context.Context, key connectors.Key, c connectors
 			return e, nil
 		}
 	}
-	return connectors.Entry{}, o.client.Failure("read "+string(c), connectors.ClassNotFound, "", "the record has no such entry")
+	return connectors.Entry{}, o.NotFound("read "+string(c), "the record has no such entry")
 }
 
 // Download implements connectors.Downloader.
@@ -96,9 +95,7 @@ func (o *object) Download(ctx context.Context, key connectors.Key, attachment st
 	if _, err := o.findEntry(ctx, key, connectors.Attachments, attachment); err != nil {
 		return nil, err
 	}
-	return o.client.Open(ctx, httpx.Request{
-		Op: "download " + attachment, Path: apiPath + httpx.Path("sobjects", "ContentVersion", attachment, "VersionData"),
-	})
+	return o.Open(ctx, httpx.Get("download "+attachment, apiPath+httpx.Path("sobjects", "ContentVersion", attachment, "VersionData"), nil))
 }
 
 // upload stores a file privately and returns the id of its version. The caller then
@@ -107,26 +104,26 @@ func (o *object) Download(ctx context.Context, key connectors.Key, attachment st
 func (o *object) upload(ctx context.Context, m *metadata, in connectors.EntryInput) (string, error) {
 	const op, field = "upload a file", string(connectors.Attachments)
 	if m.children[fileLinks] == "" {
-		return "", o.client.Failure(op, connectors.ClassInvalid, field, "the object cannot have files")
+		return "", o.Rejected(op, field, "the object cannot have files")
 	}
 	if in.Bytes == 0 {
-		return "", o.client.Failure(op, connectors.ClassInvalid, field, "Salesforce does not store empty files")
+		return "", o.Rejected(op, field, "Salesforce does not store empty files")
 	}
 	name := strings.NewReplacer("/", "_", `\`, "_").Replace(cmp.Or(in.Name, "file"))
 	title := []rune(name)
 	fields, _ := json.Marshal(map[string]string{"Title": string(title[:min(len(title), 255)]), "PathOnClient": name}) // cannot fail
-	r := httpx.Request{Op: op, Method: http.MethodPost, Path: apiPath + "sobjects/ContentVersion"}.
+	r := httpx.Post(op, apiPath+"sobjects/ContentVersion", nil).
 		WithFile(httpx.File{Field: "VersionData", Name: "content", ContentType: in.Media, Content: in.Content, Size: in.Bytes})
 	_, params, _ := mime.ParseMediaType(r.ContentType) // WithFile made it
 	head := "--" + params["boundary"] + "\r\nContent-Disposition: form-data; name=\"entity_content\"\r\n" +
 		"Content-Type: application/json\r\n\r\n" + string(fields) + "\r\n"
 	r.Content, r.ContentBytes = io.MultiReader(strings.NewReader(head), r.Content), int64(len(head))+r.ContentBytes
 	var saved saveResult
-	if _, err := o.client.JSON(ctx, r, &saved); err != nil {
+	if _, err := o.JSON(ctx, r, &saved); err != nil {
 		return "", withField(err, field)
 	}
 	if !isID(saved.ID, versionPrefix) {
-		return "", o.client.Missing(op, "id")
+		return "", o.Missing(op, "id")
 	}
 	return saved.ID, nil
 }
@@ -139,7 +136,7 @@ func (c *connection) documentOf(ctx context.Context, version string) (string, er
 		return "", err
 	}
 	if len(rows) != 1 || !isID(rows[0].text("ContentDocumentId"), documentPrefix) {
-		return "", c.client.Missing(op, "ContentDocumentId")
+		return "", c.Missing(op, "ContentDocumentId")
 	}
 	return rows[0].text("ContentDocumentId"), nil
 }

@@ -77,7 +77,7 @@ func (o *object) checkHistory(ctx context.Context, m *metadata) error {
 		default:
 			continue
 		}
-		return o.client.Failure(op, connectors.ClassInvalid, key, fmt.Sprintf(problem, name))
+		return o.Rejected(op, key, fmt.Sprintf(problem, name))
 	}
 	return nil
 }

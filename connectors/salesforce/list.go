@@ -111,7 +111,7 @@ func (r reader) items(ctx context.Context, q connectors.Query, rows []row) ([]co
 	items := make([]connectors.Item, len(rows))
 	for i, row := range rows {
 		if !isID(row.id(), r.m.KeyPrefix) {
-			return nil, r.client.Missing("list "+r.m.Name, "Id")
+			return nil, r.Missing("list "+r.m.Name, "Id")
 		}
 		items[i].Key = connectors.Key(row.id())
 		switch result, ok := results[items[i].Key]; {

@@ -23,11 +23,11 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 			Queryable, Createable, Updateable, Layoutable bool
 		}
 	}
-	if err := c.client.Get(ctx, op, apiPath+"sobjects", nil, &body); err != nil {
+	if err := c.Get(ctx, op, apiPath+"sobjects", nil, &body); err != nil {
 		return nil, err
 	}
 	if body.SObjects == nil {
-		return nil, c.client.Missing(op, "sobjects")
+		return nil, c.Missing(op, "sobjects")
 	}
 	labels := map[string]string{}
 	for _, s := range body.SObjects {

@@ -97,11 +97,11 @@ func (o *object) createTarget(ctx context.Context, sobject, name string) (string
 	r := collectionRequest([]operation{{endpoint: endpoint{method: http.MethodPost, sobject: sobject}, values: map[string]any{nameColumn: name}}})
 	r.Op = "create " + sobject
 	var saved []saveResult
-	switch _, err := o.client.JSON(ctx, r, &saved); {
+	switch _, err := o.JSON(ctx, r, &saved); {
 	case err != nil:
 		return "", err
 	case len(saved) != 1 || saved[0].incomplete():
-		return "", o.client.Fail(r, connectors.ClassAmbiguous, "", "the response has no result")
+		return "", o.Fail(r, connectors.ClassAmbiguous, "", "the response has no result")
 	case !*saved[0].Success:
 		return "", o.embeddedError(r, connectors.ClassInvalid, saved[0].Errors)
 	}
@@ -245,7 +245,7 @@ func (o *object) resolveNames(ctx context.Context, m *metadata, w connectors.Wri
 			fields[owner] = id // a record cannot be without an owner; see personID
 		case id.IsNull():
 		case !fields[owner].IsNull():
-			return nil, o.client.Failure("write", connectors.ClassInvalid, name, "a record is owned either by a queue or by a person; receive only one of "+name+" and "+owner)
+			return nil, o.Invalid(name, "a record is owned either by a queue or by a person; receive only one of "+name+" and "+owner)
 		default:
 			delete(fields, owner)
 			fields[n.Name] = id

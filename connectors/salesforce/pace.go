@@ -50,7 +50,7 @@ func (o *object) skipsPoll(betweenPasses bool) bool {
 	if p.signaled {
 		p.signaled, p.listed = false, time.Time{} // until a poll succeeds
 	}
-	quota, known := o.client.Quota()
+	quota, known := o.Quota()
 	if !known || !betweenPasses || p.listed.IsZero() {
 		return false
 	}

@@ -63,7 +63,7 @@ func (c *connection) queryAll(ctx context.Context, op string, queries ...string)
 	results = make([]queryResult, len(queries))
 	var resp *httpx.Response
 	if query := (url.Values{"q": queries}); len(queries) == 1 && len(query.Encode()) <= maxQueryURL {
-		resp, err = c.client.JSON(ctx, httpx.Request{Op: op, Path: apiPath + "queryAll", Query: query}, &results[0])
+		resp, err = c.JSON(ctx, httpx.Get(op, apiPath+"queryAll", query), &results[0])
 	} else {
 		resp, err = c.composite(ctx, op, queries, results)
 	}
@@ -72,7 +72,7 @@ func (c *connection) queryAll(ctx context.Context, op string, queries ...string)
 	}
 	for _, result := range results {
 		if result.Done == nil {
-			return nil, clock, c.client.Missing(op, "done")
+			return nil, clock, c.Missing(op, "done")
 		}
 	}
 	if !resp.Date.IsZero() {
@@ -95,15 +95,13 @@ func (c *connection) composite(ctx context.Context, op string, queries []string,
 		})
 	}
 	var body struct{ CompositeResponse []subresponse }
-	request := httpx.Request{
-		Op: op, Method: http.MethodPost, Path: apiPath + "composite", Body: map[string]any{"compositeRequest": requests}, Safe: true,
-	}
-	resp, err := c.client.JSON(ctx, request, &body)
+	request := httpx.SafePost(op, apiPath+"composite", map[string]any{"compositeRequest": requests})
+	resp, err := c.JSON(ctx, request, &body)
 	if err != nil {
 		return nil, err
 	}
 	if len(body.CompositeResponse) != len(queries) {
-		return nil, c.client.Missing(op, "compositeResponse")
+		return nil, c.Missing(op, "compositeResponse")
 	}
 	for i, sub := range body.CompositeResponse {
 		if class := httpx.Class(sub.HTTPStatusCode, true); class != "" {
@@ -114,7 +112,7 @@ func (c *connection) composite(ctx context.Context, op string, queries []string,
 			return nil, e
 		}
 		if err := httpx.DecodeJSON(sub.Body, &results[i]); err != nil {
-			return nil, c.client.Unexpected(request, fmt.Sprintf("in result %d, %v", i, err))
+			return nil, c.Unexpected(request, fmt.Sprintf("in result %d, %v", i, err))
 		}
 	}
 	return resp, nil
@@ -126,14 +124,14 @@ func (c *connection) allRows(ctx context.Context, op string, result queryResult)
 	for result.Done == nil || !*result.Done {
 		path, ok := strings.CutPrefix(result.NextRecordsURL, "/")
 		if !ok {
-			return nil, c.client.Missing(op, "nextRecordsUrl")
+			return nil, c.Missing(op, "nextRecordsUrl")
 		}
 		result = queryResult{}
-		if err := c.client.Get(ctx, op, path, nil, &result); err != nil {
+		if err := c.Get(ctx, op, path, nil, &result); err != nil {
 			return nil, err
 		}
 		if result.NextRecordsURL == "/"+path {
-			return nil, c.client.Missing(op, "nextRecordsUrl")
+			return nil, c.Missing(op, "nextRecordsUrl")
 		}
 		rows = append(rows, result.Records...)
 	}
@@ -154,10 +152,10 @@ func (c *connection) childRows(ctx context.Context, r row, relationship string) 
 	op := "read " + relationship
 	var result *queryResult
 	if r[relationship] == nil {
-		return nil, c.client.Missing(op, relationship)
+		return nil, c.Missing(op, relationship)
 	}
 	if err := httpx.DecodeJSON(r[relationship], &result); err != nil {
-		return nil, c.client.Failure(op, connectors.ClassMalformed, "", "in "+relationship+", "+err.Error())
+		return nil, c.Malformed(op, "in "+relationship+", "+err.Error())
 	}
 	if result == nil {
 		return nil, nil

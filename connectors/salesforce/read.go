@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -67,7 +68,7 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors
 			results, err := withMetadata(ctx, o, func(m *metadata) (map[connectors.Key]connectors.ReadResult, error) {
 				return reader{o, m, sel}.read(ctx, keys)
 			})
-			if class := connectors.ClassOf(err); class == connectors.ClassNotFound || class == connectors.ClassDenied {
+			if httpx.IsHidden(err) {
 				o.pace.signal() // the agent polls to tell an outage from a missing record
 			}
 			return results, err
@@ -105,7 +106,7 @@ func (r reader) results(ctx context.Context, rows []row) (map[connectors.Key]con
 	for _, row := range rows {
 		key := connectors.Key(row.id())
 		if !isID(row.id(), r.m.KeyPrefix) {
-			return nil, r.client.Missing("read "+r.m.Name, "Id")
+			return nil, r.Missing("read "+r.m.Name, "Id")
 		}
 		if survivor := row.text("MasterRecordId"); survivor != "" && row.is("IsDeleted") {
 			results[key] = connectors.ReadResult{Err: &connectors.Error{
@@ -150,7 +151,7 @@ func (r reader) record(ctx context.Context, row row) (connectors.Record, error) 
 		}
 		v, err := f.read(row)
 		if err != nil {
-			return rec, r.client.Failure("read "+row.id(), connectors.ClassMalformed, name, "the value of "+name+" does not match the field's type")
+			return rec, r.Failure("read "+row.id(), connectors.ClassMalformed, name, "the value of "+name+" does not match the field's type")
 		}
 		rec.Fields[name] = v
 	}
@@ -245,7 +246,7 @@ func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key
 	const op = "find by external id"
 	field := o.scope.ExternalIDField
 	if field == "" {
-		return nil, o.client.Failure(op, connectors.ClassInvalid, "scope.external_id_field", "the setting is missing")
+		return nil, o.Rejected(op, "scope.external_id_field", "the setting is missing")
 	}
 	m, err := o.metadata(ctx)
 	if err != nil || correlation == "" {

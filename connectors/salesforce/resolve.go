@@ -14,14 +14,14 @@ func (o *object) Resolve(ctx context.Context, number string) (connectors.Key, er
 		return "", err
 	}
 	if m.number == "" {
-		return "", o.client.Failure(op, connectors.ClassNotFound, "", "the object has no number field")
+		return "", o.NotFound(op, "the object has no number field")
 	}
 	rows, err := o.queryRows(ctx, op, o.selectInScope([]string{"Id"}, m.number+" = "+quote(number), m.notDeleted()))
 	if err != nil {
 		return "", err
 	}
 	if len(rows) != 1 {
-		return "", o.client.Failure(op, connectors.ClassNotFound, "", "no single record has this number")
+		return "", o.NotFound(op, "no single record has this number")
 	}
 	return connectors.Key(rows[0].id()), nil
 }

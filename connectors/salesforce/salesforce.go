@@ -125,9 +125,9 @@ func Spec() connectors.Spec {
 type connection struct {
 	directories lookup.Cache
 
-	env    connectors.Env
-	opts   Options
-	client *httpx.Client
+	env  connectors.Env
+	opts Options
+	*httpx.Client
 	// clientName marks the connection's own changes in change events.
 	clientName string
 	// pubsubURL is nil without Change Data Capture, and pubsubTokens also for a fixed token.
@@ -164,7 +164,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	c := &connection{env: env, opts: opts, clientName: "entente-" + rand.Text()[:8]}
 	cache.SetTTL(metadataTTL, env.Now, &c.self, &c.users, &c.userIDs)
 	var err error
-	c.client, err = httpx.New(httpx.Config{
+	c.Client, err = httpx.New(httpx.Config{
 		Env: env, Classify: classify, ReadQuota: readQuota, MaxBodyBytes: maxResponseBytes,
 		Header: http.Header{"Sforce-Call-Options": {"client=" + c.clientName}},
 	})
@@ -188,11 +188,8 @@ func (c *connection) Close() error {
 	if c.pubsubTokens != nil {
 		defer c.pubsubTokens.Close() // it fails only for a refresh token
 	}
-	return c.client.Close()
+	return c.Client.Close()
 }
-
-// Quota implements connectors.QuotaReporter.
-func (c *connection) Quota() (connectors.Quota, bool) { return c.client.Quota() }
 
 // object is the records of one sObject type that match a condition.
 type object struct {
@@ -277,6 +274,3 @@ func (o *object) Capabilities() connectors.Capabilities {
 	}
 	return caps
 }
-
-// ClockOffset implements connectors.Clocked.
-func (o *object) ClockOffset() (time.Duration, bool) { return o.client.ClockOffset() }

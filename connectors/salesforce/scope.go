@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/condition"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -54,7 +54,7 @@ func (o *object) findTarget(ctx context.Context, c *column, field, text string) 
 			where = append(where, "SobjectType = "+quote(o.scope.SObject))
 		}
 		rows, err := o.queryRows(ctx, "resolve scope.where", selectFrom([]string{"Id"}, sobject, where...)+" LIMIT 2")
-		if err != nil && connectors.ClassOf(err) != connectors.ClassInvalid { // only one of several types may have the field
+		if err != nil && !httpx.IsInvalid(err) { // only one of several types may have the field
 			return "", err
 		}
 		found = append(found, rows...)

@@ -72,15 +72,15 @@ func (o *object) downloadUpload(ctx context.Context, key connectors.Key, attachm
 	}
 	return o.uploaded.Open(reader{object: o, m: m}.uploads(&rec), attachment, o.env.Now(), func(u inline.Upload) (io.ReadCloser, error) {
 		if u.Comment == "" {
-			return o.client.Open(ctx, httpx.Request{Op: op, Path: apiPath + httpx.Path("sobjects", m.Name, string(key)) + "/" + u.ID})
+			return o.Open(ctx, httpx.Get(op, apiPath+httpx.Path("sobjects", m.Name, string(key))+"/"+u.ID, nil))
 		}
 		rows, err := o.queryRows(ctx, op, selectFrom([]string{"LatestPublishedVersionId", "CreatedById", "SharingPrivacy"}, "ContentDocument", "Id = "+quote(u.ID)))
 		if err != nil {
 			return nil, err
 		}
 		if len(rows) != 1 || rows[0].text("CreatedById") != u.Author.ID || rows[0].text("SharingPrivacy") == privateOnRecords {
-			return nil, o.client.Failure(op, connectors.ClassNotFound, "", "the post's author has no such file") // a post can name any file
+			return nil, o.NotFound(op, "the post's author has no such file") // a post can name any file
 		}
-		return o.client.Open(ctx, httpx.Request{Op: op, Path: apiPath + httpx.Path("sobjects", "ContentVersion", rows[0].text("LatestPublishedVersionId"), "VersionData")})
+		return o.Open(ctx, httpx.Get(op, apiPath+httpx.Path("sobjects", "ContentVersion", rows[0].text("LatestPublishedVersionId"), "VersionData"), nil))
 	})
 }

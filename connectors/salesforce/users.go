@@ -21,11 +21,11 @@ type identity struct {
 func (c *connection) identity(ctx context.Context) (identity, error) {
 	return c.self.Get(ctx, func(ctx context.Context) (id identity, err error) {
 		const op = "identify the user"
-		if err := c.client.Get(ctx, op, "services/oauth2/userinfo", nil, &id); err != nil {
+		if err := c.Get(ctx, op, "services/oauth2/userinfo", nil, &id); err != nil {
 			return id, err
 		}
 		if !isID(id.UserID, userPrefix) {
-			return id, c.client.Missing(op, "user_id")
+			return id, c.Missing(op, "user_id")
 		}
 		return id, nil
 	})
@@ -115,9 +115,9 @@ func (o *object) personID(ctx context.Context, f *field, v value.Value) (value.V
 		case err != nil:
 			return "", err
 		case len(rows) == 0:
-			return "", o.client.Failure(op, connectors.ClassInvalid, "", "no active user has this e-mail address")
+			return "", o.Rejected(op, "", "no active user has this e-mail address")
 		case len(rows) > 1:
-			return "", o.client.Failure(op, connectors.ClassInvalid, "", "several users have this e-mail address; map the person to a user id")
+			return "", o.Rejected(op, "", "several users have this e-mail address; map the person to a user id")
 		default:
 			return rows[0].id(), nil
 		}
@@ -127,7 +127,7 @@ func (o *object) personID(ctx context.Context, f *field, v value.Value) (value.V
 
 // withField returns a ClassInvalid error with the given field, and other errors unchanged.
 func withField(err error, name string) error {
-	if connectors.ClassOf(err) != connectors.ClassInvalid {
+	if !httpx.IsInvalid(err) {
 		return err
 	}
 	return httpx.Amend(err, func(e *connectors.Error) { e.Field = name })

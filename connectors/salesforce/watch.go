@@ -32,7 +32,7 @@ func (o *object) Watch(ctx context.Context, notify func()) error {
 	o.followLeads(ctx, notify)
 	if o.pubsubURL == nil {
 		<-ctx.Done()
-		return o.client.Unavailable(opWatch, "", ctx.Err())
+		return o.Unavailable(opWatch, "", ctx.Err())
 	}
 	err := o.watch(ctx, func() {
 		o.watchFailed.Store(false)
@@ -62,7 +62,7 @@ func (o *object) watch(ctx context.Context, notify func()) error {
 	}
 	conn, err := pubsub.Dial(o.pubsubURL, o.env.Network)
 	if err != nil {
-		return o.client.Failure(opWatch, connectors.ClassInvalid, "options.pubsub_url", err.Error())
+		return o.Rejected(opWatch, "options.pubsub_url", err.Error())
 	}
 	defer conn.Close()
 	s := subscription{conn: conn, origin: ";client=" + o.clientName, codecs: map[string]*goavro.Codec{}}
@@ -70,7 +70,7 @@ func (o *object) watch(ctx context.Context, notify func()) error {
 		pubsub.HeaderToken, token, pubsub.HeaderInstance, strings.TrimRight(o.env.URL, "/"), pubsub.HeaderTenant, self.OrgID,
 	), pubsub.Topic(m.Name), notify)
 
-	e := o.client.Unavailable(opWatch, "", ctx.Err())
+	e := o.Unavailable(opWatch, "", ctx.Err())
 	e.Message = strings.ReplaceAll(status.Convert(err).Message(), token, "***")
 	switch status.Code(err) {
 	case codes.Unauthenticated:

@@ -71,7 +71,7 @@ func (o *object) writeChunk(ctx context.Context, ws []connectors.Write, results 
 	groups := map[endpoint][]operation{}
 	for i, w := range ws {
 		if w.Kind != connectors.WriteCreate && !inScope[w.Key] {
-			results[i].Err = o.client.Failure(w.Kind.String(), connectors.ClassNotFound, "", "the record does not exist or is outside the scope")
+			results[i].Err = o.NotFound(w.Kind.String(), "the record does not exist or is outside the scope")
 			continue
 		}
 		op, err := o.prepare(ctx, m, w)
@@ -120,7 +120,7 @@ func (o *object) prepare(ctx context.Context, m *metadata, w connectors.Write) (
 	switch {
 	case w.Kind == connectors.WriteCreate || w.Kind == connectors.WriteUpdate:
 		op, err := o.prepareRecord(ctx, m, w)
-		if connectors.ClassOf(err) != connectors.ClassInvalid {
+		if !httpx.IsInvalid(err) {
 			return op, err
 		}
 		// An administrator may have just added the field or the picklist value.
@@ -135,14 +135,14 @@ func (o *object) prepare(ctx context.Context, m *metadata, w connectors.Write) (
 	case w.Collection == connectors.Attachments && w.Kind != connectors.WriteUpdateEntry:
 		return o.prepareFile(ctx, m, w)
 	}
-	return operation{}, o.client.Failure(w.Kind.String(), connectors.ClassInvalid, string(w.Collection), "Salesforce does not support this operation")
+	return operation{}, o.Rejected(w.Kind.String(), string(w.Collection), "Salesforce does not support this operation")
 }
 
 func (o *object) prepareRecord(ctx context.Context, m *metadata, w connectors.Write) (operation, error) {
 	create := w.Kind == connectors.WriteCreate
 	op := operation{endpoint: endpoint{method: http.MethodPatch, sobject: m.Name}, id: string(w.Key), values: map[string]any{}}
 	reject := func(name, message string) (operation, error) {
-		return op, o.client.Failure(w.Kind.String(), connectors.ClassInvalid, name, message)
+		return op, o.Rejected(w.Kind.String(), name, message)
 	}
 	if len(w.Deltas) > 0 {
 		return reject(slices.Min(slices.Collect(maps.Keys(w.Deltas))), "Salesforce cannot change a field relative to its value")
@@ -225,7 +225,7 @@ func (o *object) prepareFile(ctx context.Context, m *metadata, w connectors.Writ
 		return operation{}, err
 	}
 	if !entry.Author.Self { // the file may be shared with other records
-		return operation{}, o.client.Failure(w.Kind.String(), connectors.ClassDenied, string(w.Collection), "the agent deletes only files that it uploaded")
+		return operation{}, o.Failure(w.Kind.String(), connectors.ClassDenied, string(w.Collection), "the agent deletes only files that it uploaded")
 	}
 	document, err := o.documentOf(ctx, entry.Key)
 	return operation{endpoint: endpoint{method: http.MethodDelete}, id: document}, err
@@ -267,11 +267,11 @@ func (o *object) send(ctx context.Context, m *metadata, ops []operation) {
 		r.Header.Set("Sforce-Duplicate-Rule-Header", "allowSave=true")
 	}
 	var saved []saveResult
-	_, err := o.client.JSON(ctx, r, &saved)
+	_, err := o.JSON(ctx, r, &saved)
 	if err == nil && (len(saved) != len(ops) || slices.ContainsFunc(saved, saveResult.incomplete)) {
-		err = o.client.Fail(r, connectors.ClassAmbiguous, "", "the response does not have a result for each record")
+		err = o.Fail(r, connectors.ClassAmbiguous, "", "the response does not have a result for each record")
 	}
-	if connectors.ClassOf(err) == connectors.ClassInvalid && len(ops) > 1 {
+	if httpx.IsInvalid(err) && len(ops) > 1 {
 		// One value that Salesforce cannot parse fails the whole request.
 		o.send(ctx, m, ops[:len(ops)/2])
 		o.send(ctx, m, ops[len(ops)/2:])

@@ -62,12 +62,12 @@ func (o *object) Download(ctx context.Context, key connectors.Key, attachment st
 	files := children(d["attachments"])
 	i := slices.IndexFunc(files, func(a document) bool { return text(a, "id", "file_id") == attachment })
 	if i < 0 {
-		return nil, o.client.Failure(r.Op, connectors.ClassNotFound, "", "no such file")
+		return nil, o.NotFound(r.Op, "no such file")
 	}
 	if r.Path = o.contentPath(key, files[i]); r.Path == "" {
 		return nil, o.malformed(r, "content_url")
 	}
-	return o.client.Open(ctx, r)
+	return o.Open(ctx, r)
 }
 
 // writeAttachment adds or deletes a file. It returns the key of a new file if the
@@ -80,9 +80,9 @@ func (o *object) writeAttachment(ctx context.Context, w connectors.Write) (strin
 		_, _, err := o.call(ctx, r, "")
 		return "", err
 	case w.Kind != connectors.WriteAddEntry:
-		return "", o.client.Failure(r.Op, connectors.ClassInvalid, string(w.Collection), "the API cannot change this file")
+		return "", o.Rejected(r.Op, string(w.Collection), "the API cannot change this file")
 	case w.Entry.Internal:
-		return "", o.client.Failure(r.Op, connectors.ClassInvalid, string(w.Collection), "a file cannot be hidden from the requester")
+		return "", o.Rejected(r.Op, string(w.Collection), "a file cannot be hidden from the requester")
 	}
 	file := httpx.File{Name: w.Entry.Name, ContentType: w.Entry.Media, Content: w.Entry.Content, Size: w.Entry.Bytes}
 	if o.cloud {

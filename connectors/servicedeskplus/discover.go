@@ -30,15 +30,15 @@ func (o *object) allFields(ctx context.Context) (schema.Table, error) {
 }
 
 func (o *object) loadFields(ctx context.Context) (schema.Table, error) {
-	r := httpx.Request{Op: "read the fields of " + o.module.plural, Path: o.module.plural + "/_metainfo"}
+	r := httpx.Get("read the fields of "+o.module.plural, o.module.plural+"/_metainfo", nil)
 	body, _, err := o.call(ctx, r, "metainfo")
-	if connectors.ClassOf(err) == connectors.ClassNotFound && !o.cloud { // older builds
+	if httpx.IsNotFound(err) && !o.cloud { // older builds
 		r.Path = o.module.plural + "/metainfo"
 		body, _, err = o.call(ctx, r, "metainfo")
 	}
-	if connectors.ClassOf(err) == connectors.ClassNotFound {
+	if httpx.IsNotFound(err) {
 		// ClassNotFound would be taken as a statement about the record of the call.
-		return nil, o.client.Failure(r.Op, connectors.ClassUnavailable, "", "the server has no such module; check the address and the portal")
+		return nil, o.Failure(r.Op, connectors.ClassUnavailable, "", "the server has no such module; check the address and the portal")
 	}
 	if err != nil {
 		return nil, err
@@ -187,8 +187,7 @@ func (o *object) Discover(ctx context.Context) (connectors.Schema, error) {
 // not list them, or if there are too many to be useful.
 func (o *object) loadChoices(ctx context.Context, path, field string) ([]category.Status, error) {
 	all, complete, err := o.listChoices(ctx, path, field)
-	switch connectors.ClassOf(err) {
-	case connectors.ClassNotFound, connectors.ClassDenied, connectors.ClassInvalid:
+	if httpx.IsRefusal(err) {
 		return nil, nil
 	}
 	if !complete {
@@ -255,7 +254,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 		return !f.ReadOnly || name == o.module.creator
 	})
 	if len(readOnly) > 0 {
-		return connectors.WriteCheck{Err: o.client.Failure(op, connectors.ClassDenied, readOnly[0], "these fields are read-only for this technician: "+strings.Join(readOnly, ", "))}
+		return connectors.WriteCheck{Err: o.Failure(op, connectors.ClassDenied, readOnly[0], "these fields are read-only for this technician: "+strings.Join(readOnly, ", "))}
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.scope.OnClose)) {
 		if f, ok := o.bindable(all).Lookup(name); !ok || f.ReadOnly {

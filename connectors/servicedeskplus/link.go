@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
 	"strings"
 	"unicode/utf8"
 
@@ -17,7 +16,7 @@ import (
 // and, if there is room, its URL.
 func (o *object) SetLink(ctx context.Context, key connectors.Key, link connectors.Link) error {
 	unsupported := func(reason string) error {
-		e := o.client.Failure("set a link", connectors.ClassInvalid, "", reason)
+		e := o.Rejected("set a link", "", reason)
 		e.Err = errors.ErrUnsupported
 		return e
 	}
@@ -53,8 +52,6 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 	if err != nil {
 		return err
 	}
-	_, err = o.entity(ctx, httpx.Request{
-		Op: "set a link on " + o.describe(key), Method: http.MethodPut, Path: o.module.path(key), Body: document{o.module.name: body},
-	}, o.module.name)
+	_, err = o.entity(ctx, httpx.Put("set a link on "+o.describe(key), o.module.path(key), document{o.module.name: body}), o.module.name)
 	return err
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
@@ -223,8 +224,7 @@ func (o *object) trashedRequests(ctx context.Context, q connectors.Query, pos po
 	page, err := o.list(ctx, listInfo{
 		RowCount: q.PageSize(pageSize), View: &view{"TRASH"}, Fields: []string{"id", "is_trashed", deletedOn}, Criteria: after(pos.LastID),
 	})
-	class := connectors.ClassOf(err)
-	refused := class == connectors.ClassInvalid || class == connectors.ClassDenied || class == connectors.ClassNotFound
+	refused := httpx.IsRefusal(err)
 	if refused || slices.ContainsFunc(page.rows, func(row document) bool { return !isTrashed(row) }) {
 		// The view is not documented, and a role may lack it.
 		o.env.Log.Warn("cannot list the trash; deleted requests are found only by webhooks and sweeps", "connection", o.env.Name, "error", err)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 var _ connectors.ScopeLister = (*connection)(nil)
@@ -14,7 +15,7 @@ var _ connectors.ScopeLister = (*connection)(nil)
 // https://www.manageengine.com/products/service-desk/sdpod-v3-api/requests/request.html
 func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) {
 	groups, _, err := c.listChoices(ctx, requests.plural+"/group", "group")
-	if err != nil && connectors.ClassOf(err) != connectors.ClassDenied {
+	if err != nil && !httpx.IsDenied(err) {
 		return nil, err
 	}
 	names := map[string]string{}

@@ -64,7 +64,7 @@ func (o *object) readNotes(ctx context.Context, d document) (noteList, error) {
 		}
 		for _, row := range page.rows {
 			n, err := o.completeNote(ctx, key, row, cached)
-			if connectors.ClassOf(err) == connectors.ClassNotFound { // deleted since the listing
+			if httpx.IsNotFound(err) { // deleted since the listing
 				continue
 			}
 			if err != nil {
@@ -94,7 +94,7 @@ func (o *object) completeNote(ctx context.Context, key connectors.Key, row docum
 		n.body = cached.notes[i].body
 		return n, nil
 	}
-	d, err := o.entity(ctx, httpx.Request{Op: "read a note of " + o.describe(key), Path: o.module.path(key, "notes", n.id)}, o.noteMember())
+	d, err := o.entity(ctx, httpx.Get("read a note of "+o.describe(key), o.module.path(key, "notes", n.id), nil), o.noteMember())
 	return noteOf(d), err
 }
 
@@ -129,12 +129,12 @@ func (o *object) comments(list noteList) (entries []connectors.Entry) {
 
 // writeNote adds, updates or deletes a note, and returns its id.
 func (o *object) writeNote(ctx context.Context, w connectors.Write) (string, error) {
-	r := httpx.Request{Op: "write a note of " + o.describe(w.Key), Path: o.module.path(w.Key, "notes", w.Entry.Key)}
+	r := httpx.Get("write a note of "+o.describe(w.Key), o.module.path(w.Key, "notes", w.Entry.Key), nil)
 	content := document{"description": w.Entry.Body}
 	if o.module == requests {
 		content["show_to_requester"] = !w.Entry.Internal
 	} else if w.Entry.Internal {
-		return "", o.client.Failure(r.Op, connectors.ClassInvalid, string(w.Collection), "the notes of "+o.module.plural+" have no visibility")
+		return "", o.Rejected(r.Op, string(w.Collection), "the notes of "+o.module.plural+" have no visibility")
 	}
 	defer o.expireNotes(recordID{o.module, w.Key})
 	switch w.Kind {

@@ -37,7 +37,7 @@ func (o *object) fetch(ctx context.Context, key connectors.Key) (document, error
 		return nil, o.notFound("read")
 	}
 	o.inScopeAt.Delete(key)
-	d, err := o.entity(ctx, httpx.Request{Op: "read " + o.describe(key), Path: o.module.path(key)}, o.module.name)
+	d, err := o.entity(ctx, httpx.Get("read "+o.describe(key), o.module.path(key), nil), o.module.name)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func (o *object) fetch(ctx context.Context, key connectors.Key) (document, error
 func (o *object) describe(key connectors.Key) string { return o.module.name + " " + string(key) }
 
 func (o *object) notFound(verb string) error {
-	return o.client.Failure(verb+" "+o.module.name, connectors.ClassNotFound, "", "no such record among the synced ones")
+	return o.NotFound(verb+" "+o.module.name, "no such record among the synced ones")
 }
 
 // inScope ignores case, as the server's search does.

@@ -13,7 +13,7 @@ var displayIDSyntax = regexp.MustCompile(`^\D*(\d{1,18})$`)
 
 // Resolve implements connectors.Resolver. Only Cloud has numbers that differ from the ids.
 func (o *object) Resolve(ctx context.Context, typed string) (connectors.Key, error) {
-	notFound := o.client.Failure("look up by number", connectors.ClassNotFound, "", "no record has this number")
+	notFound := o.NotFound("look up by number", "no record has this number")
 	digits := displayIDSyntax.FindStringSubmatch(typed)
 	if !o.cloud || digits == nil {
 		return "", notFound

@@ -42,7 +42,7 @@ type view struct {
 
 func listRequest(op, path string, info listInfo) httpx.Request {
 	input, _ := json.Marshal(map[string]listInfo{"list_info": info}) // strings and numbers always encode
-	return httpx.Request{Op: op, Path: path, Query: url.Values{"input_data": {string(input)}}}
+	return httpx.Get(op, path, url.Values{"input_data": {string(input)}})
 }
 
 func hasMoreRows(body document) bool { return child(body, "list_info")["has_more_rows"] == true }

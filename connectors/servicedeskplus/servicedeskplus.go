@@ -115,8 +115,8 @@ func Spec() connectors.Spec {
 
 // connection is one technician's account on one portal.
 type connection struct {
-	env       connectors.Env
-	client    *httpx.Client
+	env connectors.Env
+	*httpx.Client
 	cloud     bool
 	siteURL   string
 	apiPath   string // "app/itdesk/api/v3/"
@@ -175,7 +175,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	}
 	// Zoho answers 401 for a module that the token's scopes lack.
 	cfg.Probe = listRequest("list requests", c.apiPath+"requests", listInfo{RowCount: 1})
-	if c.client, err = httpx.New(cfg); err != nil {
+	if c.Client, err = httpx.New(cfg); err != nil {
 		return nil, err
 	}
 	return c, nil
@@ -206,9 +206,6 @@ func validateOptions(env connectors.Env, opts Options) error {
 	}
 	return nil
 }
-
-// Close implements connectors.Connection.
-func (c *connection) Close() error { return c.client.Close() }
 
 // object is the records of one module within a scope.
 type object struct {
@@ -264,9 +261,6 @@ func (o *object) Capabilities() connectors.Capabilities {
 		QuietAdvice: quietAdvice, MaxStaleness: o.lag, Partition: o.module.name, PageSize: pageSize, TimeRanges: isRequest,
 	}
 }
-
-// ClockOffset implements connectors.Clocked.
-func (o *object) ClockOffset() (time.Duration, bool) { return o.client.ClockOffset() }
 
 // filters returns the lookup fields that the scope fixes, and their values.
 func (s Scope) filters() map[string]string {

@@ -86,12 +86,12 @@ func (o *object) downloadUpload(ctx context.Context, d document, attachment stri
 	}
 	uploads := o.pasted.Find(append([]connectors.Entry{o.storedDescription(d)}, o.comments(notes)...))
 	return o.uploaded.Open(uploads, attachment, o.env.Now(), func(u inline.Upload) (io.ReadCloser, error) {
-		r := httpx.Request{Op: "download an image of " + o.describe(keyOf(d)), Path: u.ID}
+		r := httpx.Get("download an image of "+o.describe(keyOf(d)), u.ID, nil)
 		if _, id, ok := strings.Cut(u.ID, cloudImage); ok && u.Comment != "" { // that servlet needs a browser's session
 			r.Path = o.apiPath + o.module.path(keyOf(d), "notes", u.Comment, "_uploads", id)
 		} else if ok {
 			r.Path = o.apiPath + o.module.path(keyOf(d), "_uploads", id)
 		}
-		return o.client.Open(ctx, r)
+		return o.Open(ctx, r)
 	})
 }

@@ -18,13 +18,13 @@ const secretHeader = "X-Entente-Secret"
 func (c *connection) ParseWebhook(header http.Header, body []byte, secret connectors.Secret) ([]connectors.Hint, error) {
 	const op = "verify webhook"
 	if want := secret.Reveal(); want == "" || !hmac.Equal([]byte(header.Get(secretHeader)), []byte(want)) {
-		return nil, c.client.Failure(op, connectors.ClassUnauthenticated, "", "the header "+secretHeader+" is missing or differs from the webhook secret")
+		return nil, c.Failure(op, connectors.ClassUnauthenticated, "", "the header "+secretHeader+" is missing or differs from the webhook secret")
 	}
 	var event document
 	err := httpx.DecodeJSON(body, &event)
 	m := moduleNamed(text(event, "module"))
 	if err != nil || m == nil {
-		return nil, c.client.Failure(op, connectors.ClassMalformed, "", `want a JSON body with "module" (request, problem or change) and "id"`)
+		return nil, c.Malformed(op, `want a JSON body with "module" (request, problem or change) and "id"`)
 	}
 	hint := connectors.Hint{Partition: m.name}
 	if key := keyOf(event); isID(key) {

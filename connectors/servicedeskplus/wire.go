@@ -169,11 +169,11 @@ func fieldName(path string) string {
 func (c *connection) call(ctx context.Context, r httpx.Request, member string) (document, *httpx.Response, error) {
 	r.Path, r.FormField = c.apiPath+r.Path, "input_data"
 	var body document
-	resp, err := c.client.JSON(ctx, r, &body)
+	resp, err := c.JSON(ctx, r, &body)
 	if f := failure(body); err == nil && f != nil { // closing rules answer with status 200 and a warning
 		e := &connectors.Error{Class: connectors.ClassInvalid}
 		describeFailure(f, e)
-		redacted := c.client.Fail(r, e.Class, e.Field, e.Message)
+		redacted := c.Fail(r, e.Class, e.Field, e.Message)
 		redacted.RetryAfter, redacted.Err = e.RetryAfter, e.Err
 		err = redacted
 	}
@@ -203,5 +203,5 @@ func (c *connection) entity(ctx context.Context, r httpx.Request, member string)
 }
 
 func (c *connection) malformed(r httpx.Request, member string) error {
-	return c.client.Unexpected(r, "it lacks a valid "+cmp.Or(member, "response_status"))
+	return c.Unexpected(r, "it lacks a valid "+cmp.Or(member, "response_status"))
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -43,20 +42,20 @@ func (o *object) write(ctx context.Context, w connectors.Write) connectors.Write
 func (o *object) writeEntry(ctx context.Context, w connectors.Write) (string, error) {
 	switch {
 	case w.Kind != connectors.WriteAddEntry && w.Kind != connectors.WriteUpdateEntry && w.Kind != connectors.WriteDeleteEntry:
-		return "", o.client.Failure("write", connectors.ClassInvalid, "", "unknown kind of write")
+		return "", o.Invalid("", "unknown kind of write")
 	case w.Kind != connectors.WriteAddEntry && !isID(w.Entry.Key):
-		return "", o.client.Failure("write", connectors.ClassNotFound, "", "no such entry")
+		return "", o.NotFound("write", "no such entry")
 	case w.Collection == connectors.Comments:
 		return o.writeNote(ctx, w)
 	case w.Collection == connectors.Attachments:
 		return o.writeAttachment(ctx, w)
 	}
-	return "", o.client.Failure("write", connectors.ClassInvalid, string(w.Collection), "no such collection")
+	return "", o.Invalid(string(w.Collection), "no such collection")
 }
 
 // delete moves a record to the trash. On-premises problems have none.
 func (o *object) delete(ctx context.Context, key connectors.Key) error {
-	r := httpx.Request{Op: "delete " + o.describe(key), Method: http.MethodDelete, Path: o.module.path(key)}
+	r := httpx.Delete("delete "+o.describe(key), o.module.path(key))
 	if !o.cloud && o.module != problems {
 		r.Path += "/move_to_trash"
 	}
@@ -81,7 +80,7 @@ func (o *object) save(ctx context.Context, w connectors.Write) (connectors.Write
 	if w.Kind == connectors.WriteCreate {
 		o.self.learn(o.env, personOf(child(d, "created_by")))
 	} else if field := o.ignoredField(all, w, d); field != "" {
-		return connectors.WriteResult{}, o.client.Failure("update "+o.describe(w.Key), connectors.ClassInvalid, field,
+		return connectors.WriteResult{}, o.Rejected("update "+o.describe(w.Key), field,
 			"the server accepted the update but kept another value; a rule or the template may forbid this one")
 	}
 	result := connectors.WriteResult{Receipt: connectors.Receipt{Key: keyOf(d), Revision: o.revision(d)}}
@@ -95,7 +94,7 @@ func (o *object) save(ctx context.Context, w connectors.Write) (connectors.Write
 // fieldsFor returns the field definitions, and reloads them if w has a field that they lack.
 func (o *object) fieldsFor(ctx context.Context, w connectors.Write) (schema.Table, error) {
 	for name := range w.Deltas {
-		return nil, o.client.Failure("write", connectors.ClassInvalid, name, "the API has no relative updates")
+		return nil, o.Invalid(name, "the API has no relative updates")
 	}
 	maxAge := metadataTTL
 	for name := range w.Fields {
@@ -117,9 +116,9 @@ func (o *object) send(ctx context.Context, all schema.Table, w connectors.Write)
 	if err != nil {
 		return nil, err
 	}
-	r := httpx.Request{Op: "update " + o.describe(w.Key), Method: http.MethodPut, Path: o.module.path(w.Key)}
+	r := httpx.Put("update "+o.describe(w.Key), o.module.path(w.Key), nil)
 	if w.Kind == connectors.WriteCreate {
-		r = httpx.Request{Op: "create " + o.module.name, Method: http.MethodPost, Path: o.module.plural}
+		r = httpx.Post("create "+o.module.name, o.module.plural, nil)
 		if body, err = o.createBody(all, w); err != nil {
 			return nil, err
 		}

@@ -67,7 +67,7 @@ func (o *object) attachmentsOf(s *stored, users directory) []connectors.Entry {
 
 func (o *object) attach(ctx context.Context, w connectors.Write) (string, error) {
 	if w.Entry.Internal {
-		return "", o.client.Invalid(string(connectors.Attachments), "ServiceNow shows a record's files to everyone who can read the record")
+		return "", o.Invalid(string(connectors.Attachments), "ServiceNow shows a record's files to everyone who can read the record")
 	}
 	record, err := o.confirmScope(ctx, w.Key)
 	if err != nil {
@@ -101,7 +101,7 @@ func (o *object) confirmAttachment(ctx context.Context, key connectors.Key, id s
 			return nil
 		}
 	}
-	return o.client.Failure("read a file", connectors.ClassNotFound, "", "the record has no such attachment")
+	return o.NotFound("read a file", "the record has no such attachment")
 }
 
 func (o *object) detach(ctx context.Context, w connectors.Write) error {
@@ -119,5 +119,5 @@ func (o *object) Download(ctx context.Context, key connectors.Key, attachment st
 	if err := o.confirmAttachment(ctx, key, attachment); err != nil {
 		return nil, err
 	}
-	return o.client.Open(ctx, httpx.Request{Op: "download a file", Path: attachmentPath + attachment + "/file", Header: http.Header{"Accept": {"*/*"}}})
+	return o.Open(ctx, httpx.Request{Op: "download a file", Path: attachmentPath + attachment + "/file", Header: http.Header{"Accept": {"*/*"}}})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // checkRows is the size of the sample that Check reads from each table.
@@ -105,7 +106,7 @@ func (o *object) childProbes(t *table) (probes []probe) {
 func (o *object) hiddenTables(ctx context.Context, probes []probe, ids []string) (hidden []string, err error) {
 	for _, p := range probes {
 		res, err := o.runProbe(ctx, p, ids)
-		denied := connectors.ClassOf(err) == connectors.ClassDenied
+		denied := httpx.IsDenied(err)
 		if err != nil && !denied {
 			return hidden, err
 		}
@@ -152,11 +153,11 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 		switch {
 		case !ok:
 		case f.ReadOnly && name == "priority":
-			return connectors.WriteCheck{Err: o.client.Invalid(name, "ServiceNow derives the priority; bind fields: [impact, urgency] instead")}
+			return connectors.WriteCheck{Err: o.Invalid(name, "ServiceNow derives the priority; bind fields: [impact, urgency] instead")}
 		case f.ReadOnly:
-			return connectors.WriteCheck{Err: o.client.Invalid(name, "the field is read-only")}
+			return connectors.WriteCheck{Err: o.Invalid(name, "the field is read-only")}
 		case o.history && slices.Contains(t.unaudited, name):
-			return connectors.WriteCheck{Err: o.client.Failure("check "+o.name, connectors.ClassInvalid, name, "the field has the attribute no_audit; remove it, or set scope.history to none")}
+			return connectors.WriteCheck{Err: o.Rejected("check "+o.name, name, "the field has the attribute no_audit; remove it, or set scope.history to none")}
 		}
 	}
 	required, err := o.requiredValues(ctx, t)
@@ -166,7 +167,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 	for _, path := range slices.Sorted(maps.Keys(o.filter.required)) {
 		name, _, _ := strings.Cut(path, ".")
 		if f, _ := t.fields.Lookup(name); t.references[name] != "" && !f.ReadOnly && required[name] == "" && !needs.Sets(name, name+"."+fieldID, name+"."+t.targets[name].display) {
-			return connectors.WriteCheck{Err: o.client.Failure("check "+o.name, connectors.ClassInvalid, "scope.query", fmt.Sprintf("the condition on %s fits several records, so new ones would be outside the synced records; set %s.sys_id for new records", path, name))}
+			return connectors.WriteCheck{Err: o.Rejected("check "+o.name, "scope.query", fmt.Sprintf("the condition on %s fits several records, so new ones would be outside the synced records; set %s.sys_id for new records", path, name))}
 		}
 	}
 	return connectors.WriteCheck{Unchecked: "the permissions to write, because ServiceNow evaluates its ACLs only in a write"}

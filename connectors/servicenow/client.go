@@ -168,17 +168,17 @@ func parseResult(q query, header http.Header, body []byte) (result, error) {
 
 // get runs one query.
 func (c *connection) get(ctx context.Context, q query) (result, error) {
-	r := httpx.Request{Op: "query " + q.table, Path: tablePath + q.table, Query: q.values()}
-	resp, err := c.client.Do(ctx, r)
-	if connectors.ClassOf(err) == connectors.ClassNotFound { // must not be mistaken for a missing record
-		return result{}, c.client.Fail(r, connectors.ClassUnavailable, "", "no Table API at this address; check url")
+	r := httpx.Get("query "+q.table, tablePath+q.table, q.values())
+	resp, err := c.Do(ctx, r)
+	if httpx.IsNotFound(err) { // must not be mistaken for a missing record
+		return result{}, c.Fail(r, connectors.ClassUnavailable, "", "no Table API at this address; check url")
 	}
 	if err != nil {
 		return result{}, err
 	}
 	res, err := parseResult(q, resp.Header, resp.Body)
 	if err != nil {
-		e := c.client.Unexpected(r, err.Error())
+		e := c.Unexpected(r, err.Error())
 		e.TooLarge = errors.Is(err, errCanceled)
 		return result{}, e
 	}
@@ -227,10 +227,7 @@ func (c *connection) sendBatch(ctx context.Context, qs []query) ([]result, error
 			Headers: []batchHeader{{"Accept", "application/json"}},
 		}
 	}
-	r := httpx.Request{
-		Op: "query " + qs[0].table, Method: http.MethodPost, Path: batchPath, Safe: true,
-		Body: map[string]any{"batch_request_id": "1", "enforce_order": true, "rest_requests": requests},
-	}
+	r := httpx.SafePost("query "+qs[0].table, batchPath, map[string]any{"batch_request_id": "1", "enforce_order": true, "rest_requests": requests})
 	var doc struct {
 		Serviced []struct {
 			ID      string
@@ -239,8 +236,8 @@ func (c *connection) sendBatch(ctx context.Context, qs []query) ([]result, error
 			Body    []byte
 		} `json:"serviced_requests"`
 	}
-	resp, err := c.client.JSON(ctx, r, &doc)
-	if class := connectors.ClassOf(err); class == connectors.ClassNotFound || class == connectors.ClassDenied || class == connectors.ClassInvalid {
+	resp, err := c.JSON(ctx, r, &doc)
+	if httpx.IsRefusal(err) {
 		// An API access policy may allow only the Table API.
 		if e, ok := errors.AsType[*connectors.Error](err); ok && e.Status == http.StatusUnauthorized {
 			c.batchPaused.Store(c.env.Now().Add(batchPause).Unix())
@@ -251,7 +248,7 @@ func (c *connection) sendBatch(ctx context.Context, qs []query) ([]result, error
 		return nil, err
 	}
 	if doc.Serviced == nil {
-		return nil, c.client.Unexpected(r, "it has no serviced_requests")
+		return nil, c.Unexpected(r, "it has no serviced_requests")
 	}
 	var results []result
 	for i, item := range doc.Serviced {
@@ -311,7 +308,7 @@ func (c *connection) getAll(ctx context.Context, qs ...query) ([]result, error) 
 		for res := &results[i]; res.more; {
 			last := res.rows[len(res.rows)-1].id()
 			if last == q.after {
-				return nil, c.client.Failure("query "+q.table, connectors.ClassMalformed, "", "the instance returned the same page twice")
+				return nil, c.Malformed("query "+q.table, "the instance returned the same page twice")
 			}
 			q.after = last
 			next, err := c.nextPages(ctx, []query{q})
@@ -336,24 +333,24 @@ func (c *connection) getRows(ctx context.Context, q query) ([]row, error) {
 // send makes a write whose response holds one row.
 func (c *connection) send(ctx context.Context, r httpx.Request) (row, error) {
 	var doc struct{ Result row }
-	if _, err := c.client.JSON(ctx, r, &doc); err != nil {
+	if _, err := c.JSON(ctx, r, &doc); err != nil {
 		return nil, err
 	}
 	if !isID(doc.Result.id()) {
-		return nil, c.client.Fail(r, connectors.ClassAmbiguous, "", "the response has no record; check that the account may read what it writes")
+		return nil, c.Fail(r, connectors.ClassAmbiguous, "", "the response has no record; check that the account may read what it writes")
 	}
 	return doc.Result, nil
 }
 
 // remove deletes the record or attachment at path.
 func (c *connection) remove(ctx context.Context, op, path string) error {
-	r := httpx.Request{Op: op, Method: http.MethodDelete, Path: path}
-	resp, err := c.client.Do(ctx, r)
+	r := httpx.Delete(op, path)
+	resp, err := c.Do(ctx, r)
 	if err != nil {
 		return err
 	}
 	if resp.Status != http.StatusNoContent { // a login page or a hibernating instance has 200
-		return c.client.Unexpected(r, "its status is not 204; check the URL and any proxy")
+		return c.Unexpected(r, "its status is not 204; check the URL and any proxy")
 	}
 	return nil
 }
@@ -378,5 +375,5 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 }
 
 func (o *object) notFound() error {
-	return o.client.Failure("read "+o.name, connectors.ClassNotFound, "", "the record does not exist, is outside the synced records, or is hidden by an ACL")
+	return o.NotFound("read "+o.name, "the record does not exist, is outside the synced records, or is hidden by an ACL")
 }

@@ -63,7 +63,7 @@ func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key
 // one link as text: its title, and its URL if that fits. The label identifies the link.
 func (o *object) SetLink(ctx context.Context, key connectors.Key, link connectors.Link) error {
 	unsupported := func(reason string) error {
-		e := o.client.Failure("link "+o.name, connectors.ClassInvalid, fieldCorrelationDisplay, reason)
+		e := o.Rejected("link "+o.name, fieldCorrelationDisplay, reason)
 		e.Err = errors.ErrUnsupported
 		return e
 	}

@@ -170,7 +170,7 @@ func (o *object) verifyScope(rows []row) error {
 // badScope returns the error for a setting that does not fit the instance. It concerns
 // all records, so it is ClassUnavailable, which opens no holds.
 func (o *object) badScope(setting, format string, args ...any) *connectors.Error {
-	e := o.client.Failure("read "+o.name, connectors.ClassUnavailable, setting, fmt.Sprintf(format, args...))
+	e := o.Failure("read "+o.name, connectors.ClassUnavailable, setting, fmt.Sprintf(format, args...))
 	e.Hint = "Correct the table or query, or the account's permissions in ServiceNow."
 	return e
 }

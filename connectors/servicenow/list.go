@@ -280,7 +280,7 @@ func (o *object) checkAccess(ctx context.Context, listed result, pos *position) 
 		}
 	}
 	o.missed.Store(true) // the next poll may meet no hidden row
-	e := o.client.Failure("list "+o.name, connectors.ClassDenied, "", fmt.Sprintf("ACLs hide all records of %s that the account could read before", o.name))
+	e := o.Denied("list "+o.name, fmt.Sprintf("ACLs hide all records of %s that the account could read before", o.name))
 	e.Hint = "Give the account its roles back, or correct the table's read ACLs."
 	return e
 }
@@ -307,7 +307,7 @@ func (o *object) decodePosition(c connectors.Cursor) (position, error) {
 // ambiguous. The queries therefore ask for the last N minutes. N comes from an estimate
 // of the instance's clock, which the Date of the response confirms.
 func (o *object) poll(ctx context.Context, feeds []feed, pos position, limit int) ([]result, error) {
-	offset, _ := o.client.ClockOffset()
+	offset, _ := o.ClockOffset()
 	now := o.env.Now().Add(offset)
 	for range 2 {
 		window := max(now.Sub(pos.Since), 0).Truncate(time.Minute) + time.Minute + relativeSlack
@@ -326,7 +326,7 @@ func (o *object) poll(ctx context.Context, feeds []feed, pos position, limit int
 		now = time.Time{}
 		for _, res := range results {
 			if res.date.IsZero() {
-				return nil, o.client.Failure("list "+o.name, connectors.ClassMalformed, "", "the response has no Date header; check any proxy")
+				return nil, o.Malformed("list "+o.name, "the response has no Date header; check any proxy")
 			}
 			now = res.date
 		}
@@ -334,7 +334,7 @@ func (o *object) poll(ctx context.Context, feeds []feed, pos position, limit int
 			return results, nil
 		}
 	}
-	return nil, o.client.Failure("list "+o.name, connectors.ClassUnavailable, "", fmt.Sprintf("the instance took more than %s to respond", relativeSlack))
+	return nil, o.Failure("list "+o.name, connectors.ClassUnavailable, "", fmt.Sprintf("the instance took more than %s to respond", relativeSlack))
 }
 
 // itemsOf converts the rows of a feed, and adds them to pos.Listed.

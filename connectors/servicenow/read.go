@@ -192,7 +192,7 @@ func (o *object) record(t *table, s *stored, sel connectors.Selection, users dir
 		Fields: map[string]value.Value{}, People: map[string]connectors.Person{},
 	}
 	if r[fieldModCount] == "" || rec.Updated.IsZero() {
-		return connectors.Record{}, o.client.Failure("read "+o.name, connectors.ClassMalformed, "", "the record has no sys_mod_count or sys_updated_on")
+		return connectors.Record{}, o.Malformed("read "+o.name, "the record has no sys_mod_count or sys_updated_on")
 	}
 	for _, name := range t.restricting {
 		flag, ok := r[name]
@@ -217,7 +217,7 @@ func (o *object) record(t *table, s *stored, sel connectors.Selection, users dir
 		}
 		v, err := decode(f, text)
 		if err != nil {
-			return connectors.Record{}, o.client.Failure("read "+o.name, connectors.ClassMalformed, f.Name, err.Error())
+			return connectors.Record{}, o.Failure("read "+o.name, connectors.ClassMalformed, f.Name, err.Error())
 		}
 		rec.Fields[f.Name] = v
 	}

@@ -120,13 +120,13 @@ func (c *connection) directoryOf(to target) *lookup.Directory {
 		Noun: to.noun, Owner: "ServiceNow",
 		Find: func(ctx context.Context, name string) ([]lookup.Item, error) {
 			if name = strings.TrimSpace(name); !isOperand(name) {
-				return nil, c.client.Invalid("", "ServiceNow cannot search for a name with ^, javascript: or a line break; map it to another")
+				return nil, c.Invalid("", "ServiceNow cannot search for a name with ^, javascript: or a line break; map it to another")
 			}
 			q := search(to.display + "=" + name)
 			q.limit = readBatch // more than one is too many
 			res, err := c.get(ctx, q)
 			if err == nil && len(res.rows) == 0 && res.hidden() || len(res.rows) > 0 && res.rows[0][to.display] == "" {
-				return nil, c.client.Failure("query "+to.table, connectors.ClassDenied, "", fmt.Sprintf("ACLs hide the %s from the account; it needs read ACLs for %s and %[2]s.*", to.noun, to.table))
+				return nil, c.Denied("query "+to.table, fmt.Sprintf("ACLs hide the %s from the account; it needs read ACLs for %s and %[2]s.*", to.noun, to.table))
 			}
 			return itemsOf(res.rows), err
 		},

@@ -14,7 +14,7 @@ var numberPattern = regexp.MustCompile(`^[A-Za-z0-9_-]{1,40}$`)
 // Resolve implements connectors.Resolver.
 func (o *object) Resolve(ctx context.Context, number string) (connectors.Key, error) {
 	op := "look up " + o.name + " by number"
-	notFound := o.client.Failure(op, connectors.ClassNotFound, "", "no record has this number")
+	notFound := o.NotFound(op, "no record has this number")
 	t, err := o.describe(ctx)
 	if err != nil {
 		return "", err

@@ -106,8 +106,8 @@ func Spec() connectors.Spec {
 
 // connection is one account on one instance.
 type connection struct {
-	env     connectors.Env
-	client  *httpx.Client
+	env connectors.Env
+	*httpx.Client
 	baseURL string
 
 	pasted   inline.Pattern
@@ -126,26 +126,20 @@ type connection struct {
 
 func open(env connectors.Env) (connectors.Connection, error) {
 	env = env.WithDefaults()
+	// An instance reports a quota only if a rate limit rule applies to the account.
 	client, err := httpx.New(httpx.Config{
 		Env: env, TokenHeader: "x-sn-apikey", Classify: classify, ReadQuota: httpx.RateLimitHeaders, MaxBodyBytes: maxResponseBytes,
 		// An API access policy answers 401 for the APIs and tables that it does not cover.
-		Probe: httpx.Request{Op: "query sys_user", Path: tablePath + "sys_user", Query: selfQuery().values()},
+		Probe: httpx.Get("query sys_user", tablePath+"sys_user", selfQuery().values()),
 	})
 	if err != nil {
 		return nil, err
 	}
-	c := &connection{env: env, client: client, baseURL: strings.TrimRight(env.URL, "/")}
+	c := &connection{env: env, Client: client, baseURL: strings.TrimRight(env.URL, "/")}
 	c.pasted = uploadPattern(c.baseURL)
 	cache.SetTTL(metadataTTL, env.Now, &c.self, &c.people, &c.named, &c.userIDs)
 	return c, nil
 }
-
-// Close implements connectors.Connection.
-func (c *connection) Close() error { return c.client.Close() }
-
-// Quota implements connectors.QuotaReporter. An instance reports a quota only if a
-// rate limit rule applies to the account.
-func (c *connection) Quota() (connectors.Quota, bool) { return c.client.Quota() }
 
 // object is the records of one table and its extensions that match a filter.
 type object struct {
@@ -219,6 +213,3 @@ func (o *object) Capabilities() connectors.Capabilities {
 		Partition:   o.name,
 	}
 }
-
-// ClockOffset implements connectors.Clocked.
-func (o *object) ClockOffset() (time.Duration, bool) { return o.client.ClockOffset() }

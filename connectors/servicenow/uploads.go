@@ -59,8 +59,8 @@ func (o *object) downloadUpload(ctx context.Context, key connectors.Key, attachm
 		files, comments := results[0].rows, results[1].rows
 		if len(files) != 1 || len(comments) != 1 || files[0][fieldCreatedBy] == "" || files[0][fieldCreatedBy] != comments[0][fieldCreatedBy] ||
 			files[0][fieldEncryption] != "" || files[0]["state"] == "not_available" {
-			return nil, o.client.Failure(op, connectors.ClassNotFound, "", "the comment's author has no such file")
+			return nil, o.NotFound(op, "the comment's author has no such file")
 		}
-		return o.client.Open(ctx, httpx.Request{Op: op, Path: attachmentPath + u.ID + "/file", Header: http.Header{"Accept": {"*/*"}}})
+		return o.Open(ctx, httpx.Request{Op: op, Path: attachmentPath + u.ID + "/file", Header: http.Header{"Accept": {"*/*"}}})
 	})
 }

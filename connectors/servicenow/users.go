@@ -41,7 +41,7 @@ func (c *connection) selfName(ctx context.Context) (string, error) {
 			return "", err
 		}
 		if res.total != 1 || len(res.rows) != 1 || res.rows[0][fieldUserName] == "" {
-			return "", c.client.Failure("identify the account", connectors.ClassUnavailable, "", "the account may not read its own user_name in sys_user")
+			return "", c.Failure("identify the account", connectors.ClassUnavailable, "", "the account may not read its own user_name in sys_user")
 		}
 		self := res.rows[0]
 		c.people.Put(byName(self[fieldUserName]), personOf(self))
@@ -110,7 +110,7 @@ func (c *connection) loadUsers(ctx context.Context, keys map[userKey]bool) (dire
 // address finds only active users: the API would assign a person who has left, which the form does not.
 func (c *connection) userID(ctx context.Context, field, ref string) (string, error) {
 	if !isName(ref) {
-		return "", c.client.Invalid(field, "the value is not an e-mail address or a user name")
+		return "", c.Invalid(field, "the value is not an e-mail address or a user name")
 	}
 	id, err := c.userIDs.Get(ctx, ref, func(ctx context.Context) (string, error) {
 		rows, err := c.getRows(ctx, userQuery("email="+ref+"^ORuser_name="+ref+"^ORsys_id="+ref))
@@ -130,7 +130,7 @@ func (c *connection) userID(ctx context.Context, field, ref string) (string, err
 		return rows[0].id(), nil
 	})
 	if errors.Is(err, errNoUser) {
-		return "", c.client.Invalid(field, err.Error())
+		return "", c.Invalid(field, err.Error())
 	}
 	return id, err
 }

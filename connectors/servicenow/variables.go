@@ -68,7 +68,7 @@ func (o *object) discoverVariables(ctx context.Context, t *table) ([]connectors.
 		return nil, nil
 	}
 	rows, err := o.getRows(ctx, query{table: tableQuestions, where: []string{"active=true"}, fields: []string{"name", "question_text", "type"}})
-	if err != nil && connectors.ClassOf(err) != connectors.ClassDenied {
+	if err != nil && !httpx.IsDenied(err) {
 		return nil, err
 	}
 	byName := map[string]connectors.FieldSchema{}
@@ -136,7 +136,7 @@ func (o *object) updateWithVariables(ctx context.Context, t *table, w connectors
 func (o *object) writeVariables(ctx context.Context, t *table, key connectors.Key, variables map[string]value.Value) (string, error) {
 	names := slices.Sorted(maps.Keys(variables))
 	if variableField(t, names[0]).ReadOnly {
-		return names[0], o.client.Invalid("", "the variable belongs to the requested item, so it is read-only here")
+		return names[0], o.Invalid("", "the variable belongs to the requested item, so it is read-only here")
 	}
 	rows, err := o.getRows(ctx, answerQuery([]string{string(key)}))
 	if err != nil {
@@ -155,11 +155,11 @@ func (o *object) writeVariable(ctx context.Context, f schema.Field, answers []ro
 	raw, err := f.Encode(v)
 	switch {
 	case err != nil:
-		return o.client.Invalid(f.Name, err.Error())
+		return o.Invalid(f.Name, err.Error())
 	case len(answers) == 0 && v.IsNull():
 		return nil
 	case len(answers) != 1 || !isID(answers[0][tableAnswers]):
-		return o.client.Invalid(f.Name, fmt.Sprintf("the requested item has %d variables with this name, want 1; only an order from the catalog gives it variables", len(answers)))
+		return o.Invalid(f.Name, fmt.Sprintf("the requested item has %d variables with this name, want 1; only an order from the catalog gives it variables", len(answers)))
 	}
 	after, err := o.send(ctx, httpx.Request{
 		Op: "update " + tableAnswers, Method: http.MethodPatch, Path: tablePath + httpx.Path(tableAnswers, answers[0][tableAnswers]),

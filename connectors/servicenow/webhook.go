@@ -26,7 +26,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 	}
 	var event row
 	if err := httpx.DecodeJSON(body, &event); err != nil || event["table"] == "" || event.id() != "" && !isID(event.id()) {
-		return nil, c.client.Failure("parse webhook", connectors.ClassMalformed, "", "want a JSON object with table and sys_id; compare the business rule with the documentation")
+		return nil, c.Malformed("parse webhook", "want a JSON object with table and sys_id; compare the business rule with the documentation")
 	}
 	hint := connectors.Hint{Partition: event["table"], Key: connectors.Key(event.id())}
 	if hint.Key != "" && event[fieldModCount] != "" {

@@ -37,7 +37,7 @@ func (o *object) write(ctx context.Context, w connectors.Write) (receipt connect
 	}
 	switch {
 	case len(w.Deltas) > 0:
-		err = o.client.Invalid(slices.Sorted(maps.Keys(w.Deltas))[0], "ServiceNow cannot change a field relative to its value")
+		err = o.Invalid(slices.Sorted(maps.Keys(w.Deltas))[0], "ServiceNow cannot change a field relative to its value")
 	case w.Kind == connectors.WriteCreate:
 		receipt.Key, err = o.create(ctx, t, w)
 	case w.Kind == connectors.WriteUpdate:
@@ -51,7 +51,7 @@ func (o *object) write(ctx context.Context, w connectors.Write) (receipt connect
 	case w.Kind == connectors.WriteDeleteEntry && w.Collection == connectors.Attachments:
 		err = o.detach(ctx, w)
 	default:
-		err = o.client.Invalid(string(w.Collection), fmt.Sprintf("%s is not supported", w.Kind))
+		err = o.Invalid(string(w.Collection), fmt.Sprintf("%s is not supported", w.Kind))
 	}
 	return receipt, o.explainClosed(ctx, t, w.Key, err)
 }
@@ -162,7 +162,7 @@ func (o *object) update(ctx context.Context, t *table, w connectors.Write) error
 func normalize(text string) string { return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")) }
 
 func (o *object) discarded(field string) error {
-	return o.client.Failure("update "+o.name, connectors.ClassDenied, field, "ServiceNow accepted the update but discarded the value; check the field's write ACL and business rules")
+	return o.Failure("update "+o.name, connectors.ClassDenied, field, "ServiceNow accepted the update but discarded the value; check the field's write ACL and business rules")
 }
 
 func (o *object) comment(ctx context.Context, t *table, w connectors.Write) error {
@@ -172,9 +172,9 @@ func (o *object) comment(ctx context.Context, t *table, w connectors.Write) erro
 	}
 	switch {
 	case !slices.Contains(t.journals, journal):
-		return o.client.Invalid(string(connectors.Comments), fmt.Sprintf("%s has no journal field %s", o.name, journal))
+		return o.Invalid(string(connectors.Comments), fmt.Sprintf("%s has no journal field %s", o.name, journal))
 	case strings.TrimSpace(w.Entry.Body) == "":
-		return o.client.Invalid(string(connectors.Comments), "ServiceNow does not store an empty comment")
+		return o.Invalid(string(connectors.Comments), "ServiceNow does not store an empty comment")
 	}
 	text, err := o.journalText(ctx, w)
 	if err != nil {

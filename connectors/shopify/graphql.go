@@ -121,7 +121,7 @@ func (c *connection) call(ctx context.Context, r request) (response, error) {
 			Errors     []graphError
 			Extensions struct{ Cost cost }
 		}
-		raw, err := c.client.JSON(ctx, r.http(), &body)
+		raw, err := c.JSON(ctx, r.http(), &body)
 		if err != nil {
 			return response{}, err
 		}
@@ -147,7 +147,7 @@ func (c *connection) call(ctx context.Context, r request) (response, error) {
 // graphError classifies an entry of a response's "errors".
 // https://shopify.dev/docs/api/admin-graphql#status_and_error_codes
 func (c *connection) graphError(r request, g graphError, data node) *connectors.Error {
-	e := c.client.Fail(r.http(), connectors.ClassUnavailable, "", g.Message)
+	e := c.Fail(r.http(), connectors.ClassUnavailable, "", g.Message)
 	executed := false
 	for _, payload := range data {
 		executed = executed || payload != nil
@@ -184,7 +184,7 @@ var rejectionCodes = []string{
 
 // lacks returns the error for a response without a part that the request selected.
 func (c *connection) lacks(r request, part string) error {
-	return c.client.Unexpected(r.http(), "it lacks "+part)
+	return c.Unexpected(r.http(), "it lacks "+part)
 }
 
 const pageInfo = `pageInfo { hasNextPage endCursor }`

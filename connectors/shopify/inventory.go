@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
@@ -86,7 +87,7 @@ func (c *connection) loadLocations(ctx context.Context) (map[string]string, erro
 		req.vars = node{"after": next}
 	}
 	if !hasDefault {
-		return nil, c.client.Fail(req.http(), connectors.ClassInvalid, "options.default_location", "set it to the name of an active location")
+		return nil, c.Fail(req.http(), connectors.ClassInvalid, "options.default_location", "set it to the name of an active location")
 	}
 	return names, nil
 }
@@ -137,7 +138,7 @@ func (v *inventory) wasStocked(key connectors.Key, quantity string) (bool, error
 		err = v.env.State.Set(name, stored)
 	}
 	if err != nil {
-		return false, v.client.Unavailable("read inventory", err.Error(), nil)
+		return false, v.Unavailable("read inventory", err.Error(), nil)
 	}
 	return stored != nil, nil
 }
@@ -254,7 +255,7 @@ func (v *inventory) fetchItems(ctx context.Context, p *position, limit int) (pag
 	}
 	// Not every tracked level is a record, and the agent would wait for a listed one that it cannot read.
 	for i, result := range v.Read(ctx, keys, connectors.Selection{}) {
-		if connectors.ClassOf(result.Err) != connectors.ClassNotFound {
+		if !httpx.IsNotFound(result.Err) {
 			page.Items = append(page.Items, itemOf(keys[i], result))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // The correlation key of a record is in this metafield. Shopify keeps values of the type "id"
@@ -33,7 +34,7 @@ func (o *object) findBy(ctx context.Context, root, selection, key, correlation s
 		vars: node{"id": node{"namespace": metafieldNamespace, "key": key, "value": correlation}},
 	}
 	resp, err := o.call(ctx, req)
-	if connectors.ClassOf(err) == connectors.ClassNotFound {
+	if httpx.IsNotFound(err) {
 		return nil, nil // the metafield is not defined, so no create has been sent
 	}
 	if err != nil {

@@ -50,7 +50,7 @@ func (o *orders) createOrder(ctx context.Context, w connectors.Write, input node
 	if len(later) == 0 {
 		return created, err
 	}
-	if connectors.ClassOf(err) == connectors.ClassInvalid { // an earlier attempt may have stopped here
+	if httpx.IsInvalid(err) { // an earlier attempt may have stopped here
 		if keys, _ := o.Find(ctx, w.Correlation); len(keys) > 0 { // writeCreate repeats a lookup that fails
 			created, err = node{"id": globalID(o.typeName, keys[0])}, nil
 		}

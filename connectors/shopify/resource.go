@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -147,7 +148,7 @@ func (r *resource) settleIfDue(ctx context.Context, n node) error {
 		return nil
 	}
 	err := connectors.NotWritten(r.settle(ctx, n))
-	if class := connectors.ClassOf(err); class == connectors.ClassInvalid || class == connectors.ClassDenied {
+	if httpx.IsInvalid(err) || httpx.IsDenied(err) {
 		r.env.Log.Warn("a copy cannot be finished, and may differ from its original", "object", r.name, "key", idOf(n), "error", err)
 		return nil
 	}

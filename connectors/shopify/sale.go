@@ -156,7 +156,7 @@ func (c *connection) editSales(edit func(map[string]int64)) error {
 		err = c.env.State.Set(salesKey, stored)
 	}
 	if err != nil {
-		return c.client.Unavailable("store the times of sales", err.Error(), nil)
+		return c.Unavailable("store the times of sales", err.Error(), nil)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // Some writes to a product or a variant take several mutations. The first stores the whole write, so that the
@@ -124,7 +125,7 @@ func (o *object) publish(ctx context.Context, id any) error {
 	}
 	_, err = o.mutate(ctx, mutation{request: request{"publish to the online store", `mutation Publish($id: ID!, $publication: ID!) {
 		publishablePublish(id: $id, input: [{publicationId: $publication}]) { ` + userErrors + ` } }`, node{"id": id, "publication": publication}}})
-	if connectors.ClassOf(err) == connectors.ClassDenied {
+	if httpx.IsDenied(err) {
 		o.env.Log.Warn("a copy is not in the online store; give the app the scope write_publications", "id", id)
 		return nil
 	}
@@ -136,7 +137,7 @@ func (o *object) publish(ctx context.Context, id any) error {
 // https://shopify.dev/docs/api/admin-graphql/2026-07/mutations/publishablePublish
 func (c *connection) loadOnlineStore(ctx context.Context) (string, error) {
 	resp, err := c.call(ctx, request{op: "list sales channels", query: `query Publications { publications(first: 100, catalogType: APP) { nodes { id supportsFuturePublishing } } }`})
-	if connectors.ClassOf(err) == connectors.ClassDenied {
+	if httpx.IsDenied(err) {
 		return "", nil
 	}
 	for _, p := range list(resp.data, "publications", "nodes") {

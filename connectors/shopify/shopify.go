@@ -106,8 +106,8 @@ func Spec() connectors.Spec {
 type connection struct {
 	env     connectors.Env
 	options Options
-	client  *httpx.Client
-	bucket  bucket
+	*httpx.Client
+	bucket bucket
 
 	currency    cache.Value[string]
 	locations   cache.Value[map[string]string] // synced name by id
@@ -134,7 +134,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &connection{env: env, options: options, client: client}
+	c := &connection{env: env, options: options, Client: client}
 	cache.SetTTL(metadataTTL, env.Now, &c.currency, &c.locations)
 	c.parents.TTL, c.parents.Now = 24*time.Hour, env.Now
 	cache.SetTTL(metadataTTL, env.Now, &c.collections, &c.onlineStore, &c.definitions)
@@ -148,9 +148,6 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 		e.Class, e.Hint = connectors.ClassUnavailable, "Check that url is the store's myshopify.com address, and that the store is not frozen."
 	}
 }
-
-// Close implements connectors.Connection.
-func (c *connection) Close() error { return c.client.Close() }
 
 // Quota implements connectors.QuotaReporter. The unit is cost points.
 func (c *connection) Quota() (connectors.Quota, bool) { return c.bucket.quota(c.env.Now()) }
@@ -203,14 +200,11 @@ type object struct {
 // Discover implements connectors.Discoverer.
 func (o *object) Discover(context.Context) (connectors.Schema, error) { return o.fields.Schema(), nil }
 
-// ClockOffset implements connectors.Clocked.
-func (o *object) ClockOffset() (time.Duration, bool) { return o.client.ClockOffset() }
-
 // invalid returns the error for a value that the connector does not send.
 func (o *object) invalid(field, message string) error {
 	return &connectors.Error{Class: connectors.ClassInvalid, System: o.env.Name, Op: "write " + o.name, Field: field, Message: message}
 }
 
 func (o *object) notFound() error {
-	return o.client.Failure("write "+o.name, connectors.ClassNotFound, "", "the record does not exist")
+	return o.NotFound("write "+o.name, "the record does not exist")
 }

@@ -84,7 +84,7 @@ func (c *connection) awaitPoints(ctx context.Context, r request) error {
 			return nil
 		}
 		if waited += d; waited > maxWait {
-			e := c.client.Fail(r.http(), connectors.ClassThrottled, "", "the store's API cost limit is used up")
+			e := c.Fail(r.http(), connectors.ClassThrottled, "", "the store's API cost limit is used up")
 			e.RetryAfter = d
 			return e
 		}
@@ -99,6 +99,6 @@ func (c *connection) sleep(ctx context.Context, op string, d time.Duration) erro
 	case <-time.After(d):
 		return nil
 	case <-ctx.Done():
-		return c.client.Unavailable(op, "", ctx.Err())
+		return c.Unavailable(op, "", ctx.Err())
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/sale"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 )
@@ -265,7 +266,7 @@ func (v *variants) createVariant(ctx context.Context, w connectors.Write, input 
 		return v.createWithProduct(ctx, w, input)
 	}
 	created, err := v.save(ctx, w.Fields[fieldProduct].AsText(), w, input)
-	if connectors.ClassOf(err) == connectors.ClassNotFound {
+	if httpx.IsNotFound(err) {
 		return nil, v.invalid(fieldProduct, "the product does not exist")
 	}
 	return created, err
@@ -406,7 +407,7 @@ func (v *variants) encodeImage(ctx context.Context, product, input node, url str
 		s.Extra = append(s.Extra, url)
 		addState(update, s)
 		err := v.updateParent(ctx, update, media)
-		if connectors.ClassOf(err) == connectors.ClassInvalid {
+		if httpx.IsInvalid(err) {
 			err = v.invalid(fieldImage, "Shopify cannot load the image; its URL must be public")
 		}
 		if err == nil {
@@ -491,7 +492,7 @@ func (o *object) identifyLine(ctx context.Context, line node) error {
 		err = o.env.State.Set(key, stored)
 	}
 	if err != nil {
-		return o.client.Unavailable("store the SKU of a line", err.Error(), nil)
+		return o.Unavailable("store the SKU of a line", err.Error(), nil)
 	}
 	line["sku"] = string(stored)
 	return nil

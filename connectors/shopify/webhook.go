@@ -26,12 +26,12 @@ func (c *connection) verify(header http.Header, body []byte, secret connectors.S
 // ParseWebhook implements connectors.WebhookParser.
 func (c *connection) ParseWebhook(header http.Header, body []byte, secret connectors.Secret) ([]connectors.Hint, error) {
 	if !c.verify(header, body, secret) {
-		return nil, c.client.Failure("verify webhook", connectors.ClassUnauthenticated, "",
+		return nil, c.Failure("verify webhook", connectors.ClassUnauthenticated, "",
 			"the signature is missing or wrong; the webhook secret must be the app's client secret")
 	}
 	var event node
 	if err := httpx.DecodeJSON(body, &event); err != nil {
-		return nil, c.client.Failure("parse webhook", connectors.ClassMalformed, "", err.Error())
+		return nil, c.Malformed("parse webhook", err.Error())
 	}
 	var hints []connectors.Hint
 	add := func(partition, id string) {

@@ -57,7 +57,7 @@ func (o *object) mutate(ctx context.Context, m mutation) (node, error) {
 
 func (o *object) userError(m mutation, problem any) error {
 	message, field := text(problem, "message"), o.fieldAt(list(problem, "field"))
-	e := o.client.Fail(m.http(), connectors.ClassInvalid, "", message)
+	e := o.Fail(m.http(), connectors.ClassInvalid, "", message)
 	switch code := text(problem, "code"); {
 	case code == "IDEMPOTENCY_CONCURRENT_REQUEST", code == "SERVICE_UNAVAILABLE", code == "ADJUST_QUANTITIES_FAILED":
 		e.Class = connectors.ClassAmbiguous
@@ -115,7 +115,7 @@ func (o *object) awaitJob(ctx context.Context, op string, payload node) error {
 	for pause := firstPause; at(job, "done") == false; pause *= 2 {
 		req := request{op, `query Job($id: ID!) { job(id: $id) { id done } }`, node{"id": text(job, "id")}}
 		if pause > lastPause {
-			return o.client.Fail(req.http(), connectors.ClassAmbiguous, "", "Shopify's background job has not finished")
+			return o.Fail(req.http(), connectors.ClassAmbiguous, "", "Shopify's background job has not finished")
 		}
 		if err := o.sleep(ctx, op, pause); err != nil {
 			return httpx.Ambiguous(err)
@@ -162,7 +162,7 @@ func (r *resource) writeCreate(ctx context.Context, w connectors.Write, input no
 		input["metafields"] = []any{metafieldInput(metafieldKey, w.Correlation)}
 	}
 	created, err := r.create(ctx, w, input)
-	if connectors.ClassOf(err) == connectors.ClassInvalid {
+	if httpx.IsInvalid(err) {
 		// An earlier attempt may have taken the correlation key, the handle or the e-mail address.
 		keys, findErr := r.Find(ctx, w.Correlation)
 		if findErr != nil {

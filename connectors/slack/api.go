@@ -84,7 +84,7 @@ func (m *message) marker(eventType string) (mark marker, ok bool) {
 func (c *channel) listRequest(method string, query url.Values) httpx.Request {
 	query.Set("channel", c.id)
 	query.Set("include_all_metadata", "true")
-	return httpx.Request{Op: method, Path: "api/" + method, Query: query}
+	return httpx.Get(method, "api/"+method, query)
 }
 
 func (c *channel) writeRequest(method string, form url.Values) httpx.Request {

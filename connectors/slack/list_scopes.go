@@ -18,7 +18,7 @@ const (
 // Check implements connectors.Checker. It verifies the address and the token, which needs no scope for that.
 // https://docs.slack.dev/reference/methods/auth.test
 func (c *connection) Check(ctx context.Context) error {
-	_, err := c.call(ctx, httpx.Request{Op: methodAuthTest, Path: "api/" + methodAuthTest})
+	_, err := c.call(ctx, httpx.Get(methodAuthTest, "api/"+methodAuthTest, nil))
 	return err
 }
 
@@ -34,7 +34,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 	// One call for both types would need both scopes.
 	for _, channelType := range []string{"private_channel", "public_channel"} {
 		channels, err := c.listChannels(ctx, channelType)
-		if connectors.ClassOf(err) == connectors.ClassDenied {
+		if httpx.IsDenied(err) {
 			denial = err
 		} else if err != nil {
 			return nil, err
@@ -53,7 +53,7 @@ func (c *connection) listChannels(ctx context.Context, channelType string) ([]co
 	var all []conversation
 	query := url.Values{"types": {channelType}, "exclude_archived": {"true"}, "limit": {pageSize}}
 	for range maxChannelPages {
-		page, err := c.call(ctx, httpx.Request{Op: methodChannels, Path: "api/" + methodChannels, Query: query})
+		page, err := c.call(ctx, httpx.Get(methodChannels, "api/"+methodChannels, query))
 		if err != nil {
 			return nil, err
 		}

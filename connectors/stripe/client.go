@@ -77,7 +77,7 @@ type listPage struct {
 }
 
 func (c *connection) list(ctx context.Context, collection string, filter url.Values, after string, limit int) (listPage, error) {
-	r := httpx.Request{Op: "list " + collection, Path: httpx.Path("v1", collection), Query: url.Values{"limit": {strconv.Itoa(limit)}}}
+	r := httpx.Get("list "+collection, httpx.Path("v1", collection), url.Values{"limit": {strconv.Itoa(limit)}})
 	maps.Copy(r.Query, filter)
 	if after != "" {
 		r.Query.Set("starting_after", after)
@@ -86,7 +86,7 @@ func (c *connection) list(ctx context.Context, collection string, filter url.Val
 		Data    []node `json:"data"`
 		HasMore bool   `json:"has_more"`
 	}
-	resp, err := c.client.JSON(ctx, r, &body)
+	resp, err := c.JSON(ctx, r, &body)
 	if err != nil {
 		return listPage{}, err
 	}
@@ -98,7 +98,7 @@ func (c *connection) list(ctx context.Context, collection string, filter url.Val
 		}
 	}
 	if !valid || page.next != "" && page.next == after {
-		return listPage{}, c.client.Unexpected(r, "it is not a page of a list with a Date header")
+		return listPage{}, c.Unexpected(r, "it is not a page of a list with a Date header")
 	}
 	return page, nil
 }
@@ -125,18 +125,18 @@ func (c *connection) listAll(ctx context.Context, collection string, filter url.
 // call sends a request whose response is one object. replayed reports that Stripe repeated its
 // response to an earlier request with the same idempotency key.
 func (c *connection) call(ctx context.Context, r httpx.Request) (n node, replayed bool, err error) {
-	resp, err := c.client.JSON(ctx, r, &n)
+	resp, err := c.JSON(ctx, r, &n)
 	if err != nil {
 		return nil, errors.Is(err, errReplayed), err
 	}
 	if n.id() == "" {
-		return nil, false, c.client.Unexpected(r, "it lacks an id")
+		return nil, false, c.Unexpected(r, "it lacks an id")
 	}
 	return n, isReplay(resp), nil
 }
 
 func (c *connection) get(ctx context.Context, op string, query url.Values, collection, id string) (node, error) {
-	n, _, err := c.call(ctx, httpx.Request{Op: op, Path: httpx.Path("v1", collection, id), Query: query})
+	n, _, err := c.call(ctx, httpx.Get(op, httpx.Path("v1", collection, id), query))
 	return n, err
 }
 

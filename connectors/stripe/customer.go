@@ -3,7 +3,6 @@ package stripe
 import (
 	"context"
 	"errors"
-	"net/http"
 	"net/url"
 	"strings"
 
@@ -117,7 +116,7 @@ func (c *customers) completeName(ctx context.Context, w connectors.Write, form u
 	case !form.Has(params[0]) && !form.Has(params[1]):
 		return nil
 	case form.Has("name"):
-		return c.client.Failure("write customer", connectors.ClassInvalid, "name", "map either name, or first_name and last_name")
+		return c.Rejected("write customer", "name", "map either name, or first_name and last_name")
 	case w.Kind == connectors.WriteUpdate && form.Has(params[0]) != form.Has(params[1]):
 		current, err := c.fetch(ctx, w.Key, nil)
 		if err != nil {
@@ -139,6 +138,6 @@ func (c *customers) remove(ctx context.Context, key connectors.Key) error {
 	if !keySyntax.MatchString(string(key)) {
 		return c.notFound(op)
 	}
-	_, _, err := c.call(ctx, httpx.Request{Op: op, Method: http.MethodDelete, Path: httpx.Path("v1", c.collection, string(key))})
+	_, _, err := c.call(ctx, httpx.Delete(op, httpx.Path("v1", c.collection, string(key))))
 	return err
 }

@@ -145,7 +145,7 @@ func (p *products) settledPrice(ctx context.Context, key connectors.Key) (node, 
 }
 
 func (p *products) unsupportedPrice(reason error) error {
-	e := p.client.Failure("change price", connectors.ClassInvalid, fieldPrice, "the product's default price in Stripe is "+reason.Error()+"; the agent does not replace it")
+	e := p.Rejected("change price", fieldPrice, "the product's default price in Stripe is "+reason.Error()+"; the agent does not replace it")
 	e.Hint = "change the price in Stripe's Dashboard and skip the hold, or make a fixed price the default and retry the hold"
 	return e
 }
@@ -255,8 +255,7 @@ func (p *products) settleAfterPoll(ctx context.Context, key connectors.Key) erro
 	p.priceMu.Lock()
 	defer p.priceMu.Unlock()
 	err := p.settle(ctx, key)
-	switch connectors.ClassOf(err) {
-	case connectors.ClassInvalid, connectors.ClassDenied, connectors.ClassNotFound:
+	if httpx.IsRefusal(err) {
 		p.env.Log.Warn("cannot finish a price change; archive the product's unused price in Stripe", "key", key, "error", err)
 		return nil
 	}

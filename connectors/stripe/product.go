@@ -106,7 +106,7 @@ func (p *products) checkSKUFree(ctx context.Context, key connectors.Key, sku str
 	if len(holders) == 0 || slices.ContainsFunc(holders, func(n node) bool { return n.id() == string(key) }) {
 		return nil
 	}
-	return p.client.Failure("update product", connectors.ClassInvalid, "sku", "product "+holders[0].id()+" already has this SKU; change one of the two SKUs")
+	return p.Rejected("update product", "sku", "product "+holders[0].id()+" already has this SKU; change one of the two SKUs")
 }
 
 // completeName names a product without a name after its SKU, because Stripe requires a name. Such a
@@ -128,7 +128,7 @@ func (p *products) completeName(ctx context.Context, w connectors.Write, form ur
 		sku = current.metadata(p.skuKey)
 	}
 	if sku == "" {
-		return p.client.Failure("write product", connectors.ClassInvalid, "name", "a product needs a name or a SKU")
+		return p.Rejected("write product", "name", "a product needs a name or a SKU")
 	}
 	form.Set("name", sku)
 	form.Set(metadataParam(untitledKey), sku)

@@ -83,7 +83,7 @@ func (r *resource) fetch(ctx context.Context, key connectors.Key, query url.Valu
 }
 
 func (r *resource) notFound(op string) error {
-	return r.client.Failure(op, connectors.ClassNotFound, "", "the account has no such "+r.name)
+	return r.NotFound(op, "the account has no such "+r.name)
 }
 
 // records converts objects that were just read, and adds their history.
@@ -93,7 +93,7 @@ func (r *resource) records(ctx context.Context, nodes ...node) ([]connectors.Rec
 		rec := &records[i]
 		rec.Key, rec.Deleted = connectors.Key(n.id()), n["deleted"] == true
 		if n.text("object") != r.kind || !rec.Deleted && n.time("created").IsZero() {
-			return nil, r.client.Failure("read "+r.name, connectors.ClassMalformed, "", "the response is not a "+r.name)
+			return nil, r.Malformed("read "+r.name, "the response is not a "+r.name)
 		}
 		if !rec.Deleted {
 			rec.Fields, rec.Created, rec.Updated = readFields(r.fields, n), n.time("created"), n.time("updated")

@@ -36,7 +36,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
@@ -95,8 +94,8 @@ func Spec() connectors.Spec {
 
 // connection is one Stripe account.
 type connection struct {
-	env    connectors.Env
-	client *httpx.Client
+	env connectors.Env
+	*httpx.Client
 	// tag starts the connection's idempotency keys. Events repeat the key, which is the only sign
 	// of who made a change.
 	tag string
@@ -123,7 +122,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &connection{env: env, client: client, tag: "entente-" + digest(env.Name)[:8] + "-"}
+	c := &connection{env: env, Client: client, tag: "entente-" + digest(env.Name)[:8] + "-"}
 	c.objects = map[string]connectors.Object{
 		typeCustomer: newCustomers(c, o), typeProduct: newProducts(c, o), typePayment: newPayments(c, o), typeRefund: newRefunds(c, o),
 	}
@@ -144,14 +143,8 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	return nil, connectors.BadSetting(c.env.Name, "object", "want customer, product, payment or refund, got %q", cfg.Type)
 }
 
-// Close implements connectors.Connection.
-func (c *connection) Close() error { return c.client.Close() }
-
 // Check implements connectors.Checker. Every object needs the permission to read events.
 func (c *connection) Check(ctx context.Context) error {
 	_, err := c.list(ctx, "events", url.Values{}, "", 1)
 	return err
 }
-
-// ClockOffset implements connectors.Clocked.
-func (c *connection) ClockOffset() (time.Duration, bool) { return c.client.ClockOffset() }

@@ -34,7 +34,7 @@ func endpointKey(secret connectors.Secret) string { return "webhook/" + digest(s
 func (c *connection) storedEndpoint(op string, secret connectors.Secret) (endpoint, error) {
 	data, err := c.env.State.Get(endpointKey(secret))
 	if err != nil {
-		return endpoint{}, c.client.Unavailable(op, "read the signing secret", err)
+		return endpoint{}, c.Unavailable(op, "read the signing secret", err)
 	}
 	var stored endpoint
 	_ = json.Unmarshal(data, &stored) // a damaged one is registered again
@@ -81,11 +81,11 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 	}
 	offset, _ := c.ClockOffset()
 	if sent, _ := strconv.ParseInt(parts.Get("t"), 10, 64); c.env.Now().Add(offset).Sub(time.Unix(sent, 0)) > signatureTolerance {
-		return nil, c.client.Failure(op, connectors.ClassUnauthenticated, "", "the signature is more than five minutes old, so the delivery may be a replay")
+		return nil, c.Failure(op, connectors.ClassUnauthenticated, "", "the signature is more than five minutes old, so the delivery may be a replay")
 	}
 	var e event
 	if httpx.DecodeJSON(body, &e.node) != nil || e.text("type") == "" {
-		return nil, c.client.Failure("parse webhook", connectors.ClassMalformed, "", "the body is not an event")
+		return nil, c.Malformed("parse webhook", "the body is not an event")
 	}
 	name, ok := c.objectsByEvent()[e.text("type")]
 	if !ok {
@@ -102,7 +102,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 func (c *connection) RegisterWebhook(ctx context.Context, w connectors.Webhook) (time.Time, error) {
 	const op = "register webhook"
 	if w.Secret.IsZero() {
-		return time.Time{}, c.client.Failure(op, connectors.ClassInvalid, "webhook.secret_file", "the secret is empty")
+		return time.Time{}, c.Rejected(op, "webhook.secret_file", "the secret is empty")
 	}
 	c.webhookMu.Lock()
 	defer c.webhookMu.Unlock()
@@ -118,7 +118,7 @@ func (c *connection) RegisterWebhook(ctx context.Context, w connectors.Webhook) 
 		if n.id() == stored.ID && n.text("url") == w.URL && n.text("status") == "enabled" {
 			return time.Time{}, nil
 		}
-		if _, err := c.client.Do(ctx, httpx.Request{Op: op, Method: http.MethodDelete, Path: httpx.Path("v1", "webhook_endpoints", n.id())}); err != nil {
+		if _, err := c.Do(ctx, httpx.Delete(op, httpx.Path("v1", "webhook_endpoints", n.id()))); err != nil {
 			return time.Time{}, err
 		}
 	}
@@ -135,14 +135,14 @@ func (c *connection) createEndpoint(ctx context.Context, op, address string, sec
 		return err
 	}
 	if n.text("secret") == "" {
-		return c.client.Failure(op, connectors.ClassAmbiguous, "", "the response lacks the signing secret, so deliveries cannot be verified; the agent polls instead")
+		return c.Unconfirmed(op, "the response lacks the signing secret, so deliveries cannot be verified; the agent polls instead")
 	}
 	data, err := json.Marshal(endpoint{n.id(), n.text("secret")}) //nolint:gosec // storing the secret is the purpose
 	if err == nil {
 		err = c.env.State.Set(endpointKey(secret), data)
 	}
 	if err != nil {
-		return c.client.Unavailable(op, "store the signing secret", err)
+		return c.Unavailable(op, "store the signing secret", err)
 	}
 	return nil
 }
@@ -154,7 +154,7 @@ func (c *connection) UnregisterWebhook(ctx context.Context, address string) erro
 		return err
 	}
 	for _, n := range existing {
-		if _, err := c.client.Do(ctx, httpx.Request{Op: "delete webhook", Method: http.MethodDelete, Path: httpx.Path("v1", "webhook_endpoints", n.id())}); err != nil {
+		if _, err := c.Do(ctx, httpx.Delete("delete webhook", httpx.Path("v1", "webhook_endpoints", n.id()))); err != nil {
 			return err
 		}
 	}

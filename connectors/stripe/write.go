@@ -44,7 +44,7 @@ func (r *writable) Find(ctx context.Context, correlation string) ([]connectors.K
 func (r *writable) encode(w connectors.Write) (url.Values, error) {
 	op := w.Kind.String() + " " + r.name
 	if w.Kind != connectors.WriteCreate && w.Kind != connectors.WriteUpdate || len(w.Deltas) > 0 {
-		return nil, r.client.Failure(op, connectors.ClassInvalid, "", "Stripe does not support this operation on a "+r.name)
+		return nil, r.Rejected(op, "", "Stripe does not support this operation on a "+r.name)
 	}
 	if w.Kind == connectors.WriteUpdate && !keySyntax.MatchString(string(w.Key)) {
 		return nil, r.notFound(op)
@@ -56,13 +56,13 @@ func (r *writable) encode(w connectors.Write) (url.Values, error) {
 	for _, name := range slices.Sorted(maps.Keys(w.Fields)) {
 		i := slices.IndexFunc(r.fields, func(f field) bool { return f.Name == name })
 		if i < 0 || r.fields[i].write == nil {
-			return nil, r.client.Failure(op, connectors.ClassInvalid, name, "the field does not exist or is read-only")
+			return nil, r.Rejected(op, name, "the field does not exist or is read-only")
 		}
 		if w.Kind == connectors.WriteCreate && w.Fields[name].IsNull() {
 			continue
 		}
 		if err := r.fields[i].write(form, w.Fields[name]); err != nil {
-			return nil, r.client.Failure(op, connectors.ClassInvalid, name, err.Error())
+			return nil, r.Rejected(op, name, err.Error())
 		}
 	}
 	return form, nil
@@ -82,7 +82,7 @@ func (r *writable) create(ctx context.Context, correlation string, form url.Valu
 		// also be an error, after which the agent has looked for the record in vain.
 		if err == nil {
 			n, err = r.fetch(ctx, connectors.Key(n.id()), r.expansion(""))
-			if connectors.ClassOf(err) != connectors.ClassNotFound && n["deleted"] != true {
+			if !httpx.IsNotFound(err) && n["deleted"] != true {
 				return n, httpx.Ambiguous(err)
 			}
 		}

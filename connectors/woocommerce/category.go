@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 const categoriesPath = "products/categories"
@@ -108,8 +108,8 @@ func (c *connection) ensureCategory(ctx context.Context, parent int64, name stri
 	}
 	defer c.categories.Invalidate()
 	created, err := c.put(ctx, categoriesPath, nil, document{"name": escapeName(name), "parent": parent})
-	if connectors.ClassOf(err) == connectors.ClassInvalid {
-		return 0, c.client.Invalid("categories", fmt.Sprintf("cannot create a category: %v", err))
+	if httpx.IsInvalid(err) {
+		return 0, c.Invalid("categories", fmt.Sprintf("cannot create a category: %v", err))
 	}
 	if err != nil {
 		return 0, err

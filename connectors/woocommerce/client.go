@@ -92,19 +92,19 @@ func (c *connection) list(ctx context.Context, s source, filter url.Values) ([]*
 	}
 	var page []json.RawMessage
 	mark := c.locks.Mark()
-	request := httpx.Request{Op: op, Path: apiPath + s.path, Query: query}
-	resp, err := c.client.JSON(ctx, request, &page)
+	request := httpx.Get(op, apiPath+s.path, query)
+	resp, err := c.JSON(ctx, request, &page)
 	if err != nil {
 		return nil, time.Time{}, err
 	}
 	now := resp.Date
 	if now.IsZero() || page == nil {
-		return nil, now, c.client.Unexpected(request, "it lacks the list or the Date header")
+		return nil, now, c.Unexpected(request, "it lacks the list or the Date header")
 	}
 	list := make([]*resource, len(page))
 	for i, raw := range page {
 		if list[i] = parseResource(raw, now); list[i].ID == 0 {
-			return nil, now, c.client.Unexpected(request, fmt.Sprintf("it lacks a valid $[%d].id", i))
+			return nil, now, c.Unexpected(request, fmt.Sprintf("it lacks a valid $[%d].id", i))
 		}
 		list[i].listedAt = mark
 	}
@@ -179,13 +179,13 @@ func (c *connection) call(ctx context.Context, method, path string, body any) (*
 	}
 	var raw json.RawMessage
 	request := httpx.Request{Op: op, Method: method, Path: apiPath + path, Query: rawQuery(path), Body: body}
-	resp, err := c.client.JSON(ctx, request, &raw)
+	resp, err := c.JSON(ctx, request, &raw)
 	if err != nil {
 		return nil, err
 	}
 	r := parseResource(raw, resp.Date)
 	if resp.Date.IsZero() || r.ID == 0 {
-		return nil, c.client.Unexpected(request, "it lacks the id or the Date header")
+		return nil, c.Unexpected(request, "it lacks the id or the Date header")
 	}
 	return r, nil
 }
@@ -199,17 +199,17 @@ func (c *connection) put(ctx context.Context, collection string, current *resour
 }
 
 func currencyRequest() httpx.Request {
-	return httpx.Request{Op: "read the store's currency", Path: apiPath + "data/currencies/current"}
+	return httpx.Get("read the store's currency", apiPath+"data/currencies/current", nil)
 }
 
 func (c *connection) loadCurrency(ctx context.Context) (string, error) {
 	r := currencyRequest()
 	var currency struct{ Code string }
-	if _, err := c.client.JSON(ctx, r, &currency); err != nil {
+	if _, err := c.JSON(ctx, r, &currency); err != nil {
 		return "", err
 	}
 	if _, ok := connectors.Money("0", currency.Code); !ok {
-		return "", c.client.Unexpected(r, "it lacks a currency code")
+		return "", c.Unexpected(r, "it lacks a currency code")
 	}
 	return currency.Code, nil
 }
@@ -217,6 +217,6 @@ func (c *connection) loadCurrency(ctx context.Context) (string, error) {
 // loadWeightUnit returns "kg", "g", "lbs" or "oz".
 func (c *connection) loadWeightUnit(ctx context.Context) (string, error) {
 	var setting struct{ Value string }
-	err := c.client.Get(ctx, "read the store's unit of weight", apiPath+"settings/products/woocommerce_weight_unit", nil, &setting)
+	err := c.Get(ctx, "read the store's unit of weight", apiPath+"settings/products/woocommerce_weight_unit", nil, &setting)
 	return setting.Value, err
 }

@@ -201,7 +201,7 @@ func (o *object) fetchRecord(ctx context.Context, key connectors.Key) (r *resour
 		return nil, err
 	}
 	if o.keyOf(r) != key {
-		return nil, o.client.Failure("write "+string(key), connectors.ClassNotFound, "", "the record is not of the type "+o.name)
+		return nil, o.NotFound("write "+string(key), "the record is not of the type "+o.name)
 	}
 	r.Lines, err = o.identifyLines(ctx, r.Lines)
 	return r, err

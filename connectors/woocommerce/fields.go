@@ -159,7 +159,7 @@ func (c *connection) money(field, amount, currency string) (value.Value, error) 
 	}
 	v, ok := connectors.Money(amount, currency)
 	if !ok && amount != "" {
-		return v, c.client.Failure("read", connectors.ClassMalformed, field, "the amount or its currency is malformed")
+		return v, c.Failure("read", connectors.ClassMalformed, field, "the amount or its currency is malformed")
 	}
 	return v, nil
 }

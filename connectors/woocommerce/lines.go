@@ -68,7 +68,7 @@ func (o *object) soldLines(r *resource, withTax bool, known map[int64]lineMemory
 	for i, l := range r.Lines {
 		_, isQuantity := value.ParseDecimal(l.Quantity.String())
 		if _, isAmount := value.ParseDecimal(l.Subtotal); !isQuantity || !isAmount {
-			return nil, nil, o.client.Failure("read", connectors.ClassMalformed, fieldLines, "a quantity or an amount is malformed")
+			return nil, nil, o.Failure("read", connectors.ClassMalformed, fieldLines, "a quantity or an amount is malformed")
 		}
 		sold := soldLine{line: l, quantity: sale.Parse(l.Quantity.String())}
 		if sold.price, _ = l.amounts(withTax, r.Currency); sold.quantity.Sign() != 0 {

@@ -102,23 +102,23 @@ func (w *orderWrite) parseLine(item values, old *soldLine) (wantedLine, error) {
 			l.refunded = sale.Number(v)
 		case "price":
 			if _, currency, ok := connectors.SplitMoney(v); !ok || currency != w.old.Currency {
-				return l, w.client.Invalid(fieldLines, "the price of a line must be in the order's currency")
+				return l, w.Invalid(fieldLines, "the price of a line must be in the order's currency")
 			}
 			l.price = sale.Number(v)
 			if digits, _ := l.price.FloatPrec(); digits > decimals {
-				return l, w.client.Invalid(fieldLines, fmt.Sprintf("the price of a line can have at most %d decimal places; round it in the system that it comes from", decimals))
+				return l, w.Invalid(fieldLines, fmt.Sprintf("the price of a line can have at most %d decimal places; round it in the system that it comes from", decimals))
 			}
 		default:
-			return l, w.client.Invalid(fieldLines, fmt.Sprintf("a line has no part %q", name))
+			return l, w.Invalid(fieldLines, fmt.Sprintf("a line has no part %q", name))
 		}
 	}
 	isCount := func(n *big.Rat) bool { return n.IsInt() && n.Sign() >= 0 && n.Num().IsInt64() }
 	switch {
 	case !l.changesAmount() && l.refunded.Cmp(old.refunded) == 0:
 	case !isCount(l.quantity) || l.quantity.Sign() == 0:
-		return l, w.client.Invalid(fieldLines, "the quantity of a line must be a whole number above zero")
+		return l, w.Invalid(fieldLines, "the quantity of a line must be a whole number above zero")
 	case !isCount(l.refunded) || l.refunded.Cmp(l.quantity) > 0:
-		return l, w.client.Invalid(fieldLines, "the refunded quantity of a line must be a whole number, and at most its quantity")
+		return l, w.Invalid(fieldLines, "the refunded quantity of a line must be a whole number, and at most its quantity")
 	}
 	return l, nil
 }
@@ -141,7 +141,7 @@ func (w *orderWrite) originalLines(ctx context.Context, lines []wantedLine) ([]d
 		return nil, nil
 	}
 	if p := w.old.Progress.Payment; p != paymentPending && p != paymentVoided {
-		return nil, w.client.Invalid(fieldLines, "the order is paid, and editing its lines would change the amount; refund the units in WooCommerce, or enter another order")
+		return nil, w.Invalid(fieldLines, "the order is paid, and editing its lines would change the amount; refund the units in WooCommerce, or enter another order")
 	}
 	for _, l := range lines {
 		if !l.isChanged() {
@@ -153,7 +153,7 @@ func (w *orderWrite) originalLines(ctx context.Context, lines []wantedLine) ([]d
 		}
 		switch {
 		case l.old != nil && l.article.Options != l.old.article.Options:
-			return nil, w.client.Invalid(fieldLines, "the options of a line can only be changed in WooCommerce")
+			return nil, w.Invalid(fieldLines, "the options of a line can only be changed in WooCommerce")
 		case l.price == nil || !l.changesAmount():
 		case l.old != nil && l.old.price.Sign() != 0:
 			// The old amounts are without tax, also if the price includes it.
@@ -161,7 +161,7 @@ func (w *orderWrite) originalLines(ctx context.Context, lines []wantedLine) ([]d
 			change["subtotal"] = sale.Scale(sale.Parse(l.old.Subtotal), after, before).FloatString(decimals)
 			change["total"] = sale.Scale(sale.Parse(l.old.Total), after, before).FloatString(decimals)
 		case w.old.IncludesTax() && l.price.Sign() != 0:
-			return nil, w.client.Invalid(fieldLines, "the prices of the order include tax, whose rate for this line only WooCommerce knows; add the line there")
+			return nil, w.Invalid(fieldLines, "the prices of the order include tax, whose rate for this line only WooCommerce knows; add the line there")
 		default:
 			amount := sale.Mul(l.price, l.quantity).FloatString(decimals)
 			change["subtotal"], change["total"] = amount, amount

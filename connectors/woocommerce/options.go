@@ -105,7 +105,7 @@ func (a attribute) spelling(v string) string {
 
 // loadAttributes lists the global attributes.
 func (c *connection) loadAttributes(ctx context.Context) (global []attribute, err error) {
-	err = c.client.Get(ctx, "list attributes", apiPath+"products/attributes", nil, &global)
+	err = c.Get(ctx, "list attributes", apiPath+"products/attributes", nil, &global)
 	for i := range global {
 		global[i].Visible = true
 	}

@@ -96,13 +96,13 @@ func (w *orderWrite) load(ctx context.Context) (err error) {
 // applyFields applies the fields that are neither lines nor terms.
 func (w *orderWrite) applyFields() error {
 	if name := sale.OtherCurrency(w.fields, w.old.Currency); name != "" {
-		return w.client.Invalid(name, "the amount must be in the order's currency")
+		return w.Invalid(name, "the amount must be in the order's currency")
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.fields)) {
 		switch v := w.fields[name]; name {
 		case "number", "placed_at":
 			if !w.next.Copy {
-				return w.client.Invalid(name, "WooCommerce sets this field for the orders that it took")
+				return w.Invalid(name, "WooCommerce sets this field for the orders that it took")
 			}
 			if name == "number" {
 				w.next.Number = v.AsText()
@@ -117,12 +117,12 @@ func (w *orderWrite) applyFields() error {
 			w.next.Progress.Fulfillment = v.AsText()
 		case "email":
 			if w.email = v.AsText(); w.email != "" && !emailPattern.MatchString(w.email) {
-				return w.client.Invalid(name, "WordPress does not accept this e-mail address")
+				return w.Invalid(name, "WordPress does not accept this e-mail address")
 			}
 		case "customer":
 			customer := parseKey(connectors.Key(v.AsText()))
 			if w.customer = customer.id; !v.IsNull() && (customer.id == 0 || customer.parent != 0) {
-				return w.client.Invalid(name, "want the id of a customer")
+				return w.Invalid(name, "want the id of a customer")
 			}
 		}
 	}
@@ -163,7 +163,7 @@ func (w *orderWrite) saveOriginal(ctx context.Context, lines []wantedLine) (*res
 	if len(changes) > 0 {
 		w.body[fieldLines] = changes // WooCommerce computes the amounts again
 	} else if changed := w.next.Apply(w.fields); len(changed) > 0 {
-		return nil, w.client.Invalid(changed[0], "WooCommerce sets this field for the orders that it took")
+		return nil, w.Invalid(changed[0], "WooCommerce sets this field for the orders that it took")
 	}
 	if w.customer != w.current.CustomerID {
 		w.body["customer_id"] = w.customer

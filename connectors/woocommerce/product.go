@@ -245,7 +245,7 @@ func (o *object) encodeStatus(current *resource, fields values, s *productState,
 	onSale, isGoods := current != nil && current.Status == statusPublish, current == nil || current.ownKind() == catalog.Goods
 	if kind, ok := fields["kind"]; ok {
 		if s.Kind = kind.AsText(); onSale && isGoods && catalog.CheckKind(s.Kind) != nil {
-			return o.client.Invalid("kind", fmt.Sprintf("the original has become a product of the kind %q, whose files, parts or link are not synced; change the product here too", s.Kind))
+			return o.Invalid("kind", fmt.Sprintf("the original has become a product of the kind %q, whose files, parts or link are not synced; change the product here too", s.Kind))
 		}
 	}
 	var unsellable error
@@ -254,7 +254,7 @@ func (o *object) encodeStatus(current *resource, fields values, s *productState,
 	}
 	status, written := body["status"]
 	if status == statusPublish && unsellable != nil {
-		return o.client.Invalid("status", fmt.Sprintf("%v", unsellable))
+		return o.Invalid("status", fmt.Sprintf("%v", unsellable))
 	}
 	if s.Incomplete = s.Incomplete && !onSale; !s.Incomplete {
 		return nil
@@ -283,7 +283,7 @@ func (o *object) encodeVariety(ctx context.Context, old *resource, fields values
 	texts, hasOptions := fields["options"]
 	options, err := catalog.Parse(catalog.Texts(texts), false)
 	if err != nil {
-		return o.client.Invalid("options", err.Error())
+		return o.Invalid("options", err.Error())
 	}
 	hasChoice := len(s.SKUs.Texts) > 1 || slices.ContainsFunc(options, func(o catalog.Option) bool { return len(o.Values) > 1 })
 	if old.ID == 0 && body["type"] == nil && (hasChoice || s.SKU != "") {

@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -152,7 +153,7 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, _ connectors.S
 				return nil, err
 			}
 			for _, r := range list {
-				if r, err = o.rereadIfHalfSaved(ctx, r); connectors.ClassOf(err) == connectors.ClassNotFound {
+				if r, err = o.rereadIfHalfSaved(ctx, r); httpx.IsNotFound(err) {
 					continue
 				} else if err != nil {
 					return nil, err
@@ -176,7 +177,7 @@ func (o *object) readResult(ctx context.Context, r *resource) connectors.ReadRes
 	if o.isUnfinished(r) {
 		var err error
 		if r, err = o.finishCopy(ctx, r, true); connectors.ClassOf(err) == connectors.ClassAmbiguous {
-			err = o.client.Failure("complete the write of an order", connectors.ClassUnavailable, "", "the response was lost") // it can be repeated
+			err = o.Failure("complete the write of an order", connectors.ClassUnavailable, "", "the response was lost") // it can be repeated
 		}
 		if err != nil {
 			return connectors.ReadResult{Err: err}
@@ -185,7 +186,7 @@ func (o *object) readResult(ctx context.Context, r *resource) connectors.ReadRes
 	if o.needsRepair(r) && !catalog.IsWithinWrite(ctx) {
 		product, err := o.repair(ctx, r)
 		switch {
-		case err != nil && connectors.ClassOf(err) != connectors.ClassDenied && connectors.ClassOf(err) != connectors.ClassInvalid:
+		case err != nil && !httpx.IsDenied(err) && !httpx.IsInvalid(err):
 			return connectors.ReadResult{Err: err}
 		case err != nil: // the fields are right without it
 			o.env.Log.Warn("a copied product cannot be finished, and may not be on sale", "product", productOf(r.address()), "error", err)
@@ -201,16 +202,16 @@ func (o *object) readResult(ctx context.Context, r *resource) connectors.ReadRes
 func (c *connection) fetch(ctx context.Context, collection string, a address) (*resource, error) {
 	op := "read " + a.path(collection)
 	if a.id == 0 || a.parent != 0 && collection != "products" {
-		return nil, c.client.Failure(op, connectors.ClassNotFound, "", "the key is malformed")
+		return nil, c.NotFound(op, "the key is malformed")
 	}
 	r, err := c.call(ctx, http.MethodGet, a.path(collection), nil)
 	switch {
 	case err != nil:
 		return nil, err
 	case r.err != nil:
-		return nil, c.client.Failure(op, connectors.ClassMalformed, "", r.err.Error())
+		return nil, c.Malformed(op, r.err.Error())
 	case r.Status == statusTrash || r.address() != a:
-		return nil, c.client.Failure(op, connectors.ClassNotFound, "", "the record is in the trash, or has another type")
+		return nil, c.NotFound(op, "the record is in the trash, or has another type")
 	}
 	return r, nil
 }
@@ -218,7 +219,7 @@ func (c *connection) fetch(ctx context.Context, collection string, a address) (*
 func (o *object) record(ctx context.Context, r *resource) (connectors.Record, error) {
 	key := o.keyOf(r)
 	if r.err != nil {
-		return connectors.Record{}, o.client.Failure("read "+string(key), connectors.ClassMalformed, "", r.err.Error())
+		return connectors.Record{}, o.Malformed("read "+string(key), r.err.Error())
 	}
 	fields, err := o.fields.Read(o.env.Name, r.doc, connectors.Selection{})
 	if err == nil && o.name == typeOrder {

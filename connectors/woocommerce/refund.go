@@ -63,10 +63,10 @@ func (o *object) addRefunds(ctx context.Context, r *resource, ord *order) error 
 func (w *orderWrite) rejectRefund(lines []wantedLine) error {
 	const message = "the agent pays no money back; make the same refund in WooCommerce"
 	if v := w.fields[fieldRefunded]; !v.IsNull() && sale.Number(v).Cmp(w.old.refunded) != 0 {
-		return w.client.Invalid(fieldRefunded, message)
+		return w.Invalid(fieldRefunded, message)
 	}
 	if slices.ContainsFunc(lines, func(l wantedLine) bool { return l.old != nil && l.refunded.Cmp(l.old.refunded) != 0 }) {
-		return w.client.Invalid(fieldLines, message)
+		return w.Invalid(fieldLines, message)
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func (w *orderWrite) refundTarget(lines []wantedLine) (*refundTarget, error) {
 		amount = sale.Number(v)
 	}
 	if amount.Cmp(w.old.refunded) < 0 {
-		return nil, w.client.Invalid(fieldRefunded, message)
+		return nil, w.Invalid(fieldRefunded, message)
 	}
 	target, grows := &refundTarget{Amount: amount.FloatString(decimals)}, amount.Cmp(w.old.refunded) > 0
 	for _, l := range lines {
@@ -95,7 +95,7 @@ func (w *orderWrite) refundTarget(lines []wantedLine) (*refundTarget, error) {
 			before = l.old.refunded
 		}
 		if l.refunded.Cmp(before) < 0 {
-			return nil, w.client.Invalid(fieldLines, message)
+			return nil, w.Invalid(fieldLines, message)
 		}
 		target.Units, grows = append(target.Units, l.refunded.Num().Int64()), grows || l.refunded.Cmp(before) > 0
 	}

@@ -99,7 +99,7 @@ func (o *object) quantityOf(r *resource) (int64, error) {
 	}
 	n, err := r.StockQuantity.Int64()
 	if err != nil {
-		return 0, o.client.Failure("read "+string(r.address().key()), connectors.ClassInvalid, fieldAvailable, "the stock quantity is not a whole number")
+		return 0, o.Rejected("read "+string(r.address().key()), fieldAvailable, "the stock quantity is not a whole number")
 	}
 	return n, nil
 }
@@ -171,18 +171,18 @@ func (o *object) takeSnapshot(ctx context.Context, r *resource, before *orderInd
 			return s, err
 		}
 	}
-	return snapshot{}, o.client.Failure("read "+string(r.address().key()), connectors.ClassUnavailable, "", "the orders of this variant kept changing while its stock was read")
+	return snapshot{}, o.Failure("read "+string(r.address().key()), connectors.ClassUnavailable, "", "the orders of this variant kept changing while its stock was read")
 }
 
 // saveStock creates a stock record by turning on the tracking of a variant's stock.
 func saveStock(ctx context.Context, o *object, current *resource, w connectors.Write, body document) (*resource, error) {
 	delete(body, derived)
 	if v, ok := w.Fields["location"]; ok && v.AsText() != location {
-		return nil, o.client.Invalid("location", fmt.Sprintf("WooCommerce has only the location %q", location))
+		return nil, o.Invalid("location", fmt.Sprintf("WooCommerce has only the location %q", location))
 	}
 	quantity, isSet := w.Fields[fieldAvailable]
 	if !quantity.IsNull() && quantity.Kind() != value.KindInt {
-		return nil, o.client.Invalid(fieldAvailable, "want a whole number")
+		return nil, o.Invalid(fieldAvailable, "want a whole number")
 	}
 	if current == nil {
 		var err error
@@ -205,7 +205,7 @@ func saveStock(ctx context.Context, o *object, current *resource, w connectors.W
 		return r, httpx.Ambiguous(err)
 	}
 	if w.Kind == connectors.WriteUpdate && !tracksStock(s.variant) {
-		return nil, o.client.Failure("write "+string(w.Key), connectors.ClassNotFound, "", "the variant no longer tracks stock")
+		return nil, o.NotFound("write "+string(w.Key), "the variant no longer tracks stock")
 	}
 	if isSet {
 		s.available = quantity.AsInt()
@@ -232,8 +232,8 @@ func (o *object) startTracking(ctx context.Context, fields values, body document
 	variants := &object{connection: o.connection, objectType: variantType()}
 	variant, err := variants.fetchRecord(ctx, connectors.Key(fields["variant"].AsText()))
 	switch {
-	case connectors.ClassOf(err) == connectors.ClassNotFound || err == nil && !isVariant(variant):
-		return nil, o.client.Invalid("variant", "want the key of an existing variant")
+	case httpx.IsNotFound(err) || err == nil && !isVariant(variant):
+		return nil, o.Invalid("variant", "want the key of an existing variant")
 	case err != nil:
 		return nil, connectors.NotWritten(err)
 	}
@@ -244,10 +244,10 @@ func (o *object) startTracking(ctx context.Context, fields values, body document
 		}
 		setMeta(body, metaStockVariant, fields["variant"].AsText())
 	} else if shared {
-		return nil, o.client.Invalid("", "the stock is shared by all variants of a product, which is a simple one here; change its type to variable")
+		return nil, o.Invalid("", "the stock is shared by all variants of a product, which is a simple one here; change its type to variable")
 	}
 	if owner.ManageStock == true {
-		return nil, o.client.Invalid("", "the store already tracks this stock")
+		return nil, o.Invalid("", "the store already tracks this stock")
 	}
 	own, _, err := o.identifyStock(ctx, owner)
 	if err != nil {
@@ -257,7 +257,7 @@ func (o *object) startTracking(ctx context.Context, fields values, body document
 	if sku != "" && sku != own {
 		// Stock has the SKU of its variant. A change reaches both records, in either order.
 		if !catalog.IsGenerated(own) {
-			return nil, o.client.Invalid("", "the variant has another SKU than its stock")
+			return nil, o.Invalid("", "the variant has another SKU than its stock")
 		}
 		encodeSKU(sku, &s, body)
 	}
@@ -276,7 +276,7 @@ func (o *object) encodeStockIdentity(ctx context.Context, current *resource, fie
 	sku, hasSKU := fields["sku"]
 	variant, hasVariant := fields["variant"]
 	if product, ok := fields["product"]; ok && product.IsNull() == current.hasVariations() {
-		return o.client.Invalid("product", "stock cannot move between a variant and its product")
+		return o.Invalid("product", "stock cannot move between a variant and its product")
 	}
 	if !hasSKU && !hasVariant {
 		return nil
@@ -289,7 +289,7 @@ func (o *object) encodeStockIdentity(ctx context.Context, current *resource, fie
 	case current.hasVariations() && productOf(parseKey(key)) == current.address().key():
 		setMeta(body, metaStockVariant, string(key))
 	default:
-		return o.client.Invalid("variant", "stock cannot move to another variant")
+		return o.Invalid("variant", "stock cannot move to another variant")
 	}
 	if hasSKU && sku.AsText() != own {
 		s := variantStateOf(current)
@@ -337,5 +337,5 @@ func (o *object) settle(ctx context.Context, s snapshot) (*resource, error) {
 			return nil, err
 		}
 	}
-	return nil, o.client.Failure("write "+string(s.variant.address().key()), connectors.ClassUnavailable, "", "each correction of the stock coincided with another sale")
+	return nil, o.Failure("write "+string(s.variant.address().key()), connectors.ClassUnavailable, "", "each correction of the stock coincided with another sale")
 }

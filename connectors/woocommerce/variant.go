@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/sale"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
@@ -201,13 +202,13 @@ func saveVariant(ctx context.Context, o *object, current *resource, w connectors
 		return nil, err
 	}
 	if _, err := catalog.Parse(catalog.Texts(w.Fields["options"]), true); err != nil {
-		return nil, o.client.Invalid("options", err.Error())
+		return nil, o.Invalid("options", err.Error())
 	}
 	key := connectors.Key(w.Fields["product"].AsText())
 	if current != nil {
 		own := productOf(current.address())
 		if key != "" && key != own {
-			return nil, o.client.Invalid("product", "WooCommerce cannot move a variant to another product")
+			return nil, o.Invalid("product", "WooCommerce cannot move a variant to another product")
 		}
 		key = own
 	}
@@ -220,8 +221,8 @@ func saveVariant(ctx context.Context, o *object, current *resource, w connectors
 	}
 	product, err := o.fetchParent(ctx, parseKey(key))
 	switch {
-	case connectors.ClassOf(err) == connectors.ClassNotFound:
-		return nil, o.client.Invalid("product", fmt.Sprintf("the product %s does not exist or is in the trash", key))
+	case httpx.IsNotFound(err):
+		return nil, o.Invalid("product", fmt.Sprintf("the product %s does not exist or is in the trash", key))
 	case err != nil:
 		return nil, connectors.NotWritten(err)
 	case product.Type == productSimple && !isVariant(product):
@@ -232,7 +233,7 @@ func saveVariant(ctx context.Context, o *object, current *resource, w connectors
 		}
 	case product.Type != productVariable:
 		// Without a field name, or the agent would go on to create a variant without a product.
-		return nil, o.client.Invalid("", fmt.Sprintf("the product %s cannot have a variant; change its type to variable in WooCommerce", key))
+		return nil, o.Invalid("", fmt.Sprintf("the product %s cannot have a variant; change its type to variable in WooCommerce", key))
 	}
 	return o.saveVariation(ctx, product, current, w.Fields, body)
 }
@@ -250,7 +251,7 @@ func (o *object) encodeAmounts(ctx context.Context, old *resource, fields values
 		}
 		amount, currency, ok := connectors.SplitMoney(price)
 		if ok && currency != want {
-			return o.client.Invalid(name, fmt.Sprintf("the store sells in %s, and the price is in another currency", want))
+			return o.Invalid(name, fmt.Sprintf("the store sells in %s, and the price is in another currency", want))
 		}
 		body[member] = amount
 	}
@@ -259,7 +260,7 @@ func (o *object) encodeAmounts(ctx context.Context, old *resource, fields values
 		regular, _ = value.ParseDecimal(old.RegularPrice) // null if there is none
 	}
 	if salePrice := fields["sale_price"]; !salePrice.IsNull() && sale.Number(salePrice).Cmp(sale.Number(regular)) >= 0 {
-		return o.client.Invalid("sale_price", "WooCommerce drops a sale price that is not below the regular price")
+		return o.Invalid("sale_price", "WooCommerce drops a sale price that is not below the regular price")
 	}
 	if v, ok := fields["virtual"]; ok {
 		body["virtual"] = v.AsBool()
@@ -273,7 +274,7 @@ func (o *object) encodeAmounts(ctx context.Context, old *resource, fields values
 		return connectors.NotWritten(err)
 	}
 	if body["weight"], err = catalog.Weight(grams, unit); err != nil {
-		return o.client.Invalid("weight", err.Error())
+		return o.Invalid("weight", err.Error())
 	}
 	return nil
 }
@@ -295,7 +296,7 @@ func (o *object) encodeAvailability(old *resource, fields values, s *variantStat
 	awaits := !counted && (tracked.AsBool() || !hasTracked && s.Awaiting != "")
 	switch disable := availability == catalog.Unavailable && (counted || awaits); {
 	case disable && !old.isVariation():
-		return o.client.Invalid("availability", "WooCommerce sells a simple product while it has stock; make the product a draft instead")
+		return o.Invalid("availability", "WooCommerce sells a simple product while it has stock; make the product a draft instead")
 	case disable:
 		body["status"] = statusPrivate
 	case old.isVariation() && old.Status == statusPrivate && availability != catalog.Unavailable:
@@ -460,7 +461,7 @@ func (o *object) choicesOf(product, current *resource, fields values, s *variant
 		named = []catalog.Option{{Name: defaultAttribute}}
 	}
 	if choices, err = catalog.SplitTitle(cmp.Or(title.AsText(), s.Untitled), named); err != nil {
-		return nil, false, o.client.Invalid("title", err.Error())
+		return nil, false, o.Invalid("title", err.Error())
 	}
 	return choices, true, nil
 }

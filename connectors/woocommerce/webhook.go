@@ -19,7 +19,7 @@ import (
 func (c *connection) ParseWebhook(header http.Header, body []byte, secret connectors.Secret) ([]connectors.Hint, error) {
 	const op = "verify webhook"
 	if !signature.MatchesBase64(secret.Reveal(), body, header.Get("X-WC-Webhook-Signature")) {
-		return nil, c.client.Failure(op, connectors.ClassUnauthenticated, "", "the signature is missing or wrong; check that both sides use the same webhook secret")
+		return nil, c.Failure(op, connectors.ClassUnauthenticated, "", "the signature is missing or wrong; check that both sides use the same webhook secret")
 	}
 	switch topic := header.Get("X-WC-Webhook-Resource"); topic {
 	case typeProduct: // the keys of products, variants and stock differ
@@ -27,7 +27,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 	case typeCustomer, typeOrder:
 		r := parseResource(body, time.Time{})
 		if r.ID == 0 {
-			return nil, c.client.Failure(op, connectors.ClassMalformed, "", "the body lacks an id")
+			return nil, c.Malformed(op, "the body lacks an id")
 		}
 		return []connectors.Hint{{Partition: topic, Key: r.address().key()}}, nil
 	}
@@ -93,7 +93,7 @@ func (o *object) UnregisterWebhook(ctx context.Context, address string) error {
 	for _, hook := range existing {
 		// Webhooks have no trash, so force is required.
 		r := httpx.Request{Op: "delete webhook", Method: http.MethodDelete, Path: fmt.Sprint(apiPath, "webhooks/", hook.ID), Query: url.Values{"force": {"true"}}}
-		if _, err := o.client.Do(ctx, r); err != nil {
+		if _, err := o.Do(ctx, r); err != nil {
 			return err
 		}
 	}

@@ -99,9 +99,9 @@ func Spec() connectors.Spec {
 
 // connection is one API key of one store.
 type connection struct {
-	env    connectors.Env
-	opts   Options
-	client *httpx.Client
+	env  connectors.Env
+	opts Options
+	*httpx.Client
 
 	currency, weightUnit cache.Value[string]
 	attributes           cache.Value[[]attribute] // the global ones
@@ -134,24 +134,18 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &connection{env: env, opts: opts, client: client}
+	c := &connection{env: env, opts: opts, Client: client}
 	cache.SetTTL(currencyTTL, env.Now, &c.currency, &c.weightUnit)
 	cache.SetTTL(catalogTTL, env.Now, &c.attributes, &c.categories, &c.products)
 	c.orders.Max, c.products.Max = maxOrderIndexes, maxProducts
 	return c, nil
 }
 
-// Close implements connectors.Connection.
-func (c *connection) Close() error { return c.client.Close() }
-
 // Check implements connectors.Checker.
 func (c *connection) Check(ctx context.Context) error {
 	_, err := c.loadCurrency(ctx)
 	return err
 }
-
-// ClockOffset implements connectors.Clocked.
-func (c *connection) ClockOffset() (time.Duration, bool) { return c.client.ClockOffset() }
 
 // objectType holds what differs between the object types.
 type objectType struct {
@@ -222,12 +216,12 @@ func (o *object) Check(ctx context.Context) error {
 // rejects a key with the permission Read before it looks for the product.
 func (o *object) CheckWrites(ctx context.Context, _ connectors.Needs) connectors.WriteCheck {
 	const op = "check permissions"
-	_, err := o.client.JSON(ctx, httpx.Request{Op: op, Method: http.MethodPut, Safe: true, Path: apiPath + "products/0", Body: document{}}, new(struct{}))
+	_, err := o.JSON(ctx, httpx.Request{Op: op, Method: http.MethodPut, Safe: true, Path: apiPath + "products/0", Body: document{}}, new(struct{}))
 	switch connectors.ClassOf(err) {
 	case "", connectors.ClassNotFound, connectors.ClassInvalid:
 		return connectors.WriteCheck{Unchecked: "what the WordPress role of the key's user may edit; the key has the permission to write"}
 	case connectors.ClassUnauthenticated:
-		return connectors.WriteCheck{Err: o.client.Failure(op, connectors.ClassDenied, "", "the key may only read; give it the permission Read/Write")}
+		return connectors.WriteCheck{Err: o.Denied(op, "the key may only read; give it the permission Read/Write")}
 	default:
 		return connectors.WriteCheck{Err: err}
 	}

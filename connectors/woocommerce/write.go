@@ -30,11 +30,11 @@ func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.
 
 func (o *object) write(ctx context.Context, w connectors.Write) (*resource, error) {
 	if w.Kind != connectors.WriteCreate && w.Kind != connectors.WriteUpdate && (w.Kind != connectors.WriteDelete || !o.caps.Deletes) {
-		return nil, o.client.Invalid("", fmt.Sprintf("%s is not supported for the object %s", w.Kind, o.name))
+		return nil, o.Invalid("", fmt.Sprintf("%s is not supported for the object %s", w.Kind, o.name))
 	}
 	for name := range w.Deltas {
 		if !slices.Contains(o.caps.Deltas, name) {
-			return nil, o.client.Invalid(name, "the field can only be written whole")
+			return nil, o.Invalid(name, "the field can only be written whole")
 		}
 	}
 	body, err := o.fields.Write(o.env.Name, w.Fields)
@@ -57,7 +57,7 @@ func (o *object) write(ctx context.Context, w connectors.Write) (*resource, erro
 	case err != nil:
 		return nil, connectors.NotWritten(err)
 	case !o.includes(current):
-		return nil, o.client.Failure("write "+string(w.Key), connectors.ClassNotFound, "", "the record is not of the type "+o.name)
+		return nil, o.NotFound("write "+string(w.Key), "the record is not of the type "+o.name)
 	case w.Kind == connectors.WriteDelete: // moves it to the trash
 		return o.call(ctx, http.MethodDelete, current.address().path(o.collection), nil)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // metaAuthor is the member of the audit metadata that has the id of the user in whose name the agent has commented.
@@ -27,8 +28,8 @@ func (c *connection) findAuthor(ctx context.Context, w connectors.Write) (user, 
 	}
 	return c.authors.Get(ctx, address, func(ctx context.Context) (user, error) {
 		var body struct{ Users []user }
-		err := c.client.Get(ctx, "find the author", apiPath+"users/search", url.Values{"query": {`email:"` + address + `"`}}, &body)
-		if err != nil && connectors.ClassOf(err) != connectors.ClassDenied {
+		err := c.Get(ctx, "find the author", apiPath+"users/search", url.Values{"query": {`email:"` + address + `"`}}, &body)
+		if err != nil && !httpx.IsDenied(err) {
 			return user{}, connectors.NotWritten(err)
 		}
 		i := slices.IndexFunc(body.Users, func(u user) bool { return strings.EqualFold(u.Email, address) }) // the search also matches parts

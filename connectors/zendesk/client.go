@@ -99,11 +99,6 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 	e.Message = cmp.Or(strings.Join(messages, "; "), e.Message)
 }
 
-// lacks returns the error for a read whose response lacks a member.
-func (c *connection) lacks(op, member string) error {
-	return c.client.Failure(op, connectors.ClassMalformed, "", "the response lacks "+member)
-}
-
 // paging is the part of a list response that leads to the next page. Endpoints without
 // cursor pagination, such as the audits of an archived ticket, use NextPage.
 // https://developer.zendesk.com/api-reference/introduction/pagination/
@@ -126,7 +121,7 @@ func eachPage[P interface{ position() paging }](ctx context.Context, c *connecti
 	maps.Copy(q, query)
 	for range maxPages {
 		var page P
-		resp, err := c.client.JSON(ctx, httpx.Request{Op: op, Path: apiPath + path, Query: q}, &page)
+		resp, err := c.JSON(ctx, httpx.Get(op, apiPath+path, q), &page)
 		if err != nil {
 			return err
 		}
@@ -135,13 +130,13 @@ func eachPage[P interface{ position() paging }](ctx context.Context, c *connecti
 		}
 		switch p := page.position(); {
 		case p.Meta.HasMore && p.Meta.AfterCursor == "":
-			return c.lacks(op, "after_cursor")
+			return c.Lacks(op, "after_cursor")
 		case p.Meta.HasMore:
 			q.Set("page[after]", p.Meta.AfterCursor)
 		case p.NextPage != "":
 			next, err := url.Parse(p.NextPage)
 			if err != nil {
-				return c.lacks(op, "a valid next_page")
+				return c.Lacks(op, "a valid next_page")
 			}
 			q.Del("page[size]")
 			maps.Copy(q, next.Query())
@@ -149,5 +144,5 @@ func eachPage[P interface{ position() paging }](ctx context.Context, c *connecti
 			return nil
 		}
 	}
-	return c.client.Failure(op, connectors.ClassMalformed, "", fmt.Sprintf("the list has more than %d pages", maxPages))
+	return c.Malformed(op, fmt.Sprintf("the list has more than %d pages", maxPages))
 }

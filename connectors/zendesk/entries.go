@@ -20,7 +20,7 @@ import (
 func (o *object) addComment(ctx context.Context, w connectors.Write) connectors.WriteResult {
 	text := escapeLiquid(w.Entry.Body)
 	if isBlank(text) || len(text) > maxTextBytes {
-		return connectors.WriteResult{Err: o.client.Failure("add comment", connectors.ClassInvalid, string(connectors.Comments),
+		return connectors.WriteResult{Err: o.Rejected("add comment", string(connectors.Comments),
 			fmt.Sprintf("a comment must have between 1 and %d bytes of text", maxTextBytes))}
 	}
 	result, added := o.postComment(ctx, w, map[string]any{"html_body": text}, map[string]string{})
@@ -53,7 +53,7 @@ func (o *object) postComment(ctx context.Context, w connectors.Write, comment ma
 			return o.result(ctx, w, s, complete), a.Events[i]
 		}
 	}
-	return connectors.WriteResult{Err: o.client.Failure("add comment", connectors.ClassAmbiguous, "", "the response lacks the comment")}, event{}
+	return connectors.WriteResult{Err: o.Unconfirmed("add comment", "the response lacks the comment")}, event{}
 }
 
 // addAttachment uploads a file and adds it with a comment, since only comments have files.
@@ -83,7 +83,7 @@ func (o *object) upload(ctx context.Context, w connectors.Write) (string, error)
 		return "", err
 	}
 	var body struct{ Upload struct{ Token string } }
-	_, err = o.client.JSON(ctx, httpx.Request{
+	_, err = o.JSON(ctx, httpx.Request{
 		Op: op, Method: http.MethodPost, Path: apiPath + "uploads", Query: url.Values{"filename": {cmp.Or(w.Entry.Name, "file")}},
 		ContentType: cmp.Or(w.Entry.Media, "application/octet-stream"), Content: w.Entry.Content, ContentBytes: w.Entry.Bytes,
 	}, &body)
@@ -91,7 +91,7 @@ func (o *object) upload(ctx context.Context, w connectors.Write) (string, error)
 		e.Field = string(connectors.Attachments)
 	}
 	if err == nil && body.Upload.Token == "" {
-		err = o.lacks(op, "the token")
+		err = o.Lacks(op, "the token")
 	}
 	return body.Upload.Token, connectors.NotWritten(err)
 }
@@ -113,15 +113,15 @@ func (o *object) Download(ctx context.Context, key connectors.Key, id string) (i
 		return o.downloadUpload(ctx, s, id)
 	}
 	if address == "" {
-		return nil, o.client.Failure(op, connectors.ClassNotFound, "", "the ticket has no such file")
+		return nil, o.NotFound(op, "the ticket has no such file")
 	}
 	// The address may name a brand's host, which must not get the credentials. The
 	// account's own host serves the same path.
 	u, err := url.Parse(address)
 	if err != nil || !strings.HasPrefix(u.Path, "/attachments/") {
-		return nil, o.client.Failure(op, connectors.ClassInvalid, string(connectors.Attachments), "the file is not stored in Zendesk")
+		return nil, o.Rejected(op, string(connectors.Attachments), "the file is not stored in Zendesk")
 	}
-	return o.client.Open(ctx, httpx.Request{Op: op, Path: u.EscapedPath(), Query: u.Query()})
+	return o.Open(ctx, httpx.Get(op, u.EscapedPath(), u.Query()))
 }
 
 // contentURL returns the address of an attachment, or "".

@@ -85,7 +85,7 @@ func (c *connection) export(ctx context.Context, r exportRequest) (*exportPage, 
 		AfterCursor string `json:"after_cursor"`
 		EndOfStream *bool  `json:"end_of_stream"`
 	}
-	resp, err := c.client.JSON(ctx, httpx.Request{Op: op, Path: apiPath + "incremental/tickets/cursor", Query: query, Bucket: bucketExport}, &body)
+	resp, err := c.JSON(ctx, httpx.Request{Op: op, Path: apiPath + "incremental/tickets/cursor", Query: query, Bucket: bucketExport}, &body)
 	if e, ok := errors.AsType[*connectors.Error](err); ok {
 		if e.Class == connectors.ClassInvalid && e.Status >= http.StatusBadRequest && r.After != "" {
 			return nil, cursor.Expired(c.env.Name, "Zendesk rejected the export cursor")
@@ -98,11 +98,11 @@ func (c *connection) export(ctx context.Context, r exportRequest) (*exportPage, 
 		return nil, err
 	}
 	if body.Tickets == nil || body.EndOfStream == nil {
-		return nil, c.lacks(op, "tickets or end_of_stream")
+		return nil, c.Lacks(op, "tickets or end_of_stream")
 	}
 	page := &exportPage{next: cmp.Or(body.AfterCursor, r.After), end: *body.EndOfStream, at: c.env.Now()} // an empty page has no cursor
 	if page.next == r.After && !page.end {
-		return nil, c.lacks(op, "a new after_cursor")
+		return nil, c.Lacks(op, "a new after_cursor")
 	}
 	if l, ok := parseLimit(resp.Header, headerExportCursor, headerExport); ok {
 		page.limit, page.interval = l, time.Minute/time.Duration(l.total)
@@ -112,9 +112,9 @@ func (c *connection) export(ctx context.Context, r exportRequest) (*exportPage, 
 		row := exportRow{connectors.Item{Key: t.key()}, t.GroupID, t.BrandID, t.UpdatedAt, &t, listed.Damaged}
 		switch {
 		case t.ID <= 0 && listed.Damaged:
-			return nil, c.lacks(op, "the id of a ticket: "+listed.Err.Error())
+			return nil, c.Lacks(op, "the id of a ticket: "+listed.Err.Error())
 		case t.ID <= 0:
-			return nil, c.lacks(op, "the id of a ticket")
+			return nil, c.Lacks(op, "the id of a ticket")
 		case t.Status == statusDeleted:
 			row.item.Deleted = &connectors.Tombstone{At: t.UpdatedAt}
 		case row.damaged:
@@ -190,7 +190,7 @@ func (c *connection) nextChanges(ctx context.Context, r exportRequest) (*exportP
 	case f.turn <- struct{}{}:
 		defer func() { <-f.turn }()
 	case <-ctx.Done():
-		return nil, c.client.Unavailable("export tickets", "", ctx.Err())
+		return nil, c.Unavailable("export tickets", "", ctx.Err())
 	}
 	// A recent page is as good as a new one: a ticket that changed since appears again later.
 	if page := f.pages.Peek(r); page != nil && c.env.Now().Sub(page.at) < sharedPageTTL {

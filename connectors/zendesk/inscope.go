@@ -19,11 +19,11 @@ func (o *object) InScope(ctx context.Context, keys []connectors.Key) (found []co
 		return nil, err
 	}
 	var body struct{ Tickets []ticket }
-	if err := o.client.Get(ctx, op, apiPath+"tickets/show_many", url.Values{"ids": {strings.Join(ids, ",")}}, &body); err != nil {
+	if err := o.Get(ctx, op, apiPath+"tickets/show_many", url.Values{"ids": {strings.Join(ids, ",")}}, &body); err != nil {
 		return nil, err
 	}
 	if body.Tickets == nil {
-		return nil, o.lacks(op, "tickets")
+		return nil, o.Lacks(op, "tickets")
 	}
 	for _, t := range body.Tickets {
 		if scope.includes(t.GroupID, t.BrandID) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
@@ -70,7 +71,7 @@ func (c *connection) loadMetadata(ctx context.Context) (*metadata, error) {
 	for _, path := range []string{"groups", "ticket_fields"} {
 		if err := eachPage(ctx, c, "list "+path, path, nil, func(p page, _ http.Header) error {
 			if p.Groups == nil && p.Fields == nil {
-				return c.lacks("list "+path, path)
+				return c.Lacks("list "+path, path)
 			}
 			m.groups, m.fields = append(m.groups, p.Groups...), append(m.fields, p.Fields...)
 			return nil
@@ -81,9 +82,9 @@ func (c *connection) loadMetadata(ctx context.Context) (*metadata, error) {
 	var body struct {
 		Statuses []customStatus `json:"custom_statuses"`
 	}
-	err := c.client.Get(ctx, "list custom statuses", apiPath+"custom_statuses", nil, &body)
+	err := c.Get(ctx, "list custom statuses", apiPath+"custom_statuses", nil, &body)
 	// Those two classes mean that the plan has no custom statuses.
-	if class := connectors.ClassOf(err); err != nil && class != connectors.ClassDenied && class != connectors.ClassNotFound {
+	if err != nil && !httpx.IsHidden(err) {
 		return nil, err
 	}
 	m.statuses = body.Statuses
@@ -143,7 +144,7 @@ func (o *object) filter(ctx context.Context) (filter, error) {
 	}
 	ids := m.groupsNamed(o.scope.Group)
 	if len(ids) != 1 {
-		return filter{}, o.client.Failure("find group", connectors.ClassInvalid, "scope.group", fmt.Sprintf("%d groups are named %q, want one", len(ids), o.scope.Group))
+		return filter{}, o.Rejected("find group", "scope.group", fmt.Sprintf("%d groups are named %q, want one", len(ids), o.scope.Group))
 	}
 	return filter{ids[0], o.scope.BrandID}, nil
 }
@@ -185,9 +186,9 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 	case err != nil:
 		return connectors.WriteCheck{Err: err}
 	case !self.isAgent() || self.OnlyPrivateComments:
-		return connectors.WriteCheck{Err: o.client.Failure(op, connectors.ClassDenied, "", "the account may not edit tickets and add public comments; give it the administrator role")}
+		return connectors.WriteCheck{Err: o.Denied(op, "the account may not edit tickets and add public comments; give it the administrator role")}
 	case needs.Deletes && self.Role != "admin":
-		return connectors.WriteCheck{Err: o.client.Failure(op, connectors.ClassDenied, "", "the account may not delete tickets; give it the administrator role")}
+		return connectors.WriteCheck{Err: o.Denied(op, "the account may not delete tickets; give it the administrator role")}
 	case needs.CreatesValues(fieldGroup) && self.Role != "admin":
 		return connectors.WriteCheck{Unchecked: "whether the account may create groups, and which tickets it may edit, because that depends on its custom role"}
 	case self.Role != "admin":

@@ -43,8 +43,8 @@ func (c *connection) groupDirectory() *lookup.Directory {
 		},
 		Create: func(ctx context.Context, name string) (string, error) {
 			var created struct{ Group group }
-			r := httpx.Request{Op: "create group", Method: http.MethodPost, Path: apiPath + "groups", Body: map[string]any{"group": map[string]string{"name": name}}}
-			_, err := c.client.JSON(ctx, r, &created)
+			r := httpx.Post("create group", apiPath+"groups", map[string]any{"group": map[string]string{"name": name}})
+			_, err := c.JSON(ctx, r, &created)
 			return formatID(created.Group.ID), err
 		},
 	})
@@ -71,7 +71,7 @@ func (c *connection) organizationDirectory() *lookup.Directory {
 	}
 	get := func(ctx context.Context, path string, query url.Values) ([]lookup.Item, error) {
 		var page organizationPage
-		err := c.client.Get(ctx, op, apiPath+path, query, &page)
+		err := c.Get(ctx, op, apiPath+path, query, &page)
 		return itemsOf(page), err
 	}
 	return c.directories.Directory(c.env, "organizations", lookup.Source{

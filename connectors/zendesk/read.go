@@ -56,7 +56,7 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors
 func (o *object) fetch(ctx context.Context, key connectors.Key, returned bool) (*snapshot, error) {
 	id := parseID(key)
 	if id == 0 {
-		return nil, o.client.Failure("read ticket", connectors.ClassNotFound, "", "the key is not a ticket id")
+		return nil, o.NotFound("read ticket", "the key is not a ticket id")
 	}
 	o.snapshots.Delete(id)
 	s, err := o.readAudits(ctx, id)
@@ -79,13 +79,13 @@ func (o *object) checkScope(ctx context.Context, s *snapshot) error {
 		return err
 	}
 	if s.ticket.Status == statusDeleted {
-		return o.client.Failure(op, connectors.ClassNotFound, "", "the ticket was deleted")
+		return o.NotFound(op, "the ticket was deleted")
 	}
 	if !scope.includes(s.ticket.GroupID, s.ticket.BrandID) {
 		return connectors.MovedOut(o.env.Name, op, "not in the synced group or brand")
 	}
 	if into := s.mergedInto(); into != 0 {
-		e := o.client.Failure(op, connectors.ClassNotFound, "", "the ticket was merged into ticket "+formatID(into))
+		e := o.NotFound(op, "the ticket was merged into ticket "+formatID(into))
 		e.MergedInto = connectors.Key(formatID(into))
 		return e
 	}
@@ -103,7 +103,7 @@ func (c *connection) readAudits(ctx context.Context, id int64) (*snapshot, error
 	s := &snapshot{}
 	err := eachPage(ctx, c, op, path+"/audits", url.Values{"include": {"users,tickets"}}, func(p page, h http.Header) error {
 		if len(p.Audits)+len(s.audits) == 0 {
-			return c.lacks(op, "audits")
+			return c.Lacks(op, "audits")
 		}
 		s.audits = append(s.audits, p.Audits...)
 		for _, u := range p.Users {
@@ -122,11 +122,11 @@ func (c *connection) readAudits(ctx context.Context, id int64) (*snapshot, error
 	}
 	if s.ticket == nil { // Zendesk omits a sideload without an error
 		var body struct{ Ticket *ticket }
-		if err := c.client.Get(ctx, op, apiPath+path, nil, &body); err != nil {
+		if err := c.Get(ctx, op, apiPath+path, nil, &body); err != nil {
 			return nil, err
 		}
 		if s.ticket = body.Ticket; s.ticket == nil || s.ticket.ID != id {
-			return nil, c.lacks(op, "the ticket")
+			return nil, c.Lacks(op, "the ticket")
 		}
 	}
 	slices.SortStableFunc(s.audits, func(a, b audit) int { return cmp.Compare(a.CreatedAt.Unix(), b.CreatedAt.Unix()) })
@@ -149,7 +149,7 @@ func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key
 	var keys []connectors.Key
 	err := eachPage(ctx, o.connection, op, "tickets", url.Values{"external_id": {externalIDPrefix + correlation}}, func(p page, _ http.Header) error {
 		if p.Tickets == nil {
-			return o.lacks(op, "tickets")
+			return o.Lacks(op, "tickets")
 		}
 		for _, t := range p.Tickets {
 			if t.correlation() == correlation {

@@ -58,7 +58,7 @@ func TestRecordedExport(t *testing.T) {
 	}
 
 	var body struct{ Tickets []*ticket }
-	err = s.client.Get(t.Context(), "export", apiPath+"incremental/tickets/cursor", nil, &body)
+	err = s.Get(t.Context(), "export", apiPath+"incremental/tickets/cursor", nil, &body)
 	must(t, err)
 	rec, err := s.record(t.Context(), &snapshot{ticket: body.Tickets[0], audits: []audit{{}}}, connectors.Selection{})
 	must(t, err)

@@ -2,7 +2,6 @@ package zendesk
 
 import (
 	"context"
-	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -92,7 +91,7 @@ func (o *object) redact(ctx context.Context, w connectors.Write) error {
 			}
 		}
 	}
-	return o.client.Failure("redact "+string(w.Collection), connectors.ClassNotFound, "", "the ticket has no such entry")
+	return o.NotFound("redact "+string(w.Collection), "the ticket has no such entry")
 }
 
 // redactComment redacts the files with the given URLs and, if withText is set, the comment's text. It
@@ -100,8 +99,8 @@ func (o *object) redact(ctx context.Context, w connectors.Write) error {
 func (o *object) redactComment(ctx context.Context, t *ticket, e *event, withText bool, files []string) error {
 	op, id := "redact a comment of ticket "+formatID(t.ID), formatID(e.ID)
 	if withText && e.Public && t.Status != statusClosed {
-		_, err := o.client.Do(ctx, httpx.Request{Op: op, Method: http.MethodPut, Path: apiPath + httpx.Path("tickets", formatID(t.ID), "comments", id, "make_private")})
-		if err != nil && !isRefusal(err) {
+		_, err := o.Do(ctx, httpx.Put(op, apiPath+httpx.Path("tickets", formatID(t.ID), "comments", id, "make_private"), nil))
+		if err != nil && !httpx.IsRefusal(err) {
 			return err
 		}
 	}
@@ -112,12 +111,8 @@ func (o *object) redactComment(ctx context.Context, t *ticket, e *event, withTex
 	if len(files) > 0 {
 		body["external_attachment_urls"] = files
 	}
-	_, err := o.client.Do(ctx, httpx.Request{Op: op, Method: http.MethodPut, Path: apiPath + "comment_redactions/" + id, Body: body})
+	_, err := o.Do(ctx, httpx.Put(op, apiPath+"comment_redactions/"+id, body))
 	return err
-}
-
-func isRefusal(err error) bool {
-	return slices.Contains([]connectors.Class{connectors.ClassInvalid, connectors.ClassDenied, connectors.ClassNotFound}, connectors.ClassOf(err))
 }
 
 // wordsOf returns the words and addresses that a comment has after the HTML text was written to it.
@@ -146,10 +141,8 @@ func (o *object) redactWords(ctx context.Context, t *ticket, e *event, keep map[
 		return nil
 	}
 	o.snapshots.Delete(t.ID)
-	_, err := o.client.Do(ctx, httpx.Request{
-		Op: "redact a comment of ticket " + formatID(t.ID), Method: http.MethodPut, Path: apiPath + "comment_redactions/" + formatID(e.ID),
-		Body: map[string]any{"ticket_id": t.ID, "html_body": marked},
-	})
+	_, err := o.Do(ctx, httpx.Put("redact a comment of ticket "+formatID(t.ID), apiPath+"comment_redactions/"+formatID(e.ID),
+		map[string]any{"ticket_id": t.ID, "html_body": marked}))
 	return err
 }
 
@@ -168,7 +161,7 @@ func (o *object) redactDescription(ctx context.Context, key connectors.Key, self
 		if at < 0 || a.AuthorID != self || i > 0 && a.mark(self, metaKind) != kindDescription {
 			continue
 		}
-		if err := o.redactWords(ctx, s.ticket, &a.Events[at], keep); isRefusal(err) {
+		if err := o.redactWords(ctx, s.ticket, &a.Events[at], keep); httpx.IsRefusal(err) {
 			complete = false
 		} else if err != nil {
 			return false, err

@@ -67,11 +67,11 @@ func (o *object) addSLAs(ctx context.Context, id int64, sel connectors.Selection
 			}
 		}
 	}
-	if err := o.client.Get(ctx, op, apiPath+"tickets/"+formatID(id), url.Values{"include": {"slas"}}, &body); err != nil {
+	if err := o.Get(ctx, op, apiPath+"tickets/"+formatID(id), url.Values{"include": {"slas"}}, &body); err != nil {
 		return err
 	}
 	if body.Ticket == nil {
-		return o.lacks(op, "the ticket")
+		return o.Lacks(op, "the ticket")
 	}
 	if body.Ticket.SLAs == nil { // the plan has no SLAs, or Zendesk omitted the sideload
 		return nil

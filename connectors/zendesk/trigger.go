@@ -39,18 +39,18 @@ func (c *connection) saveTrigger(ctx context.Context, op, webhookID string) erro
 	if err != nil {
 		return connectors.NotWritten(err)
 	}
-	r := httpx.Request{Op: op, Method: http.MethodPost, Path: apiPath + "triggers", Body: map[string]any{"trigger": map[string]any{
+	r := httpx.Post(op, apiPath+"triggers", map[string]any{"trigger": map[string]any{
 		"title": c.triggerTitle(webhookID), "active": true,
 		"conditions": map[string]any{"any": []map[string]string{
 			{"field": "update_type", "operator": "is", "value": "Create"},
 			{"field": "update_type", "operator": "is", "value": "Change"},
 		}},
 		"actions": []map[string]any{{"field": "notification_webhook", "value": []string{webhookID, "{}"}}},
-	}}}
+	}})
 	if path != "" {
 		r.Method, r.Path = http.MethodPut, path
 	}
-	_, err = c.client.Do(ctx, r)
+	_, err = c.Do(ctx, r)
 	return err
 }
 
@@ -60,7 +60,7 @@ func (c *connection) deleteTrigger(ctx context.Context, op, webhookID string) er
 		return err
 	}
 	if path != "" {
-		_, err = c.client.Do(ctx, httpx.Request{Op: op, Method: http.MethodDelete, Path: path})
+		_, err = c.Do(ctx, httpx.Delete(op, path))
 	}
 	return err
 }

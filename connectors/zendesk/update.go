@@ -96,7 +96,7 @@ func (o *object) safeUpdate(ctx context.Context, w connectors.Write, build func(
 		var resp writeResponse
 		switch err := o.sendUpdate(ctx, s.ticket, r, &resp); {
 		case err == nil && (resp.Ticket == nil || resp.Ticket.ID != s.ticket.ID):
-			return nil, false, o.client.Failure(r.Op, connectors.ClassAmbiguous, "", "the response lacks the ticket")
+			return nil, false, o.Unconfirmed(r.Op, "the response lacks the ticket")
 		case err == nil:
 			return o.keep(s, resp), s.timestampFinal && resp.Audit != nil, nil
 		case connectors.ClassOf(err) == connectors.ClassAmbiguous && len(w.Fields) > 0 && body["comment"] != nil:
@@ -112,12 +112,12 @@ func (o *object) safeUpdate(ctx context.Context, w connectors.Write, build func(
 			return nil, false, connectors.NotWritten(err)
 		}
 		if before.returned && o.changedAny(before.ticket, s.ticket, w.Fields) {
-			return nil, false, o.client.Failure(r.Op, connectors.ClassConflict, "", "a user changed the same field since the ticket was read")
+			return nil, false, o.Failure(r.Op, connectors.ClassConflict, "", "a user changed the same field since the ticket was read")
 		}
 		s = new(*s)
 		s.returned = before.returned
 	}
-	return nil, false, o.client.Failure(r.Op, connectors.ClassUnavailable, "", "the ticket keeps changing")
+	return nil, false, o.Failure(r.Op, connectors.ClassUnavailable, "", "the ticket keeps changing")
 }
 
 // changedAny reports whether two states of a ticket differ in one of the fields.
@@ -138,9 +138,9 @@ func (c *connection) sendUpdate(ctx context.Context, t *ticket, r httpx.Request,
 		return err
 	}
 	c.snapshots.Delete(t.ID)
-	send := c.client.Do
+	send := c.Do
 	if out != nil {
-		send = func(ctx context.Context, r httpx.Request) (*httpx.Response, error) { return c.client.JSON(ctx, r, out) }
+		send = func(ctx context.Context, r httpx.Request) (*httpx.Response, error) { return c.JSON(ctx, r, out) }
 	}
 	resp, err := send(ctx, r)
 	if limited, ok := errors.AsType[ticketLimitError](err); ok {
@@ -166,7 +166,7 @@ func (c *connection) checkUpdateLimit(op string, id int64) error {
 	if wait <= 0 {
 		return nil
 	}
-	e := c.client.Failure(op, connectors.ClassThrottled, "", "the ticket has reached its update limit, or its last update is unconfirmed")
+	e := c.Failure(op, connectors.ClassThrottled, "", "the ticket has reached its update limit, or its last update is unconfirmed")
 	e.RetryAfter = wait
 	return e
 }
@@ -189,7 +189,7 @@ func (o *object) changeTags(ctx context.Context, w connectors.Write, m *metadata
 		requests = append(requests, httpx.Request{Op: op, Method: http.MethodDelete, Path: path, Query: url.Values{"tags": {strings.Join(remove, ",")}}})
 	}
 	if len(d.Add) > 0 {
-		requests = append(requests, httpx.Request{Op: op, Method: http.MethodPut, Path: path, Body: map[string]any{"tags": d.Add}})
+		requests = append(requests, httpx.Put(op, path, map[string]any{"tags": d.Add}))
 	}
 	for i, r := range requests {
 		if err := o.sendUpdate(ctx, s.ticket, r, nil); err != nil {

@@ -63,7 +63,7 @@ func (o *object) ownUploads(ctx context.Context, uploads []inline.Upload) []inli
 		}
 		foreign, _ := o.foreignUploads.Get(ctx, u.Key, func(ctx context.Context) (bool, error) { // after an error, the download decides
 			body, err := o.openUpload(ctx, u)
-			if connectors.ClassOf(err) == connectors.ClassNotFound {
+			if httpx.IsNotFound(err) {
 				return true, nil
 			}
 			if err != nil {
@@ -76,11 +76,11 @@ func (o *object) ownUploads(ctx context.Context, uploads []inline.Upload) []inli
 }
 
 func (o *object) openUpload(ctx context.Context, u inline.Upload) (io.ReadCloser, error) {
-	r := httpx.Request{Op: "download file", Path: u.ID}
+	r := httpx.Get("download file", u.ID, nil)
 	if address, err := url.Parse(u.URL); err == nil && address.Query().Has("name") {
 		r.Query = url.Values{"name": {address.Query().Get("name")}}
 	}
-	return o.client.Open(ctx, r)
+	return o.Open(ctx, r)
 }
 
 // downloadUpload is Download for a file that is no attachment of a comment.

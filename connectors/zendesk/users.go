@@ -19,14 +19,14 @@ func (c *connection) account(ctx context.Context) (user, error) { return c.self.
 func (c *connection) loadSelf(ctx context.Context) (user, error) {
 	const op = "read the account"
 	var body struct{ User *user }
-	if err := c.client.Get(ctx, op, apiPath+"users/me", nil, &body); err != nil {
+	if err := c.Get(ctx, op, apiPath+"users/me", nil, &body); err != nil {
 		return user{}, err
 	}
 	switch {
 	case body.User == nil:
-		return user{}, c.lacks(op, "user")
+		return user{}, c.Lacks(op, "user")
 	case body.User.ID == 0: // this endpoint also answers anonymous callers with 200
-		return user{}, c.client.Failure(op, connectors.ClassUnauthenticated, "", "Zendesk did not accept the credentials")
+		return user{}, c.Failure(op, connectors.ClassUnauthenticated, "", "Zendesk did not accept the credentials")
 	}
 	c.users.Put(body.User.ID, *body.User)
 	return *body.User, nil
@@ -48,11 +48,11 @@ func (c *connection) usersByID(ctx context.Context, ids []int64) (map[int64]user
 	}
 	for chunk := range slices.Chunk(missing, maxUsersPerCall) {
 		var body struct{ Users []user }
-		if err := c.client.Get(ctx, op, apiPath+"users/show_many", url.Values{"ids": {strings.Join(chunk, ",")}}, &body); err != nil {
+		if err := c.Get(ctx, op, apiPath+"users/show_many", url.Values{"ids": {strings.Join(chunk, ",")}}, &body); err != nil {
 			return nil, err
 		}
 		if body.Users == nil {
-			return nil, c.lacks(op, "users")
+			return nil, c.Lacks(op, "users")
 		}
 		for _, u := range body.Users {
 			found[u.ID] = u
@@ -79,15 +79,15 @@ func (c *connection) agentID(ctx context.Context, ref string) (int64, error) {
 		return id, nil
 	}
 	if !isEmailAddress(ref) {
-		return 0, c.client.Failure(op, connectors.ClassInvalid, fieldAssignee, "want an e-mail address or a user id")
+		return 0, c.Rejected(op, fieldAssignee, "want an e-mail address or a user id")
 	}
 	return c.agents.Get(ctx, strings.ToLower(ref), func(ctx context.Context) (int64, error) {
 		var body struct{ Users []user }
-		if err := c.client.Get(ctx, op, apiPath+"users/search", url.Values{"query": {`email:"` + ref + `"`}}, &body); err != nil {
+		if err := c.Get(ctx, op, apiPath+"users/search", url.Values{"query": {`email:"` + ref + `"`}}, &body); err != nil {
 			return 0, err
 		}
 		if body.Users == nil {
-			return 0, c.lacks(op, "users")
+			return 0, c.Lacks(op, "users")
 		}
 		for _, u := range body.Users { // the search also matches parts of addresses
 			if u.isAgent() && strings.EqualFold(u.Email, ref) {
@@ -95,6 +95,6 @@ func (c *connection) agentID(ctx context.Context, ref string) (int64, error) {
 				return u.ID, nil
 			}
 		}
-		return 0, c.client.Failure(op, connectors.ClassInvalid, fieldAssignee, "no team member has this primary e-mail address")
+		return 0, c.Rejected(op, fieldAssignee, "no team member has this primary e-mail address")
 	})
 }

@@ -42,13 +42,13 @@ func (c *connection) verify(header http.Header, body []byte, secret connectors.S
 	const op = "verify webhook"
 	generated, err := c.env.State.Get(signingKey(secret))
 	if err != nil {
-		return c.client.Unavailable(op, "", err)
+		return c.Unavailable(op, "", err)
 	}
 	got, signed := header.Get("X-Zendesk-Webhook-Signature"), append([]byte(header.Get("X-Zendesk-Webhook-Signature-Timestamp")), body...)
 	if signature.MatchesBase64(secret.Reveal(), signed, got) || signature.MatchesBase64(string(generated), signed, got) {
 		return nil
 	}
-	return c.client.Failure(op, connectors.ClassUnauthenticated, "", "the signature is missing or wrong")
+	return c.Failure(op, connectors.ClassUnauthenticated, "", "the signature is missing or wrong")
 }
 
 // ParseWebhook implements connectors.WebhookParser.
@@ -67,7 +67,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 		}
 	}
 	if err := httpx.DecodeJSON(body, &e); err != nil {
-		return nil, c.client.Failure("parse webhook", connectors.ClassMalformed, "", err.Error())
+		return nil, c.Malformed("parse webhook", err.Error())
 	}
 	name, isTicket := strings.CutPrefix(e.Type, eventPrefix)
 	id := strings.TrimPrefix(e.Subject, "zen:ticket:")
@@ -99,7 +99,7 @@ func (h webhook) isTriggered() bool { return slices.Contains(h.Subscriptions, tr
 func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (time.Time, error) {
 	const op = "register webhook"
 	if w.Secret.IsZero() {
-		return time.Time{}, o.client.Failure(op, connectors.ClassInvalid, "webhook.secret_file", "the secret is empty")
+		return time.Time{}, o.Rejected(op, "webhook.secret_file", "the secret is empty")
 	}
 	o.webhookMu.Lock()
 	defer o.webhookMu.Unlock()
@@ -113,14 +113,14 @@ func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (tim
 	var body struct {
 		Signing struct{ Secret string } `json:"signing_secret"`
 	}
-	if err := o.client.Get(ctx, op, apiPath+httpx.Path("webhooks", id, "signing_secret"), nil, &body); err != nil {
+	if err := o.Get(ctx, op, apiPath+httpx.Path("webhooks", id, "signing_secret"), nil, &body); err != nil {
 		return time.Time{}, err
 	}
 	if body.Signing.Secret == "" {
-		return time.Time{}, o.lacks(op, "the signing secret")
+		return time.Time{}, o.Lacks(op, "the signing secret")
 	}
 	if err := o.env.State.Set(signingKey(w.Secret), []byte(body.Signing.Secret)); err != nil {
-		return time.Time{}, o.client.Unavailable(op, "store the signing secret", err)
+		return time.Time{}, o.Unavailable(op, "store the signing secret", err)
 	}
 	return time.Time{}, nil
 }
@@ -151,7 +151,7 @@ func (c *connection) deleteWebhook(ctx context.Context, op string, hook webhook)
 			return err
 		}
 	}
-	_, err := c.client.Do(ctx, httpx.Request{Op: op, Method: http.MethodDelete, Path: apiPath + httpx.Path("webhooks", hook.ID)})
+	_, err := c.Do(ctx, httpx.Delete(op, apiPath+httpx.Path("webhooks", hook.ID)))
 	return err
 }
 
@@ -173,20 +173,20 @@ func (c *connection) saveWebhook(ctx context.Context, op string, w connectors.We
 	if w.OmitContent {
 		events = []string{triggerEvents}
 	}
-	r := httpx.Request{Op: op, Method: http.MethodPost, Path: apiPath + "webhooks", Body: map[string]any{"webhook": map[string]any{
+	r := httpx.Post(op, apiPath+"webhooks", map[string]any{"webhook": map[string]any{
 		"name": c.webhookName(), "endpoint": w.URL, "http_method": "POST", "request_format": "json", "status": "active", "subscriptions": events,
-	}}}
+	}})
 	if id != "" {
 		r.Method, r.Path = http.MethodPut, apiPath+httpx.Path("webhooks", id)
-		_, err := c.client.Do(ctx, r)
+		_, err := c.Do(ctx, r)
 		return id, err
 	}
 	var created struct{ Webhook webhook }
-	if _, err := c.client.JSON(ctx, r, &created); err != nil {
+	if _, err := c.JSON(ctx, r, &created); err != nil {
 		return "", err
 	}
 	if created.Webhook.ID == "" {
-		return "", c.client.Failure(op, connectors.ClassAmbiguous, "", "the response lacks the webhook")
+		return "", c.Unconfirmed(op, "the response lacks the webhook")
 	}
 	return created.Webhook.ID, nil
 }

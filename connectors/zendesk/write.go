@@ -43,7 +43,7 @@ func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.
 			w.Kind == connectors.WriteUpdateEntry && w.Collection == connectors.Comments && w.Redact:
 			return batch.Result(connectors.Receipt{Key: w.Key}, o.redact(ctx, w))
 		}
-		return connectors.WriteResult{Err: o.client.Failure(w.Kind.String(), connectors.ClassInvalid, string(w.Collection),
+		return connectors.WriteResult{Err: o.Rejected(w.Kind.String(), string(w.Collection),
 			"a ticket has only comments and attachments, and neither can be changed")}
 	})
 }
@@ -82,10 +82,10 @@ func (o *object) encode(ctx context.Context, w connectors.Write) (*edit, error) 
 	}
 	for name, d := range w.Deltas {
 		if name != fieldTags || d.By != 0 {
-			return nil, o.client.Failure("write", connectors.ClassInvalid, name, "only tags can be added and removed")
+			return nil, o.Invalid(name, "only tags can be added and removed")
 		}
 		if _, err := m.encodeTags(connectors.SetOf(d.Add)); err != nil {
-			return nil, o.client.Failure("write", connectors.ClassInvalid, name, err.Error())
+			return nil, o.Invalid(name, err.Error())
 		}
 	}
 	body, err := m.table.Write(o.env.Name, w.Fields)
@@ -101,7 +101,7 @@ func (o *object) encode(ctx context.Context, w connectors.Write) (*edit, error) 
 		body[customMember] = list
 	}
 	if group, ok := body["group_id"]; ok && scope.group != 0 && group != scope.group {
-		return nil, o.client.Failure("write", connectors.ClassInvalid, fieldGroup, "another group would take the ticket out of the sync")
+		return nil, o.Invalid(fieldGroup, "another group would take the ticket out of the sync")
 	}
 	e := &edit{body, m, self.ID, scope}
 	return e, o.encodePeople(ctx, e)
@@ -125,7 +125,7 @@ func (o *object) encodePeople(ctx context.Context, e *edit) error {
 		delete(e.body, "requester_id")
 		e.body["requester"] = map[string]string{"email": ref, "name": ref[:strings.Index(ref, "@")]}
 	default:
-		return o.client.Failure("write", connectors.ClassInvalid, fieldRequester, "want an e-mail address or a user id")
+		return o.Invalid(fieldRequester, "want an e-mail address or a user id")
 	}
 	return nil
 }
@@ -170,18 +170,18 @@ func (o *object) create(ctx context.Context, w connectors.Write) connectors.Writ
 	if e.scope.brand != 0 {
 		body["brand_id"] = e.scope.brand
 	}
-	r := httpx.Request{Op: "create ticket", Method: http.MethodPost, Path: apiPath + "tickets", Body: map[string]any{"ticket": body}}
+	r := httpx.Post("create ticket", apiPath+"tickets", map[string]any{"ticket": body})
 	if w.Correlation != "" {
 		body["external_id"] = externalIDPrefix + w.Correlation
 		r.Header = http.Header{"Idempotency-Key": {externalIDPrefix + w.Correlation}}
 	}
 	var created writeResponse
-	resp, err := o.client.JSON(ctx, r, &created)
+	resp, err := o.JSON(ctx, r, &created)
 	switch {
 	case err != nil:
 		return connectors.WriteResult{Err: nameField(err, w)}
 	case created.Ticket == nil || created.Ticket.ID <= 0:
-		return connectors.WriteResult{Err: o.client.Failure(r.Op, connectors.ClassAmbiguous, "", "the response lacks the ticket")}
+		return connectors.WriteResult{Err: o.Unconfirmed(r.Op, "the response lacks the ticket")}
 	case resp.Header.Get("X-Idempotency-Lookup") == "hit" || created.Audit == nil: // the response may be two hours old
 		return connectors.WriteResult{Receipt: connectors.Receipt{Key: created.Ticket.key()}}
 	}
@@ -216,7 +216,7 @@ func (o *object) delete(ctx context.Context, key connectors.Key) error {
 		return connectors.NotWritten(err)
 	}
 	o.snapshots.Delete(s.ticket.ID)
-	_, err = o.client.Do(ctx, httpx.Request{Op: "delete ticket " + string(key), Method: http.MethodDelete, Path: apiPath + "tickets/" + string(key)})
+	_, err = o.Do(ctx, httpx.Delete("delete ticket "+string(key), apiPath+"tickets/"+string(key)))
 	return err
 }
 

@@ -98,10 +98,10 @@ func Spec() connectors.Spec {
 
 // connection is one account on one Zendesk subdomain.
 type connection struct {
-	env    connectors.Env
-	client *httpx.Client
-	lag    time.Duration
-	feed   feed
+	env connectors.Env
+	*httpx.Client
+	lag  time.Duration
+	feed feed
 
 	self      cache.Value[user]
 	meta      cache.Value[*metadata]
@@ -135,7 +135,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	}
 	c := &connection{env: env, lag: cmp.Or(opts.ExportLag, defaultExportLag)}
 	var err error
-	c.client, err = httpx.New(httpx.Config{
+	c.Client, err = httpx.New(httpx.Config{
 		Env: env, ReadQuota: readQuota, MaxBodyBytes: maxResponseBytes,
 		Classify: func(resp *httpx.Response, e *connectors.Error) {
 			c.feed.noteRefusal(resp.Status, env.Now())
@@ -151,12 +151,6 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	c.feed.turn = make(chan struct{}, 1)
 	return c, nil
 }
-
-// Close implements connectors.Connection.
-func (c *connection) Close() error { return c.client.Close() }
-
-// Quota implements connectors.QuotaReporter.
-func (c *connection) Quota() (connectors.Quota, bool) { return c.client.Quota() }
 
 // object is the tickets of one scope.
 type object struct {
@@ -202,6 +196,3 @@ func (o *object) Capabilities() connectors.Capabilities {
 		Partition:            o.scope.Group,
 	}
 }
-
-// ClockOffset implements connectors.Clocked.
-func (o *object) ClockOffset() (time.Duration, bool) { return o.client.ClockOffset() }

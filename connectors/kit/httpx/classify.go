@@ -144,9 +144,39 @@ func (c *Client) Failure(op string, class connectors.Class, field, message strin
 	return c.Fail(Request{Op: op}, class, field, message)
 }
 
+// Rejected returns the error for a value or a setting that cannot be used. field is optional.
+func (c *Client) Rejected(op, field, message string) *connectors.Error {
+	return c.Failure(op, connectors.ClassInvalid, field, message)
+}
+
+// NotFound returns the error for a record or an entry that does not exist within the scope.
+func (c *Client) NotFound(op, message string) *connectors.Error {
+	return c.Failure(op, connectors.ClassNotFound, "", message)
+}
+
+// Denied returns the error for an operation that the account may not perform.
+func (c *Client) Denied(op, message string) *connectors.Error {
+	return c.Failure(op, connectors.ClassDenied, "", message)
+}
+
+// Unconfirmed returns the error for a write that may or may not have taken effect.
+func (c *Client) Unconfirmed(op, message string) *connectors.Error {
+	return c.Failure(op, connectors.ClassAmbiguous, "", message)
+}
+
+// Malformed returns the error for a webhook, or a response to a read, that the connector cannot use.
+func (c *Client) Malformed(op, message string) *connectors.Error {
+	return c.Failure(op, connectors.ClassMalformed, "", message)
+}
+
+// Lacks is like Malformed for a response without a part, such as "the id of a ticket".
+func (c *Client) Lacks(op, part string) *connectors.Error {
+	return c.Malformed(op, "the response lacks "+part)
+}
+
 // Invalid returns the error for a write that is refused because of a field, before it is sent.
 func (c *Client) Invalid(field, message string) *connectors.Error {
-	return c.Failure("write", connectors.ClassInvalid, field, message)
+	return c.Rejected("write", field, message)
 }
 
 // Unavailable returns the error for a failure outside a request, such as a canceled wait or an unreadable
@@ -200,6 +230,21 @@ func Amend(err error, edit func(*connectors.Error)) error {
 func Ambiguous(err error) error {
 	return Amend(err, func(e *connectors.Error) { e.Class = connectors.ClassAmbiguous })
 }
+
+// IsNotFound reports whether err has ClassNotFound.
+func IsNotFound(err error) bool { return connectors.ClassOf(err) == connectors.ClassNotFound }
+
+// IsDenied reports whether err has ClassDenied.
+func IsDenied(err error) bool { return connectors.ClassOf(err) == connectors.ClassDenied }
+
+// IsInvalid reports whether err has ClassInvalid.
+func IsInvalid(err error) bool { return connectors.ClassOf(err) == connectors.ClassInvalid }
+
+// IsHidden reports whether a resource does not exist or the account may not see it.
+func IsHidden(err error) bool { return IsNotFound(err) || IsDenied(err) }
+
+// IsRefusal reports whether the system has refused a call, so that repeating it is pointless.
+func IsRefusal(err error) bool { return IsHidden(err) || IsInvalid(err) }
 
 // isDialError reports whether err arose before a connection existed.
 func isDialError(err error) bool {

@@ -63,6 +63,36 @@ type Request struct {
 	toFileHost bool // see Client.confine
 }
 
+// Get returns a GET request. query may be nil.
+func Get(op, path string, query url.Values) Request {
+	return Request{Op: op, Path: path, Query: query}
+}
+
+// Post returns a POST request. body is as in [Request].
+func Post(op, path string, body any) Request {
+	return Request{Op: op, Method: http.MethodPost, Path: path, Body: body}
+}
+
+// Put returns a PUT request. body is as in [Request].
+func Put(op, path string, body any) Request {
+	return Request{Op: op, Method: http.MethodPut, Path: path, Body: body}
+}
+
+// Patch returns a PATCH request. body is as in [Request].
+func Patch(op, path string, body any) Request {
+	return Request{Op: op, Method: http.MethodPatch, Path: path, Body: body}
+}
+
+// SafePost returns a POST request that only reads, such as a search.
+func SafePost(op, path string, body any) Request {
+	return Request{Op: op, Method: http.MethodPost, Path: path, Body: body, Safe: true}
+}
+
+// Delete returns a DELETE request.
+func Delete(op, path string) Request {
+	return Request{Op: op, Method: http.MethodDelete, Path: path}
+}
+
 // Path escapes each segment and joins them with slashes.
 func Path(segments ...string) string {
 	escaped := make([]string, len(segments))

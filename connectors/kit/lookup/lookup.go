@@ -4,7 +4,7 @@
 // A connector describes one list of items as a [Source], and gets a caching [Directory] for it from the [Cache] of its
 // connection. A name that fits no item or several is a ClassInvalid error, for which the agent holds the field.
 //
-// Within connectors, it may import connectors and cache.
+// Within connectors, it may import connectors, cache and httpx.
 package lookup
 
 import (
@@ -21,6 +21,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cache"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -103,7 +104,7 @@ func (d *Directory) Describe(ctx context.Context, f *connectors.FieldSchema) err
 	if d.source.List != nil {
 		items, err = d.all.GetFresh(ctx, 0, d.source.List)
 	}
-	unlisted := errors.Is(err, ErrTooMany) || isRefusal(err)
+	unlisted := errors.Is(err, ErrTooMany) || httpx.IsRefusal(err)
 	if err != nil && !unlisted {
 		return err
 	}
@@ -150,7 +151,7 @@ func (d *Directory) Names(ctx context.Context, ids []string) (map[string]string,
 		return names, nil
 	}
 	items, err := d.get(ctx, missing)
-	if err != nil && !isRefusal(err) {
+	if err != nil && !httpx.IsRefusal(err) {
 		return nil, err
 	}
 	for _, it := range items {
@@ -222,17 +223,11 @@ func (d *Directory) Invalidate() {
 // Refused returns the error of a call that used an id from d for a field. If the system has refused the call, the item may have been
 // closed or deleted, so d forgets its ids.
 func (d *Directory) Refused(err error, field string) error {
-	if !isRefusal(err) {
+	if !httpx.IsRefusal(err) {
 		return err
 	}
 	d.Invalidate()
 	return writeError(err, field)
-}
-
-// isRefusal reports whether repeating a call is pointless.
-func isRefusal(err error) bool {
-	class := connectors.ClassOf(err)
-	return class == connectors.ClassInvalid || class == connectors.ClassDenied || class == connectors.ClassNotFound
 }
 
 // IDs is like ID for the value of a field, which is null, a name or a set of names.
