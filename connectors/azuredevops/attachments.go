@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/inline"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
 const guidPattern = `[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}`
@@ -64,7 +65,7 @@ func attachedFile(r relation, t timeline, selfID string) connectors.Entry {
 	if i >= 0 {
 		e.Author = t.steps[i].by.actor(selfID)
 	}
-	if key, ok := strings.CutPrefix(a.Comment, attachmentMarker); ok && correlationPattern.MatchString(key) && (i < 0 || e.Author.Self) {
+	if key, ok := strings.CutPrefix(a.Comment, attachmentMarker); ok && schema.IsCorrelation(key) && (i < 0 || e.Author.Self) {
 		e.Correlation, e.Author.Self = key, true
 	}
 	return e

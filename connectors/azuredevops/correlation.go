@@ -2,19 +2,17 @@ package azuredevops
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
 // Work items have no external ID, and a default process has no spare field. The
 // correlation key is therefore the fragment of a hyperlink that the create itself adds.
 const correlationPrefix = "/_workitems#entente-"
-
-var correlationPattern = regexp.MustCompile(`^[0-9a-f]{32}$`)
 
 func (o *object) correlationOperation(correlation string) operation {
 	return addRelation(relHyperlink, o.webURL()+"#entente-"+correlation, "Created by Entente. This link prevents duplicates.")
@@ -23,7 +21,7 @@ func (o *object) correlationOperation(correlation string) operation {
 func correlationOf(w *workItem) string {
 	for _, r := range w.Relations {
 		// The comment distinguishes it from a partner's URL that SetLink added.
-		if _, key, _ := strings.Cut(r.URL, correlationPrefix); r.Rel == relHyperlink && correlationPattern.MatchString(key) &&
+		if _, key, _ := strings.Cut(r.URL, correlationPrefix); r.Rel == relHyperlink && schema.IsCorrelation(key) &&
 			!strings.Contains(r.Attributes.Comment, "[entente:") {
 			return key
 		}
@@ -46,7 +44,7 @@ func (x *correlationIndex) lookup(id int) (correlation string, known bool) {
 // items that the account created, and reads those that it has not seen since it started.
 func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key, error) {
 	const limit = 10_000 // a query fails above 20,000 results
-	if !correlationPattern.MatchString(correlation) {
+	if !schema.IsCorrelation(correlation) {
 		return nil, nil
 	}
 	var keys []connectors.Key

@@ -203,16 +203,8 @@ func decodeTags(raw any) (value.Value, error) {
 	return connectors.SetOf(tags), nil
 }
 
-func encodeTags(v value.Value) (any, error) {
-	if !v.IsNull() && v.Kind() != value.KindList {
-		return nil, errors.New("the value must be a list of tags")
-	}
-	tags := connectors.Elements(v)
-	if slices.ContainsFunc(tags, func(tag string) bool { return strings.ContainsAny(tag, ",;") }) {
-		return nil, errors.New("a tag cannot contain a comma or a semicolon")
-	}
-	return strings.Join(tags, "; "), nil
-}
+var encodeTags = schema.JoinedEncoder("; ", func(tag string) bool { return !strings.ContainsAny(tag, ",;") },
+	"a tag cannot contain a comma or a semicolon")
 
 // unescapeMarkdown undoes the HTML escaping that Azure DevOps applies to Markdown too,
 // where it would break quotes and code.

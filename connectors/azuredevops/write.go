@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
 // maxPatchAttempts limits how often a write without IfRevision follows concurrent edits.
@@ -45,7 +46,7 @@ func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.
 // that the work item is still there.
 func (o *object) prepare(ctx context.Context, w connectors.Write) (ops []operation, ready bool, err error) {
 	if w.Kind == connectors.WriteCreate {
-		if w.Correlation != "" && !correlationPattern.MatchString(w.Correlation) {
+		if w.Correlation != "" && !schema.IsCorrelation(w.Correlation) {
 			return nil, false, o.Invalid("", "the correlation key must be 32 hex digits")
 		}
 		if w.Fields, err = o.withScope(ctx, w.Fields); err != nil {

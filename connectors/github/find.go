@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
 // createdIndex maps correlation keys to the issues that the account created.
@@ -24,7 +25,7 @@ type createdIndex struct {
 
 // Find implements connectors.Finder.
 func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key, error) {
-	if !correlationPattern.MatchString(correlation) {
+	if !schema.IsCorrelation(correlation) {
 		return nil, nil
 	}
 	numbers, err := o.lookUpCreated(ctx, correlation)

@@ -24,11 +24,8 @@ type file struct {
 	name, media  string
 }
 
-var (
-	correlationPattern = regexp.MustCompile(`^[0-9a-f]{32}$`)
-	// GitHub's editor turns line endings into CRLF.
-	markerPattern = regexp.MustCompile(`(?:\n\n|\r\n\r\n)?<!-- entente:([0-9a-f]{32})?(?: file:(\d{1,18}):(\d{1,18}):([^\s:>]*):([^\s:>]*))? -->`)
-)
+// GitHub's editor turns line endings into CRLF.
+var markerPattern = regexp.MustCompile(`(?:\n\n|\r\n\r\n)?<!-- entente:([0-9a-f]{32})?(?: file:(\d{1,18}):(\d{1,18}):([^\s:>]*):([^\s:>]*))? -->`)
 
 // maxText is GitHub's limit for a body, less the room for a marker.
 const maxText = 65536 - len("\n\n<!-- entente: -->") - 32

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
 // target holds the data that a write needs about an issue that is in scope.
@@ -47,7 +48,7 @@ func (o *object) target(ctx context.Context, number int) (target, error) {
 // Write implements connectors.Sink.
 func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
 	return batch.WriteEach(ctx, ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
-		if w.Correlation != "" && !correlationPattern.MatchString(w.Correlation) {
+		if w.Correlation != "" && !schema.IsCorrelation(w.Correlation) {
 			return connectors.WriteResult{Err: o.Rejected(w.Kind.String(), "", "the correlation key must be 32 hex digits")}
 		}
 		result := connectors.WriteResult{Receipt: connectors.Receipt{Key: w.Key}}

@@ -98,11 +98,7 @@ func (o *object) Discover(ctx context.Context) (connectors.Schema, error) {
 	if err != nil {
 		return connectors.Schema{}, err
 	}
-	table := slices.Clone(m.table)
-	for _, f := range o.extraFields() {
-		table = append(table, schema.Field{FieldSchema: f})
-	}
-	return table.Schema(), nil
+	return m.table.Schema(o.extraFields()...), nil
 }
 
 // Identify returns the object's type and the property that has its keys.

@@ -137,12 +137,7 @@ func timeDecoder(wrap func(time.Time) value.Value) func(any) (value.Value, error
 		if ms, err := strconv.ParseInt(text, 10, 64); err == nil {
 			return wrap(time.UnixMilli(ms).UTC()), nil
 		}
-		for _, layout := range []string{time.RFC3339, time.DateOnly} {
-			if t, err := time.Parse(layout, text); err == nil {
-				return wrap(t), nil
-			}
-		}
-		return value.Null(), errors.New("want a time")
+		return schema.TimeDecoder(wrap, time.RFC3339, time.DateOnly)(text)
 	}
 }
 
@@ -150,17 +145,8 @@ func decodeSet(raw any) (value.Value, error) {
 	return connectors.SetOf(strings.Split(fmt.Sprint(raw), ";")), nil
 }
 
-func encodeSet(v value.Value) (any, error) {
-	if !v.IsNull() && v.Kind() != value.KindList {
-		return nil, errors.New("want a set")
-	}
-	// An empty first element would make HubSpot append the others instead of replacing the set.
-	elements := connectors.Elements(v)
-	if slices.ContainsFunc(elements, func(e string) bool { return e == "" || strings.Contains(e, ";") }) {
-		return nil, errors.New("an element is empty or contains a semicolon")
-	}
-	return strings.Join(elements, ";"), nil
-}
+var encodeSet = schema.JoinedEncoder(";", func(e string) bool { return e != "" && !strings.Contains(e, ";") },
+	"an element is empty or contains a semicolon")
 
 // propertyTeam is the primary team of a record's owner, which HubSpot sets itself. It is read as the team's name.
 const propertyTeam = "hubspot_team_id"

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 
@@ -177,11 +176,9 @@ func history(m *metadata, f schema.Field, r row) (changes []connectors.Change) {
 	return changes
 }
 
-var correlationKey = regexp.MustCompile(`^[0-9a-f]{32}$`)
-
 // Find implements connectors.Finder. It reads by unique value, which does not lag as a search does.
 func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key, error) {
-	if !correlationKey.MatchString(correlation) {
+	if !schema.IsCorrelation(correlation) {
 		return nil, nil
 	}
 	m, err := o.metadata(ctx)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cache"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -260,32 +261,8 @@ func decodeDouble(raw any) (value.Value, error) {
 	return v, nil
 }
 
-func decodeAny(raw any) (v value.Value, err error) {
-	switch raw := raw.(type) {
-	case string:
-		return value.Text(raw), nil
-	case bool:
-		return value.Bool(raw), nil
-	case json.Number:
-		return decodeDouble(raw)
-	case []any:
-		list := make([]value.Value, len(raw))
-		for i := range raw {
-			if list[i], err = decodeAny(raw[i]); err != nil {
-				return v, err
-			}
-		}
-		return value.List(list...), nil
-	case map[string]any:
-		members := make(map[string]value.Value, len(raw))
-		for key := range raw {
-			if members[key], err = decodeAny(raw[key]); err != nil {
-				return v, err
-			}
-		}
-		return value.Map(members), nil
-	}
-	return value.Null(), nil
+func decodeAny(raw any) (value.Value, error) {
+	return schema.FromJSON(raw, httpx.MaxDepth, decodeDouble)
 }
 
 // encodeParent takes an id, or a key such as OPS-7, by which a user names the parent of new issues.

@@ -3,7 +3,6 @@ package jira
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"html"
@@ -188,38 +187,14 @@ func decodeEstimates(raw any) (value.Value, error) {
 }
 
 // encodeAny reverses decodeAny.
-func encodeAny(v value.Value) (raw any, err error) {
-	switch v.Kind() {
-	case value.KindNull:
-		return nil, nil
-	case value.KindText:
-		return v.AsText(), nil
-	case value.KindBool:
-		return v.AsBool(), nil
-	case value.KindInt, value.KindDecimal:
-		return json.Number(v.String()), nil
-	case value.KindDate:
-		return schema.CodecOf(connectors.FieldDate).Encode(v)
-	case value.KindTime:
-		return schema.Time(timeLayout).Encode(v)
-	case value.KindList:
-		list := make([]any, v.Len())
-		for i := range list {
-			if list[i], err = encodeAny(v.At(i)); err != nil {
-				return nil, err
-			}
+func encodeAny(v value.Value) (any, error) {
+	return schema.ToJSON(v, func(v value.Value) (any, error) {
+		switch v.Kind() {
+		case value.KindDate:
+			return v.String(), nil
+		case value.KindTime:
+			return schema.Time(timeLayout).Encode(v)
 		}
-		return list, nil
-	case value.KindMap:
-		members := make(map[string]any, v.Len())
-		for _, key := range v.Keys() {
-			member, _ := v.Get(key)
-			if members[key], err = encodeAny(member); err != nil {
-				return nil, err
-			}
-		}
-		return members, nil
-	default:
 		return nil, errors.New("JSON has no form for " + v.Kind().String())
-	}
+	})
 }

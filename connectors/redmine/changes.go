@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
-	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
 const (
@@ -125,7 +124,7 @@ func (p *project) listSummarized(ctx context.Context, q connectors.Query, query 
 	}
 	list.summaries = map[int]*connectors.Summary{}
 	for _, i := range list.Issues {
-		table := slices.DeleteFunc(p.table(m, i.Custom), func(f schema.Field) bool { return !q.Summarizes(f.FieldSchema) })
+		table := p.table(m, i.Custom).Summarized(q)
 		if !slices.Contains(q.Summarize, fieldAssignee) {
 			i.Assignee = nil // which saves looking the user up
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/connectors/rest/jsonpath"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -80,7 +81,7 @@ func (o *object) encodeOne(ctx context.Context, f *field, v value.Value) (raw an
 	case f.hasParts():
 		return o.putParts(ctx, f, nil, v)
 	case f.kind == connectors.FieldJSON:
-		return plainJSON(v), nil
+		return schema.ToJSON(v, func(v value.Value) (any, error) { return v.String(), nil })
 	case f.kind == connectors.FieldNumber && decimalText(v) != "":
 		d, _ := value.ParseDecimal(decimalText(v))
 		n := json.Number(shift(d, f.Scale).AsDecimal())
@@ -128,31 +129,4 @@ func convert(raw any, as string) (any, error) {
 		return nil, errors.New("the value is not a number")
 	}
 	return json.Number(d.AsDecimal()), nil
-}
-
-func plainJSON(v value.Value) any {
-	switch v.Kind() {
-	case value.KindNull:
-		return nil
-	case value.KindBool:
-		return v.AsBool()
-	case value.KindText:
-		return v.AsText()
-	case value.KindInt, value.KindDecimal:
-		return json.Number(decimalText(v))
-	case value.KindList:
-		list := make([]any, v.Len())
-		for i := range list {
-			list[i] = plainJSON(v.At(i))
-		}
-		return list
-	case value.KindMap:
-		object := map[string]any{}
-		for _, name := range v.Keys() {
-			member, _ := v.Get(name)
-			object[name] = plainJSON(member)
-		}
-		return object
-	}
-	return v.String()
 }

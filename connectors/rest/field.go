@@ -175,7 +175,7 @@ func (o *object) decodeOne(ctx context.Context, f *field, d document) (value.Val
 	case f.hasParts():
 		return o.decodeParts(ctx, f, d)
 	case f.kind == connectors.FieldJSON:
-		return jsonValue(d.json, value.DepthMax-1)
+		return schema.FromJSON(d.json, value.DepthMax-1, schema.CodecOf(connectors.FieldNumber).Decode)
 	case f.Format == string(connectors.FormatADF) && !scalar:
 		b, err := json.Marshal(d.json)
 		return value.Text(string(b)), err
@@ -248,37 +248,6 @@ func decimalText(v value.Value) string {
 		return v.AsDecimal()
 	}
 	return ""
-}
-
-func jsonValue(raw any, depth int) (v value.Value, err error) {
-	if depth == 0 {
-		return v, errors.New("the JSON of a field is nested too deeply")
-	}
-	switch raw := raw.(type) {
-	case string:
-		return value.Text(raw), nil
-	case bool:
-		return value.Bool(raw), nil
-	case json.Number:
-		return schema.CodecOf(connectors.FieldNumber).Decode(raw)
-	case []any:
-		list := make([]value.Value, len(raw))
-		for i := range raw {
-			if list[i], err = jsonValue(raw[i], depth-1); err != nil {
-				return v, err
-			}
-		}
-		return value.List(list...), nil
-	case map[string]any:
-		members := make(map[string]value.Value, len(raw))
-		for name := range raw {
-			if members[name], err = jsonValue(raw[name], depth-1); err != nil {
-				return v, err
-			}
-		}
-		return value.Map(members), nil
-	}
-	return v, nil
 }
 
 // describe returns the schema of a field.

@@ -10,10 +10,7 @@ import (
 // A marker is an HTML comment with a correlation key at the end of a text. Anybody can write one, so
 // it counts only in a text by the connection's account. Only the last one counts, so that a partner
 // cannot plant one in a text that the agent writes.
-var (
-	correlationSyntax = regexp.MustCompile(`^[0-9a-f]{32}$`)
-	markerSyntax      = regexp.MustCompile(`(?:\r?\n\r?\n)?<!-- entente:([0-9a-f]{32})? -->`)
-)
+var markerSyntax = regexp.MustCompile(`(?:\r?\n\r?\n)?<!-- entente:([0-9a-f]{32})? -->`)
 
 const markerLength = len("\n\n<!-- entente: -->") + 32
 

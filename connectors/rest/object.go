@@ -353,7 +353,7 @@ func (o *object) origin(ctx context.Context, d document) (author connectors.Acto
 		text, _ := p.optional(o.marker.read).(string)
 		_, correlation = cutMarker(text)
 	}
-	if !correlationSyntax.MatchString(correlation) {
+	if !schema.IsCorrelation(correlation) {
 		correlation = ""
 	}
 	author.Self = author.Self || o.author == nil && correlation != ""
@@ -488,7 +488,7 @@ func (o *object) readField(ctx context.Context, rec *connectors.Record, f *field
 
 // Find implements connectors.Finder.
 func (o *object) Find(ctx context.Context, correlation string) (keys []connectors.Key, err error) {
-	if !o.isCorrelated() || !correlationSyntax.MatchString(correlation) {
+	if !o.isCorrelated() || !schema.IsCorrelation(correlation) {
 		return nil, nil
 	}
 	op, stored := o.op("find", ""), o.correlation

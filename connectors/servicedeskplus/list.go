@@ -131,7 +131,7 @@ func (o *object) listItems(ctx context.Context, q connectors.Query, criteria []c
 	if err != nil {
 		return rowPage{}, nil, err
 	}
-	summarized := slices.DeleteFunc(slices.Clone(o.bindable(all)), func(f schema.Field) bool { return !q.Summarizes(f.FieldSchema) })
+	summarized := o.bindable(all).Summarized(q)
 	items := make([]connectors.Item, len(page.rows))
 	for i, row := range page.rows {
 		items[i].Key = keyOf(row)

@@ -134,7 +134,7 @@ func (o *object) record(ctx context.Context, all schema.Table, d document, sel c
 	if o.module != requests && !slices.ContainsFunc(updateTimes, func(name string) bool { _, ok := d[name]; return ok }) {
 		rec.Updated = time.Time{} // unknown, so the agent dates edits by its polls
 	}
-	if correlation := text(flat, o.scope.CorrelationField); correlationSyntax.MatchString(correlation) {
+	if correlation := text(flat, o.scope.CorrelationField); schema.IsCorrelation(correlation) {
 		rec.Correlation = correlation
 	}
 	for _, f := range table {

@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
 const pageSize = 100 // the API's maximum
@@ -99,11 +99,9 @@ func after(id string) []criterion {
 	return []criterion{{Field: "id", Condition: "greater than", Value: id}}
 }
 
-var correlationSyntax = regexp.MustCompile(`^[0-9a-f]{32}$`)
-
 // Find implements connectors.Finder.
 func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key, error) {
-	if o.scope.CorrelationField == "" || !correlationSyntax.MatchString(correlation) {
+	if o.scope.CorrelationField == "" || !schema.IsCorrelation(correlation) {
 		return nil, nil
 	}
 	all, err := o.allFields(ctx)

@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
 const (
@@ -19,7 +20,7 @@ const (
 // record may have the same text in its correlation field, but has another creator.
 func (o *object) correlationOf(r row, creator connectors.Actor) string {
 	key, ok := strings.CutPrefix(r[o.correlationField], correlationPrefix)
-	if !creator.Self || !ok || !correlationPattern.MatchString(key) {
+	if !creator.Self || !ok || !schema.IsCorrelation(key) {
 		return ""
 	}
 	return key
@@ -27,7 +28,7 @@ func (o *object) correlationOf(r row, creator connectors.Actor) string {
 
 // Find implements connectors.Finder.
 func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key, error) {
-	if o.correlationField == None || !correlationPattern.MatchString(correlation) {
+	if o.correlationField == None || !schema.IsCorrelation(correlation) {
 		return nil, nil
 	}
 	if _, err := o.describe(ctx); err != nil {

@@ -17,9 +17,8 @@ import (
 // IN, and a value that starts with "javascript:" is run. Only text that matches one of
 // these patterns is ever put into a query.
 var (
-	idPattern          = regexp.MustCompile(`^[0-9A-Za-z_-]{1,32}$`) // imported and built-in ids are not always hex
-	correlationPattern = regexp.MustCompile(`^[0-9a-f]{32}$`)
-	namePattern        = regexp.MustCompile(`^[\pL\pN_][\pL\pN _.@+'\\-]*$`) // user names and e-mail addresses
+	idPattern   = regexp.MustCompile(`^[0-9A-Za-z_-]{1,32}$`)         // imported and built-in ids are not always hex
+	namePattern = regexp.MustCompile(`^[\pL\pN_][\pL\pN _.@+'\\-]*$`) // user names and e-mail addresses
 )
 
 // isID reports whether s can be a sys_id. NULL is a keyword in queries.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
-	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -120,7 +119,7 @@ func (o *object) summarize(ctx context.Context, t *table, q connectors.Query, ro
 	if q.Summarize == nil || len(rows) == 0 {
 		return nil, nil
 	}
-	fields := slices.DeleteFunc(slices.Clone(t.fields), func(f schema.Field) bool { return !q.Summarizes(f.FieldSchema) })
+	fields := t.fields.Summarized(q)
 	people := map[userKey]bool{}
 	for _, r := range rows {
 		for _, f := range fields {

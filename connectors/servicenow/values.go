@@ -125,16 +125,7 @@ func decodeList(raw any) (value.Value, error) {
 	return connectors.SetOf(strings.Split(fmt.Sprint(raw), ",")), nil
 }
 
-func encodeList(v value.Value) (any, error) {
-	if !v.IsNull() && v.Kind() != value.KindList {
-		return nil, fmt.Errorf("the value is %s, want a list", v.Kind())
-	}
-	elements := connectors.Elements(v)
-	if slices.ContainsFunc(elements, func(e string) bool { return !isName(e) }) {
-		return nil, errors.New("an element is not a sys_id, an e-mail address or a plain name")
-	}
-	return strings.Join(elements, ","), nil
-}
+var encodeList = schema.JoinedEncoder(",", isName, "an element is not a sys_id, an e-mail address or a plain name")
 
 // ServiceNow runs a value that starts with "javascript:", clears a field that is set to
 // NULL, and in journals renders HTML between [code] tags and notifies @[users].

@@ -2,11 +2,11 @@ package shopify
 
 import (
 	"context"
-	"regexp"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
 // The correlation key of a record is in this metafield. Shopify keeps values of the type "id"
@@ -17,15 +17,13 @@ const (
 	metafieldKey       = "correlation"
 )
 
-var correlationPattern = regexp.MustCompile(`^[0-9a-f]{32}$`)
-
 func metafieldInput(key, correlation string) node {
 	return node{"namespace": metafieldNamespace, "key": key, "type": "id", "value": correlation}
 }
 
 // findBy returns the selected fields of the record that has a correlation key in a metafield, or nil.
 func (o *object) findBy(ctx context.Context, root, selection, key, correlation string) (any, error) {
-	if !correlationPattern.MatchString(correlation) {
+	if !schema.IsCorrelation(correlation) {
 		return nil, nil
 	}
 	root += "ByIdentifier"

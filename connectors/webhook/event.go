@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -57,7 +56,7 @@ func newEvent(system string, w connectors.Write) (*event, error) {
 	data.Fields = map[string]any{}
 	for _, fields := range []map[string]value.Value{w.Previous, w.Fields} {
 		for name, v := range fields {
-			data.Fields[name] = toJSON(v)
+			data.Fields[name], _ = schema.ToJSON(v, encodeOther) // which does not fail
 		}
 	}
 	switch {
@@ -76,36 +75,13 @@ func newEvent(system string, w connectors.Write) (*event, error) {
 	return ev, nil
 }
 
-func toJSON(v value.Value) any {
+// encodeOther writes bytes in base64, and times and dates as in RFC 3339.
+func encodeOther(v value.Value) (any, error) {
 	switch v.Kind() {
-	case value.KindBool:
-		return v.AsBool()
-	case value.KindInt:
-		return v.AsInt()
-	case value.KindDecimal:
-		return json.Number(v.AsDecimal())
-	case value.KindText:
-		return v.AsText()
 	case value.KindBytes:
-		return v.AsBytes()
-	case value.KindTime:
-		return v.AsTime().UTC().Format(time.RFC3339Nano)
-	case value.KindDate:
-		return v.AsTime().UTC().Format(time.DateOnly)
-	case value.KindList:
-		list := make([]any, v.Len())
-		for i := range list {
-			list[i] = toJSON(v.At(i))
-		}
-		return list
-	case value.KindMap:
-		members := map[string]any{}
-		for _, key := range v.Keys() {
-			member, _ := v.Get(key)
-			members[key] = toJSON(member)
-		}
-		return members
-	default:
-		return nil
+		return v.AsBytes(), nil
+	case value.KindTime, value.KindDate:
+		return v.String(), nil
 	}
+	return nil, nil
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/cursor"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/lookup"
-	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
 const (
@@ -297,7 +296,7 @@ func (o *object) summarize(ctx context.Context, q connectors.Query, items []conn
 	if err != nil {
 		return err
 	}
-	table := slices.DeleteFunc(slices.Clone(m.table), func(f schema.Field) bool { return !q.Summarizes(f.FieldSchema) })
+	table := m.table.Summarized(q)
 	var ids []int64
 	for _, t := range tickets {
 		if t != nil && slices.Contains(q.Summarize, fieldAssignee) {

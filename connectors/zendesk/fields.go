@@ -75,7 +75,7 @@ func (m *metadata) buildTable() {
 		field(fieldRequester, "requester_id", connectors.FieldPerson, schema.Codec{Decode: decodeText}),
 		readOnly(fieldRequesterName, "requester_id", connectors.FieldText),
 		tags,
-		field("due_at", "due_at", connectors.FieldTime, schema.Codec{Decode: timeDecoder(value.Time)}),
+		field("due_at", "due_at", connectors.FieldTime, schema.Codec{Decode: schema.TimeDecoder(value.Time, timeLayouts...)}),
 		field("problem", "problem_id", connectors.FieldRef, schema.Codec{Decode: decodeText, Encode: encodeID}),
 		field(fieldGroup, "group_id", connectors.FieldEnum, schema.Codec{Decode: decodeText, Encode: encodeID}),
 		field(fieldOrganization, "organization_id", connectors.FieldEnum, schema.Codec{Decode: decodeText, Encode: encodeID}),
@@ -125,7 +125,7 @@ func customField(d fieldDefinition) (schema.Field, bool) {
 		f.Kind = connectors.FieldBool
 		f.Codec.Decode = func(raw any) (value.Value, error) { return value.Bool(raw == true || raw == "1" || raw == "true"), nil }
 	case "date":
-		f.Kind, f.Codec.Decode = connectors.FieldDate, timeDecoder(value.Date)
+		f.Kind, f.Codec.Decode = connectors.FieldDate, schema.TimeDecoder(value.Date, timeLayouts...)
 	case "tagger":
 		f = enumField("", "", options...)
 	case "multiselect":
@@ -223,20 +223,6 @@ func decodeNumber(raw any) (value.Value, error) {
 	return schema.CodecOf(connectors.FieldNumber).Decode(json.Number(text))
 }
 
-func timeDecoder(convert func(time.Time) value.Value) func(any) (value.Value, error) {
-	return func(raw any) (value.Value, error) {
-		if raw == "" {
-			return value.Null(), nil
-		}
-		for _, layout := range []string{time.RFC3339, time.DateOnly, "2006-01-02 15:04:05 -0700", "2006-01-02 15:04:05 MST"} {
-			if t, err := time.Parse(layout, fmt.Sprint(raw)); err == nil {
-				return convert(t), nil
-			}
-		}
-		return value.Null(), errors.New("want a date or a time")
-	}
-}
-
 // words returns the tags in an array, or in a string that separates them with spaces.
 func words(raw any) (tags []string) {
 	switch raw := raw.(type) {
@@ -281,3 +267,6 @@ func (m *metadata) encodeTags(v value.Value) (any, error) {
 	}
 	return tags, nil
 }
+
+// timeLayouts are those of tickets and of their audits.
+var timeLayouts = []string{time.RFC3339, time.DateOnly, "2006-01-02 15:04:05 -0700", "2006-01-02 15:04:05 MST"}

@@ -155,11 +155,7 @@ func (o *object) Discover(ctx context.Context) (connectors.Schema, error) {
 	if err != nil {
 		return connectors.Schema{}, err
 	}
-	table := slices.Clone(m.table)
-	for _, f := range slaFields() {
-		table = append(table, schema.Field{FieldSchema: f})
-	}
-	s := table.Schema()
+	s := m.table.Schema(slaFields()...)
 	for i := range s.Fields {
 		s.Fields[i].Values = slices.Clone(s.Fields[i].Values)
 	}

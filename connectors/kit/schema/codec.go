@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
@@ -28,7 +29,7 @@ func CodecOf(kind connectors.FieldKind) Codec {
 	case connectors.FieldBool:
 		return Codec{decodeBool, encodeBool}
 	case connectors.FieldDate:
-		return Codec{timeDecoder(time.DateOnly, value.Date), timeEncoder(time.DateOnly, value.KindDate)}
+		return Codec{TimeDecoder(value.Date, time.DateOnly), timeEncoder(time.DateOnly, value.KindDate)}
 	case connectors.FieldTime:
 		return Time(time.RFC3339)
 	case connectors.FieldSet, connectors.FieldRefs:
@@ -49,7 +50,7 @@ func (c Codec) WithEmpty(empty any) Codec {
 
 // Time returns the codec of a time in the given layout. Times are written in UTC.
 func Time(layout string) Codec {
-	return Codec{timeDecoder(layout, value.Time), timeEncoder(layout, value.KindTime)}
+	return Codec{TimeDecoder(value.Time, layout), timeEncoder(layout, value.KindTime)}
 }
 
 // Member returns the codec of an object that is identified by one text member,
@@ -190,20 +191,6 @@ func encodeBool(v value.Value) (any, error) {
 	return nil, wrongKind(v, "true or false")
 }
 
-func timeDecoder(layout string, wrap func(time.Time) value.Value) func(any) (value.Value, error) {
-	return func(raw any) (value.Value, error) {
-		if raw == "" {
-			return value.Null(), nil
-		}
-		text, _ := raw.(string)
-		t, err := time.Parse(layout, text)
-		if err != nil {
-			return value.Null(), fmt.Errorf("want a time in the layout %s", layout)
-		}
-		return wrap(t), nil
-	}
-}
-
 func timeEncoder(layout string, kind value.Kind) func(value.Value) (any, error) {
 	return func(v value.Value) (any, error) {
 		switch v.Kind() {
@@ -213,5 +200,37 @@ func timeEncoder(layout string, kind value.Kind) func(value.Value) (any, error) 
 			return v.AsTime().UTC().Format(layout), nil
 		}
 		return nil, wrongKind(v, kind.String())
+	}
+}
+
+// TimeDecoder returns a decoder for texts in any of the layouts. wrap is value.Time or value.Date.
+func TimeDecoder(wrap func(time.Time) value.Value, layouts ...string) func(any) (value.Value, error) {
+	return func(raw any) (value.Value, error) {
+		if raw == "" {
+			return value.Null(), nil
+		}
+		text, _ := raw.(string)
+		for _, layout := range layouts {
+			if t, err := time.Parse(layout, text); err == nil {
+				return wrap(t), nil
+			}
+		}
+		return value.Null(), fmt.Errorf("want a time in the layout %s", layouts[0])
+	}
+}
+
+// JoinedEncoder returns an encoder that writes a set as one text. It reports problem if an element is not valid.
+func JoinedEncoder(separator string, valid func(element string) bool, problem string) func(value.Value) (any, error) {
+	return func(v value.Value) (any, error) {
+		if !v.IsNull() && v.Kind() != value.KindList {
+			return nil, wrongKind(v, "a list")
+		}
+		elements := connectors.Elements(v)
+		for _, e := range elements {
+			if !valid(e) {
+				return nil, errors.New(problem)
+			}
+		}
+		return strings.Join(elements, separator), nil
 	}
 }

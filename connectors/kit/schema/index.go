@@ -66,3 +66,6 @@ func IsID[S ~string](s S) bool {
 	n, err := strconv.ParseUint(string(s), 10, 31)
 	return err == nil && n > 0 && strconv.FormatUint(n, 10) == string(s)
 }
+
+// IsCorrelation reports whether s has the form of Write.Correlation: 32 hex digits in lower case.
+func IsCorrelation(s string) bool { return len(s) == 32 && strings.Trim(s, "0123456789abcdef") == "" }

@@ -5,6 +5,7 @@
 package schema
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -40,13 +41,19 @@ func (t Table) Lookup(name string) (Field, bool) {
 }
 
 // Schema returns the table as the result of Discover.
-func (t Table) Schema() connectors.Schema {
-	fields := make([]connectors.FieldSchema, len(t))
-	for i, f := range t {
-		fields[i] = f.FieldSchema
+// extra are further fields, which the connector reads and writes by itself.
+func (t Table) Schema(extra ...connectors.FieldSchema) connectors.Schema {
+	fields := slices.Clone(extra)
+	for _, f := range t {
+		fields = append(fields, f.FieldSchema)
 	}
 	slices.SortFunc(fields, func(a, b connectors.FieldSchema) int { return strings.Compare(a.Name, b.Name) })
 	return connectors.Schema{Fields: fields}
+}
+
+// Summarized returns the fields that belong in the summaries of a listing.
+func (t Table) Summarized(q connectors.Query) Table {
+	return slices.DeleteFunc(slices.Clone(t), func(f Field) bool { return !q.Summarizes(f.FieldSchema) })
 }
 
 // Read converts the selected fields of a record. doc is the record's JSON, decoded
@@ -93,7 +100,7 @@ func (t Table) Write(system string, fields map[string]value.Value) (map[string]a
 		if err != nil {
 			return nil, &connectors.Error{Class: connectors.ClassInvalid, System: system, Op: "write", Field: name, Message: err.Error()}
 		}
-		set(body, f.writePath(), raw)
+		set(body, cmp.Or(f.WritePath, f.path()), raw)
 	}
 	return body, nil
 }
@@ -126,17 +133,7 @@ func (f Field) Encode(v value.Value) (any, error) {
 }
 
 func (f Field) path() string {
-	if f.Path == "" {
-		return f.Name
-	}
-	return f.Path
-}
-
-func (f Field) writePath() string {
-	if f.WritePath == "" {
-		return f.path()
-	}
-	return f.WritePath
+	return cmp.Or(f.Path, f.Name)
 }
 
 func lookup(doc map[string]any, path string) (any, bool) {
