@@ -64,7 +64,7 @@ func (c *connection) incomplete(r httpx.Request, member string) error {
 }
 
 func (c *connection) notFound(what string) error {
-	return &connectors.Error{Class: connectors.ClassNotFound, System: c.env.Name, Op: "read", Message: what + " is not among the synced records"}
+	return c.NotFound("read", what+" is not among the synced records")
 }
 
 // withField sets Error.Field of a rejection that names no field.

@@ -18,12 +18,6 @@ const (
 	changesCursorVersion = 2
 )
 
-// Scan implements connectors.Source. It pages by ID. A query returns only IDs, so a batch
-// read adds the revisions, which save a sweep from reading histories and comments.
-func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	return o.scan(ctx, q)
-}
-
 // inRange returns a condition that includes the range of a listing of the past. It has a margin, because WIQL
 // compares days in the account's time zone.
 func inRange(q connectors.Query) (condition string) {
@@ -37,8 +31,10 @@ func inRange(q connectors.Query) (condition string) {
 	return condition + " AND [" + fieldChangedDate + "] < " + quote(q.Until.Add(margin).UTC().Format(time.DateOnly))
 }
 
-// scan returns a page of a scan, or of a listing of the past.
-func (o *object) scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
+// Scan implements connectors.Source. It pages by ID. A query returns only IDs, so a batch
+// read adds the revisions, which save a sweep from reading histories and comments.
+// It returns a page of a scan, or of a listing of the past.
+func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
 	position, err := cursor.Decode[struct{ After int }](o.env.Name, scanCursorVersion, q.Cursor)
 	if err != nil {
 		return connectors.Page{}, err
@@ -151,7 +147,7 @@ func readFeed[T any](ctx context.Context, c *connection, r httpx.Request) (feedB
 // field is selected, the feed of links, because a link makes no revision.
 func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
 	if q.ListsPast() && q.KeysOnly { // the feed has every revision, which pays only if the records are read
-		return o.scan(ctx, q)
+		return o.Scan(ctx, q)
 	}
 	position, err := cursor.Decode[feedPosition](o.env.Name, changesCursorVersion, q.Cursor)
 	if err != nil {

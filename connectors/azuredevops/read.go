@@ -59,12 +59,12 @@ func (o *object) fetchOne(ctx context.Context, key connectors.Key) (*workItem, e
 
 // Read implements connectors.Source.
 func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
-	return batch.ReadChunks(ctx, o.env.Name, keys, pageSize, func(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
+	return batch.ReadChunks(ctx, o.env.Name, keys, pageSize, func(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
 		return o.readChunk(ctx, keys, sel)
 	})
 }
 
-func (o *object) readChunk(ctx context.Context, keys []connectors.Key, sel connectors.Selection) (map[connectors.Key]connectors.ReadResult, error) {
+func (o *object) readChunk(ctx context.Context, keys []connectors.Key, sel connectors.Selection) (batch.Records, error) {
 	var ids []int
 	for _, key := range keys {
 		if id := idOf(key); id > 0 {
@@ -82,7 +82,7 @@ func (o *object) readChunk(ctx context.Context, keys []connectors.Key, sel conne
 	for _, id := range ids {
 		o.states.Delete(id) // a WIQL condition can cease to hold without a revision
 	}
-	results := map[connectors.Key]connectors.ReadResult{}
+	results := batch.Records{}
 	for _, w := range visible { // replaced below for those in scope
 		results[keyOf(w.ID)] = connectors.ReadResult{Err: connectors.MovedOut(o.env.Name, fmt.Sprint("read work item ", w.ID), "outside the synced project, area, type or query")}
 	}

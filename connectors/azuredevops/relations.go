@@ -127,9 +127,7 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 	const maxURLLength = 2083
 	suffix := " [entente:" + link.ID + "]"
 	if link.URL == "" || len(link.URL) > maxURLLength || len(suffix) > maxStringLength/2 {
-		e := o.Invalid("", "a hyperlink needs a URL of at most 2083 characters and a short ID")
-		e.Err = errors.ErrUnsupported
-		return e
+		return o.NoLink("a hyperlink needs a URL of at most 2083 characters and a short ID")
 	}
 	title := link.Title()
 	comment := strings.ToValidUTF8(title[:min(len(title), maxStringLength-len(suffix))], "") + suffix

@@ -99,13 +99,11 @@ func consumerInputs(w connectors.Webhook) map[string]string {
 // ParseWebhook implements connectors.WebhookParser. Service hooks are not signed: a
 // delivery proves only that its sender knows the secret.
 func (c *connection) ParseWebhook(header http.Header, body []byte, secret connectors.Secret) ([]connectors.Hint, error) {
-	fail := func(class connectors.Class, message string) error {
-		return &connectors.Error{Class: class, System: c.env.Name, Op: "parse a service hook", Message: message}
-	}
+	const op = "parse a service hook"
 	_, password, _ := (&http.Request{Header: header}).BasicAuth()
 	got, want := sha256.Sum256([]byte(cmp.Or(header.Get(secretHeader), password))), sha256.Sum256([]byte(secret.Reveal()))
 	if secret.IsZero() || subtle.ConstantTimeCompare(got[:], want[:]) != 1 {
-		return nil, fail(connectors.ClassUnauthenticated, "the secret is missing or wrong")
+		return nil, c.Failure(op, connectors.ClassUnauthenticated, "", "the secret is missing or wrong")
 	}
 	var event struct {
 		EventType string
@@ -118,7 +116,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 		}
 	}
 	if err := httpx.DecodeJSON(body, &event); err != nil {
-		return nil, fail(connectors.ClassMalformed, "the body is not an event: "+err.Error())
+		return nil, c.Malformed(op, "the body is not an event: "+err.Error())
 	}
 	if !strings.HasPrefix(event.EventType, "workitem.") {
 		return nil, nil

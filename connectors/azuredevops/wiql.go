@@ -31,16 +31,7 @@ func validateCondition(wiql string) error {
 	if wiqlClauses.MatchString(bare) {
 		return errors.New("give only the condition, without SELECT, ORDER BY or ASOF")
 	}
-	depth := 0
-	for i := 0; i < len(bare) && depth >= 0; i++ {
-		switch bare[i] {
-		case '(':
-			depth++
-		case ')':
-			depth--
-		}
-	}
-	if depth != 0 {
+	if !condition.IsBalanced(bare) {
 		return errors.New("the condition has unbalanced parentheses")
 	}
 	return nil

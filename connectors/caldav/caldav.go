@@ -134,7 +134,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	case name == "":
 		return nil, connectors.BadSetting(c.env.Name, "scope.calendar", "set it to the calendar's name or path")
 	}
-	return &calendar{conn: c, name: name, id: digest(cfg.Name, c.env.URL, name), path: cache.Value[string]{TTL: pathTTL, Now: c.env.Now}}, nil
+	return &calendar{connection: c, name: name, id: digest(cfg.Name, c.env.URL, name), path: cache.Value[string]{TTL: pathTTL, Now: c.env.Now}}, nil
 }
 
 // Check verifies the address and the credentials.
@@ -156,7 +156,7 @@ func (c *connection) url(path string) string {
 
 // calendar is the object for the events of one calendar.
 type calendar struct {
-	conn   *connection
+	*connection
 	name   string              // Scope.Calendar
 	path   cache.Value[string] // unescaped, with a final slash
 	id     string              // distinguishes its keys in Env.State
@@ -204,5 +204,3 @@ func (c *calendar) Check(ctx context.Context) error {
 	_, err = c.listAll(ctx, path)
 	return err
 }
-
-func (c *calendar) ClockOffset() (time.Duration, bool) { return c.conn.ClockOffset() }

@@ -79,18 +79,18 @@ func (c *connection) propfind(ctx context.Context, path, names string) (props, e
 // locate returns the path of the calendar, with a final slash.
 func (c *calendar) locate(ctx context.Context) (string, error) {
 	given := c.name
-	if strings.HasPrefix(c.conn.base.Path+"/", googleRoot) && strings.Contains(given, "@") && !strings.Contains(given, "/") {
+	if strings.HasPrefix(c.base.Path+"/", googleRoot) && strings.Contains(given, "@") && !strings.Contains(given, "/") {
 		given = googleRoot + given + "/events" // Google's home lists only the calendars that its user has selected
 	}
 	if strings.HasPrefix(given, "/") {
 		// Radicale would turn an event that is put into another collection into a new calendar.
-		found, err := c.conn.propfind(ctx, given, "<resourcetype/>")
+		found, err := c.propfind(ctx, given, "<resourcetype/>")
 		if err == nil && found.Calendar == nil {
-			err = c.conn.Failure(opDiscover, connectors.ClassNotFound, "scope.calendar", c.name+" is not a calendar")
+			err = c.Failure(opDiscover, connectors.ClassNotFound, "scope.calendar", c.name+" is not a calendar")
 		}
 		return strings.TrimRight(given, "/") + "/", err
 	}
-	all, err := c.conn.calendars(ctx)
+	all, err := c.calendars(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -102,7 +102,7 @@ func (c *calendar) locate(ctx context.Context) (string, error) {
 		}
 	}
 	if slices.Sort(paths); len(matches) != 1 {
-		return "", c.conn.Failure(opDiscover, connectors.ClassNotFound, "scope.calendar",
+		return "", c.Failure(opDiscover, connectors.ClassNotFound, "scope.calendar",
 			fmt.Sprintf("%d calendars are named %q; set scope.calendar to one of these paths: %s", len(matches), c.name, strings.Join(paths, ", ")))
 	}
 	return strings.TrimRight(matches[0], "/") + "/", nil
@@ -114,7 +114,7 @@ func (c *calendar) missingCalendar(op string, err error) error {
 	if !httpx.IsNotFound(err) {
 		return err
 	}
-	return c.conn.Failure(op, connectors.ClassUnavailable, "scope.calendar",
+	return c.Failure(op, connectors.ClassUnavailable, "scope.calendar",
 		fmt.Sprintf("the calendar %q was not found; restore it or correct scope.calendar", c.name))
 }
 
@@ -125,7 +125,7 @@ func (c *calendar) CheckWrites(ctx context.Context, _ connectors.Needs) connecto
 	if err != nil {
 		return connectors.WriteCheck{Err: err}
 	}
-	found, err := c.conn.propfind(ctx, path, "<current-user-privilege-set/>")
+	found, err := c.propfind(ctx, path, "<current-user-privilege-set/>")
 	if err != nil {
 		return connectors.WriteCheck{Err: err}
 	}
@@ -136,7 +136,7 @@ func (c *calendar) CheckWrites(ctx context.Context, _ connectors.Needs) connecto
 		return connectors.WriteCheck{Unchecked: "the permission to write, because the server does not report privileges"}
 	}
 	if !slices.ContainsFunc(found.Privileges, writes) {
-		return connectors.WriteCheck{Err: c.conn.Failure("check", connectors.ClassDenied, "scope.calendar", "the account may only read the calendar")}
+		return connectors.WriteCheck{Err: c.Failure("check", connectors.ClassDenied, "scope.calendar", "the account may only read the calendar")}
 	}
 	return connectors.WriteCheck{}
 }

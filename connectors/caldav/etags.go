@@ -57,14 +57,14 @@ type version struct {
 
 // listETags lists all members with a PROPFIND (RFC 4918, section 9.1).
 func (c *calendar) listETags(ctx context.Context, path string) (report, error) {
-	status, err := c.conn.multistatus(ctx, opList, "PROPFIND", path, "1", `<propfind xmlns="DAV:"><prop><getetag/><resourcetype/></prop></propfind>`)
+	status, err := c.multistatus(ctx, opList, "PROPFIND", path, "1", `<propfind xmlns="DAV:"><prop><getetag/><resourcetype/></prop></propfind>`)
 	if err != nil {
 		return report{}, err
 	}
 	out := report{members: map[connectors.Key]member{}}
 	for _, r := range status.Responses {
 		if statusCode(r.Status) == http.StatusInsufficientStorage {
-			return report{}, c.conn.Failure(opList, connectors.ClassUnavailable, "", "the server lists only a part of the calendar")
+			return report{}, c.Failure(opList, connectors.ClassUnavailable, "", "the server lists only a part of the calendar")
 		}
 		if key, found := r.member(path), r.props(); key != "" && found.Calendar == nil && statusCode(r.Status) != http.StatusNotFound {
 			out.members[key] = member{etag: found.ETag}
@@ -84,7 +84,7 @@ func (c *calendar) compareETags(ctx context.Context, path, token string) (report
 	prefix := etagsToken + s.Epoch + ":"
 	since, err := strconv.Atoi(strings.TrimPrefix(token, prefix))
 	if token != "" && (err != nil || since > s.Serial || since < s.Serial-keptSerials) {
-		return report{}, cursor.Expired(c.conn.env.Name, "the listing that the token stands for is gone, or the calendar was replaced")
+		return report{}, cursor.Expired(c.env.Name, "the listing that the token stands for is gone, or the calendar was replaced")
 	}
 	out := report{members: map[connectors.Key]member{}, token: prefix + strconv.Itoa(s.Serial)}
 	for key, v := range s.Members {
@@ -97,9 +97,9 @@ func (c *calendar) compareETags(ctx context.Context, path, token string) (report
 
 // refreshSnapshot lists the calendar, unless its CTag is unchanged, and stores the result.
 func (c *calendar) refreshSnapshot(ctx context.Context, path string) error {
-	e, key, now := &c.etags, "caldav-etags-"+c.id, c.conn.env.Now()
+	e, key, now := &c.etags, "caldav-etags-"+c.id, c.env.Now()
 	if e.snapshot == nil {
-		stored, err := c.conn.env.State.Get(key)
+		stored, err := c.env.State.Get(key)
 		if err != nil {
 			return c.stateError(err)
 		}
@@ -107,7 +107,7 @@ func (c *calendar) refreshSnapshot(ctx context.Context, path string) error {
 			e.snapshot = new(snapshot)
 		}
 	}
-	found, err := c.conn.propfind(ctx, path, `<getctag xmlns="http://calendarserver.org/ns/"/>`)
+	found, err := c.propfind(ctx, path, `<getctag xmlns="http://calendarserver.org/ns/"/>`)
 	if err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func (c *calendar) refreshSnapshot(ctx context.Context, path string) error {
 	}
 	if next.Epoch != e.snapshot.Epoch || !maps.Equal(next.Members, e.snapshot.Members) {
 		encoded, _ := json.Marshal(next) // it has only plain values
-		if err := c.conn.env.State.Set(key, encoded); err != nil {
+		if err := c.env.State.Set(key, encoded); err != nil {
 			return c.stateError(err)
 		}
 		e.snapshot = next
@@ -180,5 +180,5 @@ func (s *snapshot) isReplacedBy(all report) bool {
 }
 
 func (c *calendar) stateError(err error) error {
-	return c.conn.Unavailable(fmt.Sprintf("use the stored state of %q", c.name), "", err)
+	return c.Unavailable(fmt.Sprintf("use the stored state of %q", c.name), "", err)
 }

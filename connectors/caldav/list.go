@@ -45,7 +45,7 @@ type report struct {
 func (c *calendar) sync(ctx context.Context, path, token string) (report, error) {
 	out := report{members: map[connectors.Key]member{}, token: token}
 	for {
-		status, err := c.conn.multistatus(ctx, opList, "REPORT", path, "0", `<sync-collection xmlns="DAV:"><sync-token>`+
+		status, err := c.multistatus(ctx, opList, "REPORT", path, "0", `<sync-collection xmlns="DAV:"><sync-token>`+
 			escapeXML(out.token)+`</sync-token><sync-level>1</sync-level><prop><getetag/></prop></sync-collection>`)
 		if err != nil {
 			return report{}, err
@@ -62,7 +62,7 @@ func (c *calendar) sync(ctx context.Context, path, token string) (report, error)
 			}
 		}
 		if status.SyncToken == "" || truncated && status.SyncToken == out.token { // DavMail answers any report with all events
-			e := c.conn.Fail(httpx.Request{Op: opList}, connectors.ClassMalformed, "", "the response has no new sync token")
+			e := c.Fail(httpx.Request{Op: opList}, connectors.ClassMalformed, "", "the response has no new sync token")
 			e.Status = http.StatusMultiStatus
 			return report{}, e
 		}
@@ -105,7 +105,7 @@ func (c *calendar) listAll(ctx context.Context, path string) (report, error) {
 
 // offersTokens reports whether the calendar's supported-report-set has sync-collection, or cannot be read.
 func (c *calendar) offersTokens(ctx context.Context, path string) bool {
-	found, err := c.conn.propfind(ctx, path, "<supported-report-set/>")
+	found, err := c.propfind(ctx, path, "<supported-report-set/>")
 	return err != nil || slices.ContainsFunc(found.Reports, func(r anyElement) bool { return r.has("sync-collection") })
 }
 
@@ -125,7 +125,7 @@ func (c *calendar) changes(ctx context.Context, path, token string) (report, err
 	changed, err := c.sync(ctx, path, token)
 	if isRefusal(err) || isServerError(err) { // the latter is how Xandikos answers an unknown token
 		if _, err := c.listAll(ctx, path); err == nil {
-			return report{}, cursor.Expired(c.conn.env.Name, "the server fails on the sync token, but works without it")
+			return report{}, cursor.Expired(c.env.Name, "the server fails on the sync token, but works without it")
 		}
 	}
 	return changed, err
@@ -133,7 +133,7 @@ func (c *calendar) changes(ctx context.Context, path, token string) (report, err
 
 // start decodes a cursor, and fills in the calendar's path.
 func (c *calendar) start(ctx context.Context, at connectors.Cursor) (position, error) {
-	p, err := cursor.Decode[position](c.conn.env.Name, cursorVersion, at)
+	p, err := cursor.Decode[position](c.env.Name, cursorVersion, at)
 	if err != nil {
 		return position{}, err
 	}
@@ -142,7 +142,7 @@ func (c *calendar) start(ctx context.Context, at connectors.Cursor) (position, e
 		return position{}, err
 	}
 	if p.Path != "" && p.Path != path {
-		return position{}, cursor.Expired(c.conn.env.Name, "the cursor belongs to another calendar")
+		return position{}, cursor.Expired(c.env.Name, "the cursor belongs to another calendar")
 	}
 	p.Path = path
 	return p, nil

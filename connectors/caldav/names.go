@@ -40,7 +40,7 @@ func (c *calendar) nameKey(key connectors.Key) string {
 
 // loadCreation returns the zero creation if there is none.
 func (c *calendar) loadCreation(key string) (created creation, err error) {
-	stored, err := c.conn.env.State.Get(key)
+	stored, err := c.env.State.Get(key)
 	if err != nil {
 		return created, c.stateError(err)
 	}
@@ -52,7 +52,7 @@ func (c *calendar) loadCreation(key string) (created creation, err error) {
 
 func (c *calendar) storeCreation(key string, created creation) error {
 	encoded, _ := json.Marshal(created) // it has only texts
-	if err := c.conn.env.State.Set(key, encoded); err != nil {
+	if err := c.env.State.Set(key, encoded); err != nil {
 		return c.stateError(err)
 	}
 	return nil
@@ -62,8 +62,8 @@ func (c *calendar) storeCreation(key string, created creation) error {
 func (c *calendar) forget(key string) {
 	created, _ := c.loadCreation(key) // a leftover is only checked against the server once more
 	if created.Correlation != "" {
-		_ = c.conn.env.State.Set(c.attemptKey(created.Correlation), nil)
-		_ = c.conn.env.State.Set(key, nil)
+		_ = c.env.State.Set(c.attemptKey(created.Correlation), nil)
+		_ = c.env.State.Set(key, nil)
 	}
 }
 
@@ -105,7 +105,7 @@ func (c *calendar) nameCreated(ctx context.Context, ws []connectors.Write, resul
 			err = c.noteName(creationOf(w), r.Key)
 		}
 		if err != nil {
-			*r = connectors.WriteResult{Err: &connectors.Error{Class: connectors.ClassAmbiguous, System: c.conn.env.Name, Op: "find the new event", Err: err}}
+			*r = connectors.WriteResult{Err: &connectors.Error{Class: connectors.ClassAmbiguous, System: c.env.Name, Op: "find the new event", Err: err}}
 			continue
 		}
 		c.recent.addWrite(r.Key)
@@ -169,7 +169,7 @@ func (c *calendar) listedName(ctx context.Context, created creation, all *report
 
 // queryUID returns the members that have a UID (RFC 4791, section 7.8.6). A server may return others too.
 func (c *calendar) queryUID(ctx context.Context, path, uid string) (keys []connectors.Key, err error) {
-	status, err := c.conn.multistatus(ctx, opRead, "REPORT", path, "1", `<C:calendar-query xmlns="DAV:" xmlns:C="urn:ietf:params:xml:ns:caldav">`+
+	status, err := c.multistatus(ctx, opRead, "REPORT", path, "1", `<C:calendar-query xmlns="DAV:" xmlns:C="urn:ietf:params:xml:ns:caldav">`+
 		`<prop><getetag/></prop><C:filter><C:comp-filter name="VCALENDAR"><C:comp-filter name="VEVENT"><C:prop-filter name="UID">`+
 		`<C:text-match collation="i;octet">`+escapeXML(uid)+`</C:text-match></C:prop-filter></C:comp-filter></C:comp-filter></C:filter></C:calendar-query>`)
 	if err != nil {

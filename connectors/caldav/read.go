@@ -42,7 +42,7 @@ func (c *calendar) responseError(op string, r *response) error {
 	if code < http.StatusBadRequest {
 		return nil
 	}
-	e := c.conn.Fail(httpx.Request{Op: op}, httpx.Class(code, true), "", http.StatusText(code))
+	e := c.Fail(httpx.Request{Op: op}, httpx.Class(code, true), "", http.StatusText(code))
 	if e.Status = code; e.Class == connectors.ClassNotFound {
 		e.Message = "the event is not in the calendar"
 	}
@@ -60,7 +60,7 @@ func (c *calendar) multiget(ctx context.Context, path string, keys []connectors.
 	}
 	body.WriteString("</C:calendar-multiget>")
 	found := map[connectors.Key]resource{}
-	status, err := c.conn.multistatus(ctx, opRead, "REPORT", path, "1", body.String())
+	status, err := c.multistatus(ctx, opRead, "REPORT", path, "1", body.String())
 	switch {
 	case isRefusal(err) && !httpx.IsDenied(err) || isServerError(err):
 		// One malformed entry can make the report fail or its XML invalid, and large ones exceed the limit. The
@@ -97,10 +97,10 @@ func (c *calendar) multiget(ctx context.Context, path string, keys []connectors.
 }
 
 func (c *calendar) get(ctx context.Context, path string, key connectors.Key) resource {
-	resp, err := c.conn.Do(ctx, httpx.Get("read "+string(key), c.conn.url(path+string(key)), nil))
+	resp, err := c.Do(ctx, httpx.Get("read "+string(key), c.url(path+string(key)), nil))
 	if err != nil {
 		if httpx.IsNotFound(err) { // may be the calendar's absence
-			_, err = c.conn.propfind(ctx, path, "<resourcetype/>")
+			_, err = c.propfind(ctx, path, "<resourcetype/>")
 			err = cmp.Or(c.missingCalendar(opRead, err), c.notFound(key))
 		}
 		return resource{err: err}
@@ -109,12 +109,12 @@ func (c *calendar) get(ctx context.Context, path string, key connectors.Key) res
 }
 
 func (c *calendar) notFound(key connectors.Key) error {
-	return c.conn.NotFound("read "+string(key), "the event is not in the calendar")
+	return c.NotFound("read "+string(key), "the event is not in the calendar")
 }
 
 // invalid returns the error that makes the agent hold one malformed entry.
 func (c *calendar) invalid(key connectors.Key, reason string) error {
-	return c.conn.Rejected("read "+string(key), "calendar-data",
+	return c.Rejected("read "+string(key), "calendar-data",
 		"the calendar entry "+string(key)+" is malformed: "+reason+"; correct or delete it")
 }
 
@@ -125,7 +125,7 @@ func (c *calendar) parse(key connectors.Key, res resource) (*event.Event, map[st
 	e, fields, err := event.Parse(res.Data)
 	switch {
 	case errors.Is(err, event.ErrNotEvent):
-		return nil, nil, c.conn.NotFound("read "+string(key), "the calendar entry is not an event")
+		return nil, nil, c.NotFound("read "+string(key), "the calendar entry is not an event")
 	case err != nil:
 		return nil, nil, c.invalid(key, err.Error())
 	}
@@ -177,10 +177,10 @@ func (c *calendar) fetchOne(ctx context.Context, key connectors.Key) resource {
 }
 
 func (c *calendar) Read(ctx context.Context, keys []connectors.Key, _ connectors.Selection) []connectors.ReadResult {
-	return batch.ReadChunks(ctx, c.conn.env.Name, keys, readBatch,
-		func(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
+	return batch.ReadChunks(ctx, c.env.Name, keys, readBatch,
+		func(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
 			found, err := c.fetch(ctx, keys...)
-			results := map[connectors.Key]connectors.ReadResult{}
+			results := batch.Records{}
 			for key, res := range found {
 				results[key] = c.record(key, res)
 			}

@@ -74,13 +74,13 @@ func (c *calendar) apply(ctx context.Context, ws []connectors.Write) []connector
 		op := strings.TrimSpace(w.Kind.String() + " event " + string(w.Key))
 		switch {
 		case len(w.Deltas) > 0:
-			return connectors.WriteResult{Err: c.conn.Rejected(op, "", "events have no sets or counters")}
+			return connectors.WriteResult{Err: c.Rejected(op, "", "events have no sets or counters")}
 		case w.Kind == connectors.WriteCreate:
 			return batch.Result(c.create(ctx, op, w))
 		case w.Kind == connectors.WriteUpdate, w.Kind == connectors.WriteDelete:
 			return batch.Result(c.change(ctx, op, w))
 		}
-		return connectors.WriteResult{Err: c.conn.Rejected(op, "", "events have no comments or files")}
+		return connectors.WriteResult{Err: c.Rejected(op, "", "events have no comments or files")}
 	})
 	c.nameCreated(ctx, ws, results)
 	return results
@@ -90,7 +90,7 @@ func (c *calendar) apply(ctx context.Context, ws []connectors.Write) []connector
 func (c *calendar) create(ctx context.Context, op string, w connectors.Write) (connectors.Receipt, error) {
 	key := keyFor(w.Correlation)
 	if !ownName.MatchString(string(key)) {
-		return connectors.Receipt{}, c.conn.Rejected(op, "", "the correlation key is not 32 hex digits")
+		return connectors.Receipt{}, c.Rejected(op, "", "the correlation key is not 32 hex digits")
 	}
 	if earlier, err := c.beginCreate(ctx, creationOf(w)); err != nil || earlier != "" {
 		return connectors.Receipt{Key: earlier}, connectors.NotWritten(c.missingCalendar(op, err))
@@ -104,7 +104,7 @@ func (c *calendar) create(ctx context.Context, op string, w connectors.Write) (c
 		return connectors.Receipt{Key: key}, nil // an earlier attempt took effect
 	case failure.Class == connectors.ClassConflict: // no parent (RFC 4918, section 9.7.1), or Google's word for a taken UID
 		if _, err = c.path.GetFresh(ctx, 0, c.locate); err == nil {
-			err = c.conn.Rejected(op, "", "the server rejected the event with HTTP 409; another entry may have the same UID")
+			err = c.Rejected(op, "", "the server rejected the event with HTTP 409; another entry may have the same UID")
 		}
 	}
 	c.forget(c.attemptKey(w.Correlation))
@@ -124,7 +124,7 @@ func (c *calendar) change(ctx context.Context, op string, w connectors.Write) (c
 		return connectors.Receipt{}, connectors.NotWritten(err)
 	}
 	if w.IfRevision != "" && w.IfRevision != res.ETag {
-		return connectors.Receipt{}, c.conn.Failure(op, connectors.ClassConflict, "", "the event has changed")
+		return connectors.Receipt{}, c.Failure(op, connectors.ClassConflict, "", "the event has changed")
 	}
 	header := http.Header{"If-Match": {res.ETag}}
 	if w.Kind == connectors.WriteUpdate {
@@ -145,8 +145,8 @@ func (c *calendar) change(ctx context.Context, op string, w connectors.Write) (c
 
 // put stores e with the fields of w.
 func (c *calendar) put(ctx context.Context, op string, key connectors.Key, e *event.Event, w connectors.Write, condition http.Header) (connectors.Receipt, error) {
-	if invalid, ok := errors.AsType[*event.FieldError](e.Set(w.Fields, c.conn.env.Now())); ok {
-		return connectors.Receipt{}, c.conn.Rejected(op, invalid.Field, invalid.Error())
+	if invalid, ok := errors.AsType[*event.FieldError](e.Set(w.Fields, c.env.Now())); ok {
+		return connectors.Receipt{}, c.Rejected(op, invalid.Field, invalid.Error())
 	}
 	resp, err := c.send(ctx, key, httpx.Request{
 		Op: op, Method: http.MethodPut, Header: condition, ContentType: "text/calendar; charset=utf-8", Body: e.Bytes(),
@@ -169,15 +169,15 @@ func (c *calendar) send(ctx context.Context, key connectors.Key, req httpx.Reque
 	if err != nil {
 		return nil, connectors.NotWritten(c.missingCalendar(req.Op, err))
 	}
-	req.Path = c.conn.url(path + string(key))
-	resp, err := c.conn.Do(ctx, req)
+	req.Path = c.url(path + string(key))
+	resp, err := c.Do(ctx, req)
 	if err != nil || resp.Status != http.StatusMultiStatus {
 		return resp, err
 	}
 	// Xandikos wraps a failed precondition in a multistatus.
 	var status multistatus
 	if xml.Unmarshal(resp.Body, &status) != nil || len(status.Responses) != 1 || statusCode(status.Responses[0].Status) >= http.StatusInternalServerError {
-		return nil, c.conn.Unconfirmed(req.Op, "the response does not confirm the write")
+		return nil, c.Unconfirmed(req.Op, "the response does not confirm the write")
 	}
 	return resp, c.responseError(req.Op, &status.Responses[0])
 }

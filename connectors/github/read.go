@@ -32,12 +32,12 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors
 	if !o.usesGraphQL() {
 		return batch.ReadEach(ctx, keys, sel, o.readREST)
 	}
-	return batch.ReadChunks(ctx, o.env.Name, keys, readBatch, func(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
+	return batch.ReadChunks(ctx, o.env.Name, keys, readBatch, func(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
 		found, err := o.queryIssues(ctx, keys, sel)
 		if err != nil {
 			return nil, err
 		}
-		results := make(map[connectors.Key]connectors.ReadResult, len(keys))
+		results := make(batch.Records, len(keys))
 		for _, key := range keys {
 			var r connectors.ReadResult
 			switch s, ok := found[key]; {

@@ -17,19 +17,16 @@ import (
 // keptVersions is the length from which the history of a property may lack its oldest values.
 const keptVersions = 20
 
-type (
-	readResults = map[connectors.Key]connectors.ReadResult
-	records     = map[connectors.Key]*connectors.Record
-)
+type records = map[connectors.Key]*connectors.Record
 
 // Read implements connectors.Source.
 func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
-	return batch.ReadChunks(ctx, o.env.Name, keys, readBatch, func(ctx context.Context, keys []connectors.Key) (readResults, error) {
+	return batch.ReadChunks(ctx, o.env.Name, keys, readBatch, func(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
 		return o.read(ctx, keys, sel)
 	})
 }
 
-func (o *object) read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) (readResults, error) {
+func (o *object) read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) (batch.Records, error) {
 	m, err := o.metadata(ctx)
 	if err != nil {
 		return nil, err
@@ -44,7 +41,7 @@ func (o *object) read(ctx context.Context, keys []connectors.Key, sel connectors
 	if err != nil {
 		return nil, err
 	}
-	results, found := readResults{}, records{}
+	results, found := batch.Records{}, records{}
 	var missing []connectors.Key
 	for _, key := range keys {
 		r, err := o.locate(rows, key)

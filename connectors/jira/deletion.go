@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/batch"
 )
 
 // Jira responds alike for a deleted issue and a hidden one. An issue counts as
@@ -29,7 +30,7 @@ type deletion struct {
 func deletionsKey(project string) string { return "jira/deleted/" + project }
 
 func (c *connection) stateError(err error) error {
-	return &connectors.Error{Class: connectors.ClassUnavailable, System: c.env.Name, Op: "access the log of deleted issues", Err: err}
+	return c.Unavailable("access the log of deleted issues", "", err)
 }
 
 func (c *connection) loadDeletions(project string) ([]deletion, error) {
@@ -71,8 +72,8 @@ func (c *connection) recordDeletion(project string, d deletion) error {
 
 // deletedRecords returns a result for each of the invisible issues that was
 // reported as deleted.
-func (o *object) deletedRecords(invisible []string) (map[connectors.Key]connectors.ReadResult, error) {
-	results := map[connectors.Key]connectors.ReadResult{}
+func (o *object) deletedRecords(invisible []string) (batch.Records, error) {
+	results := batch.Records{}
 	if len(invisible) == 0 {
 		return results, nil
 	}

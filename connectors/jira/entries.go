@@ -344,7 +344,7 @@ func (o *object) blankComment(ctx context.Context, id string, w connectors.Write
 		w.Entry.Body = `{"type":"doc","version":1,"content":[{"type":"paragraph","content":[{"type":"text","text":"` + notice + `"}]}]}`
 	}
 	err := o.updateEntry(ctx, id, w)
-	if slices.Contains([]connectors.Class{connectors.ClassInvalid, connectors.ClassDenied, connectors.ClassNotFound}, connectors.ClassOf(err)) {
+	if httpx.IsRefusal(err) {
 		return nil
 	}
 	return err

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/mention"
 )
 
@@ -32,8 +33,7 @@ func (c *connection) nameMentions(ctx context.Context, rec *connectors.Record) e
 		p, err := c.people.Get(ctx, "~"+id, func(ctx context.Context) (connectors.Person, error) {
 			var u user
 			err := c.get(ctx, "read user", "user", url.Values{"username": {id}}, &u)
-			switch connectors.ClassOf(err) {
-			case connectors.ClassNotFound, connectors.ClassDenied, connectors.ClassInvalid:
+			if httpx.IsRefusal(err) {
 				return connectors.Person{}, nil
 			}
 			return u.person(), err

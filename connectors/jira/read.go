@@ -105,7 +105,7 @@ func (r *reader) parts() parts {
 // Read implements connectors.Source.
 func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
 	return batch.ReadChunks(ctx, o.env.Name, keys, readBatch,
-		func(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
+		func(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
 			var ids []string
 			for _, key := range keys {
 				if isID(string(key)) {
@@ -123,7 +123,7 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors
 		})
 }
 
-func (r *reader) read(ctx context.Context, ids []string) (map[connectors.Key]connectors.ReadResult, error) {
+func (r *reader) read(ctx context.Context, ids []string) (batch.Records, error) {
 	r.recent.forget(ids...)
 	issues, failed, err := r.fetch(ctx, ids, r.parts())
 	if err != nil {
@@ -260,8 +260,8 @@ func (c *connection) getIssue(ctx context.Context, id string, p parts) (*issue, 
 }
 
 // records converts issues, and fetches the parts that Jira left out.
-func (r *reader) records(ctx context.Context, issues []*issue) map[connectors.Key]connectors.ReadResult {
-	results := make(map[connectors.Key]connectors.ReadResult, len(issues))
+func (r *reader) records(ctx context.Context, issues []*issue) batch.Records {
+	results := make(batch.Records, len(issues))
 	r.noteProjectType(issues)
 	for _, iss := range issues {
 		r.rememberUsers(iss)

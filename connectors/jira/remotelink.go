@@ -2,7 +2,6 @@ package jira
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"unicode/utf16"
 
@@ -23,10 +22,7 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 	}
 	tooLong := func(text string) bool { return len(utf16.Encode([]rune(text))) > maxLinkText }
 	if link.URL == "" || tooLong(link.Title()) || tooLong(globalID) {
-		return &connectors.Error{
-			Class: connectors.ClassInvalid, System: o.env.Name, Op: op, Err: errors.ErrUnsupported,
-			Message: "a remote link needs a URL and a title of at most 255 characters",
-		}
+		return o.NoLink("a remote link needs a URL and a title of at most 255 characters")
 	}
 	body := map[string]any{"globalId": globalID, "object": map[string]string{"url": link.URL, "title": link.Title()}}
 	var saved struct{ ID int64 }

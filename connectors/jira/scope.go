@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
+	"github.com/entente-sync/entente/connectors/kit/condition"
 )
 
 var (
@@ -29,18 +30,7 @@ func validateCondition(jql string) error {
 	if jqlOrderBy.MatchString(bare) {
 		return errors.New("remove ORDER BY")
 	}
-	depth := 0
-	for _, r := range bare {
-		if r == '(' {
-			depth++
-		} else if r == ')' {
-			depth--
-		}
-		if depth < 0 {
-			break
-		}
-	}
-	if depth != 0 {
+	if !condition.IsBalanced(bare) {
 		return errors.New("the parentheses are not balanced")
 	}
 	return nil

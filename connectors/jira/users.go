@@ -102,8 +102,7 @@ func (c *connection) personByKey(ctx context.Context, key string) (connectors.Pe
 		}
 		var u user
 		err := c.get(ctx, "read user", "user", query, &u)
-		switch connectors.ClassOf(err) {
-		case connectors.ClassNotFound, connectors.ClassDenied, connectors.ClassInvalid:
+		if httpx.IsRefusal(err) {
 			return connectors.Person{ID: key}, nil
 		}
 		return u.person(), err

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // publicCommentProperty hides a comment from the customers of a service project. A
@@ -57,8 +58,7 @@ func (c *connection) isFromOutside(ctx context.Context, e *entry) (bool, error) 
 	return c.unlicensed.Get(ctx, e.Author.stableID(), func(ctx context.Context) (bool, error) {
 		var u struct{ ApplicationRoles struct{ Size int } }
 		err := c.get(ctx, "read user", "user", url.Values{"key": {e.Author.stableID()}}, &u)
-		switch connectors.ClassOf(err) {
-		case connectors.ClassNotFound, connectors.ClassDenied, connectors.ClassInvalid:
+		if httpx.IsRefusal(err) {
 			return true, nil
 		}
 		return u.ApplicationRoles.Size == 0, err

@@ -54,7 +54,7 @@ func (p *project) readAttachments(ctx context.Context, m *metadata, i *issue, re
 	var entries []connectors.Entry
 	for _, a := range i.Attachments {
 		if a.ID <= 0 || a.Created.IsZero() {
-			return p.conn.Missing("read issue "+string(rec.Key), "attachments")
+			return p.Missing("read issue "+string(rec.Key), "attachments")
 		}
 		author, err := p.actor(ctx, m, a.Author)
 		if err != nil {
@@ -75,12 +75,12 @@ func (p *project) readAttachments(ctx context.Context, m *metadata, i *issue, re
 func (p *project) attach(ctx context.Context, op string, w connectors.Write) (string, error) {
 	switch {
 	case w.Entry.Internal:
-		return "", p.conn.Rejected(op, "", "Redmine has no internal attachments")
+		return "", p.Rejected(op, "", "Redmine has no internal attachments")
 	case w.Entry.Content == nil:
-		return "", p.conn.Rejected(op, "", "the attachment has no content")
+		return "", p.Rejected(op, "", "the attachment has no content")
 	}
 	var out struct{ Upload struct{ Token string } }
-	_, err := p.conn.JSON(ctx, httpx.Request{
+	_, err := p.JSON(ctx, httpx.Request{
 		Op: op, Method: http.MethodPost, Path: "uploads.json", Query: url.Values{"filename": {w.Entry.Name}, "content_type": {w.Entry.Media}},
 		Content: w.Entry.Content, ContentBytes: w.Entry.Bytes, ContentType: "application/octet-stream",
 	}, &out)
@@ -91,9 +91,9 @@ func (p *project) attach(ctx context.Context, op string, w connectors.Write) (st
 	id, sum, ok := strings.Cut(out.Upload.Token, ".")
 	switch want := hex.EncodeToString(w.Entry.Sum[:]); {
 	case !ok || !schema.IsID(id):
-		return "", connectors.NotWritten(p.conn.Missing(op, "token"))
+		return "", connectors.NotWritten(p.Missing(op, "token"))
 	case w.Entry.Sum != [32]byte{} && len(sum) == len(want) && sum != want:
-		return "", p.conn.Failure(op, connectors.ClassUnavailable, "token", "the upload was corrupted: its SHA-256 differs")
+		return "", p.Failure(op, connectors.ClassUnavailable, "token", "the upload was corrupted: its SHA-256 differs")
 	}
 	return id, p.putIssue(ctx, op, w.Key, map[string]any{"uploads": []map[string]string{{"token": out.Upload.Token}}})
 }
@@ -108,5 +108,5 @@ func (p *project) Download(ctx context.Context, key connectors.Key, attachment s
 	if !i.hasAttachment(attachment) {
 		return nil, p.noSuchEntry(op)
 	}
-	return p.conn.Open(ctx, httpx.Get(op, httpx.Path("attachments", "download", attachment), nil))
+	return p.Open(ctx, httpx.Get(op, httpx.Path("attachments", "download", attachment), nil))
 }

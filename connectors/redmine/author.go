@@ -41,7 +41,7 @@ func (p *project) addNoteAsAuthor(ctx context.Context, op string, before *issue,
 	if login == "" {
 		return false, nil
 	}
-	_, err = p.conn.Do(ctx, httpx.Request{
+	_, err = p.Do(ctx, httpx.Request{
 		Op: op, Method: http.MethodPut, Path: issuePath(w.Key), Header: http.Header{"X-Redmine-Switch-User": {login}},
 		Body: map[string]any{"issue": map[string]any{"notes": withOnBehalfMark(text)}},
 	})
@@ -64,7 +64,7 @@ func (p *project) loginOf(ctx context.Context, email string) (string, error) {
 	var out struct{ User struct{ Login string } }
 	id, err := p.userID(ctx, email)
 	if err == nil {
-		err = p.conn.Get(ctx, "read user", "users/"+strconv.Itoa(id)+".json", nil, &out)
+		err = p.Get(ctx, "read user", "users/"+strconv.Itoa(id)+".json", nil, &out)
 	}
 	if httpx.IsRefusal(err) {
 		return "", nil

@@ -80,13 +80,9 @@ func (l issueList) items(w cursor.Watermark) []connectors.Item {
 }
 
 // Scan lists the issues by id.
+// It returns a page of a scan, or of a listing of the past.
 func (p *project) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	return p.scan(ctx, q)
-}
-
-// scan returns a page of a scan, or of a listing of the past.
-func (p *project) scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	pos, err := cursor.Decode[position](p.conn.env.Name, cursorVersion, q.Cursor)
+	pos, err := cursor.Decode[position](p.env.Name, cursorVersion, q.Cursor)
 	if err != nil {
 		return connectors.Page{}, err
 	}
@@ -143,16 +139,16 @@ func (p *project) listSummarized(ctx context.Context, q connectors.Query, query 
 // Changes lists the issues that were updated, and then those with new time entries.
 func (p *project) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
 	if q.ListsPast() {
-		return p.scan(ctx, q)
+		return p.Scan(ctx, q)
 	}
-	pos, err := cursor.Decode[position](p.conn.env.Name, cursorVersion, q.Cursor)
+	pos, err := cursor.Decode[position](p.env.Name, cursorVersion, q.Cursor)
 	if err != nil {
 		return connectors.Page{}, err
 	}
 	if len(q.Cursor) == 0 && !q.Since.IsZero() {
 		pos.Since = q.Since.Add(-time.Second)
 	}
-	timeEntries := p.conn.options.Activity != "" && q.Select.HasCollection(connectors.Worklogs)
+	timeEntries := p.options.Activity != "" && q.Select.HasCollection(connectors.Worklogs)
 	switch {
 	case !timeEntries:
 		pos.TimeEntries, pos.InTimeEntries = 0, false
@@ -207,12 +203,12 @@ func (p *project) issueChanges(ctx context.Context, q connectors.Query, pos posi
 
 func (p *project) listIssues(ctx context.Context, query url.Values) (list issueList, err error) {
 	const op = "list issues"
-	if list.response, err = p.conn.JSON(ctx, httpx.Get(op, "issues.json", query), &list); err != nil {
+	if list.response, err = p.JSON(ctx, httpx.Get(op, "issues.json", query), &list); err != nil {
 		return list, err
 	}
 	invalid := func(i issue) bool { return i.ID <= 0 || i.Updated.Unix() <= 0 }
 	if list.Issues == nil || list.Total == nil || slices.ContainsFunc(list.Issues, invalid) {
-		return list, p.conn.Missing(op, "issues")
+		return list, p.Missing(op, "issues")
 	}
 	return list, nil
 }
@@ -267,7 +263,7 @@ func (p *project) Find(ctx context.Context, correlation string) ([]connectors.Ke
 	}
 	var keys []connectors.Key
 	for _, i := range list.Issues {
-		if i.customText(p.conn.options.CorrelationField) == correlation { // some databases ignore case
+		if i.customText(p.options.CorrelationField) == correlation { // some databases ignore case
 			keys = append(keys, i.key())
 		}
 	}

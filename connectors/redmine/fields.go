@@ -32,7 +32,7 @@ var derivedFields = []string{fieldPriority, fieldDueDate, fieldDoneRatio}
 // isDerived reports whether Redmine computes the field for this issue. Such a field
 // is neither read nor written.
 func (p *project) isDerived(i *issue, field string) bool {
-	return len(i.Children) > 0 && slices.Contains(derivedFields, field) && !slices.Contains(p.conn.options.IndependentFields, field)
+	return len(i.Children) > 0 && slices.Contains(derivedFields, field) && !slices.Contains(p.options.IndependentFields, field)
 }
 
 // customField is a custom field, with its value if it comes from an issue.
@@ -59,7 +59,7 @@ func (p *project) table(m *metadata, custom []customField) schema.Table {
 	}
 	table := schema.Table{
 		{FieldSchema: def{Name: fieldSubject, Label: "Subject", Kind: connectors.FieldText, Required: true, MaxLength: 255, Syntax: connectors.Syntax{SingleLine: true}}, Codec: text},
-		{FieldSchema: def{Name: fieldDescription, Label: "Description", Kind: connectors.FieldRichText, Format: p.conn.options.format()}, Codec: p.conn.options.descriptionCodec(text)},
+		{FieldSchema: def{Name: fieldDescription, Label: "Description", Kind: connectors.FieldRichText, Format: p.options.format()}, Codec: p.options.descriptionCodec(text)},
 		enum(fieldStatus, "Status"),
 		enum(fieldPriority, "Priority"),
 		enum(fieldTracker, "Tracker"),
@@ -71,7 +71,7 @@ func (p *project) table(m *metadata, custom []customField) schema.Table {
 		{FieldSchema: def{Name: fieldParent, Label: "Parent task", Kind: connectors.FieldRef}, Path: "parent.id", WritePath: "parent_issue_id", Codec: asText},
 	}
 	for _, c := range custom {
-		if _, taken := table.Lookup(c.Name); taken || c.Name == p.conn.options.CorrelationField {
+		if _, taken := table.Lookup(c.Name); taken || c.Name == p.options.CorrelationField {
 			continue
 		}
 		// Only administrators can see a custom field's format, so all are text.

@@ -21,7 +21,7 @@ func (p *project) checkFormat(ctx context.Context, m *metadata) error {
 	if m.newestIssue == 0 {
 		return nil
 	}
-	res, err := p.conn.Do(ctx, httpx.Request{
+	res, err := p.Do(ctx, httpx.Request{
 		Op: "read text formatting", Path: httpx.Path("issues", strconv.Itoa(m.newestIssue)), Header: http.Header{"Accept": {"text/html"}},
 	})
 	if err != nil {
@@ -35,8 +35,8 @@ func (p *project) checkFormat(ctx context.Context, m *metadata) error {
 	if string(match[1]) == "textile" {
 		actual = connectors.FormatTextile
 	}
-	if actual != p.conn.options.format() {
-		return connectors.BadSetting(p.conn.env.Name, "options.text_format", "set it to %s, which is the text formatting of this Redmine", actual)
+	if actual != p.options.format() {
+		return connectors.BadSetting(p.env.Name, "options.text_format", "set it to %s, which is the text formatting of this Redmine", actual)
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func (p *project) readJournals(ctx context.Context, m *metadata, table schema.Ta
 	deltas := map[string]connectors.Delta{} // of sets, by Change.ID
 	for _, j := range i.Journals {
 		if j.ID <= 0 || j.Created.IsZero() {
-			return p.conn.Missing("read issue "+string(rec.Key), "journals")
+			return p.Missing("read issue "+string(rec.Key), "journals")
 		}
 		actor, err := p.actor(ctx, m, j.User)
 		if err != nil {
@@ -78,7 +78,7 @@ func (p *project) readJournals(ctx context.Context, m *metadata, table schema.Ta
 			}
 			comments = append(comments, connectors.Entry{
 				Key: id, At: j.Created.UTC(), Author: actor, Internal: j.Private, Inbound: !typed,
-				Body: schema.Lines(p.conn.options.fromStored(text)).AsText(), Format: p.conn.options.format(),
+				Body: schema.Lines(p.options.fromStored(text)).AsText(), Format: p.options.format(),
 			})
 		}
 	}
@@ -124,17 +124,17 @@ func (p *project) addChange(ctx context.Context, m *metadata, f schema.Field, d 
 // writeNote adds, updates or deletes a note. Redmine deletes a journal whose note
 // is emptied, unless it also records field changes.
 func (p *project) writeNote(ctx context.Context, op string, i *issue, w connectors.Write) error {
-	live, err := mention.Find(ctx, w, p.conn.options.format(), p.searchNames)
+	live, err := mention.Find(ctx, w, p.options.format(), p.searchNames)
 	if err != nil {
 		return err
 	}
-	text := live.Replace(p.conn.options.toStored(live.Text, ""), func(member connectors.Person) string { return "@" + member.ID })
+	text := live.Replace(p.options.toStored(live.Text, ""), func(member connectors.Person) string { return "@" + member.ID })
 	body := map[string]any{"notes": text, "private_notes": w.Entry.Internal}
 	switch {
 	case w.Kind == connectors.WriteDeleteEntry:
 		body = map[string]any{"notes": ""}
 	case w.Entry.Body == "":
-		return p.conn.Rejected(op, "", "Redmine does not store empty notes")
+		return p.Rejected(op, "", "Redmine does not store empty notes")
 	case w.Kind == connectors.WriteAddEntry:
 		if w.Entry.Internal {
 			if err := p.checkPrivateNotes(ctx, op); err != nil {
@@ -173,7 +173,7 @@ func (p *project) addNote(ctx context.Context, op string, before *issue, body ma
 		return err
 	}
 	if !slices.ContainsFunc(added, func(j journal) bool { return j.Notes != "" }) {
-		return p.conn.Denied(op, `Redmine ignored the note; the role lacks "Add notes" for the issue's tracker`)
+		return p.Denied(op, `Redmine ignored the note; the role lacks "Add notes" for the issue's tracker`)
 	}
 	return nil
 }
@@ -182,7 +182,7 @@ func (p *project) addNote(ctx context.Context, op string, before *issue, body ma
 func (p *project) newJournals(ctx context.Context, op string, before *issue) ([]journal, error) {
 	after, err := p.getIssue(ctx, before.key(), "journals")
 	if err != nil {
-		return nil, p.conn.Unconfirmed(op, "the note could not be read back: "+err.Error())
+		return nil, p.Unconfirmed(op, "the note could not be read back: "+err.Error())
 	}
 	return slices.DeleteFunc(slices.Clone(after.Journals), func(j journal) bool {
 		return slices.ContainsFunc(before.Journals, func(old journal) bool { return old.ID == j.ID })

@@ -42,7 +42,7 @@ func (p *project) loadLogins(ctx context.Context) (map[string]string, error) {
 	var page struct {
 		Memberships []struct{ User *schema.Option }
 	}
-	err := p.conn.Get(ctx, op, httpx.Path("projects", p.identifier, "memberships.json"), url.Values{"limit": {strconv.Itoa(pageSize)}}, &page)
+	err := p.Get(ctx, op, httpx.Path("projects", p.identifier, "memberships.json"), url.Values{"limit": {strconv.Itoa(pageSize)}}, &page)
 	if err != nil && !httpx.IsHidden(err) {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func (p *project) loadLogins(ctx context.Context) (map[string]string, error) {
 			continue
 		}
 		var out struct{ User struct{ Login string } }
-		if err := p.conn.Get(ctx, op, "users/"+strconv.Itoa(member.User.ID)+".json", nil, &out); err != nil && !httpx.IsHidden(err) {
+		if err := p.Get(ctx, op, "users/"+strconv.Itoa(member.User.ID)+".json", nil, &out); err != nil && !httpx.IsHidden(err) {
 			return nil, err
 		}
 		names[strings.ToLower(out.User.Login)] = member.User.Name

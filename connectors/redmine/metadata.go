@@ -90,19 +90,19 @@ func (p *project) loadMetadata(ctx context.Context) (*metadata, error) {
 		// and which fields take several values.
 		{Path: "issues.json", Query: p.issueQuery("id:desc", 1)},
 	} {
-		if err := p.conn.Get(ctx, op, r.Path, r.Query, &all); err != nil {
+		if err := p.Get(ctx, op, r.Path, r.Query, &all); err != nil {
 			return nil, err
 		}
 	}
 	switch {
 	case all.User.ID <= 0:
-		return nil, p.conn.Missing(op, "user")
+		return nil, p.Missing(op, "user")
 	case all.Project.ID <= 0:
-		return nil, p.conn.Missing(op, "project")
+		return nil, p.Missing(op, "project")
 	case len(all.Statuses) == 0:
-		return nil, p.conn.Missing(op, "issue_statuses")
+		return nil, p.Missing(op, "issue_statuses")
 	case len(all.Priorities) == 0:
-		return nil, p.conn.Missing(op, "issue_priorities")
+		return nil, p.Missing(op, "issue_priorities")
 	}
 	m := &metadata{
 		projectID: all.Project.ID, accountID: all.User.ID, activities: all.Project.Activities, custom: all.Project.Custom, isPublic: all.Project.IsPublic,
@@ -127,11 +127,11 @@ const addCorrelationField = "Under Administration > Custom fields, add a field f
 
 // correlationField returns the id of the custom field for correlation keys.
 func (p *project) correlationField(m *metadata, op string) (int, error) {
-	name := p.conn.options.CorrelationField
+	name := p.options.CorrelationField
 	i := slices.IndexFunc(m.custom, func(c customField) bool { return c.Name == name })
 	if i < 0 {
 		p.metadata.Invalidate() // so that a retry finds the field once it is added
-		err := p.conn.Rejected(op, name, "the project has no such custom field")
+		err := p.Rejected(op, name, "the project has no such custom field")
 		err.Hint = addCorrelationField
 		return 0, err
 	}
@@ -139,10 +139,10 @@ func (p *project) correlationField(m *metadata, op string) (int, error) {
 }
 
 func (p *project) activityID(m *metadata, op string) (int, error) {
-	id, ok := m.activities.ID(p.conn.options.Activity)
+	id, ok := m.activities.ID(p.options.Activity)
 	if !ok {
 		p.metadata.Invalidate()
-		return 0, p.conn.Rejected(op, "options.activity", "the project has no such time tracking activity")
+		return 0, p.Rejected(op, "options.activity", "the project has no such time tracking activity")
 	}
 	return id, nil
 }

@@ -32,14 +32,14 @@ func (p *project) directory(field string) *lookup.Directory {
 	}
 	source.Create = func(ctx context.Context, name string) (string, error) {
 		var created map[string]schema.Option
-		_, err := p.conn.JSON(ctx, httpx.Post("create "+source.Noun, httpx.Path("projects", p.identifier, resource),
+		_, err := p.JSON(ctx, httpx.Post("create "+source.Noun, httpx.Path("projects", p.identifier, resource),
 			map[string]any{member: map[string]string{"name": name}}), &created)
 		if created[member].ID <= 0 {
 			return "", err
 		}
 		return strconv.Itoa(created[member].ID), err
 	}
-	return p.conn.directories.Directory(p.conn.env, field+"/"+p.identifier, source)
+	return p.directories.Directory(p.env, field+"/"+p.identifier, source)
 }
 
 // listCategories reads the project, because the list of categories takes the permission to manage them.
@@ -49,7 +49,7 @@ func (p *project) listCategories(ctx context.Context) (items []lookup.Item, err 
 			Categories schema.Index `json:"issue_categories"`
 		}
 	}
-	err = p.conn.Get(ctx, "list categories", httpx.Path("projects", p.identifier+".json"), url.Values{"include": {"issue_categories"}}, &out)
+	err = p.Get(ctx, "list categories", httpx.Path("projects", p.identifier+".json"), url.Values{"include": {"issue_categories"}}, &out)
 	for _, c := range out.Project.Categories {
 		items = append(items, lookup.Item{ID: strconv.Itoa(c.ID), Name: c.Name})
 	}
@@ -64,7 +64,7 @@ func (p *project) listVersions(ctx context.Context) (items []lookup.Item, err er
 			Status string
 		}
 	}
-	err = p.conn.Get(ctx, "list versions", httpx.Path("projects", p.identifier, "versions.json"), nil, &out)
+	err = p.Get(ctx, "list versions", httpx.Path("projects", p.identifier, "versions.json"), nil, &out)
 	for _, v := range out.Versions {
 		items = append(items, lookup.Item{ID: strconv.Itoa(v.ID), Name: v.Name, Retired: v.Status != "open"})
 	}

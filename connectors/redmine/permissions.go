@@ -51,7 +51,7 @@ func (p *project) loadRoles(ctx context.Context, user string) (roles []role, adm
 			}
 		}
 	}
-	if err := p.conn.Get(ctx, op, "users/"+user+".json", url.Values{"include": {"memberships"}}, &account); err != nil {
+	if err := p.Get(ctx, op, "users/"+user+".json", url.Values{"include": {"memberships"}}, &account); err != nil {
 		return nil, false, err
 	}
 	if account.User.Admin {
@@ -63,7 +63,7 @@ func (p *project) loadRoles(ctx context.Context, user string) (roles []role, adm
 		}
 		for _, r := range membership.Roles {
 			var out struct{ Role role }
-			if err := p.conn.Get(ctx, op, "roles/"+strconv.Itoa(r.ID)+".json", nil, &out); err != nil && !httpx.IsHidden(err) {
+			if err := p.Get(ctx, op, "roles/"+strconv.Itoa(r.ID)+".json", nil, &out); err != nil && !httpx.IsHidden(err) {
 				return nil, false, err
 			}
 			roles = append(roles, out.Role)
@@ -93,7 +93,7 @@ func (p *project) CheckWrites(ctx context.Context, needs connectors.Needs) conne
 	case admin:
 		return connectors.WriteCheck{}
 	case len(roles) == 0:
-		return connectors.WriteCheck{Err: p.conn.Denied("check permissions", "the account is not a member of the project")}
+		return connectors.WriteCheck{Err: p.Denied("check permissions", "the account is not a member of the project")}
 	}
 	notes, times := needs.Adds(connectors.Comments), needs.Adds(connectors.Worklogs)
 	var missing []string
@@ -122,7 +122,7 @@ func (p *project) CheckWrites(ctx context.Context, needs connectors.Needs) conne
 	case slices.ContainsFunc(roles, func(r role) bool { return r.Permissions == nil }):
 		return connectors.WriteCheck{Unchecked: list + ", because a role of the account cannot be read"}
 	default:
-		return connectors.WriteCheck{Err: p.conn.Denied("check permissions", "the account's roles lack these permissions: "+list)}
+		return connectors.WriteCheck{Err: p.Denied("check permissions", "the account's roles lack these permissions: "+list)}
 	}
 }
 
@@ -137,7 +137,7 @@ func (p *project) partialCollections(ctx context.Context, i *issue, rec *connect
 				return nil, err
 			}
 		}
-		if !complete && (name == connectors.Comments || p.conn.options.Activity != "") {
+		if !complete && (name == connectors.Comments || p.options.Activity != "") {
 			partial = append(partial, name)
 		}
 	}
@@ -188,7 +188,7 @@ func (p *project) checkPrivateNotes(ctx context.Context, op string) error {
 		return err
 	}
 	if !admin && !slices.ContainsFunc(roles, func(r role) bool { return r.has("set_notes_private") }) {
-		return p.conn.Denied(op, `the role lacks "Set notes as private", so Redmine would make the note public`)
+		return p.Denied(op, `the role lacks "Set notes as private", so Redmine would make the note public`)
 	}
 	return nil
 }
@@ -211,5 +211,5 @@ func (p *project) isPublic(ctx context.Context, m *metadata) (bool, error) {
 	if !m.isPublic {
 		return false, nil
 	}
-	return anonymous.CanRead(ctx, p.conn.env, httpx.Request{Path: "issues.json", Query: p.issueQuery("id:desc", 1)}, "issues")
+	return anonymous.CanRead(ctx, p.env, httpx.Request{Path: "issues.json", Query: p.issueQuery("id:desc", 1)}, "issues")
 }

@@ -64,7 +64,7 @@ func (p *project) Read(ctx context.Context, keys []connectors.Key, sel connector
 }
 
 func (p *project) readIncludes() string {
-	if p.conn.options.ReadTransitions {
+	if p.options.ReadTransitions {
 		return "journals,attachments,children,allowed_statuses"
 	}
 	return "journals,attachments,children"
@@ -76,7 +76,7 @@ func issuePath(key connectors.Key) string { return httpx.Path("issues", string(k
 // operation on an existing issue starts with it.
 func (p *project) getIssue(ctx context.Context, key connectors.Key, include string) (*issue, error) {
 	if !schema.IsID(key) {
-		return nil, p.conn.NotFound("read issue", "the key is not an issue id")
+		return nil, p.NotFound("read issue", "the key is not an issue id")
 	}
 	m, err := p.metadata.Get(ctx, p.loadMetadata)
 	if err != nil {
@@ -84,7 +84,7 @@ func (p *project) getIssue(ctx context.Context, key connectors.Key, include stri
 	}
 	op := "read issue " + string(key)
 	request := httpx.Get(op, issuePath(key), url.Values{"include": {include}})
-	res, err := p.conn.Do(ctx, request)
+	res, err := p.Do(ctx, request)
 	if err != nil {
 		return nil, err
 	}
@@ -93,9 +93,9 @@ func (p *project) getIssue(ctx context.Context, key connectors.Key, include stri
 	case err != nil:
 		return nil, err
 	case i.key() != key:
-		return nil, p.conn.Missing(op, "id")
+		return nil, p.Missing(op, "id")
 	case i.Project.ID != m.projectID:
-		return nil, connectors.MovedOut(p.conn.env.Name, op, "in another project")
+		return nil, connectors.MovedOut(p.env.Name, op, "in another project")
 	}
 	return i, nil
 }
@@ -103,7 +103,7 @@ func (p *project) getIssue(ctx context.Context, key connectors.Key, include stri
 // parseIssue returns the issue in the response to r. The Field of an error is the invalid member.
 func (p *project) parseIssue(r httpx.Request, res *httpx.Response) (*issue, error) {
 	unexpected := func(member, problem string) error {
-		e := p.conn.Unexpected(r, problem)
+		e := p.Unexpected(r, problem)
 		e.Field = member
 		return e
 	}
@@ -154,8 +154,8 @@ func (p *project) record(ctx context.Context, i *issue, sel connectors.Selection
 	}
 	id := string(i.key())
 	rec := connectors.Record{
-		Key: i.key(), Number: "#" + id, URL: strings.TrimRight(p.conn.env.URL, "/") + "/issues/" + id,
-		Correlation: i.customText(p.conn.options.CorrelationField), Restricted: i.Private,
+		Key: i.key(), Number: "#" + id, URL: strings.TrimRight(p.env.URL, "/") + "/issues/" + id,
+		Correlation: i.customText(p.options.CorrelationField), Restricted: i.Private,
 		Created: i.Created.UTC(), Updated: i.Updated.UTC(),
 	}
 	if i.Allowed != nil {
@@ -194,7 +194,7 @@ func (p *project) record(ctx context.Context, i *issue, sel connectors.Selection
 }
 
 func (p *project) readFields(ctx context.Context, table schema.Table, i *issue, rec *connectors.Record) (err error) {
-	if rec.Fields, err = table.Read(p.conn.env.Name, i.doc, connectors.Selection{}); err != nil {
+	if rec.Fields, err = table.Read(p.env.Name, i.doc, connectors.Selection{}); err != nil {
 		return err
 	}
 	for _, field := range derivedFields {

@@ -96,7 +96,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	case identifier == "":
 		return nil, connectors.BadSetting(c.env.Name, "scope.project", "set it to the project's identifier")
 	}
-	p := &project{conn: c, identifier: identifier, clock: cursor.Clock{Overlap: overlap}}
+	p := &project{connection: c, identifier: identifier, clock: cursor.Clock{Overlap: overlap}}
 	cache.SetTTL(cacheTTL, c.env.Now, &p.metadata, &p.permissions, &p.members, &p.staff)
 	cache.SetTTL(time.Hour, c.env.Now, &p.logins)
 	return p, nil
@@ -104,7 +104,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 
 // project is the object for the issues of one project.
 type project struct {
-	conn        *connection
+	*connection
 	identifier  string
 	clock       cursor.Clock
 	metadata    cache.Value[*metadata]
@@ -117,10 +117,10 @@ type project struct {
 
 func (p *project) Capabilities() connectors.Capabilities {
 	collections := map[connectors.Collection]connectors.CollectionCapabilities{
-		connectors.Comments:    {Add: true, Update: true, Delete: true, Internal: true, Authors: true, Mentions: true, Complete: true, Format: p.conn.options.format()},
+		connectors.Comments:    {Add: true, Update: true, Delete: true, Internal: true, Authors: true, Mentions: true, Complete: true, Format: p.options.format()},
 		connectors.Attachments: {Add: true, Delete: true, Complete: true, ReadsInternal: true},
 	}
-	if p.conn.options.Activity != "" {
+	if p.options.Activity != "" {
 		collections[connectors.Worklogs] = connectors.CollectionCapabilities{
 			Add: true, Update: true, Delete: true, Complete: true, Quiet: true, Format: connectors.FormatPlain, MaxLength: 1024,
 		}
@@ -146,16 +146,13 @@ func (p *project) Check(ctx context.Context) error {
 	if _, err := p.correlationField(m, "check"); err != nil {
 		return err
 	}
-	if p.conn.options.Activity != "" {
+	if p.options.Activity != "" {
 		if _, err := p.activityID(m, "check"); err != nil {
 			return err
 		}
 	}
 	return p.checkFormat(ctx, m)
 }
-
-// ClockOffset is known only if a web server in front of Redmine sets the Date header.
-func (p *project) ClockOffset() (time.Duration, bool) { return p.conn.ClockOffset() }
 
 // Check verifies the address and the credentials.
 func (c *connection) Check(ctx context.Context) error {

@@ -33,7 +33,7 @@ type timeEntry struct {
 func (t timeEntry) issueKey() connectors.Key { return connectors.Key(strconv.Itoa(t.Issue.ID)) }
 
 func (p *project) readsTimeEntries(i *issue, sel connectors.Selection) bool {
-	return p.conn.options.Activity != "" && sel.HasCollection(connectors.Worklogs) && i.SpentHours != nil
+	return p.options.Activity != "" && sel.HasCollection(connectors.Worklogs) && i.SpentHours != nil
 }
 
 // readTimeEntries omits entries of zero hours, so that the result does not depend
@@ -51,7 +51,7 @@ func (p *project) readTimeEntries(ctx context.Context, m *metadata, rec *connect
 		}
 		day, err := time.Parse(time.DateOnly, t.Day)
 		if err != nil {
-			return p.conn.Missing("list time entries", "spent_on")
+			return p.Missing("list time entries", "spent_on")
 		}
 		// Noon UTC is on the same day in nearly all time zones.
 		e := connectors.Entry{
@@ -83,17 +83,17 @@ func (p *project) listTimeEntries(ctx context.Context, filter, id string, keep f
 			Total *int        `json:"total_count"`
 		}
 		query.Set("offset", strconv.Itoa(max(0, len(all)-1)))
-		resp, err := p.conn.JSON(ctx, httpx.Get(op, "time_entries.json", query), &page)
+		resp, err := p.JSON(ctx, httpx.Get(op, "time_entries.json", query), &page)
 		rows := page.Rows
 		switch {
 		case err != nil:
 			return nil, first, err
 		case rows == nil || page.Total == nil || slices.ContainsFunc(rows, func(t timeEntry) bool { return t.ID <= 0 || t.Created.Unix() <= 0 }):
-			return nil, first, p.conn.Missing(op, "time_entries")
+			return nil, first, p.Missing(op, "time_entries")
 		case len(all) == 0:
 			first = resp
 		case len(rows) == 0 || rows[0].ID != all[len(all)-1].ID:
-			return nil, first, p.conn.Failure(op, connectors.ClassUnavailable, "", "time entries changed while they were listed")
+			return nil, first, p.Failure(op, connectors.ClassUnavailable, "", "time entries changed while they were listed")
 		default:
 			rows = rows[1:]
 		}
@@ -106,10 +106,10 @@ func (p *project) listTimeEntries(ctx context.Context, filter, id string, keep f
 			return all, first, nil
 		}
 		if len(rows) == 0 {
-			return nil, first, p.conn.Failure(op, connectors.ClassUnavailable, "", "the listing ended before its total count")
+			return nil, first, p.Failure(op, connectors.ClassUnavailable, "", "the listing ended before its total count")
 		}
 	}
-	return nil, first, p.conn.Failure(op, connectors.ClassMalformed, "time_entries", fmt.Sprintf("there are more than %d time entries", maxTimeEntries))
+	return nil, first, p.Failure(op, connectors.ClassMalformed, "time_entries", fmt.Sprintf("there are more than %d time entries", maxTimeEntries))
 }
 
 func (p *project) listProjectTimeEntries(ctx context.Context, keep func(timeEntry) bool) ([]timeEntry, *httpx.Response, error) {
@@ -164,10 +164,10 @@ func (p *project) timeEntryChanges(ctx context.Context, pos position, limit int)
 
 func (p *project) writeTimeEntry(ctx context.Context, op string, w connectors.Write) (string, error) {
 	switch {
-	case p.conn.options.Activity == "":
-		return "", p.conn.Rejected(op, "", "choose an activity in the system's settings to sync time entries")
+	case p.options.Activity == "":
+		return "", p.Rejected(op, "", "choose an activity in the system's settings to sync time entries")
 	case w.Kind != connectors.WriteDeleteEntry && w.Entry.Seconds <= 0:
-		return "", p.conn.Rejected(op, "", "the time spent must be positive")
+		return "", p.Rejected(op, "", "the time spent must be positive")
 	}
 	body := map[string]any{"hours": float64(w.Entry.Seconds) / 3600, "comments": w.Entry.Body}
 	var out struct {
@@ -177,7 +177,7 @@ func (p *project) writeTimeEntry(ctx context.Context, op string, w connectors.Wr
 		if !schema.IsID(w.Entry.Key) {
 			return "", p.noSuchEntry(op)
 		}
-		if err := p.conn.Get(ctx, op, "time_entries/"+w.Entry.Key+".json", nil, &out); err != nil {
+		if err := p.Get(ctx, op, "time_entries/"+w.Entry.Key+".json", nil, &out); err != nil {
 			return "", connectors.NotWritten(err)
 		}
 		switch {
@@ -200,11 +200,11 @@ func (p *project) writeTimeEntry(ctx context.Context, op string, w connectors.Wr
 		body["spent_on"] = w.Entry.At.UTC().Format(time.DateOnly)
 	}
 	r := httpx.Post(op, "time_entries.json", map[string]any{"time_entry": body})
-	if _, err := p.conn.JSON(ctx, r, &out); err != nil {
+	if _, err := p.JSON(ctx, r, &out); err != nil {
 		return "", err
 	}
 	if out.Entry.ID <= 0 {
-		return "", p.conn.Failure(op, connectors.ClassAmbiguous, "id", "the response has no valid id")
+		return "", p.Failure(op, connectors.ClassAmbiguous, "id", "the response has no valid id")
 	}
 	return strconv.Itoa(out.Entry.ID), nil
 }

@@ -18,7 +18,7 @@ const maxMemberCalls = 200
 // person describes a user or a group. Person.ID is the numeric id, because
 // Redmine can hide the login name.
 func (p *project) person(ctx context.Context, user schema.Option) (connectors.Person, error) {
-	email, err := p.conn.emails.Get(ctx, user.ID, func(ctx context.Context) (string, error) { return p.loadEmail(ctx, user.ID) })
+	email, err := p.emails.Get(ctx, user.ID, func(ctx context.Context) (string, error) { return p.loadEmail(ctx, user.ID) })
 	return connectors.Person{ID: strconv.Itoa(user.ID), Email: email, Name: user.Name}, err
 }
 
@@ -31,14 +31,14 @@ func (p *project) actor(ctx context.Context, m *metadata, user schema.Option) (c
 func (p *project) loadEmail(ctx context.Context, id int) (string, error) {
 	const op = "read user"
 	var out struct{ User *struct{ Mail string } }
-	err := p.conn.Get(ctx, op, "users/"+strconv.Itoa(id)+".json", nil, &out)
+	err := p.Get(ctx, op, "users/"+strconv.Itoa(id)+".json", nil, &out)
 	switch {
 	case httpx.IsHidden(err):
 		return "", nil
 	case err != nil:
 		return "", err
 	case out.User == nil:
-		return "", p.conn.Missing(op, "user")
+		return "", p.Missing(op, "user")
 	}
 	return strings.ToLower(out.User.Mail), nil
 }
@@ -64,17 +64,17 @@ func (p *project) findMember(ctx context.Context, email string) (int, error) {
 		}
 		calls++
 		query := url.Values{"limit": {strconv.Itoa(pageSize)}, "offset": {strconv.Itoa(offset)}}
-		if err := p.conn.Get(ctx, op, httpx.Path("projects", p.identifier, "memberships.json"), query, &page); err != nil {
+		if err := p.Get(ctx, op, httpx.Path("projects", p.identifier, "memberships.json"), query, &page); err != nil {
 			return 0, err
 		}
 		if page.Memberships == nil {
-			return 0, p.conn.Missing(op, "memberships")
+			return 0, p.Missing(op, "memberships")
 		}
 		for _, member := range page.Memberships {
 			if member.User == nil || calls >= maxMemberCalls {
 				continue
 			}
-			address, err := p.conn.emails.Get(ctx, member.User.ID, func(ctx context.Context) (string, error) {
+			address, err := p.emails.Get(ctx, member.User.ID, func(ctx context.Context) (string, error) {
 				calls++
 				return p.loadEmail(ctx, member.User.ID)
 			})
@@ -87,10 +87,10 @@ func (p *project) findMember(ctx context.Context, email string) (int, error) {
 		}
 		offset += len(page.Memberships)
 		if last := len(page.Memberships) == 0 || page.Total > 0 && offset >= page.Total; last && calls < maxMemberCalls {
-			return 0, p.conn.Rejected(op, fieldAssignee, "no member of the project has this e-mail address, or the address is hidden")
+			return 0, p.Rejected(op, fieldAssignee, "no member of the project has this e-mail address, or the address is hidden")
 		}
 	}
 	// Not ClassInvalid, which would mean that the person is unknown. The retry skips the cached members.
-	return 0, p.conn.Failure(op, connectors.ClassThrottled, fieldAssignee,
+	return 0, p.Failure(op, connectors.ClassThrottled, fieldAssignee,
 		fmt.Sprintf("the e-mail address was not found in %d calls; the next attempt checks the remaining members", maxMemberCalls))
 }

@@ -29,7 +29,7 @@ func (p *project) Write(ctx context.Context, ws []connectors.Write) []connectors
 			result.Key = w.Key
 			result.Entry, result.Err = p.writeEntry(ctx, w)
 		default:
-			result.Err = p.conn.Rejected(w.Kind.String(), "", "Entente does not support this operation in Redmine")
+			result.Err = p.Rejected(w.Kind.String(), "", "Entente does not support this operation in Redmine")
 		}
 		return result
 	})
@@ -42,7 +42,7 @@ func (p *project) create(ctx context.Context, w connectors.Write) (connectors.Ke
 		return "", nil, connectors.NotWritten(err)
 	}
 	body["project_id"] = m.projectID
-	p.conn.options.storeDescription(body, "")
+	p.options.storeDescription(body, "")
 	if w.Correlation != "" {
 		id, err := p.correlationField(m, op)
 		if err != nil {
@@ -54,7 +54,7 @@ func (p *project) create(ctx context.Context, w connectors.Write) (connectors.Ke
 		body[customValues] = custom
 	}
 	request := httpx.Post(op, "issues.json", map[string]any{"issue": body})
-	res, err := p.conn.Do(ctx, request)
+	res, err := p.Do(ctx, request)
 	if err != nil {
 		return "", nil, withField(err, table)
 	}
@@ -71,7 +71,7 @@ func (p *project) create(ctx context.Context, w connectors.Write) (connectors.Ke
 	}
 	// A new issue has no journals, files or subtasks, so the response is complete
 	// except for the allowed statuses.
-	if rec, err := p.record(ctx, i, w.Select); err == nil && !p.conn.options.ReadTransitions {
+	if rec, err := p.record(ctx, i, w.Select); err == nil && !p.options.ReadTransitions {
 		return i.key(), &rec, nil
 	}
 	return i.key(), nil, nil
@@ -90,19 +90,19 @@ func (p *project) update(ctx context.Context, w connectors.Write) (*connectors.R
 		return nil, connectors.NotWritten(err)
 	}
 	description, _ := before.doc[fieldDescription].(string)
-	p.conn.options.storeDescription(body, description)
+	p.options.storeDescription(body, description)
 	for field := range w.Deltas {
-		return nil, p.conn.Rejected(op, field, "Redmine can only replace the whole field")
+		return nil, p.Rejected(op, field, "Redmine can only replace the whole field")
 	}
 	for _, field := range derivedFields {
 		if _, ok := w.Fields[field]; ok && p.isDerived(before, field) {
-			return nil, p.conn.Rejected(op, field, "Redmine computes this field from the issue's subtasks; if not, list it among the system's independent fields")
+			return nil, p.Rejected(op, field, "Redmine computes this field from the issue's subtasks; if not, list it among the system's independent fields")
 		}
 	}
 	// Redmine 4 does not report the allowed statuses.
 	if status, ok := body["status_id"].(int); ok && status != before.Status.ID && before.Allowed != nil {
 		if _, allowed := before.Allowed.Name(status); !allowed {
-			return nil, p.conn.Rejected(op, fieldStatus, "the workflow does not allow this transition for the account")
+			return nil, p.Rejected(op, fieldStatus, "the workflow does not allow this transition for the account")
 		}
 	}
 	if err := p.putIssue(ctx, op, w.Key, body); err != nil {
@@ -113,10 +113,10 @@ func (p *project) update(ctx context.Context, w connectors.Write) (*connectors.R
 		return nil, nil //nolint:nilerr,nilnil // the write succeeded, and the caller reads the issue later
 	}
 	if field, ok := ignoredText(w, before, &rec); ok {
-		return nil, p.conn.Failure(op, connectors.ClassDenied, field, `Redmine ignored the text; the role lacks "Edit issues", or the workflow makes the field read-only`)
+		return nil, p.Failure(op, connectors.ClassDenied, field, `Redmine ignored the text; the role lacks "Edit issues", or the workflow makes the field read-only`)
 	}
 	if field, ok := table.Unapplied(w, &rec, fieldSubject, fieldDescription); ok {
-		return nil, p.conn.Rejected(op, field, "Redmine ignored the value; the role, tracker or workflow makes the field read-only")
+		return nil, p.Rejected(op, field, "Redmine ignored the value; the role, tracker or workflow makes the field read-only")
 	}
 	return &rec, nil
 }
@@ -152,7 +152,7 @@ func (p *project) encode(ctx context.Context, w connectors.Write, custom []custo
 			return nil, nil, nil, err
 		}
 		table = p.table(m, slices.Concat(custom, m.custom))
-		if body, err = table.Write(p.conn.env.Name, fields); err == nil {
+		if body, err = table.Write(p.env.Name, fields); err == nil {
 			break
 		}
 	}
@@ -179,7 +179,7 @@ func withField(err error, table schema.Table) error {
 }
 
 func (p *project) putIssue(ctx context.Context, op string, key connectors.Key, body map[string]any) error {
-	_, err := p.conn.Do(ctx, httpx.Put(op, issuePath(key), map[string]any{"issue": body}))
+	_, err := p.Do(ctx, httpx.Put(op, issuePath(key), map[string]any{"issue": body}))
 	return err
 }
 
@@ -204,14 +204,14 @@ func (p *project) writeEntry(ctx context.Context, w connectors.Write) (string, e
 		}
 		return "", p.changeEntry(ctx, op, http.MethodDelete, "attachments", w.Entry.Key, nil)
 	}
-	return "", p.conn.Rejected(op, "", "Redmine does not support this operation for "+string(w.Collection))
+	return "", p.Rejected(op, "", "Redmine does not support this operation for "+string(w.Collection))
 }
 
 func (p *project) changeEntry(ctx context.Context, op, method, resource, id string, body any) error {
-	_, err := p.conn.Do(ctx, httpx.Request{Op: op, Method: method, Path: httpx.Path(resource, id+".json"), Body: body, Idempotent: true})
+	_, err := p.Do(ctx, httpx.Request{Op: op, Method: method, Path: httpx.Path(resource, id+".json"), Body: body, Idempotent: true})
 	return err
 }
 
 func (p *project) noSuchEntry(op string) error {
-	return p.conn.NotFound(op, "the issue has no such entry")
+	return p.NotFound(op, "the issue has no such entry")
 }

@@ -284,12 +284,12 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors
 			return o.record(ctx, key, d, sel)
 		})
 	}
-	return batch.ReadChunks(ctx, o.conn.env.Name, keys, max(1, len(keys)), func(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
+	return batch.ReadChunks(ctx, o.conn.env.Name, keys, max(1, len(keys)), func(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
 		found, err := o.fetchListed(ctx, o.op("read", ""), keys)
 		if err != nil {
 			return nil, err
 		}
-		results := map[connectors.Key]connectors.ReadResult{}
+		results := batch.Records{}
 		for key, d := range found {
 			rec, err := o.record(ctx, key, d, sel)
 			results[key] = connectors.ReadResult{Record: rec, Err: err}

@@ -56,11 +56,11 @@ func fileFields() url.Values {
 func (q *queue) listFiles(ctx context.Context, set messageSet, messages []json.Number) ([]file, error) {
 	return q.files.Get(ctx, set, func(ctx context.Context) ([]file, error) {
 		op := "read files of ticket " + string(set.ticket)
-		files, err := listParts[file](ctx, q.conn, op, set.ticket, messages, fileFields())
+		files, err := listParts[file](ctx, q.connection, op, set.ticket, messages, fileFields())
 		files = slices.DeleteFunc(files, func(f file) bool { return !f.isFile() })
 		for _, f := range files {
 			if _, err := f.ContentLength.Int64(); err != nil || !schema.IsID(f.ID) || f.Created.Unix() <= 0 || f.Creator.Login == "" {
-				return nil, q.conn.Missing(op, "attachments")
+				return nil, q.Missing(op, "attachments")
 			}
 		}
 		return files, err
@@ -107,7 +107,7 @@ func (q *queue) readFiles(ctx context.Context, m *metadata, set messageSet, hist
 			entries = append(entries, connectors.Entry{
 				Key: f.ID.String(), At: f.Created.UTC(), Author: f.Creator.actor(m), Internal: history[n].Type == typeComment,
 				Name: f.name(), Media: f.ContentType, Bytes: number(f.ContentLength), MergedFrom: history[n].mergedFrom(rec.Key),
-				URL:     strings.TrimRight(q.conn.env.URL, "/") + "/" + httpx.Path("Ticket", "Attachment", f.Transaction.String(), f.ID.String(), f.name()),
+				URL:     strings.TrimRight(q.env.URL, "/") + "/" + httpx.Path("Ticket", "Attachment", f.Transaction.String(), f.ID.String(), f.name()),
 				Comment: f.Transaction.String(),
 			})
 		}
@@ -122,16 +122,16 @@ func (q *queue) readFiles(ctx context.Context, m *metadata, set messageSet, hist
 func (q *queue) attach(ctx context.Context, op string, w connectors.Write) error {
 	switch {
 	case w.Entry.Content == nil:
-		return q.conn.Rejected(op, "", "the attachment has no content")
+		return q.Rejected(op, "", "the attachment has no content")
 	case w.Entry.Bytes == 0:
-		return q.conn.Rejected(op, "", "RT does not accept empty files")
+		return q.Rejected(op, "", "RT does not accept empty files")
 	}
 	boundary := rand.Text() // unpredictable, so that no file can contain it
 	head := "--" + boundary + "\r\nContent-Disposition: form-data; name=\"JSON\"\r\n\r\n{}\r\n--" + boundary +
 		"\r\nContent-Disposition: form-data; name=\"Attachments\"; filename=\"" + sanitizeFilename(w.Entry.Name) +
 		"\"\r\nContent-Type: " + uploadType(w.Entry.Media) + "\r\n\r\n"
 	tail := "\r\n--" + boundary + "--\r\n"
-	_, err := q.conn.Do(ctx, httpx.Request{
+	_, err := q.Do(ctx, httpx.Request{
 		Op: op, Method: http.MethodPost, Path: messagePath(w.Key, w.Entry.Internal),
 		ContentType:  "multipart/form-data; boundary=" + boundary,
 		Content:      io.MultiReader(strings.NewReader(head), w.Entry.Content, strings.NewReader(tail)),
@@ -168,20 +168,20 @@ func (q *queue) Download(ctx context.Context, key connectors.Key, attachment str
 	if _, err := q.getTicket(ctx, key); err != nil {
 		return nil, err
 	}
-	d := &download{conn: q.conn, op: "download from ticket " + string(key)}
+	d := &download{connection: q.connection, op: "download from ticket " + string(key)}
 	if !schema.IsID(attachment) {
-		return nil, q.conn.NotFound(d.op, "the key is not a file id")
+		return nil, q.NotFound(d.op, "the key is not a file id")
 	}
 	query := fileFields()
 	query["query"] = encodeQuery(condition{"id", "=", attachment})
-	files, _, err := listPage[file](ctx, q.conn, d.op, apiPath("ticket", string(key), "attachments"), query)
+	files, _, err := listPage[file](ctx, q.connection, d.op, apiPath("ticket", string(key), "attachments"), query)
 	if err != nil {
 		return nil, err
 	}
 	if !slices.ContainsFunc(files, func(f file) bool { return f.ID.String() == attachment && f.isFile() }) {
-		return nil, q.conn.NotFound(d.op, "the ticket has no such file")
+		return nil, q.NotFound(d.op, "the ticket has no such file")
 	}
-	body, err := q.conn.Open(ctx, httpx.Get(d.op, apiPath("attachment", attachment), nil))
+	body, err := q.Open(ctx, httpx.Get(d.op, apiPath("attachment", attachment), nil))
 	if err != nil {
 		return nil, err
 	}
@@ -197,8 +197,8 @@ func (q *queue) Download(ctx context.Context, key connectors.Key, attachment str
 type download struct {
 	io.Closer
 	content io.Reader
-	conn    *connection
-	op      string
+	*connection
+	op string
 }
 
 func (d *download) Read(p []byte) (int, error) {
@@ -215,5 +215,5 @@ func (d *download) classify(err error) error {
 	if errors.As(err, &transport) {
 		return transport
 	}
-	return d.conn.Failure(d.op, connectors.ClassMalformed, "Content", "the content is missing or incomplete: "+err.Error())
+	return d.Failure(d.op, connectors.ClassMalformed, "Content", "the content is missing or incomplete: "+err.Error())
 }

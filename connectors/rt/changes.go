@@ -53,7 +53,7 @@ func number(id json.Number) int64 {
 
 // beginListing decodes a query's cursor and limit.
 func (q *queue) beginListing(ctx context.Context, query connectors.Query) (m *metadata, pos position, limit int, err error) {
-	if pos, err = cursor.Decode[position](q.conn.env.Name, cursorVersion, query.Cursor); err != nil {
+	if pos, err = cursor.Decode[position](q.env.Name, cursorVersion, query.Cursor); err != nil {
 		return nil, pos, 0, err
 	}
 	m, err = q.metadata.Get(ctx, q.loadMetadata)
@@ -119,14 +119,14 @@ func (q *queue) ticketPage(ctx context.Context, m *metadata, query connectors.Qu
 		params.Set("fields[Owner]", userFields)
 		params.Set("fields[Creator]", userFields)
 	}
-	tickets, _, err := listPage[ticket](ctx, q.conn, op, apiPath("tickets"), params)
+	tickets, _, err := listPage[ticket](ctx, q.connection, op, apiPath("tickets"), params)
 	if err != nil {
 		return connectors.Page{}, err
 	}
 	page := connectors.Page{More: len(tickets) == limit}
 	for _, t := range tickets {
 		if pos.LastTicket = number(t.ID); pos.LastTicket <= 0 {
-			return connectors.Page{}, q.conn.Missing(op, "id")
+			return connectors.Page{}, q.Missing(op, "id")
 		}
 		if t.LastUpdated.IsZero() || !t.LastUpdated.Before(pos.Since) && query.InRange(t.LastUpdated) {
 			page.Items = append(page.Items, connectors.Item{Key: connectors.Key(t.ID), Summary: q.summary(m, query, &t)})
@@ -147,7 +147,7 @@ func (q *queue) summary(m *metadata, query connectors.Query, t *ticket) *connect
 	table := slices.DeleteFunc(slices.Clone(m.table), func(f schema.Field) bool {
 		return !query.Summarizes(f.FieldSchema) || slices.Contains(linkFields(), f.Name) // a listing has no links
 	})
-	fields, err := table.Read(q.conn.env.Name, m.document(t), connectors.Selection{})
+	fields, err := table.Read(q.env.Name, m.document(t), connectors.Selection{})
 	if err != nil { // the agent's Read reports it
 		return nil
 	}
@@ -242,7 +242,7 @@ func (q *queue) listTransactions(ctx context.Context, m *metadata, condition, or
 	var newest time.Time
 	for _, r := range rows {
 		if !schema.IsID(r.Ticket) || r.Created.Unix() <= 0 {
-			return nil, time.Time{}, q.conn.Missing("list transactions", "items")
+			return nil, time.Time{}, q.Missing("list transactions", "items")
 		}
 		if r.Created.After(newest) {
 			newest = r.Created
@@ -258,12 +258,12 @@ func searchParams(sql, fields, order string, limit int) url.Values {
 // search returns the first page of a TicketSQL or TransactionSQL query, by id.
 func (q *queue) search(ctx context.Context, collection, sql, fields, order string, limit int) ([]row, *httpx.Response, error) {
 	op := "list " + collection
-	rows, res, err := listPage[row](ctx, q.conn, op, apiPath(collection), searchParams(sql, fields, order, limit))
+	rows, res, err := listPage[row](ctx, q.connection, op, apiPath(collection), searchParams(sql, fields, order, limit))
 	if err != nil {
 		return nil, nil, err
 	}
 	if slices.ContainsFunc(rows, func(r row) bool { return number(r.ID) <= 0 }) {
-		return nil, nil, q.conn.Missing(op, "id")
+		return nil, nil, q.Missing(op, "id")
 	}
 	return rows, res, nil
 }
@@ -281,7 +281,7 @@ func (q *queue) Find(ctx context.Context, correlation string) ([]connectors.Key,
 		return nil, nil
 	}
 	literal := strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(correlation)
-	sql := fmt.Sprintf("Queue = %s AND CF.{%s} = '%s'", m.queueID, q.conn.options.CorrelationField, literal)
+	sql := fmt.Sprintf("Queue = %s AND CF.{%s} = '%s'", m.queueID, q.options.CorrelationField, literal)
 	rows, _, err := q.search(ctx, "tickets", sql, "CustomFields", "ASC", pageSize)
 	var keys []connectors.Key
 	for _, r := range rows {

@@ -57,12 +57,12 @@ func (q *queue) addDescription(ctx context.Context, op string, key connectors.Ke
 	r := httpx.Post(op, messagePath(key, true), map[string]any{
 		"Subject": descriptionSubject, "Content": content, "ContentType": mimePlain,
 	})
-	_, err := q.conn.Do(ctx, r)
+	_, err := q.Do(ctx, r)
 	switch class := connectors.ClassOf(err); {
 	case class == connectors.ClassInvalid || class == connectors.ClassDenied:
-		return q.conn.Fail(r, class, fieldContent, "RT rejected the comment with the new description; the account needs CommentOnTicket")
+		return q.Fail(r, class, fieldContent, "RT rejected the comment with the new description; the account needs CommentOnTicket")
 	case err != nil && changed:
-		return q.conn.Fail(r, connectors.ClassAmbiguous, fieldContent, "the other fields were written, but the new description failed: "+string(class))
+		return q.Fail(r, connectors.ClassAmbiguous, fieldContent, "the other fields were written, but the new description failed: "+string(class))
 	}
 	return err
 }

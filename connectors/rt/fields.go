@@ -81,7 +81,7 @@ func (c customField) texts() (texts []any, ok bool) {
 
 func (q *queue) loadMetadata(ctx context.Context) (*metadata, error) {
 	const op = "read queue metadata"
-	login, err := q.conn.accountLogin(ctx)
+	login, err := q.accountLogin(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -90,13 +90,13 @@ func (q *queue) loadMetadata(ctx context.Context) (*metadata, error) {
 		Lifecycle string
 		Custom    []customField `json:"TicketCustomFields"`
 	}
-	if err := q.conn.Get(ctx, op, apiPath("queue", q.name), nil, &out); err != nil {
+	if err := q.Get(ctx, op, apiPath("queue", q.name), nil, &out); err != nil {
 		return nil, err
 	}
 	if !schema.IsID(out.ID) {
-		return nil, q.conn.Missing(op, "id")
+		return nil, q.Missing(op, "id")
 	}
-	m := newMetadata(q.conn.options, out.ID.String(), login, out.Custom)
+	m := newMetadata(q.options, out.ID.String(), login, out.Custom)
 	m.lifecycle = out.Lifecycle
 	return m, nil
 }
@@ -192,7 +192,7 @@ const addCorrelationField = "Under Admin > Custom Fields > Create, add a field f
 func (q *queue) correlationField(m *metadata, op string) (string, error) {
 	if m.correlationID == "" {
 		q.metadata.Invalidate() // so that a retry finds the field once it is added
-		err := q.conn.Rejected(op, q.conn.options.CorrelationField, "the queue has no such custom field")
+		err := q.Rejected(op, q.options.CorrelationField, "the queue has no such custom field")
 		err.Hint = addCorrelationField
 		return "", err
 	}

@@ -66,7 +66,7 @@ func (q *queue) history(ctx context.Context, t *ticket) ([]transaction, error) {
 
 func (q *queue) listHistory(ctx context.Context, key connectors.Key) ([]transaction, error) {
 	op := "read history of ticket " + string(key)
-	history, err := listAll[transaction](ctx, q.conn, op, apiPath("ticket", string(key), "history"), url.Values{
+	history, err := listAll[transaction](ctx, q.connection, op, apiPath("ticket", string(key), "history"), url.Values{
 		"fields": {"Type,Field,OldValue,NewValue,Data,ObjectId,TimeTaken,Created,Creator"}, "fields[Creator]": {userFields},
 		// Records of outgoing mail need a right of their own, and would shorten pages.
 		"query": {`[{"field":"Type","operator":"!=","value":"EmailRecord","entry_aggregator":"AND"},` +
@@ -76,7 +76,7 @@ func (q *queue) listHistory(ctx context.Context, key connectors.Key) ([]transact
 		return !schema.IsID(tx.ID) || tx.Created.Unix() <= 0 || tx.Creator.Login == ""
 	}
 	if slices.ContainsFunc(history, invalid) {
-		return nil, q.conn.Missing(op, "history")
+		return nil, q.Missing(op, "history")
 	}
 	return history, err
 }
@@ -134,7 +134,7 @@ func (q *queue) readChanges(ctx context.Context, m *metadata, history []transact
 // for a value that does not fit the field.
 func (q *queue) historyValue(ctx context.Context, f schema.Field, raw string) (v value.Value, known bool, err error) {
 	if f.Name == fieldOwner { // stored by number
-		u, err := q.conn.user(ctx, raw)
+		u, err := q.user(ctx, raw)
 		return u.asOwner(), u.Login != "", err
 	}
 	v, errDecode := f.Decode(raw)

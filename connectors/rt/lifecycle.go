@@ -40,12 +40,12 @@ func (q *queue) loadStatuses(ctx context.Context, m *metadata) ([]category.Statu
 		return &all[slices.IndexFunc(all, is)]
 	}
 	sql := "Queue = " + m.queueID + " AND Type = 'ticket'"
-	if len(q.conn.options.Statuses) == 0 && (m.lifecycle == "" || m.lifecycle == "default") {
+	if len(q.options.Statuses) == 0 && (m.lifecycle == "" || m.lifecycle == "default") {
 		for _, s := range defaultStatuses {
 			sql += " AND Status != '" + add(s.Value).Value + "'"
 		}
 	}
-	for _, name := range q.conn.options.Statuses {
+	for _, name := range q.options.Statuses {
 		add(name)
 	}
 	for range maxStatuses {
@@ -85,7 +85,7 @@ func (q *queue) sampleTicket(ctx context.Context, sql string) (t *ticket, inacti
 	}
 	id := rows[0].ID.String()
 	t = &ticket{}
-	if err := q.conn.Get(ctx, "read ticket "+id, apiPath("ticket", id), nil, t); err != nil {
+	if err := q.Get(ctx, "read ticket "+id, apiPath("ticket", id), nil, t); err != nil {
 		return nil, false, err
 	}
 	rows, _, err = q.search(ctx, "tickets", fmt.Sprintf("id = %s AND Status = '__Inactive__'", id), "", "DESC", 1)

@@ -139,13 +139,13 @@ func (q *queue) addMessage(ctx context.Context, op string, w connectors.Write) (
 	message, internal := map[string]any{"Content": w.Entry.Body, "ContentType": "text/plain"}, w.Entry.Internal
 	switch {
 	case w.Collection == connectors.Worklogs && w.Entry.Seconds <= 0:
-		return "", q.conn.Rejected(op, "", "the time spent must be positive")
+		return "", q.Rejected(op, "", "the time spent must be positive")
 	case w.Collection == connectors.Worklogs:
 		message["TimeTaken"], internal = max(1, (w.Entry.Seconds+30)/60), true // whole minutes
 	case w.Entry.Body == "" || w.Entry.Body == "0": // both are false in Perl
-		return "", q.conn.Rejected(op, "", "RT drops the text of a comment that is empty or a single zero")
+		return "", q.Rejected(op, "", "RT drops the text of a comment that is empty or a single zero")
 	}
-	res, err := q.conn.Do(ctx, httpx.Post(op, messagePath(w.Key, internal), message))
+	res, err := q.Do(ctx, httpx.Post(op, messagePath(w.Key, internal), message))
 	if err != nil {
 		return "", err
 	}

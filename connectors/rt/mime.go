@@ -67,7 +67,7 @@ func listParts[T any](ctx context.Context, c *connection, op string, key connect
 // listTexts returns the text parts of the given messages and the parts that enclose them.
 func (q *queue) listTexts(ctx context.Context, key connectors.Key, messages []json.Number) ([]part, error) {
 	op := "read messages of ticket " + string(key)
-	parts, err := listParts[part](ctx, q.conn, op, key, messages, url.Values{"fields": {"TransactionId,ContentType,Headers,Content"}},
+	parts, err := listParts[part](ctx, q.connection, op, key, messages, url.Values{"fields": {"TransactionId,ContentType,Headers,Content"}},
 		condition{"Filename", "IS", "NULL"}, condition{"ContentType", "STARTSWITH", "multipart/"},
 		condition{"ContentType", "=", mimePlain}, condition{"ContentType", "=", mimeHTML}, condition{"ContentType", "=", mimeMessage})
 	if err != nil {
@@ -85,7 +85,7 @@ func (q *queue) listTexts(ctx context.Context, key connectors.Key, messages []js
 			nested = append(nested, p.Transaction)
 		}
 	}
-	children, err := listParts[part](ctx, q.conn, op, key, nested, url.Values{"fields": {"Parent"}}, condition{"Parent", ">", "0"})
+	children, err := listParts[part](ctx, q.connection, op, key, nested, url.Values{"fields": {"Parent"}}, condition{"Parent", ">", "0"})
 	for _, child := range children {
 		if i, ok := index[child.ID]; ok {
 			parts[i].Parent = child.Parent

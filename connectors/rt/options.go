@@ -53,7 +53,7 @@ func (q *queue) describeOptions(ctx context.Context, m *metadata, fields []conne
 			continue
 		}
 		described := fields[i]
-		if err := q.conn.optionsOf(id).Describe(ctx, &described); err != nil {
+		if err := q.optionsOf(id).Describe(ctx, &described); err != nil {
 			return err
 		}
 		if !described.Lookup.Unlisted {
@@ -72,7 +72,7 @@ func (m *metadata) customID(name string) (string, bool) {
 func (q *queue) createMissing(ctx context.Context, m *metadata, w connectors.Write) error {
 	for _, name := range w.CreateMissing {
 		if id, isCustom := m.customID(name); isCustom {
-			if _, err := q.conn.optionsOf(id).IDs(ctx, name, w.Fields[name], true); err != nil {
+			if _, err := q.optionsOf(id).IDs(ctx, name, w.Fields[name], true); err != nil {
 				return err
 			}
 		}

@@ -69,7 +69,7 @@ func (q *queue) Read(ctx context.Context, keys []connectors.Key, sel connectors.
 // getTicket enforces the scope: a ticket of another queue is ClassNotFound.
 func (q *queue) getTicket(ctx context.Context, key connectors.Key) (*ticket, error) {
 	if !schema.IsID(key) {
-		return nil, q.conn.NotFound("read ticket", "the key is not a ticket id")
+		return nil, q.NotFound("read ticket", "the key is not a ticket id")
 	}
 	m, err := q.metadata.Get(ctx, q.loadMetadata)
 	if err != nil {
@@ -77,7 +77,7 @@ func (q *queue) getTicket(ctx context.Context, key connectors.Key) (*ticket, err
 	}
 	op, t := "read ticket "+string(key), &ticket{}
 	query := url.Values{"fields[Owner]": {userFields}, "fields[Creator]": {userFields}}
-	res, err := q.conn.JSON(ctx, httpx.Get(op, apiPath("ticket", string(key)), query), t)
+	res, err := q.JSON(ctx, httpx.Get(op, apiPath("ticket", string(key)), query), t)
 	if err != nil {
 		return nil, err
 	}
@@ -88,17 +88,17 @@ func (q *queue) getTicket(ctx context.Context, key connectors.Key) (*ticket, err
 		fieldPriority: errPriority != nil, "Created": t.Created.Unix() <= 0, "LastUpdated": t.LastUpdated.Unix() <= 0,
 	} {
 		if invalid {
-			return nil, q.conn.Missing(op, member)
+			return nil, q.Missing(op, member)
 		}
 	}
 	switch {
 	case t.ID.String() != string(key):
 		return nil, &connectors.Error{
-			Class: connectors.ClassNotFound, System: q.conn.env.Name, Op: op,
+			Class: connectors.ClassNotFound, System: q.env.Name, Op: op,
 			MergedInto: connectors.Key(t.ID), Message: "the ticket was merged into " + t.ID.String(),
 		}
 	case t.Queue.ID.String() != m.queueID || t.Type != "ticket":
-		return nil, connectors.MovedOut(q.conn.env.Name, op, "in another queue")
+		return nil, connectors.MovedOut(q.env.Name, op, "in another queue")
 	}
 	q.tickets.Put(key, t)
 	return t, nil
@@ -114,11 +114,11 @@ func (q *queue) record(ctx context.Context, t *ticket, history []transaction, se
 	}
 	id := t.ID.String()
 	rec := connectors.Record{
-		Key: connectors.Key(id), Number: "#" + id, URL: strings.TrimRight(q.conn.env.URL, "/") + "/Ticket/Display.html?id=" + id,
+		Key: connectors.Key(id), Number: "#" + id, URL: strings.TrimRight(q.env.URL, "/") + "/Ticket/Display.html?id=" + id,
 		Revision: t.revision, Correlation: m.correlation(t.Custom), Deleted: t.Status == statusDeleted,
 		Created: t.Created.UTC(), Updated: t.LastUpdated.UTC(), CreatedBy: t.Creator.actor(m),
 	}
-	if rec.Fields, err = m.table.Read(q.conn.env.Name, m.document(t), connectors.Selection{}); err != nil {
+	if rec.Fields, err = m.table.Read(q.env.Name, m.document(t), connectors.Selection{}); err != nil {
 		return rec, err
 	}
 	if rec.Fields[fieldOwner] = t.Owner.asOwner(); t.Owner.Login != loginNobody {

@@ -49,7 +49,7 @@ func (q *queue) readRequestor(ctx context.Context, m *metadata, t *ticket, histo
 		if tx.Field != fieldRequestor || tx.Type != typeAddWatcher && tx.Type != typeDeleteWatcher || !tx.belongsTo(rec.Key) {
 			continue
 		}
-		u, err := q.conn.user(ctx, tx.NewValue+tx.OldValue) // one of them is empty
+		u, err := q.user(ctx, tx.NewValue+tx.OldValue) // one of them is empty
 		if err != nil {
 			return err
 		}
@@ -65,7 +65,7 @@ func (q *queue) readRequestor(ctx context.Context, m *metadata, t *ticket, histo
 	}
 	first := func() string { return strings.Join(refs[:min(1, len(refs))], "") }
 
-	users, err := q.conn.requestors(ctx, t)
+	users, err := q.requestors(ctx, t)
 	if err != nil {
 		return err
 	}

@@ -105,7 +105,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	case name == "" || strings.Contains(name, "/"):
 		return nil, connectors.BadSetting(c.env.Name, "scope.queue", "set it to the queue's name, or to its number if the name contains a slash")
 	}
-	q := &queue{conn: c, name: name, clock: cursor.Clock{Overlap: overlap}}
+	q := &queue{connection: c, name: name, clock: cursor.Clock{Overlap: overlap}}
 	cache.SetTTL(cacheTTL, c.env.Now, &q.metadata, &q.histories, &q.bodies, &q.files)
 	q.tickets.Max, q.histories.Max, q.bodies.Max, q.files.Max = recentTickets, recentTickets, recentTickets, recentTickets
 	return q, nil
@@ -115,7 +115,7 @@ func apiPath(segments ...string) string { return "REST/2.0/" + httpx.Path(segmen
 
 // queue is the object for the tickets of one queue.
 type queue struct {
-	conn      *connection
+	*connection
 	name      string
 	clock     cursor.Clock
 	metadata  cache.Value[*metadata]
@@ -153,8 +153,6 @@ func (q *queue) Check(ctx context.Context) error {
 	return err
 }
 
-func (q *queue) ClockOffset() (time.Duration, bool) { return q.conn.ClockOffset() }
-
 // CheckWrites implements connectors.WriteChecker. A queue has the link "create" if the account has the right
 // CreateTicket. Only an administrator can list the other rights.
 func (q *queue) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
@@ -163,12 +161,12 @@ func (q *queue) CheckWrites(ctx context.Context, needs connectors.Needs) connect
 	var out struct {
 		Links []link `json:"_hyperlinks"`
 	}
-	if err := q.conn.Get(ctx, op, apiPath("queue", q.name), nil, &out); err != nil {
+	if err := q.Get(ctx, op, apiPath("queue", q.name), nil, &out); err != nil {
 		return connectors.WriteCheck{Err: err}
 	}
 	result := connectors.WriteCheck{Unchecked: "the rights other than CreateTicket, because RT shows them only to administrators"}
 	if needs.Creates && len(out.Links) > 0 && !slices.Contains(out.Links, link{"create"}) {
-		result.Err = q.conn.Denied(op, "the account lacks the right CreateTicket in the queue")
+		result.Err = q.Denied(op, "the account lacks the right CreateTicket in the queue")
 	}
 	return result
 }

@@ -35,7 +35,7 @@ func (q *queue) Write(ctx context.Context, ws []connectors.Write) []connectors.W
 		case w.Kind == connectors.WriteUpdate:
 			result.Record, result.Err = q.update(ctx, op, t, w)
 		case w.Kind == connectors.WriteDelete && t.Status == statusDeleted:
-			result.Err = q.conn.NotFound(op, "the ticket is already deleted")
+			result.Err = q.NotFound(op, "the ticket is already deleted")
 		case w.Kind == connectors.WriteDelete:
 			w.Fields = map[string]value.Value{fieldStatus: value.Text(statusDeleted)}
 			result.Record, result.Err = q.put(ctx, op, w, map[string]any{fieldStatus: statusDeleted}, 1)
@@ -44,7 +44,7 @@ func (q *queue) Write(ctx context.Context, ws []connectors.Write) []connectors.W
 		case w.Kind == connectors.WriteAddEntry && w.Collection == connectors.Attachments:
 			result.Err = q.attach(ctx, op, w)
 		default:
-			result.Err = q.conn.Rejected(op, "", "RT does not support this operation for "+string(w.Collection))
+			result.Err = q.Rejected(op, "", "RT does not support this operation for "+string(w.Collection))
 		}
 		return result
 	})
@@ -80,11 +80,11 @@ func (q *queue) create(ctx context.Context, w connectors.Write) (connectors.Key,
 	maps.DeleteFunc(custom, func(_ string, v any) bool { return v == nil })
 	body["Queue"], body[customValues] = m.queueID, custom
 	var out struct{ ID json.Number }
-	if _, err := q.conn.JSON(ctx, httpx.Post(op, apiPath("ticket"), body), &out); err != nil {
+	if _, err := q.JSON(ctx, httpx.Post(op, apiPath("ticket"), body), &out); err != nil {
 		return "", err
 	}
 	if !schema.IsID(out.ID) {
-		return "", q.conn.Failure(op, connectors.ClassAmbiguous, "id", "the response has no valid id")
+		return "", q.Failure(op, connectors.ClassAmbiguous, "id", "the response has no valid id")
 	}
 	return connectors.Key(out.ID), nil
 }
@@ -96,7 +96,7 @@ func (q *queue) update(ctx context.Context, op string, t *ticket, w connectors.W
 	}
 	for field, delta := range w.Deltas {
 		if !slices.Contains(linkFields(), field) {
-			return nil, q.conn.Rejected(op, field, "RT can only replace the whole field")
+			return nil, q.Rejected(op, field, "RT can only replace the whole field")
 		}
 		if len(delta.Add) > 0 {
 			body["Add"+field] = delta.Add
@@ -112,7 +112,7 @@ func (q *queue) update(ctx context.Context, op string, t *ticket, w connectors.W
 		}
 	}
 	if _, ok := body[fieldRequestor]; ok && len(t.Requestor) > 1 {
-		return nil, q.conn.Rejected(op, fieldRequestor, "the ticket has several requestors, which a write would remove; change them in RT")
+		return nil, q.Rejected(op, fieldRequestor, "the ticket has several requestors, which a write would remove; change them in RT")
 	}
 	description, setsDescription := w.Fields[fieldContent]
 	if setsDescription {
@@ -138,7 +138,7 @@ func (q *queue) put(ctx context.Context, op string, w connectors.Write, body map
 	if w.IfRevision != "" {
 		r.Header.Set("If-Match", strconv.Quote(w.IfRevision))
 	}
-	res, err := q.conn.Do(ctx, r)
+	res, err := q.Do(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +167,7 @@ func (q *queue) put(ctx context.Context, op string, w connectors.Write, body map
 	if strings.Contains(reason, "Permission Denied") {
 		class = connectors.ClassDenied
 	}
-	return nil, q.conn.Fail(r, class, field, "RT did not apply the value: "+reason)
+	return nil, q.Fail(r, class, field, "RT did not apply the value: "+reason)
 }
 
 func withoutSpace(text value.Value) string { return strings.Join(strings.Fields(text.AsText()), "") }
@@ -188,7 +188,7 @@ func (q *queue) encode(ctx context.Context, w connectors.Write) (m *metadata, bo
 	if err := q.createMissing(ctx, m, w); err != nil {
 		return nil, nil, nil, err
 	}
-	if body, err = m.table.Write(q.conn.env.Name, fields); err != nil {
+	if body, err = m.table.Write(q.env.Name, fields); err != nil {
 		return nil, nil, nil, err
 	}
 	custom = map[string]any{}
@@ -200,12 +200,12 @@ func (q *queue) encode(ctx context.Context, w connectors.Write) (m *metadata, bo
 	}
 	delete(body, customValues)
 	if requestor, ok := fields[fieldRequestor]; ok {
-		if body[fieldRequestor], err = q.conn.encodeRequestor(requestor.AsText()); err != nil {
+		if body[fieldRequestor], err = q.encodeRequestor(requestor.AsText()); err != nil {
 			return nil, nil, nil, err
 		}
 	}
 	if owner, ok := fields[fieldOwner]; ok {
-		body[fieldOwner], err = q.conn.ownerLogin(ctx, owner.AsText())
+		body[fieldOwner], err = q.ownerLogin(ctx, owner.AsText())
 	}
 	return m, body, custom, err
 }

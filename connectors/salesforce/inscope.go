@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/batch"
 )
 
 // InScope implements connectors.ScopeChecker. Deleted records count as in scope, because Changes lists those.
@@ -23,7 +24,7 @@ func (o *object) InScope(ctx context.Context, keys []connectors.Key) ([]connecto
 }
 
 // addMoved adds an error to results for each key that it lacks only because of scope.where.
-func (r reader) addMoved(ctx context.Context, keys []connectors.Key, results map[connectors.Key]connectors.ReadResult) error {
+func (r reader) addMoved(ctx context.Context, keys []connectors.Key, results batch.Records) error {
 	keys = slices.DeleteFunc(slices.Clone(keys), func(key connectors.Key) bool {
 		_, found := results[key]
 		return found

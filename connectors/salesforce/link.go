@@ -2,7 +2,6 @@ package salesforce
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"strings"
 	"unicode/utf8"
@@ -13,12 +12,9 @@ import (
 // SetLink implements connectors.Linker with Scope.LinkField, which holds one link. A
 // text field shows its title and URL, and a URL field only the URL.
 func (o *object) SetLink(ctx context.Context, key connectors.Key, link connectors.Link) error {
-	unsupported := func(reason string) error {
-		return &connectors.Error{Class: connectors.ClassInvalid, System: o.env.Name, Op: "set link", Message: reason, Err: errors.ErrUnsupported}
-	}
 	name := o.scope.LinkField
 	if name == "" {
-		return unsupported("scope.link_field is not set")
+		return o.NoLink("scope.link_field is not set")
 	}
 	m, err := o.metadata(ctx)
 	if err != nil {
@@ -38,11 +34,11 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 	}
 	switch {
 	case text == "" || utf8.RuneCountInString(text) > c.Length:
-		return unsupported("the link does not fit the field " + name)
+		return o.NoLink("the link does not fit the field " + name)
 	case current == text:
 		return nil
 	case current != "" && !strings.HasPrefix(current, link.Label+" "):
-		return unsupported("the field " + name + " holds another link")
+		return o.NoLink("the field " + name + " holds another link")
 	}
 	var result connectors.WriteResult
 	o.send(ctx, m, []operation{{

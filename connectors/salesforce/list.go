@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -101,7 +102,7 @@ func (r reader) summarize(ctx context.Context, q connectors.Query, items []conne
 
 // items converts rows that have r.listColumns.
 func (r reader) items(ctx context.Context, q connectors.Query, rows []row) ([]connectors.Item, error) {
-	var results map[connectors.Key]connectors.ReadResult
+	var results batch.Records
 	if !q.KeysOnly {
 		var err error
 		if results, err = r.results(ctx, rows); err != nil {

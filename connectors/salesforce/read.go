@@ -64,8 +64,8 @@ func (r reader) columns() []string {
 // Read implements connectors.Source.
 func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
 	return batch.ReadChunks(ctx, o.env.Name, keys, batchSize,
-		func(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
-			results, err := withMetadata(ctx, o, func(m *metadata) (map[connectors.Key]connectors.ReadResult, error) {
+		func(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
+			results, err := withMetadata(ctx, o, func(m *metadata) (batch.Records, error) {
 				return reader{o, m, sel}.read(ctx, keys)
 			})
 			if httpx.IsHidden(err) {
@@ -76,7 +76,7 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors
 }
 
 // read returns the results for up to batchSize keys, leaving out those that are not in scope.
-func (r reader) read(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
+func (r reader) read(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
 	keys = slices.DeleteFunc(slices.Clone(keys), func(key connectors.Key) bool { return !isID(string(key), r.m.KeyPrefix) })
 	if len(keys) == 0 {
 		return nil, nil
@@ -100,8 +100,8 @@ func (r reader) read(ctx context.Context, keys []connectors.Key) (map[connectors
 }
 
 // results converts rows that have r.columns.
-func (r reader) results(ctx context.Context, rows []row) (map[connectors.Key]connectors.ReadResult, error) {
-	results := map[connectors.Key]connectors.ReadResult{}
+func (r reader) results(ctx context.Context, rows []row) (batch.Records, error) {
+	results := batch.Records{}
 	var records []*connectors.Record
 	for _, row := range rows {
 		key := connectors.Key(row.id())

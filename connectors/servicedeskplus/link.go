@@ -3,7 +3,6 @@ package servicedeskplus
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strings"
 	"unicode/utf8"
 
@@ -15,13 +14,8 @@ import (
 // SetLink implements connectors.Linker. Scope.LinkField holds one link, as its title
 // and, if there is room, its URL.
 func (o *object) SetLink(ctx context.Context, key connectors.Key, link connectors.Link) error {
-	unsupported := func(reason string) error {
-		e := o.Rejected("set a link", "", reason)
-		e.Err = errors.ErrUnsupported
-		return e
-	}
 	if o.scope.LinkField == "" {
-		return unsupported("scope.link_field is not set")
+		return o.NoLink("scope.link_field is not set")
 	}
 	all, err := o.allFields(ctx)
 	if err != nil {
@@ -44,9 +38,9 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 	case current == line:
 		return nil
 	case current != "" && !strings.HasPrefix(current, link.Label+" "):
-		return unsupported("the link field holds another link")
+		return o.NoLink("the link field holds another link")
 	case utf8.RuneCountInString(line) > limit:
-		return unsupported("the link is too long for the link field")
+		return o.NoLink("the link is too long for the link field")
 	}
 	body, err := all.Write(o.env.Name, map[string]value.Value{f.Name: value.Text(line)})
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/batch"
 )
 
 // InScope implements connectors.ScopeChecker.
@@ -22,8 +23,8 @@ func (o *object) InScope(ctx context.Context, keys []connectors.Key) (found []co
 
 // explainMissing returns the errors for records that a query of the scope did not return. If there is a
 // scope.query, it costs a call to find out which of them are elsewhere in the table.
-func (o *object) explainMissing(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
-	results := map[connectors.Key]connectors.ReadResult{}
+func (o *object) explainMissing(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
+	results := batch.Records{}
 	for _, key := range keys {
 		results[key] = connectors.ReadResult{Err: o.notFound()}
 	}

@@ -28,7 +28,7 @@ func revisionOf(r row) string { return r[fieldModCount] + "@" + r[fieldUpdated] 
 // Read implements connectors.Source.
 func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
 	return batch.ReadChunks(ctx, o.env.Name, keys, readBatch,
-		func(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
+		func(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
 			return o.readChunk(ctx, keys, sel)
 		})
 }
@@ -42,7 +42,7 @@ type stored struct {
 	slasHidden, answersHidden   bool // an ACL may have hidden some
 }
 
-func (o *object) readChunk(ctx context.Context, keys []connectors.Key, sel connectors.Selection) (map[connectors.Key]connectors.ReadResult, error) {
+func (o *object) readChunk(ctx context.Context, keys []connectors.Key, sel connectors.Selection) (batch.Records, error) {
 	keys = slices.DeleteFunc(slices.Clone(keys), func(k connectors.Key) bool { return !isID(k) })
 	if len(keys) == 0 {
 		return nil, nil

@@ -13,6 +13,7 @@ import (
 	"unicode"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/lookup"
 	"github.com/entente-sync/entente/connectors/kit/schema"
@@ -275,7 +276,7 @@ func (o *object) walkAll(t *table, r row, sel connectors.Selection) map[string]v
 
 // nameRecords adds the selected paths to records, and replaces the ids in their fields and histories by names. It makes a call only for
 // the ids in lists and histories that are not cached.
-func (o *object) nameRecords(ctx context.Context, t *table, sel connectors.Selection, rows map[string]*stored, results map[connectors.Key]connectors.ReadResult) error {
+func (o *object) nameRecords(ctx context.Context, t *table, sel connectors.Selection, rows map[string]*stored, results batch.Records) error {
 	records, walked := map[connectors.Key]*connectors.Record{}, map[connectors.Key]map[string]value.Value{}
 	for key, result := range results {
 		if result.Err == nil {

@@ -265,14 +265,14 @@ func (v *inventory) fetchItems(ctx context.Context, p *position, limit int) (pag
 
 // Read implements connectors.Source. It makes one call for each location in a batch.
 func (v *inventory) Read(ctx context.Context, keys []connectors.Key, _ connectors.Selection) []connectors.ReadResult {
-	return batch.ReadChunks(ctx, v.env.Name, keys, levelReadBatch, func(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
+	return batch.ReadChunks(ctx, v.env.Name, keys, levelReadBatch, func(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
 		items := map[string][]string{}
 		for _, key := range keys {
 			if item, location, ok := splitLevelKey(key); ok {
 				items[location] = append(items[location], globalID("InventoryItem", item))
 			}
 		}
-		results := map[connectors.Key]connectors.ReadResult{}
+		results := batch.Records{}
 		for location, ids := range items {
 			req := request{
 				"read inventory", `query ReadLevels($ids: [ID!]!, $location: ID!) {

@@ -128,9 +128,9 @@ func (r *resource) visible(v any) (node, bool) {
 
 // Read implements connectors.Source.
 func (r *resource) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
-	return batch.ReadChunks(ctx, r.env.Name, keys, r.readBatch, func(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
+	return batch.ReadChunks(ctx, r.env.Name, keys, r.readBatch, func(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
 		nodes, err := r.load(ctx, sel, keys...)
-		results := map[connectors.Key]connectors.ReadResult{}
+		results := batch.Records{}
 		for _, n := range nodes {
 			result := r.decode(ctx, n)
 			if result.Err == nil {

@@ -130,8 +130,8 @@ func (o *object) item(ctx context.Context, r *resource) connectors.Item {
 
 // Read implements connectors.Source. It returns all fields, because they cost no further call.
 func (o *object) Read(ctx context.Context, keys []connectors.Key, _ connectors.Selection) []connectors.ReadResult {
-	return batch.ReadChunks(ctx, o.env.Name, keys, maxPageSize, func(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
-		found, wanted := map[connectors.Key]connectors.ReadResult{}, make([]address, len(keys))
+	return batch.ReadChunks(ctx, o.env.Name, keys, maxPageSize, func(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
+		found, wanted := batch.Records{}, make([]address, len(keys))
 		for i, key := range keys {
 			wanted[i] = parseKey(key)
 		}

@@ -42,13 +42,13 @@ func (s *snapshot) mergedInto() int64 {
 // of several given tickets.
 func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
 	// One call returns all of a ticket, so a repeated key is read only once.
-	return batch.ReadChunks(ctx, o.env.Name, keys, 1, func(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
+	return batch.ReadChunks(ctx, o.env.Name, keys, 1, func(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
 		s, err := o.fetch(ctx, keys[0], true)
 		if err != nil {
 			return nil, err
 		}
 		rec, err := o.record(ctx, s, sel)
-		return map[connectors.Key]connectors.ReadResult{keys[0]: {Record: rec}}, err
+		return batch.Records{keys[0]: {Record: rec}}, err
 	})
 }
 

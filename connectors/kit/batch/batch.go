@@ -27,14 +27,17 @@ func ReadEach(ctx context.Context, keys []connectors.Key, sel connectors.Selecti
 	return results
 }
 
+// Records has the results of a read, by key.
+type Records = map[connectors.Key]connectors.ReadResult
+
 // ReadChunks implements Source.Read by calling read with up to size distinct keys
 // at a time. An error from read applies to all keys of that call. A key that is
 // missing from the returned map gets a ClassNotFound error for the connection
 // named system.
 func ReadChunks(ctx context.Context, system string, keys []connectors.Key, size int,
-	read func(context.Context, []connectors.Key) (map[connectors.Key]connectors.ReadResult, error),
+	read func(context.Context, []connectors.Key) (Records, error),
 ) []connectors.ReadResult {
-	byKey := make(map[connectors.Key]connectors.ReadResult, len(keys))
+	byKey := make(Records, len(keys))
 	distinct := slices.Compact(slices.Sorted(slices.Values(keys)))
 	for chunk := range slices.Chunk(distinct, size) {
 		var last httpx.LastRequest

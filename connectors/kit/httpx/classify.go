@@ -174,6 +174,13 @@ func (c *Client) Lacks(op, part string) *connectors.Error {
 	return c.Malformed(op, "the response lacks "+part)
 }
 
+// NoLink returns the error of a connectors.Linker that cannot show a link.
+func (c *Client) NoLink(reason string) *connectors.Error {
+	e := c.Rejected("set link", "", reason)
+	e.Err = errors.ErrUnsupported
+	return e
+}
+
 // Invalid returns the error for a write that is refused because of a field, before it is sent.
 func (c *Client) Invalid(field, message string) *connectors.Error {
 	return c.Rejected("write", field, message)
