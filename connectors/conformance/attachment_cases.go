@@ -98,7 +98,7 @@ func testAttachmentURLs(c *check) {
 func testAttachmentAuthors(c *check) {
 	key := c.create(nil)
 	c.write(attachWrite(key, "ours.txt", []byte("ours")))
-	c.must("Users.Attach", c.scope.Users.Attach(c.ctx, key, "theirs.txt", []byte("theirs"), false))
+	c.userAttach(key, "theirs.txt", "theirs", false)
 	got := c.entries(key, connectors.Attachments, 2)
 	c.wantAuthors("attachment", got[0].Author, got[1].Author)
 	c.wantContent(key, got[1], []byte("theirs"))
@@ -121,7 +121,7 @@ func testAttachmentInternal(c *check) {
 	if c.scope.Users.Attach == nil {
 		return
 	}
-	c.must("Users.Attach", c.scope.Users.Attach(c.ctx, key, "secret.txt", []byte("secret"), true))
+	c.userAttach(key, "secret.txt", "secret", true)
 	if !c.entries(key, connectors.Attachments, 3)[2].Internal {
 		c.errorf("a user's internal file is read as public")
 	}

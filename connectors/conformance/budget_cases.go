@@ -1,6 +1,7 @@
 package conformance
 
 import (
+	"context"
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
@@ -18,17 +19,12 @@ func budgetCases() []testCase {
 func testBudgetEdit(c *check) {
 	const maxCalls = 3
 	key, sel := c.createRich(), c.narrowSelection()
-	read := func() connectors.Record {
-		rec, err := connectors.ReadOne(c.ctx, c.source, key, sel)
-		c.must("Read", err)
-		return rec
-	}
 	edit := func() int {
 		calls := c.countCalls()
 		w := updateWrite(key, c.newText())
-		w.IfRevision, w.Select = read().Revision, sel
+		w.IfRevision, w.Select = c.readSelected(key, sel).Revision, sel
 		if c.write(w).Record == nil {
-			read()
+			c.readSelected(key, sel)
 		}
 		return calls()
 	}
@@ -54,9 +50,9 @@ func testBudgetInitialLoad(c *check) {
 	// Worklogs and attachments are left out: some APIs have no bulk read for them.
 	sel := connectors.Selection{Fields: c.fields.Names(), Collections: []connectors.Collection{connectors.Comments}}
 	calls, requests := c.countCalls(), 0
-	found, _ := c.pages("Scan", func(q connectors.Query) (connectors.Page, error) {
+	found, _ := c.pages("Scan", func(ctx context.Context, q connectors.Query) (connectors.Page, error) {
 		requests++
-		return c.source.Scan(c.ctx, q)
+		return c.source.Scan(ctx, q)
 	}, connectors.Query{Select: sel})
 	unread := slices.DeleteFunc(keys, func(key connectors.Key) bool { return found[key].Record != nil })
 	for batch := range slices.Chunk(unread, max(c.caps.ReadBatch, 1)) {

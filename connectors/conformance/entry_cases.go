@@ -175,7 +175,7 @@ func testEntryListed(c *check) {
 		case name == connectors.Worklogs && users.AddWorklog != nil:
 			c.must("Users.AddWorklog", users.AddWorklog(c.ctx, key, workSeconds, c.body(name, "listed")))
 		case name == connectors.Attachments && users.Attach != nil:
-			c.must("Users.Attach", users.Attach(c.ctx, key, "listed.txt", []byte("listed"), false))
+			c.userAttach(key, "listed.txt", "listed", false)
 		case c.ownWritesListed():
 			c.write(c.entryWrite(key, name, "listed"))
 		default:

@@ -1,6 +1,7 @@
 package conformance
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"time"
@@ -85,8 +86,8 @@ func testScanComplete(c *check) {
 	const limit = 2
 	keys := []connectors.Key{c.create(nil), c.userCreate(), c.userCreate()}
 	all := c.awaitScan(c.source, connectors.Query{}, keys...)
-	paged, _ := c.pages("Scan", func(q connectors.Query) (connectors.Page, error) {
-		page, err := c.source.Scan(c.ctx, q)
+	paged, _ := c.pages("Scan", func(ctx context.Context, q connectors.Query) (connectors.Page, error) {
+		page, err := c.source.Scan(ctx, q)
 		if len(page.Items) > limit {
 			c.fatalf("Scan with Limit %d returned %d items", limit, len(page.Items))
 		}
@@ -105,8 +106,8 @@ func testScanDuringEdits(c *check) {
 	keys := []connectors.Key{c.userCreate(), c.userCreate(), c.userCreate()}
 	before := c.awaitScan(c.source, connectors.Query{KeysOnly: true}, keys...)
 	edited := false
-	found, _ := c.pages("Scan", func(q connectors.Query) (connectors.Page, error) {
-		page, err := c.source.Scan(c.ctx, q)
+	found, _ := c.pages("Scan", func(ctx context.Context, q connectors.Query) (connectors.Page, error) {
+		page, err := c.source.Scan(ctx, q)
 		for _, item := range page.Items {
 			if !edited && c.created[item.Key] {
 				edited = true
@@ -213,7 +214,7 @@ func testTimeRanges(c *check) {
 	updated := c.read(keys[0]).Updated.Truncate(time.Minute)
 	before, after := updated.Add(-margin), updated.Add(margin)
 	past := func(q connectors.Query) listing {
-		found, _ := c.pages("Changes", func(q connectors.Query) (connectors.Page, error) { return c.source.Changes(c.ctx, q) }, q)
+		found, _ := c.pages("Changes", c.source.Changes, q)
 		return found
 	}
 	for _, keysOnly := range []bool{false, true} {

@@ -60,7 +60,7 @@ func testMerged(c *check) {
 	for _, key := range keys {
 		c.must("Users.Comment", users.Comment(c.ctx, key, "before the merge", false))
 		if users.Attach != nil && c.caps.Has(connectors.Attachments) {
-			c.must("Users.Attach", users.Attach(c.ctx, key, "merge.bin", []byte("content"), false))
+			c.userAttach(key, "merge.bin", "content", false)
 		}
 	}
 	cursor := c.catchUp()

@@ -110,8 +110,7 @@ func testSelection(c *check) {
 		selections = append(selections, connectors.Selection{Fields: []string{}, Collections: []connectors.Collection{connectors.Comments}})
 	}
 	for _, sel := range selections {
-		rec, err := connectors.ReadOne(c.ctx, c.source, key, sel)
-		c.must("Read with a selection", err)
+		rec := c.readSelected(key, sel)
 		if part := difference(rec, c.expectedUnder(full, sel), sel); part != "" {
 			c.errorf("Read with the selection %+v differs from a full Read in %s", sel, part)
 		}
@@ -129,8 +128,7 @@ func testRestricted(c *check) {
 	c.must("Users.Restrict", c.scope.Users.Restrict(c.ctx, key))
 	c.awaitChange(cursor, "a restriction", before)
 	for _, sel := range []connectors.Selection{{}, c.narrowSelection()} {
-		rec, err := connectors.ReadOne(c.ctx, c.source, key, sel)
-		c.must("Read of a restricted record", err)
+		rec := c.readSelected(key, sel)
 		if !rec.Restricted {
 			c.errorf("Record.Restricted is false for a restricted record, with the selection %+v", sel)
 		}

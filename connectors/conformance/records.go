@@ -2,6 +2,7 @@ package conformance
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -154,9 +155,7 @@ func (c *check) read(key connectors.Key) connectors.Record {
 // expectedUnder returns a full record with the revision that it must have under a selection.
 func (c *check) expectedUnder(full connectors.Record, sel connectors.Selection) connectors.Record {
 	if c.caps.SelectionRevisions && c.source != nil {
-		rec, err := connectors.ReadOne(c.ctx, c.source, full.Key, sel)
-		c.must("Read with a selection", err)
-		full.Revision = rec.Revision
+		full.Revision = c.readSelected(full.Key, sel).Revision
 	}
 	return full
 }
@@ -180,10 +179,10 @@ func (l listing) missing(keys ...connectors.Key) []connectors.Key {
 const maxPages = 5000
 
 // pages follows a listing to its end, and returns the items and the last cursor.
-func (c *check) pages(method string, list func(connectors.Query) (connectors.Page, error), q connectors.Query) (listing, connectors.Cursor) {
+func (c *check) pages(method string, list func(context.Context, connectors.Query) (connectors.Page, error), q connectors.Query) (listing, connectors.Cursor) {
 	found := listing{}
 	for range maxPages {
-		page, err := list(q)
+		page, err := list(c.ctx, q)
 		c.must(method, err)
 		if len(page.Next) == 0 {
 			c.fatalf("%s: Page.Next is empty, so the agent would have to start over", method)
@@ -204,13 +203,13 @@ func (c *check) pages(method string, list func(connectors.Query) (connectors.Pag
 }
 
 func (c *check) scan(source connectors.Source, q connectors.Query) listing {
-	found, _ := c.pages("Scan", func(q connectors.Query) (connectors.Page, error) { return source.Scan(c.ctx, q) }, q)
+	found, _ := c.pages("Scan", source.Scan, q)
 	return found
 }
 
 // changes lists the changes after q.Cursor and advances the session's cursor.
 func (c *check) changes(q connectors.Query) listing {
-	found, cursor := c.pages("Changes", func(q connectors.Query) (connectors.Page, error) { return c.source.Changes(c.ctx, q) }, q)
+	found, cursor := c.pages("Changes", c.source.Changes, q)
 	c.cursor = cursor
 	return found
 }
@@ -257,4 +256,21 @@ func (c *check) awaitChange(cursor connectors.Cursor, change string, before ...c
 	if found, ok := c.poll(connectors.Query{Cursor: cursor}, func(l listing) bool { return stale(l) == nil }); !ok {
 		c.fatalf("after %s, Changes did not list %v with a new revision or as Provisional within %s", change, stale(found), c.listingTimeout())
 	}
+}
+
+func (c *check) readSelected(key connectors.Key, sel connectors.Selection) connectors.Record {
+	rec, err := connectors.ReadOne(c.ctx, c.source, key, sel)
+	c.must("Read with a selection", err)
+	return rec
+}
+
+// correlatedCreate returns the write that creates a record with a new correlation key.
+func (s *session) correlatedCreate() connectors.Write {
+	w := createWrite(s.newRecord(nil))
+	w.Correlation = s.newCorrelation()
+	return w
+}
+
+func (c *check) userAttach(key connectors.Key, name, content string, internal bool) {
+	c.must("Users.Attach", c.scope.Users.Attach(c.ctx, key, name, []byte(content), internal))
 }

@@ -148,18 +148,16 @@ func allCases() []testCase {
 }
 
 func (s *session) skipResult(tc testCase) (Result, bool) {
-	if reason, ok := s.driver.Skip[tc.name]; ok {
-		return Result{Name: tc.name, Why: tc.why, Status: Skipped, Reason: reason}, true
-	}
-	if s.driver.Only != nil && !slices.Contains(s.driver.Only, tc.name) {
-		return Result{Name: tc.name, Why: tc.why, Status: Skipped, Reason: "not in Driver.Only"}, true
+	reason, skip := s.driver.Skip[tc.name]
+	if !skip && s.driver.Only != nil && !slices.Contains(s.driver.Only, tc.name) {
+		reason, skip = "not in Driver.Only", true
 	}
 	for _, n := range tc.needs {
-		if !n.met(s) {
-			return Result{Name: tc.name, Why: tc.why, Status: Skipped, Reason: n.unmet}, true
+		if !skip && !n.met(s) {
+			reason, skip = n.unmet, true
 		}
 	}
-	return Result{}, false
+	return Result{Name: tc.name, Why: tc.why, Status: Skipped, Reason: reason}, skip
 }
 
 func (s *session) run(ctx context.Context, tc testCase) Result {

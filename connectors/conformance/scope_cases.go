@@ -93,6 +93,6 @@ func testSeveralObjects(c *check) {
 	}
 	// Listing the changes of one object must not consume those of the other.
 	changed := c.userCreate()
-	c.pages("Changes of the second object", func(q connectors.Query) (connectors.Page, error) { return other.source.Changes(c.ctx, q) }, connectors.Query{})
+	c.pages("Changes of the second object", other.source.Changes, connectors.Query{})
 	c.await(connectors.Query{Cursor: cursor}, changed)
 }

@@ -27,8 +27,7 @@ func testLostResponse(c *check) {
 	} {
 		in, network := c.connectFaulty()
 		writes := network.afterWrite(lose)
-		w := createWrite(c.newRecord(nil))
-		w.Correlation = c.newCorrelation()
+		w := c.correlatedCreate()
 		op := "create after which " + what
 		c.wantClass(op, connectors.WriteOne(c.ctx, in.sink, w).Err, connectors.ClassAmbiguous)
 		if n := writes.Load(); n != 1 {

@@ -111,8 +111,7 @@ func testWriteRecord(c *check) {
 	key := c.createRich()
 	narrow := updateWrite(key, c.newText())
 	narrow.Select = c.narrowSelection()
-	create := createWrite(c.newRecord(nil))
-	create.Correlation = c.newCorrelation()
+	create := c.correlatedCreate()
 	ws := []connectors.Write{create, updateWrite(key, c.newText()), narrow}
 	if c.caps.Collections[connectors.Comments].Add {
 		ws = append(ws, c.entryWrite(key, connectors.Comments, "another comment"))
@@ -173,8 +172,7 @@ func testUndeclaredConditional(c *check) {
 }
 
 func (c *check) createCorrelated() (connectors.Key, string) {
-	w := createWrite(c.newRecord(nil))
-	w.Correlation = c.newCorrelation()
+	w := c.correlatedCreate()
 	return c.write(w).Key, w.Correlation
 }
 
@@ -214,8 +212,7 @@ func testFindExact(c *check) {
 }
 
 func testIdempotentCreate(c *check) {
-	w := createWrite(c.newRecord(nil))
-	w.Correlation = c.newCorrelation()
+	w := c.correlatedCreate()
 	key := c.write(w).Key
 	c.object.(connectors.Sink).Write(c.ctx, []connectors.Write{w}) // may succeed or fail
 	if keys := c.awaitFind(w.Correlation); !slices.Equal(keys, []connectors.Key{key}) {
