@@ -148,16 +148,18 @@ func allCases() []testCase {
 }
 
 func (s *session) skipResult(tc testCase) (Result, bool) {
-	reason, skip := s.driver.Skip[tc.name]
-	if !skip && s.driver.Only != nil && !slices.Contains(s.driver.Only, tc.name) {
-		reason, skip = "not in Driver.Only", true
+	if reason, ok := s.driver.Skip[tc.name]; ok {
+		return Result{Name: tc.name, Why: tc.why, Status: Skipped, Reason: reason}, true
+	}
+	if s.driver.Only != nil && !slices.Contains(s.driver.Only, tc.name) {
+		return Result{Name: tc.name, Why: tc.why, Status: Skipped, Reason: "not in Driver.Only"}, true
 	}
 	for _, n := range tc.needs {
-		if !skip && !n.met(s) {
-			reason, skip = n.unmet, true
+		if !n.met(s) {
+			return Result{Name: tc.name, Why: tc.why, Status: Skipped, Reason: n.unmet}, true
 		}
 	}
-	return Result{Name: tc.name, Why: tc.why, Status: Skipped, Reason: reason}, skip
+	return Result{}, false
 }
 
 func (s *session) run(ctx context.Context, tc testCase) Result {
