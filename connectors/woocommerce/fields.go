@@ -41,8 +41,13 @@ func derivedField(f connectors.FieldSchema) schema.Field {
 	return field
 }
 
+// derivedOfKind is short for a derivedField that has only a name, a kind, and perhaps the choices of an enum.
+func derivedOfKind(name string, kind connectors.FieldKind, choices ...string) schema.Field {
+	return derivedField(connectors.FieldSchema{Name: name, Kind: kind, Values: choices})
+}
+
 func listField(name string) schema.Field {
-	return derivedField(connectors.FieldSchema{Name: name, Kind: connectors.FieldList})
+	return derivedOfKind(name, connectors.FieldList)
 }
 
 // textField returns a field of plain text, in which WordPress may store entities. It is cleared with "",

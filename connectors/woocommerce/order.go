@@ -28,17 +28,14 @@ const (
 )
 
 func orderType() objectType {
-	field := func(name string, kind connectors.FieldKind, choices ...string) schema.Field {
-		return derivedField(connectors.FieldSchema{Name: name, Kind: kind, Values: choices})
-	}
 	fields := schema.Table{
 		textField("note", "customer_note"), addressField("shipping_address", "shipping"), addressField("billing_address", "billing"),
 		{FieldSchema: connectors.FieldSchema{Name: "status", Kind: connectors.FieldText, ReadOnly: true}},
-		field("number", connectors.FieldText), field("placed_at", connectors.FieldTime), field("email", connectors.FieldText),
-		field("state", connectors.FieldEnum, stateOpen, stateCanceled),
-		field("payment", connectors.FieldEnum, paymentPending, "authorized", paymentPaid, paymentPartlyRefunded, paymentRefunded, paymentVoided),
-		field("fulfillment", connectors.FieldEnum, unfulfilled, "partial", fulfilled),
-		field(fieldRefunded, connectors.FieldMoney),
+		derivedOfKind("number", connectors.FieldText), derivedOfKind("placed_at", connectors.FieldTime), derivedOfKind("email", connectors.FieldText),
+		derivedOfKind("state", connectors.FieldEnum, stateOpen, stateCanceled),
+		derivedOfKind("payment", connectors.FieldEnum, paymentPending, "authorized", paymentPaid, paymentPartlyRefunded, paymentRefunded, paymentVoided),
+		derivedOfKind("fulfillment", connectors.FieldEnum, unfulfilled, "partial", fulfilled),
+		derivedOfKind(fieldRefunded, connectors.FieldMoney),
 		derivedField(connectors.FieldSchema{Name: "customer", Kind: connectors.FieldRef, Target: typeCustomer}),
 		derivedField(connectors.FieldSchema{Name: fieldLines, Kind: connectors.FieldItems, Items: lineSchema()}),
 	}

@@ -74,7 +74,7 @@ func productType() objectType {
 			enumField("type", productVariable, productSimple, "grouped", "external"),
 			{FieldSchema: connectors.FieldSchema{Name: "tags", Kind: connectors.FieldSet}, Codec: schema.Set(tag)},
 			derivedField(connectors.FieldSchema{Name: "kind", Kind: connectors.FieldEnum, Values: catalog.Kinds()}),
-			derivedField(connectors.FieldSchema{Name: "sku", Kind: connectors.FieldText}),
+			derivedOfKind("sku", connectors.FieldText),
 			listField("options"), listField("skus"), listField("images"), listField("categories"),
 		},
 		caps: connectors.Capabilities{

@@ -29,11 +29,11 @@ func stockType() objectType {
 	return objectType{
 		name: typeStock, collection: "products", sources: variantSources(),
 		fields: schema.Table{
-			derivedField(connectors.FieldSchema{Name: "sku", Kind: connectors.FieldText}),
-			derivedField(connectors.FieldSchema{Name: "location", Kind: connectors.FieldText}),
+			derivedOfKind("sku", connectors.FieldText),
+			derivedOfKind("location", connectors.FieldText),
 			derivedField(connectors.FieldSchema{Name: "variant", Kind: connectors.FieldRef, Target: typeVariant, Required: true}),
 			derivedField(connectors.FieldSchema{Name: "product", Kind: connectors.FieldRef, Target: typeProduct}),
-			derivedField(connectors.FieldSchema{Name: fieldAvailable, Kind: connectors.FieldNumber}),
+			derivedOfKind(fieldAvailable, connectors.FieldNumber),
 		},
 		caps: connectors.Capabilities{
 			Deltas: []string{fieldAvailable}, IdempotentDeltas: true, Partition: typeProduct,

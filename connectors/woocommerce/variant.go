@@ -77,19 +77,16 @@ func (r *resource) isCopy() bool { return r.Meta.get(correlationKey(typeVariant)
 
 // variantType is the variations, and the simple products as their own single variant.
 func variantType() objectType {
-	field := func(name string, kind connectors.FieldKind, choices ...string) schema.Field {
-		return derivedField(connectors.FieldSchema{Name: name, Kind: kind, Values: choices})
-	}
 	return objectType{
 		name: typeVariant, collection: "products", sources: variantSources(),
 		fields: schema.Table{
-			field("sku", connectors.FieldText), textField("barcode", "global_unique_id"),
+			derivedOfKind("sku", connectors.FieldText), textField("barcode", "global_unique_id"),
 			derivedField(connectors.FieldSchema{Name: "product", Kind: connectors.FieldRef, Target: typeProduct}),
-			field("title", connectors.FieldText), listField("options"), field("image", connectors.FieldText),
-			field("price", connectors.FieldMoney), field("sale_price", connectors.FieldMoney),
+			derivedOfKind("title", connectors.FieldText), listField("options"), derivedOfKind("image", connectors.FieldText),
+			derivedOfKind("price", connectors.FieldMoney), derivedOfKind("sale_price", connectors.FieldMoney),
 			timeField("sale_starts", "date_on_sale_from_gmt"), timeField("sale_ends", "date_on_sale_to_gmt"),
-			field("weight", connectors.FieldNumber), field("virtual", connectors.FieldBool),
-			field("availability", connectors.FieldEnum, catalog.Availabilities()...), field("tracked", connectors.FieldBool),
+			derivedOfKind("weight", connectors.FieldNumber), derivedOfKind("virtual", connectors.FieldBool),
+			derivedOfKind("availability", connectors.FieldEnum, catalog.Availabilities()...), derivedOfKind("tracked", connectors.FieldBool),
 		},
 		caps:     connectors.Capabilities{Quiet: true, Partition: typeProduct, Normalizes: []string{"sku", "barcode", "title"}},
 		includes: isVariant, derive: deriveVariant, save: saveVariant,
