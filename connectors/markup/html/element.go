@@ -21,10 +21,10 @@ type element struct {
 	text     string
 	attrs    []html.Attribute
 	children []*element
-	// The element is source[start:end], and its content is source[inner:innerEnd].
-	start, inner, innerEnd, end int32
-	unclosed                    bool // its end tag is missing
-	block                       bool // it is or contains a block
+	// The element is source[start:end], and its content starts at inner.
+	start, inner, end int32
+	unclosed          bool // its end tag is missing
+	block             bool // it is or contains a block
 }
 
 var (
@@ -107,7 +107,7 @@ func parse(source string) (*element, error) {
 }
 
 func (b *treeBuilder) add(e element) *element {
-	e.start, e.inner, e.innerEnd, e.end = b.from, b.to, b.to, b.to
+	e.start, e.inner, e.end = b.from, b.to, b.to
 	top := b.open[len(b.open)-1]
 	top.children, top.block = append(top.children, &e), top.block || e.block
 	return &e
@@ -193,7 +193,7 @@ func (b *treeBuilder) find(name string, scope map[string]bool) int {
 func (b *treeBuilder) closeFrom(i int) {
 	for top := len(b.open) - 1; top >= i; top-- {
 		e := b.open[top]
-		e.innerEnd, e.end, e.unclosed = b.from, b.from, true
+		e.end, e.unclosed = b.from, true
 		b.open[top-1].block = b.open[top-1].block || e.block
 		b.counts[e.name]--
 	}
