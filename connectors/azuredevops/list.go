@@ -33,7 +33,7 @@ func inRange(q connectors.Query) (condition string) {
 
 // Scan implements connectors.Source. It pages by ID. A query returns only IDs, so a batch
 // read adds the revisions, which save a sweep from reading histories and comments.
-// It returns a page of a scan, or of a listing of the past.
+// It also serves listings of the past.
 func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
 	position, err := cursor.Decode[struct{ After int }](o.env.Name, scanCursorVersion, q.Cursor)
 	if err != nil {

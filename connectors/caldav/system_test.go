@@ -135,7 +135,7 @@ func testDiscovery(t *testing.T, user *caldavtest.Calendar, _ *calendar) {
 }
 
 func testListScopes(t *testing.T, user *caldavtest.Calendar, c *calendar) {
-	got, err := c.conn.ListScopes(t.Context())
+	got, err := c.connection.ListScopes(t.Context())
 	if must(t, err); got[user.Path] != "My scopes" {
 		t.Errorf("ListScopes = %v, want My scopes at %s", got, user.Path)
 	}
@@ -145,7 +145,7 @@ func testListScopes(t *testing.T, user *caldavtest.Calendar, c *calendar) {
 	if user.Name == "radicale" { // Xandikos has no authentication
 		auth := user.Auth()
 		auth.Secret = connectors.NewSecret("wrong")
-		wantError(t, openCalendar(t, user.URL, auth, user.Path).conn.Check(t.Context()), connectors.ClassUnauthenticated, "")
+		wantError(t, openCalendar(t, user.URL, auth, user.Path).connection.Check(t.Context()), connectors.ClassUnauthenticated, "")
 	}
 }
 

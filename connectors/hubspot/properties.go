@@ -145,6 +145,7 @@ func decodeSet(raw any) (value.Value, error) {
 	return connectors.SetOf(strings.Split(fmt.Sprint(raw), ";")), nil
 }
 
+// encodeSet refuses empty elements: a first one would make HubSpot append the others instead of replacing the set.
 var encodeSet = schema.JoinedEncoder(";", func(e string) bool { return e != "" && !strings.Contains(e, ";") },
 	"an element is empty or contains a semicolon")
 

@@ -80,7 +80,7 @@ func (l issueList) items(w cursor.Watermark) []connectors.Item {
 }
 
 // Scan lists the issues by id.
-// It returns a page of a scan, or of a listing of the past.
+// It also serves listings of the past.
 func (p *project) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
 	pos, err := cursor.Decode[position](p.env.Name, cursorVersion, q.Cursor)
 	if err != nil {

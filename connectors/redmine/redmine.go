@@ -63,10 +63,10 @@ const cacheTTL = 10 * time.Minute
 
 // connection is one account on one Redmine server.
 type connection struct {
-	env     connectors.Env
-	options Options
-	*httpx.Client
-	emails cache.Map[int, string] // by user id; "" if hidden
+	env           connectors.Env
+	options       Options
+	*httpx.Client                        // knows the clock offset only if a web server in front of Redmine sets the Date header
+	emails        cache.Map[int, string] // by user id; "" if hidden
 
 	directories lookup.Cache
 }

@@ -74,8 +74,8 @@ func newFake(t testing.TB) (*fake, *queue) {
 	if err := q.Check(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	q.conn.users.Put("6", user{Login: loginNobody})
-	q.conn.users.Put("29", user{Login: "hana", Email: "hana@globex.example"})
+	q.connection.users.Put("6", user{Login: loginNobody})
+	q.connection.users.Put("29", user{Login: "hana", Email: "hana@globex.example"})
 	f.calls = nil
 	return f, q
 }

@@ -21,7 +21,7 @@ func TestListScopesReadsPastHiddenQueues(t *testing.T) {
 		Name: "rt", URL: server.URL, RatePerSecond: 1e6,
 		Auth: connectors.Auth{Method: connectors.AuthToken, Secret: connectors.NewSecret("1-27-abcdef")},
 	}, "sync")
-	got, err := q.conn.ListScopes(t.Context())
+	got, err := q.connection.ListScopes(t.Context())
 	if want := map[string]string{"sync": "", "250": "IT/Network"}; err != nil || !maps.Equal(got, want) {
 		t.Errorf("ListScopes = %v, %v; want %v", got, err, want)
 	}

@@ -60,18 +60,18 @@ func userCreates(t *testing.T, s *realtest.RTServer, body map[string]any) connec
 
 // The sync account has no rights in the queue General, which every RT has.
 func testListScopes(t *testing.T, s *realtest.RTServer, q *queue) {
-	got, err := q.conn.ListScopes(t.Context())
+	got, err := q.connection.ListScopes(t.Context())
 	if must(t, err); !maps.Equal(got, map[string]string{s.Queue: ""}) {
 		t.Errorf("the sync account gets %v, want only %s", got, s.Queue)
 	}
 	env := serverEnv(s)
 	env.Auth.Secret = connectors.NewSecret(s.Admin.Token)
-	got, err = openQueue(t, env, s.Queue).conn.ListScopes(t.Context())
+	got, err = openQueue(t, env, s.Queue).connection.ListScopes(t.Context())
 	if must(t, err); !maps.Equal(got, map[string]string{s.Queue: "", "General": ""}) {
 		t.Errorf("the administrator gets %v, want %s and General", got, s.Queue)
 	}
 	env.Auth.Secret = connectors.NewSecret("1-27-wrong")
-	_, err = openQueue(t, env, s.Queue).conn.ListScopes(t.Context())
+	_, err = openQueue(t, env, s.Queue).connection.ListScopes(t.Context())
 	wantError(t, err, connectors.ClassUnauthenticated, "")
 }
 

@@ -70,7 +70,7 @@ func TestOwnerLookupRejectsMalformedListing(t *testing.T) {
 	} {
 		f, q := newFake(t)
 		f.bodies["users"] = body
-		if _, err := q.conn.ownerLogin(t.Context(), "ada@acme.example"); connectors.ClassOf(err) != class {
+		if _, err := q.connection.ownerLogin(t.Context(), "ada@acme.example"); connectors.ClassOf(err) != class {
 			t.Errorf("%s: got %v, want class %s", body, err, class)
 		}
 	}
