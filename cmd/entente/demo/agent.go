@@ -2,6 +2,7 @@ package demo
 
 import (
 	"bytes"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net"
@@ -154,10 +155,7 @@ func (h *host) writeConnected(site crdt.Site, header []byte, c tourConnection, r
 	}) {
 		return nil, nil
 	}
-	secret, err := randomToken()
-	if err != nil {
-		return nil, err
-	}
+	secret := rand.Text()
 	if err := h.writeFile(site, secretFile+"-webhook", []byte(secret+"\n")); err != nil {
 		return nil, err
 	}

@@ -15,7 +15,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/entente-sync/entente/connectors/sim/simkit"
@@ -33,9 +32,8 @@ var journaled = []string{"jira", "jira-datacenter", "servicenow"}
 type journal struct {
 	server *simkit.Server
 
-	mu     sync.Mutex // keeps the file in the order of execution
-	file   *os.File
-	frozen atomic.Pointer[time.Time] // the time of the entry that is being applied
+	mu   sync.Mutex // keeps the file in the order of execution
+	file *os.File
 }
 
 // journalEntry is one line of the file. Its only credentials are the simulator's, which are public.
@@ -44,14 +42,6 @@ type journalEntry struct {
 	Method, Host, URL string
 	Header            http.Header
 	Body              []byte
-}
-
-// now is the simulator's clock.
-func (j *journal) now() time.Time {
-	if t := j.frozen.Load(); t != nil {
-		return *t
-	}
-	return time.Now()
 }
 
 // openJournal starts a simulator and replays the file at path, which it creates if necessary. It drops an
@@ -64,7 +54,6 @@ func openJournal(path string, d simkit.Definition, config simkit.Config) (j *jou
 	if j.file, err = os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600); err != nil {
 		return nil, err
 	}
-	config.Now = j.now
 	j.server = simkit.New(d, config)
 	if err := j.replay(); err != nil {
 		j.server.Close()
@@ -108,9 +97,7 @@ func (j *journal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "cannot store the change: "+err.Error(), http.StatusInsufficientStorage)
 		return
 	}
-	maps.Copy(w.Header(), response.Header())
-	w.WriteHeader(response.Code)
-	_, _ = response.Body.WriteTo(w) // the client may be gone
+	simkit.Forward(w, response)
 }
 
 // record applies a request, and stores it if it is a form of the web page or an accepted write. A search can be a POST too.
@@ -151,7 +138,5 @@ func (j *journal) apply(w http.ResponseWriter, e *journalEntry) {
 	}
 	r.Host = e.Host
 	maps.Copy(r.Header, e.Header)
-	j.frozen.Store(&e.Time)
-	defer j.frozen.Store(nil)
-	j.server.ServeHTTP(w, r)
+	j.server.At(e.Time, func() { j.server.ServeHTTP(w, r) })
 }

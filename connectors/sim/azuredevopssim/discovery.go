@@ -24,19 +24,16 @@ var locations = []struct {
 
 // registerClientRoutes adds what those libraries need and the connector does not. The project is optional.
 func (o *Organization) registerClientRoutes() {
-	handle := func(pattern string, kind simkit.Kind, h func(*call) (any, error)) {
-		o.server.Handle(pattern, kind, func(w http.ResponseWriter, r *http.Request) { o.serve(w, r, h) })
-	}
-	handle("OPTIONS /_apis/{area}", simkit.KindRead, (*call).listLocations)
+	o.route("OPTIONS /_apis/{area}", simkit.KindRead, (*call).listLocations)
 	// Without resource areas, all APIs are at the organization's address.
-	handle("GET /_apis/ResourceAreas", simkit.KindRead, func(*call) (any, error) { return collection([]object{}), nil })
+	o.route("GET /_apis/ResourceAreas", simkit.KindRead, func(*call) (any, error) { return collection([]object{}), nil })
 	for _, prefix := range []string{"", "/{project}"} {
-		handle("GET "+prefix+"/_apis/wit/workitems", simkit.KindRead, (*call).getItems)
-		handle("GET "+prefix+"/_apis/wit/workitems/{id}", simkit.KindRead, (*call).getItem)
+		o.route("GET "+prefix+"/_apis/wit/workitems", simkit.KindRead, (*call).getItems)
+		o.route("GET "+prefix+"/_apis/wit/workitems/{id}", simkit.KindRead, (*call).getItem)
 	}
-	handle("PATCH /_apis/wit/workitems/{id}", simkit.KindWrite, (*call).patchItem)
-	handle("POST /_apis/wit/workitemsbatch", simkit.KindRead, (*call).readBatch)
-	handle("POST /_apis/wit/wiql", simkit.KindList, func(c *call) (any, error) {
+	o.route("PATCH /_apis/wit/workitems/{id}", simkit.KindWrite, (*call).patchItem)
+	o.route("POST /_apis/wit/workitemsbatch", simkit.KindRead, (*call).readBatch)
+	o.route("POST /_apis/wit/wiql", simkit.KindList, func(c *call) (any, error) {
 		c.project = &project{} // @Project matches nothing
 		return c.runQuery()
 	})

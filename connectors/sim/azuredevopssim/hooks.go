@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 func inputs(subscription object, side string) object {
@@ -23,14 +25,10 @@ func masked(subscription object) object {
 }
 
 func (c *call) listSubscriptions() (any, error) {
-	var list []object
 	if !c.isAdmin() { // the list has only the subscriptions that the account may view
-		return collection(list), nil
+		return collection([]object{}), nil
 	}
-	for _, s := range c.subscriptions {
-		list = append(list, masked(s))
-	}
-	return collection(list), nil
+	return collection(simkit.Map(c.subscriptions, masked)), nil
 }
 
 func (c *call) saveSubscription() (any, error) {

@@ -106,12 +106,8 @@ func (o *Organization) render(r *revision, withRelations bool) object {
 	if r.comment != nil {
 		out["commentVersionRef"] = object{"commentId": r.comment.id, "version": r.version}
 	}
-	var relations []object
-	for _, rel := range r.item.relations {
-		relations = append(relations, o.renderRelation(rel))
-	}
-	if withRelations && relations != nil {
-		out["relations"] = relations
+	if withRelations && len(r.item.relations) > 0 {
+		out["relations"] = simkit.Map(r.item.relations, o.renderRelation)
 	}
 	return out
 }

@@ -6,13 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
-
-// OldFields implements simkit.Archive.
-func (o *Organization) OldFields(closed bool, label string) map[string]string {
-	return simkit.StatusAndLabel(closed, projects[0].states[len(projects[0].states)-1], label)
-}
 
 // CopyTicket implements simkit.Archive.
 func (o *Organization) CopyTicket(original connectors.Key, title string) {

@@ -1,10 +1,10 @@
 package azuredevopssim
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -92,7 +92,7 @@ func (o *Organization) registerRoutes() {
 		{"GET" + wit + "attachments/{id}", read, (*call).download},
 		{"DELETE" + wit + "attachments/{id}", write, (*call).destroyFile},
 	} {
-		o.server.Handle(route.pattern, route.kind, func(w http.ResponseWriter, r *http.Request) { o.serve(w, r, route.handle) })
+		o.route(route.pattern, route.kind, route.handle)
 	}
 	o.registerClientRoutes()
 	if o.isServices() {
@@ -100,31 +100,22 @@ func (o *Organization) registerRoutes() {
 	}
 }
 
-func (o *Organization) serve(w http.ResponseWriter, r *http.Request, handle func(*call) (any, error)) {
-	o.base = simkit.BaseURL(r)
-	c := &call{Organization: o, r: r, query: r.URL.Query(), user: o.authenticate(r)}
-	isOpen := o.Public && r.Header.Get("Authorization") == "" && strings.Contains(r.Pattern, "/workitemtypes/")
-	if c.user == nil && !isOpen {
-		o.refuse(w, r)
-		return
-	}
-	var body any
-	err := c.limit(w.Header())
-	if err == nil {
-		err = c.resolve(r.PathValue("project"))
-	}
-	if err == nil {
-		body, err = handle(c)
-	}
-	if err != nil {
-		status, body := errorResponse(err)
-		simkit.WriteJSON(w, status, body)
-	} else if content, ok := body.([]byte); ok {
-		w.Header().Set("Content-Type", "application/octet-stream")
-		_, _ = w.Write(content) // the client may be gone
-	} else {
-		simkit.WriteJSON(w, http.StatusOK, body)
-	}
+func (o *Organization) route(pattern string, kind simkit.Kind, handle func(*call) (any, error)) {
+	o.server.Route(pattern, kind, func(header http.Header, r *http.Request) (body any, err error) {
+		o.base = simkit.BaseURL(r)
+		c := &call{Organization: o, r: r, query: r.URL.Query(), user: o.authenticate(r)}
+		isOpen := o.Public && r.Header.Get("Authorization") == "" && strings.Contains(r.Pattern, "/workitemtypes/")
+		if c.user == nil && !isOpen {
+			return c.refuse(header), nil
+		}
+		if err = cmp.Or(c.limit(header), c.resolve(r.PathValue("project"))); err == nil {
+			body, err = handle(c)
+		}
+		if err != nil {
+			return simkit.Status(errorResponse(err)), nil
+		}
+		return body, nil
+	})
 }
 
 // resolve checks the API version and finds the project.
@@ -159,14 +150,12 @@ func (o *Organization) authenticate(r *http.Request) *user {
 }
 
 // refuse answers a request with bad credentials. Services treats the client as a browser.
-func (o *Organization) refuse(w http.ResponseWriter, r *http.Request) {
-	if !o.isServices() || r.Header.Get("X-TFS-FedAuthRedirect") == "Suppress" {
-		w.WriteHeader(http.StatusUnauthorized)
-		return
+func (c *call) refuse(header http.Header) simkit.Reply {
+	if !c.isServices() || c.r.Header.Get("X-TFS-FedAuthRedirect") == "Suppress" {
+		return simkit.Status(http.StatusUnauthorized, nil)
 	}
-	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.WriteHeader(http.StatusNonAuthoritativeInfo)
-	_, _ = io.WriteString(w, "<!DOCTYPE html><html><head><title>Azure DevOps Services | Sign In</title></head></html>")
+	header.Set("Content-Type", "text/html; charset=utf-8")
+	return simkit.Status(http.StatusNonAuthoritativeInfo, []byte("<!DOCTYPE html><html><head><title>Azure DevOps Services | Sign In</title></head></html>"))
 }
 
 // issueToken is the client credentials grant of Microsoft Entra ID.

@@ -117,16 +117,8 @@ func formatText(plain string, markdown bool) string {
 
 // plainText returns the words of a text, or its source if it is too complex to convert.
 func plainText(source string, markdown bool) string {
-	format := markup.HTML
 	if markdown {
-		format, source = markup.Markdown, html.UnescapeString(source)
+		return simkit.PlainText(markup.Markdown, html.UnescapeString(source))
 	}
-	converted, err := markup.Read(format, source)
-	if err == nil {
-		converted, err = markup.Write(markup.Plain, converted, "")
-	}
-	if err != nil {
-		return source
-	}
-	return strings.TrimSpace(converted)
+	return simkit.PlainText(markup.HTML, source)
 }

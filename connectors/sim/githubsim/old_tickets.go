@@ -5,13 +5,7 @@ import (
 	"strconv"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
-
-// OldFields implements simkit.Archive.
-func (g *GitHub) OldFields(closed bool, label string) map[string]string {
-	return simkit.StatusAndLabel(closed, "closed", label)
-}
 
 // CopyTicket implements simkit.Archive.
 func (g *GitHub) CopyTicket(original connectors.Key, title string) {

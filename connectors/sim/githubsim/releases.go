@@ -73,7 +73,6 @@ func (g *GitHub) getAsset(c *call) reply {
 	if c.r.Header.Get("Accept") != "application/octet-stream" {
 		return reply{http.StatusOK, c.asset(a)}
 	}
-	c.header.Set("Content-Type", "application/octet-stream")
 	return reply{http.StatusOK, a.content}
 }
 

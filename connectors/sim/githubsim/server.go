@@ -142,18 +142,7 @@ func (g *GitHub) serve(resource string, h func(*call) reply) http.HandlerFunc {
 	}
 }
 
-func send(w http.ResponseWriter, out reply) {
-	switch body := out.body.(type) {
-	case nil:
-		w.WriteHeader(out.status)
-	case []byte:
-		w.Header().Set("Content-Type", cmp.Or(w.Header().Get("Content-Type"), "application/json; charset=utf-8"))
-		w.WriteHeader(out.status)
-		_, _ = w.Write(body) // the client may be gone
-	default:
-		simkit.WriteJSON(w, out.status, body)
-	}
-}
+func send(w http.ResponseWriter, out reply) { simkit.Status(out.status, out.body).Write(w) }
 
 // conditional adds the ETag to a JSON response and applies If-None-Match.
 func conditional(c *call, out reply) reply {
@@ -169,7 +158,7 @@ func conditional(c *call, out reply) reply {
 	if c.r.Header.Get("If-None-Match") == etag {
 		return reply{status: http.StatusNotModified}
 	}
-	return reply{http.StatusOK, body}
+	return reply{http.StatusOK, json.RawMessage(body)}
 }
 
 // dispatch resolves the repository and the issue in the path, and calls h.
@@ -254,7 +243,7 @@ func paginate[T any](c *call, list []T, render func(T) object) reply {
 	if links != nil {
 		c.header.Set("Link", strings.Join(links, ", "))
 	}
-	return reply{http.StatusOK, simkit.Map(list[min((page-1)*size, len(list)):min(page*size, len(list))], render)}
+	return reply{http.StatusOK, simkit.Map(simkit.Window(list, (page-1)*size, size), render)}
 }
 
 // Rate limits: https://docs.github.com/rest/using-the-rest-api/rate-limits-for-the-rest-api.

@@ -83,10 +83,10 @@ func (r *record) linked(objectType string) (list []*record) {
 	return list
 }
 
-func (a *Account) readLinks(c *call) (int, any, error) {
+func (a *Account) readLinks(c *call) (any, error) {
 	var in struct{ Inputs []struct{ ID, After string } }
 	if err := c.decode(&in); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	ids := associationTypes[[2]string{c.typ.name, c.PathValue("to")}]
 	var results, errs []object
@@ -118,10 +118,10 @@ func (a *Account) readLinks(c *call) (int, any, error) {
 	return a.batchResult(http.StatusOK, results, errs)
 }
 
-func (a *Account) createLinks(c *call) (int, any, error) {
+func (a *Account) createLinks(c *call) (any, error) {
 	var in struct{ Inputs []linkInput }
 	if err := c.decode(&in); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	var results, errs []object
 	for _, one := range in.Inputs {
@@ -139,7 +139,7 @@ func (a *Account) createLinks(c *call) (int, any, error) {
 	return a.batchResult(http.StatusCreated, results, errs)
 }
 
-func (a *Account) archiveLinks(c *call) (int, any, error) {
+func (a *Account) archiveLinks(c *call) (any, error) {
 	var in struct {
 		Inputs []struct {
 			From reference
@@ -147,7 +147,7 @@ func (a *Account) archiveLinks(c *call) (int, any, error) {
 		}
 	}
 	if err := c.decode(&in); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	for _, one := range in.Inputs {
 		for _, to := range one.To {
@@ -156,5 +156,5 @@ func (a *Account) archiveLinks(c *call) (int, any, error) {
 			}
 		}
 	}
-	return http.StatusNoContent, nil, nil
+	return nil, nil
 }

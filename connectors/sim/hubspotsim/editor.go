@@ -42,11 +42,8 @@ var leadStatuses = map[string][]string{
 	"new": {"NEW", "OPEN"}, "working": {"IN_PROGRESS", "ATTEMPTED_TO_CONTACT", "CONNECTED", "OPEN_DEAL"}, "disqualified": {"UNQUALIFIED", "BAD_TIMING"},
 }
 
-func findView(pact, record string) (view, error) {
-	if i := slices.IndexFunc(views, func(v view) bool { return v.record == record }); i >= 0 && pact == contactPact {
-		return views[i], nil
-	}
-	return view{}, fmt.Errorf("the simulator has no record type %s of the pact %s", record, pact)
+func findView(t simkit.RecordType) view {
+	return simkit.Find(views, func(v view) bool { return v.record == t.Record })
 }
 
 func (v view) fields() []string { return append(slices.Sorted(maps.Keys(v.texts)), v.others...) }
@@ -66,31 +63,23 @@ func (v view) addressParts(a *connectors.Address) map[string]*string {
 	return parts
 }
 
-// Types implements simkit.Editor.
-func (a *Account) Types() (types []simkit.RecordType) {
+func recordTypes() (types []simkit.RecordType) {
 	for _, v := range views {
 		types = append(types, simkit.RecordType{Pact: contactPact, Record: v.record, Fields: v.fields()})
 	}
 	return types
 }
 
-// Rows implements simkit.Editor. A person is a contact, unless they have a lead status and a lead stage.
-func (a *Account) Rows(pact, record string) (rows []simkit.Row) {
-	v, err := findView(pact, record)
-	if err != nil {
-		return nil
-	}
-	for _, r := range a.types[v.objectType].records {
-		if !v.shows(r) {
-			continue
+// listRows is Records.List. A person is a contact, unless they have a lead status and a lead stage.
+func (a *Account) listRows(t simkit.RecordType, add simkit.AddRow) {
+	v := findView(t)
+	for _, r := range simkit.Filter(a.types[v.objectType].records, v.shows) {
+		fields := simkit.Values{}
+		for _, name := range t.Fields {
+			fields[name] = a.show(v, r, name)
 		}
-		row := simkit.Row{Key: r.key(), Fields: map[string]value.Value{}}
-		for _, name := range v.fields() {
-			row.Fields[name] = a.show(v, r, name)
-		}
-		rows = append(rows, row)
+		add(r.key(), fields)
 	}
-	return rows
 }
 
 func (a *Account) show(v view, r *record, field string) value.Value {
@@ -120,12 +109,11 @@ func (a *Account) show(v view, r *record, field string) value.Value {
 }
 
 // properties converts the fields that are properties, and validates the others.
-func (a *Account) properties(v view, fields map[string]value.Value) (map[string]string, error) {
+func (a *Account) properties(v view, fields simkit.Values) (map[string]string, error) {
 	values := map[string]string{}
 	for name, field := range fields {
-		s, ok := field.AsText(), slices.Contains(v.fields(), name)
+		s, ok := field.AsText(), true
 		switch {
-		case !ok:
 		case name == "address":
 			var address connectors.Address
 			address, ok = connectors.AddressOf(field)
@@ -144,21 +132,25 @@ func (a *Account) properties(v view, fields map[string]value.Value) (map[string]
 			values[v.texts[name]] = s
 		}
 		if !ok {
-			return nil, fmt.Errorf("a HubSpot %s has no field %s, or the value does not fit it", v.record, name)
+			return nil, fmt.Errorf("the value does not fit the field %s of a HubSpot %s", name, v.record)
 		}
 	}
 	return values, nil
 }
 
-// CreateRow implements simkit.Editor.
-func (a *Account) CreateRow(pact, record string, fields map[string]value.Value) (connectors.Key, error) {
-	v, err := findView(pact, record)
-	if err != nil {
-		return "", err
-	}
+// saveRow is Records.Save.
+func (a *Account) saveRow(t simkit.RecordType, key connectors.Key, fields simkit.Values) (connectors.Key, error) {
+	v := findView(t)
 	values, err := a.properties(v, fields)
 	if err != nil {
 		return "", err
+	}
+	if key != "" {
+		r := a.find(a.types[v.objectType], string(key))
+		if err := a.edit(r, values, alice); err != nil {
+			return "", err
+		}
+		return key, a.setOthers(r, fields)
 	}
 	if v.record == "lead" {
 		values["hs_lead_status"] = cmp.Or(values["hs_lead_status"], "NEW")
@@ -174,26 +166,9 @@ func (a *Account) CreateRow(pact, record string, fields map[string]value.Value) 
 	return r.key(), a.setOthers(r, fields)
 }
 
-// EditRow implements simkit.Editor.
-func (a *Account) EditRow(pact, record string, key connectors.Key, fields map[string]value.Value) error {
-	v, err := findView(pact, record)
-	if err != nil {
-		return err
-	}
-	values, err := a.properties(v, fields)
-	if err != nil {
-		return err
-	}
-	r := a.find(a.types[v.objectType], string(key))
-	if err := a.edit(r, values, alice); err != nil {
-		return err
-	}
-	return a.setOthers(r, fields)
-}
-
 // setOthers sets the company and the consent. An opt-in is the contact's own, with a form. It undoes
 // any unsubscribe and records a legal basis, which modifies the contact.
-func (a *Account) setOthers(r *record, fields map[string]value.Value) error {
+func (a *Account) setOthers(r *record, fields simkit.Values) error {
 	if v, ok := fields["company"]; ok && !v.IsNull() {
 		a.link(r, a.find(a.types[Companies], v.AsText()), true, alice)
 	} else if ok {

@@ -53,6 +53,7 @@ func Definition() simkit.Definition {
 		Name: "hubspot", Connector: "hubspot", Company: "lamna",
 		Options:  map[string]string{"search_lag": "2s", "archive_poll": "5s"},
 		SyncAuth: simkit.TokenAuth(syncToken), UserAuth: simkit.TokenAuth(otherToken),
+		NoLabels: true,
 		Terms: simkit.Terms{
 			"status":   {"open": "New", "in_progress": "Waiting on us", "done": "Closed"},
 			"priority": {"low": "LOW", "normal": "MEDIUM", "high": "HIGH", "urgent": "URGENT"},
@@ -64,6 +65,7 @@ func Definition() simkit.Definition {
 			}
 			a.addOwners()
 			a.routes()
+			a.Records = simkit.Records{Schema: recordTypes(), List: a.listRows, Save: a.saveRow}
 			s.SetEditor(a)
 			return a
 		},
@@ -72,6 +74,8 @@ func Definition() simkit.Definition {
 
 // Account is the state of the simulator, its simkit.Editor and its simkit.Tracker.
 type Account struct {
+	simkit.Records
+
 	// Enterprise allows the batch read of subscription statuses.
 	Enterprise bool
 

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // maxSearchResults is the offset beyond which a search fails.
@@ -18,7 +20,7 @@ type input struct {
 	Associations           []linkInput
 }
 
-func (a *Account) list(c *call) (int, any, error) {
+func (a *Account) list(c *call) (any, error) {
 	q := c.URL.Query()
 	limit, archived := int(min(cmp.Or(number(q.Get("limit")), 10), 100)), q.Get("archived") == "true"
 	results, out := []object{}, object{}
@@ -33,7 +35,7 @@ func (a *Account) list(c *call) (int, any, error) {
 		results = append(results, r.render(r.updated, strings.Split(q.Get("properties"), ","), nil))
 	}
 	out["results"] = results
-	return http.StatusOK, out, nil
+	return out, nil
 }
 
 type filter struct{ PropertyName, Operator, Value string }
@@ -55,7 +57,7 @@ func (f filter) matches(stored string) bool {
 }
 
 // search supports one filter group with EQ, GT and GTE, and the order of ids.
-func (a *Account) search(c *call) (int, any, error) {
+func (a *Account) search(c *call) (any, error) {
 	var in struct {
 		FilterGroups []struct{ Filters []filter }
 		Sorts        []struct{ PropertyName, Direction string }
@@ -64,7 +66,7 @@ func (a *Account) search(c *call) (int, any, error) {
 		After        json.Number
 	}
 	if err := cmp.Or(c.decode(&in), a.limitSearch()); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	from, limit := int(number(in.After.String())), cmp.Or(in.Limit, 10)
 	unsupported := len(in.FilterGroups) > 1 || len(in.Sorts) > 1 || limit < 0 || limit > 200 || from < 0 || from+limit > maxSearchResults
@@ -80,7 +82,7 @@ func (a *Account) search(c *call) (int, any, error) {
 		unsupported = unsupported || !known || !slices.Contains([]string{"EQ", "GT", "GTE", "LT"}, f.Operator)
 	}
 	if unsupported {
-		return 0, nil, invalid("There was a problem with the request.")
+		return nil, invalid("There was a problem with the request.")
 	}
 	indexed := a.lastChange
 	if a.server.SearchLag > 0 {
@@ -105,7 +107,7 @@ func (a *Account) search(c *call) (int, any, error) {
 	if total > from+limit {
 		out["paging"] = object{"next": object{"after": text(int64(from + limit))}}
 	}
-	return http.StatusOK, out, nil
+	return out, nil
 }
 
 func checkBatch(inputs []input, limit int) error {
@@ -121,14 +123,14 @@ func checkBatch(inputs []input, limit int) error {
 }
 
 // batchResult answers a batch. HubSpot does not keep the order of the inputs.
-func (a *Account) batchResult(status int, results, errs []object) (int, any, error) {
+func (a *Account) batchResult(status int, results, errs []object) (any, error) {
 	slices.Reverse(results)
 	now := formatTime(a.server.Now())
 	out := object{"status": "COMPLETE", "startedAt": now, "completedAt": now, "results": append([]object{}, results...)}
 	if len(errs) > 0 {
 		status, out["errors"], out["numErrors"] = http.StatusMultiStatus, errs, len(errs)
 	}
-	return status, out, nil
+	return simkit.Status(status, out), nil
 }
 
 func batchError(category, message, key, id string) object {
@@ -139,24 +141,24 @@ func missing(t *objectType, id string) object {
 	return batchError("OBJECT_NOT_FOUND", "Could not get some "+strings.ToUpper(t.singular)+" objects, they may be deleted or not exist. Check that ids are valid.", "ids", id)
 }
 
-func (a *Account) batchRead(c *call) (int, any, error) {
+func (a *Account) batchRead(c *call) (any, error) {
 	var in struct {
 		Inputs                            []input
 		IDProperty                        string
 		Properties, PropertiesWithHistory []string
 	}
 	if err := c.decode(&in); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	limit := 100
 	if len(in.PropertiesWithHistory) > 0 {
 		limit = 50
 	}
 	if p, _ := c.typ.property(in.IDProperty); in.IDProperty != "" && !p.unique {
-		return 0, nil, invalid("Unable to perform operation: the property " + in.IDProperty + " is not unique")
+		return nil, invalid("Unable to perform operation: the property " + in.IDProperty + " is not unique")
 	}
 	if err := checkBatch(in.Inputs, limit); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	var results, errs []object
 	for _, one := range in.Inputs {
@@ -200,30 +202,30 @@ func (a *Account) insert(t *objectType, in input, by source) (*record, error) {
 	return r, nil
 }
 
-func (a *Account) createOne(c *call) (int, any, error) {
+func (a *Account) createOne(c *call) (any, error) {
 	var in input
 	if err := c.decode(&in); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	r, err := a.insert(c.typ, in, c.source)
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
-	return http.StatusCreated, r.renderAll(), nil
+	return simkit.Created(r.renderAll()), nil
 }
 
 // batchCreate fails as a whole for an invalid value. A conflict fails only its input if that has a trace id.
-func (a *Account) batchCreate(c *call) (int, any, error) {
+func (a *Account) batchCreate(c *call) (any, error) {
 	var in struct{ Inputs []input }
 	if err := c.decode(&in); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	if err := checkBatch(in.Inputs, 100); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	for _, one := range in.Inputs {
-		if _, err := a.checkCreate(c.typ, one); err != nil && (one.ObjectWriteTraceID == "" || asAPIError(err).status != http.StatusConflict) {
-			return 0, nil, err
+		if _, err := a.checkCreate(c.typ, one); err != nil && (one.ObjectWriteTraceID == "" || !isConflict(err)) {
+			return nil, err
 		}
 	}
 	var results, errs []object
@@ -249,30 +251,30 @@ func (a *Account) edit(r *record, values map[string]string, by source) error {
 	return err
 }
 
-func (a *Account) updateOne(c *call) (int, any, error) {
+func (a *Account) updateOne(c *call) (any, error) {
 	var in input
 	if err := c.decode(&in); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	r := a.find(c.typ, c.PathValue("id"))
 	if err := a.edit(r, in.Properties, c.source); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
-	return http.StatusOK, r.renderAll(), nil
+	return r.renderAll(), nil
 }
 
-func (a *Account) batchUpdate(c *call) (int, any, error) {
+func (a *Account) batchUpdate(c *call) (any, error) {
 	var in struct{ Inputs []input }
 	if err := c.decode(&in); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	if err := checkBatch(in.Inputs, 100); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	for _, one := range in.Inputs {
 		if r := a.find(c.typ, one.ID); r != nil {
 			if _, err := r.validate(one.Properties); err != nil {
-				return 0, nil, err
+				return nil, err
 			}
 		}
 	}
@@ -291,9 +293,9 @@ func (a *Account) batchUpdate(c *call) (int, any, error) {
 }
 
 // deleteOne succeeds for any id.
-func (a *Account) deleteOne(c *call) (int, any, error) {
+func (a *Account) deleteOne(c *call) (any, error) {
 	if r := a.find(c.typ, c.PathValue("id")); r != nil {
 		a.archive(r, c.source)
 	}
-	return http.StatusNoContent, nil, nil
+	return nil, nil
 }

@@ -4,14 +4,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
-
-// OldFields implements simkit.Archive.
-func (a *Account) OldFields(closed bool, _ string) map[string]string {
-	stages := a.choices("status")
-	return simkit.StatusAndLabel(closed, stages[len(stages)-1][1], "")
-}
 
 // CopyTicket implements simkit.Archive.
 func (a *Account) CopyTicket(original connectors.Key, title string) {

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 type property struct {
@@ -202,31 +204,31 @@ func (p property) render() object {
 	}
 }
 
-func listProperties(c *call) (int, any, error) {
+func listProperties(c *call) (any, error) {
 	var results []object
 	for _, p := range c.typ.properties {
 		results = append(results, p.render())
 	}
-	return http.StatusOK, object{"results": results}, nil
+	return object{"results": results}, nil
 }
 
-func createProperty(c *call) (int, any, error) {
+func createProperty(c *call) (any, error) {
 	var in struct {
 		Name, Type, FieldType string
 		HasUniqueValue        bool
 	}
 	if err := c.decode(&in); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	if _, ok := c.typ.property(in.Name); ok {
-		return 0, nil, failure(http.StatusConflict, "OBJECT_ALREADY_EXISTS", "A property named '"+in.Name+"' already exists.")
+		return nil, failure(http.StatusConflict, "OBJECT_ALREADY_EXISTS", "A property named '"+in.Name+"' already exists.")
 	}
 	p := property{name: in.Name, kind: in.Type, fieldType: in.FieldType, custom: true, unique: in.HasUniqueValue}
 	c.typ.properties = append(c.typ.properties, p)
-	return http.StatusCreated, p.render(), nil
+	return simkit.Created(p.render()), nil
 }
 
-func listPipelines(c *call) (int, any, error) {
+func listPipelines(c *call) (any, error) {
 	results := []object{}
 	for i, p := range c.typ.pipelines {
 		var stages []object
@@ -239,5 +241,5 @@ func listPipelines(c *call) (int, any, error) {
 		}
 		results = append(results, object{"id": p.id, "label": p.label, "displayOrder": i, "stages": stages})
 	}
-	return http.StatusOK, object{"results": results}, nil
+	return object{"results": results}, nil
 }

@@ -45,6 +45,8 @@ type apiError struct {
 
 func (e *apiError) Error() string { return fmt.Sprint(e.body["message"]) }
 
+func (e *apiError) Reply() simkit.Reply { return simkit.Status(e.status, e.body) }
+
 func failure(status int, category, message string) *apiError {
 	return &apiError{status, object{"status": "error", "category": category, "message": message, "correlationId": "c0895ebf-0000-4000-8000-000000000000"}}
 }
@@ -57,15 +59,13 @@ func errNotFound() error {
 	return failure(http.StatusNotFound, "OBJECT_NOT_FOUND", "resource not found")
 }
 
-func asAPIError(err error) *apiError {
-	if e, ok := errors.AsType[*apiError](err); ok {
-		return e
-	}
-	return failure(http.StatusInternalServerError, "INTERNAL_ERROR", err.Error())
+func isConflict(err error) bool {
+	e, ok := errors.AsType[*apiError](err)
+	return ok && e.status == http.StatusConflict
 }
 
-// handler returns the status and the JSON body of a response, or an *apiError.
-type handler func(*call) (int, any, error)
+// handler returns what a simkit.Endpoint does.
+type handler func(*call) (any, error)
 
 func (a *Account) routes() {
 	const (
@@ -94,51 +94,41 @@ func (a *Account) routes() {
 		{"GET /crm/properties/2026-09/{type}", read, listProperties},
 		{"POST /crm/properties/2026-09/{type}", write, createProperty},
 		{"GET /crm/pipelines/2026-09/{type}", read, listPipelines},
-		{"GET /crm/owners/2026-09", read, func(*call) (int, any, error) { return http.StatusOK, object{"results": a.owners}, nil }},
+		{"GET /crm/owners/2026-09", read, func(*call) (any, error) { return object{"results": a.owners}, nil }},
 		{"GET " + preferences + "/definitions", read, a.listDefinitions},
 		{"GET " + preferences + "/statuses/{address}", read, a.readStatuses},
 		{"POST " + preferences + "/statuses/batch/read", read, a.batchReadStatuses},
 		{"POST " + preferences + "/statuses/{address}", write, a.writeStatus},
 		{"POST /oauth/v2/private-apps/get/access-token-info", read, describeToken},
 	} {
-		a.server.Handle(r.pattern, r.kind, func(w http.ResponseWriter, req *http.Request) {
-			status, body, err := a.serve(w.Header(), req, r.handler)
-			if err != nil {
-				status, body = asAPIError(err).status, asAPIError(err).body
-			}
-			if body == nil {
-				w.WriteHeader(status)
-				return
-			}
-			simkit.WriteJSON(w, status, body)
-		})
+		a.server.Route(r.pattern, r.kind, func(header http.Header, req *http.Request) (any, error) { return a.serve(header, req, r.handler) })
 	}
 	a.server.Handle("POST /oauth/2026-09/token", read, grantToken)
 }
 
 var apps = map[string]int64{syncToken: SyncApp, accessToken: SyncApp, otherToken: otherApp}
 
-func (a *Account) serve(header http.Header, r *http.Request, h handler) (int, any, error) {
+func (a *Account) serve(header http.Header, r *http.Request, h handler) (any, error) {
 	token, isBearer := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if !isBearer || apps[token] == 0 {
-		return 0, nil, failure(http.StatusUnauthorized, "INVALID_AUTHENTICATION", "Authentication credentials not found.")
+		return nil, failure(http.StatusUnauthorized, "INVALID_AUTHENTICATION", "Authentication credentials not found.")
 	}
 	c := &call{r, source{kind: "INTEGRATION", id: text(apps[token])}, a.types[r.PathValue("type")]}
 	if err := a.limitApp(c, header); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	if c.typ == nil && r.PathValue("type") != "" {
-		return 0, nil, invalid("Unable to infer object type from: " + r.PathValue("type"))
+		return nil, invalid("Unable to infer object type from: " + r.PathValue("type"))
 	}
 	return h(c)
 }
 
-func describeToken(c *call) (int, any, error) {
+func describeToken(c *call) (any, error) {
 	var in struct{ TokenKey string }
 	if c.decode(&in) != nil || !strings.HasPrefix(in.TokenKey, "pat-") || apps[in.TokenKey] == 0 {
-		return 0, nil, errNotFound()
+		return nil, errNotFound()
 	}
-	return http.StatusOK, object{"userId": aliceUser, "hubId": portalID, "appId": apps[in.TokenKey]}, nil
+	return object{"userId": aliceUser, "hubId": portalID, "appId": apps[in.TokenKey]}, nil
 }
 
 // grantToken accepts any authorization code, and the client's credentials only in the body.

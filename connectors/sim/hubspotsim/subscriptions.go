@@ -64,7 +64,7 @@ func (a *Account) renderStatuses(address string, subscriptions ...int64) (list [
 	return list
 }
 
-func (a *Account) listDefinitions(*call) (int, any, error) {
+func (a *Account) listDefinitions(*call) (any, error) {
 	return a.batchResult(http.StatusOK, []object{
 		{"id": text(Marketing), "name": "Marketing Information", "isActive": true},
 		{"id": text(oneToOne), "name": "One to One", "isActive": true},
@@ -78,26 +78,26 @@ func checkSubscriber(address, channel string) error {
 	return nil
 }
 
-func (a *Account) readStatuses(c *call) (int, any, error) {
+func (a *Account) readStatuses(c *call) (any, error) {
 	address := c.PathValue("address")
 	if err := checkSubscriber(address, c.URL.Query().Get("channel")); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	return a.batchResult(http.StatusOK, a.renderStatuses(address, Marketing, oneToOne), nil)
 }
 
-func (a *Account) batchReadStatuses(c *call) (int, any, error) {
+func (a *Account) batchReadStatuses(c *call) (any, error) {
 	if !a.Enterprise {
-		return 0, nil, failure(http.StatusForbidden, "MISSING_SCOPES", "This app hasn't been granted all required scopes to make this call.")
+		return nil, failure(http.StatusForbidden, "MISSING_SCOPES", "This app hasn't been granted all required scopes to make this call.")
 	}
 	var in struct{ Inputs []string }
 	if err := c.decode(&in); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	var results []object
 	for _, address := range in.Inputs {
 		if err := checkSubscriber(address, c.URL.Query().Get("channel")); err != nil {
-			return 0, nil, err
+			return nil, err
 		}
 		results = append(results, object{"subscriberIdString": address, "statuses": a.renderStatuses(address, Marketing, oneToOne)})
 	}
@@ -105,22 +105,22 @@ func (a *Account) batchReadStatuses(c *call) (int, any, error) {
 }
 
 // writeStatus can undo an unsubscribe from one type, but not one from all e-mail.
-func (a *Account) writeStatus(c *call) (int, any, error) {
+func (a *Account) writeStatus(c *call) (any, error) {
 	var in struct {
 		SubscriptionID       int64
 		Channel, StatusState string
 	}
 	address := c.PathValue("address")
 	if err := c.decode(&in); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	switch err := checkSubscriber(address, in.Channel); {
 	case err != nil:
-		return 0, nil, err
+		return nil, err
 	case in.SubscriptionID != Marketing && in.SubscriptionID != oneToOne, !slices.Contains([]string{subscribed, unsubscribed, notSpecified}, in.StatusState):
-		return 0, nil, invalid("Invalid subscription or status")
+		return nil, invalid("Invalid subscription or status")
 	case a.subscriber(address).optOutAll && in.StatusState != unsubscribed:
-		return 0, nil, invalid(address + " cannot be updated because they have unsubscribed")
+		return nil, invalid(address + " cannot be updated because they have unsubscribed")
 	}
 	a.changePreferences(address, func(s *subscriber) { s.statuses[in.SubscriptionID] = in.StatusState })
 	return a.batchResult(http.StatusOK, a.renderStatuses(address, in.SubscriptionID), nil)

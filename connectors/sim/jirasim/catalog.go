@@ -3,7 +3,6 @@ package jirasim
 import (
 	"crypto/sha256"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -288,15 +287,7 @@ func find[T any](list []*T, match func(*T) bool) *T {
 }
 
 // filter returns the elements that match in a new slice.
-func filter[T any](list []T, match func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(list), func(v T) bool { return !match(v) })
-}
+func filter[T any](list []T, match func(T) bool) []T { return simkit.Filter(list, match) }
 
 // each maps a list to a JSON array, which is never null.
-func each[T, R any](list []T, f func(T) R) []R {
-	out := make([]R, len(list))
-	for i, v := range list {
-		out[i] = f(v)
-	}
-	return out
-}
+func each[T, R any](list []T, f func(T) R) []R { return simkit.Map(list, f) }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors/markup"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // change is an entry of the changelog.
@@ -82,7 +83,7 @@ func (s *session) logValue(f *field, v any) (id, text any) {
 	case richText:
 		// Cloud's changelog has wiki markup, even in version 3 of the API.
 		if s.cloud {
-			if wiki, err := convertMarkup(v.source, markup.ADF, markup.Wiki); err == nil {
+			if wiki, err := simkit.ConvertMarkup(v.source, markup.ADF, markup.Wiki); err == nil {
 				return nil, wiki
 			}
 		}

@@ -6,17 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
-
-// OldFields implements simkit.Archive.
-func (s *Site) OldFields(closed bool, label string) map[string]string {
-	status := statusDone
-	if s.home.deskID != "" {
-		status = statusResolved
-	}
-	return simkit.StatusAndLabel(closed, status.name, label)
-}
 
 // CopyTicket implements simkit.Archive.
 func (s *Site) CopyTicket(original connectors.Key, title string) {

@@ -133,7 +133,7 @@ func (c *call) deskCommentJSON(n *note) object {
 	id, body := strconv.Itoa(n.id), n.body.source
 	if c.cloud {
 		var err error
-		if body, err = convertMarkup(body, markup.ADF, markup.Wiki); err != nil {
+		if body, err = simkit.ConvertMarkup(body, markup.ADF, markup.Wiki); err != nil {
 			body = n.body.plain
 		}
 	}

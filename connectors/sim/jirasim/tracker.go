@@ -198,9 +198,9 @@ func (s *Site) formatText(text string) (any, error) {
 		return nil, nil
 	}
 	if !s.cloud {
-		return convertMarkup(text, markup.Plain, markup.Wiki)
+		return simkit.ConvertMarkup(text, markup.Plain, markup.Wiki)
 	}
-	source, err := convertMarkup(text, markup.Plain, markup.ADF)
+	source, err := simkit.ConvertMarkup(text, markup.Plain, markup.ADF)
 	if err != nil {
 		return nil, err
 	}
@@ -215,21 +215,13 @@ func (s *Site) plainText(text richText) string {
 		return text.plain
 	}
 	if _, ok := s.plainTexts[text.source]; !ok {
-		plain, err := convertMarkup(text.source, markup.Wiki, markup.Plain)
+		plain, err := simkit.ConvertMarkup(text.source, markup.Wiki, markup.Plain)
 		if err != nil {
 			return text.plain
 		}
 		s.plainTexts[text.source] = strings.TrimSpace(plain)
 	}
 	return s.plainTexts[text.source]
-}
-
-func convertMarkup(text string, from, to markup.Format) (string, error) {
-	markdown, err := markup.Read(from, text)
-	if err != nil {
-		return "", err
-	}
-	return markup.Write(to, markdown, "")
 }
 
 // RestrictToRole uses "Restrict to" of a team-managed project on Cloud. The sync account has the role.

@@ -26,12 +26,12 @@ var (
 	activityStatuses = map[string][]string{"sent": nil, "opened": {"open"}, "clicked": {"open", "click"}, "bounced": {"bounce"}}
 )
 
-// Types implements simkit.Editor.
+// recordTypes returns the types of the Editor.
 //
 // A lead is a member with a tag such as "Lead: new". A converted lead is a contact too. A change of
 // consent is the person's own, so the API cannot undo an unsubscribe. As in Mailchimp, only the
 // address of a subscribed member can change.
-func (a *Account) Types() []simkit.RecordType {
+func recordTypes() []simkit.RecordType {
 	return []simkit.RecordType{
 		{Pact: pactName, Record: "contact", Fields: []string{"email", "first_name", "last_name", "phone", "address", "consent", "tags"}},
 		{Pact: pactName, Record: "lead", Fields: []string{"email", "first_name", "last_name", "phone", "status", "consent"}},
@@ -53,14 +53,12 @@ func (m *member) isContact() bool { return m.leadStatus() == "" || m.leadStatus(
 
 func isLeadTag(tag string) bool { return strings.HasPrefix(tag, leadPrefix) }
 
-// Rows implements simkit.Editor.
-func (a *Account) Rows(pact, record string) (rows []simkit.Row) {
-	if pact != pactName {
-		return nil
-	}
+// listRows is Records.List.
+func (a *Account) listRows(t simkit.RecordType, add simkit.AddRow) {
+	record := t.Record
 	for _, m := range a.audiences[DefaultAudience].members {
 		if m.status != archived && (record == "contact" && m.isContact() || record == "lead" && m.leadStatus() != "") {
-			rows = append(rows, simkit.Row{Key: connectors.Key(m.contactID()), Fields: m.row(record)})
+			add(connectors.Key(m.contactID()), m.row())
 		}
 	}
 	for _, c := range a.campaigns {
@@ -71,29 +69,24 @@ func (a *Account) Rows(pact, record string) (rows []simkit.Row) {
 					fields["status"] = value.Text(status)
 				}
 			}
-			rows = append(rows, simkit.Row{Key: connectors.Key(c.id()), Fields: fields})
+			add(connectors.Key(c.id()), fields)
 		}
 		for _, r := range c.recipients {
 			if record == "membership" {
-				rows = append(rows, c.row(r))
+				add(c.keyOf(r), c.row(r))
 			}
 		}
 	}
-	return rows
 }
 
-func (m *member) row(record string) values {
-	fields := values{"email": value.Text(strings.ToLower(m.email)), "consent": value.Null()}
+func (m *member) row() values {
+	fields := values{"email": value.Text(strings.ToLower(m.email)), "status": value.Text(m.leadStatus())}
 	if m.status != transactional && m.status != cleaned {
 		fields["consent"] = value.Text(m.status)
 	}
 	for name, tag := range mergeTags {
 		text, _ := m.merges[tag].(string)
 		fields[name] = schema.Text(text)
-	}
-	if record == "lead" {
-		fields["status"] = value.Text(m.leadStatus())
-		return fields
 	}
 	parts, _ := m.merges["ADDRESS"].(object)
 	part := func(name string) string {
@@ -107,26 +100,31 @@ func (m *member) row(record string) values {
 	return fields
 }
 
-func (c *campaign) row(r *recipient) simkit.Row {
-	fields := values{"campaign": value.Text(c.id()), "contact": value.Null(), "lead": value.Text(r.member.contactID())}
+func (c *campaign) keyOf(r *recipient) connectors.Key {
+	return connectors.Key(c.id() + "/" + r.member.contactID())
+}
+
+func (c *campaign) row(r *recipient) values {
+	person := "lead"
 	if r.member.isContact() {
-		fields["contact"], fields["lead"] = fields["lead"], fields["contact"]
+		person = "contact"
 	}
+	fields := values{"campaign": value.Text(c.id()), person: value.Text(r.member.contactID())}
 	for status, actions := range activityStatuses {
 		if slices.Equal(actions, r.actions) {
 			fields["status"] = value.Text(status)
 		}
 	}
-	return simkit.Row{Key: connectors.Key(c.id() + "/" + r.member.contactID()), Fields: fields}
+	return fields
 }
 
-// CreateRow implements simkit.Editor. A membership sends its campaign to one more member.
-func (a *Account) CreateRow(pact, record string, fields values) (connectors.Key, error) {
-	if _, err := simkit.FieldsOf(a, pact, record, fields); err != nil {
-		return "", err
+// saveRow is Records.Save. A membership sends its campaign to one more member.
+func (a *Account) saveRow(t simkit.RecordType, key connectors.Key, fields values) (connectors.Key, error) {
+	if key != "" {
+		return key, a.editRow(key, fields)
 	}
 	list := a.audiences[DefaultAudience]
-	switch record {
+	switch t.Record {
 	case "campaign":
 		c := &campaign{audience: list, webID: a.nextID(), status: "save"}
 		if err := a.editCampaign(c, fields); err != nil {
@@ -146,7 +144,7 @@ func (a *Account) CreateRow(pact, record string, fields values) (connectors.Key,
 		if c.recipients = append(c.recipients, r); c.sent.IsZero() {
 			c.sent = a.now()
 		}
-		return c.row(r).Key, nil
+		return c.keyOf(r), nil
 	}
 	in := inputOf(fields)
 	if in.Status == nil {
@@ -156,18 +154,14 @@ func (a *Account) CreateRow(pact, record string, fields values) (connectors.Key,
 	if err != nil {
 		return "", err
 	}
-	if record == "lead" {
+	if t.Record == "lead" {
 		m.setTag(leadPrefix+"new", true)
 	}
 	m.editTags(fields)
 	return connectors.Key(m.contactID()), nil
 }
 
-// EditRow implements simkit.Editor.
-func (a *Account) EditRow(pact, record string, key connectors.Key, fields values) error {
-	if _, err := simkit.FieldsOf(a, pact, record, fields); err != nil {
-		return err
-	}
+func (a *Account) editRow(key connectors.Key, fields values) error {
 	if m := a.audiences[DefaultAudience].find(string(key)); m != nil {
 		if err := a.change(m, inputOf(fields)); err != nil {
 			return err
@@ -180,7 +174,7 @@ func (a *Account) EditRow(pact, record string, key connectors.Key, fields values
 			return a.editCampaign(c, fields)
 		}
 		for _, r := range c.recipients {
-			if c.row(r).Key == key {
+			if c.keyOf(r) == key {
 				return r.edit(fields)
 			}
 		}

@@ -36,7 +36,9 @@ func Definition() simkit.Definition {
 		Name: "mailchimp", Connector: "mailchimp", Scope: map[string]string{"audience": DefaultAudience},
 		SyncAuth: simkit.TokenAuth("sync-token"), UserAuth: simkit.TokenAuth("alice-token"),
 		New: func(server *simkit.Server) simkit.Tracker {
-			server.SetEditor(newAccount(server))
+			a := newAccount(server)
+			a.Records = simkit.Records{Schema: recordTypes(), List: a.listRows, Save: a.saveRow}
+			server.SetEditor(a)
 			return nil
 		},
 	}
@@ -46,6 +48,8 @@ type object = map[string]any
 
 // Account is the state of one simulator. Access it only within Server.Edit.
 type Account struct {
+	simkit.Records
+
 	// Role is what the API root reports for the key's user. The default is "manager".
 	Role      string
 	server    *simkit.Server

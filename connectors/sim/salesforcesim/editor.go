@@ -53,43 +53,32 @@ var recordTypes = []recordType{
 	},
 }
 
-// editor is the simkit.Editor of an org. Consent is a checkbox, so it is unsubscribed or empty.
+// editor returns the simkit.Editor of an org. Consent is a checkbox, so it is unsubscribed or empty.
 // Editing a lead's status to converted converts the lead, which creates its contact.
-type editor struct{ org *Org }
-
-// Types implements simkit.Editor.
-func (editor) Types() (types []simkit.RecordType) {
+func (o *Org) editor() simkit.Editor {
+	e := simkit.Records{List: o.listRows, Save: o.saveRow}
 	for _, t := range recordTypes {
-		types = append(types, simkit.RecordType{Pact: contactPact, Record: t.record, Fields: slices.Sorted(maps.Keys(t.columns))})
+		e.Schema = append(e.Schema, simkit.RecordType{Pact: contactPact, Record: t.record, Fields: slices.Sorted(maps.Keys(t.columns))})
 	}
-	return types
+	return e
 }
 
-func findRecordType(pact, record string) (recordType, error) {
-	i := slices.IndexFunc(recordTypes, func(t recordType) bool { return t.record == record })
-	if i < 0 || pact != contactPact {
-		return recordType{}, fmt.Errorf("the org has no record type %s of the pact %s", record, pact)
-	}
-	return recordTypes[i], nil
+func findRecordType(record string) recordType {
+	return simkit.Find(recordTypes, func(t recordType) bool { return t.record == record })
 }
 
-// Rows implements simkit.Editor.
-func (e editor) Rows(pact, record string) (rows []simkit.Row) {
-	t, err := findRecordType(pact, record)
-	if err != nil {
-		return nil
-	}
-	for _, r := range e.org.table(t.sobject).rows {
+func (o *Org) listRows(typ simkit.RecordType, add simkit.AddRow) {
+	t := findRecordType(typ.Record)
+	for _, r := range o.table(t.sobject).rows {
 		if r.deleted() {
 			continue
 		}
-		fields := map[string]value.Value{}
+		fields := simkit.Values{}
 		for name := range t.columns {
 			fields[name] = t.read(r, name)
 		}
-		rows = append(rows, simkit.Row{Key: connectors.Key(r.id()), Fields: fields})
+		add(connectors.Key(r.id()), fields)
 	}
-	return rows
 }
 
 func (t recordType) read(r *row, name string) value.Value {
@@ -114,12 +103,10 @@ func (t recordType) read(r *row, name string) value.Value {
 }
 
 // input returns the request for fields.
-func (t recordType) input(fields map[string]value.Value) (object, error) {
+func (t recordType) input(fields simkit.Values) (object, error) {
 	input := object{}
 	for name, v := range fields {
 		switch column := t.columns[name]; {
-		case column == "":
-			return nil, fmt.Errorf("a %s has no field %q", t.record, name)
 		case name == "address":
 			a, _ := connectors.AddressOf(v)
 			for part, text := range map[string]string{"Street": a.Line1, "City": a.City, "State": a.Region, "PostalCode": a.PostalCode, "Country": a.Country} {
@@ -140,44 +127,37 @@ func (t recordType) input(fields map[string]value.Value) (object, error) {
 	return input, nil
 }
 
-// CreateRow implements simkit.Editor.
-func (e editor) CreateRow(pact, record string, fields map[string]value.Value) (connectors.Key, error) {
-	t, err := findRecordType(pact, record)
-	if err != nil {
-		return "", err
+func (o *Org) saveRow(typ simkit.RecordType, key connectors.Key, fields simkit.Values) (connectors.Key, error) {
+	t := findRecordType(typ.Record)
+	if key != "" {
+		return key, o.editRow(t, key, fields)
 	}
-	all := map[string]value.Value{}
+	all := simkit.Values{}
 	for name := range t.columns {
-		all[name] = value.Null()
+		all[name] = fields[name]
 	}
-	maps.Copy(all, fields)
 	input, err := t.input(all)
 	if err != nil {
 		return "", err
 	}
-	return e.org.Insert(t.sobject, input)
+	return o.Insert(t.sobject, input)
 }
 
-// EditRow implements simkit.Editor.
-func (e editor) EditRow(pact, record string, key connectors.Key, fields map[string]value.Value) error {
-	t, err := findRecordType(pact, record)
-	if err != nil {
-		return err
-	}
+func (o *Org) editRow(t recordType, key connectors.Key, fields simkit.Values) error {
 	input, err := t.input(fields)
 	if err != nil {
 		return err
 	}
-	r := e.org.byID[string(key)]
+	r := o.byID[string(key)]
 	if r == nil || r.table.name != t.sobject {
 		return notFound()
 	}
 	// A form sends unchanged values too, also of fields that only a create may set.
 	maps.DeleteFunc(input, func(column string, v any) bool { return v == r.text(column) })
-	if err := e.org.Update(key, input); err != nil {
+	if err := o.Update(key, input); err != nil {
 		return err
 	}
-	if record != "lead" || fields["status"].AsText() != "converted" {
+	if t.record != "lead" || fields["status"].AsText() != "converted" {
 		return nil
 	}
 	r.values["IsConverted"] = true
@@ -185,6 +165,6 @@ func (e editor) EditRow(pact, record string, key connectors.Key, fields map[stri
 	for _, column := range []string{"Email", "FirstName", "LastName", "Phone", optOut} {
 		contact[column] = r.values[column]
 	}
-	_, err = e.org.Insert("Contact", contact)
+	_, err = o.Insert("Contact", contact)
 	return err
 }

@@ -56,13 +56,23 @@ func (tx *transaction) storeDocument(version *row, content []byte) string {
 // AddLightningNote adds a note to a record as a person. Salesforce stores it as a file of
 // the type SNOTE, and links it like any other file.
 func (o *Org) AddLightningNote(key connectors.Key, title, html string) error {
-	tx := o.asPerson()
-	version, rejection := tx.insert(o.table("ContentVersion"), object{"Title": title, "PathOnClient": title + ".snote"})
-	if rejection != nil {
-		return rejection
-	}
-	_, err := o.Insert("ContentDocumentLink", object{"ContentDocumentId": tx.storeDocument(version, []byte(html)), "LinkedEntityId": string(key), "ShareType": "I"})
+	_, err := o.addFile(title, title+".snote", []byte(html), object{"LinkedEntityId": string(key), "ShareType": "I"})
 	return err
+}
+
+// addFile stores a file as a person, and returns the id of its document. link has the other fields of its
+// ContentDocumentLink, or is nil for none.
+func (o *Org) addFile(title, path string, content []byte, link object) (document string, err error) {
+	version, err := o.Insert("ContentVersion", object{"Title": title, "PathOnClient": path})
+	if err != nil {
+		return "", err
+	}
+	document = o.asPerson().storeDocument(o.byID[string(version)], content)
+	if link != nil {
+		link["ContentDocumentId"] = document
+		_, err = o.Insert("ContentDocumentLink", link)
+	}
+	return document, err
 }
 
 func (c *call) download() (any, *apiError) {
@@ -79,23 +89,15 @@ func (c *call) download() (any, *apiError) {
 // AddPrivateFile adds a file to a record as a person, with the privacy "Private on Records". Its link has
 // the visibility All Users.
 func (o *Org) AddPrivateFile(key connectors.Key, name string) error {
-	tx := o.asPerson()
-	version, rejection := tx.insert(o.table("ContentVersion"), object{"Title": name, "PathOnClient": name})
-	if rejection != nil {
-		return rejection
+	document, err := o.addFile(name, name, []byte("private"), object{"LinkedEntityId": string(key), "ShareType": "V"})
+	if err != nil {
+		return err
 	}
-	document := tx.storeDocument(version, []byte("private"))
 	o.byID[document].values["SharingPrivacy"] = "P"
-	_, err := o.Insert("ContentDocumentLink", object{"ContentDocumentId": document, "LinkedEntityId": string(key), "ShareType": "V"})
-	return err
+	return nil
 }
 
 // UploadImage stores an image that a person pastes into a post, and returns the id of its file. No record has a link to it.
 func (o *Org) UploadImage(content []byte) (string, error) {
-	tx := o.asPerson()
-	version, rejection := tx.insert(o.table("ContentVersion"), object{"Title": "image", "PathOnClient": "image.png"})
-	if rejection != nil {
-		return "", rejection
-	}
-	return tx.storeDocument(version, content), nil
+	return o.addFile("image", "image.png", content, nil)
 }

@@ -5,13 +5,7 @@ import (
 	"maps"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
-
-// OldFields implements simkit.Archive.
-func (o *Org) OldFields(closed bool, _ string) map[string]string {
-	return simkit.StatusAndLabel(closed, "Closed", "")
-}
 
 // CopyTicket implements simkit.Archive.
 func (o *Org) CopyTicket(original connectors.Key, title string) {

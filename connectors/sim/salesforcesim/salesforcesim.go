@@ -131,7 +131,7 @@ func newOrg(server *simkit.Server) *Org {
 		o.store(o.table("CaseStatus"), object{"ApiName": v, "MasterLabel": v, "IsClosed": v == "Closed", "IsDefault": v == status.initial}, nil)
 	}
 	o.registerRoutes()
-	server.SetEditor(editor{o})
+	server.SetEditor(o.editor())
 	return o
 }
 

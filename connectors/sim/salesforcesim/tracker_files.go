@@ -7,16 +7,11 @@ import (
 
 // AttachFile implements simkit.FileKeeper.
 func (o *Org) AttachFile(key connectors.Key, f simkit.File) error {
-	tx := o.asPerson()
-	version, rejection := tx.insert(o.table("ContentVersion"), object{"Title": f.Name, "PathOnClient": f.Name})
-	if rejection != nil {
-		return rejection
-	}
-	link := object{"ContentDocumentId": tx.storeDocument(version, f.Content), "LinkedEntityId": string(key), "ShareType": "V"}
+	link := object{"LinkedEntityId": string(key), "ShareType": "V"}
 	if f.Internal {
 		link["Visibility"] = "InternalUsers"
 	}
-	_, err := o.Insert("ContentDocumentLink", link)
+	_, err := o.addFile(f.Name, f.Name, f.Content, link)
 	return err
 }
 

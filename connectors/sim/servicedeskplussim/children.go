@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"time"
-
-	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 type note struct {
@@ -37,31 +35,15 @@ func (c *call) renderNote(r *record, n *note) object {
 }
 
 func (c *call) listNotes() (object, error) {
-	r, err := c.target()
-	if err != nil {
-		return nil, err
-	}
 	var rows []object
-	for _, n := range slices.Backward(r.notes) {
-		row := c.renderNote(r, n)
+	for _, n := range slices.Backward(c.record.notes) {
+		row := c.renderNote(c.record, n)
 		if !c.cloud {
 			delete(row, "description")
 		}
 		rows = append(rows, row)
 	}
 	return c.listResponse("notes", rows)
-}
-
-func (c *call) targetNote() (*record, *note, error) {
-	r, err := c.target()
-	if err != nil {
-		return nil, nil, err
-	}
-	n := simkit.Find(r.notes, func(n *note) bool { return n.id == c.request.PathValue("note") })
-	if n == nil {
-		return nil, nil, errNotFound
-	}
-	return r, n, nil
 }
 
 // parseNote returns n with the changes of the request.
@@ -91,16 +73,12 @@ func (c *call) parseNote(n note) (note, error) {
 }
 
 func (c *call) addNote() (object, error) {
-	r, err := c.target()
-	if err != nil {
-		return nil, err
-	}
 	n, err := c.parseNote(note{})
 	if err != nil {
 		return nil, err
 	}
-	c.appendNote(r, &n)
-	return object{c.noteMember(): c.renderNote(r, &n)}, nil
+	c.appendNote(c.record, &n)
+	return object{c.noteMember(): c.renderNote(c.record, &n)}, nil
 }
 
 func (c *call) appendNote(r *record, n *note) {
@@ -110,34 +88,22 @@ func (c *call) appendNote(r *record, n *note) {
 }
 
 func (c *call) getNote() (object, error) {
-	r, n, err := c.targetNote()
-	if err != nil {
-		return nil, err
-	}
-	return object{c.noteMember(): c.renderNote(r, n)}, nil
+	return object{c.noteMember(): c.renderNote(c.record, c.note)}, nil
 }
 
 func (c *call) updateNote() (object, error) {
-	r, n, err := c.targetNote()
+	edited, err := c.parseNote(*c.note)
 	if err != nil {
 		return nil, err
 	}
-	edited, err := c.parseNote(*n)
-	if err != nil {
-		return nil, err
-	}
-	c.touch(r)
-	*n, n.updated = edited, r.updated
-	return object{c.noteMember(): c.renderNote(r, n)}, nil
+	c.touch(c.record)
+	*c.note, c.note.updated = edited, c.record.updated
+	return object{c.noteMember(): c.renderNote(c.record, c.note)}, nil
 }
 
 func (c *call) deleteNote() (object, error) {
-	r, n, err := c.targetNote()
-	if err != nil {
-		return nil, err
-	}
-	r.notes = slices.DeleteFunc(r.notes, func(other *note) bool { return other == n })
-	c.touch(r)
+	c.record.notes = slices.DeleteFunc(c.record.notes, func(other *note) bool { return other == c.note })
+	c.touch(c.record)
 	return object{}, nil
 }
 
@@ -165,10 +131,6 @@ func (d *Desk) renderAttachment(r *record, a *attachment) object {
 }
 
 func (c *call) upload() (object, error) {
-	r, err := c.target()
-	if err != nil {
-		return nil, err
-	}
 	part := c.byEdition("filename", "input_file")
 	file, header, err := c.request.FormFile(part)
 	if err != nil {
@@ -182,43 +144,23 @@ func (c *call) upload() (object, error) {
 	}
 	a := &attachment{id: c.nextID(), name: header.Filename, contentType: header.Header.Get("Content-Type"), content: content, author: c.user, added: c.now()}
 	if !c.cloud || c.request.FormValue("addtoattachment") == "true" {
-		r.attachments = append(r.attachments, a)
-		c.touch(r)
+		c.record.attachments = append(c.record.attachments, a)
+		c.touch(c.record)
 	}
 	if c.cloud {
-		return object{"files": []object{c.renderAttachment(r, a)}}, nil
+		return object{"files": []object{c.renderAttachment(c.record, a)}}, nil
 	}
-	return object{"attachment": c.renderAttachment(r, a)}, nil
-}
-
-func (c *call) targetAttachment() (*record, *attachment, error) {
-	r, err := c.target()
-	if err != nil {
-		return nil, nil, err
-	}
-	a := simkit.Find(r.attachments, func(a *attachment) bool { return a.id == c.request.PathValue("file") })
-	if a == nil {
-		return nil, nil, errNotFound
-	}
-	return r, a, nil
+	return object{"attachment": c.renderAttachment(c.record, a)}, nil
 }
 
 func (c *call) download() (object, error) {
-	_, a, err := c.targetAttachment()
-	if err != nil {
-		return nil, err
-	}
-	c.writer.Header().Set("Content-Type", cmp.Or(a.contentType, "application/octet-stream"))
-	_, _ = c.writer.Write(a.content) // the client may be gone
+	c.writer.Header().Set("Content-Type", cmp.Or(c.file.contentType, "application/octet-stream"))
+	_, _ = c.writer.Write(c.file.content) // the client may be gone
 	return nil, nil
 }
 
 func (c *call) deleteAttachment() (object, error) {
-	r, a, err := c.targetAttachment()
-	if err != nil {
-		return nil, err
-	}
-	r.attachments = slices.DeleteFunc(r.attachments, func(other *attachment) bool { return other == a })
-	c.touch(r)
+	c.record.attachments = slices.DeleteFunc(c.record.attachments, func(other *attachment) bool { return other == c.file })
+	c.touch(c.record)
 	return object{}, nil
 }

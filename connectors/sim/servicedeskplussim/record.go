@@ -25,15 +25,6 @@ type record struct {
 	attachments      []*attachment
 }
 
-// target returns the record that the path names. Only a GET finds one in the trash.
-func (c *call) target() (*record, error) {
-	r := c.module.byID[c.request.PathValue("id")]
-	if r == nil || !r.trashed.IsZero() && c.request.Method != "GET" {
-		return nil, errNotFound
-	}
-	return r, nil
-}
-
 // payload returns the one member of input_data.
 func (c *call) payload(member string) (object, error) {
 	for name := range c.input {
@@ -49,11 +40,7 @@ func (c *call) payload(member string) (object, error) {
 }
 
 func (c *call) getRecord() (object, error) {
-	r, err := c.target()
-	if err != nil {
-		return nil, err
-	}
-	return object{c.module.name: c.render(r)}, nil
+	return object{c.module.name: c.render(c.record)}, nil
 }
 
 func (c *call) createRecord() (object, error) {
@@ -88,18 +75,14 @@ func (c *call) create(body object) (*record, error) {
 }
 
 func (c *call) updateRecord() (object, error) {
-	r, err := c.target()
-	if err != nil {
-		return nil, err
-	}
 	body, err := c.payload(c.module.name)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.update(r, body); err != nil {
+	if err := c.update(c.record, body); err != nil {
 		return nil, err
 	}
-	return object{c.module.name: c.render(r)}, nil
+	return object{c.module.name: c.render(c.record)}, nil
 }
 
 func (c *call) update(r *record, body object) error {
@@ -215,11 +198,8 @@ func (d *Desk) parseValue(f *field, raw any) (v any, ok bool) {
 
 // trashRecord leaves the update time alone, as a real server does.
 func (c *call) trashRecord() (object, error) {
-	r := c.module.byID[c.request.PathValue("id")]
-	switch {
-	case r == nil:
-		return nil, errNotFound
-	case !r.trashed.IsZero():
+	r := c.record
+	if !r.trashed.IsZero() {
 		return nil, errInTrash
 	}
 	r.trashed = c.now()
@@ -231,12 +211,8 @@ func (c *call) trashRecord() (object, error) {
 }
 
 func (c *call) purgeRecord() (object, error) {
-	m := c.module
-	r := m.byID[c.request.PathValue("id")]
-	switch {
-	case r == nil:
-		return nil, errNotFound
-	case r.trashed.IsZero() && m.name != "problem":
+	m, r := c.module, c.record
+	if r.trashed.IsZero() && m.name != "problem" {
 		return nil, errNotInTrash
 	}
 	delete(m.byID, r.id)

@@ -53,6 +53,11 @@ type call struct {
 	request *http.Request
 	writer  http.ResponseWriter
 	input   object // input_data
+
+	// These are set if the path names them.
+	record *record
+	note   *note
+	file   *attachment
 }
 
 // handler returns the members of the response. Nil means that it has written the response.
@@ -112,7 +117,7 @@ func (d *Desk) serve(m *module, h handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		c := &call{Desk: d, module: m, request: r, writer: w}
 		var body object
-		err := c.admit()
+		err := cmp.Or(c.admit(), c.resolve())
 		if err == nil {
 			body, err = h(c)
 		}
@@ -167,6 +172,24 @@ func (c *call) admit() error {
 		if decoder.Decode(&c.input) != nil || decoder.More() {
 			return invalid("input_data")
 		}
+	}
+	return nil
+}
+
+// resolve finds what the path names. Only a GET, or the deletion of the record itself, finds a record in the trash.
+func (c *call) resolve() error {
+	id, noteID, fileID := c.request.PathValue("id"), c.request.PathValue("note"), c.request.PathValue("file")
+	if id == "" {
+		return nil
+	}
+	seesTrash := c.request.Method == "GET" || c.request.Method == "DELETE" && noteID == "" && fileID == ""
+	if c.record = c.module.byID[id]; c.record == nil || !c.record.trashed.IsZero() && !seesTrash {
+		return errNotFound
+	}
+	c.note = simkit.Find(c.record.notes, func(n *note) bool { return n.id == noteID })
+	c.file = simkit.Find(c.record.attachments, func(a *attachment) bool { return a.id == fileID })
+	if noteID != "" && c.note == nil || fileID != "" && c.file == nil {
+		return errNotFound
 	}
 	return nil
 }

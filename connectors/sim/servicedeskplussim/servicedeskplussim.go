@@ -68,6 +68,7 @@ func definition(name string, cloud bool, options map[string]string) simkit.Defin
 		Name: name, Connector: "servicedeskplus", Options: options, Company: company,
 		Scope:    map[string]string{"correlation_field": CorrelationField, "link_field": LinkField},
 		SyncAuth: auth(syncUser), UserAuth: auth(newUsers(simkit.PeopleOf(company))[1]),
+		ClosedStatus: "Closed",
 		Terms: simkit.Terms{
 			"status":   {"open": "Open", "in_progress": "In Progress", "done": "Resolved"},
 			"priority": {"low": "Low", "normal": "Normal", "high": "Medium", "urgent": "High"},

@@ -4,17 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
-
-var linkText = regexp.MustCompile(`^(.+?)(?: (https?://\S+))?$`)
 
 // Tickets returns the requests that are not in the trash. An assignee is a name such
 // as "alice", and a link is the content of LinkField.
@@ -25,18 +21,16 @@ func (d *Desk) Tickets() (tickets []simkit.Ticket) {
 		}
 		text := func(name string) string { return searchText(r.values[name]) }
 		t := simkit.Ticket{Key: connectors.Key(r.id), Number: d.byEdition(strconv.Itoa(r.number), r.id), Fields: map[string]string{
-			"title": text("subject"), "description": plainText(text("description")), "status": text("status"), "priority": text("priority"),
+			"title": text("subject"), "description": simkit.PlainText(markup.HTML, text("description")), "status": text("status"), "priority": text("priority"),
 			"assignee": "",
 		}}
 		if u, ok := r.values["technician"].(*user); ok {
 			t.Fields["assignee"] = u.name
 		}
 		for _, n := range r.notes {
-			t.Comments = append(t.Comments, simkit.Comment{Author: n.author.displayName, Text: plainText(n.description), Internal: !n.public})
+			t.Comments = append(t.Comments, simkit.Comment{Author: n.author.displayName, Text: simkit.PlainText(markup.HTML, n.description), Internal: !n.public})
 		}
-		if link := linkText.FindStringSubmatch(text(LinkField)); link != nil {
-			t.Links = []simkit.Link{{Title: link[1], URL: link[2]}}
-		}
+		t.Links = simkit.LinksIn(text(LinkField))
 		tickets = append(tickets, t)
 	}
 	return tickets
@@ -141,7 +135,7 @@ func (d *Desk) addTicketNote(key connectors.Key, text string, public bool) error
 	if err != nil {
 		return err
 	}
-	html, err := convertMarkup(text, markup.Plain, markup.HTML)
+	html, err := simkit.ConvertMarkup(text, markup.Plain, markup.HTML)
 	if err != nil {
 		return err
 	}
@@ -162,7 +156,7 @@ func (d *Desk) ticketBody(fields map[string]string) (object, error) {
 		case "title":
 			body["subject"] = text
 		case "description":
-			html, err := convertMarkup(text, markup.Plain, markup.HTML)
+			html, err := simkit.ConvertMarkup(text, markup.Plain, markup.HTML)
 			if err != nil {
 				return nil, err
 			}
@@ -180,20 +174,4 @@ func (d *Desk) ticketBody(fields map[string]string) (object, error) {
 		}
 	}
 	return body, nil
-}
-
-func plainText(html string) string {
-	plain, err := convertMarkup(html, markup.HTML, markup.Plain)
-	if err != nil {
-		return html
-	}
-	return strings.TrimSpace(plain)
-}
-
-func convertMarkup(text string, from, to markup.Format) (string, error) {
-	markdown, err := markup.Read(from, text)
-	if err != nil {
-		return "", err
-	}
-	return markup.Write(to, markdown, "")
 }

@@ -1,7 +1,6 @@
 package servicenowsim
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -23,20 +22,27 @@ const (
 	queryPattern  = "GET /api/now/table/{table}"
 )
 
-// handler serves a request of an authenticated user.
-type handler func(w http.ResponseWriter, r *http.Request, user string) *failure
+// call is a request of an authenticated user.
+type call struct {
+	*http.Request
+	user   string
+	header http.Header // of the response
+}
+
+// handler returns what a simkit.Endpoint does.
+type handler func(*call) (any, error)
 
 func (in *Instance) route() {
 	handle := func(pattern string, kind simkit.Kind, h handler) {
-		in.server.Handle(pattern, kind, func(w http.ResponseWriter, r *http.Request) {
-			user, f := in.authenticate(r)
-			if f == nil {
-				f = in.limitRate(w, user)
+		in.server.Route(pattern, kind, func(header http.Header, r *http.Request) (any, error) {
+			user, err := in.authenticate(r)
+			if err != nil {
+				return nil, err
 			}
-			if f == nil {
-				f = h(w, r, user)
+			if err := in.limitRate(header, user); err != nil {
+				return nil, err
 			}
-			f.write(w)
+			return h(&call{r, user, header})
 		})
 	}
 	handle(queryPattern, simkit.KindRead, in.serveQuery)
@@ -51,14 +57,13 @@ func (in *Instance) route() {
 	in.server.Handle("POST /oauth_token.do", simkit.KindRead, in.serveToken)
 }
 
-// write sends the failure, if there is one.
-func (f *failure) write(w http.ResponseWriter) {
-	if f != nil {
-		simkit.WriteJSON(w, f.status, map[string]any{"error": row{"message": f.message, "detail": f.detail}, "status": "failure"})
-	}
+func (f *failure) Reply() simkit.Reply {
+	return simkit.Status(f.status, map[string]any{"error": row{"message": f.message, "detail": f.detail}, "status": "failure"})
 }
 
-func (in *Instance) authenticate(r *http.Request) (string, *failure) {
+func result(v any) any { return map[string]any{"result": v} }
+
+func (in *Instance) authenticate(r *http.Request) (string, error) {
 	user, password, _ := r.BasicAuth()
 	token := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
 	switch {
@@ -84,7 +89,7 @@ func (in *Instance) serveToken(w http.ResponseWriter, r *http.Request) {
 }
 
 // limitRate applies a rate limit rule. An instance has none by default.
-func (in *Instance) limitRate(w http.ResponseWriter, user string) *failure {
+func (in *Instance) limitRate(header http.Header, user string) error {
 	limit, now := in.server.Quota, in.server.Now()
 	if limit <= 0 {
 		return nil
@@ -92,35 +97,35 @@ func (in *Instance) limitRate(w http.ResponseWriter, user string) *failure {
 	reset := now.Truncate(time.Hour).Add(time.Hour)
 	key := fmt.Sprint(user, reset.Unix())
 	in.calls[key]++
-	w.Header().Set("X-RateLimit-Limit", strconv.Itoa(limit))
-	w.Header().Set("X-RateLimit-Remaining", strconv.Itoa(max(0, limit-in.calls[key])))
-	w.Header().Set("X-RateLimit-Reset", fmt.Sprint(reset.Unix()))
+	header.Set("X-RateLimit-Limit", strconv.Itoa(limit))
+	header.Set("X-RateLimit-Remaining", strconv.Itoa(max(0, limit-in.calls[key])))
+	header.Set("X-RateLimit-Reset", fmt.Sprint(reset.Unix()))
 	if in.calls[key] <= limit {
 		return nil
 	}
-	w.Header().Set("Retry-After", fmt.Sprint(reset.Unix()-now.Unix()))
+	header.Set("Retry-After", fmt.Sprint(reset.Unix()-now.Unix()))
 	return &failure{http.StatusTooManyRequests, "Rate limit exceeded", fmt.Sprintf("Rate limit of %d requests per hour for Table API exceeded", limit)}
 }
 
-func (in *Instance) tableOf(r *http.Request) (*table, *failure) {
-	t := in.tables[r.PathValue("table")]
+func (in *Instance) tableOf(c *call) (*table, error) {
+	t := in.tables[c.PathValue("table")]
 	switch {
 	case t == nil:
-		return nil, &failure{http.StatusBadRequest, "Invalid table " + r.PathValue("table"), ""}
-	case (t.system || t.admin && !in.server.Admin) && r.Method != http.MethodGet:
+		return nil, &failure{http.StatusBadRequest, "Invalid table " + c.PathValue("table"), ""}
+	case (t.system || t.admin && !in.server.Admin) && c.Method != http.MethodGet:
 		return nil, &failure{http.StatusForbidden, "User Not Authorized", "Failed API level ACL Validation"}
 	}
 	return t, nil
 }
 
 // recordOf returns the record that the path names.
-func (in *Instance) recordOf(r *http.Request, user string) (*table, row, *failure) {
-	t, f := in.tableOf(r)
-	if f != nil {
-		return nil, nil, f
+func (in *Instance) recordOf(c *call) (*table, row, error) {
+	t, err := in.tableOf(c)
+	if err != nil {
+		return nil, nil, err
 	}
-	record := in.lookup(t, r.PathValue("id"))
-	if record == nil || in.hidden(user, t.name, record, "") {
+	record := in.lookup(t, c.PathValue("id"))
+	if record == nil || in.hidden(c.user, t.name, record, "") {
 		return nil, nil, noRecord()
 	}
 	return t, record, nil
@@ -128,22 +133,22 @@ func (in *Instance) recordOf(r *http.Request, user string) (*table, row, *failur
 
 // renderer returns a function that renders the requested fields of a row. Unknown and
 // hidden fields are left out.
-func (in *Instance) renderer(t *table, r *http.Request, user string) func(row) map[string]any {
+func (in *Instance) renderer(t *table, c *call) func(row) map[string]any {
 	names := slices.Collect(maps.Keys(t.columns))
-	if list := r.URL.Query().Get("sysparm_fields"); list != "" {
+	if list := c.URL.Query().Get("sysparm_fields"); list != "" {
 		names = strings.Split(list, ",")
 	}
-	links := r.URL.Query().Get("sysparm_exclude_reference_link") != "true"
+	links := c.URL.Query().Get("sysparm_exclude_reference_link") != "true"
 	return func(record row) map[string]any {
 		out := make(map[string]any, len(names))
 		for _, name := range names {
-			c, get := in.resolve(t, name)
+			column, get := in.resolve(t, name)
 			switch {
-			case get == nil, in.hidden(user, t.name, record, name):
-			case in.walksHidden(t, user, record, name):
+			case get == nil, in.hidden(c.user, t.name, record, name):
+			case in.walksHidden(t, c.user, record, name):
 				out[name] = ""
-			case links && c.kind == "reference" && get(record) != "":
-				out[name] = row{"link": simkit.BaseURL(r) + "/api/now/table/" + c.reference + "/" + get(record), "value": get(record)}
+			case links && column.kind == "reference" && get(record) != "":
+				out[name] = row{"link": simkit.BaseURL(c.Request) + "/api/now/table/" + column.reference + "/" + get(record), "value": get(record)}
 			default:
 				out[name] = get(record)
 			}
@@ -163,42 +168,39 @@ func (in *Instance) walksHidden(t *table, user string, r row, path string) bool 
 	return r != nil && (in.hidden(user, target.name, r, "") || in.walksHidden(target, user, r, rest))
 }
 
-func (in *Instance) serveQuery(w http.ResponseWriter, r *http.Request, user string) *failure {
-	t, f := in.tableOf(r)
-	if f != nil {
-		return f
+func (in *Instance) serveQuery(c *call) (any, error) {
+	t, err := in.tableOf(c)
+	if err != nil {
+		return nil, err
 	}
-	params := r.URL.Query()
+	params := c.URL.Query()
 	if text := params.Get("sysparm_query"); !t.system && !t.admin && t.root() != "cmdb" && !strings.Contains(text, "sys_idIN") && !strings.Contains(text, "correlation_id=") {
 		in.server.CountAs(simkit.KindList)
 	}
-	rows := in.search(t, user, params.Get("sysparm_query"))
-	w.Header().Set("X-Total-Count", strconv.Itoa(len(rows)))
+	rows := in.search(t, c.user, params.Get("sysparm_query"))
+	c.header.Set("X-Total-Count", strconv.Itoa(len(rows)))
 	offset, _ := strconv.Atoi(params.Get("sysparm_offset"))
 	limit, _ := strconv.Atoi(params.Get("sysparm_limit"))
-	rows = rows[min(max(offset, 0), len(rows)):]
-	render, result := in.renderer(t, r, user), []any{}
-	for _, record := range rows[:min(cmp.Or(max(limit, 0), defaultLimit), len(rows))] {
-		if !in.hidden(user, t.name, record, "") {
-			result = append(result, render(record))
+	render, page := in.renderer(t, c), []any{}
+	for _, record := range simkit.Window(rows, max(offset, 0), cmp.Or(max(limit, 0), defaultLimit)) {
+		if !in.hidden(c.user, t.name, record, "") {
+			page = append(page, render(record))
 		}
 	}
-	simkit.WriteJSON(w, http.StatusOK, map[string]any{"result": result})
-	return nil
+	return result(page), nil
 }
 
-func (in *Instance) serveRecord(w http.ResponseWriter, r *http.Request, user string) *failure {
-	t, record, f := in.recordOf(r, user)
-	if f != nil {
-		return f
+func (in *Instance) serveRecord(c *call) (any, error) {
+	t, record, err := in.recordOf(c)
+	if err != nil {
+		return nil, err
 	}
-	simkit.WriteJSON(w, http.StatusOK, map[string]any{"result": in.renderer(t, r, user)(record)})
-	return nil
+	return result(in.renderer(t, c)(record)), nil
 }
 
-func readInput(r *http.Request) (row, *failure) {
+func readInput(c *call) (row, error) {
 	var members map[string]any
-	if err := json.NewDecoder(r.Body).Decode(&members); err != nil {
+	if err := json.NewDecoder(c.Body).Decode(&members); err != nil {
 		return nil, &failure{http.StatusBadRequest, "Exception while reading request", "The payload is not valid JSON."}
 	}
 	input := row{}
@@ -210,66 +212,65 @@ func readInput(r *http.Request) (row, *failure) {
 	return input, nil
 }
 
-func (in *Instance) serveInsert(w http.ResponseWriter, r *http.Request, user string) *failure {
-	t, f := in.tableOf(r)
-	if f != nil {
-		return f
+func (in *Instance) serveInsert(c *call) (any, error) {
+	t, err := in.tableOf(c)
+	if err != nil {
+		return nil, err
 	}
-	input, f := readInput(r)
-	if f != nil {
-		return f
+	input, err := readInput(c)
+	if err != nil {
+		return nil, err
 	}
-	record, f := in.insert(t, user, input)
-	if f != nil {
-		return f
+	record, err := in.insert(t, c.user, input)
+	if err != nil {
+		return nil, err
 	}
-	simkit.WriteJSON(w, http.StatusCreated, map[string]any{"result": in.renderer(t, r, user)(record)})
-	return nil
+	return simkit.Created(result(in.renderer(t, c)(record))), nil
 }
 
-func (in *Instance) serveUpdate(w http.ResponseWriter, r *http.Request, user string) *failure {
-	t, record, f := in.recordOf(r, user)
-	if f != nil {
-		return f
+func (in *Instance) serveUpdate(c *call) (any, error) {
+	t, record, err := in.recordOf(c)
+	if err != nil {
+		return nil, err
 	}
-	input, f := readInput(r)
-	if f != nil {
-		return f
+	input, err := readInput(c)
+	if err != nil {
+		return nil, err
 	}
-	if f := in.update(t, user, record, input); f != nil {
-		return f
+	if err := in.update(t, c.user, record, input); err != nil {
+		return nil, err
 	}
-	simkit.WriteJSON(w, http.StatusOK, map[string]any{"result": in.renderer(t, r, user)(record)})
-	return nil
+	return result(in.renderer(t, c)(record)), nil
 }
 
-func (in *Instance) serveDelete(w http.ResponseWriter, r *http.Request, user string) *failure {
-	t, record, f := in.recordOf(r, user)
-	if f != nil {
-		return f
+func (in *Instance) serveDelete(c *call) (any, error) {
+	t, record, err := in.recordOf(c)
+	if err != nil {
+		return nil, err
 	}
-	if user == SyncUser && !in.server.Admin { // the default ACLs of tasks require admin or itil_admin
-		return refuse("ACL Exception Delete Failed due to security constraints")
+	if c.user == SyncUser && !in.server.Admin { // the default ACLs of tasks require admin or itil_admin
+		return nil, refuse("ACL Exception Delete Failed due to security constraints")
 	}
-	in.delete(t, user, record)
-	w.WriteHeader(http.StatusNoContent)
-	return nil
+	in.delete(t, c.user, record)
+	return nil, nil
 }
 
 // serveBatch implements the Batch API for table queries.
-func (in *Instance) serveBatch(w http.ResponseWriter, r *http.Request, user string) *failure {
+func (in *Instance) serveBatch(c *call) (any, error) {
 	var batch struct {
 		ID       string                             `json:"batch_request_id"`
 		Requests []struct{ ID, Method, URL string } `json:"rest_requests"`
 	}
-	if err := json.NewDecoder(r.Body).Decode(&batch); err != nil || len(batch.Requests) == 0 {
-		return &failure{http.StatusBadRequest, "Exception while reading request", "The payload is not a valid batch."}
+	if err := json.NewDecoder(c.Body).Decode(&batch); err != nil || len(batch.Requests) == 0 {
+		return nil, &failure{http.StatusBadRequest, "Exception while reading request", "The payload is not a valid batch."}
 	}
 	mux := http.NewServeMux()
-	mux.HandleFunc(queryPattern, func(w http.ResponseWriter, r *http.Request) { in.serveQuery(w, r, user).write(w) })
+	mux.Handle(queryPattern, simkit.Endpoint(func(header http.Header, r *http.Request) (any, error) {
+		return in.serveQuery(&call{r, c.user, header})
+	}))
 	serviced, unserviced := []any{}, []string{}
 	for i, item := range batch.Requests {
-		request, err := http.NewRequestWithContext(r.Context(), item.Method, simkit.BaseURL(r)+item.URL, nil)
+		request, err := http.NewRequestWithContext(c.Context(), item.Method, simkit.BaseURL(c.Request)+item.URL, nil)
 		if err != nil || in.BatchLimit > 0 && i >= in.BatchLimit {
 			unserviced = append(unserviced, item.ID)
 			continue
@@ -284,52 +285,48 @@ func (in *Instance) serveBatch(w http.ResponseWriter, r *http.Request, user stri
 			"id": item.ID, "status_code": response.Code, "status_text": http.StatusText(response.Code), "headers": headers, "body": response.Body.Bytes(),
 		})
 	}
-	simkit.WriteJSON(w, http.StatusOK, map[string]any{"batch_request_id": batch.ID, "serviced_requests": serviced, "unserviced_requests": unserviced})
-	return nil
+	return map[string]any{"batch_request_id": batch.ID, "serviced_requests": serviced, "unserviced_requests": unserviced}, nil
 }
 
 // serveUpload attaches a file. As in ServiceNow, that does not update the record.
-func (in *Instance) serveUpload(w http.ResponseWriter, r *http.Request, user string) *failure {
-	params := r.URL.Query()
+func (in *Instance) serveUpload(c *call) (any, error) {
+	params := c.URL.Query()
 	t, name := in.tables[params.Get("table_name")], params.Get("file_name")
-	content, err := io.ReadAll(r.Body)
+	content, err := io.ReadAll(c.Body)
 	if err != nil || t == nil || name == "" || in.lookup(t, params.Get("table_sys_id")) == nil {
-		return &failure{http.StatusBadRequest, "Failed to create the attachment", "Check table_name, table_sys_id and file_name"}
+		return nil, &failure{http.StatusBadRequest, "Failed to create the attachment", "Check table_name, table_sys_id and file_name"}
 	}
-	a := in.store("sys_attachment", user, row{
-		"table_name": t.name, "table_sys_id": params.Get("table_sys_id"), "file_name": in.evaluate(user, name), "state": "available",
-		"content_type": r.Header.Get("Content-Type"), "encryption_context": params.Get("encryption_context"),
+	a := in.store("sys_attachment", c.user, row{
+		"table_name": t.name, "table_sys_id": params.Get("table_sys_id"), "file_name": in.evaluate(c.user, name), "state": "available",
+		"content_type": c.Header.Get("Content-Type"), "encryption_context": params.Get("encryption_context"),
 	})
 	in.setContent(a, content)
-	simkit.WriteJSON(w, http.StatusCreated, map[string]any{"result": a})
-	return nil
+	return simkit.Created(result(a)), nil
 }
 
-func (in *Instance) attachmentOf(r *http.Request, user string) row {
-	a := in.lookup(in.tables["sys_attachment"], r.PathValue("id"))
-	if a == nil || in.hidden(user, "sys_attachment", a, "") {
+func (in *Instance) attachmentOf(c *call) row {
+	a := in.lookup(in.tables["sys_attachment"], c.PathValue("id"))
+	if a == nil || in.hidden(c.user, "sys_attachment", a, "") {
 		return nil
 	}
 	return a
 }
 
-func (in *Instance) serveDownload(w http.ResponseWriter, r *http.Request, user string) *failure {
-	a := in.attachmentOf(r, user)
+func (in *Instance) serveDownload(c *call) (any, error) {
+	a := in.attachmentOf(c)
 	if a == nil {
-		return noRecord()
+		return nil, noRecord()
 	}
-	w.Header().Set("Content-Type", a["content_type"])
-	_, _ = bytes.NewReader(in.files[a["sys_id"]]).WriteTo(w) // the client may be gone
-	return nil
+	c.header.Set("Content-Type", a["content_type"])
+	return in.files[a["sys_id"]], nil
 }
 
-func (in *Instance) serveDetach(w http.ResponseWriter, r *http.Request, user string) *failure {
-	a := in.attachmentOf(r, user)
+func (in *Instance) serveDetach(c *call) (any, error) {
+	a := in.attachmentOf(c)
 	if a == nil {
-		return noRecord()
+		return nil, noRecord()
 	}
 	in.drop("sys_attachment", a["sys_id"])
 	delete(in.files, a["sys_id"])
-	w.WriteHeader(http.StatusNoContent)
-	return nil
+	return nil, nil
 }

@@ -21,11 +21,11 @@ type failure struct {
 
 func (f *failure) Error() string { return f.message + ": " + f.detail }
 
-func refuse(format string, args ...any) *failure {
+func refuse(format string, args ...any) error {
 	return &failure{http.StatusForbidden, "Operation Failed", fmt.Sprintf(format, args...)}
 }
 
-func noRecord() *failure {
+func noRecord() error {
 	return &failure{http.StatusNotFound, "No Record found", "Record doesn't exist or ACL restricts the record retrieval"}
 }
 
@@ -95,7 +95,7 @@ func (in *Instance) assign(t *table, user string, r, input row) (journal row) {
 }
 
 // applyRules runs the default rules on the new state of a record. old is nil for an insert.
-func applyRules(t *table, old, r row) *failure {
+func applyRules(t *table, old, r row) error {
 	if t.extends("incident") || t.extends("problem") {
 		impact, _ := strconv.Atoi(r["impact"])
 		urgency, _ := strconv.Atoi(r["urgency"])
@@ -130,7 +130,7 @@ func applyRules(t *table, old, r row) *failure {
 	return nil
 }
 
-func (in *Instance) insert(t *table, user string, input row) (row, *failure) {
+func (in *Instance) insert(t *table, user string, input row) (row, error) {
 	r := row{}
 	for name, c := range t.columns {
 		if c.initial != "" {
@@ -141,11 +141,11 @@ func (in *Instance) insert(t *table, user string, input row) (row, *failure) {
 		r["state"] = t.choicesOf("state")[0].value
 	}
 	journal := in.assign(t, user, r, input)
-	if f := in.runBusinessRules(t, user, nil, r, journal); f != nil {
-		return nil, f
+	if err := in.runBusinessRules(t, user, nil, r, journal); err != nil {
+		return nil, err
 	}
-	if f := applyRules(t, nil, r); f != nil {
-		return nil, f
+	if err := applyRules(t, nil, r); err != nil {
+		return nil, err
 	}
 	if t.prefix != "" {
 		in.numbers[t.prefix]++
@@ -158,15 +158,15 @@ func (in *Instance) insert(t *table, user string, input row) (row, *failure) {
 }
 
 // update changes r in place. An update that changes nothing leaves no trace.
-func (in *Instance) update(t *table, user string, r, input row) *failure {
+func (in *Instance) update(t *table, user string, r, input row) error {
 	t = in.classOf(r, t)
 	next := maps.Clone(r)
 	journal := in.assign(t, user, next, input)
-	if f := in.runBusinessRules(t, user, r, next, journal); f != nil {
-		return f
+	if err := in.runBusinessRules(t, user, r, next, journal); err != nil {
+		return err
 	}
-	if f := applyRules(t, r, next); f != nil {
-		return f
+	if err := applyRules(t, r, next); err != nil {
+		return err
 	}
 	changed := slices.DeleteFunc(slices.Sorted(maps.Keys(next)), func(name string) bool { return next[name] == r[name] })
 	if len(changed)+len(journal) == 0 {

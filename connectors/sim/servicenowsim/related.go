@@ -45,8 +45,8 @@ func (in *Instance) Answer(item connectors.Key, answers map[string]string) error
 			answer = in.store("sc_item_option", in.person, row{"item_option_new": question["sys_id"]})
 			in.store("sc_item_option_mtom", in.person, row{"request_item": string(item), "sc_item_option": answer["sys_id"]})
 		}
-		if f := in.update(in.tables["sc_item_option"], in.person, answer, row{"value": answers[name]}); f != nil {
-			return f
+		if err := in.update(in.tables["sc_item_option"], in.person, answer, row{"value": answers[name]}); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -46,7 +46,7 @@ func (in *Instance) outsideGroup(user, group string) bool {
 
 // runBusinessRules runs the "before" rules of a new instance on the new state r of a record. old is nil
 // for an insert. Their changes are part of the user's update, and audited under that user's name.
-func (in *Instance) runBusinessRules(t *table, user string, old, r, journal row) *failure {
+func (in *Instance) runBusinessRules(t *table, user string, old, r, journal row) error {
 	if in.server.NoRules {
 		return nil
 	}
@@ -87,7 +87,7 @@ func (in *Instance) closeResolved() {
 // completeForm does what the incident form does in the browser, where the API does nothing: it requires a
 // hold reason, offers only the group's members as assignees, and clears another assignee when the group
 // changes. r is nil for a new incident.
-func (in *Instance) completeForm(r, input row) *failure {
+func (in *Instance) completeForm(r, input row) error {
 	if state, ok := input["state"]; ok && state != r["state"] {
 		if input["hold_reason"] = ""; state == stateOnHold {
 			input["hold_reason"] = awaitingCaller

@@ -36,9 +36,10 @@ const (
 func Definition() simkit.Definition {
 	return simkit.Definition{
 		Name: "servicenow", Connector: "servicenow", Company: company,
-		Scope:    map[string]string{"table": "incident"},
-		SyncAuth: simkit.BasicAuth(SyncUser, syncPassword),
-		UserAuth: simkit.BasicAuth(simkit.PeopleOf(company).User().Login, userPassword),
+		Scope:        map[string]string{"table": "incident"},
+		SyncAuth:     simkit.BasicAuth(SyncUser, syncPassword),
+		UserAuth:     simkit.BasicAuth(simkit.PeopleOf(company).User().Login, userPassword),
+		ClosedStatus: "Closed",
 		Terms: simkit.Terms{
 			"status":   {"open": "New", "in_progress": "In Progress", "done": "Resolved"},
 			"priority": {"low": "4 - Low", "normal": "3 - Moderate", "high": "2 - High", "urgent": "1 - Critical"},

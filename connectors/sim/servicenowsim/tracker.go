@@ -92,8 +92,8 @@ func (in *Instance) form(r row, fields map[string]string) (row, error) {
 			return nil, fmt.Errorf("cannot set %s to %q", name, text)
 		}
 	}
-	if f := in.completeForm(r, input); f != nil {
-		return nil, f
+	if err := in.completeForm(r, input); err != nil {
+		return nil, err
 	}
 	return input, nil
 }
@@ -127,10 +127,7 @@ func (in *Instance) CommentAsCustomer(key connectors.Key, text string) error {
 	if r == nil {
 		return noRecord()
 	}
-	if f := in.update(in.incidents(), in.server.People().Customer.Login, r, row{"comments": text}); f != nil {
-		return f
-	}
-	return nil
+	return in.update(in.incidents(), in.server.People().Customer.Login, r, row{"comments": text})
 }
 
 // Note implements simkit.NoteTaker.
@@ -144,9 +141,9 @@ func (in *Instance) Insert(table string, fields map[string]string) (connectors.K
 	if t == nil {
 		return "", fmt.Errorf("no table %s", table)
 	}
-	r, f := in.insert(t, in.person, fields)
-	if f != nil {
-		return "", f
+	r, err := in.insert(t, in.person, fields)
+	if err != nil {
+		return "", err
 	}
 	return connectors.Key(r["sys_id"]), nil
 }
@@ -157,10 +154,7 @@ func (in *Instance) Update(table string, key connectors.Key, fields map[string]s
 	if r == nil {
 		return noRecord()
 	}
-	if f := in.update(in.tables[table], in.person, r, fields); f != nil {
-		return f
-	}
-	return nil
+	return in.update(in.tables[table], in.person, r, fields)
 }
 
 // Stored returns the stored values of a record, or nil. The caller must not change them.

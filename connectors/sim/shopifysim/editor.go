@@ -2,7 +2,6 @@ package shopifysim
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,21 +11,6 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// CreateRow implements simkit.Editor. An order is a sale: it lowers the tracked stock at the
-// primary location, also below zero. A variant is not tracked until it gets a stock record.
-func (s *Shop) CreateRow(pact, record string, fields values) (connectors.Key, error) {
-	return s.save(pact, record, "", fields)
-}
-
-// EditRow implements simkit.Editor. Canceling an order restocks what it has claimed.
-func (s *Shop) EditRow(pact, record string, key connectors.Key, fields values) error {
-	if key == "" {
-		return errors.New("the key is empty")
-	}
-	_, err := s.save(pact, record, key, fields)
-	return err
-}
-
 var choices = map[string][]string{
 	typeProduct + " status":    {"draft", "active", "archived"},
 	typeContact + " consent":   {"", "subscribed", "unsubscribed", "pending"},
@@ -35,18 +19,16 @@ var choices = map[string][]string{
 	typeOrder + " fulfillment": {"unfulfilled", "partial", "fulfilled"},
 }
 
-// save edits a record, or creates one if key is empty.
-func (s *Shop) save(pact, record string, key connectors.Key, fields values) (connectors.Key, error) {
-	typ, names := pact+"."+record, s.fieldsOf(pact, record)
+// saveRow is Records.Save. A new order is a sale: it lowers the tracked stock at the primary location, also below
+// zero. Canceling it restocks what it has claimed. A variant is not tracked until it gets a stock record.
+func (s *Shop) saveRow(t simkit.RecordType, key connectors.Key, fields values) (connectors.Key, error) {
+	typ := t.String()
 	for name, v := range fields {
-		if !slices.Contains(names, name) {
-			return "", fmt.Errorf("%s has no field %s", typ, name)
-		}
 		if allowed := choices[typ+" "+name]; allowed != nil && !slices.Contains(allowed, v.AsText()) && (key != "" || !v.IsNull()) {
 			return "", fmt.Errorf("%s must be one of %q", name, allowed)
 		}
 	}
-	e := reject("the store has no record type " + typ)
+	var e *userError
 	switch typ {
 	case typeProduct:
 		key, e = s.saveProduct(key, fields)

@@ -23,8 +23,7 @@ const (
 	typeContact  = "contact.contact"
 )
 
-// Types implements simkit.Editor.
-func (s *Shop) Types() []simkit.RecordType {
+func recordTypes() []simkit.RecordType {
 	of := func(name, fields string) simkit.RecordType {
 		pact, record, _ := strings.Cut(name, ".")
 		return simkit.RecordType{Pact: pact, Record: record, Fields: strings.Fields(fields)}
@@ -40,29 +39,10 @@ func (s *Shop) Types() []simkit.RecordType {
 	}
 }
 
-// fieldsOf returns the fields of a record type, or nil.
-func (s *Shop) fieldsOf(pact, record string) []string {
-	for _, t := range s.Types() {
-		if t.Pact == pact && t.Record == record {
-			return t.Fields
-		}
-	}
-	return nil
-}
-
-// Rows implements simkit.Editor. It leaves out variants without a SKU, and stock that is not
+// listRows is Records.List. It leaves out variants without a SKU, and stock that is not
 // tracked. The primary location is called "default".
-func (s *Shop) Rows(pact, record string) []simkit.Row {
-	var rows []simkit.Row
-	names := s.fieldsOf(pact, record)
-	add := func(key connectors.Key, all values) {
-		fields := make(values, len(names))
-		for _, name := range names {
-			fields[name] = all[name]
-		}
-		rows = append(rows, simkit.Row{Key: key, Fields: fields})
-	}
-	switch pact + "." + record {
+func (s *Shop) listRows(t simkit.RecordType, add simkit.AddRow) {
+	switch t.String() {
 	case typeProduct:
 		for _, p := range s.products {
 			add(p.key(), p.row())
@@ -90,7 +70,6 @@ func (s *Shop) Rows(pact, record string) []simkit.Row {
 			add(o.key(), o.row())
 		}
 	}
-	return rows
 }
 
 func lower(enum string) value.Value { return value.Text(strings.ToLower(enum)) }

@@ -66,6 +66,7 @@ func Definition() simkit.Definition {
 			s.query, s.mutation = s.queryRoot(), s.mutationRoot()
 			server.Handle("POST "+tokenPath, simkit.KindRead, s.issueToken)
 			server.HandleByBody("POST /admin/api/"+apiVersion+"/graphql.json", kindOf, s.serveGraphQL)
+			s.Records = simkit.Records{Schema: recordTypes(), List: s.listRows, Save: s.saveRow}
 			server.SetEditor(s)
 			return nil
 		},
@@ -74,6 +75,8 @@ func Definition() simkit.Definition {
 
 // Shop is the state of the simulator and its simkit.Editor. Use it only within Server.Edit.
 type Shop struct {
+	simkit.Records
+
 	// AppSecret signs the webhooks.
 	AppSecret string
 	// Mails counts the messages that API calls have sent to customers.

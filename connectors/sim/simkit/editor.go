@@ -1,6 +1,7 @@
 package simkit
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -23,9 +24,9 @@ type Editor interface {
 	Rows(pact, record string) []Row
 	// CreateRow adds a record and returns its key. It has the side effects that it has in the real
 	// system: an order lowers the stock, and a variant may come with a stock of zero.
-	CreateRow(pact, record string, fields map[string]value.Value) (connectors.Key, error)
+	CreateRow(pact, record string, fields Values) (connectors.Key, error)
 	// EditRow sets the given fields of a record.
-	EditRow(pact, record string, key connectors.Key, fields map[string]value.Value) error
+	EditRow(pact, record string, key connectors.Key, fields Values) error
 }
 
 // RecordType describes one record type of an Editor.
@@ -39,27 +40,76 @@ type RecordType struct {
 	ReadOnly bool
 }
 
-// FieldsOf returns the fields of a record type. It fails if e lacks the type, or if the type lacks a field in given.
-func FieldsOf(e Editor, pact, record string, given map[string]value.Value) ([]string, error) {
-	for _, t := range e.Types() {
-		if t.Pact != pact || t.Record != record {
-			continue
-		}
-		for name := range given {
-			if !slices.Contains(t.Fields, name) {
-				return nil, fmt.Errorf("a %s has no field %s", record, name)
-			}
-		}
-		return t.Fields, nil
-	}
-	return nil, fmt.Errorf("the simulator has no record type %s of the pact %s", record, pact)
-}
-
 // Row is a simulated record as a person sees it.
 type Row struct {
 	Key connectors.Key
 	// Fields has every field of RecordType.Fields. An empty field is null.
-	Fields map[string]value.Value
+	Fields Values
+}
+
+// Records is an Editor that leaves only the conversion of fields to a simulator, which embeds it. It passes on only the
+// record types of Schema, and their fields.
+type Records struct {
+	Schema []RecordType
+	// List calls add for each record, oldest first. It may leave out empty fields, and include those of other types.
+	List func(t RecordType, add AddRow)
+	// Save edits a record, or creates one if key is "". It returns the record's key.
+	Save func(t RecordType, key connectors.Key, fields Values) (connectors.Key, error)
+}
+
+// Values are the fields of a record, by name.
+type Values = map[string]value.Value
+
+// AddRow receives the records of Records.List.
+type AddRow func(connectors.Key, Values)
+
+// Types implements Editor.
+func (r Records) Types() []RecordType { return slices.Clone(r.Schema) }
+
+// find returns a type without fields if there is none.
+func (r Records) find(pact, record string) RecordType {
+	return Find(r.Schema, func(t RecordType) bool { return t.Pact == pact && t.Record == record })
+}
+
+// Rows implements Editor.
+func (r Records) Rows(pact, record string) (rows []Row) {
+	if t := r.find(pact, record); t.Fields != nil {
+		r.List(t, func(key connectors.Key, all Values) {
+			fields := Values{}
+			for _, name := range t.Fields {
+				fields[name] = all[name]
+			}
+			rows = append(rows, Row{key, fields})
+		})
+	}
+	return rows
+}
+
+// CreateRow implements Editor.
+func (r Records) CreateRow(pact, record string, fields Values) (connectors.Key, error) {
+	return r.save(pact, record, "", fields)
+}
+
+// EditRow implements Editor.
+func (r Records) EditRow(pact, record string, key connectors.Key, fields Values) error {
+	if key == "" {
+		return errors.New("the key is empty")
+	}
+	_, err := r.save(pact, record, key, fields)
+	return err
+}
+
+func (r Records) save(pact, record string, key connectors.Key, fields Values) (connectors.Key, error) {
+	t := r.find(pact, record)
+	if t.Fields == nil {
+		return "", fmt.Errorf("the simulator has no record type %s of the pact %s", record, pact)
+	}
+	for name := range fields {
+		if !slices.Contains(t.Fields, name) {
+			return "", fmt.Errorf("a %s has no field %s", record, name)
+		}
+	}
+	return r.Save(t, key, fields)
 }
 
 // SetEditor registers the simulator's Editor. Definition.New calls it.

@@ -23,6 +23,7 @@ const (
 	FaultTruncated    FaultType = "truncated"     // 200 with incomplete JSON
 	FaultThrottle     FaultType = "throttle"      // 429 with Retry-After: 1
 	FaultUnauthorized FaultType = "unauthorized"  // 401
+	FaultCustom       FaultType = "custom"        // Fault.Status and Fault.Body
 )
 
 // Fault makes some API calls fail.
@@ -38,6 +39,9 @@ type Fault struct {
 	Times int
 	// Delay is how long after the response a FaultLate call takes effect.
 	Delay time.Duration
+	// Status and Body are the response of a FaultCustom. The body is HTML or a JSON object.
+	Status int
+	Body   string
 
 	hits int
 }
@@ -90,26 +94,31 @@ func (s *Server) LateCalls() int {
 const FaultHeader = "X-Simulated-Fault"
 
 func (f *Fault) respond(w http.ResponseWriter) {
-	write := func(status int, contentType, body string) {
+	write := func(status int, body string) {
 		w.Header().Set(FaultHeader, string(f.Type))
-		w.Header().Set("Content-Type", contentType)
+		w.Header().Set("Content-Type", "text/html")
+		if strings.HasPrefix(body, "{") {
+			w.Header().Set("Content-Type", "application/json")
+		}
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, body) // the client may be gone
 	}
 	switch f.Type {
+	case FaultCustom:
+		write(f.Status, f.Body)
 	case FaultGateway:
-		write(http.StatusBadGateway, "text/html", "<html><body><h1>502 Bad Gateway</h1></body></html>")
+		write(http.StatusBadGateway, "<html><body><h1>502 Bad Gateway</h1></body></html>")
 	case FaultLate:
-		write(http.StatusGatewayTimeout, "text/html", "<html><body><h1>504 Gateway Time-out</h1></body></html>")
+		write(http.StatusGatewayTimeout, "<html><body><h1>504 Gateway Time-out</h1></body></html>")
 	case FaultLoginPage:
-		write(http.StatusOK, "text/html", "<html><body><form>Sign in</form></body></html>")
+		write(http.StatusOK, "<html><body><form>Sign in</form></body></html>")
 	case FaultTruncated:
-		write(http.StatusOK, "application/json", `{"id": "1`)
+		write(http.StatusOK, `{"id": "1`)
 	case FaultThrottle:
 		w.Header().Set("Retry-After", "1")
-		write(http.StatusTooManyRequests, "application/json", `{"message": "rate limit exceeded"}`)
+		write(http.StatusTooManyRequests, `{"message": "rate limit exceeded"}`)
 	case FaultUnauthorized:
-		write(http.StatusUnauthorized, "application/json", `{"message": "bad credentials"}`)
+		write(http.StatusUnauthorized, `{"message": "bad credentials"}`)
 	default:
 		panic(http.ErrAbortHandler) // net/http's documented way to drop the connection
 	}

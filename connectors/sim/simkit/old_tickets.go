@@ -1,6 +1,7 @@
 package simkit
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"time"
@@ -22,9 +23,6 @@ func OldTicketTitle(n int) string { return "Old ticket " + strconv.Itoa(n) }
 
 // Archive is a Tracker that can add many old tickets cheaply.
 type Archive interface {
-	// OldFields returns the fields for Tracker.Create that make a ticket closed, or give it a label. It leaves out
-	// a label that the system cannot store.
-	OldFields(closed bool, label string) map[string]string
 	// CopyTicket adds a ticket like the one that Tracker.Create has made, with another title and the current time.
 	// The copy has no history, and sets off no rules or webhooks.
 	CopyTicket(original connectors.Key, title string)
@@ -37,45 +35,34 @@ func (s *Server) addOldTickets() error {
 		closed bool
 		label  string
 	}
-	now, originals := s.Now, map[kind]connectors.Key{}
-	defer func() { s.Now = now }()
-	newest, step := now().Add(-newestAge), (oldestAge-newestAge)/time.Duration(s.OldTickets)
+	originals := map[kind]connectors.Key{}
+	d := s.Definition
+	newest, step := s.Now().Add(-newestAge), (oldestAge-newestAge)/time.Duration(s.OldTickets)
+	defer s.frozen.Store(nil)
 	archive, copies := s.tracker.(Archive)
 	for left := s.OldTickets - 1; left >= 0; left-- {
 		// Jira Data Center's connector takes a time in whole seconds for a rounded one.
 		at := newest.Add(-step * time.Duration(left)).Truncate(time.Second).Add(time.Millisecond)
-		s.Now = func() time.Time { return at }
+		s.frozen.Store(&at)
 		title, k := OldTicketTitle(s.OldTickets-left), kind{closed: left%20 != 0}
-		if left%10 == 5 {
+		if left%10 == 5 && !d.NoLabels {
 			k.label = OldLabel
 		}
 		if original, ok := originals[k]; ok && copies {
 			archive.CopyTicket(original, title)
 			continue
 		}
-		fields := map[string]string{"labels": k.label}
-		if copies {
-			fields = archive.OldFields(k.closed, k.label)
-		} else if k.closed {
-			fields["status"] = s.Definition.Terms.Local("status", "done")
+		fields := map[string]string{"title": title, "description": "The monthly report is missing a page."}
+		if k.closed {
+			fields["status"] = cmp.Or(d.ClosedStatus, d.Terms.Local("status", "done"))
 		}
-		fields["title"], fields["description"] = title, "The monthly report is missing a page."
+		if k.label != "" {
+			fields["labels"] = k.label
+		}
 		var err error
 		if originals[k], err = s.tracker.Create(fields); err != nil {
-			return fmt.Errorf("simulator %s: create an old ticket: %w", s.Definition.Name, err)
+			return fmt.Errorf("simulator %s: create an old ticket: %w", d.Name, err)
 		}
 	}
 	return nil
-}
-
-// StatusAndLabel is Archive.OldFields for a system in which closedStatus closes a ticket.
-func StatusAndLabel(closed bool, closedStatus, label string) map[string]string {
-	fields := map[string]string{}
-	if closed {
-		fields["status"] = closedStatus
-	}
-	if label != "" {
-		fields["labels"] = label
-	}
-	return fields
 }

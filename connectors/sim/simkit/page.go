@@ -47,7 +47,7 @@ func (s *Server) handlePage() {
 	}
 	s.mux.HandleFunc("GET "+PagePath+"{$}", s.showPage)
 	s.mux.HandleFunc("GET "+PagePath+"tickets.json", func(w http.ResponseWriter, _ *http.Request) {
-		s.Use(func(t Tracker) { WriteJSON(w, http.StatusOK, t.Tickets()) })
+		WriteJSON(w, http.StatusOK, s.Tickets())
 	})
 	s.mux.HandleFunc("GET "+PagePath+"file", s.serveFile)
 	s.mux.Handle("POST "+PagePath+"{$}", http.NewCrossOriginProtection().Handler(http.HandlerFunc(s.submitPage)))

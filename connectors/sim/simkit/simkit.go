@@ -5,7 +5,7 @@
 // A simulator is not the real system. It implements only what the vendor
 // documents, and package contract checks it against the official description.
 //
-// Within connectors, it may import connectors.
+// Within connectors, it may import connectors and markup.
 package simkit
 
 import (
@@ -18,6 +18,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
@@ -38,6 +39,10 @@ type Definition struct {
 	SyncAuth, UserAuth connectors.Auth
 	// Terms are the names that the Tracker uses for the values of the ticket pact.
 	Terms Terms
+	// ClosedStatus is the status in which a ticket ends, if that comes after "done".
+	ClosedStatus string
+	// NoLabels means that the Tracker refuses the field "labels".
+	NoLabels bool
 	// Immutable lists the fields of the Tracker that can be set only when a ticket is
 	// created. The connector adds a later value as an internal comment that ends with it.
 	Immutable []string
@@ -182,6 +187,7 @@ type Server struct {
 	hooks   deliveries
 	people  People
 	jobs    []*job
+	frozen  atomic.Pointer[time.Time] // see At
 
 	mu     sync.Mutex // guards the vendor's state and the fields below
 	random *rand.Rand
@@ -208,6 +214,12 @@ func New(d Definition, c Config) *Server {
 		c.Now = time.Now
 	}
 	s := &Server{Config: c, Definition: d, mux: http.NewServeMux(), random: rand.New(rand.NewPCG(c.Seed, 1))}
+	s.Now = func() time.Time {
+		if at := s.frozen.Load(); at != nil {
+			return *at
+		}
+		return c.Now()
+	}
 	s.people = PeopleOf(cmp.Or(c.Company, d.Company, Example))
 	s.ResetCounts()
 	s.tracker = d.New(s)
@@ -238,10 +250,8 @@ func (s *Server) HandleByBody(pattern string, kindOf func(body []byte) Kind, h h
 			fault.respond(w)
 			return
 		}
-		maps.Copy(w.Header(), response.Header())
-		w.Header().Set("Date", s.Now().UTC().Format(http.TimeFormat))
-		w.WriteHeader(response.Code)
-		_, _ = response.Body.WriteTo(w) // the client may be gone
+		response.Header().Set("Date", s.Now().UTC().Format(http.TimeFormat))
+		Forward(w, response)
 	})
 }
 
@@ -282,6 +292,19 @@ func (s *Server) Use(f func(Tracker)) {
 	f(s.tracker)
 }
 
+// At calls f while the simulator's clock stands still at a time. Calls of At must not overlap.
+func (s *Server) At(at time.Time, f func()) {
+	s.frozen.Store(&at)
+	defer s.frozen.Store(nil)
+	f()
+}
+
+// Tickets returns the tickets of the Tracker.
+func (s *Server) Tickets() (all []Ticket) {
+	s.Use(func(t Tracker) { all = t.Tickets() })
+	return all
+}
+
 // Counts returns the calls since the last ResetCounts.
 func (s *Server) Counts() Counts {
 	s.mu.Lock()
@@ -304,6 +327,13 @@ func (s *Server) Close() {
 	s.closed = true
 	s.mu.Unlock()
 	s.hooks.close()
+}
+
+// Forward writes a recorded response.
+func Forward(w http.ResponseWriter, response *httptest.ResponseRecorder) {
+	maps.Copy(w.Header(), response.Header())
+	w.WriteHeader(response.Code)
+	_, _ = response.Body.WriteTo(w) // the client may be gone
 }
 
 // WriteJSON writes a JSON response.

@@ -20,8 +20,7 @@ import (
 
 type values = map[string]value.Value
 
-// Types implements simkit.Editor.
-func (a *Account) Types() []simkit.RecordType {
+func recordTypes() []simkit.RecordType {
 	return []simkit.RecordType{
 		{Pact: "catalog", Record: "variant", Fields: []string{"sku", "title", "price"}},
 		{Pact: "order", Record: "customer", Fields: []string{"email", "first_name", "last_name", "phone"}},
@@ -36,21 +35,11 @@ func collectionOf(record string) string {
 	return cmp.Or(map[string]string{"variant": products, "payment": payments, "refund": refunds}[record], customers)
 }
 
-// Rows implements simkit.Editor.
-func (a *Account) Rows(pact, record string) []simkit.Row {
-	names, err := simkit.FieldsOf(a, pact, record, nil)
-	if err != nil {
-		return nil
+// listRows is Records.List.
+func (a *Account) listRows(t simkit.RecordType, add simkit.AddRow) {
+	for _, o := range a.All(collectionOf(t.Record)) {
+		add(connectors.Key(text(o, "id")), a.show(o))
 	}
-	var rows []simkit.Row
-	for _, o := range a.All(collectionOf(record)) {
-		all, row := a.show(o), simkit.Row{Key: connectors.Key(text(o, "id")), Fields: values{}}
-		for _, name := range names {
-			row.Fields[name] = all[name]
-		}
-		rows = append(rows, row)
-	}
-	return rows
 }
 
 // show returns the fields of an object in the terms of the pacts.
@@ -113,36 +102,25 @@ func minorUnits(v value.Value) (amount, currency string) {
 	return shift(amount, decimals(currency)), currency
 }
 
-// CreateRow implements simkit.Editor. A payment or a refund without a status has succeeded.
-func (a *Account) CreateRow(pact, record string, fields values) (connectors.Key, error) {
-	o, err := a.saveRow(pact, record, "", fields)
-	return connectors.Key(text(o, "id")), err
-}
-
-// EditRow implements simkit.Editor. A changed price is a new one, as in the Dashboard.
-func (a *Account) EditRow(pact, record string, key connectors.Key, fields values) error {
-	_, err := a.saveRow(pact, record, cmp.Or(string(key), "none"), fields)
-	return err
-}
-
-func (a *Account) saveRow(pact, record, id string, fields values) (Object, error) {
-	if _, err := simkit.FieldsOf(a, pact, record, fields); err != nil {
-		return nil, err
+// saveRow is Records.Save. A payment or a refund without a status has succeeded. A changed price is a new one, as in
+// the Dashboard.
+func (a *Account) saveRow(t simkit.RecordType, key connectors.Key, fields values) (connectors.Key, error) {
+	collection := collectionOf(t.Record)
+	o, err := a.find(collection, string(key), "id")
+	if err != nil && key != "" {
+		return "", err
 	}
-	collection := collectionOf(record)
-	current, err := a.find(collection, id, "id")
-	if err != nil && id != "" {
-		return nil, err
-	}
-	all := a.show(current)
+	all := a.show(o)
 	maps.Copy(all, fields)
 	switch collection {
 	case customers:
-		return a.Post(customers, id, customerParams(all))
+		o, err = a.Post(customers, string(key), customerParams(all))
 	case products:
-		return a.saveVariant(current, all)
+		o, err = a.saveVariant(o, all)
+	default:
+		o, err = a.saveTransaction(collection, o, all)
 	}
-	return a.saveTransaction(collection, current, all)
+	return connectors.Key(text(o, "id")), err
 }
 
 func customerParams(fields values) url.Values {

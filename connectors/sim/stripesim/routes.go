@@ -2,7 +2,6 @@ package stripesim
 
 import (
 	"cmp"
-	"errors"
 	"io"
 	"maps"
 	"net/http"
@@ -48,19 +47,15 @@ func (a *Account) registerRoutes() {
 }
 
 func (a *Account) handle(pattern string, kind simkit.Kind, h handler) {
-	a.server.Handle(pattern, kind, func(w http.ResponseWriter, r *http.Request) {
-		body, err := a.serve(w.Header(), r, h)
-		p, failed := errors.AsType[*problem](err)
-		if !failed {
-			simkit.WriteJSON(w, http.StatusOK, body)
-			return
-		}
-		details := Object{"type": p.kind, "message": p.message}
-		if p.param != "" {
-			details["param"] = p.param
-		}
-		simkit.WriteJSON(w, p.status, Object{"error": details})
-	})
+	a.server.Route(pattern, kind, func(header http.Header, r *http.Request) (any, error) { return a.serve(header, r, h) })
+}
+
+func (p *problem) Reply() simkit.Reply {
+	details := Object{"type": p.kind, "message": p.message}
+	if p.param != "" {
+		details["param"] = p.param
+	}
+	return simkit.Status(p.status, Object{"error": details})
 }
 
 func (a *Account) serve(header http.Header, r *http.Request, h handler) (Object, error) {

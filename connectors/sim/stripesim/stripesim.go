@@ -48,6 +48,7 @@ func Definition() simkit.Definition {
 		New: func(server *simkit.Server) simkit.Tracker {
 			a := &Account{server: server, lists: map[string][]Object{}, byID: map[string]Object{}, deleted: map[string]bool{}, replies: map[string]reply{}}
 			a.registerRoutes()
+			a.Records = simkit.Records{Schema: recordTypes(), List: a.listRows, Save: a.saveRow}
 			server.SetEditor(a)
 			return nil
 		},
@@ -59,6 +60,8 @@ type Object = map[string]any
 
 // Account is the state of one simulator. Access it only within Server.Edit.
 type Account struct {
+	simkit.Records
+
 	server *simkit.Server
 	// lists has the objects of each collection, oldest first, and byID has them by "COLLECTION/ID".
 	// Both include those whose ids are in deleted.

@@ -26,9 +26,9 @@ type refund struct {
 }
 
 // amountRoutes adds the endpoints for refunds, and those that set up taxes and percentage coupons.
-func (s *Store) amountRoutes(handle func(method, path string, kind simkit.Kind, h func(http.Header, *http.Request) (any, *apiError))) {
-	write := func(method, path string, h func(*http.Request, document) (any, *apiError)) {
-		handle(method, path, simkit.KindWrite, func(_ http.Header, r *http.Request) (any, *apiError) {
+func (s *Store) amountRoutes(handle func(method, path string, kind simkit.Kind, h simkit.Endpoint)) {
+	write := func(method, path string, h func(*http.Request, document) (any, error)) {
+		handle(method, path, simkit.KindWrite, func(_ http.Header, r *http.Request) (any, error) {
 			var body document
 			if simkit.DecodeJSON(r.Body, &body) != nil {
 				return nil, reject("rest_invalid_json", "Invalid JSON body passed.")
@@ -37,15 +37,15 @@ func (s *Store) amountRoutes(handle func(method, path string, kind simkit.Kind, 
 		})
 	}
 	s.settings, s.taxRates, s.coupons = map[string]string{}, map[string]*big.Rat{}, map[string]*big.Rat{}
-	write(http.MethodPut, "settings/{group}/{id}", func(r *http.Request, body document) (any, *apiError) {
+	write(http.MethodPut, "settings/{group}/{id}", func(r *http.Request, body document) (any, error) {
 		s.settings[r.PathValue("id")] = text(body["value"])
 		return body, nil
 	})
-	write(http.MethodPost, "taxes", func(_ *http.Request, body document) (any, *apiError) {
+	write(http.MethodPost, "taxes", func(_ *http.Request, body document) (any, error) {
 		s.taxRates[text(body["country"])] = times(amount(body["rate"]), 1, 100)
 		return body, nil
 	})
-	write(http.MethodPost, "coupons", func(_ *http.Request, body document) (any, *apiError) {
+	write(http.MethodPost, "coupons", func(_ *http.Request, body document) (any, error) {
 		if body["discount_type"] != "percent" {
 			return nil, invalidParameter("discount_type")
 		}
@@ -53,7 +53,7 @@ func (s *Store) amountRoutes(handle func(method, path string, kind simkit.Kind, 
 		return body, nil
 	})
 	write(http.MethodPost, "orders/{id}/refunds", s.createRefund)
-	handle(http.MethodGet, "orders/{id}/refunds", simkit.KindRead, func(_ http.Header, r *http.Request) (any, *apiError) {
+	handle(http.MethodGet, "orders/{id}/refunds", simkit.KindRead, func(_ http.Header, r *http.Request) (any, error) {
 		e, list := s.byID[number(r.PathValue("id"))], []document{}
 		if e == nil || e.kind != orders {
 			return nil, errNoOrder()
@@ -65,7 +65,7 @@ func (s *Store) amountRoutes(handle func(method, path string, kind simkit.Kind, 
 	})
 }
 
-func errNoOrder() *apiError {
+func errNoOrder() error {
 	return &apiError{status: http.StatusNotFound, code: "woocommerce_rest_invalid_order_id", message: "Invalid order ID."}
 }
 
@@ -182,7 +182,7 @@ func (e *entity) refundedUnits(l *line) (n int64) {
 }
 
 // createRefund fails unless api_refund is false, because the store has no gateway that could pay it.
-func (s *Store) createRefund(request *http.Request, body document) (any, *apiError) {
+func (s *Store) createRefund(request *http.Request, body document) (any, error) {
 	e := s.byID[number(request.PathValue("id"))]
 	if e == nil || e.kind != orders {
 		return nil, errNoOrder()
@@ -200,12 +200,12 @@ func (s *Store) createRefund(request *http.Request, body document) (any, *apiErr
 	return r.render(), nil
 }
 
-func refundError(message string) *apiError {
+func refundError(message string) error {
 	return &apiError{status: http.StatusInternalServerError, code: "woocommerce_rest_cannot_create_order_refund", message: message}
 }
 
 // addRefund restocks only units that the order has taken. A refund of all that is left changes the status.
-func (s *Store) addRefund(e *entity, r *refund, restock bool) *apiError {
+func (s *Store) addRefund(e *entity, r *refund, restock bool) error {
 	r.amount = cents(r.amount)
 	rest := sale.Sub(sale.Sub(e.total(), e.refunded()), r.amount)
 	if r.amount.Sign() < 0 || rest.Sign() < 0 {

@@ -19,8 +19,7 @@ import (
 
 type values = map[string]value.Value
 
-// Types implements simkit.Editor.
-func (s *Store) Types() []simkit.RecordType {
+func recordTypes() []simkit.RecordType {
 	return []simkit.RecordType{
 		{Pact: "catalog", Record: "product", Fields: []string{"handle", "title", "description", "status"}},
 		{Pact: "catalog", Record: "variant", Fields: []string{"sku", "product", "title", "price", "barcode"}},
@@ -40,70 +39,45 @@ type view struct {
 	edit func(*entity, values) (*entity, error)
 }
 
-func (s *Store) view(pact, record string) (view, []string, error) {
-	fields, err := simkit.FieldsOf(s, pact, record, nil)
-	if err != nil {
-		return view{}, nil, err
-	}
+func (s *Store) view(t simkit.RecordType) view {
 	is := func(kind string) func(*entity) bool { return func(e *entity) bool { return e.kind == kind } }
-	v := view{is(customers), customerRow, s.editCustomer}
-	switch {
-	case record == "variant", record == "product" && pact == "order":
-		v = view{func(e *entity) bool {
+	switch t.String() {
+	case "catalog.variant", "order.product":
+		return view{func(e *entity) bool {
 			return e.isVariant() && e.text("sku")+e.text("regular_price")+e.meta.get(metaVariant) != "" || e.kind == variations
 		}, variantRow, s.editVariant}
-	case record == "product":
-		v = view{is(products), productRow, s.editProduct}
-	case record == "stock":
-		v = view{func(e *entity) bool { return e.isVariant() && e.tracksStock }, stockRow, s.editStock}
-	case record == "order":
-		v = view{is(orders), s.orderRow, s.editOrder}
+	case "catalog.product":
+		return view{is(products), productRow, s.editProduct}
+	case "catalog.stock":
+		return view{func(e *entity) bool { return e.isVariant() && e.tracksStock }, stockRow, s.editStock}
+	case "order.order":
+		return view{is(orders), s.orderRow, s.editOrder}
 	}
-	return v, fields, nil
+	return view{is(customers), customerRow, s.editCustomer}
 }
 
-// Rows implements simkit.Editor. A variant has a stock row once it tracks stock.
-func (s *Store) Rows(pact, record string) (rows []simkit.Row) {
-	v, fields, err := s.view(pact, record)
-	if err != nil {
-		return nil
-	}
+// listRows is Records.List. A variant has a stock row once it tracks stock.
+func (s *Store) listRows(t simkit.RecordType, add simkit.AddRow) {
+	v := s.view(t)
 	for _, e := range s.entities {
 		if v.includes(e) && e.text("status") != "trash" {
-			row := v.row(e)
-			maps.DeleteFunc(row, func(name string, _ value.Value) bool { return !slices.Contains(fields, name) })
-			rows = append(rows, simkit.Row{Key: e.key(), Fields: row})
+			add(e.key(), v.row(e))
 		}
 	}
-	return rows
 }
 
-// CreateRow implements simkit.Editor. A product is a variable one, and a variant without a product is
+// saveRow is Records.Save. A product is a variable one, and a variant without a product is
 // a simple product. An order is a sale and lowers the stock; the store sets its number, time and total.
-func (s *Store) CreateRow(pact, record string, fields values) (connectors.Key, error) {
-	v, _, err := s.view(pact, record)
-	if err != nil {
-		return "", err
+func (s *Store) saveRow(t simkit.RecordType, key connectors.Key, fields values) (connectors.Key, error) {
+	v, e := s.view(t), s.lookup(key)
+	if key != "" && (e == nil || !v.includes(e)) {
+		return "", fmt.Errorf("the store has no %s with the key %q", t.Record, key)
 	}
-	e, err := v.edit(nil, fields)
+	e, err := v.edit(e, fields)
 	if err != nil {
 		return "", err
 	}
 	return e.key(), nil
-}
-
-// EditRow implements simkit.Editor.
-func (s *Store) EditRow(pact, record string, key connectors.Key, fields values) error {
-	v, _, err := s.view(pact, record)
-	if err != nil {
-		return err
-	}
-	e := s.lookup(key)
-	if e == nil || !v.includes(e) {
-		return fmt.Errorf("the store has no %s with the key %q", record, key)
-	}
-	_, err = v.edit(e, fields)
-	return err
 }
 
 // SetMember edits a text that no pact has, such as a product's "post_password" or a variation's "status".
@@ -112,8 +86,7 @@ func (s *Store) SetMember(key connectors.Key, member, text string) error {
 	if e == nil {
 		return fmt.Errorf("the store has nothing with the key %q", key)
 	}
-	_, err := s.submit(e, document{member: text})
-	return err
+	return s.save(e, document{member: text})
 }
 
 func (e *entity) key() connectors.Key {
@@ -125,14 +98,6 @@ func (e *entity) key() connectors.Key {
 
 func (s *Store) lookup(key connectors.Key) *entity {
 	return s.byID[number(key[strings.IndexByte(string(key), '-')+1:])]
-}
-
-// submit saves an entity as a form does.
-func (s *Store) submit(e *entity, body document) (*entity, error) {
-	if err := s.save(e, body); err != nil {
-		return nil, err
-	}
-	return e, nil
 }
 
 // form returns the texts of the given fields under the names of their members.
@@ -174,7 +139,7 @@ func (s *Store) editProduct(e *entity, fields values) (*entity, error) {
 	if e == nil {
 		e, body["type"] = newEntity(products, 0), "variable"
 	}
-	return s.submit(e, body)
+	return e, s.save(e, body)
 }
 
 // Custom fields in which the connector keeps what WooCommerce has no place for. A person sees them
@@ -246,7 +211,7 @@ func (s *Store) editVariant(e *entity, fields values) (*entity, error) {
 		}
 		body["attributes"] = []any{document{"id": 0, "name": offered["name"], "option": title.AsText()}}
 	}
-	return s.submit(e, body)
+	return e, s.save(e, body)
 }
 
 func stockRow(e *entity) values {
@@ -264,7 +229,7 @@ func (s *Store) editStock(e *entity, fields values) (*entity, error) {
 	if n, ok := fields["available"]; ok {
 		body["stock_quantity"] = n.AsInt()
 	}
-	return s.submit(e, body)
+	return e, s.save(e, body)
 }
 
 func postalAddress(doc document) connectors.Address {
@@ -294,5 +259,6 @@ func (s *Store) editCustomer(e *entity, fields values) (*entity, error) {
 		maps.Copy(billing, postalForm(a))
 	}
 	body["billing"] = billing
-	return s.submit(cmp.Or(e, newEntity(customers, 0)), body)
+	e = cmp.Or(e, newEntity(customers, 0))
+	return e, s.save(e, body)
 }

@@ -56,7 +56,7 @@ func (s *Store) named(item document) *entity {
 	return s.byID[cmp.Or(number(item["variation_id"]), number(item["product_id"]))]
 }
 
-func (s *Store) validateOrder(e *entity, body document) *apiError {
+func (s *Store) validateOrder(e *entity, body document) error {
 	if id := number(body["customer_id"]); id != 0 && (s.byID[id] == nil || s.byID[id].kind != customers) {
 		return reject("woocommerce_rest_invalid_customer_id", "Customer ID is invalid.")
 	}

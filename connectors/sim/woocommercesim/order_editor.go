@@ -61,9 +61,9 @@ func (s *Store) orderRow(e *entity) values {
 		lines, discount = append(lines, item), sale.Sum(discount, sale.Sub(l.subtotal, l.total))
 	}
 	row := values{
-		"number": textValue(e.id), "placed_at": value.Time(e.created), "customer": value.Null(), "email": textValue(e.object("billing")["email"]),
+		"number": textValue(e.id), "placed_at": value.Time(e.created), "email": textValue(e.object("billing")["email"]),
 		"total": cash(e.total()), "discount": cash(discount), "shipping": cash(sum(e.shipping)), "fees": cash(sum(e.fees)), "tax": cash(e.tax()),
-		"refunded": cash(e.refunded()), "cash_on_delivery": value.Bool(e.isCashOnDelivery()), "shipping_method": value.Null(),
+		"refunded": cash(e.refunded()), "cash_on_delivery": value.Bool(e.isCashOnDelivery()),
 		"shipping_address": recipient(e.object("shipping")), "billing_address": recipient(e.object("billing")),
 		"note": textValue(e.text("customer_note")), "lines": connectors.Items(lines),
 		"status": value.Text("open"), "payment": value.Text("pending"), "fulfillment": value.Text("unfulfilled"),
@@ -143,7 +143,7 @@ func (s *Store) editOrder(e *entity, fields values) (*entity, error) {
 	for _, l := range e.lines {
 		s.adjustStock(e, l)
 	}
-	if _, err := s.submit(e, body); err != nil {
+	if err := s.save(e, body); err != nil {
 		return nil, err
 	}
 	if v, ok := fields["discount"]; ok {
@@ -189,10 +189,7 @@ func (s *Store) refundForm(e *entity, fields values) error {
 	if len(r.units) == 0 && r.amount.Sign() == 0 {
 		return nil
 	}
-	if err := s.addRefund(e, r, true); err != nil {
-		return err
-	}
-	return nil
+	return s.addRefund(e, r, true)
 }
 
 // Refund refunds some units of an order's first line and returns them to stock.
@@ -202,10 +199,7 @@ func (s *Store) Refund(order connectors.Key, units int64) error {
 		return errors.New("the order does not exist, or its first line has taken fewer units from stock")
 	}
 	l := e.lines[0]
-	if err := s.addRefund(e, &refund{amount: times(l.total, units, l.quantity), units: map[int64]int64{l.id: units}}, true); err != nil {
-		return err
-	}
-	return nil
+	return s.addRefund(e, &refund{amount: times(l.total, units, l.quantity), units: map[int64]int64{l.id: units}}, true)
 }
 
 func (s *Store) itemVariant(item values) *entity {

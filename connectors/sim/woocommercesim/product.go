@@ -39,7 +39,7 @@ func slugOf(name string) string {
 }
 
 // validateImages rejects an unknown id, and a source that is not the public URL of an image.
-func (s *Store) validateImages(e *entity, body document) *apiError {
+func (s *Store) validateImages(e *entity, body document) error {
 	images, noun := documents(body["images"]), "product"
 	if image, ok := body["image"].(document); ok && e.kind == variations {
 		images, noun = []document{image}, "variation"

@@ -47,7 +47,7 @@ func newEntity(kind string, parent int64) *entity {
 }
 
 // save validates a request body and applies it to a new or existing entity.
-func (s *Store) save(e *entity, body document) *apiError {
+func (s *Store) save(e *entity, body document) error {
 	if err := s.validate(e, body); err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ var escapeName = strings.NewReplacer("&amp;", "&amp;", "&lt;", "&lt;", "&gt;", "
 
 // checkRequest does what the API does to a request and the store's own pages do not. The store lets
 // customers choose their user names and passwords, which makes both required.
-func checkRequest(e *entity, body document) *apiError {
+func checkRequest(e *entity, body document) error {
 	if name, ok := body["name"].(string); ok && e.kind == products {
 		body["name"] = escapeName.Replace(name)
 	}
@@ -123,7 +123,7 @@ func (s *Store) holder(e *entity, body document, member string) *entity {
 	})
 }
 
-func (s *Store) validate(e *entity, body document) *apiError {
+func (s *Store) validate(e *entity, body document) error {
 	statuses := map[string][]string{
 		products: {"draft", "pending", "private", "publish", "future"},
 		orders:   {"pending", "processing", "on-hold", "completed", statusCanceled, "refunded", "failed"},

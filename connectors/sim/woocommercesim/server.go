@@ -18,48 +18,41 @@ import (
 const timeLayout = "2006-01-02T15:04:05"
 
 func (s *Store) routes() {
-	handle := func(method, path string, kind simkit.Kind, h func(http.Header, *http.Request) (any, *apiError)) {
-		s.server.Handle(method+" /wp-json/wc/v3/"+path, kind, func(w http.ResponseWriter, r *http.Request) {
-			var body any
-			e := authenticate(r)
-			if e == nil {
-				body, e = h(w.Header(), r)
+	handle := func(method, path string, kind simkit.Kind, h simkit.Endpoint) {
+		s.server.Route(method+" /wp-json/wc/v3/"+path, kind, func(header http.Header, r *http.Request) (any, error) {
+			if err := authenticate(r); err != nil {
+				return nil, err
 			}
-			switch {
-			case e != nil:
-				data := document{"status": e.status}
-				maps.Copy(data, e.data)
-				simkit.WriteJSON(w, e.status, document{"code": e.code, "message": e.message, "data": data})
-			case method == http.MethodPost:
-				simkit.WriteJSON(w, http.StatusCreated, body)
-			default:
-				simkit.WriteJSON(w, http.StatusOK, body)
+			body, err := h(header, r)
+			if method == http.MethodPost {
+				body = simkit.Created(body)
 			}
+			return body, err
 		})
 	}
-	handle(http.MethodGet, "data/currencies/current", simkit.KindRead, func(http.Header, *http.Request) (any, *apiError) {
+	handle(http.MethodGet, "data/currencies/current", simkit.KindRead, func(http.Header, *http.Request) (any, error) {
 		return document{"code": storeCurrency, "name": "United States (US) dollar", "symbol": "&#36;"}, nil
 	})
-	handle(http.MethodGet, "settings/products/woocommerce_weight_unit", simkit.KindRead, func(http.Header, *http.Request) (any, *apiError) {
+	handle(http.MethodGet, "settings/products/woocommerce_weight_unit", simkit.KindRead, func(http.Header, *http.Request) (any, error) {
 		return document{"id": "woocommerce_weight_unit", "value": WeightUnit}, nil
 	})
-	handle(http.MethodGet, "products/{parent}/variations", simkit.KindList, func(h http.Header, r *http.Request) (any, *apiError) {
+	handle(http.MethodGet, "products/{parent}/variations", simkit.KindList, func(h http.Header, r *http.Request) (any, error) {
 		q := r.URL.Query()
 		q.Set("parent", r.PathValue("parent"))
 		return s.list(variations, h, q)
 	})
 	for _, kind := range []string{categories, globalAttributes} {
-		handle(http.MethodGet, kind, simkit.KindRead, func(h http.Header, r *http.Request) (any, *apiError) { return s.list(kind, h, r.URL.Query()) })
-		handle(http.MethodPost, kind, simkit.KindWrite, func(_ http.Header, r *http.Request) (any, *apiError) { return s.serve(kind, r) })
+		handle(http.MethodGet, kind, simkit.KindRead, func(h http.Header, r *http.Request) (any, error) { return s.list(kind, h, r.URL.Query()) })
+		handle(http.MethodPost, kind, simkit.KindWrite, func(_ http.Header, r *http.Request) (any, error) { return s.serve(kind, r) })
 	}
 	s.amountRoutes(handle)
 	for _, kind := range []string{products, variations, customers, orders, webhooks} {
-		handle(http.MethodGet, kind, simkit.KindList, func(h http.Header, r *http.Request) (any, *apiError) { return s.list(kind, h, r.URL.Query()) })
+		handle(http.MethodGet, kind, simkit.KindList, func(h http.Header, r *http.Request) (any, error) { return s.list(kind, h, r.URL.Query()) })
 		path := kind
 		if kind == variations {
 			path = "products/{parent}/variations"
 		}
-		one := func(_ http.Header, r *http.Request) (any, *apiError) { return s.serve(kind, r) }
+		one := func(_ http.Header, r *http.Request) (any, error) { return s.serve(kind, r) }
 		handle(http.MethodPost, path, simkit.KindWrite, one)
 		handle(http.MethodGet, path+"/{id}", simkit.KindRead, one)
 		handle(http.MethodPut, path+"/{id}", simkit.KindWrite, one)
@@ -69,8 +62,14 @@ func (s *Store) routes() {
 	}
 }
 
+func (e *apiError) Reply() simkit.Reply {
+	data := document{"status": e.status}
+	maps.Copy(data, e.data)
+	return simkit.Status(e.status, document{"code": e.code, "message": e.message, "data": data})
+}
+
 // authenticate prefers the credentials in the query. A request without a known key is a visitor's.
-func authenticate(r *http.Request) *apiError {
+func authenticate(r *http.Request) error {
 	key, secret, _ := r.BasicAuth()
 	if q := r.URL.Query(); q.Has("consumer_key") {
 		key, secret = q.Get("consumer_key"), q.Get("consumer_secret")
@@ -85,7 +84,7 @@ func authenticate(r *http.Request) *apiError {
 }
 
 // serve handles a request for one entity.
-func (s *Store) serve(kind string, r *http.Request) (any, *apiError) {
+func (s *Store) serve(kind string, r *http.Request) (any, error) {
 	parent := number(r.PathValue("parent"))
 	e := s.byID[number(r.PathValue("id"))]
 	if r.Method == http.MethodPost {
@@ -100,13 +99,8 @@ func (s *Store) serve(kind string, r *http.Request) (any, *apiError) {
 	}
 	switch r.Method {
 	case http.MethodDelete:
-		if kind == webhooks {
-			if r.URL.Query().Get("force") != "true" {
-				return nil, &apiError{status: http.StatusNotImplemented, code: "woocommerce_rest_trash_not_supported", message: "Webhooks have no trash."}
-			}
-			s.entities = slices.DeleteFunc(s.entities, func(other *entity) bool { return other == e })
-			delete(s.byID, e.id)
-			break
+		if kind == webhooks && r.URL.Query().Get("force") != "true" {
+			return nil, &apiError{status: http.StatusNotImplemented, code: "woocommerce_rest_trash_not_supported", message: "Webhooks have no trash."}
 		}
 		if r.URL.Query().Get("force") == "true" {
 			doc := s.render(e, r.URL.Query())
@@ -139,7 +133,7 @@ func (s *Store) serve(kind string, r *http.Request) (any, *apiError) {
 }
 
 // list returns one page. It can order only by id.
-func (s *Store) list(kind string, h http.Header, q url.Values) (any, *apiError) {
+func (s *Store) list(kind string, h http.Header, q url.Values) (any, error) {
 	size := int(number(cmp.Or(q.Get("per_page"), "10")))
 	if size < 1 || size > 100 {
 		return nil, invalidParameter("per_page")
@@ -164,13 +158,13 @@ func (s *Store) list(kind string, h http.Header, q url.Values) (any, *apiError) 
 	h.Set("X-WP-TotalPages", strconv.Itoa((len(found)+size-1)/size))
 	offset := max(0, cmp.Or(int(number(q.Get("offset"))), (int(number(q.Get("page")))-1)*size))
 	page := []document{}
-	for _, e := range found[min(offset, len(found)):][:min(size, max(0, len(found)-offset))] {
+	for _, e := range simkit.Window(found, offset, size) {
 		page = append(page, s.render(e, q))
 	}
 	return page, nil
 }
 
-func parseFilter(q url.Values) (func(*entity) bool, *apiError) {
+func parseFilter(q url.Values) (func(*entity) bool, error) {
 	zone := storeZone
 	if q.Get("dates_are_gmt") == "true" {
 		zone = time.UTC

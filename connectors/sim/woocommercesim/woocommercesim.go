@@ -34,6 +34,7 @@ func Definition() simkit.Definition {
 		New: func(server *simkit.Server) simkit.Tracker {
 			s := &Store{server: server, byID: map[int64]*entity{}, media: map[int64]string{}}
 			s.routes()
+			s.Records = simkit.Records{Schema: recordTypes(), List: s.listRows, Save: s.saveRow}
 			server.SetEditor(s)
 			return nil
 		},
@@ -42,6 +43,8 @@ func Definition() simkit.Definition {
 
 // Store is the state of the simulator and its simkit.Editor.
 type Store struct {
+	simkit.Records
+
 	server *simkit.Server
 	// Mails has the recipient of each e-mail about an order or an account. The store's own is "owner".
 	Mails []string

@@ -4,13 +4,7 @@ import (
 	"maps"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
-
-// OldFields implements simkit.Archive.
-func (a *Account) OldFields(closed bool, label string) map[string]string {
-	return simkit.StatusAndLabel(closed, "closed", label)
-}
 
 // CopyTicket implements simkit.Archive.
 func (a *Account) CopyTicket(original connectors.Key, title string) {

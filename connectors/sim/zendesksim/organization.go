@@ -3,9 +3,10 @@ package zendesksim
 import (
 	"encoding/json"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // Ids of the organizations. Customer is a member of the first two, but has no default organization.
@@ -27,20 +28,19 @@ func organizations(keep func(id int64, name string) bool) []object {
 	return found
 }
 
-func listOrganizations(c *call) (int, any, error) {
-	body, err := paginate(c, "organizations", organizations(func(int64, string) bool { return true }))
-	return http.StatusOK, body, err
+func listOrganizations(c *call) (any, error) {
+	return paginate(c, "organizations", organizations(func(int64, string) bool { return true }))
 }
 
 // searchOrganizations compares whole names, regardless of case.
-func searchOrganizations(c *call) (int, any, error) {
-	found := organizations(func(_ int64, name string) bool { return strings.EqualFold(name, c.URL.Query().Get("name")) })
-	return http.StatusOK, object{"organizations": found, "count": len(found), "next_page": nil}, nil
+func searchOrganizations(c *call) (any, error) {
+	found := organizations(func(_ int64, name string) bool { return strings.EqualFold(name, c.query.Get("name")) })
+	return object{"organizations": found, "count": len(found), "next_page": nil}, nil
 }
 
-func showOrganizations(c *call) (int, any, error) {
-	ids := strings.Split(c.URL.Query().Get("ids"), ",")
-	return http.StatusOK, object{"organizations": organizations(func(id int64, _ string) bool { return slices.Contains(ids, text(id)) })}, nil
+func showOrganizations(c *call) (any, error) {
+	ids := strings.Split(c.query.Get("ids"), ",")
+	return object{"organizations": organizations(func(id int64, _ string) bool { return slices.Contains(ids, text(id)) })}, nil
 }
 
 // checkOrganization allows only an organization of the requester. The wording of the error is not Zendesk's.
@@ -52,17 +52,14 @@ func checkOrganization(next, requested map[string]string) error {
 }
 
 // createGroup accepts a name that another group has.
-func (a *Account) createGroup(c *call) (int, any, error) {
-	if err := c.requireAdmin(); err != nil {
-		return 0, nil, err
-	}
+func (a *Account) createGroup(c *call) (any, error) {
 	var body struct{ Group struct{ Name string } }
 	if json.Unmarshal(c.body(), &body) != nil || body.Group.Name == "" {
-		return 0, nil, invalid("name", "Name: cannot be blank")
+		return nil, invalid("name", "Name: cannot be blank")
 	}
 	id := a.newID()
 	a.groupNames[id] = body.Group.Name
-	return http.StatusCreated, object{"group": a.renderGroup(id)}, nil
+	return simkit.Created(object{"group": a.renderGroup(id)}), nil
 }
 
 func (a *Account) renderGroup(id int64) object {

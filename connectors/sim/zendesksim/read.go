@@ -8,22 +8,21 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
-func (a *Account) export(c *call) (int, any, error) {
-	if err := c.requireAdmin(); err != nil {
-		return 0, nil, err
-	}
+func (a *Account) export(c *call) (any, error) {
 	if err := a.limitEndpoint(c, "incremental-exports", "", 10, time.Minute); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	q := c.URL.Query()
 	after, err := decodeCursor(q.Get("cursor"))
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	if !q.Has("cursor") && !q.Has("start_time") {
-		return 0, nil, badRequest("start_time is required")
+		return nil, badRequest("start_time is required")
 	}
 	withheld := a.server.SearchLag
 	if withheld == 0 && a.server.Quota >= 0 {
@@ -47,30 +46,29 @@ func (a *Account) export(c *call) (int, any, error) {
 		rows, body["after_cursor"] = append(rows, row), encodeCursor(t.sequence)
 	}
 	body["tickets"] = rows
-	return http.StatusOK, body, nil
+	return body, nil
 }
 
-func (a *Account) listTickets(c *call) (int, any, error) {
+func (a *Account) listTickets(c *call) (any, error) {
 	var found []object
 	for _, t := range a.tickets {
-		if id := c.URL.Query().Get("external_id"); !t.deleted && (id == "" || strings.EqualFold(t.values["external_id"], id)) {
+		if id := c.query.Get("external_id"); !t.deleted && (id == "" || strings.EqualFold(t.values["external_id"], id)) {
 			found = append(found, t.render(c.base))
 		}
 	}
-	body, err := paginate(c, "tickets", found)
-	return http.StatusOK, body, err
+	return paginate(c, "tickets", found)
 }
 
-func (a *Account) showTicket(c *call) (int, any, error) {
+func (a *Account) showTicket(c *call) (any, error) {
 	t, err := a.ticket(c.PathValue("id"))
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	out := t.render(c.base)
 	if c.includes("slas") {
 		out["slas"] = object{"policy_metrics": t.slaMetrics()}
 	}
-	return http.StatusOK, object{"ticket": out}, nil
+	return object{"ticket": out}, nil
 }
 
 // WaitTarget is the requester wait time that the account's SLA policy allows.
@@ -94,20 +92,20 @@ func (t *ticket) slaMetrics() []object {
 }
 
 // showTickets leaves out the tickets that do not exist.
-func (a *Account) showTickets(c *call) (int, any, error) {
+func (a *Account) showTickets(c *call) (any, error) {
 	tickets := []object{}
-	for id := range strings.SplitSeq(c.URL.Query().Get("ids"), ",") {
+	for id := range strings.SplitSeq(c.query.Get("ids"), ",") {
 		if t, err := a.ticket(id); err == nil {
 			tickets = append(tickets, t.render(c.base))
 		}
 	}
-	return http.StatusOK, object{"tickets": tickets}, nil
+	return object{"tickets": tickets}, nil
 }
 
-func (a *Account) listAudits(c *call) (int, any, error) {
+func (a *Account) listAudits(c *call) (any, error) {
 	t, err := a.ticket(c.PathValue("id"))
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	var audits []object
 	authors := map[int64]user{}
@@ -116,7 +114,7 @@ func (a *Account) listAudits(c *call) (int, any, error) {
 	}
 	body, err := paginate(c, "audits", audits)
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	if c.includes("users") {
 		delete(authors, systemUser)
@@ -125,7 +123,7 @@ func (a *Account) listAudits(c *call) (int, any, error) {
 	if c.includes("tickets") {
 		body["tickets"] = []object{t.render(c.base)}
 	}
-	return http.StatusOK, body, nil
+	return body, nil
 }
 
 func (a *Account) download(w http.ResponseWriter, r *http.Request) {
@@ -138,16 +136,11 @@ func (a *Account) download(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(f.content) // the client may be gone
 }
 
-func (a *Account) listGroups(c *call) (int, any, error) {
-	var groups []object
-	for _, id := range slices.Sorted(maps.Keys(a.groupNames)) {
-		groups = append(groups, a.renderGroup(id))
-	}
-	body, err := paginate(c, "groups", groups)
-	return http.StatusOK, body, err
+func (a *Account) listGroups(c *call) (any, error) {
+	return paginate(c, "groups", simkit.Map(slices.Sorted(maps.Keys(a.groupNames)), a.renderGroup))
 }
 
-func listFields(c *call) (int, any, error) {
+func listFields(c *call) (any, error) {
 	fields := []object{{"id": 1, "type": "subject", "title": "Subject", "active": true, "removable": false}}
 	for _, f := range customFields {
 		out := object{"id": f.id, "type": f.kind, "title": f.title, "active": true, "removable": true, "tag": nil}
@@ -158,13 +151,12 @@ func listFields(c *call) (int, any, error) {
 		}
 		fields = append(fields, out)
 	}
-	body, err := paginate(c, "ticket_fields", fields)
-	return http.StatusOK, body, err
+	return paginate(c, "ticket_fields", fields)
 }
 
-func (a *Account) showUsers(c *call) (int, any, error) {
-	ids := strings.Split(c.URL.Query().Get("ids"), ",")
-	return http.StatusOK, object{"users": slices.DeleteFunc(slices.Clone(a.users), func(u user) bool { return !slices.Contains(ids, text(u.ID)) })}, nil
+func (a *Account) showUsers(c *call) (any, error) {
+	ids := strings.Split(c.query.Get("ids"), ",")
+	return object{"users": slices.DeleteFunc(slices.Clone(a.users), func(u user) bool { return !slices.Contains(ids, text(u.ID)) })}, nil
 }
 
 // Term is one term of a search: [-][keyword:]text, where text may be in double quotes.
@@ -198,12 +190,12 @@ func (t Term) matches(u user) bool {
 	return strings.Contains(strings.ToLower(searched), strings.ToLower(t.Text)) != t.Negated
 }
 
-func (a *Account) searchUsers(c *call) (int, any, error) {
+func (a *Account) searchUsers(c *call) (any, error) {
 	const kept = 100
-	terms := parseSearch(c.URL.Query().Get("query"))
+	terms := parseSearch(c.query.Get("query"))
 	a.UserSearches = append(a.UserSearches[max(0, len(a.UserSearches)-kept):], terms)
 	found := slices.DeleteFunc(slices.Clone(a.users), func(u user) bool {
 		return slices.ContainsFunc(terms, func(t Term) bool { return !t.matches(u) })
 	})
-	return http.StatusOK, object{"users": found, "next_page": nil, "count": len(found)}, nil
+	return object{"users": found, "next_page": nil, "count": len(found)}, nil
 }

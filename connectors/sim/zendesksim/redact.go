@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // The element around the HTML of a comment.
@@ -41,22 +42,22 @@ func (a *Account) makePrivate(t *ticket, c *comment, author int64) {
 	a.newID() // of the event
 }
 
-func (a *Account) makeCommentPrivate(c *call) (int, any, error) {
+func (a *Account) makeCommentPrivate(c *call) (any, error) {
 	t, found, err := a.findComment(c.PathValue("id"), c.PathValue("comment"))
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	if t.values["status"] == "closed" {
-		return 0, nil, invalid("status", "Status: closed prevents ticket update")
+		return nil, invalid("status", "Status: closed prevents ticket update")
 	}
 	a.makePrivate(t, found, c.user.ID)
-	return http.StatusOK, nil, nil
+	return simkit.Status(http.StatusOK, nil), nil
 }
 
 // redactComment does not update the ticket, because Zendesk does not document that it would.
-func (a *Account) redactComment(c *call) (int, any, error) {
+func (a *Account) redactComment(c *call) (any, error) {
 	if a.DenyRedaction {
-		return 0, nil, failure(http.StatusForbidden, "Forbidden", "You may not redact ticket content")
+		return nil, failure(http.StatusForbidden, "Forbidden", "You may not redact ticket content")
 	}
 	var in struct {
 		Ticket int64    `json:"ticket_id"`
@@ -64,15 +65,15 @@ func (a *Account) redactComment(c *call) (int, any, error) {
 		Files  []string `json:"external_attachment_urls"`
 	}
 	if err := decode(c.body(), &in); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	_, found, err := a.findComment(text(in.Ticket), c.PathValue("comment"))
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	if in.HTML != "" {
 		if redactedElement.ReplaceAllString(redactedText.ReplaceAllString(in.HTML, "$1"), "$1$2$3") != commentStart+found.html+commentEnd {
-			return 0, nil, badRequest("html_body does not match the comment")
+			return nil, badRequest("html_body does not match the comment")
 		}
 		left := redactedText.ReplaceAllStringFunc(in.HTML, func(s string) string { return blackOut(plainText(s)) })
 		found.html = strings.TrimSuffix(strings.TrimPrefix(redactedElement.ReplaceAllString(left, "$1$3"), commentStart), commentEnd)
@@ -82,7 +83,7 @@ func (a *Account) redactComment(c *call) (int, any, error) {
 			f.redact()
 		}
 	}
-	return http.StatusOK, object{"comment": object{"id": found.id, "html_body": commentStart + found.html + commentEnd}}, nil
+	return object{"comment": object{"id": found.id, "html_body": commentStart + found.html + commentEnd}}, nil
 }
 
 // Redact blacks out a text in all comments and messages of a ticket, and redacts the files that have it as their name.

@@ -2,9 +2,9 @@ package zendesksim
 
 import (
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -22,6 +22,7 @@ const (
 // call is an authenticated request.
 type call struct {
 	*http.Request
+	query  url.Values
 	user   user
 	header http.Header // of the response
 	base   string
@@ -32,8 +33,8 @@ func (c *call) PathValue(name string) string {
 	return strings.TrimSuffix(c.Request.PathValue(name), ".json")
 }
 
-// handler returns the status and the JSON body of a response, or an *apiError.
-type handler func(*call) (int, any, error)
+// handler returns what a simkit.Endpoint does.
+type handler func(*call) (any, error)
 
 func (a *Account) routes() {
 	const list, read, write = simkit.KindList, simkit.KindRead, simkit.KindWrite
@@ -42,69 +43,67 @@ func (a *Account) routes() {
 		kind         simkit.Kind
 		handler      handler
 	}{
-		{"GET", "incremental/tickets/cursor", list, a.export},
+		{"GET", "incremental/tickets/cursor", list, asAdmin(a.export)},
 		{"GET", "tickets", read, a.listTickets},
 		{"POST", "tickets", write, a.createTicket},
 		{"GET", "tickets/{id}", read, a.showTicket},
 		{"PUT", "tickets/{id}", write, a.updateTicket},
-		{"DELETE", "tickets/{id}", write, a.deleteTicket},
+		{"DELETE", "tickets/{id}", write, asAdmin(a.deleteTicket)},
 		{"GET", "tickets/{id}/audits", read, a.listAudits},
 		{"PUT", "tickets/{id}/tags", write, a.changeTags},
 		{"DELETE", "tickets/{id}/tags", write, a.changeTags},
 		{"PUT", "tickets/{id}/comments/{comment}/make_private", write, a.makeCommentPrivate},
 		{"PUT", "comment_redactions/{comment}", write, a.redactComment},
 		{"POST", "uploads", write, a.upload},
-		{"GET", "users/me", read, func(c *call) (int, any, error) { return http.StatusOK, object{"user": c.user}, nil }},
+		{"GET", "users/me", read, func(c *call) (any, error) { return object{"user": c.user}, nil }},
 		{"GET", "users/search", read, a.searchUsers},
 		{"GET", "tickets/show_many", read, a.showTickets},
 		{"GET", "users/show_many", read, a.showUsers},
 		{"GET", "groups", read, a.listGroups},
-		{"POST", "groups", write, a.createGroup},
+		{"POST", "groups", write, asAdmin(a.createGroup)},
 		{"GET", "organizations", read, listOrganizations},
 		{"GET", "organizations/search", read, searchOrganizations},
 		{"GET", "organizations/show_many", read, showOrganizations},
 		{"GET", "ticket_fields", read, listFields},
-		{"GET", "custom_statuses", read, func(*call) (int, any, error) { return http.StatusOK, object{"custom_statuses": customStatuses}, nil }},
-		{"GET", "webhooks", read, a.listWebhooks},
-		{"POST", "webhooks", write, a.saveWebhook},
-		{"PUT", "webhooks/{id}", write, a.saveWebhook},
-		{"GET", "webhooks/{id}/signing_secret", read, a.showSigningSecret},
-		{"DELETE", "webhooks/{id}", write, a.deleteWebhook},
+		{"GET", "custom_statuses", read, func(*call) (any, error) { return object{"custom_statuses": customStatuses}, nil }},
+		{"GET", "webhooks", read, asAdmin(a.listWebhooks)},
+		{"POST", "webhooks", write, asAdmin(a.saveWebhook)},
+		{"PUT", "webhooks/{id}", write, asAdmin(a.saveWebhook)},
+		{"GET", "webhooks/{id}/signing_secret", read, asAdmin(a.showSigningSecret)},
+		{"DELETE", "webhooks/{id}", write, asAdmin(a.deleteWebhook)},
 		{"GET", "triggers", read, a.listTriggers},
-		{"POST", "triggers", write, a.changeTrigger},
-		{"PUT", "triggers/{id}", write, a.changeTrigger},
-		{"DELETE", "triggers/{id}", write, a.changeTrigger},
+		{"POST", "triggers", write, asAdmin(a.changeTrigger)},
+		{"PUT", "triggers/{id}", write, asAdmin(a.changeTrigger)},
+		{"DELETE", "triggers/{id}", write, asAdmin(a.changeTrigger)},
 	} {
-		a.server.Handle(r.method+" /api/v2/"+r.path, r.kind, a.serve(r.handler))
+		a.server.Route(r.method+" /api/v2/"+r.path, r.kind, a.serve(r.handler))
 		if !strings.HasSuffix(r.path, "}") {
-			a.server.Handle(r.method+" /api/v2/"+r.path+".json", r.kind, a.serve(r.handler))
+			a.server.Route(r.method+" /api/v2/"+r.path+".json", r.kind, a.serve(r.handler))
 		}
 	}
 	a.server.Handle("GET /attachments/token/{token}/", read, a.download)
 	a.server.Handle("POST /oauth/tokens", read, grantToken)
 }
 
-func (a *Account) serve(h handler) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		c := &call{r, a.authenticate(r), w.Header(), simkit.BaseURL(r)}
+func (a *Account) serve(h handler) simkit.Endpoint {
+	return func(header http.Header, r *http.Request) (any, error) {
+		c := &call{r, r.URL.Query(), a.authenticate(r), header, simkit.BaseURL(r)}
 		if c.user.ID == 0 {
-			simkit.WriteJSON(w, http.StatusUnauthorized, object{"error": "Couldn't authenticate you"})
-			return
+			return nil, &apiError{http.StatusUnauthorized, object{"error": "Couldn't authenticate you"}}
 		}
-		var status int
-		var body any
-		err := a.limitAccount(c)
-		if err == nil {
-			status, body, err = h(c)
+		if err := a.limitAccount(c); err != nil {
+			return nil, err
 		}
-		if e, ok := errors.AsType[*apiError](err); ok {
-			status, body = e.status, e.body
+		return h(c)
+	}
+}
+
+func asAdmin(h handler) handler {
+	return func(c *call) (any, error) {
+		if c.user.Role != "admin" {
+			return nil, &apiError{http.StatusForbidden, object{"error": object{"title": "Forbidden", "message": "You do not have access to this page."}}}
 		}
-		if body == nil {
-			w.WriteHeader(status)
-			return
-		}
-		simkit.WriteJSON(w, status, body)
+		return h(c)
 	}
 }
 
@@ -140,14 +139,7 @@ func decode(body []byte, out any) error {
 }
 
 func (c *call) includes(sideload string) bool {
-	return strings.Contains(","+c.URL.Query().Get("include")+",", ","+sideload+",")
-}
-
-func (c *call) requireAdmin() error {
-	if c.user.Role != "admin" {
-		return &apiError{http.StatusForbidden, object{"error": object{"title": "Forbidden", "message": "You do not have access to this page."}}}
-	}
-	return nil
+	return strings.Contains(","+c.query.Get("include")+",", ","+sideload+",")
 }
 
 // count charges a call to a limit, and returns what is left and the seconds until the reset.
@@ -202,11 +194,11 @@ func decodeCursor(cursor string) (int64, error) {
 
 // paginate returns a response with one page of items.
 func paginate[T any](c *call, member string, items []T) (object, error) {
-	from, err := decodeCursor(c.URL.Query().Get("page[after]"))
+	from, err := decodeCursor(c.query.Get("page[after]"))
 	if err != nil {
 		return nil, err
 	}
-	size := number(c.URL.Query().Get("page[size]"))
+	size := number(c.query.Get("page[size]"))
 	if size < 1 || size > 100 {
 		size = 100
 	}

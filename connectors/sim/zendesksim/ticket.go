@@ -75,6 +75,8 @@ type apiError struct {
 
 func (e *apiError) Error() string { return fmt.Sprint(e.body) }
 
+func (e *apiError) Reply() simkit.Reply { return simkit.Status(e.status, e.body) }
+
 func failure(status int, code, description string) error {
 	return &apiError{status, object{"error": code, "description": description}}
 }

@@ -115,7 +115,7 @@ func (a *Account) change(key connectors.Key, u update) error {
 	if err != nil {
 		return err
 	}
-	u.author = Alice
+	u.author = cmp.Or(u.author, Alice)
 	_, err = a.apply(t, u)
 	return err
 }
@@ -127,12 +127,7 @@ func (a *Account) Comment(key connectors.Key, plain string) error {
 
 // CommentAsCustomer implements simkit.Portal.
 func (a *Account) CommentAsCustomer(key connectors.Key, plain string) error {
-	t, err := a.ticket(string(key))
-	if err != nil {
-		return err
-	}
-	_, err = a.apply(t, update{author: Customer, comment: &comment{html: paragraph(plain), public: true}})
-	return err
+	return a.change(key, update{author: Customer, comment: &comment{html: paragraph(plain), public: true}})
 }
 
 // Note implements simkit.NoteTaker.

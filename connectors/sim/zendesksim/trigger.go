@@ -3,6 +3,8 @@ package zendesksim
 import (
 	"net/http"
 	"slices"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // trigger supports only the condition update_type under "any", and the action notification_webhook
@@ -29,37 +31,33 @@ type condition struct {
 // TriggerCount returns the number of the account's triggers.
 func (a *Account) TriggerCount() int { return len(a.triggers) }
 
-func (a *Account) listTriggers(c *call) (int, any, error) {
-	body, err := paginate(c, "triggers", a.triggers)
-	return http.StatusOK, body, err
+func (a *Account) listTriggers(c *call) (any, error) {
+	return paginate(c, "triggers", a.triggers)
 }
 
 // changeTrigger creates, updates or deletes a trigger.
-func (a *Account) changeTrigger(c *call) (int, any, error) {
-	if err := c.requireAdmin(); err != nil {
-		return 0, nil, err
-	}
+func (a *Account) changeTrigger(c *call) (any, error) {
 	i := slices.IndexFunc(a.triggers, func(t trigger) bool { return t.ID == number(c.PathValue("id")) })
 	if i < 0 && c.Method != http.MethodPost {
-		return 0, nil, errNotFound
+		return nil, errNotFound
 	}
 	if c.Method == http.MethodDelete {
 		a.triggers = slices.Delete(a.triggers, i, i+1)
-		return http.StatusNoContent, nil, nil
+		return nil, nil
 	}
 	var request struct{ Trigger trigger }
 	if err := decode(c.body(), &request); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	next := request.Trigger
 	if i >= 0 {
 		next.ID = a.triggers[i].ID
 		a.triggers[i] = next
-		return http.StatusOK, object{"trigger": next}, nil
+		return object{"trigger": next}, nil
 	}
 	next.ID = a.newID()
 	a.triggers = append(a.triggers, next)
-	return http.StatusCreated, object{"trigger": next}, nil
+	return simkit.Created(object{"trigger": next}), nil
 }
 
 // runTriggers runs the triggers for the newest audit of a ticket.

@@ -24,20 +24,13 @@ type webhook struct {
 	secret string // Zendesk generates it
 }
 
-func (a *Account) listWebhooks(c *call) (int, any, error) {
-	if err := c.requireAdmin(); err != nil {
-		return 0, nil, err
-	}
-	body, err := paginate(c, "webhooks", slices.DeleteFunc(slices.Clone(a.webhooks), func(h *webhook) bool {
-		return !strings.Contains(h.Name, c.URL.Query().Get("filter[name_contains]"))
+func (a *Account) listWebhooks(c *call) (any, error) {
+	return paginate(c, "webhooks", slices.DeleteFunc(slices.Clone(a.webhooks), func(h *webhook) bool {
+		return !strings.Contains(h.Name, c.query.Get("filter[name_contains]"))
 	}))
-	return http.StatusOK, body, err
 }
 
 func (a *Account) webhook(c *call) (*webhook, error) {
-	if err := c.requireAdmin(); err != nil {
-		return nil, err
-	}
 	if c.Method == http.MethodPost {
 		return &webhook{ID: rand.Text(), secret: rand.Text()}, nil
 	}
@@ -47,42 +40,42 @@ func (a *Account) webhook(c *call) (*webhook, error) {
 	return nil, errNotFound
 }
 
-func (a *Account) saveWebhook(c *call) (int, any, error) {
+func (a *Account) saveWebhook(c *call) (any, error) {
 	hook, err := a.webhook(c)
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	var request struct{ Webhook webhook }
 	if err := decode(c.body(), &request); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	next := request.Webhook
 	if next.Name == "" || next.Endpoint == "" || next.Method != http.MethodPost || next.Format != "json" {
-		return 0, nil, badRequest("A webhook for events needs a name, an endpoint, POST and json")
+		return nil, badRequest("A webhook for events needs a name, an endpoint, POST and json")
 	}
 	next.ID, next.secret = hook.ID, hook.secret
 	if *hook = next; c.Method == http.MethodPut {
-		return http.StatusNoContent, nil, nil
+		return nil, nil
 	}
 	a.webhooks = append(a.webhooks, hook)
-	return http.StatusCreated, object{"webhook": hook}, nil
+	return simkit.Created(object{"webhook": hook}), nil
 }
 
-func (a *Account) deleteWebhook(c *call) (int, any, error) {
+func (a *Account) deleteWebhook(c *call) (any, error) {
 	hook, err := a.webhook(c)
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	a.webhooks = slices.DeleteFunc(a.webhooks, func(h *webhook) bool { return h == hook })
-	return http.StatusNoContent, nil, nil
+	return nil, nil
 }
 
-func (a *Account) showSigningSecret(c *call) (int, any, error) {
+func (a *Account) showSigningSecret(c *call) (any, error) {
 	hook, err := a.webhook(c)
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
-	return http.StatusOK, object{"signing_secret": object{"algorithm": "SHA256", "secret": hook.secret}}, nil
+	return object{"signing_secret": object{"algorithm": "SHA256", "secret": hook.secret}}, nil
 }
 
 // eventsOf returns the types of the events that an audit causes.

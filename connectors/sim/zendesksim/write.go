@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 const (
@@ -118,18 +120,18 @@ func paragraph(plain string) string {
 	return `<p dir="auto">` + strings.ReplaceAll(html.EscapeString(plain), "\n", "<br>") + "</p>"
 }
 
-func (a *Account) createTicket(c *call) (int, any, error) {
+func (a *Account) createTicket(c *call) (any, error) {
 	body, key := c.body(), c.Header.Get("Idempotency-Key")
 	if earlier := a.replies[key]; earlier.expires.After(a.now()) {
 		if !bytes.Equal(earlier.request, body) {
-			return 0, nil, failure(http.StatusBadRequest, "IdempotentRequestError", "Request parameters don't match the given idempotency key")
+			return nil, failure(http.StatusBadRequest, "IdempotentRequestError", "Request parameters don't match the given idempotency key")
 		}
 		c.header.Set("X-Idempotency-Lookup", "hit")
-		return http.StatusCreated, earlier.response, nil
+		return simkit.Created(earlier.response), nil
 	}
 	u, r, err := a.parseUpdate(c, body)
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	source, _ := a.ticket(text(r.FollowUpOf)) // the member has no effect unless it names a closed ticket
 	if source != nil && source.values["status"] != "closed" {
@@ -137,14 +139,14 @@ func (a *Account) createTicket(c *call) (int, any, error) {
 	}
 	t, err := a.create(u, source)
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	response := object{"ticket": t.render(c.base), "audit": t.renderAudit(t.audits[0], c.base)}
 	if key != "" {
 		a.replies[key] = reply{body, response, a.now().Add(idempotencyKeyTTL)}
 		c.header.Set("X-Idempotency-Lookup", "miss")
 	}
-	return http.StatusCreated, response, nil
+	return simkit.Created(response), nil
 }
 
 // ticketToUpdate returns the ticket of a call that counts as an update.
@@ -156,74 +158,71 @@ func (a *Account) ticketToUpdate(c *call) (*ticket, error) {
 	return t, a.limitEndpoint(c, "per-ticket-updates", fmt.Sprint(t.id, "/", c.user.ID), 30, 10*time.Minute)
 }
 
-func (a *Account) updateTicket(c *call) (int, any, error) {
+func (a *Account) updateTicket(c *call) (any, error) {
 	if err := a.limitEndpoint(c, "tickets-update", "", 100, time.Minute); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	t, err := a.ticketToUpdate(c)
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	u, r, err := a.parseUpdate(c, c.body())
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	if stamp, err := time.Parse(time.RFC3339, r.UpdatedStamp); r.SafeUpdate && (err != nil || !stamp.Equal(t.updated)) {
-		return 0, nil, failure(http.StatusConflict, "UpdateConflict", "Safe Update prevented the update due to outdated ticket data.")
+		return nil, failure(http.StatusConflict, "UpdateConflict", "Safe Update prevented the update due to outdated ticket data.")
 	}
 	made, err := a.apply(t, u)
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	response := object{"ticket": t.render(c.base)}
 	if made != nil {
 		response["audit"] = t.renderAudit(made, c.base)
 	}
-	return http.StatusOK, response, nil
+	return response, nil
 }
 
-func (a *Account) changeTags(c *call) (int, any, error) {
+func (a *Account) changeTags(c *call) (any, error) {
 	t, err := a.ticketToUpdate(c)
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	var request struct{ Tags []string }
 	if c.Method == http.MethodPut {
 		if err := decode(c.body(), &request); err != nil {
-			return 0, nil, err
+			return nil, err
 		}
 	}
-	removed := strings.Split(c.URL.Query().Get("tags"), ",")
+	removed := strings.Split(c.query.Get("tags"), ",")
 	tags := slices.DeleteFunc(append(t.tags(), request.Tags...), func(tag string) bool { return slices.Contains(removed, tag) })
 	if _, err := a.apply(t, update{author: c.user.ID, values: map[string]string{"tags": joinTags(tags...)}}); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	if c.Method == http.MethodDelete {
-		return http.StatusNoContent, nil, nil
+		return nil, nil
 	}
-	return http.StatusOK, object{"tags": list(t.values["tags"])}, nil
+	return object{"tags": list(t.values["tags"])}, nil
 }
 
-func (a *Account) deleteTicket(c *call) (int, any, error) {
-	if err := c.requireAdmin(); err != nil {
-		return 0, nil, err
-	}
+func (a *Account) deleteTicket(c *call) (any, error) {
 	t, err := a.ticket(c.PathValue("id"))
 	if err != nil {
-		return 0, nil, err
+		return nil, err
 	}
 	t.deleted = true
 	a.touch(t)
 	a.publish(t, c.user.ID, "soft_deleted")
-	return http.StatusNoContent, nil, nil
+	return nil, nil
 }
 
-func (a *Account) upload(c *call) (int, any, error) {
-	f := &file{a.newID(), rand.Text(), c.URL.Query().Get("filename"), c.Header.Get("Content-Type"), c.body()}
+func (a *Account) upload(c *call) (any, error) {
+	f := &file{a.newID(), rand.Text(), c.query.Get("filename"), c.Header.Get("Content-Type"), c.body()}
 	if f.name == "" || len(f.content) > maxUploadBytes {
-		return 0, nil, failure(http.StatusUnprocessableEntity, "AttachmentUnprocessable", "The file has no name or is larger than 50 MB")
+		return nil, failure(http.StatusUnprocessableEntity, "AttachmentUnprocessable", "The file has no name or is larger than 50 MB")
 	}
 	token := rand.Text()
 	a.uploads[token], a.files[f.token] = f, f
-	return http.StatusCreated, object{"upload": object{"token": token, "attachment": f.render(c.base), "attachments": []object{f.render(c.base)}}}, nil
+	return simkit.Created(object{"upload": object{"token": token, "attachment": f.render(c.base), "attachments": []object{f.render(c.base)}}}), nil
 }

@@ -63,6 +63,7 @@ func Definition() simkit.Definition {
 		Options:  map[string]string{"export_lag": "2s"},
 		Scope:    map[string]string{"group": "Support"},
 		SyncAuth: client, UserAuth: simkit.TokenAuth(aliceToken),
+		ClosedStatus: "closed",
 		Terms: simkit.Terms{
 			"description": {"": noDescription},
 			"status":      {"in_progress": "open", "done": "solved"},
