@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
 
@@ -43,9 +44,9 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	flags.IntVar(&s.Tickets, "tickets", 1000, "tickets in the first load")
 	flags.IntVar(&s.Edits, "edits", 10, "edits of each kind, with polling and again with webhooks")
 	flags.IntVar(&s.IdleScale, "idle-scale", 100, "divisor of the poll intervals while idle calls are counted; 0 skips that")
-	names := flags.String("connectors", strings.Join(vendors(), ","), "simulators to measure, separated by commas")
-	interrupted := flags.String("outages", strings.Join(ticketSystems(), ","), "simulators whose recovery from outages is measured, separated by commas")
-	old := flags.String("old-accounts", strings.Join(ticketSystems(), ","), "simulators that are measured with old tickets, separated by commas")
+	measured := simulatorsFlag(flags, "connectors", vendors(), "simulators to measure")
+	interrupted := simulatorsFlag(flags, "outages", ticketSystems(), "simulators whose recovery from outages is measured")
+	old := simulatorsFlag(flags, "old-accounts", ticketSystems(), "simulators that are measured with old tickets")
 	flags.IntVar(&s.OldTickets, "old-tickets", 100_000, "tickets in each old account")
 	asJSON := flags.Bool("json", false, "print JSON, with the calls by endpoint")
 	if err := flags.Parse(args); err != nil {
@@ -54,29 +55,27 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if need := (2*len(editKinds()) + 1) * s.Edits; s.Edits < 1 || s.Tickets < need || s.IdleScale < 0 {
 		return fmt.Errorf("-edits must be positive, -idle-scale not negative, and -tickets at least %d, because every edit has its own ticket", need)
 	}
+	if len(*old) > 0 && s.OldTickets < 100 {
+		return errors.New("-old-tickets must be at least 100")
+	}
 	r := summary{Note: note, Settings: s}
-	for name := range strings.FieldsFuncSeq(*names, isComma) {
-		d, ok := simulators.Lookup(name)
-		if !ok || !slices.Contains(vendors(), name) {
-			return fmt.Errorf("cannot measure %q; choose from %s", name, strings.Join(vendors(), ", "))
-		}
-		fmt.Fprintln(os.Stderr, "measuring", name)
+	for _, d := range *measured {
+		fmt.Fprintln(os.Stderr, "measuring", d.Name)
 		result, err := measure(ctx, d, s)
 		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
+			return fmt.Errorf("%s: %w", d.Name, err)
 		}
 		r.Results = append(r.Results, result)
 	}
-	r.Missed = append(missedCallTargets(r.Results), missedLatencyTargets(r.Results)...)
-	var err error
-	if r.Recoveries, err = runOutages(ctx, *interrupted); err != nil {
-		return err
-	}
-	r.Missed = append(r.Missed, missedRecoveryTargets(r.Recoveries)...)
-	if r.OldAccounts, err = runOldAccounts(ctx, *old, s.OldTickets); err != nil {
-		return err
-	}
-	for _, account := range r.OldAccounts {
+	r.Recoveries = runOutages(ctx, *interrupted)
+	r.Missed = slices.Concat(missedCallTargets(r.Results), missedLatencyTargets(r.Results), missedRecoveryTargets(r.Recoveries))
+	for _, d := range *old { // one after the other, because each takes much memory
+		fmt.Fprintln(os.Stderr, "measuring", d.Name, "with old tickets")
+		account, err := measureOldAccount(ctx, d, oldAccountSettings{tickets: s.OldTickets, sharedSuffix: "9999"})
+		if err != nil {
+			return fmt.Errorf("%s with old tickets: %w", d.Name, err)
+		}
+		r.OldAccounts = append(r.OldAccounts, account)
 		r.Missed = append(r.Missed, account.missed()...)
 	}
 	write := r.writeTables
@@ -90,4 +89,23 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return errors.New("missed targets:\n  " + strings.Join(r.Missed, "\n  "))
 	}
 	return nil
+}
+
+// simulatorsFlag defines a flag that selects some of the known simulators.
+func simulatorsFlag(flags *flag.FlagSet, name string, known []string, usage string) *[]simkit.Definition {
+	named := func(names []string) []simkit.Definition {
+		return simkit.Filter(simulators.All(), func(d simkit.Definition) bool { return slices.Contains(names, d.Name) })
+	}
+	selected := named(known)
+	flags.Func(name, usage+", separated by commas (default: all)", func(list string) error {
+		names := strings.Split(list, ",")
+		for _, name := range names {
+			if name != "" && !slices.Contains(known, name) {
+				return errors.New("choose from " + strings.Join(known, ", "))
+			}
+		}
+		selected = named(names)
+		return nil
+	})
+	return &selected
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
-	"os"
 	"slices"
 	"time"
 
@@ -28,31 +26,22 @@ const (
 // bench syncs one simulator, the source, to another of the same vendor.
 type bench struct {
 	settings
-	rig            *rig.Rig
-	source, target *system
-	unedited       []connectors.Key // at the source
+	pair
+	unedited []connectors.Key // at the source
 }
 
 func measure(ctx context.Context, d simkit.Definition, s settings) (r result, err error) {
-	ctx, cancel := context.WithTimeout(ctx, maxRunTime)
-	defer cancel()
-	dir, err := os.MkdirTemp("", "bench-api-")
-	if err != nil {
-		return r, err
-	}
-	defer os.RemoveAll(dir)
-	b := &bench{settings: s, source: newSystem(d), target: newSystem(d)}
-	defer b.source.close()
-	defer b.target.close()
+	b := &bench{settings: s}
+	b.source, b.target = newSystem(d, simkit.Config{Quota: -1}), newSystem(d, simkit.Config{Quota: -1})
+	defer b.close()
 	if b.unedited, err = b.source.seed(s.Tickets); err != nil {
 		return r, fmt.Errorf("create tickets: %w", err)
 	}
-	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
-	if b.rig, err = rig.Start(ctx, dir, log, [2]rig.System{b.source.config(), b.target.config()}); err != nil {
-		return r, err
-	}
-	defer func() { err = errors.Join(err, b.rig.Close()) }()
-	return b.measure(ctx)
+	err = b.run(ctx, [2]rig.System{b.source.config(), b.target.config()}, func(ctx context.Context) error {
+		r, err = b.measure(ctx)
+		return err
+	})
+	return r, err
 }
 
 func (b *bench) measure(ctx context.Context) (r result, err error) {
@@ -90,7 +79,7 @@ func (b *bench) measure(ctx context.Context) (r result, err error) {
 }
 
 func (b *bench) registerWebhooks(ctx context.Context) error {
-	for i, s := range []*system{b.source, b.target} {
+	for i, s := range b.sides() {
 		a := b.rig.Agents[i]
 		err := a.RegisterWebhook(ctx)
 		s.Use(func(t simkit.Tracker) {
@@ -242,7 +231,7 @@ func (b *bench) edit(ctx context.Context, kind editKind, webhooks bool) (took ti
 func (b *bench) pollUntilQuiet(ctx context.Context) error {
 	for again := true; again; {
 		all, listings := b.calls()
-		for i, s := range []*system{b.source, b.target} {
+		for i, s := range b.sides() {
 			_, before := s.calls()
 			if err := b.rig.Agents[i].PollNow(); err != nil {
 				return err

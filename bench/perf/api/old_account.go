@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"maps"
-	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -19,26 +17,7 @@ import (
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
-	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
-
-// runOldAccounts measures the named simulators, one after the other because each takes much memory.
-func runOldAccounts(ctx context.Context, names string, tickets int) (results []oldAccount, err error) {
-	const minTickets = 100
-	for name := range strings.FieldsFuncSeq(names, isComma) {
-		d, ok := simulators.Lookup(name)
-		if !ok || !slices.Contains(ticketSystems(), name) || tickets < minTickets {
-			return nil, fmt.Errorf("cannot give %q %d old tickets; choose at least %d, and from %s", name, tickets, minTickets, strings.Join(ticketSystems(), ", "))
-		}
-		fmt.Fprintln(os.Stderr, "measuring", name, "with old tickets")
-		r, err := measureOldAccount(ctx, d, oldAccountSettings{tickets: tickets, sharedSuffix: "9999"})
-		if err != nil {
-			return nil, fmt.Errorf("%s with old tickets: %w", name, err)
-		}
-		results = append(results, r)
-	}
-	return results, nil
-}
 
 // oldAccountSettings describe one measurement with old tickets.
 type oldAccountSettings struct {
@@ -185,10 +164,9 @@ func (o loggedObject) Write(ctx context.Context, writes []connectors.Write) []co
 // oldBench syncs two old accounts of one vendor. The target shares nothing.
 type oldBench struct {
 	oldAccountSettings
-	rig            *rig.Rig
-	source, target *system
-	tagging        tagging
-	logs           [2]callLog // of the source and the target
+	pair
+	tagging tagging
+	logs    [2]callLog // of the source and the target
 
 	// tagged is the oldest open ticket, which a listing of the recent ones reaches last.
 	tagged   simkit.Ticket
@@ -196,16 +174,14 @@ type oldBench struct {
 }
 
 func (b *oldBench) newSystem(d simkit.Definition, company string) *system {
-	s, config := &system{}, simkit.Config{OldTickets: b.tickets, Company: company}
-	if config.Now = s.now; b.unlimited {
+	config := simkit.Config{OldTickets: b.tickets, Company: company}
+	if b.unlimited {
 		config.Quota = -1
 	} else {
 		d.Options = maps.Clone(d.Options)
 		delete(d.Options, "export_lag") // Zendesk's export then has its real delay
 	}
-	s.Server = simkit.New(d, config)
-	s.http = httptest.NewServer(s.Server)
-	return s
+	return newSystem(d, config)
 }
 
 func (b *oldBench) config(s *system, match string) rig.System {
@@ -218,28 +194,19 @@ func (b *oldBench) config(s *system, match string) rig.System {
 }
 
 func measureOldAccount(ctx context.Context, d simkit.Definition, s oldAccountSettings) (r oldAccount, err error) {
-	ctx, cancel := context.WithTimeout(ctx, maxRunTime)
-	defer cancel()
-	dir, err := os.MkdirTemp("", "bench-api-")
-	if err != nil {
-		return r, err
-	}
-	defer os.RemoveAll(dir)
 	b := &oldBench{oldAccountSettings: s, tagging: taggingOf(d.Connector)}
 	b.source, b.target = b.newSystem(d, "acme"), b.newSystem(d, "globex")
-	defer b.source.close()
-	defer b.target.close()
+	defer b.close()
 	b.source.Use(b.chooseTickets)
 	systems := [2]rig.System{b.config(b.source, b.tagging.match(s.sharedSuffix)), b.config(b.target, "false")}
 	for i := range systems {
 		systems[i].Wrap = b.logs[i].wrap(b.tagging.title)
 	}
-	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
-	if b.rig, err = rig.Start(ctx, dir, log, systems); err != nil {
-		return r, err
-	}
-	defer func() { err = errors.Join(err, b.rig.Close()) }()
-	return b.measure(ctx)
+	err = b.run(ctx, systems, func(ctx context.Context) error {
+		r, err = b.measure(ctx)
+		return err
+	})
+	return r, err
 }
 
 func (b *oldBench) chooseTickets(t simkit.Tracker) {
@@ -315,17 +282,6 @@ func (b *oldBench) tagAndWait(ctx context.Context) (time.Duration, error) {
 	return arrived.Sub(began), err
 }
 
-// copies returns the sorted titles of the tickets that the target has received.
-func (b *oldBench) copies() (titles []string) {
-	b.target.Use(func(t simkit.Tracker) {
-		for _, ticket := range t.Tickets()[b.tickets:] {
-			titles = append(titles, ticket.Fields["title"])
-		}
-	})
-	slices.Sort(titles)
-	return titles
-}
-
 func (b *oldBench) checkComplete() error {
 	for i, a := range b.rig.Agents {
 		status, err := a.Status()
@@ -342,7 +298,9 @@ func (b *oldBench) checkComplete() error {
 
 // compare verifies that the target has exactly the matching tickets.
 func (b *oldBench) compare() error {
-	if got, want := b.copies(), slices.Sorted(maps.Values(b.matching)); !slices.Equal(got, want) {
+	got := simkit.Map(b.target.Tickets()[b.tickets:], func(t simkit.Ticket) string { return t.Fields["title"] })
+	slices.Sort(got)
+	if want := slices.Sorted(maps.Values(b.matching)); !slices.Equal(got, want) {
 		return fmt.Errorf("the target has received %q, want %q", got, want)
 	}
 	return nil

@@ -5,22 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"maps"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"text/tabwriter"
 	"time"
 
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/sim/githubsim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
@@ -74,64 +70,16 @@ type recovery struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-// account is a connector's object that is opened with a user's credentials.
-type account interface {
-	connectors.Source
-	connectors.Sink
-}
-
-// gateway is a simulator behind a proxy that can fail.
-type gateway struct {
-	*simkit.Server
-	outage atomic.Pointer[outage]
-	user   account          // for files, if the simulator is no simkit.FileKeeper
-	keys   []connectors.Key // of the tickets that both systems have, in the same order
-}
-
-func (g *gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	o, response := g.outage.Load(), httptest.NewRecorder()
-	if o == nil || o.kind != "" {
-		g.Server.ServeHTTP(response, r)
-		if o == nil || response.Header().Get(simkit.FaultHeader) == "" {
-			maps.Copy(w.Header(), response.Header())
-			w.WriteHeader(response.Code)
-			_, _ = response.Body.WriteTo(w) // the client may be gone
-			return
-		}
-	}
-	w.Header().Set("Content-Type", "text/html")
-	if strings.HasPrefix(o.body, "{") {
-		w.Header().Set("Content-Type", "application/json")
-	}
-	w.WriteHeader(o.status)
-	_, _ = io.WriteString(w, o.body) // likewise
-}
-
-// during calls f while the gateway has the outage o.
-func (g *gateway) during(o *outage, f func() error) error {
-	g.outage.Store(o)
-	defer g.outage.Store(nil)
-	if o.kind != "" { // only the simulator knows the kind of a call
-		g.SetFaults(simkit.Fault{Type: simkit.FaultGateway, Kind: o.kind})
-		defer g.SetFaults()
-	}
-	return f()
-}
-
-func (g *gateway) tickets() (all []simkit.Ticket) {
-	g.Use(func(t simkit.Tracker) { all = t.Tickets() })
-	return all
-}
-
 // titled returns the tickets that have a title.
-func (g *gateway) titled(title string) []simkit.Ticket {
-	return slices.DeleteFunc(g.tickets(), func(t simkit.Ticket) bool { return t.Fields["title"] != title })
+func (s *system) titled(title string) []simkit.Ticket {
+	return slices.DeleteFunc(s.Tickets(), func(t simkit.Ticket) bool { return t.Fields["title"] != title })
 }
 
 // outageBench syncs two simulators of one vendor with the default settings. The second has the outages.
 type outageBench struct {
-	rig   *rig.Rig
-	sides [2]*gateway
+	pair
+	// keys has those of the tickets that both sides have, in the same order.
+	keys [2][]connectors.Key
 	// checks has one function for each change of the current outage. It fails unless that has arrived once.
 	checks []func() error
 }
@@ -139,22 +87,12 @@ type outageBench struct {
 // ticketSystems names the simulators of all vendors' ticket systems.
 func ticketSystems() []string { return simulators.Names(simulators.All()) }
 
-func isComma(r rune) bool { return r == ',' }
-
-// runOutages runs all outages for each of the named simulators. These run at once, because they mostly wait.
-func runOutages(ctx context.Context, names string) ([]recovery, error) {
-	var all []simkit.Definition
-	for name := range strings.FieldsFuncSeq(names, isComma) {
-		d, ok := simulators.Lookup(name)
-		if !ok || !slices.Contains(ticketSystems(), name) {
-			return nil, fmt.Errorf("cannot interrupt %q; choose from %s", name, strings.Join(ticketSystems(), ", "))
-		}
-		fmt.Fprintln(os.Stderr, "interrupting", name)
-		all = append(all, d)
-	}
+// runOutages runs all outages for each simulator. These run at once, because they mostly wait.
+func runOutages(ctx context.Context, all []simkit.Definition) []recovery {
 	results := make([][]recovery, len(all))
 	var wg sync.WaitGroup
 	for i, d := range all {
+		fmt.Fprintln(os.Stderr, "interrupting", d.Name)
 		wg.Go(func() {
 			var err error
 			if results[i], err = measureRecoveries(ctx, d, outages()); err != nil { // the others' results still count
@@ -163,72 +101,43 @@ func runOutages(ctx context.Context, names string) ([]recovery, error) {
 		})
 	}
 	wg.Wait()
-	return slices.Concat(results...), ctx.Err()
+	return slices.Concat(results...)
 }
 
 func measureRecoveries(ctx context.Context, d simkit.Definition, all []outage) (results []recovery, err error) {
-	ctx, cancel := context.WithTimeout(ctx, maxRunTime)
-	defer cancel()
-	dir, err := os.MkdirTemp("", "bench-api-")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(dir)
 	var b outageBench
+	b.source, b.target = newSystem(d, simkit.Config{Company: "acme"}), newSystem(d, simkit.Config{Company: "globex"})
+	defer b.close()
 	var systems [2]rig.System
-	var direct [2]string
-	for i, company := range []string{"acme", "globex"} {
-		b.sides[i] = &gateway{Server: simkit.New(d, simkit.Config{Company: company})}
-		defer b.sides[i].Close()
-		proxy, server := httptest.NewServer(b.sides[i]), httptest.NewServer(b.sides[i].Server)
-		defer proxy.Close()
-		defer server.Close()
-		b.sides[i].Use(func(t simkit.Tracker) {
-			if g, ok := t.(*githubsim.GitHub); ok {
-				g.WebURL = proxy.URL
-			}
-		})
-		systems[i], direct[i] = rig.Simulated(d, proxy.URL, spec.DefaultPoll), server.URL
+	for i, s := range b.sides() {
+		systems[i] = rig.Simulated(d, s.http.URL, spec.DefaultPoll)
 		systems[i].Defaults = true
 		if d.Connector == "hubspot" { // otherwise it shares no comments
 			systems[i].Scope = map[string]string{"public_notes": "true"}
 			maps.Copy(systems[i].Scope, d.Scope)
 		}
 	}
-	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
-	if b.rig, err = rig.Start(ctx, dir, log, systems); err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, b.rig.Close()) }()
-	for i, g := range b.sides {
-		conn, user, err := b.rig.Agents[i].OpenAs(direct[i], d.UserAuth)
-		if err != nil {
-			return nil, err
+	err = b.run(ctx, systems, func(ctx context.Context) error {
+		if err := b.shareTickets(ctx, ticketsPerOutage*len(all)); err != nil {
+			return fmt.Errorf("first tickets: %w", err)
 		}
-		defer conn.Close()
-		var ok bool
-		if g.user, ok = user.(account); !ok {
-			return nil, errors.New("the connector cannot both read and write")
+		for n, o := range all {
+			r, err := b.interrupt(ctx, n, &o)
+			if err != nil {
+				return fmt.Errorf("%s: %w", o.name, err)
+			}
+			r.Connector = d.Name
+			results = append(results, r)
 		}
-	}
-	if err := b.shareTickets(ctx, ticketsPerOutage*len(all)); err != nil {
-		return nil, fmt.Errorf("first tickets: %w", err)
-	}
-	for n, o := range all {
-		r, err := b.interrupt(ctx, n, &o)
-		if err != nil {
-			return results, fmt.Errorf("%s: %w", o.name, err)
-		}
-		r.Connector = d.Name
-		results = append(results, r)
-	}
-	return results, nil
+		return nil
+	})
+	return results, err
 }
 
 // shareTickets creates tickets, and waits for their copies.
 func (b *outageBench) shareTickets(ctx context.Context, tickets int) (err error) {
 	for i := 0; i < tickets && err == nil; i++ {
-		b.sides[0].Use(func(t simkit.Tracker) {
+		b.source.Use(func(t simkit.Tracker) {
 			_, err = t.Create(map[string]string{"title": fmt.Sprint("Ticket ", i), "description": "The export times out."})
 		})
 	}
@@ -236,14 +145,14 @@ func (b *outageBench) shareTickets(ctx context.Context, tickets int) (err error)
 		return err
 	}
 	return rig.Await(ctx, func() error {
-		for _, g := range b.sides {
-			g.keys = nil
+		for side, s := range b.sides() {
+			b.keys[side] = nil
 			for i := range tickets {
-				found := g.titled(fmt.Sprint("Ticket ", i))
+				found := s.titled(fmt.Sprint("Ticket ", i))
 				if len(found) != 1 {
 					return fmt.Errorf("ticket %d exists %d times", i, len(found))
 				}
-				g.keys = append(g.keys, found[0].Key)
+				b.keys[side] = append(b.keys[side], found[0].Key)
 			}
 		}
 		return b.rig.CheckIdle()
@@ -253,8 +162,8 @@ func (b *outageBench) shareTickets(ctx context.Context, tickets int) (err error)
 // interrupt makes changes in both systems during the nth outage, and waits until they have arrived.
 func (b *outageBench) interrupt(ctx context.Context, n int, o *outage) (r recovery, err error) {
 	b.checks = nil
-	for side := range b.sides { // before the outage, which would stop the upload too
-		if err := b.attach(ctx, side, ticketsPerOutage*n+side, fmt.Sprintf("outage-%d-side-%d.txt", n, side)); err != nil {
+	for side := range b.sides() { // before the outage, which would stop the upload too
+		if err := b.attach(side, ticketsPerOutage*n+side, fmt.Sprintf("outage-%d-side-%d.txt", n, side)); err != nil {
 			return r, fmt.Errorf("attach a file: %w", err)
 		}
 	}
@@ -262,7 +171,7 @@ func (b *outageBench) interrupt(ctx context.Context, n int, o *outage) (r recove
 	users := func() error {
 		began := time.Now()
 		for round, until := range []time.Duration{secondRound, outageDuration} {
-			for side := range b.sides {
+			for side := range b.sides() {
 				if err := b.change(side, ticketsPerOutage*n+2*round+side, fmt.Sprintf("outage %d round %d side %d", n, round, side)); err != nil {
 					return err
 				}
@@ -277,35 +186,38 @@ func (b *outageBench) interrupt(ctx context.Context, n int, o *outage) (r recove
 	if o.status == 0 {
 		err = b.rig.Agents[1].Interrupt(users)
 	} else {
-		err = b.sides[1].during(o, users)
+		b.target.SetFaults(simkit.Fault{Type: simkit.FaultCustom, Kind: o.kind, Status: o.status, Body: o.body})
+		err = users()
+		b.target.SetFaults()
 	}
 	if err != nil {
 		return r, err
 	}
 	ended := time.Now()
-	wait, cancel := context.WithTimeout(ctx, 2*recoveryLimit(b.sides[0].Definition.Name))
+	wait, cancel := context.WithTimeout(ctx, 2*recoveryLimit(b.source.Definition.Name))
 	defer cancel()
-	pending := slices.Clone(b.checks)
-	problem := rig.Await(wait, func() (first error) {
-		for len(pending) > 0 && first == nil {
-			if first = pending[0](); first == nil {
-				pending = pending[1:]
-			}
-		}
-		time.Sleep(250 * time.Millisecond) // the checks of files use the API
-		return first
-	})
+	problem := rig.Await(wait, b.checkArrived)
 	r = recovery{Outage: o.name, Seconds: time.Since(ended).Seconds()}
 	if problem == nil {
 		problem = rig.Await(ctx, b.rig.CheckIdle) // partner links may follow later
 	}
-	for i := 0; i < len(b.checks) && problem == nil; i++ { // for duplicates
-		problem = b.checks[i]()
+	if problem == nil {
+		problem = b.checkArrived() // for duplicates
 	}
 	if problem = errors.Join(alert, problem); problem != nil {
 		r.Problem = problem.Error()
 	}
 	return r, ctx.Err()
+}
+
+// checkArrived fails unless each change of the current outage has arrived once.
+func (b *outageBench) checkArrived() error {
+	for _, check := range b.checks {
+		if err := check(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkAlerts fails if an agent has a hold that waits for a person.
@@ -326,11 +238,11 @@ func (b *outageBench) checkAlerts(ctx context.Context) error {
 
 // change edits a ticket, comments on it and creates another one, as a user of one side.
 func (b *outageBench) change(side, ticket int, text string) (err error) {
-	from, to := b.sides[side], b.sides[1-side]
+	from, to := b.sides()[side], b.sides()[1-side]
 	edited, created, comment := "Edited in "+text, "Created in "+text, "Written in "+text
 	from.Use(func(t simkit.Tracker) {
 		_, err = t.Create(map[string]string{"title": created, "description": "The import fails too."})
-		err = errors.Join(err, t.Edit(from.keys[ticket], map[string]string{"title": edited}), t.Comment(from.keys[ticket], comment))
+		err = errors.Join(err, t.Edit(b.keys[side][ticket], map[string]string{"title": edited}), t.Comment(b.keys[side][ticket], comment))
 	})
 	b.checks = append(b.checks, func() error {
 		if n := len(to.titled(created)); n != 1 {
@@ -349,55 +261,24 @@ func (b *outageBench) change(side, ticket int, text string) (err error) {
 }
 
 // attach adds a file to a ticket as a user of one side, if the binding syncs files.
-func (b *outageBench) attach(ctx context.Context, side, ticket int, name string) error {
-	from, to := b.sides[side], b.sides[1-side]
+func (b *outageBench) attach(side, ticket int, name string) (err error) {
 	if !b.rig.Agents[side].Binds("attachments") {
 		return nil
 	}
+	from, to := b.sides()[side], b.sides()[1-side]
+	from.Use(func(t simkit.Tracker) {
+		err = t.(simkit.FileKeeper).AttachFile(b.keys[side][ticket], simkit.File{Name: name, Content: []byte(name), Origin: from.http.URL})
+	})
 	b.checks = append(b.checks, func() error {
-		names, err := to.fileNames(ctx, to.keys[ticket])
-		if copies := slices.DeleteFunc(names, func(other string) bool { return other != name }); len(copies) != 1 {
-			return errors.Join(fmt.Errorf("%s has %d copies", name, len(copies)), err)
+		var files []simkit.File
+		to.Use(func(t simkit.Tracker) { files = t.(simkit.FileKeeper).Files(b.keys[1-side][ticket]) })
+		// GitHub changes the name.
+		if n := len(simkit.Filter(files, func(f simkit.File) bool { return string(f.Content) == name })); n != 1 {
+			return fmt.Errorf("%s has %d copies", name, n)
 		}
 		return nil
 	})
-	return from.addFile(ctx, from.keys[ticket], name)
-}
-
-// keepFiles calls f if the simulator is a simkit.FileKeeper, and reports whether it is.
-func (g *gateway) keepFiles(f func(simkit.FileKeeper)) (ok bool) {
-	g.Use(func(t simkit.Tracker) {
-		var keeper simkit.FileKeeper
-		if keeper, ok = t.(simkit.FileKeeper); ok {
-			f(keeper)
-		}
-	})
-	return ok
-}
-
-func (g *gateway) addFile(ctx context.Context, key connectors.Key, name string) (err error) {
-	if g.keepFiles(func(k simkit.FileKeeper) { err = k.AttachFile(key, simkit.File{Name: name, Content: []byte(name)}) }) {
-		return err
-	}
-	return g.user.Write(ctx, []connectors.Write{{
-		Kind: connectors.WriteAddEntry, Key: key, Collection: connectors.Attachments,
-		Entry: connectors.EntryInput{Name: name, Media: "text/plain", Bytes: int64(len(name)), Content: strings.NewReader(name)},
-	}})[0].Err
-}
-
-func (g *gateway) fileNames(ctx context.Context, key connectors.Key) (names []string, err error) {
-	if g.keepFiles(func(k simkit.FileKeeper) {
-		for _, f := range k.Files(key) {
-			names = append(names, string(f.Content)) // which is the name; GitHub changes that
-		}
-	}) {
-		return names, nil
-	}
-	rec, err := connectors.ReadOne(ctx, g.user, key, connectors.Selection{Collections: []connectors.Collection{connectors.Attachments}})
-	for _, e := range rec.Attachments() {
-		names = append(names, e.Name)
-	}
-	return names, err
+	return err
 }
 
 func missedRecoveryTargets(results []recovery) (missed []string) {

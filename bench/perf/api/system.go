@@ -1,8 +1,12 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"log/slog"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -13,6 +17,38 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
+// pair is two simulators of one vendor, and the hub and the agents that sync them.
+type pair struct {
+	source, target *system
+	rig            *rig.Rig // set by run
+}
+
+func (p *pair) sides() [2]*system { return [2]*system{p.source, p.target} }
+
+// run calls measure while the agents run with the given settings.
+func (p *pair) run(ctx context.Context, systems [2]rig.System, measure func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, maxRunTime)
+	defer cancel()
+	dir, err := os.MkdirTemp("", "bench-api-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
+	if p.rig, err = rig.Start(ctx, dir, log, systems); err != nil {
+		return err
+	}
+	err = measure(ctx)
+	return errors.Join(err, p.rig.Close())
+}
+
+func (p *pair) close() {
+	for _, s := range p.sides() {
+		s.Close()
+		s.http.Close()
+	}
+}
+
 // system is one simulator behind an HTTP server.
 type system struct {
 	*simkit.Server
@@ -21,9 +57,10 @@ type system struct {
 	offset atomic.Int64
 }
 
-func newSystem(d simkit.Definition) *system {
+func newSystem(d simkit.Definition, config simkit.Config) *system {
 	s := &system{}
-	s.Server = simkit.New(d, simkit.Config{Quota: -1, Now: s.now})
+	config.Now = s.now
+	s.Server = simkit.New(d, config)
 	s.http = httptest.NewServer(s.Server)
 	return s
 }
@@ -36,11 +73,6 @@ func (s *system) now() time.Time {
 		return now.Add(time.Millisecond)
 	}
 	return now
-}
-
-func (s *system) close() {
-	s.Close()
-	s.http.Close()
 }
 
 // config returns the settings of an agent that polls only on request.
@@ -103,14 +135,12 @@ func comment(t simkit.Tracker, key connectors.Key, text string) error {
 
 // content returns one line for each ticket, sorted.
 func (s *system) content() (lines []string) {
-	s.Use(func(t simkit.Tracker) {
-		for _, ticket := range t.Tickets() {
-			f := ticket.Fields
-			labels := slices.Sorted(strings.SplitSeq(f["labels"], ","))
-			public := slices.DeleteFunc(ticket.Comments, func(c simkit.Comment) bool { return c.Internal })
-			lines = append(lines, fmt.Sprintf("%q %q %s %v, %d comments", f["title"], f["description"], f["status"], labels, len(public)))
-		}
-	})
+	for _, ticket := range s.Tickets() {
+		f := ticket.Fields
+		labels := slices.Sorted(strings.SplitSeq(f["labels"], ","))
+		public := slices.DeleteFunc(ticket.Comments, func(c simkit.Comment) bool { return c.Internal })
+		lines = append(lines, fmt.Sprintf("%q %q %s %v, %d comments", f["title"], f["description"], f["status"], labels, len(public)))
+	}
 	slices.Sort(lines)
 	return lines
 }
