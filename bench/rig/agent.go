@@ -232,15 +232,6 @@ func (a *Agent) Interrupt(during func() error) error {
 	return a.start()
 }
 
-// OpenAs opens the agent's object at another address and with another account. The caller must close the
-// connection.
-func (a *Agent) OpenAs(url string, auth connectors.Auth) (connectors.Connection, connectors.Object, error) {
-	other := &Agent{System: a.System, rig: a.rig, site: a.site}
-	other.URL, other.Auth = url, auth
-	conn, err := other.connect()
-	return conn, other.object, err
-}
-
 // RegisterWebhook subscribes the agent's listener. Until then the agent only polls.
 // It returns errors.ErrUnsupported if the connector cannot register webhooks.
 func (a *Agent) RegisterWebhook(ctx context.Context) error {

@@ -172,9 +172,7 @@ func (m *Company) TakeOver() { m.config.TakeOver = true }
 func (m *Company) Status() *adminv1.AgentStatus {
 	m.tb.Helper()
 	s, err := m.Admin().Status(context.Background())
-	if err != nil {
-		m.tb.Fatal(err)
-	}
+	must(m.tb, err)
 	return s
 }
 

@@ -21,17 +21,9 @@ type Write struct {
 // keys, revisions and history.
 type journal struct {
 	enabled atomic.Bool
-	clock   atomic.Pointer[time.Time] // stands still during a write
 
 	mu     sync.Mutex
 	writes []Write
-}
-
-func (j *journal) now() time.Time {
-	if t := j.clock.Load(); t != nil {
-		return *t
-	}
-	return time.Now()
 }
 
 // KeepWrites makes the system remember the writes of users and agents from now on.
@@ -64,9 +56,7 @@ func (s *Tracker) apply(w http.ResponseWriter, write Write) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.writes = append(j.writes, write)
-	j.clock.Store(&write.Time)
-	defer j.clock.Store(nil)
 	r := httptest.NewRequest(write.Method, write.URL, strings.NewReader(write.Body))
 	r.Header = write.Header
-	s.Jira.ServeHTTP(w, r)
+	s.Jira.At(write.Time, func() { s.Jira.ServeHTTP(w, r) })
 }

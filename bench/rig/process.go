@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"testing"
 	"time"
 )
 
@@ -28,10 +29,13 @@ type Process struct {
 	err  error // set before done is closed
 }
 
-// StartProcess launches a new Process.
-func StartProcess(dir, name, binary string, args ...string) (*Process, error) {
-	p := &Process{Dir: dir, Name: name, Command: []string{binary}}
-	return p, p.Launch(args...)
+// StartProcess runs a program in dir until the test ends. Its output goes to NAME.log there.
+func StartProcess(tb testing.TB, dir, name string, command ...string) *Process {
+	tb.Helper()
+	p := &Process{Dir: dir, Name: name, Command: command}
+	must(tb, p.Launch())
+	tb.Cleanup(func() { must(tb, p.Kill()) })
+	return p
 }
 
 func (p *Process) command(ctx context.Context, args []string) *exec.Cmd {

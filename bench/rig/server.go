@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/bench/rig/tcpproxy"
 )
 
 // FreeAddress returns an unused 127.0.0.1:PORT.
@@ -29,6 +30,15 @@ func FreePort(tb testing.TB) string {
 	tb.Helper()
 	_, port, _ := strings.Cut(FreeAddress(tb), ":")
 	return port
+}
+
+// StartProxy runs a proxy for an address until the test ends.
+func StartProxy(tb testing.TB, target string) *tcpproxy.Proxy {
+	tb.Helper()
+	proxy, err := tcpproxy.New(target)
+	must(tb, err)
+	tb.Cleanup(func() { must(tb, proxy.Close()) })
+	return proxy
 }
 
 // Get is Fetch with a timeout.
@@ -145,11 +155,14 @@ func (s *Server) Read(name string) string {
 	return string(text)
 }
 
+// Write is WriteFile for a file of the server's directory.
+func (s *Server) Write(name, text string) { WriteFile(s.tb, filepath.Join(s.Dir, name), text) }
+
 // AppendConfig adds top-level keys to the server's config file.
 func (s *Server) AppendConfig(yaml string) {
 	s.tb.Helper()
 	name := s.role + ".yaml"
-	WriteFile(s.tb, filepath.Join(s.Dir, name), s.Read(name)+yaml+"\n")
+	s.Write(name, s.Read(name)+yaml+"\n")
 }
 
 // Start runs the server until the test ends, and waits until it is healthy.
@@ -236,7 +249,7 @@ func NewPair(tb testing.TB, binary string, token func(site string) string) *Pair
 	join := func(site string) Site {
 		s := Site{StartTracker(tb), NewServer(tb, binary, "agent")}
 		s.Agent.Entente("agent", "init", token(site))
-		WriteFile(tb, filepath.Join(s.Agent.Dir, "agent.yaml"), fmt.Sprintf(`apiVersion: entente/v1
+		s.Agent.Write("agent.yaml", fmt.Sprintf(`apiVersion: entente/v1
 kind: Agent
 metadata: {site: %s, name: main}
 dir: data
@@ -245,8 +258,8 @@ metrics: %s
 connections:
   tracker: %s
 `, site, s.Agent.Metrics, hubSection.FindString(s.Agent.Read("agent.yaml")), s.System.Connection()))
-		WriteFile(tb, filepath.Join(s.Agent.Dir, "secret"), TrackerToken)
-		WriteFile(tb, filepath.Join(s.Agent.Dir, "bindings", "tracker.yaml"), PairBinding)
+		s.Agent.Write("secret", TrackerToken)
+		s.Agent.Write("bindings/tracker.yaml", PairBinding)
 		return s
 	}
 	return &Pair{tb: tb, Acme: join("acme"), Globex: join("globex")}
@@ -278,7 +291,7 @@ func (p *Pair) MakePact() {
 			return err
 		})
 	}
-	WriteFile(p.tb, filepath.Join(acme.Dir, "pact.yaml"), PairPact)
+	acme.Write("pact.yaml", PairPact)
 	globex.Entente("pact", "accept", InvitationCode(acme.Entente("pact", "invite", "globex", "--pact", "pact.yaml")), "--yes")
 	acme.Await("/readyz")
 	globex.Await("/readyz")

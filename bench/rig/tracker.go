@@ -46,7 +46,7 @@ type Ticket struct {
 func StartTracker(tb testing.TB) *Tracker {
 	tb.Helper()
 	s := &Tracker{tb: tb, Address: FreeAddress(tb)}
-	s.Jira = simkit.New(jirasim.DataCenter(), simkit.Config{Now: s.journal.now})
+	s.Jira = simkit.New(jirasim.DataCenter(), simkit.Config{})
 	tb.Cleanup(s.Jira.Close)
 	s.Start()
 	tb.Cleanup(s.Stop)
@@ -121,10 +121,8 @@ func (s *Tracker) Comment(key, body string) { s.Edit(key, "comment", body) }
 
 // Tickets returns the tickets by title.
 func (s *Tracker) Tickets() map[string][]Ticket {
-	var all []simkit.Ticket
-	s.Jira.Use(func(jira simkit.Tracker) { all = jira.Tickets() })
 	byTitle := map[string][]Ticket{}
-	for _, shown := range all {
+	for _, shown := range s.Jira.Tickets() {
 		t, f := Ticket{Key: string(shown.Key)}, shown.Fields
 		t.Fields.Title, t.Fields.Description, t.Fields.Status, t.Fields.Priority = f["title"], f["description"], f["status"], f["priority"]
 		for _, c := range shown.Comments {

@@ -2,9 +2,6 @@ package deploytest
 
 import (
 	"fmt"
-	"io"
-	"net"
-	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -16,25 +13,16 @@ import (
 // command runs the entente program.
 func CheckDemo(t *testing.T, command []string, flags ...string) {
 	t.Helper()
-	address := rig.FreeAddress(t)
-	_, port, _ := net.SplitHostPort(address)
-	demo, err := rig.StartProcess(rig.Dir(t), "dev", command[0], slices.Concat(command[1:], []string{"dev", "--port", port}, flags)...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := rig.FreePort(t)
+	demo := rig.StartProcess(t, rig.Dir(t), "dev", slices.Concat(command, []string{"dev", "--port", port}, flags)...)
 	defer func() { _ = demo.Stop(rig.Timeout) }() // the exit code is that of Wine or of a container engine
 	for site, title := range map[string]string{"acme": "Login page is slow", "globex": "Add a dark theme"} {
 		rig.Eventually(t, "the copy at "+site, func() error {
-			resp, err := http.Get("http://" + address + "/systems/" + site + "/tickets.json")
+			tickets, err := rig.Get("http://127.0.0.1:" + port + "/systems/" + site + "/tickets.json")
 			if err != nil {
 				return err
 			}
-			defer resp.Body.Close()
-			tickets, err := io.ReadAll(resp.Body)
-			if err != nil {
-				return err
-			}
-			if !strings.Contains(string(tickets), title) {
+			if !strings.Contains(tickets, title) {
 				return fmt.Errorf("no %q in %s", title, tickets)
 			}
 			return nil

@@ -45,15 +45,14 @@ func StartGuest(tb testing.TB, diagnose string) *Guest {
 		tb.Skip("the guest is not installed; see .ci/setup-deploy")
 	}
 	g := &Guest{tb: tb, dir: rig.Dir(tb), address: rig.FreeAddress(tb)}
+	g.qemu = &rig.Process{Dir: g.dir, Name: "console", Command: []string{rig.Tool(tb, "qemu-system-x86_64")}}
 	rig.Run(tb, g.dir, "cp", "--sparse=always", guestFile("disk"), "disk")
 	tb.Cleanup(func() {
 		if tb.Failed() && g.client != nil {
 			out, err := g.Try("set +e; " + diagnose)
 			tb.Logf("--- %s (error: %v)\n%s", diagnose, err, out)
 		}
-		if g.qemu != nil {
-			must(tb, g.qemu.Kill())
-		}
+		g.CutPower()
 	})
 	g.Boot()
 	return g
@@ -63,9 +62,8 @@ func StartGuest(tb testing.TB, diagnose string) *Guest {
 func (g *Guest) Boot() {
 	g.tb.Helper()
 	began := time.Now()
-	var err error
 	// With several emulated processors, the kernel can panic with "int3" while it patches its own code.
-	g.qemu, err = rig.StartProcess(g.dir, "console", rig.Tool(g.tb, "qemu-system-x86_64"),
+	err := g.qemu.Launch(
 		"-machine", "accel="+accelerators(), "-smp", "1", "-m", "3G", "-nodefaults", "-display", "none", "-serial", "stdio", "-no-reboot",
 		"-kernel", guestFile("kernel"), "-append", kernelOptions,
 		"-drive", "file=disk,format=raw,if=none,id=disk", "-device", "nvme,drive=disk,serial=guest",

@@ -72,9 +72,5 @@ func (j Jail) Command(tb testing.TB, argv ...string) []string {
 // Start runs argv in the jail until the test ends. Its output goes to NAME.log in dir.
 func (j Jail) Start(tb testing.TB, dir, name string, argv ...string) *rig.Process {
 	tb.Helper()
-	command := j.Command(tb, argv...)
-	p, err := rig.StartProcess(dir, name, command[0], command[1:]...)
-	must(tb, err)
-	tb.Cleanup(func() { must(tb, p.Kill()) })
-	return p
+	return rig.StartProcess(tb, dir, name, j.Command(tb, argv...)...)
 }

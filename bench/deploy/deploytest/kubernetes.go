@@ -65,9 +65,7 @@ users: [{name: admin, user: {token: %s}}]
 // Start runs a program of the control plane until the test ends.
 func (k *Kubernetes) Start(name string, args ...string) {
 	k.tb.Helper()
-	p, err := rig.StartProcess(k.Dir, name, rig.Tool(k.tb, name), args...)
-	must(k.tb, err)
-	k.tb.Cleanup(func() { must(k.tb, p.Kill()) })
+	rig.StartProcess(k.tb, k.Dir, name, append([]string{rig.Tool(k.tb, name)}, args...)...)
 }
 
 func (k *Kubernetes) withConfig(args []string) []string {

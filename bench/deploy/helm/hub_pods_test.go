@@ -281,11 +281,7 @@ func (h *localHub) start(names ...string) {
 	h.t.Helper()
 	for _, name := range names {
 		p := h.create(name, h.objects.Find(h.t, "StatefulSet", "hub"), "spec", "template", "spec")
-		var err error
-		if p.Process, err = rig.StartProcess(h.dir, name, p.program, slices.Concat(p.enter, p.spec.Containers[0].Args)...); err != nil {
-			h.t.Fatal(err)
-		}
-		h.t.Cleanup(func() { _ = p.Kill() })
+		p.Process = rig.StartProcess(h.t, h.dir, name, slices.Concat([]string{p.program}, p.enter, p.spec.Containers[0].Args)...)
 		h.setPod(name, p)
 		h.await(name, p.spec.Containers[0].Startup)
 	}

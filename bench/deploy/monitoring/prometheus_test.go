@@ -76,10 +76,8 @@ func runPrometheus(t *testing.T, config string, targets int) *prometheus {
 		rig.WriteFile(t, filepath.Join(dir, name), rules)
 	}
 	p := &prometheus{t: t, address: rig.FreeAddress(t), started: time.Now()}
-	server, err := rig.StartProcess(dir, "prometheus", rig.Tool(t, "prometheus"),
+	rig.StartProcess(t, dir, "prometheus", rig.Tool(t, "prometheus"),
 		"--config.file=prometheus.yaml", "--storage.tsdb.path=data", "--web.listen-address="+p.address)
-	must(t, err)
-	t.Cleanup(func() { must(t, server.Kill()) })
 	p.await("all targets", fmt.Sprintf("sum(up) == %d", targets))
 	return p
 }

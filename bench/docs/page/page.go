@@ -3,10 +3,10 @@
 package page
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -52,20 +52,10 @@ var loopbackPort = regexp.MustCompile(`(?:127\.0\.0\.1|localhost):(\d{4})\b`)
 func New(tb testing.TB, name string) *Page {
 	tb.Helper()
 	p := &Page{
-		tb: tb, bin: tb.TempDir(), Terminals: map[string]*Terminal{},
+		Root: rig.Root(tb), tb: tb, bin: filepath.Dir(rig.Binary(tb)), Terminals: map[string]*Terminal{},
 		ports: map[string]string{}, values: map[string]string{}, tokens: map[string]string{},
 	}
-	var err error
-	p.Root, err = os.Getwd()
-	p.must(err)
-	for {
-		if _, err := os.Stat(filepath.Join(p.Root, "go.mod")); err == nil || p.Root == filepath.Dir(p.Root) {
-			break
-		}
-		p.Root = filepath.Dir(p.Root)
-	}
 	p.Next(name)
-	p.must(rig.InstallBinary(tb.Context(), p.Root, filepath.Join(p.bin, "entente")))
 	return p
 }
 
@@ -78,10 +68,7 @@ func (p *Page) Next(name string) {
 	p.name, p.text = name, string(text)
 	for _, m := range loopbackPort.FindAllStringSubmatch(p.text, -1) {
 		if p.ports[m[1]] == "" {
-			address, err := rig.ReserveAddress()
-			p.must(err)
-			_, p.ports[m[1]], err = net.SplitHostPort(address)
-			p.must(err)
+			p.ports[m[1]] = rig.FreePort(p.tb)
 		}
 	}
 }
@@ -158,15 +145,10 @@ func (p *Page) Await(check func() error) {
 	p.must(eventually(check))
 }
 
-// eventually slows down as it waits, because most checks start a process.
 func eventually(check func() error) error {
-	deadline := time.Now().Add(Timeout)
-	for pause := 50 * time.Millisecond; ; pause = min(pause*5/4, time.Second) {
-		if err := check(); err == nil || time.Now().After(deadline) {
-			return err
-		}
-		time.Sleep(pause)
-	}
+	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
+	defer cancel()
+	return rig.Await(ctx, check)
 }
 
 func (p *Page) must(err error) {
@@ -209,7 +191,6 @@ var (
 	longRunning = regexp.MustCompile(`&$|^entente ((hub|agent) run|dev|up)\b`)
 	siteFlag    = regexp.MustCompile(`--site (\S+)`)
 	token       = regexp.MustCompile(`entente-agent-1\.\S+`)
-	invitation  = regexp.MustCompile(`entente-invite-\S+`)
 )
 
 func (p *Page) runBlock(s step) error {
@@ -275,7 +256,7 @@ func (p *Page) runCommand(t *Terminal, command string, fails bool) error {
 			p.tokens[site[1]] = value
 		}
 	}
-	if value := invitation.FindString(output); value != "" {
+	if value := rig.InvitationCode(output); value != "" {
 		p.Set("CODE", value)
 	}
 	return nil

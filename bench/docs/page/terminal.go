@@ -39,9 +39,7 @@ type Terminal struct {
 // a page that names none is "main".
 func (p *Page) Terminal(name string) *Terminal {
 	if p.Terminals[name] == nil {
-		home, err := os.MkdirTemp("", "e-*") // socket paths must be short
-		p.must(err)
-		p.tb.Cleanup(func() { p.must(os.RemoveAll(home)) })
+		home := rig.Dir(p.tb)
 		t := &Terminal{Dir: filepath.Join(home, name), page: p, name: name, home: home}
 		p.must(os.Mkdir(t.Dir, 0o700))
 		p.must(os.WriteFile(filepath.Join(home, "variables"), nil, 0o600))
@@ -137,17 +135,10 @@ func (t *Terminal) Start(command string) *Process {
 		command += " --log-level info"
 	}
 	if strings.HasPrefix(command, "entente up") && !strings.Contains(command, "CODE") {
-		address, err := rig.ReserveAddress() // pages that run at the same time would race for the default port
-		t.page.must(err)
-		command += " --hub-port " + address[strings.LastIndex(address, ":")+1:]
+		command += " --hub-port " + rig.FreePort(t.page.tb) // pages that run at the same time would race for the default port
 	}
-	p := &Process{Command: command, terminal: t, log: filepath.Join(t.home, fmt.Sprint(len(t.Processes), ".log"))}
+	p := &Process{Command: command, terminal: t, log: filepath.Join(t.home, fmt.Sprint(t.name, len(t.Processes), ".log"))}
 	t.Processes = append(t.Processes, p)
-	t.page.tb.Cleanup(func() {
-		if t.page.tb.Failed() {
-			t.page.tb.Logf("--- %s: %s\n%s", t.name, command, p.Output())
-		}
-	})
 	p.Start()
 	return p
 }
@@ -211,12 +202,7 @@ func (p *Process) Start() {
 		close(exited)
 	}()
 	page.tb.Cleanup(func() { <-exited })
-	page.Await(func() error {
-		if p.Running() && !ready() {
-			return fmt.Errorf("%s: %s is not ready", t.name, p.Command)
-		}
-		return nil
-	})
+	rig.Until(page.tb, t.name+": "+p.Command+" is ready", func() bool { return !p.Running() || ready() })
 	if !p.Running() {
 		page.tb.Fatalf("%s: %s: %v", t.name, p.Command, cmd.ProcessState)
 	}
@@ -287,10 +273,5 @@ func (p *Process) Kill() { p.signal(syscall.SIGKILL) }
 
 func (p *Process) signal(signal syscall.Signal) {
 	p.terminal.page.must(syscall.Kill(-p.cmd.Process.Pid, signal))
-	p.terminal.page.Await(func() error {
-		if p.Running() {
-			return fmt.Errorf("%s still runs after the signal %q", p.Command, signal)
-		}
-		return nil
-	})
+	rig.Until(p.terminal.page.tb, p.Command+" has exited", func() bool { return !p.Running() })
 }

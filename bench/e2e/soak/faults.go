@@ -39,10 +39,7 @@ func (r *run) faults() []fault {
 			simkit.Fault{Type: simkit.FaultDropResponse, Rate: 0.1}, simkit.Fault{Type: simkit.FaultDropRequest, Rate: 0.1},
 			simkit.Fault{Type: simkit.FaultLate, Kind: simkit.KindWrite, Rate: 0.1, Delay: 2 * time.Second},
 		)},
-		{name: "network cut that outlasts the agents' certificates", lasts: agentCertificateLifetime + 5*time.Second, begin: network(func(p *tcpproxy.Proxy) {
-			p.Block(tcpproxy.Upstream)
-			p.Block(tcpproxy.Downstream)
-		})},
+		{name: "network cut that outlasts the agents' certificates", lasts: agentCertificateLifetime + 5*time.Second, begin: network((*tcpproxy.Proxy).Cut)},
 		{name: "killed agent", lasts: workTime, middle: func() { r.restart(r.sites[len(r.sites)-1].member) }},
 		{name: "vendor outage", lasts: workTime, middle: vendors(simkit.Fault{Type: simkit.FaultGateway})},
 		{name: "killed leader", lasts: workTime, begin: func() { r.hub.lead(r.T, r.hub.victim()) }, middle: func() { r.restart(r.hub.victim().member) }},

@@ -52,16 +52,14 @@ func startHub(t *testing.T, binary string) *hub {
 	for i := range addresses {
 		at := &addresses[i]
 		at.agents, at.nodes = rig.FreeAddress(t), rig.FreeAddress(t)
-		proxy, err := tcpproxy.New(at.agents)
-		must(t, err)
-		t.Cleanup(func() { must(t, proxy.Close()) })
+		proxy := rig.StartProxy(t, at.agents)
 		n := &node{newMember(fmt.Sprint("n", i+1), rig.NewServer(t, binary, "hub")), proxy}
 		peers = append(peers, fmt.Sprintf("    %s: {agents: %q, nodes: %q}", n.name, proxy.Address(), at.nodes))
 		h.nodes = append(h.nodes, n)
 	}
 	h.victim().killed = true
 	for i, n := range h.nodes {
-		rig.WriteFile(t, filepath.Join(n.Dir, "hub.yaml"),
+		n.Write("hub.yaml",
 			fmt.Sprintf(hubConfig, addresses[i].agents, addresses[i].nodes, n.Metrics, h.dir, n.name, strings.Join(peers, "\n"), agentCertificateLifetime))
 		n.Start()
 	}

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os/exec"
-	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -34,14 +33,14 @@ type site struct {
 }
 
 // addToConnection adds keys to the only connection of an agent.
-func addToConnection(t *testing.T, agent *rig.Server, keys ...string) {
+func addToConnection(agent *rig.Server, keys ...string) {
 	const next = "    connector: "
-	rig.WriteFile(t, filepath.Join(agent.Dir, "agent.yaml"), strings.Replace(agent.Read("agent.yaml"), next, "    "+strings.Join(keys, "\n    ")+"\n"+next, 1))
+	agent.Write("agent.yaml", strings.Replace(agent.Read("agent.yaml"), next, "    "+strings.Join(keys, "\n    ")+"\n"+next, 1))
 }
 
 func (s *site) join(t *testing.T, h *hub, name string, prepare func()) *site {
 	s.company.Prepare = func() {
-		addToConnection(t, s.company.Agent, "sweep: 1m", "ambiguous_wait: 10s", "idle_poll: 10s")
+		addToConnection(s.company.Agent, "sweep: 1m", "ambiguous_wait: 10s", "idle_poll: 10s")
 		prepare()
 	}
 	s.company.Join(t, h.nodes[0].Server, name)
@@ -98,8 +97,8 @@ func joinZendesk(t *testing.T, h *hub, name string) *site {
 	s.company = day.SimulateWith(t, "zendesk", false, simkit.Config{Quota: -1, Admin: true}, s.gateway.wrap)
 	return s.join(t, h, name, func() {
 		agent, address := s.company.Agent, rig.FreeAddress(t)
-		rig.WriteFile(t, filepath.Join(agent.Dir, "secrets", "webhook"), "a secret that signs the deliveries")
-		addToConnection(t, agent, "webhook: {register: true, secret_file: secrets/webhook}")
+		agent.Write("secrets/webhook", "a secret that signs the deliveries")
+		addToConnection(agent, "webhook: {register: true, secret_file: secrets/webhook}")
 		agent.AppendConfig(fmt.Sprintf("webhooks: {listen: %q, public_url: %q}", address, "http://"+address))
 	})
 }

@@ -54,6 +54,12 @@ func (proxy *Proxy) Address() string { return proxy.listener.Addr().String() }
 // Block delays traffic in one direction until Heal. New connections wait too.
 func (proxy *Proxy) Block(w Direction) { proxy.set(func() { proxy.blocked[w] = true }) }
 
+// Cut blocks both directions.
+func (proxy *Proxy) Cut() {
+	proxy.Block(Upstream)
+	proxy.Block(Downstream)
+}
+
 // Slow delays all traffic and limits it to rate bytes per second; 0 means no limit.
 func (proxy *Proxy) Slow(delay time.Duration, rate int) {
 	proxy.set(func() { proxy.delay, proxy.rate = delay, rate })
