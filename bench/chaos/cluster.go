@@ -2,22 +2,22 @@ package chaos
 
 import (
 	"context"
-	"errors"
+	"crypto/tls"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
+	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/bench/chaos/disk"
 	"github.com/entente-sync/entente/bench/chaos/load"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/bench/rig/tcpproxy"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
-	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // settings are those of each node, for the directory of its disk. The election timeout is short, so that a round of
@@ -32,78 +32,62 @@ storage: {checkpoint_bytes: 98304, trailing_log_bytes: 196608, segment_bytes: 65
 type cluster struct {
 	*rig.Cluster
 	nodes []*node
+	t     *testing.T
 }
 
 // node is a hub node with its disk and proxies.
 type node struct {
 	*rig.Node
+	t          *testing.T
 	disk       *disk.FS
 	agentProxy *tcpproxy.Proxy           // agents connect through it
 	proxyTo    map[*node]*tcpproxy.Proxy // this node dials the others through them
 }
 
-func startCluster(dir, binary string, size int) (_ *cluster, err error) {
-	c := &cluster{}
-	if c.Cluster, err = rig.NewCluster(dir, binary, size); err != nil {
-		return nil, err
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, c.close())
-		}
-	}()
-	for _, process := range c.Nodes {
-		n := &node{Node: process, disk: disk.New(), proxyTo: map[*node]*tcpproxy.Proxy{}}
-		if n.agentProxy, err = tcpproxy.New(n.Agents); err != nil {
-			return nil, err
-		}
-		c.nodes = append(c.nodes, n)
+// startCluster runs a hub until the test ends.
+func startCluster(t *testing.T, size int) *cluster {
+	processes, err := rig.NewCluster(t.TempDir(), rig.Binary(t), size)
+	must(t, err)
+	c := &cluster{Cluster: processes, t: t}
+	for _, n := range c.Nodes {
+		c.nodes = append(c.nodes, &node{Node: n, t: t, disk: disk.New(), agentProxy: rig.StartProxy(t, n.Agents), proxyTo: map[*node]*tcpproxy.Proxy{}})
 	}
 	for _, n := range c.nodes {
-		if err := c.start(n); err != nil {
-			return nil, err
-		}
+		c.start(n)
 	}
-	return c, nil
+	return c
 }
 
-func (c *cluster) start(n *node) error {
+func (c *cluster) start(n *node) {
 	// A node announces its own entry, and the others dial that address too. If it worked, they would bypass their proxies.
-	closed, err := rig.ReserveAddress()
-	if err != nil {
-		return err
-	}
+	closed := rig.FreeAddress(c.t)
 	var route []rig.Addresses
 	for _, other := range c.nodes {
 		to := rig.Addresses{Agents: other.agentProxy.Address(), Nodes: closed}
 		if other != n {
-			p, err := tcpproxy.New(other.Nodes)
-			if err != nil {
-				return err
-			}
+			p := rig.StartProxy(c.t, other.Nodes)
 			n.proxyTo[other], to.Nodes = p, p.Address()
 		}
 		route = append(route, to)
 	}
-	if err := os.Mkdir(n.mountPoint(), 0o700); err != nil {
-		return err
-	}
-	if err := n.disk.Mount(n.mountPoint()); err != nil {
-		return err
-	}
-	if err := c.Configure(n.Node, fmt.Sprintf(settings, n.mountPoint()), route); err != nil {
-		return err
-	}
-	return n.Start()
+	must(c.t, os.Mkdir(n.mountPoint(), 0o700))
+	n.mount()
+	c.t.Cleanup(n.unmount)
+	must(c.t, c.Configure(n.Node, fmt.Sprintf(settings, n.mountPoint()), route))
+	n.start()
 }
 
 // found gives the hub a pact, from the text of its file. Each member has the named agents.
-func (c *cluster) found(ctx context.Context, text string, agents ...crdt.AgentName) error {
-	p, findings := pactfile.Load("pact.yaml", []byte(text))
-	if len(findings) > 0 {
-		return yamlfile.Err(findings)
-	}
-	return c.Found(ctx, ledgertest.FoundWithoutKeys(p, agents...))
+func (c *cluster) found(ctx context.Context, text string, agents ...crdt.AgentName) {
+	p := rig.CompanyOptions{Pact: text}.LoadPact(c.t)
+	must(c.t, c.Found(ctx, ledgertest.FoundWithoutKeys(p, agents...)))
+}
+
+// tlsFor returns the TLS configuration of an agent.
+func (c *cluster) tlsFor(who identity.Agent) *tls.Config {
+	config, err := c.TLS(who)
+	must(c.t, err)
+	return config
 }
 
 // peers returns the nodes' addresses for agents.
@@ -123,57 +107,49 @@ func (c *cluster) leader(ctx context.Context) *node {
 }
 
 // heal ends all faults. It does not restart processes.
-func (c *cluster) heal() error {
-	var errs []error
+func (c *cluster) heal() {
 	for _, n := range c.nodes {
 		n.healNetwork()
 		n.disk.Slow(0)
 		n.disk.FailSyncs(0)
 		n.disk.Unfill()
-		errs = append(errs, n.Resume())
+		must(c.t, n.Resume())
 	}
-	return errors.Join(errs...)
-}
-
-// close kills the nodes and releases their disks and proxies.
-func (c *cluster) close() error {
-	errs := []error{c.Kill()}
-	for _, n := range c.nodes {
-		errs = append(errs, n.agentProxy.Close(), n.unmount())
-		for _, p := range n.proxyTo {
-			errs = append(errs, p.Close())
-		}
-	}
-	return errors.Join(errs...)
 }
 
 func (n *node) peer() load.Peer { return load.Peer{Name: n.Name, Address: n.agentProxy.Address()} }
 
 func (n *node) mountPoint() string { return filepath.Join(n.Dir, "disk") }
 
-// powerOff kills the process and simulates a power loss on its disk.
-func (n *node) powerOff(tear disk.Tear, rng *rand.Rand) error {
-	if err := errors.Join(n.Kill(), n.unmount()); err != nil {
-		return err
+// start starts the process unless it is running.
+func (n *node) start() {
+	if !n.Running() {
+		must(n.t, n.Start())
 	}
+}
+
+func (n *node) kill() { must(n.t, n.Kill()) }
+
+// powerOff kills the process and simulates a power loss on its disk.
+func (n *node) powerOff(tear disk.Tear, rng *rand.Rand) {
+	n.unmount()
 	n.disk.PowerOff(tear, rng)
-	return n.disk.Mount(n.mountPoint())
+	n.mount()
 }
 
 // newDisk gives a stopped node an empty disk.
-func (n *node) newDisk() error {
-	if err := n.unmount(); err != nil {
-		return err
-	}
+func (n *node) newDisk() {
+	n.unmount()
 	n.disk.Wipe()
-	return n.disk.Mount(n.mountPoint())
+	n.mount()
 }
 
-// unmount retries while the kernel is still releasing the files of a killed process.
-func (n *node) unmount() error {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	return rig.Await(ctx, n.disk.Unmount)
+func (n *node) mount() { must(n.t, n.disk.Mount(n.mountPoint())) }
+
+// unmount kills the process, and retries while the kernel is still releasing its files.
+func (n *node) unmount() {
+	n.kill()
+	rig.Eventually(n.t, "unmount the disk", n.disk.Unmount)
 }
 
 // cut blocks all traffic from n to other, on connections dialed by either.
@@ -194,8 +170,7 @@ func (n *node) proxies() []*tcpproxy.Proxy {
 // isolate blocks all traffic between the node and other nodes or agents.
 func (n *node) isolate() {
 	for _, p := range n.proxies() {
-		p.Block(tcpproxy.Upstream)
-		p.Block(tcpproxy.Downstream)
+		p.Cut()
 	}
 }
 
@@ -217,5 +192,12 @@ func (n *node) halfOpen() (count int) {
 func (n *node) healNetwork() {
 	for _, p := range n.proxies() {
 		p.Heal()
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

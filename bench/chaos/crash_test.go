@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,18 +42,8 @@ func runRounds(t *testing.T, cfg chaos.Config) *chaos.Report {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute+time.Duration(cfg.Rounds)*30*time.Second)
 	defer cancel()
-	cfg.Root, cfg.Dir, cfg.Progress = filepath.Join("..", ".."), t.TempDir(), os.Stderr
-	report, err := chaos.Run(ctx, cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	report := chaos.Run(ctx, t, cfg)
 	t.Log(text(report))
-	for _, v := range report.Violations {
-		t.Error(v)
-	}
-	if t.Failed() {
-		t.Logf("the plan of the last round:\n%s\n%s", report.Plan, report.Logs)
-	}
 	return report
 }
 
@@ -64,10 +53,10 @@ func TestHub(t *testing.T) {
 	rounds, seed := number(t, "ROUNDS", 5), number(t, "SEED", 1)
 	report := runRounds(t, chaos.Config{Seed: uint64(seed), Rounds: rounds})
 	if t.Failed() {
-		t.Logf("SEED=%d ROUNDS=%d reproduces the plan", report.Seed, report.Rounds)
+		t.Logf("SEED=%d ROUNDS=%d reproduces the plan", seed, report.Rounds)
 	}
-	if report.Acked < 100*rounds || report.Histories < 10*rounds {
-		t.Errorf("%d acks and %d histories in %d rounds: the workload is too small", report.Acked, report.Histories, rounds)
+	if acked, _ := report.Ledger.Acked(); acked < 100*rounds || report.Histories < 10*rounds {
+		t.Errorf("%d acks and %d histories in %d rounds: the workload is too small", acked, report.Histories, rounds)
 	}
 }
 
@@ -84,12 +73,13 @@ func TestPowerLossOfANewHub(t *testing.T) {
 // text formats the report for make e2e SUITE=crash.
 func text(r *chaos.Report) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "rounds %d, seed %d, %s\n", r.Rounds, r.Seed, r.Took.Round(time.Second))
+	acked, _ := r.Ledger.Acked()
+	fmt.Fprintf(&b, "rounds %d\n", r.Rounds)
 	fmt.Fprintf(&b, "faults by class (%d classes):\n", len(r.Faults))
 	for _, c := range slices.Sorted(maps.Keys(r.Faults)) {
 		fmt.Fprintf(&b, "  %4d  %s\n", r.Faults[c], c)
 	}
-	fmt.Fprintf(&b, "acks checked %d, histories %d, damaged disks refused %d\n", r.Acked, r.Histories, r.Refused)
+	fmt.Fprintf(&b, "acks checked %d, histories %d, damaged disks refused %d\n", acked, r.Histories, r.Refused)
 	fmt.Fprintf(&b, "lost %d, duplicated %d, diverged %d, other violations %d",
 		r.Ledger.Count(ledger.Lost), r.Ledger.Count(ledger.Duplicated), r.Ledger.Count(ledger.Diverged), r.Ledger.Others())
 	return b.String()

@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -14,41 +13,18 @@ import (
 	"github.com/entente-sync/entente/bench/rig"
 )
 
-// step is an action at a time within a round.
-type step struct {
-	at time.Duration
-	do func(ctx context.Context) error
-}
-
 // runFaults injects the faults of a round at their planned times.
-func (r *run) runFaults(ctx context.Context, faults []Fault) error {
-	r.mayExit = map[*node]bool{}
-	r.down = map[*node]bool{}
-	r.failing = nil
-	r.steps = nil
+func (r *run) runFaults(ctx context.Context, faults []Fault) {
+	r.mayExit, r.down, r.failing = map[*node]bool{}, map[*node]bool{}, nil
+	r.schedule.Add(roundLength, r.schedule.End)
 	for _, f := range faults {
-		r.steps = append(r.steps, step{f.At, func(ctx context.Context) error { return r.inject(ctx, f) }})
+		r.schedule.Add(f.At, func() { r.inject(ctx, f) })
 	}
-	began := time.Now()
-	for {
-		slices.SortStableFunc(r.steps, func(a, b step) int { return int(a.at - b.at) })
-		next := step{at: roundLength}
-		if len(r.steps) > 0 && r.steps[0].at < roundLength {
-			next, r.steps = r.steps[0], r.steps[1:]
-		}
-		if err := rig.Sleep(ctx, next.at-time.Since(began)); err != nil || next.do == nil {
-			return err
-		}
-		if err := next.do(ctx); err != nil {
-			return err
-		}
-	}
+	r.schedule.Run()
 }
 
 // atEnd schedules an action for the end of a fault. It is dropped if the round ends first.
-func (r *run) atEnd(f Fault, do func(context.Context) error) {
-	r.steps = append(r.steps, step{f.At + f.For, do})
-}
+func (r *run) atEnd(f Fault, do func()) { r.schedule.Add(f.At+f.For, do) }
 
 // victims returns the nodes in the order in which a fault picks them, starting with those that have
 // its role. It returns nil if the role needs a leader and there is none.
@@ -73,38 +49,33 @@ func (r *run) victims(ctx context.Context, f Fault) []*node {
 	return nodes
 }
 
-func (r *run) inject(ctx context.Context, f Fault) error {
+// inject begins a fault, and counts it if it had an effect.
+func (r *run) inject(ctx context.Context, f Fault) {
 	nodes := r.victims(ctx, f)
 	if len(nodes) == 0 || !nodes[0].Running() {
-		return nil // another fault removed the target
+		return // another fault removed the target
 	}
-	if err := r.apply(ctx, f, nodes); err != nil {
-		return fmt.Errorf("%s at %s: %w", f.Class, nodes[0].Name, err)
-	}
-	return nil
-}
-
-func (r *run) apply(ctx context.Context, f Fault, nodes []*node) error {
-	n := nodes[0]
-	switch f.Class {
+	switch n := nodes[0]; f.Class {
 	case KillOne, KillLeader:
-		return r.kill(f, nodes[:1])
+		r.kill(f, nodes[:1])
 	case KillTwo:
-		return r.kill(f, nodes[:2])
+		r.kill(f, nodes[:2])
 	case KillAll:
-		return r.kill(f, nodes)
+		r.kill(f, nodes)
 	case KillCatchUp:
 		r.catchUp = n
-		return r.kill(f, nodes[:1])
+		r.kill(f, nodes[:1])
 	case PauseLeader, PauseOne:
-		r.atEnd(f, func(context.Context) error { return n.Resume() })
-		r.countFault(f)
-		return n.Pause()
+		must(r.t, n.Pause())
+		r.atEnd(f, func() { must(r.t, n.Resume()) })
 	case Partition, OneWayCut, Isolation, Delay, RateLimit, HalfOpen:
-		return r.network(f, nodes)
+		if !breakNetwork(f, n, nodes[1:]) {
+			return
+		}
+		r.atEnd(f, n.healNetwork)
 	case SlowDisk, StalledDisk:
 		n.disk.Slow(f.Delay)
-		r.atEnd(f, func(context.Context) error { n.disk.Slow(0); return nil })
+		r.atEnd(f, func() { n.disk.Slow(0) })
 		r.mayExit[n] = r.mayExit[n] || f.Class == StalledDisk
 	case FullDisk:
 		n.disk.Fill(f.Spare)
@@ -113,78 +84,53 @@ func (r *run) apply(ctx context.Context, f Fault, nodes []*node) error {
 		n.disk.FailSyncs(1)
 		r.mayExit[n] = true
 		r.failing = n
+		return // it counts only once a sync has failed
 	case PowerOne, PowerTornOne:
-		return r.powerOff(f, nodes[:1])
+		r.powerOff(f, nodes[:1])
 	case PowerAll, PowerTornAll:
-		return r.powerOff(f, nodes)
+		r.powerOff(f, nodes)
 	case BitFlip:
-		return r.flipBit(ctx, f, n)
-	case Restart:
-		r.countFault(f)
-		if err := n.Stop(20 * time.Second); err != nil && !r.mayExit[n] {
-			r.ledger.Violate(ledger.Fault, "node %s did not stop cleanly: %v\n%s", n.Name, err, n.LogTail())
+		if !r.flipBit(ctx, f, n) {
+			return
 		}
-		return n.Start()
+	case Restart:
+		r.stop(n)
+		n.start()
 	}
-	if f.Class != FailedSync { // counted only once a sync has failed
-		r.countFault(f)
-	}
-	return nil
+	r.Faults[f.Class]++
 }
 
-func (r *run) countFault(f Fault) { r.count[f.Class]++ }
-
-func (r *run) kill(f Fault, nodes []*node) error {
-	r.countFault(f)
-	for _, n := range nodes {
-		if err := n.Kill(); err != nil {
-			return err
-		}
-		r.down[n] = true
+// stop stops a node, which must exit cleanly unless its disk has a fault.
+func (r *run) stop(n *node) {
+	if err := n.Stop(20 * time.Second); err != nil && !r.mayExit[n] {
+		r.Ledger.Violate(ledger.Fault, "node %s did not stop cleanly: %v\n%s", n.Name, err, n.LogTail())
 	}
-	r.atEnd(f, func(context.Context) error {
-		for _, n := range nodes {
+}
+
+func (r *run) kill(f Fault, nodes []*node) {
+	for _, n := range nodes {
+		n.kill()
+		r.down[n] = true
+		r.atEnd(f, func() {
 			if r.down[n] && !n.Running() {
 				r.down[n] = false
-				if err := n.Start(); err != nil {
-					return err
-				}
+				n.start()
 			}
-		}
-		return nil
-	})
-	return nil
+		})
+	}
 }
 
-func (r *run) powerOff(f Fault, nodes []*node) error {
-	tear := disk.TearNone
-	if f.Class == PowerTornOne || f.Class == PowerTornAll {
-		tear = disk.TearRandom
-	}
-	rng := rand.New(rand.NewPCG(f.Seed, 1))
-	if err := r.kill(f, nodes); err != nil { // kill all nodes before the first disk loses power
-		return err
-	}
-	for _, n := range nodes {
-		if err := n.powerOff(tear, rng); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (r *run) network(f Fault, nodes []*node) error {
-	n := nodes[0]
+// breakNetwork begins a fault of n's network, and reports whether it had an effect.
+func breakNetwork(f Fault, n *node, others []*node) bool {
 	switch f.Class {
 	case Partition:
-		for _, other := range nodes[1:] {
+		for _, other := range others {
 			n.cut(other)
 			other.cut(n)
 		}
 	case OneWayCut:
-		others := nodes[1:]
 		if f.Toward > 0 {
-			others = nodes[f.Toward : f.Toward+1]
+			others = others[f.Toward-1 : f.Toward]
 		}
 		for _, other := range others {
 			n.cut(other)
@@ -194,13 +140,21 @@ func (r *run) network(f Fault, nodes []*node) error {
 	case Delay, RateLimit:
 		n.slow(f.Delay, f.Rate)
 	case HalfOpen:
-		if n.halfOpen() == 0 {
-			return nil
-		}
+		return n.halfOpen() > 0
 	}
-	r.countFault(f)
-	r.atEnd(f, func(context.Context) error { n.healNetwork(); return nil })
-	return nil
+	return true
+}
+
+func (r *run) powerOff(f Fault, nodes []*node) {
+	tear := disk.TearNone
+	if f.Class == PowerTornOne || f.Class == PowerTornAll {
+		tear = disk.TearRandom
+	}
+	rng := rand.New(rand.NewPCG(f.Seed, 1))
+	r.kill(f, nodes) // kill all nodes before the first disk loses power
+	for _, n := range nodes {
+		n.powerOff(tear, rng)
+	}
 }
 
 // immutableFiles returns the files that are written once: sealed log segments and database tables.
@@ -223,50 +177,43 @@ func immutableFiles(n *node) []disk.File {
 // flipBit stops a node and flips one bit on its disk. The node either refuses to start and gets an
 // empty disk, or starts and is checked like the others. On an empty disk, it joins under a
 // new name and replaces its predecessor.
-func (r *run) flipBit(ctx context.Context, f Fault, n *node) error {
-	if err := n.Stop(20 * time.Second); err != nil {
-		r.ledger.Violate(ledger.Fault, "node %s did not stop cleanly: %v\n%s", n.Name, err, n.LogTail())
-	}
+func (r *run) flipBit(ctx context.Context, f Fault, n *node) (flipped bool) {
+	r.stop(n)
 	files := immutableFiles(n)
 	if len(files) == 0 {
-		return n.Start()
+		n.start()
+		return false
 	}
 	rng := rand.New(rand.NewPCG(f.Seed, 1))
 	file := files[rng.IntN(len(files))]
-	at, ok := n.disk.FlipBit(file, rng)
-	if !ok {
-		return n.Start()
+	at, flipped := n.disk.FlipBit(file, rng)
+	n.start()
+	if flipped {
+		r.mayExit[n] = true
+		r.waitRefusedOrReady(ctx, n, fmt.Sprintf("%s at byte %d", file.Path, at))
 	}
-	r.countFault(f)
-	if err := n.Start(); err != nil {
-		return err
-	}
-	r.mayExit[n] = true
-	r.flipped = fmt.Sprintf("%s of %s at byte %d", file.Path, n.Name, at)
-	return r.waitRefusedOrReady(ctx, n)
+	return flipped
 }
 
 // waitRefusedOrReady waits until a damaged node is ready. If the node exits, it gets an empty disk
 // and is restarted.
-func (r *run) waitRefusedOrReady(ctx context.Context, n *node) error {
+func (r *run) waitRefusedOrReady(ctx context.Context, n *node, damage string) {
 	ctx, cancel := context.WithTimeout(ctx, convergeTimeout)
 	defer cancel()
 	r.setWriting(false) // the leader keeps only a short log for catching up
 	defer r.setWriting(true)
 	for n.CheckReady(ctx) != nil {
 		if !n.Running() {
-			r.refused++
+			r.Refused++
 			if code := n.ExitCode(); code <= 0 {
-				r.ledger.Violate(ledger.Fault, "node %s exited with code %d after a bit flip (%s)\n%s", n.Name, code, r.flipped, n.LogTail())
+				r.Ledger.Violate(ledger.Fault, "node %s exited with code %d after a bit flip (%s)\n%s", n.Name, code, damage, n.LogTail())
 			}
-			if err := errors.Join(n.newDisk(), n.Start()); err != nil {
-				return err
-			}
+			n.newDisk()
+			n.start()
 		}
 		if err := rig.Sleep(ctx, 20*time.Millisecond); err != nil {
 			r.dump()
-			return fmt.Errorf("node %s is not ready again after %s was changed: %w", n.Name, r.flipped, err)
+			r.t.Fatalf("node %s is not ready again after %s was changed: %v", n.Name, damage, err)
 		}
 	}
-	return nil
 }

@@ -38,23 +38,19 @@ func member(pact crdt.Pact) crdt.Site {
 	return ""
 }
 
-// pactTexts returns the contents of the pact files.
-func pactTexts() []string {
-	var out []string
-	for _, p := range pacts() {
-		var b strings.Builder
-		var sites []string
-		for _, s := range p.workload.Sites {
-			sites = append(sites, string(s))
-		}
-		fmt.Fprintf(&b, "apiVersion: entente/v1\nkind: Pact\nmetadata: {name: %s, version: 1}\n", p.name)
-		fmt.Fprintf(&b, "limits: {member_stored_bytes: %d}\n", int64(pact.StoredBytesMax)) // the workload creates no lifecycle registers
-		fmt.Fprintf(&b, "members: [%s]\nrecord: %s\ndelete: {grant: []}\nfields:\n", strings.Join(sites, ", "), p.workload.Type)
-		for _, f := range p.workload.Fields {
-			fmt.Fprintf(&b, "  %s: {type: text, max: 1000}\n", f)
-		}
-		fmt.Fprintf(&b, "  %s: {type: text, max: 1000, writers: [%s]}\n", p.workload.Guarded, p.workload.Owner)
-		out = append(out, b.String())
+// text returns the content of the pact's file.
+func (p pactSpec) text() string {
+	var b strings.Builder
+	var sites []string
+	for _, s := range p.workload.Sites {
+		sites = append(sites, string(s))
 	}
-	return out
+	fmt.Fprintf(&b, "apiVersion: entente/v1\nkind: Pact\nmetadata: {name: %s, version: 1}\n", p.name)
+	fmt.Fprintf(&b, "limits: {member_stored_bytes: %d}\n", int64(pact.StoredBytesMax)) // the workload creates no lifecycle registers
+	fmt.Fprintf(&b, "members: [%s]\nrecord: %s\ndelete: {grant: []}\nfields:\n", strings.Join(sites, ", "), p.workload.Type)
+	for _, f := range p.workload.Fields {
+		fmt.Fprintf(&b, "  %s: {type: text, max: 1000}\n", f)
+	}
+	fmt.Fprintf(&b, "  %s: {type: text, max: 1000, writers: [%s]}\n", p.workload.Guarded, p.workload.Owner)
+	return b.String()
 }

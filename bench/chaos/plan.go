@@ -3,7 +3,6 @@ package chaos
 import (
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"time"
 )
 
@@ -81,7 +80,7 @@ type Fault struct {
 
 func (f Fault) String() string {
 	roles := [...]string{"any", "leader", "follower"}
-	s := fmt.Sprintf("%4d ms %s (%s %d) for %d ms", f.At.Milliseconds(), f.Class, roles[f.Role], f.Pick, f.For.Milliseconds())
+	s := fmt.Sprintf("%d ms %s (%s %d) for %d ms", f.At.Milliseconds(), f.Class, roles[f.Role], f.Pick, f.For.Milliseconds())
 	if f.Delay > 0 {
 		s += fmt.Sprintf(", delay %s", f.Delay)
 	}
@@ -97,11 +96,7 @@ const roundLength = 1300 * time.Millisecond
 // Plan returns the faults of one round. It is deterministic. Each class is the first fault once in
 // as many rounds as there are classes.
 func Plan(seed uint64, round int) []Fault {
-	classes := Classes()
-	order := rand.New(rand.NewPCG(seed, uint64(round/len(classes))))
-	order.Shuffle(len(classes), func(i, j int) { classes[i], classes[j] = classes[j], classes[i] })
-	rng := rand.New(rand.NewPCG(seed, 1<<32+uint64(round)))
-	first := classes[round%len(classes)]
+	first, rng := Draw(Classes(), seed, round)
 	faults := []Fault{fault(first, rng)}
 	if !isExclusive(first) {
 		for rng.IntN(2) == 0 && len(faults) < 3 {
@@ -142,13 +137,4 @@ func fault(c Class, rng *rand.Rand) Fault {
 		f.Role = Role(rng.IntN(3))
 	}
 	return f
-}
-
-// PlanText formats faults, one per line.
-func PlanText(faults []Fault) string {
-	var lines []string
-	for _, f := range faults {
-		lines = append(lines, "  "+f.String())
-	}
-	return strings.Join(lines, "\n")
 }

@@ -3,13 +3,9 @@
 package agents_test
 
 import (
-	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -39,31 +35,5 @@ func TestAgents(t *testing.T) {
 	if err := p.UseDescriptionField(); err != nil {
 		t.Fatal(err)
 	}
-	report, err := agents.Run(ctx, p, agents.Config{Seed: uint64(seed), Rounds: rounds, Progress: os.Stderr})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Log(text(report))
-	for _, v := range report.Violations {
-		t.Errorf("%s: %s", v.Kind, v.Message)
-	}
-	if t.Failed() {
-		t.Logf("SEED=%d ROUNDS=%d reproduces the plan; the last round:\n%s", seed, report.Rounds, report.Plan)
-	}
-}
-
-// text formats the report for make e2e SUITE=crash-agent.
-func text(r *agents.Report) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "rounds %d, seed %d, %s\n", r.Rounds, r.Seed, r.Took.Round(time.Second))
-	fmt.Fprintf(&b, "faults by class (%d classes):\n", len(r.Faults))
-	for _, c := range slices.Sorted(maps.Keys(r.Faults)) {
-		fmt.Fprintf(&b, "  %4d  %s\n", r.Faults[c], c)
-	}
-	fmt.Fprintf(&b, "write responses dropped %d\n", r.Dropped)
-	fmt.Fprintf(&b, "records %d, comments %d, edits of a description %d, kept as conflicts %d, held %d\n",
-		r.Records, r.Comments, r.Edits, r.InConflict, r.Held)
-	fmt.Fprintf(&b, "duplicates %d, losses %d, other violations %d", r.Count(agents.Duplicate), r.Count(agents.Loss),
-		len(r.Violations)-r.Count(agents.Duplicate)-r.Count(agents.Loss))
-	return b.String()
+	agents.Run(ctx, t, p, uint64(seed), rounds)
 }

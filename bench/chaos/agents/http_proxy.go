@@ -4,12 +4,12 @@ import (
 	"errors"
 	"io"
 	"log"
-	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"sync"
-	"time"
+	"testing"
 )
 
 // Mode is the fault that an HTTPProxy injects.
@@ -28,8 +28,7 @@ const (
 // HTTPProxy injects faults between an agent and a business system. Users bypass it. It is safe for
 // concurrent use.
 type HTTPProxy struct {
-	server   *http.Server
-	listener net.Listener
+	*httptest.Server
 
 	mu      sync.Mutex
 	mode    Mode
@@ -39,33 +38,24 @@ type HTTPProxy struct {
 
 var errResponseDropped = errors.New("response dropped")
 
-// NewHTTPProxy starts a proxy for the system's URL on a loopback port.
-func NewHTTPProxy(system string) (*HTTPProxy, error) {
+// StartHTTPProxy runs a proxy for the system's URL until the test ends.
+func StartHTTPProxy(t *testing.T, system string) *HTTPProxy {
 	target, err := url.Parse(system)
-	if err != nil {
-		return nil, err
-	}
+	must(t, err)
 	p := &HTTPProxy{changed: make(chan struct{})}
-	if p.listener, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
-		return nil, err
-	}
-	silent := log.New(io.Discard, "", 0)
 	proxy := &httputil.ReverseProxy{
 		Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(target) },
 		ModifyResponse: p.filterResponse,
 		ErrorHandler:   func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) },
-		ErrorLog:       silent,
+		ErrorLog:       log.New(io.Discard, "", 0),
 	}
-	p.server = &http.Server{
-		Handler:           http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { p.serve(proxy, w, r) }),
-		ReadHeaderTimeout: time.Minute, ErrorLog: silent,
-	}
-	go p.server.Serve(p.listener) //nolint:errcheck // it ends when the proxy is closed
-	return p, nil
+	p.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { p.serve(proxy, w, r) }))
+	t.Cleanup(func() {
+		p.SetMode(Unreachable) // Close waits for hanging calls
+		p.Close()
+	})
+	return p
 }
-
-// URL returns the base URL of the proxy.
-func (p *HTTPProxy) URL() string { return "http://" + p.listener.Addr().String() }
 
 // SetMode changes the mode.
 func (p *HTTPProxy) SetMode(m Mode) {
@@ -82,9 +72,6 @@ func (p *HTTPProxy) Dropped() int {
 	defer p.mu.Unlock()
 	return p.dropped
 }
-
-// Close stops the proxy and closes its connections.
-func (p *HTTPProxy) Close() error { return p.server.Close() }
 
 func (p *HTTPProxy) currentMode() (Mode, <-chan struct{}) {
 	p.mu.Lock()

@@ -19,13 +19,9 @@ func TestHTTPProxy(t *testing.T) {
 		_, _ = io.WriteString(w, r.URL.Path)
 	}))
 	defer system.Close()
-	proxy, err := NewHTTPProxy(system.URL)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer proxy.Close()
+	proxy := StartHTTPProxy(t, system.URL)
 	call := func(method string) (status int, ok bool) {
-		req, err := http.NewRequestWithContext(t.Context(), method, proxy.URL()+"/issues", strings.NewReader("x"))
+		req, err := http.NewRequestWithContext(t.Context(), method, proxy.URL+"/issues", strings.NewReader("x"))
 		if err != nil {
 			t.Fatal(err)
 		}

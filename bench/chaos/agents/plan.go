@@ -4,8 +4,9 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/entente-sync/entente/bench/chaos"
 )
 
 // Class is a kind of fault.
@@ -46,7 +47,7 @@ type Fault struct {
 
 // String describes the fault.
 func (f Fault) String() string {
-	return fmt.Sprintf("%4d ms for %4d ms: %s (%s)", f.At.Milliseconds(), f.For.Milliseconds(), f.Class, f.Site)
+	return fmt.Sprintf("%d ms for %d ms: %s (%s)", f.At.Milliseconds(), f.For.Milliseconds(), f.Class, f.Site)
 }
 
 // maxFaultStart is the latest time in a round at which a fault begins.
@@ -56,10 +57,8 @@ const maxFaultStart = 1200 * time.Millisecond
 // within as many rounds as there are classes.
 func Plan(seed uint64, round int) []Fault {
 	classes := Classes()
-	order := rand.New(rand.NewPCG(seed, uint64(round/len(classes))))
-	order.Shuffle(len(classes), func(i, j int) { classes[i], classes[j] = classes[j], classes[i] })
-	rng := rand.New(rand.NewPCG(seed, 1<<32+uint64(round)))
-	faults := []Fault{fault(classes[round%len(classes)], rng)}
+	first, rng := chaos.Draw(classes, seed, round)
+	faults := []Fault{fault(first, rng)}
 	for rng.IntN(2) == 0 && len(faults) < 3 {
 		faults = append(faults, fault(classes[rng.IntN(len(classes))], rng))
 	}
@@ -77,13 +76,4 @@ func fault(c Class, rng *rand.Rand) Fault {
 		f.For += time.Second
 	}
 	return f
-}
-
-// planText formats faults, one per line.
-func planText(faults []Fault) string {
-	var lines []string
-	for _, f := range faults {
-		lines = append(lines, "  "+f.String())
-	}
-	return strings.Join(lines, "\n")
 }

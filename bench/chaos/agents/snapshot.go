@@ -18,7 +18,6 @@ const (
 	Duplicate  Kind = "duplicate"
 	Loss       Kind = "loss"
 	Difference Kind = "difference"
-	NotIdle    Kind = "not idle"
 )
 
 // Violation is a difference between the systems' content and what users did.
@@ -176,27 +175,25 @@ func (c *snapshot) preservedMarkers(inspect func(title string) bool) map[string]
 
 // withoutHeldFields returns a site's tickets with the fields cleared that either site holds.
 func (c *snapshot) withoutHeldFields(site string) []pair.Ticket {
-	held := map[string]map[string]bool{} // by title and field
-	for _, at := range sites() {
-		for _, t := range c.tickets[at] {
-			for _, field := range []string{"description", "status", "priority"} {
-				if c.held[heldField{at, t.Key, field}] {
-					if held[t.Title] == nil {
-						held[t.Title] = map[string]bool{}
-					}
-					held[t.Title][field] = true
-				}
-			}
-		}
-	}
 	out := slices.Clone(c.tickets[site])
 	for i := range out {
 		t := &out[i]
 		for field, v := range map[string]*string{"description": &t.Description, "status": &t.Status, "priority": &t.Priority} {
-			if held[t.Title][field] {
+			if c.isHeld(t.Title, field) {
 				*v = ""
 			}
 		}
 	}
 	return out
+}
+
+func (c *snapshot) isHeld(title, field string) bool {
+	for site, tickets := range c.tickets {
+		for _, t := range tickets {
+			if t.Title == title && c.held[heldField{site, t.Key, field}] {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -66,11 +66,7 @@ const maxPause = 500 * time.Millisecond
 // work performs the user's actions of one round and returns the titles of the affected records.
 func (u *user) work(ctx context.Context, rng *rand.Rand, titles []string) (touched []string, err error) {
 	for range 2 + rng.IntN(2) {
-		select {
-		case <-time.After(time.Duration(rng.Int64N(int64(maxPause)))):
-		case <-ctx.Done():
-			return touched, ctx.Err()
-		}
+		time.Sleep(time.Duration(rng.Int64N(int64(maxPause))))
 		title, kind := u.hot, rng.IntN(10)
 		if len(titles) > 0 && rng.IntN(2) == 0 {
 			title = titles[rng.IntN(len(titles))]
