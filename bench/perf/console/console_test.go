@@ -1,19 +1,22 @@
 //go:build long
 
-package main
+package console
 
 import (
+	"flag"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // TestBenchmark builds a small state, and then reuses it with a limit that no page can meet.
 func TestBenchmark(t *testing.T) {
-	t.Chdir("../../..")
 	args := []string{"-records", "1000", "-rounds", "1", "-depth", "3", "-one-restart", "-state", filepath.Join(t.TempDir(), "s")}
 	var out strings.Builder
-	if err := run(t.Context(), append(args, "-limit", "1h"), &out); err != nil {
+	if err := Run(t, append(args, "-limit", "1h"), &out); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
@@ -26,8 +29,14 @@ func TestBenchmark(t *testing.T) {
 		}
 	}
 
-	err := run(t.Context(), append(args, "-limit", "1ns", "-retry=false"), &out)
+	err := Run(t, append(args, "-limit", "1ns", "-retry=false"), &out)
 	if err == nil || !strings.Contains(err.Error(), "slower than 1ns") || strings.Contains(err.Error(), "/export") {
 		t.Errorf("with a limit of 1ns: got %v, want an error that lists the pages and no export", err)
 	}
+}
+
+// BenchmarkConsole takes the flags of Run after "-args --". Their paths are relative to the repository.
+func BenchmarkConsole(b *testing.B) {
+	b.Chdir(rig.Root(b))
+	must(b, Run(b, flag.Args(), os.Stdout))
 }

@@ -1,9 +1,8 @@
-package main
+package console
 
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -64,23 +63,18 @@ func retryPage(g *adminv1.HoldGroup) *page {
 
 // client is a signed-in administrator.
 type client struct {
-	http  *http.Client
-	base  string
+	*rig.Console
 	agent *server
 }
 
-func signIn(ctx context.Context, agent *server) (*client, error) {
-	link, err := agent.api.CreateLoginLink(ctx, &adminv1.CreateLoginLinkRequest{
+func signIn(agent *server) *client {
+	link, err := agent.api.CreateLoginLink(agent.tb.Context(), &adminv1.CreateLoginLinkRequest{
 		Role: adminv1.ConsoleRole_CONSOLE_ROLE_ADMIN, User: "benchmark",
 	})
-	if err != nil {
-		return nil, err
-	}
+	must(agent.tb, err)
 	session, err := rig.SignIn(nil, link.Url)
-	if err != nil {
-		return nil, err
-	}
-	return &client{http: session.Client, base: session.URL, agent: agent}, nil
+	must(agent.tb, err)
+	return &client{session, agent}
 }
 
 // response is a page's body, the time until its last byte, and the agent's CPU time meanwhile.
@@ -91,58 +85,46 @@ type response struct {
 }
 
 // fetch requests a page, and fails unless the status is 200 and the body contains p.want.
-func (c *client) fetch(ctx context.Context, p *page) (*response, error) {
+func (c *client) fetch(p *page) *response {
+	tb := c.agent.tb
 	method := http.MethodGet
 	if p.form != nil {
 		method = http.MethodPost
 	}
-	req, err := http.NewRequestWithContext(ctx, method, c.base+p.url, strings.NewReader(p.form.Encode()))
-	if err != nil {
-		return nil, err
-	}
+	req, err := http.NewRequestWithContext(tb.Context(), method, c.URL+p.url, strings.NewReader(p.form.Encode()))
+	must(tb, err)
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	before, err := rig.CPUTime(c.agent.PID())
-	if err != nil {
-		return nil, err
-	}
+	must(tb, err)
 	began := time.Now()
-	resp, err := c.http.Do(req)
-	if err != nil {
-		return nil, err
-	}
+	resp, err := c.Do(req)
+	must(tb, err)
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
-	if err != nil {
-		return nil, err
-	}
+	must(tb, err)
 	wall := time.Since(began)
 	after, err := rig.CPUTime(c.agent.PID())
-	if err != nil {
-		return nil, err
-	}
+	must(tb, err)
 	if resp.StatusCode != http.StatusOK || resp.Request.URL.Path == "/login" || !bytes.Contains(body, []byte(p.want)) {
 		_, main, _ := strings.Cut(string(body), "<main")
-		return nil, fmt.Errorf("%s %s: %s from %s, want 200 and the text %q:\n%.3000s", method, p.url, resp.Status, resp.Request.URL.Path, p.want, main)
+		tb.Fatalf("%s %s: %s from %s, want 200 and the text %q:\n%.3000s", method, p.url, resp.Status, resp.Request.URL.Path, p.want, main)
 	}
 	p.export, p.bytes = strings.HasPrefix(resp.Header.Get("Content-Type"), "text/csv"), len(body)
 	if !p.export && strings.HasSuffix(req.URL.Path, "/export") { // an export that is too large leads to a page
 		p.export, p.note = true, "refused"
 	}
-	return &response{body, resp.Request.URL, wall, after - before}, nil
+	return &response{body, resp.Request.URL, wall, after - before}
 }
 
 // crawl returns the given pages, one page of each kind that links lead to from them or from the
 // overview, and a deep page of each list.
-func (c *client) crawl(ctx context.Context, extra []*page, depth int) ([]*page, error) {
+func (c *client) crawl(extra []*page, depth int) []*page {
 	pages := append([]*page{{name: "/", url: "/"}}, extra...)
 	seen := map[string]bool{"/": true}
 	var deep []*page
 	for i := 0; i < len(pages); i++ {
 		p := pages[i]
-		resp, err := c.fetch(ctx, p)
-		if err != nil {
-			return nil, err
-		}
+		resp := c.fetch(p)
 		if p.export {
 			continue
 		}
@@ -154,10 +136,7 @@ func (c *client) crawl(ctx context.Context, extra []*page, depth int) ([]*page, 
 			}
 		}
 		if next != nil {
-			last, err := c.followPages(ctx, p, next, depth)
-			if err != nil {
-				return nil, err
-			}
+			last := c.followPages(p, next, depth)
 			deep = append(deep, last)
 		}
 	}
@@ -165,20 +144,17 @@ func (c *client) crawl(ctx context.Context, extra []*page, depth int) ([]*page, 
 	slices.SortStableFunc(pages, func(a, b *page) int {
 		return cmp.Compare(strings.TrimPrefix(a.name, "POST "), strings.TrimPrefix(b.name, "POST "))
 	})
-	return pages, nil
+	return pages
 }
 
 // followPages returns page number depth of a list, or its last page. next is the second page.
-func (c *client) followPages(ctx context.Context, first *page, next *url.URL, depth int) (last *page, err error) {
+func (c *client) followPages(first *page, next *url.URL, depth int) (last *page) {
 	for n := 2; n <= depth && next != nil; n++ {
 		last = &page{name: first.name, note: fmt.Sprint("page ", n), url: next.RequestURI()}
-		resp, err := c.fetch(ctx, last)
-		if err != nil {
-			return nil, err
-		}
+		resp := c.fetch(last)
 		_, next = findLinks(resp)
 	}
-	return last, nil
+	return last
 }
 
 // findLinks returns the links to other pages of the console, and the link to a list's next page.

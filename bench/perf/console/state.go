@@ -1,14 +1,13 @@
-package main
+package console
 
 import (
 	"bytes"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strconv"
 	"strings"
-	"sync/atomic"
+	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
@@ -64,8 +63,6 @@ connections:
     poll: 5s
     rate: 100000
 `
-
-const systemToken = "sync-token"
 
 // staff are the assignees.
 var staff = simkit.PeopleOf(jirasim.DataCenter().Company).Active()
@@ -135,35 +132,30 @@ func (s state) ticket(n int) map[string]string {
 func title(n int) string { return fmt.Sprintf("Order %d fails at checkout", n) }
 
 // addTickets creates Acme's tickets after those of the last batch, up to the number last.
-func (s *state) addTickets(system *jiraSystem, last int, at time.Time) error {
+func (s *state) addTickets(system *jiraSystem, last int, at time.Time) {
 	b := batch{First: 1, Last: last, At: at}
 	if n := len(s.Batches); n > 0 {
 		b.First = s.Batches[n-1].Last + 1
 	}
 	s.Batches = append(s.Batches, b)
-	return s.createBatch(system, b)
+	s.createBatch(system, b)
 }
 
-func (s state) createBatch(system *jiraSystem, b batch) error {
-	return system.useAt(b.At, func(jira simkit.Tracker) error {
+func (s state) createBatch(system *jiraSystem, b batch) {
+	system.useAt(b.At, func(jira simkit.Tracker) {
 		for n := b.First; n <= b.Last; n++ {
-			if _, err := jira.Create(s.ticket(n)); err != nil {
-				return err
-			}
+			_, err := jira.Create(s.ticket(n))
+			must(system.tb, err)
 		}
-		return nil
 	})
 }
 
 // editTitles changes the title of each ticket that both sides have.
-func (s state) editTitles(system *jiraSystem, text string, at time.Time) error {
-	return system.useAt(at, func(jira simkit.Tracker) error {
+func (s state) editTitles(system *jiraSystem, text string, at time.Time) {
+	system.useAt(at, func(jira simkit.Tracker) {
 		for i, t := range jira.Tickets()[:s.conflicts()] {
-			if err := jira.Edit(t.Key, map[string]string{"title": text + " " + strconv.Itoa(i+1)}); err != nil {
-				return err
-			}
+			must(system.tb, jira.Edit(t.Key, map[string]string{"title": text + " " + strconv.Itoa(i+1)}))
 		}
-		return nil
 	})
 }
 
@@ -185,30 +177,16 @@ func (s state) auditLog() []byte {
 // jiraSystem is a simulated Jira whose clock can stand still, so that a later run gets the same revisions.
 type jiraSystem struct {
 	*simkit.Server
-	frozen atomic.Pointer[time.Time]
+	tb testing.TB
 }
 
-func newSystem() *jiraSystem {
-	s := &jiraSystem{}
-	s.Server = simkit.New(jirasim.DataCenter(), simkit.Config{Now: s.now})
-	return s
-}
-
-func (s *jiraSystem) now() time.Time {
-	if t := s.frozen.Load(); t != nil {
-		return *t
-	}
-	return time.Now()
+func newSystem(tb testing.TB) *jiraSystem {
+	return &jiraSystem{simkit.New(jirasim.DataCenter(), simkit.Config{}), tb}
 }
 
 // useAt calls f as a user, with the clock at a given time.
-func (s *jiraSystem) useAt(at time.Time, f func(simkit.Tracker) error) (err error) {
-	s.Use(func(jira simkit.Tracker) {
-		s.frozen.Store(&at)
-		defer s.frozen.Store(nil)
-		err = f(jira)
-	})
-	return err
+func (s *jiraSystem) useAt(at time.Time, f func(simkit.Tracker)) {
+	s.Use(func(jira simkit.Tracker) { s.At(at, func() { f(jira) }) })
 }
 
 // renumber makes a system report numbers such as G-1 instead of OPS-1, so that a search can name the
@@ -217,8 +195,7 @@ func renumber(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		recorded := httptest.NewRecorder()
 		next.ServeHTTP(recorded, r)
-		maps.Copy(w.Header(), recorded.Header())
-		w.WriteHeader(recorded.Code)
-		_, _ = w.Write(bytes.ReplaceAll(recorded.Body.Bytes(), []byte(`"OPS-`), []byte(`"G-`))) // the agent retries
+		recorded.Body = bytes.NewBufferString(strings.ReplaceAll(recorded.Body.String(), `"OPS-`, `"G-`))
+		simkit.Forward(w, recorded)
 	})
 }

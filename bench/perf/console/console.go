@@ -1,12 +1,9 @@
-// Command console measures how long an agent's web console takes to answer each of its pages when
-// the agent has many records, holds and conflicts. It runs the entente binary, so it must be started
-// in the root of the repository. It exits with status 1 if the median of a page exceeds the limit.
-// docs/develop/benchmarks.md describes the method.
-package main
+// Package console measures how long an agent's web console takes to answer each of its pages when the agent has many
+// records, holds and conflicts. Run it with "make bench NAME=console".
+package console
 
 import (
-	"context"
-	"errors"
+	"cmp"
 	"flag"
 	"fmt"
 	"io"
@@ -14,10 +11,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/bench/perf/report"
-	"github.com/entente-sync/entente/bench/rig"
 )
 
 // settings are the flags of a run.
@@ -30,9 +27,9 @@ type settings struct {
 	state          string
 }
 
-func main() { report.Main("bench-console", run) }
-
-func run(ctx context.Context, args []string, out io.Writer) (err error) {
+// Run runs the benchmark with the flags args, and prints its report. It returns an error if the median of a page
+// exceeds the limit.
+func Run(tb testing.TB, args []string, out io.Writer) error {
 	var s settings
 	flags := flag.NewFlagSet("bench-console", flag.ContinueOnError)
 	flags.IntVar(&s.records, "records", 100_000, "linked records and audit events; a tenth as many holds, and a hundredth as many conflicts")
@@ -41,76 +38,38 @@ func run(ctx context.Context, args []string, out io.Writer) (err error) {
 	flags.BoolVar(&s.oneRestart, "one-restart", false, "restart the agent once, instead of once for each page")
 	flags.BoolVar(&s.retry, "retry", true, "also measure a retry of all holds")
 	flags.StringVar(&s.state, "state", "", "keep the hub and the agents in this directory, and reuse them if it is not empty")
-	if err := s.Parse(flags, args); err != nil {
-		return err
-	}
+	must(tb, s.Parse(flags, args))
 	if s.records < 500 || s.records%500 != 0 || s.depth < 2 {
-		return errors.New("-records must be a multiple of 500, and -depth at least 2")
+		tb.Fatal("-records must be a multiple of 500, and -depth at least 2")
 	}
 	if s.state != "" {
-		if err := os.MkdirAll(s.state, 0o700); err != nil {
-			return err
-		}
-		if err := flags.Set("dir", filepath.Dir(filepath.Clean(s.state))); err != nil { // to describe its file system
-			return err
-		}
+		must(tb, os.MkdirAll(s.state, 0o700))
+		must(tb, flags.Set("dir", filepath.Dir(filepath.Clean(s.state)))) // to describe its file system
 	}
 	r := &report.Run{}
 	temp, err := s.Begin(r)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(temp)) }()
-	if s.state == "" {
-		s.state = filepath.Join(temp, "state")
-	}
-	b := &testbed{}
-	if b.binary, err = filepath.Abs(filepath.Join(temp, "entente")); err != nil {
-		return err
-	}
-	if b.dir, err = filepath.Abs(s.state); err != nil {
-		return err
-	}
-	if err := rig.InstallBinary(ctx, ".", b.binary); err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, b.close()) }()
-	if err := b.open(ctx, s.records); err != nil {
-		return err
-	}
-	pages, err := measurePages(ctx, b, s)
-	if err != nil {
-		return err
-	}
+	must(tb, err)
+	defer os.RemoveAll(temp)
+	b := newTestbed(tb, cmp.Or(s.state, temp))
+	defer b.close()
+	b.open(s.records)
+	pages := b.measurePages(s)
 	if s.retry {
-		if err := measureRetry(ctx, b, r); err != nil {
-			return err
-		}
+		b.measureRetry(r)
 	}
-	if err := s.Write(out, r, formatResults(r, s, b.state, pages)); err != nil {
-		return err
-	}
+	must(tb, s.Write(out, r, formatResults(r, s, b.state, pages)))
 	return checkLimit(pages, s.limit)
 }
 
 // measurePages finds the pages, and requests each repeatedly and then after a restart.
-func measurePages(ctx context.Context, b *testbed, s settings) ([]*page, error) {
-	c, err := signIn(ctx, b.acme)
-	if err != nil {
-		return nil, err
-	}
+func (b *testbed) measurePages(s settings) []*page {
+	c := signIn(b.acme)
 	progress("finding the pages")
-	pages, err := c.crawl(ctx, unlinkedPages(b.state), s.depth)
-	if err != nil {
-		return nil, err
-	}
+	pages := c.crawl(unlinkedPages(b.state), s.depth)
 	progress("measuring %d pages", len(pages))
 	for _, p := range pages {
 		for range s.Rounds {
-			resp, err := c.fetch(ctx, p)
-			if err != nil {
-				return nil, err
-			}
+			resp := c.fetch(p)
 			p.wall, p.cpu = append(p.wall, resp.wall), append(p.cpu, resp.cpu)
 			if p.export {
 				break
@@ -120,34 +79,22 @@ func measurePages(ctx context.Context, b *testbed, s settings) ([]*page, error) 
 	progress("measuring after a restart")
 	for i, p := range pages {
 		if i == 0 || !s.oneRestart {
-			if err := b.restart(ctx); err != nil {
-				return nil, err
-			}
-			if c, err = signIn(ctx, b.acme); err != nil {
-				return nil, err
-			}
+			b.restart()
+			c = signIn(b.acme)
 		}
-		resp, err := c.fetch(ctx, p)
-		if err != nil {
-			return nil, err
-		}
+		resp := c.fetch(p)
 		p.firstWall, p.firstCPU = resp.wall, resp.cpu
 	}
-	return pages, nil
+	return pages
 }
 
 // measureRetry presses "Retry all" on every group of holds that has the button. The causes remain,
 // so all holds return and the state can be reused.
-func measureRetry(ctx context.Context, b *testbed, r *report.Run) error {
+func (b *testbed) measureRetry(r *report.Run) {
 	progress("retrying all holds")
-	c, err := signIn(ctx, b.acme)
-	if err != nil {
-		return err
-	}
-	groups, err := b.acme.api.HoldGroups(ctx)
-	if err != nil {
-		return err
-	}
+	c := signIn(b.acme)
+	groups, err := b.acme.api.HoldGroups(b.Context())
+	must(b, err)
 	var total response
 	var holds uint32
 	began := time.Now()
@@ -155,18 +102,12 @@ func measureRetry(ctx context.Context, b *testbed, r *report.Run) error {
 		if g.Field == "" { // the brake
 			continue
 		}
-		resp, err := c.fetch(ctx, retryPage(g))
-		if err != nil {
-			return err
-		}
+		resp := c.fetch(retryPage(g))
 		holds, total.wall, total.cpu = holds+g.Holds, total.wall+resp.wall, total.cpu+resp.cpu
 	}
-	if err := b.awaitFull(ctx); err != nil {
-		return err
-	}
+	b.awaitFull()
 	r.Note("\"Retry all\" on %d holds was answered in %.1f s (%.1f s of CPU). All records had been read again after %.1f s",
 		holds, total.wall.Seconds(), total.cpu.Seconds(), time.Since(began).Seconds())
-	return nil
 }
 
 func formatResults(r *report.Run, s settings, st state, pages []*page) string {
@@ -215,4 +156,11 @@ func millis(d time.Duration) string { return fmt.Sprintf("%.1f", d.Seconds()*100
 
 func progress(format string, args ...any) {
 	fmt.Fprintf(os.Stderr, time.Now().Format("15:04:05 ")+format+"\n", args...)
+}
+
+func must(tb testing.TB, err error) {
+	tb.Helper()
+	if err != nil {
+		tb.Fatal(err)
+	}
 }
