@@ -55,7 +55,7 @@ type sentBatch struct {
 	ops int
 }
 
-// NewPublisher opens a publish stream for a writer. The stream ends with ctx.
+// NewPublisher opens a publish stream for a writer. The stream ends with ctx. clock may be nil.
 func NewPublisher(ctx context.Context, c *wire.Client, sealer *workload.Sealer, shape workload.Shape, number int, clock *Clock) (*Publisher, error) {
 	w, err := handshake(ctx, c, sealer)
 	if err != nil {
@@ -116,14 +116,7 @@ func (p *Publisher) send(ctx context.Context, schedule *Schedule, more func() bo
 		if err != nil {
 			return err
 		}
-		select {
-		case p.slots <- struct{}{}:
-		case <-p.failed:
-			return p.err
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-		if err := p.sendNext(began); err != nil {
+		if err := p.sendNext(ctx, began); err != nil {
 			return err
 		}
 	}
@@ -150,11 +143,36 @@ func (p *Publisher) prepare(batches, n int) error {
 	return nil
 }
 
-func (p *Publisher) sendNext(began time.Time) error {
+// takeSlot waits until one more batch may be in flight.
+func (p *Publisher) takeSlot(ctx context.Context) error {
+	select {
+	case p.slots <- struct{}{}:
+		return nil
+	case <-p.failed:
+		return p.err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// roundTrip sends the next prepared batch, and waits for its result.
+func (p *Publisher) roundTrip(ctx context.Context) error {
+	if err := p.sendNext(ctx, time.Now()); err != nil {
+		return err
+	}
+	return p.flush(ctx)
+}
+
+func (p *Publisher) sendNext(ctx context.Context, began time.Time) error {
+	if err := p.takeSlot(ctx); err != nil {
+		return err
+	}
 	b := p.prepared[0]
 	p.prepared[0], p.prepared = wire.Batch{}, p.prepared[1:]
-	for i := range b.Ops {
-		p.clock.recordSend(p.number, uint64(b.Ops[i].Seq), began)
+	if p.clock != nil {
+		for i := range b.Ops {
+			p.clock.recordSend(p.number, uint64(b.Ops[i].Seq), began)
+		}
 	}
 	p.inFlight <- sentBatch{b.ID, len(b.Ops)} // never blocks: it has the capacity of slots
 	if err := p.stream.Send(b); err != nil {
@@ -167,12 +185,8 @@ func (p *Publisher) sendNext(began time.Time) error {
 // flush waits until no batch is in flight.
 func (p *Publisher) flush(ctx context.Context) error {
 	for range cap(p.slots) {
-		select {
-		case p.slots <- struct{}{}:
-		case <-p.failed:
-			return p.err
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := p.takeSlot(ctx); err != nil {
+			return err
 		}
 	}
 	for range cap(p.slots) {

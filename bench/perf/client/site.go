@@ -17,28 +17,26 @@ import (
 // presenceInterval is how often an agent reports to the leader.
 const presenceInterval = 10 * time.Second
 
+// siteRegisters is the number of registers that each Site writes.
+const siteRegisters = 10_000
+
 // Site keeps the calls open that an agent with one pact has: for publishing, the feed, ledgers and
 // attachment requests. It also reports its presence. It is not safe for concurrent use.
 type Site struct {
-	*Sender
 	Feed *Subscriber
 
-	stream   *wire.PublishClient
-	prepared []wire.Batch
-	failed   chan error // receives the errors of the background calls
+	publisher *Publisher
+	failed    chan error // receives the errors of the background calls
 }
 
 // NewSite opens the calls, which end with ctx. Sites with different seeds write different records.
 func NewSite(ctx context.Context, conn *grpc.ClientConn, sealer *workload.Sealer, seed uint64) (*Site, error) {
 	c, pact := wire.NewClient(conn), sealer.Pact()
-	sender, err := NewSender(ctx, c, sealer, seed)
+	publisher, err := NewPublisher(ctx, c, sealer, workload.Shape{Registers: siteRegisters, Writers: 1, Seed: seed}, 0, nil)
 	if err != nil {
 		return nil, err
 	}
-	s := &Site{Sender: sender, failed: make(chan error, 3)}
-	if s.stream, err = c.Publish(ctx); err != nil {
-		return nil, err
-	}
+	s := &Site{publisher: publisher, failed: make(chan error, 3)}
 	if s.Feed, err = Subscribe(ctx, c, pact, crdt.Position{}, nil); err != nil {
 		return nil, err
 	}
@@ -61,30 +59,36 @@ func NewSite(ctx context.Context, conn *grpc.ClientConn, sealer *workload.Sealer
 }
 
 // Prepare encrypts and signs the next batches, each of n ops, for SendPrepared.
-func (s *Site) Prepare(batches, n int) error {
-	for i := range batches {
-		b, err := s.batch(s.Applied()+uint64(i*n), n)
-		if err != nil {
+func (s *Site) Prepare(batches, n int) error { return s.publisher.prepare(batches, n) }
+
+// Trickle sends n single ops, each after a pause, and adds their ack latencies to took.
+func (s *Site) Trickle(ctx context.Context, n int, pause time.Duration, took *Latencies) error {
+	for range n {
+		if err := s.Prepare(1, 1); err != nil {
 			return err
 		}
-		s.prepared = append(s.prepared, b)
+		time.Sleep(pause)
+		began := time.Now()
+		if err := s.publisher.roundTrip(ctx); err != nil {
+			return err
+		}
+		took.Add(time.Since(began))
 	}
 	return nil
 }
 
 // SendPrepared sends the prepared batches one at a time, and returns the offset of the last op. It
 // also fails if one of the site's other calls has ended.
-func (s *Site) SendPrepared() (head crdt.Offset, err error) {
-	for _, b := range s.prepared {
-		if head, err = s.roundTrip(s.stream, b); err != nil {
+func (s *Site) SendPrepared(ctx context.Context) (crdt.Offset, error) {
+	for len(s.publisher.prepared) > 0 {
+		if err := s.publisher.roundTrip(ctx); err != nil {
 			return 0, err
 		}
 	}
-	s.prepared = nil
 	select {
 	case err := <-s.failed:
-		return 0, fmt.Errorf("a call of site %s has ended: %w", s.sealer.Author.Site, err)
+		return 0, fmt.Errorf("a call of site %s has ended: %w", s.publisher.sealer.Author.Site, err)
 	default:
-		return head, nil
+		return crdt.Offset(s.publisher.head.Load()), nil
 	}
 }

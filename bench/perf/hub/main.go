@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/bench/perf/client"
 	"github.com/entente-sync/entente/bench/perf/nodes"
 	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/perf/workload"
 )
 
 func main() {
@@ -75,7 +76,11 @@ func parse(args []string) (*settings, error) {
 	if s.Window <= 0 {
 		return nil, errors.New("-window must be positive")
 	}
-	return s, nil
+	return s, s.shape().Validate()
+}
+
+func (s *settings) shape() workload.Shape {
+	return workload.Shape{Registers: s.Registers, Writers: s.Writers, Seed: s.Seed}
 }
 
 func run(ctx context.Context, args []string, out io.Writer) error {

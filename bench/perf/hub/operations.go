@@ -10,7 +10,6 @@ import (
 
 	"github.com/entente-sync/entente/bench/perf/client"
 	"github.com/entente-sync/entente/bench/perf/nodes"
-	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt"
@@ -18,27 +17,75 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
+// measureFill writes every register once. The time includes encrypting and signing the ops, and ends when the
+// subscriber has them all. The memory includes the garbage that the load has left.
+func (b *testbed) measureFill(ctx context.Context) error {
+	began := time.Now()
+	if err := b.publishers.Fill(ctx); err != nil {
+		return err
+	}
+	if err := b.subscriber.WaitFor(ctx, b.publishers.Head()); err != nil {
+		return err
+	}
+	b.r.Add("fill", "fields/s", float64(b.publishers.Acked())/time.Since(began).Seconds())
+	full, err := b.memory()
+	if err != nil {
+		return err
+	}
+	var most float64
+	for i := range full {
+		most = max(most, full[i]-b.emptyRSS[i])
+	}
+	b.r.Add("memory", "MB", full[slices.Index(b.cluster.Nodes, b.leader)]/1e6)
+	b.r.Add("memory per register", "B", most/float64(b.s.Registers))
+	return nil
+}
+
+// throughput adds the rate of one window at full load as a figure. It returns the CPU time in µs per field, in the
+// order of the method cpu.
+func (b *testbed) throughput(ctx context.Context, figure string) (perField [3]float64, err error) {
+	var before [3]time.Duration
+	var errBefore error
+	var profiled func() error
+	got, err := b.publishers.Throughput(ctx, b.subscriber, b.s.warmUp, b.s.Window, func() {
+		profiled = b.profile(ctx, b.s.Window)
+		before, errBefore = b.cpu()
+	})
+	if err != nil {
+		return perField, err
+	}
+	after, err := b.cpu()
+	for i := range after {
+		perField[i] = (after[i] - before[i]).Seconds() * 1e6 / float64(got.Ops)
+	}
+	b.r.Add(figure, "fields/s", got.Rate())
+	return perField, errors.Join(errBefore, err, profiled())
+}
+
+func (b *testbed) measureThroughput(ctx context.Context) error {
+	cpu, err := b.throughput(ctx, "merged")
+	for i, name := range []string{"leader CPU", "follower CPU", "client CPU"} {
+		b.r.Add(name, "µs/field", cpu[i])
+	}
+	return err
+}
+
 // measureContested measures throughput when some changes are concurrent with the current version. Each
 // of their fields creates a conflict record.
-func measureContested(ctx context.Context, r *report.Run, b *testbed) error {
+func (b *testbed) measureContested(ctx context.Context) error {
 	for _, p := range b.publishers {
 		p.Writer().Contest(b.s.Contested)
+		defer p.Writer().Contest(0)
 	}
-	got, err := b.throughput(ctx, b.s.Window)
-	for _, p := range b.publishers {
-		p.Writer().Contest(0)
-	}
-	if err == nil {
-		r.Add(fmt.Sprintf("merged, 1 change in %d concurrent", b.s.Contested), "fields/s", got.rate)
-	}
+	_, err := b.throughput(ctx, fmt.Sprintf("merged, 1 change in %d concurrent", b.s.Contested))
 	return err
 }
 
 // measureFanOut spreads subscribers over all nodes. It measures the latency of single ops at 1,000
 // per second, and then the rate at which a burst reaches all subscribers.
-func measureFanOut(ctx context.Context, r *report.Run, b *testbed) error {
+func (b *testbed) measureFanOut(ctx context.Context) error {
 	for _, n := range []int{1, 10, 100} {
-		if err := b.fanOut(ctx, r, n); err != nil {
+		if err := b.fanOut(ctx, n); err != nil {
 			return fmt.Errorf("%d subscribers: %w", n, err)
 		}
 	}
@@ -49,12 +96,10 @@ func measureFanOut(ctx context.Context, r *report.Run, b *testbed) error {
 // subscribers.
 const burstDeliveries = 2_000_000
 
-func (b *testbed) fanOut(ctx context.Context, r *report.Run, n int) error {
-	ctx, cancel := context.WithTimeout(ctx, b.s.Window+setupTimeout)
-	defer cancel()
-	streams, end := context.WithCancel(b.streams)
-	defer end()
-	subscribers, err := b.subscribeMany(streams, n)
+func (b *testbed) fanOut(ctx context.Context, n int) error {
+	ctx, disconnect := context.WithCancel(ctx)
+	defer disconnect()
+	subscribers, err := b.subscribeMany(ctx, n)
 	if err != nil {
 		return err
 	}
@@ -77,9 +122,7 @@ func (b *testbed) fanOut(ctx context.Context, r *report.Run, n int) error {
 	if err := errors.Join(err, stop(), waitForAll()); err != nil {
 		return err
 	}
-	q := quantilesOf(&got)
-	r.Add(fmt.Sprintf("p50 at 1 k ops/s, %d subscribers on all nodes", n), "ms", q.p50)
-	r.Add(fmt.Sprintf("p99 at 1 k ops/s, %d subscribers on all nodes", n), "ms", q.p99)
+	b.addLatencies(fmt.Sprintf("at 1 k ops/s, %d subscribers on all nodes", n), &got)
 
 	// Send a burst and wait until every subscriber has it.
 	each := min(burstDeliveries/n, b.s.Registers) / len(b.publishers)
@@ -93,7 +136,7 @@ func (b *testbed) fanOut(ctx context.Context, r *report.Run, n int) error {
 		return err
 	}
 	took := time.Since(began).Seconds()
-	r.Add(fmt.Sprintf("burst to %d subscribers", n), "fields/s", float64(b.publishers.Acked()-before)/took)
+	b.r.Add(fmt.Sprintf("burst to %d subscribers", n), "fields/s", float64(b.publishers.Acked()-before)/took)
 	return nil
 }
 
@@ -105,18 +148,19 @@ func recordLatencies(subscribers []*client.Subscriber, to *client.Latencies) {
 
 // subscribeMany opens n feeds over one connection per node. Real agents would each have their own
 // connection.
-func (b *testbed) subscribeMany(streams context.Context, n int) ([]*client.Subscriber, error) {
+func (b *testbed) subscribeMany(ctx context.Context, n int) ([]*client.Subscriber, error) {
 	var clients []*wire.Client
 	for _, node := range b.cluster.Nodes {
-		c, err := b.cluster.Client(b.streams, node, identity.Agent{Site: reader.Site, Name: crdt.AgentName(node.Name)})
+		c, err := b.cluster.Client(ctx, node, identity.Agent{Site: reader.Site, Name: crdt.AgentName(node.Name)})
 		if err != nil {
 			return nil, err
 		}
 		clients = append(clients, c)
 	}
+	from := crdt.Position{Epoch: b.publishers[0].Epoch(), Offset: b.subscriber.Cursor()}
 	var out []*client.Subscriber
 	for i := range n {
-		s, err := client.Subscribe(streams, clients[i%len(clients)], workload.Pact, b.position(), b.clock)
+		s, err := client.Subscribe(ctx, clients[i%len(clients)], workload.Pact, from, b.clock)
 		if err != nil {
 			return nil, err
 		}
@@ -125,19 +169,20 @@ func (b *testbed) subscribeMany(streams context.Context, n int) ([]*client.Subsc
 	return out, nil
 }
 
-func measureCatchUp(ctx context.Context, r *report.Run, b *testbed) error {
-	rate, err := b.catchUp(ctx)
-	if err == nil {
-		r.Add("catch-up of a new subscriber", "registers/s", rate)
+// measureCatchUp reads the whole feed from the leader as a new subscriber, and verifies it.
+func (b *testbed) measureCatchUp(ctx context.Context) error {
+	c, err := b.cluster.Client(ctx, b.leader, reader)
+	if err != nil {
+		return err
 	}
+	entries, took, err := client.CatchUp(ctx, c, b.publishers)
+	b.r.Add("catch-up of a new subscriber", "registers/s", float64(entries)/took.Seconds())
 	return err
 }
 
 // measureRestart kills a follower and times its restart until it is ready, that is, until it has
 // loaded its checkpoint and replayed the log.
-func measureRestart(ctx context.Context, r *report.Run, b *testbed) error {
-	ctx, cancel := context.WithTimeout(ctx, setupTimeout)
-	defer cancel()
+func (b *testbed) measureRestart(ctx context.Context) error {
 	if err := b.follower.Kill(); err != nil {
 		return err
 	}
@@ -148,42 +193,32 @@ func measureRestart(ctx context.Context, r *report.Run, b *testbed) error {
 	if err := b.follower.WaitReady(ctx); err != nil {
 		return err
 	}
-	r.Add("restart after kill -9 until ready", "s", time.Since(began).Seconds())
+	b.r.Add("restart after kill -9 until ready", "s", time.Since(began).Seconds())
 	rss, err := rig.RSS(b.follower.PID())
 	if err == nil {
-		r.Add("memory after the restart", "MB", float64(rss)/1e6)
-		r.Add("memory per register, after the restart", "B", (float64(rss)-slices.Max(b.emptyRSS))/float64(b.s.Registers))
+		b.r.Add("memory after the restart", "MB", float64(rss)/1e6)
+		b.r.Add("memory per register, after the restart", "B", (float64(rss)-slices.Max(b.emptyRSS))/float64(b.s.Registers))
 	}
 	return err
 }
 
 // measureIdle measures the memory of the largest node when all values are on disk and there is no
 // load, and the leader's disk use.
-func measureIdle(ctx context.Context, r *report.Run, b *testbed) error {
-	each, err := b.memoryAtRest(ctx)
-	if err != nil {
-		return err
-	}
-	r.Add("memory per register at rest", "B", each)
-	disk, err := rig.DiskBytes(filepath.Join(b.leader.Dir, "data", "state")) // without the log, whose size does not depend on the state
-	r.Add("disk per register", "B", float64(disk)/float64(b.s.Registers))
-	return err
-}
-
-func (b *testbed) memoryAtRest(ctx context.Context) (float64, error) {
-	ctx, cancel := context.WithTimeout(ctx, b.s.idle+setupTimeout)
-	defer cancel()
+func (b *testbed) measureIdle(ctx context.Context) error {
 	for _, n := range b.cluster.Nodes {
 		if err := nodes.WaitCheckpoint(ctx, n); err != nil {
-			return 0, err
+			return err
 		}
 	}
 	if err := rig.Sleep(ctx, b.s.idle); err != nil {
-		return 0, err
+		return err
 	}
 	all, err := b.memory()
 	if err != nil {
-		return 0, err
+		return err
 	}
-	return (slices.Max(all) - slices.Max(b.emptyRSS)) / float64(b.s.Registers), nil
+	b.r.Add("memory per register at rest", "B", (slices.Max(all)-slices.Max(b.emptyRSS))/float64(b.s.Registers))
+	disk, err := rig.DiskBytes(filepath.Join(b.leader.Dir, "data", "state")) // without the log, whose size does not depend on the state
+	b.r.Add("disk per register", "B", float64(disk)/float64(b.s.Registers))
+	return err
 }

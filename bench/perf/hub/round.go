@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/perf/client"
+	"github.com/entente-sync/entente/bench/perf/nodes"
 	"github.com/entente-sync/entente/bench/perf/report"
 )
 
@@ -53,68 +54,43 @@ func round(ctx context.Context, s *settings, r *report.Run, dir string) error {
 
 // measureFilled fills a hub and measures filledParts on it.
 func measureFilled(ctx context.Context, s *settings, r *report.Run, dir string) (err error) {
-	b, err := newTestbed(ctx, s, dir)
+	c, err := nodes.New(dir, s.Nodes, s.checkpoint)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, b.close(), os.RemoveAll(dir)) }()
-	rate, err := b.fill(ctx)
+	defer func() { err = errors.Join(err, c.Kill(), os.RemoveAll(dir)) }()
+	ctx, disconnect := context.WithCancel(ctx)
+	defer disconnect()
+	b, err := startTestbed(ctx, s, r, c)
 	if err != nil {
-		return fmt.Errorf("fill: %w", err)
-	}
-	r.Add("fill", "fields/s", rate)
-	if err := measureMemory(s, r, b); err != nil {
 		return err
 	}
-	return measureOperations(ctx, s, r, b)
-}
-
-// measureOperations measures the selected parts on a filled hub.
-func measureOperations(ctx context.Context, s *settings, r *report.Run, b *testbed) error {
+	if err := b.connect(ctx); err != nil {
+		return err
+	}
+	const perRegister = 50 * time.Microsecond
+	limit := setupTimeout + 3*s.Window + s.idle + perRegister*time.Duration(s.Registers)
 	for _, part := range []struct {
 		name    string
-		measure func(context.Context, *report.Run, *testbed) error
+		measure func(context.Context) error
 	}{
-		{"throughput", measureThroughput},
-		{"fanout", measureFanOut},
-		{"contested", measureContested},
-		{"catchup", measureCatchUp},
-		{"restart", measureRestart},
-		{"idle", measureIdle},
+		{"fill", b.measureFill},
+		{"throughput", b.measureThroughput},
+		{"fanout", b.measureFanOut},
+		{"contested", b.measureContested},
+		{"catchup", b.measureCatchUp},
+		{"restart", b.measureRestart},
+		{"idle", b.measureIdle},
 	} {
-		if !s.has(part.name) {
+		if part.name != "fill" && !s.has(part.name) {
 			continue
 		}
-		if err := part.measure(ctx, r, b); err != nil {
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		err := part.measure(ctx)
+		cancel()
+		if err != nil {
 			return fmt.Errorf("%s: %w", part.name, err)
 		}
 	}
-	return nil
-}
-
-// measureMemory runs right after the fill, so its figures include the garbage that the load left.
-func measureMemory(s *settings, r *report.Run, b *testbed) error {
-	full, err := b.memory()
-	if err != nil {
-		return err
-	}
-	var most float64
-	for i := range full {
-		most = max(most, (full[i]-b.emptyRSS[i])/float64(s.Registers))
-	}
-	r.Add("memory", "MB", full[0]/1e6)
-	r.Add("memory per register", "B", most)
-	return nil
-}
-
-func measureThroughput(ctx context.Context, r *report.Run, b *testbed) error {
-	got, err := b.throughput(ctx, b.s.Window)
-	if err != nil {
-		return err
-	}
-	r.Add("merged", "fields/s", got.rate)
-	r.Add("leader CPU", "µs/field", got.leader)
-	r.Add("follower CPU", "µs/field", got.follower)
-	r.Add("client CPU", "µs/field", got.clients)
 	return nil
 }

@@ -47,11 +47,15 @@ func measureSites(ctx context.Context, s *settings, r *report.Run, dir string) e
 func measurePairs(ctx context.Context, s *settings, r *report.Run, dir string, n int) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*s.idle+2*s.Window+setupTimeout)
 	defer cancel()
-	b, err := newSharedTestbed(ctx, cancel, s, dir)
+	c, err := nodes.NewShared(dir, s.Nodes)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, b.close()) }()
+	defer func() { err = errors.Join(err, c.Kill()) }()
+	b, err := startTestbed(ctx, s, r, c)
+	if err != nil {
+		return err
+	}
 	suffix := fmt.Sprintf(", %d sites", n)
 	empty, err := b.idleLeader(ctx)
 	if err != nil {
@@ -85,8 +89,7 @@ func measurePairs(ctx context.Context, s *settings, r *report.Run, dir string, n
 	if err != nil {
 		return err
 	}
-	r.Add("p50 of acks at 1 k ops/s"+suffix, "ms", acks.p50)
-	r.Add("p99 of acks at 1 k ops/s"+suffix, "ms", acks.p99)
+	b.addLatencies("of acks at 1 k ops/s"+suffix, acks)
 	rate, err := b.burstAll(ctx, sites)
 	if err != nil {
 		return err
@@ -152,7 +155,7 @@ func (b *testbed) connectSites(ctx context.Context, ledgers []*ledger.Ledger) ([
 }
 
 // trickleAll times the acks of single ops, of which all sites together send about 1,000 per second.
-func trickleAll(ctx context.Context, sites []*client.Site, window time.Duration) (quantiles, error) {
+func trickleAll(ctx context.Context, sites []*client.Site, window time.Duration) (*client.Latencies, error) {
 	var acks client.Latencies
 	pause := time.Duration(len(sites)) * time.Millisecond
 	group, ctx := errgroup.WithContext(ctx)
@@ -162,8 +165,7 @@ func trickleAll(ctx context.Context, sites []*client.Site, window time.Duration)
 			return site.Trickle(ctx, max(1, int(window/pause)), pause, &acks)
 		})
 	}
-	err := group.Wait()
-	return quantilesOf(&acks), err
+	return &acks, group.Wait()
 }
 
 // burstAll makes all sites send prepared batches at once. It returns the ops per second until both
@@ -182,7 +184,7 @@ func (b *testbed) burstAll(ctx context.Context, sites []*client.Site) (float64, 
 	for pair := range slices.Chunk(sites, 2) {
 		for _, site := range pair {
 			group.Go(func() error {
-				head, err := site.SendPrepared()
+				head, err := site.SendPrepared(sending)
 				return errors.Join(err, pair[0].Feed.WaitFor(sending, head), pair[1].Feed.WaitFor(sending, head))
 			})
 		}
