@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"strconv"
 )
 
@@ -14,27 +13,12 @@ const envChild = "ENTENTE_PEERS_CHILD"
 type node struct {
 	Kind       string // "etcd" or "nats"
 	Number     int
-	Dir        string
 	Clients    []int // client ports of all nodes
 	Peers      []int // peer ports of all nodes
 	SyncAlways bool
 }
 
 func (n node) name() string { return "n" + strconv.Itoa(n.Number+1) }
-
-func (n node) command() (*exec.Cmd, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return nil, err
-	}
-	text, err := json.Marshal(n)
-	if err != nil {
-		return nil, err
-	}
-	cmd := exec.Command(self)
-	cmd.Env = append(os.Environ(), envChild+"="+string(text))
-	return cmd, nil
-}
 
 // runIfChild returns at once in the parent. In a child process it runs the node and never returns.
 func runIfChild() {
@@ -64,15 +48,15 @@ func startThree(p *processes, kind string, syncAlways bool) (clients []int, err 
 	if err != nil {
 		return nil, err
 	}
+	self, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
 	n := node{Kind: kind, Clients: ports[:3], Peers: ports[3:], SyncAlways: syncAlways}
 	for i := range 3 {
 		n.Number = i
-		n.Dir = p.dir + "/" + n.name()
-		cmd, err := n.command()
-		if err != nil {
-			return nil, err
-		}
-		if err := p.start(n.name(), cmd); err != nil {
+		text, _ := json.Marshal(n) // it has only texts and numbers
+		if err := p.start(n.name(), envChild+"="+string(text), self); err != nil {
 			return nil, err
 		}
 	}

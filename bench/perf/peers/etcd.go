@@ -18,8 +18,8 @@ func etcdSystems() []system {
 	row := func(name string, with func(*etcd) store, l load) system {
 		return system{
 			name: "etcd, " + name, nodes: 3, durability: majority, short: true,
-			measure: func(ctx context.Context, s *settings, dir string) (result, error) {
-				return measureEtcd(ctx, s, dir, with, l)
+			measure: func(ctx context.Context, s *settings, p *processes) (result, error) {
+				return measureEtcd(ctx, s, p, with, l)
 			},
 		}
 	}
@@ -34,7 +34,7 @@ func etcdSystems() []system {
 func etcdNode(n node) error {
 	at := func(port int) url.URL { return url.URL{Scheme: "http", Host: fmt.Sprintf("127.0.0.1:%d", port)} }
 	cfg := embed.NewConfig()
-	cfg.Name, cfg.Dir = n.name(), n.Dir
+	cfg.Name, cfg.Dir = n.name(), n.name()
 	cfg.LogLevel, cfg.LogOutputs = "error", []string{"stderr"}
 	cfg.QuotaBackendBytes = 8 << 30
 	cfg.ListenClientUrls = []url.URL{at(n.Clients[n.Number])}
@@ -59,9 +59,7 @@ type etcd struct {
 	client *clientv3.Client
 }
 
-func measureEtcd(ctx context.Context, s *settings, dir string, with func(*etcd) store, l load) (result, error) {
-	p := &processes{dir: dir}
-	defer p.kill()
+func measureEtcd(ctx context.Context, s *settings, p *processes, with func(*etcd) store, l load) (result, error) {
 	ports, err := startThree(p, "etcd", true)
 	if err != nil {
 		return result{}, err
@@ -75,18 +73,11 @@ func measureEtcd(ctx context.Context, s *settings, dir string, with func(*etcd) 
 		return result{}, err
 	}
 	defer c.Close()
-	for { // wait for a leader
-		try, cancel := context.WithTimeout(ctx, 2*time.Second)
-		_, err := c.Put(try, "ready", "yes")
-		cancel()
-		if err == nil {
-			break
-		}
-		if ctx.Err() != nil {
-			return result{}, fmt.Errorf("etcd is not ready: %w%s", err, p.logs())
-		}
-	}
-	leader, err := etcdLeader(ctx, c)
+	var leader string
+	err = p.await(ctx, func(ctx context.Context) (err error) {
+		leader, err = etcdLeader(ctx, c)
+		return err
+	})
 	if err != nil {
 		return result{}, err
 	}
@@ -109,7 +100,7 @@ func etcdLeader(ctx context.Context, c *clientv3.Client) (string, error) {
 			return endpoint, nil
 		}
 	}
-	return "", errors.New("etcd has lost its leader")
+	return "", errors.New("etcd has no leader")
 }
 
 // etcdWatched is etcdPut with a watch on all keys.

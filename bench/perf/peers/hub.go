@@ -23,10 +23,10 @@ func hubSystems() []system {
 }
 
 // measureHub counts the ops that were acked and have reached the subscriber.
-func measureHub(ctx context.Context, s *settings, dir string) (got result, err error) {
+func measureHub(ctx context.Context, s *settings, p *processes) (got result, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	c, err := nodes.New(dir, 3, 0)
+	c, err := nodes.New(p.dir, 3, 0)
 	if err != nil {
 		return result{}, err
 	}

@@ -39,7 +39,7 @@ func recordLatencies(ctx context.Context, s *settings, record func(*client.Laten
 		return nil, err
 	}
 	for got.Count() == 0 {
-		if err := rig.Sleep(ctx, pollInterval); err != nil {
+		if err := rig.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return nil, err
 		}
 	}

@@ -88,7 +88,7 @@ type system struct {
 	// missing, if set, returns an error if the system is not installed.
 	missing func() error
 	// measure runs the system in an empty directory.
-	measure func(ctx context.Context, s *settings, dir string) (result, error)
+	measure func(ctx context.Context, s *settings, p *processes) (result, error)
 }
 
 // result holds the figures of one system in one round.
@@ -180,8 +180,9 @@ func measureOnce(ctx context.Context, s *settings, system system, dir string) (g
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return result{}, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	return system.measure(ctx, s, dir)
+	p := &processes{dir: dir}
+	defer func() { err = errors.Join(err, p.remove()) }()
+	return system.measure(ctx, s, p)
 }
 
 // table compares each system with the hub's result in the same rounds.

@@ -14,7 +14,6 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/entente-sync/entente/bench/perf/workload"
-	"github.com/entente-sync/entente/bench/rig"
 )
 
 func natsSystems() []system {
@@ -26,8 +25,8 @@ func natsSystems() []system {
 		return system{
 			name: "NATS JetStream, " + name + map[bool]string{true: "", false: ", default sync"}[syncAlways], nodes: 3, durability: durability,
 			short: syncAlways && kind != natsStream,
-			measure: func(ctx context.Context, s *settings, dir string) (result, error) {
-				return measureNATS(ctx, s, dir, kind, syncAlways, l)
+			measure: func(ctx context.Context, s *settings, p *processes) (result, error) {
+				return measureNATS(ctx, s, p, kind, syncAlways, l)
 			},
 		}
 	}
@@ -52,7 +51,7 @@ const (
 func natsNode(n node) error {
 	opts := &server.Options{
 		ServerName: n.name(), Host: "127.0.0.1", Port: n.Clients[n.Number], NoSigs: true,
-		JetStream: true, StoreDir: n.Dir, JetStreamMaxMemory: 1 << 30, JetStreamMaxStore: 32 << 30, SyncAlways: n.SyncAlways,
+		JetStream: true, StoreDir: n.name(), JetStreamMaxMemory: 1 << 30, JetStreamMaxStore: 32 << 30, SyncAlways: n.SyncAlways,
 		Cluster: server.ClusterOpts{Name: "bench", Host: "127.0.0.1", Port: n.Peers[n.Number]},
 	}
 	for _, port := range n.Peers {
@@ -77,9 +76,7 @@ type natsStore struct {
 	batch atomic.Uint64
 }
 
-func measureNATS(ctx context.Context, s *settings, dir string, kind natsKind, syncAlways bool, l load) (result, error) {
-	p := &processes{dir: dir}
-	defer p.kill()
+func measureNATS(ctx context.Context, s *settings, p *processes, kind natsKind, syncAlways bool, l load) (result, error) {
 	ports, err := startThree(p, "nats", syncAlways)
 	if err != nil {
 		return result{}, err
@@ -97,16 +94,12 @@ func measureNATS(ctx context.Context, s *settings, dir string, kind natsKind, sy
 		cfg.MaxMsgsPerSubject, cfg.AllowDirect, cfg.AllowRollup = 1, true, true
 	}
 	var stream jetstream.Stream
-	for { // wait until the cluster has formed
-		try, cancel := context.WithTimeout(ctx, 5*time.Second)
-		stream, err = first.js.CreateStream(try, cfg)
-		cancel()
-		if err == nil {
-			break
-		}
-		if rig.Sleep(ctx, 200*time.Millisecond) != nil {
-			return result{}, fmt.Errorf("NATS is not ready: %w%s", err, p.logs())
-		}
+	err = p.await(ctx, func(ctx context.Context) (err error) { // until the cluster has formed
+		stream, err = first.js.CreateStream(ctx, cfg)
+		return err
+	})
+	if err != nil {
+		return result{}, err
 	}
 	var leader int
 	if _, err := fmt.Sscanf(stream.CachedInfo().Cluster.Leader, "n%d", &leader); err != nil {

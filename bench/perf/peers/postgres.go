@@ -4,15 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
-	"os/user"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -21,15 +19,13 @@ import (
 	"github.com/entente-sync/entente/bench/rig"
 )
 
-const pollInterval = 50 * time.Millisecond
-
 func postgresSystems() []system {
 	row := func(name string, size int, durability string) system {
 		return system{
 			name: "PostgreSQL, upsert where newer, 256 rows per transaction, " + name, nodes: size, durability: durability,
 			missing: postgresMissing,
-			measure: func(ctx context.Context, s *settings, dir string) (result, error) {
-				return measurePostgres(ctx, s, dir, size == 2)
+			measure: func(ctx context.Context, s *settings, p *processes) (result, error) {
+				return measurePostgres(ctx, s, p, size == 2)
 			},
 		}
 	}
@@ -53,69 +49,54 @@ func postgresMissing() error {
 // postgres is one or two servers. PostgreSQL refuses to run as root, so root starts them as the
 // user postgres.
 type postgres struct {
-	processes
-	bin  string
-	cred *syscall.Credential
-	uid  int
-	gid  int
+	*processes
+	bin    string
+	asUser []string // goes before each command
 }
 
-func newPostgres(dir string) (*postgres, error) {
+func newPostgres(servers *processes) (*postgres, error) {
 	bin, err := postgresBin()
 	if err != nil {
 		return nil, err
 	}
-	p := &postgres{processes: processes{dir: dir}, bin: bin, uid: os.Getuid(), gid: os.Getgid()}
-	if p.uid != 0 {
+	p := &postgres{processes: servers, bin: bin}
+	if os.Getuid() != 0 {
 		return p, nil
 	}
-	u, err := user.Lookup("postgres")
-	if err != nil {
-		return nil, err
-	}
-	uid, err := strconv.Atoi(u.Uid)
-	gid, err2 := strconv.Atoi(u.Gid)
-	p.uid, p.gid = uid, gid
-	p.cred = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
-	return p, errors.Join(err, err2, os.Chown(dir, uid, gid))
+	p.asUser = []string{"setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "--pdeathsig=keep"}
+	return p, exec.Command("chown", "postgres:", p.dir).Run()
 }
 
-func (p *postgres) command(ctx context.Context, program string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, filepath.Join(p.bin, program), args...)
-	cmd.Dir = p.dir
-	cmd.Env = append(os.Environ(), "LC_ALL=C")
-	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: p.cred}
-	return cmd
+func (p *postgres) command(program string, args ...string) []string {
+	return slices.Concat(p.asUser, []string{filepath.Join(p.bin, program)}, args)
 }
 
 func (p *postgres) run(ctx context.Context, program string, args ...string) error {
-	if out, err := p.command(ctx, program, args...).CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", program, err, out)
-	}
-	return nil
+	process := rig.Process{Dir: p.dir, Command: p.command(program, args...), Env: []string{"LC_ALL=C"}}
+	_, err := process.Exec(ctx)
+	return err
 }
 
 func (p *postgres) serve(name string, port int, settings ...string) error {
-	args := []string{"-D", filepath.Join(p.dir, name), "-p", strconv.Itoa(port), "-k", p.dir}
+	args := []string{"-D", name, "-p", strconv.Itoa(port), "-k", p.dir}
 	for _, s := range append([]string{
 		"listen_addresses=127.0.0.1", "fsync=on", "synchronous_commit=on", "shared_buffers=256MB", "max_wal_size=4GB", "max_connections=50",
 	}, settings...) {
 		args = append(args, "-c", s)
 	}
-	return p.start(name, p.command(context.Background(), "postgres", args...))
+	return p.start(name, "LC_ALL=C", p.command("postgres", args...)...)
 }
 
-func measurePostgres(ctx context.Context, s *settings, dir string, standby bool) (result, error) {
-	p, err := newPostgres(dir)
+func measurePostgres(ctx context.Context, s *settings, servers *processes, standby bool) (result, error) {
+	p, err := newPostgres(servers)
 	if err != nil {
 		return result{}, err
 	}
-	defer p.kill()
 	ports, err := freePorts(2)
 	if err != nil {
 		return result{}, err
 	}
-	if err := p.run(ctx, "initdb", "-D", filepath.Join(dir, "one"), "-U", "postgres", "-A", "trust", "-E", "UTF8"); err != nil {
+	if err := p.run(ctx, "initdb", "-D", "one", "-U", "postgres", "-A", "trust", "-E", "UTF8"); err != nil {
 		return result{}, err
 	}
 	if err := p.serve("one", ports[0]); err != nil {
@@ -126,7 +107,7 @@ func measurePostgres(ctx context.Context, s *settings, dir string, standby bool)
 		return result{}, err
 	}
 	defer pool.Close()
-	if err := p.waitFor(ctx, "ready", func() bool { return pool.Ping(ctx) == nil }); err != nil {
+	if err := p.await(ctx, pool.Ping); err != nil {
 		return result{}, err
 	}
 	if standby {
@@ -142,7 +123,7 @@ func measurePostgres(ctx context.Context, s *settings, dir string, standby bool)
 }
 
 func (p *postgres) addStandby(ctx context.Context, pool *pgxpool.Pool, ports []int) error {
-	err := p.run(ctx, "pg_basebackup", "-D", filepath.Join(p.dir, "two"), "-R", "-X", "stream", "-c", "fast",
+	err := p.run(ctx, "pg_basebackup", "-D", "two", "-R", "-X", "stream", "-c", "fast",
 		"-h", "127.0.0.1", "-p", strconv.Itoa(ports[0]), "-U", "postgres")
 	if err != nil {
 		return err
@@ -155,20 +136,10 @@ func (p *postgres) addStandby(ctx context.Context, pool *pgxpool.Pool, ports []i
 			return err
 		}
 	}
-	return p.waitFor(ctx, "synchronous standby", func() bool {
-		var n int
-		err := pool.QueryRow(ctx, `SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'`).Scan(&n)
-		return err == nil && n == 1
+	return p.await(ctx, func(ctx context.Context) error {
+		var pid int
+		return pool.QueryRow(ctx, `SELECT pid FROM pg_stat_replication WHERE sync_state = 'sync'`).Scan(&pid)
 	})
-}
-
-func (p *postgres) waitFor(ctx context.Context, what string, ok func() bool) error {
-	for !ok() {
-		if err := rig.Sleep(ctx, pollInterval); err != nil {
-			return fmt.Errorf("waiting for PostgreSQL (%s): %w%s", what, err, p.logs())
-		}
-	}
-	return nil
 }
 
 type postgresStore struct {
@@ -182,23 +153,15 @@ WHERE (registers.stamp, registers.author) < (EXCLUDED.stamp, EXCLUDED.author)`
 
 // Apply writes each key once, as a single upsert requires, and in key order to avoid deadlocks.
 func (s *postgresStore) Apply(ctx context.Context, ops []workload.Op) error {
-	newest := map[uint32]*workload.Op{}
+	newest := map[string]*workload.Op{}
 	for i := range ops {
-		newest[ops[i].Register] = &ops[i]
+		newest[s.shape.Key(ops[i].Register)] = &ops[i]
 	}
-	type row struct {
-		key string
-		op  *workload.Op
-	}
-	rows := make([]row, 0, len(newest))
-	for register, op := range newest {
-		rows = append(rows, row{s.shape.Key(register), op})
-	}
-	slices.SortFunc(rows, func(a, b row) int { return strings.Compare(a.key, b.key) })
-	keys, stamps := make([]string, len(rows)), make([]int64, len(rows))
-	authors, values := make([]int16, len(rows)), make([][]byte, len(rows))
-	for i, r := range rows {
-		keys[i], stamps[i], authors[i], values[i] = r.key, int64(r.op.Stamp), int16(r.op.Writer), r.op.Value
+	keys := slices.Sorted(maps.Keys(newest))
+	stamps, authors, values := make([]int64, len(keys)), make([]int16, len(keys)), make([][]byte, len(keys))
+	for i, key := range keys {
+		op := newest[key]
+		stamps[i], authors[i], values[i] = int64(op.Stamp), int16(op.Writer), op.Value
 	}
 	return pgx.BeginFunc(ctx, s.pool, func(tx pgx.Tx) error {
 		_, err := tx.Exec(ctx, postgresUpsert, keys, stamps, authors, values)

@@ -1,59 +1,51 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"strings"
-	"syscall"
+	"time"
+
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // processes are the nodes of one system. They are killed when this process exits.
 type processes struct {
-	dir  string
-	cmds []*exec.Cmd
+	dir string
+	all []*rig.Process
 }
 
-// start starts cmd with its output in a log file in p.dir.
-func (p *processes) start(name string, cmd *exec.Cmd) error {
-	log, err := os.OpenFile(filepath.Join(p.dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
+// start runs a command with one more environment variable.
+func (p *processes) start(name, variable string, command ...string) error {
+	process := &rig.Process{Dir: p.dir, Name: name, Command: command, Env: []string{variable}}
+	p.all = append(p.all, process)
+	return process.Launch()
+}
+
+// remove kills all processes and deletes their directory.
+func (p *processes) remove() (err error) {
+	for _, process := range p.all {
+		err = errors.Join(err, process.Kill())
+	}
+	return errors.Join(err, os.RemoveAll(p.dir))
+}
+
+// await repeats check, each time with a timeout, until it succeeds. Its error has the end of every log.
+func (p *processes) await(ctx context.Context, check func(context.Context) error) error {
+	err := rig.Await(ctx, func() error {
+		try, cancel := context.WithTimeout(ctx, 5*time.Second)
+		defer cancel()
+		return check(try)
+	})
 	if err != nil {
-		return err
+		for _, process := range p.all {
+			err = fmt.Errorf("%w\n%s:\n%s", err, process.Name, process.LogTail())
+		}
 	}
-	defer log.Close() // the child has its own copy
-	cmd.Stdout, cmd.Stderr = log, log
-	if cmd.SysProcAttr == nil {
-		cmd.SysProcAttr = &syscall.SysProcAttr{}
-	}
-	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
-	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("start %s: %w", name, err)
-	}
-	p.cmds = append(p.cmds, cmd)
-	return nil
-}
-
-// kill kills all processes.
-func (p *processes) kill() {
-	for _, cmd := range p.cmds {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait() // always fails after Kill
-	}
-}
-
-// logs returns the end of every log file, for use in an error message.
-func (p *processes) logs() string {
-	const maxBytes = 1500
-	var b strings.Builder
-	files, _ := filepath.Glob(filepath.Join(p.dir, "*.log"))
-	for _, file := range files {
-		text, _ := os.ReadFile(file)
-		fmt.Fprintf(&b, "\n%s:\n%s", filepath.Base(file), text[max(0, len(text)-maxBytes):])
-	}
-	return b.String()
+	return err
 }
 
 // freePorts returns loopback ports that were free a moment ago.
@@ -65,11 +57,7 @@ func freePorts(n int) ([]int, error) {
 			return nil, err
 		}
 		defer l.Close() // keep all open, so that no port is returned twice
-		address, ok := l.Addr().(*net.TCPAddr)
-		if !ok {
-			return nil, errors.New("no TCP address")
-		}
-		out = append(out, address.Port)
+		out = append(out, l.Addr().(*net.TCPAddr).Port)
 	}
 	return out, nil
 }

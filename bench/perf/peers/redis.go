@@ -2,16 +2,12 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
-	"os/exec"
 	"strconv"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/entente-sync/entente/bench/perf/workload"
-	"github.com/entente-sync/entente/bench/rig"
 )
 
 func redisSystems() []system {
@@ -19,8 +15,8 @@ func redisSystems() []system {
 		return system{
 			name: "Redis, Lua last writer wins, pipelines of 256, " + policy, nodes: 1, durability: durability,
 			missing: onPath("redis-server"),
-			measure: func(ctx context.Context, s *settings, dir string) (result, error) {
-				return measureRedis(ctx, s, dir, policy)
+			measure: func(ctx context.Context, s *settings, p *processes) (result, error) {
+				return measureRedis(ctx, s, p, policy)
 			},
 		}
 	}
@@ -41,27 +37,20 @@ type redisStore struct {
 	client *redis.Client
 }
 
-func measureRedis(ctx context.Context, s *settings, dir, policy string) (result, error) {
-	p := &processes{dir: dir}
-	defer p.kill()
+func measureRedis(ctx context.Context, s *settings, p *processes, policy string) (result, error) {
 	ports, err := freePorts(1)
 	if err != nil {
 		return result{}, err
 	}
-	cmd := exec.Command("redis-server", "--port", strconv.Itoa(ports[0]), "--bind", "127.0.0.1", "--dir", dir,
+	// Lua's string comparison depends on the locale.
+	err = p.start("redis", "LC_ALL=C", "redis-server", "--port", strconv.Itoa(ports[0]), "--bind", "127.0.0.1",
 		"--appendonly", "yes", "--appendfsync", policy, "--save", "")
-	cmd.Env = append(os.Environ(), "LC_ALL=C") // Lua's string comparison depends on the locale
-	if err := p.start("redis", cmd); err != nil {
+	if err != nil {
 		return result{}, err
 	}
 	c := redis.NewClient(&redis.Options{Addr: fmt.Sprintf("127.0.0.1:%d", ports[0]), MaxRetries: -1})
 	defer c.Close()
-	for c.Ping(ctx).Err() != nil {
-		if rig.Sleep(ctx, pollInterval) != nil {
-			return result{}, errors.New("Redis is not ready" + p.logs())
-		}
-	}
-	if err := redisMerge.Load(ctx, c).Err(); err != nil {
+	if err := p.await(ctx, func(ctx context.Context) error { return redisMerge.Load(ctx, c).Err() }); err != nil {
 		return result{}, err
 	}
 	return drive(ctx, s, &redisStore{s.shape(), c}, load{clients: 8, batch: workload.Batch})
