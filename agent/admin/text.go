@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/lists"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -15,11 +16,7 @@ func RecordName(h *adminv1.Hold) string { return cmp.Or(h.GetNumber(), h.GetKey(
 
 // ProblemText joins the messages of an agent's problems with semicolons.
 func ProblemText(s *adminv1.AgentStatus) string {
-	var messages []string
-	for _, p := range s.GetProblems() {
-		messages = append(messages, p.Message)
-	}
-	return strings.Join(messages, "; ")
+	return strings.Join(lists.Map(s.GetProblems(), (*adminv1.Problem).GetMessage), "; ")
 }
 
 // ValueText returns a value as users see it, or "" if v is nil.
@@ -120,10 +117,5 @@ func Hubs(s *adminv1.AgentStatus) []*adminv1.UplinkStatus {
 
 // HubNamed returns the state of the hub with the given UplinkStatus.Name, or else that of the first hub.
 func HubNamed(s *adminv1.AgentStatus, name string) *adminv1.UplinkStatus {
-	for _, h := range s.GetFurtherHubs() {
-		if h.Name == name {
-			return h
-		}
-	}
-	return s.GetHub()
+	return cmp.Or(lists.FindBy(s.GetFurtherHubs(), (*adminv1.UplinkStatus).GetName, name), s.GetHub())
 }

@@ -4,10 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"net"
 	"path/filepath"
-	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -16,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/health/notify"
 	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/agent/run/failover"
 	"github.com/entente-sync/entente/connectors"
@@ -87,7 +86,7 @@ type agentFile struct {
 func AgentSchema(specs map[string]connectors.Spec) *yamlfile.Schema {
 	s := connectionShapes(specs).Describe(configfile.KindAgent, "the configuration of an agent, usually agent.yaml", agentFile{})
 	connection := s.Properties.Get("connections").AdditionalProperties
-	for _, name := range sortedKeys(specs) {
+	for _, name := range lists.SortedKeys(specs) {
 		connection.AllOf = append(connection.AllOf, &yamlfile.Schema{
 			If:   &yamlfile.Schema{Properties: yamlfile.Properties{{Name: "connector", Schema: &yamlfile.Schema{Const: name}}}},
 			Then: &yamlfile.Schema{Properties: yamlfile.Properties{{Name: "options", Schema: SettingsSchema(specs[name].Options)}}},
@@ -288,9 +287,9 @@ func (in *agentFile) socket(r *reader) string {
 // systems opens each connection, and an object of it for each of its bindings.
 func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runtime) (systems []agent.System, connections []agent.Connection, opened map[string]*connection) {
 	opened = map[string]*connection{}
-	for _, name := range sortedKeys(in.Connections) {
+	for _, name := range lists.SortedKeys(in.Connections) {
 		c := r.openConnection(name, in.Connections[name], in.Dir, rt)
-		for _, system := range sortedKeys(bindings) {
+		for _, system := range lists.SortedKeys(bindings) {
 			b := bindings[system]
 			if b.Connection() != name {
 				continue
@@ -311,10 +310,10 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 			})
 		}
 	}
-	for _, system := range sortedKeys(bindings) {
+	for _, system := range lists.SortedKeys(bindings) {
 		b := bindings[system]
 		if _, ok := in.Connections[b.Connection()]; !ok {
-			r.Findings = append(r.Findings, b.Finding("config.invalid", "/system/connection", yamlfile.DidYouMean(b.Connection(), sortedKeys(in.Connections)),
+			r.Findings = append(r.Findings, b.Finding("config.invalid", "/system/connection", yamlfile.DidYouMean(b.Connection(), lists.SortedKeys(in.Connections)),
 				fmt.Sprintf("the agent's file has no connection %q", b.Connection())))
 		}
 	}
@@ -339,5 +338,3 @@ func (r *reader) system(c *connection, b bindingRef) (agent.System, bool) {
 		AmbiguousWait: c.file.AmbiguousWait, WebhookSettings: r.encodeWebhookOwner(c, b), Connector: c.spec, Options: c.env.Options,
 	}, len(errs) == 0
 }
-
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/configfile"
@@ -68,7 +69,7 @@ func ReadAgentFiles(path string) (*AgentFiles, error) {
 		return nil, r.Err()
 	}
 	bindings := r.bindings(in, nil)
-	for _, system := range sortedKeys(bindings) {
+	for _, system := range lists.SortedKeys(bindings) {
 		out.Bindings = append(out.Bindings, bindings[system].Header)
 	}
 	for name, s := range in.Systems {

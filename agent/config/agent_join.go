@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/identity"
@@ -42,13 +43,13 @@ func ParseJoinSettings(path string, src []byte, specs map[string]connectors.Spec
 	if err := r.checkFormat(); err != nil {
 		return nil, err
 	}
-	for _, name := range sortedKeys(in.Connections) {
+	for _, name := range lists.SortedKeys(in.Connections) {
 		if spec, ok := specs[in.Connections[name].Connector]; ok {
 			r.checkWithoutSecret(name, in.Connections[name], spec)
 		}
 	}
 	further := map[string]credentials.Hub{}
-	for _, name := range sortedKeys(in.Hubs) {
+	for _, name := range lists.SortedKeys(in.Hubs) {
 		further[name] = in.Hubs[name].load(r, name)
 	}
 	return &JoinSettings{

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/proto/identity"
@@ -215,7 +216,7 @@ func (c *ConnectionTemplate) Check() error {
 		}
 		names = append(names, o.Name)
 	}
-	for _, name := range sortedKeys(c.Options) {
+	for _, name := range lists.SortedKeys(c.Options) {
 		if !slices.Contains(names, name) {
 			return fmt.Errorf("--option: connector %s has no option %q; %s", c.Spec.Name, name, yamlfile.DidYouMean(name, names))
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -89,7 +90,7 @@ func FindMisfits(path string, p *pact.Pact) (misfits []Misfit, err error) {
 		}
 	}
 	headers := r.bindings(&in, nil)
-	for _, system := range sortedKeys(headers) {
+	for _, system := range lists.SortedKeys(headers) {
 		if !headers[system].HasPact([]*pact.Pact{p}) {
 			continue
 		}

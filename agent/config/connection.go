@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
@@ -68,7 +69,7 @@ var connectionName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$`)
 // connectionShapes returns the JSON Schemas that connectionFile's tags refer to.
 func connectionShapes(specs map[string]connectors.Spec) yamlfile.Shapes {
 	return yamlfile.Shapes{
-		"connector": yamlfile.Enum(sortedKeys(specs)...),
+		"connector": yamlfile.Enum(lists.SortedKeys(specs)...),
 		"options":   {Type: "object"},
 		"auth_method": yamlfile.Enum(connectors.AuthToken, connectors.AuthBasic, connectors.AuthClientCredentials,
 			connectors.AuthJWTBearer, connectors.AuthAuthorizationCode, connectors.AuthApp),
@@ -119,7 +120,7 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 	schedule := in.loadSchedule(r, at)
 	spec, ok := rt.Specs[in.Connector]
 	if !ok {
-		r.Doc.Fail("config.invalid", at+"/connector", yamlfile.DidYouMean(in.Connector, sortedKeys(rt.Specs)), "unknown connector %q", in.Connector)
+		r.Doc.Fail("config.invalid", at+"/connector", yamlfile.DidYouMean(in.Connector, lists.SortedKeys(rt.Specs)), "unknown connector %q", in.Connector)
 		return nil
 	}
 	c := &connection{file: in, spec: spec, schedule: schedule, env: connectors.Env{

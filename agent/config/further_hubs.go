@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -47,10 +48,7 @@ func AddHub(path string, src []byte, name string, addresses []string) (edited []
 	if _, ok := settings.FurtherHubs[name]; ok {
 		return nil, settings, nil
 	}
-	var items []string
-	for _, address := range addresses {
-		items = append(items, yamlfile.FormatText(address))
-	}
+	items := lists.Map(addresses, yamlfile.FormatText)
 	list := "[" + strings.Join(items, ", ") + "]"
 	text, err := yamlfile.Set(string(src), list, "hubs", name, "addresses")
 	if err != nil {
@@ -71,7 +69,7 @@ func (in furtherHubFile) load(r *reader, name string) credentials.Hub {
 // furtherHubs loads the key hubs. first is nil if the credentials for the first hub are invalid. Like
 // reader.credentials, it reuses the credentials in known.
 func (r *reader) furtherHubs(in *agentFile, first *credentials.Credentials, known []FurtherHub) (all []FurtherHub) {
-	for _, name := range sortedKeys(in.Hubs) {
+	for _, name := range lists.SortedKeys(in.Hubs) {
 		entry, at, dir := in.Hubs[name], yamlfile.Join("/hubs", name), credentials.HubDir(r.Path(in.Dir), name)
 		h := FurtherHub{Name: name, Hub: entry.load(r, name), provided: entry.Credentials}
 		var err error

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/failover"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors"
@@ -19,7 +20,7 @@ func Inspect(path string, specs map[string]connectors.Spec) (*configfile.File, e
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range sortedKeys(in.Connections) {
+	for _, name := range lists.SortedKeys(in.Connections) {
 		c := in.Connections[name]
 		c.Options = r.applyOptionsEnv(yamlfile.Join("/connections", name), specs[c.Connector])
 		in.Connections[name] = c

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -35,6 +36,5 @@ func (f *AgentFiles) LoginScopes(spec connectors.Spec, env connectors.Env, objec
 			scopes = append(scopes, spec.ObjectScopes[object]...)
 		}
 	}
-	slices.Sort(scopes)
-	return slices.Compact(scopes), nil
+	return lists.SortedSet(scopes), nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
@@ -146,13 +147,10 @@ func sameObject(spec connectors.Spec, h, other *binding.Header) bool {
 // checkDuplicates adds a finding for each binding that is a duplicate of another, or names one that does not exist.
 func (r *reader) checkDuplicates(in *agentFile, bindings map[string]bindingRef, active []*pact.Pact, rt Runtime) {
 	var earlier []*binding.Header
-	systems := sortedKeys(bindings)
+	systems := lists.SortedKeys(bindings)
 	for _, system := range systems {
 		h := bindings[system].Header
-		var p *pact.Pact
-		if i := slices.IndexFunc(active, func(p *pact.Pact) bool { return p.Name == h.Pact() }); i >= 0 {
-			p = active[i]
-		}
+		p := lists.Find(active, func(p *pact.Pact) bool { return p.Name == h.Pact() })
 		if same := FindDuplicate(rt.Specs[in.Connections[h.Connection()].Connector], h, earlier, p); same != nil {
 			r.Findings = append(r.Findings, h.Finding("config.duplicate", "/system", DuplicateAdvice,
 				fmt.Sprintf("%s already syncs the same records with pact %s, so each record would be copied into the system again", same.File(), h.Pact())))

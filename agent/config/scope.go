@@ -2,6 +2,7 @@ package config
 
 import (
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -42,7 +43,7 @@ func BindingSchema(opts binding.SchemaOptions, specs map[string]connectors.Spec)
 		return nil, err
 	}
 	system := s.Properties.Get("system")
-	for _, name := range sortedKeys(specs) {
+	for _, name := range lists.SortedKeys(specs) {
 		system.AllOf = append(system.AllOf, &yamlfile.Schema{
 			If: &yamlfile.Schema{
 				Required:   []string{"connector"},

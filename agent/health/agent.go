@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
 	"github.com/entente-sync/entente/proto/wire"
@@ -99,9 +100,6 @@ func (l *list) runsAny(pacts []string) bool {
 	return slices.ContainsFunc(l.Status.Pacts, func(p *adminv1.PactStatus) bool { return slices.Contains(pacts, p.Pact) })
 }
 
-func clone(list []*adminv1.Problem) (copies []*adminv1.Problem) {
-	for _, p := range list {
-		copies = append(copies, proto.CloneOf(p))
-	}
-	return copies
+func clone(list []*adminv1.Problem) []*adminv1.Problem {
+	return lists.Map(list, proto.CloneOf)
 }

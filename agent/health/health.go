@@ -1,10 +1,10 @@
 package health
 
 import (
-	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/driver/uplink"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
@@ -156,7 +156,7 @@ func (l *list) age(p *adminv1.Problem) time.Duration {
 // inheritStart gives p the start of the previous problem with its subject and instance, whatever its code was.
 // An outage often changes its symptom, such as from a refused connection to a timeout.
 func (l *list) inheritStart(p *adminv1.Problem) {
-	if i := slices.IndexFunc(l.Previous, func(old *adminv1.Problem) bool { return old.Subject == p.Subject && old.Instance == p.Instance }); i >= 0 {
-		p.Since = l.Previous[i].Since
+	if old := lists.Find(l.Previous, func(old *adminv1.Problem) bool { return old.Subject == p.Subject && old.Instance == p.Instance }); old != nil {
+		p.Since = old.Since
 	}
 }

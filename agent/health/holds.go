@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -38,8 +39,8 @@ func (l *list) addHolds() {
 			Command: []string{"holds", "show", "--system", h.System, "--code", h.Code},
 		}
 		var system *adminv1.SystemStatus // nil if it does not run
-		if i := slices.IndexFunc(l.Status.Systems, func(s *adminv1.SystemStatus) bool { return s.System == h.System }); i >= 0 {
-			system = l.Status.Systems[i]
+		if status := lists.FindBy(l.Status.Systems, (*adminv1.SystemStatus).GetSystem, h.System); status != nil {
+			system = status
 			p.Pacts = []string{system.Pact}
 		}
 		switch {

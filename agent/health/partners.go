@@ -1,10 +1,10 @@
 package health
 
 import (
-	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
 )
@@ -29,7 +29,7 @@ func (l *list) addPartners(pact *adminv1.PactStatus) {
 		p := &adminv1.Problem{Severity: problem.Warning, Instance: partner.Site, Command: show}
 		grace := partnerGrace
 		switch {
-		case slices.ContainsFunc(pact.PartnerPauses, func(pause *adminv1.Pause) bool { return pause.Site == partner.Site }):
+		case lists.ContainsBy(pact.PartnerPauses, (*adminv1.Pause).GetSite, partner.Site):
 			continue
 		case !partner.Connected:
 			p.Code, p.Since, p.Message = admin.CodePartnerOffline, partner.LastSeen, partner.Site+" is not connected to the hub"

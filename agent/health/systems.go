@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/tables"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
@@ -32,8 +33,8 @@ func (l *list) addConnections() {
 	for _, c := range l.Status.Connections {
 		var pacts []string
 		for _, s := range l.Status.Systems {
-			if s.Connection == c.Connection && !slices.Contains(pacts, s.Pact) {
-				pacts = append(pacts, s.Pact)
+			if s.Connection == c.Connection {
+				pacts = lists.Add(pacts, s.Pact)
 			}
 		}
 		if f := c.AuthFailure; f != nil {
@@ -94,18 +95,17 @@ func aboutSystem(s *adminv1.SystemStatus, p *adminv1.Problem) *adminv1.Problem {
 // addShared is like addAfter for a problem that the systems of a connection tend to have together. It is
 // listed once, so that a database with fifty tables does not send fifty notifications.
 func (l *list) addShared(label string, grace time.Duration, p *adminv1.Problem) {
-	i := slices.IndexFunc(l.all, func(other *adminv1.Problem) bool {
+	first := lists.Find(l.all, func(other *adminv1.Problem) bool {
 		return other.Code == p.Code && other.Subject == p.Subject && other.Instance == p.Instance
 	})
 	p.Count = 1
 	l.addAfter(grace, p)
-	if i < 0 {
+	if first == nil {
 		return
 	}
-	first := l.all[i]
 	l.all = l.all[:len(l.all)-1]
 	first.Severity, first.Blocking = max(first.Severity, p.Severity), first.Blocking || p.Blocking
-	first.Pacts = slices.Compact(slices.Sorted(slices.Values(append(first.Pacts, p.Pacts...))))
+	first.Pacts = lists.SortedSet(append(first.Pacts, p.Pacts...))
 	if first.Count++; first.Count <= 1+maxNamed {
 		first.Message += "; also " + label
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -164,8 +165,8 @@ func (r *replica) findProposal(prefix string) (*ledger.Version, error) {
 	if len(prefix) < minHashDigits {
 		return nil, adminrpc.Invalidf("give at least %d digits of the proposal's hash", minHashDigits)
 	}
-	matches := slices.DeleteFunc(slices.Clone(r.current().Proposals), func(v *ledger.Version) bool {
-		return !strings.HasPrefix(hex.EncodeToString(v.Hash[:]), strings.ToLower(prefix))
+	matches := lists.Filter(r.current().Proposals, func(v *ledger.Version) bool {
+		return strings.HasPrefix(hex.EncodeToString(v.Hash[:]), strings.ToLower(prefix))
 	})
 	if len(matches) != 1 {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, codeNoMatch, "%d open proposals for sync %s match %q", len(matches), r.name, prefix).WithHint("give a hash from entente pact show")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/ledger"
 )
@@ -36,21 +37,17 @@ func (r *replica) actor(key ledger.PublicKey) string {
 }
 
 func agentNames(keys []ledger.PublicKey) string {
-	var names []string
-	for _, key := range keys {
-		names = append(names, key.Name())
-	}
-	return strings.Join(names, ", ")
+	return strings.Join(lists.Map(keys, ledger.PublicKey.Name), ", ")
 }
 
 // changedKeys lists the keys of the pact file that v changes. It returns "" for the first version.
 func (r *replica) changedKeys(v *ledger.Version) string {
-	i := slices.IndexFunc(r.chain.Versions, func(previous *ledger.Version) bool { return previous.Hash == v.Previous })
-	if i < 0 {
+	previous := lists.Find(r.chain.Versions, func(previous *ledger.Version) bool { return previous.Hash == v.Previous })
+	if previous == nil {
 		return ""
 	}
 	var keys []string
-	for _, change := range pactfile.Diff(r.chain.Versions[i].Pact, v.Pact) {
+	for _, change := range pactfile.Diff(previous.Pact, v.Pact) {
 		keys = append(keys, change.Key)
 	}
 	return strings.Join(keys, ",")

@@ -3,13 +3,12 @@ package pacts
 import (
 	"context"
 	"encoding/hex"
-	"maps"
 	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/ledger"
@@ -84,7 +83,7 @@ func (r *replica) info(withHistory bool) *adminv1.PactInfo {
 		info.Invitations = append(info.Invitations, r.describe().invitation(inv))
 	}
 	if r.keys != nil {
-		for _, scope := range slices.Sorted(maps.Keys(r.keys.Current)) {
+		for _, scope := range lists.SortedKeys(r.keys.Current) {
 			k := r.chain.Key(r.keys.Current[scope])
 			info.Keys = append(info.Keys, &adminv1.PactKey{Id: k.ID, Scope: string(scope), CreatedAt: timestamp(k.CreatedMillis())})
 		}
@@ -102,19 +101,17 @@ func (r *record) describe() describer { return describer{r.Revoked} }
 
 func (d describer) version(v *ledger.Version) *adminv1.PactVersion {
 	info := &adminv1.PactVersion{
-		Number: v.Pact.Version, Hash: hex.EncodeToString(v.Hash[:]), Document: v.Document, Members: siteNames(v.Pact.Members), Agents: d.agents(v.Agents),
+		Number: v.Pact.Version, Hash: hex.EncodeToString(v.Hash[:]), Document: v.Document, Members: lists.Strings(v.Pact.Members), Agents: d.agents(v.Agents),
 		Proposer: string(v.Proposer), ProposedAt: timestamp(v.ProposedMillis), Comment: printable(v.Comment),
 	}
-	for _, s := range v.Signatures {
-		info.Signatures = append(info.Signatures, d.signature(s))
-	}
+	info.Signatures = lists.Map(v.Signatures, d.signature)
 	return info
 }
 
 // proposalInfo describes v, which is proposed as the next version of l.
 func (r *replica) proposalInfo(l *ledger.Ledger, v *ledger.Version) *adminv1.PactVersion {
 	info := r.describe().version(v)
-	info.Missing, info.NeedsAcceptance = siteNames(l.Missing(v)), r.needsAcceptance(v)
+	info.Missing, info.NeedsAcceptance = lists.Strings(l.Missing(v)), r.needsAcceptance(v)
 	info.Unconfirmed = !l.IsEndorsed(v) || r.isListed() && !r.isEndorsed(v)
 	if v.Rejection != nil {
 		info.Rejection = &adminv1.PactRejection{Signature: r.describe().signature(v.Rejection.Signature), Reason: printable(v.Rejection.Reason)}
@@ -134,11 +131,8 @@ func (d describer) signature(s ledger.Signature) *adminv1.PactSignature {
 	return &adminv1.PactSignature{Signer: d.agent(s.Signer), At: timestamp(s.AtMillis)}
 }
 
-func (d describer) agents(keys []ledger.PublicKey) (infos []*adminv1.PactAgent) {
-	for _, key := range keys {
-		infos = append(infos, d.agent(key))
-	}
-	return infos
+func (d describer) agents(keys []ledger.PublicKey) []*adminv1.PactAgent {
+	return lists.Map(keys, d.agent)
 }
 
 func (d describer) agent(key ledger.PublicKey) *adminv1.PactAgent {
@@ -149,13 +143,6 @@ func (d describer) agent(key ledger.PublicKey) *adminv1.PactAgent {
 
 func agentInfo(key ledger.PublicKey) *adminv1.PactAgent {
 	return &adminv1.PactAgent{Site: string(key.Site), Agent: string(key.Agent), Fingerprint: key.Fingerprint().String()}
-}
-
-func siteNames(sites []crdt.Site) (names []string) {
-	for _, site := range sites {
-		names = append(names, string(site))
-	}
-	return names
 }
 
 // timestamp converts a time that a signer claims. It clamps the time to what a Timestamp can hold, so

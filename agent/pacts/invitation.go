@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -286,7 +287,7 @@ func (r *replica) draftOffer(o offer) (ledger.Draft, error) {
 		return ledger.Draft{}, r.stateError("has the member %s already", o.site).WithHint("it can invite a further agent itself; after it has run entente agent init --rekey, invite it with --replace")
 	}
 	next := *terms
-	next.Members = slices.Compact(slices.Sorted(slices.Values(members)))
+	next.Members = lists.SortedSet(members)
 	next.Hub = "" // an invitation does not move the pact
 	d := r.chain.Draft(&next)
 	d.Template = o.template

@@ -3,11 +3,11 @@ package pacts
 import (
 	"crypto/rand"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/seal"
 	"github.com/entente-sync/entente/proto/ledger"
@@ -34,7 +34,7 @@ func (r *replica) currentKeys() map[crdt.Field]*ledger.Key {
 // or else all of them. The new keys are used at once, whether or not the hub has them.
 func (r *replica) createKeys(all bool) error {
 	current := r.currentKeys()
-	for _, scope := range slices.Sorted(maps.Keys(current)) {
+	for _, scope := range lists.SortedKeys(current) {
 		if k := current[scope]; !all && k != nil && r.now-k.CreatedMillis() < keyLifetime.Milliseconds() {
 			continue
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/ledger"
 )
@@ -127,7 +128,7 @@ func (m *removal) isStalled(r *replica) bool {
 // the removed agents get no more keys, so they are revoked.
 func (r *replica) dropRemoval() {
 	m, active := r.Removal, r.chain.Active()
-	remaining := slices.DeleteFunc(slices.Clone(active.Agents), func(k ledger.PublicKey) bool { return !m.covers(k) })
+	remaining := lists.Filter(active.Agents, func(k ledger.PublicKey) bool { return m.covers(k) })
 	r.raise(codeRemovalDropped, m.Hash.String(), "the removal of %s was dropped, because version %d took effect first; if you still want it, repeat it",
 		agentNames(remaining), active.Pact.Version)
 	if m.Suspends {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -279,5 +280,5 @@ func hasLeft(previous, v *ledger.Version, site crdt.Site) bool {
 
 // except returns the elements of all that are not in some.
 func except[T comparable](all, some []T) []T {
-	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return slices.Contains(some, v) })
+	return lists.Without(all, func(v T) bool { return slices.Contains(some, v) })
 }

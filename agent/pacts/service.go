@@ -11,7 +11,7 @@
 // lacks (sync.go), so the same code covers a new key, an unreachable hub, a restored one, and the hub
 // to which a pact has moved (home.go).
 //
-// Within agent, it may import admin/..., binding/..., health/..., keys/... and service/...
+// Within agent, it may import admin/..., binding/..., health/..., keys/..., service/... and lists.
 package pacts
 
 import (
@@ -34,6 +34,7 @@ import (
 	"github.com/entente-sync/entente/agent/health/metrics"
 	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -242,7 +243,7 @@ func checkLimits(next connect.UnaryFunc) connect.UnaryFunc {
 
 // activeKeys returns the keys of the pacts that may sync, sorted by name. s.mu must be held.
 func (s *Service) activeKeys() (all []keyring.Pact) {
-	for _, name := range slices.Sorted(maps.Keys(s.replicas)) {
+	for _, name := range lists.SortedKeys(s.replicas) {
 		if keys := s.replicas[name].keys; keys != nil {
 			all = append(all, *keys)
 		}

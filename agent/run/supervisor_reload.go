@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
@@ -185,7 +186,7 @@ func (s *Supervisor) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.changedFiles = slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(s.changedFiles, maps.Keys(s.config.Loader.Changes())))))
+	s.changedFiles = lists.SortedSet(slices.AppendSeq(s.changedFiles, maps.Keys(s.config.Loader.Changes())))
 	next, err := s.config.Loader.Load()
 	if err != nil {
 		return err

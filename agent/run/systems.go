@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
@@ -145,7 +145,7 @@ func (set *Systems) stopUnresolved() {
 
 // activeBindings returns the bindings of the running systems, sorted by system.
 func (set *Systems) activeBindings() (all []*binding.Binding) {
-	for _, name := range slices.Sorted(maps.Keys(set.Running)) {
+	for _, name := range lists.SortedKeys(set.Running) {
 		all = append(all, set.Running[name].binding.Load())
 	}
 	return all

@@ -2,14 +2,16 @@ package service
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -17,7 +19,6 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"google.golang.org/protobuf/proto"
 )
 
 // ConflictService implements adminv1.ConflictServiceHandler.
@@ -136,7 +137,7 @@ func (s *ConflictService) scanOpenPage(tx store.Tx, p crdt.Pact, field crdt.Fiel
 			byField[at] = append(byField[at], c.Key)
 		}
 	}
-	sorted := slices.Sorted(maps.Keys(byField))
+	sorted := lists.SortedKeys(byField)
 	for _, at := range sorted[:min(len(sorted), size+2)] { // the first may have nothing after the position
 		for _, key := range byField[at] {
 			r, err := inbox.Register(tx, key)
@@ -178,7 +179,7 @@ func (s *ConflictService) ofPacts(ctx context.Context, tx store.Tx, req *adminv1
 		}
 		return ctx.Err()
 	}
-	pacts := slices.DeleteFunc(slices.Clone(s.env.Pacts), func(p *pact.Pact) bool { return req.Pact != "" && req.Pact != string(p.Name) })
+	pacts := lists.Without(s.env.Pacts, func(p *pact.Pact) bool { return req.Pact != "" && req.Pact != string(p.Name) })
 	for _, p := range pacts {
 		if req.IncludeResolved { // only open conflicts are indexed
 			err = inbox.Scan(tx, p.Name, nil, func(_ []byte, r crdt.Register) error { return add(r) })

@@ -2,12 +2,12 @@ package service
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -29,7 +29,7 @@ func (s *ConflictService) overwrittenItems(ctx context.Context, tx store.Tx, req
 		}
 	}
 	cfg := s.env.Engine.Core()
-	for _, system := range slices.Sorted(maps.Keys(cfg.Systems)) {
+	for _, system := range lists.SortedKeys(cfg.Systems) {
 		p := cfg.PactOf(system)
 		for _, of := range records {
 			if p == nil || of.Pact != "" && of.Pact != p.Name {

@@ -3,13 +3,13 @@ package service
 import (
 	"context"
 	"fmt"
-	"maps"
 	"net/url"
 	"path"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -102,8 +102,8 @@ func (s *HistoryService) search(ctx context.Context, tx store.Tx, query, pactNam
 		if err != nil {
 			return nil, err
 		}
-		if ok && !slices.Contains(records, record) {
-			records = append(records, record)
+		if ok {
+			records = lists.Add(records, record)
 		}
 	}
 	return records, nil
@@ -115,7 +115,7 @@ func namesIn(query string) []string {
 	names := []string{query}
 	if u, err := url.Parse(query); err == nil && u.Host != "" {
 		names = append(names, path.Base(u.Path), path.Base(u.Fragment))
-		for _, key := range slices.Sorted(maps.Keys(u.Query())) {
+		for _, key := range lists.SortedKeys(u.Query()) {
 			names = append(names, u.Query().Get(key))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/driver/notes"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -209,8 +210,8 @@ func (s *HistoryService) addStops(tx store.Tx, key crdt.Key, copies []*adminv1.S
 		if p.CheckFeedOp(&r.Op) != "" || s.isOwnSystem(key, site, system) {
 			continue
 		}
-		if i := slices.IndexFunc(copies, func(c *adminv1.SystemCopy) bool { return c.Site == string(site) && c.System == system }); i >= 0 {
-			copies[i].Stop = cmp.Or(copies[i].Stop, stop)
+		if known := lists.Find(copies, func(c *adminv1.SystemCopy) bool { return c.Site == string(site) && c.System == system }); known != nil {
+			known.Stop = cmp.Or(known.Stop, stop)
 		} else {
 			copies = append(copies, &adminv1.SystemCopy{Site: string(site), System: system, Stop: stop})
 		}

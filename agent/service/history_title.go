@@ -2,10 +2,10 @@ package service
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -49,9 +49,7 @@ func (s *HistoryService) searchTitles(ctx context.Context, tx store.Tx, req *adm
 			continue
 		}
 		more, err := EachWithTitle(ctx, s.env, tx, system, query, deadline, func(key crdt.Key, _ connectors.Key) bool {
-			if !slices.Contains(found, key) {
-				found = append(found, key)
-			}
+			found = lists.Add(found, key)
 			return len(found) < limit
 		})
 		if err != nil {

@@ -2,12 +2,12 @@ package service
 
 import (
 	"context"
-	"slices"
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -58,16 +58,16 @@ func (s *HoldService) inspectBrake(system, kind string) (resp *adminv1.GetBrakeR
 		if err != nil {
 			return err
 		}
-		i := slices.IndexFunc(all, func(b *adminv1.Brake) bool { return b.System == system && b.Kind == kind })
-		if i < 0 {
+		brake := lists.Find(all, func(b *adminv1.Brake) bool { return b.System == system && b.Kind == kind })
+		if brake == nil {
 			return adminrpc.Errorf(adminrpc.NotFound, "brake.unknown", "system %q has no stopped changes of kind %q", system, kind).WithHint("entente brakes ls")
 		}
 		contents, err := waits.ContentsOf(tx, system, model.BrakeKind(kind), brakeSampleSize)
 		if err != nil {
 			return err
 		}
-		all[i].Waiting, newestMillis = uint32(contents.Count), contents.NewestMillis
-		resp = &adminv1.GetBrakeResponse{Brake: all[i], Hash: contents.Digest}
+		brake.Waiting, newestMillis = uint32(contents.Count), contents.NewestMillis
+		resp = &adminv1.GetBrakeResponse{Brake: brake, Hash: contents.Digest}
 		resp.Sample, err = s.describeAll(tx, contents.Sample)
 		return err
 	})

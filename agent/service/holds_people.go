@@ -3,12 +3,11 @@ package service
 import (
 	"cmp"
 	"context"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/systemio"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -42,7 +41,7 @@ func (s *HoldService) SearchPeople(ctx context.Context, req *adminv1.SearchPeopl
 			WithHint("try again, or enter the user's ID or email address")
 	}
 	resp, query := &adminv1.SearchPeopleResponse{}, strings.ToLower(strings.TrimSpace(req.Query))
-	for _, ref := range slices.Sorted(maps.Keys(people)) {
+	for _, ref := range lists.SortedKeys(people) {
 		if p := people[ref]; strings.Contains(strings.ToLower(ref+"\n"+p.ID+"\n"+p.Name), query) {
 			resp.Users = append(resp.Users, &adminv1.SystemUser{Ref: ref, Name: p.Name})
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
@@ -100,7 +101,7 @@ func (s *ScanService) startJobs(ctx context.Context, req *adminv1.StartScanReque
 // only the systems that have the record, and its local key in each.
 func (s *ScanService) selectSystems(ctx context.Context, req *adminv1.StartScanRequest) ([]*System, map[string]connectors.Key, error) {
 	resync := req.Kind == adminv1.Scan_KIND_RESYNC
-	systems := slices.DeleteFunc(slices.Clone(s.Env.Systems), func(system *System) bool {
+	systems := lists.Without(s.Env.Systems, func(system *System) bool {
 		return req.Name != system.Name && (!resync || req.Name != string(system.Pact.Name))
 	})
 	switch {

@@ -19,6 +19,7 @@ import (
 	coreplan "github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -231,8 +232,7 @@ func changedFields(dryRun *core.DryRunResult) []string {
 	for _, w := range dryRun.Writes {
 		names = slices.AppendSeq(names, maps.Keys(w.Fields))
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return lists.SortedSet(names)
 }
 
 // rejectDuplicates fails the pairs that share a record with a different pair.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -90,8 +91,7 @@ func listKeys(ctx context.Context, source connectors.Source) ([]connectors.Key, 
 	if err != nil {
 		return nil, err
 	}
-	slices.Sort(keys)
-	return slices.Compact(keys), nil
+	return lists.SortedSet(keys), nil
 }
 
 // read calls visit for each record that still exists, until visit reports that it is done.

@@ -2,10 +2,10 @@ package service
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/driver/systemio"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -66,7 +66,7 @@ func (s *personSearch) readRecords(ctx context.Context, system *System, linked m
 	addGap := func(err error) {
 		s.addGap(adminv1.SearchGap_KIND_SYSTEM, system.Name, "system."+string(connectors.ClassOf(err)))
 	}
-	for keys := range slices.Chunk(slices.Sorted(maps.Keys(linked)), max(1, system.Capabilities().ReadBatch)) {
+	for keys := range slices.Chunk(lists.SortedKeys(linked), max(1, system.Capabilities().ReadBatch)) {
 		err := Retry(ctx, func() error {
 			for _, read := range systemio.ReadAll(ctx, system.Source, keys, connectors.Selection{}) {
 				switch connectors.ClassOf(read.Err) {

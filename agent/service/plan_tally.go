@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/scan"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -159,12 +160,11 @@ func addToHash(report *adminv1.Scan, part []byte) {
 
 func (t *tally) addWarnings(warnings []*adminv1.NotificationWarning) {
 	for _, w := range warnings {
-		i := slices.IndexFunc(t.outcome.Warnings, func(old *adminv1.NotificationWarning) bool { return old.Site == w.Site && old.System == w.System })
-		if i < 0 {
+		sum := lists.Find(t.outcome.Warnings, func(old *adminv1.NotificationWarning) bool { return old.Site == w.Site && old.System == w.System })
+		if sum == nil {
 			t.outcome.Warnings = append(t.outcome.Warnings, w)
 			continue
 		}
-		sum := t.outcome.Warnings[i]
 		sum.Records, sum.Comments, sum.Worklogs, sum.Attachments = sum.Records+w.Records, sum.Comments+w.Comments, sum.Worklogs+w.Worklogs, sum.Attachments+w.Attachments
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -55,8 +56,8 @@ func (e *Env) FindRecords(_ context.Context, tx store.Tx, name, pactName string)
 			if err != nil {
 				return nil, err
 			}
-			if sh != nil && !slices.Contains(found, s.RecordKey(sh.ID)) {
-				found = append(found, s.RecordKey(sh.ID))
+			if sh != nil {
+				found = lists.Add(found, s.RecordKey(sh.ID))
 			}
 		}
 		if len(found) > 0 {
@@ -72,9 +73,7 @@ func (e *Env) FindRecords(_ context.Context, tx store.Tx, name, pactName string)
 			return nil, err
 		}
 		for _, id := range ids {
-			if !slices.Contains(found, s.RecordKey(id)) {
-				found = append(found, s.RecordKey(id))
-			}
+			found = lists.Add(found, s.RecordKey(id))
 		}
 	}
 	return found, nil

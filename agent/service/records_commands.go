@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/driver/notes"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -90,7 +91,7 @@ func (s *RecordService) RunCommand(ctx context.Context, system string, rec *conn
 			return fmt.Sprintf("Nothing was done, because no partner is named %s. Write /%s alone.", c.Argument, c.Name), nil
 		}
 	}
-	affected := slices.DeleteFunc(slices.Clone(tickets), func(t *ticket) bool {
+	affected := lists.Without(tickets, func(t *ticket) bool {
 		return t.shadow == nil && (c.Name != notemark.Escalate || !t.isShareable())
 	})
 	switch {
@@ -114,7 +115,7 @@ func (s *RecordService) RunCommand(ctx context.Context, system string, rec *conn
 func escalationsOf(tickets []*ticket) []*ticket {
 	isDesk := func(t *ticket) bool { return t.binding.Role() == model.RoleDesk }
 	hasDesk := slices.ContainsFunc(tickets, isDesk)
-	return slices.DeleteFunc(slices.Clone(tickets), func(t *ticket) bool { return t.binding.Role() == model.RoleProvider || hasDesk && !isDesk(t) })
+	return lists.Without(tickets, func(t *ticket) bool { return t.binding.Role() == model.RoleProvider || hasDesk && !isDesk(t) })
 }
 
 // choices lists the forms of a command that name the sync of one of tickets.
@@ -145,8 +146,8 @@ func (s *RecordService) ticketsOf(ctx context.Context, system string, rec *conne
 		if !systems[name].Commands {
 			continue
 		}
-		i := slices.IndexFunc(s.env.Systems, func(running *System) bool { return running.Name == name })
-		t := &ticket{system: s.env.Systems[i], binding: s.agent.BindingWithSchema(name), rec: rec, reason: reason}
+		running := lists.Find(s.env.Systems, func(running *System) bool { return running.Name == name })
+		t := &ticket{system: running, binding: s.agent.BindingWithSchema(name), rec: rec, reason: reason}
 		if name != system {
 			read, err := connectors.ReadOne(ctx, t.system.Source, rec.Key, t.binding.Selection())
 			if connectors.ClassOf(err) == connectors.ClassNotFound {
@@ -186,8 +187,8 @@ func (s *RecordService) partnersOf(system *System) (names []string) {
 	peers := s.env.Engine.Core().Systems[system.Name].Peers
 	for _, other := range s.env.SystemsFor(system.RecordKey(crdt.RecordID{})) {
 		name := notes.SystemLabel(s.env.Site, s.env.Site, other.Name)
-		if other.Name != system.Name && !slices.Contains(peers, other.Name) && !slices.Contains(names, name) {
-			names = append(names, name)
+		if other.Name != system.Name && !slices.Contains(peers, other.Name) {
+			names = lists.Add(names, name)
 		}
 	}
 	if len(names) == 0 {
@@ -260,7 +261,7 @@ func (s *RecordService) runSync(ctx context.Context, t *ticket, done string) (st
 	if err != nil {
 		return "", err
 	}
-	if slices.ContainsFunc(resp.Holds, func(h *adminv1.Hold) bool { return h.Code == model.CodeMissingElsewhere }) {
+	if lists.ContainsBy(resp.Holds, (*adminv1.Hold).GetCode, model.CodeMissingElsewhere) {
 		return fmt.Sprintf("This ticket is not synced, because its copy in %s was deleted, moved or hidden. "+
 			"To continue in another one, write /unlink, and then /link with its number.", t.partner()), nil
 	}

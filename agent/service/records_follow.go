@@ -5,13 +5,13 @@ import (
 	"context"
 	"net/url"
 	"path"
-	"slices"
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/driver/notes"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -92,8 +92,8 @@ func (s *RecordService) findNumbers(tx store.Tx, system *System, number string) 
 			return nil, err
 		}
 		for _, n := range numbers {
-			if NormalizeNumber(n.Number) == NormalizeNumber(number) && !slices.Contains(found, n) {
-				found = append(found, n)
+			if NormalizeNumber(n.Number) == NormalizeNumber(number) {
+				found = lists.Add(found, n)
 			}
 		}
 	}

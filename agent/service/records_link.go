@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/binding"
@@ -15,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/systemio"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -134,7 +134,7 @@ func (s *RecordService) preview(tx store.Tx, action adminv1.LinkAction, c *linkC
 		}
 	}
 	for _, w := range dryRun.Writes {
-		for _, name := range slices.Sorted(maps.Keys(w.Fields)) {
+		for _, name := range lists.SortedKeys(w.Fields) {
 			resp.Changes = append(resp.Changes, &adminv1.LinkFieldChange{System: c.system.Name, Field: name, Value: Value(w.Fields[name])})
 		}
 	}

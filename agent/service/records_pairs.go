@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -33,7 +34,7 @@ func (s *RecordService) LinkPairs(ctx context.Context, req *adminv1.LinkPairsReq
 	case err != nil:
 		return nil, err
 	}
-	others := slices.DeleteFunc(slices.Clone(s.env.SystemsFor(system.RecordKey(crdt.RecordID{}))), func(other *System) bool {
+	others := lists.Without(s.env.SystemsFor(system.RecordKey(crdt.RecordID{})), func(other *System) bool {
 		isPeer := other == system || slices.Contains(s.env.Engine.Core().Systems[system.Name].Peers, other.Name)
 		return isPeer || len(system.Pact.Members) > 1 || len(system.Pact.Key) > 0 || !isPartner(req.Partner, s.env.Site, other.Name)
 	})

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -72,6 +73,6 @@ func ReadRecords(ctx context.Context, source connectors.Source, keys []connector
 	if !sel.OptionalComments || !slices.ContainsFunc(results, func(r connectors.ReadResult) bool { return connectors.ClassOf(r.Err) == connectors.ClassDenied }) {
 		return results
 	}
-	sel.Collections = slices.DeleteFunc(slices.Clone(sel.Collections), func(c connectors.Collection) bool { return c == connectors.Comments })
+	sel.Collections = lists.Without(sel.Collections, func(c connectors.Collection) bool { return c == connectors.Comments })
 	return source.Read(ctx, keys, sel)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -109,23 +110,17 @@ func (e *Env) Keyring() *keyring.Keyring { return txn.StoredKeys(e.Store, e.Engi
 
 // System returns the system with the given name, or nil.
 func (e *Env) System(name string) *System {
-	if i := slices.IndexFunc(e.Systems, func(s *System) bool { return s.Name == name }); i >= 0 {
-		return e.Systems[i]
-	}
-	return nil
+	return lists.Find(e.Systems, func(s *System) bool { return s.Name == name })
 }
 
 // Pact returns the pact with the given name, or nil.
 func (e *Env) Pact(name crdt.Pact) *pact.Pact {
-	if i := slices.IndexFunc(e.Pacts, func(p *pact.Pact) bool { return p.Name == name }); i >= 0 {
-		return e.Pacts[i]
-	}
-	return nil
+	return lists.Find(e.Pacts, func(p *pact.Pact) bool { return p.Name == name })
 }
 
 // SystemsOf returns the systems that are bound to a pact.
 func (e *Env) SystemsOf(name crdt.Pact) []*System {
-	return slices.DeleteFunc(slices.Clone(e.Systems), func(s *System) bool { return s.Pact.Name != name })
+	return lists.Filter(e.Systems, func(s *System) bool { return s.Pact.Name == name })
 }
 
 // PactFor returns the view of a pact for the type of key; see pact.Pact.ViewFor. The pact must exist.
@@ -139,7 +134,7 @@ func (e *Env) SystemsFor(key crdt.Key) []*System {
 // SystemsNamed returns the systems whose own name, binding name or pact name is name.
 // An empty name selects all systems.
 func (e *Env) SystemsNamed(name string) []*System {
-	return slices.DeleteFunc(slices.Clone(e.Systems), func(s *System) bool {
+	return lists.Without(e.Systems, func(s *System) bool {
 		return name != "" && name != s.Name && name != s.Binding().Name() && name != string(s.Pact.Name)
 	})
 }

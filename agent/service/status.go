@@ -22,6 +22,7 @@ import (
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/health"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -121,18 +122,14 @@ func (s *StatusService) Status() (*adminv1.AgentStatus, error) {
 		Site: string(s.Env.Site), Agent: string(s.Env.Agent), Software: s.Software, ConfigFile: s.ConfigFile,
 		StoppedSystems: s.StoppedSystems, Hub: s.Hubs[0].status(),
 	}
-	for _, h := range s.Hubs[1:] {
-		status.FurtherHubs = append(status.FurtherHubs, h.status())
-	}
+	status.FurtherHubs = lists.Map(s.Hubs[1:], HubState.status)
 	if s.CertificateExpiry != nil {
 		agent, root, _ := s.CertificateExpiry()
 		status.CertificateExpires, status.RootExpires = Time(max(agent.UnixMilli(), 0)), Time(max(root.UnixMilli(), 0))
 	}
 	steps, _ := s.Engine.Progress()
 	status.Steps = s.EarlierSteps + steps
-	for _, c := range s.Connections {
-		status.Connections = append(status.Connections, s.connectionStatus(c))
-	}
+	status.Connections = lists.Map(s.Connections, s.connectionStatus)
 	return status, s.Env.Store.View(func(tx store.Tx) (err error) {
 		if status.Incarnation, err = txn.Incarnation(tx); err != nil {
 			return err

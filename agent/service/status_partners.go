@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/driver/uplink"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -34,8 +35,8 @@ func (s *StatusService) Syncing(up uplink.Status) map[crdt.Pact]bool {
 			continue
 		}
 		syncing[name] = healthy && len(s.Env.SystemsOf(name)) > 0 &&
-			!slices.ContainsFunc(pauses, func(p *adminv1.Pause) bool { return p.Pact == string(name) }) &&
-			!slices.ContainsFunc(s.StoppedSystems, func(system *adminv1.SystemStatus) bool { return system.Pact == string(name) }) &&
+			!lists.ContainsBy(pauses, (*adminv1.Pause).GetPact, string(name)) &&
+			!lists.ContainsBy(s.StoppedSystems, (*adminv1.SystemStatus).GetPact, string(name)) &&
 			!slices.ContainsFunc(s.Systems, func(system *SystemState) bool { return system.Pact.Name == name && system.Fault() != 0 })
 	}
 	return syncing

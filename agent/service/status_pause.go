@@ -2,11 +2,11 @@ package service
 
 import (
 	"context"
-	"slices"
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/core/scan"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -55,7 +55,7 @@ func (s *StatusService) sendToSystems(ctx context.Context, name, action, reason 
 	if len(systems) == 0 {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no system, binding or pact %q", name).WithHint("use a name from: entente status")
 	}
-	systems = slices.DeleteFunc(slices.Clone(systems), func(system *System) bool { return system.AwaitStart })
+	systems = lists.Without(systems, func(system *System) bool { return system.AwaitStart })
 	if len(systems) == 0 {
 		return nil, adminrpc.Errorf(adminrpc.Refused, "setup.unfinished", "the system cannot be paused or resumed before its setup is finished").
 			WithHint("finish its setup first")

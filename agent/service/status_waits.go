@@ -1,8 +1,6 @@
 package service
 
 import (
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -10,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/health"
+	"github.com/entente-sync/entente/agent/lists"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -62,7 +61,7 @@ func (w *waitWatch) update(t *txn.Txn, s *adminv1.SystemStatus, stopped bool, ou
 	}
 	before := w.unfinished
 	w.looked, w.unfinished, w.waits.Unfinished, w.waits.UnfinishedSince = now, map[string]time.Time{}, "", now
-	for _, name := range slices.Sorted(maps.Keys(reasons)) {
+	for _, name := range lists.SortedKeys(reasons) {
 		since, known := before[name]
 		if !known {
 			since = now

@@ -20,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/agent/run/check"
 	"github.com/entente-sync/entente/connectors"
@@ -100,12 +101,7 @@ func stateOf(files *config.AgentFiles, name string) connectors.State {
 
 // findAuth returns nil if the connector does not have the method.
 func findAuth(c *adminv1.ConnectorInfo, method string) *adminv1.ConnectorAuth {
-	for _, a := range c.Auth {
-		if a.Method == method {
-			return a
-		}
-	}
-	return nil
+	return lists.FindBy(c.Auth, (*adminv1.ConnectorAuth).GetMethod, method)
 }
 
 // connectionChange is a validated SaveConnectionRequest.
@@ -158,7 +154,7 @@ func (s *Service) planChange(files *config.AgentFiles, req *adminv1.SaveConnecti
 	}
 	all := slices.Concat(connector.Settings, scheduleSettings(), method.Settings)
 	for key := range req.Settings {
-		if key != keyMethod && !slices.ContainsFunc(all, func(setting *adminv1.ConnectorSetting) bool { return setting.Key == key }) {
+		if key != keyMethod && !lists.ContainsBy(all, (*adminv1.ConnectorSetting).GetKey, key) {
 			return nil, s.errFileOnly("the console has no setting " + key + " for it")
 		}
 	}

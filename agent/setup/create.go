@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
@@ -86,7 +87,7 @@ func (s *Service) draftOptions(spec connectors.Spec, req *adminv1.SetupSide) (op
 			}
 		} else if slices.ContainsFunc(options.Describe(spec.Scope), func(o options.Option) bool { return o.Name == key && o.FileOnly }) {
 			rejected.add("", "the setting %s cannot be entered here; ask the person who runs Entente to add it to the rules", key)
-		} else if !slices.ContainsFunc(settings, func(setting *adminv1.ConnectorSetting) bool { return setting.Key == key }) {
+		} else if !lists.ContainsBy(settings, (*adminv1.ConnectorSetting).GetKey, key) {
 			rejected.add("", "%s has no setting %q", spec.Name, key)
 		}
 	}
@@ -148,7 +149,7 @@ func (g *generated) isTaken(others []*binding.Header) bool {
 		return true
 	}
 	return slices.ContainsFunc(others, func(old *binding.Header) bool {
-		return old.File() == g.File || slices.ContainsFunc(g.headers, func(h *binding.Header) bool { return h.System() == old.System() })
+		return old.File() == g.File || lists.ContainsBy(g.headers, (*binding.Header).System, old.System())
 	})
 }
 

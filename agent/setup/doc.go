@@ -5,7 +5,8 @@
 // Its callers are console users, who must not gain access to the agent's host. So the service accepts
 // only a fixed list of settings, chooses all file names itself, and never returns a secret.
 //
-// Within agent, it may import agent, admin/..., binding/..., core/..., health/..., keys/..., run/..., service/..., config and fieldtable.
+// Within agent, it may import agent, admin/..., binding/..., core/..., health/..., keys/..., run/..., service/...,
+// config, fieldtable and lists.
 //
 // # The first binding
 //

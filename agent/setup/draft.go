@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
@@ -235,8 +236,7 @@ func (d *Source) Generate(ctx context.Context, p *pact.Pact, invited []*adminv1.
 			out.Duplicate = same.File()
 		}
 	}
-	slices.Sort(chains)
-	out.Warnings = append(out.Warnings, slices.Compact(chains)...)
+	out.Warnings = append(out.Warnings, lists.SortedSet(chains)...)
 	return out, err
 }
 

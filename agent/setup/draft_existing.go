@@ -8,16 +8,14 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // addChoices adds the options about existing records to each binding in b. They replace those of a ready binding.
 func (d *Source) addChoices(b *scaffold.Binding, p *pact.Pact) error {
-	var linkBy []string
-	for _, name := range d.opts.LinkBy {
-		linkBy = append(linkBy, strconv.Quote(name))
-	}
+	linkBy := lists.Map(d.opts.LinkBy, strconv.Quote)
 	if d.opts.SyncWith != "" {
 		setKey(b, "sync_with", "["+strconv.Quote(d.opts.SyncWith)+"]")
 	}

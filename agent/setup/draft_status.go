@@ -2,13 +2,12 @@ package setup
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -68,7 +67,7 @@ func (d *Source) resolutionField() (connectors.FieldSchema, bool) {
 func labelExpression(member string, labels map[string]string) string {
 	text := fmt.Sprintf(`string(it[?%q].orValue(""))`, member)
 	var entries []string
-	for _, code := range slices.Sorted(maps.Keys(labels)) {
+	for _, code := range lists.SortedKeys(labels) {
 		if labels[code] != code {
 			entries = append(entries, fmt.Sprintf("%q: %q", code, labels[code]))
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
@@ -215,7 +216,7 @@ func (d *Source) describeTable(ctx context.Context, a tableArgument) (t scaffold
 		if err != nil {
 			return t, err
 		}
-		parents := slices.DeleteFunc(slices.Clone(child.Columns), func(c *sqlkit.Column) bool { return !t.Is(c.References) })
+		parents := lists.Filter(child.Columns, func(c *sqlkit.Column) bool { return t.Is(c.References) })
 		if len(parents) != 1 {
 			return t, optionErrorf("from", "child table %s needs exactly one foreign key to %s, but has %d; sync it as a table of its own",
 				name, a.table, len(parents))

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -124,10 +125,7 @@ func (e *templateEditor) doneStatus() string {
 func (e *templateEditor) canceledStatuses() (local string, quoted []string) {
 	local = e.local("status")
 	f, _ := e.schema.Field(local)
-	for _, status := range f.Categories[connectors.CategoryCanceled] {
-		quoted = append(quoted, strconv.Quote(status))
-	}
-	return local, quoted
+	return local, lists.Map(f.Categories[connectors.CategoryCanceled], strconv.Quote)
 }
 
 // milestoneField returns the field for the release that an issue is planned for.

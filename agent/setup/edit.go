@@ -3,13 +3,13 @@ package setup
 import (
 	"cmp"
 	"context"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -33,10 +33,10 @@ func (d *draft) isEdited() bool {
 
 // findSystem returns the one of headers that has a name, or else the only one of the connection with that name.
 func findSystem(headers []*binding.Header, name string) (*binding.Header, error) {
-	if i := slices.IndexFunc(headers, func(h *binding.Header) bool { return h.System() == name }); i >= 0 {
-		return headers[i], nil
+	if header := lists.FindBy(headers, (*binding.Header).System, name); header != nil {
+		return header, nil
 	}
-	found := slices.DeleteFunc(slices.Clone(headers), func(h *binding.Header) bool { return h.Connection() != name || isRoute(h) })
+	found := lists.Without(headers, func(h *binding.Header) bool { return h.Connection() != name || isRoute(h) })
 	if len(found) != 1 {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the sync has no system %q", name).WithHint("choose from %s", strings.Join(systemsOf(headers), ", "))
 	}
@@ -217,13 +217,13 @@ func (c *proposal) accept(ctx context.Context) error {
 	if c.req.Accept == "" {
 		return nil
 	}
-	i := slices.IndexFunc(c.agreement.Proposals, func(v *adminv1.PactVersion) bool {
+	version := lists.Find(c.agreement.Proposals, func(v *adminv1.PactVersion) bool {
 		return len(c.req.Accept) >= minHashDigits && strings.HasPrefix(v.Hash, c.req.Accept)
 	})
-	if i < 0 {
+	if version == nil {
 		return adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "the proposal %s is not open, so nothing was changed", c.req.Accept).WithHint("look at the sync again")
 	}
-	if err := c.useVersion(c.agreement.Proposals[i]); err != nil {
+	if err := c.useVersion(version); err != nil {
 		return err
 	}
 	for _, record := range c.terms.RecordTypes() {
@@ -253,7 +253,7 @@ func (c *proposal) accept(ctx context.Context) error {
 // checkDrafts puts the edited bindings into their files. A form corrects one field at a time, so the errors that a
 // binding had before may remain.
 func (c *proposal) checkDrafts(context.Context) error {
-	for _, system := range slices.Sorted(maps.Keys(c.drafts)) {
+	for _, system := range lists.SortedKeys(c.drafts) {
 		d := c.drafts[system]
 		if !c.drafts[system].isEdited() {
 			continue
@@ -262,7 +262,7 @@ func (c *proposal) checkDrafts(context.Context) error {
 			return adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "the file of %s has changes that Entente has not loaded, so nothing was saved", system).
 				WithHint("review them in the system's rules, or undo them")
 		}
-		c.rejectIn(system, slices.DeleteFunc(slices.Clone(d.Errors), func(p *adminv1.Problem) bool {
+		c.rejectIn(system, lists.Without(d.Errors, func(p *adminv1.Problem) bool {
 			return d.Compiles && slices.ContainsFunc(d.first.Errors, func(old *adminv1.Problem) bool { return old.Path == p.Path && old.Message == p.Message })
 		}))
 		if len(c.resp.Problems) > 0 {

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -216,16 +217,16 @@ func (c *proposal) importRules(context.Context) error {
 		var documents []string
 		var headers []*binding.Header
 		for _, from := range exported {
-			j := slices.IndexFunc(file.headers, func(h *binding.Header) bool { return h.RecordIn(c.terms) == from.RecordIn(c.terms) })
-			if j < 0 {
+			header := lists.Find(file.headers, func(h *binding.Header) bool { return h.RecordIn(c.terms) == from.RecordIn(c.terms) })
+			if header == nil {
 				c.rejectf(i, "exported", "this system lacks the records of the type %s", from.RecordIn(c.terms))
 				continue
 			}
-			text, err := c.importBinding(i, from, file.headers[j])
+			text, err := c.importBinding(i, from, header)
 			if err != nil {
 				c.rejectf(i, "exported", "%v", err)
 			}
-			documents, headers = append(documents, strings.TrimRight(text, "\n")+"\n"), append(headers, file.headers[j])
+			documents, headers = append(documents, strings.TrimRight(text, "\n")+"\n"), append(headers, header)
 		}
 		file.Text, file.headers = []byte(strings.Join(documents, "---\n")), headers
 	}
@@ -234,7 +235,7 @@ func (c *proposal) importRules(context.Context) error {
 
 // importBinding returns the rules of from for the system of to.
 func (c *proposal) importBinding(side int, from, to *binding.Header) (_ string, err error) {
-	for _, key := range slices.Sorted(maps.Keys(from.Scope())) {
+	for _, key := range lists.SortedKeys(from.Scope()) {
 		if to.Scope()[key] == "" && key != tables.UnsharedTables && key != tables.UnsharedColumns { // it may limit the records
 			return "", fmt.Errorf("the setting %s of %s cannot be taken over; choose it for the new system, or copy the sync's files", key, from.System())
 		}
@@ -273,7 +274,7 @@ func (c *proposal) findByLabel(side int, name string) string {
 	if f, _ := schema.Field(name); !known || f.Label == label {
 		return name
 	}
-	if found := slices.DeleteFunc(slices.Clone(schema.Fields), func(f connectors.FieldSchema) bool { return f.Label != label }); len(found) == 1 {
+	if found := lists.Filter(schema.Fields, func(f connectors.FieldSchema) bool { return f.Label == label }); len(found) == 1 {
 		return found[0].Name
 	}
 	c.note(side, []string{fmt.Sprintf("the exported sync uses the field %q, which is missing here or not unique; choose another one before the start", label)})

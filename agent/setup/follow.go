@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -138,8 +139,8 @@ func (f *following) openDatabases(ctx context.Context) error {
 			}
 		}
 	}
-	others := slices.DeleteFunc(slices.Clone(f.files.Bindings), func(h *binding.Header) bool { return h.Pact() == f.before.Name })
-	for _, name := range slices.Sorted(maps.Keys(byConnection)) {
+	others := lists.Without(f.files.Bindings, func(h *binding.Header) bool { return h.Pact() == f.before.Name })
+	for _, name := range lists.SortedKeys(byConnection) {
 		opts := DraftOptions{AgentFile: f.config.File, Runtime: f.runtime(), Part: config.Part{Connection: name}, Prepare: true}
 		if !(&Source{opts: opts}).isDatabase() {
 			continue
@@ -286,7 +287,7 @@ func (f *following) addSelected(ctx context.Context) error {
 			}
 		}
 	}
-	for _, record := range slices.Sorted(maps.Keys(types)) {
+	for _, record := range lists.SortedKeys(types) {
 		f.revision.AddTable(types[record])
 	}
 	return nil
@@ -518,7 +519,7 @@ func (f *following) selectColumns(db *followed, t *tables.TableDrift) {
 }
 
 func (f *following) checkNames(context.Context) error {
-	for _, name := range slices.Concat(f.choice.Share, f.choice.Ignore, slices.Sorted(maps.Keys(f.choice.Renames))) {
+	for _, name := range slices.Concat(f.choice.Share, f.choice.Ignore, lists.SortedKeys(f.choice.Renames)) {
 		if !f.used[name] {
 			return optionErrorf("", "no database has such a change of %s; write TABLE or TABLE.COLUMN, with the table's present name", name)
 		}

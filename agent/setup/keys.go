@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -75,7 +76,7 @@ func mergeSystems(text string, changes []keyChange) (merged []keyChange) {
 		return changes
 	}
 	var out strings.Builder
-	for _, system := range slices.Sorted(maps.Keys(settings)) {
+	for _, system := range lists.SortedKeys(settings) {
 		fmt.Fprintf(&out, "\n%s: {%s}", yamlfile.FormatText(system), strings.Join(slices.Sorted(maps.Values(settings[system])), ", "))
 	}
 	return append(merged, keyChange{path: []string{"systems"}, value: block(cmp.Or(out.String(), "{}"))})
@@ -91,11 +92,7 @@ func formatValue(value any) string {
 	case string:
 		return yamlfile.FormatText(v)
 	case []string:
-		items := make([]string, len(v))
-		for i, item := range v {
-			items[i] = yamlfile.FormatText(item)
-		}
-		return "[" + strings.Join(items, ", ") + "]"
+		return "[" + strings.Join(lists.Map(v, yamlfile.FormatText), ", ") + "]"
 	}
 	return fmt.Sprint(value)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/editor"
 	"github.com/entente-sync/entente/connectors"
@@ -72,9 +73,7 @@ func (c *proposal) addSamples(ctx context.Context) error {
 		out := &adminv1.SetupPreview{System: h.System(), RecordType: string(h.RecordIn(p))}
 		resp.Previews = append(resp.Previews, out)
 		b, findings := results[h].binding, results[h].findings
-		for _, f := range findings {
-			out.Errors = append(out.Errors, describeFinding(f))
-		}
+		out.Errors = lists.Map(findings, describeFinding)
 		if b == nil {
 			continue
 		}
@@ -106,8 +105,7 @@ func (c *proposal) addSamples(ctx context.Context) error {
 			s.config.Audit.RecordRead(adminrpc.CallerFrom(ctx).String(), "setup preview", h.System(), sample.Record)
 		}
 	}
-	slices.Sort(resp.Warnings)
-	resp.Warnings = slices.Compact(resp.Warnings)
+	resp.Warnings = lists.SortedSet(resp.Warnings)
 	if isSaved && !slices.ContainsFunc(resp.Previews, func(p *adminv1.SetupPreview) bool { return p.ReadError != "" }) {
 		s.lastPreview.Store(&storedPreview{resp, adminrpc.CallerFrom(ctx), s.config.Now()})
 	}
@@ -197,9 +195,7 @@ func (s *Service) sample(ctx context.Context, open openSystems, resp *adminv1.Pr
 	if err != nil {
 		return err
 	}
-	for _, f := range yamlfile.Errors(findings) {
-		out.Warnings = append(out.Warnings, describeFinding(f))
-	}
+	out.Warnings = lists.Map(yamlfile.Errors(findings), describeFinding)
 	selection := connectors.Selection{Fields: b.Selection().Fields, Paths: b.Selection().Paths}
 	records, more, err := service.ReadSample(ctx, source, object.Capabilities(), connectors.Query{Limit: maxRead, Select: selection})
 	out.More = more

@@ -18,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
@@ -217,7 +218,7 @@ func (c *proposal) storedText(path string) ([]byte, error) {
 // useVersion makes the change take effect together with a proposal.
 func (c *proposal) useVersion(v *adminv1.PactVersion) (err error) {
 	c.version = v
-	c.resp.WaitingFor = slices.DeleteFunc(slices.Clone(v.Members), func(site string) bool {
+	c.resp.WaitingFor = lists.Without(v.Members, func(site string) bool {
 		return site == string(c.files.Site) || slices.ContainsFunc(v.Signatures, func(s *adminv1.PactSignature) bool { return s.Signer.GetSite() == site })
 	})
 	c.terms, err = pact.Decode(v.Document)
@@ -273,7 +274,7 @@ func (c *proposal) loadFiles(context.Context) error {
 			c.change.Files = []bindingfile.Replacement{{Path: filepath.Base(c.config.File), Old: c.files.Source, New: next}}
 		}
 	}
-	for _, path := range slices.Sorted(maps.Keys(c.texts)) {
+	for _, path := range lists.SortedKeys(c.texts) {
 		old, err := c.storedText(path)
 		if err != nil {
 			return invalidFiles(err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -125,9 +126,8 @@ func (c *proposal) leave(ctx context.Context, connections []string) error {
 // releaseLogs keeps the databases that only the removed bindings used from retaining their change logs forever.
 func (s *Service) releaseLogs(ctx context.Context, connections []string, remaining []*binding.Header) error {
 	var failures []string
-	slices.Sort(connections)
-	for _, name := range slices.Compact(connections) {
-		if slices.ContainsFunc(remaining, func(h *binding.Header) bool { return h.Connection() == name }) {
+	for _, name := range lists.SortedSet(connections) {
+		if lists.ContainsBy(remaining, (*binding.Header).Connection, name) {
 			continue
 		}
 		if err := s.releaseLog(ctx, name); err != nil {
@@ -161,6 +161,5 @@ func filesOf(headers []*binding.Header) (paths []string) {
 	for _, h := range headers {
 		paths = append(paths, filepath.Clean(h.File()))
 	}
-	slices.Sort(paths)
-	return slices.Compact(paths)
+	return lists.SortedSet(paths)
 }

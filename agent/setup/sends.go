@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -28,7 +29,7 @@ func describeAllSends(bindings []*binding.Binding, match string, p *pact.Pact, s
 		return !slices.ContainsFunc(all, func(sends []string) bool { return !slices.Contains(sends, item) })
 	}
 	for i, b := range bindings {
-		own := slices.DeleteFunc(slices.Clone(all[i]), isCommon)
+		own := lists.Without(all[i], isCommon)
 		items = append(items, strings.TrimSuffix(string(b.Record())+": "+strings.Join(own, "; "), ": "))
 	}
 	for _, item := range all[0] {

@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/entente-sync/entente/agent/lists"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -39,11 +40,7 @@ func lookupPath(doc *yamlfile.Document, at string) (string, bool) {
 	case yamlfile.Scalar:
 		return textOf(n), ok
 	case yamlfile.List:
-		var items []string
-		for _, item := range n.Items() {
-			items = append(items, textOf(item))
-		}
-		return strings.Join(items, ", "), ok
+		return strings.Join(lists.Map(n.Items(), textOf), ", "), ok
 	}
 	return "", ok
 }

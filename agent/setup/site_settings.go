@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -77,9 +78,7 @@ func (s *Settings) GetSettings(ctx context.Context, _ *adminv1.GetSettingsReques
 		return nil, err
 	}
 	resp := &adminv1.GetSettingsResponse{HasRecoveryFile: RecoveryFile(s.agent.config.File) != ""}
-	for _, sec := range sections {
-		resp.Sections = append(resp.Sections, sec.describe())
-	}
+	resp.Sections = lists.Map(sections, (*section).describe)
 	if s.hub != nil {
 		resp.Hub = s.hub.Describe()
 	}
@@ -111,11 +110,11 @@ func (s *Settings) update(ctx context.Context, req *adminv1.UpdateSettingsReques
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(sections, func(sec *section) bool { return sec.name == req.Section })
-	if i < 0 {
+	found := lists.Find(sections, func(sec *section) bool { return sec.name == req.Section })
+	if found == nil {
 		return nil, adminrpc.Invalidf("this installation has no settings named %q; only one with a hub of its own has an address and backups", req.Section)
 	}
-	c, before := &sectionChange{section: sections[i]}, sections[i].describe()
+	c, before := &sectionChange{section: found}, found.describe()
 	if req.Revision != "" && req.Revision != before.Revision {
 		return nil, bindingfile.ErrStale()
 	}
@@ -139,12 +138,7 @@ func (s *Settings) update(ctx context.Context, req *adminv1.UpdateSettingsReques
 }
 
 func (sec *section) secretKey() string {
-	for _, setting := range sec.settings {
-		if setting.Type == typeSecret {
-			return setting.Key
-		}
-	}
-	return ""
+	return lists.FindBy(sec.settings, (*adminv1.ConnectorSetting).GetType, typeSecret).GetKey()
 }
 
 // sectionChange is a validated UpdateSettingsRequest.
@@ -176,7 +170,7 @@ func (c *sectionChange) planRemoval() {
 
 func (c *sectionChange) plan(given map[string]string, hub OwnHub) {
 	for key := range given {
-		if !slices.ContainsFunc(c.settings, func(setting *adminv1.ConnectorSetting) bool { return setting.Key == key }) {
+		if !lists.ContainsBy(c.settings, (*adminv1.ConnectorSetting).GetKey, key) {
 			c.problems.add("", "there is no setting %q here", key)
 		}
 	}

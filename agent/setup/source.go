@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
@@ -147,8 +148,8 @@ func invalidScopeKey(opts DraftOptions, first, message string) string {
 		scope[first] = opts.Part.Name
 	}
 	object, errs := config.ParseScope(c.Spec, opts.Part.Connection, opts.Part.Object, scope)
-	if i := slices.IndexFunc(errs, func(e *config.ScopeError) bool { return e.Message == message }); i >= 0 {
-		return strings.TrimPrefix(errs[i].Path, "/scope/")
+	if invalid := lists.Find(errs, func(e *config.ScopeError) bool { return e.Message == message }); invalid != nil {
+		return strings.TrimPrefix(invalid.Path, "/scope/")
 	}
 	if len(errs) == 0 {
 		_, err = c.Object(object)

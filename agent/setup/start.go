@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -50,7 +51,7 @@ func appendNode(out []byte, n yamlfile.Node) []byte {
 
 // waitingBindings returns the bindings of a pact that wait for their start. It fails if there are none.
 func waitingBindings(files *config.AgentFiles, name string) ([]*binding.Header, error) {
-	headers := slices.DeleteFunc(slices.Clone(files.Bindings), func(h *binding.Header) bool { return string(h.Pact()) != name || !files.AwaitStart[h.System()] })
+	headers := lists.Filter(files.Bindings, func(h *binding.Header) bool { return string(h.Pact()) == name && files.AwaitStart[h.System()] })
 	if len(headers) == 0 {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "no system of %q waits to be started", name).
 			WithHint("its setup may be finished already")

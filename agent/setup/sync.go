@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt"
@@ -52,9 +53,7 @@ func (c *proposal) note(side int, notes []string) {
 
 func (c *proposal) noteOn(connection string, notes []string) {
 	for _, note := range notes {
-		if note = connection + ": " + note; !slices.Contains(c.resp.Notes, note) {
-			c.resp.Notes = append(c.resp.Notes, note)
-		}
+		c.resp.Notes = lists.Add(c.resp.Notes, connection+": "+note)
 	}
 }
 
@@ -156,7 +155,7 @@ func (c *proposal) freeName(ctx context.Context) crdt.Pact {
 }
 
 func (c *proposal) bindingsOfPact() []*binding.Header {
-	return slices.DeleteFunc(slices.Clone(c.files.Bindings), func(h *binding.Header) bool { return h.Pact() != c.terms.Name })
+	return lists.FilterBy(c.files.Bindings, (*binding.Header).Pact, c.terms.Name)
 }
 
 func (c *proposal) other() crdt.Site {
@@ -310,9 +309,6 @@ func (c *proposal) installFiles(context.Context) error {
 	return nil
 }
 
-func systemsOf(headers []*binding.Header) (names []string) {
-	for _, h := range headers {
-		names = append(names, h.System())
-	}
-	return names
+func systemsOf(headers []*binding.Header) []string {
+	return lists.Map(headers, (*binding.Header).System)
 }

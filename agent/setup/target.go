@@ -4,10 +4,10 @@ import (
 	"context"
 	"maps"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -40,7 +40,7 @@ func targetOf(spec connectors.Spec, settings map[string]string) target {
 // details returns keys and values for the audit log. It omits the user names, and the parts of an
 // address that may be credentials.
 func (t target) details(prefix string) (all []any) {
-	for _, key := range slices.Sorted(maps.Keys(t)) {
+	for _, key := range lists.SortedKeys(t) {
 		text := t[key]
 		if key == "auth.username" {
 			continue
@@ -60,7 +60,7 @@ func (t target) details(prefix string) (all []any) {
 // requireSameSystem adds a problem if a change gives started systems another target. Their links would
 // pair the partner's records with whichever records have the same keys there.
 func (c *connectionChange) requireSameSystem(files *config.AgentFiles, systems []string) {
-	started := slices.DeleteFunc(slices.Clone(systems), func(system string) bool { return files.AwaitStart[system] })
+	started := lists.Without(systems, func(system string) bool { return files.AwaitStart[system] })
 	if len(started) == 0 || maps.Equal(c.from, c.to) {
 		return
 	}

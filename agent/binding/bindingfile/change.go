@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
@@ -171,11 +172,11 @@ func agreedInstead(terms []byte, active []*pact.Pact) (agreed []byte, isDecided 
 	if err != nil {
 		return nil, true
 	}
-	i := slices.IndexFunc(active, func(p *pact.Pact) bool { return p.Name == proposed.Name && p.Version >= proposed.Version })
-	if i < 0 {
+	p := lists.Find(active, func(p *pact.Pact) bool { return p.Name == proposed.Name && p.Version >= proposed.Version })
+	if p == nil {
 		return nil, false
 	}
-	return cmp.Or(active[i].Earlier(proposed.Version), active[i]).Encode(), true
+	return cmp.Or(p.Earlier(proposed.Version), p).Encode(), true
 }
 
 // WriteDue writes the files of the changes that are due. It returns the last of those, or a zero change.

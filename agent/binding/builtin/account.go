@@ -2,11 +2,11 @@ package builtin
 
 import (
 	"cmp"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/category"
 	"github.com/entente-sync/entente/crdt"
@@ -308,7 +308,7 @@ func hasStockValues(stock []row, fields []connectors.FieldSchema) bool {
 				used[cell[i]] = true
 			}
 		}
-		if values := fields[i].Values; len(values) > 0 && !slices.Equal(slices.Sorted(maps.Keys(used)), slices.Sorted(slices.Values(values))) {
+		if values := fields[i].Values; len(values) > 0 && !slices.Equal(lists.SortedKeys(used), slices.Sorted(slices.Values(values))) {
 			return false
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -103,7 +104,7 @@ func baseOf(builtinName string, p *pact.Pact) (*pact.Pact, error) {
 
 // sameDefinition reports whether a field is like that of a built-in pact, apart from the values of pairs.
 func sameDefinition(got, want *pact.Field) bool {
-	return got.Type == want.Type && got.To == want.To && slices.Equal(slices.DeleteFunc(slices.Clone(got.Values), IsPairValue), want.Values)
+	return got.Type == want.Type && got.To == want.To && slices.Equal(lists.Without(got.Values, IsPairValue), want.Values)
 }
 
 const pairArrow = " → "
@@ -146,7 +147,7 @@ func fitToExtras(body string, base *pact.Pact) (string, error) {
 	}
 	var rows []row
 	for _, name := range waitingStatusRows {
-		rows = append(rows, row{name: name, cells: slices.DeleteFunc(slices.Clone(cellsOf(name)), func(cell []string) bool {
+		rows = append(rows, row{name: name, cells: lists.Without(cellsOf(name), func(cell []string) bool {
 			return name != waiting && slices.Contains(slices.Concat(cellsOf(waiting)...), cell[0])
 		})})
 	}

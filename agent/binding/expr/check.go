@@ -1,7 +1,6 @@
 package expr
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -9,6 +8,7 @@ import (
 	celast "cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/types"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -74,7 +74,7 @@ func assignable(got *cel.Type, want []*cel.Type) bool {
 		got = got.Parameters()[0]
 	}
 	return len(want) == 0 || got.Kind() == types.DynKind || got.Kind() == types.NullTypeKind || got.Kind() == types.TypeParamKind ||
-		slices.ContainsFunc(want, func(t *cel.Type) bool { return t.Kind() == got.Kind() })
+		lists.ContainsBy(want, (*cel.Type).Kind, got.Kind())
 }
 
 func typeNames(ts []*cel.Type) string {
@@ -124,7 +124,7 @@ func (p *Program) CheckMembers(n yamlfile.Node, known ...string) (ok bool) {
 // the given kinds. Comparisons with null are allowed.
 func (p *Program) CheckFields(kinds map[string]connectors.FieldKind) []string {
 	declared := []cel.EnvOption{cel.Variable("it", mapType())}
-	for _, name := range slices.Sorted(maps.Keys(kinds)) {
+	for _, name := range lists.SortedKeys(kinds) {
 		declared = append(declared, cel.Variable("it."+name, localType(kinds[name]))) // CEL prefers the variable "it.NAME" to the member NAME of "it"
 	}
 	return slices.DeleteFunc(p.typeErrors(declared...), func(message string) bool { return strings.Contains(message, "null") })

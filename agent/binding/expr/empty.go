@@ -1,7 +1,6 @@
 package expr
 
 import (
-	"maps"
 	"slices"
 
 	"cel.dev/cel-go/cel"
@@ -10,6 +9,8 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
+
+	"github.com/entente-sync/entente/agent/lists"
 )
 
 // Connectors report every empty field as null. So that an expression needs no guards, null is an
@@ -152,5 +153,5 @@ func (p *Program) FailsIfEmpty() []string {
 			failing[a.name] = true
 		}
 	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(failing)), func(name string) bool { return guarded[name] })
+	return slices.DeleteFunc(lists.SortedKeys(failing), func(name string) bool { return guarded[name] })
 }

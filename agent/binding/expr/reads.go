@@ -6,6 +6,8 @@ import (
 	celast "cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
+
+	"github.com/entente-sync/entente/agent/lists"
 )
 
 // access is one use of a variable.
@@ -53,6 +55,5 @@ func (p *Program) findNames() {
 			p.names = append(p.names, a.name)
 		}
 	}
-	slices.Sort(p.names)
-	p.names = slices.Compact(p.names)
+	p.names = lists.SortedSet(p.names)
 }

@@ -11,6 +11,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -89,8 +90,7 @@ func (p *Program) NamesIn(variable string) (names []string) {
 	for _, a := range p.accessesOf(variable) {
 		names = append(names, a.name)
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return lists.SortedSet(names)
 }
 
 // Selects reports whether the expression reads a member with that name from any value.

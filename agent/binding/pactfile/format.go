@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -147,11 +148,7 @@ func mapping(pairs ...string) string {
 }
 
 func list[S ~string](items []S) string {
-	var parts []string
-	for _, item := range items {
-		parts = append(parts, text(item))
-	}
-	return enclose("[", parts, "]")
+	return enclose("[", lists.Map(items, text), "]")
 }
 
 func sortedList[S ~string](items []S) string { return list(slices.Sorted(slices.Values(items))) }

@@ -2,13 +2,13 @@
 // Package pact validates the pact; this package adds positions, suggestions and fixes to its
 // problems.
 //
-// It imports nothing else of agent.
+// Within agent, it may import lists.
 package pactfile
 
 import (
-	"maps"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -105,7 +105,7 @@ type part struct {
 
 // parts converts the fields of an item, and sorts them by name.
 func parts(in map[string]part) (out []pact.Field) {
-	for _, name := range slices.Sorted(maps.Keys(in)) {
+	for _, name := range lists.SortedKeys(in) {
 		p := in[name]
 		out = append(out, pact.Field{
 			Name: crdt.Field(name), Type: p.Type, To: p.To, Values: p.Values, MaxLength: p.Max, Required: p.Required, Pattern: p.Pattern, Conflict: pact.PolicyNewest,
@@ -140,7 +140,7 @@ func Load(name string, src []byte) (*pact.Pact, []yamlfile.Finding) {
 	}
 	p.Key, p.PrimaryKey = loadKey(doc, "", in.Key, in.PrimaryKey)
 	p.Fields, p.Table = loadFields(doc, "", in.Fields), in.Table.table(doc, "/table")
-	for _, name := range slices.Sorted(maps.Keys(in.Related)) {
+	for _, name := range lists.SortedKeys(in.Related) {
 		t := in.Related[name]
 		p.Related = append(p.Related, pact.RecordType{Name: crdt.Type(name), Fields: loadFields(doc, yamlfile.Join("/related", name), t.Fields)})
 		p.Related[len(p.Related)-1].Table = t.Table.table(doc, yamlfile.Join("/related", name)+"/table")
@@ -183,7 +183,7 @@ func (l limits) limits(doc *yamlfile.Document) pact.Limits {
 
 // loadFields converts the fields that are defined under the path root, and sorts them by name.
 func loadFields(doc *yamlfile.Document, root string, in map[string]field) (out []pact.Field) {
-	for _, name := range slices.Sorted(maps.Keys(in)) {
+	for _, name := range lists.SortedKeys(in) {
 		out = append(out, in[name].field(doc, yamlfile.Join(root+"/fields", name), name))
 	}
 	return out

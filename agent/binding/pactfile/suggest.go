@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -119,10 +120,7 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 			n.Fail("pact.invalid", "use the type "+string(known), "%s", message)
 			return
 		}
-		var types []string
-		for _, t := range pact.Types() {
-			types = append(types, string(t))
-		}
+		types := lists.Strings(pact.Types())
 		suggestion := yamlfile.DidYouMean(string(f.Type), types)
 		if suggestion == "" {
 			suggestion = "known: " + strings.Join(types, ", ")

@@ -3,6 +3,7 @@ package pactfile
 import (
 	"cmp"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -94,10 +95,7 @@ func FormatColumn(f *pact.Field) string {
 	if c.Default != nil {
 		constant = yamlfile.FormatText(*c.Default)
 	}
-	var labels []string
-	for _, label := range c.Labels {
-		labels = append(labels, yamlfile.FormatText(label))
-	}
+	labels := lists.Map(c.Labels, yamlfile.FormatText)
 	return cmp.Or(mapping("name", name, "type", text(c.Type), "type_name", text(c.TypeName), "labels", enclose("[", labels, "]"), "position", number(c.Position),
 		"not_null", flag(c.NotNull), "default", constant, "generate", text(c.Generate), "partner_ids", number(c.PartnerIDs)), "{}")
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -103,8 +104,8 @@ func typeOf(f *connectors.FieldSchema) string {
 	case connectors.FieldEnum:
 		var values []string
 		for _, v := range f.Values {
-			if v = strings.ReplaceAll(normalize(v), " ", "_"); v != "" && !slices.Contains(values, v) {
-				values = append(values, v)
+			if v = strings.ReplaceAll(normalize(v), " ", "_"); v != "" {
+				values = lists.Add(values, v)
 			}
 		}
 		if len(values) > 0 && len(values) <= maxListed && f.Lookup == nil { // names come and go

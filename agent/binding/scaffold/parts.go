@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -30,7 +31,7 @@ func (m *Match) matchParts(schema connectors.Schema, bound map[string]bool) {
 		for _, name := range []crdt.Field{"line1", "line2", "city", "region", "postal_code", "country"} {
 			address.Fields = append(address.Fields, pact.Field{Name: name, Type: pact.TypeText})
 		}
-		schema.Fields = slices.DeleteFunc(slices.Clone(schema.Fields), func(f connectors.FieldSchema) bool { return bound[f.Name] })
+		schema.Fields = lists.Without(schema.Fields, func(f connectors.FieldSchema) bool { return bound[f.Name] })
 		if parts := matchFields(&address, schema); slices.ContainsFunc(parts, func(part Match) bool { return part.Local != "" }) {
 			*m = Match{Field: m.Field, Required: m.Required, field: m.field, parts: parts, Reason: "several local fields resemble the parts of an address"}
 		}

@@ -2,11 +2,11 @@ package scaffold
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -78,7 +78,7 @@ func (b *Binding) write(s *System, p *pact.Pact) []byte {
 func formatScope(scope map[string]string) string {
 	var pairs []string
 	nested := map[string]map[string]string{}
-	for _, name := range slices.Sorted(maps.Keys(scope)) {
+	for _, name := range lists.SortedKeys(scope) {
 		first, rest, ok := strings.Cut(name, "/")
 		if !ok {
 			pairs = append(pairs, quote(name)+": "+quote(scope[name]))
@@ -89,7 +89,7 @@ func formatScope(scope map[string]string) string {
 		}
 		nested[first][rest] = scope[name]
 	}
-	for _, name := range slices.Sorted(maps.Keys(nested)) {
+	for _, name := range lists.SortedKeys(nested) {
 		pairs = append(pairs, quote(name)+": "+formatScope(nested[name]))
 	}
 	return "{" + strings.Join(pairs, ", ") + "}"

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
@@ -147,7 +148,7 @@ func missingLabels(c *sqlschema.Column, f *pact.Field) []string {
 }
 
 func without(all, others []string) []string {
-	return slices.DeleteFunc(slices.Clone(all), func(s string) bool { return slices.Contains(others, s) })
+	return lists.Without(all, func(s string) bool { return slices.Contains(others, s) })
 }
 
 // FollowAdvice separates the description of a drift from the arguments of the command that ends it.

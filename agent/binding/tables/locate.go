@@ -2,18 +2,18 @@
 // the tables, [Prepare] plans what the database lacks, [Collisions] checks its sequences, [FindDrift] finds
 // later changes, and a [Revision] follows them.
 //
-// Within agent, it may import binding and mapping.
+// Within agent, it may import binding, mapping and lists.
 package tables
 
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
@@ -88,8 +88,8 @@ func Name(s *sqlschema.Schema, table string) string {
 	if s.Dialect == sqlkit.Postgres {
 		return sqlschema.JoinName(sqlschema.SplitName(table))
 	}
-	if i := slices.IndexFunc(s.Tables, func(t *sqlschema.Table) bool { return strings.EqualFold(t.Name, table) }); i >= 0 && s.Table(table) == nil {
-		return s.Tables[i].Name
+	if t := lists.Find(s.Tables, func(t *sqlschema.Table) bool { return strings.EqualFold(t.Name, table) }); t != nil && s.Table(table) == nil {
+		return t.Name
 	}
 	return table
 }
@@ -100,7 +100,7 @@ func Name(s *sqlschema.Schema, table string) string {
 func Locate(p *pact.Pact, s *sqlschema.Schema, choices map[crdt.Type]Choice) ([]*Place, error) {
 	var places []*Place
 	var wanted []wish
-	records := slices.Sorted(maps.Keys(choices))
+	records := lists.SortedKeys(choices)
 	if i := slices.Index(records, p.Whole().Record); i > 0 {
 		records = slices.Concat(records[i:i+1], records[:i], records[i+1:])
 	}
@@ -185,7 +185,7 @@ func assign(s *sqlschema.Schema, wishes []wish, existing []string) []string {
 		}
 	}
 	free := func(candidates []string) []string {
-		return slices.DeleteFunc(slices.Clone(candidates), func(name string) bool { return taken[name] })
+		return lists.Without(candidates, func(name string) bool { return taken[name] })
 	}
 	each(func(w wish) string {
 		if w.chosen || !taken[w.name] && slices.Contains(existing, w.name) {
@@ -314,7 +314,7 @@ func (p *Place) locateChildren(s *sqlschema.Schema, choice Choice) error {
 // findChild returns the table, such as order_lines for the lines of an order, and its column that refers to p.
 func (p *Place) findChild(s *sqlschema.Schema, field crdt.Field) (table, parent string) {
 	for _, t := range s.Tables {
-		keys := slices.DeleteFunc(slices.Clone(t.ForeignKeys), func(key sqlschema.ForeignKey) bool { return key.Table != p.Table.Name })
+		keys := lists.Filter(t.ForeignKeys, func(key sqlschema.ForeignKey) bool { return key.Table == p.Table.Name })
 		if len(keys) == 1 && len(keys[0].Columns) == 1 && t != p.Table && strings.HasSuffix(sqlschema.Fold(t.Name), sqlschema.Fold(string(field))) {
 			return t.Name, keys[0].Columns[0]
 		}

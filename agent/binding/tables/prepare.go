@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
@@ -149,7 +150,7 @@ func (p *planner) plan() {
 	parents := map[*Place]*Place{}
 	for _, place := range p.places {
 		all = append(all, place)
-		for _, field := range slices.Sorted(maps.Keys(place.Children)) {
+		for _, field := range lists.SortedKeys(place.Children) {
 			all, parents[place.Children[field]] = append(all, place.Children[field]), place
 		}
 	}
@@ -405,11 +406,10 @@ func (p *planner) foreignKeys(place, parent *Place) (keys []sqlschema.ForeignKey
 		keys = append(keys, sqlschema.ForeignKey{Columns: []string{c.Name}, Table: parent.Table.Name, Targets: []string{target.Name}})
 	}
 	for _, described := range constraintsOf(place.View) {
-		i := slices.IndexFunc(p.places, func(other *Place) bool { return other.View.Record == described.To })
-		if i < 0 {
+		target := lists.Find(p.places, func(other *Place) bool { return other.View.Record == described.To })
+		if target == nil {
 			continue
 		}
-		target := p.places[i]
 		key := sqlschema.ForeignKey{
 			Columns: place.names(described.Fields), Table: target.Table.Name, Targets: target.names(described.Targets),
 			OnDelete: described.OnDelete, OnUpdate: described.OnUpdate, Deferred: described.Deferred,

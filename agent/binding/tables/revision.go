@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -58,10 +59,7 @@ func (r *Revision) changed(format string, args ...any) {
 
 // recordType returns a type without fields if the revision has none of that name.
 func (r *Revision) recordType(name crdt.Type) *pact.RecordType {
-	if i := slices.IndexFunc(r.types, func(t *pact.RecordType) bool { return t.Name == name }); i >= 0 {
-		return r.types[i]
-	}
-	return &pact.RecordType{}
+	return cmp.Or(lists.Find(r.types, func(t *pact.RecordType) bool { return t.Name == name }), &pact.RecordType{})
 }
 
 // unusedName returns name, with a suffix if a version has had it. A table or column that is created again would

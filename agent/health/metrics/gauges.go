@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/lists"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -71,11 +72,11 @@ var (
 		{"ready", func(s agentStatus) float64 { return flag(s.Ready) }, "1 while /readyz passes."},
 		{"holds", func(s agentStatus) float64 { return float64(s.Holds) }, "Holds that need an operator."},
 		{
-			"hub_connected", func(s agentStatus) float64 { return slices.Min(ofHubs(s, hubConnected)) },
+			"hub_connected", func(s agentStatus) float64 { return slices.Min(lists.Map(admin.Hubs(s), hubConnected)) },
 			"1 while the agent has a session with the hub, or with each if it has several.",
 		},
 		{
-			"hub_last_contact_timestamp_seconds", func(s agentStatus) float64 { return slices.Min(ofHubs(s, hubLastContact)) },
+			"hub_last_contact_timestamp_seconds", func(s agentStatus) float64 { return slices.Min(lists.Map(admin.Hubs(s), hubLastContact)) },
 			"Time of the last message from the hub, or 0. With several hubs, the earliest of these times.",
 		},
 	})
@@ -163,14 +164,6 @@ var (
 func hubConnected(h hubStatus) float64   { return flag(h.GetConnected()) }
 func hubLastContact(h hubStatus) float64 { return unix(h.GetLastContact()) }
 
-// ofHubs returns a value for each hub. There is at least one.
-func ofHubs(s agentStatus, value func(hubStatus) float64) (all []float64) {
-	for _, h := range admin.Hubs(s) {
-		all = append(all, value(h))
-	}
-	return all
-}
-
 // statusDescs returns the descriptions of all metrics that collectStatus sends.
 func statusDescs() []*prometheus.Desc {
 	return slices.Concat(agentGauges.descs, hubGauges.descs, pactGauges.descs, partnerGauges.descs, memberGauges.descs, systemGauges.descs, []*prometheus.Desc{
@@ -207,7 +200,7 @@ func collectPact(out sink, p pactStatus, ownSite string) {
 	for _, m := range p.Storage {
 		memberGauges.collect(out, m, p.Pact, m.Site)
 		if m.Site != ownSite {
-			paused := slices.ContainsFunc(p.PartnerPauses, func(pause *adminv1.Pause) bool { return pause.Site == m.Site })
+			paused := lists.ContainsBy(p.PartnerPauses, (*adminv1.Pause).GetSite, m.Site)
 			out.gauge(partnerPausedDesc, flag(paused), p.Pact, m.Site)
 			out.gauge(memberLimitDesc, float64(m.LimitBytes), p.Pact, m.Site)
 		}

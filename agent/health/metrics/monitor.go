@@ -1,6 +1,6 @@
 // Package monitor serves an agent's /metrics, /healthz and /readyz endpoints.
 //
-// Within agent, it may import admin/... and core/...
+// Within agent, it may import admin/..., core/... and lists.
 package metrics
 
 import (

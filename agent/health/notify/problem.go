@@ -1,10 +1,10 @@
 package notify
 
 import (
-	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
 )
@@ -88,8 +88,8 @@ func examples(holds []*adminv1.Hold) []string {
 	for _, h := range holds {
 		name := admin.RecordName(h)
 		waits := !h.Quiet && h.Resolution == nil
-		if waits && len(names) < maxExamples && !slices.Contains(names, name) {
-			names = append(names, name)
+		if waits && len(names) < maxExamples {
+			names = lists.Add(names, name)
 		}
 	}
 	return names

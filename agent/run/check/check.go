@@ -1,6 +1,6 @@
 // Package check tests whether an agent could sync with its systems and hubs. Only [Trial] writes, and needs a running agent.
 //
-// Within agent, it may import admin/..., binding/..., core/..., driver/..., keys/..., service and spec.
+// Within agent, it may import admin/..., binding/..., core/..., driver/..., keys/..., service, spec and lists.
 package check
 
 import (
@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/driver/notes"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/recording"
@@ -97,7 +97,7 @@ func (r *report) addError(err error) {
 	if r.err == nil {
 		r.err = err
 		r.replaceFirst(p)
-	} else if !slices.ContainsFunc(r.results, func(old *adminv1.Problem) bool { return old.Message == p.Message }) {
+	} else if !lists.ContainsBy(r.results, (*adminv1.Problem).GetMessage, p.Message) {
 		r.add(accessCheck, p)
 	}
 }
@@ -377,9 +377,9 @@ func needsOf(c *spec.Config, s *spec.System) (needs connectors.Needs) {
 	}
 	needs.CreateMissing = binding.CreateMissing(b)
 	if needs.Creates = len(needs.Fields) > 0 && binding.CreatesRecords(b); needs.Creates {
-		needs.Fields = append(needs.Fields, slices.Sorted(maps.Keys(b.OnCreate()))...)
+		needs.Fields = append(needs.Fields, lists.SortedKeys(b.OnCreate())...)
 	}
-	needs.Fields = append(needs.Fields, slices.Sorted(maps.Keys(b.OnDelete().Set))...)
+	needs.Fields = append(needs.Fields, lists.SortedKeys(b.OnDelete().Set)...)
 	for _, r := range b.CollectionRules() {
 		if r.Receives() && s.Capabilities().Collections[r.Local].Add {
 			needs.Collections = append(needs.Collections, r.Local)
@@ -412,8 +412,7 @@ func unguardedFields(s *spec.System) (fields []string) {
 			}
 		}
 	}
-	slices.Sort(fields)
-	return slices.Compact(fields)
+	return lists.SortedSet(fields)
 }
 
 // capabilityNotes describes the risks that follow from capabilities that a system lacks.

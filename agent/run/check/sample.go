@@ -14,6 +14,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
@@ -147,7 +148,7 @@ func checkStatuses(b *binding.Binding, f crdt.Field, choices []string, records [
 			}
 		}
 	}
-	missing := slices.DeleteFunc(slices.Clone(choices), func(choice string) bool {
+	missing := lists.Without(choices, func(choice string) bool {
 		goal, p := b.Put(f, value.Text(choice), nil)
 		// Several values of the pact may share a local status.
 		read, _ := b.Get(f, goal)

@@ -2,11 +2,11 @@ package check
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/tables"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
@@ -47,7 +47,7 @@ func TableWarnings(ctx context.Context, c *spec.Config, conn spec.Connection, bi
 // inspect returns the bindings that copy a table of a database, and if there are any, its schema.
 func inspect(ctx context.Context, c *spec.Config, conn spec.Connection, bindings []*binding.Binding) (*sqlschema.Schema, []*binding.Binding, error) {
 	db, ok := conn.Connection.(sqlschema.Database)
-	bindings = slices.DeleteFunc(slices.Clone(bindings), func(b *binding.Binding) bool { return !isCopy(c, b) })
+	bindings = lists.Filter(bindings, func(b *binding.Binding) bool { return isCopy(c, b) })
 	if !ok || len(bindings) == 0 {
 		return nil, nil, nil
 	}
@@ -85,7 +85,7 @@ func findDrift(c *spec.Config, schema *sqlschema.Schema, bindings []*binding.Bin
 		headers = append(headers, c.Systems[i].BindingHeader())
 	}
 	for _, p := range c.Pacts {
-		own := slices.DeleteFunc(slices.Clone(bindings), func(b *binding.Binding) bool { return b.Pact() != p.Name })
+		own := lists.FilterBy(bindings, (*binding.Binding).Pact, p.Name)
 		if len(own) == 0 {
 			continue
 		}

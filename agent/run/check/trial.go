@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -62,7 +63,7 @@ func Trial(ctx context.Context, c *spec.Config, api *admin.API, req TrialRequest
 	for _, t := range trials {
 		outside = append(outside, t.outside()...)
 	}
-	if outside = slices.Compact(slices.Sorted(slices.Values(outside))); len(outside) > 0 && !req.Outside {
+	if outside = lists.SortedSet(outside); len(outside) > 0 && !req.Outside {
 		return append(steps, skipped("", "all steps, because the record would reach %s", strings.Join(outside, " and "))), outside
 	}
 	for _, t := range trials {
@@ -88,13 +89,13 @@ func checkRunning(ctx context.Context, c *spec.Config, api *admin.API, name crdt
 		if s.BindingHeader().Pact() != name {
 			continue
 		}
-		i := slices.IndexFunc(status.Systems, func(running *adminv1.SystemStatus) bool { return running.System == s.Name })
+		running := lists.FindBy(status.Systems, (*adminv1.SystemStatus).GetSystem, s.Name)
 		switch {
 		case s.AwaitStart:
 			return skip("the sync has not been started", "start it, and try again")
-		case s.Binding == nil || i < 0:
+		case s.Binding == nil || running == nil:
 			return skip("the sync does not run in "+s.Name+" yet", "the sync's status shows the cause")
-		case status.Systems[i].Pause != nil:
+		case running.Pause != nil:
 			return skip(s.Name+" is paused", "resume it, and repeat the trial")
 		}
 	}
@@ -254,13 +255,13 @@ func (t *trial) findCopies(ctx context.Context) (missing []*side, numbers map[st
 		return t.targets, numbers
 	}
 	for _, c := range record.Copies { // they lack the systems that the agent has not chosen for the record
-		switch i := slices.IndexFunc(t.targets, func(s *side) bool { return s.Name == c.System }); {
+		switch s := lists.Find(t.targets, func(s *side) bool { return s.Name == c.System }); {
 		case slices.Contains(t.partners, c.Site):
 			numbers[c.Site] = c.Number
-		case i >= 0 && c.Key == "":
-			missing = append(missing, t.targets[i])
-		case i >= 0:
-			t.targets[i].rec.Key, t.targets[i].rec.Number = connectors.Key(c.Key), c.Number
+		case s != nil && c.Key == "":
+			missing = append(missing, s)
+		case s != nil:
+			s.rec.Key, s.rec.Number = connectors.Key(c.Key), c.Number
 		}
 	}
 	return missing, numbers
@@ -409,7 +410,7 @@ func (t *trial) cleanUp(ctx context.Context) {
 	if t.record != "" {
 		t.findCopies(ctx)
 	}
-	copies := slices.DeleteFunc(slices.Clone(t.targets), func(s *side) bool { return s.rec.Key == "" })
+	copies := lists.Without(t.targets, func(s *side) bool { return s.rec.Key == "" })
 	for _, s := range copies {
 		t.unlink(ctx, s)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -348,7 +349,7 @@ func madeUp(f *pact.Field, local *connectors.FieldSchema, id string) (value.Valu
 
 // writableChoices returns the values of an enum that the binding can write.
 func writableChoices(b *binding.Binding, f *pact.Field) []string {
-	return slices.DeleteFunc(slices.Clone(f.Values), func(choice string) bool {
+	return lists.Without(f.Values, func(choice string) bool {
 		_, p := b.Put(f.Name, value.Text(choice), nil)
 		return p != nil
 	})

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"maps"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/datadir"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/store"
@@ -254,12 +254,12 @@ func (p *Pair) differences() (lines []string) {
 	bindings, logins := fileRevisions(p.config()), loginIDs(p.config())
 	all := maps.Clone(bindings)
 	maps.Copy(all, theirs.Bindings)
-	for _, system := range slices.Sorted(maps.Keys(all)) {
+	for _, system := range lists.SortedKeys(all) {
 		if bindings[system] != theirs.Bindings[system] {
 			add("the binding of system %s is not the same here as on the other copy; give both the same binding files", system)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(logins)) {
+	for _, name := range lists.SortedKeys(logins) {
 		// The first copy to use a shared refresh token would invalidate it for the other.
 		if logins[name] == "" || logins[name] == theirs.Logins[name] {
 			add("connection %s needs a login of its own on this copy; run entente agent login %s here", name, name)

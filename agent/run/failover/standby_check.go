@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/check"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors"
@@ -81,7 +81,7 @@ func (c *connectionChecks) results() map[string]error {
 
 func (c *connectionChecks) problems() (all []*adminv1.Problem) {
 	results := c.results()
-	for _, name := range slices.Sorted(maps.Keys(results)) {
+	for _, name := range lists.SortedKeys(results) {
 		err := results[name]
 		if err == nil {
 			continue

@@ -1,7 +1,7 @@
 // Package spec defines the configuration of an agent, with its defaults and its validation. Package
 // agent/config builds a [Config] from YAML files.
 //
-// Within agent, it may import binding/..., core/..., driver/..., health/... and keys/...
+// Within agent, it may import binding/..., core/..., driver/..., health/..., keys/... and lists.
 package spec
 
 import (
@@ -25,6 +25,7 @@ import (
 	"github.com/entente-sync/entente/agent/health/metrics"
 	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -218,15 +219,12 @@ func (c *Config) CloseConnections() (err error) {
 
 // Pact returns the accepted pact with the given name, or nil.
 func (c *Config) Pact(name crdt.Pact) *pact.Pact {
-	if i := slices.IndexFunc(c.Pacts, func(p *pact.Pact) bool { return p.Name == name }); i >= 0 {
-		return c.Pacts[i]
-	}
-	return nil
+	return lists.Find(c.Pacts, func(p *pact.Pact) bool { return p.Name == name })
 }
 
 // UnboundConnections returns the connections that no system uses.
 func (c *Config) UnboundConnections() []Connection {
-	return slices.DeleteFunc(slices.Clone(c.Connections), func(conn Connection) bool {
+	return lists.Without(c.Connections, func(conn Connection) bool {
 		return slices.ContainsFunc(c.Systems, func(s System) bool { return s.Connection == conn.Name })
 	})
 }

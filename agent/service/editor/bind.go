@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -137,7 +138,7 @@ func (d *draft) readyRule(f *pact.Field, local string) string {
 	for _, e := range d.ready.node("fields", string(f.Name), "map").Entries() {
 		values = append(values, e.Key)
 	}
-	own := slices.DeleteFunc(slices.Clone(f.Values), builtin.IsPairValue)
+	own := lists.Without(f.Values, builtin.IsPairValue)
 	if (len(own) == 0 || !slices.Equal(own, values)) && !slices.ContainsFunc(builtin.ExtraFields(), func(extra pact.Field) bool {
 		return extra.Name == f.Name && extra.Type == f.Type && slices.Equal(extra.Values, own)
 	}) {

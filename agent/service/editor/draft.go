@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -132,7 +133,7 @@ func (d *draft) fileDiffers() bool {
 
 // fields returns the pact fields that this site may read, by rank and name.
 func (d *draft) fields() []pact.Field {
-	all := slices.DeleteFunc(slices.Clone(d.pact.Fields), func(f pact.Field) bool { return !f.MayRead(d.site) })
+	all := lists.Filter(d.pact.Fields, func(f pact.Field) bool { return f.MayRead(d.site) })
 	slices.SortStableFunc(all, func(a, b pact.Field) int { return cmp.Compare(d.rank(a.Name), d.rank(b.Name)) })
 	return all
 }
@@ -199,7 +200,7 @@ func (d *draft) suggestions() []scaffold.Match {
 		used = append(used, d.locals(string(f.Name))...)
 		return d.has("fields", string(f.Name))
 	})
-	free := slices.DeleteFunc(slices.Clone(d.localFields()), func(f connectors.FieldSchema) bool { return slices.Contains(used, f.Name) })
+	free := lists.Without(d.localFields(), func(f connectors.FieldSchema) bool { return slices.Contains(used, f.Name) })
 	all := scaffold.Suggest(&scaffold.System{Schema: connectors.Schema{Fields: free}, Capabilities: d.system.Object.Capabilities()}, unmapped)
 	// Two uncertain matches may want the same local field, and a read-only one cannot receive.
 	return slices.DeleteFunc(all, func(m scaffold.Match) bool {

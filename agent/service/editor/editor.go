@@ -1,7 +1,7 @@
 // Package editor implements MappingService, which edits, checks and previews drafts of
 // bindings. A draft is the YAML text of one binding. Edits change only the lines that they concern.
 //
-// Within agent, it may import binding/..., store/... and service.
+// Within agent, it may import binding/..., store/..., service and lists.
 package editor
 
 import (

@@ -13,6 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -195,7 +196,7 @@ func Describe(trial binding.RecordTrial, schema connectors.Schema) *adminv1.Reco
 // displayLocal returns local values by their labels, and with the names of their fields if there are several.
 func displayLocal(schema connectors.Schema, values map[string]value.Value) string {
 	var parts []string
-	for _, name := range slices.Sorted(maps.Keys(values)) {
+	for _, name := range lists.SortedKeys(values) {
 		f, text := localIn(schema, name), display(values[name])
 		if f.Format != "" && values[name].Kind() == value.KindText { // formats such as ADF are not for reading
 			if markdown, err := markup.Read(markup.Format(f.Format), values[name].AsText()); err == nil {

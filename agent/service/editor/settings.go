@@ -2,10 +2,10 @@ package editor
 
 import (
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -140,7 +140,7 @@ func (d *draft) setRoutes(routes []*adminv1.DraftRoute) error {
 		if len(r.Scope) > 0 {
 			keys = append(keys, "scope: "+yamlfile.FormatMapping(r.Scope))
 		}
-		for _, name := range slices.Sorted(maps.Keys(r.Set)) {
+		for _, name := range lists.SortedKeys(r.Set) {
 			value := yamlfile.FormatText("")
 			if r.Set[name] != "" {
 				value = formatLocal(d.local(name), r.Set[name])
@@ -181,10 +181,7 @@ func (d *draft) setNotes(notes []*adminv1.DraftNote) error {
 	for _, n := range notes {
 		list.WriteString("\n- {field: " + yamlfile.FormatText(n.Field))
 		if len(n.To) > 0 {
-			to := make([]string, len(n.To))
-			for i, value := range n.To {
-				to[i] = yamlfile.FormatText(value)
-			}
+			to := lists.Map(n.To, yamlfile.FormatText)
 			list.WriteString(", to: [" + strings.Join(to, ", ") + "]")
 		}
 		list.WriteString(", note: " + yamlfile.FormatText(n.Text) + "}")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -151,7 +152,7 @@ func (t *table) send(local, value string) (changed []row) {
 		if len(r.locals) == 1 && value != "" {
 			r.kind = mapping.RowWrite // receiving the previous value keeps working
 		} else {
-			r.locals = slices.DeleteFunc(slices.Clone(r.locals), func(l string) bool { return l == local })
+			r.locals = lists.Without(r.locals, func(l string) bool { return l == local })
 		}
 		changed = append(changed, r)
 	}
@@ -182,7 +183,7 @@ func (t *table) receive(value, local string) ([]row, error) {
 	case builtin.IsPairValue(value):
 		return []row{{value, []string{local}, mapping.RowSet}}, nil
 	case sent == "" || sent == value:
-		r.locals = append([]string{local}, slices.DeleteFunc(slices.Clone(r.locals), func(l string) bool { return l == local })...)
+		r.locals = append([]string{local}, lists.Without(r.locals, func(l string) bool { return l == local })...)
 		return []row{r}, nil
 	case len(r.locals) == 0:
 		return []row{{value: value, locals: []string{local}, kind: mapping.RowWrite}}, nil
@@ -212,9 +213,7 @@ func (t *table) describe(values []string) (send, receive []*adminv1.ValueRow) {
 	locals := slices.Clone(optionsOf(t.local))
 	for _, r := range t.rows {
 		for _, local := range r.locals {
-			if !slices.Contains(locals, local) {
-				locals = append(locals, local)
-			}
+			locals = lists.Add(locals, local)
 		}
 	}
 	for _, from := range choices(t.local, locals) {

@@ -3,6 +3,7 @@ package fieldtable
 import (
 	"slices"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -27,7 +28,7 @@ func NewAgreement(resp *adminv1.GetPactResponse) (_ *Agreement, err error) {
 	case info.Active != nil:
 		a.Terms, err = pact.Decode(info.Active.Document)
 		a.members = info.Active.Members
-		a.Proposals = slices.DeleteFunc(slices.Clone(info.Proposals), func(v *adminv1.PactVersion) bool { return v.Rejection != nil })
+		a.Proposals = lists.Filter(info.Proposals, func(v *adminv1.PactVersion) bool { return v.Rejection == nil })
 	case len(info.Proposals) > 0:
 		a.Terms, err = pact.Decode(info.Proposals[0].Document)
 	case len(info.Invitations) > 0:

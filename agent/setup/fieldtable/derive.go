@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors/kit/category"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -55,7 +56,7 @@ func commonType(fields ...*adminv1.LocalField) pact.FieldType {
 		}
 		types, hasEnum = append(types, typesByKind[f.Kind]), hasEnum || f.Kind == "enum"
 	}
-	switch types = slices.Compact(slices.Sorted(slices.Values(types))); {
+	switch types = lists.SortedSet(types); {
 	case readOnly > 1:
 	case len(types) == 1:
 		return types[0]
@@ -115,10 +116,7 @@ func Related(f *adminv1.LocalField, path string) *adminv1.LocalField {
 // and has a fitting field in every later system. A field with names needs none, so that the form can say what is missing.
 func (t *Table) Candidates(picks []*adminv1.LocalField) []*adminv1.LocalField {
 	own := t.Own()
-	var later [][]*adminv1.LocalField
-	for _, c := range own[len(picks)+1:] {
-		later = append(later, c.free())
-	}
+	later := lists.Map(own[len(picks)+1:], (*Column).free)
 	fits := func(f *adminv1.LocalField) bool {
 		all := append(slices.Clone(picks), f)
 		return commonType(all...) != "" && (hasNames(f) || !slices.ContainsFunc(later, func(fields []*adminv1.LocalField) bool {
@@ -194,21 +192,21 @@ func (t *Table) deriveField(picks []*adminv1.LocalField) pact.Field {
 // deriveValues returns the values of an enum if the options of picks need a table. Otherwise they sync as texts, so
 // that later options need no change.
 func (t *Table) deriveValues(picks []*adminv1.LocalField) (values []string) {
-	lists := slices.DeleteFunc(slices.Clone(picks), func(f *adminv1.LocalField) bool {
+	enums := lists.Without(picks, func(f *adminv1.LocalField) bool {
 		return f.Kind != "enum" || f.Named || len(f.Options) == 0 || len(f.Options) > maxChoices
 	})
-	if len(lists) == 0 {
+	if len(enums) == 0 {
 		return nil
 	}
-	needsTable := t.showsAgreement() && !lists[0].ReadOnly
-	for _, f := range lists {
-		needsTable = needsTable || len(f.Options) != len(lists[0].Options) || slices.ContainsFunc(f.Options, func(o *adminv1.ValueChoice) bool {
-			return o.Label != o.Value || !slices.ContainsFunc(lists[0].Options, func(first *adminv1.ValueChoice) bool { return first.Value == o.Value })
+	needsTable := t.showsAgreement() && !enums[0].ReadOnly
+	for _, f := range enums {
+		needsTable = needsTable || len(f.Options) != len(enums[0].Options) || slices.ContainsFunc(f.Options, func(o *adminv1.ValueChoice) bool {
+			return o.Label != o.Value || !lists.ContainsBy(enums[0].Options, (*adminv1.ValueChoice).GetValue, o.Value)
 		})
 	}
-	for _, o := range lists[0].Options {
-		if needsTable && o.Label != "" && len(o.Label) <= pact.EnumBytesMax && !slices.Contains(values, o.Label) {
-			values = append(values, o.Label)
+	for _, o := range enums[0].Options {
+		if needsTable && o.Label != "" && len(o.Label) <= pact.EnumBytesMax {
+			values = lists.Add(values, o.Label)
 		}
 	}
 	return values
@@ -258,7 +256,7 @@ func (t *Table) canReuse(f pact.Field, picks []*adminv1.LocalField) bool {
 
 // termsWith returns the whole pact with f added to the table's record type, or in place of its namesake.
 func (t *Table) termsWith(f pact.Field) *pact.Pact {
-	fields := append(slices.DeleteFunc(slices.Clone(t.Terms.Fields), func(old pact.Field) bool { return old.Name == f.Name }), f)
+	fields := append(lists.Without(t.Terms.Fields, func(old pact.Field) bool { return old.Name == f.Name }), f)
 	slices.SortFunc(fields, func(a, b pact.Field) int { return cmp.Compare(a.Name, b.Name) })
 	terms := *t.Terms.Whole()
 	terms.Related = slices.Clone(terms.Related)
@@ -304,7 +302,7 @@ func (t *Table) AddValue(row Row, picks map[string]string) (*Change, error) {
 		return nil, errors.New("each of these values has a counterpart of its own already; choose one that has none")
 	}
 	f := *row.Field
-	shared, at := spare[0].Label, len(slices.DeleteFunc(slices.Clone(f.Values), builtin.IsPairValue))
+	shared, at := spare[0].Label, len(lists.Without(f.Values, builtin.IsPairValue))
 	if f.Name == "status" && !slices.Contains(f.Values, waiting) && !slices.ContainsFunc(spare, func(v *adminv1.ValueChoice) bool { return !isWaiting(v) }) {
 		shared, at = waiting, max(at-1, 0) // as in the built-in pact, so that a later partner gets a ready binding
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -66,11 +67,11 @@ func (r Row) cellOf(choice *adminv1.FieldEdit_Choice) Cell {
 
 // pick returns the field with a name, or the only one with that label, or nil.
 func pick(fields []*adminv1.LocalField, name string) *adminv1.LocalField {
-	if i := slices.IndexFunc(fields, func(f *adminv1.LocalField) bool { return f.Name == name }); i >= 0 {
-		return fields[i]
+	if field := lists.FindBy(fields, (*adminv1.LocalField).GetName, name); field != nil {
+		return field
 	}
-	if i := slices.IndexFunc(fields, func(f *adminv1.LocalField) bool { return strings.EqualFold(Label(fields, f.Name), name) }); i >= 0 {
-		return fields[i]
+	if field := lists.Find(fields, func(f *adminv1.LocalField) bool { return strings.EqualFold(Label(fields, f.Name), name) }); field != nil {
+		return field
 	}
 	if root, path, _ := strings.Cut(name, "."); Find(fields, root).Paths {
 		return Related(Find(fields, root), path)
@@ -86,10 +87,7 @@ func (t *Table) addChosen(choices []*adminv1.FieldEdit_Choice, flow Flow) (*Chan
 	for i, c := range t.Own() {
 		f := cmp.Or(pick(c.Draft.LocalFields, choices[i].Value), pick(c.free(), choices[i].Value))
 		if f == nil {
-			var labels []string
-			for _, candidate := range t.Candidates(picks) {
-				labels = append(labels, candidate.Label)
-			}
+			labels := lists.Map(t.Candidates(picks), (*adminv1.LocalField).GetLabel)
 			return nil, fmt.Errorf("%s has no field %q; these fit: %s", c.Title, choices[i].Value, strings.Join(labels, ", "))
 		}
 		picks = append(picks, f)
@@ -101,7 +99,7 @@ func (t *Table) addChosen(choices []*adminv1.FieldEdit_Choice, flow Flow) (*Chan
 func (c Cell) findValue(name string) (string, error) {
 	var labels []string
 	values := c.Values()
-	if name == "" || c.Rule != nil && len(c.Local().Options) == 0 || slices.ContainsFunc(values, func(v *adminv1.ValueChoice) bool { return v.Value == name }) {
+	if name == "" || c.Rule != nil && len(c.Local().Options) == 0 || lists.ContainsBy(values, (*adminv1.ValueChoice).GetValue, name) {
 		return name, nil
 	}
 	for _, v := range values {

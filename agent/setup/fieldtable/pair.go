@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -142,9 +143,7 @@ func (c Cell) Values() (all []*adminv1.ValueChoice) {
 	if c.Rule == nil {
 		return Agreed(c.agreedValues())
 	}
-	for _, row := range c.Rule.Send {
-		all = append(all, row.From)
-	}
+	all = lists.Map(c.Rule.Send, (*adminv1.ValueRow).GetFrom)
 	return slices.CompactFunc(all, func(a, b *adminv1.ValueChoice) bool { return a.Value == b.Value })
 }
 
@@ -156,10 +155,7 @@ func (c Cell) agreedValues() []string {
 }
 
 func lookUp(rows []*adminv1.ValueRow, from string) string {
-	if i := slices.IndexFunc(rows, func(r *adminv1.ValueRow) bool { return r.From.Value == from }); i >= 0 {
-		return rows[i].To
-	}
-	return ""
+	return lists.Find(rows, func(r *adminv1.ValueRow) bool { return r.From.Value == from }).GetTo()
 }
 
 // sent returns the pact's value for one of the cell's, or "".

@@ -4,7 +4,7 @@
 // A table has a column for each of the site's systems. With a partner, whose mapping is private, its last column is
 // what the pact agrees. The pact between two systems of one site is not shown: a [Pair] of cells hides it.
 //
-// Within agent, it may import binding/... and core/...
+// Within agent, it may import binding/..., core/... and lists.
 package fieldtable
 
 import (
@@ -13,6 +13,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -34,7 +35,7 @@ type Column struct {
 
 // Own returns the columns of the site's systems.
 func (t *Table) Own() []*Column {
-	return slices.DeleteFunc(slices.Clone(t.Columns), func(c *Column) bool { return c.Draft == nil })
+	return lists.Without(t.Columns, func(c *Column) bool { return c.Draft == nil })
 }
 
 func (t *Table) showsAgreement() bool { return len(t.Own()) < len(t.Columns) }
@@ -57,10 +58,7 @@ func Words(name string) string {
 
 // Find returns the field with a name. An unknown one has only its name.
 func Find(fields []*adminv1.LocalField, name string) *adminv1.LocalField {
-	if i := slices.IndexFunc(fields, func(f *adminv1.LocalField) bool { return f.Name == name }); i >= 0 {
-		return fields[i]
-	}
-	return &adminv1.LocalField{Name: name, Label: name}
+	return cmp.Or(lists.FindBy(fields, (*adminv1.LocalField).GetName, name), &adminv1.LocalField{Name: name, Label: name})
 }
 
 // Label returns the label of one of fields, with its name if another field has the same label.
@@ -90,7 +88,7 @@ func IsUnder(path, parent string) bool { return strings.HasPrefix(path+"/", pare
 
 // OtherErrors returns the errors of the column's binding that are not about a rule.
 func (c *Column) OtherErrors() []*adminv1.Problem {
-	return slices.DeleteFunc(slices.Clone(c.Draft.GetErrors()), func(f *adminv1.Problem) bool {
+	return lists.Without(c.Draft.GetErrors(), func(f *adminv1.Problem) bool {
 		return slices.ContainsFunc(c.Draft.Rules, func(r *adminv1.FieldRule) bool { return IsUnder(f.Path, "/fields/"+r.Field) })
 	})
 }
@@ -154,10 +152,7 @@ func (t *Table) cell(c *Column, f *pact.Field) Cell {
 		cell.Label, cell.Sends, cell.Receives = Words(string(f.Name)), allowsPartner(f.Writers) && allowsPartner(f.Readers), allowsPartner(f.Readers)
 		return cell
 	}
-	cell.Rule = &adminv1.FieldRule{Field: string(f.Name)}
-	if i := slices.IndexFunc(c.Draft.Rules, func(r *adminv1.FieldRule) bool { return r.Field == string(f.Name) }); i >= 0 {
-		cell.Rule = c.Draft.Rules[i]
-	}
+	cell.Rule = cmp.Or(lists.FindBy(c.Draft.Rules, (*adminv1.FieldRule).GetField, string(f.Name)), &adminv1.FieldRule{Field: string(f.Name)})
 	if cell.Rule.Source == "" {
 		return cell
 	}
@@ -190,10 +185,10 @@ func (c Cell) Errors() []*adminv1.Problem { return c.about(c.Draft.GetErrors()) 
 func (c Cell) Warnings() []*adminv1.Problem { return c.about(c.Draft.GetWarnings()) }
 
 func (c Cell) about(all []*adminv1.Problem) []*adminv1.Problem {
-	return slices.DeleteFunc(slices.Clone(all), func(f *adminv1.Problem) bool { return !IsUnder(f.Path, "/fields/"+string(c.Field.Name)) })
+	return lists.Filter(all, func(f *adminv1.Problem) bool { return IsUnder(f.Path, "/fields/"+string(c.Field.Name)) })
 }
 
 // FittingFields returns the names of the local fields that the cell can have.
 func (c Cell) FittingFields() []string {
-	return append(slices.DeleteFunc(slices.Clone(c.Rule.CompatibleFields), c.isUsed), c.Rule.LocalFields...)
+	return append(lists.Without(c.Rule.CompatibleFields, c.isUsed), c.Rule.LocalFields...)
 }

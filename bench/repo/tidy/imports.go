@@ -35,7 +35,7 @@ func Areas() []Area {
 // "." is the root's own package. No package may import one of a later folder.
 func Folders() map[string][]string {
 	return map[string][]string{
-		"agent":       {"keys", "store", "core", "binding", "admin", "driver", "health", "service", "pacts", "run", ".", "config", "setup"},
+		"agent":       {"keys", "store", "core", "lists", "binding", "admin", "driver", "health", "service", "pacts", "run", ".", "config", "setup"},
 		"hub":         {"state", "store", "replica", "backup", "service", "health", "cluster", "admin", ".", "config", "hubtest"},
 		"cmd/entente": {"codes", "display", "interrupt", "console", "daemon", "demo", "cli", "."},
 	}

@@ -3,7 +3,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/agent/lists"
 )
 
 func newCompletion() *cobra.Command {
@@ -19,7 +19,7 @@ func newCompletion() *cobra.Command {
 		Long: "Print a script that completes commands, flags, and the names of contexts, systems and pacts. Load it in your\n" +
 			"shell's profile, for example with: source <(entente completion bash).",
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
-		ValidArgs: cmdutil.SortedKeys(shells),
+		ValidArgs: lists.SortedKeys(shells),
 		RunE:      func(c *cobra.Command, args []string) error { return shells[args[0]](c) },
 	}
 }

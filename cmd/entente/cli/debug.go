@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/doctor"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -82,7 +83,7 @@ func writeBundle(c *cobra.Command, path string, o doctor.BundleOptions) error {
 		}
 	}
 	summary := "wrote " + path
-	for _, cause := range cmdutil.SortedKeys(missing) {
+	for _, cause := range lists.SortedKeys(missing) {
 		summary += fmt.Sprintf("\nwithout %s: %s", strings.Join(missing[cause], ", "), render.OneLine(cause))
 	}
 	return render.Done(c, summary, "", struct {

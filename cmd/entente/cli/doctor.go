@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/doctor"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -111,8 +112,8 @@ func reportDoctor(c *cobra.Command, strict bool, findings []*adminv1.Problem) er
 	if count[problem.Critical] > 0 && !slices.ContainsFunc(findings, outsideFiles) {
 		exit = render.ExitInvalid
 	}
-	if i := slices.IndexFunc(findings, func(f *adminv1.Problem) bool { return f.Severity == problem.Critical }); i >= 0 {
-		result.Error = render.CheckError(exit, findings[i].Subject+": "+findings[i].Message, findings[i].Remedy)
+	if found := lists.FindBy(findings, (*adminv1.Problem).GetSeverity, problem.Critical); found != nil {
+		result.Error = render.CheckError(exit, found.Subject+": "+found.Message, found.Remedy)
 	}
 	return render.Report(c, result, exit, func(w *render.Text) {
 		ok, failed, arrow := render.Marks(w)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -34,11 +35,7 @@ func AgentName(a *adminv1.PactAgent) string { return a.GetSite() + "/" + a.GetAg
 
 // Join separates names with commas.
 func Join[S ~string](sites []S) string {
-	var names []string
-	for _, site := range sites {
-		names = append(names, string(site))
-	}
-	return strings.Join(names, ", ")
+	return strings.Join(lists.Strings(sites), ", ")
 }
 
 // StateName returns a state in lower-case words, such as "waiting for keys".
@@ -48,7 +45,7 @@ func StateName(s adminv1.PactState) string {
 
 // IsOutdated reports whether the hub has revoked this agent, which then learns nothing about the pact.
 func IsOutdated(info *adminv1.PactInfo) bool {
-	return slices.ContainsFunc(info.Notices, func(n *adminv1.PactNotice) bool { return n.Code == string(wire.ReasonAgentRevoked) })
+	return lists.ContainsBy(info.Notices, (*adminv1.PactNotice).GetCode, string(wire.ReasonAgentRevoked))
 }
 
 // CheckHub returns an error if the hub is unreachable, so that proposals may be missing from info, which
@@ -81,11 +78,11 @@ func DescribeState(info *adminv1.PactInfo) string {
 // Proposer names the site that has proposed v. If that site joins with v, it also names the inviter,
 // whose signature comes next.
 func Proposer(prev, v *adminv1.PactVersion) string {
-	i := slices.IndexFunc(v.Signatures, func(s *adminv1.PactSignature) bool { return s.Signer.GetSite() != v.Proposer })
-	if i < 0 || slices.Contains(prev.GetMembers(), v.Proposer) {
+	signature := lists.Find(v.Signatures, func(s *adminv1.PactSignature) bool { return s.Signer.GetSite() != v.Proposer })
+	if signature == nil || slices.Contains(prev.GetMembers(), v.Proposer) {
 		return v.Proposer
 	}
-	return v.Proposer + " (invited by " + v.Signatures[i].Signer.GetSite() + ")"
+	return v.Proposer + " (invited by " + signature.Signer.GetSite() + ")"
 }
 
 // Progress returns what a proposal is waiting for, or who has rejected it.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -109,8 +110,7 @@ func changedFields(earlier []*pact.Pact, next *pact.Pact, matches func(old, f *p
 			}
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return lists.SortedSet(names)
 }
 
 // isNarrower reports whether f may refuse a value that old allows.
@@ -125,7 +125,7 @@ func isNarrower(f, old *pact.Field) bool {
 // MemberChanges returns the sites that join and leave if next replaces active, which may be nil.
 func MemberChanges(active, next *adminv1.PactVersion) (added, removed []string) {
 	except := func(all, some []string) []string {
-		return slices.DeleteFunc(slices.Clone(all), func(site string) bool { return slices.Contains(some, site) })
+		return lists.Without(all, func(site string) bool { return slices.Contains(some, site) })
 	}
 	return except(next.Members, active.GetMembers()), except(active.GetMembers(), next.Members)
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/lists"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -41,6 +42,5 @@ func AllMembers(info *adminv1.PactInfo) (sites []string) {
 	for _, v := range info.History {
 		sites = append(sites, v.Members...)
 	}
-	slices.Sort(sites)
-	return slices.Compact(sites)
+	return lists.SortedSet(sites)
 }

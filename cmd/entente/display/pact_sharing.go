@@ -3,6 +3,7 @@ package display
 import (
 	"slices"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 )
@@ -71,5 +72,5 @@ func membersAmong(p *pact.Pact, sites []crdt.Site) string {
 	if len(sites) == 0 {
 		return "all members"
 	}
-	return Join(slices.DeleteFunc(slices.Clone(sites), func(site crdt.Site) bool { return !p.IsMember(site) }))
+	return Join(lists.Filter(sites, func(site crdt.Site) bool { return p.IsMember(site) }))
 }

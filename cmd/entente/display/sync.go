@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -115,8 +116,8 @@ func listSides(ctx context.Context, api *admin.API) (map[string][]Side, error) {
 		i := slices.IndexFunc(list, func(side Side) bool { return side.takes(m) })
 		if i < 0 {
 			connection := &adminv1.ConnectionInfo{Name: m.Connection, Connector: m.Connector, Title: m.Connection}
-			if j := slices.IndexFunc(connections.Connections, func(c *adminv1.ConnectionInfo) bool { return c.Name == m.Connection }); j >= 0 {
-				connection = connections.Connections[j]
+			if info := lists.FindBy(connections.Connections, (*adminv1.ConnectionInfo).GetName, m.Connection); info != nil {
+				connection = info
 			}
 			i, list = len(list), append(list, Side{Connection: connection})
 		}
@@ -130,7 +131,7 @@ func listSides(ctx context.Context, api *admin.API) (map[string][]Side, error) {
 // takes reports whether m is a further record type of the side, or a further project of one of its bindings.
 func (s Side) takes(m *adminv1.Mapping) bool {
 	return s.Connection.Name == m.Connection && (s.Mappings[0].File == m.File ||
-		!slices.ContainsFunc(s.Mappings, func(other *adminv1.Mapping) bool { return other.RecordType == m.RecordType }))
+		!lists.ContainsBy(s.Mappings, (*adminv1.Mapping).GetRecordType, m.RecordType))
 }
 
 // arrangeSides sorts the sides, and sets their titles.
@@ -167,8 +168,7 @@ func partnersOf(p *adminv1.PactInfo, self string) []string {
 	for _, invitation := range p.Invitations {
 		sites = append(sites, invitation.Site)
 	}
-	slices.Sort(sites)
-	return slices.DeleteFunc(slices.Compact(sites), func(site string) bool { return site == self })
+	return slices.DeleteFunc(lists.SortedSet(sites), func(site string) bool { return site == self })
 }
 
 // Undelivered returns the consequence of ending a sync for the edits that the hub does not have, if there are any.

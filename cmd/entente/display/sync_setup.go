@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/lists"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -55,8 +56,8 @@ func Builtins(systems ...*adminv1.ConnectorInfo) (names []string) {
 	for _, name := range slices.Concat([]string{builtin.Ticket}, builtin.Names()) {
 		has := func(c *adminv1.ConnectorInfo) bool { return slices.Contains(c.Pacts, name) }
 		lacks := func(c *adminv1.ConnectorInfo) bool { return len(c.Pacts) > 0 && !has(c) }
-		if slices.ContainsFunc(systems, has) && !slices.ContainsFunc(systems, lacks) && !slices.Contains(names, name) {
-			names = append(names, name)
+		if slices.ContainsFunc(systems, has) && !slices.ContainsFunc(systems, lacks) {
+			names = lists.Add(names, name)
 		}
 	}
 	return names
@@ -89,11 +90,7 @@ func NeedsConfirmation(plan *adminv1.Scan) bool {
 
 // PlanHashes returns the value of adminv1.SyncChange.Confirmed for finished plans.
 func PlanHashes(plans []*adminv1.Scan) string {
-	var hashes []string
-	for _, plan := range plans {
-		hashes = append(hashes, plan.Hash)
-	}
-	return strings.Join(hashes, ",")
+	return strings.Join(lists.Map(plans, (*adminv1.Scan).GetHash), ",")
 }
 
 // IsUntimed reports whether a setup cannot leave out its existing records.
@@ -108,7 +105,7 @@ func IsBlocked(preview *adminv1.Proposal) bool {
 
 // Has reports whether a system belongs to the side.
 func (s Side) Has(system string) bool {
-	return slices.ContainsFunc(s.Mappings, func(m *adminv1.Mapping) bool { return m.System == system })
+	return lists.ContainsBy(s.Mappings, (*adminv1.Mapping).GetSystem, system)
 }
 
 // Export returns the file of an exported sync, which is JSON. Its sides are in the order of the sync's title, by which

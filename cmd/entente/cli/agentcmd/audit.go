@@ -1,12 +1,11 @@
 package agentcmd
 
 import (
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -29,7 +28,7 @@ func newAudit() *cobra.Command {
 			w.Row("TIME", "BY", "ACTION", "DETAILS", "REASON")
 			for _, e := range events {
 				var details []string
-				for _, key := range slices.Sorted(maps.Keys(e.Details)) {
+				for _, key := range lists.SortedKeys(e.Details) {
 					details = append(details, key+"="+render.Quote(e.Details[key]))
 				}
 				w.Row(dateTime(e.Time), e.By, e.Action, strings.Join(details, " "), e.Reason)

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -31,7 +32,7 @@ func (f *selector) clients() ([]*client, error) {
 	if err != nil {
 		return nil, err
 	}
-	sockets = slices.Compact(slices.Sorted(slices.Values(sockets)))
+	sockets = lists.SortedSet(sockets)
 	clients := make([]*client, len(sockets))
 	for i, socket := range sockets {
 		clients[i] = &client{admin.NewClient(socket), f.cmd, socket, len(sockets) == 1}
@@ -161,8 +162,7 @@ func (f *selector) names(ctx context.Context, kind string) ([]string, error) {
 			names = append(names, map[string]string{"system": s.System, "pact": s.Pact}[kind])
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names), err
+	return lists.SortedSet(names), err
 }
 
 // checkName fails if a filter names a system or pact that no agent has, because an

@@ -2,12 +2,12 @@ package agentcmd
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 )
 
@@ -50,6 +50,5 @@ func completions(c *cobra.Command, placeholder string) (all []string) {
 			all = append(all, names...)
 		}
 	}
-	slices.Sort(all)
-	return slices.Compact(all)
+	return lists.SortedSet(all)
 }

@@ -3,6 +3,7 @@ package agentcmd
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -31,7 +32,7 @@ func newConsole() *cobra.Command {
 	}
 	agents.addFlags(c)
 	c.Flags().StringVar(&role, "role", "admin", "admin, or viewer for a session that can change nothing")
-	cmdutil.CompleteFlag(c, "role", func() []string { return cmdutil.SortedKeys(roles) })
+	cmdutil.CompleteFlag(c, "role", func() []string { return lists.SortedKeys(roles) })
 	c.Flags().StringVar(&req.User, "user", "", "name of the link's recipient, for the audit log (default: your account)")
 	return c
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/datadir"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -116,7 +117,7 @@ Other users of this machine can see arguments. To hide the token from them, use 
 	c.MarkFlagsRequiredTogether("proxy-user", "proxy-password-file")
 	cmdutil.CompleteFlag(c, "connector", func() []string {
 		specs, _ := all.Specs() // an error means no completions
-		return cmdutil.SortedKeys(specs)
+		return lists.SortedKeys(specs)
 	})
 	render.AddOutputFlag(c)
 	return c
@@ -355,7 +356,7 @@ func (f *initFlags) setConnection(c *cobra.Command, specs map[string]connectors.
 	}
 	spec, ok := specs[f.connector]
 	if !ok {
-		return render.Usagef("--connector: unknown connector %q; %s", f.connector, yamlfile.DidYouMean(f.connector, cmdutil.SortedKeys(specs)))
+		return render.Usagef("--connector: unknown connector %q; %s", f.connector, yamlfile.DidYouMean(f.connector, lists.SortedKeys(specs)))
 	}
 	t.Connection = &f.connection
 	t.Connection.Spec, t.Connection.Options = spec, map[string]string{}

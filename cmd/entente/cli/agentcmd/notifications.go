@@ -3,13 +3,12 @@ package agentcmd
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
@@ -31,7 +30,7 @@ func newTestNotifications() *cobra.Command {
 				return render.Usagef("%s has no notifications key; see docs/manual/15-notifications-and-webhooks.md", file)
 			}
 			var failures []error
-			names := slices.Sorted(maps.Keys(loaded.Destinations))
+			names := lists.SortedKeys(loaded.Destinations)
 			for _, name := range names {
 				if err := loaded.SendTest(c.Context(), name); err != nil {
 					failures = append(failures, fmt.Errorf("%s: %w", name, err))

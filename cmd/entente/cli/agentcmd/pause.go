@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -66,9 +67,5 @@ func newResume() *cobra.Command {
 }
 
 func pausedSystems(pauses []*adminv1.Pause) string {
-	var names []string
-	for _, p := range pauses {
-		names = append(names, p.System)
-	}
-	return cmp.Or(prefixed("paused: ", strings.Join(names, ", ")), "nothing is paused")
+	return cmp.Or(prefixed("paused: ", strings.Join(lists.Map(pauses, (*adminv1.Pause).GetSystem), ", ")), "nothing is paused")
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -273,7 +274,7 @@ func writeOutcome(w *render.Text, plan *adminv1.Scan) {
 
 func describeTotals(t *adminv1.PlanTotals) string {
 	text := fmt.Sprintf("create %s, change %s", render.Count(t.Creates, "record"), render.Count(t.Fields, "field"))
-	for _, field := range cmdutil.SortedKeys(t.Transitions) {
+	for _, field := range lists.SortedKeys(t.Transitions) {
 		text += fmt.Sprintf(", change the %s of %d", field, t.Transitions[field])
 	}
 	if t.Entries > 0 {
@@ -289,7 +290,7 @@ func describeHolds(outcome *adminv1.PlanOutcome) (text string) {
 	for code, n := range outcome.Outgoing.Holds {
 		holds[code] += n
 	}
-	for _, code := range cmdutil.SortedKeys(holds) {
+	for _, code := range lists.SortedKeys(holds) {
 		text += fmt.Sprintf(", hold %d (%s)", holds[code], code)
 	}
 	return text

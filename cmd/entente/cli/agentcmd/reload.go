@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/platform/yamlfile"
 	"github.com/entente-sync/entente/proto/problem"
 )
 
@@ -46,11 +46,7 @@ func newReload() *cobra.Command {
 
 // writeReload prints the findings of a reload and the systems that do not run.
 func writeReload(w io.Writer, resp *adminv1.ReloadConfigResponse) {
-	var findings []yamlfile.Finding
-	for _, f := range resp.Findings {
-		findings = append(findings, problem.AsFinding(f))
-	}
-	render.Findings(w, findings)
+	render.Findings(w, lists.Map(resp.Findings, problem.AsFinding))
 	for _, stopped := range resp.Stopped {
 		fmt.Fprintln(w, render.OneLine(stopped.Message))
 	}

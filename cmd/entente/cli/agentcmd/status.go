@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/hubdial"
@@ -141,7 +142,7 @@ func foldTables(s *adminv1.AgentStatus) {
 			most, isFolded[system.System] = max(most, tables[system.Connection]), true
 		}
 		if most > 1 {
-			sum.System = fmt.Sprintf("%s (%d tables)", strings.Join(slices.Sorted(maps.Keys(tables)), ", "), most)
+			sum.System = fmt.Sprintf("%s (%d tables)", strings.Join(lists.SortedKeys(tables), ", "), most)
 			sum.Linked = slices.Min(slices.Collect(maps.Values(linked)))
 			s.Systems = append(slices.DeleteFunc(s.Systems, isTable), sum)
 		}
@@ -197,7 +198,7 @@ func writeStatusTable(w *render.Text, statuses []*adminv1.AgentStatus, wide bool
 			add(pact, []any{system.System, system.Linked, system.PendingReads + system.PendingWrites, system.InDoubt, system.Holds, system.Detached})
 		}
 		for _, p := range s.Pacts {
-			if !slices.ContainsFunc(s.Systems, func(system *adminv1.SystemStatus) bool { return system.Pact == p.Pact }) {
+			if !lists.ContainsBy(s.Systems, (*adminv1.SystemStatus).GetPact, p.Pact) {
 				add(pactCells(p), dashes)
 			}
 		}
@@ -294,8 +295,5 @@ func writeHeads(w io.Writer, s *adminv1.AgentStatus) {
 }
 
 func findPact(s *adminv1.AgentStatus, name string) *adminv1.PactStatus {
-	if i := slices.IndexFunc(s.Pacts, func(p *adminv1.PactStatus) bool { return p.Pact == name }); i >= 0 {
-		return s.Pacts[i]
-	}
-	return &adminv1.PactStatus{Pact: name}
+	return cmp.Or(lists.FindBy(s.Pacts, (*adminv1.PactStatus).GetPact, name), &adminv1.PactStatus{Pact: name})
 }

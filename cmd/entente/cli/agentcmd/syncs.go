@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -41,17 +42,13 @@ func summarizeSync(s *display.Sync, status *adminv1.AgentStatus) syncSummary {
 	out := syncSummary{Name: s.Name, Title: s.Title(), Files: []string{}}
 	for _, side := range s.Sides {
 		for _, m := range side.Mappings {
-			if !slices.Contains(out.Files, m.File) {
-				out.Files = append(out.Files, m.File)
-			}
+			out.Files = lists.Add(out.Files, m.File)
 		}
 	}
-	problems := slices.DeleteFunc(slices.Clone(status.Problems), func(p *adminv1.Problem) bool {
+	problems := lists.Without(status.Problems, func(p *adminv1.Problem) bool {
 		return p.Code == admin.CodeRecoveryFile || len(p.Pacts) > 0 && !slices.Contains(p.Pacts, s.Name)
 	})
-	for _, p := range problems {
-		out.Problems = append(out.Problems, problem.Line(p))
-	}
+	out.Problems = lists.Map(problems, problem.Line)
 	linked, paused := map[string]uint32{}, false // by record type, because the systems of one type have copies of the same records
 	for _, system := range status.Systems {
 		if system.Pact == s.Name {

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -146,11 +147,11 @@ func connect(c *cobra.Command, agent *client, arg string, settings map[string]st
 		}
 		connector, scope = "sqlite", file[2]
 	}
-	i := slices.IndexFunc(all.Connectors, func(info *adminv1.ConnectorInfo) bool { return info.Name == connector })
-	if i < 0 {
+	found := lists.FindBy(all.Connectors, (*adminv1.ConnectorInfo).GetName, connector)
+	if found == nil {
 		return nil, render.Usagef("%s is neither a connection of the agent, nor a connector, nor an SQLite file; see entente connector ls", connector)
 	}
-	s.connector, s.side.Connection = all.Connectors[i], name
+	s.connector, s.side.Connection = found, name
 	for key, value := range settings {
 		if setting, ok := strings.CutPrefix(key, "scope."); ok {
 			s.side.Scope[setting] = value
@@ -194,7 +195,7 @@ func printCautions(c *cobra.Command, info *adminv1.ConnectorInfo, settings map[s
 func fittingMethod(c *adminv1.ConnectorInfo, settings map[string]string) string {
 	for _, method := range c.Auth {
 		fits := func(key string) bool {
-			return slices.ContainsFunc(method.Settings, func(s *adminv1.ConnectorSetting) bool { return s.Key == key }) == (settings[key] != "")
+			return lists.ContainsBy(method.Settings, (*adminv1.ConnectorSetting).GetKey, key) == (settings[key] != "")
 		}
 		if fits("auth.username") && fits("auth.client_id") && !method.Login {
 			return method.Method
@@ -267,8 +268,8 @@ func connectSQLite(c *cobra.Command, agent *client, list *adminv1.ListConnection
 	address := (&url.URL{Scheme: "file", Path: "/" + strings.TrimPrefix(filepath.ToSlash(path), "/")}).String()
 	base := cmp.Or(builtin.ValidName(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))), "sqlite")
 	isEmpty, name = info == nil || info.Size() == 0, base
-	if i := slices.IndexFunc(list.Connections, func(info *adminv1.ConnectionInfo) bool { return info.Settings["url"] == address }); i >= 0 {
-		return list.Connections[i].Name, isEmpty, nil
+	if found := lists.Find(list.Connections, func(info *adminv1.ConnectionInfo) bool { return info.Settings["url"] == address }); found != nil {
+		return found.Name, isEmpty, nil
 	}
 	for n := 2; slices.ContainsFunc(list.Connections, func(info *adminv1.ConnectionInfo) bool { return strings.EqualFold(info.Name, name) }); n++ {
 		name = fmt.Sprintf("%s-%d", base, n)

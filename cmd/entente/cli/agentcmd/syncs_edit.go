@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -115,9 +116,7 @@ func (f *syncEdit) addFieldEdits() {
 	}
 	add := func(kind adminv1.FieldEdit_Kind, choices ...string) *adminv1.FieldEdit {
 		e := &adminv1.FieldEdit{Kind: kind, Record: f.record, Field: f.field}
-		for _, text := range choices {
-			e.Choices = append(e.Choices, parseChoice(text))
-		}
+		e.Choices = lists.Map(choices, parseChoice)
 		f.change.Fields = append(f.change.Fields, e)
 		return e
 	}
@@ -187,8 +186,8 @@ func changeSync(c *cobra.Command, agent *client, change *adminv1.SyncChange, dry
 	if proposal.Plans, err = awaitPlans(c, agent, proposal.Plans...); err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(proposal.Plans, func(p *adminv1.Scan) bool { return p.State != adminv1.Scan_STATE_DONE }); i >= 0 {
-		return fmt.Errorf("nothing was changed, because the check of the records of %s has ended as %s", proposal.Plans[i].System, planSummary(proposal.Plans[i]))
+	if scan := lists.Find(proposal.Plans, func(p *adminv1.Scan) bool { return p.State != adminv1.Scan_STATE_DONE }); scan != nil {
+		return fmt.Errorf("nothing was changed, because the check of the records of %s has ended as %s", scan.System, planSummary(scan))
 	}
 	if dryRun {
 		return render.Report(c, render.Result{OK: true, Summary: "nothing was changed", Result: proposal}, render.ExitDone, func(w *render.Text) {

@@ -26,19 +26,19 @@ func newUnapplied() *cobra.Command {
 			"but silent. Changes that the hub does not have yet are counted in entente status, under OUTBOX.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			lists, err := queryOne(c.Context(), &agents, func(api *admin.API, ctx context.Context) (*adminv1.ListUnappliedResponse, error) {
+			responses, err := queryOne(c.Context(), &agents, func(api *admin.API, ctx context.Context) (*adminv1.ListUnappliedResponse, error) {
 				return api.ListUnapplied(ctx, req)
 			})
 			if err != nil {
 				return err
 			}
 			found := func(l *adminv1.ListUnappliedResponse) bool { return len(l.Changes) > 0 }
-			return showList(c, lists.items, "no agents", found, func(w *render.Text) {
-				if !slices.ContainsFunc(lists.items, found) {
+			return showList(c, responses.items, "no agents", found, func(w *render.Text) {
+				if !slices.ContainsFunc(responses.items, found) {
 					fmt.Fprintln(w, "no change is known to be unapplied")
 					return
 				}
-				writeUnappliedTable(w, lists.items)
+				writeUnappliedTable(w, responses.items)
 			})
 		},
 	}
@@ -48,14 +48,14 @@ func newUnapplied() *cobra.Command {
 	return c
 }
 
-func writeUnappliedTable(w *render.Text, lists []*adminv1.ListUnappliedResponse) {
+func writeUnappliedTable(w *render.Text, responses []*adminv1.ListUnappliedResponse) {
 	w.Row("SITE", "PACT", "SYSTEM", "RECORD", "FIELD", "PARTNER", "SINCE", "REASON")
-	for _, l := range lists {
+	for _, l := range responses {
 		for _, c := range l.Changes {
 			w.Row(l.Site, c.Pact, render.OrDash(c.System), cmp.Or(c.Number, c.Record), admin.ChangeText(c), c.Partner, dateTime(c.Since), admin.ReasonText(c.Reason))
 		}
 	}
-	if slices.ContainsFunc(lists, (*adminv1.ListUnappliedResponse).GetMore) {
+	if slices.ContainsFunc(responses, (*adminv1.ListUnappliedResponse).GetMore) {
 		fmt.Fprintln(w, "there are more changes than are listed")
 	}
 }

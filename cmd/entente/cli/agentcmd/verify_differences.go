@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -192,8 +193,8 @@ func writeDifferences(ctx context.Context, w *render.Text, all scans, intended b
 		}
 		for _, row := range page {
 			w.Row(row.Site, row.System, row.name(), row.what(), strings.ReplaceAll(row.Outcome, "_", " "), row.cause(), row.Detail)
-			if line := row.cause() + ": " + row.Remedy; row.Remedy != "" && !slices.Contains(remedies, line) {
-				remedies = append(remedies, line)
+			if line := row.cause() + ": " + row.Remedy; row.Remedy != "" {
+				remedies = lists.Add(remedies, line)
 			}
 		}
 		return flushLong(w, &buffered, len(page))
@@ -220,9 +221,8 @@ func writeDifferencesCSV(ctx context.Context, w io.Writer, all scans, intended b
 	return eachDifference(ctx, all, intended, func(page []differenceRow) error {
 		lines := make([][]string, len(page))
 		for i, r := range page {
-			for _, cell := range []string{r.Site, r.System, r.Key, r.Number, r.Record, r.Outcome, r.Kind, r.Field, r.Entry, r.Reason, r.Code, r.Detail, r.Remedy, r.Repair} {
-				lines[i] = append(lines[i], inertCell(cell))
-			}
+			cells := []string{r.Site, r.System, r.Key, r.Number, r.Record, r.Outcome, r.Kind, r.Field, r.Entry, r.Reason, r.Code, r.Detail, r.Remedy, r.Repair}
+			lines[i] = lists.Map(cells, inertCell)
 		}
 		return out.WriteAll(lines)
 	})

@@ -20,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -290,12 +291,12 @@ func (f *initFlags) loadPact(s *setup.Source) (p *pact.Pact, proposed []byte, er
 
 // writeNewFiles writes the files. Without force, it writes none if one of them exists.
 func writeNewFiles(files map[string][]byte, force bool) error {
-	for _, name := range cmdutil.SortedKeys(files) {
+	for _, name := range lists.SortedKeys(files) {
 		if _, err := os.Stat(name); !force && !errors.Is(err, fs.ErrNotExist) {
 			return render.Usagef("%s exists; choose another file with -f, or overwrite it with --force", name)
 		}
 	}
-	for _, name := range cmdutil.SortedKeys(files) {
+	for _, name := range lists.SortedKeys(files) {
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 			return render.EnvironmentError(err)
 		}

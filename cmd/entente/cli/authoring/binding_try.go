@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/check"
 	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
@@ -310,7 +311,7 @@ func (f *tryField) writtenCell() string {
 // cellsOf formats a single value alone, and several as NAME=VALUE.
 func cellsOf(m map[string]*string) string {
 	var parts []string
-	for _, name := range slices.Sorted(maps.Keys(m)) {
+	for _, name := range lists.SortedKeys(m) {
 		text := render.Clip(m[name])
 		if len(m) > 1 {
 			text = name + "=" + text

@@ -6,15 +6,14 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"maps"
 	"net/url"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors"
@@ -116,7 +115,7 @@ func (f *certifyFlags) run(c *cobra.Command, part config.Part) error {
 	}
 	out := certification{
 		Connection: part.Connection, Connector: conn.Spec.Name, Scope: part.Name, DryRun: f.dryRun, OK: true,
-		Fields: append(d.Fields.Names(), slices.Sorted(maps.Keys(d.Fields.OnCreate))...), Deletes: object.Capabilities().Deletes,
+		Fields: append(d.Fields.Names(), lists.SortedKeys(d.Fields.OnCreate)...), Deletes: object.Capabilities().Deletes,
 	}
 	out.printPlan(c.ErrOrStderr(), conn.Env.URL, object)
 	if !f.dryRun {

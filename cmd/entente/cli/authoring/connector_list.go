@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors"
@@ -70,13 +71,13 @@ func listConnectors(names []string) ([]connectorInfo, error) {
 		return nil, err
 	}
 	if len(names) == 0 {
-		names = cmdutil.SortedKeys(specs)
+		names = lists.SortedKeys(specs)
 	}
 	var list []connectorInfo
 	for _, name := range names {
 		spec, ok := specs[name]
 		if !ok {
-			return nil, render.Usagef("unknown connector %q; %s", name, yamlfile.DidYouMean(name, cmdutil.SortedKeys(specs)))
+			return nil, render.Usagef("unknown connector %q; %s", name, yamlfile.DidYouMean(name, lists.SortedKeys(specs)))
 		}
 		list = append(list, describeConnector(spec))
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors/all"
@@ -49,7 +50,7 @@ func bindingSchema(opts binding.SchemaOptions) (*yamlfile.Schema, error) {
 
 func newSchema() *cobra.Command {
 	var configFile, from, pactName string
-	kinds := cmdutil.SortedKeys(schemaOf)
+	kinds := lists.SortedKeys(schemaOf)
 	c := &cobra.Command{
 		Use:   "schema [KIND]",
 		Short: "Print the reference or JSON Schema of a kind of file",
@@ -118,7 +119,7 @@ func loadBindingContext(ctx context.Context, configFile, from, pactName string) 
 	if err != nil {
 		return binding.SchemaOptions{}, err
 	}
-	out := binding.SchemaOptions{Connectors: cmdutil.SortedKeys(specs)}
+	out := binding.SchemaOptions{Connectors: lists.SortedKeys(specs)}
 	s := &config.System{}
 	if from != "" {
 		if s, err = openSystem(configFile, config.ParsePart(from)); err != nil {

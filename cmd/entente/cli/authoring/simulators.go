@@ -5,6 +5,7 @@ package authoring
 import (
 	"slices"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
 
@@ -12,8 +13,8 @@ import (
 func simulatorNames(connector string) []string {
 	names := []string{}
 	for _, d := range slices.Concat(simulators.All(), simulators.Editors(), simulators.Sinks()) {
-		if d.Connector == connector && !slices.Contains(names, d.Name) {
-			names = append(names, d.Name)
+		if d.Connector == connector {
+			names = lists.Add(names, d.Name)
 		}
 	}
 	return names

@@ -1,7 +1,6 @@
 package authoring
 
 import (
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/connectors/profiles"
@@ -93,7 +93,7 @@ func (w *Workspace) readProfiles(sources []source) {
 			}
 		}
 	}
-	for _, dir := range slices.Sorted(maps.Keys(nearby)) {
+	for _, dir := range lists.SortedKeys(nearby) {
 		found, _ := profiles.ReadDir(dir, nil) // they were not selected for linting
 		all = append(all, found...)
 	}
@@ -183,7 +183,7 @@ func commonPrefixLen(a, b string) int {
 
 func (w *Workspace) readBinding(s source) {
 	b, findings := binding.LoadFrom(s.file, s.src, binding.Sources{
-		Pacts: w.nearestPacts(s.file), Connectors: slices.Sorted(maps.Keys(w.specs)),
+		Pacts: w.nearestPacts(s.file), Connectors: lists.SortedKeys(w.specs),
 		Read: func(path string) ([]byte, error) { return os.ReadFile(filepath.Join(filepath.Dir(s.file), path)) },
 	})
 	w.findings = append(w.findings, findings...)
@@ -202,8 +202,8 @@ func (w *Workspace) readBinding(s source) {
 // The findings are warnings, because the agent may have bindings that are not being linted.
 func (w *Workspace) checkReferences() {
 	for _, b := range w.Bindings {
-		_, findings := b.Targets(slices.DeleteFunc(slices.Clone(w.Bindings), func(other *binding.Binding) bool {
-			return filepath.Dir(other.File()) != filepath.Dir(b.File())
+		_, findings := b.Targets(lists.Filter(w.Bindings, func(other *binding.Binding) bool {
+			return filepath.Dir(other.File()) == filepath.Dir(b.File())
 		}))
 		for _, f := range findings {
 			f.Warning = true

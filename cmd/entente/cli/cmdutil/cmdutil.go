@@ -3,10 +3,8 @@ package cmdutil
 import (
 	"errors"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -87,9 +85,6 @@ func DevSocketDir() string {
 
 // Software returns the name and version that this binary reports to a hub.
 func Software() string { return "entente/" + Version() }
-
-// SortedKeys returns the keys of m in order.
-func SortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // CheckDir returns an error that names setting, a flag or a key, if dir cannot be written or created.
 func CheckDir(setting, dir string) error {

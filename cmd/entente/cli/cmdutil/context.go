@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
 
@@ -55,5 +56,5 @@ func contextNames() []string {
 	if err != nil {
 		return nil
 	}
-	return SortedKeys(all.Contexts)
+	return lists.SortedKeys(all.Contexts)
 }

@@ -3,11 +3,10 @@ package cmdutil
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -57,7 +56,7 @@ func LoadContexts(path string) (*Contexts, error) {
 		return nil, configfile.Invalid(findings)
 	}
 	if _, ok := out.Contexts[out.Selected]; out.Selected != "" && !ok {
-		doc.Fail("config.invalid", "/selected", yamlfile.DidYouMean(out.Selected, slices.Sorted(maps.Keys(out.Contexts))), "there is no context %q", out.Selected)
+		doc.Fail("config.invalid", "/selected", yamlfile.DidYouMean(out.Selected, lists.SortedKeys(out.Contexts)), "there is no context %q", out.Selected)
 	}
 	if findings := doc.Findings(); len(findings) > 0 {
 		return nil, configfile.Invalid(findings)
@@ -69,7 +68,7 @@ func LoadContexts(path string) (*Contexts, error) {
 func (c *Contexts) Get(name string) (Context, error) {
 	one, ok := c.Contexts[name]
 	if !ok {
-		return one, fmt.Errorf("%w: there is no context %q; %s", configfile.ErrInvalid, name, yamlfile.DidYouMean(name, slices.Sorted(maps.Keys(c.Contexts))))
+		return one, fmt.Errorf("%w: there is no context %q; %s", configfile.ErrInvalid, name, yamlfile.DidYouMean(name, lists.SortedKeys(c.Contexts)))
 	}
 	return one, nil
 }

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 )
@@ -171,8 +172,8 @@ var (
 // codesIn returns the codes of the catalog that occur in text.
 func codesIn(text string) (found []string) {
 	for _, word := range codeShape.FindAllString(text, -1) {
-		if slices.Contains(knownCodes(), word) && !slices.Contains(found, word) {
-			found = append(found, word)
+		if slices.Contains(knownCodes(), word) {
+			found = lists.Add(found, word)
 		}
 	}
 	return found

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/lists"
 	agentpacts "github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
@@ -271,8 +272,8 @@ func checkNewAgents(active, proposal *adminv1.PactVersion, fingerprint string) e
 	if err != nil {
 		return render.Usagef("--fingerprint: a fingerprint has 64 hexadecimal digits")
 	}
-	added := slices.DeleteFunc(slices.Clone(proposal.Agents), func(a *adminv1.PactAgent) bool {
-		return slices.ContainsFunc(active.GetAgents(), func(old *adminv1.PactAgent) bool { return old.Fingerprint == a.Fingerprint })
+	added := lists.Without(proposal.Agents, func(a *adminv1.PactAgent) bool {
+		return lists.ContainsBy(active.GetAgents(), (*adminv1.PactAgent).GetFingerprint, a.Fingerprint)
 	})
 	if len(added) == 0 {
 		return render.Usagef("version %d adds no agent, so --fingerprint does not apply", proposal.Number)
@@ -295,7 +296,7 @@ func selectProposal(info *adminv1.PactInfo, prefix, usage string, eligible func(
 	if prefix != "" && len(prefix) < minHashDigits {
 		return nil, render.Usagef("give at least %d digits of the proposal's hash", minHashDigits)
 	}
-	found := slices.DeleteFunc(slices.Clone(info.Proposals), func(v *adminv1.PactVersion) bool {
+	found := lists.Without(info.Proposals, func(v *adminv1.PactVersion) bool {
 		return !strings.HasPrefix(v.Hash, prefix) || prefix == "" && !eligible(v)
 	})
 	switch {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -122,8 +123,8 @@ func (s *session) bindingFiles() map[crdt.Pact][]string {
 func (s *session) lacksBinding(name string) bool {
 	status, err := s.Status(s.ctx)
 	return err == nil && len(s.bindingFiles()[crdt.Pact(name)]) == 0 &&
-		!slices.ContainsFunc(status.Systems, func(system *adminv1.SystemStatus) bool { return system.Pact == name }) &&
-		!slices.ContainsFunc(status.Problems, func(p *adminv1.Problem) bool { return p.Code == admin.CodeSystemStopped })
+		!lists.ContainsBy(status.Systems, (*adminv1.SystemStatus).GetPact, name) &&
+		!lists.ContainsBy(status.Problems, (*adminv1.Problem).GetCode, admin.CodeSystemStopped)
 }
 
 // describesTables reports whether the active version of a pact was generated from tables.

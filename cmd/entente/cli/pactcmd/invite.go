@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
@@ -239,9 +240,8 @@ func (f *inviteFlags) needsActivePact(self string) bool {
 
 // isWith reports whether site is a member of the named pact.
 func isWith(pacts []*adminv1.PactInfo, name crdt.Pact, site string) bool {
-	return slices.ContainsFunc(pacts, func(p *adminv1.PactInfo) bool {
-		return p.Name == string(name) && slices.Contains(p.Active.GetMembers(), site)
-	})
+	p := lists.FindBy(pacts, (*adminv1.PactInfo).GetName, string(name))
+	return slices.Contains(p.GetActive().GetMembers(), site)
 }
 
 // isWithOthers reports whether the named pact is active without site, or is offered to another site.
@@ -260,7 +260,7 @@ func isWithOthers(pacts []*adminv1.PactInfo, name crdt.Pact, site string) bool {
 // resolveTerms returns the terms to offer. If they are those of an active pact, it names that in the
 // request.
 func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, invited crdt.Site) (terms *pact.Pact, err error) {
-	pacts = slices.DeleteFunc(slices.Clone(pacts), func(p *adminv1.PactInfo) bool { return p.State != adminv1.PactState_PACT_STATE_ACTIVE })
+	pacts = lists.FilterBy(pacts, (*adminv1.PactInfo).GetState, adminv1.PactState_PACT_STATE_ACTIVE)
 	if !f.needsActivePact(string(self)) {
 		f.pact = cmp.Or(f.pact, builtin.Ticket)
 	}
@@ -290,11 +290,11 @@ func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, 
 	if terms.Name, err = crdt.ParsePact(cmp.Or(f.name, string(terms.Name))); err != nil {
 		return nil, render.Usagef("--name: %w", err)
 	}
-	switch i := slices.IndexFunc(pacts, func(p *adminv1.PactInfo) bool { return p.Name == string(terms.Name) }); {
-	case f.addMember && i < 0:
+	switch info := lists.FindBy(pacts, (*adminv1.PactInfo).GetName, string(terms.Name)); {
+	case f.addMember && info == nil:
 		return nil, render.Usagef("--add-member: this agent has no active pact %s; see %s", terms.Name, s.command("pact list"))
-	case f.needsActivePact(string(self)) && i >= 0 && isFile(f.pact):
-		return terms, s.checkCurrent(f.pact, terms, pacts[i])
+	case f.needsActivePact(string(self)) && info != nil && isFile(f.pact):
+		return terms, s.checkCurrent(f.pact, terms, info)
 	}
 	return terms, nil
 }

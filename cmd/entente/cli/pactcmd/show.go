@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -229,7 +230,7 @@ func (s *session) diffVersion(info *adminv1.PactInfo, number string) error {
 }
 
 func (s *session) diffProposals(info *adminv1.PactInfo) error {
-	open := slices.DeleteFunc(slices.Clone(info.Proposals), func(v *adminv1.PactVersion) bool { return v.Rejection != nil })
+	open := lists.Filter(info.Proposals, func(v *adminv1.PactVersion) bool { return v.Rejection == nil })
 	if err := display.CheckHub(info); err != nil && len(open) == 0 {
 		return err
 	}

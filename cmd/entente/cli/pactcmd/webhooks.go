@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/retry"
@@ -34,7 +35,7 @@ func (s *session) webhookNote(pact string, used bool) string {
 			return unknown
 		}
 		note := ""
-		pending := used && slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool { return p.Pact == pact })
+		pending := used && lists.ContainsBy(status.Pacts, (*adminv1.PactStatus).GetPact, pact)
 		for _, n := range status.Problems {
 			if deleting := n.Code == admin.CodeWebhookDeleting; deleting || n.Code == admin.CodeWebhookLeft {
 				note, pending = note+"\n"+render.OneLine(n.Code+": "+n.Message), pending || deleting

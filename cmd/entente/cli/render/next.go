@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/entente-sync/entente/agent/lists"
 )
 
 // Next prints a "next:" line, unless step is empty.
@@ -50,11 +52,11 @@ func Commands(c *cobra.Command, sentence string) string {
 func findCommand(root *cobra.Command, line string) *cobra.Command {
 	c := root
 	for _, name := range strings.Fields(line)[1:] {
-		i := slices.IndexFunc(c.Commands(), func(sub *cobra.Command) bool { return sub.Name() == name })
-		if i < 0 {
+		sub := lists.FindBy(c.Commands(), (*cobra.Command).Name, name)
+		if sub == nil {
 			break
 		}
-		c = c.Commands()[i]
+		c = sub
 	}
 	return c
 }

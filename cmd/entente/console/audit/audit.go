@@ -7,15 +7,14 @@ import (
 	"cmp"
 	"embed"
 	"html/template"
-	"maps"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -91,7 +90,7 @@ func (p *pages) export(r *http.Request) (web.Response, error) {
 
 func csvRow(e *adminv1.AuditEvent) []string {
 	var pairs []string
-	for _, key := range slices.Sorted(maps.Keys(e.Details)) {
+	for _, key := range lists.SortedKeys(e.Details) {
 		pairs = append(pairs, key+": "+e.Details[key])
 	}
 	at := "" // a damaged line has no time
@@ -130,7 +129,7 @@ type detail struct{ Name, Value string }
 
 // details returns the prominent details of an event, or else all others.
 func details(e *adminv1.AuditEvent, wantProminent bool) (list []detail) {
-	for _, key := range slices.Sorted(maps.Keys(e.Details)) {
+	for _, key := range lists.SortedKeys(e.Details) {
 		if label, ok := prominent[key]; ok == wantProminent {
 			list = append(list, detail{cmp.Or(label, key), e.Details[key]})
 		}

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -158,11 +159,11 @@ func (p *pages) report(r *http.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(all, func(j *adminv1.Scan) bool { return j.System == r.URL.Query().Get("system") })
-	if i < 0 {
+	scan := lists.FindBy(all, (*adminv1.Scan).GetSystem, r.URL.Query().Get("system"))
+	if scan == nil {
 		return nil, web.NotFoundf("this system has had no such job")
 	}
-	j := describe(all[i], nil)
+	j := describe(scan, nil)
 	rows := [][]string{{"system", "job", "state", "started", "filter", "outcome", "records", "description"}}
 	add := func(outcome, records, description string) {
 		rows = append(rows, []string{j.System, j.Title, j.Status, j.Started.AsTime().Format(time.RFC3339), j.Filter, outcome, records, description})

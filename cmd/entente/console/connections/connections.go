@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -63,11 +64,7 @@ func pathOf(name string) string { return "/connections/" + url.PathEscape(name) 
 
 func assess(info *adminv1.ConnectionInfo, status *adminv1.AgentStatus) connection {
 	c := connection{ConnectionInfo: info, Tone: web.ToneWait, State: "Not syncing yet"}
-	for _, s := range status.Connections {
-		if s.Connection == info.Name {
-			c.Status = s
-		}
-	}
+	c.Status = lists.FindBy(status.Connections, (*adminv1.ConnectionStatus).GetConnection, info.Name)
 	if len(info.Systems) == 0 {
 		c.State = "Not used yet"
 	}

@@ -2,7 +2,6 @@ package hubpage
 
 import (
 	"maps"
-	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -11,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
@@ -50,7 +50,7 @@ func (v *view) HasLeader() bool { return v.Hub.Health == adminv1.HubHealth_HUB_H
 
 // Verdict answers whether anything is wrong.
 func (v *view) Verdict() web.Banner {
-	open := slices.DeleteFunc(slices.Clone(v.Problems), func(p *adminv1.Problem) bool { return p.Severity < problem.Warning })
+	open := lists.Without(v.Problems, func(p *adminv1.Problem) bool { return p.Severity < problem.Warning })
 	switch {
 	case len(open) == 0:
 		return web.Banner{Tone: web.ToneOK, Text: "The hub is healthy"}

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"net/http"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/crdt/value/align"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -92,11 +92,10 @@ func (p *pages) showConflict(r *http.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(all, func(c *adminv1.Conflict) bool { return c.Loser.GetOp() == r.FormValue("op") })
-	if i < 0 {
+	c := lists.Find(all, func(c *adminv1.Conflict) bool { return c.Loser.GetOp() == r.FormValue("op") })
+	if c == nil {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the record has no such conflict")
 	}
-	c := all[i]
 	data := conflictData{Conflict: c, Back: conflictsURL(c.Pact, c.Field), Open: c.State == adminv1.Conflict_STATE_OPEN, CanKeep: admin.CanKeep(c)}
 	data.CanRestore = data.Open && c.Obstacle == "" && !c.Overruled
 	data.Kept.FieldVersion, data.Lost.FieldVersion = cmp.Or(c.Current, &adminv1.FieldVersion{}), c.Loser

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -43,10 +44,7 @@ func (e *editor) AcceptConditions() conditions {
 // sharedFields returns the pact's fields that a condition can test, with labels for their values.
 func (e *editor) sharedFields() (all []*adminv1.LocalField) {
 	for _, f := range e.SharedFields {
-		var values []string
-		for _, o := range f.Options {
-			values = append(values, o.Value)
-		}
+		values := lists.Map(f.Options, (*adminv1.ValueChoice).GetValue)
 		all = append(all, &adminv1.LocalField{Name: f.Name, Label: f.Name, Kind: f.Kind, Options: fieldtable.Agreed(values)})
 	}
 	return all

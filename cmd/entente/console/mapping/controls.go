@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -42,7 +43,7 @@ type findings struct{ Errors, Warnings []*adminv1.Problem }
 
 func (e *editor) findings(match func(path string) bool) findings {
 	other := func(f *adminv1.Problem) bool { return !match(f.Path) }
-	return findings{slices.DeleteFunc(slices.Concat(e.RejectedEdits, e.Errors), other), slices.DeleteFunc(slices.Clone(e.Warnings), other)}
+	return findings{slices.DeleteFunc(slices.Concat(e.RejectedEdits, e.Errors), other), lists.Without(e.Warnings, other)}
 }
 
 // FindingsAt returns the findings at a path of the YAML and below it.
@@ -127,10 +128,7 @@ func TakesConstant(f *adminv1.LocalField) bool {
 func constantChoices(f *adminv1.LocalField, none string) (options []web.Option, help string) {
 	switch f.Kind {
 	case "set":
-		var examples []string
-		for _, o := range f.Options[:min(len(f.Options), 5)] {
-			examples = append(examples, o.Value)
-		}
+		examples := lists.Map(f.Options[:min(len(f.Options), 5)], (*adminv1.ValueChoice).GetValue)
 		return nil, "One or several, with commas, such as: " + cmp.Or(strings.Join(examples, ", "), "support, customer")
 	case "ref":
 		return nil, "The ID of a record in this system. In Jira, enter its key, such as OPS-7."
@@ -191,11 +189,11 @@ func recordNumber(number string) string {
 
 // Incoming returns a control with which the preview tries each value of an enum, or nil for other fields.
 func (e *editor) Incoming(f *adminv1.FieldPreview) *control {
-	i := slices.IndexFunc(e.Rules, func(r *adminv1.FieldRule) bool { return r.Field == f.Field && r.Type == "enum" })
-	if i < 0 {
+	rule := lists.Find(e.Rules, func(r *adminv1.FieldRule) bool { return r.Field == f.Field && r.Type == "enum" })
+	if rule == nil {
 		return nil
 	}
-	c := e.newControl("received."+f.Field, "Incoming "+fieldtable.Words(f.Field), f.Received, ValueOptions("", fieldtable.Agreed(e.Rules[i].PactValues))...)
+	c := e.newControl("received."+f.Field, "Incoming "+fieldtable.Words(f.Field), f.Received, ValueOptions("", fieldtable.Agreed(rule.PactValues))...)
 	c.Disabled = false
 	return &c
 }

@@ -3,13 +3,13 @@ package mapping
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -56,7 +56,7 @@ func changed(form *web.Form, name string) bool {
 
 // readEdits returns the edits that a form's controls and buttons ask for.
 func readEdits(form *web.Form) (edits []*adminv1.DraftEdit) {
-	for _, name := range slices.Sorted(maps.Keys(form.Values)) {
+	for _, name := range lists.SortedKeys(form.Values) {
 		number, escaped, isEdit := strings.Cut(name, "/")
 		kind, err := strconv.ParseInt(number, 10, 32)
 		if err != nil || !isEdit || !changed(form, name) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -101,7 +102,7 @@ func (t target) apply(r *http.Request, e *adminv1.FieldEdit, done string) (web.R
 
 // FieldOptions returns an option for each of names, sorted by label, after an empty one unless none is "".
 func FieldOptions(fields []*adminv1.LocalField, none string, names []string) (options []web.Option) {
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+	for _, name := range lists.SortedSet(names) {
 		options = append(options, web.Option{Value: name, Label: fieldtable.Label(fields, name)})
 	}
 	slices.SortStableFunc(options, func(a, b web.Option) int { return cmp.Compare(strings.ToLower(a.Label), strings.ToLower(b.Label)) })

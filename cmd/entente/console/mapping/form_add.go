@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -94,10 +95,7 @@ func (data *addForm) pickFields(table *fieldtable.Table, form *web.Form, saving 
 			continue
 		}
 		candidates := table.Candidates(picks)
-		var names []string
-		for _, f := range candidates {
-			names = append(names, f.Name)
-		}
+		names := lists.Map(candidates, (*adminv1.LocalField).GetName)
 		list.Options = FieldOptions(c.Draft.LocalFields, "Choose…", names)
 		switch {
 		case i == 0:
@@ -155,7 +153,7 @@ func (p *formPages) addValue(r *http.Request, t target) (web.Response, error) {
 			values = cell.SpareValues()
 		}
 		list := web.Field{Name: fmt.Sprint("value.", i), Label: "Value in " + cell.Title, Type: "select", Options: ValueOptions("Choose…", values)}
-		if chosen := form.Values.Get(list.Name); slices.ContainsFunc(values, func(v *adminv1.ValueChoice) bool { return v.Value == chosen }) {
+		if chosen := form.Values.Get(list.Name); lists.ContainsBy(values, (*adminv1.ValueChoice).GetValue, chosen) {
 			e.Choices = append(e.Choices, &adminv1.FieldEdit_Choice{System: cell.System, Value: chosen})
 		} else if saving {
 			form.Fail(list.Name, "choose a value")

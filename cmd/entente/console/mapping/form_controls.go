@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -69,9 +70,7 @@ func newEditForm(t target, table *fieldtable.Table, row fieldtable.Row, submitte
 		if len(row.Cells) > 2 {
 			label += " in " + pair.Left.Title
 		}
-		if !slices.Contains(flows, pair.Flow()) {
-			flows = append(flows, pair.Flow())
-		}
+		flows = lists.Add(flows, pair.Flow())
 		f.Flows = append(f.Flows, f.add(web.Field{Name: fmt.Sprint("flow/", i), Label: label, Value: string(pair.Flow()), Options: flowOptions(pair, flows...)},
 			func(e fieldtable.Edits, flow string) { pair.SetFlow(e, fieldtable.Flow(flow)) }))
 		for _, p := range []fieldtable.Pair{pair, pair.Reversed()} {
@@ -100,18 +99,18 @@ func explainUnfit(cell fieldtable.Cell) string {
 	if rule.Source != "" || len(locals) == 0 {
 		return ""
 	}
-	i := slices.IndexFunc(locals, func(f *adminv1.LocalField) bool {
+	field := lists.Find(locals, func(f *adminv1.LocalField) bool {
 		return strings.EqualFold(fieldtable.Words(f.Name), fieldtable.Words(rule.Field))
 	})
 	switch {
 	case rule.Collection && len(rule.CompatibleFields) == 0:
 		return fmt.Sprintf("Your system has no %s.", rule.Type)
-	case !rule.Collection && i >= 0 && !slices.Contains(rule.CompatibleFields, locals[i].Name):
-		label := fieldtable.Label(locals, locals[i].Name)
-		if locals[i].ReadOnly {
+	case !rule.Collection && field != nil && !slices.Contains(rule.CompatibleFields, field.Name):
+		label := fieldtable.Label(locals, field.Name)
+		if field.ReadOnly {
 			return fmt.Sprintf("Your field %s cannot be chosen: it is read-only, or does not fit the sync's type, %s.", label, rule.Type)
 		}
-		return fmt.Sprintf("Your field %s cannot be chosen: its type is %s, and the sync needs %s.", label, locals[i].Kind, rule.Type)
+		return fmt.Sprintf("Your field %s cannot be chosen: its type is %s, and the sync needs %s.", label, field.Kind, rule.Type)
 	case len(rule.CompatibleFields) == 0:
 		return fmt.Sprintf("None of your fields fits the sync's type, %s.", rule.Type)
 	}

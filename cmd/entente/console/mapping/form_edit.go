@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -75,7 +76,7 @@ func (f *editForm) readEdits(submitted *web.Form) fieldtable.Edits {
 	}
 	for _, side := range f.Systems {
 		side.readActions(edits, submitted)
-		if slices.ContainsFunc(edits[side.System], func(e *adminv1.DraftEdit) bool { return e.Kind == adminv1.DraftEdit_KIND_LOCAL_FIELD }) {
+		if lists.ContainsBy(edits[side.System], (*adminv1.DraftEdit).GetKind, adminv1.DraftEdit_KIND_LOCAL_FIELD) {
 			maps.DeleteFunc(submitted.Values, func(name string, _ []string) bool { return strings.HasPrefix(name, valuePrefix) }) // they are the old field's
 		}
 	}

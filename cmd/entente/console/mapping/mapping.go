@@ -6,12 +6,12 @@ import (
 	"html/template"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/rogpeppe/go-internal/diff"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -69,7 +69,7 @@ func (p *pages) locate(ctx context.Context, system string) place {
 	all, _ := display.ListSyncs(ctx, p.api)
 	for _, s := range all {
 		for _, side := range s.Sides {
-			if slices.ContainsFunc(side.Mappings, func(m *adminv1.Mapping) bool { return m.System == system }) {
+			if lists.ContainsBy(side.Mappings, (*adminv1.Mapping).GetSystem, system) {
 				return place{Title: side.Title, Sync: s.Title(), Path: s.Path()}
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -68,7 +69,7 @@ func (e *editor) RouteForms() (forms []routeForm) {
 			form.Title = "Add a route"
 		}
 		prefix := form.When.Prefix
-		for _, key := range slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Clone(e.RouteKeys), maps.Keys(r.Scope))))) {
+		for _, key := range lists.SortedSet(slices.AppendSeq(slices.Clone(e.RouteKeys), maps.Keys(r.Scope))) {
 			c := e.newControl(prefix+"scope."+key, fieldtable.Words(key), r.Scope[key])
 			if choices := e.scopes[key]; len(choices) > 0 {
 				c = e.newControl(c.Name, c.Label, c.Value, append([]web.Option{{Label: e.Mapping.Scope[key] + ", as for the rest"}}, choices...)...)
@@ -77,7 +78,7 @@ func (e *editor) RouteForms() (forms []routeForm) {
 			}
 			form.Scope = append(form.Scope, c)
 		}
-		for _, name := range slices.Sorted(maps.Keys(r.Set)) {
+		for _, name := range lists.SortedKeys(r.Set) {
 			options, help := constantChoices(fieldtable.Find(e.LocalFields, name), "")
 			c := e.newControl(prefix+"set."+name, "Set "+e.LocalLabel(name)+" to", r.Set[name], options...)
 			c.OnChange, c.Help = true, help

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -45,8 +45,8 @@ func (p *pages) compare(ctx context.Context, system, before, after string) (*com
 	}
 	for _, s := range slices.Concat(settings[1], settings[0]) {
 		key := [2]string{s.part, s.name}
-		if one := (change{s.part, s.name, values[0][key], values[1][key]}); one.Before != one.After && !slices.Contains(c.Changes, one) {
-			c.Changes = append(c.Changes, one)
+		if one := (change{s.part, s.name, values[0][key], values[1][key]}); one.Before != one.After {
+			c.Changes = lists.Add(c.Changes, one)
 		}
 	}
 	return c, nil
@@ -66,17 +66,14 @@ func KeyLabel(key string) string {
 func (e *editor) settings() []setting {
 	words := fieldtable.Words
 	all := []setting{{"Records to share", "Condition", e.MatchConditions().text()}, {"Records to receive", "Condition", e.AcceptConditions().text()}}
-	for _, key := range slices.Sorted(maps.Keys(e.Switches)) {
+	for _, key := range lists.SortedKeys(e.Switches) {
 		all = append(all, setting{"Options", switchTexts[key][0], map[bool]string{true: "On", false: "Off"}[e.Switches[key]]})
 	}
 	for _, r := range e.Rules {
-		var locals []string
-		for _, name := range r.LocalFields {
-			locals = append(locals, e.LocalLabel(name))
-		}
+		locals := lists.Map(r.LocalFields, e.LocalLabel)
 		part := words(r.Field)
 		all = append(all, setting{part, "Your field", strings.Join(locals, ", ")})
-		for _, key := range slices.Sorted(maps.Keys(r.Keys)) {
+		for _, key := range lists.SortedKeys(r.Keys) {
 			all = append(all, setting{part, KeyLabel(key), cmp.Or(map[string]string{"true": "On", "false": "Off"}[r.Keys[key]], r.Keys[key])})
 		}
 		valueLabels := map[string]string{}
@@ -94,7 +91,7 @@ func (e *editor) settings() []setting {
 		}
 	}
 	addValues := func(part string, values map[string]string, label func(string) string) {
-		for _, name := range slices.Sorted(maps.Keys(values)) {
+		for _, name := range lists.SortedKeys(values) {
 			all = append(all, setting{part, label(name), values[name]})
 		}
 	}

@@ -3,10 +3,10 @@ package mapping
 import (
 	"context"
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -96,7 +96,7 @@ func (a *Answer) Accept(ctx context.Context, form *web.Form, reason string) (*ad
 		}
 	}
 	change := &adminv1.SyncChange{Pact: s.Name, Accept: a.version.Hash, Reason: reason}
-	for _, system := range slices.Sorted(maps.Keys(edits)) {
+	for _, system := range lists.SortedKeys(edits) {
 		change.Bindings = append(change.Bindings, &adminv1.BindingEdit{System: system, Edits: edits[system]})
 	}
 	if _, err := s.api.ApplyChange(ctx, change); err != nil {

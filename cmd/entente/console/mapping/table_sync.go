@@ -2,11 +2,11 @@ package mapping
 
 import (
 	"context"
-	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -83,11 +83,11 @@ func (s *Sync) Table(ctx context.Context, q Query) (*fieldtable.Table, error) {
 	group, ctx := errgroup.WithContext(ctx)
 	for _, side := range s.Sides {
 		// The systems of a binding's routes come after its own, and have the same rules.
-		i := slices.IndexFunc(side.Mappings, func(m *adminv1.Mapping) bool { return m.RecordType == string(view.Record) })
-		if i < 0 {
+		m := lists.FindBy(side.Mappings, (*adminv1.Mapping).GetRecordType, string(view.Record))
+		if m == nil {
 			continue
 		}
-		c := &fieldtable.Column{Title: side.Title, System: side.Mappings[i].System}
+		c := &fieldtable.Column{Title: side.Title, System: m.System}
 		req := &adminv1.EditDraftRequest{System: c.System, Edits: q.Edits[c.System], Terms: q.Version.GetDocument(), LastKnownFields: q.LastKnown}
 		if source, ok := q.Sources[c.System]; ok {
 			req.Source = &source

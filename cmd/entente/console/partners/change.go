@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -36,12 +37,11 @@ func (p *pages) showVersion(r *http.Request, c current) (web.Response, error) {
 // does not update itself, so a user can only sign the text that was shown.
 func (p *pages) reviewProposal(r *http.Request, c current) (web.Response, error) {
 	form, posted := web.Submitted(r)
-	i := slices.IndexFunc(c.Proposals, func(v *adminv1.PactVersion) bool { return v.Hash == r.PathValue("hash") })
-	if i < 0 || posted && c.Proposals[i].Rejection != nil {
+	v := lists.FindBy(c.Proposals, (*adminv1.PactVersion).GetHash, r.PathValue("hash"))
+	if v == nil || posted && v.Rejection != nil {
 		return web.RedirectWith(c.SyncPath(), web.ToneWarn,
 			"That proposal is no longer open: it was withdrawn, rejected or replaced, or has taken effect. Nothing was changed."), nil
 	}
-	v := c.Proposals[i]
 	var answer *mapping.Answer
 	follows := display.FollowsTables(r.Context(), p.api, c.PactInfo, v)
 	if user, _ := web.UserFrom(r.Context()); !follows && user.Admin && c.Active != nil && (v.NeedsAcceptance || form.Get("answer") == "accept") {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/crdt"
@@ -117,7 +118,7 @@ func (c current) compare(prev, next *adminv1.PactVersion) (*review, error) {
 }
 
 func except(all, some []string) []string {
-	return slices.DeleteFunc(slices.Clone(all), func(s string) bool { return slices.Contains(some, s) })
+	return lists.Without(all, func(s string) bool { return slices.Contains(some, s) })
 }
 
 // reviewNext is like compare for a version that would replace the active one, and adds the

@@ -2,9 +2,9 @@ package partners
 
 import (
 	"net/http"
-	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -41,14 +41,8 @@ func summarize(c current, status *adminv1.AgentStatus) summary {
 }
 
 func partnerSide(c current, site string, status *adminv1.AgentStatus) side {
-	partner := side{Site: site}
-	for _, p := range status.GetPacts() {
-		if p.Pact != c.Name {
-			continue
-		}
-		partner.Summaries = slices.DeleteFunc(slices.Clone(p.PartnerSummaries), func(s *adminv1.PartnerSummary) bool { return s.Site != site })
-	}
-	return partner
+	p := lists.FindBy(status.GetPacts(), (*adminv1.PactStatus).GetPact, c.Name)
+	return side{Site: site, Summaries: lists.FilterBy(p.GetPartnerSummaries(), (*adminv1.PartnerSummary).GetSite, site)}
 }
 
 // isUnreachable reports whether an attempt to get a pact from the hub has failed.

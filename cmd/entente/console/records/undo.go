@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -78,8 +79,8 @@ func (p *pages) undo(r *http.Request) (web.Response, error) {
 		return p.undoPage(r, form)
 	case resp.State == adminv1.ChangeState_CHANGE_STATE_DONE:
 		tone, message := web.ToneOK, web.Sentence(display.UndoSummary(resp))
-		if i := slices.IndexFunc(resp.Fields, func(f *adminv1.UndoField) bool { return f.Code != "" }); i >= 0 {
-			tone, message = web.ToneWarn, message+" "+meaning(resp.Fields[i].Code)
+		if field := lists.Find(resp.Fields, func(f *adminv1.UndoField) bool { return f.Code != "" }); field != nil {
+			tone, message = web.ToneWarn, message+" "+meaning(field.Code)
 		}
 		return web.RedirectWith(back, tone, message), nil
 	}

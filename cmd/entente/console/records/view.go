@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/crdt"
@@ -113,8 +113,8 @@ func explain(f *adminv1.ExplainFieldResponse) fieldRow {
 			row.Unidentified = append(row.Unidentified, s.System)
 		}
 	}
-	if last.GetCode() == codeUnidentified && !slices.Contains(row.Unidentified, last.System) {
-		row.Unidentified = append(row.Unidentified, last.System)
+	if last.GetCode() == codeUnidentified {
+		row.Unidentified = lists.Add(row.Unidentified, last.System)
 	}
 	if last == nil {
 		if row.Why = "No side has set this field"; row.Unidentified != nil {

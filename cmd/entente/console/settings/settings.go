@@ -7,9 +7,9 @@ import (
 	"embed"
 	"errors"
 	"net/http"
-	"slices"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/connections"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -52,11 +52,11 @@ func (p *pages) edit(r *http.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(all.Sections, func(s *adminv1.SettingsSection) bool { return s.Name == r.PathValue("name") })
-	if i < 0 {
+	section := lists.FindBy(all.Sections, (*adminv1.SettingsSection).GetName, r.PathValue("name"))
+	if section == nil {
 		return nil, web.NotFoundf("there are no such settings")
 	}
-	data := sectionData{SettingsSection: all.Sections[i]}
+	data := sectionData{SettingsSection: section}
 	data.Add("", data.Settings, data.Values)
 	page := p.views.Page("section.html", data.Title, data)
 	if r.Method != http.MethodPost {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/connections"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/connectors"
@@ -47,17 +48,11 @@ func (p *pages) loadCatalog(ctx context.Context) (*catalog, error) {
 
 // connection returns nil if there is none with the name, and so does connector.
 func (c *catalog) connection(name string) *adminv1.ConnectionInfo {
-	if i := slices.IndexFunc(c.connections, func(info *adminv1.ConnectionInfo) bool { return info.Name == name }); i >= 0 {
-		return c.connections[i]
-	}
-	return nil
+	return lists.FindBy(c.connections, (*adminv1.ConnectionInfo).GetName, name)
 }
 
 func (c *catalog) connector(name string) *adminv1.ConnectorInfo {
-	if i := slices.IndexFunc(c.connectors, func(info *adminv1.ConnectorInfo) bool { return info.Name == name }); i >= 0 {
-		return c.connectors[i]
-	}
-	return nil
+	return lists.FindBy(c.connectors, (*adminv1.ConnectorInfo).GetName, name)
 }
 
 // group is a part of a picker's list.
@@ -180,7 +175,7 @@ func (p *pages) saveConnection(ctx context.Context, k *picker, form *web.Form) b
 	var resp *adminv1.SaveConnectionResponse
 	for _, req.Name = range k.names(list.Connections, form) {
 		resp, err = p.api.SaveConnection(ctx, req)
-		if !slices.ContainsFunc(resp.GetProblems(), func(problem *adminv1.Problem) bool { return problem.Path == "name" }) {
+		if !lists.ContainsBy(resp.GetProblems(), (*adminv1.Problem).GetPath, "name") {
 			break
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/connections"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/crdt"
@@ -89,8 +90,8 @@ func (f *scopeForm) offer(scopes []*adminv1.ScopeChoice) {
 		return
 	case first.Required:
 		first.Help, first.Options = "", web.Options("=Choose…")
-		if i := slices.IndexFunc(scopes, func(s *adminv1.ScopeChoice) bool { return len(scopes) == 1 || s.Value == usualTable }); i >= 0 {
-			first.Value = scopes[i].Value
+		if choice := lists.Find(scopes, func(s *adminv1.ScopeChoice) bool { return len(scopes) == 1 || s.Value == usualTable }); choice != nil {
+			first.Value = choice.Value
 		}
 	case strings.Contains(first.Help, "default all"):
 		first.Help, first.Options = "", web.Options("=All")

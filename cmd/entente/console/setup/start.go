@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -33,12 +34,8 @@ func columns(p *adminv1.SetupPreview) (names []string) {
 
 // sent returns the value that a sample sends for a field, on one line.
 func sent(sample *adminv1.RecordPreview, field string) string {
-	for _, f := range sample.Fields {
-		if f.Field == field {
-			return strings.Join(strings.Fields(f.Sent), " ")
-		}
-	}
-	return ""
+	f := lists.FindBy(sample.Fields, (*adminv1.FieldPreview).GetField, field)
+	return strings.Join(strings.Fields(f.GetSent()), " ")
 }
 
 // setupData describes a sync that has not been started.

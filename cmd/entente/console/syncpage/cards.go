@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -111,7 +112,7 @@ func (s *snapshot) activeCard(p *adminv1.PactStatus, problems []entry) card {
 	for _, n := range linked {
 		c.Linked += n
 	}
-	activity := slices.DeleteFunc(slices.Clone(s.activity), func(a *adminv1.SystemActivity) bool { return a.Pact != p.Pact })
+	activity := lists.FilterBy(s.activity, (*adminv1.SystemActivity).GetPact, p.Pact)
 	for _, a := range activity {
 		if a.LastChange.AsTime().After(c.LastChange.AsTime()) {
 			c.LastChange = a.LastChange

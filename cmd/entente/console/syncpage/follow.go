@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -28,7 +29,7 @@ type checkbox struct {
 }
 
 func checkboxes(checked, others []string) (all []checkbox) {
-	for _, value := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(checked, others)))) {
+	for _, value := range lists.SortedSet(slices.Concat(checked, others)) {
 		all = append(all, checkbox{value, strings.Replace(value, "=", " is now ", 1), slices.Contains(checked, value)})
 	}
 	return all

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -188,7 +189,7 @@ func hasCommand(p *adminv1.Problem, name string) bool {
 // addLink adds the page that takes the place of the problem's command.
 func (s *snapshot) addLink(e *entry) {
 	name := url.PathEscape(e.Subject)
-	isConnection := slices.ContainsFunc(s.status.Connections, func(c *adminv1.ConnectionStatus) bool { return c.Connection == e.Subject })
+	isConnection := lists.ContainsBy(s.status.Connections, (*adminv1.ConnectionStatus).GetConnection, e.Subject)
 	switch {
 	case e.Code == admin.CodeSystemPaused:
 		e.Resume = e.Subject

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -65,7 +66,7 @@ func (table) Lines(row fieldtable.Row) []fieldtable.Line {
 
 // getsNotes reports whether a cell's system gets a note when the other side changes the field.
 func getsNotes(c fieldtable.Cell) bool {
-	return slices.ContainsFunc(c.Draft.GetNotes(), func(n *adminv1.DraftNote) bool { return n.Field == string(c.Field.Name) })
+	return lists.ContainsBy(c.Draft.GetNotes(), (*adminv1.DraftNote).GetField, string(c.Field.Name))
 }
 
 // Span returns the number of the table's HTML columns.
@@ -155,8 +156,8 @@ func (p *pages) show(r *http.Request, s *mapping.Sync) (web.Response, error) {
 		data.Unsynced = p.loadUnsynced(ctx, &data.Card, data.Verification.scans)
 	}
 	for _, one := range s.Sides {
-		running := slices.DeleteFunc(slices.Clone(data.Card.Systems), func(row system) bool {
-			return !slices.ContainsFunc(one.Mappings, func(m *adminv1.Mapping) bool { return m.System == row.System })
+		running := lists.Without(data.Card.Systems, func(row system) bool {
+			return !lists.ContainsBy(one.Mappings, (*adminv1.Mapping).GetSystem, row.System)
 		})
 		data.Systems = append(data.Systems, side{Side: one, Running: running, Schedule: describeSchedule(one.Connection.Settings)})
 	}
@@ -185,8 +186,7 @@ func describeProposals(s *mapping.Sync) (all []proposal) {
 				parts = append(parts, "change other terms")
 			}
 		}
-		slices.Sort(parts)
-		one.Summary = cmp.Or(strings.Join(slices.Compact(parts), " and "), "change the terms")
+		one.Summary = cmp.Or(strings.Join(lists.SortedSet(parts), " and "), "change the terms")
 		all = append(all, one)
 	}
 	return all

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -54,8 +55,8 @@ func (u *unsynced) add(id string, local *adminv1.LocalRecord, field, reason stri
 	if number := cmp.Or(local.Number, local.Key); number != "" {
 		r.Name = number + " in " + local.System
 	}
-	if i := slices.IndexFunc(u.Records, func(other *unsyncedRecord) bool { return other.id == r.id }); i >= 0 {
-		r = u.Records[i]
+	if record := lists.Find(u.Records, func(other *unsyncedRecord) bool { return other.id == r.id }); record != nil {
+		r = record
 	} else {
 		u.Records = append(u.Records, r)
 	}

@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"strings"
 	"unicode"
+
+	"github.com/entente-sync/entente/agent/lists"
 )
 
 // maxFlashRunes keeps a message within the size limit of a cookie.
@@ -100,11 +102,7 @@ func CSV(filename string, rows [][]string) Response {
 	var content bytes.Buffer
 	out := csv.NewWriter(&content)
 	for _, row := range rows {
-		cells := make([]string, len(row))
-		for i, cell := range row {
-			cells[i] = inertCell(cell)
-		}
-		_ = out.Write(cells) // a buffer does not fail
+		_ = out.Write(lists.Map(row, inertCell)) // a buffer does not fail
 	}
 	out.Flush()
 	return Download(filename, "text/csv; charset=utf-8", content.Bytes())
