@@ -167,11 +167,7 @@ func ActivePacts(path string) ([]*pact.Pact, error) {
 		return nil, err
 	}
 	var in agentFile
-	for at, value := range map[string]any{"/metadata": &in.Metadata, "/dir": &in.Dir, "/credentials": &in.Credentials} {
-		if n, ok := r.Doc.Get(at); ok {
-			n.Decode(value)
-		}
-	}
+	r.decodeAt(map[string]any{"/metadata": &in.Metadata, "/dir": &in.Dir, "/credentials": &in.Credentials})
 	active := r.activePacts(&in)
 	return active, r.Err()
 }
@@ -232,7 +228,7 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	systems, connections, opened := r.systems(in, bindings, rt)
 	envs := map[string]connectors.Env{}
 	for name, c := range opened {
-		envs[name] = c.env
+		envs[name] = c.Env
 	}
 	defer func() {
 		if err != nil {
@@ -285,8 +281,8 @@ func (in *agentFile) socket(r *reader) string {
 }
 
 // systems opens each connection, and an object of it for each of its bindings.
-func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runtime) (systems []agent.System, connections []agent.Connection, opened map[string]*connection) {
-	opened = map[string]*connection{}
+func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runtime) (systems []agent.System, connections []agent.Connection, opened map[string]*Connection) {
+	opened = map[string]*Connection{}
 	for _, name := range lists.SortedKeys(in.Connections) {
 		c := r.openConnection(name, in.Connections[name], in.Dir, rt)
 		for _, system := range lists.SortedKeys(bindings) {
@@ -306,7 +302,7 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 		if c != nil {
 			opened[name] = c
 			connections = append(connections, agent.Connection{
-				Name: name, Connection: c.conn, Address: c.file.address(), Secret: c.env.Auth.Secret, LoginID: loginID(c.env), Webhook: r.webhookSettings(c, in.Webhooks, systems),
+				Name: name, Connection: c.Connection, Address: c.file.address(), Secret: c.Env.Auth.Secret, LoginID: loginID(c.Env), Webhook: r.webhookSettings(c, in.Webhooks, systems),
 			})
 		}
 	}
@@ -321,20 +317,20 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 }
 
 // system opens the object of one binding. c is nil if the connection is invalid.
-func (r *reader) system(c *connection, b bindingRef) (agent.System, bool) {
+func (r *reader) system(c *Connection, b bindingRef) (agent.System, bool) {
 	if c == nil {
 		return agent.System{}, false
 	}
-	if b.Connector() != "" && b.Connector() != c.spec.Name {
-		r.Doc.Fail("config.invalid", yamlfile.Join("/connections", c.env.Name)+"/connector", "", "is %s, but binding %s is for %s",
-			c.spec.Name, b.Name(), b.Connector())
+	if b.Connector() != "" && b.Connector() != c.Spec.Name {
+		r.Doc.Fail("config.invalid", yamlfile.Join("/connections", c.Env.Name)+"/connector", "", "is %s, but binding %s is for %s",
+			c.Spec.Name, b.Name(), b.Connector())
 		return agent.System{}, false
 	}
-	object, errs := c.object(b.System(), b.Object(), b.Scope())
+	object, errs := c.openObject(b.System(), b.Object(), b.Scope())
 	r.Findings = append(r.Findings, ScopeFindings(b.Header, errs)...)
 	return agent.System{
-		Name: b.System(), Connection: c.env.Name, Object: object, Binding: b.binding, Header: b.Header, Concurrency: c.file.Concurrency,
+		Name: b.System(), Connection: c.Env.Name, Object: object, Binding: b.binding, Header: b.Header, Concurrency: c.file.Concurrency,
 		Poll: c.file.Poll, IdlePoll: c.file.IdlePoll, Schedule: c.schedule, Sweep: c.file.Sweep, BackfillBefore: c.file.backfillBefore(),
-		AmbiguousWait: c.file.AmbiguousWait, WebhookSettings: r.encodeWebhookOwner(c, b), Connector: c.spec, Options: c.env.Options,
+		AmbiguousWait: c.file.AmbiguousWait, WebhookSettings: r.encodeWebhookOwner(c, b), Connector: c.Spec, Options: c.Env.Options,
 	}, len(errs) == 0
 }

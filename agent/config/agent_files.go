@@ -1,8 +1,6 @@
 package config
 
 import (
-	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -55,9 +53,9 @@ type AgentFiles struct {
 // ReadAgentFiles reads the agent's file at path and its bindings. Only the syntax of the agent's file
 // and its encryption key must be valid.
 func ReadAgentFiles(path string) (*AgentFiles, error) {
-	src, err := os.ReadFile(path)
+	src, err := readFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", configfile.ErrInvalid, err)
+		return nil, err
 	}
 	r, err := parseText(path, src)
 	if err != nil {
@@ -86,13 +84,9 @@ func ReadAgentFiles(path string) (*AgentFiles, error) {
 // decodeKeys decodes the keys that locate an agent's credentials and bindings, whatever the others are.
 func (r *reader) decodeKeys() *agentFile {
 	var in agentFile
-	for at, value := range map[string]any{
+	r.decodeAt(map[string]any{
 		"/metadata": &in.Metadata, "/dir": &in.Dir, "/credentials": &in.Credentials, "/bindings": &in.Bindings, "/systems": &in.Systems,
-	} {
-		if n, ok := r.Doc.Get(at); ok {
-			n.Decode(value)
-		}
-	}
+	})
 	return &in
 }
 
@@ -111,10 +105,7 @@ func CheckAgent(path string, src []byte, rt Runtime) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range loaded.Config.Connections {
-		err = errors.Join(err, c.Connection.Close())
-	}
-	return loaded, err
+	return loaded, loaded.Config.CloseConnections()
 }
 
 // HasEnvOverride reports whether an environment variable may override a key below the path at, such

@@ -191,12 +191,8 @@ func (c *ConnectionTemplate) write(w *yamlWriter) {
 // Check returns an error for a setting that is missing, or that the connector does not have. The
 // messages name the flags of "entente agent init".
 func (c *ConnectionTemplate) Check() error {
-	var methods, names []string
-	for _, m := range c.Spec.Auth {
-		if m != connectors.AuthNone {
-			methods = append(methods, string(m))
-		}
-	}
+	methods := authMethods(c.Spec)
+	var names []string
 	if c.Method != "" && !slices.Contains(c.Spec.Auth, c.Method) {
 		return fmt.Errorf("--auth: connector %s supports %s", c.Spec.Name, strings.Join(methods, ", "))
 	}

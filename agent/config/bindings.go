@@ -84,11 +84,7 @@ func FindMisfits(path string, p *pact.Pact) (misfits []Misfit, err error) {
 	}
 	var in agentFile
 	var site crdt.Site
-	for at, into := range map[string]any{"/bindings": &in.Bindings, "/metadata/site": &site} {
-		if n, ok := r.Doc.Get(at); ok {
-			n.Decode(into)
-		}
-	}
+	r.decodeAt(map[string]any{"/bindings": &in.Bindings, "/metadata/site": &site})
 	headers := r.bindings(&in, nil)
 	for _, system := range lists.SortedKeys(headers) {
 		if !headers[system].HasPact([]*pact.Pact{p}) {

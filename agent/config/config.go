@@ -29,22 +29,31 @@ type reader struct {
 	keyErr    error
 }
 
-// parse parses the agent's file at path, with overrides from the environment.
-func parse(path string) (*reader, error) {
-	src, err := os.ReadFile(path)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", configfile.ErrInvalid, err)
-	}
-	return parseText(path, src)
-}
-
-// parseText is like parse for a file whose content is src.
+// parseText parses src as the agent's file at path, with overrides from the environment.
 func parseText(path string, src []byte) (*reader, error) {
 	f, err := configfile.Parse(path, src, reflect.TypeFor[agentFile]())
 	if err != nil {
 		return nil, err
 	}
 	return &reader{File: f}, nil
+}
+
+// readFile reads a file whose absence is an error in the configuration.
+func readFile(path string) ([]byte, error) {
+	src, err := os.ReadFile(path)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", configfile.ErrInvalid, err)
+	}
+	return src, nil
+}
+
+// decodeAt decodes the values at some paths, so that errors in the other keys do not matter.
+func (r *reader) decodeAt(targets map[string]any) {
+	for at, target := range targets {
+		if n, ok := r.Doc.Get(at); ok {
+			n.Decode(target)
+		}
+	}
 }
 
 // open decodes the agent's file at path, with overrides from the environment.

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/lists"
-	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
 	"github.com/entente-sync/entente/connectors/kit/options"
@@ -95,19 +94,9 @@ func SettingsSchema(prototype any) *yamlfile.Schema {
 	return s
 }
 
-// connection is an opened entry of the agent file's connections.
-type connection struct {
-	file connectionFile
-	spec connectors.Spec
-	env  connectors.Env
-	conn connectors.Connection
-
-	schedule spec.Schedule
-}
-
 // openConnection validates one connection and opens it, which does no network
 // I/O. dir is the agent's data directory. It returns nil after reporting findings.
-func (r *reader) openConnection(name string, in connectionFile, dir string, rt Runtime) *connection {
+func (r *reader) openConnection(name string, in connectionFile, dir string, rt Runtime) *Connection {
 	if r.key(); r.keyErr != nil {
 		return nil
 	}
@@ -123,7 +112,7 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 		r.Doc.Fail("config.invalid", at+"/connector", yamlfile.DidYouMean(in.Connector, lists.SortedKeys(rt.Specs)), "unknown connector %q", in.Connector)
 		return nil
 	}
-	c := &connection{file: in, spec: spec, schedule: schedule, env: connectors.Env{
+	c := &Connection{file: in, Spec: spec, schedule: schedule, Env: connectors.Env{
 		Name: name, Agent: r.agentName(), URL: in.URL, Dir: r.Dir, Options: r.connectorOptions(at, spec), Auth: in.Auth.load(r, at+"/auth", spec),
 		Network: in.network(r, at), State: ConnectionState(r.Path(dir), name, r.key()),
 		RatePerSecond: in.Rate, Timeout: in.Timeout, Log: rt.Log, Metrics: rt.Metrics,
@@ -131,9 +120,9 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 	if len(r.Doc.Findings()) > before {
 		return nil
 	}
-	c.env = rt.Recorder.Attach(spec, c.env)
+	c.Env = rt.Recorder.Attach(spec, c.Env)
 	var err error
-	if c.conn, err = spec.Open(c.env); err != nil {
+	if c.Connection, err = spec.Open(c.Env); err != nil {
 		path, message := invalidSetting(err)
 		r.Doc.Fail("config.invalid", at+path, "", "%s", message)
 		return nil
@@ -143,10 +132,7 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 
 // agentName returns connectors.Env.Agent.
 func (r *reader) agentName() string {
-	siteNode, _ := r.Doc.Get("/metadata/site")
-	nameNode, _ := r.Doc.Get("/metadata/name")
-	site, _ := siteNode.Text()
-	name, _ := nameNode.Text()
+	site, name := r.text("/metadata/site"), r.text("/metadata/name")
 	if site == "" {
 		return ""
 	}
@@ -165,20 +151,16 @@ func invalidSetting(err error) (path, message string) {
 
 // checkRanges reports numbers that are out of range. Zero selects a default.
 func (in *connectionFile) checkRanges(r *reader, at string) {
-	if in.Poll < 0 {
-		r.Doc.Fail("yaml.value", at+"/poll", "", "is %s, want more than 0", in.Poll)
+	for key, d := range map[string]time.Duration{"/poll": in.Poll, "/timeout": in.Timeout, "/ambiguous_wait": in.AmbiguousWait} {
+		if d < 0 {
+			r.Doc.Fail("yaml.value", at+key, "", "is %s, want more than 0", d)
+		}
 	}
 	if in.IdlePoll != 0 && in.IdlePoll < max(in.Poll, 0) || in.IdlePoll < 0 {
 		r.Doc.Fail("yaml.value", at+"/idle_poll", "", "is %s, want at least the value of poll", in.IdlePoll)
 	}
 	if in.Sweep != 0 && in.Sweep < time.Minute {
 		r.Doc.Fail("yaml.value", at+"/sweep", "", "is %s, want 1m or more", in.Sweep)
-	}
-	if in.Timeout < 0 {
-		r.Doc.Fail("yaml.value", at+"/timeout", "", "is %s, want more than 0", in.Timeout)
-	}
-	if in.AmbiguousWait < 0 {
-		r.Doc.Fail("yaml.value", at+"/ambiguous_wait", "", "is %s, want more than 0", in.AmbiguousWait)
 	}
 	if in.Rate < 0 {
 		r.Doc.Fail("yaml.value", at+"/rate", "", "is %v calls a second, want more than 0", in.Rate)
@@ -215,14 +197,14 @@ func (r *reader) connectorOptions(at string, spec connectors.Spec) any {
 	return v.Elem().Interface()
 }
 
+// authMethods returns the connector's methods that have credentials.
+func authMethods(spec connectors.Spec) []string {
+	return lists.Strings(lists.Without(spec.Auth, func(m connectors.AuthMethod) bool { return m == connectors.AuthNone }))
+}
+
 // load validates the credentials for a connector and reads the secret file.
 func (in *authFile) load(r *reader, at string, spec connectors.Spec) connectors.Auth {
-	var methods []string
-	for _, m := range spec.Auth {
-		if m != connectors.AuthNone {
-			methods = append(methods, string(m))
-		}
-	}
+	methods := authMethods(spec)
 	if in == nil {
 		if len(spec.Auth) > 0 && !slices.Contains(spec.Auth, connectors.AuthNone) {
 			r.Doc.Fail("config.invalid", at, "add auth: {method: ..., secret_file: ...}; the methods are "+strings.Join(methods, ", "),
@@ -355,17 +337,17 @@ func ParseScope(spec connectors.Spec, name, objectType string, scope map[string]
 	return connectors.ObjectConfig{Name: name, Type: objectType, Scope: typed}, errs
 }
 
-// object opens one object of the connection.
-func (c *connection) object(name, objectType string, scope map[string]string) (connectors.Object, []*ScopeError) {
-	config, errs := ParseScope(c.spec, name, objectType, scope)
+// openObject opens one object of the connection.
+func (c *Connection) openObject(name, objectType string, scope map[string]string) (connectors.Object, []*ScopeError) {
+	config, errs := ParseScope(c.Spec, name, objectType, scope)
 	if len(errs) > 0 {
 		return nil, errs
 	}
-	object, err := c.conn.Object(config)
+	object, err := c.Object(config)
 	if err != nil {
 		path, message := invalidSetting(err)
 		return nil, []*ScopeError{{Path: path, Message: message}}
 	}
-	recording.Register(c.env, object, config)
+	recording.Register(c.Env, object, config)
 	return object, nil
 }

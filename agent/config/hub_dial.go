@@ -2,7 +2,6 @@ package config
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"net/url"
 
@@ -52,16 +51,8 @@ func (r *reader) hubDialer(at string, addresses []string, proxy *proxyFile, caFi
 		}
 	}
 	d := &hubdial.Dialer{Proxy: proxy.load(r, at)}
-	if caFile == "" {
-		return d
-	}
-	pem, ok := r.Read(at+"/websocket_ca", caFile)
-	var err error
-	if d.Roots, err = x509.SystemCertPool(); err != nil {
-		d.Roots = x509.NewCertPool()
-	}
-	if ok && !d.Roots.AppendCertsFromPEM(pem) {
-		r.Doc.Fail("config.tls", at+"/websocket_ca", "", "contains no PEM certificate")
+	if caFile != "" {
+		d.Roots = r.rootsWith(at+"/websocket_ca", caFile)
 	}
 	return d
 }

@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/crdt"
@@ -35,11 +36,19 @@ func ParsePart(text string) Part {
 	return Part{Connection: connection, Name: name}
 }
 
+// PartOf returns the part of a system that a binding syncs.
+func PartOf(b *binding.Binding) Part {
+	return Part{Connection: b.Connection(), Object: b.Object(), Scope: b.Scope()}
+}
+
 // Connection is one connection of an agent's file, opened by itself.
 type Connection struct {
 	connectors.Connection
 	Spec connectors.Spec
 	Env  connectors.Env
+
+	file     connectionFile
+	schedule spec.Schedule
 }
 
 // OpenConnection opens one connection of an agent's file without network I/O. The
@@ -56,7 +65,7 @@ func OpenConnection(path, name string, rt Runtime) (*Connection, error) {
 	if c == nil {
 		return nil, r.Err()
 	}
-	return &Connection{Connection: c.conn, Spec: c.spec, Env: c.env}, nil
+	return c, nil
 }
 
 // System is one object of a connection, opened by itself.
@@ -72,16 +81,16 @@ type System struct {
 	Bindings []string
 
 	agentFile string
-	conn      *connection
+	conn      *Connection
 }
 
 // Close closes the system's connection.
-func (s *System) Close() error { return s.conn.conn.Close() }
+func (s *System) Close() error { return s.conn.Close() }
 
 // OpenScope opens another object of the system's connection without network I/O. Close closes it too.
 func (s *System) OpenScope(scope map[string]string) (connectors.Object, error) {
 	// A system may be named like its connection, and its stored state is that of another table.
-	object, errs := s.conn.object(s.Name+"--other", "", scope)
+	object, errs := s.conn.openObject(s.Name+"--other", "", scope)
 	if len(errs) > 0 {
 		return nil, fmt.Errorf("%w: %s", configfile.ErrInvalid, errs[0].Message)
 	}
@@ -89,7 +98,7 @@ func (s *System) OpenScope(scope map[string]string) (connectors.Object, error) {
 }
 
 // Connection returns the system's connection.
-func (s *System) Connection() connectors.Connection { return s.conn.conn }
+func (s *System) Connection() connectors.Connection { return s.conn.Connection }
 
 // OpenSystem opens one object of a connection in an agent's file without network
 // I/O. The rest of the file need not be valid, because bindings are written before
@@ -112,7 +121,7 @@ func OpenSystem(path string, part Part, rt Runtime) (*System, error) {
 	if c == nil {
 		return nil, r.Err()
 	}
-	out.Spec, out.Env, out.conn = c.spec, c.env, c
+	out.Spec, out.Env, out.conn = c.Spec, c.Env, c
 	if err := cmp.Or(r.openPart(out, c, part), r.Err()); err != nil {
 		return nil, errors.Join(err, out.Close())
 	}
@@ -147,12 +156,12 @@ func (e *MissingScopeError) Error() string {
 func (e *MissingScopeError) Unwrap() error { return configfile.ErrInvalid }
 
 // openPart sets out.Object. It returns a *MissingScopeError, and reports other problems as findings.
-func (r *reader) openPart(out *System, c *connection, part Part) error {
+func (r *reader) openPart(out *System, c *Connection, part Part) error {
 	at := yamlfile.Join("/connections", part.Connection)
-	keys := options.Describe(c.spec.Scope)
+	keys := options.Describe(c.Spec.Scope)
 	if part.Name != "" {
 		if len(keys) == 0 {
-			r.Doc.Fail("config.invalid", at, "give only the connection's name", "connector %s has no scope, but %q was given", c.spec.Name, part.Name)
+			r.Doc.Fail("config.invalid", at, "give only the connection's name", "connector %s has no scope, but %q was given", c.Spec.Name, part.Name)
 			return nil
 		}
 		out.Scope = map[string]string{}
@@ -160,7 +169,7 @@ func (r *reader) openPart(out *System, c *connection, part Part) error {
 		out.Scope[keys[0].Name] = part.Name
 	}
 	var errs []*ScopeError
-	out.Object, errs = c.object(part.Connection, part.Object, out.Scope)
+	out.Object, errs = c.openObject(part.Connection, part.Object, out.Scope)
 	if len(errs) > 0 && len(out.Scope) == 0 && len(keys) > 0 && part.Object == "" {
 		return &MissingScopeError{part.Connection, keys[0].Name}
 	}
@@ -172,7 +181,11 @@ func (r *reader) openPart(out *System, c *connection, part Part) error {
 
 // parseAgent parses an agent's file without decoding it.
 func parseAgent(path string) (*reader, error) {
-	r, err := parse(path)
+	src, err := readFile(path)
+	if err != nil {
+		return nil, err
+	}
+	r, err := parseText(path, src)
 	if err != nil {
 		return nil, err
 	}
@@ -185,7 +198,7 @@ func parseAgent(path string) (*reader, error) {
 
 // openNamedConnection decodes and opens one connection. It returns nil after
 // reporting findings.
-func (r *reader) openNamedConnection(name string, rt Runtime) *connection {
+func (r *reader) openNamedConnection(name string, rt Runtime) *Connection {
 	all, _ := r.Doc.Get("/connections")
 	n, ok := all.Get(name)
 	if !ok {
@@ -200,18 +213,16 @@ func (r *reader) openNamedConnection(name string, rt Runtime) *connection {
 	if !n.Decode(&in) {
 		return nil
 	}
-	dir, _ := r.Doc.Get("/dir")
-	path, _ := dir.Text()
-	return r.openConnection(name, in, path, rt)
+	return r.openConnection(name, in, r.text("/dir"), rt)
 }
 
 // Pact loads a pact. name is either the path of a file or the name of a pact of the agent, which
 // may be active, proposed or offered in an invitation.
 func (s *System) Pact(name string) (*pact.Pact, error) {
 	if filepath.Ext(name) != "" {
-		src, err := os.ReadFile(name)
+		src, err := readFile(name)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", configfile.ErrInvalid, err)
+			return nil, err
 		}
 		p, findings := pactfile.Load(name, src)
 		if p == nil {

@@ -37,32 +37,32 @@ func (in *webhooksFile) load(r *reader) webhook.Server {
 
 // webhookSettings validates the webhook key of a connection. It returns nil if the
 // connection has none. systems may include those of other connections.
-func (r *reader) webhookSettings(c *connection, server *webhooksFile, systems []agent.System) *webhook.Settings {
-	in, at := c.file.Webhook, yamlfile.Join("/connections", c.env.Name)+"/webhook"
+func (r *reader) webhookSettings(c *Connection, server *webhooksFile, systems []agent.System) *webhook.Settings {
+	in, at := c.file.Webhook, yamlfile.Join("/connections", c.Env.Name)+"/webhook"
 	if in == nil {
 		return nil
 	}
 	cannotRegister := slices.ContainsFunc(systems, func(s agent.System) bool {
 		_, ok := s.Object.(connectors.WebhookRegistrar)
-		return s.Connection == c.env.Name && !ok
+		return s.Connection == c.Env.Name && !ok
 	})
-	_, parses := c.conn.(connectors.WebhookParser)
+	_, parses := c.Connection.(connectors.WebhookParser)
 	switch {
 	case !parses:
-		r.Doc.Fail("config.invalid", at, "remove this key; the agent polls the system", "connector %s does not support webhooks", c.spec.Name)
+		r.Doc.Fail("config.invalid", at, "remove this key; the agent polls the system", "connector %s does not support webhooks", c.Spec.Name)
 	case !in.Relay && server == nil:
 		r.Doc.Fail("config.invalid", at, "add webhooks: {listen: HOST:PORT} at the top level, or set relay: true", "the agent has no webhook listener")
 	case in.SecretFile == "" && (in.Register || !in.Relay):
 		r.Doc.Fail("config.invalid", at, "create one with: openssl rand -hex 32", "needs the key \"secret_file\"")
 	case in.Register && cannotRegister:
-		r.Doc.Fail("config.invalid", at+"/register", "create the webhook by hand", "connector %s cannot register webhooks", c.spec.Name)
-	case in.Relay && !in.AllowContent && !connectors.CanOmitWebhookContent(c.conn, !in.Register):
+		r.Doc.Fail("config.invalid", at+"/register", "create the webhook by hand", "connector %s cannot register webhooks", c.Spec.Name)
+	case in.Relay && !in.AllowContent && !connectors.CanOmitWebhookContent(c.Connection, !in.Register):
 		advice := "use the agent's listener or polling"
-		if connectors.CanOmitWebhookContent(c.conn, false) {
+		if connectors.CanOmitWebhookContent(c.Connection, false) {
 			advice = "set register: true, so that the agent creates them without content"
 		}
 		r.Doc.Fail("config.invalid", at+"/relay", advice+", or accept that with allow_content: true",
-			"the hub's operator could read the records in these %s webhooks, including unshared ones", c.spec.Name)
+			"the hub's operator could read the records in these %s webhooks, including unshared ones", c.Spec.Name)
 	case in.Register && !in.Relay && server.PublicURL == "":
 		r.Doc.Fail("config.invalid", at+"/register", "set webhooks.public_url", "the agent's public URL is not known")
 	}

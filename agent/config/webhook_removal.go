@@ -24,17 +24,17 @@ type webhookOwner struct {
 }
 
 // encodeWebhookOwner returns agent.System.WebhookSettings.
-func (r *reader) encodeWebhookOwner(c *connection, b bindingRef) string {
+func (r *reader) encodeWebhookOwner(c *Connection, b bindingRef) string {
 	if c.file.Webhook == nil || !c.file.Webhook.Register {
 		return ""
 	}
-	owner := webhookOwner{c.env.Name, b.System(), b.Object(), b.Scope(), c.file, c.env.Options}
-	if proxy := c.env.Network.Proxy; proxy != nil {
+	owner := webhookOwner{c.Env.Name, b.System(), b.Object(), b.Scope(), c.file, c.Env.Options}
+	if proxy := c.Env.Network.Proxy; proxy != nil {
 		owner.File.Proxy = (&url.URL{Scheme: proxy.Scheme, Host: proxy.Host}).String() // without its password
 	}
 	text, err := json.Marshal(owner)
 	if err != nil {
-		r.Doc.Fail("config.invalid", yamlfile.Join("/connections", c.env.Name), "", "the settings cannot be stored: %v", err)
+		r.Doc.Fail("config.invalid", yamlfile.Join("/connections", c.Env.Name), "", "the settings cannot be stored: %v", err)
 	}
 	return string(text)
 }
@@ -47,7 +47,7 @@ type webhookRemover struct {
 	reader  reader
 	dataDir string
 	runtime Runtime
-	current map[string]*connection
+	current map[string]*Connection
 }
 
 // unregister implements agent.Config.UnregisterWebhook.
@@ -63,27 +63,27 @@ func (w *webhookRemover) unregister(ctx context.Context, settings, address strin
 		if c, err = w.reopen(&owner, options); err != nil {
 			return fmt.Errorf("its former connection cannot be opened: %w", err)
 		}
-		defer c.conn.Close()
+		defer c.Close()
 	}
-	object, errs := c.object(owner.System, owner.Object, owner.Scope)
+	object, errs := c.openObject(owner.System, owner.Object, owner.Scope)
 	if len(errs) > 0 {
 		return errs[0]
 	}
 	registrar, ok := object.(connectors.WebhookRegistrar)
 	if !ok {
-		return fmt.Errorf("connector %s cannot delete webhooks", c.spec.Name)
+		return fmt.Errorf("connector %s cannot delete webhooks", c.Spec.Name)
 	}
 	return registrar.UnregisterWebhook(ctx, address)
 }
 
 // reopen opens a connection that the agent's file no longer has.
-func (w *webhookRemover) reopen(owner *webhookOwner, options json.RawMessage) (*connection, error) {
+func (w *webhookRemover) reopen(owner *webhookOwner, options json.RawMessage) (*Connection, error) {
 	for name, c := range w.current {
 		old, now := owner.File.Auth, c.file.Auth
 		if old == nil || now == nil || c.file.address() == owner.File.address() {
 			continue
 		}
-		sameLogin := name == owner.Connection && c.env.Auth.Method == connectors.AuthAuthorizationCode
+		sameLogin := name == owner.Connection && c.Env.Auth.Method == connectors.AuthAuthorizationCode
 		if sameLogin || old.SecretFile != "" && old.SecretFile == now.SecretFile {
 			return nil, errors.New("its credentials are now those of another address")
 		}

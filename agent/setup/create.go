@@ -153,17 +153,6 @@ func (g *generated) isTaken(others []*binding.Header) bool {
 	})
 }
 
-// install adds a binding file whose systems wait for their start.
-func (c *proposal) install(g *generated) error {
-	for _, h := range g.headers {
-		c.keys = append(c.keys, keyChange{path: []string{"systems", h.System(), "await_start"}, value: true})
-		c.files.AwaitStart[h.System()] = true
-	}
-	err := c.list(g)
-	c.texts[g.File] = g.Text
-	return err
-}
-
 // list makes the agent's file list g.File, which it may change.
 func (c *proposal) list(g *generated) error {
 	if dir := filepath.Dir(g.File); !slices.Contains(g.listed, g.File) && !slices.ContainsFunc(g.listed, func(p string) bool { return filepath.Clean(p) == dir }) {
@@ -176,7 +165,7 @@ func (c *proposal) list(g *generated) error {
 		if n, ok := c.files.Document.Get("/bindings"); ok {
 			n.Decode(&list)
 		}
-		c.keys = append(c.keys, keyChange{path: []string{"bindings"}, value: append(list, config.BindingsDir)})
+		c.setKey(append(list, config.BindingsDir), "bindings")
 	}
 	return nil
 }

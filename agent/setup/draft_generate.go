@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -136,10 +137,8 @@ func (d *Source) generate(ctx context.Context, subject *scaffold.System, schemaE
 // bindingPath returns the listed binding with the given file name, or else a path in the first
 // listed directory, or next to the agent's file.
 func bindingPath(agentFile string, listed []string, name string) string {
-	for _, path := range listed {
-		if filepath.Base(path) == name {
-			return path
-		}
+	if path := lists.FindBy(listed, filepath.Base, name); path != "" {
+		return path
 	}
 	if i := slices.IndexFunc(listed, config.IsBindingDir); i >= 0 {
 		return filepath.Join(listed[i], name)
@@ -194,7 +193,7 @@ func (d *Source) schemaOf(ctx context.Context, b *binding.Binding, subject *scaf
 	if len(subject.Schema.Fields) == 0 || b.Object() == subject.Object && maps.Equal(b.Scope(), subject.Scope) {
 		return subject.Schema, nil
 	}
-	s, err := d.openSystem(ctx, config.Part{Connection: b.Connection(), Object: b.Object(), Scope: b.Scope()})
+	s, err := d.openSystem(ctx, config.PartOf(b))
 	if err != nil {
 		return connectors.Schema{}, err
 	}
@@ -228,7 +227,7 @@ func (d *Source) capabilities(ctx context.Context, b *binding.Binding) (connecto
 	if b.Object() == d.subject.Object && maps.Equal(b.Scope(), d.subject.Scope) {
 		return d.subject.Capabilities, nil
 	}
-	s, err := d.openSystem(ctx, config.Part{Connection: b.Connection(), Object: b.Object(), Scope: b.Scope()})
+	s, err := d.openSystem(ctx, config.PartOf(b))
 	if err != nil {
 		return connectors.Capabilities{}, err
 	}

@@ -44,14 +44,7 @@ func (d *Source) addStatusName(b *scaffold.Binding, p *pact.Pact) error {
 		read = fmt.Sprintf(`%[1]s + (%[2]s in ["", %[1]s] ? "" : " (" + %[2]s + ")")`,
 			labelExpression(local, status.ValueLabels), labelExpression(resolution.Name, resolution.ValueLabels))
 	}
-	text, err := yamlfile.Set(string(b.Text), "\nfields: ["+locals+"]\ndirection: send\nread: '"+strings.ReplaceAll(read, "'", "''")+"'", "fields", model.StatusName)
-	if err != nil {
-		return err
-	}
-	b.Text = []byte(text)
-	for i, m := range b.Matches {
-		b.Matches[i].Certain = m.Certain || m.Field == model.StatusName
-	}
+	e.setRule(model.StatusName, "\nfields: ["+locals+"]\ndirection: send\nread: '"+strings.ReplaceAll(read, "'", "''")+"'")
 	e.remove("tests")
 	return e.err
 }

@@ -307,7 +307,7 @@ func (e *templateEditor) shareWithPartner(role model.Role) {
 func (e *templateEditor) oneWay(direction mapping.Direction) {
 	const separator = "\n---\n"
 	var documents []string
-	for text := range strings.SplitSeq(string(e.binding.Text), separator) {
+	for text := range strings.SplitSeq(e.text(), separator) {
 		one := templateEditor{binding: &scaffold.Binding{Text: []byte(strings.TrimSuffix(text, "\n") + "\n")}}
 		if one.has(map[mapping.Direction]string{mapping.Send: "write_only", mapping.Receive: "read_only"}[direction]) {
 			continue // such as a store's payments, which cannot be created
@@ -315,7 +315,7 @@ func (e *templateEditor) oneWay(direction mapping.Direction) {
 		for _, key := range map[mapping.Direction][]string{mapping.Send: {"on_delete", "on_change", "notes", "accept"}, mapping.Receive: {"share_number"}}[direction] {
 			one.remove(key)
 		}
-		for _, rule := range bindingfile.Node(string(one.binding.Text), "fields").Entries() {
+		for _, rule := range bindingfile.Node(one.text(), "fields").Entries() {
 			n, _ := rule.Value.Get("direction")
 			switch own, _ := n.Text(); mapping.Direction(own) {
 			case "", direction:
@@ -326,7 +326,7 @@ func (e *templateEditor) oneWay(direction mapping.Direction) {
 			}
 		}
 		one.remove("tests")
-		documents, e.err = append(documents, strings.TrimSuffix(string(one.binding.Text), "\n")), cmp.Or(e.err, one.err)
+		documents, e.err = append(documents, strings.TrimSuffix(one.text(), "\n")), cmp.Or(e.err, one.err)
 	}
 	if len(documents) == 0 {
 		e.err = optionErrorf("template", "this system cannot %s these records", direction)
@@ -336,7 +336,7 @@ func (e *templateEditor) oneWay(direction mapping.Direction) {
 }
 
 func (e *templateEditor) has(path ...string) bool {
-	return yamlfile.Extract(string(e.binding.Text), path...) != ""
+	return yamlfile.Extract(e.text(), path...) != ""
 }
 
 // shareByLabel shares the tickets that have a label. Without labels, staff share each ticket with a command.
@@ -361,7 +361,7 @@ func (e *templateEditor) shareByLabel(label string) string {
 
 // local returns the local field of a pact field, or "" unless it has exactly one.
 func (e *templateEditor) local(field string) string {
-	n := bindingfile.Node(string(e.binding.Text), "fields", field)
+	n := bindingfile.Node(e.text(), "fields", field)
 	if n.Shape() == yamlfile.Mapping {
 		n, _ = n.Get("field")
 	}
@@ -371,20 +371,29 @@ func (e *templateEditor) local(field string) string {
 
 // setInRule sets a key in the rule of a pact field, if the binding has that rule.
 func (e *templateEditor) setInRule(field, key, value string) {
-	if e.err != nil || !e.has("fields", field) {
-		return
+	if e.has("fields", field) {
+		e.update(bindingfile.SetInRule(e.text(), field, value, key))
 	}
-	var text string
-	text, e.err = bindingfile.SetInRule(string(e.binding.Text), field, value, key)
-	e.binding.Text = []byte(text)
 }
 
 // remove removes a key, if the binding has it.
 func (e *templateEditor) remove(path ...string) {
-	if e.err != nil {
-		return
+	e.update(yamlfile.Remove(e.text(), path...))
+}
+
+func (e *templateEditor) text() string { return string(e.binding.Text) }
+
+// update takes the result of an edit, unless an earlier one has failed.
+func (e *templateEditor) update(text string, err error) {
+	if e.err == nil {
+		e.binding.Text, e.err = []byte(text), err
 	}
-	var text string
-	text, e.err = yamlfile.Remove(string(e.binding.Text), path...)
-	e.binding.Text = []byte(text)
+}
+
+// setRule writes the rule of a field, which then counts as matched.
+func (e *templateEditor) setRule(field crdt.Field, rule string) {
+	e.update(yamlfile.Set(e.text(), rule, "fields", string(field)))
+	for i, m := range e.binding.Matches {
+		e.binding.Matches[i].Certain = m.Certain || m.Field == field
+	}
 }

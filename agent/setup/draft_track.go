@@ -116,7 +116,7 @@ func (e *templateEditor) keepUnplannedFromDone() {
 
 // doneStatus returns the local status that is written for done, or "".
 func (e *templateEditor) doneStatus() string {
-	done := bindingfile.Node(string(e.binding.Text), "fields", "status", "map", "done")
+	done := bindingfile.Node(e.text(), "fields", "status", "map", "done")
 	name, _ := append(done.Items(), done)[0].Text()
 	return name
 }
@@ -143,12 +143,7 @@ func (e *templateEditor) addRule(field crdt.Field, local string) bool {
 	if _, shared := e.terms.Field(field); !shared || e.err != nil || e.has("fields", string(field)) {
 		return false
 	}
-	var text string
-	text, e.err = yamlfile.Set(string(e.binding.Text), "\nfield: "+yamlfile.FormatText(local), "fields", string(field))
-	e.binding.Text = []byte(text)
-	for i, m := range e.binding.Matches {
-		e.binding.Matches[i].Certain = m.Certain || m.Field == field
-	}
+	e.setRule(field, "\nfield: "+yamlfile.FormatText(local))
 	return true
 }
 

@@ -554,7 +554,7 @@ func (f *following) bindPlaces(ctx context.Context, db *followed) error {
 			}
 			f.documents[doc.header.File()] = append(f.documents[doc.header.File()], doc)
 			if f.files.AwaitStart[db.documents[0].header.System()] {
-				f.keys = append(f.keys, keyChange{path: []string{"systems", doc.header.System(), "await_start"}, value: true})
+				f.setKey(true, "systems", doc.header.System(), "await_start")
 			}
 			continue
 		}

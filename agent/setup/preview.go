@@ -163,7 +163,7 @@ func (s *Service) openObject(ctx context.Context, open openSystems, b *binding.B
 		}
 		return connectors.Load(ctx, object)
 	}
-	system, err := OpenSystem(ctx, s.config.File, config.Part{Connection: b.Connection(), Object: b.Object(), Scope: b.Scope()}, s.runtime())
+	system, err := OpenSystem(ctx, s.config.File, config.PartOf(b), s.runtime())
 	if err != nil {
 		return nil, err
 	}

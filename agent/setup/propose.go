@@ -215,6 +215,11 @@ func (c *proposal) storedText(path string) ([]byte, error) {
 	return text, nil
 }
 
+// setKey changes a key of the agent's file. A nil value removes it.
+func (c *proposal) setKey(value any, path ...string) {
+	c.keys = append(c.keys, keyChange{path, value})
+}
+
 // useVersion makes the change take effect together with a proposal.
 func (c *proposal) useVersion(v *adminv1.PactVersion) (err error) {
 	c.version = v

@@ -42,7 +42,7 @@ func (c *proposal) remove(ctx context.Context) (err error) {
 	for _, h := range c.files.Bindings {
 		if slices.Contains(c.removed, h) {
 			c.texts[h.File()] = nil
-			c.keys = append(c.keys, keyChange{path: []string{"systems", h.System()}})
+			c.setKey(nil, "systems", h.System())
 		} else if slices.Contains(paths, filepath.Clean(h.File())) {
 			return adminrpc.Errorf(adminrpc.Refused, codeInUse, "%s also has the rules of %s, so nothing was removed", h.File(), h.System()).
 				WithHint("ask the person who runs Entente to move them to a file of their own")
@@ -56,7 +56,7 @@ func (c *proposal) remove(ctx context.Context) (err error) {
 		}
 	}
 	if len(kept) < len(list.Items()) {
-		c.keys = append(c.keys, keyChange{path: []string{"bindings"}, value: kept})
+		c.setKey(kept, "bindings")
 	}
 	return nil
 }

@@ -112,9 +112,9 @@ func (c *proposal) start(ctx context.Context) error {
 		} else if _, inherited := lookup(c.files.Document, h.Connection(), "backfill_before"); inherited {
 			before = time.Unix(0, 0).UTC().Format(time.RFC3339)
 		}
-		c.keys = append(c.keys, keyChange{path: []string{"systems", h.System()}})
+		c.setKey(nil, "systems", h.System())
 		if before != "" {
-			c.keys = append(c.keys, keyChange{path: []string{"systems", h.System(), "backfill_before"}, value: before})
+			c.setKey(before, "systems", h.System(), "backfill_before")
 		}
 	}
 	if !c.req.Start.Existing {

@@ -302,9 +302,14 @@ func isPeer(a, b *binding.Header) bool { return a.Connector() == b.Connector() &
 
 func (c *proposal) installFiles(context.Context) error {
 	for _, one := range c.sides {
-		if err := c.install(one.file); err != nil {
+		for _, h := range one.file.headers {
+			c.setKey(true, "systems", h.System(), "await_start")
+			c.files.AwaitStart[h.System()] = true
+		}
+		if err := c.list(one.file); err != nil {
 			return err
 		}
+		c.texts[one.file.File] = one.file.Text
 	}
 	return nil
 }

@@ -141,11 +141,10 @@ func Load(name string, src []byte) (*pact.Pact, []yamlfile.Finding) {
 	p.Key, p.PrimaryKey = loadKey(doc, "", in.Key, in.PrimaryKey)
 	p.Fields, p.Table = loadFields(doc, "", in.Fields), in.Table.table(doc, "/table")
 	for _, name := range lists.SortedKeys(in.Related) {
-		t := in.Related[name]
-		p.Related = append(p.Related, pact.RecordType{Name: crdt.Type(name), Fields: loadFields(doc, yamlfile.Join("/related", name), t.Fields)})
-		p.Related[len(p.Related)-1].Table = t.Table.table(doc, yamlfile.Join("/related", name)+"/table")
-		added := &p.Related[len(p.Related)-1]
-		added.Key, added.PrimaryKey = loadKey(doc, yamlfile.Join("/related", name), t.Key, t.PrimaryKey)
+		t, at := in.Related[name], yamlfile.Join("/related", name)
+		related := pact.RecordType{Name: crdt.Type(name), Fields: loadFields(doc, at, t.Fields), Table: t.Table.table(doc, at+"/table")}
+		related.Key, related.PrimaryKey = loadKey(doc, at, t.Key, t.PrimaryKey)
+		p.Related = append(p.Related, related)
 	}
 	for _, problem := range p.Problems() {
 		reportProblem(doc, p, problem)

@@ -1,6 +1,8 @@
 package pactfile
 
 import (
+	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -65,7 +67,7 @@ func reportProblem(doc *yamlfile.Document, p *pact.Pact, problem pact.Problem) {
 		}
 		n.Fail("pact.invalid", simple, "%s", problem.Message)
 	case path == "/key", path == "/primary_key":
-		reportKey(doc, root, p, n, problem.Message, word)
+		reportKey(p, n, problem.Message, word)
 	case word == "" && !inField:
 		n.Fail("pact.invalid", suggestionByPath[path], "%s", problem.Message)
 	case strings.Contains(problem.Message, "among") && strings.HasSuffix(problem.Message, " readers"):
@@ -95,7 +97,7 @@ func missingKeySuggestion(part string) string {
 	return "add it"
 }
 
-func reportKey(doc *yamlfile.Document, root string, p *pact.Pact, n yamlfile.Node, message, word string) {
+func reportKey(p *pact.Pact, n yamlfile.Node, message, word string) {
 	if field, _, ok := strings.Cut(message, " may be empty"); ok {
 		for _, item := range n.Items() {
 			if text, _ := item.Text(); text == field {
@@ -114,74 +116,59 @@ func reportKey(doc *yamlfile.Document, root string, p *pact.Pact, n yamlfile.Nod
 
 // reportField adds a finding about one key of a field.
 func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message string) {
+	const removeKey = "remove the key"
+	var suggestion string
 	switch part {
 	case "type":
-		if known, ok := synonyms[strings.ToLower(string(f.Type))]; ok {
-			n.Fail("pact.invalid", "use the type "+string(known), "%s", message)
-			return
-		}
 		types := lists.Strings(pact.Types())
-		suggestion := yamlfile.DidYouMean(string(f.Type), types)
-		if suggestion == "" {
-			suggestion = "known: " + strings.Join(types, ", ")
+		suggestion = cmp.Or(yamlfile.DidYouMean(string(f.Type), types), "known: "+strings.Join(types, ", "))
+		if known, ok := synonyms[strings.ToLower(string(f.Type))]; ok {
+			suggestion = "use the type " + string(known)
 		}
-		n.Fail("pact.invalid", suggestion, "%s", message)
 	case "to":
-		var types []string
-		for _, t := range p.RecordTypes() {
-			types = append(types, string(t.Name))
-		}
-		suggestion := "remove the key"
+		types := lists.Map(p.RecordTypes(), func(t pact.RecordType) string { return string(t.Name) })
+		suggestion = removeKey
 		if !slices.Contains(types, string(f.To)) {
 			suggestion = yamlfile.DidYouMean(string(f.To), types)
 		}
-		n.Fail("pact.invalid", suggestion, "%s", message)
 	case "default":
+		suggestion = "use a valid value for the field, or remove the key"
 		if f.Type == pact.TypeEnum {
-			n.Fail("pact.invalid", yamlfile.DidYouMean(f.Default, f.Values), "%s", message)
-			return
+			suggestion = yamlfile.DidYouMean(f.Default, f.Values)
 		}
-		n.Fail("pact.invalid", "use a valid value for the field, or remove the key", "%s", message)
 	case "conflict":
-		if f.Type == pact.TypeConsent {
-			n.Fail("pact.invalid", "remove the key", "%s", message)
-			return
-		}
-		if site, prefers := f.Conflict.Preferred(); prefers {
+		switch site, prefers := f.Conflict.Preferred(); {
+		case f.Type == pact.TypeConsent:
+			suggestion = removeKey
+		case prefers:
 			n.FailAt(n.InnerPosition(1, len("prefer ")), "pact.invalid", yamlfile.DidYouMean(string(site), siteNames(p.Members)), "%s", message)
 			return
+		default:
+			suggestion, message = "use newest, ask, merge, or prefer SITE", fmt.Sprintf("invalid conflict policy %q for this field", f.Conflict)
 		}
-		n.Fail("pact.invalid", "use newest, ask, merge, or prefer SITE", "invalid conflict policy %q for this field", f.Conflict)
 	case "values":
+		suggestion = removeKey
 		if f.Type == pact.TypeEnum {
-			n.Fail("pact.invalid", "list distinct values: values: [new, closed]", "%s", message)
-			return
+			suggestion = "list distinct values: values: [new, closed]"
 		}
-		fallthrough
 	case "max", "withdraw", "share":
-		n.Fail("pact.invalid", "remove the key", "%s", message)
+		suggestion = removeKey
 	case "visibility":
-		instead := "remove the key"
+		suggestion = removeKey
 		if f.Type.HasVisibility() {
-			instead = "use public or internal"
+			suggestion = "use public or internal"
 		}
-		n.Fail("pact.invalid", instead+"; to hide entries from some members, use readers", "%s", message)
+		suggestion += "; to hide entries from some members, use readers"
 	case "key", "fields":
-		n.Fail("pact.invalid", "write {type: items, key: [sku], fields: {sku: {type: text}}}", "%s", message)
+		suggestion = "write {type: items, key: [sku], fields: {sku: {type: text}}}"
 	case "pattern":
-		n.Fail("pact.invalid", "write a regular expression (RE2), such as '^[A-Z]+-[0-9]+$'", "%s", message)
-	default:
-		n.Fail("pact.invalid", "", "%s", message)
+		suggestion = "write a regular expression (RE2), such as '^[A-Z]+-[0-9]+$'"
 	}
+	n.Fail("pact.invalid", suggestion, "%s", message)
 }
 
 func siteNames(sites []crdt.Site) []string {
-	out := make([]string, len(sites))
-	for i, s := range sites {
-		out[i] = string(s)
-	}
-	slices.Sort(out)
-	return out
+	return slices.Sorted(slices.Values(lists.Strings(sites)))
 }
 
 // explainMisplacedFields replaces the findings about an entry of related that is a field, as a line

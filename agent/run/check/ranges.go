@@ -43,11 +43,8 @@ func checkOwnRanges(ctx context.Context, c *spec.Config, p *pact.Pact, results [
 				results[i].remark(problem.Info, "its ids "+collision.Problem)
 				continue
 			}
-			text := "the ids of " + collision.Column + " " + strings.Replace(collision.Problem, "another side", "the other database", 1)
-			if len(collision.Statements) > 0 {
-				text += "; run: " + strings.Join(collision.Statements, "; ")
-			}
-			results[i].remark(problem.Warning, text)
+			collision.Problem = strings.Replace(collision.Problem, "another side", "the other database", 1)
+			results[i].remark(problem.Warning, describeCollision(collision))
 		}
 	}
 }

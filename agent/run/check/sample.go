@@ -61,7 +61,7 @@ func checkSample(ctx context.Context, c *spec.Config, s *spec.System, schema con
 	out.add(bindingCheck, checkValues(b, records)...)
 	for _, f := range b.Fields() {
 		if b.Receives(f) && b.UsesTransitions(f) {
-			out.add(bindingCheck, checkStatuses(b, f, choicesOf(c, b, f), records, trialAdvice(s))...)
+			out.add(bindingCheck, checkStatuses(b, f, choicesOf(c, b, f), records, trialAdvice(s)))
 		}
 	}
 }
@@ -126,7 +126,7 @@ func checkValues(b *binding.Binding, records []connectors.Record) []*adminv1.Pro
 }
 
 // checkStatuses reports the values of the status field f to which none of the records' transitions leads.
-func checkStatuses(b *binding.Binding, f crdt.Field, choices []string, records []connectors.Record, advice string) []*adminv1.Problem {
+func checkStatuses(b *binding.Binding, f crdt.Field, choices []string, records []connectors.Record, advice string) *adminv1.Problem {
 	local := b.Locals(f)[0]
 	workflow, sampled := connectors.Workflow{}, map[string]value.Value{}
 	for i := range records {
@@ -157,18 +157,20 @@ func checkStatuses(b *binding.Binding, f crdt.Field, choices []string, records [
 	list := strings.Join(missing, ", ")
 	switch {
 	case len(missing) == 0:
-		return []*adminv1.Problem{result(problem.Passed, fmt.Sprintf("transitions lead to every value of %s", f), "")}
+		return result(problem.Passed, fmt.Sprintf("transitions lead to every value of %s", f), "")
 	case complete:
-		return []*adminv1.Problem{result(problem.Warning, fmt.Sprintf("%s: the account has no transition from the sampled records' statuses that leads to %s; such changes would wait in the inbox", f, list),
-			"allow the transitions for the account's role, or map other statuses")}
+		return result(problem.Warning, fmt.Sprintf("%s: the account has no transition from the sampled records' statuses that leads to %s; such changes would wait in the inbox", f, list),
+			"allow the transitions for the account's role, or map other statuses")
 	}
-	return []*adminv1.Problem{result(problem.Skipped, fmt.Sprintf("not checked: whether %s can become %s, because the sampled records show no such transition", f, list), advice)}
+	return result(problem.Skipped, fmt.Sprintf("not checked: whether %s can become %s, because the sampled records show no such transition", f, list), advice)
 }
 
 // choicesOf returns the values of the pact's field f, if it is an enum.
 func choicesOf(c *spec.Config, b *binding.Binding, f crdt.Field) []string {
-	if field := pactField(c, b, f); field != nil {
-		return field.Values
+	if p := c.Pact(b.Pact()); p != nil {
+		if field, ok := p.ViewFor(b.Record()).Field(f); ok {
+			return field.Values
+		}
 	}
 	return nil
 }

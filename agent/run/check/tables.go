@@ -28,11 +28,7 @@ func TableWarnings(ctx context.Context, c *spec.Config, conn spec.Connection, bi
 			return nil, err
 		}
 		for _, collision := range collisions {
-			text := "the ids of " + collision.Column + " " + collision.Problem
-			if len(collision.Statements) > 0 {
-				text += "; run: " + strings.Join(collision.Statements, "; ")
-			}
-			warnings[b.System()] = append(warnings[b.System()], text)
+			warnings[b.System()] = append(warnings[b.System()], describeCollision(collision))
 		}
 	}
 	for _, drift := range findDrift(c, schema, bindings) {
@@ -67,6 +63,14 @@ func findCollisions(ctx context.Context, db sqlschema.Database, schema *sqlschem
 		return nil, nil //nolint:nilerr // the table is missing, which the system's own check reports
 	}
 	return tables.Collisions(ctx, db, schema, places, role)
+}
+
+func describeCollision(c tables.Collision) string {
+	text := "the ids of " + c.Column + " " + c.Problem
+	if len(c.Statements) > 0 {
+		text += "; run: " + strings.Join(c.Statements, "; ")
+	}
+	return text
 }
 
 // TableDrift is like [TableWarnings], but returns the drift of the database from each of its pacts.

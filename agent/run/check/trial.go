@@ -130,10 +130,14 @@ func (t *trial) report(s *side, outcome adminv1.Problem_Severity, next, format s
 	t.steps = append(t.steps, stepIn(s.Name, outcome, fmt.Sprintf(format, args...), next))
 }
 
+func (t *trial) skip(s *side, format string, args ...any) {
+	t.steps = append(t.steps, skipped(s.Name, format, args...))
+}
+
 // reportWrite reports a refused write of the trial itself. It is a failure only if the agent makes such writes too.
 func (t *trial) reportWrite(s *side, what string, needed bool, err error) {
 	if !needed {
-		t.steps = append(t.steps, skipped(s.Name, "the %s, because the trial could not write it: %v", what, err))
+		t.skip(s, "the %s, because the trial could not write it: %v", what, err)
 		return
 	}
 	next := adviceFor(err)
@@ -156,7 +160,7 @@ func (t *trial) run(ctx context.Context) {
 	}
 	copies := t.awaitCopies(ctx)
 	if len(copies)+len(t.partners) == 0 {
-		t.steps = append(t.steps, skipped(t.origin.Name, "the other steps, because the record has no copy"))
+		t.skip(t.origin, "the other steps, because the record has no copy")
 		return
 	}
 	t.try(ctx, t.origin, copies, editChange, commentChange, fileChange)
@@ -279,7 +283,7 @@ func (t *trial) awaitCopies(ctx context.Context) (copies []*side) {
 		if slices.Contains(missing, s) {
 			t.reportMissing(ctx, t.origin, s, "copy")
 		} else if s.rec.Key == "" {
-			t.steps = append(t.steps, skipped(s.Name, "all steps, because the records of %s are not copied here", t.origin.Name))
+			t.skip(s, "all steps, because the records of %s are not copied here", t.origin.Name)
 		} else if err := s.read(ctx); err != nil {
 			t.report(s, problem.Critical, adviceFor(err), "the copy cannot be read: %v", err)
 		} else {
@@ -343,8 +347,8 @@ func (t *trial) try(ctx context.Context, from *side, others []*side, kinds ...ch
 		return
 	}
 	if len(sent) > 0 {
-		t.steps = append(t.steps, skipped(from.Name, "the arrival of the %s at %s, because the trial cannot read that system; the hub has what was sent",
-			strings.Join(sent, " and the "), strings.Join(t.unreadable(), " and ")))
+		t.skip(from, "the arrival of the %s at %s, because the trial cannot read that system; the hub has what was sent",
+			strings.Join(sent, " and the "), strings.Join(t.unreadable(), " and "))
 	}
 	await(ctx, func() bool {
 		for _, s := range others {
@@ -379,7 +383,7 @@ func (t *trial) unreadable() []string {
 // the change should also be made for the receivers that the trial cannot read.
 func (t *trial) receiversOf(c *change, from *side, others []*side) (receivers []*side, unseen bool) {
 	if c.obstacle != "" {
-		t.steps = append(t.steps, skipped(from.Name, "the %s, because %s", c.name, c.obstacle))
+		t.skip(from, "the %s, because %s", c.name, c.obstacle)
 		return nil, false
 	}
 	for _, to := range others {
@@ -388,12 +392,12 @@ func (t *trial) receiversOf(c *change, from *side, others []*side) (receivers []
 		case c.isReceivedBy(to):
 			receivers = append(receivers, to)
 		default:
-			t.steps = append(t.steps, skipped(to.Name, "the %s from %s, because this system does not receive it", c.name, from.Name))
+			t.skip(to, "the %s from %s, because this system does not receive it", c.name, from.Name)
 		}
 	}
 	unseen = from == t.origin && len(t.unreadable()) > 0
 	if unseen && c.isFetched {
-		t.steps = append(t.steps, skipped(from.Name, "the %s for %s, because the trial cannot tell when it may delete it", c.name, strings.Join(t.unreadable(), " and ")))
+		t.skip(from, "the %s for %s, because the trial cannot tell when it may delete it", c.name, strings.Join(t.unreadable(), " and "))
 		return receivers, false
 	}
 	return receivers, unseen

@@ -389,16 +389,3 @@ func statusOrder(b *binding.Binding, f crdt.Field, choices []string, local *conn
 	}
 	return append(inCategories(b, f, choices, local, connectors.CategoryOpen, connectors.CategoryInProgress, connectors.CategoryWaiting), ends[0])
 }
-
-// pactField returns the pact's definition of a field that b maps, or nil.
-func pactField(c *spec.Config, b *binding.Binding, f crdt.Field) *pact.Field {
-	p := c.Pact(b.Pact())
-	if p == nil {
-		return nil
-	}
-	fields := p.ViewFor(b.Record()).Fields
-	if i := slices.IndexFunc(fields, func(field pact.Field) bool { return field.Name == f }); i >= 0 {
-		return &fields[i]
-	}
-	return nil
-}

@@ -155,7 +155,7 @@ func readRecord(file string) (map[string]value.Value, error) {
 // readLive reads a record from its system. It returns b with the system's text formats
 // and limits, and adds mismatches with the system to out.
 func (f *tryFlags) readLive(ctx context.Context, b *binding.Binding, key connectors.Key, out *tryResult) (connectors.Record, *binding.Binding, error) {
-	s, err := openSystem(f.agent, config.Part{Connection: b.Connection(), Object: b.Object(), Scope: b.Scope()})
+	s, err := openSystem(f.agent, config.PartOf(b))
 	if err != nil {
 		return connectors.Record{}, nil, err
 	}
