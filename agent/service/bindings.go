@@ -136,11 +136,7 @@ func (s *BindingService) loadCandidate(req *adminv1.StartPlanRequest) (*binding.
 		return nil, nil, adminrpc.Errorf(adminrpc.Refused, "config.file_only", "a change of the %s of a binding cannot be planned", part).
 			WithHint("change the agent's own binding file, which the agent reloads")
 	}
-	var others []*binding.Binding
-	for _, other := range s.env.Systems {
-		others = append(others, other.Binding())
-	}
-	_, findings = candidate.Targets(others)
+	_, findings = candidate.Targets(s.env.Bindings())
 	if findings = slices.Concat(findings, candidate.Checks().CheckWrites(system.Capabilities()), candidate.Checks().CheckReaders(s.env.Site)); len(findings) > 0 {
 		return nil, nil, InvalidBinding(file, findings)
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -159,7 +158,8 @@ func (s *ConflictService) ofPacts(ctx context.Context, tx store.Tx, req *adminv1
 	if err != nil {
 		return nil, err
 	}
-	if err := s.env.CheckPactFilter(req.Pact); err != nil {
+	pacts, err := s.env.selectPacts(req.Pact)
+	if err != nil {
 		return nil, err
 	}
 	add := func(r crdt.Register) error {
@@ -179,7 +179,6 @@ func (s *ConflictService) ofPacts(ctx context.Context, tx store.Tx, req *adminv1
 		}
 		return ctx.Err()
 	}
-	pacts := lists.Without(s.env.Pacts, func(p *pact.Pact) bool { return req.Pact != "" && req.Pact != string(p.Name) })
 	for _, p := range pacts {
 		if req.IncludeResolved { // only open conflicts are indexed
 			err = inbox.Scan(tx, p.Name, nil, func(_ []byte, r crdt.Register) error { return add(r) })
@@ -198,8 +197,8 @@ func (s *ConflictService) ofPacts(ctx context.Context, tx store.Tx, req *adminv1
 
 // ofRecord returns the matching conflicts of one record or entry. It fails for an
 // unknown record or field, because an empty list would suggest that all is well.
-func (s *ConflictService) ofRecord(ctx context.Context, tx store.Tx, req *adminv1.ListConflictsRequest) (all []fields.Conflict, err error) {
-	found, err := s.env.FindRecords(ctx, tx, req.Record, req.Pact)
+func (s *ConflictService) ofRecord(_ context.Context, tx store.Tx, req *adminv1.ListConflictsRequest) (all []fields.Conflict, err error) {
+	found, err := s.env.FindRecords(tx, req.Record, req.Pact)
 	if err != nil {
 		return nil, err
 	}
@@ -252,7 +251,7 @@ func describeConflict(env *Env, tx store.Tx, c *fields.Conflict) (out *adminv1.C
 	case c.Restoring:
 		out.State = adminv1.Conflict_STATE_RESTORING
 	default:
-		refusal, err := fields.CheckWritable(txn.New(tx, env.Engine.Core(), env.Now().UnixMilli()), p, key)
+		refusal, err := fields.CheckWritable(env.begin(tx), p, key)
 		if err != nil {
 			return nil, err
 		}
@@ -330,7 +329,7 @@ func earliestMillis(stamp crdt.Stamp, e crdt.Evidence) int64 {
 
 // RestoreConflict emits the losing value again, as a new edit.
 func (s *ConflictService) RestoreConflict(ctx context.Context, req *adminv1.RestoreConflictRequest) (*adminv1.RestoreConflictResponse, error) {
-	key, result, err := s.resolve(ctx, req, false)
+	key, result, err := s.resolve(req, false)
 	if err != nil {
 		return nil, err
 	}
@@ -347,7 +346,7 @@ func (s *ConflictService) RestoreConflict(ctx context.Context, req *adminv1.Rest
 
 // KeepConflict closes a conflict by emitting the current value again.
 func (s *ConflictService) KeepConflict(ctx context.Context, req *adminv1.KeepConflictRequest) (*adminv1.KeepConflictResponse, error) {
-	key, _, err := s.resolve(ctx, req, true)
+	key, _, err := s.resolve(req, true)
 	if err != nil {
 		return nil, err
 	}
@@ -366,7 +365,7 @@ type resolveRequest interface {
 	GetCurrentOp() string
 }
 
-func (s *ConflictService) resolve(ctx context.Context, req resolveRequest, keep bool) (key crdt.Key, result effect.CommandResult, err error) {
+func (s *ConflictService) resolve(req resolveRequest, keep bool) (key crdt.Key, result effect.CommandResult, err error) {
 	if err := CheckLimits(req); err != nil {
 		return key, result, err
 	}
@@ -374,7 +373,7 @@ func (s *ConflictService) resolve(ctx context.Context, req resolveRequest, keep 
 	if err != nil {
 		return key, result, adminrpc.Invalidf("%v", err)
 	}
-	if key, err = s.env.FindRecord(ctx, req.GetRecord(), req.GetPact()); err != nil {
+	if key, err = s.env.FindRecord(req.GetRecord(), req.GetPact()); err != nil {
 		return key, result, err
 	}
 	result, err = s.env.Command(func(now int64) event.Event {

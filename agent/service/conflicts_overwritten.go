@@ -24,7 +24,7 @@ func (s *ConflictService) overwrittenItems(ctx context.Context, tx store.Tx, req
 	}
 	records := []crdt.Key{{Pact: crdt.Pact(req.Pact)}}
 	if req.Record != "" {
-		if records, err = s.env.FindRecords(ctx, tx, req.Record, req.Pact); err != nil {
+		if records, err = s.env.FindRecords(tx, req.Record, req.Pact); err != nil {
 			return nil, err
 		}
 	}

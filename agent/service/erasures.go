@@ -34,7 +34,7 @@ func (s *ErasureService) EraseRecords(ctx context.Context, req *adminv1.EraseRec
 	if err := CheckLimits(req); err != nil {
 		return nil, err
 	}
-	named, err := s.findRecords(ctx, req.Records)
+	named, err := s.findRecords(req.Records)
 	if err != nil {
 		return nil, err
 	}
@@ -72,12 +72,12 @@ func (s *ErasureService) EraseRecords(ctx context.Context, req *adminv1.EraseRec
 	return resp, nil
 }
 
-func (s *ErasureService) findRecords(ctx context.Context, names []*adminv1.RecordName) (keys []crdt.Key, err error) {
+func (s *ErasureService) findRecords(names []*adminv1.RecordName) (keys []crdt.Key, err error) {
 	if len(names) == 0 || len(names) > maxRecords {
 		return nil, adminrpc.Invalidf("name from 1 to %d records, not %d", maxRecords, len(names))
 	}
 	for _, name := range names {
-		key, twins, err := s.findRecord(ctx, name)
+		key, twins, err := s.findRecord(name)
 		if err != nil {
 			return nil, err
 		}
@@ -97,9 +97,9 @@ func (s *ErasureService) findRecords(ctx context.Context, names []*adminv1.Recor
 }
 
 // findRecord returns the named record. If name has no pact, it also returns the twins that this site may erase.
-func (s *ErasureService) findRecord(ctx context.Context, name *adminv1.RecordName) (key crdt.Key, twins []crdt.Key, err error) {
+func (s *ErasureService) findRecord(name *adminv1.RecordName) (key crdt.Key, twins []crdt.Key, err error) {
 	found, err := Read(s.env, func(tx store.Tx) ([]crdt.Key, error) {
-		found, err := s.env.FindRecords(ctx, tx, name.Record, name.Pact)
+		found, err := s.env.FindRecords(tx, name.Record, name.Pact)
 		if err == nil && len(found) > 0 && name.Pact == "" {
 			twins, err = s.twinsOf(tx, found[0])
 		}
@@ -109,7 +109,7 @@ func (s *ErasureService) findRecord(ctx context.Context, name *adminv1.RecordNam
 		return key, nil, err
 	}
 	if len(found) == 0 || slices.ContainsFunc(found[1:], func(k crdt.Key) bool { return !slices.Contains(twins, k) }) {
-		key, err = s.env.FindRecord(ctx, name.Record, name.Pact) // for its error
+		key, err = s.env.FindRecord(name.Record, name.Pact) // for its error
 		return key, nil, err
 	}
 	return found[0], slices.DeleteFunc(twins, func(k crdt.Key) bool { return !s.env.Pact(k.Pact).MayErase(s.env.Site, k.Type) }), nil
@@ -141,14 +141,12 @@ func (s *ErasureService) twinsOf(tx store.Tx, key crdt.Key) (twins []crdt.Key, e
 
 // ListErasures returns the erasures with the report of each agent, newest first.
 func (s *ErasureService) ListErasures(_ context.Context, req *adminv1.ListErasuresRequest) (*adminv1.ListErasuresResponse, error) {
-	if err := s.env.CheckPactFilter(req.Pact); err != nil {
+	pacts, err := s.env.selectPacts(req.Pact)
+	if err != nil {
 		return nil, err
 	}
 	var all []*adminv1.Erasure
-	for _, p := range s.env.Pacts {
-		if req.Pact != "" && req.Pact != string(p.Name) {
-			continue
-		}
+	for _, p := range pacts {
 		more, err := Read(s.env, func(tx store.Tx) ([]*adminv1.Erasure, error) { return s.list(tx, p.Name, req) })
 		if err != nil {
 			return nil, err

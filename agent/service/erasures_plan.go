@@ -23,7 +23,7 @@ type plan struct {
 // planAll returns the plans for the named records, followed by those for the records that were merged with
 // them. A merge copies values and entries, so erasing only one of its records would leave the data.
 func (s *ErasureService) planAll(tx store.Tx, named []crdt.Key, deleteLocal bool) (plans []plan, err error) {
-	t := txn.New(tx, s.env.Engine.Core(), s.env.Now().UnixMilli())
+	t := s.env.begin(tx)
 	if _, err := t.LoadIdentity(); err != nil {
 		return nil, err
 	}

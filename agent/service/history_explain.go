@@ -24,7 +24,7 @@ func (s *HistoryService) ExplainField(ctx context.Context, req *adminv1.ExplainF
 	if req.Field == "" {
 		return nil, adminrpc.Invalidf("a field is required")
 	}
-	key, err := s.findKey(ctx, req.Pact, req.Record, req.Field)
+	key, err := s.findKey(req.Pact, req.Record, req.Field)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (s *HistoryService) ExplainField(ctx context.Context, req *adminv1.ExplainF
 
 // ExplainRecord returns the state of a record and of each of its fields.
 func (s *HistoryService) ExplainRecord(ctx context.Context, req *adminv1.ExplainRecordRequest) (*adminv1.ExplainRecordResponse, error) {
-	key, err := s.findKey(ctx, req.Pact, req.Record, "")
+	key, err := s.findKey(req.Pact, req.Record, "")
 	if err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ func (s *HistoryService) ListRecords(ctx context.Context, req *adminv1.ListRecor
 	if err != nil {
 		return nil, err
 	}
-	if err := s.env.CheckPactFilter(req.Pact); err != nil {
+	if _, err := s.env.selectPacts(req.Pact); err != nil {
 		return nil, err
 	}
 	if len(req.Query) > maxQueryBytes {
@@ -44,7 +44,7 @@ func (s *HistoryService) ListRecords(ctx context.Context, req *adminv1.ListRecor
 	return resp, s.env.Store.View(func(tx store.Tx) (err error) {
 		var keys []crdt.Key
 		if req.Query != "" {
-			if keys, err = s.search(ctx, tx, req.Query, req.Pact); err == nil && len(keys) == 0 {
+			if keys, err = s.search(tx, req.Query, req.Pact); err == nil && len(keys) == 0 {
 				keys, resp.Incomplete, err = s.searchTitles(ctx, tx, req, size, position)
 			}
 			if resp.Incomplete && position != allTitles {
@@ -62,10 +62,10 @@ func (s *HistoryService) ListRecords(ctx context.Context, req *adminv1.ListRecor
 }
 
 // search returns the records that have a name at any site, or had it in one of the agent's systems.
-func (s *HistoryService) search(ctx context.Context, tx store.Tx, query, pactName string) ([]crdt.Key, error) {
+func (s *HistoryService) search(tx store.Tx, query, pactName string) ([]crdt.Key, error) {
 	var found []crdt.Key
 	for _, name := range namesIn(query) {
-		keys, err := s.env.FindRecords(ctx, tx, name, pactName)
+		keys, err := s.env.FindRecords(tx, name, pactName)
 		if err != nil {
 			return nil, err
 		}

@@ -44,9 +44,9 @@ func (s *HistoryService) searchTitles(ctx context.Context, tx store.Tx, req *adm
 			found = append(found, key)
 		}
 	}
-	for _, system := range s.env.Systems {
-		if len(found) >= limit || pactName != "" && pactName != string(system.Pact.Name) {
-			continue
+	for _, system := range s.env.selectSystems(pactName, "") {
+		if len(found) >= limit {
+			break
 		}
 		more, err := EachWithTitle(ctx, s.env, tx, system, query, deadline, func(key crdt.Key, _ connectors.Key) bool {
 			found = lists.Add(found, key)

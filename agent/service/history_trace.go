@@ -31,8 +31,8 @@ func NewHistoryService(env *Env, hub HubHistory, partners *Summaries, journalRet
 }
 
 // findKey returns the key of a record, or of its field if field is not empty.
-func (s *HistoryService) findKey(ctx context.Context, pactName, record, field string) (crdt.Key, error) {
-	key, err := s.env.FindRecord(ctx, record, pactName)
+func (s *HistoryService) findKey(pactName, record, field string) (crdt.Key, error) {
+	key, err := s.env.FindRecord(record, pactName)
 	if err != nil {
 		return key, err
 	}
@@ -44,7 +44,7 @@ func (s *HistoryService) findKey(ctx context.Context, pactName, record, field st
 
 // TraceRecord returns the timeline of a record or field.
 func (s *HistoryService) TraceRecord(ctx context.Context, req *adminv1.TraceRecordRequest) (*adminv1.TraceRecordResponse, error) {
-	key, err := s.findKey(ctx, req.Pact, req.Record, req.Field)
+	key, err := s.findKey(req.Pact, req.Record, req.Field)
 	if err != nil {
 		return nil, err
 	}

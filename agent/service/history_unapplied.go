@@ -11,15 +11,13 @@ import (
 
 // ListUnapplied returns this agent's changes that partners have not applied.
 func (s *HistoryService) ListUnapplied(_ context.Context, req *adminv1.ListUnappliedRequest) (*adminv1.ListUnappliedResponse, error) {
-	if err := s.env.CheckPactFilter(req.Pact); err != nil {
+	pacts, err := s.env.selectPacts(req.Pact)
+	if err != nil {
 		return nil, err
 	}
 	return Read(s.env, func(tx store.Tx) (*adminv1.ListUnappliedResponse, error) {
 		resp := &adminv1.ListUnappliedResponse{Site: string(s.env.Site)}
-		for _, p := range s.env.Pacts {
-			if req.Pact != "" && req.Pact != string(p.Name) {
-				continue
-			}
+		for _, p := range pacts {
 			changes, more, err := s.partners.Unapplied(tx, p, crdt.RecordID{})
 			if err != nil {
 				return nil, err

@@ -207,7 +207,7 @@ func (s *HoldService) ListHolds(ctx context.Context, req *adminv1.ListHoldsReque
 			return nil, err
 		}
 		if len(holds) == 0 && req.PageToken == "" {
-			return &adminv1.ListHoldsResponse{}, s.checkNames(ctx, tx, req.Filter)
+			return &adminv1.ListHoldsResponse{}, s.checkNames(tx, req.Filter)
 		}
 		page, err := s.describeAll(tx, holds)
 		if err != nil {
@@ -219,12 +219,12 @@ func (s *HoldService) ListHolds(ctx context.Context, req *adminv1.ListHoldsReque
 
 // checkNames validates a filter that matches no hold. Other filters need not be valid, because holds
 // remain after their system or field has been removed from the configuration.
-func (s *HoldService) checkNames(ctx context.Context, tx store.Tx, f *adminv1.HoldFilter) error {
+func (s *HoldService) checkNames(tx store.Tx, f *adminv1.HoldFilter) error {
 	if name := f.GetSystem(); name != "" && s.env.System(name) == nil {
 		return UnknownName("system", name)
 	}
 	if f.GetRecord() != "" {
-		if err := s.checkRecordExists(ctx, tx, f.GetRecord()); err != nil {
+		if err := s.checkRecordExists(tx, f.GetRecord()); err != nil {
 			return err
 		}
 	}
@@ -232,7 +232,7 @@ func (s *HoldService) checkNames(ctx context.Context, tx store.Tx, f *adminv1.Ho
 }
 
 // checkRecordExists fails unless the named record is held or linked.
-func (s *HoldService) checkRecordExists(ctx context.Context, tx store.Tx, name string) error {
+func (s *HoldService) checkRecordExists(tx store.Tx, name string) error {
 	holds, _, err := s.page(tx, &adminv1.ListHoldsRequest{PageSize: 1}, &adminv1.HoldFilter{Record: name})
 	if err != nil {
 		return err
@@ -240,7 +240,7 @@ func (s *HoldService) checkRecordExists(ctx context.Context, tx store.Tx, name s
 	if len(holds) > 0 {
 		return nil
 	}
-	found, err := s.env.FindRecords(ctx, tx, name, "")
+	found, err := s.env.FindRecords(tx, name, "")
 	if err != nil {
 		return err
 	}

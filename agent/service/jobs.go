@@ -69,7 +69,7 @@ func (s *ScanService) startJobs(ctx context.Context, req *adminv1.StartScanReque
 	}
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
-	systems, keys, err := s.selectSystems(ctx, req)
+	systems, keys, err := s.selectSystems(req)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (s *ScanService) startJobs(ctx context.Context, req *adminv1.StartScanReque
 
 // selectSystems returns the systems of a job. If the request names a record, it returns
 // only the systems that have the record, and its local key in each.
-func (s *ScanService) selectSystems(ctx context.Context, req *adminv1.StartScanRequest) ([]*System, map[string]connectors.Key, error) {
+func (s *ScanService) selectSystems(req *adminv1.StartScanRequest) ([]*System, map[string]connectors.Key, error) {
 	resync := req.Kind == adminv1.Scan_KIND_RESYNC
 	systems := lists.Without(s.Env.Systems, func(system *System) bool {
 		return req.Name != system.Name && (!resync || req.Name != string(system.Pact.Name))
@@ -112,7 +112,7 @@ func (s *ScanService) selectSystems(ctx context.Context, req *adminv1.StartScanR
 	case req.Record == "":
 		return systems, nil, nil
 	}
-	record, err := s.Env.FindRecord(ctx, req.Record, string(systems[0].Pact.Name))
+	record, err := s.Env.FindRecord(req.Record, string(systems[0].Pact.Name))
 	if err != nil {
 		return nil, nil, err
 	}

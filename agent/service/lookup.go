@@ -1,7 +1,6 @@
 package service
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -60,25 +59,6 @@ func LookUpRecord(ctx context.Context, source connectors.Source, name string, kn
 func HasWords(title, query string) bool {
 	title, words := strings.ToLower(title), strings.Fields(strings.ToLower(query))
 	return len(words) > 0 && !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(title, word) })
-}
-
-// ScanKeys calls visit for each page of a keys-only listing of all records in scope. It
-// retries temporary failures.
-func ScanKeys(ctx context.Context, source connectors.Source, visit func(*connectors.Page)) error {
-	var cursor connectors.Cursor
-	for more := true; more; {
-		var page connectors.Page
-		err := Retry(ctx, func() (err error) {
-			page, err = source.Scan(ctx, connectors.Query{Cursor: cursor, KeysOnly: true})
-			return err
-		})
-		if err != nil {
-			return err
-		}
-		visit(&page)
-		more, cursor = page.More && !bytes.Equal(page.Next, cursor), page.Next
-	}
-	return nil
 }
 
 func isAbsent(err error) bool {

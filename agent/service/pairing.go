@@ -19,6 +19,7 @@ import (
 	coreplan "github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -210,9 +211,7 @@ func (p *planner) findOwn(ctx context.Context, row *pairingRow, local *connector
 func (p *planner) command(rec *connectors.Record) event.PairCommand {
 	e := event.PairCommand{NowMillis: p.Now().UnixMilli(), System: p.System, Key: rec.Key, Entries: map[connectors.Collection][]connectors.Entry{}}
 	e.SinceMillis = Millis(p.Since)
-	if clocked, ok := p.Source.(connectors.Clocked); ok {
-		e.ClockAhead, _ = clocked.ClockOffset()
-	}
+	e.ClockAhead = systemio.ClockOffset(p.Source)
 	for collection, entries := range rec.Children {
 		for _, c := range entries { // without their texts, because a plan holds all records
 			e.Entries[collection] = append(e.Entries[collection], connectors.Entry{Key: c.Key, At: c.At})

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -81,15 +82,22 @@ func (p *planner) matchPairs(ctx context.Context, keys []connectors.Key) error {
 // listKeys returns the sorted keys of all records in scope.
 func listKeys(ctx context.Context, source connectors.Source) ([]connectors.Key, error) {
 	var keys []connectors.Key
-	err := ScanKeys(ctx, source, func(page *connectors.Page) {
+	var cursor connectors.Cursor
+	for more := true; more; {
+		var page connectors.Page
+		err := Retry(ctx, func() (err error) {
+			page, err = source.Scan(ctx, connectors.Query{Cursor: cursor, KeysOnly: true})
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
 		for _, item := range page.Items {
 			if item.Deleted == nil {
 				keys = append(keys, item.Key)
 			}
 		}
-	})
-	if err != nil {
-		return nil, err
+		more, cursor = page.More && !bytes.Equal(page.Next, cursor), page.Next
 	}
 	return lists.SortedSet(keys), nil
 }

@@ -57,14 +57,12 @@ func (s *PeopleService) FindPerson(ctx context.Context, req *adminv1.FindPersonR
 	if err != nil {
 		return nil, err
 	}
-	if err := s.env.CheckPactFilter(req.Pact); err != nil {
+	pacts, err := s.env.selectPacts(req.Pact)
+	if err != nil {
 		return nil, err
 	}
 	found := &personSearch{PeopleService: s, address: email, matches: map[crdt.Key][]*adminv1.PersonMatch{}}
-	for _, p := range s.env.Pacts {
-		if req.Pact != "" && req.Pact != string(p.Name) {
-			continue
-		}
+	for _, p := range pacts {
 		if err := found.searchPact(ctx, p); err != nil {
 			return nil, err
 		}

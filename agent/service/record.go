@@ -7,14 +7,12 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/links"
-	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
-	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -28,13 +26,13 @@ import (
 // a local key, a number such as "OPS-12" or a natural key of one text, in this order of
 // precedence. All but the ID may have the prefix "SYSTEM:". If pactName is not empty, only
 // that pact is searched. The ID may also be that of an entry, such as a comment.
-func (e *Env) FindRecords(_ context.Context, tx store.Tx, name, pactName string) ([]crdt.Key, error) {
-	if err := e.CheckPactFilter(pactName); err != nil {
+func (e *Env) FindRecords(tx store.Tx, name, pactName string) ([]crdt.Key, error) {
+	pacts, err := e.selectPacts(pactName)
+	if err != nil {
 		return nil, err
 	}
-	inPact := func(p *pact.Pact) bool { return pactName == "" || pactName == string(p.Name) }
 	if id, err := crdt.ParseRecordID(name); err == nil {
-		found, err := e.findByID(tx, id, inPact)
+		found, err := e.findByID(tx, id, pacts)
 		if err != nil {
 			return nil, err
 		}
@@ -43,12 +41,10 @@ func (e *Env) FindRecords(_ context.Context, tx store.Tx, name, pactName string)
 		}
 	}
 	system, local := e.SplitName(name)
+	systems := e.selectSystems(pactName, system)
 	var found []crdt.Key
 	for _, byNumber := range []bool{false, true} {
-		for _, s := range e.Systems {
-			if !inPact(s.Pact) || system != "" && system != s.Name {
-				continue
-			}
+		for _, s := range systems {
 			sh, err := LinkedShadow(tx, s.Name, connectors.Key(local))
 			if byNumber {
 				sh, err = ShadowByNumber(tx, s.Name, local)
@@ -64,10 +60,7 @@ func (e *Env) FindRecords(_ context.Context, tx store.Tx, name, pactName string)
 			return found, nil
 		}
 	}
-	for _, s := range e.Systems {
-		if !inPact(s.Pact) || system != "" && system != s.Name {
-			continue
-		}
+	for _, s := range systems {
 		ids, err := e.findByNaturalKey(tx, s.Pact, local)
 		if err != nil {
 			return nil, err
@@ -99,14 +92,11 @@ func (e *Env) findByNaturalKey(tx store.Tx, p *pact.Pact, name string) ([]crdt.R
 	if f.Type == pact.TypeEmail {
 		name = strings.ToLower(name)
 	}
-	return links.FindByKey(txn.New(tx, e.Engine.Core(), e.Now().UnixMilli()), p, value.Text(name))
+	return links.FindByKey(e.begin(tx), p, value.Text(name))
 }
 
-func (e *Env) findByID(tx store.Tx, id crdt.RecordID, inPact func(*pact.Pact) bool) (found []crdt.Key, err error) {
-	for _, p := range e.Pacts {
-		if !inPact(p) {
-			continue
-		}
+func (e *Env) findByID(tx store.Tx, id crdt.RecordID, pacts []*pact.Pact) (found []crdt.Key, err error) {
+	for _, p := range pacts {
 		before := len(found)
 		for _, view := range p.Views() {
 			stored, err := e.isStored(tx, view, id)
@@ -135,15 +125,11 @@ func (e *Env) findByID(tx store.Tx, id crdt.RecordID, inPact func(*pact.Pact) bo
 func (e *Env) isStored(tx store.Tx, p *pact.Pact, id crdt.RecordID) (bool, error) {
 	key := recordKey(p, id)
 	for _, key.Type = range RecordTypes(p) {
-		registers, err := inbox.OfRecord(tx, key)
+		stored, err := isStored(tx, key)
 		if err != nil {
 			return false, err
 		}
-		pending, err := outbox.PendingOf(tx, key)
-		if err != nil {
-			return false, err
-		}
-		if len(registers)+len(pending) > 0 {
+		if stored {
 			return true, nil
 		}
 	}
@@ -181,6 +167,13 @@ func (e *Env) SplitName(name string) (system, local string) {
 		return system, local
 	}
 	return "", name
+}
+
+// selectSystems returns the systems with the given pact and name. An empty argument selects all.
+func (e *Env) selectSystems(pactName, name string) []*System {
+	return lists.Filter(e.Systems, func(s *System) bool {
+		return (pactName == "" || pactName == string(s.Pact.Name)) && (name == "" || name == s.Name)
+	})
 }
 
 // LinkedShadow returns the shadow of a local record, or nil if the key is not linked.
@@ -251,8 +244,8 @@ func ParentRecord(keys *keyring.Keyring, p *pact.Pact, op *crdt.Op) crdt.RecordI
 }
 
 // FindRecord is like [Env.FindRecords], but fails unless there is exactly one record.
-func (e *Env) FindRecord(ctx context.Context, name, pactName string) (crdt.Key, error) {
-	found, err := Read(e, func(tx store.Tx) ([]crdt.Key, error) { return e.FindRecords(ctx, tx, name, pactName) })
+func (e *Env) FindRecord(name, pactName string) (crdt.Key, error) {
+	found, err := Read(e, func(tx store.Tx) ([]crdt.Key, error) { return e.FindRecords(tx, name, pactName) })
 	switch {
 	case err != nil:
 		return crdt.Key{}, err

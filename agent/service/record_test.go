@@ -57,7 +57,7 @@ func TestFindRecordAcceptsEveryName(t *testing.T) {
 		"7": "bugs 5", "#7": "record.ambiguous", "github:#7": "bugs 4", "redmine:#7": "bugs 5",
 		"snow:PROJ-12": service.CodeUnknownRecord, "#": service.CodeUnknownRecord, "": service.CodeUnknownRecord,
 	} {
-		key, err := env.FindRecord(t.Context(), name, "")
+		key, err := env.FindRecord(name, "")
 		if got := cmp.Or(adminrpc.CodeOf(err), fmt.Sprint(key.Pact, " ", key.Record[0])); got != want {
 			t.Errorf("FindRecord(%q) = %s, %v; want %s", name, got, err, want)
 		}

@@ -146,8 +146,7 @@ func (s *RecordService) ticketsOf(ctx context.Context, system string, rec *conne
 		if !systems[name].Commands {
 			continue
 		}
-		running := lists.Find(s.env.Systems, func(running *System) bool { return running.Name == name })
-		t := &ticket{system: running, binding: s.agent.BindingWithSchema(name), rec: rec, reason: reason}
+		t := &ticket{system: s.env.System(name), binding: s.agent.BindingWithSchema(name), rec: rec, reason: reason}
 		if name != system {
 			read, err := connectors.ReadOne(ctx, t.system.Source, rec.Key, t.binding.Selection())
 			if connectors.ClassOf(err) == connectors.ClassNotFound {
@@ -285,7 +284,7 @@ func (s *RecordService) runSync(ctx context.Context, t *ticket, done string) (st
 		return "This ticket is not synced, because its copy was deleted.", nil
 	}
 	return fmt.Sprintf("This ticket is not shared with %s. Your administrator sees the reason by looking up %s under Records.",
-		t.partner(), cmp.Or(t.rec.Number, string(t.rec.Key))), nil
+		t.partner(), numberOf(t.rec)), nil
 }
 
 func (s *RecordService) runUnlink(ctx context.Context, t *ticket) (string, error) {

@@ -200,16 +200,13 @@ func (s *RecordService) resolveChange(ctx context.Context, req *adminv1.ChangeLi
 // unlinked local record also refers to the record that it was linked to, so that a
 // change can be reversed with the names that made it.
 func (s *RecordService) findRecord(ctx context.Context, req *adminv1.ChangeLinkRequest, name, pactName string) (crdt.Key, error) {
-	record, notFound := s.env.FindRecord(ctx, name, pactName)
+	record, notFound := s.env.FindRecord(name, pactName)
 	reverses := req.Action == adminv1.LinkAction_LINK_ACTION_LINK || req.Action == adminv1.LinkAction_LINK_ACTION_UNMERGE
 	if !reverses || adminrpc.CodeOf(notFound) != CodeUnknownRecord {
 		return record, notFound
 	}
 	var former []crdt.Key
-	for _, system := range s.env.Systems {
-		if pactName != "" && pactName != string(system.Pact.Name) || req.System != "" && req.System != system.Name {
-			continue
-		}
+	for _, system := range s.env.selectSystems(pactName, req.System) {
 		id, found, err := s.formerRecord(ctx, system, name)
 		if err != nil {
 			return record, err

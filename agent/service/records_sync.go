@@ -40,7 +40,7 @@ func (s *RecordService) CheckRecord(ctx context.Context, req *adminv1.CheckRecor
 	if err != nil {
 		return nil, err
 	}
-	link, _ := notes.LinkOf(s.env.Site, reports.Number{System: system.Name, Number: cmp.Or(rec.Number, string(rec.Key)), URL: rec.URL})
+	link, _ := notes.LinkOf(s.env.Site, reports.Number{System: system.Name, Number: numberOf(rec), URL: rec.URL})
 	resp := &adminv1.CheckRecordResponse{Result: result, Url: link.URL}
 	if sh != nil {
 		resp.LinkedTo = sh.Shared().String()
@@ -137,7 +137,7 @@ func (s *RecordService) syncLocal(ctx context.Context, system *System, rec *conn
 // readToSync reads the local record that a request names.
 func (s *RecordService) readToSync(ctx context.Context, req *adminv1.SyncRecordRequest) (*System, *connectors.Record, error) {
 	prefix, _ := s.env.SplitName(req.Record)
-	shared, notShared := s.env.FindRecord(ctx, req.Record, "")
+	shared, notShared := s.env.FindRecord(req.Record, "")
 	systems := s.env.Systems
 	if notShared == nil && req.System+prefix == "" && len(s.env.Pacts) == 1 {
 		systems = s.env.SystemsFor(shared)

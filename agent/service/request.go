@@ -53,12 +53,15 @@ func UnknownName(kind, name string) error {
 	return adminrpc.Errorf(adminrpc.NotFound, CodeUnknownName, "there is no %s %q", kind, name).WithHint("use a name from: entente status")
 }
 
-// CheckPactFilter fails unless name is empty or a pact of the agent.
-func (e *Env) CheckPactFilter(name string) error {
-	if name != "" && e.Pact(crdt.Pact(name)) == nil {
-		return UnknownName("pact", name)
+// selectPacts returns the named pact, or all pacts if name is empty.
+func (e *Env) selectPacts(name string) ([]*pact.Pact, error) {
+	if name == "" {
+		return e.Pacts, nil
 	}
-	return nil
+	if p := e.Pact(crdt.Pact(name)); p != nil {
+		return []*pact.Pact{p}, nil
+	}
+	return nil, UnknownName("pact", name)
 }
 
 // CheckFieldFilter fails unless name is empty, or a field or register of one of the pacts.

@@ -108,6 +108,14 @@ func recordKey(p *pact.Pact, id crdt.RecordID) crdt.Key {
 // Keyring returns the current keyring, together with the value keys in the store.
 func (e *Env) Keyring() *keyring.Keyring { return txn.StoredKeys(e.Store, e.Engine.Core().Keyring) }
 
+// begin returns the core's view of tx at the present time.
+func (e *Env) begin(tx store.Tx) *txn.Txn { return txn.New(tx, e.Engine.Core(), e.Now().UnixMilli()) }
+
+// Bindings returns the active binding of each system.
+func (e *Env) Bindings() []*binding.Binding {
+	return lists.Map(e.Systems, func(s *System) *binding.Binding { return s.Binding() })
+}
+
 // System returns the system with the given name, or nil.
 func (e *Env) System(name string) *System {
 	return lists.Find(e.Systems, func(s *System) bool { return s.Name == name })
@@ -179,7 +187,7 @@ func (e *Env) AuditIfUnshared(ctx context.Context, via, system string, rec *conn
 		return err
 	}
 	if !shared || rec.Restricted {
-		e.AuditRead(ctx, via, system, cmp.Or(rec.Number, string(rec.Key)))
+		e.AuditRead(ctx, via, system, numberOf(rec))
 	}
 	return nil
 }

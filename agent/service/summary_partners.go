@@ -85,7 +85,7 @@ type change struct {
 
 // Partners returns PactStatus.partner_summaries.
 func (s *Summaries) Partners(tx store.Tx, p *pact.Pact) (all []*adminv1.PartnerSummary, err error) {
-	standings, err := s.standings(s.begin(tx), p)
+	standings, err := s.standings(s.Env.begin(tx), p)
 	for _, st := range standings {
 		for _, c := range st.changes {
 			i := slices.IndexFunc(st.Unapplied, func(n *adminv1.UnappliedCount) bool { return n.Reason == c.reason })
@@ -102,7 +102,7 @@ func (s *Summaries) Partners(tx store.Tx, p *pact.Pact) (all []*adminv1.PartnerS
 // Unapplied returns this agent's changes in a pact that partners have not applied, oldest first for each partner.
 // record selects one record, unless it is zero. more means that there may be others.
 func (s *Summaries) Unapplied(tx store.Tx, p *pact.Pact, record crdt.RecordID) (all []*adminv1.UnappliedChange, more bool, err error) {
-	standings, err := s.standings(s.begin(tx), p)
+	standings, err := s.standings(s.Env.begin(tx), p)
 	if err != nil {
 		return nil, false, err
 	}

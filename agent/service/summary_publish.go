@@ -52,13 +52,8 @@ func (s *Summaries) Run(ctx context.Context) {
 	}
 }
 
-// begin returns a transaction for the core's queries.
-func (s *Summaries) begin(tx store.Tx) *txn.Txn {
-	return txn.New(tx, s.Env.Engine.Core(), s.Env.Now().UnixMilli())
-}
-
 func (s *Summaries) update(p *pact.Pact) error {
-	if err := s.Env.Store.View(func(tx store.Tx) error { return s.watchPartners(s.begin(tx), p) }); err != nil {
+	if err := s.Env.Store.View(func(tx store.Tx) error { return s.watchPartners(s.Env.begin(tx), p) }); err != nil {
 		return err
 	}
 	if len(s.Env.SystemsOf(p.Name)) == 0 { // only an agent with a system emits heads
@@ -66,7 +61,7 @@ func (s *Summaries) update(p *pact.Pact) error {
 	}
 	var summary reports.Summary
 	needed, err := Read(s.Env, func(tx store.Tx) (_ bool, err error) {
-		t := s.begin(tx)
+		t := s.Env.begin(tx)
 		if summary, err = s.summarize(t, p.Name); err != nil {
 			return false, err
 		}

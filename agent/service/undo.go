@@ -34,7 +34,7 @@ func (s *UndoService) UndoEdits(ctx context.Context, req *adminv1.UndoEditsReque
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	sel, err := s.parseSelection(ctx, req)
+	sel, err := s.parseSelection(req)
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package service
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -31,7 +30,7 @@ type selection struct {
 	journaled map[crdt.OpID]int64
 }
 
-func (s *UndoService) parseSelection(ctx context.Context, req *adminv1.UndoEditsRequest) (*selection, error) {
+func (s *UndoService) parseSelection(req *adminv1.UndoEditsRequest) (*selection, error) {
 	sel := &selection{req: req, sinceMillis: Millis(req.Since), untilMillis: s.env.Now().UnixMilli() + 1, journaled: map[crdt.OpID]int64{}}
 	if req.Until != nil {
 		sel.untilMillis = Millis(req.Until)
@@ -73,9 +72,9 @@ func (s *UndoService) parseSelection(ctx context.Context, req *adminv1.UndoEdits
 		}
 		sel.sinceMillis, sel.ops = 0, map[crdt.OpID]bool{op: true}
 	case req.Since == nil:
-		return nil, adminrpc.Errorf(adminrpc.Invalid, adminrpc.CodeInvalid, "an undo needs a start time").WithHint("add --since")
+		return nil, adminrpc.Invalidf("an undo needs a start time").WithHint("add --since")
 	case req.Site == "" && req.User == "" && req.Binding == "" && !req.AnyAuthor:
-		return nil, adminrpc.Errorf(adminrpc.Invalid, adminrpc.CodeInvalid, "an undo needs the source of the edits").WithHint("add --site, --user, --binding-revision or --id")
+		return nil, adminrpc.Invalidf("an undo needs the source of the edits").WithHint("add --site, --user, --binding-revision or --id")
 	}
 	if pactName == "" && len(s.env.Pacts) == 1 {
 		pactName = s.env.Pacts[0].Name
@@ -87,7 +86,7 @@ func (s *UndoService) parseSelection(ctx context.Context, req *adminv1.UndoEdits
 		return nil, err
 	}
 	if req.Record != "" {
-		key, err := s.env.FindRecord(ctx, req.Record, string(pactName))
+		key, err := s.env.FindRecord(req.Record, string(pactName))
 		if err != nil {
 			return nil, err
 		}

@@ -281,11 +281,7 @@ func (s *Service) check(d *draft) (*binding.Binding, []binding.Finding) {
 		findings = append(findings, b.Checks().CheckSchema(*d.schema)...)
 	}
 	if s.env.System(h.System()) != nil {
-		var others []*binding.Binding
-		for _, other := range s.env.Systems {
-			others = append(others, other.Binding())
-		}
-		_, unresolved := b.Targets(others)
+		_, unresolved := b.Targets(s.env.Bindings())
 		findings = append(findings, unresolved...)
 	}
 	return b, yamlfile.Sort(findings)
