@@ -47,7 +47,7 @@ func newConfigShow() *cobra.Command {
 				return err
 			}
 			for _, warning := range cmdutil.EnvWarnings(file, specs) {
-				fmt.Fprintln(c.ErrOrStderr(), "WARNING:", render.Printable(warning))
+				c.PrintErrln("WARNING:", render.Printable(warning))
 			}
 			return render.Show(c, settings, func(w *render.Text) { writeSettings(w, settings, origin || render.Wide(c)) })
 		},

@@ -34,13 +34,14 @@ func newDevSystem() *cobra.Command {
 			return s.Run(c.Context())
 		},
 	}
-	c.Flags().StringVar(&name, "connector", "", "simulator to run: "+strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", ")+", slack")
-	c.Flags().StringVar(&o.Address, "listen", "127.0.0.1:0", "loopback address to listen on")
-	c.Flags().StringVar(&o.DataFile, "data-file", "", "file in which a simulator of Jira or ServiceNow keeps its tickets across restarts")
-	c.Flags().BoolVar(&o.AllowRemote, "allow-remote", false, "listen on any address, as in a container; the page needs no password, and the credentials are public")
-	c.Flags().BoolVar(&o.NoLimits, "no-limits", false, "turn off the vendor's rate limits and delays")
-	c.Flags().StringVar(&o.Company, "company", "", "company whose people have accounts; use it for a second simulator of one vendor")
-	c.Flags().IntVar(&o.OldTickets, "old-tickets", 0, "start with this many tickets from the last five years, mostly closed")
+	flags := c.Flags()
+	flags.StringVar(&name, "connector", "", "simulator to run: "+strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", ")+", slack")
+	flags.StringVar(&o.Address, "listen", "127.0.0.1:0", "loopback address to listen on")
+	flags.StringVar(&o.DataFile, "data-file", "", "file in which a simulator of Jira or ServiceNow keeps its tickets across restarts")
+	flags.BoolVar(&o.AllowRemote, "allow-remote", false, "listen on any address, as in a container; the page needs no password, and the credentials are public")
+	flags.BoolVar(&o.NoLimits, "no-limits", false, "turn off the vendor's rate limits and delays")
+	flags.StringVar(&o.Company, "company", "", "company whose people have accounts; use it for a second simulator of one vendor")
+	flags.IntVar(&o.OldTickets, "old-tickets", 0, "start with this many tickets from the last five years, mostly closed")
 	cmdutil.RequireFlag(c, "connector")
 	c.MarkFlagsMutuallyExclusive("old-tickets", "data-file")
 	return c

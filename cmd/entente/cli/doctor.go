@@ -68,11 +68,12 @@ The exit code is 2 if the configuration is invalid or only a binding does not fi
 		},
 	}
 	addConfigFlag(c, &file)
-	c.Flags().StringSliceVar(&checks, "check", nil, "run only these checks: "+strings.Join(doctor.Checks, ", "))
+	flags := c.Flags()
+	flags.StringSliceVar(&checks, "check", nil, "run only these checks: "+strings.Join(doctor.Checks, ", "))
 	cmdutil.CompleteFlag(c, "check", func() []string { return doctor.Checks })
-	c.Flags().StringSliceVar(&trial, "trial", nil, "also take a marked record through the sync of each of these systems")
-	c.Flags().Bool("outside", false, display.OutsideUsage)
-	c.Flags().BoolVar(&strict, "strict", false, "treat warnings as errors")
+	flags.StringSliceVar(&trial, "trial", nil, "also take a marked record through the sync of each of these systems")
+	flags.Bool("outside", false, display.OutsideUsage)
+	flags.BoolVar(&strict, "strict", false, "treat warnings as errors")
 	record.Add(c)
 	render.AddOutputFlag(c)
 	return c

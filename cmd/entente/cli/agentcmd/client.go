@@ -58,10 +58,7 @@ func (f *selector) client() (*client, error) {
 
 // command returns the shell command line that runs "entente NAME ARGS..." on this agent.
 func (c *client) command(name string, args ...string) string {
-	line := "entente " + name
-	for _, arg := range args {
-		line += " " + render.Quote(arg)
-	}
+	line := "entente " + name + render.QuoteAll(args)
 	if c.onlyAgent {
 		return render.Command(c.cmd, line)
 	}
@@ -70,10 +67,7 @@ func (c *client) command(name string, args ...string) string {
 
 // applyCommand returns the current command line with --confirm set to hash.
 func applyCommand(c *cobra.Command, hash string) string {
-	line := c.CommandPath()
-	for _, arg := range c.Flags().Args() {
-		line += " " + render.Quote(arg)
-	}
+	line := c.CommandPath() + render.QuoteAll(c.Flags().Args())
 	c.Flags().Visit(func(f *pflag.Flag) {
 		values := []string{f.Value.String()}
 		if list, ok := f.Value.(pflag.SliceValue); ok {

@@ -12,7 +12,7 @@ import (
 // connection, one line each. agent is SITE/NAME.
 func writeConnection(w io.Writer, agent string, c *adminv1.ConnectionStatus) {
 	line := func(format string, args ...any) {
-		fmt.Fprintf(w, "%s: connection %s: %s\n", agent, c.Connection, render.OneLine(fmt.Sprintf(format, args...)))
+		render.Linef(w, "%s: connection %s: %s", agent, c.Connection, fmt.Sprintf(format, args...))
 	}
 	if c.Quota != nil {
 		line("API quota: %s", describeQuota(c.Quota))

@@ -62,11 +62,12 @@ func newErase() *cobra.Command {
 	}
 	agents.addFlags(c)
 	cmdutil.AddReasonFlag(c, &f.reason)
-	c.Flags().StringVar(&f.search.Email, "email", "", "erase the records that contain this e-mail address, which is not logged")
-	c.Flags().StringVar(&f.search.Pact, "pact", "", "only records of this pact")
-	c.Flags().BoolVar(&f.search.SkipSystems, "skip-systems", false, "with --email, do not read your systems; misses addresses that are not shared")
-	c.Flags().BoolVar(&f.deleteLocal, "delete-local", false, "also delete the records in your own systems, instead of opening a task for each")
-	c.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "only show what would be erased")
+	flags := c.Flags()
+	flags.StringVar(&f.search.Email, "email", "", "erase the records that contain this e-mail address, which is not logged")
+	flags.StringVar(&f.search.Pact, "pact", "", "only records of this pact")
+	flags.BoolVar(&f.search.SkipSystems, "skip-systems", false, "with --email, do not read your systems; misses addresses that are not shared")
+	flags.BoolVar(&f.deleteLocal, "delete-local", false, "also delete the records in your own systems, instead of opening a task for each")
+	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "only show what would be erased")
 	cmdutil.AddYesFlag(c)
 	c.AddCommand(newErasureList())
 	return c
@@ -187,34 +188,33 @@ func (e *erasure) apply(ctx context.Context, api *admin.API) error {
 }
 
 func (e *erasure) write(w io.Writer) {
-	line := func(format string, args ...any) { fmt.Fprintln(w, render.OneLine(fmt.Sprintf(format, args...))) }
 	reasons := map[[2]string]string{}
 	for _, r := range e.found {
 		reasons[[2]string{r.Pact, r.Record}] = display.PersonMatches(r.Matches)
 	}
 	for _, r := range e.records {
-		line("%s %s in pact %s%s", r.Type, r.Record, r.Pact, prefixed(": ", fmt.Sprintf("%.80s", r.Title)))
+		render.Linef(w, "%s %s in pact %s%s", r.Type, r.Record, r.Pact, prefixed(": ", fmt.Sprintf("%.80s", r.Title)))
 		if why := reasons[[2]string{r.Pact, r.Record}]; why != "" {
-			line("  found: %s", why)
+			render.Linef(w, "  found: %s", why)
 		}
 		if r.MergedWith != "" {
-			line("  merged with %s", r.MergedWith)
+			render.Linef(w, "  merged with %s", r.MergedWith)
 		}
 		if r.AlreadyDone {
-			line("  erased already")
+			render.Linef(w, "  erased already")
 		}
 		if r.Entries > 0 {
-			line("  comments, worklogs and files: %d", r.Entries)
+			render.Linef(w, "  comments, worklogs and files: %d", r.Entries)
 		}
 		for _, c := range r.Copies {
-			line("  %s: the copy%s in %s %s", c.Site, prefixed(" ", c.Number), c.System, display.CopyAction(c))
+			render.Linef(w, "  %s: the copy%s in %s %s", c.Site, prefixed(" ", c.Number), c.System, display.CopyAction(c))
 		}
 	}
 	if len(e.records) > 0 {
-		line("%s", display.ErasureEffect)
+		render.Linef(w, "%s", display.ErasureEffect)
 	}
 	for _, warning := range e.warnings {
-		line("warning: %s", warning)
+		render.Linef(w, "warning: %s", warning)
 	}
 }
 

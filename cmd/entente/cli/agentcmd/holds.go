@@ -137,11 +137,12 @@ func writeNextSteps(w io.Writer, agent *client, g *adminv1.HoldGroup, byCause bo
 }
 
 func addHoldFilterFlags(c *cobra.Command, f *adminv1.HoldFilter) {
-	c.Flags().StringVar(&f.System, "system", "", "only holds in this system")
-	c.Flags().StringVar(&f.Cause, "cause", "", "only holds with this cause, as entente holds ls shows it for causes with the same code and field")
-	c.Flags().StringVar(&f.Code, "code", "", "only holds with this error code")
-	c.Flags().StringVar(&f.Field, "field", "", "only holds on this field")
-	c.Flags().StringVar(&f.Record, "record", "", "only holds on this record: its number (OPS-12), local key (10042) or record ID (32 hex digits)")
+	flags := c.Flags()
+	flags.StringVar(&f.System, "system", "", "only holds in this system")
+	flags.StringVar(&f.Cause, "cause", "", "only holds with this cause, as entente holds ls shows it for causes with the same code and field")
+	flags.StringVar(&f.Code, "code", "", "only holds with this error code")
+	flags.StringVar(&f.Field, "field", "", "only holds on this field")
+	flags.StringVar(&f.Record, "record", "", "only holds on this record: its number (OPS-12), local key (10042) or record ID (32 hex digits)")
 }
 
 func newHoldsShow() *cobra.Command {

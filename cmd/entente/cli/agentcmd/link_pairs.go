@@ -31,12 +31,13 @@ type pairLinker struct {
 }
 
 func (p *pairLinker) addFlags(c *cobra.Command) {
-	c.Flags().StringVarP(&p.file, "file", "f", "", "CSV file of pairs to link")
-	c.Flags().StringVar(&p.req.Field, "match-field", "", "local field that holds the partner's number or URL")
-	c.Flags().StringVar(&p.req.Partner, "partner", "", "site, or site/system, whose numbers the pairs use (default: any)")
-	c.Flags().Var(pastTime(&p.req.Since), "since", "also sync comments and attachments made since this time, such as 2026-03-01T18:00:00Z")
-	c.Flags().BoolVar(&p.req.Partial, "partial", false, "link the valid pairs, and keep the local records of the others out of the sync")
-	c.Flags().BoolVar(&p.export, "export", false, "print the linked pairs as CSV, in the form that --file takes")
+	flags := c.Flags()
+	flags.StringVarP(&p.file, "file", "f", "", "CSV file of pairs to link")
+	flags.StringVar(&p.req.Field, "match-field", "", "local field that holds the partner's number or URL")
+	flags.StringVar(&p.req.Partner, "partner", "", "site, or site/system, whose numbers the pairs use (default: any)")
+	flags.Var(pastTime(&p.req.Since), "since", "also sync comments and attachments made since this time, such as 2026-03-01T18:00:00Z")
+	flags.BoolVar(&p.req.Partial, "partial", false, "link the valid pairs, and keep the local records of the others out of the sync")
+	flags.BoolVar(&p.export, "export", false, "print the linked pairs as CSV, in the form that --file takes")
 }
 
 func (p *pairLinker) selected() bool { return p.file != "" || p.req.Field != "" || p.export }

@@ -54,7 +54,7 @@ func newAuthLogin(loadSpecs func(agentFile string) (map[string]connectors.Spec, 
 				opts.Paste, next = c.InOrStdin(), "The browser ends on a page that may fail to load. Paste the URL of that page here:"
 			}
 			opts.Show = func(url string) {
-				fmt.Fprintf(c.ErrOrStderr(), "Open this URL and sign in with the account that the agent should use:\n\n  %s\n\n%s\n", url, next)
+				c.PrintErrf("Open this URL and sign in with the account that the agent should use:\n\n  %s\n\n%s\n", url, next)
 			}
 			ctx, cancel := context.WithTimeout(c.Context(), loginTimeout)
 			defer cancel()

@@ -113,7 +113,7 @@ func watchStatus(c *cobra.Command, agents *selector, every time.Duration) error 
 		case first:
 			return err
 		default:
-			fmt.Fprintln(c.ErrOrStderr(), render.OneLine(err.Error()))
+			c.PrintErrln(render.OneLine(err.Error()))
 		}
 		if !retry.Sleep(ctx, every) {
 			return nil
@@ -232,7 +232,7 @@ func writeProblems(w io.Writer, agent *client, s *adminv1.AgentStatus) {
 func writeStatusDetails(w io.Writer, s *adminv1.AgentStatus) {
 	name := s.Site + "/" + s.Agent
 	line := func(format string, args ...any) {
-		fmt.Fprintf(w, "%s: %s\n", name, render.OneLine(fmt.Sprintf(format, args...)))
+		render.Linef(w, "%s: %s", name, fmt.Sprintf(format, args...))
 	}
 	if s.Failover != nil {
 		line("%s", describeFailover(s.Failover))

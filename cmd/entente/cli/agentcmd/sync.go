@@ -42,7 +42,7 @@ func newSync() *cobra.Command {
 				fmt.Fprintf(w, "  copy: %s (%s) %s%s\n", r.Site, r.System, r.Number, prefixed(" ", r.Url))
 			}
 			for _, h := range resp.Holds {
-				fmt.Fprintf(w, "  held: %s: %s (%s)\n", cmp.Or(h.Field, "the record"), render.OneLine(h.Message), h.Code)
+				render.Linef(w, "  held: %s: %s (%s)", cmp.Or(h.Field, "the record"), h.Message, h.Code)
 			}
 		})
 	})

@@ -206,9 +206,9 @@ func (d *syncDetails) addRules(binding *adminv1.EditDraftResponse, side, sides i
 }
 
 func (d *syncDetails) write(w *render.Text) {
-	fmt.Fprintf(w, "%s: %s, %s linked\n", render.OneLine(d.Title), d.State, render.Count(d.Linked, "record"))
+	render.Linef(w, "%s: %s, %s linked", d.Title, d.State, render.Count(d.Linked, "record"))
 	for _, line := range d.Problems {
-		fmt.Fprintf(w, "! %s\n", render.OneLine(line))
+		render.Linef(w, "! %s", line)
 	}
 	if len(d.Verified) == 0 {
 		fmt.Fprintln(w, "verified: not yet; run entente verify")
@@ -216,7 +216,7 @@ func (d *syncDetails) write(w *render.Text) {
 	for _, line := range d.Verified {
 		fmt.Fprintln(w, "verified: "+line)
 	}
-	fmt.Fprintf(w, "files: %s\n", render.OneLine(strings.Join(d.Files, ", ")))
+	render.Linef(w, "files: %s", strings.Join(d.Files, ", "))
 	if len(d.Fields) == 0 {
 		return
 	}

@@ -45,11 +45,12 @@ and add --connector. To change a connection, use the console or edit the agent's
 		Args: cobra.ExactArgs(1),
 	}
 	connector := c.Flags().String("connector", "", "the product, if NAME is not one; see entente connector ls")
-	c.Flags().StringVar(&address, "url", "", "address of the system")
-	c.Flags().StringVar(&username, "username", "", "user name of its account")
-	c.Flags().StringVar(&clientID, "client-id", "", "OAuth client ID of its account")
-	c.Flags().StringVar(&secretFile, "secret-file", "", "file with its token or password; - is standard input")
-	c.Flags().StringArrayVar(&others, "set", nil, "any other setting as `KEY=VALUE`, such as options.deployment=datacenter; may be repeated")
+	flags := c.Flags()
+	flags.StringVar(&address, "url", "", "address of the system")
+	flags.StringVar(&username, "username", "", "user name of its account")
+	flags.StringVar(&clientID, "client-id", "", "OAuth client ID of its account")
+	flags.StringVar(&secretFile, "secret-file", "", "file with its token or password; - is standard input")
+	flags.StringArrayVar(&others, "set", nil, "any other setting as `KEY=VALUE`, such as options.deployment=datacenter; may be repeated")
 	agents.addFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		settings := map[string]string{}
@@ -86,11 +87,12 @@ and add --connector. To change a connection, use the console or edit the agent's
 type accounts struct{ urls, usernames, clientIDs, secretFiles, settings []string }
 
 func (a *accounts) addFlags(c *cobra.Command) {
-	c.Flags().StringArrayVar(&a.urls, "url", nil, "address of a new system, as `NAME=URL`")
-	c.Flags().StringArrayVar(&a.usernames, "username", nil, "user name of its account, as `NAME=USER`")
-	c.Flags().StringArrayVar(&a.clientIDs, "client-id", nil, "OAuth client ID of its account, as `NAME=ID`")
-	c.Flags().StringArrayVar(&a.secretFiles, "secret-file", nil, "file with its token or password, as `NAME=FILE`; - is standard input")
-	c.Flags().StringArrayVar(&a.settings, "set", nil,
+	flags := c.Flags()
+	flags.StringArrayVar(&a.urls, "url", nil, "address of a new system, as `NAME=URL`")
+	flags.StringArrayVar(&a.usernames, "username", nil, "user name of its account, as `NAME=USER`")
+	flags.StringArrayVar(&a.clientIDs, "client-id", nil, "OAuth client ID of its account, as `NAME=ID`")
+	flags.StringArrayVar(&a.secretFiles, "secret-file", nil, "file with its token or password, as `NAME=FILE`; - is standard input")
+	flags.StringArrayVar(&a.settings, "set", nil,
 		"any other setting as `NAME.KEY=VALUE`, such as jira.options.deployment=datacenter, eu.connector=jira or csv.scope.key=sku; may be repeated")
 }
 

@@ -138,7 +138,7 @@ func findUnfinished(c *cobra.Command, agent *client, systems []*system) (*displa
 		if len(s.Sides) != len(systems) || !s.Pending() || slices.ContainsFunc(systems, lacks) {
 			continue
 		}
-		fmt.Fprintf(c.ErrOrStderr(), "continuing the setup of %s with the settings in its files; to begin again, run: %s\n", s.Name, agent.command("sync rm", s.Name))
+		c.PrintErrf("continuing the setup of %s with the settings in its files; to begin again, run: %s\n", s.Name, agent.command("sync rm", s.Name))
 		return s, nil
 	}
 	return nil, nil
@@ -165,7 +165,7 @@ func (f *syncCreation) change(c *cobra.Command, systems []*system) (*adminv1.Syn
 		req.Prepare = adminv1.SyncChange_PREPARE_SKIP
 	}
 	if f.from == "" {
-		fmt.Fprintf(c.ErrOrStderr(), "template %s, from %s to %s\n", template.Name, systems[0].side.Connection, systems[1].side.Connection)
+		c.PrintErrf("template %s, from %s to %s\n", template.Name, systems[0].side.Connection, systems[1].side.Connection)
 		return req, nil
 	}
 	content, err := os.ReadFile(f.from)
@@ -210,7 +210,7 @@ func confirmStatements(c *cobra.Command, all []*adminv1.Preparation, systems []*
 	ask := false
 	for _, p := range all {
 		if !slices.ContainsFunc(systems, func(s *system) bool { return s.side.Connection == p.Connection && s.isEmptyFile }) {
-			fmt.Fprintf(c.ErrOrStderr(), "-- %s needs these statements:\n%s\n", p.Connection, render.Printable(p.Sql))
+			c.PrintErrf("-- %s needs these statements:\n%s\n", p.Connection, render.Printable(p.Sql))
 			ask = true
 		}
 	}
@@ -241,7 +241,7 @@ func (f *syncCreation) check(c *cobra.Command, agent *client, s *display.Sync) (
 		if one.Severity == problem.Critical {
 			failures = append(failures, line)
 		} else if one.Severity == problem.Warning {
-			fmt.Fprintf(c.ErrOrStderr(), "! %s\n", render.Printable(line))
+			c.PrintErrf("! %s\n", render.Printable(line))
 		}
 	}
 	if len(failures) == 0 {
@@ -263,7 +263,7 @@ func (f *syncCreation) runTrial(c *cobra.Command, agent *client, s *display.Sync
 	var failures []string
 	for _, step := range steps {
 		line := strings.TrimSuffix(cmp.Or(step.Subject, s.Name)+": "+step.Message+"; "+step.Remedy, "; ")
-		fmt.Fprintf(c.ErrOrStderr(), "trial: %s\n", render.Printable(line))
+		c.PrintErrf("trial: %s\n", render.Printable(line))
 		if step.Severity == problem.Critical {
 			failures = append(failures, line)
 		}

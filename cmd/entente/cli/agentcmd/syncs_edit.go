@@ -249,7 +249,7 @@ func writeProposal(w *render.Text, proposal *adminv1.Proposal) {
 		}
 		for _, line := range slices.Concat(p.Errors, p.Warnings, []string{p.ReadError}) {
 			if line != "" {
-				fmt.Fprintf(w, "! %s: %s\n", p.System, render.OneLine(line))
+				render.Linef(w, "! %s: %s", p.System, line)
 			}
 		}
 	}

@@ -40,14 +40,15 @@ func newVerify() *cobra.Command {
 	}
 	v.agents.addFlags(c, "system")
 	render.AddCSVFormat(c)
-	c.Flags().Uint32Var(&v.req.Sample, "sample", 0, "compare only this many shared records, chosen at random (0: all)")
-	c.Flags().Var(pastTime(&v.req.Since), "since", "only records changed on either side since a date (2026-01-31), time (RFC 3339) or duration ago (30d, 12h)")
-	c.Flags().BoolVar(&v.all, "all", false, "also list the intended differences and the converted values")
-	c.Flags().StringSliceVar(&v.req.Acknowledge, "ack", nil, "accept from now on that the system cannot store or return this field, or that this system can only be written")
-	c.Flags().BoolVar(&v.last, "last", false, "show the last check, or wait for the running one, instead of starting another")
-	c.Flags().BoolVar(&v.repair, "repair", false, "show what syncing the differing records would do, and do that after a confirmation")
-	c.Flags().BoolP("yes", "y", false, "repair without asking")
-	c.Flags().BoolVar(&v.cancel, "cancel", false, "cancel the running check")
+	flags := c.Flags()
+	flags.Uint32Var(&v.req.Sample, "sample", 0, "compare only this many shared records, chosen at random (0: all)")
+	flags.Var(pastTime(&v.req.Since), "since", "only records changed on either side since a date (2026-01-31), time (RFC 3339) or duration ago (30d, 12h)")
+	flags.BoolVar(&v.all, "all", false, "also list the intended differences and the converted values")
+	flags.StringSliceVar(&v.req.Acknowledge, "ack", nil, "accept from now on that the system cannot store or return this field, or that this system can only be written")
+	flags.BoolVar(&v.last, "last", false, "show the last check, or wait for the running one, instead of starting another")
+	flags.BoolVar(&v.repair, "repair", false, "show what syncing the differing records would do, and do that after a confirmation")
+	flags.BoolP("yes", "y", false, "repair without asking")
+	flags.BoolVar(&v.cancel, "cancel", false, "cancel the running check")
 	c.MarkFlagsMutuallyExclusive("sample", "since", "last", "cancel")
 	c.MarkFlagsMutuallyExclusive("ack", "last", "cancel")
 	c.MarkFlagsMutuallyExclusive("repair", "cancel")
@@ -181,7 +182,7 @@ func (v *verifier) report(c *cobra.Command, all scans, repaired []differenceRow)
 		if err := writeDifferencesCSV(c.Context(), c.OutOrStdout(), all, v.all); err != nil {
 			return err
 		}
-		fmt.Fprintln(c.ErrOrStderr(), summary)
+		c.PrintErrln(summary)
 		return render.Exit(exitCode)
 	}
 	result := render.Object{"verifications": all.items}

@@ -3,7 +3,6 @@ package agentcmd
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -49,39 +48,38 @@ func newWhy() *cobra.Command {
 }
 
 func writeExplanation(w io.Writer, f *adminv1.ExplainFieldResponse) {
-	line := func(format string, args ...any) { fmt.Fprintln(w, render.OneLine(fmt.Sprintf(format, args...))) }
-	line("%s: %s of record %s (%s) %s", f.Site, f.Field, f.Record, localNames(f.LocalRecords), display.DescribeField(f))
+	render.Linef(w, "%s: %s of record %s (%s) %s", f.Site, f.Field, f.Record, localNames(f.LocalRecords), display.DescribeField(f))
 	if e := f.Current; e != nil {
-		line("  set by %s at %s UTC%s%s", author(e.Version, e.By), dateTime(e.Version.At), display.TimeSource(e), display.Uncertainty(e))
-		line("  op %s (the ID of this change), %s%s", e.Version.Op, cmp.Or(prefixed("based on ", e.Base), "made without an earlier synced value"), prefixed(", rule ", e.Rule))
+		render.Linef(w, "  set by %s at %s UTC%s%s", author(e.Version, e.By), dateTime(e.Version.At), display.TimeSource(e), display.Uncertainty(e))
+		render.Linef(w, "  op %s (the ID of this change), %s%s", e.Version.Op, cmp.Or(prefixed("based on ", e.Base), "made without an earlier synced value"), prefixed(", rule ", e.Rule))
 	}
 	omitted := max(0, len(f.Parts)-maxPartsShown)
 	if omitted > 0 {
-		line("  (%d older parts are not shown)", omitted)
+		render.Linef(w, "  (%d older parts are not shown)", omitted)
 	}
 	for _, e := range f.Parts[omitted:] {
-		line("  %s is %s, set by %s at %s UTC, op %s", fieldAndPart(f.Field, e.Part), display.Quoted(e.Version.Value), author(e.Version, e.By), dateTime(e.Version.At), e.Version.Op)
+		render.Linef(w, "  %s is %s, set by %s at %s UTC, op %s", fieldAndPart(f.Field, e.Part), display.Quoted(e.Version.Value), author(e.Version, e.By), dateTime(e.Version.At), e.Version.Op)
 	}
 	if f.Pending {
-		line("  the hub has not confirmed the edit yet")
+		render.Linef(w, "  the hub has not confirmed the edit yet")
 	}
 	writeUnapplied(w, f.Unapplied)
 	for _, c := range f.Conflicts {
-		line("  conflict (%s): %s by %s at %s UTC (op %s) lost against a concurrent edit by %s (op %s)",
+		render.Linef(w, "  conflict (%s): %s by %s at %s UTC (op %s) lost against a concurrent edit by %s (op %s)",
 			conflictState(c), display.Quoted(c.Loser.Value), author(c.Loser, ""), dateTime(c.Loser.At), c.Loser.Op, author(c.Winner, ""), c.Winner.Op)
 		if c.OrderUncertain {
-			line("    order uncertain: the edit that lost may have been the later one")
+			render.Linef(w, "    order uncertain: the edit that lost may have been the later one")
 		}
 	}
 	for _, s := range f.Systems {
-		line("  %s %s%s", s.System, display.FieldState(s), prefixed(", rule ", s.Rule))
+		render.Linef(w, "  %s %s%s", s.System, display.FieldState(s), prefixed(", rule ", s.Rule))
 		if h := s.Hold; h != nil {
-			line("    held since %s UTC: %s: %s", dateTime(h.Since), h.Code, h.Message)
+			render.Linef(w, "    held since %s UTC: %s: %s", dateTime(h.Since), h.Code, h.Message)
 		} else if e := s.LastEvent; e != nil {
-			line("    last event at %s UTC: %s%s", dateTime(e.At), display.Event(e.Kind), prefixed(", ", codeAndNote(e)))
+			render.Linef(w, "    last event at %s UTC: %s%s", dateTime(e.At), display.Event(e.Kind), prefixed(", ", codeAndNote(e)))
 		}
 		if e := s.LastCall; e != nil {
-			line("    last write at %s UTC: %s", dateTime(e.At), e.Note)
+			render.Linef(w, "    last write at %s UTC: %s", dateTime(e.At), e.Note)
 		}
 	}
 }

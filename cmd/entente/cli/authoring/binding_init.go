@@ -140,25 +140,26 @@ func newBindingInit() *cobra.Command {
 		RunE: f.run,
 	}
 	cmdutil.AddAgentFlag(c, &f.AgentFile)
-	c.Flags().StringVar(&f.From, "from", "", "connection in the agent's file and its project, queue or table, such as jira:OPS")
-	c.Flags().StringArrayVar(&f.Scope, "scope", nil, ScopeUsage)
-	c.Flags().StringVar(&f.System, "system", "", "name of the synced system, if several bindings share the connection (default CONNECTION, or CONNECTION-AGENT if the site has another agent in the pact)")
-	c.Flags().StringVar(&f.Record, "record", "", "bind only this record type of the pact (default: all that the connector has a ready binding for, or else the first)")
-	c.Flags().StringVar(&f.Part.Object, "object", "", "type of the local records, for a binding that is matched by name (default: the connector's first)")
-	c.Flags().StringVar(&f.Match, "match", "", MatchUsage)
+	flags := c.Flags()
+	flags.StringVar(&f.From, "from", "", "connection in the agent's file and its project, queue or table, such as jira:OPS")
+	flags.StringArrayVar(&f.Scope, "scope", nil, ScopeUsage)
+	flags.StringVar(&f.System, "system", "", "name of the synced system, if several bindings share the connection (default CONNECTION, or CONNECTION-AGENT if the site has another agent in the pact)")
+	flags.StringVar(&f.Record, "record", "", "bind only this record type of the pact (default: all that the connector has a ready binding for, or else the first)")
+	flags.StringVar(&f.Part.Object, "object", "", "type of the local records, for a binding that is matched by name (default: the connector's first)")
+	flags.StringVar(&f.Match, "match", "", MatchUsage)
 	AddTemplateFlags(c, &f.Template, &f.Public)
-	c.Flags().StringVar(&f.pact, "pact", "", "pact file, or the name of an active or proposed pact of the agent")
-	c.Flags().StringVar(&f.PactFile, "new-pact", "", "also generate a pact and write it to this file")
-	c.Flags().StringVar(&f.partner, "partner", "partner", "with --new-pact, the name of the partner's site")
-	c.Flags().BoolVar(&f.Renumber, "renumber", false, "with --new-pact for a database, let each site assign its own ids, and translate the foreign keys")
-	c.Flags().StringArrayVar(&f.References, "reference", nil,
+	flags.StringVar(&f.pact, "pact", "", "pact file, or the name of an active or proposed pact of the agent")
+	flags.StringVar(&f.PactFile, "new-pact", "", "also generate a pact and write it to this file")
+	flags.StringVar(&f.partner, "partner", "partner", "with --new-pact, the name of the partner's site")
+	flags.BoolVar(&f.Renumber, "renumber", false, "with --new-pact for a database, let each site assign its own ids, and translate the foreign keys")
+	flags.StringArrayVar(&f.References, "reference", nil,
 		"with --new-pact for a database, declare a foreign key that has no constraint as `TABLE.COLUMN=TABLE`; leave the last part empty if the column is none; may be repeated")
-	c.Flags().StringVar(&f.Existing, "existing", "", ExistingUsage)
-	c.Flags().StringSliceVar(&f.LinkBy, "link-by", nil, "with --existing link, the pact fields that must be equal (default: the primary key or number)")
-	c.Flags().StringVar(&f.OnInitialSync, "on-initial-sync", "", "whose values win if existing records differ: 'prefer SITE', newest or hold (default: hold for rows with a primary key, otherwise newest)")
-	c.Flags().StringVarP(&f.File, "file", "f", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml, where the agent's file expects it)")
-	c.Flags().BoolVar(&f.force, "force", false, "overwrite existing files")
-	c.Flags().BoolP("yes", "y", false, "do not ask for confirmation after a warning, such as that another pact syncs the same records")
+	flags.StringVar(&f.Existing, "existing", "", ExistingUsage)
+	flags.StringSliceVar(&f.LinkBy, "link-by", nil, "with --existing link, the pact fields that must be equal (default: the primary key or number)")
+	flags.StringVar(&f.OnInitialSync, "on-initial-sync", "", "whose values win if existing records differ: 'prefer SITE', newest or hold (default: hold for rows with a primary key, otherwise newest)")
+	flags.StringVarP(&f.File, "file", "f", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml, where the agent's file expects it)")
+	flags.BoolVar(&f.force, "force", false, "overwrite existing files")
+	flags.BoolP("yes", "y", false, "do not ask for confirmation after a warning, such as that another pact syncs the same records")
 	render.AddOutputFlag(c)
 	cmdutil.RequireFlag(c, "from")
 	return c
@@ -262,7 +263,7 @@ func (f *initFlags) run(c *cobra.Command, _ []string) error {
 // PrintWarnings prints warnings to standard error, and reports whether there were any.
 func PrintWarnings(c *cobra.Command, warnings []string) bool {
 	for _, w := range warnings {
-		fmt.Fprintf(c.ErrOrStderr(), "WARNING: %s\n", render.Printable(w))
+		c.PrintErrf("WARNING: %s\n", render.Printable(w))
 	}
 	return len(warnings) > 0
 }
@@ -341,11 +342,7 @@ func (o *BindingOptions) Args() (args []string) {
 func (o *BindingOptions) InitCommand(pactName string) string {
 	options := *o
 	options.From = cmp.Or(o.From, "CONNECTION:SCOPE")
-	line := "entente binding init"
-	for _, arg := range slices.Insert(options.Args(), 2, "--pact", pactName) {
-		line += " " + render.Quote(arg)
-	}
-	return line
+	return "entente binding init" + render.QuoteAll(slices.Insert(options.Args(), 2, "--pact", pactName))
 }
 
 // Side returns the options as the side of a sync.

@@ -39,10 +39,11 @@ func newBindingPrepare() *cobra.Command {
 		RunE: f.run,
 	}
 	cmdutil.AddAgentFlag(c, &f.AgentFile)
-	c.Flags().StringVar(&f.From, "from", "", "connection of a database in the agent's file")
-	c.Flags().StringVar(&f.pact, "pact", "", "pact file, or the name of an active or proposed pact of the agent")
-	c.Flags().StringVar(&f.Template, "template", "", "copy-from or copy-to, if the binding does not exist yet and will have that template")
-	c.Flags().BoolVar(&f.apply, "apply", false, "run the statements instead of printing them")
+	flags := c.Flags()
+	flags.StringVar(&f.From, "from", "", "connection of a database in the agent's file")
+	flags.StringVar(&f.pact, "pact", "", "pact file, or the name of an active or proposed pact of the agent")
+	flags.StringVar(&f.Template, "template", "", "copy-from or copy-to, if the binding does not exist yet and will have that template")
+	flags.BoolVar(&f.apply, "apply", false, "run the statements instead of printing them")
 	render.AddOutputFlag(c)
 	cmdutil.RequireFlag(c, "from")
 	cmdutil.RequireFlag(c, "pact")
@@ -83,7 +84,7 @@ func (f *prepareFlags) run(c *cobra.Command, _ []string) error {
 	case len(plan.Statements) == 0:
 		summary = fmt.Sprintf("the database needs no statement for pact %s", p.Name)
 		if !f.apply {
-			fmt.Fprintln(c.ErrOrStderr(), summary)
+			c.PrintErrln(summary)
 		}
 	case f.apply:
 		if err := plan.Apply(c.Context()); err != nil {

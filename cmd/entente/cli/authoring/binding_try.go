@@ -44,12 +44,13 @@ func newBindingTry() *cobra.Command {
 		Args: cobra.MaximumNArgs(1),
 		RunE: f.run,
 	}
-	c.Flags().StringVarP(&f.file, "file", "f", "", "the binding file")
-	c.Flags().StringVar(&f.system, "system", "", "select this system's binding in a file that has several")
+	flags := c.Flags()
+	flags.StringVarP(&f.file, "file", "f", "", "the binding file")
+	flags.StringVar(&f.system, "system", "", "select this system's binding in a file that has several")
 	cmdutil.AddAgentFlag(c, &f.agent)
-	c.Flags().StringVar(&f.record, "record", "", "YAML file with the record's local fields")
-	c.Flags().StringVar(&f.receive, "receive", "", "simulate these incoming pact values, such as 'status: closed'")
-	c.Flags().StringArrayVar(&f.pacts, "pact-file", nil, "pact file, if it is neither in the binding's directory nor in ../pacts")
+	flags.StringVar(&f.record, "record", "", "YAML file with the record's local fields")
+	flags.StringVar(&f.receive, "receive", "", "simulate these incoming pact values, such as 'status: closed'")
+	flags.StringArrayVar(&f.pacts, "pact-file", nil, "pact file, if it is neither in the binding's directory nor in ../pacts")
 	render.AddOutputFlag(c)
 	cmdutil.RequireFlag(c, "file")
 	return c
@@ -125,7 +126,7 @@ func (f *tryFlags) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	for _, warning := range out.warnings {
-		fmt.Fprintln(c.ErrOrStderr(), "warning:", render.Printable(warning))
+		c.PrintErrln("warning:", render.Printable(warning))
 	}
 	if err := f.mapRecord(&out, b, &record); err != nil {
 		return err

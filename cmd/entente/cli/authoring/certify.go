@@ -47,11 +47,12 @@ func newConnectorCertify() *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error { return f.run(c, config.ParsePart(args[0])) },
 	}
 	cmdutil.AddAgentFileFlag(c, &f.file)
-	c.Flags().StringVar(&f.user, "user", "", "a second connection to the same system with another account, for the cases about authors")
-	c.Flags().StringVar(&f.object, "object", "", "the record type; default: the connector's first")
-	c.Flags().StringArrayVar(&f.scope, "scope", nil, "another scope setting as KEY=VALUE; may be repeated")
-	c.Flags().StringVar(&f.testSystem, "test-system", "", "confirm that the whole system at this host is for tests")
-	c.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and change nothing")
+	flags := c.Flags()
+	flags.StringVar(&f.user, "user", "", "a second connection to the same system with another account, for the cases about authors")
+	flags.StringVar(&f.object, "object", "", "the record type; default: the connector's first")
+	flags.StringArrayVar(&f.scope, "scope", nil, "another scope setting as KEY=VALUE; may be repeated")
+	flags.StringVar(&f.testSystem, "test-system", "", "confirm that the whole system at this host is for tests")
+	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and change nothing")
 	f.record.Add(c)
 	render.AddOutputFlag(c)
 	return c

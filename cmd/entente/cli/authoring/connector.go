@@ -8,7 +8,6 @@ import (
 
 // NewConnector returns "entente connector".
 func NewConnector() *cobra.Command {
-	c := cmdutil.NewGroup("connector", "Inspect and test connectors", "Inspect and test connectors. A connector links Entente to one kind of system, such as Jira.")
-	c.AddCommand(newConnectorList(), newConnectorCertify())
-	return c
+	return cmdutil.NewGroup("connector", "Inspect and test connectors", "Inspect and test connectors. A connector links Entente to one kind of system, such as Jira.",
+		newConnectorList(), newConnectorCertify())
 }

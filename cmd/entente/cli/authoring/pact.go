@@ -50,15 +50,16 @@ func NewPactInit() *cobra.Command {
 			return render.Done(c, summary, "", map[string]string{"pact": string(p.Name), "file": file})
 		},
 	}
-	c.Flags().StringSliceVar(&members, "members", nil, "sites that share the pact, separated by commas")
+	flags := c.Flags()
+	flags.StringSliceVar(&members, "members", nil, "sites that share the pact, separated by commas")
 	var offered []string
 	for _, e := range builtin.Extras(builtin.Ticket) {
 		offered = append(offered, e.Name)
 	}
-	c.Flags().StringSliceVar(&extras, "with", nil, "what else the ticket pact shares: "+strings.Join(offered, ", "))
-	c.Flags().StringVar(&name, "name", "", "name of the pact (default BUILTIN)")
-	c.Flags().StringVarP(&file, "file", "f", "", "file to write; - prints the pact (default NAME.yaml)")
-	c.Flags().BoolVar(&force, "force", false, "overwrite an existing file")
+	flags.StringSliceVar(&extras, "with", nil, "what else the ticket pact shares: "+strings.Join(offered, ", "))
+	flags.StringVar(&name, "name", "", "name of the pact (default BUILTIN)")
+	flags.StringVarP(&file, "file", "f", "", "file to write; - prints the pact (default NAME.yaml)")
+	flags.BoolVar(&force, "force", false, "overwrite an existing file")
 	render.AddOutputFlag(c)
 	cmdutil.RequireFlag(c, "members")
 	return c

@@ -2,7 +2,6 @@ package authoring
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -21,36 +20,34 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// schemaOf maps each KIND argument to the function that builds its schema.
-var schemaOf = map[string]func(binding.SchemaOptions) (*yamlfile.Schema, error){
-	"agent":    agentSchema,
-	"hub":      func(binding.SchemaOptions) (*yamlfile.Schema, error) { return hubconfig.HubSchema(), nil },
-	"pact":     func(binding.SchemaOptions) (*yamlfile.Schema, error) { return pactfile.Schema(), nil },
-	"binding":  bindingSchema,
-	"people":   func(binding.SchemaOptions) (*yamlfile.Schema, error) { return binding.PeopleSchema(), nil },
-	"contexts": func(binding.SchemaOptions) (*yamlfile.Schema, error) { return cmdutil.ContextsSchema(), nil },
-	"test":     func(binding.SchemaOptions) (*yamlfile.Schema, error) { return binding.TestSchema(), nil },
-}
+var schemaKinds = []string{"agent", "binding", "contexts", "hub", "pact", "people", "test"}
 
-func agentSchema(binding.SchemaOptions) (*yamlfile.Schema, error) {
+// schemaOf returns the schema of one of schemaKinds.
+func schemaOf(kind string, opts binding.SchemaOptions) (*yamlfile.Schema, error) {
+	switch kind {
+	case "contexts":
+		return cmdutil.ContextsSchema(), nil
+	case "hub":
+		return hubconfig.HubSchema(), nil
+	case "pact":
+		return pactfile.Schema(), nil
+	case "people":
+		return binding.PeopleSchema(), nil
+	case "test":
+		return binding.TestSchema(), nil
+	}
 	specs, err := all.SpecsFor(cmdutil.DefaultFile(cmdutil.AgentFile))
 	if err != nil {
 		return nil, err
 	}
-	return config.AgentSchema(specs), nil
-}
-
-func bindingSchema(opts binding.SchemaOptions) (*yamlfile.Schema, error) {
-	specs, err := all.SpecsFor(cmdutil.DefaultFile(cmdutil.AgentFile))
-	if err != nil {
-		return nil, err
+	if kind == "agent" {
+		return config.AgentSchema(specs), nil
 	}
 	return config.BindingSchema(opts, specs)
 }
 
 func newSchema() *cobra.Command {
 	var configFile, from, pactName string
-	kinds := lists.SortedKeys(schemaOf)
 	c := &cobra.Command{
 		Use:   "schema [KIND]",
 		Short: "Print the reference or JSON Schema of a kind of file",
@@ -66,18 +63,18 @@ func newSchema() *cobra.Command {
 			"  # yaml-language-server: $schema=./binding.json\n" +
 			"Editors then offer completion, and entente config lint reads the same file to check the system's field names.",
 		Args:      cobra.MaximumNArgs(1),
-		ValidArgs: kinds,
+		ValidArgs: schemaKinds,
 		RunE: func(c *cobra.Command, args []string) error {
 			isBinding := slices.Equal(args, []string{"binding"})
 			switch {
 			case len(args) == 0 && render.Structured(c):
-				return render.UsageError(errors.New("specify a kind: " + strings.Join(kinds, ", ")))
-			case len(args) == 1 && schemaOf[args[0]] == nil:
-				return render.Usagef("unknown kind %q; %s", args[0], yamlfile.DidYouMean(args[0], kinds))
+				return render.Usagef("specify a kind: %s", strings.Join(schemaKinds, ", "))
+			case len(args) == 1 && !slices.Contains(schemaKinds, args[0]):
+				return render.Usagef("unknown kind %q; %s", args[0], yamlfile.DidYouMean(args[0], schemaKinds))
 			case !isBinding && (from != "" || pactName != ""):
 				return render.Usagef("--from and --pact apply only to the kind binding")
 			case len(args) == 0:
-				args = kinds
+				args = schemaKinds
 			}
 			opts, err := loadBindingContext(c.Context(), configFile, from, pactName)
 			if err != nil {
@@ -97,7 +94,7 @@ func newSchema() *cobra.Command {
 func writeSchemas(c *cobra.Command, kinds []string, opts binding.SchemaOptions) error {
 	w := c.OutOrStdout()
 	for i, kind := range kinds {
-		s, err := schemaOf[kind](opts)
+		s, err := schemaOf(kind, opts)
 		switch {
 		case err != nil:
 			return err

@@ -1,7 +1,6 @@
 package authoring
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"os"
@@ -34,11 +33,11 @@ func newTest() *cobra.Command {
 			}
 			report := w.Test()
 			if junit != "" {
-				var xml bytes.Buffer
-				if err := report.WriteJUnit(&xml); err != nil {
+				xml, err := report.JUnit()
+				if err != nil {
 					return err
 				}
-				if err := os.WriteFile(junit, xml.Bytes(), 0o644); err != nil {
+				if err := os.WriteFile(junit, xml, 0o644); err != nil {
 					return render.EnvironmentError(err)
 				}
 			}

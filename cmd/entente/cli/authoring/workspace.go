@@ -141,18 +141,16 @@ func (w *Workspace) readNearbyPact(file string) {
 	if err != nil {
 		return
 	}
-	m := kindLine.FindSubmatch(src)
-	if m != nil && string(m[1]) == configfile.KindAgent {
+	switch kindOf(src) {
+	case configfile.KindAgent:
 		active, _ := config.ActivePacts(file)
 		for _, p := range active {
 			w.agentPacts = append(w.agentPacts, pactSource{p, file})
 		}
-	}
-	if m == nil || string(m[1]) != pactfile.Kind {
-		return
-	}
-	if p, _ := pactfile.Load(file, src); p != nil {
-		w.pacts = append(w.pacts, pactSource{p, file})
+	case pactfile.Kind:
+		if p, _ := pactfile.Load(file, src); p != nil {
+			w.pacts = append(w.pacts, pactSource{p, file})
+		}
 	}
 }
 

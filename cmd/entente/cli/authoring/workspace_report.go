@@ -3,7 +3,6 @@ package authoring
 import (
 	"encoding/xml"
 	"fmt"
-	"io"
 
 	"github.com/entente-sync/entente/agent/binding"
 )
@@ -74,8 +73,8 @@ type junitFailure struct {
 	Text    string `xml:",chardata"`
 }
 
-// WriteJUnit writes the report as JUnit XML, with one suite per binding and no durations.
-func (r Report) WriteJUnit(w io.Writer) error {
+// JUnit returns the report as JUnit XML, with one suite per binding and no durations.
+func (r Report) JUnit() ([]byte, error) {
 	out := junitSuites{Tests: r.Cases, Failures: r.Failed}
 	for _, b := range r.Bindings {
 		suite := junitSuite{Name: b.Binding, Tests: len(b.Results)}
@@ -91,14 +90,6 @@ func (r Report) WriteJUnit(w io.Writer) error {
 		}
 		out.Suites = append(out.Suites, suite)
 	}
-	if _, err := fmt.Fprint(w, xml.Header); err != nil {
-		return err
-	}
-	encoder := xml.NewEncoder(w)
-	encoder.Indent("", "  ")
-	if err := encoder.Encode(out); err != nil {
-		return err
-	}
-	_, err := fmt.Fprintln(w)
-	return err
+	text, err := xml.MarshalIndent(out, "", "  ")
+	return fmt.Appendf(nil, "%s%s\n", xml.Header, text), err
 }

@@ -113,27 +113,24 @@ var (
 	kindLine    = regexp.MustCompile(`(?m)^kind:\s*["']?([A-Za-z]+)`)
 )
 
-// splitBindings returns the documents of a file that starts with a binding. Any other file is one
-// document, whose loader rejects a second.
-func splitBindings(src []byte) [][]byte {
-	if m := kindLine.FindSubmatch(src); m != nil && string(m[1]) == binding.Kind {
-		return yamlfile.Split(src)
+// kindOf returns the value of the first key kind, also if src is not valid YAML.
+func kindOf(src []byte) string {
+	if m := kindLine.FindSubmatch(src); m != nil {
+		return string(m[1])
 	}
-	return [][]byte{src}
+	return ""
 }
 
 func (w *walker) addDocument(s source, explicit bool) {
 	if !explicit && !versionLine.Match(s.src) {
 		return // not an Entente document
 	}
-	if documents := splitBindings(s.src); len(documents) > 1 {
+	s.kind = kindOf(s.src)
+	if documents := yamlfile.Split(s.src); s.kind == binding.Kind && len(documents) > 1 {
 		for _, s.src = range documents {
 			w.addDocument(s, true)
 		}
 		return
-	}
-	if m := kindLine.FindSubmatch(s.src); m != nil {
-		s.kind = string(m[1])
 	}
 	if slices.Contains(lintedKinds, s.kind) {
 		w.sources = append(w.sources, s)

@@ -21,7 +21,7 @@ func PrintLoginLink(c *cobra.Command, console adminv1.ConsoleServiceClient, req 
 		return err
 	}
 	return render.Show(c, resp, func(w *render.Text) {
-		fmt.Fprintf(c.ErrOrStderr(), "Open this link in a browser. It works once, until %s.\n", resp.ExpireTime.AsTime().Local().Format(time.TimeOnly))
+		c.PrintErrf("Open this link in a browser. It works once, until %s.\n", resp.ExpireTime.AsTime().Local().Format(time.TimeOnly))
 		fmt.Fprintln(w, resp.Url)
 	})
 }

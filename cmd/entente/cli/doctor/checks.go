@@ -111,7 +111,7 @@ func (d *doctor) runTrial(ctx context.Context, c *agent.Config, name string) {
 	}
 	i := slices.Index(names, name)
 	if i < 0 {
-		d.add("config", "system "+name, problem.Critical, problem.User, yamlfile.DidYouMean(name, names), "--trial: the agent has no such system")
+		d.fail("config", "system "+name, yamlfile.DidYouMean(name, names), "--trial: the agent has no such system")
 		return
 	}
 	for _, f := range d.findings {
@@ -121,7 +121,7 @@ func (d *doctor) runTrial(ctx context.Context, c *agent.Config, name string) {
 	}
 	steps, err := display.RunTrial(ctx, admin.NewClient(c.AdminSocket), string(c.Systems[i].BindingHeader().Pact()), name, d.AllowOutside)
 	if err != nil {
-		d.add("trial", "system "+name, problem.Critical, problem.User, "start the agent and the sync, and repeat this", "not tried, because a trial needs the running sync: %v", err)
+		d.fail("trial", "system "+name, "start the agent and the sync, and repeat this", "not tried, because a trial needs the running sync: %v", err)
 		return
 	}
 	tried := false
@@ -131,7 +131,7 @@ func (d *doctor) runTrial(ctx context.Context, c *agent.Config, name string) {
 		tried = tried || step.Severity != problem.Skipped
 	}
 	if !tried { // a script would take it for a trial that has passed
-		d.add("trial", "system "+name, problem.Critical, problem.User, "see the reasons above, or leave out --trial", "not tried, because all steps were skipped")
+		d.fail("trial", "system "+name, "see the reasons above, or leave out --trial", "not tried, because all steps were skipped")
 	}
 }
 
@@ -144,7 +144,7 @@ func (d *doctor) checkAgentStore(ctx context.Context, c *agent.Config) {
 	case errors.Is(err, os.ErrNotExist):
 		d.pass("store", dir, "does not exist yet; the agent creates it when it starts")
 	case err != nil:
-		d.add("store", dir, problem.Critical, problem.User, "check its permissions; if it is damaged, start the agent, which rebuilds it", "%v", err)
+		d.fail("store", dir, "check its permissions; if it is damaged, start the agent, which rebuilds it", "%v", err)
 	default:
 		d.pass("store", dir, "has format %d", format)
 	}
@@ -191,7 +191,7 @@ func (d *doctor) reportStopped(c *agent.Config) {
 	if _, err := store.FormatOf(filepath.Join(c.Dir, "store")); errors.Is(err, os.ErrNotExist) {
 		d.add("sync", "agent", problem.Warning, problem.User, "entente agent run", "has not been started yet, so nothing syncs")
 	} else {
-		d.add("sync", "agent", problem.Critical, problem.User, "start its service, or run entente agent run; its log says why it stopped",
+		d.fail("sync", "agent", "start its service, or run entente agent run; its log says why it stopped",
 			"is not running, so nothing syncs: nothing responds on %s", c.AdminSocket)
 	}
 	d.setCode(CodeStopped)
@@ -208,11 +208,11 @@ func (d *doctor) checkFreeSpace(dir string, needed int64) {
 	free, total, err := atomicfile.Space(dir)
 	switch {
 	case err != nil:
-		d.add("store", dir, problem.Critical, problem.User, "check the path and its permissions", "%v", err)
+		d.fail("store", dir, "check the path and its permissions", "%v", err)
 	case total == 0:
 		d.add("store", dir, problem.Skipped, problem.User, "check the free space manually", "free space cannot be determined on this platform")
 	case free < needed:
-		d.add("store", dir, problem.Critical, problem.User, "free some space, or move dir to a larger volume", "only %d MiB free; at least %d MiB are needed", free>>20, needed>>20)
+		d.fail("store", dir, "free some space, or move dir to a larger volume", "only %d MiB free; at least %d MiB are needed", free>>20, needed>>20)
 	default:
 		d.pass("store", dir, "%d MiB of %d MiB free", free>>20, total>>20)
 	}

@@ -66,6 +66,11 @@ func (d *doctor) pass(check, subject, format string, args ...any) {
 	}
 }
 
+// fail adds a critical problem that the user can correct.
+func (d *doctor) fail(check, subject, next, format string, args ...any) {
+	d.add(check, subject, problem.Critical, problem.User, next, format, args...)
+}
+
 // report adds a finding. Unless it names another party, the user must act on it.
 func (d *doctor) report(p *adminv1.Problem, redacted string) {
 	if p.Party = cmp.Or(p.Party, problem.User); p.Severity == problem.Passed || p.Severity == problem.Info {
@@ -115,14 +120,14 @@ func run(ctx context.Context, file string, o Options) *doctor {
 	d := &doctor{Options: o}
 	src, err := os.ReadFile(file)
 	if err != nil {
-		d.add("config", file, problem.Critical, problem.User, "select the configuration with -f FILE", "cannot be read: %v", err)
+		d.fail("config", file, "select the configuration with -f FILE", "cannot be read: %v", err)
 		return d
 	}
 	log, metrics := slog.New(slog.DiscardHandler), prometheus.NewRegistry()
 	doc, _ := yamlfile.Parse(file, src)
 	if doc != nil && doc.Kind() == configfile.KindHub {
 		if len(o.Trial) > 0 {
-			d.add("config", file, problem.Critical, problem.User, "select an agent's configuration with -f FILE", "a hub node has no system for a trial")
+			d.fail("config", file, "select an agent's configuration with -f FILE", "a hub node has no system for a trial")
 			return d
 		}
 		node, err := hubconfig.LoadHub(file, log, metrics)
@@ -145,7 +150,7 @@ func (d *doctor) reportConfig(file string, err error) bool {
 		d.add("config", file, problem.Passed, "", "", "is valid, as are the files that it refers to")
 		return true
 	}
-	d.add("config", file, problem.Critical, problem.User, "correct the errors above", "%v", err)
+	d.fail("config", file, "correct the errors above", "%v", err)
 	for _, check := range Checks {
 		if d.wants(check) {
 			d.add(check, file, problem.Skipped, problem.User, "correct the configuration first", "skipped")

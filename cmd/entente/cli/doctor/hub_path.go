@@ -38,9 +38,9 @@ func (d *doctor) checkHubPath(ctx context.Context, dialer *hubdial.Dialer, confi
 func (d *doctor) explainHubFailure(ctx context.Context, dialer *hubdial.Dialer, e *endpoint, err error) {
 	switch {
 	case errors.Is(err, hubdial.ErrProxyAuth):
-		d.add("proxy", e.subject, problem.Critical, problem.User, "set hub.proxy.username and hub.proxy.password_file", "%v", err)
+		d.fail("proxy", e.subject, "set hub.proxy.username and hub.proxy.password_file", "%v", err)
 	case errors.Is(err, hubdial.ErrProxyUnreachable):
-		d.add("proxy", e.subject, problem.Critical, problem.User, "correct hub.proxy.url or HTTPS_PROXY", "%v", err)
+		d.fail("proxy", e.subject, "correct hub.proxy.url or HTTPS_PROXY", "%v", err)
 	case errors.Is(err, hubdial.ErrProxyRefused):
 		d.add("proxy", e.subject, problem.Critical, problem.NetworkTeam, "confirm that the hub is running, and allow CONNECT to it", "%v", err)
 	case strings.Contains(e.address, "://"):

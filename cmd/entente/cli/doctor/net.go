@@ -36,7 +36,7 @@ type endpoint struct {
 func (d *doctor) checkEndpoint(ctx context.Context, e *endpoint) {
 	host, _, err := net.SplitHostPort(e.address)
 	if err != nil {
-		d.add("net", e.subject, problem.Critical, problem.User, "write HOST:PORT", "%q is not a valid address", e.address)
+		d.fail("net", e.subject, "write HOST:PORT", "%q is not a valid address", e.address)
 		return
 	}
 	proxy, err := e.findProxy()
@@ -98,7 +98,7 @@ func (e *endpoint) findProxy() (*url.URL, error) {
 func (d *doctor) checkProxy(e *endpoint, proxy *url.URL, err error) {
 	switch {
 	case err != nil:
-		d.add("proxy", e.subject, problem.Critical, problem.User, "correct HTTPS_PROXY", "the proxy URL in the environment is invalid") // err may contain a password
+		d.fail("proxy", e.subject, "correct HTTPS_PROXY", "the proxy URL in the environment is invalid") // err may contain a password
 	case proxy == nil:
 		d.pass("proxy", e.subject, "is reached directly")
 	case e.proxied:

@@ -51,7 +51,7 @@ var pactWaits = map[adminv1.PactState]struct {
 func (d *doctor) checkOwnPacts(ctx context.Context, a *config.Agent) {
 	all, err := listPacts(ctx, a)
 	if err != nil {
-		d.add("pact", "pacts", problem.Critical, problem.User, "check the data directory and its permissions", "%v", err)
+		d.fail("pact", "pacts", "check the data directory and its permissions", "%v", err)
 		return
 	}
 	var over []string
@@ -80,7 +80,7 @@ func (d *doctor) checkOwnPacts(ctx context.Context, a *config.Agent) {
 		next = "start the agent; then " + next
 	}
 	if len(over) > 0 {
-		d.add("pact", "pacts", problem.Critical, problem.User, next, "nothing syncs, because this site no longer takes part in %s", strings.Join(over, ", "))
+		d.fail("pact", "pacts", next, "nothing syncs, because this site no longer takes part in %s", strings.Join(over, ", "))
 		return
 	}
 	d.add("pact", "pacts", problem.Warning, problem.User, next, "the agent has none, so nothing syncs")

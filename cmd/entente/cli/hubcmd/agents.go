@@ -46,7 +46,7 @@ func createAgentToken(c *cobra.Command, client *admin.Client, req *adminv1.Creat
 		return err
 	}
 	if resp.ReplacesKey && !render.Structured(c) {
-		fmt.Fprintf(c.ErrOrStderr(), "Agent %s/%s has joined already, and using this token revokes its current key. For a second agent, use --agent NAME.\n", req.Site, req.Agent)
+		c.PrintErrf("Agent %s/%s has joined already, and using this token revokes its current key. For a second agent, use --agent NAME.\n", req.Site, req.Agent)
 	}
 	if save.Path != "" {
 		return saveToken(c, save, resp.Token, resp.ExpireTime)
@@ -56,7 +56,7 @@ func createAgentToken(c *cobra.Command, client *admin.Client, req *adminv1.Creat
 		if resp.HasJoined {
 			commands = rejoinCommands
 		}
-		fmt.Fprintf(c.ErrOrStderr(), "The token is valid once, until %s. Send it to %s, who runs:\n%s", formatTime(resp.ExpireTime), req.Site, commands)
+		c.PrintErrf("The token is valid once, until %s. Send it to %s, who runs:\n%s", formatTime(resp.ExpireTime), req.Site, commands)
 		fmt.Fprintln(w, resp.Token)
 	})
 }

@@ -62,11 +62,12 @@ The token is printed to standard output. It is a secret until it is used or expi
 a secure channel. A new token for the same agent invalidates the previous one.`,
 		Args: cobra.NoArgs,
 	}
-	c.Flags().StringVar(&req.Site, "site", "", "site of the agent, such as the company's short name (required)")
-	c.Flags().StringVar(&req.Agent, "agent", "main", "name of the agent within its site")
-	c.Flags().StringArrayVar(&req.Addresses, "address", nil, "HOST:PORT or wss:// URL at which the agent reaches the hub (repeatable; default: the nodes' addresses)")
-	c.Flags().BoolVar(&req.Guest, "guest", false, "let the site only join the pacts that it is invited to; a token without this ends that")
-	c.Flags().DurationVar(&ttl, "ttl", 0, "how long the token is valid (default: 24h, at most 720h)")
+	flags := c.Flags()
+	flags.StringVar(&req.Site, "site", "", "site of the agent, such as the company's short name (required)")
+	flags.StringVar(&req.Agent, "agent", "main", "name of the agent within its site")
+	flags.StringArrayVar(&req.Addresses, "address", nil, "HOST:PORT or wss:// URL at which the agent reaches the hub (repeatable; default: the nodes' addresses)")
+	flags.BoolVar(&req.Guest, "guest", false, "let the site only join the pacts that it is invited to; a token without this ends that")
+	flags.DurationVar(&ttl, "ttl", 0, "how long the token is valid (default: 24h, at most 720h)")
 	cmdutil.RequireFlag(c, "site")
 	new(nodeFlags).connect(c, func(client *admin.Client, _ []string) error {
 		req.Ttl = durationpb.New(ttl)

@@ -29,12 +29,13 @@ type bindingFlags struct {
 }
 
 func (f *bindingFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.From, "from", "", "also write a binding for this connection and project, queue or table, such as jira:OPS")
-	c.Flags().StringArrayVar(&f.Scope, "scope", nil, "with --from, a "+authoring.ScopeUsage)
-	c.Flags().StringVar(&f.Record, "record", "", "with --from, bind only this record type of the pact")
-	c.Flags().StringVar(&f.System, "system", "", "with --from, the name of the synced system, if several bindings share the connection")
-	c.Flags().StringVar(&f.Match, "match", "", "with --from, "+authoring.MatchUsage)
-	c.Flags().StringVar(&f.Existing, "existing", "", "with --from, "+authoring.ExistingUsage)
+	flags := c.Flags()
+	flags.StringVar(&f.From, "from", "", "also write a binding for this connection and project, queue or table, such as jira:OPS")
+	flags.StringArrayVar(&f.Scope, "scope", nil, "with --from, a "+authoring.ScopeUsage)
+	flags.StringVar(&f.Record, "record", "", "with --from, bind only this record type of the pact")
+	flags.StringVar(&f.System, "system", "", "with --from, the name of the synced system, if several bindings share the connection")
+	flags.StringVar(&f.Match, "match", "", "with --from, "+authoring.MatchUsage)
+	flags.StringVar(&f.Existing, "existing", "", "with --from, "+authoring.ExistingUsage)
 	authoring.AddTemplateFlags(c, &f.Template, &f.Public)
 }
 

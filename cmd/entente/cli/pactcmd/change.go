@@ -110,9 +110,7 @@ func (s *session) reportProposal(before *adminv1.PactInfo, proposal *adminv1.Pac
 	if err != nil {
 		return err
 	}
-	return render.Report(s.cmd, render.Result{OK: true, Summary: summary, Result: result}, render.ExitFailed, func(w *render.Text) {
-		d.write(w)
-	})
+	return render.Report(s.cmd, render.Result{OK: true, Summary: summary, Result: result}, render.ExitFailed, func(w *render.Text) { d.write(w) })
 }
 
 func newReject() *cobra.Command {

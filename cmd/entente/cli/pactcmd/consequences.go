@@ -39,12 +39,12 @@ func (s *session) writeNewHub(w io.Writer, d display.Difference) {
 	}
 	status, err := s.Status(s.ctx)
 	if err != nil {
-		fmt.Fprintf(w, "WARNING: cannot look up the address of the new hub: %s\n", render.OneLine(err.Error()))
+		render.Linef(w, "WARNING: cannot look up the address of the new hub: %s", err.Error())
 		return
 	}
 	for _, hub := range admin.Hubs(status) {
 		if hub.GetConnected() && hub.Id == d.NewHub {
-			fmt.Fprintf(w, "The new hub is %q, at %s.\n", cmp.Or(hub.Name, admin.FirstHub), render.OneLine(hub.Address))
+			render.Linef(w, "The new hub is %q, at %s.", cmp.Or(hub.Name, admin.FirstHub), hub.Address)
 			return
 		}
 	}
@@ -56,14 +56,14 @@ func (s *session) writeNewHub(w io.Writer, d display.Difference) {
 func (s *session) warnOfMisfits(w io.Writer, document []byte) bool {
 	resp, err := s.CheckPactBindings(s.ctx, &adminv1.CheckPactBindingsRequest{Document: document})
 	if err != nil {
-		fmt.Fprintf(w, "WARNING: cannot check whether your bindings fit this version: %s\n", render.OneLine(err.Error()))
+		render.Linef(w, "WARNING: cannot check whether your bindings fit this version: %s", err.Error())
 	}
 	for _, m := range resp.GetMisfits() {
 		fmt.Fprintf(w, "WARNING: with this version, system %s stops syncing until you correct its binding:\n", m.System)
 		for _, f := range m.Findings {
 			finding := problem.AsFinding(f)
 			finding.File = shorten(f.File)
-			fmt.Fprintf(w, "  %s\n", render.OneLine(finding.Error()))
+			render.Linef(w, "  %s", finding.Error())
 		}
 	}
 	return len(resp.GetMisfits()) > 0

@@ -54,11 +54,7 @@ func addSharedReasonFlag(c *cobra.Command, reason *string) {
 
 // command returns the shell command line that runs "entente NAME ARGS..." on this agent.
 func (s *session) command(name string, args ...string) string {
-	line := "entente " + name
-	for _, arg := range args {
-		line += " " + render.Quote(arg)
-	}
-	return render.Command(s.cmd, line)
+	return render.Command(s.cmd, "entente "+name+render.QuoteAll(args))
 }
 
 // get returns a pact and this agent. name may be empty if the agent has only one pact.

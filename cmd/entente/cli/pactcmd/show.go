@@ -130,7 +130,7 @@ func (s *session) writePact(w *render.Text, info *adminv1.PactInfo, self *adminv
 		fmt.Fprintf(w, "proposal: %s\n  %s\n", describeVersion(info.Active, v), describeProgress(v))
 	}
 	for _, n := range info.Notices {
-		fmt.Fprintf(w, "%s: %s\n", n.Code, render.OneLine(n.Message))
+		render.Linef(w, "%s: %s", n.Code, n.Message)
 	}
 	if slices.ContainsFunc(info.Proposals, (*adminv1.PactVersion).GetNeedsAcceptance) {
 		render.Next(w, s.command("pact diff", info.Name))
@@ -222,9 +222,7 @@ func (s *session) diffVersion(info *adminv1.PactInfo, number string) error {
 		if err != nil {
 			return err
 		}
-		return render.Show(s.cmd, []difference{d}, func(w *render.Text) {
-			d.write(w)
-		})
+		return render.Show(s.cmd, []difference{d}, func(w *render.Text) { d.write(w) })
 	}
 	return render.Usagef("version %q of pact %s has not taken effect; to see the proposals, leave out the version", number, info.Name)
 }

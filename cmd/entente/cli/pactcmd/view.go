@@ -43,7 +43,7 @@ func writeSharing(w *render.Text, p *pact.Pact, site crdt.Site) {
 	}
 	for _, f := range display.PactFields(p, site) {
 		if len(f.Rules) > 0 {
-			fmt.Fprintf(w, "%s: %s\n", f.Name, render.OneLine(strings.Join(f.Rules, " ")))
+			render.Linef(w, "%s: %s", f.Name, strings.Join(f.Rules, " "))
 		}
 	}
 	for _, rule := range display.PactRules(p) {
@@ -87,10 +87,10 @@ func (d *difference) write(w io.Writer) {
 	fmt.Fprintln(w, d.heading)
 	for _, c := range d.Changes {
 		if c.Old != "" {
-			fmt.Fprintf(w, "- %s: %s\n", c.Key, render.OneLine(c.Old))
+			render.Linef(w, "- %s: %s", c.Key, c.Old)
 		}
 		if c.New != "" {
-			fmt.Fprintf(w, "+ %s: %s\n", c.Key, render.OneLine(c.New))
+			render.Linef(w, "+ %s: %s", c.Key, c.New)
 		}
 	}
 	if len(d.Changes) == 0 {

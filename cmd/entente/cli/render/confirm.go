@@ -3,7 +3,6 @@ package render
 import (
 	"bufio"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"strings"
@@ -31,7 +30,7 @@ func ask(c *cobra.Command, question string) error {
 	if !ok || !IsTerminal(in) || isNullDevice(in) {
 		return Usagef("cannot ask for confirmation without a terminal: add --yes")
 	}
-	fmt.Fprint(c.ErrOrStderr(), question+" [y/N] ")
+	c.PrintErr(question + " [y/N] ")
 	line, err := bufio.NewReader(in).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err

@@ -125,7 +125,7 @@ func Error(c *cobra.Command, err error) int {
 			return ExitCode(err)
 		}
 	}
-	fmt.Fprintln(c.ErrOrStderr(), "entente:", LinkDocs(message))
+	c.PrintErrln("entente:", LinkDocs(message))
 	return ExitCode(err)
 }
 

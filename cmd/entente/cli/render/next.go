@@ -99,3 +99,11 @@ func Quote(arg string) string {
 	}
 	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
 }
+
+// QuoteAll quotes each argument, and puts a space before it.
+func QuoteAll(args []string) (text string) {
+	for _, arg := range args {
+		text += " " + Quote(arg)
+	}
+	return text
+}

@@ -286,6 +286,6 @@ func nameLines(text []byte, keys []string) (out []byte, err error) {
 // PrintNotes writes each note as a warning to standard error.
 func PrintNotes(c *cobra.Command, notes []string) {
 	for _, note := range notes {
-		fmt.Fprintf(c.ErrOrStderr(), "! %s\n", Printable(note))
+		c.PrintErrf("! %s\n", Printable(note))
 	}
 }

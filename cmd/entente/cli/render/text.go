@@ -62,6 +62,11 @@ func Printable(text string) string {
 // OneLine is like Printable, but also replaces newlines with spaces.
 func OneLine(s string) string { return Printable(strings.ReplaceAll(s, "\n", " ")) }
 
+// Linef writes one line, whatever line breaks and control characters its arguments have.
+func Linef(w io.Writer, format string, args ...any) {
+	fmt.Fprintln(w, OneLine(fmt.Sprintf(format, args...)))
+}
+
 // Clip shortens a field value to fit a table cell. It returns "-" for nil.
 func Clip(v *string) string {
 	const maxRunes = 24

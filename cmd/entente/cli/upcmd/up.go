@@ -102,14 +102,15 @@ this one is lost, pass the copy and the recovery file to --restore and --recover
 			return u.run(c, u.runAgent)
 		},
 	}
-	c.Flags().StringVar(&u.dir, "dir", ".", "directory for the configuration, the data and the backups")
-	c.Flags().StringVar(&u.site, "site", defaultSite, "at the first run, your company's short name, which partners and the bylines of comments show")
-	c.Flags().IntVar(&u.hubPort, "hub-port", 0, "the port of the hub, which is remembered (default: 7443, or another that is free at the first run)")
-	c.Flags().BoolVar(&u.container, "container", false, "at the first run, put the console on port 7490 of all interfaces; publish that only as 127.0.0.1:7490")
-	c.Flags().BoolVar(&u.paused, "paused", false, "start with all systems paused, also those that you add, until entente agent resume --all")
-	c.Flags().BoolVar(&u.install, "install-service", false, "run as a service of systemd or Windows, now and after each restart of the machine")
-	c.Flags().StringVar(&u.restoreFrom, "restore", "", "set up a new directory from this copy of the subdirectory backups; all systems start paused")
-	c.Flags().StringVar(&u.recoveryFile, "recovery-key-file", "", "with --restore, the recovery file")
+	flags := c.Flags()
+	flags.StringVar(&u.dir, "dir", ".", "directory for the configuration, the data and the backups")
+	flags.StringVar(&u.site, "site", defaultSite, "at the first run, your company's short name, which partners and the bylines of comments show")
+	flags.IntVar(&u.hubPort, "hub-port", 0, "the port of the hub, which is remembered (default: 7443, or another that is free at the first run)")
+	flags.BoolVar(&u.container, "container", false, "at the first run, put the console on port 7490 of all interfaces; publish that only as 127.0.0.1:7490")
+	flags.BoolVar(&u.paused, "paused", false, "start with all systems paused, also those that you add, until entente agent resume --all")
+	flags.BoolVar(&u.install, "install-service", false, "run as a service of systemd or Windows, now and after each restart of the machine")
+	flags.StringVar(&u.restoreFrom, "restore", "", "set up a new directory from this copy of the subdirectory backups; all systems start paused")
+	flags.StringVar(&u.recoveryFile, "recovery-key-file", "", "with --restore, the recovery file")
 	c.MarkFlagsRequiredTogether("restore", "recovery-key-file")
 	c.MarkFlagsMutuallyExclusive("restore", "site")
 	c.MarkFlagsMutuallyExclusive("restore", "install-service") // the service would not start paused
