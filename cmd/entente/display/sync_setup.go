@@ -3,6 +3,7 @@ package display
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -91,6 +92,15 @@ func NeedsConfirmation(plan *adminv1.Scan) bool {
 // PlanHashes returns the value of adminv1.SyncChange.Confirmed for finished plans.
 func PlanHashes(plans []*adminv1.Scan) string {
 	return strings.Join(lists.Map(plans, (*adminv1.Scan).GetHash), ",")
+}
+
+// FreeConnectionName returns base, with a number if a connection has that name.
+func FreeConnectionName(all []*adminv1.ConnectionInfo, base string) string {
+	name := base
+	for n := 2; slices.ContainsFunc(all, func(c *adminv1.ConnectionInfo) bool { return strings.EqualFold(c.Name, name) }); n++ {
+		name = fmt.Sprintf("%s-%d", base, n)
+	}
+	return name
 }
 
 // IsUntimed reports whether a setup cannot leave out its existing records.

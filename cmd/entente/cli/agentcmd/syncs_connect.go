@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -138,11 +137,11 @@ func connect(c *cobra.Command, agent *client, arg string, settings map[string]st
 		return nil, err
 	}
 	name, scope, _ := strings.Cut(arg, ":")
-	known := slices.IndexFunc(list.Connections, func(info *adminv1.ConnectionInfo) bool { return info.Name == name })
-	s := &system{side: &adminv1.SetupSide{Scope: map[string]string{}}, wasConnected: known >= 0}
+	known := lists.FindBy(list.Connections, (*adminv1.ConnectionInfo).GetName, name)
+	s := &system{side: &adminv1.SetupSide{Scope: map[string]string{}}, wasConnected: known != nil}
 	connector, file := cmp.Or(settings["connector"], name), sqlitePath.FindStringSubmatch(arg)
-	if known >= 0 {
-		connector = list.Connections[known].Connector
+	if known != nil {
+		connector = known.Connector
 	} else if file != nil {
 		if name, s.isEmptyFile, err = connectSQLite(c, agent, list, file[1], mayCreate); err != nil {
 			return nil, err
@@ -166,12 +165,12 @@ func connect(c *cobra.Command, agent *client, arg string, settings map[string]st
 		s.side.Scope[s.connector.Scope[0].Key] = scope
 	}
 	switch {
-	case known < 0 && file == nil:
+	case known == nil && file == nil:
 		printCautions(c, s.connector, settings)
 		settings["auth.method"] = cmp.Or(settings["auth.method"], fittingMethod(s.connector, settings))
 		err = saveConnection(c, agent, &adminv1.SaveConnectionRequest{Name: name, Connector: connector, Revision: list.Revision}, settings)
-	case known >= 0 && settings["url"] != "" &&
-		setup.CompleteAddress(connector, settings["url"]) != setup.CompleteAddress(connector, list.Connections[known].Settings["url"]):
+	case known != nil && settings["url"] != "" &&
+		setup.CompleteAddress(connector, settings["url"]) != setup.CompleteAddress(connector, known.Settings["url"]):
 		err = render.Usagef("%s is connected to another address; connect this system under a new name, with entente sync connect NAME --connector %s", name, connector)
 	}
 	return s, err
@@ -269,13 +268,11 @@ func connectSQLite(c *cobra.Command, agent *client, list *adminv1.ListConnection
 	}
 	address := (&url.URL{Scheme: "file", Path: "/" + strings.TrimPrefix(filepath.ToSlash(path), "/")}).String()
 	base := cmp.Or(builtin.ValidName(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))), "sqlite")
-	isEmpty, name = info == nil || info.Size() == 0, base
+	isEmpty = info == nil || info.Size() == 0
 	if found := lists.Find(list.Connections, func(info *adminv1.ConnectionInfo) bool { return info.Settings["url"] == address }); found != nil {
 		return found.Name, isEmpty, nil
 	}
-	for n := 2; slices.ContainsFunc(list.Connections, func(info *adminv1.ConnectionInfo) bool { return strings.EqualFold(info.Name, name) }); n++ {
-		name = fmt.Sprintf("%s-%d", base, n)
-	}
+	name = display.FreeConnectionName(list.Connections, base)
 	old, err := os.ReadFile(list.File)
 	if err != nil {
 		return "", false, render.EnvironmentError(err)

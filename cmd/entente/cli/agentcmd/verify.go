@@ -128,19 +128,18 @@ func runRepair(c *cobra.Command, all scans) (before []differenceRow, err error) 
 	if render.Structured(c) || render.CSV(c) {
 		w = c.ErrOrStderr()
 	}
-	t, records, buffered := render.NewText(w), 0, 0
+	t, records, rows := render.NewText(w), 0, 0
 	t.Row("SITE", "SYSTEM", "RECORD", "WHAT", "REPAIR")
-	err = eachDifference(c.Context(), all, false, func(page []differenceRow) error {
-		for _, row := range page {
-			if row.Outcome != outcomeDiffering {
-				continue
-			}
-			t.Row(row.Site, row.System, row.name(), row.what(), row.Repair)
-			if render.Structured(c) {
-				before = append(before, row)
-			}
+	err = eachDifference(c.Context(), all, false, func(row differenceRow) error {
+		if row.Outcome != outcomeDiffering {
+			return nil
 		}
-		return flushLong(t, &buffered, len(page))
+		t.Row(row.Site, row.System, row.name(), row.what(), row.Repair)
+		if render.Structured(c) {
+			before = append(before, row)
+		}
+		rows++
+		return flushLong(t, rows)
 	})
 	if err != nil {
 		return nil, err
@@ -188,7 +187,7 @@ func (v *verifier) report(c *cobra.Command, all scans, repaired []differenceRow)
 	result := render.Object{"verifications": all.items}
 	if render.Structured(c) {
 		rows := []differenceRow{}
-		if err := eachDifference(c.Context(), all, v.all, func(page []differenceRow) error { rows = append(rows, page...); return nil }); err != nil {
+		if err := eachDifference(c.Context(), all, v.all, func(row differenceRow) error { rows = append(rows, row); return nil }); err != nil {
 			return err
 		}
 		if result["differences"] = rows; repaired != nil {

@@ -42,15 +42,13 @@ func countRows(ctx context.Context, group scans) (*adminv1.Scan, error) {
 	var shared, local uint32  // the rows that are records of the pact, and those that only one table has
 	for i, v := range group.items {
 		own := map[string]bool{}
-		err := eachDifference(ctx, scans{items: group.items[i : i+1], agents: group.agents[i : i+1]}, true, func(page []differenceRow) error {
-			for _, row := range page {
-				rank, id := slices.Index(outcomes, row.Outcome), cmp.Or(row.Record, row.Site+" "+row.System+" "+row.Key)
-				if rank < 0 {
-					continue
-				}
-				if worst[id] = max(worst[id], rank); row.Record == "" {
-					own[id] = true
-				}
+		err := eachDifference(ctx, scans{items: group.items[i : i+1], agents: group.agents[i : i+1]}, true, func(row differenceRow) error {
+			rank, id := slices.Index(outcomes, row.Outcome), cmp.Or(row.Record, row.Site+" "+row.System+" "+row.Key)
+			if rank < 0 {
+				return nil
+			}
+			if worst[id] = max(worst[id], rank); row.Record == "" {
+				own[id] = true
 			}
 			return nil
 		})

@@ -128,8 +128,8 @@ func explainDifference(row *differenceRow, d *adminv1.RecordDifference, agent *c
 	}
 }
 
-// eachDifference calls fn with successive pages of the differences that the verifications have found.
-func eachDifference(ctx context.Context, all scans, intended bool, fn func([]differenceRow) error) error {
+// eachDifference calls fn with each of the differences that the verifications have found.
+func eachDifference(ctx context.Context, all scans, intended bool, fn func(differenceRow) error) error {
 	for i, v := range all.items {
 		if v.State == adminv1.Scan_STATE_SKIPPED {
 			continue
@@ -140,13 +140,11 @@ func eachDifference(ctx context.Context, all scans, intended bool, fn func([]dif
 			if err != nil {
 				return err
 			}
-			var page []differenceRow
 			for _, record := range resp.Records {
-				page = append(page, rowsOf(all.agents[i], v, record)...)
-			}
-			if len(page) > 0 {
-				if err := fn(page); err != nil {
-					return err
+				for _, row := range rowsOf(all.agents[i], v, record) {
+					if err := fn(row); err != nil {
+						return err
+					}
 				}
 			}
 			req.PageToken = resp.NextPageToken
@@ -172,34 +170,29 @@ func rowsOf(agent *client, v *adminv1.Scan, record *adminv1.DifferingRecord) (ro
 	return slices.Compact(rows) // the elements of one set
 }
 
-// flushLong adds rows to the count of those that t has buffered, and flushes t once they are many. Columns are aligned
-// only between two flushes.
-func flushLong(t *render.Text, buffered *int, rows int) error {
-	if *buffered += rows; *buffered < adminrpc.MaxPageSize {
+// flushLong ends the alignment after each page of rows, so that a long table is not kept in memory.
+func flushLong(t *render.Text, rows int) error {
+	if rows%adminrpc.MaxPageSize != 0 {
 		return nil
 	}
-	*buffered = 0
 	return t.Flush()
 }
 
 // writeDifferences prints a table of the differences, followed by each remedy once.
 func writeDifferences(ctx context.Context, w *render.Text, all scans, intended bool) error {
 	var remedies []string
-	hasHeader, buffered := false, 0
-	err := eachDifference(ctx, all, intended, func(page []differenceRow) error {
-		if !hasHeader {
-			hasHeader = true
+	rows := 0
+	err := eachDifference(ctx, all, intended, func(row differenceRow) error {
+		if rows++; rows == 1 {
 			w.Row("SITE", "SYSTEM", "RECORD", "WHAT", "OUTCOME", "REASON", "DETAIL")
 		}
-		for _, row := range page {
-			w.Row(row.Site, row.System, row.name(), row.what(), strings.ReplaceAll(row.Outcome, "_", " "), row.cause(), row.Detail)
-			if line := row.cause() + ": " + row.Remedy; row.Remedy != "" {
-				remedies = lists.Add(remedies, line)
-			}
+		w.Row(row.Site, row.System, row.name(), row.what(), strings.ReplaceAll(row.Outcome, "_", " "), row.cause(), row.Detail)
+		if row.Remedy != "" {
+			remedies = lists.Add(remedies, row.cause()+": "+row.Remedy)
 		}
-		return flushLong(w, &buffered, len(page))
+		return flushLong(w, rows)
 	})
-	if !hasHeader {
+	if rows == 0 {
 		return err
 	}
 	if len(remedies) > 0 {
@@ -218,13 +211,9 @@ func writeDifferencesCSV(ctx context.Context, w io.Writer, all scans, intended b
 	if err := out.WriteAll([][]string{header}); err != nil {
 		return err
 	}
-	return eachDifference(ctx, all, intended, func(page []differenceRow) error {
-		lines := make([][]string, len(page))
-		for i, r := range page {
-			cells := []string{r.Site, r.System, r.Key, r.Number, r.Record, r.Outcome, r.Kind, r.Field, r.Entry, r.Reason, r.Code, r.Detail, r.Remedy, r.Repair}
-			lines[i] = lists.Map(cells, inertCell)
-		}
-		return out.WriteAll(lines)
+	return eachDifference(ctx, all, intended, func(r differenceRow) error {
+		cells := []string{r.Site, r.System, r.Key, r.Number, r.Record, r.Outcome, r.Kind, r.Field, r.Entry, r.Reason, r.Code, r.Detail, r.Remedy, r.Repair}
+		return out.WriteAll([][]string{lists.Map(cells, inertCell)})
 	})
 }
 

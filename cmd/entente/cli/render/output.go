@@ -45,38 +45,31 @@ func AddOutputFlag(c *cobra.Command, nameKeys ...string) {
 	cobra.CheckErr(c.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)))
 }
 
-// nagiosAnnotation marks an --output flag that accepts "nagios".
-const nagiosAnnotation = "entente_nagios"
+// extraFormatAnnotation names a format that the command prints by itself.
+const extraFormatAnnotation = "entente_extra_format"
 
 // AllowNagios makes the --output flag of c accept "nagios".
 func AllowNagios(c *cobra.Command) {
-	c.Flags().Lookup("output").Usage += "; or nagios, which prints a check and exits with 0 (OK), 1 (WARNING), 2 (CRITICAL) or 3 (UNKNOWN)"
-	cobra.CheckErr(c.Flags().SetAnnotation("output", nagiosAnnotation, []string{"true"}))
+	c.Flag("output").Usage += "; or nagios, which prints a check and exits with 0 (OK), 1 (WARNING), 2 (CRITICAL) or 3 (UNKNOWN)"
+	cobra.CheckErr(c.Flags().SetAnnotation("output", extraFormatAnnotation, []string{"nagios"}))
 }
 
 // Nagios reports whether the user asked for a Nagios check, and c can print one.
-func Nagios(c *cobra.Command) bool {
-	return format(c) == "nagios" && c.Flags().Lookup("output").Annotations[nagiosAnnotation] != nil
-}
-
-// csvAnnotation is the flag annotation that AddCSVFormat sets.
-const csvAnnotation = "entente_csv"
+func Nagios(c *cobra.Command) bool { return format(c) == "nagios" }
 
 // AddCSVFormat lets the --output flag of c accept "csv". The command prints that format itself; see CSV.
 func AddCSVFormat(c *cobra.Command) {
-	c.Flags().Lookup("output").Usage = "output format: table, wide, json, jsonl, yaml or csv"
-	cobra.CheckErr(c.Flags().SetAnnotation("output", csvAnnotation, []string{"true"}))
+	c.Flag("output").Usage = "output format: table, wide, json, jsonl, yaml or csv"
+	cobra.CheckErr(c.Flags().SetAnnotation("output", extraFormatAnnotation, []string{"csv"}))
 }
 
 // CSV reports whether the user asked for CSV.
-func CSV(c *cobra.Command) bool {
-	return format(c) == "csv" && c.Flags().Lookup("output").Annotations[csvAnnotation] != nil
-}
+func CSV(c *cobra.Command) bool { return format(c) == "csv" }
 
 // CheckOutputFlag reports an error if c does not support the requested format.
 func CheckOutputFlag(c *cobra.Command) error {
 	switch f := format(c); {
-	case slices.Contains(formats, f), f == "name" && len(nameKeys(c)) > 0, Nagios(c), CSV(c):
+	case slices.Contains(formats, f), f == "name" && len(nameKeys(c)) > 0, slices.Contains(c.Flag("output").Annotations[extraFormatAnnotation], f):
 		return nil
 	case f == "name":
 		return errors.New("--output: this command does not list names")
@@ -86,7 +79,7 @@ func CheckOutputFlag(c *cobra.Command) error {
 }
 
 func format(c *cobra.Command) string {
-	flag := c.Flags().Lookup("output")
+	flag := c.Flag("output")
 	if flag == nil {
 		return formats[0]
 	}
@@ -97,7 +90,7 @@ func format(c *cobra.Command) string {
 }
 
 func nameKeys(c *cobra.Command) []string {
-	return c.Flags().Lookup("output").Annotations[nameKeysAnnotation]
+	return c.Flag("output").Annotations[nameKeysAnnotation]
 }
 
 // Structured reports whether the user asked for machine-readable output.

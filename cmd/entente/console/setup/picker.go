@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/console/connections"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
@@ -214,14 +214,5 @@ func (k *picker) names(all []*adminv1.ConnectionInfo, form *web.Form) (names []s
 			names = append(names, c.Name)
 		}
 	}
-	return append(names, freeName(all, k.Connector.Name))
-}
-
-// freeName returns a name that none of the connections has.
-func freeName(all []*adminv1.ConnectionInfo, base string) string {
-	name := base
-	for n := 2; slices.ContainsFunc(all, func(c *adminv1.ConnectionInfo) bool { return strings.EqualFold(c.Name, name) }); n++ {
-		name = fmt.Sprintf("%s-%d", base, n)
-	}
-	return name
+	return append(names, display.FreeConnectionName(all, k.Connector.Name))
 }
