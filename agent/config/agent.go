@@ -4,10 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"net"
 	"path/filepath"
-	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -16,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/health/notify"
 	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/agent/run/failover"
 	"github.com/entente-sync/entente/connectors"
@@ -87,7 +86,7 @@ type agentFile struct {
 func AgentSchema(specs map[string]connectors.Spec) *yamlfile.Schema {
 	s := connectionShapes(specs).Describe(configfile.KindAgent, "the configuration of an agent, usually agent.yaml", agentFile{})
 	connection := s.Properties.Get("connections").AdditionalProperties
-	for _, name := range sortedKeys(specs) {
+	for _, name := range lists.SortedKeys(specs) {
 		connection.AllOf = append(connection.AllOf, &yamlfile.Schema{
 			If:   &yamlfile.Schema{Properties: yamlfile.Properties{{Name: "connector", Schema: &yamlfile.Schema{Const: name}}}},
 			Then: &yamlfile.Schema{Properties: yamlfile.Properties{{Name: "options", Schema: SettingsSchema(specs[name].Options)}}},
@@ -168,11 +167,7 @@ func ActivePacts(path string) ([]*pact.Pact, error) {
 		return nil, err
 	}
 	var in agentFile
-	for at, value := range map[string]any{"/metadata": &in.Metadata, "/dir": &in.Dir, "/credentials": &in.Credentials} {
-		if n, ok := r.Doc.Get(at); ok {
-			n.Decode(value)
-		}
-	}
+	r.decodeAt(map[string]any{"/metadata": &in.Metadata, "/dir": &in.Dir, "/credentials": &in.Credentials})
 	active := r.activePacts(&in)
 	return active, r.Err()
 }
@@ -233,7 +228,7 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	systems, connections, opened := r.systems(in, bindings, rt)
 	envs := map[string]connectors.Env{}
 	for name, c := range opened {
-		envs[name] = c.env
+		envs[name] = c.Env
 	}
 	defer func() {
 		if err != nil {
@@ -286,11 +281,11 @@ func (in *agentFile) socket(r *reader) string {
 }
 
 // systems opens each connection, and an object of it for each of its bindings.
-func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runtime) (systems []agent.System, connections []agent.Connection, opened map[string]*connection) {
-	opened = map[string]*connection{}
-	for _, name := range sortedKeys(in.Connections) {
+func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runtime) (systems []agent.System, connections []agent.Connection, opened map[string]*Connection) {
+	opened = map[string]*Connection{}
+	for _, name := range lists.SortedKeys(in.Connections) {
 		c := r.openConnection(name, in.Connections[name], in.Dir, rt)
-		for _, system := range sortedKeys(bindings) {
+		for _, system := range lists.SortedKeys(bindings) {
 			b := bindings[system]
 			if b.Connection() != name {
 				continue
@@ -307,14 +302,14 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 		if c != nil {
 			opened[name] = c
 			connections = append(connections, agent.Connection{
-				Name: name, Connection: c.conn, Address: c.file.address(), Secret: c.env.Auth.Secret, LoginID: loginID(c.env), Webhook: r.webhookSettings(c, in.Webhooks, systems),
+				Name: name, Connection: c.Connection, Address: c.file.address(), Secret: c.Env.Auth.Secret, LoginID: loginID(c.Env), Webhook: r.webhookSettings(c, in.Webhooks, systems),
 			})
 		}
 	}
-	for _, system := range sortedKeys(bindings) {
+	for _, system := range lists.SortedKeys(bindings) {
 		b := bindings[system]
 		if _, ok := in.Connections[b.Connection()]; !ok {
-			r.Findings = append(r.Findings, b.Finding("config.invalid", "/system/connection", yamlfile.DidYouMean(b.Connection(), sortedKeys(in.Connections)),
+			r.Findings = append(r.Findings, b.Finding("config.invalid", "/system/connection", yamlfile.DidYouMean(b.Connection(), lists.SortedKeys(in.Connections)),
 				fmt.Sprintf("the agent's file has no connection %q", b.Connection())))
 		}
 	}
@@ -322,22 +317,20 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 }
 
 // system opens the object of one binding. c is nil if the connection is invalid.
-func (r *reader) system(c *connection, b bindingRef) (agent.System, bool) {
+func (r *reader) system(c *Connection, b bindingRef) (agent.System, bool) {
 	if c == nil {
 		return agent.System{}, false
 	}
-	if b.Connector() != "" && b.Connector() != c.spec.Name {
-		r.Doc.Fail("config.invalid", yamlfile.Join("/connections", c.env.Name)+"/connector", "", "is %s, but binding %s is for %s",
-			c.spec.Name, b.Name(), b.Connector())
+	if b.Connector() != "" && b.Connector() != c.Spec.Name {
+		r.Doc.Fail("config.invalid", yamlfile.Join("/connections", c.Env.Name)+"/connector", "", "is %s, but binding %s is for %s",
+			c.Spec.Name, b.Name(), b.Connector())
 		return agent.System{}, false
 	}
-	object, errs := c.object(b.System(), b.Object(), b.Scope())
+	object, errs := c.openObject(b.System(), b.Object(), b.Scope())
 	r.Findings = append(r.Findings, ScopeFindings(b.Header, errs)...)
 	return agent.System{
-		Name: b.System(), Connection: c.env.Name, Object: object, Binding: b.binding, Header: b.Header, Concurrency: c.file.Concurrency,
+		Name: b.System(), Connection: c.Env.Name, Object: object, Binding: b.binding, Header: b.Header, Concurrency: c.file.Concurrency,
 		Poll: c.file.Poll, IdlePoll: c.file.IdlePoll, Schedule: c.schedule, Sweep: c.file.Sweep, BackfillBefore: c.file.backfillBefore(),
-		AmbiguousWait: c.file.AmbiguousWait, WebhookSettings: r.encodeWebhookOwner(c, b), Connector: c.spec, Options: c.env.Options,
+		AmbiguousWait: c.file.AmbiguousWait, WebhookSettings: r.encodeWebhookOwner(c, b), Connector: c.Spec, Options: c.Env.Options,
 	}, len(errs) == 0
 }
-
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/proto/identity"
@@ -190,12 +191,8 @@ func (c *ConnectionTemplate) write(w *yamlWriter) {
 // Check returns an error for a setting that is missing, or that the connector does not have. The
 // messages name the flags of "entente agent init".
 func (c *ConnectionTemplate) Check() error {
-	var methods, names []string
-	for _, m := range c.Spec.Auth {
-		if m != connectors.AuthNone {
-			methods = append(methods, string(m))
-		}
-	}
+	methods := authMethods(c.Spec)
+	var names []string
 	if c.Method != "" && !slices.Contains(c.Spec.Auth, c.Method) {
 		return fmt.Errorf("--auth: connector %s supports %s", c.Spec.Name, strings.Join(methods, ", "))
 	}
@@ -215,7 +212,7 @@ func (c *ConnectionTemplate) Check() error {
 		}
 		names = append(names, o.Name)
 	}
-	for _, name := range sortedKeys(c.Options) {
+	for _, name := range lists.SortedKeys(c.Options) {
 		if !slices.Contains(names, name) {
 			return fmt.Errorf("--option: connector %s has no option %q; %s", c.Spec.Name, name, yamlfile.DidYouMean(name, names))
 		}

@@ -2,12 +2,12 @@ package service
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -24,12 +24,12 @@ func (s *ConflictService) overwrittenItems(ctx context.Context, tx store.Tx, req
 	}
 	records := []crdt.Key{{Pact: crdt.Pact(req.Pact)}}
 	if req.Record != "" {
-		if records, err = s.env.FindRecords(ctx, tx, req.Record, req.Pact); err != nil {
+		if records, err = s.env.FindRecords(tx, req.Record, req.Pact); err != nil {
 			return nil, err
 		}
 	}
 	cfg := s.env.Engine.Core()
-	for _, system := range slices.Sorted(maps.Keys(cfg.Systems)) {
+	for _, system := range lists.SortedKeys(cfg.Systems) {
 		p := cfg.PactOf(system)
 		for _, of := range records {
 			if p == nil || of.Pact != "" && of.Pact != p.Name {

@@ -2,10 +2,10 @@ package service
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -44,14 +44,12 @@ func (s *HistoryService) searchTitles(ctx context.Context, tx store.Tx, req *adm
 			found = append(found, key)
 		}
 	}
-	for _, system := range s.env.Systems {
-		if len(found) >= limit || pactName != "" && pactName != string(system.Pact.Name) {
-			continue
+	for _, system := range s.env.selectSystems(pactName, "") {
+		if len(found) >= limit {
+			break
 		}
 		more, err := EachWithTitle(ctx, s.env, tx, system, query, deadline, func(key crdt.Key, _ connectors.Key) bool {
-			if !slices.Contains(found, key) {
-				found = append(found, key)
-			}
+			found = lists.Add(found, key)
 			return len(found) < limit
 		})
 		if err != nil {

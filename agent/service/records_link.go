@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/binding"
@@ -15,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/systemio"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -134,7 +134,7 @@ func (s *RecordService) preview(tx store.Tx, action adminv1.LinkAction, c *linkC
 		}
 	}
 	for _, w := range dryRun.Writes {
-		for _, name := range slices.Sorted(maps.Keys(w.Fields)) {
+		for _, name := range lists.SortedKeys(w.Fields) {
 			resp.Changes = append(resp.Changes, &adminv1.LinkFieldChange{System: c.system.Name, Field: name, Value: Value(w.Fields[name])})
 		}
 	}
@@ -200,16 +200,13 @@ func (s *RecordService) resolveChange(ctx context.Context, req *adminv1.ChangeLi
 // unlinked local record also refers to the record that it was linked to, so that a
 // change can be reversed with the names that made it.
 func (s *RecordService) findRecord(ctx context.Context, req *adminv1.ChangeLinkRequest, name, pactName string) (crdt.Key, error) {
-	record, notFound := s.env.FindRecord(ctx, name, pactName)
+	record, notFound := s.env.FindRecord(name, pactName)
 	reverses := req.Action == adminv1.LinkAction_LINK_ACTION_LINK || req.Action == adminv1.LinkAction_LINK_ACTION_UNMERGE
 	if !reverses || adminrpc.CodeOf(notFound) != CodeUnknownRecord {
 		return record, notFound
 	}
 	var former []crdt.Key
-	for _, system := range s.env.Systems {
-		if pactName != "" && pactName != string(system.Pact.Name) || req.System != "" && req.System != system.Name {
-			continue
-		}
+	for _, system := range s.env.selectSystems(pactName, req.System) {
 		id, found, err := s.formerRecord(ctx, system, name)
 		if err != nil {
 			return record, err

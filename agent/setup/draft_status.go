@@ -2,13 +2,12 @@ package setup
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -45,14 +44,7 @@ func (d *Source) addStatusName(b *scaffold.Binding, p *pact.Pact) error {
 		read = fmt.Sprintf(`%[1]s + (%[2]s in ["", %[1]s] ? "" : " (" + %[2]s + ")")`,
 			labelExpression(local, status.ValueLabels), labelExpression(resolution.Name, resolution.ValueLabels))
 	}
-	text, err := yamlfile.Set(string(b.Text), "\nfields: ["+locals+"]\ndirection: send\nread: '"+strings.ReplaceAll(read, "'", "''")+"'", "fields", model.StatusName)
-	if err != nil {
-		return err
-	}
-	b.Text = []byte(text)
-	for i, m := range b.Matches {
-		b.Matches[i].Certain = m.Certain || m.Field == model.StatusName
-	}
+	e.setRule(model.StatusName, "\nfields: ["+locals+"]\ndirection: send\nread: '"+strings.ReplaceAll(read, "'", "''")+"'")
 	e.remove("tests")
 	return e.err
 }
@@ -68,7 +60,7 @@ func (d *Source) resolutionField() (connectors.FieldSchema, bool) {
 func labelExpression(member string, labels map[string]string) string {
 	text := fmt.Sprintf(`string(it[?%q].orValue(""))`, member)
 	var entries []string
-	for _, code := range slices.Sorted(maps.Keys(labels)) {
+	for _, code := range lists.SortedKeys(labels) {
 		if labels[code] != code {
 			entries = append(entries, fmt.Sprintf("%q: %q", code, labels[code]))
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -115,7 +116,7 @@ func (e *templateEditor) keepUnplannedFromDone() {
 
 // doneStatus returns the local status that is written for done, or "".
 func (e *templateEditor) doneStatus() string {
-	done := bindingfile.Node(string(e.binding.Text), "fields", "status", "map", "done")
+	done := bindingfile.Node(e.text(), "fields", "status", "map", "done")
 	name, _ := append(done.Items(), done)[0].Text()
 	return name
 }
@@ -124,10 +125,7 @@ func (e *templateEditor) doneStatus() string {
 func (e *templateEditor) canceledStatuses() (local string, quoted []string) {
 	local = e.local("status")
 	f, _ := e.schema.Field(local)
-	for _, status := range f.Categories[connectors.CategoryCanceled] {
-		quoted = append(quoted, strconv.Quote(status))
-	}
-	return local, quoted
+	return local, lists.Map(f.Categories[connectors.CategoryCanceled], strconv.Quote)
 }
 
 // milestoneField returns the field for the release that an issue is planned for.
@@ -145,12 +143,7 @@ func (e *templateEditor) addRule(field crdt.Field, local string) bool {
 	if _, shared := e.terms.Field(field); !shared || e.err != nil || e.has("fields", string(field)) {
 		return false
 	}
-	var text string
-	text, e.err = yamlfile.Set(string(e.binding.Text), "\nfield: "+yamlfile.FormatText(local), "fields", string(field))
-	e.binding.Text = []byte(text)
-	for i, m := range e.binding.Matches {
-		e.binding.Matches[i].Certain = m.Certain || m.Field == field
-	}
+	e.setRule(field, "\nfield: "+yamlfile.FormatText(local))
 	return true
 }
 

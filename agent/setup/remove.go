@@ -13,6 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -41,7 +42,7 @@ func (c *proposal) remove(ctx context.Context) (err error) {
 	for _, h := range c.files.Bindings {
 		if slices.Contains(c.removed, h) {
 			c.texts[h.File()] = nil
-			c.keys = append(c.keys, keyChange{path: []string{"systems", h.System()}})
+			c.setKey(nil, "systems", h.System())
 		} else if slices.Contains(paths, filepath.Clean(h.File())) {
 			return adminrpc.Errorf(adminrpc.Refused, codeInUse, "%s also has the rules of %s, so nothing was removed", h.File(), h.System()).
 				WithHint("ask the person who runs Entente to move them to a file of their own")
@@ -55,7 +56,7 @@ func (c *proposal) remove(ctx context.Context) (err error) {
 		}
 	}
 	if len(kept) < len(list.Items()) {
-		c.keys = append(c.keys, keyChange{path: []string{"bindings"}, value: kept})
+		c.setKey(kept, "bindings")
 	}
 	return nil
 }
@@ -125,9 +126,8 @@ func (c *proposal) leave(ctx context.Context, connections []string) error {
 // releaseLogs keeps the databases that only the removed bindings used from retaining their change logs forever.
 func (s *Service) releaseLogs(ctx context.Context, connections []string, remaining []*binding.Header) error {
 	var failures []string
-	slices.Sort(connections)
-	for _, name := range slices.Compact(connections) {
-		if slices.ContainsFunc(remaining, func(h *binding.Header) bool { return h.Connection() == name }) {
+	for _, name := range lists.SortedSet(connections) {
+		if lists.ContainsBy(remaining, (*binding.Header).Connection, name) {
 			continue
 		}
 		if err := s.releaseLog(ctx, name); err != nil {
@@ -161,6 +161,5 @@ func filesOf(headers []*binding.Header) (paths []string) {
 	for _, h := range headers {
 		paths = append(paths, filepath.Clean(h.File()))
 	}
-	slices.Sort(paths)
-	return slices.Compact(paths)
+	return lists.SortedSet(paths)
 }

@@ -2,11 +2,11 @@ package check
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/tables"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
@@ -28,11 +28,7 @@ func TableWarnings(ctx context.Context, c *spec.Config, conn spec.Connection, bi
 			return nil, err
 		}
 		for _, collision := range collisions {
-			text := "the ids of " + collision.Column + " " + collision.Problem
-			if len(collision.Statements) > 0 {
-				text += "; run: " + strings.Join(collision.Statements, "; ")
-			}
-			warnings[b.System()] = append(warnings[b.System()], text)
+			warnings[b.System()] = append(warnings[b.System()], describeCollision(collision))
 		}
 	}
 	for _, drift := range findDrift(c, schema, bindings) {
@@ -47,7 +43,7 @@ func TableWarnings(ctx context.Context, c *spec.Config, conn spec.Connection, bi
 // inspect returns the bindings that copy a table of a database, and if there are any, its schema.
 func inspect(ctx context.Context, c *spec.Config, conn spec.Connection, bindings []*binding.Binding) (*sqlschema.Schema, []*binding.Binding, error) {
 	db, ok := conn.Connection.(sqlschema.Database)
-	bindings = slices.DeleteFunc(slices.Clone(bindings), func(b *binding.Binding) bool { return !isCopy(c, b) })
+	bindings = lists.Filter(bindings, func(b *binding.Binding) bool { return isCopy(c, b) })
 	if !ok || len(bindings) == 0 {
 		return nil, nil, nil
 	}
@@ -69,6 +65,14 @@ func findCollisions(ctx context.Context, db sqlschema.Database, schema *sqlschem
 	return tables.Collisions(ctx, db, schema, places, role)
 }
 
+func describeCollision(c tables.Collision) string {
+	text := "the ids of " + c.Column + " " + c.Problem
+	if len(c.Statements) > 0 {
+		text += "; run: " + strings.Join(c.Statements, "; ")
+	}
+	return text
+}
+
 // TableDrift is like [TableWarnings], but returns the drift of the database from each of its pacts.
 func TableDrift(ctx context.Context, c *spec.Config, conn spec.Connection, bindings []*binding.Binding) ([]*tables.Drift, error) {
 	schema, bindings, err := inspect(ctx, c, conn, bindings)
@@ -85,7 +89,7 @@ func findDrift(c *spec.Config, schema *sqlschema.Schema, bindings []*binding.Bin
 		headers = append(headers, c.Systems[i].BindingHeader())
 	}
 	for _, p := range c.Pacts {
-		own := slices.DeleteFunc(slices.Clone(bindings), func(b *binding.Binding) bool { return b.Pact() != p.Name })
+		own := lists.FilterBy(bindings, (*binding.Binding).Pact, p.Name)
 		if len(own) == 0 {
 			continue
 		}

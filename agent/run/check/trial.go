@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -62,7 +63,7 @@ func Trial(ctx context.Context, c *spec.Config, api *admin.API, req TrialRequest
 	for _, t := range trials {
 		outside = append(outside, t.outside()...)
 	}
-	if outside = slices.Compact(slices.Sorted(slices.Values(outside))); len(outside) > 0 && !req.Outside {
+	if outside = lists.SortedSet(outside); len(outside) > 0 && !req.Outside {
 		return append(steps, skipped("", "all steps, because the record would reach %s", strings.Join(outside, " and "))), outside
 	}
 	for _, t := range trials {
@@ -88,13 +89,13 @@ func checkRunning(ctx context.Context, c *spec.Config, api *admin.API, name crdt
 		if s.BindingHeader().Pact() != name {
 			continue
 		}
-		i := slices.IndexFunc(status.Systems, func(running *adminv1.SystemStatus) bool { return running.System == s.Name })
+		running := lists.FindBy(status.Systems, (*adminv1.SystemStatus).GetSystem, s.Name)
 		switch {
 		case s.AwaitStart:
 			return skip("the sync has not been started", "start it, and try again")
-		case s.Binding == nil || i < 0:
+		case s.Binding == nil || running == nil:
 			return skip("the sync does not run in "+s.Name+" yet", "the sync's status shows the cause")
-		case status.Systems[i].Pause != nil:
+		case running.Pause != nil:
 			return skip(s.Name+" is paused", "resume it, and repeat the trial")
 		}
 	}
@@ -129,10 +130,14 @@ func (t *trial) report(s *side, outcome adminv1.Problem_Severity, next, format s
 	t.steps = append(t.steps, stepIn(s.Name, outcome, fmt.Sprintf(format, args...), next))
 }
 
+func (t *trial) skip(s *side, format string, args ...any) {
+	t.steps = append(t.steps, skipped(s.Name, format, args...))
+}
+
 // reportWrite reports a refused write of the trial itself. It is a failure only if the agent makes such writes too.
 func (t *trial) reportWrite(s *side, what string, needed bool, err error) {
 	if !needed {
-		t.steps = append(t.steps, skipped(s.Name, "the %s, because the trial could not write it: %v", what, err))
+		t.skip(s, "the %s, because the trial could not write it: %v", what, err)
 		return
 	}
 	next := adviceFor(err)
@@ -155,7 +160,7 @@ func (t *trial) run(ctx context.Context) {
 	}
 	copies := t.awaitCopies(ctx)
 	if len(copies)+len(t.partners) == 0 {
-		t.steps = append(t.steps, skipped(t.origin.Name, "the other steps, because the record has no copy"))
+		t.skip(t.origin, "the other steps, because the record has no copy")
 		return
 	}
 	t.try(ctx, t.origin, copies, editChange, commentChange, fileChange)
@@ -254,13 +259,13 @@ func (t *trial) findCopies(ctx context.Context) (missing []*side, numbers map[st
 		return t.targets, numbers
 	}
 	for _, c := range record.Copies { // they lack the systems that the agent has not chosen for the record
-		switch i := slices.IndexFunc(t.targets, func(s *side) bool { return s.Name == c.System }); {
+		switch s := lists.Find(t.targets, func(s *side) bool { return s.Name == c.System }); {
 		case slices.Contains(t.partners, c.Site):
 			numbers[c.Site] = c.Number
-		case i >= 0 && c.Key == "":
-			missing = append(missing, t.targets[i])
-		case i >= 0:
-			t.targets[i].rec.Key, t.targets[i].rec.Number = connectors.Key(c.Key), c.Number
+		case s != nil && c.Key == "":
+			missing = append(missing, s)
+		case s != nil:
+			s.rec.Key, s.rec.Number = connectors.Key(c.Key), c.Number
 		}
 	}
 	return missing, numbers
@@ -278,7 +283,7 @@ func (t *trial) awaitCopies(ctx context.Context) (copies []*side) {
 		if slices.Contains(missing, s) {
 			t.reportMissing(ctx, t.origin, s, "copy")
 		} else if s.rec.Key == "" {
-			t.steps = append(t.steps, skipped(s.Name, "all steps, because the records of %s are not copied here", t.origin.Name))
+			t.skip(s, "all steps, because the records of %s are not copied here", t.origin.Name)
 		} else if err := s.read(ctx); err != nil {
 			t.report(s, problem.Critical, adviceFor(err), "the copy cannot be read: %v", err)
 		} else {
@@ -342,8 +347,8 @@ func (t *trial) try(ctx context.Context, from *side, others []*side, kinds ...ch
 		return
 	}
 	if len(sent) > 0 {
-		t.steps = append(t.steps, skipped(from.Name, "the arrival of the %s at %s, because the trial cannot read that system; the hub has what was sent",
-			strings.Join(sent, " and the "), strings.Join(t.unreadable(), " and ")))
+		t.skip(from, "the arrival of the %s at %s, because the trial cannot read that system; the hub has what was sent",
+			strings.Join(sent, " and the "), strings.Join(t.unreadable(), " and "))
 	}
 	await(ctx, func() bool {
 		for _, s := range others {
@@ -378,7 +383,7 @@ func (t *trial) unreadable() []string {
 // the change should also be made for the receivers that the trial cannot read.
 func (t *trial) receiversOf(c *change, from *side, others []*side) (receivers []*side, unseen bool) {
 	if c.obstacle != "" {
-		t.steps = append(t.steps, skipped(from.Name, "the %s, because %s", c.name, c.obstacle))
+		t.skip(from, "the %s, because %s", c.name, c.obstacle)
 		return nil, false
 	}
 	for _, to := range others {
@@ -387,12 +392,12 @@ func (t *trial) receiversOf(c *change, from *side, others []*side) (receivers []
 		case c.isReceivedBy(to):
 			receivers = append(receivers, to)
 		default:
-			t.steps = append(t.steps, skipped(to.Name, "the %s from %s, because this system does not receive it", c.name, from.Name))
+			t.skip(to, "the %s from %s, because this system does not receive it", c.name, from.Name)
 		}
 	}
 	unseen = from == t.origin && len(t.unreadable()) > 0
 	if unseen && c.isFetched {
-		t.steps = append(t.steps, skipped(from.Name, "the %s for %s, because the trial cannot tell when it may delete it", c.name, strings.Join(t.unreadable(), " and ")))
+		t.skip(from, "the %s for %s, because the trial cannot tell when it may delete it", c.name, strings.Join(t.unreadable(), " and "))
 		return receivers, false
 	}
 	return receivers, unseen
@@ -409,7 +414,7 @@ func (t *trial) cleanUp(ctx context.Context) {
 	if t.record != "" {
 		t.findCopies(ctx)
 	}
-	copies := slices.DeleteFunc(slices.Clone(t.targets), func(s *side) bool { return s.rec.Key == "" })
+	copies := lists.Without(t.targets, func(s *side) bool { return s.rec.Key == "" })
 	for _, s := range copies {
 		t.unlink(ctx, s)
 	}

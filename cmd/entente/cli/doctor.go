@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/doctor"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -67,11 +68,12 @@ The exit code is 2 if the configuration is invalid or only a binding does not fi
 		},
 	}
 	addConfigFlag(c, &file)
-	c.Flags().StringSliceVar(&checks, "check", nil, "run only these checks: "+strings.Join(doctor.Checks, ", "))
+	flags := c.Flags()
+	flags.StringSliceVar(&checks, "check", nil, "run only these checks: "+strings.Join(doctor.Checks, ", "))
 	cmdutil.CompleteFlag(c, "check", func() []string { return doctor.Checks })
-	c.Flags().StringSliceVar(&trial, "trial", nil, "also take a marked record through the sync of each of these systems")
-	c.Flags().Bool("outside", false, display.OutsideUsage)
-	c.Flags().BoolVar(&strict, "strict", false, "treat warnings as errors")
+	flags.StringSliceVar(&trial, "trial", nil, "also take a marked record through the sync of each of these systems")
+	flags.Bool("outside", false, display.OutsideUsage)
+	flags.BoolVar(&strict, "strict", false, "treat warnings as errors")
 	record.Add(c)
 	render.AddOutputFlag(c)
 	return c
@@ -111,8 +113,8 @@ func reportDoctor(c *cobra.Command, strict bool, findings []*adminv1.Problem) er
 	if count[problem.Critical] > 0 && !slices.ContainsFunc(findings, outsideFiles) {
 		exit = render.ExitInvalid
 	}
-	if i := slices.IndexFunc(findings, func(f *adminv1.Problem) bool { return f.Severity == problem.Critical }); i >= 0 {
-		result.Error = render.CheckError(exit, findings[i].Subject+": "+findings[i].Message, findings[i].Remedy)
+	if found := lists.FindBy(findings, (*adminv1.Problem).GetSeverity, problem.Critical); found != nil {
+		result.Error = render.CheckError(exit, found.Subject+": "+found.Message, found.Remedy)
 	}
 	return render.Report(c, result, exit, func(w *render.Text) {
 		ok, failed, arrow := render.Marks(w)

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -31,7 +32,7 @@ func (f *selector) clients() ([]*client, error) {
 	if err != nil {
 		return nil, err
 	}
-	sockets = slices.Compact(slices.Sorted(slices.Values(sockets)))
+	sockets = lists.SortedSet(sockets)
 	clients := make([]*client, len(sockets))
 	for i, socket := range sockets {
 		clients[i] = &client{admin.NewClient(socket), f.cmd, socket, len(sockets) == 1}
@@ -57,10 +58,7 @@ func (f *selector) client() (*client, error) {
 
 // command returns the shell command line that runs "entente NAME ARGS..." on this agent.
 func (c *client) command(name string, args ...string) string {
-	line := "entente " + name
-	for _, arg := range args {
-		line += " " + render.Quote(arg)
-	}
+	line := "entente " + name + render.QuoteAll(args)
 	if c.onlyAgent {
 		return render.Command(c.cmd, line)
 	}
@@ -69,10 +67,7 @@ func (c *client) command(name string, args ...string) string {
 
 // applyCommand returns the current command line with --confirm set to hash.
 func applyCommand(c *cobra.Command, hash string) string {
-	line := c.CommandPath()
-	for _, arg := range c.Flags().Args() {
-		line += " " + render.Quote(arg)
-	}
+	line := c.CommandPath() + render.QuoteAll(c.Flags().Args())
 	c.Flags().Visit(func(f *pflag.Flag) {
 		values := []string{f.Value.String()}
 		if list, ok := f.Value.(pflag.SliceValue); ok {
@@ -161,8 +156,7 @@ func (f *selector) names(ctx context.Context, kind string) ([]string, error) {
 			names = append(names, map[string]string{"system": s.System, "pact": s.Pact}[kind])
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names), err
+	return lists.SortedSet(names), err
 }
 
 // checkName fails if a filter names a system or pact that no agent has, because an

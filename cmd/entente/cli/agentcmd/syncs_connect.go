@@ -9,12 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -44,11 +44,12 @@ and add --connector. To change a connection, use the console or edit the agent's
 		Args: cobra.ExactArgs(1),
 	}
 	connector := c.Flags().String("connector", "", "the product, if NAME is not one; see entente connector ls")
-	c.Flags().StringVar(&address, "url", "", "address of the system")
-	c.Flags().StringVar(&username, "username", "", "user name of its account")
-	c.Flags().StringVar(&clientID, "client-id", "", "OAuth client ID of its account")
-	c.Flags().StringVar(&secretFile, "secret-file", "", "file with its token or password; - is standard input")
-	c.Flags().StringArrayVar(&others, "set", nil, "any other setting as `KEY=VALUE`, such as options.deployment=datacenter; may be repeated")
+	flags := c.Flags()
+	flags.StringVar(&address, "url", "", "address of the system")
+	flags.StringVar(&username, "username", "", "user name of its account")
+	flags.StringVar(&clientID, "client-id", "", "OAuth client ID of its account")
+	flags.StringVar(&secretFile, "secret-file", "", "file with its token or password; - is standard input")
+	flags.StringArrayVar(&others, "set", nil, "any other setting as `KEY=VALUE`, such as options.deployment=datacenter; may be repeated")
 	agents.addFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		settings := map[string]string{}
@@ -85,11 +86,12 @@ and add --connector. To change a connection, use the console or edit the agent's
 type accounts struct{ urls, usernames, clientIDs, secretFiles, settings []string }
 
 func (a *accounts) addFlags(c *cobra.Command) {
-	c.Flags().StringArrayVar(&a.urls, "url", nil, "address of a new system, as `NAME=URL`")
-	c.Flags().StringArrayVar(&a.usernames, "username", nil, "user name of its account, as `NAME=USER`")
-	c.Flags().StringArrayVar(&a.clientIDs, "client-id", nil, "OAuth client ID of its account, as `NAME=ID`")
-	c.Flags().StringArrayVar(&a.secretFiles, "secret-file", nil, "file with its token or password, as `NAME=FILE`; - is standard input")
-	c.Flags().StringArrayVar(&a.settings, "set", nil,
+	flags := c.Flags()
+	flags.StringArrayVar(&a.urls, "url", nil, "address of a new system, as `NAME=URL`")
+	flags.StringArrayVar(&a.usernames, "username", nil, "user name of its account, as `NAME=USER`")
+	flags.StringArrayVar(&a.clientIDs, "client-id", nil, "OAuth client ID of its account, as `NAME=ID`")
+	flags.StringArrayVar(&a.secretFiles, "secret-file", nil, "file with its token or password, as `NAME=FILE`; - is standard input")
+	flags.StringArrayVar(&a.settings, "set", nil,
 		"any other setting as `NAME.KEY=VALUE`, such as jira.options.deployment=datacenter, eu.connector=jira or csv.scope.key=sku; may be repeated")
 }
 
@@ -135,22 +137,22 @@ func connect(c *cobra.Command, agent *client, arg string, settings map[string]st
 		return nil, err
 	}
 	name, scope, _ := strings.Cut(arg, ":")
-	known := slices.IndexFunc(list.Connections, func(info *adminv1.ConnectionInfo) bool { return info.Name == name })
-	s := &system{side: &adminv1.SetupSide{Scope: map[string]string{}}, wasConnected: known >= 0}
+	known := lists.FindBy(list.Connections, (*adminv1.ConnectionInfo).GetName, name)
+	s := &system{side: &adminv1.SetupSide{Scope: map[string]string{}}, wasConnected: known != nil}
 	connector, file := cmp.Or(settings["connector"], name), sqlitePath.FindStringSubmatch(arg)
-	if known >= 0 {
-		connector = list.Connections[known].Connector
+	if known != nil {
+		connector = known.Connector
 	} else if file != nil {
 		if name, s.isEmptyFile, err = connectSQLite(c, agent, list, file[1], mayCreate); err != nil {
 			return nil, err
 		}
 		connector, scope = "sqlite", file[2]
 	}
-	i := slices.IndexFunc(all.Connectors, func(info *adminv1.ConnectorInfo) bool { return info.Name == connector })
-	if i < 0 {
+	found := lists.FindBy(all.Connectors, (*adminv1.ConnectorInfo).GetName, connector)
+	if found == nil {
 		return nil, render.Usagef("%s is neither a connection of the agent, nor a connector, nor an SQLite file; see entente connector ls", connector)
 	}
-	s.connector, s.side.Connection = all.Connectors[i], name
+	s.connector, s.side.Connection = found, name
 	for key, value := range settings {
 		if setting, ok := strings.CutPrefix(key, "scope."); ok {
 			s.side.Scope[setting] = value
@@ -163,12 +165,12 @@ func connect(c *cobra.Command, agent *client, arg string, settings map[string]st
 		s.side.Scope[s.connector.Scope[0].Key] = scope
 	}
 	switch {
-	case known < 0 && file == nil:
+	case known == nil && file == nil:
 		printCautions(c, s.connector, settings)
 		settings["auth.method"] = cmp.Or(settings["auth.method"], fittingMethod(s.connector, settings))
 		err = saveConnection(c, agent, &adminv1.SaveConnectionRequest{Name: name, Connector: connector, Revision: list.Revision}, settings)
-	case known >= 0 && settings["url"] != "" &&
-		setup.CompleteAddress(connector, settings["url"]) != setup.CompleteAddress(connector, list.Connections[known].Settings["url"]):
+	case known != nil && settings["url"] != "" &&
+		setup.CompleteAddress(connector, settings["url"]) != setup.CompleteAddress(connector, known.Settings["url"]):
 		err = render.Usagef("%s is connected to another address; connect this system under a new name, with entente sync connect NAME --connector %s", name, connector)
 	}
 	return s, err
@@ -194,7 +196,7 @@ func printCautions(c *cobra.Command, info *adminv1.ConnectorInfo, settings map[s
 func fittingMethod(c *adminv1.ConnectorInfo, settings map[string]string) string {
 	for _, method := range c.Auth {
 		fits := func(key string) bool {
-			return slices.ContainsFunc(method.Settings, func(s *adminv1.ConnectorSetting) bool { return s.Key == key }) == (settings[key] != "")
+			return lists.ContainsBy(method.Settings, (*adminv1.ConnectorSetting).GetKey, key) == (settings[key] != "")
 		}
 		if fits("auth.username") && fits("auth.client_id") && !method.Login {
 			return method.Method
@@ -266,13 +268,11 @@ func connectSQLite(c *cobra.Command, agent *client, list *adminv1.ListConnection
 	}
 	address := (&url.URL{Scheme: "file", Path: "/" + strings.TrimPrefix(filepath.ToSlash(path), "/")}).String()
 	base := cmp.Or(builtin.ValidName(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))), "sqlite")
-	isEmpty, name = info == nil || info.Size() == 0, base
-	if i := slices.IndexFunc(list.Connections, func(info *adminv1.ConnectionInfo) bool { return info.Settings["url"] == address }); i >= 0 {
-		return list.Connections[i].Name, isEmpty, nil
+	isEmpty = info == nil || info.Size() == 0
+	if found := lists.Find(list.Connections, func(info *adminv1.ConnectionInfo) bool { return info.Settings["url"] == address }); found != nil {
+		return found.Name, isEmpty, nil
 	}
-	for n := 2; slices.ContainsFunc(list.Connections, func(info *adminv1.ConnectionInfo) bool { return strings.EqualFold(info.Name, name) }); n++ {
-		name = fmt.Sprintf("%s-%d", base, n)
-	}
+	name = display.FreeConnectionName(list.Connections, base)
 	old, err := os.ReadFile(list.File)
 	if err != nil {
 		return "", false, render.EnvironmentError(err)

@@ -40,14 +40,15 @@ func newVerify() *cobra.Command {
 	}
 	v.agents.addFlags(c, "system")
 	render.AddCSVFormat(c)
-	c.Flags().Uint32Var(&v.req.Sample, "sample", 0, "compare only this many shared records, chosen at random (0: all)")
-	c.Flags().Var(pastTime(&v.req.Since), "since", "only records changed on either side since a date (2026-01-31), time (RFC 3339) or duration ago (30d, 12h)")
-	c.Flags().BoolVar(&v.all, "all", false, "also list the intended differences and the converted values")
-	c.Flags().StringSliceVar(&v.req.Acknowledge, "ack", nil, "accept from now on that the system cannot store or return this field, or that this system can only be written")
-	c.Flags().BoolVar(&v.last, "last", false, "show the last check, or wait for the running one, instead of starting another")
-	c.Flags().BoolVar(&v.repair, "repair", false, "show what syncing the differing records would do, and do that after a confirmation")
-	c.Flags().BoolP("yes", "y", false, "repair without asking")
-	c.Flags().BoolVar(&v.cancel, "cancel", false, "cancel the running check")
+	flags := c.Flags()
+	flags.Uint32Var(&v.req.Sample, "sample", 0, "compare only this many shared records, chosen at random (0: all)")
+	flags.Var(pastTime(&v.req.Since), "since", "only records changed on either side since a date (2026-01-31), time (RFC 3339) or duration ago (30d, 12h)")
+	flags.BoolVar(&v.all, "all", false, "also list the intended differences and the converted values")
+	flags.StringSliceVar(&v.req.Acknowledge, "ack", nil, "accept from now on that the system cannot store or return this field, or that this system can only be written")
+	flags.BoolVar(&v.last, "last", false, "show the last check, or wait for the running one, instead of starting another")
+	flags.BoolVar(&v.repair, "repair", false, "show what syncing the differing records would do, and do that after a confirmation")
+	flags.BoolP("yes", "y", false, "repair without asking")
+	flags.BoolVar(&v.cancel, "cancel", false, "cancel the running check")
 	c.MarkFlagsMutuallyExclusive("sample", "since", "last", "cancel")
 	c.MarkFlagsMutuallyExclusive("ack", "last", "cancel")
 	c.MarkFlagsMutuallyExclusive("repair", "cancel")
@@ -127,19 +128,18 @@ func runRepair(c *cobra.Command, all scans) (before []differenceRow, err error) 
 	if render.Structured(c) || render.CSV(c) {
 		w = c.ErrOrStderr()
 	}
-	t, records, buffered := render.NewText(w), 0, 0
+	t, records, rows := render.NewText(w), 0, 0
 	t.Row("SITE", "SYSTEM", "RECORD", "WHAT", "REPAIR")
-	err = eachDifference(c.Context(), all, false, func(page []differenceRow) error {
-		for _, row := range page {
-			if row.Outcome != outcomeDiffering {
-				continue
-			}
-			t.Row(row.Site, row.System, row.name(), row.what(), row.Repair)
-			if render.Structured(c) {
-				before = append(before, row)
-			}
+	err = eachDifference(c.Context(), all, false, func(row differenceRow) error {
+		if row.Outcome != outcomeDiffering {
+			return nil
 		}
-		return flushLong(t, &buffered, len(page))
+		t.Row(row.Site, row.System, row.name(), row.what(), row.Repair)
+		if render.Structured(c) {
+			before = append(before, row)
+		}
+		rows++
+		return flushLong(t, rows)
 	})
 	if err != nil {
 		return nil, err
@@ -181,13 +181,13 @@ func (v *verifier) report(c *cobra.Command, all scans, repaired []differenceRow)
 		if err := writeDifferencesCSV(c.Context(), c.OutOrStdout(), all, v.all); err != nil {
 			return err
 		}
-		fmt.Fprintln(c.ErrOrStderr(), summary)
+		c.PrintErrln(summary)
 		return render.Exit(exitCode)
 	}
 	result := render.Object{"verifications": all.items}
 	if render.Structured(c) {
 		rows := []differenceRow{}
-		if err := eachDifference(c.Context(), all, v.all, func(page []differenceRow) error { rows = append(rows, page...); return nil }); err != nil {
+		if err := eachDifference(c.Context(), all, v.all, func(row differenceRow) error { rows = append(rows, row); return nil }); err != nil {
 			return err
 		}
 		if result["differences"] = rows; repaired != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/agent/run/check"
 	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
@@ -43,12 +44,13 @@ func newBindingTry() *cobra.Command {
 		Args: cobra.MaximumNArgs(1),
 		RunE: f.run,
 	}
-	c.Flags().StringVarP(&f.file, "file", "f", "", "the binding file")
-	c.Flags().StringVar(&f.system, "system", "", "select this system's binding in a file that has several")
+	flags := c.Flags()
+	flags.StringVarP(&f.file, "file", "f", "", "the binding file")
+	flags.StringVar(&f.system, "system", "", "select this system's binding in a file that has several")
 	cmdutil.AddAgentFlag(c, &f.agent)
-	c.Flags().StringVar(&f.record, "record", "", "YAML file with the record's local fields")
-	c.Flags().StringVar(&f.receive, "receive", "", "simulate these incoming pact values, such as 'status: closed'")
-	c.Flags().StringArrayVar(&f.pacts, "pact-file", nil, "pact file, if it is neither in the binding's directory nor in ../pacts")
+	flags.StringVar(&f.record, "record", "", "YAML file with the record's local fields")
+	flags.StringVar(&f.receive, "receive", "", "simulate these incoming pact values, such as 'status: closed'")
+	flags.StringArrayVar(&f.pacts, "pact-file", nil, "pact file, if it is neither in the binding's directory nor in ../pacts")
 	render.AddOutputFlag(c)
 	cmdutil.RequireFlag(c, "file")
 	return c
@@ -124,7 +126,7 @@ func (f *tryFlags) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	for _, warning := range out.warnings {
-		fmt.Fprintln(c.ErrOrStderr(), "warning:", render.Printable(warning))
+		c.PrintErrln("warning:", render.Printable(warning))
 	}
 	if err := f.mapRecord(&out, b, &record); err != nil {
 		return err
@@ -154,7 +156,7 @@ func readRecord(file string) (map[string]value.Value, error) {
 // readLive reads a record from its system. It returns b with the system's text formats
 // and limits, and adds mismatches with the system to out.
 func (f *tryFlags) readLive(ctx context.Context, b *binding.Binding, key connectors.Key, out *tryResult) (connectors.Record, *binding.Binding, error) {
-	s, err := openSystem(f.agent, config.Part{Connection: b.Connection(), Object: b.Object(), Scope: b.Scope()})
+	s, err := openSystem(f.agent, config.PartOf(b))
 	if err != nil {
 		return connectors.Record{}, nil, err
 	}
@@ -310,7 +312,7 @@ func (f *tryField) writtenCell() string {
 // cellsOf formats a single value alone, and several as NAME=VALUE.
 func cellsOf(m map[string]*string) string {
 	var parts []string
-	for _, name := range slices.Sorted(maps.Keys(m)) {
+	for _, name := range lists.SortedKeys(m) {
 		text := render.Clip(m[name])
 		if len(m) > 1 {
 			text = name + "=" + text

@@ -6,15 +6,14 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"maps"
 	"net/url"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors"
@@ -48,11 +47,12 @@ func newConnectorCertify() *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error { return f.run(c, config.ParsePart(args[0])) },
 	}
 	cmdutil.AddAgentFileFlag(c, &f.file)
-	c.Flags().StringVar(&f.user, "user", "", "a second connection to the same system with another account, for the cases about authors")
-	c.Flags().StringVar(&f.object, "object", "", "the record type; default: the connector's first")
-	c.Flags().StringArrayVar(&f.scope, "scope", nil, "another scope setting as KEY=VALUE; may be repeated")
-	c.Flags().StringVar(&f.testSystem, "test-system", "", "confirm that the whole system at this host is for tests")
-	c.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and change nothing")
+	flags := c.Flags()
+	flags.StringVar(&f.user, "user", "", "a second connection to the same system with another account, for the cases about authors")
+	flags.StringVar(&f.object, "object", "", "the record type; default: the connector's first")
+	flags.StringArrayVar(&f.scope, "scope", nil, "another scope setting as KEY=VALUE; may be repeated")
+	flags.StringVar(&f.testSystem, "test-system", "", "confirm that the whole system at this host is for tests")
+	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and change nothing")
 	f.record.Add(c)
 	render.AddOutputFlag(c)
 	return c
@@ -116,7 +116,7 @@ func (f *certifyFlags) run(c *cobra.Command, part config.Part) error {
 	}
 	out := certification{
 		Connection: part.Connection, Connector: conn.Spec.Name, Scope: part.Name, DryRun: f.dryRun, OK: true,
-		Fields: append(d.Fields.Names(), slices.Sorted(maps.Keys(d.Fields.OnCreate))...), Deletes: object.Capabilities().Deletes,
+		Fields: append(d.Fields.Names(), lists.SortedKeys(d.Fields.OnCreate)...), Deletes: object.Capabilities().Deletes,
 	}
 	out.printPlan(c.ErrOrStderr(), conn.Env.URL, object)
 	if !f.dryRun {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -28,12 +29,13 @@ type bindingFlags struct {
 }
 
 func (f *bindingFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.From, "from", "", "also write a binding for this connection and project, queue or table, such as jira:OPS")
-	c.Flags().StringArrayVar(&f.Scope, "scope", nil, "with --from, a "+authoring.ScopeUsage)
-	c.Flags().StringVar(&f.Record, "record", "", "with --from, bind only this record type of the pact")
-	c.Flags().StringVar(&f.System, "system", "", "with --from, the name of the synced system, if several bindings share the connection")
-	c.Flags().StringVar(&f.Match, "match", "", "with --from, "+authoring.MatchUsage)
-	c.Flags().StringVar(&f.Existing, "existing", "", "with --from, "+authoring.ExistingUsage)
+	flags := c.Flags()
+	flags.StringVar(&f.From, "from", "", "also write a binding for this connection and project, queue or table, such as jira:OPS")
+	flags.StringArrayVar(&f.Scope, "scope", nil, "with --from, a "+authoring.ScopeUsage)
+	flags.StringVar(&f.Record, "record", "", "with --from, bind only this record type of the pact")
+	flags.StringVar(&f.System, "system", "", "with --from, the name of the synced system, if several bindings share the connection")
+	flags.StringVar(&f.Match, "match", "", "with --from, "+authoring.MatchUsage)
+	flags.StringVar(&f.Existing, "existing", "", "with --from, "+authoring.ExistingUsage)
 	authoring.AddTemplateFlags(c, &f.Template, &f.Public)
 }
 
@@ -122,8 +124,8 @@ func (s *session) bindingFiles() map[crdt.Pact][]string {
 func (s *session) lacksBinding(name string) bool {
 	status, err := s.Status(s.ctx)
 	return err == nil && len(s.bindingFiles()[crdt.Pact(name)]) == 0 &&
-		!slices.ContainsFunc(status.Systems, func(system *adminv1.SystemStatus) bool { return system.Pact == name }) &&
-		!slices.ContainsFunc(status.Problems, func(p *adminv1.Problem) bool { return p.Code == admin.CodeSystemStopped })
+		!lists.ContainsBy(status.Systems, (*adminv1.SystemStatus).GetPact, name) &&
+		!lists.ContainsBy(status.Problems, (*adminv1.Problem).GetCode, admin.CodeSystemStopped)
 }
 
 // describesTables reports whether the active version of a pact was generated from tables.

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -129,7 +130,7 @@ func (s *session) writePact(w *render.Text, info *adminv1.PactInfo, self *adminv
 		fmt.Fprintf(w, "proposal: %s\n  %s\n", describeVersion(info.Active, v), describeProgress(v))
 	}
 	for _, n := range info.Notices {
-		fmt.Fprintf(w, "%s: %s\n", n.Code, render.OneLine(n.Message))
+		render.Linef(w, "%s: %s", n.Code, n.Message)
 	}
 	if slices.ContainsFunc(info.Proposals, (*adminv1.PactVersion).GetNeedsAcceptance) {
 		render.Next(w, s.command("pact diff", info.Name))
@@ -221,15 +222,13 @@ func (s *session) diffVersion(info *adminv1.PactInfo, number string) error {
 		if err != nil {
 			return err
 		}
-		return render.Show(s.cmd, []difference{d}, func(w *render.Text) {
-			d.write(w)
-		})
+		return render.Show(s.cmd, []difference{d}, func(w *render.Text) { d.write(w) })
 	}
 	return render.Usagef("version %q of pact %s has not taken effect; to see the proposals, leave out the version", number, info.Name)
 }
 
 func (s *session) diffProposals(info *adminv1.PactInfo) error {
-	open := slices.DeleteFunc(slices.Clone(info.Proposals), func(v *adminv1.PactVersion) bool { return v.Rejection != nil })
+	open := lists.Filter(info.Proposals, func(v *adminv1.PactVersion) bool { return v.Rejection == nil })
 	if err := display.CheckHub(info); err != nil && len(open) == 0 {
 		return err
 	}
