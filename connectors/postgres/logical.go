@@ -16,6 +16,10 @@ import (
 // maxEchoes limits the memory of echoes. Beyond it, the agent's own writes are listed, which is harmless.
 const maxEchoes = 40 * sqlkit.BatchSize
 
+// pagesAhead is how many pages of the log one listing passes if they have only echoes. In a bulk change, the agent writes more
+// than a page between two listings. These would otherwise fall behind, along with the users' edits, until maxEchoes is reached.
+const pagesAhead = 4
+
 // logicalTable finds changes by logical replication. The WAL supplies only keys.
 type logicalTable struct {
 	*table
@@ -58,6 +62,24 @@ func (t *logicalTable) Write(ctx context.Context, ws []connectors.Write) []conne
 	return results
 }
 
+// has reports whether c is an echo. The caller must hold e.mu.
+func (e *echoes) has(c *change) bool { return !c.Deleted && e.xids[c.Key] == c.xid }
+
+// pageLen returns how many of changes fit into a page of limit items, in which echoes take no room.
+func (e *echoes) pageLen(changes []loggedChange, limit int) int {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for i := range changes {
+		if limit == 0 {
+			return i
+		}
+		if !e.has(&changes[i].Change) {
+			limit--
+		}
+	}
+	return len(changes)
+}
+
 // remove returns changes without the echoes and gaps.
 func (e *echoes) remove(changes []loggedChange) []change {
 	e.mu.Lock()
@@ -66,7 +88,7 @@ func (e *echoes) remove(changes []loggedChange) []change {
 	for i := range changes {
 		switch c := changes[i].Change; {
 		case c.gap != "":
-		case !c.Deleted && e.xids[c.Key] == c.xid:
+		case e.has(&c):
 			delete(e.xids, c.Key)
 		default:
 			rest = append(rest, c)
@@ -179,9 +201,13 @@ func (t *logicalTable) follow(ctx context.Context, q connectors.Query, at logica
 	if err != nil {
 		return page, at, err
 	}
-	logged, next, more, err := t.subscription.Next(ctx, position{LSN: now.flushed}, q.PageSize(sqlkit.BatchSize))
+	limit := q.PageSize(sqlkit.BatchSize)
+	logged, next, more, err := t.subscription.Next(ctx, position{LSN: now.flushed}, pagesAhead*limit)
 	if err != nil {
 		return page, at, err
+	}
+	if n := t.echoes.pageLen(logged, limit); n < len(logged) {
+		logged, next, more = logged[:n], logged[n-1].Position, true
 	}
 	gap := slices.IndexFunc(logged, func(c loggedChange) bool { return c.Change.gap != "" && c.Position.LSN >= at.Scanned })
 	if gap > 0 { // list the changes before the gap first; the next call expires the cursor

@@ -481,3 +481,30 @@ func TestPollSeesALateCommit(t *testing.T) {
 		f.want("SELECT count(*) FROM pg_replication_slots WHERE database = current_database()", "0")
 	})
 }
+
+// If the agent's own writes filled the pages, the listing would fall behind them, and so would the users' edits.
+func TestOwnWritesDoNotFillAPage(t *testing.T) {
+	const rows, limit = 25, 10
+	f := newFixture(t, 17, itemsSchema+fmt.Sprintf("; INSERT INTO items (id) SELECT generate_series(1, %d)", rows))
+	var writes []connectors.Write
+	for key := range f.drain() {
+		writes = append(writes, update(key, named("written")))
+	}
+	// A page may end early because the log is still arriving, so it can take several attempts to see a full one.
+	f.eventually("a full page of edits behind the agent's writes", func() bool {
+		for _, w := range writes {
+			must(t, f.write(w).Err)
+		}
+		f.exec("UPDATE items SET name = 'edited'")
+		all := listing{}
+		_, err := f.page(all, limit)
+		must(t, err)
+		first := len(all)
+		f.eventually("the other edits", func() bool {
+			_, err := f.page(all, limit)
+			must(t, err)
+			return len(all) == rows
+		})
+		return first == limit
+	})
+}
