@@ -22,6 +22,7 @@ type Cell[R any] struct {
 	tx     store.Tx
 	buffer *Buffer // nil in a private copy
 	stored []byte  // what Cell has read, until the row is written; writing the same again is left out
+	absent bool    // the transaction below the buffer is known to lack the row, so a deletion is left out
 }
 
 type cellState struct {
@@ -92,6 +93,9 @@ func (c *Cell[R]) flush() error {
 
 func (c *Cell[R]) write(tx store.Tx, key []byte) error {
 	if !c.exists {
+		if c.absent {
+			return nil
+		}
 		c.stored = nil
 		return tx.Delete(key)
 	}
@@ -103,7 +107,7 @@ func (c *Cell[R]) write(tx store.Tx, key []byte) error {
 	if bytes.Equal(*buf, c.stored) {
 		return nil
 	}
-	c.stored = nil
+	c.stored, c.absent = nil, false
 	return tx.Set(key, *buf)
 }
 
@@ -138,7 +142,7 @@ func (t *Table[R]) getBuffered(b *Buffer, key []byte) (row R, ok bool, err error
 	row, size, err := t.decodeStored(b.getStored(key))
 	if err == nil && b.tables[t.prefix].content != contentNone {
 		c := t.newCell(b, key)
-		c.Row, c.exists = row, size > 0
+		c.Row, c.exists, c.absent = row, size > 0, size == 0
 	}
 	return row, size > 0, err
 }
