@@ -17,7 +17,7 @@ const (
 	// reloadWait is how long rows must stay absent, with none coming back, to count as deleted. A table that is
 	// emptied and loaded again within that time loses nothing.
 	reloadWait = 5 * time.Second
-	// A check for absent rows is repeated once the records that were listed before it have been linked, if any, and then hourly.
+	// A check for absent rows is repeated once a record that was listed before it has been linked, and then hourly.
 	recheckDelay, checkInterval = maxListedAge + reloadWait, time.Hour
 	// checkPauseFactor keeps the checks of a large table from taking more than a fifth of the time.
 	checkPauseFactor = 4
@@ -165,9 +165,7 @@ func (l *Poller) WatchDeletes(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-l.checkNow:
-			if wait = checkInterval; l.config.Listed.len() > 0 {
-				wait = recheckDelay
-			}
+			wait = recheckDelay
 		case <-time.After(wait):
 			wait = checkInterval
 		}
