@@ -72,12 +72,7 @@ func (v *view) Get(key []byte) (value []byte, err error) {
 		return nil, nil
 	}
 	if err == nil {
-		err = item.Value(func(b []byte) error { // Badger has copied b to the item, which only an iterator reuses
-			if value = b; b == nil {
-				value = []byte{}
-			}
-			return nil
-		})
+		value, err = item.ValueCopy([]byte{})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
