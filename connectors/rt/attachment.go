@@ -168,7 +168,7 @@ func (q *queue) Download(ctx context.Context, key connectors.Key, attachment str
 	if _, err := q.getTicket(ctx, key); err != nil {
 		return nil, err
 	}
-	d := &download{connection: q.connection, op: "download from ticket " + string(key)}
+	d := &download{conn: q.connection, op: "download from ticket " + string(key)}
 	if !schema.IsID(attachment) {
 		return nil, q.NotFound(d.op, "the key is not a file id")
 	}
@@ -197,8 +197,8 @@ func (q *queue) Download(ctx context.Context, key connectors.Key, attachment str
 type download struct {
 	io.Closer
 	content io.Reader
-	*connection
-	op string
+	conn    *connection
+	op      string
 }
 
 func (d *download) Read(p []byte) (int, error) {
@@ -215,5 +215,5 @@ func (d *download) classify(err error) error {
 	if errors.As(err, &transport) {
 		return transport
 	}
-	return d.Failure(d.op, connectors.ClassMalformed, "Content", "the content is missing or incomplete: "+err.Error())
+	return d.conn.Failure(d.op, connectors.ClassMalformed, "Content", "the content is missing or incomplete: "+err.Error())
 }

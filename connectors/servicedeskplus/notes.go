@@ -129,7 +129,7 @@ func (o *object) comments(list noteList) (entries []connectors.Entry) {
 
 // writeNote adds, updates or deletes a note, and returns its id.
 func (o *object) writeNote(ctx context.Context, w connectors.Write) (string, error) {
-	r := httpx.Get("write a note of "+o.describe(w.Key), o.module.path(w.Key, "notes", w.Entry.Key), nil)
+	r := httpx.Request{Op: "write a note of " + o.describe(w.Key), Path: o.module.path(w.Key, "notes", w.Entry.Key)}
 	content := document{"description": w.Entry.Body}
 	if o.module == requests {
 		content["show_to_requester"] = !w.Entry.Internal
