@@ -11,7 +11,7 @@ import (
 // Digest is the BLAKE2b-256 (RFC 7693) of an op's canonical encoding. Signing does not change it. It identifies
 // the op's content, is what the author's signature covers, and is the final tie-breaker of the join.
 //
-// Each process hashes each op. On processors without instructions for SHA-256, that would take four times as long.
+// Each process hashes each op. On processors without instructions for SHA-256, that would take over twice as long.
 type Digest [blake2b.Size256]byte
 
 // String returns 64 hexadecimal digits.

@@ -27,7 +27,7 @@ func (c *Cipher) ValueKey(op *crdt.Op) (ValueKey, error) {
 	return c.valueKey(Nonce(op.Value)), nil
 }
 
-// Open is like [Cipher.Open]. It returns ErrForged if k is the key of another envelope.
+// Open is like [Cipher.Open], but ignores the nonce, which has only selected k. It returns ErrForged if k is the key of another envelope.
 func (k ValueKey) Open(op *crdt.Op) (value.Value, error) {
 	id, body, err := crdt.SplitEnvelope(op.Value)
 	if err != nil {

@@ -226,7 +226,7 @@ func (v Value) Equal(w Value) bool {
 		slices.Equal(v.Keys(), w.Keys()) && slices.EqualFunc(v.list(), w.list(), Value.Equal)
 }
 
-// String formats v for display. The result cannot be parsed, and field values must not be logged.
+// String formats numbers as in JSON, times and dates as in RFC 3339, and the rest only for display. Field values must not be logged.
 func (v Value) String() string {
 	switch v.kind {
 	case KindNull:

@@ -165,7 +165,11 @@ func (k *Keyring) open(op *crdt.Op) (value.Value, error) {
 		return crdt.OpenPlain(op.Value)
 	}
 	if op.Opened != nil {
-		return value.Decode(op.Opened.Value)
+		v, err := value.Decode(op.Opened.Value)
+		if err != nil {
+			return value.Value{}, fmt.Errorf("%w: %w", seal.ErrInvalid, err)
+		}
+		return v, nil
 	}
 	v, err := c.Open(op)
 	if errors.Is(err, seal.ErrForged) {

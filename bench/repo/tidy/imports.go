@@ -126,8 +126,8 @@ func CheckImports(t *Tree) []Finding {
 			case inModule && !f.Test && !f.Generated && !commentAllows(comments[f.Dir], f.Dir, dir):
 				find("comment", "the comment of package "+f.Dir+" does not say that it may import "+dir)
 			case !inModule && within(f.Dir, "crdt") && !f.Test && strings.Contains(firstElement(imported), ".") && f.Dir != "crdt/crdttest" &&
-				!within(imported, "google.golang.org/protobuf"):
-				find("crdt", "may import protobuf and the standard library only, not "+imported)
+				!within(imported, "google.golang.org/protobuf") && !within(imported, "golang.org/x/crypto"):
+				find("crdt", "may import protobuf, x/crypto and the standard library only, not "+imported)
 			}
 		}
 	}
