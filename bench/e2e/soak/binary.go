@@ -38,7 +38,7 @@ func shortenings() []shortening {
 
 		// The sizes at which the stores reclaim space, which the day's writes would not reach in an hour.
 		{"agent/store/badger.go", "memTableBytes", "8 << 20", "2 << 20"},
-		{"agent/store/badger.go", "levelZeroTables", "12", "1"},
+		{"agent/store/badger.go", "levelZeroTables", "20", "1"},
 		{"hub/store/database.go", "levelZeroTables", "[...]int{8, 7, 9, 11, 13, 5, 17}", "[...]int{1}"},
 		{"hub/store/store.go", "opts.MemTableBytes", "16 << 20", "512 << 10"},
 
