@@ -47,3 +47,11 @@ func TestNextStepsForHolds(t *testing.T) {
 		}
 	}
 }
+
+func TestCSVHasNoFormulas(t *testing.T) {
+	for cell, want := range map[string]string{"=A1": "'=A1", "OPS-1;=A1": "OPS-1;'=A1", "＝A1": "'＝A1", "-5": "-5"} {
+		if got := inertCell(cell); got != want {
+			t.Errorf("inertCell(%q) = %q, want %q", cell, got, want)
+		}
+	}
+}

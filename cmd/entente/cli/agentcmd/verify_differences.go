@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/lists"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/codes"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -220,8 +221,8 @@ func writeDifferencesCSV(ctx context.Context, w io.Writer, all scans, intended b
 // inertCell keeps a spreadsheet from running a cell as a formula, because others choose keys and messages.
 func inertCell(text string) string {
 	text = render.OneLine(text)
-	if _, err := strconv.ParseFloat(text, 64); err != nil && strings.IndexAny(text, "=+-@") == 0 {
-		return "'" + text
+	if _, err := strconv.ParseFloat(text, 64); err != nil {
+		return display.InertCell(text)
 	}
 	return text
 }

@@ -31,7 +31,7 @@
 //		return web.Redirect("/pets", "Added the pet."), nil
 //	}
 //
-// It imports nothing else of cmd/entente.
+// Within cmd/entente, it may import display.
 //
 // # Templates
 //

@@ -10,6 +10,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/net/html"
+
+	"github.com/entente-sync/entente/cmd/entente/display"
 )
 
 // isHiddenControl reports whether r is invisible and can reorder or hide the text around it.
@@ -64,20 +66,7 @@ func revealControlsInHTML(page []byte) []byte {
 	}
 }
 
-// inertCell returns text that no spreadsheet evaluates. Spreadsheets in many locales split at
-// semicolons or tabs and then ignore the quotes, so each such part is treated as a cell.
-func inertCell(text string) string {
-	var out strings.Builder
-	atStart := true
-	for _, r := range revealControls(text) {
-		if atStart && strings.ContainsRune("=+-@＝＋－＠", r) {
-			out.WriteByte('\'')
-		}
-		out.WriteRune(r)
-		atStart = strings.ContainsRune(";\t\r\n", r) || atStart && (r == '"' || unicode.IsSpace(r))
-	}
-	return out.String()
-}
+func inertCell(text string) string { return display.InertCell(revealControls(text)) }
 
 // Sentence capitalizes text and ends it with a period, unless it is empty or has an ending.
 func Sentence(text string) string {
