@@ -1,6 +1,6 @@
 //go:build contract
 
-package markup
+package markup_test
 
 import (
 	"encoding/json"
@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors/kit/contract"
+	"github.com/entente-sync/entente/connectors/markup"
 )
 
 func TestEditKeepsEveryNodeOfRecordedComments(t *testing.T) {
@@ -29,7 +30,7 @@ func TestEditKeepsEveryNodeOfRecordedComments(t *testing.T) {
 		if word == nil {
 			t.Fatalf("no word to edit in %s", doc)
 		}
-		checkADFEdits(t, doc, word[1:])
+		markup.CheckADFEdits(t, doc, word[1:])
 	}
 }
 
