@@ -87,13 +87,19 @@ func (l *Log) RecordRead(by, via, system, records string) {
 // details are alternating keys and values, as in package slog, and must not contain secrets or field
 // values. The action has already happened, so a failed write is only logged, with the event.
 func (l *Log) Record(by, action, reason string, details ...any) {
-	l.log.Info("audit: "+action, append(details[:len(details):len(details)], "by", by, "reason", reason)...)
+	var logged []any
 	event := line{By: by, Action: action, Reason: reason, Details: map[string]string{}}
 	for _, attr := range slog.Group("", details...).Value.Group() {
-		if text := attr.Value.Resolve().String(); text != "" {
+		text := attr.Value.Resolve().String()
+		if text != "" {
 			event.Details[attr.Key] = text
 		}
+		if attr.Value.Kind() == slog.KindAny { // a log in JSON would show a fingerprint as a list of numbers
+			attr.Value = slog.StringValue(text)
+		}
+		logged = append(logged, attr)
 	}
+	l.log.Info("audit: "+action, append(logged, "by", by, "reason", reason)...)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	event.Time = l.now().UTC().Truncate(time.Millisecond)

@@ -136,3 +136,15 @@ func BenchmarkList(b *testing.B) {
 		})
 	}
 }
+
+type fingerprint [2]byte
+
+func (fingerprint) String() string { return "e0d8" }
+
+func TestJSONLogHasFingerprintsAsText(t *testing.T) {
+	var out bytes.Buffer
+	newLog(t.TempDir(), slog.New(slog.NewJSONHandler(&out, nil))).Record("jane", "join", "", "fingerprint", fingerprint{0xe0, 0xd8}, "version", 1)
+	if want := `"fingerprint":"e0d8","version":1,"by":"jane"`; !strings.Contains(out.String(), want) {
+		t.Errorf("the log has %s, want %s", &out, want)
+	}
+}
