@@ -55,20 +55,26 @@ config:
       options: {deployment: cloud}
 `
 
-// scrapeConfig takes a kubeconfig, and a proxy that reaches the pods. The labels are those of the charts' ServiceMonitors.
+// scrapeConfig takes a file of targets, and a proxy that reaches the pods. Debian's Prometheus cannot discover pods by itself.
 const scrapeConfig = `
 scrape_configs:
   - job_name: pods
     scrape_interval: 15s
     scrape_timeout: 15s
-    kubernetes_sd_configs: [{role: pod, kubeconfig_file: %s}]
+    file_sd_configs: [{files: [%s], refresh_interval: 5s}]
     proxy_url: %s
-    relabel_configs:
-      - {source_labels: [__meta_kubernetes_pod_container_port_name], action: keep, regex: metrics}
-      - {source_labels: [__meta_kubernetes_pod_label_app_kubernetes_io_name], target_label: job}
-      - {source_labels: [__meta_kubernetes_pod_name], target_label: instance}
-      - {source_labels: [__meta_kubernetes_namespace], target_label: namespace}
 `
+
+// targetsTemplate lists the pods for Prometheus. The labels are those of the charts' ServiceMonitors.
+const targetsTemplate = `go-template={{range $pod := .items}}{{range (index .spec.containers 0).ports}}{{if eq .name "metrics"}}
+- targets: ["{{$pod.status.podIP}}:{{.containerPort}}"]
+  labels:
+    job: {{index $pod.metadata.labels "app.kubernetes.io/name"}}
+    instance: {{$pod.metadata.name}}
+    namespace: {{$pod.metadata.namespace}}
+{{end}}{{end}}{{end}}`
+
+const targetsFile = "targets.yaml"
 
 // TestChartsRunInPods syncs two simulated Jiras through a hub of three pods. Acme's agent is a pod too, and its partner is a process
 // outside the cluster. Pods are deleted and both releases are upgraded while users edit.
@@ -86,7 +92,7 @@ func TestChartsRunInPods(t *testing.T) {
 
 	proxy := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(*httputil.ProxyRequest) {}, Transport: c.node.Client().Transport})
 	t.Cleanup(proxy.Close)
-	p := runPrometheus(t, fmt.Sprintf(scrapeConfig, c.Kubeconfig, proxy.URL), 4)
+	p := runPrometheus(t, fmt.Sprintf(scrapeConfig, filepath.Join(c.Dir, targetsFile), proxy.URL), 4)
 
 	load := rig.StartLoad(t, pair.Acme.System, pair.Globex.System, 10*time.Second)
 	load.AwaitProgress(2)
@@ -171,11 +177,13 @@ func (c *cluster) release(role string, r deploytest.Release, flags ...string) {
 	}, flags...)...)
 }
 
+// awaitPods waits until the pods of a role are ready, and gives Prometheus their addresses.
 func (c *cluster) awaitPods(role string) {
 	c.t.Helper()
 	began := time.Now()
 	c.Kubectl("rollout", "status", "--timeout=15m", "statefulset/"+role)
 	c.t.Logf("the %s was ready after %s", role, time.Since(began).Round(time.Second))
+	c.write(targetsFile, c.Kubectl("get", "pods", "-o", targetsTemplate))
 }
 
 // entente runs a command in a pod.
