@@ -24,6 +24,9 @@ func (p *partner) addFollower() {
 	key := w.createRecord(private, private)
 	w.logf("%s follows %s of %s", key, id, p.site)
 	p.followers[key] = id
+	if life := must(p.hub.Get(p.key(id, crdt.FieldLifecycle))); p == w.honest && life != nil && must(crdt.DecodeLifecycle(life.Register.Op.Value)).Deleted {
+		p.followers[key] = crdt.RecordID{} // the command must be refused, so the ticket must get nothing
+	}
 	w.agent.step(event.LinkCommand{NowMillis: w.now, System: string(p.site), Record: id, Key: key, Follow: shadow.SystemName(p.site, developersSystem)})
 	w.agent.drain() // a store that is lost before the hub has the link forgets it
 }
