@@ -3,6 +3,7 @@ package rig
 import (
 	"context"
 	"fmt"
+	"math"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,6 +17,7 @@ import (
 type Load struct {
 	tb      testing.TB
 	systems [2]*Tracker
+	timeout time.Duration
 	stop    func()
 	synced  atomic.Int64
 
@@ -48,14 +50,23 @@ var loads atomic.Int64
 // StartLoad creates one ticket in each system every interval, which makes ten edits per interval.
 // The systems must be synced with Pact and Binding.
 func StartLoad(tb testing.TB, a, b *Tracker, interval time.Duration) *Load {
+	return StartBoundedLoad(tb, a, b, interval, math.MaxInt, Timeout)
+}
+
+// StartBoundedLoad is StartLoad for agents that may be slower than the users. It creates no ticket while backlog of them lack
+// their copies. timeout limits each wait of the Load.
+func StartBoundedLoad(tb testing.TB, a, b *Tracker, interval time.Duration, backlog int, timeout time.Duration) *Load {
 	ctx, cancel := context.WithCancel(tb.Context())
 	var running sync.WaitGroup
-	l := &Load{tb: tb, systems: [2]*Tracker{a, b}, stop: func() { cancel(); running.Wait() }}
+	l := &Load{tb: tb, timeout: timeout, systems: [2]*Tracker{a, b}, stop: func() { cancel(); running.Wait() }}
 	tb.Cleanup(l.stop)
 	id := loads.Add(1)
 	running.Go(func() {
 		for scanned := time.Now(); ctx.Err() == nil; time.Sleep(interval) {
 			for origin, system := range l.systems {
+				if len(l.tickets)-int(l.synced.Load()) >= backlog {
+					break
+				}
 				title := fmt.Sprintf("load %d ticket %d", id, len(l.tickets))
 				l.tickets = append(l.tickets, &loadTicket{title: title, key: system.Create(title), origin: origin, created: time.Now()})
 			}
@@ -90,7 +101,7 @@ func (l *Load) edit() {
 func (l *Load) AwaitProgress(n int) {
 	l.tb.Helper()
 	want := l.synced.Load() + int64(n)
-	Eventually(l.tb, "tickets to sync", func() error {
+	Within(l.tb, l.timeout, "tickets to sync", func() error {
 		if missing := want - l.synced.Load(); missing > 0 {
 			return fmt.Errorf("%d of %d are missing", missing, n)
 		}
@@ -99,11 +110,11 @@ func (l *Load) AwaitProgress(n int) {
 }
 
 // Verify ends the load, waits until every edit has arrived, and logs the result. It fails the test
-// if an edit is missing after Timeout, or exists twice.
+// if an edit is missing after its timeout, or exists twice.
 func (l *Load) Verify() Report {
 	l.tb.Helper()
 	l.stop()
-	for deadline := time.Now().Add(Timeout); time.Now().Before(deadline); time.Sleep(250 * time.Millisecond) {
+	for deadline := time.Now().Add(l.timeout); time.Now().Before(deadline); time.Sleep(250 * time.Millisecond) {
 		l.edit()
 		if report, _ := l.compare(); report.Lost == 0 {
 			break

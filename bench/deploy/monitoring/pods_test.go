@@ -94,7 +94,7 @@ func TestChartsRunInPods(t *testing.T) {
 	t.Cleanup(proxy.Close)
 	p := runPrometheus(t, fmt.Sprintf(scrapeConfig, filepath.Join(c.Dir, targetsFile), proxy.URL), 4)
 
-	load := rig.StartLoad(t, pair.Acme.System, pair.Globex.System, 10*time.Second)
+	load := rig.StartBoundedLoad(t, pair.Acme.System, pair.Globex.System, time.Minute, 8, 20*time.Minute) // an emulated node syncs 3 tickets a minute
 	load.AwaitProgress(2)
 	for _, pod := range []string{leaderPod(p), "agent-0"} {
 		t.Log(c.Kubectl("delete", "pod", pod))
