@@ -69,7 +69,8 @@ type Badger struct {
 	update chan struct{} // held by the running update; guards the fields below
 	syncer dirSyncer
 	guard  badgerdir.Guard
-	failed error // set when the files may differ from the state in memory
+	values []byte // see badgerTx.spare
+	failed error  // set when the files may differ from the state in memory
 }
 
 // Open opens or creates the store in dir. Only one process may have it open. Open verifies the
@@ -101,7 +102,7 @@ func OpenWithSpace(dir string, space badgerdir.SpaceFunc) (*Badger, error) {
 }
 
 func newBadger(dir string, space badgerdir.SpaceFunc) *Badger {
-	return &Badger{dir: dir, space: space, update: make(chan struct{}, 1)}
+	return &Badger{dir: dir, space: space, update: make(chan struct{}, 1), values: make([]byte, valueBytesMax)}
 }
 
 // openVerified repairs, opens and verifies the database. The caller has locked the store.
@@ -146,6 +147,7 @@ func databaseOptions(dir string) badger.Options {
 		WithNumLevelZeroTables(levelZeroTables).
 		WithNumLevelZeroTablesStall(levelZeroTablesMax).
 		WithBlockCacheSize(0). // the data files are memory-mapped and uncompressed
+		WithBloomFalsePositive(badgerdir.BloomFalsePositive).
 		WithMetricsEnabled(false).
 		WithNumCompactors(2).
 		WithValueThreshold(valueBytesMax).
@@ -169,6 +171,7 @@ func (s *Badger) Update(fn func(Tx) error) error {
 	}
 	tx := s.beginUpdate()
 	defer tx.discard()
+	tx.spare = s.values
 	if err := cmp.Or(fn(tx), s.failed); err != nil {
 		return err
 	}

@@ -59,6 +59,7 @@ type badgerTx struct {
 	writes map[string][]byte
 	// written has the keys of writes by table, which is a key's first byte. The first sorted of each are in order.
 	written map[byte]*writtenKeys
+	spare   []byte // memory for the values of writes, which the next update uses again
 }
 
 type writtenKeys struct {
@@ -95,7 +96,7 @@ func (t *badgerTx) discard() {
 
 func (t *badgerTx) Get(key []byte) ([]byte, bool, error) {
 	if value, ok := t.writes[string(key)]; ok {
-		return slices.Clip(value), value != nil, nil
+		return bytes.Clone(value), value != nil, nil
 	}
 	return t.getStored(key)
 }
@@ -116,7 +117,13 @@ func (t *badgerTx) getStored(key []byte) ([]byte, bool, error) {
 }
 
 func (t *badgerTx) Set(key, value []byte) error {
-	return t.write(key, append(make([]byte, 0, len(value)+crc32.Size), value...))
+	size := len(value) + crc32.Size
+	if size > len(t.spare) {
+		return t.write(key, append(make([]byte, 0, size), value...))
+	}
+	own := append(t.spare[:0:size], value...)
+	t.spare = t.spare[size:]
+	return t.write(key, own)
 }
 
 func (t *badgerTx) Delete(key []byte) error { return t.write(key, nil) }
@@ -240,7 +247,7 @@ func (t *badgerTx) collect(prefix, from string, size int) (rows []row, err error
 	addWritten := func(before string) {
 		for ; len(rows) < size && len(written) > 0 && written[0] < before; written = written[1:] {
 			if value := t.writes[written[0]]; value != nil {
-				rows = append(rows, row{written[0], slices.Clip(value)})
+				rows = append(rows, row{written[0], bytes.Clone(value)})
 			}
 		}
 	}

@@ -70,6 +70,7 @@ func openDatabase(dir string, generation uint64, opts Options) (db *database, er
 		WithMemTableSize(tables).
 		WithNumMemtables(2).
 		WithBlockCacheSize(0).
+		WithBloomFalsePositive(badgerdir.BloomFalsePositive).
 		WithNumCompactors(2).
 		WithBaseLevelSize(baseLevelBytes).
 		WithNumLevelZeroTables(levelZeroTables[max(opts.Rank, 0)%len(levelZeroTables)]).

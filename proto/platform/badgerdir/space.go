@@ -137,3 +137,7 @@ func (g *Guard) Reserve(log string, bytes int64) error {
 	g.written, g.last, g.need = end, bytes, g.need+bytes
 	return nil
 }
+
+// BloomFalsePositive is the option of that name. Badger's filters miss their stated rate: the default, 0.01, gives over 3 percent, and
+// this one about 0.1. A read asks every table of level 0, and each false positive costs as much as the hit.
+const BloomFalsePositive = 0.0001
