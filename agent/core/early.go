@@ -14,7 +14,6 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // Buffer returns a transaction on top of tx, in which several steps share their decoded rows. Flush writes them to tx.
@@ -47,7 +46,7 @@ func MayStartEarly(cfg *model.Config, w effect.Write) bool {
 // commits their steps. Otherwise the next Opened treats the writes as in doubt. rows is the transaction of those steps, on top
 // of tx. guard, unless it is nil, can prevent the commit.
 func NoteEarlyWrites(tx store.EarlyTx, rows store.Tx, writes []effect.Effect, guard func() error) (table.Key, error) {
-	row := new(agentv1.EarlyWrites)
+	row := make([]intents.EarlyWrite, 0, len(writes))
 	t := txn.New(rows, nil, 0)
 	for _, eff := range writes {
 		w := eff.(effect.Write)
@@ -56,26 +55,26 @@ func NoteEarlyWrites(tx store.EarlyTx, rows store.Tx, writes []effect.Effect, gu
 			return nil, err
 		}
 		if in != nil {
-			row.Systems, row.Intents = append(row.Systems, w.System), append(row.Intents, intents.Encode(in))
+			row = append(row, intents.EarlyWrite{System: w.System, Intent: in})
 		}
 	}
-	value, err := table.EarlyWrites.Encode(row)
+	value, err := intents.EarlyWrites.Encode(row)
 	if err == nil && guard != nil {
 		err = guard()
 	}
 	if err != nil {
 		return nil, err
 	}
-	key := table.EarlyWrites.At(table.Number(uint64(writes[0].(effect.Write).Intent.ID))).Key()
+	key := intents.EarlyWrites.At(table.Number(uint64(writes[0].(effect.Write).Intent.ID))).Key()
 	return key, tx.CommitRow(key, value)
 }
 
 // recoverEarlyWrites stores the intents of the writes whose steps were lost in a crash. Their results can be judged only with
 // the registers that they have written, so no record is read until the feed has delivered those again.
 func recoverEarlyWrites(t *txn.Txn) error {
-	return table.EarlyWrites.Range().Scan(t.Tx, func(key table.Key, row *agentv1.EarlyWrites) error {
-		for i, m := range row.Intents[:min(len(row.Intents), len(row.Systems))] {
-			in, system := intents.Decode(new(table.Decoder), m), row.Systems[i]
+	return intents.EarlyWrites.Range().Scan(t.Tx, func(key table.Key, row []intents.EarlyWrite) error {
+		for _, w := range row {
+			in, system := w.Intent, w.System
 			t.Self.NextIntent = max(t.Self.NextIntent, in.ID)
 			if err := intents.Save(t, system, in); err != nil {
 				return err

@@ -1,7 +1,6 @@
 package intents
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
@@ -10,101 +9,159 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 var (
-	openIntents        = table.Convert(table.Intents, Encode, Decode).Buffered()
-	suspendedIntents   = table.Convert(table.SuspendedIntents, Encode, Decode)
-	unconfirmedIntents = table.Convert(table.UnconfirmedIntents, Encode, Decode)
+	openIntents        = table.Pack(table.Intents, writeIntent, readIntent).Buffered()
+	suspendedIntents   = table.Pack(table.SuspendedIntents, writeIntent, readIntent)
+	unconfirmedIntents = table.Pack(table.UnconfirmedIntents, writeIntent, readIntent)
+	duplicates         = table.Pack(table.Duplicates, writeDuplicate, readDuplicate)
 )
 
-// Encode returns the row of an intent. Of an attachment it keeps only the name and size.
-func Encode(in *plan.Intent) *agentv1.Intent {
-	m := &agentv1.Intent{
-		Id: uint64(in.ID), Kind: uint32(in.Kind), State: uint32(in.State), Record: in.Record[:],
-		Key: string(in.Key), Revision: in.Revision, Mark: in.Mark,
-		CalledMillis: in.CalledMillis, SinceMillis: in.SinceMillis, Attempts: in.Attempts,
-		ReceiptKey: string(in.Receipt.Key), ReceiptRevision: in.Receipt.Revision, ReceiptEntry: in.Receipt.Entry,
-		MayExist: in.MayExist, Correlation: in.Correlation, Reply: uint32(in.Reply),
-		Collection: string(in.Collection), ContentDigest: in.ContentDigest, EntryVersion: table.EncodeOpID(in.EntryVersion),
-		Fields: make([]*agentv1.IntentField, 0, in.Fields.Len()),
-	}
-	if !in.Child.IsZero() {
-		m.Child = in.Child[:]
-	}
-	fields, previous := make([]agentv1.IntentField, in.Fields.Len()), crdt.Author{} // one allocation for all
-	for name, f := range in.Fields.All() {
-		out, v := &fields[len(m.Fields)], &f.Version
-		out.Name, out.Before, out.Writes = string(name), encodeValues(f.Before), encodeValues(f.Writes)
-		out.Seq, out.Stamp, out.OriginEpoch, out.OriginOffset = uint64(v.ID.Seq), uint64(v.Stamp), uint64(v.Origin.Epoch), uint64(v.Origin.Offset)
-		if v.ID.Author != previous {
-			out.Author, previous = cmp.Or(table.EncodeOpID(crdt.OpID{Author: v.ID.Author}), new(agentv1.OpID)), v.ID.Author
-		}
-		m.Fields = append(m.Fields, out)
-	}
-	if e := &in.Entry; in.IsEntryWrite() {
-		m.Entry = &agentv1.EntryInput{
-			Key: e.Key, AtMillis: model.Millis(e.At), Body: e.Body, Internal: e.Internal, Seconds: e.Seconds, Name: e.Name, Bytes: e.Bytes,
-		}
-	}
-	return m
+// EarlyWrite is a write to a table that was started before its step was committed.
+type EarlyWrite struct {
+	System string
+	Intent *plan.Intent
 }
 
-// Decode reverses Encode.
-func Decode(d *table.Decoder, m *agentv1.Intent) *plan.Intent {
-	in := &plan.Intent{
-		ID: model.IntentID(m.Id), Kind: connectors.WriteKind(m.Kind), State: plan.IntentState(m.State), Record: d.ID(m.Record),
-		Key: connectors.Key(m.Key), Revision: m.Revision, Mark: m.Mark,
-		CalledMillis: m.CalledMillis, SinceMillis: m.SinceMillis, Attempts: m.Attempts,
-		Receipt:  connectors.Receipt{Key: connectors.Key(m.ReceiptKey), Revision: m.ReceiptRevision, Entry: m.ReceiptEntry},
-		MayExist: m.MayExist, Correlation: m.Correlation, Reply: plan.Reply(m.Reply),
-		Collection: connectors.Collection(m.Collection), ContentDigest: m.ContentDigest, EntryVersion: d.OpID(m.EntryVersion),
+// EarlyWrites has a row for each group of such writes.
+var EarlyWrites = table.Pack(table.EarlyWrites,
+	func(w *table.Writer, group []EarlyWrite) {
+		var list packer
+		w.Uint(uint64(len(group)))
+		for _, e := range group {
+			w.Text(e.System)
+			list.write(w, e.Intent)
+		}
+	},
+	func(r *table.Reader) []EarlyWrite {
+		var list packer
+		group := make([]EarlyWrite, r.Count())
+		for i := range group {
+			group[i] = EarlyWrite{r.Text(), list.read(r)}
+		}
+		return group
+	})
+
+// packer packs a list of intents. It stores each version as its difference from the one before.
+type packer struct{ last shadow.Version }
+
+func writeIntent(w *table.Writer, in *plan.Intent) { new(packer).write(w, in) }
+func readIntent(r *table.Reader) *plan.Intent      { return new(packer).read(r) }
+
+func (p *packer) write(w *table.Writer, in *plan.Intent) {
+	w.Flags(in.MayExist)
+	for _, n := range [...]uint64{uint64(in.ID), uint64(in.Kind), uint64(in.State), uint64(in.Reply), in.Attempts} {
+		w.Uint(n)
 	}
+	w.Int(in.CalledMillis)
+	w.Int(in.SinceMillis)
+	w.Bytes(in.Record[:])
+	for _, text := range [...]string{string(in.Key), in.Revision, in.Mark, in.Correlation, string(in.Receipt.Key), in.Receipt.Revision, in.Receipt.Entry} {
+		w.Text(text)
+	}
+	w.OpID(in.EntryVersion)
+	w.Uint(uint64(in.Fields.Len()))
+	for name, f := range in.Fields.All() {
+		w.Text(string(name))
+		writeValues(w, f.Before)
+		writeValues(w, f.Writes)
+		p.writeVersion(w, f.Version)
+	}
+	if in.IsEntryWrite() {
+		writeEntry(w, in)
+	}
+}
+
+func (p *packer) read(r *table.Reader) *plan.Intent {
+	in := new(plan.Intent)
+	r.Flags(&in.MayExist)
+	in.ID, in.Kind, in.State, in.Reply = model.IntentID(r.Uint()), connectors.WriteKind(r.Uint()), plan.IntentState(r.Uint()), plan.Reply(r.Uint())
 	if in.State < plan.IntentInFlight || in.State > plan.IntentLookingUp {
-		d.Fail("invalid intent state")
+		r.Fail("invalid intent state")
 	}
-	if len(m.Child) > 0 {
-		in.Child = d.ID(m.Child)
+	in.Attempts, in.CalledMillis, in.SinceMillis, in.Record = r.Uint(), r.Int(), r.Int(), r.ID(r.Bytes())
+	in.Key, in.Revision, in.Mark, in.Correlation = connectors.Key(r.Text()), r.Text(), r.Text(), r.Text()
+	in.Receipt = connectors.Receipt{Key: connectors.Key(r.Text()), Revision: r.Text(), Entry: r.Text()}
+	in.EntryVersion = r.OpID()
+	for range r.Count() {
+		name := crdt.Field(r.Text())
+		in.Fields.Set(name, plan.FieldWrite{Before: shadow.Values(r.Text()).Tuple(), Writes: shadow.Values(r.Text()).Tuple(), Version: p.readVersion(r)})
 	}
-	var author crdt.Author
-	for _, f := range m.Fields {
-		if f.Author != nil {
-			author = d.OpID(f.Author).Author
-		}
-		in.Fields.Set(crdt.Field(f.Name), plan.FieldWrite{Before: shadow.Values(f.Before).Tuple(), Writes: shadow.Values(f.Writes).Tuple(), Version: shadow.Version{
-			ID: crdt.OpID{Author: author, Seq: crdt.Seq(f.Seq)}, Stamp: crdt.Stamp(f.Stamp),
-			Origin: crdt.Position{Epoch: crdt.Epoch(f.OriginEpoch), Offset: crdt.Offset(f.OriginOffset)},
-		}})
-	}
-	if e := m.Entry; e != nil {
-		in.Entry = connectors.EntryInput{Key: e.Key, Body: e.Body, Internal: e.Internal, Seconds: e.Seconds, Name: e.Name, Bytes: e.Bytes}
-		if e.AtMillis != 0 {
-			in.Entry.At = time.UnixMilli(e.AtMillis).UTC()
-		}
+	if in.IsEntryWrite() {
+		readEntry(r, in)
 	}
 	return in
 }
 
-// encodeValues makes no difference between an empty map and nil.
-func encodeValues(values model.Tuple) string {
+// writeValues makes no difference between an empty tuple and nil.
+func writeValues(w *table.Writer, values model.Tuple) {
 	if len(values) == 0 {
-		return ""
+		values = nil
 	}
-	return string(shadow.ValuesOf(values))
+	w.Text(string(shadow.ValuesOf(values)))
 }
 
-var duplicates = table.Convert(table.Duplicates,
-	func(d *plan.Duplicate) *agentv1.Duplicate {
-		return &agentv1.Duplicate{Create: Encode(d.Create), CreatedMillis: d.CreatedMillis, Deleted: d.Deleted}
-	},
-	func(d *table.Decoder, m *agentv1.Duplicate) *plan.Duplicate {
-		if m.Create == nil {
-			d.Fail("a duplicate without its write")
-			return nil
-		}
-		return &plan.Duplicate{Create: Decode(d, m.Create), CreatedMillis: m.CreatedMillis, Deleted: m.Deleted}
-	})
+func (p *packer) writeVersion(w *table.Writer, v shadow.Version) {
+	sameAuthor := v.ID.Author == p.last.ID.Author
+	if w.Flags(sameAuthor); sameAuthor {
+		w.Int(int64(v.ID.Seq - p.last.ID.Seq))
+	} else {
+		w.OpID(v.ID)
+	}
+	w.Int(int64(v.Stamp - p.last.Stamp))
+	w.Int(int64(v.Origin.Epoch - p.last.Origin.Epoch))
+	w.Int(int64(v.Origin.Offset - p.last.Origin.Offset))
+	p.last = v
+}
+
+func (p *packer) readVersion(r *table.Reader) shadow.Version {
+	var sameAuthor bool
+	if r.Flags(&sameAuthor); sameAuthor {
+		p.last.ID.Seq += crdt.Seq(r.Int())
+	} else {
+		p.last.ID = r.OpID()
+	}
+	p.last.Stamp += crdt.Stamp(r.Int())
+	p.last.Origin.Epoch += crdt.Epoch(r.Int())
+	p.last.Origin.Offset += crdt.Offset(r.Int())
+	return p.last
+}
+
+// writeEntry packs what only the write of an entry has. Of an attachment it keeps the name and size.
+func writeEntry(w *table.Writer, in *plan.Intent) {
+	e := &in.Entry
+	w.Flags(e.Internal)
+	w.Bytes(in.Child[:])
+	for _, text := range [...]string{string(in.Collection), in.ContentDigest, e.Key, e.Body, e.Name} {
+		w.Text(text)
+	}
+	for _, n := range [...]int64{e.Seconds, e.Bytes, model.Millis(e.At)} {
+		w.Int(n)
+	}
+}
+
+func readEntry(r *table.Reader, in *plan.Intent) {
+	e := &in.Entry
+	r.Flags(&e.Internal)
+	in.Child, in.Collection, in.ContentDigest = r.ID(r.Bytes()), connectors.Collection(r.Text()), r.Text()
+	e.Key, e.Body, e.Name, e.Seconds, e.Bytes = r.Text(), r.Text(), r.Text(), r.Int(), r.Int()
+	if at := r.Int(); at != 0 {
+		e.At = time.UnixMilli(at).UTC()
+	}
+}
+
+func writeDuplicate(w *table.Writer, d *plan.Duplicate) {
+	writeIntent(w, d.Create)
+	w.Int(d.CreatedMillis)
+	w.Flags(d.Deleted)
+}
+
+func readDuplicate(r *table.Reader) *plan.Duplicate {
+	d := &plan.Duplicate{Create: readIntent(r), CreatedMillis: r.Int()}
+	r.Flags(&d.Deleted)
+	return d
+}
 
 // DuplicateRow returns the row that marks a local record as the duplicate that a late create has made.
 func DuplicateRow(system string, key connectors.Key) table.Row[*plan.Duplicate] {

@@ -1,6 +1,8 @@
 package intents
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"testing"
 	"time"
 
@@ -8,11 +10,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/storetest"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
-	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 func TestRowsRoundTrip(t *testing.T) {
@@ -34,14 +34,11 @@ func TestRowsRoundTrip(t *testing.T) {
 	}
 	storetest.CheckRows(t, openIntents, in)
 	storetest.CheckRows(t, duplicates, &plan.Duplicate{Create: in, CreatedMillis: 2, Deleted: true})
-	storetest.CheckSchema(t, openIntents, in, table.Intents, &agentv1.Intent{
-		Id: 4, Kind: uint32(in.Kind), State: uint32(plan.IntentInDoubt), Record: in.Record[:], Child: in.Child[:],
-		Key: "12", Revision: "r1", Mark: "7", CalledMillis: 10, SinceMillis: 20, Attempts: 1, MayExist: true, Correlation: "c",
-		ReceiptKey: "13", ReceiptRevision: "r2", ReceiptEntry: "8", Collection: string(in.Collection), ContentDigest: "\xff", EntryVersion: table.EncodeOpID(op),
-		Entry: &agentv1.EntryInput{Key: "9", AtMillis: 99, Body: "body", Internal: true, Seconds: 60, Name: "plan.txt", Bytes: 7},
-		Fields: []*agentv1.IntentField{{Name: "status"}, {
-			Name: "title", Before: "\x01\x06prefix\x01\x00\x07subject\x03\x04\x01a", Writes: "\x01\x07subject\x03\x04\x01b",
-			Author: &agentv1.OpID{Site: "acme", Agent: "main", Incarnation: 3}, Seq: 9, Stamp: 5, OriginEpoch: 1, OriginOffset: 2,
-		}},
-	})
+	update := &plan.Intent{Kind: connectors.WriteUpdate, State: plan.IntentDone, Reply: plan.ReplyFailed, Record: in.Record, EntryVersion: op, Fields: in.Fields}
+	group := []EarlyWrite{{"shop", in}, {"crm", update}}
+	storetest.CheckRows(t, EarlyWrites, group)
+	stored, err := EarlyWrites.Encode(group)
+	if got := fmt.Sprintf("%.8x", sha256.Sum256(stored)); err != nil || got != "fa37a7202666aa45" {
+		t.Errorf("stored intents have the hash %s, error %v; see \"Change a format\" in docs/develop/formats.md", got, err)
+	}
 }

@@ -9,7 +9,7 @@
 // [Buffer].
 //
 // A stored row is a protobuf message preceded by its length as a varint. Without the length, a row
-// that is cut between two fields would still decode. The row of a record is the exception; see [Pack].
+// that is cut between two fields would still decode. Records and intents are the exceptions; see [Pack].
 // Rows have no version of their own; [store.Format] covers them all.
 //
 // Within agent, it may import store.

@@ -14,7 +14,7 @@ import (
 )
 
 // schemaHashes has the hash of the row messages of each format. That of the newest may change until it is released.
-var schemaHashes = map[int]string{1: "3803f8000f47db96", 2: "163000fba0f34a4e"}
+var schemaHashes = map[int]string{1: "3803f8000f47db96", 2: "f2afca7a6d69fcac"}
 
 // An agent drops unknown fields when it rewrites a row. It must therefore refuse the whole store of a version that has more.
 func TestNewFieldRaisesTheFormat(t *testing.T) {

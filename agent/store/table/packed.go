@@ -9,7 +9,7 @@ import (
 )
 
 // Every change decodes and encodes its record's row. As a protobuf message with a submessage for each field, that was a sixth
-// of an agent's time. So that row and its parts are packed instead: a sequence of varints, and of byte strings that are each
+// of an agent's time. So that row and the intents are packed instead: a sequence of varints, and of byte strings that are each
 // preceded by their length. Decoding one copies the row once, and allocates nothing for its parts.
 
 // Pack returns a view of t whose rows are packed. read must consume exactly what write has appended.

@@ -65,7 +65,7 @@ var (
 	Findings      = define[agentv1.Finding](0x91, "findings", system, text("slot"), localKey, record)
 
 	// agent/core
-	EarlyWrites = define[agentv1.EarlyWrites]('2', "early writes", number("first intent"))
+	EarlyWrites = definePacked('2', "early writes", number("first intent"))
 
 	// agent/core/txn
 	Identity   = define[agentv1.Identity]('a', "identity")
@@ -80,11 +80,11 @@ var (
 	Brakes       = define[agentv1.Brake]('z', "brakes", system, text("kind"))
 
 	// agent/core/intents
-	Intents            = define[agentv1.Intent]('i', "intents", system, record)
-	SuspendedIntents   = define[agentv1.Intent]('I', "suspended intents", system, record)
-	UnconfirmedIntents = define[agentv1.Intent]('~', "unconfirmed intents", system, record, number("intent"))
+	Intents            = definePacked('i', "intents", system, record)
+	SuspendedIntents   = definePacked('I', "suspended intents", system, record)
+	UnconfirmedIntents = definePacked('~', "unconfirmed intents", system, record, number("intent"))
 	BackfillTimes      = define[agentv1.BackfillTimes]('%', "backfill times", system)
-	Duplicates         = define[agentv1.Duplicate]('^', "duplicates", system, localKey)
+	Duplicates         = definePacked('^', "duplicates", system, localKey)
 
 	// agent/core/record
 	TableRecoveries = define[agentv1.TableRecovery]('3', "table recoveries", system)

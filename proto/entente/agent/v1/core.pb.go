@@ -1647,414 +1647,6 @@ func (x *Brake) GetLimit() uint64 {
 	return 0
 }
 
-// Intent is a write that is not confirmed yet.
-type Intent struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Id              uint64                 `protobuf:"varint,1,opt,name=id" json:"id,omitempty"`
-	Kind            uint32                 `protobuf:"varint,2,opt,name=kind" json:"kind,omitempty"`   // see connectors.WriteKind
-	State           uint32                 `protobuf:"varint,3,opt,name=state" json:"state,omitempty"` // see package intents
-	Record          []byte                 `protobuf:"bytes,4,opt,name=record" json:"record,omitempty"`
-	Child           []byte                 `protobuf:"bytes,5,opt,name=child" json:"child,omitempty"`                                    // all zeros unless an entry is written
-	Key             string                 `protobuf:"bytes,6,opt,name=key" json:"key,omitempty"`                                        // local key
-	Revision        string                 `protobuf:"bytes,7,opt,name=revision" json:"revision,omitempty"`                              // from the read before the write
-	Mark            string                 `protobuf:"bytes,8,opt,name=mark" json:"mark,omitempty"`                                      // newest history entry or collection entry in that read
-	CalledMillis    int64                  `protobuf:"varint,9,opt,name=called_millis,json=calledMillis" json:"called_millis,omitempty"` // when the write or its last lookup started
-	SinceMillis     int64                  `protobuf:"varint,10,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"`   // when the write became ambiguous, or began to wait for its read-back
-	Attempts        uint64                 `protobuf:"varint,11,opt,name=attempts" json:"attempts,omitempty"`                            // earlier attempts that failed temporarily
-	ReceiptKey      string                 `protobuf:"bytes,12,opt,name=receipt_key,json=receiptKey" json:"receipt_key,omitempty"`       // the receipt is the system's response; see connectors.Receipt
-	ReceiptRevision string                 `protobuf:"bytes,13,opt,name=receipt_revision,json=receiptRevision" json:"receipt_revision,omitempty"`
-	ReceiptEntry    string                 `protobuf:"bytes,14,opt,name=receipt_entry,json=receiptEntry" json:"receipt_entry,omitempty"`
-	MayExist        bool                   `protobuf:"varint,15,opt,name=may_exist,json=mayExist" json:"may_exist,omitempty"` // a create that was not sent, because a lost store may have sent it
-	Fields          []*IntentField         `protobuf:"bytes,16,rep,name=fields" json:"fields,omitempty"`                      // sorted by name
-	Collection      string                 `protobuf:"bytes,17,opt,name=collection" json:"collection,omitempty"`              // this and the following fields are for a write of an entry
-	Entry           *EntryInput            `protobuf:"bytes,18,opt,name=entry" json:"entry,omitempty"`
-	ContentDigest   string                 `protobuf:"bytes,19,opt,name=content_digest,json=contentDigest" json:"content_digest,omitempty"` // of the shared content that entry represents
-	EntryVersion    *OpID                  `protobuf:"bytes,20,opt,name=entry_version,json=entryVersion" json:"entry_version,omitempty"`    // the version that caused the write
-	Correlation     string                 `protobuf:"bytes,21,opt,name=correlation" json:"correlation,omitempty"`                          // of an update that adds to numbers and may be repeated
-	Reply           uint32                 `protobuf:"varint,22,opt,name=reply" json:"reply,omitempty"`                                     // what is known about an ambiguous result; see package intents
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
-}
-
-func (x *Intent) Reset() {
-	*x = Intent{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Intent) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Intent) ProtoMessage() {}
-
-func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Intent.ProtoReflect.Descriptor instead.
-func (*Intent) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
-}
-
-func (x *Intent) GetId() uint64 {
-	if x != nil {
-		return x.Id
-	}
-	return 0
-}
-
-func (x *Intent) GetKind() uint32 {
-	if x != nil {
-		return x.Kind
-	}
-	return 0
-}
-
-func (x *Intent) GetState() uint32 {
-	if x != nil {
-		return x.State
-	}
-	return 0
-}
-
-func (x *Intent) GetRecord() []byte {
-	if x != nil {
-		return x.Record
-	}
-	return nil
-}
-
-func (x *Intent) GetChild() []byte {
-	if x != nil {
-		return x.Child
-	}
-	return nil
-}
-
-func (x *Intent) GetKey() string {
-	if x != nil {
-		return x.Key
-	}
-	return ""
-}
-
-func (x *Intent) GetRevision() string {
-	if x != nil {
-		return x.Revision
-	}
-	return ""
-}
-
-func (x *Intent) GetMark() string {
-	if x != nil {
-		return x.Mark
-	}
-	return ""
-}
-
-func (x *Intent) GetCalledMillis() int64 {
-	if x != nil {
-		return x.CalledMillis
-	}
-	return 0
-}
-
-func (x *Intent) GetSinceMillis() int64 {
-	if x != nil {
-		return x.SinceMillis
-	}
-	return 0
-}
-
-func (x *Intent) GetAttempts() uint64 {
-	if x != nil {
-		return x.Attempts
-	}
-	return 0
-}
-
-func (x *Intent) GetReceiptKey() string {
-	if x != nil {
-		return x.ReceiptKey
-	}
-	return ""
-}
-
-func (x *Intent) GetReceiptRevision() string {
-	if x != nil {
-		return x.ReceiptRevision
-	}
-	return ""
-}
-
-func (x *Intent) GetReceiptEntry() string {
-	if x != nil {
-		return x.ReceiptEntry
-	}
-	return ""
-}
-
-func (x *Intent) GetMayExist() bool {
-	if x != nil {
-		return x.MayExist
-	}
-	return false
-}
-
-func (x *Intent) GetFields() []*IntentField {
-	if x != nil {
-		return x.Fields
-	}
-	return nil
-}
-
-func (x *Intent) GetCollection() string {
-	if x != nil {
-		return x.Collection
-	}
-	return ""
-}
-
-func (x *Intent) GetEntry() *EntryInput {
-	if x != nil {
-		return x.Entry
-	}
-	return nil
-}
-
-func (x *Intent) GetContentDigest() string {
-	if x != nil {
-		return x.ContentDigest
-	}
-	return ""
-}
-
-func (x *Intent) GetEntryVersion() *OpID {
-	if x != nil {
-		return x.EntryVersion
-	}
-	return nil
-}
-
-func (x *Intent) GetCorrelation() string {
-	if x != nil {
-		return x.Correlation
-	}
-	return ""
-}
-
-func (x *Intent) GetReply() uint32 {
-	if x != nil {
-		return x.Reply
-	}
-	return 0
-}
-
-// IntentField is one field of a write.
-type IntentField struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Name   string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
-	Before string                 `protobuf:"bytes,2,opt,name=before" json:"before,omitempty"` // a shadow.Values: the local values when the write was planned
-	Writes string                 `protobuf:"bytes,3,opt,name=writes" json:"writes,omitempty"` // a shadow.Values
-	// The version being written.
-	Author        *OpID  `protobuf:"bytes,4,opt,name=author" json:"author,omitempty"` // without a sequence number; absent if it is that of the previous field
-	Seq           uint64 `protobuf:"varint,5,opt,name=seq" json:"seq,omitempty"`
-	Stamp         uint64 `protobuf:"fixed64,6,opt,name=stamp" json:"stamp,omitempty"`
-	OriginEpoch   uint64 `protobuf:"fixed64,7,opt,name=origin_epoch,json=originEpoch" json:"origin_epoch,omitempty"`
-	OriginOffset  uint64 `protobuf:"varint,8,opt,name=origin_offset,json=originOffset" json:"origin_offset,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *IntentField) Reset() {
-	*x = IntentField{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *IntentField) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*IntentField) ProtoMessage() {}
-
-func (x *IntentField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use IntentField.ProtoReflect.Descriptor instead.
-func (*IntentField) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
-}
-
-func (x *IntentField) GetName() string {
-	if x != nil {
-		return x.Name
-	}
-	return ""
-}
-
-func (x *IntentField) GetBefore() string {
-	if x != nil {
-		return x.Before
-	}
-	return ""
-}
-
-func (x *IntentField) GetWrites() string {
-	if x != nil {
-		return x.Writes
-	}
-	return ""
-}
-
-func (x *IntentField) GetAuthor() *OpID {
-	if x != nil {
-		return x.Author
-	}
-	return nil
-}
-
-func (x *IntentField) GetSeq() uint64 {
-	if x != nil {
-		return x.Seq
-	}
-	return 0
-}
-
-func (x *IntentField) GetStamp() uint64 {
-	if x != nil {
-		return x.Stamp
-	}
-	return 0
-}
-
-func (x *IntentField) GetOriginEpoch() uint64 {
-	if x != nil {
-		return x.OriginEpoch
-	}
-	return 0
-}
-
-func (x *IntentField) GetOriginOffset() uint64 {
-	if x != nil {
-		return x.OriginOffset
-	}
-	return 0
-}
-
-// EntryInput is the entry that a write sends. See connectors.EntryInput.
-type EntryInput struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Key           string                 `protobuf:"bytes,1,opt,name=key" json:"key,omitempty"`
-	AtMillis      int64                  `protobuf:"varint,2,opt,name=at_millis,json=atMillis" json:"at_millis,omitempty"`
-	Body          string                 `protobuf:"bytes,3,opt,name=body" json:"body,omitempty"`
-	Internal      bool                   `protobuf:"varint,4,opt,name=internal" json:"internal,omitempty"`
-	Seconds       int64                  `protobuf:"varint,5,opt,name=seconds" json:"seconds,omitempty"`
-	Name          string                 `protobuf:"bytes,6,opt,name=name" json:"name,omitempty"`
-	Bytes         int64                  `protobuf:"varint,7,opt,name=bytes" json:"bytes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *EntryInput) Reset() {
-	*x = EntryInput{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *EntryInput) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*EntryInput) ProtoMessage() {}
-
-func (x *EntryInput) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use EntryInput.ProtoReflect.Descriptor instead.
-func (*EntryInput) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
-}
-
-func (x *EntryInput) GetKey() string {
-	if x != nil {
-		return x.Key
-	}
-	return ""
-}
-
-func (x *EntryInput) GetAtMillis() int64 {
-	if x != nil {
-		return x.AtMillis
-	}
-	return 0
-}
-
-func (x *EntryInput) GetBody() string {
-	if x != nil {
-		return x.Body
-	}
-	return ""
-}
-
-func (x *EntryInput) GetInternal() bool {
-	if x != nil {
-		return x.Internal
-	}
-	return false
-}
-
-func (x *EntryInput) GetSeconds() int64 {
-	if x != nil {
-		return x.Seconds
-	}
-	return 0
-}
-
-func (x *EntryInput) GetName() string {
-	if x != nil {
-		return x.Name
-	}
-	return ""
-}
-
-func (x *EntryInput) GetBytes() int64 {
-	if x != nil {
-		return x.Bytes
-	}
-	return 0
-}
-
 // BackfillTimes holds the times before which a system's content counts as backfill.
 type BackfillTimes struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -2067,7 +1659,7 @@ type BackfillTimes struct {
 
 func (x *BackfillTimes) Reset() {
 	*x = BackfillTimes{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2079,7 +1671,7 @@ func (x *BackfillTimes) String() string {
 func (*BackfillTimes) ProtoMessage() {}
 
 func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2092,7 +1684,7 @@ func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillTimes.ProtoReflect.Descriptor instead.
 func (*BackfillTimes) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *BackfillTimes) GetConnectedMillis() int64 {
@@ -2116,67 +1708,6 @@ func (x *BackfillTimes) GetClockSetBack() bool {
 	return false
 }
 
-// Duplicate is a local record that a late create made although the retry had succeeded.
-type Duplicate struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Create        *Intent                `protobuf:"bytes,1,opt,name=create" json:"create,omitempty"`                                     // the write that made it
-	CreatedMillis int64                  `protobuf:"varint,2,opt,name=created_millis,json=createdMillis" json:"created_millis,omitempty"` // distinguishes it from a later record with the same key
-	Deleted       bool                   `protobuf:"varint,3,opt,name=deleted" json:"deleted,omitempty"`                                  // the agent has deleted it
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Duplicate) Reset() {
-	*x = Duplicate{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Duplicate) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Duplicate) ProtoMessage() {}
-
-func (x *Duplicate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Duplicate.ProtoReflect.Descriptor instead.
-func (*Duplicate) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
-}
-
-func (x *Duplicate) GetCreate() *Intent {
-	if x != nil {
-		return x.Create
-	}
-	return nil
-}
-
-func (x *Duplicate) GetCreatedMillis() int64 {
-	if x != nil {
-		return x.CreatedMillis
-	}
-	return 0
-}
-
-func (x *Duplicate) GetDeleted() bool {
-	if x != nil {
-		return x.Deleted
-	}
-	return false
-}
-
 // DefendedEdit is the newest local edit of a field whose conflict policy is not "newest".
 type DefendedEdit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2190,7 +1721,7 @@ type DefendedEdit struct {
 
 func (x *DefendedEdit) Reset() {
 	*x = DefendedEdit{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2202,7 +1733,7 @@ func (x *DefendedEdit) String() string {
 func (*DefendedEdit) ProtoMessage() {}
 
 func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2215,7 +1746,7 @@ func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DefendedEdit.ProtoReflect.Descriptor instead.
 func (*DefendedEdit) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DefendedEdit) GetOp() *OpID {
@@ -2258,7 +1789,7 @@ type Ancestor struct {
 
 func (x *Ancestor) Reset() {
 	*x = Ancestor{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2270,7 +1801,7 @@ func (x *Ancestor) String() string {
 func (*Ancestor) ProtoMessage() {}
 
 func (x *Ancestor) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2283,7 +1814,7 @@ func (x *Ancestor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ancestor.ProtoReflect.Descriptor instead.
 func (*Ancestor) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Ancestor) GetOp() *OpID {
@@ -2322,7 +1853,7 @@ type FileSum struct {
 
 func (x *FileSum) Reset() {
 	*x = FileSum{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2334,7 +1865,7 @@ func (x *FileSum) String() string {
 func (*FileSum) ProtoMessage() {}
 
 func (x *FileSum) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2347,7 +1878,7 @@ func (x *FileSum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSum.ProtoReflect.Descriptor instead.
 func (*FileSum) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FileSum) GetSha256() []byte {
@@ -2398,7 +1929,7 @@ type Recheck struct {
 
 func (x *Recheck) Reset() {
 	*x = Recheck{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2410,7 +1941,7 @@ func (x *Recheck) String() string {
 func (*Recheck) ProtoMessage() {}
 
 func (x *Recheck) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2423,7 +1954,7 @@ func (x *Recheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recheck.ProtoReflect.Descriptor instead.
 func (*Recheck) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Recheck) GetLastMillis() int64 {
@@ -2468,7 +1999,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2480,7 +2011,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2493,7 +2024,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Pause) GetSinceMillis() int64 {
@@ -2543,7 +2074,7 @@ type SyncLoop struct {
 
 func (x *SyncLoop) Reset() {
 	*x = SyncLoop{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2555,7 +2086,7 @@ func (x *SyncLoop) String() string {
 func (*SyncLoop) ProtoMessage() {}
 
 func (x *SyncLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2568,7 +2099,7 @@ func (x *SyncLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncLoop.ProtoReflect.Descriptor instead.
 func (*SyncLoop) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SyncLoop) GetCount() uint64 {
@@ -2610,7 +2141,7 @@ type HeadState struct {
 
 func (x *HeadState) Reset() {
 	*x = HeadState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2622,7 +2153,7 @@ func (x *HeadState) String() string {
 func (*HeadState) ProtoMessage() {}
 
 func (x *HeadState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2635,7 +2166,7 @@ func (x *HeadState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeadState.ProtoReflect.Descriptor instead.
 func (*HeadState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HeadState) GetDelivered() []uint64 {
@@ -2718,7 +2249,7 @@ type PartnerHead struct {
 
 func (x *PartnerHead) Reset() {
 	*x = PartnerHead{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2730,7 +2261,7 @@ func (x *PartnerHead) String() string {
 func (*PartnerHead) ProtoMessage() {}
 
 func (x *PartnerHead) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2743,7 +2274,7 @@ func (x *PartnerHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerHead.ProtoReflect.Descriptor instead.
 func (*PartnerHead) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PartnerHead) GetMatchedMillis() int64 {
@@ -2813,7 +2344,7 @@ type LostOp struct {
 
 func (x *LostOp) Reset() {
 	*x = LostOp{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2825,7 +2356,7 @@ func (x *LostOp) String() string {
 func (*LostOp) ProtoMessage() {}
 
 func (x *LostOp) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2838,7 +2369,7 @@ func (x *LostOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostOp.ProtoReflect.Descriptor instead.
 func (*LostOp) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LostOp) GetOp() *OpID {
@@ -2853,59 +2384,6 @@ func (x *LostOp) GetStamp() uint64 {
 		return x.Stamp
 	}
 	return 0
-}
-
-// EarlyWrites lists writes to tables that were started before their steps were committed.
-type EarlyWrites struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Systems       []string               `protobuf:"bytes,1,rep,name=systems" json:"systems,omitempty"` // one for each intent
-	Intents       []*Intent              `protobuf:"bytes,2,rep,name=intents" json:"intents,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *EarlyWrites) Reset() {
-	*x = EarlyWrites{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *EarlyWrites) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*EarlyWrites) ProtoMessage() {}
-
-func (x *EarlyWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use EarlyWrites.ProtoReflect.Descriptor instead.
-func (*EarlyWrites) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{32}
-}
-
-func (x *EarlyWrites) GetSystems() []string {
-	if x != nil {
-		return x.Systems
-	}
-	return nil
-}
-
-func (x *EarlyWrites) GetIntents() []*Intent {
-	if x != nil {
-		return x.Intents
-	}
-	return nil
 }
 
 var File_entente_agent_v1_core_proto protoreflect.FileDescriptor
@@ -3067,60 +2545,11 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\fsince_millis\x18\x02 \x01(\x03R\vsinceMillis\x12.\n" +
 	"\x13window_start_millis\x18\x03 \x01(\x03R\x11windowStartMillis\x12\x14\n" +
 	"\x05count\x18\x04 \x01(\x04R\x05count\x12\x14\n" +
-	"\x05limit\x18\x05 \x01(\x04R\x05limit\"\xcb\x05\n" +
-	"\x06Intent\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
-	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x14\n" +
-	"\x05state\x18\x03 \x01(\rR\x05state\x12\x16\n" +
-	"\x06record\x18\x04 \x01(\fR\x06record\x12\x14\n" +
-	"\x05child\x18\x05 \x01(\fR\x05child\x12\x10\n" +
-	"\x03key\x18\x06 \x01(\tR\x03key\x12\x1a\n" +
-	"\brevision\x18\a \x01(\tR\brevision\x12\x12\n" +
-	"\x04mark\x18\b \x01(\tR\x04mark\x12#\n" +
-	"\rcalled_millis\x18\t \x01(\x03R\fcalledMillis\x12!\n" +
-	"\fsince_millis\x18\n" +
-	" \x01(\x03R\vsinceMillis\x12\x1a\n" +
-	"\battempts\x18\v \x01(\x04R\battempts\x12\x1f\n" +
-	"\vreceipt_key\x18\f \x01(\tR\n" +
-	"receiptKey\x12)\n" +
-	"\x10receipt_revision\x18\r \x01(\tR\x0freceiptRevision\x12#\n" +
-	"\rreceipt_entry\x18\x0e \x01(\tR\freceiptEntry\x12\x1b\n" +
-	"\tmay_exist\x18\x0f \x01(\bR\bmayExist\x125\n" +
-	"\x06fields\x18\x10 \x03(\v2\x1d.entente.agent.v1.IntentFieldR\x06fields\x12\x1e\n" +
-	"\n" +
-	"collection\x18\x11 \x01(\tR\n" +
-	"collection\x122\n" +
-	"\x05entry\x18\x12 \x01(\v2\x1c.entente.agent.v1.EntryInputR\x05entry\x12%\n" +
-	"\x0econtent_digest\x18\x13 \x01(\tR\rcontentDigest\x12;\n" +
-	"\rentry_version\x18\x14 \x01(\v2\x16.entente.agent.v1.OpIDR\fentryVersion\x12 \n" +
-	"\vcorrelation\x18\x15 \x01(\tR\vcorrelation\x12\x14\n" +
-	"\x05reply\x18\x16 \x01(\rR\x05reply\"\xf1\x01\n" +
-	"\vIntentField\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
-	"\x06before\x18\x02 \x01(\tR\x06before\x12\x16\n" +
-	"\x06writes\x18\x03 \x01(\tR\x06writes\x12.\n" +
-	"\x06author\x18\x04 \x01(\v2\x16.entente.agent.v1.OpIDR\x06author\x12\x10\n" +
-	"\x03seq\x18\x05 \x01(\x04R\x03seq\x12\x14\n" +
-	"\x05stamp\x18\x06 \x01(\x06R\x05stamp\x12!\n" +
-	"\forigin_epoch\x18\a \x01(\x06R\voriginEpoch\x12#\n" +
-	"\rorigin_offset\x18\b \x01(\x04R\foriginOffset\"\xaf\x01\n" +
-	"\n" +
-	"EntryInput\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\x12\x1b\n" +
-	"\tat_millis\x18\x02 \x01(\x03R\batMillis\x12\x12\n" +
-	"\x04body\x18\x03 \x01(\tR\x04body\x12\x1a\n" +
-	"\binternal\x18\x04 \x01(\bR\binternal\x12\x18\n" +
-	"\aseconds\x18\x05 \x01(\x03R\aseconds\x12\x12\n" +
-	"\x04name\x18\x06 \x01(\tR\x04name\x12\x14\n" +
-	"\x05bytes\x18\a \x01(\x03R\x05bytes\"\x85\x01\n" +
+	"\x05limit\x18\x05 \x01(\x04R\x05limit\"\x85\x01\n" +
 	"\rBackfillTimes\x12)\n" +
 	"\x10connected_millis\x18\x01 \x01(\x03R\x0fconnectedMillis\x12#\n" +
 	"\rbefore_millis\x18\x02 \x01(\x03R\fbeforeMillis\x12$\n" +
-	"\x0eclock_set_back\x18\x03 \x01(\bR\fclockSetBack\"~\n" +
-	"\tDuplicate\x120\n" +
-	"\x06create\x18\x01 \x01(\v2\x18.entente.agent.v1.IntentR\x06create\x12%\n" +
-	"\x0ecreated_millis\x18\x02 \x01(\x03R\rcreatedMillis\x12\x18\n" +
-	"\adeleted\x18\x03 \x01(\bR\adeleted\"\xbc\x01\n" +
+	"\x0eclock_set_back\x18\x03 \x01(\bR\fclockSetBack\"\xbc\x01\n" +
 	"\fDefendedEdit\x12&\n" +
 	"\x02op\x18\x01 \x01(\v2\x16.entente.agent.v1.OpIDR\x02op\x12\x16\n" +
 	"\x06merges\x18\x02 \x01(\x04R\x06merges\x122\n" +
@@ -3175,10 +2604,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\x05split\x18\b \x01(\bR\x05split\"F\n" +
 	"\x06LostOp\x12&\n" +
 	"\x02op\x18\x01 \x01(\v2\x16.entente.agent.v1.OpIDR\x02op\x12\x14\n" +
-	"\x05stamp\x18\x02 \x01(\x06R\x05stamp\"[\n" +
-	"\vEarlyWrites\x12\x18\n" +
-	"\asystems\x18\x01 \x03(\tR\asystems\x122\n" +
-	"\aintents\x18\x02 \x03(\v2\x18.entente.agent.v1.IntentR\aintentsBGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"\x05stamp\x18\x02 \x01(\x06R\x05stampBGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_entente_agent_v1_core_proto_rawDescOnce sync.Once
@@ -3192,7 +2618,7 @@ func file_entente_agent_v1_core_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_core_proto_rawDescData
 }
 
-var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*Identity)(nil),        // 0: entente.agent.v1.Identity
 	(*SystemState)(nil),     // 1: entente.agent.v1.SystemState
@@ -3212,55 +2638,44 @@ var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*OpenConflict)(nil),    // 15: entente.agent.v1.OpenConflict
 	(*AlertCount)(nil),      // 16: entente.agent.v1.AlertCount
 	(*Brake)(nil),           // 17: entente.agent.v1.Brake
-	(*Intent)(nil),          // 18: entente.agent.v1.Intent
-	(*IntentField)(nil),     // 19: entente.agent.v1.IntentField
-	(*EntryInput)(nil),      // 20: entente.agent.v1.EntryInput
-	(*BackfillTimes)(nil),   // 21: entente.agent.v1.BackfillTimes
-	(*Duplicate)(nil),       // 22: entente.agent.v1.Duplicate
-	(*DefendedEdit)(nil),    // 23: entente.agent.v1.DefendedEdit
-	(*Ancestor)(nil),        // 24: entente.agent.v1.Ancestor
-	(*FileSum)(nil),         // 25: entente.agent.v1.FileSum
-	(*Recheck)(nil),         // 26: entente.agent.v1.Recheck
-	(*Pause)(nil),           // 27: entente.agent.v1.Pause
-	(*SyncLoop)(nil),        // 28: entente.agent.v1.SyncLoop
-	(*HeadState)(nil),       // 29: entente.agent.v1.HeadState
-	(*PartnerHead)(nil),     // 30: entente.agent.v1.PartnerHead
-	(*LostOp)(nil),          // 31: entente.agent.v1.LostOp
-	(*EarlyWrites)(nil),     // 32: entente.agent.v1.EarlyWrites
-	(*Position)(nil),        // 33: entente.agent.v1.Position
-	(*OpID)(nil),            // 34: entente.agent.v1.OpID
-	(*Base)(nil),            // 35: entente.agent.v1.Base
+	(*BackfillTimes)(nil),   // 18: entente.agent.v1.BackfillTimes
+	(*DefendedEdit)(nil),    // 19: entente.agent.v1.DefendedEdit
+	(*Ancestor)(nil),        // 20: entente.agent.v1.Ancestor
+	(*FileSum)(nil),         // 21: entente.agent.v1.FileSum
+	(*Recheck)(nil),         // 22: entente.agent.v1.Recheck
+	(*Pause)(nil),           // 23: entente.agent.v1.Pause
+	(*SyncLoop)(nil),        // 24: entente.agent.v1.SyncLoop
+	(*HeadState)(nil),       // 25: entente.agent.v1.HeadState
+	(*PartnerHead)(nil),     // 26: entente.agent.v1.PartnerHead
+	(*LostOp)(nil),          // 27: entente.agent.v1.LostOp
+	(*Position)(nil),        // 28: entente.agent.v1.Position
+	(*OpID)(nil),            // 29: entente.agent.v1.OpID
+	(*Base)(nil),            // 30: entente.agent.v1.Base
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
 	13, // 0: entente.agent.v1.SystemState.groups:type_name -> entente.agent.v1.RefusalGroup
-	26, // 1: entente.agent.v1.SystemState.recheck:type_name -> entente.agent.v1.Recheck
+	22, // 1: entente.agent.v1.SystemState.recheck:type_name -> entente.agent.v1.Recheck
 	5,  // 2: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
 	4,  // 3: entente.agent.v1.SystemState.existing:type_name -> entente.agent.v1.ExistingRecords
-	33, // 4: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
+	28, // 4: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
 	2,  // 5: entente.agent.v1.TableRecovery.position:type_name -> entente.agent.v1.TablePosition
 	11, // 6: entente.agent.v1.Holds.open:type_name -> entente.agent.v1.Hold
 	10, // 7: entente.agent.v1.Holds.decisions:type_name -> entente.agent.v1.Decision
 	14, // 8: entente.agent.v1.Holds.search:type_name -> entente.agent.v1.CreateSearch
-	34, // 9: entente.agent.v1.Decision.version:type_name -> entente.agent.v1.OpID
-	34, // 10: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
+	29, // 9: entente.agent.v1.Decision.version:type_name -> entente.agent.v1.OpID
+	29, // 10: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
 	12, // 11: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
-	19, // 12: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
-	20, // 13: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
-	34, // 14: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
-	34, // 15: entente.agent.v1.IntentField.author:type_name -> entente.agent.v1.OpID
-	18, // 16: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
-	34, // 17: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
-	35, // 18: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
-	24, // 19: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
-	34, // 20: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
-	33, // 21: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
-	34, // 22: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
-	18, // 23: entente.agent.v1.EarlyWrites.intents:type_name -> entente.agent.v1.Intent
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	29, // 12: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
+	30, // 13: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
+	20, // 14: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
+	29, // 15: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
+	28, // 16: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
+	29, // 17: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
+	18, // [18:18] is the sub-list for method output_type
+	18, // [18:18] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_core_proto_init() }
@@ -3275,7 +2690,7 @@ func file_entente_agent_v1_core_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_core_proto_rawDesc), len(file_entente_agent_v1_core_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   33,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
