@@ -40,6 +40,9 @@ func (l *Poller) fetchPage(ctx context.Context, list listFunc, q connectors.Quer
 		if err != nil {
 			return connectors.Page{}, err
 		}
+		if len(page.Items) > 0 {
+			l.ExpectRows()
+		}
 		return page, nil
 	}
 }

@@ -17,7 +17,7 @@ const (
 	// reloadWait is how long rows must stay absent, with none coming back, to count as deleted. A table that is
 	// emptied and loaded again within that time loses nothing.
 	reloadWait = 5 * time.Second
-	// A check for absent rows is repeated once a record that was listed before it has been linked, and then hourly.
+	// A check for absent rows is repeated once the records that were seen before it have been linked, if there were any, and then hourly.
 	recheckDelay, checkInterval = maxListedAge + reloadWait, time.Hour
 	// checkPauseFactor keeps the checks of a large table from taking more than a fifth of the time.
 	checkPauseFactor = 4
@@ -153,6 +153,10 @@ func (l *Poller) keepsKeys(ctx context.Context, space string) bool {
 	return k.kept[space]
 }
 
+// ExpectRows must be called before the core gets the first record, and before the first write. From then on, a row may be deleted
+// before WatchDeletes looks, but linked afterward.
+func (l *Poller) ExpectRows() { l.sawRows.Store(true) }
+
 // WatchDeletes finds the deleted rows that polls do not list, until ctx ends. It returns at once unless the connector
 // is a table and a connectors.AbsenceChecker. It returns an error only if the store fails.
 func (l *Poller) WatchDeletes(ctx context.Context) error {
@@ -165,7 +169,9 @@ func (l *Poller) WatchDeletes(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-l.checkNow:
-			wait = recheckDelay
+			if wait = checkInterval; l.sawRows.Load() || l.rewritten.Load() || l.restored.Load() {
+				wait = recheckDelay
+			}
 		case <-time.After(wait):
 			wait = checkInterval
 		}

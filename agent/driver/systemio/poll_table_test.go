@@ -2,7 +2,6 @@ package systemio_test
 
 import (
 	"context"
-	"log/slog"
 	"slices"
 	"sync"
 	"testing"
@@ -56,20 +55,7 @@ func TestRowsVanishOnceTheReloadHasEnded(t *testing.T) {
 				return page("new", false), nil
 			}}
 			table := reloadedTable{d, time.Now(), map[connectors.Key]time.Duration{"1": 4 * time.Second, "2": 9 * time.Second}}
-			l := systemio.NewPoller(systemio.PollerConfig{
-				System: "table", Connector: table, Shadows: table, Engine: d, Cursors: d, Now: time.Now, Log: slog.New(slog.DiscardHandler),
-			})
-			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
-			defer cancel()
-			var loops sync.WaitGroup
-			for _, run := range []func(context.Context) error{l.Run, l.WatchDeletes} {
-				loops.Go(func() {
-					if err := run(ctx); err != nil {
-						t.Error(err)
-					}
-				})
-			}
-			loops.Wait()
+			watchDeletes(t, systemio.PollerConfig{System: "table", Connector: table, Shadows: table, Engine: d, Cursors: d, Now: time.Now}, 30*time.Second)
 			var keys []connectors.Key
 			for _, e := range d.received() {
 				if v, ok := e.(event.Vanished); ok && v.Restored == restored {
@@ -81,4 +67,49 @@ func TestRowsVanishOnceTheReloadHasEnded(t *testing.T) {
 			}
 		})
 	}
+}
+
+// countedTable has no linked rows, and counts the checks for absent ones.
+type countedTable struct {
+	reloadedTable
+	checks *int
+}
+
+func (c countedTable) ActiveKeys(connectors.Key, int) ([]connectors.Key, error) {
+	*c.checks++
+	return nil, nil
+}
+
+func TestCheckIsRepeatedOnlyIfRowsWereSeenBefore(t *testing.T) {
+	for want, first := range map[int]connectors.Page{1: page("new", false), 2: page("new", false, "1")} {
+		synctest.Test(t, func(t *testing.T) {
+			d := &fake{cursor: connectors.Cursor("old"), changes: func(cursor string) (connectors.Page, error) {
+				if cursor == "old" {
+					return first, nil
+				}
+				return page("new", false), nil
+			}}
+			table := countedTable{reloadedTable{fake: d}, new(int)}
+			watchDeletes(t, systemio.PollerConfig{System: "table", Connector: table, Shadows: table, Engine: d, Cursors: d, Now: time.Now}, 10*time.Minute)
+			if *table.checks != want {
+				t.Errorf("%d checks after a listing of %d rows, want %d", *table.checks, len(first.Items), want)
+			}
+		})
+	}
+}
+
+// watchDeletes runs a poller for a while.
+func watchDeletes(t *testing.T, c systemio.PollerConfig, duration time.Duration) {
+	l := systemio.NewPoller(c)
+	ctx, cancel := context.WithTimeout(t.Context(), duration)
+	defer cancel()
+	var loops sync.WaitGroup
+	for _, run := range []func(context.Context) error{l.Run, l.WatchDeletes} {
+		loops.Go(func() {
+			if err := run(ctx); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	loops.Wait()
 }
