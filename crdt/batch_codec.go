@@ -259,10 +259,14 @@ func (d *batchDecoder) decodeOp(m message, seq Seq, at place) {
 	o.Stamp ^= Stamp(m.number(4, math.MaxUint64))
 	o.Evidence.Class ^= EvidenceClass(m.number(5, math.MaxUint8))
 	o.Evidence.UncertaintyMillis ^= uint32(m.number(6, math.MaxUint32))
-	base := m.message(7)
-	o.Base.Pred = OpID{decodeAuthor(base.message(1), o.Base.Pred.Author), Seq(base.number(2, math.MaxUint64))}
-	o.Base.Origin = Position{Epoch(base.fixed64(3)), Offset(base.number(4, math.MaxUint64))}
-	m.check(len(m.rest)+len(base.rest) == 0)
+	known := o.Base.Pred.Author
+	if o.Base = (Base{}); m.has(7) {
+		base := m.message(7)
+		o.Base.Pred = OpID{decodeAuthor(base.message(1), known), Seq(base.number(2, math.MaxUint64))}
+		o.Base.Origin = Position{Epoch(base.fixed64(3)), Offset(base.number(4, math.MaxUint64))}
+		m.check(len(base.rest) == 0)
+	}
+	m.check(len(m.rest) == 0)
 	if limit := o.Key.Field.ValueBytesMax(); len(o.Value) > limit && d.err == nil {
 		d.err = fmt.Errorf("%w of %d bytes, limit %d", ErrOversize, len(o.Value), limit)
 	}

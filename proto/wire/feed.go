@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/entente-sync/entente/crdt"
@@ -66,6 +67,15 @@ func (e *EncodedEntries) Decode(pact crdt.Pact) ([]Entry, error) {
 // opBuffers holds zero ops for decodeFeedBatch.
 var opBuffers = sync.Pool{New: func() any { return new([MaxFeedEntries]crdt.Op) }}
 
+var entryBuffers = sync.Pool{New: func() any { return &[]Entry{} }}
+
+// Release lets a later batch use the memory of the entries of a received batch. Calling it is optional.
+func (b *FeedBatch) Release() {
+	clear(b.Entries)
+	entryBuffers.Put(new(b.Entries[:0]))
+	b.Entries = nil
+}
+
 // decodeFeedBatch computes the digest of each op itself. For isOwn, see FeedClient.IsOwn.
 func decodeFeedBatch(pact crdt.Pact, m *syncv1.SubscribeResponse, isOwn func(first *crdt.Op) bool) (_ FeedBatch, err error) {
 	if n := len(m.GetLineage()); n > MaxLineage {
@@ -85,7 +95,7 @@ func decodeFeedBatch(pact crdt.Pact, m *syncv1.SubscribeResponse, isOwn func(fir
 	}
 	defer opBuffers.Put(buffer)
 	defer clear(ops)
-	out.Entries = make([]Entry, 0, len(ops))
+	out.Entries = slices.Grow(*entryBuffers.Get().(*[]Entry), len(ops))
 	last := crdt.Offset(0)
 	var batch *crdt.Batch
 	own := false

@@ -51,6 +51,7 @@ func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pac
 		if err != nil {
 			return verifiedBatch{}, fmt.Errorf("subscribe to %s: %w", pact, streamError(ctx, err))
 		}
+		defer batch.Release()
 		l.recordContact()
 		return l.verifyChunks(pact, &batch), nil
 	}
@@ -150,7 +151,7 @@ func (l *Loop) addVerified(ev *event.FeedBatch, entries []wire.Entry) (awaited *
 		case err == nil:
 			ev.Entries = append(ev.Entries, *r)
 		case errors.Is(err, keyring.ErrNewerVersion):
-			return &entries[i]
+			return new(entries[i])
 		default:
 			ev.Unverified = append(ev.Unverified, event.UnverifiedOp{Op: r.Op, Err: err})
 		}
