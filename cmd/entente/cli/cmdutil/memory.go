@@ -26,7 +26,7 @@ const (
 // between collections, until the Go runtime has agentMemoryBytes in total. Unlike a percentage, that
 // limit holds while the store's buffers come and go. It is raised if the live heap comes close to it.
 const (
-	agentMemoryBytes = 176 << 20
+	agentMemoryBytes = 188 << 20
 	agentGCPercent   = 400
 )
 

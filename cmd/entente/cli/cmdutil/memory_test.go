@@ -24,7 +24,7 @@ func TestHubGCPercent(t *testing.T) {
 }
 
 func TestAgentMemoryLimit(t *testing.T) {
-	for live, want := range map[uint64]int64{0: 176, 100: 176, 140: 212, 640: 784} {
+	for live, want := range map[uint64]int64{0: 188, 100: 188, 140: 212, 640: 784} {
 		if got := agentMemoryLimit(live<<20, 16<<20) >> 20; got != want {
 			t.Errorf("%d MiB live: %d MiB, want %d", live, got, want)
 		}
