@@ -114,7 +114,7 @@ func CompareSample(tx store.Tx, config *model.Config, system string, keys []conn
 func hasEdit(b model.Binding, sh *shadow.Record, rec *connectors.Record) bool {
 	recreated := func(local string) bool { return sh.FieldSerial != 0 && rec.FieldSerials[local] > sh.FieldSerial }
 	return slices.ContainsFunc(b.Fields(), func(f crdt.Field) bool {
-		old, locals := sh.Fields.Get(f).Observed, b.Locals(f)
+		old, locals := sh.Field(f).Observed, b.Locals(f)
 		return b.Sends(f) && old != "" && model.HasAll(rec.Fields, locals) && !old.Matches(rec.Fields, locals) && !slices.ContainsFunc(locals, recreated)
 	})
 }

@@ -247,7 +247,7 @@ func hasUnidentifiedPerson(tx store.Tx, p *pact.Pact, system *System, key crdt.K
 	if !linked {
 		return false, nil
 	}
-	observed := sh.Fields.Get(key.Field).Observed.Tuple()
+	observed := sh.Field(key.Field).Observed.Tuple()
 	isSet := slices.ContainsFunc(b.Locals(key.Field), func(name string) bool { return !model.TrimTextValue(observed.Get(name)).IsNull() })
 	v, problem := b.Get(key.Field, observed)
 	return isSet && v.IsNull() && (problem == nil || problem.UnknownPerson), nil
@@ -274,7 +274,7 @@ func compareShadow(tx store.Tx, t *timeline, system *System, key crdt.Key, field
 			}
 			current = present
 		case adminv1.ExplainFieldResponse_SHAPE_COUNTER:
-			n, _ := system.Binding().Get(key.Field, sh.Fields.Get(key.Field).Observed.Tuple())
+			n, _ := system.Binding().Get(key.Field, sh.Field(key.Field).Observed.Tuple())
 			present, current = !n.IsNull(), field.CounterTotal != nil && n.AsInt() == *field.CounterTotal
 		}
 		anyPresent, allCurrent = anyPresent || present, allCurrent && current

@@ -10,6 +10,16 @@ import (
 // FieldEntry is the register that holds a child record's content.
 const FieldEntry crdt.Field = "entry"
 
+// HasType reports whether the type of any field of p.Record matches.
+func (p *Pact) HasType(match func(FieldType) bool) bool {
+	for i := range p.Fields {
+		if match(p.Fields[i].Type) {
+			return true
+		}
+	}
+	return false
+}
+
 // Field returns the field of the type p.Record with the given name.
 func (p *Pact) Field(name crdt.Field) (*Field, bool) { return findField(p.Fields, name) }
 

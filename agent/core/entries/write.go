@@ -411,7 +411,7 @@ func WriteEntriesFirst(p *plan.Planner, reverting bool) (opened bool) {
 			continue
 		}
 		r := p.Desired(p.Key(f))
-		pending = r.Op.ID() != p.Shadow.Fields.Get(f).Version.ID
+		pending = r.Op.ID() != p.Shadow.Field(f).Version.ID
 	}
 	if !pending {
 		return false

@@ -30,6 +30,9 @@ func receiveWithinLimit(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) error {
 			return err
 		}
 	}
+	if err := preloadRecords(t, e.Entries); err != nil {
+		return err
+	}
 	limit := memberLimit(t, e.Pact)
 	for i := 0; i < len(e.Entries); i++ {
 		if e.Entries[i].Op.Key.Pact != e.Pact {
@@ -115,6 +118,16 @@ func RereadIfLimitRaised(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
 	for _, site := range usage.Sites {
 		if site.DroppingAt != 0 && site.DroppingAt < memberLimit(t, name) {
 			f.Offset, f.CaughtUp = 0, false
+		}
+	}
+	return err
+}
+
+// preloadRecords reads the rows that other agents' ops change. One after the other, that takes less time than between the rules.
+func preloadRecords(t *txn.Txn, registers []crdt.Register) (err error) {
+	for i := 0; i < len(registers) && err == nil; i++ {
+		if op := &registers[i].Op; !t.IsOwnAuthor(op.Author) {
+			_, err = txn.ReceivedRecord(t, &op.Key)
 		}
 	}
 	return err

@@ -221,7 +221,7 @@ func holdDroppedOp(t *txn.Txn, op *crdt.Op, onBase shadow.Version, code, message
 		if err != nil {
 			return err
 		}
-		if sh != nil && sh.Fields.Get(op.Key.Field).Version.ID != op.ID() && !merge && !op.Key.Field.Reserved() {
+		if sh != nil && sh.Field(op.Key.Field).Version.ID != op.ID() && !merge && !op.Key.Field.Reserved() {
 			continue // another system made the edit
 		}
 		if code == pact.ReasonField && !op.Key.Field.Reserved() && (sh == nil || t.IsUnbound(system, op.Key.Field)) {

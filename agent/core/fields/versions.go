@@ -14,7 +14,7 @@ func ReplaceVersion(t *txn.Txn, key crdt.Key, from crdt.OpID, to shadow.Version)
 		if err != nil {
 			return err
 		}
-		if sh != nil && sh.Fields.Get(key.Field).Version.ID == from {
+		if sh != nil && sh.Field(key.Field).Version.ID == from {
 			f := sh.Fields.Get(key.Field)
 			f.Version = to
 			sh.Fields.Set(key.Field, f)

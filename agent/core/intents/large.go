@@ -35,7 +35,7 @@ func addLargeValues(t *txn.Txn, in *plan.Intent, e *effect.Write) error {
 		return err
 	}
 	for _, f := range b.Fields() {
-		replace(f, sh.Fields.Get(f).Observed.Tuple())
+		replace(f, sh.Field(f).Observed.Tuple())
 	}
 	return nil
 }

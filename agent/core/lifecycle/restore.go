@@ -96,7 +96,7 @@ func rowDiffers(p *plan.Planner) bool {
 
 // fieldDiffers reports whether a field has a value that neither its shadow nor the open write in, if any, explains.
 func fieldDiffers(p *plan.Planner, in *plan.Intent, f crdt.Field) bool {
-	old, locals := p.Shadow.Fields.Get(f).Observed, p.Sys.Binding.Locals(f)
+	old, locals := p.Shadow.Field(f).Observed, p.Sys.Binding.Locals(f)
 	if old == "" || !model.HasAll(p.Rec.Fields, locals) {
 		return false
 	}
@@ -227,7 +227,7 @@ func lostItems(p *plan.Planner) bool {
 		field, ok := p.Pact.Field(f)
 		return ok && field.Type == pact.TypeItems && slices.ContainsFunc(p.Sys.Binding.Locals(f), func(local string) bool {
 			items, read := p.Rec.Fields[local]
-			return read && items.Len() < p.Shadow.Fields.Get(f).Observed.Get(local).Len()
+			return read && items.Len() < p.Shadow.Field(f).Observed.Get(local).Len()
 		})
 	})
 }
@@ -237,6 +237,6 @@ func lostItems(p *plan.Planner) bool {
 func sameNaturalKey(p *plan.Planner) bool {
 	return len(p.Pact.Key) > 0 && !slices.ContainsFunc(p.Pact.Key, func(f crdt.Field) bool {
 		observed, complete := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f))
-		return !complete || !p.Shadow.Fields.Get(f).Observed.Equal(observed)
+		return !complete || !p.Shadow.Field(f).Observed.Equal(observed)
 	})
 }

@@ -133,7 +133,7 @@ func adoptUnblocking(p *plan.Planner, in *plan.Intent) (applied bool) {
 	for _, f := range p.Sys.Binding.Fields() {
 		locals := p.Sys.Binding.Locals(f)
 		observed, complete := model.TupleOf(p.Rec.Fields, locals)
-		if !complete || p.Shadow.Fields.Get(f).Observed.Matches(p.Rec.Fields, locals) {
+		if !complete || p.Shadow.Field(f).Observed.Matches(p.Rec.Fields, locals) {
 			continue
 		}
 		if written, ok := writes.Only(locals); untouched || ok && len(model.ChangedValues(written, p.Rec.Fields)) == 0 {

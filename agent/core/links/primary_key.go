@@ -97,8 +97,11 @@ func IndexShared(t *txn.Txn, rc *plan.Context) error {
 			return err
 		}
 	}
+	if !rc.Pact.PrimaryKey {
+		return nil
+	}
 	natural, ok := localNaturalKey(t, rc)
-	if !ok || !rc.Pact.PrimaryKey {
+	if !ok {
 		return nil
 	}
 	return inbox.IndexNaturalKey(t.Tx, rc.Pact.Name, natural, rc.Shadow.ID)

@@ -212,7 +212,7 @@ func applyAction(r *run, action plan.Action) error {
 
 	case plan.Notify:
 		t.AddEffect(a.Notice)
-	case plan.Journal:
+	case *plan.Journal:
 		t.AddJournalLine(r.Pact.Name, a.Record, a.Line)
 	default:
 		return fmt.Errorf("agent core: unknown action %T", action)

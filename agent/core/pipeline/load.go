@@ -54,10 +54,8 @@ func (r *run) allowance(kind model.BrakeKind) uint64 {
 
 // loadHolds loads the holds and the open write that the store has under an ID, unless they are loaded.
 func loadHolds(r *run, id crdt.RecordID) *plan.Record {
-	known := r.Records[id]
-	if known == nil {
-		known = new(plan.Record)
-		r.Records[id] = known
+	known, added := r.AddRecord(id)
+	if added {
 		known.Holds, known.Write = get(waits.LoadHolds(r.t.Tx, r.System, id))(r), clone(get(intents.Load(r.t, r.System, id))(r))
 	}
 	return known

@@ -23,7 +23,7 @@ import (
 func loadEntries(r *run) {
 	known := r.Record(r.ID)
 	isEntryWrite := func(in *plan.Intent) bool { return in != nil && in.IsEntryWrite() }
-	if !slices.ContainsFunc(r.Pact.Fields, func(f pact.Field) bool { return f.Type.IsCollection() }) && r.Sys.OnDelete.Comment == "" &&
+	if !r.Pact.HasType(pact.FieldType.IsCollection) && r.Sys.OnDelete.Comment == "" &&
 		!isEntryWrite(known.Write) && !isEntryWrite(r.Suspended) && !slices.ContainsFunc(known.Unconfirmed, isEntryWrite) { // a collection may have been removed
 		return
 	}

@@ -336,7 +336,7 @@ func (ForgetFetched) isAction()     {}
 func (DiscoverMerge) isAction()     {}
 func (AddCommand) isAction()        {}
 func (Notify) isAction()            {}
-func (Journal) isAction()           {}
+func (*Journal) isAction()          {}
 func (Task) isAction()              {}
 func (SetSearch) isAction()         {}
 func (ClaimUniqueValues) isAction() {}

@@ -41,7 +41,7 @@ func Attribute(p *Planner, in *Intent) Attribution {
 	rec.History, p.OwnAccount = slices.Clone(rec.History), slices.Clip(p.OwnAccount)
 	for _, f := range p.Sys.Binding.Fields() {
 		created := in != nil && in.Kind == connectors.WriteCreate
-		if !KindOf(p.Pact, f).Versioned() || p.Shadow.Fields.Get(f).Observed == "" && !created {
+		if !KindOf(p.Pact, f).Versioned() || p.Shadow.Field(f).Observed == "" && !created {
 			continue
 		}
 		for _, local := range p.Sys.Binding.Locals(f) {

@@ -94,7 +94,7 @@ func findAutomated(p *Planner, f crdt.Field, observed model.Tuple) (a automated,
 // if the system has no history or runs its rules under a person's name.
 func changedByEntryWrite(p *Planner, f crdt.Field) bool {
 	in, locals := p.LastWrite, p.Sys.Binding.Locals(f)
-	if !isPromptReadBack(p, in) || in.Kind != connectors.WriteAddEntry || !isStatus(p, f) || p.Shadow.Fields.Get(f).Debounce != nil {
+	if !isPromptReadBack(p, in) || in.Kind != connectors.WriteAddEntry || !isStatus(p, f) || p.Shadow.Field(f).Debounce != nil {
 		return false
 	}
 	changes, complete := newChanges(p, locals)
@@ -154,7 +154,7 @@ func captureAutomated(p *Planner, f crdt.Field, observed model.Tuple) (captured 
 		return false
 	}
 	want := desiredRegister(p, f)
-	if want.Op.ID() != p.Shadow.Fields.Get(f).Version.ID && mapsTo(p, f, observed, want) {
+	if want.Op.ID() != p.Shadow.Field(f).Version.ID && mapsTo(p, f, observed, want) {
 		return false // the pact has a newer version with this very value
 	}
 	before, _ := model.TupleOf(a.before.Fields, p.Sys.Binding.Locals(f))
@@ -289,7 +289,7 @@ func refusesWrite(p *Planner, f crdt.Field, a automated) bool {
 		return slices.Contains(p.replaced, f)
 	}
 	if c := p.Rec.History[a.newest]; c.Actor == OwnRule { // at any other time, it may be a person with the agent's account
-		return isWriting(p.LastWrite, f) && c.At.Sub(time.UnixMilli(p.Shadow.Fields.Get(f).WroteMillis)) <= time.Second
+		return isWriting(p.LastWrite, f) && c.At.Sub(time.UnixMilli(p.Shadow.Field(f).WroteMillis)) <= time.Second
 	}
 	return FollowsOwnWriteOf(p.Rec, a.newest, p.Sys.Binding.Locals(f), maxReactionDelay)
 }
@@ -439,7 +439,7 @@ func replacedOnWrite(p *Planner, f crdt.Field, w FieldWrite, stored model.Tuple)
 // replacedByRule reports whether the other choice that the system stored for w is a rule's change. If
 // the binding reverts such changes, writing again would have the same result, so it is not one.
 func replacedByRule(p *Planner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
-	if p.Sys.OnAutomation == model.AutomationRevert || isRanked(p, f) || statusOf(p, f) != "" || !replacedOnWrite(p, f, w, stored) {
+	if !replacedOnWrite(p, f, w, stored) || p.Sys.OnAutomation == model.AutomationRevert || isRanked(p, f) || statusOf(p, f) != "" {
 		return false
 	}
 	val, problem := p.Sys.Binding.Get(f, stored)

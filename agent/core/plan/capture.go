@@ -55,19 +55,15 @@ func (scalar) capture(p *Planner, f crdt.Field) {
 
 // matchesShadow reports whether f has the values of its shadow, and is neither debounced nor being reverted.
 func matchesShadow(p *Planner, f crdt.Field, locals []string) bool {
-	sh := p.Shadow.Fields.Get(f)
+	sh := p.Shadow.Field(f)
 	return sh.Debounce == nil && sh.Reverting == "" && sh.Observed.Matches(p.Rec.Fields, locals)
 }
 
 // beginCapture returns the local values of a field that may have changed. It reports false if the system did not
 // return them, or if they are an automation's change that is not shared, which it then handles.
 func beginCapture(p *Planner, f crdt.Field) (observed model.Tuple, ok bool) {
-	locals := p.Sys.Binding.Locals(f)
-	if !model.HasAll(p.Rec.Fields, locals) {
-		return nil, false
-	}
-	observed, _ = model.TupleOf(p.Rec.Fields, locals)
-	return observed, !continueRevert(p, f, observed) && !captureAutomated(p, f, observed)
+	observed, ok = model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f))
+	return observed, ok && !continueRevert(p, f, observed) && !captureAutomated(p, f, observed)
 }
 
 // captureValue compares the local values of a field with its shadow.
@@ -311,7 +307,7 @@ func emitEdit(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, b
 	if !ok {
 		return
 	}
-	next := shadow.Field{Observed: shadow.ValuesOf(observed), Version: op, PartnerHasOwn: p.Shadow.Fields.Get(f).PartnerHasOwn}
+	next := shadow.Field{Observed: shadow.ValuesOf(observed), Version: op, PartnerHasOwn: p.Shadow.Field(f).PartnerHasOwn}
 	setShadow(p, f, keepEchoPair(p, f, next))
 	finishEdit(p, f)
 }
@@ -346,14 +342,15 @@ func emitFieldOp(p *Planner, f crdt.Field, val value.Value, base editBase, when 
 	if onto != nil {
 		version = p.VersionOf(&onto.Register)
 	}
-	op := &Op{Key: fieldKey(p, f), Value: val, Base: version.Base(), Above: max(version.Stamp, base.above), When: when, Ahead: p.ClockAhead}
+	op := alloc(&p.edits)
+	*op = Op{Key: fieldKey(p, f), Value: val, Base: version.Base(), Above: max(version.Stamp, base.above), When: when, Ahead: p.ClockAhead}
 	if field.Type == pact.TypePerson && val.IsNull() && hasUnmappedPerson(p, f, model.Pick(p.Rec.Fields, p.Sys.Binding.Locals(f))) {
 		op.Code = codeUnidentified
 	}
 	if covers(p, op.Base, want) || base.inDoubt || kindOfType(field.Type).rank(val) == RankPrevails {
 		op.Above = max(op.Above, want.Op.Stamp)
 	}
-	if val.IsNull() && p.Shadow.Fields.Get(f).PartnerHasOwn {
+	if val.IsNull() && p.Shadow.Field(f).PartnerHasOwn {
 		op.Base.Origin = crdt.Position{} // the user has seen only the predecessor; see seenByAuthor
 	}
 	if base.inDoubt {
@@ -390,7 +387,7 @@ func outgoingValue(p *Planner, f crdt.Field, local model.Tuple) (value.Value, *m
 // debounce time do not make them newer.
 func editTimeOf(p *Planner, f crdt.Field, observed model.Tuple) EditTime {
 	rec, before := p.Rec, p.Shadow.Updated
-	if d := p.Shadow.Fields.Get(f).Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == observed.Digest() {
+	if d := p.Shadow.Field(f).Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == observed.Digest() {
 		then := *rec
 		then.Updated = time.UnixMilli(d.UpdatedMillis)
 		rec, before = &then, d.BeforeMillis

@@ -116,7 +116,7 @@ func ruleOf(f crdt.Field) crdt.Field {
 // value that the agent has kept to itself is compared like one that it took for synced.
 func isKeptBySetting(p *Planner, f crdt.Field) bool {
 	field, known := p.Pact.FieldForRegister(f)
-	switch why := p.Shadow.Fields.Get(f).Unshared; {
+	switch why := p.Shadow.Field(f).Unshared; {
 	case why == "":
 		return false
 	case !sendsField(p, f), known && !field.MayWrite(p.Author().Site), why == shadow.UnsharedInitial: // on_initial_sync, or a link

@@ -32,8 +32,8 @@ func (scalar) confirm(p *Planner, f crdt.Field, in *Intent) {
 	want := writtenValues(w, observed)
 	trace := TraceWrite(&p.Sys.Capabilities, p.Rec.History, in.Mark, locals, w.Before)
 	facts := inspectReadBack(p, f, in, &trace, observed, want)
-	if facts.Create && !facts.History && !isRanked(p, f) && isPromptReadBack(p, in) && replacedOnWrite(p, f, w, observed) {
-		facts.SameRevision = facts.SameRevision || backfilledUntil(p) > 0 // no user edits the records of a backfill so quickly
+	if facts.Create && !facts.History && !facts.SameRevision && !isRanked(p, f) && isPromptReadBack(p, in) && replacedOnWrite(p, f, w, observed) {
+		facts.SameRevision = backfilledUntil(p) > 0 // no user edits the records of a backfill so quickly
 	}
 	action := facts.Decide()
 	at := p.SystemNow(p.ClockAhead)
@@ -187,7 +187,7 @@ func (r ReadBack) looksUnwritten() bool { return !r.Done && r.Unchanged && r.Mat
 // inspectReadBack gathers the facts about a field that a write set to want, and that has the values
 // observed now.
 func inspectReadBack(p *Planner, f crdt.Field, in *Intent, trace *WriteTrace, observed, want model.Tuple) ReadBack {
-	w, sh, create := in.Fields.Get(f), p.Shadow.Fields.Get(f), in.Kind == connectors.WriteCreate
+	w, sh, create := in.Fields.Get(f), p.Shadow.Field(f), in.Kind == connectors.WriteCreate
 	done := create || in.State == IntentDone
 	r := ReadBack{
 		Create: create, Done: done, SameRevision: done && hasWrittenRevision(p, in), Unchanged: model.EqualTuple(observed, w.Before),
@@ -245,9 +245,7 @@ func recordReadBack(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple
 	countWrite(p, f, w)
 	setSynced(p, f, stored, version)
 	p.Note(f, journal.Confirmed, version.ID, "")
-	sh := p.Shadow.Fields.Get(f)
-	sh.WroteMillis = atMillis
-	setShadow(p, f, sh)
+	editField(p, f).WroteMillis = atMillis
 	confirmSubstitute(p, f, w)
 	closeIncomingHold(p, f)
 }
@@ -308,7 +306,7 @@ func captureAmbiguousEdit(p *Planner, f crdt.Field, w FieldWrite, observed model
 		adoptRegister(p, f, observed, want)
 		return
 	}
-	old := p.Shadow.Fields.Get(f).Version
+	old := p.Shadow.Field(f).Version
 	when := EstimateEditTime(&p.Sys.Capabilities, p.Rec, b.Locals(f), observed, p.Shadow.Updated)
 	emitEdit(p, f, observed, val, editBase{version: old, inDoubt: true, above: w.Version.Stamp}, when)
 }
@@ -318,9 +316,8 @@ func captureAmbiguousEdit(p *Planner, f crdt.Field, w FieldWrite, observed model
 // The pair of values is stored, so that its next occurrence counts as an echo.
 func confirmUnexplained(p *Planner, f crdt.Field, w FieldWrite, observed, want model.Tuple) {
 	recordReadBack(p, f, w, want, p.SystemNow(p.ClockAhead))
-	sh := p.Shadow.Fields.Get(f)
+	sh := editField(p, f)
 	sh.EchoWritten, sh.EchoObserved = want.Digest(), observed.Digest()
-	setShadow(p, f, sh)
 }
 
 // keepEchoPair returns next, the shadow of an edit. If the edit is the read-back that

@@ -115,7 +115,7 @@ func defendEdit(p *Planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 // nothing was lost. An assignment wins over an unassignment that had not seen it.
 func resolveKeptPerson(p *Planner, c *Conflict, defended *DefendedEdit, mine, theirs value.Value) {
 	f := c.Loser.Key.Field
-	local, problem := p.Sys.Binding.Get(f, p.Shadow.Fields.Get(f).Observed.Tuple())
+	local, problem := p.Sys.Binding.Get(f, p.Shadow.Field(f).Observed.Tuple())
 	if theirs.IsNull() && problem == nil && local.Equal(mine) {
 		emitPreferred(p, c, mine, desiredRegister(p, f).Origin)
 		return
@@ -305,7 +305,7 @@ func isConcurrent(p *Planner, f crdt.Field, op crdt.OpID) bool {
 // neither author can have seen the other.
 func isConcurrentCreate(p *Planner, mine, theirs *crdt.Op) bool {
 	if len(p.Pact.Key) == 0 || p.Sys.OnInitialSync == "" || p.Sys.OnInitialSync == model.InitialSyncNewest || mine.Key.Field.IsPart() ||
-		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || p.Shadow.Fields.Get(mine.Key.Field).Version.ID != mine.ID() {
+		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || p.Shadow.Field(mine.Key.Field).Version.ID != mine.ID() {
 		return false
 	}
 	link := desiredRegister(p, crdt.LinkField(p.Author().Site, p.System))
@@ -356,7 +356,7 @@ func editAtRisk(p *Planner, f crdt.Field, r *Register) (edit crdt.OpID, defended
 		}
 		return edit, false
 	}
-	observed, seen := p.Shadow.Fields.Get(f).Version.ID, r.Op.Base.Pred
+	observed, seen := p.Shadow.Field(f).Version.ID, r.Op.Base.Pred
 	for _, e := range slices.Backward(pendingOps(p)) {
 		switch e.Op.ID() {
 		case seen: // systems of one agent sync with each other without the hub

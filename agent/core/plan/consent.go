@@ -50,7 +50,7 @@ func isOverruled(p *Planner, f crdt.Field, base editBase) bool {
 	if !isRanked(p, f) || !pactPrevails(p, desiredRegister(p, f)) {
 		return false
 	}
-	if shown := p.Shadow.Fields.Get(f).Observed.Tuple(); base.inDoubt || shown != nil && !prevails(p, f, shown) {
+	if shown := p.Shadow.Field(f).Observed.Tuple(); base.inDoubt || shown != nil && !prevails(p, f, shown) {
 		return true
 	}
 	return !covers(p, sharedRegisters(p).WithOrigin(f, base.version).Base(), desiredRegister(p, f))
@@ -58,7 +58,7 @@ func isOverruled(p *Planner, f crdt.Field, base editBase) bool {
 
 // overrule discards a local edit of a consent, so that Update writes the unsubscribe over it.
 func overrule(p *Planner, f crdt.Field, observed model.Tuple) {
-	p.Note(f, journal.Overruled, p.Shadow.Fields.Get(f).Version.ID, codeUnsubscribed)
+	p.Note(f, journal.Overruled, p.Shadow.Field(f).Version.ID, codeUnsubscribed)
 	setSynced(p, f, observed, shadow.Version{})
 	closeFieldHold(p, f)
 }
@@ -103,7 +103,7 @@ func captureHiddenUnsubscribe(p *Planner, f crdt.Field, observed model.Tuple) {
 
 // isUnsentUnsubscribe reports whether the observed values are an unsubscribe that the shadow lacks.
 func isUnsentUnsubscribe(p *Planner, f crdt.Field, observed model.Tuple) bool {
-	return prevails(p, f, observed) && p.Sys.Binding.Sends(f) && !p.Shadow.Fields.Get(f).Observed.Equal(observed)
+	return prevails(p, f, observed) && p.Sys.Binding.Sends(f) && !p.Shadow.Field(f).Observed.Equal(observed)
 }
 
 // emitSkippedUnsubscribe emits a local unsubscribe whose hold an operator has skipped, and reports
@@ -115,7 +115,7 @@ func emitSkippedUnsubscribe(p *Planner, f crdt.Field, observed model.Tuple) bool
 	if !isFieldSkipped(p, f) {
 		return false
 	}
-	emitEdit(p, f, observed, value.Text(pact.Unsubscribed), editBase{version: p.Shadow.Fields.Get(f).Version}, editTimeOf(p, f, observed))
+	emitEdit(p, f, observed, value.Text(pact.Unsubscribed), editBase{version: p.Shadow.Field(f).Version}, editTimeOf(p, f, observed))
 	return true
 }
 

@@ -41,7 +41,7 @@ type Context struct {
 	Replaced   []crdt.Field // see [Confirm]
 	// EntryFailed means that the last write was of an entry, and had no effect.
 	EntryFailed bool
-	// Before has the mapped fields as the last checkpoint knew them. Checkpointed means that this read has published one
+	// Before has the fields that the link register depends on, as its last checkpoint knew them. Checkpointed means that this read has published one
 	// already, and NeedsCheckpoint that it must publish one even if no field changes.
 	Before                        []FieldState
 	Checkpointed, NeedsCheckpoint bool

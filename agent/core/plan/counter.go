@@ -240,7 +240,7 @@ func (counter) confirm(p *Planner, f crdt.Field, in *Intent) {
 		Untouched: in.Revision != "" && in.Revision == p.Rec.Revision && model.EqualTuple(observed, w.Before),
 	}
 	// Capture follows the history from the shadow's number, which is not w.Before if a user had emptied the field.
-	if last := p.Shadow.Fields.Get(f).Observed; last == "" || last.Equal(w.Before) {
+	if last := p.Shadow.Field(f).Observed; last == "" || last.Equal(w.Before) {
 		_, facts.InHistory = counterHistory(p, f).Delta(numberOf(p, f, w.Before), numberOf(p, f, observed))
 	}
 	switch facts.Decide() {
@@ -252,7 +252,7 @@ func (counter) confirm(p *Planner, f crdt.Field, in *Intent) {
 	case CounterFromWritten:
 		setSynced(p, f, writtenValues(w, observed), w.Version)
 	case CounterFromHistory:
-		if p.Shadow.Fields.Get(f).Observed == "" {
+		if p.Shadow.Field(f).Observed == "" {
 			setSynced(p, f, w.Before, w.Version)
 		}
 	}
@@ -283,7 +283,7 @@ func (counter) discardLocal(p *Planner, f crdt.Field, observed model.Tuple) {
 // addSeen adds the counter's registers if the local number equaled their sum.
 func (counter) addSeen(p *Planner, f crdt.Field, seen map[crdt.Field]crdt.Base) {
 	c, problem := sumOf(p, f)
-	if problem != nil || !c.Newest.IsZero() && !showsSum(p, f, c.Sum, p.Shadow.Fields.Get(f).Observed.Tuple()) {
+	if problem != nil || !c.Newest.IsZero() && !showsSum(p, f, c.Sum, p.Shadow.Field(f).Observed.Tuple()) {
 		return
 	}
 	for _, r := range counterParts(p, f) {

@@ -97,7 +97,7 @@ func ancestorOf(p *Planner, f crdt.Field, id crdt.OpID) Ancestor {
 			return out
 		}
 	}
-	if observed := p.Shadow.Fields.Get(f).Observed.Tuple(); observed != nil {
+	if observed := p.Shadow.Field(f).Observed.Tuple(); observed != nil {
 		if val, problem := p.Sys.Binding.Get(f, observed); problem == nil {
 			out.Value = withUnmappedParts(p, f, val, r)
 		}
@@ -199,7 +199,7 @@ func rebaseEdit(p *Planner, field *pact.Field, val value.Value, base shadow.Vers
 // findUnwrittenMerge returns the field's defended op if it combines the shadow's version with another
 // one and is not written yet. Otherwise it returns a zero register.
 func findUnwrittenMerge(p *Planner, f crdt.Field) *Register {
-	written := p.Shadow.Fields.Get(f).Version
+	written := p.Shadow.Field(f).Version
 	defended := defendedEdit(p, f)
 	if defended.Op == written.ID || defended.Merges == 0 && defended.Restates.Pred.IsZero() {
 		return noRegister

@@ -21,7 +21,7 @@ func DiscardSkippedEdits(p *Planner, open *Intent) {
 		if h.Code == model.BrakeChangeOut.Code() || h.Code == model.CodeUnrecognized {
 			revertToPactValue(p, f, observed)
 		} else {
-			setShadow(p, f, shadow.Field{Observed: shadow.ValuesOf(observed), Version: p.Shadow.Fields.Get(f).Version, Unshared: shadow.UnsharedDiscarded})
+			setShadow(p, f, shadow.Field{Observed: shadow.ValuesOf(observed), Version: p.Shadow.Field(f).Version, Unshared: shadow.UnsharedDiscarded})
 		}
 		closeFieldHold(p, f)
 	}

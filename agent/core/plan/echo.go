@@ -90,8 +90,8 @@ func editedBack(p *Planner, f crdt.Field, observed model.Tuple) bool {
 func captureEditBack(p *Planner, f crdt.Field, observed model.Tuple) {
 	c := inspectChange(p, f, observed)
 	// Sent again, a value that stands for several, or for none, would change the pact's.
-	inexact := c.OwnPerson || p.Shadow.Fields.Get(f).Person == shadow.PersonFallback || len(meaningsOf(p, f, observed)) > 1
-	if !c.Sends || c.Unmappable || inexact || c.EqualsPact && c.want.Op.ID() != p.Shadow.Fields.Get(f).Version.ID {
+	inexact := c.OwnPerson || p.Shadow.Field(f).Person == shadow.PersonFallback || len(meaningsOf(p, f, observed)) > 1
+	if !c.Sends || c.Unmappable || inexact || c.EqualsPact && c.want.Op.ID() != p.Shadow.Field(f).Version.ID {
 		captureValue(p, f, observed)
 		return
 	}

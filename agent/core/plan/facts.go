@@ -51,6 +51,10 @@ type Facts struct {
 	Shared   SharedFacts
 	Call     CallFacts
 
+	// The memory of the first of Records, which is usually the only one.
+	first          Record
+	firstRegisters [1]Registers
+
 	edited []crdt.RecordID // the Records that this stage has changed
 	last   *Record         // the last result of Record, for lastID
 	lastID crdt.RecordID

@@ -26,7 +26,7 @@ func UpdateFromShadow(p *Planner) (write shadow.SortedMap[crdt.Field, FieldWrite
 // updateAll plans the write of each field from its shadow, and reports whether that was possible.
 func updateAll(p *Planner, outdated []crdt.Field) bool {
 	for _, f := range outdated {
-		p.Rec.Fields = p.Shadow.Fields.Get(f).Observed.Tuple().Map()
+		p.Rec.Fields = p.Shadow.Field(f).Observed.Tuple().Map()
 		w, ok := KindOf(p.Pact, f).update(p, f)
 		if !ok {
 			return false

@@ -37,7 +37,7 @@ func holdUnmappableEdit(p *Planner, f crdt.Field, problem *model.Problem) {
 	}
 	want := desiredRegister(p, f)
 	switch previous, ok := want.readable(); {
-	case compareVersion(want, p.Shadow.Fields.Get(f).Version) == VersionNewer:
+	case compareVersion(want, p.Shadow.Field(f).Version) == VersionNewer:
 		holdLocalEdit(p, f, problem.Code, problem.Message+", which blocks a newer value from another side", false)
 	case ok && !previous.IsNull() && !f.IsPart():
 		holdLocalEdit(p, f, problem.Code, problem.Message+", so the other sides still have the previous reference", false)

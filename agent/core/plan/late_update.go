@@ -90,7 +90,7 @@ func DetectLateUpdates(p *Planner, in *Intent) (found LateUpdates) {
 	}
 	beginFields(p)
 	for _, f := range p.Sys.Binding.Fields() {
-		if unconfirmedUpdate(p, f) == nil || !KindOf(p.Pact, f).Versioned() || p.Shadow.Fields.Get(f).Observed == "" {
+		if unconfirmedUpdate(p, f) == nil || !KindOf(p.Pact, f).Versioned() || p.Shadow.Field(f).Observed == "" {
 			continue
 		}
 		detect := captureLateByValue
@@ -141,7 +141,7 @@ func afterChanges(before model.Tuple, changes []connectors.Change) model.Tuple {
 // captureLateByHistory reports whether the history has a change of f by the agent's account that
 // the open write does not explain. If so, it captures the edits that were overwritten.
 func captureLateByHistory(p *Planner, in *Intent, f crdt.Field) bool {
-	locals, observed := p.Sys.Binding.Locals(f), p.Shadow.Fields.Get(f).Observed.Tuple()
+	locals, observed := p.Sys.Binding.Locals(f), p.Shadow.Field(f).Observed.Tuple()
 	changes, _ := newChanges(p, locals)
 	runs := ownWrites(changes, locals)
 	if len(runs) == 0 {
@@ -192,7 +192,7 @@ func captureLateByValue(p *Planner, in *Intent, f crdt.Field) bool {
 // lateWriterOf returns the unconfirmed update that has the observed value of a changed field, or
 // nil. If the field has a history, captureLateByHistory has already decided.
 func lateWriterOf(p *Planner, f crdt.Field, observed model.Tuple) *Intent {
-	if _, ok := newChanges(p, p.Sys.Binding.Locals(f)); ok || p.Shadow.Fields.Get(f).Observed == "" {
+	if _, ok := newChanges(p, p.Sys.Binding.Locals(f)); ok || p.Shadow.Field(f).Observed == "" {
 		return nil // Observed is empty after the hold was released
 	}
 	return writerOf(p, f, observed, p.Unconfirmed()...)

@@ -21,12 +21,13 @@ func Share(p *Planner) {
 		unsent = shadow.UnsharedInitial
 	}
 	for _, f := range b.Fields() {
-		if !model.HasAll(p.Rec.Fields, b.Locals(f)) {
+		observed, complete := model.TupleOf(p.Rec.Fields, b.Locals(f))
+		if !complete {
 			continue
 		}
 		// The status that an earlier sync has written may map back to another one than its copy has.
 		isEcho := unsent == shadow.UnsharedInitial && isStatus(p, f) && !p.Rec.CreatedBy.Self && writtenByAgent(p, f)
-		if observed, _ := model.TupleOf(p.Rec.Fields, b.Locals(f)); sendsField(p, f) && !isEcho {
+		if sendsField(p, f) && !isEcho {
 			KindOf(p.Pact, f).share(p, f, observed)
 		} else {
 			setFirstValue(p, f, observed, unsent)
@@ -37,16 +38,18 @@ func Share(p *Planner) {
 func (scalar) share(p *Planner, f crdt.Field, observed model.Tuple) {
 	val, problem := outgoingValue(p, f, observed)
 	existing := desiredRegister(p, f)
-	when := EstimateEditTime(&p.Sys.Capabilities, p.Rec, p.Sys.Binding.Locals(f), observed, 0)
+	when := func() EditTime {
+		return EstimateEditTime(&p.Sys.Capabilities, p.Rec, p.Sys.Binding.Locals(f), observed, 0)
+	}
 	isUnpublished := func() bool {
 		published, _ := existing.readable()
-		return p.IsOwnAuthor(existing.Op.Author) && !published.Equal(val) && mayBeUnpublishedEdit(p, f, val, when)
+		return p.IsOwnAuthor(existing.Op.Author) && !published.Equal(val) && mayBeUnpublishedEdit(p, f, val, when())
 	}
 	switch {
 	case !existing.IsZero() && !isUnpublished():
 		return // partly shared before the store was restored; Capture compares it
 	case problem != nil:
-		emitClipped(p, f, observed, when)
+		emitClipped(p, f, observed, when())
 		if problem.Code == model.CodeRefUnresolved {
 			markAsUnbasedEdit(p, f, observed)
 		}
@@ -206,7 +209,7 @@ func confirmUnsetFields(p *Planner, in *Intent) {
 		}
 		locals := p.Sys.Binding.Locals(f)
 		observed, ok := model.TupleOf(p.Rec.Fields, locals)
-		if !ok || p.Shadow.Fields.Get(f).Observed != "" {
+		if !ok || p.Shadow.Field(f).Observed != "" {
 			continue
 		}
 		trace := TraceWrite(&p.Sys.Capabilities, p.Rec.History, "", locals, nil)
@@ -299,7 +302,7 @@ func addUnwrittenNulls(p *Planner, seen map[crdt.Field]crdt.Base) {
 }
 
 func (scalar) addSeen(p *Planner, f crdt.Field, seen map[crdt.Field]crdt.Base) {
-	version := sharedRegisters(p).WithOrigin(f, p.Shadow.Fields.Get(f).Version)
+	version := sharedRegisters(p).WithOrigin(f, p.Shadow.Field(f).Version)
 	seen[f] = version.Base()
 }
 

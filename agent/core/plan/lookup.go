@@ -15,14 +15,28 @@ var ErrFact = errors.New("a fact was not loaded")
 
 // Record returns what the store has under an ID.
 func (s *Facts) Record(id crdt.RecordID) *Record {
-	if s.last == nil || s.lastID != id {
-		if s.last, s.lastID = s.Records[id], id; s.last == nil {
-			s.lacks("record " + id.String())
-			s.last = new(Record)
-			s.Records[id] = s.last
-		}
+	r, added := s.AddRecord(id)
+	if added {
+		s.lacks("record " + id.String())
 	}
-	return s.last
+	return r
+}
+
+// AddRecord returns the element of Records for an ID, and whether it had to be added.
+func (s *Facts) AddRecord(id crdt.RecordID) (_ *Record, added bool) {
+	if s.last != nil && s.lastID == id {
+		return s.last, false
+	}
+	if s.last, s.lastID = s.Records[id], id; s.last != nil {
+		return s.last, false
+	}
+	if len(s.Records) == 0 {
+		s.last, s.first.Registers = &s.first, s.firstRegisters[:0]
+	} else {
+		s.last = new(Record)
+	}
+	s.Records[id] = s.last
+	return s.last, true
 }
 
 // edit is Record for a caller that changes the result.

@@ -63,9 +63,8 @@ func putUser(p *Planner, f crdt.Field, user string, local map[string]value.Value
 
 // setPersonState sets [shadow.Field.Person] and [shadow.Field.PartnerHasOwn].
 func setPersonState(p *Planner, f crdt.Field, state shadow.PersonState, partnerHasOwn bool) {
-	sh := p.Shadow.Fields.Get(f)
+	sh := editField(p, f)
 	sh.Person, sh.PartnerHasOwn = state, partnerHasOwn
-	setShadow(p, f, sh)
 }
 
 // reportUnknownPerson opens h as a hold with CodePersonUnknown. If the failed write was already that of
@@ -256,7 +255,7 @@ func captureOwnPerson(p *Planner, f crdt.Field, observed model.Tuple) {
 // as this site's own.
 func keepDefaultPeople(p *Planner) {
 	for _, f := range p.Sys.Binding.Fields() {
-		if sh := p.Shadow.Fields.Get(f); isPerson(p, f) && sh.Version.ID.IsZero() && !isEmpty(sh.Observed.Tuple()) {
+		if sh := p.Shadow.Field(f); sh.Version.ID.IsZero() && isPerson(p, f) && !isEmpty(sh.Observed.Tuple()) {
 			setPersonState(p, f, shadow.PersonKept, false)
 		}
 	}

@@ -38,6 +38,20 @@ type Planner struct {
 	checkpoint   *model.Checkpoint
 	desired      *Register // the last result of desiredRegister in this stage
 	fieldRules
+	scratch
+}
+
+// scratch has the values that the rules make for every field. They are valid until [Planner.Reset], so the next record uses their memory.
+type scratch struct {
+	lines     []Journal
+	registers []Register
+	edits     []Op
+}
+
+// alloc returns a new element of list.
+func alloc[T any](list *[]T) *T {
+	*list = append(*list, make([]T, 1)...)
+	return &(*list)[len(*list)-1]
 }
 
 // Overflow is the result of model.LongTextBinding.Overflow for one version of a field.
@@ -78,7 +92,7 @@ func (p *Planner) Finish() (actions []Action, edited []crdt.RecordID, err error)
 // Reset forgets the facts and the actions, and keeps their memory for those of the record id.
 func (p *Planner) Reset(id crdt.RecordID) {
 	env, rc, records, actions, ops, edited, keys := p.Env, p.Context, p.Records, p.actions[:0], p.ops[:0], p.edited[:0], p.keys
-	*p = Planner{}
+	*p = Planner{scratch: scratch{p.lines[:0], p.registers[:0], p.edits[:0]}}
 	if clear(records); records == nil {
 		records = map[crdt.RecordID]*Record{}
 	}
@@ -207,8 +221,10 @@ func (p *Planner) Notify(n effect.Notice) {
 
 // Journal adds a line about the system to the journal of a record or entry.
 func (p *Planner) Journal(record crdt.RecordID, l journal.Line) {
-	l.System = p.System
-	p.Do(Journal{record, l})
+	a := alloc(&p.lines)
+	a.Record, a.Line = record, l
+	a.Line.System = p.System
+	p.Do(a)
 }
 
 // Note adds a line about a field of the linked record, or about all of it if f is "", to the journal.
@@ -242,17 +258,20 @@ func counterParts(p *Planner, f crdt.Field) []*Register {
 // desiredRegister returns the version of f that the systems should have. It is zero if f is unwritten, and must not be modified.
 func desiredRegister(p *Planner, f crdt.Field) *Register {
 	all := sharedRegisters(p)
+	if last := p.desired; last != nil && last.Op.Key == all.Key.Sibling(f) && all.isNewest(f, new(last.Op.ID())) {
+		return last
+	}
 	if id, _ := all.newest(f); id.IsZero() {
 		return noRegister
-	} else if last := p.desired; last == nil || last.Op.ID() != id || last.Op.Key != all.Key.Sibling(f) {
-		p.desired = openedRegister(p, all.Desired(f))
 	}
-	return p.desired
+	p.desired = alloc(&p.registers)
+	p.desired.Register = all.Desired(f)
+	return p.desired.open(p.Keys(), p.Pact)
 }
 
 // isOutdated reports whether the shadow of f has another version than the pact.
 func isOutdated(p *Planner, f crdt.Field) bool {
-	return p.DesiredID(p.Key(f)) != p.Shadow.Fields.Get(f).Version.ID || slices.Contains(p.suspects, f)
+	return !sharedRegisters(p).isNewest(f, &p.Shadow.Field(f).Version.ID) || slices.Contains(p.suspects, f)
 }
 
 // conflictsOf returns the open and the resolved conflicts of f.
@@ -306,12 +325,15 @@ func hasReferences(p *Planner, f crdt.Field) bool {
 	return ok && len(field.Refs()) > 0
 }
 
-func setShadow(p *Planner, f crdt.Field, sh shadow.Field) {
+func setShadow(p *Planner, f crdt.Field, sh shadow.Field) { *editField(p, f) = sh }
+
+// editField returns the shadow of f for a change. It is valid until another field is added.
+func editField(p *Planner, f crdt.Field) *shadow.Field {
 	fields := &p.EditShadow().Fields
 	if fields.Len() == 0 { // a new shadow gets all fields
 		fields.Grow(len(p.Sys.Binding.Fields()))
 	}
-	fields.Set(f, sh)
+	return fields.Edit(f)
 }
 
 // emit is [Planner.Emit] for an op of a field.
@@ -324,7 +346,7 @@ func emit(p *Planner, op *Op) (v shadow.Version, ok bool) {
 
 // setSynced records that the observed local values represent version.
 func setSynced(p *Planner, f crdt.Field, observed model.Tuple, version shadow.Version) {
-	sh := p.Shadow.Fields.Get(f)
+	sh := editField(p, f)
 	if version.ID != sh.Version.ID {
 		sh.Transition, sh.Person, sh.PartnerHasOwn = nil, shadow.PersonShared, false
 	}
@@ -334,26 +356,23 @@ func setSynced(p *Planner, f crdt.Field, observed model.Tuple, version shadow.Ve
 	}
 	sh.Debounce, sh.Reverting = nil, ""
 	sh.Observed, sh.Version = values, version
-	setShadow(p, f, sh)
 }
 
 // setUnshared is setSynced for local values that are not sent. If the agent overwrites them, it keeps them for a
 // restore.
 func setUnshared(p *Planner, f crdt.Field, observed model.Tuple, version shadow.Version, why shadow.Unshared) {
 	setSynced(p, f, observed, version)
-	sh := p.Shadow.Fields.Get(f)
-	sh.Unshared = why
-	setShadow(p, f, sh)
+	editField(p, f).Unshared = why
 }
 
 // adoptRegister records that the observed local values represent the version in r.
 func adoptRegister(p *Planner, f crdt.Field, observed model.Tuple, r *Register) {
 	version := p.VersionOf(&r.Register)
-	if p.Shadow.Fields.Get(f).Version.ID != version.ID {
+	if p.Shadow.Field(f).Version.ID != version.ID {
 		p.Note(f, journal.Unchanged, version.ID, "")
 	}
 	setSynced(p, f, observed, version)
-	if p.Shadow.Fields.Get(f).Person != shadow.PersonShared {
+	if p.Shadow.Field(f).Person != shadow.PersonShared {
 		setPersonState(p, f, shadow.PersonShared, false)
 	}
 }

@@ -31,6 +31,19 @@ func (r *Registers) newest(f crdt.Field) (crdt.OpID, *crdt.Op) {
 	return NewestOf(f, received.ID, received.Stamp, r.Pending)
 }
 
+// isNewest reports whether id is the result of newest.
+func (r *Registers) isNewest(f crdt.Field, id *crdt.OpID) bool {
+	if !r.hasPending(f) {
+		return r.Received.Has(f, id)
+	}
+	newest, _ := r.newest(f)
+	return newest == *id
+}
+
+func (r *Registers) hasPending(f crdt.Field) bool {
+	return slices.ContainsFunc(r.Pending, func(e *outbox.Entry) bool { return e.Op.Key.Field == f })
+}
+
 // NewestOf returns the ID of the newest among a received version of f and the pending ops of its record, and that op if it is pending.
 func NewestOf(f crdt.Field, id crdt.OpID, stamp crdt.Stamp, entries []*outbox.Entry) (_ crdt.OpID, pending *crdt.Op) {
 	for _, e := range entries {
@@ -45,8 +58,10 @@ func NewestOf(f crdt.Field, id crdt.OpID, stamp crdt.Stamp, entries []*outbox.En
 // Desired returns the version of a register that the systems should have: the newest of the received one and the pending ops.
 // It is zero if the register is unwritten, and has no digest if it is pending.
 func (r *Registers) Desired(f crdt.Field) (out crdt.Register) {
-	if _, pending := r.newest(f); pending != nil {
-		return crdt.Register{Op: *pending}
+	if r.hasPending(f) {
+		if _, pending := r.newest(f); pending != nil {
+			return crdt.Register{Op: *pending}
+		}
 	}
 	return r.Delivered(f)
 }
@@ -229,12 +244,16 @@ func OpenRegister(keys *keyring.Keyring, p *pact.Pact, r crdt.Register) *Registe
 	if r.IsZero() {
 		return noRegister
 	}
-	opened := &Register{Register: r}
+	return (&Register{Register: r}).open(keys, p)
+}
+
+// open sets the Value and the Problem of r, and returns r.
+func (r *Register) open(keys *keyring.Keyring, p *pact.Pact) *Register {
 	var code, message string
-	if opened.Value, code, message = CheckRegister(keys, p, &opened.Register); code != "" {
-		opened.Problem = &model.Problem{Code: code, Message: message}
+	if r.Value, code, message = CheckRegister(keys, p, &r.Register); code != "" {
+		r.Problem = &model.Problem{Code: code, Message: message}
 	}
-	return opened
+	return r
 }
 
 // Counter returns the baseline and the shares of the counter f.

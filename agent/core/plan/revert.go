@@ -15,13 +15,11 @@ const maxReverts = 3
 
 // startRevert makes Update write the shadow's values of f over observed.
 func startRevert(p *Planner, f crdt.Field, observed model.Tuple) {
-	sh := p.Shadow.Fields.Get(f)
-	sh.Reverting = observed.Digest()
-	setShadow(p, f, sh)
+	editField(p, f).Reverting = observed.Digest()
 	if p.unsettled.Reverts == nil {
 		p.unsettled.Reverts = map[crdt.Field]model.Tuple{}
 	}
-	p.unsettled.Reverts[f] = sh.Observed.Tuple()
+	p.unsettled.Reverts[f] = p.Shadow.Field(f).Observed.Tuple()
 }
 
 // restoreOverwritten makes [Capture] start a revert of f from the agent's own write, observed, to a user's values.
@@ -82,7 +80,7 @@ func planRevert(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w 
 
 // isRevert reports whether w wrote back the version that the field already had.
 func isRevert(p *Planner, f crdt.Field, w FieldWrite) bool {
-	return !w.Version.ID.IsZero() && w.Version.ID == p.Shadow.Fields.Get(f).Version.ID
+	return !w.Version.ID.IsZero() && w.Version.ID == p.Shadow.Field(f).Version.ID
 }
 
 // countWrite counts a completed write of f toward maxReverts.
@@ -91,9 +89,8 @@ func countWrite(p *Planner, f crdt.Field, w FieldWrite) {
 		resetReverts(p)
 		return
 	}
-	sh := p.Shadow.Fields.Get(f)
+	sh := editField(p, f)
 	sh.Reverts, sh.Transition = sh.Reverts+1, nil
-	setShadow(p, f, sh)
 }
 
 // ResetReverts restarts the count toward maxReverts, after the write of an entry, which may trigger rules of its own.
@@ -105,8 +102,7 @@ func ResetReverts(p *Planner) {
 func resetReverts(p *Planner) {
 	for f, sh := range p.Shadow.Fields.All() {
 		if sh.Reverts != 0 {
-			sh.Reverts = 0
-			setShadow(p, f, sh)
+			editField(p, f).Reverts = 0
 		}
 	}
 }
@@ -139,5 +135,5 @@ func versionBefore(p *Planner, f crdt.Field, w FieldWrite) shadow.Version {
 	if isRevert(p, f, w) {
 		return shadow.Version{}
 	}
-	return p.Shadow.Fields.Get(f).Version
+	return p.Shadow.Field(f).Version
 }

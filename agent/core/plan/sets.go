@@ -26,7 +26,7 @@ func ExpandSets(p *Planner, id crdt.RecordID) {
 		p.Sys, p.Rec = b.sys, b.rec
 	}
 	wrapRefs(p, id)
-	if !hasSets(p.Pact) {
+	if !p.Pact.HasType(pact.FieldType.IsSet) {
 		return
 	}
 	b := &expandedBinding{Binding: p.Sys.Binding, sys: p.Sys, rec: p.Rec, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
@@ -56,15 +56,6 @@ func ExpandSets(p *Planner, id crdt.RecordID) {
 	b.matchItems(p.Sys.Capabilities.Normalizes)
 	slices.Sort(b.fields)
 	p.Rec, p.Sys = b.expandRecord(p.Sys.Capabilities)
-}
-
-func hasSets(p *pact.Pact) bool {
-	for i := range p.Fields {
-		if p.Fields[i].Type.IsSet() {
-			return true
-		}
-	}
-	return false
 }
 
 // syncedBefore reports whether the record was synced under this binding before. It is always false

@@ -67,7 +67,7 @@ func hasOtherFields(rc *Context) bool {
 // LacksSyncedField reports whether a read lacks a mapped field that has values in the shadow.
 func LacksSyncedField(rc *Context) bool {
 	return slices.ContainsFunc(rc.Sys.Binding.Fields(), func(f crdt.Field) bool {
-		return !model.HasAll(rc.Rec.Fields, rc.Sys.Binding.Locals(f)) && rc.Shadow.Fields.Get(f).Observed != ""
+		return !model.HasAll(rc.Rec.Fields, rc.Sys.Binding.Locals(f)) && rc.Shadow.Field(f).Observed != ""
 	})
 }
 
@@ -75,7 +75,7 @@ func LacksSyncedField(rc *Context) bool {
 func DiffersFromShadow(rc *Context) bool {
 	return slices.ContainsFunc(rc.Sys.Binding.Fields(), func(f crdt.Field) bool {
 		locals := rc.Sys.Binding.Locals(f)
-		old, sameLocals := rc.Shadow.Fields.Get(f).Observed.Tuple().Only(locals)
+		old, sameLocals := rc.Shadow.Field(f).Observed.Tuple().Only(locals)
 		now, returned := model.TupleOf(rc.Rec.Fields, locals)
 		return sameLocals && returned && !model.EqualTuple(old, now)
 	})

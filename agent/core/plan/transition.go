@@ -47,7 +47,7 @@ func nextTransition(p *Planner, f crdt.Field, toward crdt.OpID, goal model.Tuple
 // atIntermediateStatus reports whether local has the intermediate status that the latest transition
 // of f leads to.
 func atIntermediateStatus(p *Planner, f crdt.Field, local model.Tuple) bool {
-	path := p.Shadow.Fields.Get(f).Transition
+	path := p.Shadow.Field(f).Transition
 	return path != nil && !path.Via.IsNull() && path.Via.Equal(statusValue(p, f, local))
 }
 
@@ -75,7 +75,7 @@ func recordIntermediateStatus(p *Planner, f crdt.Field, observed model.Tuple, at
 
 // isVisitedStatus reports whether observed is a status that the transition path of f has left.
 func isVisitedStatus(p *Planner, f crdt.Field, observed model.Tuple) bool {
-	path := p.Shadow.Fields.Get(f).Transition
+	path := p.Shadow.Field(f).Transition
 	return path != nil && slices.ContainsFunc(path.Visited, statusValue(p, f, observed).Equal)
 }
 

@@ -69,6 +69,11 @@ func (scalar) update(p *Planner, f crdt.Field) (w FieldWrite, ok bool) {
 	return planVersion(p, f, observed, r)
 }
 
+// IsCurrent reports whether [Update] has nothing to do for a record whose fields are all scalars, and not derived.
+func IsCurrent(p *Planner) bool {
+	return len(p.Unsettled.Reverts) == 0 && !slices.ContainsFunc(p.Sys.Binding.Fields(), func(f crdt.Field) bool { return !isCurrent(p, f) })
+}
+
 // isCurrent reports whether f has the pact's version, and neither a revert nor a refresh can be due. That
 // is true of most fields.
 func isCurrent(p *Planner, f crdt.Field) bool {
@@ -127,7 +132,7 @@ func (p Pending) Decide() PlanAction {
 func inspectPending(p *Planner, f crdt.Field, r *Register) (facts Pending, awaited *outbox.Entry) {
 	b := p.Sys.Binding
 	facts = Pending{
-		Receives: b.Receives(f), Observed: model.HasAll(p.Rec.Fields, b.Locals(f)), Version: compareVersion(r, p.Shadow.Fields.Get(f).Version),
+		Receives: b.Receives(f), Observed: model.HasAll(p.Rec.Fields, b.Locals(f)), Version: compareVersion(r, p.Shadow.Field(f).Version),
 		Debounced: slices.Contains(p.unsettled.Debounced, f), Revert: p.unsettled.Reverts[f] != nil,
 	}
 	if facts.Version != VersionNewer {
@@ -171,7 +176,7 @@ func planVersion(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w
 	}
 	var writes model.Tuple
 	equivalent := problem == nil && !isDerived(p, f) && convertsTo(p, f, observed, r.Value) && !(f.IsPart() && describeElement(p.Sys.Binding, f).Outdated)
-	if equivalent && p.Shadow.Fields.Get(f).WroteMillis > 0 && len(meaningsOf(p, f, observed)) > 1 {
+	if equivalent && p.Shadow.Field(f).WroteMillis > 0 && len(meaningsOf(p, f, observed)) > 1 {
 		equivalent = needsNoWrite(p, f, r.Value, observed) // the agent may have written it for a pair, which has ended
 	}
 	if problem == nil && !equivalent {

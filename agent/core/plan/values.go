@@ -99,7 +99,7 @@ func awaitsPair(p *Planner, f crdt.Field, r *Register) bool {
 	for system, other := range p.Counterparts {
 		b, sent := p.Config.Systems[system].Binding, other.Fields.Get(f)
 		enum, ok := b.(model.EnumBinding)
-		if !ok || !p.Shadow.Fields.Get(f).Version.ID.IsZero() || other.Binding == b.Revision() || sent.Version.ID != r.Op.ID() || !b.Sends(f) {
+		if !ok || !p.Shadow.Field(f).Version.ID.IsZero() || other.Binding == b.Revision() || sent.Version.ID != r.Op.ID() || !b.Sends(f) {
 			continue
 		}
 		if _, paired := enum.Paired(f, sent.Observed.Tuple()); paired {

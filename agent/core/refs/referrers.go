@@ -102,12 +102,12 @@ func findReference(t *txn.Txn, referrer, target plan.Place) (none plan.Place, er
 	}
 	for _, r := range plan.MappedRefs(&t.Env, p, referrer.System) {
 		h, _, err := waits.LoadHold(t, referrer.System, sh.ID, r.Field.Name) // the shadow lacks a held edit
-		if err != nil || h.Outgoing || slices.Contains(orderedTargets(t, referrer.System, r, sh.Fields.Get(r.Field.Name).Observed.Tuple().Map()), target) {
+		if err != nil || h.Outgoing || slices.Contains(orderedTargets(t, referrer.System, r, sh.Field(r.Field.Name).Observed.Tuple().Map()), target) {
 			return plan.LocalPlace(referrer.System, sh.Key), err
 		}
 	}
 	for _, k := range plan.ForeignKeys(&t.Env, referrer.System) {
-		if natural, ok := k.LocalTarget(&t.Env, referrer.System, sh.Fields.Get(k.Field.Name).Observed.Tuple().Map()); ok && plan.SharedPlace(k.System, natural) == target {
+		if natural, ok := k.LocalTarget(&t.Env, referrer.System, sh.Field(k.Field.Name).Observed.Tuple().Map()); ok && plan.SharedPlace(k.System, natural) == target {
 			return plan.LocalPlace(referrer.System, sh.Key), nil
 		}
 	}

@@ -64,7 +64,7 @@ func localValues(p *plan.Planner, field *pact.Field, rec *connectors.Record) (al
 	current, _ := model.TupleOf(rec.Fields, locals)
 	all = append(all, current)
 	if sh := cmp.Or(p.Shadow, p.Record(p.ID).Shadow); sh != nil {
-		all = append(all, sh.Fields.Get(field.Name).Observed.Tuple())
+		all = append(all, sh.Field(field.Name).Observed.Tuple())
 	}
 	for _, c := range rec.History {
 		if slices.Contains(locals, c.Field) {

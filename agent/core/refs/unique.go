@@ -80,7 +80,7 @@ func WithdrawUniqueValues(t *txn.Txn, system string, id crdt.RecordID) error {
 	if err != nil || sh == nil {
 		return err
 	}
-	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return sh.Fields.Get(f).Observed.Tuple().Map() }) {
+	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return sh.Field(f).Observed.Tuple().Map() }) {
 		for _, until := range []wait.Event{wait.Claimed, wait.Freed} {
 			if _, err := u.place.Until(until).At(0, subjectOf(plan.LocalPlace(system, sh.Key))).Remove(t.Tx); err != nil {
 				return err

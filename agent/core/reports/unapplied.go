@@ -33,7 +33,7 @@ func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record)
 	var held []model.Hold
 	for _, h := range all {
 		// If the shadow has the version, the value arrived, and the hold is about a later change by an automation.
-		if _, known := p.Field(h.Field); known && h.IsUnapplied() && plan.KindOf(p, h.Field).Versioned() && sh.Fields.Get(h.Field).Version.ID != h.Version {
+		if _, known := p.Field(h.Field); known && h.IsUnapplied() && plan.KindOf(p, h.Field).Versioned() && sh.Field(h.Field).Version.ID != h.Version {
 			held = append(held, h)
 		}
 	}

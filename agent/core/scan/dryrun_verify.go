@@ -132,7 +132,7 @@ func VerifyUnread(t *txn.Txn, system string, sh *shadow.Record) (v Verdict, need
 func recordOf(t *txn.Txn, system string, sh *shadow.Record) *connectors.Record {
 	rec := &connectors.Record{Key: sh.Key, Number: sh.Number, Revision: sh.Revision, Fields: map[string]value.Value{}}
 	for _, f := range t.Config.Systems[system].Binding.Fields() {
-		maps.Insert(rec.Fields, sh.Fields.Get(f).Observed.Tuple().All())
+		maps.Insert(rec.Fields, sh.Field(f).Observed.Tuple().All())
 	}
 	return rec
 }
@@ -296,7 +296,7 @@ func addUnreadFields(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 		if err != nil {
 			return err
 		}
-		if val, _ := txn.ReadableValue(t, rc.Pact, &r); (val.IsNull() || !b.Receives(f)) && rc.Shadow.Fields.Get(f).Observed == "" {
+		if val, _ := txn.ReadableValue(t, rc.Pact, &r); (val.IsNull() || !b.Receives(f)) && rc.Shadow.Field(f).Observed == "" {
 			continue
 		}
 		d := verified.Difference{Kind: verified.KindField, Field: f, Reason: verified.Unread, Message: "the system does not return the field for this record"}

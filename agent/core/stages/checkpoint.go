@@ -42,14 +42,17 @@ func emitFirstCheckpoint(p *plan.Planner) {
 }
 
 func stateOf(p *plan.Planner, f crdt.Field) plan.FieldState {
-	sh := p.Shadow.Fields.Get(f)
+	sh := p.Shadow.Field(f)
 	return plan.FieldState{Field: f, Observed: sh.Observed, Version: sh.Version.ID}
 }
 
-// appendStates appends the state of each mapped field.
+// appendStates appends the state of each mapped field that the link register depends on.
 func appendStates(states []plan.FieldState, p *plan.Planner) []plan.FieldState {
+	keyOnly := p.KeepsPosition(p.System)
 	for _, f := range p.Sys.Binding.Fields() {
-		states = append(states, stateOf(p, f))
+		if !keyOnly || slices.Contains(p.Pact.Key, f) {
+			states = append(states, stateOf(p, f))
+		}
 	}
 	return states
 }
@@ -107,14 +110,8 @@ func saveCheckpoint(p *plan.Planner) {
 
 // updateLink is saveCheckpoint for a table that keeps a position. Only a change of the key or of the exemption concerns its link.
 func updateLink(p *plan.Planner, before []plan.FieldState, force bool) {
-	for _, was := range before {
-		if force || p.Checkpointed || !slices.Contains(p.Pact.Key, was.Field) {
-			continue
-		}
-		current := p.DesiredID(p.Key(was.Field))
-		force = current != was.Version
-	}
-	if !force {
+	changed := func(was plan.FieldState) bool { return p.DesiredID(p.Key(was.Field)) != was.Version }
+	if !force && (p.Checkpointed || !slices.ContainsFunc(before, changed)) {
 		return
 	}
 	p.Do(plan.PublishPlainLink)
@@ -129,7 +126,7 @@ func listRespellings(p *plan.Planner) []model.Respelling {
 		if !element {
 			continue
 		}
-		text, spellings := plan.DecodeElementValue(p.Shadow.Fields.Get(f).Observed.Get(string(f)))
+		text, spellings := plan.DecodeElementValue(p.Shadow.Field(f).Observed.Get(string(f)))
 		for _, local := range spellings {
 			if r := (model.Respelling{Local: model.ShortHash(string(set) + "/" + local), Text: text}); local != text {
 				if size += len(r.Local) + len(r.Text); size > model.MaxRespelledBytes {

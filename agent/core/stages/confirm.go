@@ -55,7 +55,7 @@ func resetRecreatedShadow(p *plan.Planner, revived bool) {
 	b := p.Sys.Binding
 	for _, f := range b.Fields() {
 		observed, complete := model.TupleOf(p.Rec.Fields, b.Locals(f))
-		was, written := p.Shadow.Fields.Get(f).Observed, in != nil && in.Fields.Get(f).Writes != nil
+		was, written := p.Shadow.Field(f).Observed, in != nil && in.Fields.Get(f).Writes != nil
 		if !complete || was == "" || was.Equal(observed) && !written {
 			continue
 		}

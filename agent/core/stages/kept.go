@@ -105,7 +105,7 @@ func blockedRedaction(p *plan.Planner, f crdt.Field, observed model.Tuple) crdt.
 		return crdt.OpID{}
 	}
 	want := p.Desired(p.Key(f))
-	if want.Op.ID() == p.Shadow.Fields.Get(f).Version.ID {
+	if want.Op.ID() == p.Shadow.Field(f).Version.ID {
 		return crdt.OpID{}
 	}
 	wanted, readable := p.Readable(&want)

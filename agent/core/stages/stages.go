@@ -37,7 +37,8 @@ func Confirm(p *plan.Planner) {
 	publishDueLink(p)
 }
 
-// Capture emits ops for what users have changed, and advances the shadow to this read.
+// Capture emits ops for what users have changed, and advances the shadow to this read. It is the last stage for a row that needs
+// nothing more, so isUpToDate must be false wherever a rule of [Resolve] or [Write] applies.
 func Capture(p *plan.Planner) {
 	switch {
 	case p.Mode == plan.Deleted:
@@ -48,7 +49,10 @@ func Capture(p *plan.Planner) {
 		saveCheckpoint(p)
 		p.Mode = plan.Ignored
 	default:
-		captureEdits(p)
+		if captureEdits(p); isUpToDate(p) {
+			saveCheckpoint(p)
+			p.Mode = plan.Ignored
+		}
 	}
 }
 

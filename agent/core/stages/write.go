@@ -103,3 +103,10 @@ func isSettled(p *plan.Planner) bool {
 	// Another policy may restore the local value of any field.
 	return len(p.Conflicts) == 0 || cmp.Or(p.Sys.OnInitialSync, model.InitialSyncNewest) == model.InitialSyncNewest
 }
+
+// isUpToDate reports whether [Resolve] and [Write] have nothing to do for a row whose edits are captured. That is true of nearly all
+// rows of a bulk change.
+func isUpToDate(p *plan.Planner) bool {
+	onlyScalars := p.KeepsPosition(p.System) && p.Entries.Children == nil && len(p.Sys.Derived) == 0
+	return onlyScalars && len(p.Conflicts) == 0 && !p.Record(p.ID).Holds.Watched && isSettled(p) && plan.IsCurrent(p)
+}

@@ -219,7 +219,7 @@ func MarkAppliedOps(t *Txn) error {
 		for _, e := range entries {
 			op := &e.Op
 			lacks := func(sh *shadow.Record) bool {
-				return op.Key.Field != crdt.FieldLifecycle && sh.Fields.Get(op.Key.Field).Version.ID != op.ID()
+				return op.Key.Field != crdt.FieldLifecycle && sh.Field(op.Key.Field).Version.ID != op.ID()
 			}
 			if len(shadows) == 0 || !mayBeApplied(op) || slices.ContainsFunc(shadows, lacks) {
 				continue

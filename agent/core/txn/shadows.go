@@ -29,13 +29,27 @@ func (t *Txn) saveShadows() error {
 
 // LoadShadow returns the shadow of a record in a system, or nil if it is not linked. Call MarkShadowDirty after changing it.
 func (t *Txn) LoadShadow(system string, id crdt.RecordID) (*shadow.Record, error) {
-	r, _, err := inbox.Shadow(t.Tx, system, id)
-	return r, err
+	if err := openCopy(t, system, id); err != nil {
+		return nil, err
+	}
+	return t.lastCopy.Shadow()
+}
+
+// openCopy sets t.lastCopy.
+func openCopy(t *Txn, system string, id crdt.RecordID) (err error) {
+	if !t.lastCopy.Is(system, id) {
+		t.lastCopy, err = inbox.OpenCopy(t.Tx, system, id)
+	}
+	return err
 }
 
 // MarkShadowDirty marks r to be stored at the end of the step.
 func (t *Txn) MarkShadowDirty(system string, r *shadow.Record) {
-	t.Fail(inbox.SetShadow(t.Tx, system, r))
+	err := openCopy(t, system, r.ID)
+	if err == nil {
+		err = t.lastCopy.Set(r)
+	}
+	t.Fail(err)
 	if at, n := (shadowKey{system, r.ID}), len(t.changedShadows); n == 0 || t.changedShadows[n-1] != at {
 		t.changedShadows = append(t.changedShadows, at)
 	}
@@ -47,6 +61,7 @@ func (t *Txn) LinkShadow(system string, r *shadow.Record) error {
 		if err := shadow.SetRecordType(t.Tx, system, p.Name, p.Record); err != nil {
 			return err
 		}
+		t.lastCopy = inbox.Copy{} // the type decides which row has the shadow
 	}
 	t.MarkShadowDirty(system, r)
 	return t.Err()

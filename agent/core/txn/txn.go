@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -34,6 +35,7 @@ type Txn struct {
 	Planner *plan.Planner
 
 	changedShadows []shadowKey // may have duplicates
+	lastCopy       inbox.Copy  // the rules ask for one shadow many times
 	registers      registerCache
 	disclosed      disclosedKeys
 

@@ -154,7 +154,7 @@ func (p *planner) planHold(tx store.Tx, it item) (*task, error) {
 	t := &task{
 		record: sh.ID, key: sh.Key, subject: "hold/" + string(field.Name), cause: h.Code + "/" + string(field.Name), perHour: holdNotesPerHour,
 		// A retry of the hold keeps the digest. An edit that syncs in between changes it.
-		digest:  digestOf(h.Code, h.Version.String(), sh.Fields.Get(field.Name).Version.ID.String()),
+		digest:  digestOf(h.Code, h.Version.String(), sh.Field(field.Name).Version.ID.String()),
 		compose: func(rec *connectors.Record) (*note, error) { return p.heldFieldNote(&h, field.Name, why, rec), nil },
 	}
 	switch {
@@ -164,7 +164,7 @@ func (p *planner) planHold(tx store.Tx, it item) (*task, error) {
 			return p.heldEntryNote(&h, sh.ID, binding.CollectionOf(field.Type), why, rec)
 		}
 	case field.Required && h.Code == mapping.CodeInvalid:
-		shared := !sh.Fields.Get(field.Name).Version.ID.IsZero()
+		shared := !sh.Field(field.Name).Version.ID.IsZero()
 		t.compose = func(rec *connectors.Record) (*note, error) {
 			if p.isEmpty(field.Name, rec.Fields) {
 				return requiredNote(string(field.Name), p.label(field.Name), shared), nil

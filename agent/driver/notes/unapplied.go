@@ -127,7 +127,7 @@ func (p *planner) planRemoteHolds(tx store.Tx, it item) (*task, error) {
 
 func (p *planner) planRemoteField(tx store.Tx, sh *shadow.Record, h *remoteHold, partner string) (*task, error) {
 	f := h.Op.Key.Field
-	if sh.Fields.Get(f).Version.ID != h.Op.ID() || p.isOld(h.Op.Stamp.Time().UnixMilli()) {
+	if sh.Field(f).Version.ID != h.Op.ID() || p.isOld(h.Op.Stamp.Time().UnixMilli()) {
 		return nil, nil
 	}
 	edit, err := p.userEdit(tx, &h.Op)

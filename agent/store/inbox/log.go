@@ -51,7 +51,7 @@ func (rc *Receiver) appendToLog(op *crdt.Op) (number uint64, err error) {
 	row, ok := rc.rows[op.Batch]
 	if !ok || op.Batch == nil && len(row.cell.Row) == crdt.ChangeOpsMax {
 		row.number = firstReceived + rc.batches
-		if row.cell, err = batchRow(rc.pact, row.number).Cell(rc.tx); err != nil {
+		if row.cell, err = batchRow(rc.pact, row.number).NewCell(rc.tx); err != nil {
 			return 0, err
 		}
 		rc.rows[op.Batch], rc.batches = row, rc.batches+1

@@ -27,17 +27,27 @@ type localCopy struct {
 	indexed shadow.Index // as in the store; zero if unknown
 }
 
-// findCopy returns the row that has the shadow of a record in a system, and its part for that system, or nil.
-func findCopy(tx store.Tx, system string, id crdt.RecordID) (*table.Cell[*recordRow], *localCopy, error) {
+// Copy gives access to the shadow of one record in one system, within one transaction. It stays current only if that is a [table.Buffer].
+type Copy struct {
+	tx     store.Tx
+	system string
+	id     crdt.RecordID
+	cell   *table.Cell[*recordRow]
+}
+
+// OpenCopy returns the Copy of a record, which need not be linked.
+func OpenCopy(tx store.Tx, system string, id crdt.RecordID) (Copy, error) {
 	key, err := shadow.RowKey(tx, system, id)
 	if err != nil {
-		return nil, nil, err
+		return Copy{}, err
 	}
 	cell, err := openRow(tx, &key)
-	if err != nil {
-		return nil, nil, err
-	}
-	return cell, cell.Row.copyOf(system), nil
+	return Copy{tx, system, id, cell}, err
+}
+
+// Is reports whether OpenCopy would return c again.
+func (c *Copy) Is(system string, id crdt.RecordID) bool {
+	return c.cell != nil && c.id == id && c.system == system && c.cell.IsCurrent()
 }
 
 func (r *recordRow) copyOf(system string) *localCopy {
@@ -61,78 +71,87 @@ func (c *localCopy) load(tx store.Tx, id crdt.RecordID) (*shadow.Record, error) 
 	return c.shadow, nil
 }
 
-// Shadow returns the shadow of a record in one system. If tx is a [table.Buffer], all callers share the result, and one that
+// Shadow returns the shadow, or nil if the record is not linked. In a [table.Buffer], all callers share the result, and one that
 // changes it must call PutShadow.
+func (c *Copy) Shadow() (*shadow.Record, error) {
+	if own := c.cell.Row.copyOf(c.system); own != nil {
+		return own.load(c.tx, c.id)
+	}
+	return nil, nil
+}
+
+// Shadow returns the result of [Copy.Shadow], and whether the record is linked.
 func Shadow(tx store.Tx, system string, id crdt.RecordID) (*shadow.Record, bool, error) {
-	_, c, err := findCopy(tx, system, id)
-	if c == nil {
+	c, err := OpenCopy(tx, system, id)
+	if err != nil {
 		return nil, false, err
 	}
-	r, err := c.load(tx, id)
-	return r, err == nil, err
+	r, err := c.Shadow()
+	return r, r != nil, err
 }
 
 // HasShadow reports whether a record is linked in a system.
 func HasShadow(tx store.Tx, system string, id crdt.RecordID) (bool, error) {
-	_, c, err := findCopy(tx, system, id)
-	return c != nil, err
+	c, err := OpenCopy(tx, system, id)
+	return err == nil && c.cell.Row.copyOf(system) != nil, err
 }
 
-// SetShadow makes r the result of Shadow, and links its key. The caller must call PutShadow after its last change of r.
-func SetShadow(tx store.Tx, system string, r *shadow.Record) error {
-	_, err := setShadow(tx, system, r)
-	return err
-}
-
-func setShadow(tx store.Tx, system string, r *shadow.Record) (*table.Cell[*recordRow], error) {
-	cell, c, err := findCopy(tx, system, r.ID)
-	if err != nil {
-		return nil, err
+// Set makes r the result of Shadow, and links its key. The caller must call PutShadow after its last change of r.
+func (c *Copy) Set(r *shadow.Record) error {
+	row := c.cell.Row
+	own := row.copyOf(c.system)
+	if own == nil {
+		row.copies = append(row.copies, localCopy{system: c.system})
+		own = row.copyOf(c.system)
 	}
-	if c == nil {
-		cell.Row.copies = append(cell.Row.copies, localCopy{system: system})
-		c = cell.Row.copyOf(system)
-	}
-	if c.spilled {
-		if err := spilledShadows.At(system, table.ID(r.ID)).Delete(tx); err != nil {
-			return nil, err
+	if own.spilled {
+		if err := spilledShadows.At(c.system, table.ID(c.id)).Delete(c.tx); err != nil {
+			return err
 		}
 	}
-	if c.indexed != r.Index() {
-		if err := shadow.PutIndex(tx, system, r); err != nil {
-			return nil, err
+	if own.indexed != r.Index() {
+		if err := shadow.PutIndex(c.tx, c.system, r); err != nil {
+			return err
 		}
 	}
-	c.shadow, c.spilled, c.indexed = r, false, r.Index()
-	return cell, cell.Save()
+	own.shadow, own.spilled, own.indexed = r, false, r.Index()
+	return c.cell.Save()
 }
 
 // PutShadow stores a record's shadow and both directions of its link, and indexes its number.
 func PutShadow(tx store.Tx, system string, r *shadow.Record) error {
-	cell, err := setShadow(tx, system, r)
-	if err != nil || r.Size() <= shadowBytesMax {
+	c, err := OpenCopy(tx, system, r.ID)
+	if err != nil {
 		return err
 	}
-	if err := spilledShadows.At(system, table.ID(r.ID)).Put(tx, r); err != nil {
+	if err := c.Set(r); err != nil || r.Size() <= shadowBytesMax {
 		return err
 	}
-	cell.Row.copyOf(system).spilled = true
-	return cell.Save()
+	if err := spilledShadows.At(c.system, table.ID(c.id)).Put(c.tx, r); err != nil {
+		return err
+	}
+	c.cell.Row.copyOf(c.system).spilled = true
+	return c.cell.Save()
 }
 
 // DeleteShadow deletes the shadow of a record, if it has one. See [shadow.Unlink] for its link.
 func DeleteShadow(tx store.Tx, system string, id crdt.RecordID) error {
-	cell, c, err := findCopy(tx, system, id)
-	if c == nil {
+	c, err := OpenCopy(tx, system, id)
+	if err != nil {
 		return err
 	}
-	if c.spilled {
+	row := c.cell.Row
+	own := row.copyOf(system)
+	if own == nil {
+		return nil
+	}
+	if own.spilled {
 		if err := spilledShadows.At(system, table.ID(id)).Delete(tx); err != nil {
 			return err
 		}
 	}
-	cell.Row.copies = slices.DeleteFunc(cell.Row.copies, func(c localCopy) bool { return c.system == system })
-	return Record{cell.Row, tx, cell}.save()
+	row.copies = slices.DeleteFunc(row.copies, func(c localCopy) bool { return c.system == system })
+	return Record{row, tx, c.cell}.save()
 }
 
 // SampleKeys returns the keys of up to n synced records of a system. They are a random sample, because shadows are stored by

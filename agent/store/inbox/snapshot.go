@@ -58,6 +58,14 @@ func (s *Snapshot) Version(f crdt.Field) (out shadow.Version) {
 	return out
 }
 
+// Has reports whether id is that of Version.
+func (s *Snapshot) Has(f crdt.Field, id *crdt.OpID) bool {
+	if v := s.find(f); v != nil {
+		return v.seq == id.Seq && v.author == id.Author
+	}
+	return *id == crdt.OpID{}
+}
+
 // Register sets out to the register key, unless that is unwritten.
 func (s *Snapshot) Register(key *crdt.Key, out *crdt.Register) {
 	if v := s.find(key.Field); v != nil && v.value != nil {

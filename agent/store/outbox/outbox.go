@@ -82,6 +82,7 @@ type Outbox struct {
 	state      *State             // in stateRow
 	page       *table.Cell[*page] // the one that was used last, or nil
 	pageNumber uint64
+	scratch    []Entry // if set, it has the entries of each page in turn
 }
 
 // Open returns the outbox of a pact.

@@ -98,7 +98,7 @@ func (o *Outbox) entriesOf(number uint64) ([]*Entry, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := p.decodeEntries(number, ops); err != nil {
+		if err := p.decodeEntries(number, ops, o.scratch); err != nil {
 			return nil, err
 		}
 	}
@@ -115,15 +115,21 @@ func (o *Outbox) entryAt(position uint64) (*Entry, error) {
 }
 
 // addToPage sets the position of a new entry, and stores it.
-func (o *Outbox) addToPage(e *Entry) error {
+func (o *Outbox) addToPage(e *Entry) (err error) {
 	e.Position = o.state.Next
-	p, err := o.turnTo(e.Position / pageSize)
-	if err != nil {
-		return err
+	var p *page
+	if e.Position%pageSize != 0 {
+		if p, err = o.turnTo(e.Position / pageSize); err != nil {
+			return err
+		}
 	}
 	if p == nil || p.packer == nil || p.m.SinceMillis != e.SinceMillis || !p.packer.Add(&e.Op) {
 		e.Position = (e.Position + pageSize - 1) / pageSize * pageSize
-		if _, err := o.turnTo(e.Position / pageSize); err != nil {
+		o.pageNumber = e.Position / pageSize
+		if o.page, err = pageRow(o.pact, o.pageNumber).NewCell(o.tx); err != nil {
+			return err
+		}
+		if err := inbox.PutOwnBatch(o.tx, o.pact, o.pageNumber, nil); err != nil { // which saves looking for it
 			return err
 		}
 		p = &page{first: e.Op.ID(), m: &agentv1.OutboxPage{First: table.EncodeOpID(e.Op.ID()), SinceMillis: e.SinceMillis}, packer: new(crdt.Packer)}

@@ -3,6 +3,7 @@ package outbox
 import (
 	"math"
 	"slices"
+	"sync"
 
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
@@ -57,12 +58,19 @@ type Run struct {
 	Next  uint64 // the position after the last op
 }
 
+var pageBuffers = sync.Pool{New: func() any { return new([pageSize]Entry) }}
+
 // UnackedRun returns the Run that starts with the first entry of [Unacked]. It has at most limit ops and bytesMax as measured
 // by size, but at least one op if there is any. It divides a signed batch only if that alone exceeds the limits.
 func UnackedRun(tx store.Tx, pact crdt.Pact, from uint64, limit, bytesMax int, size func(*crdt.Op) int) (r Run, err error) {
 	o, err := Open(tx, pact)
 	if err != nil {
 		return r, err
+	}
+	if !o.stateRow.IsCurrent() { // nobody else has the pages
+		scratch := pageBuffers.Get().(*[pageSize]Entry)
+		defer pageBuffers.Put(scratch)
+		o.scratch = scratch[:]
 	}
 	var whole Run // without the batch that is being added
 	err = o.walk(max(from, o.state.firstUnacked), o.state.Next, func(at *Entry) error {

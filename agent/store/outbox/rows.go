@@ -68,9 +68,9 @@ func decodePage(d *table.Decoder, m *agentv1.OutboxPage) *page {
 	}}
 }
 
-// decodeEntries sets p.entries from p.m and the ops of the page with a number.
-func (p *page) decodeEntries(number uint64, ops []*crdt.Op) error {
-	entries, all := make([]*Entry, len(p.m.Flags)), make([]Entry, len(p.m.Flags))
+// decodeEntries sets p.entries from p.m and the ops of the page with a number. It uses the memory of all, which may be nil.
+func (p *page) decodeEntries(number uint64, ops []*crdt.Op, all []Entry) error {
+	entries, all := make([]*Entry, len(p.m.Flags)), slices.Grow(all[:0], len(p.m.Flags))[:len(p.m.Flags)]
 	for i, flags := range p.m.Flags {
 		if flags&flagPresent == 0 {
 			continue

@@ -141,6 +141,17 @@ type Record struct {
 	Fields  SortedMap[crdt.Field, Field]
 }
 
+// noField stands for a field that a shadow lacks.
+var noField Field
+
+// Field is Fields.Get without the copy. The result must not be modified, and is valid until r changes.
+func (r *Record) Field(name crdt.Field) *Field {
+	if i := r.Fields.index(name); i >= 0 {
+		return &r.Fields.entries[i].value
+	}
+	return &noField
+}
+
 // Size estimates the bytes of r when it is stored by itself.
 func (r *Record) Size() (n int) {
 	const fieldOverheadBytes = 64

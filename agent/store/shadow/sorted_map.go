@@ -78,13 +78,15 @@ func (m SortedMap[K, V]) Lookup(key K) (value V, ok bool) {
 func (m SortedMap[K, V]) Has(key K) bool { return m.index(key) >= 0 }
 
 // Set adds or replaces the value of key.
-func (m *SortedMap[K, V]) Set(key K, value V) {
+func (m *SortedMap[K, V]) Set(key K, value V) { *m.Edit(key) = value }
+
+// Edit returns the address of the value of key, which it adds if necessary. That is valid until a key is added or removed.
+func (m *SortedMap[K, V]) Edit(key K) *V {
 	i, ok := m.search(key)
 	if !ok {
-		m.entries = append(m.entries, entry[K, V]{})
-		copy(m.entries[i+1:], m.entries[i:])
+		m.entries = slices.Insert(m.entries, i, entry[K, V]{key: key})
 	}
-	m.entries[i].key, m.entries[i].value = key, value
+	return &m.entries[i].value
 }
 
 // Delete removes key, if m has it.

@@ -59,6 +59,18 @@ func (r Row[R]) Cell(tx store.Tx) (*Cell[R], error) {
 	return c, nil
 }
 
+// NewCell is like Cell for a row that does not exist, and saves the read.
+func (r Row[R]) NewCell(tx store.Tx) (*Cell[R], error) {
+	b := r.table.bufferOf(tx)
+	if b != nil && b.find(r.key.bytes()) == nil {
+		r.table.newCell(b, r.key.bytes()).Row = r.table.missing()
+	}
+	return r.Cell(tx)
+}
+
+// IsCurrent reports whether c is shared, and has all changes of its row.
+func (c *Cell[R]) IsCurrent() bool { return c.buffer != nil && !c.dropped }
+
 // Save stores Row.
 func (c *Cell[R]) Save() error { return c.change(true) }
 

@@ -1,0 +1,55 @@
+package stages_test
+
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/stages"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// columns is sameNames without the counter and the entries.
+type columns struct{ sameNames }
+
+func (columns) Fields() []crdt.Field                { return []crdt.Field{"consent", "title"} }
+func (columns) Collections() []model.CollectionRule { return nil }
+
+// loggedRow makes the record a row of a table with a log.
+func loggedRow(s *facts) {
+	c := &s.Sys.Capabilities
+	c.Table, c.Log, c.UniqueRevisions = true, true, true
+	s.Sys.Binding, s.Entries = columns{}, plan.EntryFacts{}
+}
+
+func TestRowEndsAtCaptureOnlyIfNothingIsLeft(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*facts)
+		ends   bool
+	}{
+		"unchanged":         {func(*facts) {}, true},
+		"edited":            {edited("title", value.Text("scanner")), true},
+		"held edit":         {edited("title", value.Text("bad")), false},
+		"outdated":          {received("title", value.Text("scanner")), false},
+		"deleted elsewhere": {received(crdt.FieldLifecycle, crdt.Lifecycle{Deleted: true}.Value()), false},
+		"in conflict":       {func(s *facts) { s.Conflicts = make([]crdt.Register, 1) }, false},
+		"watched":           {func(s *facts) { s.record(s.ID).Holds.Watched = true }, false},
+		"split writes":      {func(s *facts) { s.Shadow.SplitWrites = true }, false},
+	} {
+		p := syncedRecord(given{loggedRow, tc.change})
+		stages.Confirm(p)
+		stages.Capture(p)
+		if _, _, err := p.Finish(); err != nil || (p.Mode == plan.Ignored) != tc.ends {
+			t.Errorf("%s: mode %d, error %v; want the read to end: %t", name, p.Mode, err, tc.ends)
+		}
+		if !tc.ends {
+			continue
+		}
+		stages.Resolve(p)
+		stages.Write(p)
+		if actions, _, err := p.Finish(); err != nil || len(actions) > 0 {
+			t.Errorf("%s: the later stages would do %+v, error %v", name, actions, err)
+		}
+	}
+}
