@@ -332,7 +332,6 @@ func (a *Agent) dispatch(eff effect.Effect) {
 		// would be held. After a failure, creates are left for the next start to look up: the core is
 		// not draining then, so reporting one would make it request the next.
 		if s := a.systems.Running[e.System]; s != nil && (!stopping || a.systems.IsDraining() || e.Write.Kind != connectors.WriteCreate) {
-			s.Poller.ExpectRows()
 			a.addBatch(s.Writer.Write(a.ctx, e))
 		}
 	case effect.Find:

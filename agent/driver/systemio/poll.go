@@ -100,7 +100,6 @@ type Poller struct {
 	rewritten  atomic.Bool // a cursor expired with a rewrittenError, and WatchDeletes has not looked since
 	relist     atomic.Bool // the table was restored, and Run has not begun to list all rows again
 	relisting  atomic.Bool // Run has begun that listing, and has not reached its end
-	sawRows    atomic.Bool // see ExpectRows
 	current    atomic.Bool // reads need not wait for the listing; see awaitLog
 	config     PollerConfig
 	listedUnix atomic.Int64 // when the listing last reached the end

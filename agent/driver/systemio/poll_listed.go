@@ -3,6 +3,7 @@ package systemio
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
@@ -23,6 +24,8 @@ const (
 //
 // The zero value is ready to use, and a nil pointer holds nothing. It is safe for concurrent use.
 type ListedRecords struct {
+	sawRows atomic.Bool // see expectRows
+
 	mu       sync.Mutex
 	records  map[connectors.Key]listedRecord
 	listings []*listing // in progress
@@ -39,6 +42,14 @@ type listing struct {
 type listedRecord struct {
 	record *connectors.Record
 	at     time.Time
+}
+
+// expectRows must be called before the core gets the first record, and before the first write. From then on, a row may be deleted
+// before [Poller.WatchDeletes] looks, but linked afterward.
+func (l *ListedRecords) expectRows() {
+	if l != nil {
+		l.sawRows.Store(true)
+	}
 }
 
 // Invalidate must be called after a key was read or written, before the core gets

@@ -41,7 +41,7 @@ func (l *Poller) fetchPage(ctx context.Context, list listFunc, q connectors.Quer
 			return connectors.Page{}, err
 		}
 		if len(page.Items) > 0 {
-			l.ExpectRows()
+			l.config.Listed.expectRows()
 		}
 		return page, nil
 	}

@@ -75,7 +75,7 @@ func (l *Poller) awaitLog(ctx context.Context) {
 
 // fetchBatch reads records, and returns the builder of each one's event. The result is incomplete if ctx has ended.
 func (l *Poller) fetchBatch(ctx context.Context, batch []effect.Read) ([]func(int64) event.Event, error) {
-	l.ExpectRows()
+	l.config.Listed.expectRows()
 	keys := make([]connectors.Key, len(batch))
 	for i, r := range batch {
 		keys[i] = r.Key

@@ -153,10 +153,6 @@ func (l *Poller) keepsKeys(ctx context.Context, space string) bool {
 	return k.kept[space]
 }
 
-// ExpectRows must be called before the core gets the first record, and before the first write. From then on, a row may be deleted
-// before WatchDeletes looks, but linked afterward.
-func (l *Poller) ExpectRows() { l.sawRows.Store(true) }
-
 // WatchDeletes finds the deleted rows that polls do not list, until ctx ends. It returns at once unless the connector
 // is a table and a connectors.AbsenceChecker. It returns an error only if the store fails.
 func (l *Poller) WatchDeletes(ctx context.Context) error {
@@ -169,7 +165,7 @@ func (l *Poller) WatchDeletes(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-l.checkNow:
-			if wait = checkInterval; l.sawRows.Load() || l.rewritten.Load() || l.restored.Load() {
+			if wait = checkInterval; l.config.Listed.sawRows.Load() || l.rewritten.Load() || l.restored.Load() {
 				wait = recheckDelay
 			}
 		case <-time.After(wait):

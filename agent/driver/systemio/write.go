@@ -207,6 +207,7 @@ func (l *Writer) send(ctx context.Context, writes []connectors.Write) []connecto
 	if !ok || len(writes) == 0 {
 		return failAll(connectors.ClassInvalid, "the system is read-only")
 	}
+	l.config.Listed.expectRows()
 	l.config.Reach.Begin()
 	results := recording.Sink(sink).Write(ctx, writes)
 	if len(results) != len(writes) {
