@@ -218,27 +218,28 @@ func (s session) start(ctx context.Context, sql string, args []string) *pgconn.R
 	for i, a := range args {
 		params[i] = []byte(a)
 	}
-	if name := preparedQueries[sql]; name != "" && s.prepare(ctx, name, sql) {
+	if name := preparedQueries[sql]; name != "" && s.prepare(ctx, name, sql) == nil { // otherwise running it reports the reason
 		return s.ExecPrepared(ctx, name, params, nil, nil)
 	}
 	return s.ExecParams(ctx, sql, params, nil, nil, nil)
 }
 
-// preparedQueries names the queries of the catalog that run for each table. Planning one takes longer than running it.
+// preparedQueries names the queries that run for each table, page or transaction. Planning one takes longer than running it.
 var preparedQueries = map[string]string{
 	tableSQL: "table", columnsSQL: "columns", constraintsSQL: "constraints", triggersSQL: "triggers",
 	publicationSQL: "publication", identitySQL: "identity", writeGrantsSQL: "grants",
+	snapshotSQL: "snapshot", commitTimeSQL: "commit time",
 }
 
-// prepare reports whether the session has the statement. If not, running it unprepared reports the reason.
-func (s session) prepare(ctx context.Context, name, sql string) bool {
+// prepare gives the session a statement, unless it has one with that name.
+func (s session) prepare(ctx context.Context, name, sql string) error {
 	if s.CustomData()[name] == nil {
 		if _, err := s.Prepare(ctx, name, sql, nil); err != nil {
-			return false
+			return err
 		}
 		s.CustomData()[name] = true
 	}
-	return true
+	return nil
 }
 
 // quoteIdent quotes and joins the parts of an SQL name.

@@ -58,6 +58,9 @@ func (tx *transaction) Correlated(ctx context.Context, owner string, correlation
 }
 
 func (tx *transaction) Entries(ctx context.Context, owner string, keys []connectors.Key) (sqlkit.Entries, error) {
+	if len(keys) == 1 { // as for the mark, which every page and write reads; this takes less planning
+		return tx.queryEntries(ctx, "SELECT row_key, correlation FROM "+tx.table.correlations+" WHERE owner = $1 AND row_key = $2", owner, string(keys[0]))
+	}
 	// A subquery per key uses the index even before the table has statistics.
 	sql := "SELECT k, (SELECT correlation FROM " + tx.table.correlations + " WHERE owner = $1 AND row_key = k) FROM unnest($2::text[]) k"
 	return tx.queryEntries(ctx, sql, owner, textArray(keys))

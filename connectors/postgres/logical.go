@@ -304,8 +304,10 @@ type snapshot struct {
 	running []uint32      // the earlier transactions that have not ended
 }
 
+const snapshotSQL = "SELECT pg_current_wal_flush_lsn(), pg_snapshot_xmax(s), ARRAY(SELECT pg_snapshot_xip(s)), pg_snapshot_xmin(s) FROM pg_current_snapshot() s"
+
 func (t *logicalTable) takeSnapshot(ctx context.Context) (snapshot, error) {
-	rows, err := t.conn.query(ctx, "SELECT pg_current_wal_flush_lsn(), pg_snapshot_xmax(s), ARRAY(SELECT pg_snapshot_xip(s)), pg_snapshot_xmin(s) FROM pg_current_snapshot() s")
+	rows, err := t.conn.query(ctx, snapshotSQL)
 	if err != nil {
 		return snapshot{}, err
 	}

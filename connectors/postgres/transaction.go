@@ -164,7 +164,7 @@ func (tx *transaction) commit(ctx context.Context) error {
 		e.Class, e.Message = connectors.ClassAmbiguous, "no answer to COMMIT: "+e.Message
 		return e
 	}
-	if tx.mode != sqlkit.Commit || len(tx.table.children) > 0 {
+	if tx.mode != sqlkit.Commit || len(tx.table.children) > 0 || len(tx.returned) == 0 {
 		return nil
 	}
 	xid := row(results[0].Rows[0]).text(0)
@@ -177,12 +177,14 @@ func (tx *transaction) commit(ctx context.Context) error {
 	return nil
 }
 
+const commitTimeSQL = "SELECT pg_xact_commit_timestamp($1)"
+
 // commitTime returns the zero time if the server does not track commit times.
 func (tx *transaction) commitTime(ctx context.Context, xid string) time.Time {
 	if !tx.layout.commitTimes || xid == "" {
 		return time.Time{}
 	}
-	rows, err := tx.query(ctx, "SELECT pg_xact_commit_timestamp($1)", xid)
+	rows, err := tx.query(ctx, commitTimeSQL, xid)
 	if err != nil {
 		return time.Time{}
 	}
