@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 
@@ -58,6 +59,15 @@ func (b *batch) read() View {
 		b.view = b.store.View()
 	}
 	return b.view
+}
+
+// preload reads the records of ops in the order of the store, which is faster than between their merges.
+func (b *batch) preload(p *pactState, ops []crdt.Op) {
+	sorted := slices.CompactFunc(crdt.Pointers(ops), func(a, b *crdt.Op) bool { return a.Key.Record == b.Key.Record })
+	slices.SortFunc(sorted, func(a, b *crdt.Op) int { return bytes.Compare(a.Key.Record[:], b.Key.Record[:]) })
+	for _, op := range sorted {
+		b.record(p, &op.Key)
+	}
 }
 
 // record returns the record of k in p, whichever pact k names. It is empty if it does not exist.

@@ -17,6 +17,7 @@ func (m *Machine) publish(c *command.Publish, e *command.Entry, res *Result) Com
 	mg := m.beginMerge()
 	mg.budget = newBudget(m.pacts, m.ledgers, p, c.Site, e)
 	code := mg.budget.usage.Code
+	mg.preload(p, c.Ops)
 	for i := range c.Ops {
 		out.Ops[i] = mg.publishOp(p, c, &c.Ops[i], prev, e)
 		prev = c.Ops[i].ID()
