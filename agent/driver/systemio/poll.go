@@ -178,6 +178,7 @@ type progress struct {
 	// listings may have passed changes, and the next one starts there again.
 	witnessed connectors.Cursor
 	hidden    bool
+	marked    *connectors.Record // the last of the previous page, if that had More
 }
 
 // Run polls until ctx ends, and then returns nil. It returns an error only if a
@@ -315,7 +316,8 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 	if err := l.commit(base, cursor, &page, began); err != nil {
 		return err
 	}
-	l.markSynced(ctx, len(page.Items) > 0)
+	l.positions.changed.CompareAndSwap(false, len(page.Items) > 0)
+	l.markSynced(ctx, p.notePage(&page))
 	if err := l.savePosition(ctx, page.More); err != nil {
 		return err
 	}

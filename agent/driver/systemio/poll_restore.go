@@ -2,9 +2,11 @@ package systemio
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -17,7 +19,7 @@ type RestoreDetector interface {
 	// until AcceptRestore is called.
 	IsRestored(ctx context.Context) (bool, error)
 	AcceptRestore() error
-	// MarkSynced is called after each poll. changed means that the core has received changes.
+	// MarkSynced is called after each poll. changed means that the core has received changes that may be newer than the last mark.
 	MarkSynced(ctx context.Context, changed bool)
 }
 
@@ -45,6 +47,20 @@ func (l *Poller) detectRestore(ctx context.Context) error {
 		return asConnectorError(l.config.System, err)
 	}
 	return nil
+}
+
+// notePage remembers a page, and reports whether it has changes that the last mark may not cover. Rows with one revision and
+// time are from one transaction, so the mark after the first page of a bulk change covers the others.
+func (p *progress) notePage(page *connectors.Page) (needsMark bool) {
+	marked := p.marked
+	p.marked = nil
+	if page.More && len(page.Items) > 0 {
+		p.marked = page.Items[len(page.Items)-1].Record
+	}
+	return slices.ContainsFunc(page.Items, func(item connectors.Item) bool {
+		r := item.Record
+		return marked == nil || r == nil || item.Deleted != nil || r.Revision != marked.Revision || !r.Updated.Equal(marked.Updated)
+	})
 }
 
 func (l *Poller) markSynced(ctx context.Context, changed bool) {
