@@ -4,7 +4,7 @@ import "github.com/entente-sync/entente/connectors"
 
 func quietCases() []testCase {
 	return []testCase{
-		{"quiet-write", testQuietWrite, writing(), "a backfill sets Write.Quiet for every system"},
+		{"quiet-write", testQuietWrite, writing(), "a backfill sets Write.Quiet for every system but a table"},
 		{"quiet-no-notifications", testQuietNoNotifications, writing(hook("Notifications")), "the plan of a backfill warns only of writes that are not declared Quiet"},
 	}
 }

@@ -224,7 +224,7 @@ func (s session) start(ctx context.Context, sql string, args []string) *pgconn.R
 	return s.ExecParams(ctx, sql, params, nil, nil, nil)
 }
 
-// preparedQueries names the queries that run for each table, page or transaction. Planning one takes longer than running it.
+// preparedQueries names queries that run for each table, page or transaction. Planning one takes longer than running it.
 var preparedQueries = map[string]string{
 	tableSQL: "table", columnsSQL: "columns", constraintsSQL: "constraints", triggersSQL: "triggers",
 	publicationSQL: "publication", identitySQL: "identity", writeGrantsSQL: "grants",

@@ -133,18 +133,19 @@ func (tx *transaction) sendGroups(ctx context.Context, statements []*statement, 
 		returned = &returnedRows{recordBuilder{table: tx.table, layout: l, columns: l.Selected(sel), sel: sel}, make([]*connectors.Record, 0, len(statements))}
 		outputs = returned.outputs()
 	}
-	if err := tx.prepare(ctx, "count", countChangesSQL); err != nil {
+	const countName = "count"
+	if err := tx.prepare(ctx, countName, countChangesSQL); err != nil {
 		return nil, err
 	}
 	var batch pgconn.Batch
 	countParams := [][]byte{[]byte(l.oidText()), []byte(l.lastNumber), []byte(l.identity.File)}
-	batch.ExecPrepared("count", countParams, nil, nil)
+	batch.ExecPrepared(countName, countParams, nil, nil)
 	for _, g := range groups {
 		sql, params := g.query(outputs)
 		batch.ExecParams(sql, params, nil, nil, nil)
 	}
 	batch.ExecParams(runDeferredSQL, nil, nil, nil, nil)
-	batch.ExecPrepared("count", countParams, nil, nil)
+	batch.ExecPrepared(countName, countParams, nil, nil)
 
 	results, accepted := tx.ExecBatch(ctx, &batch), true
 	var counts []int

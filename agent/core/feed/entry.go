@@ -55,7 +55,7 @@ func needsSync(t *txn.Txn, system string, parent crdt.RecordID, content *crdt.Re
 	if err != nil || !linked {
 		return true, err
 	}
-	if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
+	if plan.IsDeleted(life) {
 		return !link.Gone, nil
 	}
 	val, err := t.Open(&content.Op)

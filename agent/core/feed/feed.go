@@ -377,8 +377,7 @@ func isUndelete(old, r *crdt.Register) bool {
 	if err != nil || !before.Deleted {
 		return false
 	}
-	now, err := crdt.DecodeLifecycle(r.Op.Value)
-	return err == nil && !now.Deleted
+	return !plan.IsDeleted(r)
 }
 
 // receiveChild indexes a child record. Once it is complete, receiveChild enqueues its parent in
@@ -542,7 +541,7 @@ func noticeQueued(t *txn.Txn, system string, r *crdt.Register, parent crdt.Recor
 // lifecycleNeedsRead reports whether a lifecycle register requires action on a linked record: it is
 // a delete, or it may end the record's hold.
 func lifecycleNeedsRead(t *txn.Txn, system string, r *crdt.Register) (bool, error) {
-	if l, err := crdt.DecodeLifecycle(r.Op.Value); err != nil || l.Deleted {
+	if plan.IsDeleted(r) {
 		return true, nil
 	}
 	_, held, err := waits.LoadHold(t, system, r.Op.Key.Record, "")

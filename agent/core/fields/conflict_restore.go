@@ -50,7 +50,7 @@ func CheckWritable(t *txn.Txn, p *pact.Pact, key crdt.Key) (effect.Refusal, erro
 	if err != nil {
 		return effect.Refusal{}, err
 	}
-	if l, err := crdt.DecodeLifecycle(lifecycle.Op.Value); err != nil || l.Deleted {
+	if plan.IsDeleted(&lifecycle) {
 		return refuse(effect.RefusedDeleted, "the record is deleted in the sync")
 	}
 	return effect.Refusal{}, nil

@@ -22,7 +22,7 @@ func TakeLink(t *txn.Txn, rc *plan.Context, peer string, old *shadow.Record) err
 	if err != nil {
 		return err
 	}
-	sh.Exempt, sh.Binding, sh.Rules, sh.Fields = old.Exempt, old.Binding, old.Rules, old.Fields
+	sh.Exempt, sh.Binding, sh.Rules, sh.Fields = old.Exempt, old.Binding, old.Rules, old.Fields.Clone()
 	sh.HistoryID, sh.Created, sh.Updated = old.HistoryID, old.Created, old.Updated
 	if err := Follow(t, rc.System, sh, old.Follows); err != nil {
 		return err

@@ -19,23 +19,30 @@ const (
 
 // Window returns how many calls of one kind may be in progress if no others are.
 // With batches, that is one batch in progress and one being collected.
-func (c *Config) Window(system string, kind CallKind) int {
-	concurrency := positiveOr(c.Systems[system].Concurrency, 8) // without copying the System
-	batch := [...]int{CallRead: c.Systems[system].Capabilities.ReadBatch, CallWrite: c.Systems[system].Capabilities.WriteBatch, CallFind: 0}[kind]
-	if batch <= 1 {
-		return concurrency
+func (c *Config) Window(system string, kind CallKind) int { return c.windows(system)[kind] }
+
+func (c *Config) windows(system string) [3]int {
+	sys := c.Systems[system]
+	all := [...]int{CallRead: sys.Capabilities.ReadBatch, CallWrite: sys.Capabilities.WriteBatch, CallFind: 0}
+	for kind, batch := range all {
+		all[kind] = positiveOr(sys.Concurrency, 8)
+		if batch > 1 {
+			all[kind] = max(all[kind], 2*min(batch, MaxBatch))
+		}
 	}
-	return max(concurrency, 2*min(batch, MaxBatch))
+	return all
 }
 
 // Capacity returns the limit of the total Cost of a system's calls in flight.
 func (c *Config) Capacity(system string) int {
-	return max(c.Window(system, CallRead), c.Window(system, CallWrite))
+	w := c.windows(system)
+	return max(w[CallRead], w[CallWrite])
 }
 
 // Cost returns how much one call takes of a system's Capacity. A write that cannot
 // be batched costs more than a read that can, so that a first load does not open
 // hundreds of intents that wait for their turn.
 func (c *Config) Cost(system string, kind CallKind) int {
-	return c.Capacity(system) / c.Window(system, kind)
+	w := c.windows(system)
+	return max(w[CallRead], w[CallWrite]) / w[kind]
 }

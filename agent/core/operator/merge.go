@@ -67,7 +67,7 @@ func checkMergeable(t *txn.Txn, p *pact.Pact, systems []string, both ...crdt.Rec
 		if err != nil {
 			return r, err
 		}
-		if l, err := crdt.DecodeLifecycle(life.Op.Value); life.IsZero() || err != nil || l.Deleted {
+		if life.IsZero() || plan.IsDeleted(&life) {
 			return effect.Refuse(effect.RefusedNoRecord, "the sync has no record "+id.String()+", or it is deleted"), nil
 		}
 		for _, system := range systems {

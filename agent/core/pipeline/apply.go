@@ -118,7 +118,7 @@ func applyAction(r *run, action plan.Action) error {
 	case plan.AwaitDecision:
 		return links.AwaitDecision(t, system, a.Kind, a.Item)
 
-	case plan.StartWrite:
+	case *plan.StartWrite:
 		if a.Deltas {
 			return intents.StartDeltas(t, system, r.Attempts, a.Intent)
 		}
@@ -210,7 +210,7 @@ func applyAction(r *run, action plan.Action) error {
 	case plan.AddCommand:
 		return addCommand(t, r.Context, a.Note, a.Position)
 
-	case plan.Notify:
+	case *plan.Notify:
 		t.AddEffect(a.Notice)
 	case *plan.Journal:
 		t.AddJournalLine(r.Pact.Name, a.Record, a.Line)
@@ -329,7 +329,9 @@ func withShadow(r *run, id crdt.RecordID, apply func(*shadow.Record) error) erro
 
 // setShadow changes a stored shadow in place, because the step's cache and its callers share it.
 func setShadow(r *run, stored, next *shadow.Record) error {
+	fields := next.Fields.CloneInto(stored.Fields) // the planner uses the memory of next again
 	*stored = *next
+	stored.Fields = fields
 	r.t.MarkShadowDirty(r.System, stored)
 	return r.t.Err()
 }

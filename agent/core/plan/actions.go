@@ -303,7 +303,7 @@ func (AwaitListing) isAction()      {}
 func (RequestTarget) isAction()     {}
 func (AwaitHub) isAction()          {}
 func (AwaitDecision) isAction()     {}
-func (StartWrite) isAction()        {}
+func (*StartWrite) isAction()       {}
 func (AddWrite) isAction()          {}
 func (RepeatWrite) isAction()       {}
 func (LookUp) isAction()            {}
@@ -335,7 +335,7 @@ func (Transfer) isAction()          {}
 func (ForgetFetched) isAction()     {}
 func (DiscoverMerge) isAction()     {}
 func (AddCommand) isAction()        {}
-func (Notify) isAction()            {}
+func (*Notify) isAction()           {}
 func (*Journal) isAction()          {}
 func (Task) isAction()              {}
 func (SetSearch) isAction()         {}

@@ -47,7 +47,8 @@ type Env struct {
 		system string
 		pact   *pact.Pact
 	}
-	positioned struct { // the last result of KeepsPosition
+	referenced Referenced // the last result of Referenced
+	positioned struct {   // the last result of KeepsPosition
 		system string
 		keeps  bool
 	}
@@ -163,6 +164,24 @@ func (e *Env) PactOf(system string) *pact.Pact {
 		e.view.system, e.view.pact = system, e.Config.PactOf(system)
 	}
 	return e.view.pact
+}
+
+// Referenced reports whether any system's Targets (ByRef) or KeyTargets (ByKey) name a system.
+type Referenced struct {
+	system       string
+	ByRef, ByKey bool
+}
+
+// Referenced describes a system that has a pact. The result is cached, because each row needs it and there may be hundreds of systems.
+func (e *Env) Referenced(system string) Referenced {
+	if c := &e.referenced; c.system != system {
+		*c = Referenced{system: system}
+		record := e.PactOf(system).Record
+		for _, other := range e.Config.Systems { // order does not matter
+			c.ByRef, c.ByKey = c.ByRef || other.Targets[record] == system, c.ByKey || other.KeyTargets[record] == system
+		}
+	}
+	return e.referenced
 }
 
 // SystemNow returns the current time on the system's clock, in Unix milliseconds.

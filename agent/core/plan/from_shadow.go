@@ -1,10 +1,13 @@
 package plan
 
 import (
+	"maps"
+
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 // maxFromShadowBytes limits the old and new values of an update that is planned without a read. The step
@@ -16,7 +19,10 @@ const maxFromShadowBytes = 64 << 10
 func UpdateFromShadow(p *Planner) (write shadow.SortedMap[crdt.Field, FieldWrite]) {
 	beginFields(p)
 	p.fromShadow = true
-	p.Rec = &connectors.Record{Key: p.Shadow.Key, Revision: p.Shadow.Revision}
+	if p.unread == nil {
+		p.unread = &connectors.Record{Fields: map[string]value.Value{}}
+	}
+	p.Rec, p.unread.Key, p.unread.Revision = p.unread, p.Shadow.Key, p.Shadow.Revision
 	if len(p.Sys.Derived) == 0 && updateAll(p, listOutdated(p)) {
 		return p.write
 	}
@@ -26,7 +32,8 @@ func UpdateFromShadow(p *Planner) (write shadow.SortedMap[crdt.Field, FieldWrite
 // updateAll plans the write of each field from its shadow, and reports whether that was possible.
 func updateAll(p *Planner, outdated []crdt.Field) bool {
 	for _, f := range outdated {
-		p.Rec.Fields = p.Shadow.Field(f).Observed.Tuple().Map()
+		clear(p.Rec.Fields)
+		maps.Insert(p.Rec.Fields, p.Shadow.Field(f).Observed.Tuple().All())
 		w, ok := KindOf(p.Pact, f).update(p, f)
 		if !ok {
 			return false

@@ -88,7 +88,7 @@ func closeHoldIfReverted(p *Planner, f crdt.Field) {
 // version is applied. The hold of an overwritten reference stays for the operator.
 func closeIncomingHold(p *Planner, f crdt.Field) {
 	p.DropApproval(p.Shadow.ID, f)
-	if h, _ := fieldHold(p, f); !h.Outgoing && h.Code != model.CodeRefOverwritten {
+	if h, held := fieldHold(p, f); held && !h.Outgoing && h.Code != model.CodeRefOverwritten {
 		closeFieldHold(p, f)
 	}
 }

@@ -33,7 +33,7 @@ type Planner struct {
 
 	actions      []Action
 	draft        *shadow.Record // the shadow, once this stage has copied it
-	sharesFields *shadow.Record // draft, while it has the Fields of the stored shadow
+	sharesFields *shadow.Record // draft, until it has Fields of its own
 	keys         *keyring.Keyring
 	checkpoint   *model.Checkpoint
 	desired      *Register // the last result of desiredRegister in this stage
@@ -41,11 +41,18 @@ type Planner struct {
 	scratch
 }
 
-// scratch has the values that the rules make for every field. They are valid until [Planner.Reset], so the next record uses their memory.
+// scratch has the values that the rules make for every record or field. They are valid until [Planner.Reset], so the next record uses their memory.
 type scratch struct {
 	lines     []Journal
 	registers []Register
 	edits     []Op
+	notices   []Notify
+	starts    []StartWrite
+	drafts    []shadow.Record
+	// spare is memory for the Fields of a draft. borrower is the one that has taken it, or nil.
+	spare    shadow.SortedMap[crdt.Field, shadow.Field]
+	borrower *shadow.Record
+	unread   *connectors.Record // see UpdateFromShadow
 }
 
 // alloc returns a new element of list.
@@ -92,7 +99,13 @@ func (p *Planner) Finish() (actions []Action, edited []crdt.RecordID, err error)
 // Reset forgets the facts and the actions, and keeps their memory for those of the record id.
 func (p *Planner) Reset(id crdt.RecordID) {
 	env, rc, records, actions, ops, edited, keys := p.Env, p.Context, p.Records, p.actions[:0], p.ops[:0], p.edited[:0], p.keys
-	*p = Planner{scratch: scratch{p.lines[:0], p.registers[:0], p.edits[:0]}}
+	if p.borrower != nil {
+		p.spare = p.borrower.Fields
+	}
+	*p = Planner{scratch: scratch{
+		lines: p.lines[:0], registers: p.registers[:0], edits: p.edits[:0], notices: p.notices[:0], starts: p.starts[:0], drafts: p.drafts[:0],
+		spare: p.spare, unread: p.unread,
+	}}
 	if clear(records); records == nil {
 		records = map[crdt.RecordID]*Record{}
 	}
@@ -169,10 +182,11 @@ func (p *Planner) EntryID(key connectors.Key, collection connectors.Collection, 
 	return p.DeriveEntryID(p.System, key, collection, entry, p.ErasedAs[key])
 }
 
-// EditShadow returns the shadow for a change. The first call in a stage copies it.
+// EditShadow returns the shadow for a change. The first call in a stage makes a draft, which is valid until [Planner.Reset].
 func (p *Planner) EditShadow() *shadow.Record {
 	if next := p.EditLink(); p.sharesFields == next {
-		next.Fields, p.sharesFields = next.Fields.Clone(), nil
+		next.Fields = next.Fields.CloneInto(p.spare)
+		p.spare, p.borrower, p.sharesFields = shadow.SortedMap[crdt.Field, shadow.Field]{}, next, nil
 	}
 	return p.Shadow
 }
@@ -180,7 +194,8 @@ func (p *Planner) EditShadow() *shadow.Record {
 // EditLink is a cheaper EditShadow for a caller that does not change Fields.
 func (p *Planner) EditLink() *shadow.Record {
 	if p.draft != p.Shadow {
-		next := new(*p.Shadow)
+		next := alloc(&p.drafts)
+		*next = *p.Shadow
 		p.Shadow, p.draft, p.sharesFields = next, next, next
 		p.Do(SetShadow{next})
 	}
@@ -200,7 +215,7 @@ func (p *Planner) Transition(trigger shadow.Trigger) {
 func (p *Planner) Link(key connectors.Key, generation uint64) {
 	b := p.Config.Systems[p.System].Binding
 	p.Shadow = &shadow.Record{ID: p.ID, Key: key, Generation: generation, Binding: b.Revision(), Rules: model.RuleDigests(b)}
-	p.draft = p.Shadow
+	p.draft, p.sharesFields = p.Shadow, p.Shadow
 	p.Do(Link{p.Shadow})
 }
 
@@ -216,7 +231,8 @@ func (p *Planner) Unlinked(rule func()) {
 // Notify reports an event of the system to the operator.
 func (p *Planner) Notify(n effect.Notice) {
 	n.System, n.Pact = p.System, p.Pact.Name
-	p.Do(Notify{n})
+	p.notices = append(p.notices, Notify{n})
+	p.Do(&p.notices[len(p.notices)-1])
 }
 
 // Journal adds a line about the system to the journal of a record or entry.

@@ -149,10 +149,10 @@ func (e *Env) SharingEnd(keys *keyring.Keyring, r *Registers, except string) (en
 }
 
 // IsDeleted reports whether a lifecycle register marks its record as deleted. An unreadable value counts as deleted.
-func IsDeleted(life *crdt.Register) bool {
-	l, err := crdt.DecodeLifecycle(life.Op.Value)
-	return err != nil || l.Deleted
-}
+func IsDeleted(life *crdt.Register) bool { return !bytes.Equal(life.Op.Value, liveEnvelope) }
+
+// liveEnvelope is the only encoding of a live record's lifecycle.
+var liveEnvelope = crdt.Lifecycle{}.Envelope()
 
 // ReadableValue returns the value of a register. It reports false if the register is unwritten, cannot be opened, or violates the pact.
 func (e *Env) ReadableValue(keys *keyring.Keyring, p *pact.Pact, r *crdt.Register) (value.Value, bool) {

@@ -114,9 +114,10 @@ func (p *Planner) StartWrite(in *Intent, w connectors.Write) {
 
 // Start plans a write that needs more than [Planner.StartWrite] takes.
 func (p *Planner) Start(a StartWrite) {
-	a.Intent.State, a.Write.Quiet = IntentInFlight, isQuietWrite(p, a.Intent)
+	a.Intent.State, a.Write.Quiet = IntentInFlight, !p.Sys.Capabilities.Table && isQuietWrite(p, a.Intent) // a table notifies nobody
 	p.edit(a.Intent.Record).Write = a.Intent
-	p.Do(a)
+	p.starts = append(p.starts, a)
+	p.Do(&p.starts[len(p.starts)-1])
 }
 
 // SaveWrite stores the changes of an open write.

@@ -8,15 +8,7 @@ import (
 // IsKeyTarget reports whether any binding maps a foreign key to the rows of a system.
 func IsKeyTarget(t *txn.Txn, system string) bool {
 	p := t.PactOf(system)
-	if p == nil || !p.PrimaryKey || len(p.Key) != 1 {
-		return false
-	}
-	for name := range t.Config.Systems { // order does not matter
-		if t.Config.Systems[name].KeyTargets[p.Record] == system {
-			return true
-		}
-	}
-	return false
+	return p != nil && p.PrimaryKey && len(p.Key) == 1 && t.Referenced(system).ByKey
 }
 
 // keyPlace returns the row in rc as the target of foreign keys. ok is false if it cannot be one.

@@ -147,12 +147,7 @@ func IsTarget(t *txn.Txn, system string) bool {
 	if p == nil {
 		return false
 	}
-	for _, other := range t.Config.Systems { // order does not matter
-		if other.Targets[p.Record] == system {
-			return true
-		}
-	}
-	return slices.ContainsFunc(plan.MappedRefs(&t.Env, p, system), func(r plan.MappedRef) bool { return p.Target(r.Ref) == p.Record })
+	return t.Referenced(system).ByRef || slices.ContainsFunc(plan.MappedRefs(&t.Env, p, system), func(r plan.MappedRef) bool { return p.Target(r.Ref) == p.Record })
 }
 
 // IsAwaited reports whether a record of another type refers to an unlinked local record.

@@ -74,7 +74,7 @@ func deleteCopyOrAsk(p *plan.Planner, c *plan.ErasedCopy) {
 		if p.Sys.Capabilities.Conditional {
 			w.IfRevision = p.Rec.Revision
 		}
-		p.Do(plan.StartWrite{Intent: &plan.Intent{Kind: w.Kind, Record: c.ID(), Key: w.Key, Revision: p.Rec.Revision}, Write: w})
+		p.Do(&plan.StartWrite{Intent: &plan.Intent{Kind: w.Kind, Record: c.ID(), Key: w.Key, Revision: p.Rec.Revision}, Write: w})
 	}
 }
 

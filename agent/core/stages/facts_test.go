@@ -353,7 +353,7 @@ func describe(actions []plan.Action) string {
 			add("look up")
 		case plan.Transfer:
 			add("download")
-		case plan.StartWrite:
+		case *plan.StartWrite:
 			add(describeWrite(&a.Write)...)
 		}
 	}
@@ -379,13 +379,13 @@ func describeInDetail(actions []plan.Action) string {
 			}
 		case plan.KeepOverwritten:
 			line += " " + string(a.Reason)
-		case plan.StartWrite:
+		case *plan.StartWrite:
 			if a.Write.Entry.Internal {
 				line += " internal"
 			}
 		case plan.CloseWrite:
 			line = "settled"
-		case plan.Notify:
+		case *plan.Notify:
 			if a.Kind == effect.NoticeUnsent {
 				line = "report unsent " + string(a.Field)
 			}

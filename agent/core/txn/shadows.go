@@ -7,20 +7,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// shadowKey identifies a shadow.
-type shadowKey struct {
-	system string
-	record crdt.RecordID
-}
-
 // saveShadows stores the shadows that the step has changed.
 func (t *Txn) saveShadows() error {
-	for _, at := range t.changedShadows {
-		r, err := t.LoadShadow(at.system, at.record)
-		if r != nil {
-			err = inbox.PutShadow(t.Tx, at.system, r)
-		}
-		if err != nil {
+	for i := range t.changedShadows {
+		if err := t.changedShadows[i].Save(); err != nil {
 			return err
 		}
 	}
@@ -43,15 +33,15 @@ func openCopy(t *Txn, system string, id crdt.RecordID) (err error) {
 	return err
 }
 
-// MarkShadowDirty marks r to be stored at the end of the step.
+// MarkShadowDirty marks r to be stored at the end of the step. r must not be a planner's draft, whose memory is reused.
 func (t *Txn) MarkShadowDirty(system string, r *shadow.Record) {
-	err := openCopy(t, system, r.ID)
-	if err == nil {
-		err = t.lastCopy.Set(r)
+	if err := openCopy(t, system, r.ID); err != nil {
+		t.Fail(err)
+		return
 	}
-	t.Fail(err)
-	if at, n := (shadowKey{system, r.ID}), len(t.changedShadows); n == 0 || t.changedShadows[n-1] != at {
-		t.changedShadows = append(t.changedShadows, at)
+	t.Fail(t.lastCopy.Set(r))
+	if n := len(t.changedShadows); n == 0 || t.changedShadows[n-1] != t.lastCopy {
+		t.changedShadows = append(t.changedShadows, t.lastCopy)
 	}
 }
 

@@ -34,8 +34,8 @@ type Txn struct {
 	// Planner is one whose record is done, or nil. It is large, so the next record of the step reuses it.
 	Planner *plan.Planner
 
-	changedShadows []shadowKey // may have duplicates
-	lastCopy       inbox.Copy  // the rules ask for one shadow many times
+	changedShadows []inbox.Copy // may have duplicates
+	lastCopy       inbox.Copy   // the rules ask for one shadow many times
 	registers      registerCache
 	disclosed      disclosedKeys
 

@@ -72,7 +72,7 @@ func (c *localCopy) load(tx store.Tx, id crdt.RecordID) (*shadow.Record, error) 
 }
 
 // Shadow returns the shadow, or nil if the record is not linked. In a [table.Buffer], all callers share the result, and one that
-// changes it must call PutShadow.
+// changes it must call Set and Save.
 func (c *Copy) Shadow() (*shadow.Record, error) {
 	if own := c.cell.Row.copyOf(c.system); own != nil {
 		return own.load(c.tx, c.id)
@@ -96,7 +96,7 @@ func HasShadow(tx store.Tx, system string, id crdt.RecordID) (bool, error) {
 	return err == nil && c.cell.Row.copyOf(system) != nil, err
 }
 
-// Set makes r the result of Shadow, and links its key. The caller must call PutShadow after its last change of r.
+// Set makes r the result of Shadow, and links its key. The caller must call Save after its last change of r.
 func (c *Copy) Set(r *shadow.Record) error {
 	row := c.cell.Row
 	own := row.copyOf(c.system)
@@ -118,12 +118,30 @@ func (c *Copy) Set(r *shadow.Record) error {
 	return c.cell.Save()
 }
 
-// PutShadow stores a record's shadow and both directions of its link, and indexes its number.
+// PutShadow is Set and Save for a record that is not open.
 func PutShadow(tx store.Tx, system string, r *shadow.Record) error {
 	c, err := OpenCopy(tx, system, r.ID)
 	if err != nil {
 		return err
 	}
+	return c.put(r)
+}
+
+// Save stores the result of Shadow and its link, unless the record is no longer linked.
+func (c *Copy) Save() (err error) {
+	if !c.cell.IsCurrent() {
+		if *c, err = OpenCopy(c.tx, c.system, c.id); err != nil {
+			return err
+		}
+	}
+	r, err := c.Shadow()
+	if r == nil {
+		return err
+	}
+	return c.put(r)
+}
+
+func (c *Copy) put(r *shadow.Record) error {
 	if err := c.Set(r); err != nil || r.Size() <= shadowBytesMax {
 		return err
 	}

@@ -82,11 +82,12 @@ func (p *page) scan(match func(crdt.RecordID) bool, fn func(crdt.RecordID, Line)
 type pageBuilder struct {
 	page
 	pact     crdt.Pact
-	models   []Line              // a line for each template
-	numbers  []byte              // see agentv1.JournalLines
-	previous [lineNumbers]uint64 // the numbers of the last line
-	length   int                 // in lines
-	counts   []uint16            // of each record's lines
+	models   []Line                   // a line for each template
+	numbers  []byte                   // see agentv1.JournalLines
+	previous [lineNumbers]uint64      // the numbers of the last line
+	length   int                      // in lines
+	counts   []uint16                 // of each record's lines
+	seen     [4 * pageRecordsMax]bool // by a hash of each record, which saves most searches for a new one
 	// In a bulk change, each record has the same sequence of templates. successors has the one that last
 	// followed each, and last is that of the previous line.
 	successors []int
@@ -100,7 +101,11 @@ func (p *pageBuilder) isFull() bool {
 
 // add adds a line, or drops it if its record has LinesMax already.
 func (p *pageBuilder) add(record crdt.RecordID, l *Line) {
-	at := p.find(record)
+	at, seen := -1, &p.seen[binary.LittleEndian.Uint16(record[idBytes-2:])%uint16(len(p.seen))]
+	if *seen {
+		at = p.find(record)
+	}
+	*seen = true
 	if at < 0 {
 		at = p.len()
 		p.records, p.counts = append(p.records, record[:]...), append(p.counts, 0)
