@@ -52,6 +52,9 @@ func DetectRestore(p *plan.Planner) RestoreResult {
 	}
 	if !differsFromSynced(p) {
 		clearRestoreState(p, held)
+		if checking {
+			excuseRestoreTime(p)
+		}
 		return RestoreNone
 	}
 	skipped := p.IsSkipped(&h)
@@ -186,9 +189,21 @@ func discardRestoredState(p *plan.Planner) (more bool) {
 		p.Transition(shadow.OnLocalUndelete)
 	}
 	plan.DiscardLocal(p)
+	excuseRestoreTime(p)
 	p.EditShadow().HistoryID = plan.LastMark(p.Rec.History)
 	p.CloseHold(p.Shadow.ID, "")
 	return false
+}
+
+// excuseRestoreTime lets the pact's delete apply to a restored row. The row has the commit time of the restore, which
+// changedSinceDelete would take for a user's change.
+func excuseRestoreTime(p *plan.Planner) {
+	if life := p.Life(p.ID); !p.Sys.Capabilities.Table || p.Rec.Deleted || life.IsZero() || !plan.IsDeleted(&life) {
+		return
+	}
+	for _, f := range p.Shadow.Fields.Keys() {
+		p.EditShadow().Fields.Edit(f).WroteMillis = model.Millis(p.Rec.Updated)
+	}
 }
 
 // HoldReusedKey holds a linked record whose connectors.Record.KeySpace has changed, which means

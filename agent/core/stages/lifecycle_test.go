@@ -63,6 +63,18 @@ func TestReplacedOrRestoredRecord(t *testing.T) {
 	}.run(t, sync)
 }
 
+func TestRestoredRowIsNoChangeAfterItsDelete(t *testing.T) {
+	row := together(deletedElsewhere, func(s *facts) { s.Sys.OnDelete.Delete, s.Sys.Capabilities.Table, s.Rec.Updated = true, true, ago(1) })
+	rejected := together(held(model.Hold{Code: model.BrakeRestored.Code()}), func(s *facts) {
+		s.record(s.ID).Holds = s.record(s.ID).Holds.WithDecision(model.Decision{Kind: model.Skipped, Code: model.BrakeRestored.Code()})
+	})
+	scenarios{
+		{"without a restore", given{row}, "hold record.deleted_elsewhere"},
+		{"deleted during the restore", given{row, func(s *facts) { s.CheckingRestore = true }}, "delete"},
+		{"the restore is rejected", given{row, after(shadow.OnLocalDelete), rejected}, "close; delete"},
+	}.run(t, sync)
+}
+
 func TestHeldDelete(t *testing.T) {
 	deletes := func(s *facts) { s.Sys.OnDelete.Delete = true }
 	byHand := together(held(model.Hold{Code: model.CodeDeletedElsewhere}), func(s *facts) { s.Rec.Deleted, s.Deletion.Sends = true, true })
