@@ -35,6 +35,13 @@ func Prepare(ctx context.Context, db sqlschema.Database, s *sqlschema.Schema, pl
 			p.notes.Add("the ids "+c.Problem, c.Column)
 		}
 	}
+	for _, place := range places {
+		advances, err := advanceOwnSequences(ctx, db, s, place)
+		if err != nil {
+			return sqlschema.Script{}, err
+		}
+		p.moves = append(p.moves, advances...)
+	}
 	access, err := db.Access(ctx, p.uses)
 	if err != nil {
 		return sqlschema.Script{}, err

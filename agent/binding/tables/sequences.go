@@ -229,6 +229,33 @@ func Collisions(ctx context.Context, db sqlschema.Database, s *sqlschema.Schema,
 	return all, nil
 }
 
+// advanceOwnSequences returns the statements for a table's PostgreSQL sequences that are behind its rows, as after a restore, if the
+// pact has no partner. Such a pact does not say which database has which range, but only the source's sequence has no bounds.
+func advanceOwnSequences(ctx context.Context, db sqlschema.Database, s *sqlschema.Schema, place *Place) (statements []string, err error) {
+	prober, ok := db.(sqlschema.Prober)
+	if !ok || len(place.View.Members)+len(place.View.Former) > 1 || place.New || place.SendsOnly() {
+		return nil, nil
+	}
+	for _, f := range ordered(place.View) {
+		c := place.Column(f.Name)
+		if c == nil || c.Sequence == nil || c.Generate != sqlschema.GenerateSequence || f.Column == nil {
+			continue
+		}
+		r := sqlschema.Range{Min: c.Sequence.Min, Max: c.Sequence.Max}
+		if first := cmp.Or(f.Column.PartnerIDs, defaultPartnerIDs(s.Dialect, s.IDMax(place.Table, c))); r.Min < first {
+			r.Max = min(r.Max, first-1)
+		}
+		at, err := readPosition(ctx, prober, place.Table, c, r)
+		if err != nil {
+			return nil, err
+		}
+		if at.isBehind() {
+			statements = append(statements, s.Advance(place.Table, c, r))
+		}
+	}
+	return statements, nil
+}
+
 // offsetOf returns a site's auto_increment_offset. That applies to a whole server, so a table that another site adds later must not
 // change it: the two servers would generate the same ids until both had changed it, and all applications had reconnected.
 func offsetOf(s *sqlschema.Schema, place *Place, role Role) int {
@@ -285,6 +312,8 @@ type position struct {
 	hasRows       bool
 }
 
+func (at position) isBehind() bool { return at.next != 0 && at.hasRows && at.highest >= at.next }
+
 // readPosition reads the sequence after the rows. A sequence that is in use would otherwise seem to be behind.
 func readPosition(ctx context.Context, db sqlschema.Prober, t *sqlschema.Table, c *sqlschema.Column, r sqlschema.Range) (at position, err error) {
 	if at.highest, at.hasRows, err = db.Highest(ctx, t, c, r); err != nil {
@@ -299,7 +328,7 @@ func checkPosition(s *sqlschema.Schema, t *sqlschema.Table, c *sqlschema.Column,
 	low := r.Max - (r.Max-r.Min)/20
 	switch {
 	case at.next == 0:
-	case at.hasRows && at.highest >= at.next:
+	case at.isBehind():
 		return "will collide with rows that the table has, because the sequence is behind", []string{s.Advance(t, c, r)}
 	case at.next > r.Max && at.highest < low: // as after setval(max(id))
 		return problemRange, []string{s.Rewind(t, c, r)}

@@ -208,6 +208,34 @@ func TestRestoreFromDump(t *testing.T) {
 	})
 }
 
+// This follows the manual, with the commit times that it recommends. A restored row then looks newer than its delete.
+func TestRestoreWithinOneCompany(t *testing.T) {
+	t.Parallel()
+	const commitTimes, insert = "track_commit_timestamp=on", `INSERT INTO authors (name) VALUES ('Ann'), ('Bob'), ('Cy'), ('Di')`
+	a, b := newSite(t, "acme", postgres, commitTimes), newSite(t, "globex", postgres, commitTimes)
+	a.administer(`CREATE TABLE authors (id serial PRIMARY KEY, name varchar(40)); CREATE TABLE tags (id serial PRIMARY KEY, name text);` + insert)
+	tables := a.tables()
+	onOneAgent(a, b, "")
+	awaitEqual(t, "first load", tables, a, b)
+	for i, restored := range []*site{a, b} {
+		other, path := []*site{b, a}[i], restored.dump()
+		restored.exec(insert)
+		a.exec(fmt.Sprintf(`DELETE FROM authors WHERE id = %d`, 1+i))
+		awaitEqual(t, "after the dump", tables, a, b)
+		latest := other.contents(tables, false)
+		restored.replace(path)
+		a.awaitBrakes("author restored 5")
+		a.entente("brakes", "discard", "--all", "restored")
+		awaitEqual(t, "brought up to date", tables, a, b)
+		other.wantContents("brought up to date", tables, latest)
+		restored.administer(a.entente("binding", "prepare", "--from", restored.name, "--pact", "shop"))
+		a.exec(insert)
+		b.exec(insert)
+		awaitEqual(t, "new rows", tables, a, b)
+	}
+	a.agent.CheckInSync()
+}
+
 // The schema of TestDatabaseCopy has cycles, cascades, unique values, triggers and sequences.
 func TestRestoreOfAWholeSchema(t *testing.T) {
 	t.Parallel()

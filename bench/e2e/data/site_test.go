@@ -60,13 +60,13 @@ func must(t testing.TB, err error) {
 
 // newSite starts a server with an empty database, and an account for the agent that has only what
 // bench/e2e/legacy/testdata/share-a-database.md gives it.
-func newSite(t testing.TB, name, kind string) *site {
+func newSite(t testing.TB, name, kind string, postgresSettings ...string) *site {
 	t.Helper()
 	s := &site{t: t, name: name, kind: kind, secret: password}
 	var err error
 	switch kind {
 	case postgres:
-		server, startErr := pgtest.Start(15, "max_replication_slots=10", "max_wal_senders=10") // the server's defaults
+		server, startErr := pgtest.Start(15, append(postgresSettings, "max_replication_slots=10", "max_wal_senders=10")...) // the server's defaults
 		must(t, startErr)
 		t.Cleanup(server.Close)
 		must(t, server.Exec(t.Context(), "CREATE DATABASE shop", "CREATE ROLE entente LOGIN PASSWORD '"+password+"'"))
