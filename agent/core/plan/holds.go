@@ -98,7 +98,7 @@ func awaitsKey(p *model.Problem) bool { return p != nil && p.Code == model.CodeK
 
 // applyOutgoingBrake counts a local edit, and holds it if the brake stops it.
 func applyOutgoingBrake(p *Planner, f crdt.Field) (stopped bool) {
-	h := model.Hold{Field: f, Key: p.Shadow.Key, Outgoing: true, Message: "local edits exceeded the hourly limit"}
+	h := model.Hold{Field: f, Key: p.Shadow.Key, Outgoing: true, Message: "local edits exceeded the hourly limit, or changed most rows of a table at once"}
 	h.Record = p.Shadow.ID
 	return p.ApplyBrake(model.BrakeChangeOut, h)
 }
