@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // tableSweepDelay puts off the sweep that follows an expired cursor until a table's deleted rows are known from
@@ -119,13 +120,21 @@ func syncListed(t *txn.Txn, e *event.Listed) (int, error) {
 	return len(e.Items), nil
 }
 
-// preloadListed reads the rows of a page's records. One after the other, that takes a third less time than between the rules.
+// preloadListed reads the rows of a page's records.
 func preloadListed(t *txn.Txn, e *event.Listed) error {
 	err := shadow.PreloadLinks(t.Tx, e.System, table.Map(e.Items, func(item connectors.Item) string { return string(item.Key) }))
-	for i := 0; i < len(e.Items) && err == nil; i++ {
-		_, err = t.IsKnownRevision(e.System, e.Items[i])
+	if err != nil {
+		return err
 	}
-	return err
+	var keys []*crdt.Key
+	for i := range e.Items {
+		if id, linked, err := t.RecordByKey(e.System, e.Items[i].Key); err != nil {
+			return err
+		} else if linked {
+			keys = append(keys, new(plan.RegisterKey(t.PactOf(e.System), id, "")))
+		}
+	}
+	return txn.Preload(t, keys)
 }
 
 // canSyncListed reports whether an item carries its record, no other work on that record is pending, and

@@ -123,12 +123,13 @@ func RereadIfLimitRaised(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
 	return err
 }
 
-// preloadRecords reads the rows that other agents' ops change. One after the other, that takes less time than between the rules.
-func preloadRecords(t *txn.Txn, registers []crdt.Register) (err error) {
-	for i := 0; i < len(registers) && err == nil; i++ {
+// preloadRecords reads the rows that other agents' ops change.
+func preloadRecords(t *txn.Txn, registers []crdt.Register) error {
+	var keys []*crdt.Key
+	for i := range registers {
 		if op := &registers[i].Op; !t.IsOwnAuthor(op.Author) {
-			_, err = txn.ReceivedRecord(t, &op.Key)
+			keys = append(keys, &op.Key)
 		}
 	}
-	return err
+	return txn.Preload(t, keys)
 }
