@@ -208,6 +208,9 @@ func Formatted(text string, format TextFormat) value.Value {
 // SplitFormatted returns the arguments of [Formatted]. ok is false for any other value.
 func SplitFormatted(v value.Value) (text string, format TextFormat, ok bool) {
 	f, ok := v.Get(formatKey)
+	if !ok {
+		return "", "", false
+	}
 	t, _ := v.Get(textKey)
 	return t.AsText(), TextFormat(f.AsText()), ok
 }

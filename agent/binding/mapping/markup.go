@@ -111,7 +111,7 @@ func (r *Rule) merge(base string, before, after model.Tuple) (value.Value, *mode
 		return Canonical(value.Text(text)), nil
 	}
 	edited, p := r.Get(after)
-	if p != nil {
+	if p != nil || r.Format == "" && r.Read == nil && before.Get(r.Locals[0]).AsText() == base { // the system had the whole text
 		return edited, p
 	}
 	old, _ := r.Get(before) // null if it is unreadable, which restores nothing
