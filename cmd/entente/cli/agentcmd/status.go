@@ -134,7 +134,7 @@ func foldTables(s *adminv1.AgentStatus) {
 				continue
 			}
 			tables[system.Connection]++
-			linked[system.Connection] += system.Linked
+			linked[system.Connection] += system.Linked - system.Detached
 			sum.PendingReads += system.PendingReads
 			sum.PendingWrites += system.PendingWrites
 			sum.InDoubt += system.InDoubt
@@ -195,7 +195,7 @@ func writeStatusTable(w *render.Text, statuses []*adminv1.AgentStatus, wide bool
 			if i == 0 || systems[i-1].Pact != system.Pact {
 				pact = pactCells(findPact(s, system.Pact))
 			}
-			add(pact, []any{system.System, system.Linked, system.PendingReads + system.PendingWrites, system.InDoubt, system.Holds, system.Detached})
+			add(pact, []any{system.System, system.Linked - system.Detached, system.PendingReads + system.PendingWrites, system.InDoubt, system.Holds, system.Detached})
 		}
 		for _, p := range s.Pacts {
 			if !lists.ContainsBy(s.Systems, (*adminv1.SystemStatus).GetPact, p.Pact) {

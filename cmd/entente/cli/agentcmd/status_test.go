@@ -33,7 +33,7 @@ func TestStatusTableHasHoldsPerSystemAndConflictsPerPact(t *testing.T) {
 func TestStatusHasOneLineForTheTablesOfASync(t *testing.T) {
 	s := &adminv1.AgentStatus{Pacts: []*adminv1.PactStatus{{Pact: "shop"}}}
 	for _, name := range strings.Fields("a1 a2 a3 a4 b1 b2 b3 b4") {
-		s.Systems = append(s.Systems, &adminv1.SystemStatus{System: name, Connection: name[:1], Pact: "shop", Table: true, Linked: 10, Holds: 1})
+		s.Systems = append(s.Systems, &adminv1.SystemStatus{System: name, Connection: name[:1], Pact: "shop", Table: true, Linked: 12, Detached: 2, Holds: 1})
 		s.Problems = append(s.Problems, &adminv1.Problem{Code: "system.paused", Subject: name})
 	}
 	foldTables(s)
