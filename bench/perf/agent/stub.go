@@ -193,9 +193,11 @@ func (d *stub) write(_ context.Context, w connectors.Write) (connectors.Receipt,
 		}
 	}
 	if r.Values == nil {
-		for i := range d.fields {
-			r.Values = append(r.Values, textOf(index, r, i))
+		values := make([]string, len(d.fields))
+		for i := range values {
+			values[i] = textOf(index, r, i)
 		}
+		r.Values = values
 	}
 	for i, name := range d.fields {
 		if v, ok := w.Fields[name]; ok {
