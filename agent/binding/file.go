@@ -26,7 +26,7 @@ type file struct {
 	LinkBy        []crdt.Field  `yaml:"link_by" doc:"with on_existing: link, the pact fields that must be equal; default: the primary key or number of the records"`
 	OnAutomation  string        `yaml:"on_automation" as:"on_automation" doc:"action when a rule or bot of the system changes a field: share (default) sends it as an edit, local keeps it in this system, revert writes the previous value back"`
 	ShareNumber   bool          `yaml:"share_number" doc:"let the other members see each record's number and URL in this system; entente record link --file needs them"`
-	Brakes        yamlfile.Node `yaml:"brakes" as:"brakes" doc:"hourly limits; changes beyond a limit are held for an operator"`
+	Brakes        yamlfile.Node `yaml:"brakes" as:"brakes" doc:"hourly limits; changes beyond a limit are held for an operator. A table has other defaults: any number of new rows, as many edits as it has rows but at least 100,000, and the deletion of half its rows but at least 1,000"`
 	Fields        yamlfile.Node `yaml:"fields,required" as:"fields" doc:"one rule per pact field: the name of a local field, or a mapping with these keys"`
 	Tables        yamlfile.Node `yaml:"tables" as:"tables" doc:"lookup tables and lists, which every expression can read as tables.NAME"`
 	Tests         yamlfile.Node `yaml:"tests" as:"tests" doc:"test cases for entente binding test"`

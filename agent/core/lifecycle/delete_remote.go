@@ -78,7 +78,7 @@ func reasonToHoldDelete(p *plan.Planner, life *crdt.Register, l *crdt.Lifecycle,
 		return " before it received a later edit"
 	}
 	if hasLosingLocalEdit(p, l) {
-		return ", but an edit made here lost a conflict that is still open"
+		return ", but an edit made here had lost a conflict"
 	}
 	if slices.ContainsFunc(syncHolds(p), func(h *model.Hold) bool { return h.Outgoing }) {
 		return ", but an edit made here is still waiting"
