@@ -3,6 +3,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -13,13 +14,11 @@ func newCompletion() *cobra.Command {
 		"fish":       func(c *cobra.Command) error { return c.Root().GenFishCompletion(c.OutOrStdout(), true) },
 		"powershell": func(c *cobra.Command) error { return c.Root().GenPowerShellCompletionWithDesc(c.OutOrStdout()) },
 	}
-	return &cobra.Command{
-		Use:   "completion bash|zsh|fish|powershell",
-		Short: "Print a shell completion script",
-		Long: "Print a script that completes commands, flags, and the names of contexts, systems and pacts. Load it in your\n" +
-			"shell's profile, for example with: source <(entente completion bash).",
-		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
-		ValidArgs: lists.SortedKeys(shells),
-		RunE:      func(c *cobra.Command, args []string) error { return shells[args[0]](c) },
-	}
+	c := cmdutil.NewCommand("completion bash|zsh|fish|powershell", "Print a shell completion script",
+		"Print a script that completes commands, flags, and the names of contexts, systems and pacts. Load it in your\n"+
+			"shell's profile, for example with: source <(entente completion bash).")
+	c.Args = cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs)
+	c.ValidArgs = lists.SortedKeys(shells)
+	c.RunE = func(c *cobra.Command, args []string) error { return shells[args[0]](c) }
+	return c
 }

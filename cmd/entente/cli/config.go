@@ -26,31 +26,27 @@ func newConfig() *cobra.Command {
 func newConfigShow() *cobra.Command {
 	var file string
 	var origin bool
-	c := &cobra.Command{
-		Use:   "show",
-		Short: "Print the effective settings of an agent or hub node",
-		Long: "Print the effective settings of an agent or hub node. Environment variables override the file\n" +
-			"(ENTENTE_HUB_ADDRESSES sets hub.addresses), and the file overrides the defaults. Secrets are shown as ***. No\n" +
-			"other file is read.",
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			file, err := findConfig(file)
-			if err != nil {
-				return err
-			}
-			specs, err := all.SpecsFor(file)
-			if err != nil {
-				return err
-			}
-			settings, err := cmdutil.Settings(file, specs)
-			if err != nil {
-				return err
-			}
-			for _, warning := range cmdutil.EnvWarnings(file, specs) {
-				c.PrintErrln("WARNING:", render.Printable(warning))
-			}
-			return render.Show(c, settings, func(w *render.Text) { writeSettings(w, settings, origin || render.Wide(c)) })
-		},
+	c := cmdutil.NewCommand("show", "Print the effective settings of an agent or hub node",
+		"Print the effective settings of an agent or hub node. Environment variables override the file\n"+
+			"(ENTENTE_HUB_ADDRESSES sets hub.addresses), and the file overrides the defaults. Secrets are shown as ***. No\n"+
+			"other file is read.")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		file, err := findConfig(file)
+		if err != nil {
+			return err
+		}
+		specs, err := all.SpecsFor(file)
+		if err != nil {
+			return err
+		}
+		settings, err := cmdutil.Settings(file, specs)
+		if err != nil {
+			return err
+		}
+		for _, warning := range cmdutil.EnvWarnings(file, specs) {
+			c.PrintErrln("WARNING:", render.Printable(warning))
+		}
+		return render.Show(c, settings, func(w *render.Text) { writeSettings(w, settings, origin || render.Wide(c)) })
 	}
 	addConfigFlag(c, &file)
 	c.Flags().BoolVar(&origin, "origin", false, "also show where each setting comes from")

@@ -24,42 +24,38 @@ func newDebug() *cobra.Command {
 
 func newBundle() *cobra.Command {
 	var file, logFile string
-	c := &cobra.Command{
-		Use:   "bundle [ARCHIVE]",
-		Short: "Write redacted diagnostics to a ZIP archive",
-		Long: `Write diagnostics of an agent or hub node to a new ZIP archive, by default entente-debug-TIME.zip. It has the
+	c := cmdutil.NewCommand("bundle [ARCHIVE]", "Write redacted diagnostics to a ZIP archive",
+		`Write diagnostics of an agent or hub node to a new ZIP archive, by default entente-debug-TIME.zip. It has the
 version, the settings and the results of entente doctor. If the process is running, it also has its status,
 metrics and profiles, and summaries of pacts, holds, brakes or nodes. manifest.json lists the content and what
 could not be collected.
 
 The archive names sites, pacts, systems, fields and hosts. It has no secrets, field values, comments or people,
-and no error texts, which could quote them. Nothing is sent anywhere.`,
-		Args: cobra.MaximumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			file, err := findConfig(file)
+and no error texts, which could quote them. Nothing is sent anywhere.`)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		file, err := findConfig(file)
+		if err != nil {
+			return err
+		}
+		if _, err := os.Stat(file); err != nil {
+			return render.Usagef("--file: %w", err)
+		}
+		specs, err := all.SpecsFor(file)
+		if err != nil {
+			return err
+		}
+		o := doctor.BundleOptions{File: file, Version: readVersion(), Doctor: doctor.Options{Specs: specs, Software: cmdutil.Software()}}
+		if logFile == "-" {
+			o.Log = c.InOrStdin()
+		} else if logFile != "" {
+			log, err := os.Open(logFile)
 			if err != nil {
-				return err
+				return render.Usagef("--log: %w", err)
 			}
-			if _, err := os.Stat(file); err != nil {
-				return render.Usagef("--file: %w", err)
-			}
-			specs, err := all.SpecsFor(file)
-			if err != nil {
-				return err
-			}
-			o := doctor.BundleOptions{File: file, Version: readVersion(), Doctor: doctor.Options{Specs: specs, Software: cmdutil.Software()}}
-			if logFile == "-" {
-				o.Log = c.InOrStdin()
-			} else if logFile != "" {
-				log, err := os.Open(logFile)
-				if err != nil {
-					return render.Usagef("--log: %w", err)
-				}
-				defer log.Close()
-				o.Log = log
-			}
-			return writeBundle(c, append(args, time.Now().UTC().Format("entente-debug-20060102-150405.zip"))[0], o)
-		},
+			defer log.Close()
+			o.Log = log
+		}
+		return writeBundle(c, append(args, time.Now().UTC().Format("entente-debug-20060102-150405.zip"))[0], o)
 	}
 	addConfigFlag(c, &file)
 	c.Flags().StringVar(&logFile, "log", "", "file with the process's log, or - for standard input, as from journalctl")

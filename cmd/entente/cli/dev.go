@@ -51,28 +51,24 @@ func (f *devFlags) open(ctx context.Context) (runnableDemo, error) {
 func newDev() *cobra.Command {
 	var f devFlags
 	var logs cmdutil.LogFlags
-	c := &cobra.Command{
-		Use:   "dev",
-		Short: "Run a demo: a hub, two agents and two simulated systems",
-		Long: "Run a hub and two companies, Acme and Globex, in this process, on loopback. Each has a system, and an agent\n" +
-			"with its console. Acme's system is called the tracker, and Globex's the desk. The command prints the address of\n" +
-			"a start page with both systems, links to the consoles and a guided tour.\n" +
-			"Both systems are simulators of the vendors' APIs, by default of Jira and ServiceNow. They are\n" +
-			"synced through the built-in pacts that both support: ticket, contact, or catalog and order.\n" +
-			"Nothing is written outside a temporary directory, which is removed at the end. Only one demo runs at a time.",
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			log, err := logs.Logger(c.ErrOrStderr())
-			if err != nil {
-				return err
-			}
-			// Overrides for a real agent, such as its data directory, must not apply to the demo's.
-			if err := configfile.ClearEnv(); err != nil {
-				return err
-			}
-			f.config.Log, f.config.Software, f.config.Sockets = log, cmdutil.Software(), cmdutil.DevSocketDir()
-			return runDev(c, &f)
-		},
+	c := cmdutil.NewCommand("dev", "Run a demo: a hub, two agents and two simulated systems",
+		"Run a hub and two companies, Acme and Globex, in this process, on loopback. Each has a system, and an agent\n"+
+			"with its console. Acme's system is called the tracker, and Globex's the desk. The command prints the address of\n"+
+			"a start page with both systems, links to the consoles and a guided tour.\n"+
+			"Both systems are simulators of the vendors' APIs, by default of Jira and ServiceNow. They are\n"+
+			"synced through the built-in pacts that both support: ticket, contact, or catalog and order.\n"+
+			"Nothing is written outside a temporary directory, which is removed at the end. Only one demo runs at a time.")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		log, err := logs.Logger(c.ErrOrStderr())
+		if err != nil {
+			return err
+		}
+		// Overrides for a real agent, such as its data directory, must not apply to the demo's.
+		if err := configfile.ClearEnv(); err != nil {
+			return err
+		}
+		f.config.Log, f.config.Software, f.config.Sockets = log, cmdutil.Software(), cmdutil.DevSocketDir()
+		return runDev(c, &f)
 	}
 	flags := c.Flags()
 	flags.StringSliceVar(&f.systems, "systems", []string{"jira", "servicenow"}, "simulators for Acme and Globex: two of "+strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", ")+"; the second may be slack")

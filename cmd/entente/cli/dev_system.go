@@ -17,22 +17,18 @@ import (
 func newDevSystem() *cobra.Command {
 	var name string
 	var o demo.SimulatorOptions
-	c := &cobra.Command{
-		Use:   "system --connector NAME",
-		Short: "Run one simulated system, for an agent in another process",
-		Long: "Run a simulator of a vendor's API on loopback, with a web page for its users, and print its credentials and\n" +
-			"connection settings. It starts empty, and its data is lost when it stops, unless it has a --data-file.",
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			s, err := demo.OpenSimulator(name, o)
-			if err != nil {
-				return devSystemError(err)
-			}
-			if err := s.Describe(c.OutOrStdout()); err != nil {
-				return err
-			}
-			return s.Run(c.Context())
-		},
+	c := cmdutil.NewCommand("system --connector NAME", "Run one simulated system, for an agent in another process",
+		"Run a simulator of a vendor's API on loopback, with a web page for its users, and print its credentials and\n"+
+			"connection settings. It starts empty, and its data is lost when it stops, unless it has a --data-file.")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		s, err := demo.OpenSimulator(name, o)
+		if err != nil {
+			return devSystemError(err)
+		}
+		if err := s.Describe(c.OutOrStdout()); err != nil {
+			return err
+		}
+		return s.Run(c.Context())
 	}
 	flags := c.Flags()
 	flags.StringVar(&name, "connector", "", "simulator to run: "+strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", ")+", slack")

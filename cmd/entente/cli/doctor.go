@@ -23,10 +23,8 @@ func newDoctor() *cobra.Command {
 	var checks, trial []string
 	var strict bool
 	var record cmdutil.RecordFlag
-	c := &cobra.Command{
-		Use:   "doctor",
-		Short: "Diagnose an agent or hub node",
-		Long: `Diagnose an agent or hub node, and show who must fix each problem. Run it before the first sync, and whenever
+	c := cmdutil.NewCommand("doctor", "Diagnose an agent or hub node",
+		`Diagnose an agent or hub node, and show who must fix each problem. Run it before the first sync, and whenever
 something fails. Without --trial, nothing is changed, and the agent or node need not be running.
 
 The checks cover the configuration, DNS and connectivity (net), proxies (proxy), certificates (tls), clocks (clock),
@@ -38,33 +36,31 @@ creates a marked record, waits for its copy, an edit, a comment, a file and a st
 It never writes to a system that only sends, asks before it reaches a partner or the public, and names the steps that it
 skips. The systems may notify their users of the record.
 
-The exit code is 2 if the configuration is invalid or only a binding does not fit, and 3 for any other failure.`,
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			for _, check := range checks {
-				if !slices.Contains(doctor.Checks, check) {
-					return render.Usagef("--check: unknown check %q; %s", check, yamlfile.DidYouMean(check, doctor.Checks))
-				}
+The exit code is 2 if the configuration is invalid or only a binding does not fit, and 3 for any other failure.`)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		for _, check := range checks {
+			if !slices.Contains(doctor.Checks, check) {
+				return render.Usagef("--check: unknown check %q; %s", check, yamlfile.DidYouMean(check, doctor.Checks))
 			}
-			file, err := findConfig(file)
-			if err != nil {
-				return err
-			}
-			specs, err := all.SpecsFor(file)
-			if err != nil {
-				return err
-			}
-			recorder, err := record.Start(cmdutil.WarningLogger(c))
-			if err != nil {
-				return render.EnvironmentError(err)
-			}
-			defer record.Report(c.ErrOrStderr())
-			findings := doctor.Run(c.Context(), file, doctor.Options{
-				Checks: checks, Trial: trial, Specs: specs, Software: cmdutil.Software(), Recorder: recorder,
-				AllowOutside: func(question string) bool { return render.Permits(c, "outside", question) },
-			})
-			return reportDoctor(c, strict, findings)
-		},
+		}
+		file, err := findConfig(file)
+		if err != nil {
+			return err
+		}
+		specs, err := all.SpecsFor(file)
+		if err != nil {
+			return err
+		}
+		recorder, err := record.Start(cmdutil.WarningLogger(c))
+		if err != nil {
+			return render.EnvironmentError(err)
+		}
+		defer record.Report(c.ErrOrStderr())
+		findings := doctor.Run(c.Context(), file, doctor.Options{
+			Checks: checks, Trial: trial, Specs: specs, Software: cmdutil.Software(), Recorder: recorder,
+			AllowOutside: func(question string) bool { return render.Permits(c, "outside", question) },
+		})
+		return reportDoctor(c, strict, findings)
 	}
 	addConfigFlag(c, &file)
 	flags := c.Flags()

@@ -25,34 +25,30 @@ const (
 func newHealth(server, defaultFile string) *cobra.Command {
 	var file string
 	var live bool
-	c := &cobra.Command{
-		Use:   "health",
-		Short: "Check that the " + server + " on this machine is ready",
-		Long: "Request /readyz from the metrics address in the " + server + "'s configuration. This is a health check for\n" +
-			"containers that have no other program. The exit code is 0 if the check passes, and 1 if it fails.",
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			address, err := cmdutil.MetricsAddress(file)
-			if err != nil {
-				return err
-			}
-			host, port, err := net.SplitHostPort(address)
-			if err != nil {
-				return render.Usagef("%s has no valid metrics address; add metrics: HOST:PORT, and restart the %s", file, server)
-			}
-			if host == "" || net.ParseIP(host).IsUnspecified() {
-				host = "127.0.0.1"
-			}
-			path := "/readyz"
-			if live {
-				path = "/healthz"
-			}
-			text, err := probe(c.Context(), "http://"+net.JoinHostPort(host, port)+path)
-			if err != nil { // not wrapped, because container engines know only the exit codes 0 and 1
-				return fmt.Errorf("the %s fails %s: %s", server, path, render.OneLine(err.Error()))
-			}
-			return render.Done(c, text, "", nil)
-		},
+	c := cmdutil.NewCommand("health", "Check that the "+server+" on this machine is ready",
+		"Request /readyz from the metrics address in the "+server+"'s configuration. This is a health check for\n"+
+			"containers that have no other program. The exit code is 0 if the check passes, and 1 if it fails.")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		address, err := cmdutil.MetricsAddress(file)
+		if err != nil {
+			return err
+		}
+		host, port, err := net.SplitHostPort(address)
+		if err != nil {
+			return render.Usagef("%s has no valid metrics address; add metrics: HOST:PORT, and restart the %s", file, server)
+		}
+		if host == "" || net.ParseIP(host).IsUnspecified() {
+			host = "127.0.0.1"
+		}
+		path := "/readyz"
+		if live {
+			path = "/healthz"
+		}
+		text, err := probe(c.Context(), "http://"+net.JoinHostPort(host, port)+path)
+		if err != nil { // not wrapped, because container engines know only the exit codes 0 and 1
+			return fmt.Errorf("the %s fails %s: %s", server, path, render.OneLine(err.Error()))
+		}
+		return render.Done(c, text, "", nil)
 	}
 	c.Flags().StringVarP(&file, "file", "f", cmdutil.DefaultFile(defaultFile), "the "+server+"'s configuration file")
 	c.Flags().BoolVar(&live, "live", false, "request /healthz, which passes as long as a restart would not help")

@@ -35,15 +35,11 @@ func readVersion() version {
 }
 
 func newVersion() *cobra.Command {
-	c := &cobra.Command{
-		Use:   "version",
-		Short: "Print the version",
-		Long:  "Print the version of this program and of its sync protocol.",
-		Args:  cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			v := readVersion()
-			return render.Show(c, v, func(w *render.Text) { fmt.Fprintln(w, v) })
-		},
+	c := cmdutil.NewCommand("version", "Print the version",
+		"Print the version of this program and of its sync protocol.")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		v := readVersion()
+		return render.Show(c, v, func(w *render.Text) { fmt.Fprintln(w, v) })
 	}
 	render.AddOutputFlag(c)
 	return c

@@ -22,33 +22,29 @@ func newAgentRun() *cobra.Command {
 	var takeOver, paused bool
 	var logs cmdutil.LogFlags
 	var record cmdutil.RecordFlag
-	c := &cobra.Command{
-		Use:   "run",
-		Short: "Run an agent",
-		Long: "Run an agent in the foreground. It connects to its hub and its systems, and listens for webhooks only if they\n" +
-			"are configured. Configuration errors are reported with line and column before any connection is made. Changed\n" +
-			"files apply without a restart; see entente agent reload. On SIGTERM, the agent finishes the writes in progress\n" +
-			"and exits.",
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			log, err := logs.Logger(c.ErrOrStderr())
-			if err != nil {
-				return err
-			}
-			specs, err := all.SpecsFor(file)
-			if err != nil {
-				return err
-			}
-			cmdutil.LogEnvWarnings(log, file, specs)
-			recorder, err := record.Start(log)
-			if err != nil {
-				return render.EnvironmentError(err)
-			}
-			return RunAgent(c.Context(), daemon.Options{
-				File: file, TakeOver: takeOver, Paused: paused,
-				Runtime: config.Runtime{Log: log, Recorder: recorder},
-			})
-		},
+	c := cmdutil.NewCommand("run", "Run an agent",
+		"Run an agent in the foreground. It connects to its hub and its systems, and listens for webhooks only if they\n"+
+			"are configured. Configuration errors are reported with line and column before any connection is made. Changed\n"+
+			"files apply without a restart; see entente agent reload. On SIGTERM, the agent finishes the writes in progress\n"+
+			"and exits.")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		log, err := logs.Logger(c.ErrOrStderr())
+		if err != nil {
+			return err
+		}
+		specs, err := all.SpecsFor(file)
+		if err != nil {
+			return err
+		}
+		cmdutil.LogEnvWarnings(log, file, specs)
+		recorder, err := record.Start(log)
+		if err != nil {
+			return render.EnvironmentError(err)
+		}
+		return RunAgent(c.Context(), daemon.Options{
+			File: file, TakeOver: takeOver, Paused: paused,
+			Runtime: config.Runtime{Log: log, Recorder: recorder},
+		})
 	}
 	cmdutil.AddAgentFileFlag(c, &file)
 	c.Flags().BoolVar(&takeOver, "take-over", false, "resume work after another copy of this agent took over; the other copy stops")

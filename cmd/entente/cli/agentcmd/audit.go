@@ -12,29 +12,26 @@ import (
 
 func newAudit() *cobra.Command {
 	req := &adminv1.ListAuditEventsRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "audit",
-		Short: "Show who accepted, changed, paused, released or revoked what",
-		Long: "Show the agent's audit log, oldest first. It has the actions of this site's operators, the partners' changes to\n" +
-			"pacts, revocations and key rotations. It contains no field values. To export it, use -o jsonl, or copy the\n" +
+	c := NewCommand("audit", "Show who accepted, changed, paused, released or revoked what",
+		"Show the agent's audit log, oldest first. It has the actions of this site's operators, the partners' changes to\n"+
+			"pacts, revocations and key rotations. It contains no field values. To export it, use -o jsonl, or copy the\n"+
 			"file audit.jsonl from the agent's data directory.",
-		Args: cobra.NoArgs,
-	}, func(c *cobra.Command, agent *client, _ []string) error {
-		events, err := agent.AuditEvents(c.Context(), req)
-		if err != nil {
-			return err
-		}
-		return showList(c, events, "no events", always, func(w *render.Text) {
-			w.Row("TIME", "BY", "ACTION", "DETAILS", "REASON")
-			for _, e := range events {
-				var details []string
-				for _, key := range lists.SortedKeys(e.Details) {
-					details = append(details, key+"="+render.Quote(e.Details[key]))
-				}
-				w.Row(dateTime(e.Time), e.By, e.Action, strings.Join(details, " "), e.Reason)
+		func(c *Session, _ []string) error {
+			events, err := c.AuditEvents(c.Ctx, req)
+			if err != nil {
+				return err
 			}
+			return showList(c.Command, events, "no events", always, func(w *render.Text) {
+				w.Row("TIME", "BY", "ACTION", "DETAILS", "REASON")
+				for _, e := range events {
+					var details []string
+					for _, key := range lists.SortedKeys(e.Details) {
+						details = append(details, key+"="+render.Quote(e.Details[key]))
+					}
+					w.Row(dateTime(e.Time), e.By, e.Action, strings.Join(details, " "), e.Reason)
+				}
+			})
 		})
-	})
 	c.Flags().Var(pastTime(&req.Since), "since", "only events at or after a date (2026-01-31), a time (RFC 3339) or a duration ago (30d)")
 	c.Flags().Var(pastTime(&req.Until), "until", "only events up to a date, a time or a duration ago")
 	c.Flags().StringVar(&req.Pact, "pact", "", "only events about this pact")

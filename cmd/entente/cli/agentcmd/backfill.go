@@ -23,13 +23,12 @@ func newBackfill() *cobra.Command {
 		newSetJobState("cancel", "Cancel a backfill or resync", adminv1.Scan_STATE_CANCELED, "backfill status"))
 }
 
-// withJob makes c start the job that req describes.
-func withJob(c *cobra.Command, req *adminv1.StartScanRequest) *cobra.Command {
-	addRateFlag(c, &req.Rate)
-	wait := c.Flags().Bool("wait", false, "show progress until the job ends; Ctrl-C leaves the job running")
-	return withAgent(c, func(c *cobra.Command, agent *client, args []string) error {
+// newJob returns a command that starts the job that req describes.
+func newJob(use, short, long string, req *adminv1.StartScanRequest) *cobra.Command {
+	var wait bool
+	c := NewCommand(use, short, long, func(c *Session, args []string) error {
 		req.Name, req.Record = args[0], cmdutil.OptionalArg(args, 1)
-		resp, err := agent.StartScan(c.Context(), req)
+		resp, err := c.StartScan(c.Ctx, req)
 		if err != nil {
 			return err
 		}
@@ -37,11 +36,11 @@ func withJob(c *cobra.Command, req *adminv1.StartScanRequest) *cobra.Command {
 		if req.DryRun {
 			name = "dry run of the " + name
 		}
-		if !*wait {
-			return render.Done(c, "started the "+name, agent.command("backfill status"), jobs)
+		if !wait {
+			return c.Done("started the "+name, c.CommandLine("backfill status"), jobs)
 		}
-		if err := awaitScans(c, scansAt(agent, jobs...)); errors.Is(err, context.Canceled) {
-			return render.Done(c, "stopped waiting; the "+name+" continues", agent.command("backfill status"), jobs)
+		if err := awaitScans(c.Command, scansAt(c, jobs...)); errors.Is(err, context.Canceled) {
+			return c.Done("stopped waiting; the "+name+" continues", c.CommandLine("backfill status"), jobs)
 		} else if err != nil {
 			return err
 		}
@@ -51,19 +50,19 @@ func withJob(c *cobra.Command, req *adminv1.StartScanRequest) *cobra.Command {
 				summary, exitCode = enumName(job.State)+prefixed(": ", job.ErrorMessage), render.ExitFailed
 			}
 		}
-		return report(c, summary, jobs, exitCode, func(w *render.Text) { writeJobs(w, jobs) })
+		return report(c.Command, summary, jobs, exitCode, func(w *render.Text) { writeJobs(w, jobs) })
 	})
+	addRateFlag(c, &req.Rate)
+	c.Flags().BoolVar(&wait, "wait", false, "show progress until the job ends; Ctrl-C leaves the job running")
+	return c
 }
 
 func newBackfillStart() *cobra.Command {
 	req := &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_BACKFILL}
-	c := withJob(&cobra.Command{
-		Use:   "start SYSTEM",
-		Short: "Share a system's existing records",
-		Long: "Read all records of a system and share those that the binding's match rule selects. A record that the pact\n" +
+	c := newJob("start SYSTEM", "Share a system's existing records",
+		"Read all records of a system and share those that the binding's match rule selects. A record that the pact\n"+
 			"already has is linked, not duplicated. Live edits have priority, and the job continues after a restart.",
-		Args: cobra.ExactArgs(1),
-	}, req)
+		req)
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "read and count the records without writing anything")
 	c.Flags().Var(pastTime(&req.Since), "since", "only records changed since a date (2026-01-31), time (RFC 3339) or duration ago (30d, 12h)")
 	c.Flags().StringVar(&req.Filter, "filter", "", "only records that match this CEL expression, such as 'it.status == \"New\"'")
@@ -71,33 +70,23 @@ func newBackfillStart() *cobra.Command {
 }
 
 func newResync() *cobra.Command {
-	return withJob(&cobra.Command{
-		Use:   "resync SYSTEM|PACT [RECORD]",
-		Short: "Read the shared records and the linked records again, and sync them",
-		Long: "Read all data from the hub and all linked records from the system again, and sync whatever differs. Nothing is\n" +
-			"deleted. With RECORD, only that record is read. To see what differs, use \"entente verify\".\n" + recordHelp,
-		Args: cobra.RangeArgs(1, 2),
-	}, &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_RESYNC})
+	return newJob("resync SYSTEM|PACT [RECORD]", "Read the shared records and the linked records again, and sync them",
+		"Read all data from the hub and all linked records from the system again, and sync whatever differs. Nothing is\n"+
+			"deleted. With RECORD, only that record is read. To see what differs, use \"entente verify\".\n"+recordHelp,
+		&adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_RESYNC})
 }
 
 func newBackfillStatus() *cobra.Command {
-	var agents selector
-	c := &cobra.Command{
-		Use:   "status [SYSTEM]",
-		Short: "Show the progress of backfills and resyncs",
-		Long: "Show the progress and results of backfills and resyncs, and the reason if a job is waiting. A + after the\n" +
+	return newQuery("status [SYSTEM]", "Show the progress of backfills and resyncs",
+		"Show the progress and results of backfills and resyncs, and the reason if a job is waiting. A + after the\n"+
 			"total means that records are still being listed.",
-		Args: cobra.MaximumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			jobs, err := querySystem(&agents, args, (*admin.API).Jobs)
+		func(agents *selector, args []string) error {
+			jobs, err := querySystem(agents, args, (*admin.API).Jobs)
 			if err != nil {
 				return err
 			}
-			return render.Show(c, jobs.items, func(w *render.Text) { writeJobs(w, jobs.items) })
-		},
-	}
-	agents.addFlags(c, "system")
-	return c
+			return render.Show(agents.cmd, jobs.items, func(w *render.Text) { writeJobs(w, jobs.items) })
+		}, "system")
 }
 
 func writeJobs(w *render.Text, jobs []*adminv1.Scan) {
@@ -136,21 +125,18 @@ func writeJobs(w *render.Text, jobs []*adminv1.Scan) {
 // newSetJobState returns a command that moves a job to a state and suggests nextCommand.
 func newSetJobState(name, short string, state adminv1.Scan_State, nextCommand string) *cobra.Command {
 	req := &adminv1.SetScanStateRequest{Kind: adminv1.Scan_KIND_BACKFILL, State: state}
-	c := withAgent(&cobra.Command{
-		Use:   name + " SYSTEM",
-		Short: short,
-		Long:  short + ". Records that the job has already processed stay synced, and live edits are not affected.",
-		Args:  cobra.ExactArgs(1),
-	}, func(c *cobra.Command, agent *client, args []string) error {
-		req.Name = args[0]
-		resp, err := agent.SetScanState(c.Context(), req)
-		if err != nil {
-			return err
-		}
-		job := resp.Scans[0]
-		summary := fmt.Sprintf("the %s of %s is %s", enumName(job.Kind), req.Name, enumName(job.State))
-		return render.Done(c, summary, agent.command(nextCommand, job.System), job)
-	})
+	c := NewCommand(name+" SYSTEM", short,
+		short+". Records that the job has already processed stay synced, and live edits are not affected.",
+		func(c *Session, args []string) error {
+			req.Name = args[0]
+			resp, err := c.SetScanState(c.Ctx, req)
+			if err != nil {
+				return err
+			}
+			job := resp.Scans[0]
+			summary := fmt.Sprintf("the %s of %s is %s", enumName(job.Kind), req.Name, enumName(job.State))
+			return c.Done(summary, c.CommandLine(nextCommand, job.System), job)
+		})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	return c
 }

@@ -15,48 +15,37 @@ import (
 )
 
 func newBindingList() *cobra.Command {
-	var agents selector
-	c := &cobra.Command{
-		Use:   "ls [SYSTEM]",
-		Short: "List the versions of each system's binding",
-		Long: "List the versions of each system's binding: when each was applied, by whom and why. A change of the binding file\n" +
+	return newQuery("ls [SYSTEM]", "List the versions of each system's binding",
+		"List the versions of each system's binding: when each was applied, by whom and why. A change of the binding file\n"+
 			"also makes a version.",
-		Args: cobra.MaximumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			versions, err := querySystem(&agents, args, (*admin.API).Bindings)
+		func(agents *selector, args []string) error {
+			versions, err := querySystem(agents, args, (*admin.API).Bindings)
 			if err != nil {
 				return err
 			}
-			return render.Show(c, versions.items, func(w *render.Text) {
+			return render.Show(agents.cmd, versions.items, func(w *render.Text) {
 				w.Row("SITE", "SYSTEM", "VERSION", "REVISION", "ACTIVE", "APPLIED", "BY", "PLAN", "FILE", "REASON")
 				for _, v := range versions.items {
 					w.Row(v.Site, v.System, v.Number, v.Revision, render.YesNo(v.Active), dateTime(v.At),
 						cmp.Or(v.By, "(file)"), render.OrDash(v.Plan), v.File, render.OrDash(v.Reason))
 				}
 			})
-		},
-	}
-	agents.addFlags(c, "system", "number")
-	return c
+		}, "system", "number")
 }
 
 func newBindingShow() *cobra.Command {
 	var agents selector
 	var number uint32
-	c := &cobra.Command{
-		Use:   "show SYSTEM",
-		Short: "Print a system's binding",
-		Long: "Print the active binding of a system, or an earlier version. Save and edit the output to prepare a change for\n" +
-			"entente binding plan.",
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			v, err := findVersion(&agents, args[0], number, 0)
-			if err != nil {
-				return err
-			}
-			_, err = io.WriteString(c.OutOrStdout(), v.Source)
+	c := cmdutil.NewCommand("show SYSTEM", "Print a system's binding",
+		"Print the active binding of a system, or an earlier version. Save and edit the output to prepare a change for\n"+
+			"entente binding plan.")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		v, err := findVersion(&agents, args[0], number, 0)
+		if err != nil {
 			return err
-		},
+		}
+		_, err = io.WriteString(c.OutOrStdout(), v.Source)
+		return err
 	}
 	agents.add(c)
 	c.Flags().Uint32Var(&number, "version", 0, "version to print (default: the active one)")
@@ -66,21 +55,17 @@ func newBindingShow() *cobra.Command {
 func newBindingRollback() *cobra.Command {
 	var p planner
 	var dryRun bool
-	c := &cobra.Command{
-		Use:   "rollback SYSTEM",
-		Short: "Return to an earlier version of a binding",
-		Long: "Activate the previous version of a system's binding, or the version given by --to, and show the effect on live\n" +
-			"data. To check the effect first, preview it with --dry-run, then rerun with --confirm and the hash that the preview\n" +
-			"prints. Nothing is rolled back if the effect has changed in between. The agent's binding file is rewritten.",
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			v, err := findVersion(&p.agents, args[0], p.version, 1)
-			if err != nil {
-				return err
-			}
-			p.req.File, p.req.Source, p.version, p.applies = v.File, v.Source, v.Number, !dryRun
-			return p.run(c, args)
-		},
+	c := cmdutil.NewCommand("rollback SYSTEM", "Return to an earlier version of a binding",
+		"Activate the previous version of a system's binding, or the version given by --to, and show the effect on live\n"+
+			"data. To check the effect first, preview it with --dry-run, then rerun with --confirm and the hash that the preview\n"+
+			"prints. Nothing is rolled back if the effect has changed in between. The agent's binding file is rewritten.")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		v, err := findVersion(&p.agents, args[0], p.version, 1)
+		if err != nil {
+			return err
+		}
+		p.req.File, p.req.Source, p.version, p.applies = v.File, v.Source, v.Number, !dryRun
+		return p.run(c, args)
 	}
 	p.addFlags(c)
 	cmdutil.AddReasonFlag(c, &p.change.Reason)

@@ -32,52 +32,43 @@ func newBrakes() *cobra.Command {
 }
 
 func newBrakesList(use, short string) *cobra.Command {
-	var agents selector
-	c := &cobra.Command{
-		Use:   use,
-		Short: short,
-		Long: "List the engaged brakes and the number of changes that each has stopped. A brake engages when more records are\n" +
+	c := newQuery(use, short,
+		"List the engaged brakes and the number of changes that each has stopped. A brake engages when more records are\n"+
 			"created, changed or deleted in a short time than the binding allows. Other changes keep syncing.",
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			brakes, err := query(&agents, (*admin.API).Brakes)
+		func(agents *selector, _ []string) error {
+			brakes, err := query(agents, (*admin.API).Brakes)
 			if err != nil {
 				return err
 			}
 			waiting := func(b *adminv1.Brake) bool { return b.Waiting > 0 }
-			return showList(c, brakes.items, "no brakes are engaged", waiting, func(w *render.Text) {
+			return showList(agents.cmd, brakes.items, "no brakes are engaged", waiting, func(w *render.Text) {
 				w.Row("SITE", "SYSTEM", "PACT", "KIND", "WAITING", "DISCARDED", "SINCE", "STOPS")
 				for _, b := range brakes.items {
 					w.Row(b.Site, b.System, b.Pact, b.Kind, b.Waiting, b.Discarded, dateTime(b.Since), admin.DescribeBrake(b.Kind).Changes)
 				}
 				if i := slices.IndexFunc(brakes.items, waiting); i >= 0 {
-					render.Next(w, brakes.agents[i].command("brakes show", brakes.items[i].System, brakes.items[i].Kind))
+					render.Next(w, brakes.agents[i].CommandLine("brakes show", brakes.items[i].System, brakes.items[i].Kind))
 				}
 			})
-		},
-	}
+		}, "system", "kind")
 	render.AddExitCodeFlag(c, "changes are waiting for approval")
-	agents.addFlags(c, "system", "kind")
 	return c
 }
 
 func newBrakeShow() *cobra.Command {
-	return withAgent(&cobra.Command{
-		Use:   "show SYSTEM KIND",
-		Short: "Preview the effect of releasing or discarding a brake",
-		Long: "Show the first changes that a brake has stopped, and the effect of releasing or discarding them. Nothing is\n" +
+	return NewCommand("show SYSTEM KIND", "Preview the effect of releasing or discarding a brake",
+		"Show the first changes that a brake has stopped, and the effect of releasing or discarding them. Nothing is\n"+
 			"changed. The printed hash identifies this exact set of changes. KIND is as in entente brakes ls.",
-		Args: cobra.ExactArgs(2),
-	}, func(c *cobra.Command, agent *client, args []string) error {
-		resp, err := agent.GetBrake(c.Context(), &adminv1.GetBrakeRequest{System: args[0], Kind: args[1]})
-		if err != nil {
-			return err
-		}
-		return render.Show(c, resp, func(w *render.Text) { writeBrake(w, agent, resp) })
-	})
+		func(c *Session, args []string) error {
+			resp, err := c.GetBrake(c.Ctx, &adminv1.GetBrakeRequest{System: args[0], Kind: args[1]})
+			if err != nil {
+				return err
+			}
+			return render.Show(c.Command, resp, func(w *render.Text) { writeBrake(w, c, resp) })
+		})
 }
 
-func writeBrake(w *render.Text, agent *client, resp *adminv1.GetBrakeResponse) {
+func writeBrake(w *render.Text, agent *Session, resp *adminv1.GetBrakeResponse) {
 	b, text := resp.Brake, admin.DescribeBrake(resp.Brake.Kind)
 	fmt.Fprintf(w, "system %s, pact %s: %s are stopped since %s; %d waiting, %d discarded earlier\n",
 		b.System, b.Pact, text.Changes, dateTime(b.Since), b.Waiting, b.Discarded)
@@ -86,33 +77,25 @@ func writeBrake(w *render.Text, agent *client, resp *adminv1.GetBrakeResponse) {
 	if more := int(b.Waiting) - len(resp.Sample); more > 0 {
 		fmt.Fprintf(w, "and %d more\n", more)
 	}
-	fmt.Fprintln(w, "to release:", agent.command("brakes release", b.System, b.Kind, "--confirm", resp.Hash))
-	fmt.Fprintln(w, "to discard:", agent.command("brakes discard", b.System, b.Kind, "--confirm", resp.Hash))
+	fmt.Fprintln(w, "to release:", agent.CommandLine("brakes release", b.System, b.Kind, "--confirm", resp.Hash))
+	fmt.Fprintln(w, "to discard:", agent.CommandLine("brakes discard", b.System, b.Kind, "--confirm", resp.Hash))
 }
 
 func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short, long string) *cobra.Command {
 	var dryRun, all bool
 	req := &adminv1.ResolveBrakeRequest{Action: action}
-	c := withAgent(&cobra.Command{
-		Use: enumName(action) + " SYSTEM KIND", Short: short, Long: long,
-		Args: func(c *cobra.Command, args []string) error {
-			if all {
-				return cobra.ExactArgs(1)(c, args)
-			}
-			return cobra.ExactArgs(2)(c, args)
-		},
-	}, func(c *cobra.Command, agent *client, args []string) error {
+	c := NewCommand(enumName(action)+" SYSTEM KIND", short, long, func(c *Session, args []string) error {
 		if req.Kind = args[len(args)-1]; !all {
 			req.System = args[0]
 		}
 		if dryRun {
-			return previewBrake(c, agent, req)
+			return previewBrake(c, req)
 		}
-		resolve := agent.ResolveBrake
+		resolve := c.ResolveBrake
 		if all {
-			resolve = agent.resolveAllBrakes
+			resolve = c.resolveAllBrakes
 		}
-		resp, err := resolve(c.Context(), req)
+		resp, err := resolve(c.Ctx, req)
 		if err != nil {
 			return err
 		}
@@ -122,8 +105,14 @@ func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short
 		} else if req.Kind == restoredBrake {
 			summary += "\nif this is a database, its sequences went back too; run entente binding prepare --from CONNECTION --pact SYNC and its SQL before you insert rows"
 		}
-		return render.Done(c, summary, agent.command("brakes ls"), resp)
+		return c.Done(summary, c.CommandLine("brakes ls"), resp)
 	})
+	c.Args = func(c *cobra.Command, args []string) error {
+		if all {
+			return cobra.ExactArgs(1)(c, args)
+		}
+		return cobra.ExactArgs(2)(c, args)
+	}
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	c.Flags().StringVar(&req.Hash, "confirm", "", "proceed only if the stopped changes match this hash from --dry-run or entente brakes show")
 	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the effect without changing anything")
@@ -134,7 +123,7 @@ func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short
 }
 
 // resolveAllBrakes is ResolveBrake for each system that has a brake of req.Kind.
-func (c *client) resolveAllBrakes(ctx context.Context, req *adminv1.ResolveBrakeRequest) (*adminv1.ResolveBrakeResponse, error) {
+func (c *Session) resolveAllBrakes(ctx context.Context, req *adminv1.ResolveBrakeRequest) (*adminv1.ResolveBrakeResponse, error) {
 	brakes, err := c.Brakes(ctx)
 	if err != nil {
 		return nil, err
@@ -163,8 +152,8 @@ func partnerBrakeHint(kind string) string {
 	return "\na partner's " + change + "_in brake may now hold them, which is not shown here; ask each partner to run entente brakes ls"
 }
 
-func previewBrake(c *cobra.Command, agent *client, req *adminv1.ResolveBrakeRequest) error {
-	resp, err := agent.GetBrake(c.Context(), &adminv1.GetBrakeRequest{System: req.System, Kind: req.Kind})
+func previewBrake(c *Session, req *adminv1.ResolveBrakeRequest) error {
+	resp, err := c.GetBrake(c.Ctx, &adminv1.GetBrakeRequest{System: req.System, Kind: req.Kind})
 	if err != nil {
 		return err
 	}
@@ -173,5 +162,5 @@ func previewBrake(c *cobra.Command, agent *client, req *adminv1.ResolveBrakeRequ
 		effect = admin.DescribeBrake(req.Kind).Discard
 	}
 	summary := fmt.Sprintf("dry run: would %s %s: %s", enumName(req.Action), render.Count(resp.Brake.Waiting, "change"), effect)
-	return render.Done(c, summary, agent.command("brakes "+enumName(req.Action), req.System, req.Kind, "--confirm", resp.Hash), resp)
+	return c.Done(summary, c.CommandLine("brakes "+enumName(req.Action), req.System, req.Kind, "--confirm", resp.Hash), resp)
 }

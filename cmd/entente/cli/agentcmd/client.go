@@ -18,45 +18,58 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// client is the connection of a command to one agent.
-type client struct {
+// Session is one run of a command, with its connection to one agent.
+type Session struct {
 	*admin.API
-	cmd       *cobra.Command
+	*cobra.Command
+	// Ctx is the context of the command.
+	Ctx context.Context
+
 	socket    string
-	onlyAgent bool // the command selected no other agent
+	hasOthers bool // the command has selected other agents too
 }
 
-// clients returns the selected agents, sorted by socket.
-func (f *selector) clients() ([]*client, error) {
+// Done is [render.Done] for the session's command.
+func (c *Session) Done(summary, next string, result any) error {
+	return render.Done(c.Command, summary, next, result)
+}
+
+// Confirm is [render.Confirm] for the session's command.
+func (c *Session) Confirm(question string) error { return render.Confirm(c.Command, question) }
+
+// sessions returns the selected agents, sorted by socket.
+func (f *selector) sessions() ([]*Session, error) {
 	sockets, err := f.sockets()
 	if err != nil {
 		return nil, err
 	}
 	sockets = lists.SortedSet(sockets)
-	return lists.Map(sockets, func(socket string) *client { return &client{admin.NewClient(socket), f.cmd, socket, len(sockets) == 1} }), nil
+	return lists.Map(sockets, func(socket string) *Session {
+		return &Session{admin.NewClient(socket), f.cmd, f.cmd.Context(), socket, len(sockets) > 1}
+	}), nil
 }
 
-// client returns the selected agent. It fails if there are several.
-func (f *selector) client() (*client, error) {
-	clients, err := f.clients()
+// session returns the selected agent. It fails if there are several.
+func (f *selector) session() (*Session, error) {
+	sessions, err := f.sessions()
 	if err != nil {
 		return nil, err
 	}
-	if len(clients) > 1 {
+	if len(sessions) > 1 {
 		var sockets []string
-		for _, c := range clients {
+		for _, c := range sessions {
 			sockets = append(sockets, c.socket)
 		}
-		return nil, render.Usagef("%d agents are selected; choose one with --socket: %s", len(clients), strings.Join(sockets, ", "))
+		return nil, render.Usagef("%d agents are selected; choose one with --socket: %s", len(sessions), strings.Join(sockets, ", "))
 	}
-	return clients[0], nil
+	return sessions[0], nil
 }
 
-// command returns the shell command line that runs "entente NAME ARGS..." on this agent.
-func (c *client) command(name string, args ...string) string {
+// CommandLine returns the shell command line that runs "entente NAME ARGS..." on this agent.
+func (c *Session) CommandLine(name string, args ...string) string {
 	line := "entente " + name + render.QuoteAll(args)
-	if c.onlyAgent {
-		return render.Command(c.cmd, line)
+	if !c.hasOthers {
+		return render.Command(c.Command, line)
 	}
 	return line + " --socket " + render.Quote(c.socket)
 }
@@ -85,19 +98,19 @@ func applyCommand(c *cobra.Command, hash string) string {
 // listing is the combined result of a query to several agents.
 type listing[T any] struct {
 	items  []T
-	agents []*client // agents[i] returned items[i]
+	agents []*Session // agents[i] returned items[i]
 }
 
 // query calls list for every selected agent. If the query names a record, system, pact or field,
 // agents that do not have it are left out, unless none has it.
 func query[T any](f *selector, list func(*admin.API, context.Context) ([]T, error)) (all listing[T], err error) {
-	clients, err := f.clients()
+	sessions, err := f.sessions()
 	if err != nil {
 		return all, err
 	}
 	var unknown []error
-	for _, c := range clients {
-		items, err := list(c.API, f.cmd.Context())
+	for _, c := range sessions {
+		items, err := list(c.API, c.Ctx)
 		switch code := adminrpc.CodeOf(err); {
 		case code == service.CodeUnknownField: // the most specific of these errors
 			unknown = slices.Insert(unknown, 0, err)
@@ -105,7 +118,7 @@ func query[T any](f *selector, list func(*admin.API, context.Context) ([]T, erro
 			unknown = append(unknown, err)
 		case err != nil && code == "": // the connection failed
 			return all, render.EnvironmentError(fmt.Errorf("%s: %w", c.socket, err))
-		case err != nil && !c.onlyAgent:
+		case err != nil && c.hasOthers:
 			return all, fmt.Errorf("%s: %w", c.socket, err)
 		case err != nil:
 			return all, err
@@ -114,7 +127,7 @@ func query[T any](f *selector, list func(*admin.API, context.Context) ([]T, erro
 			all.items, all.agents = append(all.items, item), append(all.agents, c)
 		}
 	}
-	if len(unknown) == len(clients) {
+	if len(unknown) == len(sessions) {
 		return all, unknown[0]
 	}
 	return all, nil

@@ -27,21 +27,17 @@ func queryConflicts(agents *selector, req *adminv1.ListConflictsRequest) (listin
 }
 
 func newConflictsList(use, short string) *cobra.Command {
-	var agents selector
 	req := &adminv1.ListConflictsRequest{}
-	c := &cobra.Command{
-		Use:   use,
-		Short: short,
-		Long: "List open conflicts with both values and their authors. A conflict occurs when two sites edit the same field\n" +
-			"at the same time. One value wins, and the other is kept so that entente conflicts restore can put it back.\n" +
+	c := newQuery(use, short,
+		"List open conflicts with both values and their authors. A conflict occurs when two sites edit the same field\n"+
+			"at the same time. One value wins, and the other is kept so that entente conflicts restore can put it back.\n"+
 			"The list also has the local values that the agent overwrote without having shared them, such as discarded edits.",
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			conflicts, err := queryConflicts(&agents, req)
+		func(agents *selector, _ []string) error {
+			conflicts, err := queryConflicts(agents, req)
 			if err != nil {
 				return err
 			}
-			return showList(c, conflicts.items, "no conflicts", always, func(w *render.Text) {
+			return showList(agents.cmd, conflicts.items, "no conflicts", always, func(w *render.Text) {
 				w.Row("SITE", "PACT", "RECORD ID", "LOCAL RECORD", "FIELD", "STATE",
 					"LOSING AUTHOR", "EDITED", "LOSING VALUE", "CURRENT AUTHOR", "CURRENT VALUE", "OP")
 				for _, k := range conflicts.items {
@@ -49,12 +45,10 @@ func newConflictsList(use, short string) *cobra.Command {
 						author(k.Loser, ""), dateTime(k.Loser.At), cell(k.Loser.Value), author(k.Current, ""), cell(k.Current.Value), k.Loser.Op)
 				}
 				first := conflicts.items[0]
-				render.Next(w, conflicts.agents[0].command("conflicts show", recordArg(first.Record, first.LocalRecords)))
+				render.Next(w, conflicts.agents[0].CommandLine("conflicts show", recordArg(first.Record, first.LocalRecords)))
 			})
-		},
-	}
+		}, "record")
 	render.AddExitCodeFlag(c, "a conflict is listed")
-	agents.addFlags(c, "record")
 	c.Flags().StringVar(&req.Pact, "pact", "", "only conflicts in this pact")
 	c.Flags().BoolVar(&req.IncludeResolved, "all", false, "include resolved conflicts, and routine overwrites such as of a default")
 	return c
@@ -68,30 +62,23 @@ func conflictState(c *adminv1.Conflict) string {
 }
 
 func newConflictsShow() *cobra.Command {
-	var agents selector
-	c := &cobra.Command{
-		Use:   "show RECORD [FIELD]",
-		Short: "Show both values of each conflict of a record",
-		Long: "Show the winning and the losing value of each conflict of a record, in full.\n" +
+	return newQuery("show RECORD [FIELD]", "Show both values of each conflict of a record",
+		"Show the winning and the losing value of each conflict of a record, in full.\n"+
 			recordHelp,
-		Args: cobra.RangeArgs(1, 2),
-		RunE: func(c *cobra.Command, args []string) error {
-			conflicts, err := queryConflicts(&agents, &adminv1.ListConflictsRequest{Record: args[0], Field: cmdutil.OptionalArg(args, 1), IncludeResolved: true})
+		func(agents *selector, args []string) error {
+			conflicts, err := queryConflicts(agents, &adminv1.ListConflictsRequest{Record: args[0], Field: cmdutil.OptionalArg(args, 1), IncludeResolved: true})
 			if err != nil {
 				return err
 			}
-			return showList(c, conflicts.items, "no conflicts", always, func(w *render.Text) {
+			return showList(agents.cmd, conflicts.items, "no conflicts", always, func(w *render.Text) {
 				for i, conflict := range conflicts.items {
 					writeConflict(w, conflicts.agents[i], conflict)
 				}
 			})
-		},
-	}
-	agents.addFlags(c)
-	return c
+		})
 }
 
-func writeConflict(w io.Writer, agent *client, c *adminv1.Conflict) {
+func writeConflict(w io.Writer, agent *Session, c *adminv1.Conflict) {
 	fmt.Fprintf(w, "%s: record %s (%s) of pact %s, field %s: %s\n", c.Site, c.Record, localNames(c.LocalRecords), c.Pact, c.Field, conflictState(c))
 	writeVersion(w, "lost", c.Loser)
 	writeVersion(w, "won", c.Winner)
@@ -111,10 +98,10 @@ func writeConflict(w io.Writer, agent *client, c *adminv1.Conflict) {
 	case open && c.Overruled:
 		fmt.Fprintln(w, "  the losing value cannot be restored: only a new opt-in in one of the systems subscribes the person again")
 	case open:
-		fmt.Fprintln(w, "  to restore the losing value:", agent.command("conflicts restore", record, c.Field, "--op", c.Loser.GetOp()))
+		fmt.Fprintln(w, "  to restore the losing value:", agent.CommandLine("conflicts restore", record, c.Field, "--op", c.Loser.GetOp()))
 	}
 	if admin.CanKeep(c) {
-		fmt.Fprintln(w, "  to accept the current value:", agent.command("conflicts keep", record, c.Field, "--op", c.Loser.GetOp()))
+		fmt.Fprintln(w, "  to accept the current value:", agent.CommandLine("conflicts keep", record, c.Field, "--op", c.Loser.GetOp()))
 	}
 }
 
@@ -129,29 +116,26 @@ func writeVersion(w io.Writer, label string, v *adminv1.FieldVersion) {
 
 func newConflictsRestore() *cobra.Command {
 	req := &adminv1.RestoreConflictRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "restore RECORD FIELD --op OP",
-		Short: "Restore the value that lost a conflict",
-		Long: "Write the value that lost a conflict as a new edit, which syncs to all sites and resolves the conflict.\n" +
-			"An overwritten value that cannot be sent, as of a receive-only field, is written only to this site's system.\n" +
-			"Repeating the command has no further effect.\n" +
+	c := NewCommand("restore RECORD FIELD --op OP", "Restore the value that lost a conflict",
+		"Write the value that lost a conflict as a new edit, which syncs to all sites and resolves the conflict.\n"+
+			"An overwritten value that cannot be sent, as of a receive-only field, is written only to this site's system.\n"+
+			"Repeating the command has no further effect.\n"+
 			recordHelp,
-		Args: cobra.ExactArgs(2),
-	}, func(c *cobra.Command, agent *client, args []string) error {
-		req.Record, req.Field = args[0], args[1]
-		resp, err := agent.RestoreConflict(c.Context(), req)
-		if err != nil {
-			return err
-		}
-		summary := fmt.Sprintf("restored %s of record %s (op %s)", resp.Field, req.Record, resp.Op)
-		if resp.Op == "" {
-			summary = fmt.Sprintf("restoring %s of record %s in this site's system only, because the value cannot be sent", resp.Field, req.Record)
-		}
-		if resp.AlreadyDone {
-			summary = fmt.Sprintf("%s of record %s was already restored (op %s)", resp.Field, req.Record, resp.Op)
-		}
-		return render.Done(c, summary, agent.command("conflicts show", req.Record), resp)
-	})
+		func(c *Session, args []string) error {
+			req.Record, req.Field = args[0], args[1]
+			resp, err := c.RestoreConflict(c.Ctx, req)
+			if err != nil {
+				return err
+			}
+			summary := fmt.Sprintf("restored %s of record %s (op %s)", resp.Field, req.Record, resp.Op)
+			if resp.Op == "" {
+				summary = fmt.Sprintf("restoring %s of record %s in this site's system only, because the value cannot be sent", resp.Field, req.Record)
+			}
+			if resp.AlreadyDone {
+				summary = fmt.Sprintf("%s of record %s was already restored (op %s)", resp.Field, req.Record, resp.Op)
+			}
+			return c.Done(summary, c.CommandLine("conflicts show", req.Record), resp)
+		})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	addPactFlag(c, &req.Pact)
 	c.Flags().StringVar(&req.Op, "op", "", "ID of the losing edit, from the OP column of entente conflicts ls")
@@ -161,21 +145,18 @@ func newConflictsRestore() *cobra.Command {
 
 func newConflictsKeep() *cobra.Command {
 	req := &adminv1.KeepConflictRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "keep RECORD FIELD --op OP",
-		Short: "Close a conflict and keep the current value",
-		Long: "Close a conflict at all sites without changing the field. The losing value can no longer be restored.\n" +
-			"A conflict whose losing value this site cannot restore, as in a deleted record, is closed only at this site.\n" +
+	c := NewCommand("keep RECORD FIELD --op OP", "Close a conflict and keep the current value",
+		"Close a conflict at all sites without changing the field. The losing value can no longer be restored.\n"+
+			"A conflict whose losing value this site cannot restore, as in a deleted record, is closed only at this site.\n"+
 			recordHelp,
-		Args: cobra.ExactArgs(2),
-	}, func(c *cobra.Command, agent *client, args []string) error {
-		req.Record, req.Field = args[0], args[1]
-		resp, err := agent.KeepConflict(c.Context(), req)
-		if err != nil {
-			return err
-		}
-		return render.Done(c, fmt.Sprintf("kept the current %s of record %s", resp.Field, req.Record), agent.command("conflicts ls"), resp)
-	})
+		func(c *Session, args []string) error {
+			req.Record, req.Field = args[0], args[1]
+			resp, err := c.KeepConflict(c.Ctx, req)
+			if err != nil {
+				return err
+			}
+			return c.Done(fmt.Sprintf("kept the current %s of record %s", resp.Field, req.Record), c.CommandLine("conflicts ls"), resp)
+		})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	addPactFlag(c, &req.Pact)
 	c.Flags().StringVar(&req.Op, "op", "", "ID of the losing edit, from the OP column of entente conflicts ls")

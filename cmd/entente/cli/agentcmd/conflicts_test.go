@@ -10,7 +10,7 @@ import (
 func TestUncertainOrderIsShown(t *testing.T) {
 	for _, uncertain := range []bool{false, true} {
 		var out strings.Builder
-		writeConflict(&out, &client{}, &adminv1.Conflict{OrderUncertain: uncertain})
+		writeConflict(&out, &Session{hasOthers: true}, &adminv1.Conflict{OrderUncertain: uncertain})
 		if strings.Contains(out.String(), "order uncertain") != uncertain {
 			t.Errorf("with OrderUncertain %v:\n%s", uncertain, &out)
 		}
@@ -20,7 +20,7 @@ func TestUncertainOrderIsShown(t *testing.T) {
 func TestRestoreIsNotSuggestedAgainstAnUnsubscribe(t *testing.T) {
 	for _, overruled := range []bool{false, true} {
 		var out strings.Builder
-		writeConflict(&out, &client{}, &adminv1.Conflict{State: adminv1.Conflict_STATE_OPEN, Overruled: overruled})
+		writeConflict(&out, &Session{hasOthers: true}, &adminv1.Conflict{State: adminv1.Conflict_STATE_OPEN, Overruled: overruled})
 		if strings.Contains(out.String(), "conflicts restore") == overruled || strings.Contains(out.String(), "new opt-in") != overruled {
 			t.Errorf("with Overruled %v:\n%s", overruled, &out)
 		}

@@ -14,21 +14,17 @@ func newConsole() *cobra.Command {
 	var role string
 	req := &adminv1.CreateLoginLinkRequest{}
 	roles := map[string]adminv1.ConsoleRole{"admin": adminv1.ConsoleRole_CONSOLE_ROLE_ADMIN, "viewer": adminv1.ConsoleRole_CONSOLE_ROLE_VIEWER}
-	c := &cobra.Command{
-		Use:   "console",
-		Short: "Print a login link for the agent's web console",
-		Long:  "Print a link that signs you in to the web console of a running agent.\n\n" + cmdutil.ConsoleHelp,
-		Args:  cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			if req.Role = roles[role]; req.Role == adminv1.ConsoleRole_CONSOLE_ROLE_UNSPECIFIED {
-				return render.Usagef("--role is %q, want admin or viewer", role)
-			}
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			return cmdutil.PrintLoginLink(c, agent, req)
-		},
+	c := cmdutil.NewCommand("console", "Print a login link for the agent's web console",
+		"Print a link that signs you in to the web console of a running agent.\n\n"+cmdutil.ConsoleHelp)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if req.Role = roles[role]; req.Role == adminv1.ConsoleRole_CONSOLE_ROLE_UNSPECIFIED {
+			return render.Usagef("--role is %q, want admin or viewer", role)
+		}
+		agent, err := agents.session()
+		if err != nil {
+			return err
+		}
+		return cmdutil.PrintLoginLink(c, agent, req)
 	}
 	agents.addFlags(c)
 	c.Flags().StringVar(&role, "role", "admin", "admin, or viewer for a session that can change nothing")

@@ -22,15 +22,11 @@ const keySourceUsage = "source of the age key that encrypts keys and secrets: fi
 
 func newAgentEncrypt() *cobra.Command {
 	var file, source string
-	c := &cobra.Command{
-		Use:   "encrypt",
-		Short: "Encrypt an agent's keys and secrets on disk",
-		Long: `Encrypt a stopped agent's keys, pacts, OAuth tokens and secret files with a key from outside its directory,
+	c := cmdutil.NewCommand("encrypt", "Encrypt an agent's keys and secrets on disk",
+		`Encrypt a stopped agent's keys, pacts, OAuth tokens and secret files with a key from outside its directory,
 and set encryption_key_from in its file. From then on, the agent needs that key to start, and encrypts new
-secrets by itself. Synced records are not encrypted. If the command fails, run it again.`,
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return encryptAgent(c, file, source) },
-	}
+secrets by itself. Synced records are not encrypted. If the command fails, run it again.`)
+	c.RunE = func(c *cobra.Command, _ []string) error { return encryptAgent(c, file, source) }
 	cmdutil.AddAgentFileFlag(c, &file)
 	c.Flags().StringVar(&source, "key-from", "", keySourceUsage)
 	render.AddOutputFlag(c)

@@ -37,28 +37,25 @@ type erasure struct {
 func newErase() *cobra.Command {
 	var agents selector
 	var f eraseFlags
-	c := &cobra.Command{
-		Use:   "erase RECORD... | --email ADDRESS",
-		Short: "Erase records from the hub and from every agent",
-		Long: "Erase records from the hub and from every member's agent, with their comments, files, conflicts and history. This\n" +
-			"cannot be undone. RECORD is a ticket number, local key or record ID. --email selects the records that contain a\n" +
-			"person's address, and reads all linked records from your systems for that. The command shows what will happen\n" +
-			"to each copy, and asks first. A partner's copy is deleted if the pact and its binding allow that; otherwise its\n" +
-			"operator gets a task. The exit code is 1 if the search fails in part or a found record cannot be erased.",
-		Args: cobra.ArbitraryArgs,
-		RunE: func(c *cobra.Command, args []string) error {
-			if (len(args) == 0) == (f.search.Email == "") {
-				return render.Usagef("name either records or --email ADDRESS")
-			}
-			if err := display.CheckErasureReason(f.reason); err != nil {
-				return render.UsageError(err)
-			}
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			return f.run(c, agent.API, args, agent.command("record erase ls"))
-		},
+	c := cmdutil.NewCommand("erase RECORD... | --email ADDRESS", "Erase records from the hub and from every agent",
+		"Erase records from the hub and from every member's agent, with their comments, files, conflicts and history. This\n"+
+			"cannot be undone. RECORD is a ticket number, local key or record ID. --email selects the records that contain a\n"+
+			"person's address, and reads all linked records from your systems for that. The command shows what will happen\n"+
+			"to each copy, and asks first. A partner's copy is deleted if the pact and its binding allow that; otherwise its\n"+
+			"operator gets a task. The exit code is 1 if the search fails in part or a found record cannot be erased.")
+	c.Args = cobra.ArbitraryArgs
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if (len(args) == 0) == (f.search.Email == "") {
+			return render.Usagef("name either records or --email ADDRESS")
+		}
+		if err := display.CheckErasureReason(f.reason); err != nil {
+			return render.UsageError(err)
+		}
+		agent, err := agents.session()
+		if err != nil {
+			return err
+		}
+		return f.run(agent, args)
 	}
 	agents.addFlags(c)
 	cmdutil.AddReasonFlag(c, &f.reason)
@@ -73,13 +70,13 @@ func newErase() *cobra.Command {
 	return c
 }
 
-func (f *eraseFlags) run(c *cobra.Command, api *admin.API, names []string, listCommand string) error {
-	e, err := f.plan(c.Context(), api, names)
+func (f *eraseFlags) run(c *Session, names []string) error {
+	e, err := f.plan(c, names)
 	if err != nil {
 		return err
 	}
 	e.warnOfOtherPacts()
-	if yes, _ := c.Flags().GetBool("yes"); !render.Structured(c) {
+	if yes, _ := c.Flags().GetBool("yes"); !render.Structured(c.Command) {
 		e.write(c.OutOrStdout())
 	} else if !yes && !f.dryRun {
 		e.write(c.ErrOrStderr())
@@ -90,35 +87,35 @@ func (f *eraseFlags) run(c *cobra.Command, api *admin.API, names []string, listC
 	case len(e.records) == 0:
 		summary = "found no record to erase"
 	case !f.dryRun:
-		if err := render.Confirm(c, "Permanently erase "+count+" at all sites?"); err != nil {
+		if err := c.Confirm("Permanently erase " + count + " at all sites?"); err != nil {
 			return err
 		}
-		if err := e.apply(c.Context(), api); err != nil {
+		if err := e.apply(c); err != nil {
 			return err
 		}
-		summary, next = "started the erasure of "+count, listCommand
+		summary, next = "started the erasure of "+count, c.CommandLine("record erase ls")
 	}
 	if e.partial {
 		summary, exitCode = summary+"; other records may remain, see the warnings", render.ExitFailed
 	}
 	result := render.Object{"records": e.records, "found": e.found, "warnings": e.warnings, "erased": e.erased}
-	return report(c, summary, result, exitCode, func(w *render.Text) {
+	return report(c.Command, summary, result, exitCode, func(w *render.Text) {
 		fmt.Fprintln(w, summary)
 		render.Next(w, next)
 	})
 }
 
 // plan finds the records, and makes the dry runs.
-func (f *eraseFlags) plan(ctx context.Context, api *admin.API, names []string) (*erasure, error) {
+func (f *eraseFlags) plan(c *Session, names []string) (*erasure, error) {
 	e := &erasure{warnings: []string{}}
 	var records []*adminv1.RecordName
 	if len(names) > 0 {
 		for _, name := range names {
 			records = append(records, &adminv1.RecordName{Pact: f.search.Pact, Record: name})
 		}
-		return e, f.addRecords(ctx, api, e, records)
+		return e, f.addRecords(c, e, records)
 	}
-	found, err := api.FindPerson(ctx, &f.search)
+	found, err := c.FindPerson(c.Ctx, &f.search)
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +130,7 @@ func (f *eraseFlags) plan(ctx context.Context, api *admin.API, names []string) (
 		if i+1 < len(e.found) && e.found[i+1].Pact == r.Pact && e.found[i+1].Type == r.Type {
 			continue
 		}
-		if err := f.addRecords(ctx, api, e, records); adminrpc.CodeOf(err) == "erase.denied" {
+		if err := f.addRecords(c, e, records); adminrpc.CodeOf(err) == "erase.denied" {
 			e.warnings, e.partial = append(e.warnings, fmt.Sprintf("%s cannot be erased: %v", render.Count(len(records), "record"), err)), true
 		} else if err != nil {
 			return nil, err
@@ -143,10 +140,10 @@ func (f *eraseFlags) plan(ctx context.Context, api *admin.API, names []string) (
 	return e, nil
 }
 
-func (f *eraseFlags) addRecords(ctx context.Context, api *admin.API, e *erasure, records []*adminv1.RecordName) error {
+func (f *eraseFlags) addRecords(c *Session, e *erasure, records []*adminv1.RecordName) error {
 	for batch := range slices.Chunk(records, display.MaxErasures) {
 		req := &adminv1.EraseRecordsRequest{Records: batch, DeleteLocal: f.deleteLocal, Reason: f.reason}
-		resp, err := api.EraseRecords(ctx, req)
+		resp, err := c.EraseRecords(c.Ctx, req)
 		if err != nil {
 			return err
 		}
@@ -171,10 +168,10 @@ func (e *erasure) warnOfOtherPacts() {
 	}
 }
 
-func (e *erasure) apply(ctx context.Context, api *admin.API) error {
+func (e *erasure) apply(c *Session) error {
 	done := 0
 	for _, req := range e.requests {
-		resp, err := api.EraseRecords(ctx, req)
+		resp, err := c.EraseRecords(c.Ctx, req)
 		if err == nil && resp.State != adminv1.ChangeState_CHANGE_STATE_DONE {
 			err = render.Usagef("the records have changed since the preview")
 		}
@@ -219,31 +216,26 @@ func (e *erasure) write(w io.Writer) {
 }
 
 func newErasureList() *cobra.Command {
-	var agents selector
 	req := &adminv1.ListErasuresRequest{Limit: math.MaxInt32}
-	c := &cobra.Command{
-		Use:   "ls [ID...]",
-		Short: "Show each site's progress with erasures",
-		Long: "List the erasures by all sites, or those of the records with the given IDs, with the report of each agent. An erasure\n" +
+	c := newQuery("ls [ID...]", "Show each site's progress with erasures",
+		"List the erasures by all sites, or those of the records with the given IDs, with the report of each agent. An erasure\n"+
 			"is complete when every agent has erased its data, and each copy is deleted or was kept by its operator.",
-		Args: cobra.ArbitraryArgs,
-		RunE: func(c *cobra.Command, args []string) error {
+		func(agents *selector, args []string) error {
 			req.Records = args
-			erasures, err := query(&agents, func(api *admin.API, ctx context.Context) ([]*adminv1.Erasure, error) {
+			erasures, err := query(agents, func(api *admin.API, ctx context.Context) ([]*adminv1.Erasure, error) {
 				resp, err := api.ListErasures(ctx, req)
 				return resp.GetErasures(), err
 			})
 			if err != nil {
 				return err
 			}
-			return showList(c, erasures.items, "no erasures", func(e *adminv1.Erasure) bool { return !e.Complete }, func(w *render.Text) {
+			return showList(agents.cmd, erasures.items, "no erasures", func(e *adminv1.Erasure) bool { return !e.Complete }, func(w *render.Text) {
 				for _, e := range erasures.items {
 					writeErasure(w, e)
 				}
 			})
-		},
-	}
-	agents.addFlags(c, "record")
+		}, "record")
+	c.Args = cobra.ArbitraryArgs
 	c.Flags().StringVar(&req.Pact, "pact", "", "only erasures in this pact")
 	c.Flags().BoolVar(&req.Incomplete, "incomplete", false, "only erasures that are not complete")
 	render.AddExitCodeFlag(c, "an erasure is not complete")

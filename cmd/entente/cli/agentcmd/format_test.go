@@ -21,10 +21,10 @@ func TestNotificationWarnings(t *testing.T) {
 }
 
 func TestSuggestedCommandQuotesArgumentsAndSelectsItsAgent(t *testing.T) {
-	agent := &client{socket: "/run/my agent.sock"}
+	agent := &Session{socket: "/run/my agent.sock", hasOthers: true}
 	record := recordArg("00ff", []*adminv1.LocalRecord{{System: "github", Key: "I_kwDO", Number: "#12"}})
 	const want = "entente record trace 'github:#12' --socket '/run/my agent.sock'"
-	if got := agent.command("record trace", record); got != want {
+	if got := agent.CommandLine("record trace", record); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -41,7 +41,7 @@ func TestNextStepsForHolds(t *testing.T) {
 	} {
 		var out strings.Builder
 		group := &adminv1.HoldGroup{System: "jira", Code: c.code, Holds: 1, Waiting: c.waiting, Oldest: &adminv1.Hold{Key: "10006", Number: "OPS-6"}}
-		writeNextSteps(&out, &client{socket: "a.sock"}, group, false)
+		writeNextSteps(&out, &Session{socket: "a.sock", hasOthers: true}, group, false)
 		if want := "next: entente holds show --code " + c.code + "\n" + c.want + "\n"; strings.ReplaceAll(out.String(), " --socket a.sock", "") != want {
 			t.Errorf("got:\n%swant:\n%s", &out, want)
 		}

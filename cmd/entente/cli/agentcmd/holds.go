@@ -37,42 +37,36 @@ func newHolds() *cobra.Command {
 
 func newHoldsChoose() *cobra.Command {
 	req := &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_CHOOSE}
-	c := withHolds(&cobra.Command{
-		Use:   "choose mine|theirs|copy|link",
-		Short: "Decide on rows with the same key, or on records that both sides had",
-		Long: "Answer the question of a hold.\n\n" +
-			"key.collision: two sites have different rows with one primary key. If they are the same row, choose mine to\n" +
-			"keep the local values or theirs to take the other site's; entente conflicts lists the replaced values. If they\n" +
-			"are not, give one of them another key in its table instead.\n\n" +
-			"initial_sync.existing: two systems had records before they were bound, and there is no key. Choose copy if\n" +
-			"these are different records, or link if they are copies of each other. Linking matches equal primary keys or\n" +
-			"numbers, or the fields in --link-by, and copies the records without a match.\n\n" +
-			"Select the holds with --record, --system or --all.",
-		Example:   "  entente holds choose theirs --all\n  entente holds choose link --system jira --link-by title",
-		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
-		ValidArgs: []string{string(model.ChooseMine), string(model.ChooseTheirs), string(model.ChooseCopy), string(model.ChooseLink)},
-	}, req, "chose", "select all holds that offer the choice")
+	c := withHolds(cmdutil.NewCommand("choose mine|theirs|copy|link", "Decide on rows with the same key, or on records that both sides had",
+		"Answer the question of a hold.\n\n"+
+			"key.collision: two sites have different rows with one primary key. If they are the same row, choose mine to\n"+
+			"keep the local values or theirs to take the other site's; entente conflicts lists the replaced values. If they\n"+
+			"are not, give one of them another key in its table instead.\n\n"+
+			"initial_sync.existing: two systems had records before they were bound, and there is no key. Choose copy if\n"+
+			"these are different records, or link if they are copies of each other. Linking matches equal primary keys or\n"+
+			"numbers, or the fields in --link-by, and copies the records without a match.\n\n"+
+			"Select the holds with --record, --system or --all."),
+		req, "chose", "select all holds that offer the choice")
+	c.Example = "  entente holds choose theirs --all\n  entente holds choose link --system jira --link-by title"
+	c.Args = cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs)
+	c.ValidArgs = []string{string(model.ChooseMine), string(model.ChooseTheirs), string(model.ChooseCopy), string(model.ChooseLink)}
 	c.Flags().StringSliceVar(&req.LinkBy, "link-by", nil, "with link: pact fields that must be equal")
 	return c
 }
 
 func newHoldsList(use, short string) *cobra.Command {
-	var agents selector
-	c := &cobra.Command{
-		Use:   use,
-		Short: short,
-		Long: "List holds grouped by cause, with a count and an example for each. A hold is a field or record that is not being\n" +
-			"synced, for example because a value has no mapping. Everything else keeps syncing.\n" +
-			"HOLDS counts all holds, and NEED ACTION those that need action. The rest are quiet holds, which record a\n" +
+	c := newQuery(use, short,
+		"List holds grouped by cause, with a count and an example for each. A hold is a field or record that is not being\n"+
+			"synced, for example because a value has no mapping. Everything else keeps syncing.\n"+
+			"HOLDS counts all holds, and NEED ACTION those that need action. The rest are quiet holds, which record a\n"+
 			"setting or have waited for less than 10 minutes, and holds that were acknowledged or skipped.",
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			groups, err := query(&agents, (*admin.API).HoldGroups)
+		func(agents *selector, _ []string) error {
+			groups, err := query(agents, (*admin.API).HoldGroups)
 			if err != nil {
 				return err
 			}
 			waiting := func(g *adminv1.HoldGroup) bool { return g.Waiting > 0 }
-			return showList(c, groups.items, "no holds", waiting, func(w *render.Text) {
+			return showList(agents.cmd, groups.items, "no holds", waiting, func(w *render.Text) {
 				w.Row("SITE", "SYSTEM", "CODE", "FIELD", "DIRECTION", "HOLDS", "NEED ACTION", "OLDEST", "EXAMPLE", "MESSAGE")
 				for _, g := range groups.items {
 					message := g.Oldest.Message
@@ -85,10 +79,8 @@ func newHoldsList(use, short string) *cobra.Command {
 				i := max(0, slices.IndexFunc(groups.items, waiting))
 				writeNextSteps(w, groups.agents[i], groups.items[i], needsCauseFlag(groups.items, groups.items[i]))
 			})
-		},
-	}
+		}, "code")
 	render.AddExitCodeFlag(c, "a hold needs action")
-	agents.addFlags(c, "code")
 	return c
 }
 
@@ -100,16 +92,16 @@ func needsCauseFlag(all []*adminv1.HoldGroup, g *adminv1.HoldGroup) bool {
 }
 
 // writeNextSteps prints the commands that examine and resolve a group of holds.
-func writeNextSteps(w io.Writer, agent *client, g *adminv1.HoldGroup, byCause bool) {
+func writeNextSteps(w io.Writer, agent *Session, g *adminv1.HoldGroup, byCause bool) {
 	if kind, ok := strings.CutPrefix(g.Code, model.BrakePrefix); ok && g.Waiting > 0 { // a retry would leave the brake engaged
-		render.Next(w, agent.command("brakes show", g.System, kind))
+		render.Next(w, agent.CommandLine("brakes show", g.System, kind))
 		return
 	}
 	flag, name := "--code", g.Code
 	if byCause {
 		flag, name = "--cause", g.Cause
 	}
-	render.Next(w, agent.command("holds show", flag, name))
+	render.Next(w, agent.CommandLine("holds show", flag, name))
 	if g.Waiting == 0 {
 		fmt.Fprintln(w, "no hold needs action")
 		return
@@ -117,21 +109,21 @@ func writeNextSteps(w io.Writer, agent *client, g *adminv1.HoldGroup, byCause bo
 	switch g.Code {
 	case "counter.negative": // that hold closes by itself
 	case "conflict.ask", "conflict.merge": // a retry would find the same two values
-		fmt.Fprintln(w, "to choose a value:", agent.command("conflicts show", g.System+":"+admin.RecordName(g.Oldest)))
+		fmt.Fprintln(w, "to choose a value:", agent.CommandLine("conflicts show", g.System+":"+admin.RecordName(g.Oldest)))
 	case "key.collision":
 		name := admin.RecordName(g.Oldest)
-		fmt.Fprintln(w, "if it is the same row, keep this site's values:", agent.command("holds choose mine", "--system", g.System, "--record", name))
-		fmt.Fprintln(w, "or take the other site's for all such rows:", agent.command("holds choose theirs", "--all"))
+		fmt.Fprintln(w, "if it is the same row, keep this site's values:", agent.CommandLine("holds choose mine", "--system", g.System, "--record", name))
+		fmt.Fprintln(w, "or take the other site's for all such rows:", agent.CommandLine("holds choose theirs", "--all"))
 		fmt.Fprintln(w, "if it is another row, change its primary key in the table")
 	case "initial_sync.existing":
-		fmt.Fprintln(w, "if the two sides have different records:", agent.command("holds choose copy", "--system", g.System))
-		fmt.Fprintln(w, "if they have copies of the same records:", agent.command("holds choose link", "--system", g.System))
+		fmt.Fprintln(w, "if the two sides have different records:", agent.CommandLine("holds choose copy", "--system", g.System))
+		fmt.Fprintln(w, "if they have copies of the same records:", agent.CommandLine("holds choose link", "--system", g.System))
 	case model.CodeErased: // it closes by itself once the copy is deleted
-		fmt.Fprintln(w, "delete each copy in its system; to keep one:", agent.command("holds skip", "--code", g.Code, "--record", admin.RecordName(g.Oldest)))
+		fmt.Fprintln(w, "delete each copy in its system; to keep one:", agent.CommandLine("holds skip", "--code", g.Code, "--record", admin.RecordName(g.Oldest)))
 	case "entry.not_removed", "entry.kept_elsewhere":
-		fmt.Fprintln(w, "if a hold stays open after the content was removed:", agent.command("holds ack", "--code", g.Code, "--record", admin.RecordName(g.Oldest)))
+		fmt.Fprintln(w, "if a hold stays open after the content was removed:", agent.CommandLine("holds ack", "--code", g.Code, "--record", admin.RecordName(g.Oldest)))
 	default:
-		fmt.Fprintln(w, "after fixing the cause:", agent.command("holds retry", flag, name))
+		fmt.Fprintln(w, "after fixing the cause:", agent.CommandLine("holds retry", flag, name))
 	}
 }
 
@@ -145,19 +137,15 @@ func addHoldFilterFlags(c *cobra.Command, f *adminv1.HoldFilter) {
 }
 
 func newHoldsShow() *cobra.Command {
-	var agents selector
 	filter := &adminv1.HoldFilter{}
-	c := &cobra.Command{
-		Use:   "show",
-		Short: "List individual holds",
-		Long: "List individual holds with their record, field, cause and any operator decision. Use the flags to filter the\n" +
+	c := newQuery("show", "List individual holds",
+		"List individual holds with their record, field, cause and any operator decision. Use the flags to filter the\n"+
 			"list.",
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
+		func(agents *selector, _ []string) error {
 			if err := agents.checkName("system", filter.System); err != nil {
 				return err
 			}
-			holds, err := query(&agents, withRequest((*admin.API).Holds, filter))
+			holds, err := query(agents, withRequest((*admin.API).Holds, filter))
 			if err != nil {
 				return err
 			}
@@ -167,11 +155,9 @@ func newHoldsShow() *cobra.Command {
 					return render.UsageError(err)
 				}
 			}
-			return showList(c, holds.items, "no holds", always, func(w *render.Text) { writeHolds(w, holds.items) })
-		},
-	}
+			return showList(agents.cmd, holds.items, "no holds", always, func(w *render.Text) { writeHolds(w, holds.items) })
+		}, "record")
 	render.AddExitCodeFlag(c, "a hold is listed")
-	agents.addFlags(c, "record")
 	addHoldFilterFlags(c, filter)
 	return c
 }
@@ -194,10 +180,10 @@ func writeHolds(w *render.Text, holds []*adminv1.Hold) {
 }
 
 func newResolveHolds(action adminv1.HoldAction, pastTense, short, long string) *cobra.Command {
-	return withHolds(&cobra.Command{
-		Use: enumName(action), Short: short, Long: long + "\nSelect the holds with --cause, --code, --field, --record, --system or --all. Without one of these, the command\n" +
-			"fails and changes nothing.", Args: cobra.NoArgs,
-	}, &adminv1.ResolveHoldsRequest{Action: action}, pastTense, "select all holds of the agent")
+	return withHolds(cmdutil.NewCommand(enumName(action), short,
+		long+"\nSelect the holds with --cause, --code, --field, --record, --system or --all. Without one of these, the command\n"+
+			"fails and changes nothing."),
+		&adminv1.ResolveHoldsRequest{Action: action}, pastTense, "select all holds of the agent")
 }
 
 // withHolds makes c send req for the holds that its flags select. Its argument, if it has one, is the choice.
@@ -213,7 +199,7 @@ func withHolds(c *cobra.Command, req *adminv1.ResolveHoldsRequest, pastTense, al
 		if proto.Size(req.Filter) == 0 && !all {
 			return render.Usagef("select holds with --cause, --code, --field, --record, --system or --all")
 		}
-		agent, err := agents.client()
+		agent, err := agents.session()
 		if err != nil {
 			return err
 		}
@@ -233,7 +219,7 @@ func withHolds(c *cobra.Command, req *adminv1.ResolveHoldsRequest, pastTense, al
 		if total.Resolved > 0 && req.Action == adminv1.HoldAction_HOLD_ACTION_RETRY {
 			summary += "; a hold reopens if its cause remains"
 		}
-		return render.Done(c, summary, agent.command("holds ls"), total)
+		return render.Done(c, summary, agent.CommandLine("holds ls"), total)
 	}
 	agents.addFlags(c)
 	cmdutil.AddReasonFlag(c, &req.Reason)

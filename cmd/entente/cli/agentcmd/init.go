@@ -67,10 +67,8 @@ type initResult struct {
 
 func newAgentInit() *cobra.Command {
 	var f initFlags
-	c := &cobra.Command{
-		Use:   "init [TOKEN]",
-		Short: "Join a hub with a token, and write agent.yaml",
-		Long: `Join a hub with a token from its operator ("entente hub token create --site SITE"). This creates the
+	c := cmdutil.NewCommand("init [TOKEN]", "Join a hub with a token, and write agent.yaml",
+		`Join a hub with a token from its operator ("entente hub token create --site SITE"). This creates the
 agent's keys on this machine, gets a certificate that renews itself, writes a commented agent.yaml and
 prints the recovery key. With --connector and --url, the file includes a connection to that system.
 Without them, connect your system in a browser: run the agent, and then "entente agent console".
@@ -79,10 +77,8 @@ An existing config file keeps its settings; the connection is added if it has no
 replaced only with --rejoin or --rekey. After a disk loss or a theft, pass --recovery-key-file. If the
 command fails, run it again with the same token.
 
-Other users of this machine can see arguments. To hide the token from them, use --token-file.`,
-		Args: cobra.MaximumNArgs(1),
-		RunE: f.run,
-	}
+Other users of this machine can see arguments. To hide the token from them, use --token-file.`)
+	c.RunE = f.run
 	flags := c.Flags()
 	flags.StringVar(&f.tokenFile, "token-file", "", "file with the token, or - for standard input")
 	flags.StringVar(&f.dir, "dir", ".", "directory for "+cmdutil.AgentFile+", the data and the bindings")

@@ -26,18 +26,14 @@ type joinFlags struct {
 
 func newAgentJoin() *cobra.Command {
 	var f joinFlags
-	c := &cobra.Command{
-		Use:   "join [TOKEN]",
-		Short: "Join a further hub with a token",
-		Long: `Join a further hub with a token from its operator. The agent gets a certificate for that hub, and keeps its
+	c := cmdutil.NewCommand("join [TOKEN]", "Join a further hub with a token",
+		`Join a further hub with a token from its operator. The agent gets a certificate for that hub, and keeps its
 name, its fingerprint and its recovery key. The hub is added under "hubs" in the agent's file, and a running
 agent connects to it within seconds. Use it with "entente pact invite --hub NAME" or "entente pact move".
 
 If the file has an entry with this name, its addresses and proxy are used. To replace the certificate of such
-a hub, stop the agent first. If the command fails, run it again with the same token.`,
-		Args: cobra.MaximumNArgs(1),
-		RunE: f.join,
-	}
+a hub, stop the agent first. If the command fails, run it again with the same token.`)
+	c.RunE = f.join
 	cmdutil.AddAgentFileFlag(c, &f.file)
 	c.Flags().StringVar(&f.name, "name", "", "this agent's name for the hub (required)")
 	c.Flags().StringVar(&f.tokenFile, "token-file", "", "file with the token, or - for standard input")

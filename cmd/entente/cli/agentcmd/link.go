@@ -19,12 +19,11 @@ type linker struct {
 }
 
 // newCommand returns a command without flags, because link must define its own -f first.
-func (l *linker) newCommand(action adminv1.LinkAction, args int, use, short, long string) *cobra.Command {
+func (l *linker) newCommand(action adminv1.LinkAction, use, short, long string) *cobra.Command {
 	l.req.Action = action
-	return &cobra.Command{
-		Use: use, Short: short, Args: cobra.ExactArgs(args), RunE: l.run,
-		Long: long + "\n" + previewHelp + "\n" + recordHelp,
-	}
+	c := cmdutil.NewCommand(use, short, long+"\n"+previewHelp+"\n"+recordHelp)
+	c.RunE = l.run
+	return c
 }
 
 func (l *linker) addFlags(c *cobra.Command) {
@@ -38,7 +37,7 @@ func (l *linker) addFlags(c *cobra.Command) {
 func newLink() *cobra.Command {
 	var l linker
 	var pairs pairLinker
-	c := l.newCommand(adminv1.LinkAction_LINK_ACTION_LINK, 2, "link [RECORD LOCAL]", "Link existing records, one by one or in bulk",
+	c := l.newCommand(adminv1.LinkAction_LINK_ACTION_LINK, "link [RECORD LOCAL]", "Link existing records, one by one or in bulk",
 		"Link a shared record to an existing local record, so that they sync with each other. Nothing is created or\n"+
 			"deleted. The binding's on_initial_sync setting decides fields that differ. To reverse it, use entente record\n"+
 			"unlink.")
@@ -65,7 +64,7 @@ func newLink() *cobra.Command {
 
 func newUnlink() *cobra.Command {
 	var l linker
-	c := l.newCommand(adminv1.LinkAction_LINK_ACTION_UNLINK, 1, "unlink RECORD", "Stop syncing a record with its local copy",
+	c := l.newCommand(adminv1.LinkAction_LINK_ACTION_UNLINK, "unlink RECORD", "Stop syncing a record with its local copy",
 		"Remove the link between a shared record and its local copy. Both keep their content, but no longer sync. To\n"+
 			"reverse it, use entente record link. To unlink a follower, name it by its own number.")
 	l.addFlags(c)
@@ -75,7 +74,7 @@ func newUnlink() *cobra.Command {
 func newMerge() *cobra.Command {
 	var l linker
 	var undo bool
-	c := l.newCommand(adminv1.LinkAction_LINK_ACTION_MERGE, 2, "merge RECORD RECORD", "Merge two duplicate records",
+	c := l.newCommand(adminv1.LinkAction_LINK_ACTION_MERGE, "merge RECORD RECORD", "Merge two duplicate records",
 		"Merge two duplicate records. One survives and receives the newer field values of the other. The local copies of\n"+
 			"the other record keep their content, but no longer sync. The pact must allow this site to merge (merge:\n"+
 			"{grant: [...]}). To reverse it, use --undo.")
@@ -92,7 +91,7 @@ func newMerge() *cobra.Command {
 
 func (l *linker) run(c *cobra.Command, args []string) error {
 	l.req.Record, l.req.Other = args[0], cmdutil.OptionalArg(args, 1)
-	agent, err := l.agents.client()
+	agent, err := l.agents.session()
 	if err != nil {
 		return err
 	}

@@ -65,12 +65,12 @@ func (p *pairLinker) run(c *cobra.Command, common *linker) error {
 			return render.UsageError(err)
 		}
 	}
-	agent, err := common.agents.client()
+	agent, err := common.agents.session()
 	if err != nil {
 		return err
 	}
 	if p.export {
-		return p.writeLinks(c, agent)
+		return p.writeLinks(agent)
 	}
 	resp, err := agent.LinkPairs(c.Context(), &p.req)
 	if err != nil {
@@ -80,8 +80,8 @@ func (p *pairLinker) run(c *cobra.Command, common *linker) error {
 }
 
 // writeLinks prints the pairs of a system as CSV.
-func (p *pairLinker) writeLinks(c *cobra.Command, agent *client) error {
-	resp, err := agent.ListPairs(c.Context(), &adminv1.ListPairsRequest{System: p.req.System, Pact: p.req.Pact, Partner: p.req.Partner})
+func (p *pairLinker) writeLinks(c *Session) error {
+	resp, err := c.ListPairs(c.Ctx, &adminv1.ListPairsRequest{System: p.req.System, Pact: p.req.Pact, Partner: p.req.Partner})
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (p *pairLinker) writeLinks(c *cobra.Command, agent *client) error {
 }
 
 // writePairs lists the pairs that need attention, and then the totals.
-func writePairs(w *render.Text, agent *client, file string, resp *adminv1.LinkPairsResponse) {
+func writePairs(w *render.Text, agent *Session, file string, resp *adminv1.LinkPairsResponse) {
 	hasHeader := false
 	for _, r := range resp.Results {
 		note := r.Code + ": " + r.Message
@@ -122,6 +122,6 @@ func writePairs(w *render.Text, agent *client, file string, resp *adminv1.LinkPa
 		fmt.Fprintln(w, "nothing was linked: correct the pairs above, or add --partial to link the others")
 	}
 	if resp.State == adminv1.ChangeState_CHANGE_STATE_DONE && resp.Paused {
-		render.Next(w, agent.command("agent resume", resp.System))
+		render.Next(w, agent.CommandLine("agent resume", resp.System))
 	}
 }

@@ -21,49 +21,45 @@ func newAuthLogin(loadSpecs func(agentFile string) (map[string]connectors.Spec, 
 	var file, redirectURL string
 	var objects []string
 	var paste bool
-	c := &cobra.Command{
-		Use:   "login CONNECTION",
-		Short: "Log in to a system with OAuth 2.0 in a browser",
-		Long: "Log in to a system with OAuth 2.0 in a browser, and store the refresh token in the agent's data directory.\n" +
-			"Run it as the user that runs the agent. A running agent uses the new login without a restart.\n" +
-			"Only connections with the auth method oauth2_authorization_code need a login.",
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			specs, err := loadSpecs(file)
-			if err != nil {
-				return err
-			}
-			connection, err := config.OpenConnection(file, args[0], config.Runtime{Specs: specs})
-			if err != nil {
-				return err
-			}
-			defer connection.Close()
-			env := connection.Env
-			if env.Auth.Method != connectors.AuthAuthorizationCode {
-				return render.Usagef("connection %s needs no login: its auth.method is not %s", env.Name, connectors.AuthAuthorizationCode)
-			}
-			files, err := config.ReadAgentFiles(file)
-			if err != nil {
-				return err
-			}
-			if env.Auth.OAuth.Scopes, err = files.LoginScopes(connection.Spec, env, objects); err != nil {
-				return render.Usagef("--object: %v", err)
-			}
-			opts, next := auth.LoginOptions{RedirectURL: redirectURL}, "Waiting for the browser. If it is on another machine, start again with --paste."
-			if paste {
-				opts.Paste, next = c.InOrStdin(), "The browser ends on a page that may fail to load. Paste the URL of that page here:"
-			}
-			opts.Show = func(url string) {
-				c.PrintErrf("Open this URL and sign in with the account that the agent should use:\n\n  %s\n\n%s\n", url, next)
-			}
-			ctx, cancel := context.WithTimeout(c.Context(), loginTimeout)
-			defer cancel()
-			if err := auth.Login(ctx, env, opts); err != nil {
-				return err
-			}
-			fmt.Fprintf(c.OutOrStdout(), "Logged in to %s.\n", env.Name)
-			return nil
-		},
+	c := cmdutil.NewCommand("login CONNECTION", "Log in to a system with OAuth 2.0 in a browser",
+		"Log in to a system with OAuth 2.0 in a browser, and store the refresh token in the agent's data directory.\n"+
+			"Run it as the user that runs the agent. A running agent uses the new login without a restart.\n"+
+			"Only connections with the auth method oauth2_authorization_code need a login.")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		specs, err := loadSpecs(file)
+		if err != nil {
+			return err
+		}
+		connection, err := config.OpenConnection(file, args[0], config.Runtime{Specs: specs})
+		if err != nil {
+			return err
+		}
+		defer connection.Close()
+		env := connection.Env
+		if env.Auth.Method != connectors.AuthAuthorizationCode {
+			return render.Usagef("connection %s needs no login: its auth.method is not %s", env.Name, connectors.AuthAuthorizationCode)
+		}
+		files, err := config.ReadAgentFiles(file)
+		if err != nil {
+			return err
+		}
+		if env.Auth.OAuth.Scopes, err = files.LoginScopes(connection.Spec, env, objects); err != nil {
+			return render.Usagef("--object: %v", err)
+		}
+		opts, next := auth.LoginOptions{RedirectURL: redirectURL}, "Waiting for the browser. If it is on another machine, start again with --paste."
+		if paste {
+			opts.Paste, next = c.InOrStdin(), "The browser ends on a page that may fail to load. Paste the URL of that page here:"
+		}
+		opts.Show = func(url string) {
+			c.PrintErrf("Open this URL and sign in with the account that the agent should use:\n\n  %s\n\n%s\n", url, next)
+		}
+		ctx, cancel := context.WithTimeout(c.Context(), loginTimeout)
+		defer cancel()
+		if err := auth.Login(ctx, env, opts); err != nil {
+			return err
+		}
+		fmt.Fprintf(c.OutOrStdout(), "Logged in to %s.\n", env.Name)
+		return nil
 	}
 	cmdutil.AddAgentFileFlag(c, &file)
 	c.Flags().StringVar(&redirectURL, "redirect-url", auth.DefaultRedirectURL, "redirect URL that is registered for the OAuth client")

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/assistant"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -15,24 +16,20 @@ import (
 func NewMCP() *cobra.Command {
 	var agents selector
 	var values bool
-	c := &cobra.Command{
-		Use:   "mcp",
-		Short: "Let your AI assistant find faults and draft changes",
-		Long: `Serve the Model Context Protocol on standard input and output, for an AI assistant that starts this command. The
+	c := cmdutil.NewCommand("mcp", "Let your AI assistant find faults and draft changes",
+		`Serve the Model Context Protocol on standard input and output, for an AI assistant that starts this command. The
 assistant can read problems, traces, schemas and rules, and draft a change for you to apply. No tool changes anything
-or returns a secret.`,
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			server := assistant.NewServer(agent.API, assistant.Options{Version: c.Root().Version, Values: values, Command: agent.command})
-			if err := server.Run(c.Context(), &mcp.StdioTransport{}); c.Context().Err() == nil {
-				return err
-			}
-			return nil // a signal has stopped the server
-		},
+or returns a secret.`)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		agent, err := agents.session()
+		if err != nil {
+			return err
+		}
+		server := assistant.NewServer(agent.API, assistant.Options{Version: c.Root().Version, Values: values, Command: agent.CommandLine})
+		if err := server.Run(c.Context(), &mcp.StdioTransport{}); c.Context().Err() == nil {
+			return err
+		}
+		return nil // a signal has stopped the server
 	}
 	c.Flags().BoolVar(&values, "values", false, "also give the assistant field values, and the messages that may quote them")
 	agents.add(c)

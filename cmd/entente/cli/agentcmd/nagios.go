@@ -7,8 +7,6 @@ import (
 	"io/fs"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -19,19 +17,20 @@ import (
 const nagiosTimeout = 8 * time.Second
 
 // checkAgents prints the problems of the selected agents as a Nagios check, and ends the command with its exit code.
-func checkAgents(c *cobra.Command, agents *selector) error {
-	clients, err := agents.clients()
+func checkAgents(agents *selector) error {
+	out := agents.cmd.OutOrStdout()
+	sessions, err := agents.sessions()
 	if err != nil {
-		return render.NagiosUnknown(c.OutOrStdout(), err)
+		return render.NagiosUnknown(out, err)
 	}
 	var reports []problem.Report
 	systems := 0
-	for _, agent := range clients {
-		ctx, cancel := context.WithTimeout(c.Context(), nagiosTimeout)
+	for _, agent := range sessions {
+		ctx, cancel := context.WithTimeout(agent.Ctx, nagiosTimeout)
 		status, err := agent.Status(ctx)
 		cancel()
 		if errors.Is(err, fs.ErrPermission) { // the agent may be fine
-			return render.NagiosUnknown(c.OutOrStdout(), err)
+			return render.NagiosUnknown(out, err)
 		}
 		if err != nil {
 			reports = append(reports, problem.Report{Problems: []*adminv1.Problem{{
@@ -43,7 +42,7 @@ func checkAgents(c *cobra.Command, agents *selector) error {
 		systems += len(status.Systems)
 		reports = append(reports, problem.Report{Name: status.Site + "/" + status.Agent, Problems: status.Problems, Measures: measuresOf(status)})
 	}
-	exitCode, err := problem.WriteNagios(c.OutOrStdout(), render.Count(systems, "system")+" running", reports...)
+	exitCode, err := problem.WriteNagios(out, render.Count(systems, "system")+" running", reports...)
 	if err != nil {
 		return err
 	}

@@ -15,32 +15,28 @@ import (
 
 func newTestNotifications() *cobra.Command {
 	var file string
-	c := &cobra.Command{
-		Use:   "test-notifications",
-		Short: "Send a test message to each notification destination",
-		Long: "Send a test message to each destination under notifications in the agent's file. The agent need not be running.\n" +
-			"The command fails if a destination does not accept the message.",
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			loaded, err := config.LoadNotifications(file)
-			if err != nil {
-				return err
+	c := cmdutil.NewCommand("test-notifications", "Send a test message to each notification destination",
+		"Send a test message to each destination under notifications in the agent's file. The agent need not be running.\n"+
+			"The command fails if a destination does not accept the message.")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		loaded, err := config.LoadNotifications(file)
+		if err != nil {
+			return err
+		}
+		if len(loaded.Destinations) == 0 {
+			return render.Usagef("%s has no notifications key; see docs/manual/15-notifications-and-webhooks.md", file)
+		}
+		var failures []error
+		names := lists.SortedKeys(loaded.Destinations)
+		for _, name := range names {
+			if err := loaded.SendTest(c.Context(), name); err != nil {
+				failures = append(failures, fmt.Errorf("%s: %w", name, err))
 			}
-			if len(loaded.Destinations) == 0 {
-				return render.Usagef("%s has no notifications key; see docs/manual/15-notifications-and-webhooks.md", file)
-			}
-			var failures []error
-			names := lists.SortedKeys(loaded.Destinations)
-			for _, name := range names {
-				if err := loaded.SendTest(c.Context(), name); err != nil {
-					failures = append(failures, fmt.Errorf("%s: %w", name, err))
-				}
-			}
-			if len(failures) > 0 {
-				return render.EnvironmentError(errors.Join(failures...))
-			}
-			return render.Done(c, "sent a test message by "+strings.Join(names, ", "), "", names)
-		},
+		}
+		if len(failures) > 0 {
+			return render.EnvironmentError(errors.Join(failures...))
+		}
+		return render.Done(c, "sent a test message by "+strings.Join(names, ", "), "", names)
 	}
 	cmdutil.AddAgentFileFlag(c, &file)
 	render.AddOutputFlag(c)

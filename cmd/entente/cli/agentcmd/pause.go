@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
-	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -29,19 +28,17 @@ func addPauseFlags(c *cobra.Command, reason *string) {
 
 func newPause() *cobra.Command {
 	req := &adminv1.PauseSystemsRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "pause NAME | --all",
-		Short: "Pause syncing",
-		Long: "Stop syncing a system in both directions until it is resumed, even across restarts. The agent keeps recording\n" +
-			"which records change on either side, so nothing is lost and no backlog builds up in the system.\n" + pauseNameHelp,
-	}, func(c *cobra.Command, agent *client, args []string) error {
-		req.Name = cmdutil.OptionalArg(args, 0)
-		resp, err := agent.PauseSystems(c.Context(), req)
-		if err != nil {
-			return err
-		}
-		return render.Done(c, pausedSystems(resp.Pauses), agent.command("agent resume", cmp.Or(req.Name, "--all")), resp.Pauses)
-	})
+	c := NewCommand("pause NAME | --all", "Pause syncing",
+		"Stop syncing a system in both directions until it is resumed, even across restarts. The agent keeps recording\n"+
+			"which records change on either side, so nothing is lost and no backlog builds up in the system.\n"+pauseNameHelp,
+		func(c *Session, args []string) error {
+			req.Name = cmdutil.OptionalArg(args, 0)
+			resp, err := c.PauseSystems(c.Ctx, req)
+			if err != nil {
+				return err
+			}
+			return c.Done(pausedSystems(resp.Pauses), c.CommandLine("agent resume", cmp.Or(req.Name, "--all")), resp.Pauses)
+		})
 	addPauseFlags(c, &req.Reason)
 	c.Flags().StringVar(&req.Notice, "notice", "", "message for the other sites, shown in their status (default: they are not notified)")
 	c.Flags().Var(&timeValue{target: &req.Until, future: true}, "until", "resume automatically after a duration (2h, 1d), or at a time (RFC 3339) or date (2026-01-31)")
@@ -50,18 +47,16 @@ func newPause() *cobra.Command {
 
 func newResume() *cobra.Command {
 	req := &adminv1.ResumeSystemsRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "resume NAME | --all",
-		Short: "Resume syncing",
-		Long:  "Resume syncing a paused system. Changes made on either side during the pause are synced.\n" + pauseNameHelp,
-	}, func(c *cobra.Command, agent *client, args []string) error {
-		req.Name = cmdutil.OptionalArg(args, 0)
-		resp, err := agent.ResumeSystems(c.Context(), req)
-		if err != nil {
-			return err
-		}
-		return render.Done(c, "resumed; "+pausedSystems(resp.Pauses), agent.command("status"), resp.Pauses)
-	})
+	c := NewCommand("resume NAME | --all", "Resume syncing",
+		"Resume syncing a paused system. Changes made on either side during the pause are synced.\n"+pauseNameHelp,
+		func(c *Session, args []string) error {
+			req.Name = cmdutil.OptionalArg(args, 0)
+			resp, err := c.ResumeSystems(c.Ctx, req)
+			if err != nil {
+				return err
+			}
+			return c.Done("resumed; "+pausedSystems(resp.Pauses), c.CommandLine("status"), resp.Pauses)
+		})
 	addPauseFlags(c, &req.Reason)
 	return c
 }

@@ -26,17 +26,13 @@ const maxStdinBindingBytes = 1 << 20
 
 func newPlan() *cobra.Command {
 	var p planner
-	c := &cobra.Command{
-		Use:   "plan -f FILE | --system SYSTEM",
-		Short: "Preview the effect of a binding change on live data",
-		Long: "Preview the effect of a changed binding on live data, without writing anything. The agent reads the system's\n" +
-			"records, simulates a sync with both the active and the new binding, and shows the differences. Pass the\n" +
-			"printed hash to entente binding apply.\n" +
-			"For a paused system, the plan shows everything that would happen on resuming. If the system offers its own dry\n" +
-			"run, each write is validated with it.",
-		Args: cobra.NoArgs,
-		RunE: p.run,
-	}
+	c := cmdutil.NewCommand("plan -f FILE | --system SYSTEM", "Preview the effect of a binding change on live data",
+		"Preview the effect of a changed binding on live data, without writing anything. The agent reads the system's\n"+
+			"records, simulates a sync with both the active and the new binding, and shows the differences. Pass the\n"+
+			"printed hash to entente binding apply.\n"+
+			"For a paused system, the plan shows everything that would happen on resuming. If the system offers its own dry\n"+
+			"run, each write is validated with it.")
+	c.RunE = p.run
 	p.addFileFlag(c)
 	p.addFlags(c)
 	c.Flags().StringVar(&p.req.System, "system", "", "plan this system's active binding; with -f, select its binding in a file that has several")
@@ -49,20 +45,16 @@ func newPlan() *cobra.Command {
 
 func newApply() *cobra.Command {
 	var p planner
-	c := &cobra.Command{
-		Use:   "apply -f FILE --confirm HASH",
-		Short: "Activate a binding change that you have planned",
-		Long: "Activate a changed binding. Preview it first with entente binding plan, then run this command with the hash that\n" +
-			"the preview prints. The agent plans the change again. If the result differs, nothing is applied and the new plan\n" +
-			"is shown. Otherwise the agent writes it to its binding file, and resyncs all records in the background.",
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, args []string) error {
-			if p.change.Confirmed == "" { // it would apply the binding unconditionally
-				return render.Usagef("--confirm needs the hash printed by entente binding plan")
-			}
-			p.applies = true
-			return p.run(c, args)
-		},
+	c := cmdutil.NewCommand("apply -f FILE --confirm HASH", "Activate a binding change that you have planned",
+		"Activate a changed binding. Preview it first with entente binding plan, then run this command with the hash that\n"+
+			"the preview prints. The agent plans the change again. If the result differs, nothing is applied and the new plan\n"+
+			"is shown. Otherwise the agent writes it to its binding file, and resyncs all records in the background.")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if p.change.Confirmed == "" { // it would apply the binding unconditionally
+			return render.Usagef("--confirm needs the hash printed by entente binding plan")
+		}
+		p.applies = true
+		return p.run(c, args)
 	}
 	p.addFileFlag(c)
 	p.addFlags(c)
@@ -102,7 +94,7 @@ func (p *planner) run(c *cobra.Command, _ []string) error {
 		}
 		p.req.Source, p.selected, p.req.System = string(source), p.req.System, ""
 	}
-	agent, err := p.agents.client()
+	agent, err := p.agents.session()
 	if err != nil {
 		return err
 	}
@@ -110,7 +102,7 @@ func (p *planner) run(c *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	plan, err := p.finish(c, agent, started.Plan)
+	plan, err := p.finish(agent, started.Plan)
 	if err != nil {
 		return err
 	}
@@ -151,17 +143,17 @@ func readBinding(stdin io.Reader, file, system string) (source []byte, err error
 }
 
 // finish waits for a plan, and applies its binding if the command is to and the plan has the confirmed hash.
-func (p *planner) finish(c *cobra.Command, agent *client, plan *adminv1.Scan) (*adminv1.Scan, error) {
+func (p *planner) finish(c *Session, plan *adminv1.Scan) (*adminv1.Scan, error) {
 	if p.applies {
 		p.change.Bindings = []*adminv1.BindingEdit{{System: plan.System, Source: &p.req.Source}}
-		proposal, err := agent.ProposeChange(c.Context(), &p.change)
+		proposal, err := c.ProposeChange(c.Ctx, &p.change)
 		if err != nil {
-			agent.CancelScans(c.Context(), plan)
+			c.CancelScans(c.Ctx, plan)
 			return nil, err
 		}
 		p.change.Revision = proposal.Revision
 	}
-	plans, err := awaitPlans(c, agent, plan)
+	plans, err := awaitPlans(c, plan)
 	if err != nil {
 		return nil, err
 	}
@@ -172,7 +164,7 @@ func (p *planner) finish(c *cobra.Command, agent *client, plan *adminv1.Scan) (*
 		plan.State = adminv1.Scan_STATE_STALE
 		return plan, nil
 	}
-	if _, err := agent.ApplyChange(c.Context(), &p.change); err != nil {
+	if _, err := c.ApplyChange(c.Ctx, &p.change); err != nil {
 		return nil, err
 	}
 	active, err := findVersion(&p.agents, plan.System, 0, 0)
@@ -181,11 +173,11 @@ func (p *planner) finish(c *cobra.Command, agent *client, plan *adminv1.Scan) (*
 }
 
 // awaitPlans is awaitScans for plans. It cancels them if the user stops waiting.
-func awaitPlans(c *cobra.Command, agent *client, plans ...*adminv1.Scan) ([]*adminv1.Scan, error) {
-	all := scansAt(agent, slices.Clone(plans)...)
-	err := awaitScans(c, all)
-	if ctx := c.Context(); ctx.Err() != nil {
-		agent.CancelScans(ctx, plans...)
+func awaitPlans(c *Session, plans ...*adminv1.Scan) ([]*adminv1.Scan, error) {
+	all := scansAt(c, slices.Clone(plans)...)
+	err := awaitScans(c.Command, all)
+	if ctx := c.Ctx; ctx.Err() != nil {
+		c.CancelScans(ctx, plans...)
 		return nil, ctx.Err()
 	}
 	return all.items, err
@@ -207,25 +199,25 @@ func planSummary(p *adminv1.Scan) string {
 	return text
 }
 
-func (p *planner) writePlan(w *render.Text, agent *client, plan *adminv1.Scan) {
+func (p *planner) writePlan(w *render.Text, agent *Session, plan *adminv1.Scan) {
 	fmt.Fprintf(w, "%s: system %s, binding %s -> %s%s\n", plan.Site, plan.System, plan.ActiveRevision, plan.CandidateRevision,
 		prefixed(", changed: ", strings.Join(plan.Changed, ", ")))
 	fmt.Fprintln(w, planSummary(plan))
 	if plan.Outcome != nil {
 		writeOutcome(w, plan)
 	}
-	apply := agent.command("binding apply", "-f", p.req.File, "--confirm", plan.Hash)
+	apply := agent.CommandLine("binding apply", "-f", p.req.File, "--confirm", plan.Hash)
 	if p.selected != "" {
 		apply += " --system " + render.Quote(p.selected)
 	}
 	if p.version != 0 {
-		apply = agent.command("binding rollback", plan.System, "--to", fmt.Sprint(p.version), "--confirm", plan.Hash)
+		apply = agent.CommandLine("binding rollback", plan.System, "--to", fmt.Sprint(p.version), "--confirm", plan.Hash)
 	}
 	switch plan.State {
 	case adminv1.Scan_STATE_APPLIED:
 		fmt.Fprintf(w, "applied as version %d; all records are now being compared under it\n", plan.Version)
-		fmt.Fprintln(w, "to revert:", agent.command("binding rollback", plan.System))
-		render.Next(w, agent.command("backfill status", plan.System))
+		fmt.Fprintln(w, "to revert:", agent.CommandLine("binding rollback", plan.System))
+		render.Next(w, agent.CommandLine("backfill status", plan.System))
 		return
 	case adminv1.Scan_STATE_STALE:
 		fmt.Fprintln(w, "not applied: the records, the pact or the active binding changed since the plan with that hash")
@@ -238,7 +230,7 @@ func (p *planner) writePlan(w *render.Text, agent *client, plan *adminv1.Scan) {
 	case plan.Sample > 0:
 		fmt.Fprintln(w, "this is a sample; plan all records before you apply the binding")
 	case plan.ActiveRevision == plan.CandidateRevision && plan.Paused:
-		render.Next(w, agent.command("agent resume", plan.System))
+		render.Next(w, agent.CommandLine("agent resume", plan.System))
 	case plan.ActiveRevision == plan.CandidateRevision && p.req.System == "" && p.version == 0:
 		fmt.Fprintln(w, "this binding is already active; a saved binding file applies by itself, so plan a copy, or set manual_reload in the agent's file")
 	case p.req.System == "":
@@ -314,40 +306,30 @@ func describeExamples(examples []*adminv1.PlanExample, total uint32) string {
 }
 
 func newPlanList() *cobra.Command {
-	var agents selector
-	c := &cobra.Command{
-		Use:   "ls",
-		Short: "List the latest plan of each system",
-		Long:  "List the latest plan of each system, and its progress. A plan continues after a restart.",
-		Args:  cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			plans, err := query(&agents, (*admin.API).Plans)
+	return newQuery("ls", "List the latest plan of each system",
+		"List the latest plan of each system, and its progress. A plan continues after a restart.",
+		func(agents *selector, _ []string) error {
+			plans, err := query(agents, (*admin.API).Plans)
 			if err != nil {
 				return err
 			}
-			return render.Show(c, plans.items, func(w *render.Text) {
+			return render.Show(agents.cmd, plans.items, func(w *render.Text) {
 				w.Row("SITE", "ID", "SYSTEM", "STATE", "READ", "FROM", "TO", "HASH", "STARTED")
 				for _, p := range plans.items {
 					w.Row(p.Site, p.Id, p.System, enumName(p.State), fmt.Sprintf("%d/%d", p.Done, p.Total),
 						p.ActiveRevision, p.CandidateRevision, render.OrDash(p.Hash), dateTime(p.Started))
 				}
 			})
-		},
-	}
-	agents.addFlags(c, "id")
-	return c
+		}, "id")
 }
 
 func newPlanCancel() *cobra.Command {
-	return withAgent(&cobra.Command{
-		Use:   "cancel ID",
-		Short: "Cancel a running plan",
-		Long:  "Cancel a running plan. This has no effect on any data, because plans do not write.",
-		Args:  cobra.ExactArgs(1),
-	}, func(c *cobra.Command, agent *client, args []string) error {
-		if _, err := agent.SetScanState(c.Context(), &adminv1.SetScanStateRequest{State: adminv1.Scan_STATE_CANCELED, Id: args[0]}); err != nil {
-			return err
-		}
-		return render.Done(c, "canceled plan "+args[0], agent.command("binding plan ls"), nil)
-	})
+	return NewCommand("cancel ID", "Cancel a running plan",
+		"Cancel a running plan. This has no effect on any data, because plans do not write.",
+		func(c *Session, args []string) error {
+			if _, err := c.SetScanState(c.Ctx, &adminv1.SetScanStateRequest{State: adminv1.Scan_STATE_CANCELED, Id: args[0]}); err != nil {
+				return err
+			}
+			return c.Done("canceled plan "+args[0], c.CommandLine("binding plan ls"), nil)
+		})
 }

@@ -17,33 +17,30 @@ import (
 )
 
 func newReload() *cobra.Command {
-	return withAgent(&cobra.Command{
-		Use:   "reload",
-		Short: "Make a running agent read its configuration again",
-		Long: "Make a running agent read its file, its bindings and their people tables again, and wait for the result. If a\n" +
-			"file is invalid, the previous configuration keeps running and the errors are shown. The agent also reloads on\n" +
+	return NewCommand("reload", "Make a running agent read its configuration again",
+		"Make a running agent read its file, its bindings and their people tables again, and wait for the result. If a\n"+
+			"file is invalid, the previous configuration keeps running and the errors are shown. The agent also reloads on\n"+
 			"SIGHUP, and by itself when a file changes, unless its file sets manual_reload.",
-		Args: cobra.NoArgs,
-	}, func(c *cobra.Command, agent *client, _ []string) error {
-		resp, err := agent.ReloadConfig(c.Context(), &adminv1.ReloadConfigRequest{})
-		if err != nil {
-			return err
-		}
-		summary, exitCode := "reloaded the configuration", render.ExitDone
-		if len(resp.Findings) > 0 {
-			summary, exitCode = "nothing was changed; the previous configuration keeps running", render.ExitInvalid
-		}
-		return report(c, summary, resp, exitCode, func(w *render.Text) {
-			render.Findings(w, lists.Map(resp.Findings, problem.AsFinding))
-			for _, stopped := range resp.Stopped {
-				fmt.Fprintln(w, render.OneLine(stopped.Message))
+		func(c *Session, _ []string) error {
+			resp, err := c.ReloadConfig(c.Ctx, &adminv1.ReloadConfigRequest{})
+			if err != nil {
+				return err
 			}
-			fmt.Fprintln(w, summary)
-			if len(resp.Findings) == 0 { // a reload calls no system, so that it works during an outage
-				fmt.Fprintln(w, "to check that the bindings fit their systems: entente doctor")
+			summary, exitCode := "reloaded the configuration", render.ExitDone
+			if len(resp.Findings) > 0 {
+				summary, exitCode = "nothing was changed; the previous configuration keeps running", render.ExitInvalid
 			}
+			return report(c.Command, summary, resp, exitCode, func(w *render.Text) {
+				render.Findings(w, lists.Map(resp.Findings, problem.AsFinding))
+				for _, stopped := range resp.Stopped {
+					fmt.Fprintln(w, render.OneLine(stopped.Message))
+				}
+				fmt.Fprintln(w, summary)
+				if len(resp.Findings) == 0 { // a reload calls no system, so that it works during an outage
+					fmt.Fprintln(w, "to check that the bindings fit their systems: entente doctor")
+				}
+			})
 		})
-	})
 }
 
 // reloadOnHangup returns a task that calls reload after each SIGHUP, and a function that restores

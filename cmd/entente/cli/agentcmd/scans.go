@@ -19,8 +19,8 @@ import (
 // scans are the scans that a command deals with, and their agents.
 type scans = listing[*adminv1.Scan]
 
-func scansAt(agent *client, items ...*adminv1.Scan) scans {
-	return scans{items: items, agents: slices.Repeat([]*client{agent}, len(items))}
+func scansAt(agent *Session, items ...*adminv1.Scan) scans {
+	return scans{items: items, agents: slices.Repeat([]*Session{agent}, len(items))}
 }
 
 func isOpen(s *adminv1.Scan) bool {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
@@ -70,21 +69,23 @@ func (f *selector) sockets() ([]string, error) {
 	return paths, err
 }
 
-// withAgent adds the flags that select one agent and the output format, and makes c call run with that agent.
-func withAgent(c *cobra.Command, run func(c *cobra.Command, agent *client, args []string) error, nameKeys ...string) *cobra.Command {
-	var agents selector
-	agents.addFlags(c, nameKeys...)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		agent, err := agents.client()
+// NewCommand is [cmdutil.NewCommand] for a command that calls one agent. It has the flags that select the agent and
+// the output format. nameKeys are as in render.AddOutputFlag.
+func NewCommand(use, short, long string, run func(c *Session, args []string) error, nameKeys ...string) *cobra.Command {
+	return newQuery(use, short, long, func(agents *selector, args []string) error {
+		c, err := agents.session()
 		if err != nil {
 			return err
 		}
-		return run(c, agent, args)
-	}
-	return c
+		return run(c, args)
+	}, nameKeys...)
 }
 
-// WithAPI makes c call run with the agent that its flags select. nameKeys are as in render.AddOutputFlag.
-func WithAPI(c *cobra.Command, run func(api *admin.API, args []string) error, nameKeys ...string) *cobra.Command {
-	return withAgent(c, func(_ *cobra.Command, agent *client, args []string) error { return run(agent.API, args) }, nameKeys...)
+// newQuery is like NewCommand for a command that may call several agents.
+func newQuery(use, short, long string, run func(agents *selector, args []string) error, nameKeys ...string) *cobra.Command {
+	var agents selector
+	c := cmdutil.NewCommand(use, short, long)
+	c.RunE = func(_ *cobra.Command, args []string) error { return run(&agents, args) }
+	agents.addFlags(c, nameKeys...)
+	return c
 }

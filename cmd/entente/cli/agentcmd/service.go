@@ -56,12 +56,13 @@ func newService() *cobra.Command {
 
 func newServiceCommand(use, short, long string, run func(*serviceFlags, *cobra.Command) error) *cobra.Command {
 	var f serviceFlags
-	c := &cobra.Command{Use: use, Short: short, Long: long, Args: cobra.NoArgs, RunE: func(c *cobra.Command, _ []string) error {
+	c := cmdutil.NewCommand(use, short, long)
+	c.RunE = func(c *cobra.Command, _ []string) error {
 		if !serviceName.MatchString(f.name) {
 			return render.Usagef("--name: use letters, digits, '.', '_' and '-'")
 		}
 		return run(&f, c)
-	}}
+	}
 	cmdutil.AddAgentFileFlag(c, &f.file)
 	c.Flags().StringVar(&f.name, "name", defaultServiceName, "name of the service; each agent on a machine needs its own")
 	render.AddOutputFlag(c)

@@ -21,12 +21,9 @@ import (
 )
 
 func newStatus() *cobra.Command {
-	var agents selector
 	var every time.Duration
-	c := &cobra.Command{
-		Use:   "status",
-		Short: "Show whether each agent is syncing, and if not, why",
-		Long: `Show the state of each agent and its systems. Below the table is the agent's list of problems, each with
+	c := newQuery("status", "Show whether each agent is syncing, and if not, why",
+		`Show the state of each agent and its systems. Below the table is the agent's list of problems, each with
 its cause, code, start and remedy. A problem is critical if changes do not sync, a warning if somebody should
 act, and info if it is an ordinary wait. The console, notifications and metrics show the same list.
 
@@ -50,28 +47,26 @@ With -o wide, each table has its own lines, and DETACHED counts the records that
 longer sync. Further lines give a digest of all that the agent has received in each pact, and tell when
 each partner's agent had the same. That checks the hub, not the systems. If you suspect the hub, compare
 the digest with your partner's by phone while nobody edits.`,
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
+		func(agents *selector, _ []string) error {
 			switch {
-			case render.Nagios(c):
-				return checkAgents(c, &agents)
+			case render.Nagios(agents.cmd):
+				return checkAgents(agents)
 			case every == 0:
-				return showStatus(c, &agents)
+				return showStatus(agents)
 			case every < minWatchInterval:
 				return render.Usagef("--watch must be at least %s", minWatchInterval)
 			}
-			return watchStatus(c, &agents, every)
-		},
-	}
+			return watchStatus(agents, every)
+		}, "site", "agent")
 	render.AddExitCodeFlag(c, "an agent has a warning or a critical problem")
-	agents.addFlags(c, "site", "agent")
 	render.AllowNagios(c)
 	c.Flags().DurationVar(&every, "watch", 0, "repeat at this interval, such as 2s, until interrupted")
 	c.MarkFlagsMutuallyExclusive("watch", "exit-code")
 	return c
 }
 
-func showStatus(c *cobra.Command, agents *selector) error {
+func showStatus(agents *selector) error {
+	c := agents.cmd
 	statuses, err := queryOne(agents, (*admin.API).Status)
 	if err != nil {
 		return err
@@ -103,12 +98,13 @@ const (
 
 // watchStatus repeats showStatus until the command is interrupted. Only the first attempt must succeed: later, an
 // agent that does not respond may be restarting.
-func watchStatus(c *cobra.Command, agents *selector, every time.Duration) error {
+func watchStatus(agents *selector, every time.Duration) error {
+	c := agents.cmd
 	for ctx, first := c.Context(), true; ; first = false {
 		if render.IsTerminal(c.OutOrStdout()) && !render.Structured(c) {
 			fmt.Fprint(c.OutOrStdout(), clearScreen)
 		}
-		switch err := showStatus(c, agents); {
+		switch err := showStatus(agents); {
 		case err == nil, ctx.Err() != nil:
 		case first:
 			return err
@@ -209,7 +205,7 @@ func writeStatusTable(w *render.Text, statuses []*adminv1.AgentStatus, wide bool
 }
 
 // writeProblems prints the problems of an agent, and the command for each that needs action.
-func writeProblems(w io.Writer, agent *client, s *adminv1.AgentStatus) {
+func writeProblems(w io.Writer, agent *Session, s *adminv1.AgentStatus) {
 	suggested := map[string]bool{"": true}
 	for _, p := range s.Problems {
 		fmt.Fprintf(w, "%s/%s: %s\n", s.Site, s.Agent, problem.Text(p))
@@ -217,7 +213,7 @@ func writeProblems(w io.Writer, agent *client, s *adminv1.AgentStatus) {
 		switch {
 		case len(p.Command) == 0, p.Severity < problem.Warning && !p.Blocking && p.Code != admin.CodeSystemPaused:
 		case p.Command[0] != "doctor":
-			next = agent.command(p.Command[0], p.Command[1:]...)
+			next = agent.CommandLine(p.Command[0], p.Command[1:]...)
 		case s.ConfigFile != "":
 			next = "entente doctor -f " + render.Quote(s.ConfigFile)
 		}

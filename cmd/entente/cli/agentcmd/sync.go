@@ -17,35 +17,32 @@ import (
 func newSync() *cobra.Command {
 	var timeout time.Duration
 	req := &adminv1.SyncRecordRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "sync RECORD",
-		Short: "Share or refresh one record now",
-		Long: "Share or refresh one record now, and wait for the outcome. If the binding has manual: true, only this command\n" +
-			"shares a record, which then stays in sync. The binding's match, restrictions and brakes still apply. The exit\n" +
-			"code is 1 if the record is not shared or the wait ends first.\n" +
+	c := NewCommand("sync RECORD", "Share or refresh one record now",
+		"Share or refresh one record now, and wait for the outcome. If the binding has manual: true, only this command\n"+
+			"shares a record, which then stays in sync. The binding's match, restrictions and brakes still apply. The exit\n"+
+			"code is 1 if the record is not shared or the wait ends first.\n"+
 			recordHelp,
-		Args: cobra.ExactArgs(1),
-	}, func(c *cobra.Command, agent *client, args []string) error {
-		req.Record, req.Wait = args[0], durationpb.New(timeout)
-		resp, err := agent.SyncRecord(c.Context(), req)
-		if err != nil {
-			return err
-		}
-		exitCode := render.ExitFailed
-		if resp.State == adminv1.SyncRecordResponse_STATE_SHARED || resp.State == adminv1.SyncRecordResponse_STATE_REFRESHED {
-			exitCode = render.ExitDone
-		}
-		summary := display.SyncSummary(resp, display.SyncCause(resp)) + prefixed("; ", syncAdvice(resp))
-		return report(c, summary, resp, exitCode, func(w *render.Text) {
-			fmt.Fprintln(w, render.OneLine(summary))
-			for _, r := range resp.Copies {
-				fmt.Fprintf(w, "  copy: %s (%s) %s%s\n", r.Site, r.System, r.Number, prefixed(" ", r.Url))
+		func(c *Session, args []string) error {
+			req.Record, req.Wait = args[0], durationpb.New(timeout)
+			resp, err := c.SyncRecord(c.Ctx, req)
+			if err != nil {
+				return err
 			}
-			for _, h := range resp.Holds {
-				render.Linef(w, "  held: %s: %s (%s)", cmp.Or(h.Field, "the record"), h.Message, h.Code)
+			exitCode := render.ExitFailed
+			if resp.State == adminv1.SyncRecordResponse_STATE_SHARED || resp.State == adminv1.SyncRecordResponse_STATE_REFRESHED {
+				exitCode = render.ExitDone
 			}
+			summary := display.SyncSummary(resp, display.SyncCause(resp)) + prefixed("; ", syncAdvice(resp))
+			return report(c.Command, summary, resp, exitCode, func(w *render.Text) {
+				fmt.Fprintln(w, render.OneLine(summary))
+				for _, r := range resp.Copies {
+					fmt.Fprintf(w, "  copy: %s (%s) %s%s\n", r.Site, r.System, r.Number, prefixed(" ", r.Url))
+				}
+				for _, h := range resp.Holds {
+					render.Linef(w, "  held: %s: %s (%s)", cmp.Or(h.Field, "the record"), h.Message, h.Code)
+				}
+			})
 		})
-	})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	c.Flags().BoolVar(&req.ShareErased, "share-erased", false, "share the copy of an erased record again, as a new record")
 	c.Flags().StringVar(&req.System, "system", "", "the record's system; required if several could have it")

@@ -91,31 +91,25 @@ func listSyncs(api *admin.API, ctx context.Context) (summaries []syncSummary, er
 }
 
 func newSyncList() *cobra.Command {
-	var agents selector
-	c := &cobra.Command{
-		Use:   "ls",
-		Short: "List the syncs and their state",
-		Long:  "List the syncs, with their systems, their state and the number of records that they have linked.",
-		Args:  cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			all, err := query(&agents, listSyncs)
+	c := newQuery("ls", "List the syncs and their state",
+		"List the syncs, with their systems, their state and the number of records that they have linked.",
+		func(agents *selector, _ []string) error {
+			all, err := query(agents, listSyncs)
 			if err != nil {
 				return err
 			}
 			needsAction := func(s syncSummary) bool { return s.needsAction }
-			return showList(c, all.items, "there are no syncs; create one with entente sync create", needsAction, func(w *render.Text) {
+			return showList(agents.cmd, all.items, "there are no syncs; create one with entente sync create", needsAction, func(w *render.Text) {
 				w.Row("NAME", "STATE", "RECORDS", "SYSTEMS")
 				for _, s := range all.items {
 					w.Row(s.Name, s.State, s.Linked, s.Title)
 				}
 				if i := slices.IndexFunc(all.items, needsAction); i >= 0 {
-					render.Next(w, all.agents[i].command("sync show", all.items[i].Name))
+					render.Next(w, all.agents[i].CommandLine("sync show", all.items[i].Name))
 				}
 			})
-		},
-	}
+		}, "name")
 	render.AddExitCodeFlag(c, "a sync needs attention")
-	agents.addFlags(c, "name")
 	return c
 }
 
@@ -236,44 +230,38 @@ func (d *syncDetails) write(w *render.Text) {
 }
 
 func newSyncShow() *cobra.Command {
-	return withAgent(&cobra.Command{
-		Use:   "show NAME",
-		Short: "Show the health and the fields of a sync",
-		Long:  "Show the problems of a sync, its last verification, its files, and the fields of both sides. NAME is as in entente sync ls.",
-		Args:  cobra.ExactArgs(1),
-	}, func(c *cobra.Command, agent *client, args []string) error {
-		d, err := describeSync(c.Context(), agent.API, args[0])
-		if err != nil {
-			return err
-		}
-		return render.Show(c, d, d.write)
-	})
+	return NewCommand("show NAME", "Show the health and the fields of a sync",
+		"Show the problems of a sync, its last verification, its files, and the fields of both sides. NAME is as in entente sync ls.",
+		func(c *Session, args []string) error {
+			d, err := describeSync(c.Ctx, c.API, args[0])
+			if err != nil {
+				return err
+			}
+			return render.Show(c.Command, d, d.write)
+		})
 }
 
 func newSyncRemove() *cobra.Command {
 	req := &adminv1.SyncChange{Remove: adminv1.SyncChange_REMOVE_SYNC}
-	c := withAgent(&cobra.Command{
-		Use:   "rm NAME",
-		Short: "End a sync, and delete its bindings",
-		Long: "End a sync for good, and delete its binding files and the agent's history of its records. The records stay in their\n" +
-			"systems, and the connections in the agent's file. A new sync needs another name, and adopts the links between\n" +
-			"the records if it has the same systems and partners. To stop only for a while, use\n" +
+	c := NewCommand("rm NAME", "End a sync, and delete its bindings",
+		"End a sync for good, and delete its binding files and the agent's history of its records. The records stay in their\n"+
+			"systems, and the connections in the agent's file. A new sync needs another name, and adopts the links between\n"+
+			"the records if it has the same systems and partners. To stop only for a while, use\n"+
 			"entente agent pause.",
-		Args: cobra.ExactArgs(1),
-	}, func(c *cobra.Command, agent *client, args []string) error {
-		s, err := display.FindSync(c.Context(), agent.API, args[0])
-		if err != nil {
-			return err
-		}
-		if err := render.Confirm(c, "End "+render.OneLine(s.Title())+" for good?"); err != nil {
-			return err
-		}
-		req.Pact = s.Name
-		if _, err := agent.ApplyChange(c.Context(), req); err != nil {
-			return err
-		}
-		return render.Done(c, "removed "+s.Title()+"; its records stay in their systems", "", nil)
-	})
+		func(c *Session, args []string) error {
+			s, err := display.FindSync(c.Ctx, c.API, args[0])
+			if err != nil {
+				return err
+			}
+			if err := c.Confirm("End " + render.OneLine(s.Title()) + " for good?"); err != nil {
+				return err
+			}
+			req.Pact = s.Name
+			if _, err := c.ApplyChange(c.Ctx, req); err != nil {
+				return err
+			}
+			return c.Done("removed "+s.Title()+"; its records stay in their systems", "", nil)
+		})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	cmdutil.AddYesFlag(c)
 	return c

@@ -32,16 +32,12 @@ var sqlitePath = regexp.MustCompile(`(?i)^(?:sqlite:)?(.+\.(?:db3?|sqlite3?)|[./
 func newSyncConnect() *cobra.Command {
 	var agents selector
 	var others []string
-	c := &cobra.Command{
-		Use:   "connect NAME",
-		Short: "Connect one of your systems",
-		Long: `Test the account of a system, and save it as a connection of the running agent. Nothing is shared yet: give NAME to
+	c := cmdutil.NewCommand("connect NAME", "Connect one of your systems",
+		`Test the account of a system, and save it as a connection of the running agent. Nothing is shared yet: give NAME to
 entente sync create, or to --from of entente pact invite or entente pact accept.
 
 NAME is a connector, such as jira, or the path of an SQLite file. For a second system of one product, choose any name,
-and add --connector. To change a connection, use the console or edit the agent's file.`,
-		Args: cobra.ExactArgs(1),
-	}
+and add --connector. To change a connection, use the console or edit the agent's file.`)
 	flags := c.Flags()
 	given := map[string]*string{ // by setting
 		"connector":      flags.String("connector", "", "the product, if NAME is not one; see entente connector ls"),
@@ -66,11 +62,11 @@ and add --connector. To change a connection, use the console or edit the agent's
 				settings[key] = *value
 			}
 		}
-		agent, err := agents.client()
+		agent, err := agents.session()
 		if err != nil {
 			return err
 		}
-		s, err := connect(c, agent, args[0], settings, false)
+		s, err := connect(agent, args[0], settings, false)
 		if err != nil {
 			return err
 		}
@@ -128,12 +124,12 @@ func (s *system) is(side display.Side) bool { return side.Is(s.connector, s.side
 
 // connect returns the system that an argument names, and adds its connection to the agent if that is new. mayCreate
 // allows an SQLite file that does not exist.
-func connect(c *cobra.Command, agent *client, arg string, settings map[string]string, mayCreate bool) (*system, error) {
-	list, err := agent.ListConnections(c.Context(), &adminv1.ListConnectionsRequest{})
+func connect(c *Session, arg string, settings map[string]string, mayCreate bool) (*system, error) {
+	list, err := c.ListConnections(c.Ctx, &adminv1.ListConnectionsRequest{})
 	if err != nil {
 		return nil, err
 	}
-	all, err := agent.ListConnectors(c.Context(), &adminv1.ListConnectorsRequest{})
+	all, err := c.ListConnectors(c.Ctx, &adminv1.ListConnectorsRequest{})
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +140,7 @@ func connect(c *cobra.Command, agent *client, arg string, settings map[string]st
 	if known != nil {
 		connector = known.Connector
 	} else if file != nil {
-		if name, s.isEmptyFile, err = connectSQLite(c, agent, list, file[1], mayCreate); err != nil {
+		if name, s.isEmptyFile, err = connectSQLite(c, list, file[1], mayCreate); err != nil {
 			return nil, err
 		}
 		connector, scope = "sqlite", file[2]
@@ -167,9 +163,9 @@ func connect(c *cobra.Command, agent *client, arg string, settings map[string]st
 	}
 	switch {
 	case known == nil && file == nil:
-		printCautions(c, s.connector, settings)
+		printCautions(c.Command, s.connector, settings)
 		settings["auth.method"] = cmp.Or(settings["auth.method"], fittingMethod(s.connector, settings))
-		err = saveConnection(c, agent, &adminv1.SaveConnectionRequest{Name: name, Connector: connector, Revision: list.Revision}, settings)
+		err = saveConnection(c, &adminv1.SaveConnectionRequest{Name: name, Connector: connector, Revision: list.Revision}, settings)
 	case known != nil && settings["url"] != "" &&
 		setup.CompleteAddress(connector, settings["url"]) != setup.CompleteAddress(connector, known.Settings["url"]):
 		err = render.Usagef("%s is connected to another address; connect this system under a new name, with entente sync connect NAME --connector %s", name, connector)
@@ -207,24 +203,24 @@ func fittingMethod(c *adminv1.ConnectorInfo, settings map[string]string) string 
 }
 
 // saveConnection completes req from the flags, and sends it.
-func saveConnection(c *cobra.Command, agent *client, req *adminv1.SaveConnectionRequest, settings map[string]string) (err error) {
+func saveConnection(c *Session, req *adminv1.SaveConnectionRequest, settings map[string]string) (err error) {
 	if settings["url"] == "" {
 		return render.Usagef("%s is not connected yet; run entente sync connect %[1]s --url ADDRESS --secret-file FILE, with --username USER or --client-id ID", req.Name)
 	}
 	if file := settings["secret_file"]; file != "" {
-		if req.Secret, err = cmdutil.ReadSecret(c, file); err != nil {
+		if req.Secret, err = cmdutil.ReadSecret(c.Command, file); err != nil {
 			return render.Usagef("--secret-file: %w", err)
 		}
 	}
 	delete(settings, "secret_file")
 	delete(settings, "connector")
 	req.Settings = settings
-	resp, err := agent.SaveConnection(c.Context(), req)
+	resp, err := c.SaveConnection(c.Ctx, req)
 	switch {
 	case err != nil:
 		return err
 	case len(resp.Problems) > 0:
-		return settingError(c, req.Name, resp.Problems[0])
+		return settingError(c.Command, req.Name, resp.Problems[0])
 	case resp.Test.GetSeverity() == problem.Critical:
 		return render.EnvironmentError(fmt.Errorf("%s (%s); nothing was saved", resp.Test.Message, resp.Test.Detail))
 	}
@@ -253,7 +249,7 @@ func settingError(c *cobra.Command, name string, p *adminv1.Problem) error {
 
 // connectSQLite returns the name of the connection to a file. It adds one to the agent's file itself, because the
 // admin API lets nobody name a path.
-func connectSQLite(c *cobra.Command, agent *client, list *adminv1.ListConnectionsResponse, path string, mayCreate bool) (name string, isEmpty bool, err error) {
+func connectSQLite(c *Session, list *adminv1.ListConnectionsResponse, path string, mayCreate bool) (name string, isEmpty bool, err error) {
 	if path, err = filepath.Abs(path); err != nil {
 		return "", false, err
 	}
@@ -285,7 +281,7 @@ func connectSQLite(c *cobra.Command, agent *client, list *adminv1.ListConnection
 	if err := atomicfile.Rewrite(list.File, []byte(text)); err != nil {
 		return "", false, render.EnvironmentError(err)
 	}
-	resp, err := agent.ReloadConfig(c.Context(), &adminv1.ReloadConfigRequest{})
+	resp, err := c.ReloadConfig(c.Ctx, &adminv1.ReloadConfigRequest{})
 	if err == nil && len(resp.Findings) > 0 {
 		err = errors.Join(render.Usagef("%s:%d: %s", resp.Findings[0].File, resp.Findings[0].Line, resp.Findings[0].Message), atomicfile.Rewrite(list.File, old))
 	}

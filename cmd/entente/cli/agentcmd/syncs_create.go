@@ -18,17 +18,14 @@ import (
 // syncCreation is one run of "sync create".
 type syncCreation struct {
 	accounts
-	agents                                                 selector
 	template, label, kind, name, existing, from            string
 	renumber, try, noStart, skipStatements, public, dryRun bool
 }
 
 func newSyncCreate() *cobra.Command {
 	var f syncCreation
-	c := &cobra.Command{
-		Use:   "create SYSTEM SYSTEM",
-		Short: "Sync two of your own systems",
-		Long: `Connect two of your own systems, check them, and start syncing. SYSTEM is NAME[:SCOPE], such as jira:OPS, or the path
+	c := NewCommand("create SYSTEM SYSTEM", "Sync two of your own systems",
+		`Connect two of your own systems, check them, and start syncing. SYSTEM is NAME[:SCOPE], such as jira:OPS, or the path
 of an SQLite file. NAME is a connection from entente sync connect, or else a connector, which is then connected with
 --url, --secret-file, and --username or --client-id. SCOPE is a project or queue, or a list of tables. A database
 without one syncs all tables.
@@ -43,9 +40,8 @@ The default is escalate from a help desk to another system, and otherwise mirror
 
 If a check fails, nothing is shared; correct the cause, and run the command again. To sync with another company, use
 the console or entente pact invite.`,
-		Args: cobra.ExactArgs(2),
-		RunE: f.run,
-	}
+		f.run)
+	c.PreRunE = f.checkFlags
 	flags := c.Flags()
 	flags.StringVar(&f.template, "template", "", "how the systems work together; see the list above")
 	flags.StringVar(&f.label, "label", "", "share only the tickets that have this label or tag")
@@ -64,72 +60,71 @@ the console or entente pact invite.`,
 	c.MarkFlagsMutuallyExclusive("from", "template")
 	c.MarkFlagsMutuallyExclusive("from", "kind")
 	f.accounts.addFlags(c)
-	f.agents.addFlags(c)
 	return c
 }
 
-func (f *syncCreation) run(c *cobra.Command, args []string) error {
+func (f *syncCreation) checkFlags(*cobra.Command, []string) error {
 	if _, ok := display.FindTemplate(f.template); !ok && f.template != "" {
 		return render.Usagef("--template: choose escalate, mirror, copy, track or track-linked")
 	}
 	if !slices.Contains([]string{"", "copy", "ask"}, f.existing) {
 		return render.Usagef("--existing: choose copy or ask")
 	}
-	agent, err := f.agents.client()
-	if err != nil {
-		return err
-	}
+	return nil
+}
+
+func (f *syncCreation) run(c *Session, args []string) error {
 	var systems []*system
 	for i, arg := range args {
-		s, err := connect(c, agent, arg, f.settingsOf(arg), i > 0)
+		s, err := connect(c, arg, f.settingsOf(arg), i > 0)
 		if err != nil {
 			return err
 		}
 		systems = append(systems, s)
 	}
 	if f.dryRun {
-		change, err := f.change(c, systems)
+		change, err := f.change(c.Command, systems)
 		if err != nil {
 			return err
 		}
-		return changeSync(c, agent, change, true)
+		return changeSync(c, change, true)
 	}
-	s, err := findUnfinished(c, agent, systems)
+	s, err := findUnfinished(c, systems)
 	if err == nil && s == nil {
-		s, err = f.create(c, agent, systems)
+		s, err = f.create(c, systems)
 	}
 	if err != nil {
 		return err
 	}
-	preview, err := checkSetup(c, agent, s)
+	preview, err := checkSetup(c, s)
 	if err != nil {
 		return err
 	}
-	result, next := map[string]string{"name": s.Name, "title": s.Title()}, agent.command("sync show", s.Name)
+	result, next := map[string]string{"name": s.Name, "title": s.Title()}, c.CommandLine("sync show", s.Name)
 	if f.noStart {
-		if err := f.runTrial(c, agent, s); err != nil { // it only says that it needs a running sync
+		if err := f.runTrial(c, s); err != nil { // it only says that it needs a running sync
 			return err
 		}
-		return render.Done(c, "wrote the files of "+s.Title()+", which has not been started", next, result)
+		return c.Done("wrote the files of "+s.Title()+", which has not been started", next, result)
 	}
 	req := &adminv1.Start{Distinct: f.existing == "copy"}
 	req.Existing = f.existing != "" || display.IsUntimed(preview) || slices.ContainsFunc(systems, func(s *system) bool { return s.connector.Database })
-	if _, err := display.StartSync(c.Context(), agent.API, preview, preview.Revision, req); err != nil {
+	if _, err := display.StartSync(c.Ctx, c.API, preview, preview.Revision, req); err != nil {
 		return err
 	}
-	if err := f.runTrial(c, agent, s); err != nil {
+	if err := f.runTrial(c, s); err != nil {
 		return err
 	}
 	summary := "started " + s.Title() + "; a record is shared when it is created or next changed"
 	if req.Existing {
 		summary = "started " + s.Title() + "; the existing records are being shared"
 	}
-	return render.Done(c, summary, next, result)
+	return c.Done(summary, next, result)
 }
 
 // findUnfinished returns the sync of these systems that an earlier run has not started, or nil.
-func findUnfinished(c *cobra.Command, agent *client, systems []*system) (*display.Sync, error) {
-	all, err := display.ListSyncs(c.Context(), agent.API)
+func findUnfinished(c *Session, systems []*system) (*display.Sync, error) {
+	all, err := display.ListSyncs(c.Ctx, c.API)
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +133,7 @@ func findUnfinished(c *cobra.Command, agent *client, systems []*system) (*displa
 		if len(s.Sides) != len(systems) || !s.Pending() || slices.ContainsFunc(systems, lacks) {
 			continue
 		}
-		c.PrintErrf("continuing the setup of %s with the settings in its files; to begin again, run: %s\n", s.Name, agent.command("sync rm", s.Name))
+		c.PrintErrf("continuing the setup of %s with the settings in its files; to begin again, run: %s\n", s.Name, c.CommandLine("sync rm", s.Name))
 		return s, nil
 	}
 	return nil, nil
@@ -180,30 +175,30 @@ func (f *syncCreation) change(c *cobra.Command, systems []*system) (*adminv1.Syn
 }
 
 // create writes the pact and the bindings, after it has prepared the databases.
-func (f *syncCreation) create(c *cobra.Command, agent *client, systems []*system) (*display.Sync, error) {
-	req, err := f.change(c, systems)
+func (f *syncCreation) create(c *Session, systems []*system) (*display.Sync, error) {
+	req, err := f.change(c.Command, systems)
 	if err != nil {
 		return nil, err
 	}
-	resp, err := withProgress(c, agent, agent.ApplyChange, req)
+	resp, err := withProgress(c, c.ApplyChange, req)
 	var printed []string
 	if len(resp.GetPreparations()) > 0 {
 		printed = resp.Notes // those about new tables do not come again once the tables exist
-		render.PrintNotes(c, printed)
-		if err := confirmStatements(c, resp.Preparations, systems); err != nil {
+		render.PrintNotes(c.Command, printed)
+		if err := confirmStatements(c.Command, resp.Preparations, systems); err != nil {
 			return nil, err
 		}
 		req.Prepare = adminv1.SyncChange_PREPARE_RUN
-		resp, err = withProgress(c, agent, agent.ApplyChange, req)
+		resp, err = withProgress(c, c.ApplyChange, req)
 	}
 	if len(resp.GetProblems()) > 0 {
-		return nil, settingError(c, req.Sides[resp.Problems[0].Side].Connection, resp.Problems[0])
+		return nil, settingError(c.Command, req.Sides[resp.Problems[0].Side].Connection, resp.Problems[0])
 	}
 	if err != nil {
 		return nil, err
 	}
-	render.PrintNotes(c, display.Except(resp.Notes, printed))
-	return display.FindSync(c.Context(), agent.API, resp.Pact)
+	render.PrintNotes(c.Command, display.Except(resp.Notes, printed))
+	return display.FindSync(c.Ctx, c.API, resp.Pact)
 }
 
 // confirmStatements shows the statements and asks, unless they only fill empty SQLite files.
@@ -222,12 +217,12 @@ func confirmStatements(c *cobra.Command, all []*adminv1.Preparation, systems []*
 }
 
 // checkSetup prints what the preflight has found, and fails if the sync must not start.
-func checkSetup(c *cobra.Command, agent *client, s *display.Sync) (*adminv1.Proposal, error) {
-	preview, err := withProgress(c, agent, agent.ProposeChange, &adminv1.SyncChange{Pact: s.Name, Sample: true})
+func checkSetup(c *Session, s *display.Sync) (*adminv1.Proposal, error) {
+	preview, err := withProgress(c, c.ProposeChange, &adminv1.SyncChange{Pact: s.Name, Sample: true})
 	if err != nil {
 		return nil, err
 	}
-	resp, err := withProgress(c, agent, agent.CheckSetup, &adminv1.CheckSetupRequest{Pact: s.Name})
+	resp, err := withProgress(c, c.CheckSetup, &adminv1.CheckSetupRequest{Pact: s.Name})
 	if err != nil {
 		return nil, err
 	}
@@ -249,15 +244,15 @@ func checkSetup(c *cobra.Command, agent *client, s *display.Sync) (*adminv1.Prop
 		return preview, nil
 	}
 	return nil, render.EnvironmentError(fmt.Errorf("%s was not started, and has shared nothing:\n  %s\ncorrect that in the system, the console or the files "+
-		"that %s lists, and run this command again", s.Title(), strings.Join(failures, "\n  "), agent.command("sync show", s.Name)))
+		"that %s lists, and run this command again", s.Title(), strings.Join(failures, "\n  "), c.CommandLine("sync show", s.Name)))
 }
 
 // runTrial prints the steps of the trial, if the user has asked for one, and fails if a step does.
-func (f *syncCreation) runTrial(c *cobra.Command, agent *client, s *display.Sync) error {
+func (f *syncCreation) runTrial(c *Session, s *display.Sync) error {
 	if !f.try {
 		return nil
 	}
-	steps, err := display.RunTrial(c.Context(), agent.API, s.Name, "", func(question string) bool { return render.Permits(c, "outside", question) })
+	steps, err := display.RunTrial(c.Ctx, c.API, s.Name, "", func(question string) bool { return render.Permits(c.Command, "outside", question) })
 	if err != nil {
 		return err
 	}
@@ -273,5 +268,5 @@ func (f *syncCreation) runTrial(c *cobra.Command, agent *client, s *display.Sync
 		return nil
 	}
 	return render.EnvironmentError(fmt.Errorf("%s was started, but its trial has failed:\n  %s\nthe sync keeps running; to pause it, run: %s",
-		s.Title(), strings.Join(failures, "\n  "), agent.command("agent pause", s.Name)))
+		s.Title(), strings.Join(failures, "\n  "), c.CommandLine("agent pause", s.Name)))
 }

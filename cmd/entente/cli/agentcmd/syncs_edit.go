@@ -32,10 +32,8 @@ type syncEdit struct {
 
 func newSyncEdit() *cobra.Command {
 	var f syncEdit
-	c := &cobra.Command{
-		Use:   "edit NAME",
-		Short: "Change the fields and rules of a sync",
-		Long: `Show a change of a sync and its effect on the records, and then make it in all systems at once. If records would
+	c := cmdutil.NewCommand("edit NAME", "Change the fields and rules of a sync",
+		`Show a change of a sync and its effect on the records, and then make it in all systems at once. If records would
 change, ask first. A change that a partner must accept takes effect when it does.
 
 SYSTEM is the name of a system or of its connection. Its fields and values can also be given by their labels. With a
@@ -43,10 +41,8 @@ partner, --add-field and --add-value take only your system, and --map takes an a
 rules, edit the output of entente binding show, and pass it with --file.
 
 After a migration, --follow finds the new, renamed, widened and dropped columns and tables of the sync's databases. It
-never drops one, and shares a new one only if --share names it, as TABLE or TABLE.COLUMN, or as '*' for all.`,
-		Args: cobra.ExactArgs(1),
-		RunE: f.run,
-	}
+never drops one, and shares a new one only if --share names it, as TABLE or TABLE.COLUMN, or as '*' for all.`)
+	c.RunE = f.run
 	flags := c.Flags()
 	flags.StringArrayVar(&f.addFields, "add-field", nil, "sync two fields with each other: `SYSTEM:FIELD=SYSTEM:FIELD`")
 	flags.StringVar(&f.field, "field", "", "the field to change, as entente sync show names it")
@@ -94,12 +90,12 @@ func (f *syncEdit) run(c *cobra.Command, args []string) error {
 	if f.field == "" && len(f.change.Fields) > drafted+len(f.addFields) {
 		return render.Usagef("name the field to change with --field")
 	}
-	agent, err := f.agents.client()
+	agent, err := f.agents.session()
 	if err != nil {
 		return err
 	}
 	f.change.Pact = args[0]
-	return changeSync(c, agent, &f.change, f.dryRun)
+	return changeSync(agent, &f.change, f.dryRun)
 }
 
 // parseChoice parses [SYSTEM:]VALUE.
@@ -177,20 +173,20 @@ func (f *syncEdit) addBindingEdits(c *cobra.Command) error {
 }
 
 // changeSync shows the proposal for a change, and applies it unless dryRun is set.
-func changeSync(c *cobra.Command, agent *client, change *adminv1.SyncChange, dryRun bool) error {
+func changeSync(c *Session, change *adminv1.SyncChange, dryRun bool) error {
 	change.Plan, change.Sample = true, (dryRun || len(change.Fields) > 0) && change.Follow == nil
-	proposal, err := withProgress(c, agent, agent.ProposeChange, change)
+	proposal, err := withProgress(c, c.ProposeChange, change)
 	if err != nil {
 		return err
 	}
-	if proposal.Plans, err = awaitPlans(c, agent, proposal.Plans...); err != nil {
+	if proposal.Plans, err = awaitPlans(c, proposal.Plans...); err != nil {
 		return err
 	}
 	if scan := lists.Find(proposal.Plans, func(p *adminv1.Scan) bool { return p.State != adminv1.Scan_STATE_DONE }); scan != nil {
 		return fmt.Errorf("nothing was changed, because the check of the records of %s has ended as %s", scan.System, planSummary(scan))
 	}
 	if dryRun {
-		return render.Report(c, render.Result{OK: true, Summary: "nothing was changed", Result: proposal}, render.ExitDone, func(w *render.Text) {
+		return render.Report(c.Command, render.Result{OK: true, Summary: "nothing was changed", Result: proposal}, render.ExitDone, func(w *render.Text) {
 			writeProposal(w, proposal)
 		})
 	}
@@ -200,7 +196,7 @@ func changeSync(c *cobra.Command, agent *client, change *adminv1.SyncChange, dry
 		return err
 	}
 	if c.Flags().Changed("change") || len(proposal.Preparations)+len(proposal.Changes) > 0 || slices.ContainsFunc(proposal.Plans, display.NeedsConfirmation) {
-		if err := render.Confirm(c, "Make this change?"); err != nil {
+		if err := c.Confirm("Make this change?"); err != nil {
 			return err
 		}
 	}
@@ -208,7 +204,7 @@ func changeSync(c *cobra.Command, agent *client, change *adminv1.SyncChange, dry
 		change.Prepare = adminv1.SyncChange_PREPARE_RUN
 	}
 	change.Revision, change.Confirmed = proposal.Revision, display.PlanHashes(proposal.Plans)
-	applied, err := withProgress(c, agent, agent.ApplyChange, change)
+	applied, err := withProgress(c, c.ApplyChange, change)
 	if err != nil {
 		return err
 	}
@@ -224,7 +220,7 @@ func changeSync(c *cobra.Command, agent *client, change *adminv1.SyncChange, dry
 			summary += " other than what the warnings ask for"
 		}
 	}
-	return render.Done(c, summary, agent.command("sync show", change.Pact), map[string]any{"name": change.Pact, "waiting_for": applied.WaitingFor})
+	return c.Done(summary, c.CommandLine("sync show", change.Pact), map[string]any{"name": change.Pact, "waiting_for": applied.WaitingFor})
 }
 
 func writeProposal(w *render.Text, proposal *adminv1.Proposal) {
@@ -258,24 +254,20 @@ func writeProposal(w *render.Text, proposal *adminv1.Proposal) {
 
 func newSyncExport() *cobra.Command {
 	var agents selector
-	c := &cobra.Command{
-		Use:   "export NAME",
-		Short: "Print the fields and rules of a sync, to use them for other systems",
-		Long: "Print the fields and rules of a sync, for entente sync create --from. The output has no addresses, accounts,\n" +
-			"secrets or records. It does have the names and e-mail addresses in the rules' tables of people.",
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			agent, err := agents.client()
-			if err != nil {
-				return err
-			}
-			content, err := display.Export(c.Context(), agent.API, args[0])
-			if err != nil {
-				return err
-			}
-			_, err = c.OutOrStdout().Write(content)
+	c := cmdutil.NewCommand("export NAME", "Print the fields and rules of a sync, to use them for other systems",
+		"Print the fields and rules of a sync, for entente sync create --from. The output has no addresses, accounts,\n"+
+			"secrets or records. It does have the names and e-mail addresses in the rules' tables of people.")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		agent, err := agents.session()
+		if err != nil {
 			return err
-		},
+		}
+		content, err := display.Export(c.Context(), agent.API, args[0])
+		if err != nil {
+			return err
+		}
+		_, err = c.OutOrStdout().Write(content)
+		return err
 	}
 	agents.add(c)
 	return c

@@ -16,22 +16,18 @@ import (
 )
 
 func newTrace() *cobra.Command {
-	var agents selector
 	req := &adminv1.TraceRecordRequest{}
-	c := &cobra.Command{
-		Use:   "trace RECORD",
-		Short: "Show the history of a record",
-		Long: "Show the timeline of a record: edits with their authors and times, changes from other sites, writes and their\n" +
-			"results, holds and conflicts. If the pact keeps history, --as-of shows the record's fields at an earlier time.\n" +
+	c := newQuery("trace RECORD", "Show the history of a record",
+		"Show the timeline of a record: edits with their authors and times, changes from other sites, writes and their\n"+
+			"results, holds and conflicts. If the pact keeps history, --as-of shows the record's fields at an earlier time.\n"+
 			recordHelp,
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
+		func(agents *selector, args []string) error {
 			req.Record = args[0]
-			traces, err := queryOne(&agents, withRequest((*admin.API).TraceRecord, req))
+			traces, err := queryOne(agents, withRequest((*admin.API).TraceRecord, req))
 			if err != nil {
 				return err
 			}
-			return render.Show(c, traces.items, func(w *render.Text) {
+			return render.Show(agents.cmd, traces.items, func(w *render.Text) {
 				for _, trace := range traces.items {
 					fmt.Fprintf(w, "%s: record %s (%s) of pact %s\n", trace.Site, trace.Record, localNames(trace.LocalRecords), trace.Pact)
 					if req.AsOf != nil {
@@ -41,9 +37,7 @@ func newTrace() *cobra.Command {
 					}
 				}
 			})
-		},
-	}
-	agents.addFlags(c)
+		})
 	addPactFlag(c, &req.Pact)
 	c.Flags().StringVar(&req.Field, "field", "", "only this field, including its history on the hub")
 	c.Flags().Var(pastTime(&req.Since), "since", "only events since a date (2026-01-31), time (RFC 3339) or duration ago (7d, 12h)")

@@ -15,32 +15,26 @@ import (
 )
 
 func newUnapplied() *cobra.Command {
-	var agents selector
 	req := &adminv1.ListUnappliedRequest{}
-	c := &cobra.Command{
-		Use:   "unapplied",
-		Short: "List your changes that a partner has not applied",
-		Long: "List your changes that a partner has not applied, oldest first, with a coarse reason. The partner's operator\n" +
-			"can see the details. A change appears after about a minute, or after three if the partner's agent is connected\n" +
+	c := newQuery("unapplied", "List your changes that a partner has not applied",
+		"List your changes that a partner has not applied, oldest first, with a coarse reason. The partner's operator\n"+
+			"can see the details. A change appears after about a minute, or after three if the partner's agent is connected\n"+
 			"but silent. Changes that the hub does not have yet are counted in entente status, under OUTBOX.",
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			responses, err := queryOne(&agents, withRequest((*admin.API).ListUnapplied, req))
+		func(agents *selector, _ []string) error {
+			responses, err := queryOne(agents, withRequest((*admin.API).ListUnapplied, req))
 			if err != nil {
 				return err
 			}
 			found := func(l *adminv1.ListUnappliedResponse) bool { return len(l.Changes) > 0 }
-			return showList(c, responses.items, "no agents", found, func(w *render.Text) {
+			return showList(agents.cmd, responses.items, "no agents", found, func(w *render.Text) {
 				if !slices.ContainsFunc(responses.items, found) {
 					fmt.Fprintln(w, "no change is known to be unapplied")
 					return
 				}
 				writeUnappliedTable(w, responses.items)
 			})
-		},
-	}
+		})
 	render.AddExitCodeFlag(c, "there is such a change")
-	agents.addFlags(c)
 	addPactFlag(c, &req.Pact)
 	return c
 }

@@ -14,35 +14,32 @@ import (
 
 func newUndo() *cobra.Command {
 	req := &adminv1.UndoEditsRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "undo",
-		Short: "Revert the edits of a site, user or binding revision",
-		Long: "Revert the edits that a site, user or binding revision made in a period. Each field gets its previous value\n" +
-			"back as a new edit, unless it has been edited again since. Creations and deletions of records are not\n" +
-			"reverted. The pact's limits.history_days must be above 0. To revert an undo itself, pass its ID to --id.\n" +
+	c := NewCommand("undo", "Revert the edits of a site, user or binding revision",
+		"Revert the edits that a site, user or binding revision made in a period. Each field gets its previous value\n"+
+			"back as a new edit, unless it has been edited again since. Creations and deletions of records are not\n"+
+			"reverted. The pact's limits.history_days must be above 0. To revert an undo itself, pass its ID to --id.\n"+
 			previewHelp,
-		Args: cobra.NoArgs,
-	}, func(c *cobra.Command, agent *client, _ []string) error {
-		resp, err := agent.UndoEdits(c.Context(), req)
-		if err != nil {
-			return err
-		}
-		hash := resp.Hash
-		if display.CountReverts(resp) == 0 {
-			hash = ""
-		}
-		return reportChange(c, display.UndoSummary(resp), resp, resp.State, hash, func(w *render.Text) {
-			w.Row("RECORD ID", "LOCAL RECORD", "FIELD", "AUTHOR", "EDITED", "CURRENT VALUE", "REVERT TO", "SKIP REASON")
-			for _, f := range resp.Fields {
-				w.Row(f.Record, localNames(f.LocalRecords), f.Field, author(f.Current, ""), dateTime(f.Current.At),
-					cell(f.Current.Value), cell(f.Previous), render.OrDash(f.Code))
+		func(c *Session, _ []string) error {
+			resp, err := c.UndoEdits(c.Ctx, req)
+			if err != nil {
+				return err
 			}
-			fmt.Fprintf(w, "%s: %s\n", resp.Site, display.UndoSummary(resp))
-			if resp.Number != 0 {
-				fmt.Fprintln(w, "to revert this undo:", agent.command("record undo", "--id", fmt.Sprint(resp.Number)))
+			hash := resp.Hash
+			if display.CountReverts(resp) == 0 {
+				hash = ""
 			}
+			return reportChange(c.Command, display.UndoSummary(resp), resp, resp.State, hash, func(w *render.Text) {
+				w.Row("RECORD ID", "LOCAL RECORD", "FIELD", "AUTHOR", "EDITED", "CURRENT VALUE", "REVERT TO", "SKIP REASON")
+				for _, f := range resp.Fields {
+					w.Row(f.Record, localNames(f.LocalRecords), f.Field, author(f.Current, ""), dateTime(f.Current.At),
+						cell(f.Current.Value), cell(f.Previous), render.OrDash(f.Code))
+				}
+				fmt.Fprintf(w, "%s: %s\n", resp.Site, display.UndoSummary(resp))
+				if resp.Number != 0 {
+					fmt.Fprintln(w, "to revert this undo:", c.CommandLine("record undo", "--id", fmt.Sprint(resp.Number)))
+				}
+			})
 		})
-	})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	addConfirmFlag(c, &req.Hash)
 	flags := c.Flags()
@@ -60,25 +57,18 @@ func newUndo() *cobra.Command {
 }
 
 func newUndoList() *cobra.Command {
-	var agents selector
-	c := &cobra.Command{
-		Use:   "ls",
-		Short: "List earlier undos",
-		Long:  "List earlier undos with their ID, operator and reason.",
-		Args:  cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			undos, err := query(&agents, (*admin.API).Undos)
+	return newQuery("ls", "List earlier undos",
+		"List earlier undos with their ID, operator and reason.",
+		func(agents *selector, _ []string) error {
+			undos, err := query(agents, (*admin.API).Undos)
 			if err != nil {
 				return err
 			}
-			return render.Show(c, undos.items, func(w *render.Text) {
+			return render.Show(agents.cmd, undos.items, func(w *render.Text) {
 				w.Row("SITE", "ID", "TIME", "BY", "PACT", "FIELDS", "SELECTION", "REASON")
 				for _, u := range undos.items {
 					w.Row(u.Site, u.Number, dateTime(u.At), u.By, u.Pact, u.Fields, u.Selection, render.OrDash(u.Reason))
 				}
 			})
-		},
-	}
-	agents.addFlags(c, "number")
-	return c
+		}, "number")
 }

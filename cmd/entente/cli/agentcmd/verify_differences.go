@@ -106,7 +106,7 @@ var explanations = map[string]explanation{
 }
 
 // explainDifference fills in the sentences of a row.
-func explainDifference(row *differenceRow, d *adminv1.RecordDifference, agent *client, repaired bool) {
+func explainDifference(row *differenceRow, d *adminv1.RecordDifference, agent *Session, repaired bool) {
 	e := cmp.Or(explanations[d.Reason+" "+d.Code], explanations[d.Reason+" "+d.Kind], explanations[d.Reason])
 	if d.Outgoing {
 		e = cmp.Or(explanations[d.Reason+" outgoing"], e)
@@ -114,18 +114,18 @@ func explainDifference(row *differenceRow, d *adminv1.RecordDifference, agent *c
 	row.Detail, row.Remedy, row.Repair = cmp.Or(d.Message, e.detail), e.remedy, e.repair
 	switch entry, err := codes.Lookup(d.Code); {
 	case d.Field != "" && (d.Reason == "unread" || d.Reason == "unsupported"):
-		row.Remedy += " To accept it, run: " + agent.command("verify", row.System, "--ack", d.Field)
+		row.Remedy += " To accept it, run: " + agent.CommandLine("verify", row.System, "--ack", d.Field)
 	case err == nil && (d.Reason == "held" || d.Reason == "unread"):
 		row.Remedy = entry.Next
 	case d.Reason == "held":
-		row.Remedy = "See " + agent.command("holds") + "."
+		row.Remedy = "See " + agent.CommandLine("holds") + "."
 	case e.remedy != "" || e.repair == "":
 	case !repaired:
-		row.Remedy = "To " + e.repair + ", run: " + agent.command("verify", row.System, "--last", "--repair")
+		row.Remedy = "To " + e.repair + ", run: " + agent.CommandLine("verify", row.System, "--last", "--repair")
 	case d.Reason == "drifted":
 		row.Remedy = "The system changes the value when it is written. Change its rule or the mapping, or set the same value on both sides."
 	default:
-		row.Remedy = "The repair did not end it. See why with " + agent.command("record why") + " RECORD."
+		row.Remedy = "The repair did not end it. See why with " + agent.CommandLine("record why") + " RECORD."
 	}
 }
 
@@ -154,7 +154,7 @@ func eachDifference(ctx context.Context, all scans, intended bool, fn func(diffe
 	return nil
 }
 
-func rowsOf(agent *client, v *adminv1.Scan, record *adminv1.DifferingRecord) (rows []differenceRow) {
+func rowsOf(agent *Session, v *adminv1.Scan, record *adminv1.DifferingRecord) (rows []differenceRow) {
 	base := differenceRow{Site: v.Site, System: v.System, Key: record.Key, Number: record.Number, Record: record.Record}
 	for _, d := range record.Differences {
 		row := base

@@ -16,30 +16,24 @@ import (
 const maxPartsShown = 10
 
 func newWhy() *cobra.Command {
-	var agents selector
 	req := &adminv1.ExplainFieldRequest{}
-	c := &cobra.Command{
-		Use:   "why RECORD FIELD",
-		Short: "Explain why a field has its current value",
-		Long: "Explain why a field has its current value: who wrote it, when and where, which binding rule mapped it, and\n" +
-			"which other edit it overrode. It also tells if a partner has not applied your edit.\n" +
+	c := newQuery("why RECORD FIELD", "Explain why a field has its current value",
+		"Explain why a field has its current value: who wrote it, when and where, which binding rule mapped it, and\n"+
+			"which other edit it overrode. It also tells if a partner has not applied your edit.\n"+
 			recordHelp,
-		Args: cobra.ExactArgs(2),
-		RunE: func(c *cobra.Command, args []string) error {
+		func(agents *selector, args []string) error {
 			req.Record, req.Field = args[0], args[1]
-			fields, err := queryOne(&agents, withRequest((*admin.API).ExplainField, req))
+			fields, err := queryOne(agents, withRequest((*admin.API).ExplainField, req))
 			if err != nil {
 				return err
 			}
-			return render.Show(c, fields.items, func(w *render.Text) {
+			return render.Show(agents.cmd, fields.items, func(w *render.Text) {
 				for i, f := range fields.items {
 					writeExplanation(w, f)
-					render.Next(w, fields.agents[i].command("record trace", recordArg(f.Record, f.LocalRecords), "--field", f.Field))
+					render.Next(w, fields.agents[i].CommandLine("record trace", recordArg(f.Record, f.LocalRecords), "--field", f.Field))
 				}
 			})
-		},
-	}
-	agents.addFlags(c)
+		})
 	addPactFlag(c, &req.Pact)
 	return c
 }

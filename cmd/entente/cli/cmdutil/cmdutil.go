@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -38,12 +39,21 @@ func HasDefaultFile(name string) bool {
 	return os.Getenv(FileEnv) != "" || !errors.Is(err, os.ErrNotExist)
 }
 
+// NewCommand returns a command that accepts the arguments that use names before its first flag. One in brackets is
+// optional. For alternatives or a list, the caller must replace Args.
+func NewCommand(use, short, long string) *cobra.Command {
+	c := &cobra.Command{Use: use, Short: short, Long: long, Args: cobra.NoArgs}
+	positional, _, _ := strings.Cut(use, " -")
+	if n := strings.Count(positional, " "); n > 0 {
+		c.Args = cobra.RangeArgs(n-strings.Count(positional, " ["), n)
+	}
+	return c
+}
+
 // NewGroup returns a command that only groups subcommands.
 func NewGroup(use, short, long string, subcommands ...*cobra.Command) *cobra.Command {
-	c := &cobra.Command{
-		Use: use, Short: short, Long: long, Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
-	}
+	c := NewCommand(use, short, long)
+	c.RunE = func(c *cobra.Command, _ []string) error { return c.Help() }
 	c.AddCommand(subcommands...)
 	return c
 }

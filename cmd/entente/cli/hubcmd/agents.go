@@ -78,15 +78,11 @@ func startupWait(err error) time.Duration {
 
 func newRevoke() *cobra.Command {
 	req := &adminv1.RevokeAgentRequest{}
-	c := &cobra.Command{
-		Use:   "revoke SITE[/AGENT]",
-		Short: "Revoke an agent or all agents of a site",
-		Long: `Revoke the keys and tokens of one agent, or of all agents of a site. Every node closes their
+	c := cmdutil.NewCommand("revoke SITE[/AGENT]", "Revoke an agent or all agents of a site",
+		`Revoke the keys and tokens of one agent, or of all agents of a site. Every node closes their
 connections within 5 seconds, and refuses new connections and renewals.
 
-A revoked key stays revoked. To let the agent in again with a new key, create a new token.`,
-		Args: cobra.ExactArgs(1),
-	}
+A revoked key stays revoked. To let the agent in again with a new key, create a new token.`)
 	c.Flags().StringVar(&req.Reason, "reason", "", "reason to log and to show in entente hub agents")
 	c.Flags().BoolVar(&req.Force, "force", false, "revoke a name that the hub does not know, as after a restore from an older backup")
 	return new(nodeFlags).connect(c, func(client *admin.Client, args []string) error {
@@ -107,15 +103,11 @@ A revoked key stays revoked. To let the agent in again with a new key, create a 
 }
 
 func newAgents() *cobra.Command {
-	c := &cobra.Command{
-		Use:   "agents",
-		Short: "List the agents that have joined, have a token or were revoked",
-		Long: `List the agents that have joined, have an unused token or were revoked. The agent "*" stands for
+	c := cmdutil.NewCommand("agents", "List the agents that have joined, have a token or were revoked",
+		`List the agents that have joined, have an unused token or were revoked. The agent "*" stands for
 a whole site. KEY is the start of the hash of the agent's TLS key.
 
-After a restore, an agent that joined later than the backup is listed again at its next renewal.`,
-		Args: cobra.NoArgs,
-	}
+After a restore, an agent that joined later than the backup is listed again at its next renewal.`)
 	return new(nodeFlags).connect(c, func(client *admin.Client, _ []string) error {
 		resp, err := client.Enrollments(c.Context())
 		if err != nil {

@@ -26,16 +26,12 @@ func newBackupSave() *cobra.Command {
 	var node nodeFlags
 	var recipientsFile string
 	var plain bool
-	c := &cobra.Command{
-		Use:   "save FILE",
-		Short: "Save a backup from a running node",
-		Long: `Save a running node's current data to a new file. A backup from the leader contains every
+	c := cmdutil.NewCommand("save FILE", "Save a backup from a running node",
+		`Save a running node's current data to a new file. A backup from the leader contains every
 acknowledged change; one from another node may lag slightly.
 
 The file is encrypted with age (https://age-encryption.org) for the recipients in the node's config
-file or in --recipients. It gets its final name only after it has been read back and verified.`,
-		Args: cobra.ExactArgs(1),
-	}
+file or in --recipients. It gets its final name only after it has been read back and verified.`)
 	c.Flags().StringVar(&recipientsFile, "recipients", "", "file with the age public keys to encrypt for, one per line")
 	c.Flags().BoolVar(&plain, "plain", false, "do not encrypt the backup")
 	c.MarkFlagsMutuallyExclusive("recipients", "plain")
@@ -100,7 +96,6 @@ func readFlagFile(path string) ([]byte, error) {
 func withBackupFile(c *cobra.Command, run func(file *os.File, identities []backup.Identity) error) *cobra.Command {
 	identityFile := c.Flags().String("identity", "", "file with the age private key that decrypts the backup")
 	render.AddOutputFlag(c)
-	c.Args = cobra.ExactArgs(1)
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		text, err := readFlagFile(*identityFile)
 		if err != nil {
@@ -124,12 +119,9 @@ func withBackupFile(c *cobra.Command, run func(file *os.File, identities []backu
 }
 
 func newBackupInspect() *cobra.Command {
-	c := &cobra.Command{
-		Use:   "inspect FILE",
-		Short: "Show a summary of a backup",
-		Long: `Show a backup's header and a summary of each pact, without checking the rest of the file. For an
-encrypted backup, the pacts are shown only with --identity.`,
-	}
+	c := cmdutil.NewCommand("inspect FILE", "Show a summary of a backup",
+		`Show a backup's header and a summary of each pact, without checking the rest of the file. For an
+encrypted backup, the pacts are shown only with --identity.`)
 	return withBackupFile(c, func(file *os.File, identities []backup.Identity) error {
 		header, meta, err := backup.Inspect(file, identities)
 		if err != nil {
@@ -145,12 +137,9 @@ encrypted backup, the pacts are shown only with --identity.`,
 }
 
 func newBackupVerify() *cobra.Command {
-	c := &cobra.Command{
-		Use:   "verify FILE",
-		Short: "Check that a backup is complete and undamaged",
-		Long: `Check that a backup is complete and undamaged. This verifies every checksum, and recomputes
-each pact's digest.`,
-	}
+	c := cmdutil.NewCommand("verify FILE", "Check that a backup is complete and undamaged",
+		`Check that a backup is complete and undamaged. This verifies every checksum, and recomputes
+each pact's digest.`)
 	return withBackupFile(c, func(file *os.File, identities []backup.Identity) error {
 		r, err := backup.VerifyFile(file.Name(), identities)
 		if err != nil {
@@ -164,16 +153,13 @@ each pact's digest.`,
 func newBackupRestore() *cobra.Command {
 	var configFile string
 	var newCluster bool
-	c := &cobra.Command{
-		Use:   "restore BACKUP",
-		Short: "Restore a backup into a stopped node",
-		Long: `Restore a backup into the empty data directory of a stopped node, which becomes the only member of
+	c := cmdutil.NewCommand("restore BACKUP", "Restore a backup into a stopped node",
+		`Restore a backup into the empty data directory of a stopped node, which becomes the only member of
 its hub. All other nodes must be stopped; they rejoin with empty directories. Agents then upload
 the changes that the backup lacks.
 
 The backup must belong to the hub in the node's certificate, unless you pass --new-cluster. If
-BACKUP is -, it is read from standard input.`,
-	}
+BACKUP is -, it is read from standard input.`)
 	addConfigFlag(c, &configFile)
 	c.Flags().BoolVar(&newCluster, "new-cluster", false, "start a separate hub from a copy of another hub's data")
 	return withBackupFile(c, func(file *os.File, identities []backup.Identity) error {

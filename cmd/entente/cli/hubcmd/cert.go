@@ -76,29 +76,25 @@ func (k *rootKey) advice() string {
 
 func newCertInit() *cobra.Command {
 	var root rootKey
-	c := &cobra.Command{
-		Use:   "init",
-		Short: "Create a certificate authority and a hub ID",
-		Long: `Create a hub ID, a root certificate and an intermediate CA, for a hub whose config file you write
+	c := cmdutil.NewCommand("init", "Create a certificate authority and a hub ID",
+		`Create a hub ID, a root certificate and an intermediate CA, for a hub whose config file you write
 yourself. Give every node the directory as cluster.ca. Its file issuer.pem is a secret.
 
-The root key is printed once and not stored. Keep it offline.`,
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			missing := func(path string) bool {
-				_, err := os.Stat(path)
-				return err != nil
-			}
-			if cmdutil.IfNeeded(c) && !slices.ContainsFunc(caDirOf(c).Files(), missing) {
-				return render.Done(c, string(caDirOf(c))+" has a CA already, so nothing was changed", "", nil)
-			}
-			dir := caDirOf(c)
-			id, err := dir.Create(authority.IntermediateLifetime, root.saver(string(dir)))
-			if err != nil {
-				return err
-			}
-			return render.Done(c, fmt.Sprintf("hub id %s\nwrote %s\n%s", id, strings.Join(dir.Files(), ", "), root.advice()), "", nil)
-		},
+The root key is printed once and not stored. Keep it offline.`)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		missing := func(path string) bool {
+			_, err := os.Stat(path)
+			return err != nil
+		}
+		if cmdutil.IfNeeded(c) && !slices.ContainsFunc(caDirOf(c).Files(), missing) {
+			return render.Done(c, string(caDirOf(c))+" has a CA already, so nothing was changed", "", nil)
+		}
+		dir := caDirOf(c)
+		id, err := dir.Create(authority.IntermediateLifetime, root.saver(string(dir)))
+		if err != nil {
+			return err
+		}
+		return render.Done(c, fmt.Sprintf("hub id %s\nwrote %s\n%s", id, strings.Join(dir.Files(), ", "), root.advice()), "", nil)
 	}
 	root.addFlag(c)
 	cmdutil.AddIfNeededFlag(c, "the directory has a CA")
@@ -106,34 +102,27 @@ The root key is printed once and not stored. Keep it offline.`,
 }
 
 func newCertRenew() *cobra.Command {
-	return withNewIssuer(false, &cobra.Command{
-		Use:   "renew --root-key-file FILE",
-		Short: "Renew the intermediate CA with the root key",
-		Long: `Replace issuer.pem in --dir with a new intermediate CA, which is valid for two years. Copy it to
+	return withNewIssuer(false, cmdutil.NewCommand("renew --root-key-file FILE", "Renew the intermediate CA with the root key",
+		`Replace issuer.pem in --dir with a new intermediate CA, which is valid for two years. Copy it to
 cluster.ca on every node. The nodes use it without a restart.
 
-To keep the root key off the node, run this on another machine, in a directory with a copy of ca.crt.`,
-	})
+To keep the root key off the node, run this on another machine, in a directory with a copy of ca.crt.`))
 }
 
 func newCertRevoke() *cobra.Command {
-	return withNewIssuer(true, &cobra.Command{
-		Use:   "revoke --root-key-file FILE",
-		Short: "Revoke the intermediate CA after a theft, and create a new one",
-		Long: `Replace issuer.pem in --dir with a new intermediate CA that revokes all earlier ones. Copy it to every
+	return withNewIssuer(true, cmdutil.NewCommand("revoke --root-key-file FILE", "Revoke the intermediate CA after a theft, and create a new one",
+		`Replace issuer.pem in --dir with a new intermediate CA that revokes all earlier ones. Copy it to every
 node at once, because a node without it is refused.
 Within seconds, each node replaces its own key and certificate, and the agents renew theirs. Nodes and
 agents remember the revocation, and it cannot be undone.
 
 To keep the root key off the node, run this on another machine, in a directory with a copy of ca.crt. That
-machine's clock must be right.`,
-	})
+machine's clock must be right.`))
 }
 
 // withNewIssuer makes c write a new intermediate CA.
 func withNewIssuer(revoke bool, c *cobra.Command) *cobra.Command {
 	var file string
-	c.Args = cobra.NoArgs
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		key, err := cmdutil.ReadSecret(c, file)
 		if err != nil {

@@ -13,15 +13,11 @@ const membersCommand = "entente hub members"
 
 func newRemove() *cobra.Command {
 	req := &adminv1.RemoveMemberRequest{}
-	c := &cobra.Command{
-		Use:   "remove NODE",
-		Short: "Remove a node from the hub permanently",
-		Long: `Remove a node from the hub permanently. Its data cannot be used again. NODE may omit the random suffix.
+	c := cmdutil.NewCommand("remove NODE", "Remove a node from the hub permanently",
+		`Remove a node from the hub permanently. Its data cannot be used again. NODE may omit the random suffix.
 
 The hub refuses if the remaining nodes could not survive another failure. A failed node needs no
-removal: a new node with the same cluster.name and an empty directory replaces it.`,
-		Args: cobra.ExactArgs(1),
-	}
+removal: a new node with the same cluster.name and an empty directory replaces it.`)
 	cmdutil.AddYesFlag(c)
 	c.Flags().BoolVar(&req.Force, "force", false, "override the safety checks, unless the hub would lose its majority; needs --reason")
 	c.Flags().StringVar(&req.Reason, "reason", "", "reason for the removal, which the hub logs and stores")
@@ -41,13 +37,9 @@ removal: a new node with the same cluster.name and an empty directory replaces i
 }
 
 func newTransfer() *cobra.Command {
-	c := &cobra.Command{
-		Use:   "transfer [NODE]",
-		Short: "Make another node the leader",
-		Long: `Make another node the leader, for example before maintenance. Without NODE, the hub picks the
-node with the least lag. Agents reconnect to the new leader automatically.`,
-		Args: cobra.MaximumNArgs(1),
-	}
+	c := cmdutil.NewCommand("transfer [NODE]", "Make another node the leader",
+		`Make another node the leader, for example before maintenance. Without NODE, the hub picks the
+node with the least lag. Agents reconnect to the new leader automatically.`)
 	return new(nodeFlags).connect(c, func(client *admin.Client, args []string) error {
 		resp, err := client.TransferLeadership(c.Context(), &adminv1.TransferLeadershipRequest{Node: cmdutil.OptionalArg(args, 0)})
 		if err != nil {

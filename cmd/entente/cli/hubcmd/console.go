@@ -16,12 +16,8 @@ import (
 
 func newConsole() *cobra.Command {
 	req := &adminv1.CreateLoginLinkRequest{Role: adminv1.ConsoleRole_CONSOLE_ROLE_VIEWER}
-	c := &cobra.Command{
-		Use:   "console",
-		Short: "Print a login link for the node's status page",
-		Long:  "Print a link that signs you in to the read-only web console of a running hub node.\n\n" + cmdutil.ConsoleHelp,
-		Args:  cobra.NoArgs,
-	}
+	c := cmdutil.NewCommand("console", "Print a login link for the node's status page",
+		"Print a link that signs you in to the read-only web console of a running hub node.\n\n"+cmdutil.ConsoleHelp)
 	c.Flags().StringVar(&req.User, "user", "", "name of the link's recipient, for the node's log (default: your account)")
 	return new(nodeFlags).connect(c, func(client *admin.Client, _ []string) error { return cmdutil.PrintLoginLink(c, client, req) })
 }

@@ -41,28 +41,24 @@ directory, unless you select a node with -f, --socket or --context.`,
 func newRun() *cobra.Command {
 	var file string
 	var logs cmdutil.LogFlags
-	c := &cobra.Command{
-		Use:   "run",
-		Short: "Run a hub node",
-		Long: `Run a hub node in the foreground until it receives SIGINT or SIGTERM.
+	c := cmdutil.NewCommand("run", "Run a hub node",
+		`Run a hub node in the foreground until it receives SIGINT or SIGTERM.
 
 The configuration is validated before any port is opened. If the node detects disk corruption, or
-that its state differs from the other nodes', it prints the cause and exits.`,
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			log, err := logs.Logger(c.ErrOrStderr())
-			if err != nil {
-				return err
-			}
-			go cmdutil.TuneMemory(c.Context())
-			cmdutil.LogEnvWarnings(log, file, nil)
-			node, err := OpenNode(c.Context(), file, log)
-			if err != nil {
-				return err
-			}
-			cmdutil.NotifyStarted(log)
-			return node.Run(c.Context())
-		},
+that its state differs from the other nodes', it prints the cause and exits.`)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		log, err := logs.Logger(c.ErrOrStderr())
+		if err != nil {
+			return err
+		}
+		go cmdutil.TuneMemory(c.Context())
+		cmdutil.LogEnvWarnings(log, file, nil)
+		node, err := OpenNode(c.Context(), file, log)
+		if err != nil {
+			return err
+		}
+		cmdutil.NotifyStarted(log)
+		return node.Run(c.Context())
 	}
 	addConfigFlag(c, &file)
 	logs.Add(c, "info")

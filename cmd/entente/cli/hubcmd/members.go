@@ -8,21 +8,18 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/hub/admin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 func newMembers() *cobra.Command {
-	c := &cobra.Command{
-		Use:   "members",
-		Short: "List the nodes of the hub",
-		Long: `List the nodes of the hub, and show how many more can fail before it stops accepting writes.
+	c := cmdutil.NewCommand("members", "List the nodes of the hub",
+		`List the nodes of the hub, and show how many more can fail before it stops accepting writes.
 
 ROLE is leader, voter (a full member, which counts toward the majority) or learner (a new node that
-is still catching up). LAG is the number of log entries that a node is behind the leader.`,
-		Args: cobra.NoArgs,
-	}
+is still catching up). LAG is the number of log entries that a node is behind the leader.`)
 	return new(nodeFlags).connect(c, func(client *admin.Client, _ []string) error {
 		resp, err := client.Members(c.Context())
 		if err != nil {
@@ -62,16 +59,12 @@ func writeMembers(w *render.Text, resp *adminv1.ListMembersResponse, recoverComm
 }
 
 func newDigest() *cobra.Command {
-	c := &cobra.Command{
-		Use:   "digest",
-		Short: "Show a checksum of each pact's data on one node",
-		Long: `Show a checksum of each pact's data on one node.
+	c := cmdutil.NewCommand("digest", "Show a checksum of each pact's data on one node",
+		`Show a checksum of each pact's data on one node.
 
 The table is identical on nodes that have the same data, and before and after a restore once the
 agents have uploaded what the backup lacked. JSON output adds the epoch and log positions, which
-can differ. A register is one field of one record.`,
-		Args: cobra.NoArgs,
-	}
+can differ. A register is one field of one record.`)
 	return new(nodeFlags).connect(c, func(client *admin.Client, _ []string) error {
 		resp, err := client.Digests(c.Context())
 		if err != nil {

@@ -12,16 +12,12 @@ import (
 )
 
 func newPacts() *cobra.Command {
-	c := &cobra.Command{
-		Use:   "pacts",
-		Short: "List the pacts at the hub",
-		Long: `List the pacts that one node has. Only their members can create and change them.
+	c := cmdutil.NewCommand("pacts", "List the pacts at the hub",
+		`List the pacts that one node has. Only their members can create and change them.
 
 STATE is invited (no version yet), active, revoked (all its agents are), ended, moved (to another hub),
 erasing (this node's files may still have its data) or erased. PENDING counts the open proposals and
-invitations. BYTES is the size of the members' data and of the ledger.`,
-		Args: cobra.NoArgs,
-	}
+invitations. BYTES is the size of the members' data and of the ledger.`)
 	return new(nodeFlags).connect(c, func(client *admin.Client, _ []string) error {
 		resp, err := client.Pacts(c.Context())
 		if err != nil {
@@ -38,16 +34,12 @@ invitations. BYTES is the size of the members' data and of the ledger.`,
 }
 
 func newErase() *cobra.Command {
-	c := &cobra.Command{
-		Use:   "erase PACT",
-		Short: "Delete the data of a pact that is no longer in use",
-		Long: `Delete the records and the history of a pact that has ended or moved, or whose agents are all revoked.
+	c := cmdutil.NewCommand("erase PACT", "Delete the data of a pact that is no longer in use",
+		`Delete the records and the history of a pact that has ended or moved, or whose agents are all revoked.
 This cannot be undone. The pact's ledger stays, so its name cannot be used again.
 
 Each node removes the data from its files within about two minutes; until then, entente hub pacts
-shows the state "erasing" on that node. Backups keep the data until you delete them.`,
-		Args: cobra.ExactArgs(1),
-	}
+shows the state "erasing" on that node. Backups keep the data until you delete them.`)
 	cmdutil.AddYesFlag(c)
 	return new(nodeFlags).connect(c, func(client *admin.Client, args []string) error {
 		if err := render.Confirm(c, "Permanently erase the data of pact "+args[0]+"?"); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/backup"
@@ -16,10 +17,8 @@ import (
 func newRecover() *cobra.Command {
 	var file string
 	var request hub.Recovery
-	c := &cobra.Command{
-		Use:   "recover --lose-others HUB_ID --reason TEXT",
-		Short: "Continue with one node after the majority is permanently lost",
-		Long: `Make a stopped node the only member of its hub, after most nodes were permanently lost.
+	c := cmdutil.NewCommand("recover --lose-others HUB_ID --reason TEXT", "Continue with one node after the majority is permanently lost",
+		`Make a stopped node the only member of its hub, after most nodes were permanently lost.
 
 If you can start a lost node or use its disk, do that instead: then no data is lost. Recovery keeps
 everything in this node's directory, including log entries that may not have been committed.
@@ -28,20 +27,18 @@ Changes that only the lost nodes had are uploaded again by the agents that still
 The lost nodes' names cannot be used again, and their old directories must never be started.
 
 Begin with --dry-run, which prints the ID of this hub. Pass that ID, not the names of nodes, to
---lose-others as a confirmation. If a recovery is interrupted, run the same command again.`,
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			cfg, err := LoadStoppedNode(file)
-			if err != nil {
-				return err
-			}
-			result, err := hub.Recover(c.Context(), cfg, request)
-			if err != nil {
-				return err
-			}
-			view := newRecoveryView(cfg.Dir, request.DryRun, &result)
-			return render.Show(c, view, func(w *render.Text) { view.write(w, file) })
-		},
+--lose-others as a confirmation. If a recovery is interrupted, run the same command again.`)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		cfg, err := LoadStoppedNode(file)
+		if err != nil {
+			return err
+		}
+		result, err := hub.Recover(c.Context(), cfg, request)
+		if err != nil {
+			return err
+		}
+		view := newRecoveryView(cfg.Dir, request.DryRun, &result)
+		return render.Show(c, view, func(w *render.Text) { view.write(w, file) })
 	}
 	addConfigFlag(c, &file)
 	c.Flags().StringVar(&request.ConfirmHubID, "lose-others", "", "this hub's ID, as printed by --dry-run, to confirm that all other nodes are permanently lost")

@@ -16,23 +16,19 @@ import (
 func newInit() *cobra.Command {
 	var setup cluster.Setup
 	var root rootKey
-	c := &cobra.Command{
-		Use:   "init NODE --nodes HOST:PORT --agents HOST:PORT",
-		Short: "Create a new hub and its first node",
-		Long: `Create a new hub of one node. This writes hub.yaml, and the directory ca with the hub's root
+	c := cmdutil.NewCommand("init NODE --nodes HOST:PORT --agents HOST:PORT", "Create a new hub and its first node",
+		`Create a new hub of one node. This writes hub.yaml, and the directory ca with the hub's root
 certificate and an intermediate certificate authority (CA). Existing files are never overwritten.
 To add nodes, list them in hub.yaml, and give each a copy of that file and of ca.
 
 The root key is printed once and not stored. Keep it offline. It is needed only every two years, for
-"entente hub cert renew".`,
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			id, err := setup.Init(args[0], root.saver(setup.Dir))
-			if err != nil {
-				return err
-			}
-			return render.Done(c, "created hub "+id+"\n"+root.advice(), runCommand(setup.ConfigFile()), nil)
-		},
+"entente hub cert renew".`)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		id, err := setup.Init(args[0], root.saver(setup.Dir))
+		if err != nil {
+			return err
+		}
+		return render.Done(c, "created hub "+id+"\n"+root.advice(), runCommand(setup.ConfigFile()), nil)
 	}
 	c.Flags().StringVar(&setup.Dir, "dir", ".", "directory for the node's config file, certificates and data")
 	c.Flags().StringVar(&setup.NodeAddress, "nodes", "", "HOST:PORT at which other nodes reach this node (required)")
@@ -49,15 +45,11 @@ func newToken() *cobra.Command {
 	req := &adminv1.CreateAgentTokenRequest{}
 	var ttl time.Duration
 	var save cmdutil.SaveFlag
-	c := &cobra.Command{
-		Use:   "create --site SITE",
-		Short: "Create a token for a new agent",
-		Long: `Create a token with which one agent of the site --site can join the hub, with "entente agent init".
+	c := cmdutil.NewCommand("create --site SITE", "Create a token for a new agent",
+		`Create a token with which one agent of the site --site can join the hub, with "entente agent init".
 
 The token is printed to standard output. It is a secret until it is used or expires, so send it over
-a secure channel. A new token for the same agent invalidates the previous one.`,
-		Args: cobra.NoArgs,
-	}
+a secure channel. A new token for the same agent invalidates the previous one.`)
 	flags := c.Flags()
 	flags.StringVar(&req.Site, "site", "", "site of the agent, such as the company's short name (required)")
 	flags.StringVar(&req.Agent, "agent", "main", "name of the agent within its site")

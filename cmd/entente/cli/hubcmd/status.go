@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/hub/admin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -16,18 +17,14 @@ import (
 )
 
 func newStatus() *cobra.Command {
-	c := &cobra.Command{
-		Use:   "status",
-		Short: "Show whether the hub is healthy, and if not, why",
-		Long: `List the problems of all nodes of the hub, each with its severity, code, start and remedy.
+	c := cmdutil.NewCommand("status", "Show whether the hub is healthy, and if not, why",
+		`List the problems of all nodes of the hub, each with its severity, code, start and remedy.
 
   critical  a node or the whole hub accepts no changes
   warning   changes are late, the hub tolerates fewer failures, or an outage is near
   info      an ordinary wait, or a fact that needs no action
 
-The console, doctor and the metric entente_problem show the same list.`,
-		Args: cobra.NoArgs,
-	}
+The console, doctor and the metric entente_problem show the same list.`)
 	render.AddExitCodeFlag(c, "there is a warning or a critical problem")
 	checked := false
 	new(nodeFlags).connect(c, func(client *admin.Client, _ []string) error {

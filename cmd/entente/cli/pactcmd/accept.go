@@ -32,33 +32,31 @@ type acceptFlags struct {
 
 func newAccept() *cobra.Command {
 	var f acceptFlags
-	c := withAgent(&cobra.Command{
-		Use:   "accept CODE | PACT",
-		Short: "Accept an invitation or a proposed version",
-		Long: "With an invitation code, show what the pact would share and in which direction, and join it if you agree. To read\n" +
-			"the code from standard input, give - and --yes.\n" +
-			"\n" +
-			"With the name of a pact, show what the proposed version changes, and sign it if you agree. It takes effect when\n" +
+	c := newCommand("accept CODE | PACT", "Accept an invitation or a proposed version",
+		"With an invitation code, show what the pact would share and in which direction, and join it if you agree. To read\n"+
+			"the code from standard input, give - and --yes.\n"+
+			"\n"+
+			"With the name of a pact, show what the proposed version changes, and sign it if you agree. It takes effect when\n"+
 			"every member has signed it. Until then, the previous version keeps syncing.",
-		Args: func(c *cobra.Command, args []string) error {
-			if f.codeFile != "" {
-				return cobra.ExactArgs(0)(c, args)
+		func(s *session, args []string) error {
+			switch {
+			case f.codeFile != "" || args[0] == "-":
+				code, err := cmdutil.ReadSecret(s.Command, cmp.Or(f.codeFile, "-"))
+				if err != nil {
+					return err
+				}
+				return f.acceptInvitation(s, code)
+			case ledger.IsCode(args[0]):
+				return f.acceptInvitation(s, args[0])
 			}
-			return cobra.ExactArgs(1)(c, args)
-		},
-	}, func(s *session, args []string) error {
-		switch {
-		case f.codeFile != "" || args[0] == "-":
-			code, err := cmdutil.ReadSecret(s.cmd, cmp.Or(f.codeFile, "-"))
-			if err != nil {
-				return err
-			}
-			return f.acceptInvitation(s, code)
-		case ledger.IsCode(args[0]):
-			return f.acceptInvitation(s, args[0])
+			return f.acceptProposal(s, args[0])
+		})
+	c.Args = func(c *cobra.Command, args []string) error {
+		if f.codeFile != "" {
+			return cobra.ExactArgs(0)(c, args)
 		}
-		return f.acceptProposal(s, args[0])
-	})
+		return cobra.ExactArgs(1)(c, args)
+	}
 	flags := c.Flags()
 	flags.StringVar(&f.fingerprint, "fingerprint", "", "accept only if the inviter, or the agent that a proposal adds, has this fingerprint")
 	flags.StringVar(&f.hash, "confirm", "", "accept without asking, but only the invitation or proposal with this hash")
@@ -73,28 +71,28 @@ func newAccept() *cobra.Command {
 
 // previewOutput returns where to print what the user is asked about.
 func (s *session) previewOutput() io.Writer {
-	if render.Structured(s.cmd) {
-		return s.cmd.ErrOrStderr()
+	if render.Structured(s.Command) {
+		return s.ErrOrStderr()
 	}
-	return s.cmd.OutOrStdout()
+	return s.OutOrStdout()
 }
 
 func (f *acceptFlags) confirm(s *session, question string) error {
 	if f.hash != "" {
 		return nil
 	}
-	return render.Confirm(s.cmd, question)
+	return s.Confirm(question)
 }
 
 // preview returns what a code offers. If the code admits to the inviter's hub, the agent joins that first.
 func (f *acceptFlags) preview(s *session, text string) (*adminv1.PreviewInvitationResponse, error) {
 	code, _ := agentpacts.ParseCode(text) // the agent reports a malformed code
 	if code.Token != nil && !f.dryRun {
-		if _, err := s.OpenInvitation(s.ctx, &adminv1.OpenInvitationRequest{Code: text}); err != nil {
+		if _, err := s.OpenInvitation(s.Ctx, &adminv1.OpenInvitationRequest{Code: text}); err != nil {
 			return nil, err
 		}
 	}
-	preview, err := s.PreviewInvitation(s.ctx, &adminv1.PreviewInvitationRequest{Code: text, Fingerprint: f.fingerprint})
+	preview, err := s.PreviewInvitation(s.Ctx, &adminv1.PreviewInvitationRequest{Code: text, Fingerprint: f.fingerprint})
 	if code.Token != nil && f.dryRun && adminrpc.CodeOf(err) == string(wire.ReasonInviteUnknown) {
 		return nil, render.Usagef("--dry-run does not join the inviter's hub, which has the invitation; without it, the command still asks before it accepts")
 	}
@@ -104,8 +102,8 @@ func (f *acceptFlags) preview(s *session, text string) (*adminv1.PreviewInvitati
 func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 	preview, err := f.preview(s, code)
 	if adminrpc.CodeOf(err) == "invite.accepted" {
-		if cmdutil.IfNeeded(s.cmd) {
-			return render.Done(s.cmd, "this agent has joined with this code already, so nothing was changed", "", nil)
+		if cmdutil.IfNeeded(s.Command) {
+			return s.Done("this agent has joined with this code already, so nothing was changed", "", nil)
 		}
 		return f.withBindingHint(s, err)
 	}
@@ -117,7 +115,7 @@ func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 	if err != nil {
 		return err
 	}
-	pacts, err := s.PactsWithHistories(s.ctx)
+	pacts, err := s.PactsWithHistories(s.Ctx)
 	if err != nil {
 		return err
 	}
@@ -143,34 +141,34 @@ func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	authoring.PrintWarnings(s.cmd, binding.GetWarnings())
+	authoring.PrintWarnings(s.Command, binding.GetWarnings())
 	if f.dryRun {
-		source := s.cmd.Flags().Args()
+		source := s.Flags().Args()
 		if f.codeFile != "" {
 			source = []string{"--code-file", f.codeFile}
 		}
-		next := s.command("pact accept", slices.Concat(source, []string{"--confirm", short(inv.Hash)}, f.binding.Args())...)
-		return render.Done(s.cmd, "preview only: nothing was changed", next, inv)
+		next := s.CommandLine("pact accept", slices.Concat(source, []string{"--confirm", short(inv.Hash)}, f.binding.Args())...)
+		return s.Done("preview only: nothing was changed", next, inv)
 	}
 	if err := f.confirm(s, "Join pact "+inv.Pact+"?"); err != nil {
 		return err
 	}
-	resp, err := s.AcceptInvitation(s.ctx, &adminv1.AcceptInvitationRequest{Code: code, Fingerprint: f.fingerprint, Hash: cmp.Or(f.hash, inv.Hash), Reason: f.reason})
+	resp, err := s.AcceptInvitation(s.Ctx, &adminv1.AcceptInvitationRequest{Code: code, Fingerprint: f.fingerprint, Hash: cmp.Or(f.hash, inv.Hash), Reason: f.reason})
 	if err != nil {
 		return err
 	}
-	note, next := f.binding.install(s, binding, inv.Pact), s.command("status")
+	note, next := f.binding.install(s, binding, inv.Pact), s.CommandLine("status")
 	if files := binding.GetFiles(); len(files) > 0 && filepath.Ext(files[0].Name) == ".draft" {
 		next = ""
 	}
 	info := s.awaitActive(resp.Pact, terms.Version)
-	return render.Done(s.cmd, strings.TrimSpace(note+"\n"+describeOutcome(info, preview.Self, terms.Version)), next, info)
+	return s.Done(strings.TrimSpace(note+"\n"+describeOutcome(info, preview.Self, terms.Version)), next, info)
 }
 
 // withBindingHint adds the commands that write the missing bindings to the error for a code that this
 // agent has used already.
 func (f *acceptFlags) withBindingHint(s *session, used error) error {
-	pacts, _ := s.Pacts(s.ctx) // without them, the error has no hint
+	pacts, _ := s.Pacts(s.Ctx) // without them, the error has no hint
 	for _, p := range pacts {
 		if p.State == adminv1.PactState_PACT_STATE_ACTIVE && s.lacksBinding(p.Name) {
 			used = fmt.Errorf("%w; to write the binding of pact %s, run %s", used, p.Name, f.binding.initCommand(s, p.Name))
@@ -200,21 +198,21 @@ func (f *acceptFlags) acceptProposal(s *session, name string) error {
 	if err := checkNewAgents(info.Active, proposal, f.fingerprint); err != nil {
 		return err
 	}
-	pacts, err := s.PactsWithHistories(s.ctx)
+	pacts, err := s.PactsWithHistories(s.Ctx)
 	if err != nil {
 		return err
 	}
 	d.write(s.previewOutput())
 	s.writeNewHub(s.previewOutput(), d.Difference)
 	var change *adminv1.SyncChange
-	if !display.FollowsTables(s.ctx, s.API, info, proposal) {
+	if !display.FollowsTables(s.Ctx, s.API, info, proposal) {
 		s.writeConsequences(s.previewOutput(), info.Active, proposal)
 	} else if change, err = f.previewTables(s, info, proposal); err != nil {
 		return err
 	}
 	writeWarnings(s.previewOutput(), display.NamesakeWarnings(pacts, proposal.Agents, display.AllMembers(info)...))
 	if f.dryRun {
-		return render.Done(s.cmd, "preview only: nothing was changed", s.command("pact accept", name, "--confirm", short(proposal.Hash)), d)
+		return s.Done("preview only: nothing was changed", s.CommandLine("pact accept", name, "--confirm", short(proposal.Hash)), d)
 	}
 	if err := f.confirm(s, fmt.Sprintf("Sign version %d of pact %s?", proposal.Number, name)); err != nil {
 		return err
@@ -222,17 +220,17 @@ func (f *acceptFlags) acceptProposal(s *session, name string) error {
 	if change != nil {
 		return applyTables(s, change, proposal.Number)
 	}
-	resp, err := s.AcceptProposal(s.ctx, &adminv1.AcceptProposalRequest{Pact: name, Hash: proposal.Hash, Reason: f.reason})
+	resp, err := s.AcceptProposal(s.Ctx, &adminv1.AcceptProposalRequest{Pact: name, Hash: proposal.Hash, Reason: f.reason})
 	if err != nil {
 		return err
 	}
-	return render.Done(s.cmd, describeOutcome(resp.Pact, self, proposal.Number), "", resp.Pact)
+	return s.Done(describeOutcome(resp.Pact, self, proposal.Number), "", resp.Pact)
 }
 
 // previewTables prints what a proposal means for the site's databases, and returns the change that accepts it.
 func (f *acceptFlags) previewTables(s *session, info *adminv1.PactInfo, v *adminv1.PactVersion) (*adminv1.SyncChange, error) {
 	change := &adminv1.SyncChange{Pact: info.Name, Accept: v.Hash, Reason: f.reason}
-	proposal, err := s.ProposeChange(s.ctx, change)
+	proposal, err := s.ProposeChange(s.Ctx, change)
 	if err != nil {
 		return nil, err
 	}
@@ -245,7 +243,7 @@ func (f *acceptFlags) previewTables(s *session, info *adminv1.PactInfo, v *admin
 }
 
 func applyTables(s *session, change *adminv1.SyncChange, version uint32) error {
-	applied, err := s.ApplyChange(s.ctx, change)
+	applied, err := s.ApplyChange(s.Ctx, change)
 	if err != nil {
 		return err
 	}
@@ -256,7 +254,7 @@ func applyTables(s *session, change *adminv1.SyncChange, version uint32) error {
 	if err != nil {
 		return err
 	}
-	return render.Done(s.cmd, describeOutcome(info, self, version), "", info)
+	return s.Done(describeOutcome(info, self, version), "", info)
 }
 
 // checkNewAgents returns an error unless the only key that a proposal adds has the given fingerprint.

@@ -53,7 +53,7 @@ func (f *bindingFlags) prepare(s *session, terms *pact.Pact, invited []*adminv1.
 		return nil, err
 	}
 	f.change.Sides, f.change.Invitation = []*adminv1.SetupSide{side}, &adminv1.PactInvitation{Document: terms.Encode(), Agents: invited}
-	proposal, err := s.ProposeChange(s.ctx, &f.change)
+	proposal, err := s.ProposeChange(s.Ctx, &f.change)
 	if code := adminrpc.CodeOf(err); code == "config.read_only" || code == "config.invalid" || code == "failover.apply" {
 		return nil, render.Usagef("--from: %v; nothing was signed. Leave out --from, and afterward print the binding with %s -f -", err, f.InitCommand(string(terms.Name)))
 	}
@@ -83,7 +83,7 @@ func (f *bindingFlags) writeSends(w io.Writer, b *adminv1.Proposal) {
 // initCommand returns the command that writes the binding for an active pact.
 func (f *bindingFlags) initCommand(s *session, pactName string) string {
 	line := f.InitCommand(pactName)
-	if status, err := s.Status(s.ctx); err == nil && status.ConfigFile != "" && shorten(status.ConfigFile) != cmdutil.AgentFile {
+	if status, err := s.Status(s.Ctx); err == nil && status.ConfigFile != "" && shorten(status.ConfigFile) != cmdutil.AgentFile {
 		line += " --agent " + render.Quote(shorten(status.ConfigFile))
 	}
 	return line
@@ -102,7 +102,7 @@ func shorten(path string) string {
 // bindingFiles returns the agent's binding files by pact. It is empty if this process cannot read them, as
 // for a remote agent.
 func (s *session) bindingFiles() map[crdt.Pact][]string {
-	status, err := s.Status(s.ctx)
+	status, err := s.Status(s.Ctx)
 	if err != nil || status.ConfigFile == "" {
 		return nil
 	}
@@ -120,7 +120,7 @@ func (s *session) bindingFiles() map[crdt.Pact][]string {
 // lacksBinding reports whether the agent certainly has no binding for a pact. A stopped system may be
 // waiting for it.
 func (s *session) lacksBinding(name string) bool {
-	status, err := s.Status(s.ctx)
+	status, err := s.Status(s.Ctx)
 	return err == nil && len(s.bindingFiles()[crdt.Pact(name)]) == 0 &&
 		!lists.ContainsBy(status.Systems, (*adminv1.SystemStatus).GetPact, name) &&
 		!problem.Has(status.Problems, admin.CodeSystemStopped)
@@ -150,7 +150,7 @@ func (f *bindingFlags) install(s *session, b *adminv1.Proposal, pactName string)
 	if b == nil {
 		return ""
 	}
-	applied, err := s.ApplyChange(s.ctx, &f.change)
+	applied, err := s.ApplyChange(s.Ctx, &f.change)
 	if err != nil {
 		return fmt.Sprintf("the binding was not written: %v; write it with %s", err, f.initCommand(s, pactName))
 	}

@@ -16,52 +16,49 @@ import (
 
 func newPropose() *cobra.Command {
 	req := &adminv1.ProposePactRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "propose FILE",
-		Short: "Propose a new version of a pact",
-		Long: "Propose and sign a new version of a pact. To get a file to edit, run entente pact show --document. The version\n" +
-			"number in the file must be the active one or the next. The version takes effect when every member has accepted\n" +
-			"it, and until then the previous one keeps syncing. The command asks first if the version removes a member, stops\n" +
+	c := newCommand("propose FILE", "Propose a new version of a pact",
+		"Propose and sign a new version of a pact. To get a file to edit, run entente pact show --document. The version\n"+
+			"number in the file must be the active one or the next. The version takes effect when every member has accepted\n"+
+			"it, and until then the previous one keeps syncing. The command asks first if the version removes a member, stops\n"+
 			"one of your systems, or stops existing values from syncing. To add a member, use entente pact invite --add-member.",
-		Args: cobra.ExactArgs(1),
-	}, func(s *session, args []string) error {
-		terms, err := loadFile(args[0])
-		if err != nil {
-			return err
-		}
-		before, self, err := s.get(string(terms.Name))
-		if err != nil {
-			return err
-		}
-		if err := s.checkCurrent(args[0], terms, before); err != nil {
-			return err
-		}
-		req.Document, req.BaseVersion = terms.Encode(), before.Active.GetNumber()
-		preview, err := s.ProposePact(s.ctx, &adminv1.ProposePactRequest{Document: req.Document, Reason: req.Reason, DryRun: true})
-		if err != nil {
-			return err
-		}
-		d, err := differenceOf(before.History, before.Active, preview.Proposal)
-		if err != nil {
-			return err
-		}
-		d.heading = fmt.Sprintf("%s, compared with version %d", args[0], d.From) // the hash changes with the time of signing
-		d.write(s.previewOutput())
-		disruptive := s.writeConsequences(s.previewOutput(), before.Active, preview.Proposal)
-		if req.DryRun {
-			return render.Done(s.cmd, "preview only: nothing was proposed", "", preview)
-		}
-		if disruptive || len(d.Warnings) > 0 {
-			if err := render.Confirm(s.cmd, fmt.Sprintf("Sign version %d of pact %s?", d.To, d.Pact)); err != nil {
+		func(s *session, args []string) error {
+			terms, err := loadFile(args[0])
+			if err != nil {
 				return err
 			}
-		}
-		resp, err := s.ProposePact(s.ctx, req)
-		if err != nil {
-			return err
-		}
-		return render.Done(s.cmd, describeOutcome(resp.Pact, self, resp.Proposal.Number), "", resp)
-	})
+			before, self, err := s.get(string(terms.Name))
+			if err != nil {
+				return err
+			}
+			if err := s.checkCurrent(args[0], terms, before); err != nil {
+				return err
+			}
+			req.Document, req.BaseVersion = terms.Encode(), before.Active.GetNumber()
+			preview, err := s.ProposePact(s.Ctx, &adminv1.ProposePactRequest{Document: req.Document, Reason: req.Reason, DryRun: true})
+			if err != nil {
+				return err
+			}
+			d, err := differenceOf(before.History, before.Active, preview.Proposal)
+			if err != nil {
+				return err
+			}
+			d.heading = fmt.Sprintf("%s, compared with version %d", args[0], d.From) // the hash changes with the time of signing
+			d.write(s.previewOutput())
+			disruptive := s.writeConsequences(s.previewOutput(), before.Active, preview.Proposal)
+			if req.DryRun {
+				return s.Done("preview only: nothing was proposed", "", preview)
+			}
+			if disruptive || len(d.Warnings) > 0 {
+				if err := s.Confirm(fmt.Sprintf("Sign version %d of pact %s?", d.To, d.Pact)); err != nil {
+					return err
+				}
+			}
+			resp, err := s.ProposePact(s.Ctx, req)
+			if err != nil {
+				return err
+			}
+			return s.Done(describeOutcome(resp.Pact, self, resp.Proposal.Number), "", resp)
+		})
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "only check the file and show what it changes")
 	cmdutil.AddYesFlag(c)
 	addSharedReasonFlag(c, &req.Reason)
@@ -70,34 +67,31 @@ func newPropose() *cobra.Command {
 
 func newMove() *cobra.Command {
 	req := &adminv1.ProposePactRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "move PACT --hub HUB",
-		Short: "Propose to move a pact to another hub",
-		Long: "Propose a version that moves a pact to another hub. Every member must join that hub (entente agent join) and\n" +
-			"accept the version (entente pact accept). The agents then upload the pact to the new hub, and no edit is lost\n" +
+	c := newCommand("move PACT --hub HUB", "Propose to move a pact to another hub",
+		"Propose a version that moves a pact to another hub. Every member must join that hub (entente agent join) and\n"+
+			"accept the version (entente pact accept). The agents then upload the pact to the new hub, and no edit is lost\n"+
 			"meanwhile. The history of earlier values stays at the old hub. A pact cannot return to a hub that it has left.",
-		Args: cobra.ExactArgs(1),
-	}, func(s *session, args []string) error {
-		if req.Hub == "" {
-			return render.Usagef("name the new hub with --hub")
-		}
-		before, self, err := s.get(args[0])
-		if err != nil {
-			return err
-		}
-		if before.Active == nil {
-			return render.Usagef("pact %s has not started; cancel the invitation, and invite again with --hub", before.Name)
-		}
-		if err := render.Confirm(s.cmd, fmt.Sprintf("Propose to move pact %s to hub %s? It cannot move back.", before.Name, req.Hub)); err != nil {
-			return err
-		}
-		req.Document, req.BaseVersion = before.Active.Document, before.Active.Number
-		resp, err := s.ProposePact(s.ctx, req)
-		if err != nil {
-			return err
-		}
-		return s.reportProposal(before, resp.Proposal, describeOutcome(resp.Pact, self, resp.Proposal.Number), resp)
-	})
+		func(s *session, args []string) error {
+			if req.Hub == "" {
+				return render.Usagef("name the new hub with --hub")
+			}
+			before, self, err := s.get(args[0])
+			if err != nil {
+				return err
+			}
+			if before.Active == nil {
+				return render.Usagef("pact %s has not started; cancel the invitation, and invite again with --hub", before.Name)
+			}
+			if err := s.Confirm(fmt.Sprintf("Propose to move pact %s to hub %s? It cannot move back.", before.Name, req.Hub)); err != nil {
+				return err
+			}
+			req.Document, req.BaseVersion = before.Active.Document, before.Active.Number
+			resp, err := s.ProposePact(s.Ctx, req)
+			if err != nil {
+				return err
+			}
+			return s.reportProposal(before, resp.Proposal, describeOutcome(resp.Pact, self, resp.Proposal.Number), resp)
+		})
 	c.Flags().StringVar(&req.Hub, "hub", "", "name of the new hub in the agent's file, or "+admin.FirstHub+" for the first hub (required)")
 	cmdutil.AddYesFlag(c)
 	addSharedReasonFlag(c, &req.Reason)
@@ -110,51 +104,45 @@ func (s *session) reportProposal(before *adminv1.PactInfo, proposal *adminv1.Pac
 	if err != nil {
 		return err
 	}
-	return render.Report(s.cmd, render.Result{OK: true, Summary: summary, Result: result}, render.ExitFailed, func(w *render.Text) { d.write(w) })
+	return render.Report(s.Command, render.Result{OK: true, Summary: summary, Result: result}, render.ExitFailed, func(w *render.Text) { d.write(w) })
 }
 
 func newReject() *cobra.Command {
 	req := &adminv1.RejectProposalRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "reject PACT [HASH]",
-		Short: "Reject or withdraw a proposed version",
-		Long: "Reject a proposed version, or withdraw one that this site has signed. The active version keeps syncing. HASH\n" +
+	c := newCommand("reject PACT [HASH]", "Reject or withdraw a proposed version",
+		"Reject a proposed version, or withdraw one that this site has signed. The active version keeps syncing. HASH\n"+
 			"selects the proposal if there are several.",
-		Args: cobra.RangeArgs(1, 2),
-	}, func(s *session, args []string) error {
-		info, _, err := s.get(args[0])
-		if err != nil {
-			return err
-		}
-		proposal, err := selectProposal(info, cmdutil.OptionalArg(args, 1), "HASH", func(v *adminv1.PactVersion) bool { return v.Rejection == nil })
-		if err != nil {
-			return err
-		}
-		req.Pact, req.Hash = info.Name, proposal.Hash
-		resp, err := s.RejectProposal(s.ctx, req)
-		if err != nil {
-			return err
-		}
-		return render.Done(s.cmd, fmt.Sprintf("rejected version %d (%s) of pact %s", proposal.Number, short(proposal.Hash), info.Name), "", resp.Pact)
-	})
+		func(s *session, args []string) error {
+			info, _, err := s.get(args[0])
+			if err != nil {
+				return err
+			}
+			proposal, err := selectProposal(info, cmdutil.OptionalArg(args, 1), "HASH", func(v *adminv1.PactVersion) bool { return v.Rejection == nil })
+			if err != nil {
+				return err
+			}
+			req.Pact, req.Hash = info.Name, proposal.Hash
+			resp, err := s.RejectProposal(s.Ctx, req)
+			if err != nil {
+				return err
+			}
+			return s.Done(fmt.Sprintf("rejected version %d (%s) of pact %s", proposal.Number, short(proposal.Hash), info.Name), "", resp.Pact)
+		})
 	addSharedReasonFlag(c, &req.Reason)
 	return c
 }
 
 func newLeave() *cobra.Command {
 	req := &adminv1.LeavePactRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "leave PACT",
-		Short: "Leave a pact at once",
-		Long: "Leave a pact. Syncing stops at once, and no other member has to agree. The records in every system stay as they\n" +
-			"are. The remaining members replace their keys, and if only one remains, the pact ends. To return, you need a new\n" +
-			"invitation. To stop syncing for a while, use entente agent pause instead.\n" +
+	c := newCommand("leave PACT", "Leave a pact at once",
+		"Leave a pact. Syncing stops at once, and no other member has to agree. The records in every system stay as they\n"+
+			"are. The remaining members replace their keys, and if only one remains, the pact ends. To return, you need a new\n"+
+			"invitation. To stop syncing for a while, use entente agent pause instead.\n"+
 			"The agent deletes the webhooks that it has registered only for this pact. Delete those that you have created by hand.",
-		Args: cobra.ExactArgs(1),
-	}, func(s *session, args []string) error {
-		req.Pact = args[0]
-		return s.leave(req)
-	})
+		func(s *session, args []string) error {
+			req.Pact = args[0]
+			return s.leave(req)
+		})
 	cmdutil.AddYesFlag(c)
 	addSharedReasonFlag(c, &req.Reason)
 	return c
@@ -167,18 +155,18 @@ func (s *session) leave(req *adminv1.LeavePactRequest) error {
 	}
 	question, next := "Leave pact "+info.Name+"? To return, you need a new invitation.", ""
 	if display.EndsWithout(info, 1) {
-		question, next = "Leave pact "+info.Name+"? That ends it permanently.", s.command("pact erase", info.Name)
+		question, next = "Leave pact "+info.Name+"? That ends it permanently.", s.CommandLine("pact erase", info.Name)
 	}
 	undelivered, err := s.confirmStop(info.Name, question)
 	if err != nil {
 		return err
 	}
 	webhooks := s.usesWebhooks(info.Name)
-	resp, err := s.LeavePact(s.ctx, req)
+	resp, err := s.LeavePact(s.Ctx, req)
 	if err != nil {
 		return err
 	}
-	return render.Done(s.cmd, "left pact "+info.Name+uploadNote(resp.Pact)+undelivered+s.webhookNote(info.Name, webhooks), next, resp.Pact)
+	return s.Done("left pact "+info.Name+uploadNote(resp.Pact)+undelivered+s.webhookNote(info.Name, webhooks), next, resp.Pact)
 }
 
 // confirmStop asks before a pact stops syncing for good. It returns the outboxNote for the result.
@@ -186,7 +174,7 @@ func (s *session) confirmStop(name, question string) (string, error) {
 	if note := s.outboxNote(name); note != "" {
 		question = strings.TrimSpace(note) + "\n" + question
 	}
-	if err := render.Confirm(s.cmd, question); err != nil {
+	if err := s.Confirm(question); err != nil {
 		return "", err
 	}
 	return s.outboxNote(name), nil // the agent has kept syncing meanwhile
@@ -194,7 +182,7 @@ func (s *session) confirmStop(name, question string) (string, error) {
 
 // outboxNote returns a newline and a warning about the pact's outbox, or "" if that is empty.
 func (s *session) outboxNote(name string) string {
-	status, err := s.Status(s.ctx)
+	status, err := s.Status(s.Ctx)
 	if err != nil { // this must not keep a site from leaving
 		return "\nany edits in the outbox will not be delivered; they cannot be counted: " + render.OneLine(err.Error())
 	}
@@ -206,46 +194,44 @@ func (s *session) outboxNote(name string) string {
 
 func newRemove() *cobra.Command {
 	req := &adminv1.RemoveFromPactRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "remove PACT SITE... | PACT SITE/AGENT",
-		Short: "Remove members or an agent from a pact",
-		Long: "Propose to remove members from a pact. Only the remaining members must accept, if they are at least half of all.\n" +
-			"Removing one of your own site's agents needs no other site. The removed party keeps what it has received, and can\n" +
+	c := newCommand("remove PACT SITE... | PACT SITE/AGENT", "Remove members or an agent from a pact",
+		"Propose to remove members from a pact. Only the remaining members must accept, if they are at least half of all.\n"+
+			"Removing one of your own site's agents needs no other site. The removed party keeps what it has received, and can\n"+
 			"decrypt nothing that is written afterward. If only one member remains, the pact ends.",
-		Args: cobra.MinimumNArgs(2),
-	}, func(s *session, args []string) error {
-		before, self, err := s.get(args[0])
-		if err != nil {
-			return err
-		}
-		req.Pact, req.Sites = before.Name, args[1:]
-		if slices.ContainsFunc(req.Sites, func(name string) bool { return strings.Contains(name, "/") }) {
-			if len(req.Sites) > 1 {
-				return render.Usagef("name either sites or a single agent")
+		func(s *session, args []string) error {
+			before, self, err := s.get(args[0])
+			if err != nil {
+				return err
 			}
-			req.Sites, req.Agent = nil, args[1]
-		}
-		question := fmt.Sprintf("Remove %s from pact %s?", display.Join(args[1:]), before.Name)
-		var undelivered string
-		if len(req.Sites) > 0 && display.EndsWithout(before, len(req.Sites)) {
-			undelivered, err = s.confirmStop(before.Name, question+" That ends it permanently.")
-		} else {
-			err = render.Confirm(s.cmd, question)
-		}
-		if err != nil {
-			return err
-		}
-		webhooks := s.usesWebhooks(before.Name)
-		resp, err := s.RemoveFromPact(s.ctx, req)
-		if err != nil {
-			return err
-		}
-		summary := describeOutcome(resp.Pact, self, resp.Proposal.Number)
-		if resp.Pact.State != adminv1.PactState_PACT_STATE_ACTIVE { // else it syncs until the others have accepted
-			summary += undelivered + s.webhookNote(before.Name, webhooks)
-		}
-		return s.reportProposal(before, resp.Proposal, summary, resp)
-	})
+			req.Pact, req.Sites = before.Name, args[1:]
+			if slices.ContainsFunc(req.Sites, func(name string) bool { return strings.Contains(name, "/") }) {
+				if len(req.Sites) > 1 {
+					return render.Usagef("name either sites or a single agent")
+				}
+				req.Sites, req.Agent = nil, args[1]
+			}
+			question := fmt.Sprintf("Remove %s from pact %s?", display.Join(args[1:]), before.Name)
+			var undelivered string
+			if len(req.Sites) > 0 && display.EndsWithout(before, len(req.Sites)) {
+				undelivered, err = s.confirmStop(before.Name, question+" That ends it permanently.")
+			} else {
+				err = s.Confirm(question)
+			}
+			if err != nil {
+				return err
+			}
+			webhooks := s.usesWebhooks(before.Name)
+			resp, err := s.RemoveFromPact(s.Ctx, req)
+			if err != nil {
+				return err
+			}
+			summary := describeOutcome(resp.Pact, self, resp.Proposal.Number)
+			if resp.Pact.State != adminv1.PactState_PACT_STATE_ACTIVE { // else it syncs until the others have accepted
+				summary += undelivered + s.webhookNote(before.Name, webhooks)
+			}
+			return s.reportProposal(before, resp.Proposal, summary, resp)
+		})
+	c.Args = cobra.MinimumNArgs(2)
 	cmdutil.AddYesFlag(c)
 	addSharedReasonFlag(c, &req.Reason)
 	return c
@@ -253,41 +239,35 @@ func newRemove() *cobra.Command {
 
 func newRotate() *cobra.Command {
 	req := &adminv1.RotatePactKeysRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "rotate PACT",
-		Short: "Replace the keys with which this agent encrypts",
-		Long: "Replace the keys with which this agent encrypts its changes in a pact. Existing data is not encrypted again. The\n" +
+	c := newCommand("rotate PACT", "Replace the keys with which this agent encrypts",
+		"Replace the keys with which this agent encrypts its changes in a pact. Existing data is not encrypted again. The\n"+
 			"agent also does this by itself every 90 days, and whenever a member leaves, is removed or is revoked.",
-		Args: cobra.ExactArgs(1),
-	}, func(s *session, args []string) error {
-		req.Pact = args[0]
-		resp, err := s.RotatePactKeys(s.ctx, req)
-		if err != nil {
-			return err
-		}
-		return render.Done(s.cmd, "replaced this agent's keys in pact "+resp.Pact.Name+uploadNote(resp.Pact), "", resp.Pact)
-	})
+		func(s *session, args []string) error {
+			req.Pact = args[0]
+			resp, err := s.RotatePactKeys(s.Ctx, req)
+			if err != nil {
+				return err
+			}
+			return s.Done("replaced this agent's keys in pact "+resp.Pact.Name+uploadNote(resp.Pact), "", resp.Pact)
+		})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	return c
 }
 
 func newTrust() *cobra.Command {
 	req := &adminv1.RestoreTrustRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "trust PACT FINGERPRINT",
-		Short: "Share keys again with an agent that was revoked by mistake",
-		Long: "Once the hub has revoked an agent, this agent gives it no new keys, even if the hub admits it again. If the\n" +
-			"revocation was a mistake and the agent's keys are safe, this command undoes that. Confirm the fingerprint with\n" +
+	c := newCommand("trust PACT FINGERPRINT", "Share keys again with an agent that was revoked by mistake",
+		"Once the hub has revoked an agent, this agent gives it no new keys, even if the hub admits it again. If the\n"+
+			"revocation was a mistake and the agent's keys are safe, this command undoes that. Confirm the fingerprint with\n"+
 			"the partner first. If the keys were stolen, use entente pact invite --replace instead.",
-		Args: cobra.ExactArgs(2),
-	}, func(s *session, args []string) error {
-		req.Pact, req.Fingerprint = args[0], args[1]
-		resp, err := s.RestoreTrust(s.ctx, req)
-		if err != nil {
-			return err
-		}
-		return render.Done(s.cmd, "the agent with this fingerprint is trusted again, and can read your edits in pact "+resp.Pact.Name, "", resp.Pact)
-	})
+		func(s *session, args []string) error {
+			req.Pact, req.Fingerprint = args[0], args[1]
+			resp, err := s.RestoreTrust(s.Ctx, req)
+			if err != nil {
+				return err
+			}
+			return s.Done("the agent with this fingerprint is trusted again, and can read your edits in pact "+resp.Pact.Name, "", resp.Pact)
+		})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	return c
 }
@@ -295,29 +275,26 @@ func newTrust() *cobra.Command {
 func newErase() *cobra.Command {
 	req := &adminv1.ErasePactRequest{}
 	var localOnly bool
-	c := withAgent(&cobra.Command{
-		Use:   "erase PACT",
-		Short: "Erase the data of a pact that has ended",
-		Long: "Make the hub delete all data and keys of a pact that has ended, and delete this agent's copy. The records in your\n" +
-			"systems, the partners' copies, and the hub's earlier backups stay. The pact's name cannot be used again.\n" +
-			"If you have left a pact that others continue, delete your copy with --local. The command lists any webhook\n" +
+	c := newCommand("erase PACT", "Erase the data of a pact that has ended",
+		"Make the hub delete all data and keys of a pact that has ended, and delete this agent's copy. The records in your\n"+
+			"systems, the partners' copies, and the hub's earlier backups stay. The pact's name cannot be used again.\n"+
+			"If you have left a pact that others continue, delete your copy with --local. The command lists any webhook\n"+
 			"that is left in your systems.",
-		Args: cobra.ExactArgs(1),
-	}, func(s *session, args []string) error {
-		req.Pact, req.Hub, req.Local = args[0], !localOnly, true
-		where := "at the hub and at this agent"
-		if localOnly {
-			where = "at this agent"
-		}
-		if err := render.Confirm(s.cmd, fmt.Sprintf("Permanently erase the data of pact %s %s?", req.Pact, where)); err != nil {
-			return err
-		}
-		resp, err := s.ErasePact(s.ctx, req)
-		if err != nil {
-			return err
-		}
-		return render.Done(s.cmd, fmt.Sprintf("erased pact %s %s%s", req.Pact, where, uploadNote(resp.Pact)+s.webhookNote(req.Pact, false)), "", resp.Pact)
-	})
+		func(s *session, args []string) error {
+			req.Pact, req.Hub, req.Local = args[0], !localOnly, true
+			where := "at the hub and at this agent"
+			if localOnly {
+				where = "at this agent"
+			}
+			if err := s.Confirm(fmt.Sprintf("Permanently erase the data of pact %s %s?", req.Pact, where)); err != nil {
+				return err
+			}
+			resp, err := s.ErasePact(s.Ctx, req)
+			if err != nil {
+				return err
+			}
+			return s.Done(fmt.Sprintf("erased pact %s %s%s", req.Pact, where, uploadNote(resp.Pact)+s.webhookNote(req.Pact, false)), "", resp.Pact)
+		})
 	c.Flags().BoolVar(&localOnly, "local", false, "erase only this agent's copy")
 	cmdutil.AddYesFlag(c)
 	cmdutil.AddReasonFlag(c, &req.Reason)

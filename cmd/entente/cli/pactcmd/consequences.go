@@ -37,7 +37,7 @@ func (s *session) writeNewHub(w io.Writer, d display.Difference) {
 	if d.NewHub == "" {
 		return
 	}
-	status, err := s.Status(s.ctx)
+	status, err := s.Status(s.Ctx)
 	if err != nil {
 		render.Linef(w, "WARNING: cannot look up the address of the new hub: %s", err.Error())
 		return
@@ -54,7 +54,7 @@ func (s *session) writeNewHub(w io.Writer, d display.Difference) {
 // warnOfMisfits names the systems whose binding files do not fit a pact document, and returns whether
 // there are any.
 func (s *session) warnOfMisfits(w io.Writer, document []byte) bool {
-	resp, err := s.CheckPactBindings(s.ctx, &adminv1.CheckPactBindingsRequest{Document: document})
+	resp, err := s.CheckPactBindings(s.Ctx, &adminv1.CheckPactBindingsRequest{Document: document})
 	if err != nil {
 		render.Linef(w, "WARNING: cannot check whether your bindings fit this version: %s", err.Error())
 	}
@@ -84,7 +84,7 @@ func warnOfDuplicates(w io.Writer, pacts []*adminv1.PactInfo, name string) {
 func (s *session) checkCurrent(file string, terms *pact.Pact, info *adminv1.PactInfo) error {
 	if !display.IsCurrent(terms, info) {
 		return render.Usagef("%s has version %d, but version %d of pact %s is active, so the file may undo other changes; get a current file with %s, and repeat your edits in it",
-			file, terms.Version, info.Active.Number, info.Name, s.command("pact show", info.Name, "--document"))
+			file, terms.Version, info.Active.Number, info.Name, s.CommandLine("pact show", info.Name, "--document"))
 	}
 	return nil
 }

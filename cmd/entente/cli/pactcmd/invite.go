@@ -37,23 +37,20 @@ type inviteFlags struct {
 
 func newInvite() *cobra.Command {
 	var f inviteFlags
-	c := withAgent(&cobra.Command{
-		Use:   "invite SITE",
-		Short: "Invite a site to a new or existing pact",
-		Long: "Invite a site to a pact, and print the code that it needs to accept. Give the code to the partner directly, and not\n" +
-			"through the hub's operator: it proves to each of you that the other's keys are genuine. It works once.\n" +
-			"Under entente up, the code also admits the partner to your hub, so that it only needs to run entente up CODE.\n" +
-			"\n" +
-			"Each partner gets a new pact, which takes effect when it accepts. --pact is a pact file or a built-in pact\n" +
-			"(" + strings.Join(builtin.Names(), ", ") + ").\n" +
-			"\n" +
-			"With --add-member, the site joins one of this agent's pacts instead, and gets the records of all its members. They\n" +
-			"must accept too.\n" +
-			"\n" +
-			"To add a second agent to your own site, give your site as SITE. To replace the keys of a member that has run\n" +
+	c := newCommand("invite SITE", "Invite a site to a new or existing pact",
+		"Invite a site to a pact, and print the code that it needs to accept. Give the code to the partner directly, and not\n"+
+			"through the hub's operator: it proves to each of you that the other's keys are genuine. It works once.\n"+
+			"Under entente up, the code also admits the partner to your hub, so that it only needs to run entente up CODE.\n"+
+			"\n"+
+			"Each partner gets a new pact, which takes effect when it accepts. --pact is a pact file or a built-in pact\n"+
+			"("+strings.Join(builtin.Names(), ", ")+").\n"+
+			"\n"+
+			"With --add-member, the site joins one of this agent's pacts instead, and gets the records of all its members. They\n"+
+			"must accept too.\n"+
+			"\n"+
+			"To add a second agent to your own site, give your site as SITE. To replace the keys of a member that has run\n"+
 			"entente agent init --rekey with its recovery key, add --replace.",
-		Args: cobra.ExactArgs(1),
-	}, f.run)
+		f.run)
 	flags := c.Flags()
 	flags.StringVar(&f.pact, "pact", "", "built-in pact, pact file or existing pact (default: "+builtin.Ticket+", or the agent's only pact where an existing one is needed)")
 	flags.BoolVar(&f.addMember, "add-member", false, "add the site to an existing pact, whose records it then gets from all members")
@@ -82,7 +79,7 @@ func (f *inviteFlags) run(s *session, args []string) error {
 	if err != nil {
 		return err
 	}
-	pacts, err := s.Pacts(s.ctx)
+	pacts, err := s.Pacts(s.Ctx)
 	if err != nil {
 		return err
 	}
@@ -108,7 +105,7 @@ func (f *inviteFlags) run(s *session, args []string) error {
 	}
 	if f.save.Path != "" {
 		if err := f.save.Write(code); err != nil {
-			return fmt.Errorf("%w; cancel the invitation with %s, and invite again", err, s.command("pact cancel", inv.Pact, inv.Id))
+			return fmt.Errorf("%w; cancel the invitation with %s, and invite again", err, s.CommandLine("pact cancel", inv.Pact, inv.Id))
 		}
 		resp.Code, code = "", "(in "+f.save.Path+")"
 	}
@@ -141,7 +138,7 @@ func (f *inviteFlags) run(s *session, args []string) error {
 	}
 	writeWarnings(&warning, warnings)
 	note = strings.TrimSpace(note + "\n" + warning.String())
-	return render.Show(s.cmd, render.Result{OK: true, Summary: strings.TrimSpace(summary + "\n" + note), Result: resp}, func(w *render.Text) {
+	return render.Show(s.Command, render.Result{OK: true, Summary: strings.TrimSpace(summary + "\n" + note), Result: resp}, func(w *render.Text) {
 		fmt.Fprintf(w, "%s, which shares:\n\n", summary)
 		writeSharing(w, offered, crdt.Site(self.Site))
 		if binding != nil {
@@ -166,7 +163,7 @@ func (f *inviteFlags) setHubAddress(s *session) (string, error) {
 	if f.hubAddress == "" {
 		return "", nil
 	}
-	resp, err := s.UpdateSettings(s.ctx, &adminv1.UpdateSettingsRequest{Section: admin.SectionAddress, Values: map[string]string{admin.KeyPublicAddress: f.hubAddress}})
+	resp, err := s.UpdateSettings(s.Ctx, &adminv1.UpdateSettingsRequest{Section: admin.SectionAddress, Values: map[string]string{admin.KeyPublicAddress: f.hubAddress}})
 	if len(resp.GetProblems()) > 0 {
 		return "", render.Usagef("--hub-address: %s", resp.Problems[0].Message)
 	}
@@ -200,8 +197,8 @@ func (f *inviteFlags) create(s *session, terms *pact.Pact, pacts []*adminv1.Pact
 		if err != nil {
 			return nil, nil, err
 		}
-		if !warned && authoring.PrintWarnings(s.cmd, binding.GetWarnings()) {
-			if err := render.Confirm(s.cmd, "Invite "+f.request.Site+" with this binding?"); err != nil {
+		if !warned && authoring.PrintWarnings(s.Command, binding.GetWarnings()) {
+			if err := s.Confirm("Invite " + f.request.Site + " with this binding?"); err != nil {
 				return nil, nil, err
 			}
 			warned = true
@@ -209,7 +206,7 @@ func (f *inviteFlags) create(s *session, terms *pact.Pact, pacts []*adminv1.Pact
 		if f.request.Pact == "" {
 			f.request.Document = terms.Encode()
 		}
-		resp, err := s.CreateInvitation(s.ctx, &f.request)
+		resp, err := s.CreateInvitation(s.Ctx, &f.request)
 		if adminrpc.CodeOf(err) != "pact.name_taken" {
 			return resp, binding, err
 		}
@@ -287,7 +284,7 @@ func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, 
 	}
 	switch info := lists.FindBy(pacts, (*adminv1.PactInfo).GetName, string(terms.Name)); {
 	case f.addMember && info == nil:
-		return nil, render.Usagef("--add-member: this agent has no active pact %s; see %s", terms.Name, s.command("pact list"))
+		return nil, render.Usagef("--add-member: this agent has no active pact %s; see %s", terms.Name, s.CommandLine("pact list"))
 	case f.needsActivePact(string(self)) && info != nil && isFile(f.pact):
 		return terms, s.checkCurrent(f.pact, terms, info)
 	}
@@ -296,29 +293,26 @@ func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, 
 
 func newCancel() *cobra.Command {
 	req := &adminv1.CancelInvitationRequest{}
-	c := withAgent(&cobra.Command{
-		Use:   "cancel PACT [INVITATION]",
-		Short: "Cancel an invitation",
-		Long: "Cancel an invitation, so that its code no longer works. INVITATION is the ID that entente pact show prints. It may\n" +
-			"be left out if this site has only one open invitation to the pact. For an invitation that has lapsed, the command\n" +
+	c := newCommand("cancel PACT [INVITATION]", "Cancel an invitation",
+		"Cancel an invitation, so that its code no longer works. INVITATION is the ID that entente pact show prints. It may\n"+
+			"be left out if this site has only one open invitation to the pact. For an invitation that has lapsed, the command\n"+
 			"dismisses the notice. If the site has accepted and waits for other members, this site's signature is withdrawn.",
-		Args: cobra.RangeArgs(1, 2),
-	}, func(s *session, args []string) error {
-		req.Pact, req.Id = args[0], cmdutil.OptionalArg(args, 1)
-		return s.cancel(req)
-	})
+		func(s *session, args []string) error {
+			req.Pact, req.Id = args[0], cmdutil.OptionalArg(args, 1)
+			return s.cancel(req)
+		})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	return c
 }
 
 func (s *session) cancel(req *adminv1.CancelInvitationRequest) error {
-	resp, err := s.CancelInvitation(s.ctx, req)
+	resp, err := s.CancelInvitation(s.Ctx, req)
 	if err != nil {
 		return err
 	}
 	inv := resp.Invitation
 	if inv == nil {
-		return render.Done(s.cmd, "dismissed the notice about the lapsed invitation to pact "+req.Pact, "", nil)
+		return s.Done("dismissed the notice about the lapsed invitation to pact "+req.Pact, "", nil)
 	}
 	summary := fmt.Sprintf("canceled the invitation of %s to pact %s", inv.Site, inv.Pact)
 	info, _, _ := s.get(inv.Pact) // nil if the pact consisted only of the invitation
@@ -331,8 +325,8 @@ func (s *session) cancel(req *adminv1.CancelInvitationRequest) error {
 	}
 	for _, a := range info.GetActive().GetAgents() {
 		if a.Site == inv.Site && a.Revoked {
-			summary += fmt.Sprintf("\nagent %s stays revoked and gets no new keys; if its keys are safe, run: %s", display.AgentName(a), s.command("pact trust", inv.Pact, a.Fingerprint))
+			summary += fmt.Sprintf("\nagent %s stays revoked and gets no new keys; if its keys are safe, run: %s", display.AgentName(a), s.CommandLine("pact trust", inv.Pact, a.Fingerprint))
 		}
 	}
-	return render.Done(s.cmd, summary, "", inv)
+	return s.Done(summary, "", inv)
 }

@@ -16,7 +16,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
@@ -37,29 +36,20 @@ func New() *cobra.Command {
 }
 
 // session is one run of a command, with its agent.
-type session struct {
-	*admin.API
-	cmd *cobra.Command
-	ctx context.Context
-}
+type session struct{ *agentcmd.Session }
 
-// withAgent adds the flags that select an agent to c, and makes c call run.
-func withAgent(c *cobra.Command, run func(s *session, args []string) error, nameKeys ...string) *cobra.Command {
-	return agentcmd.WithAPI(c, func(api *admin.API, args []string) error { return run(&session{api, c, c.Context()}, args) }, nameKeys...)
+// newCommand is agentcmd.NewCommand with a session of this package.
+func newCommand(use, short, long string, run func(s *session, args []string) error, nameKeys ...string) *cobra.Command {
+	return agentcmd.NewCommand(use, short, long, func(s *agentcmd.Session, args []string) error { return run(&session{s}, args) }, nameKeys...)
 }
 
 func addSharedReasonFlag(c *cobra.Command, reason *string) {
 	c.Flags().StringVar(reason, "reason", "", "reason to record in the audit log; the other members and the hub can read it too")
 }
 
-// command returns the shell command line that runs "entente NAME ARGS..." on this agent.
-func (s *session) command(name string, args ...string) string {
-	return render.Command(s.cmd, "entente "+name+render.QuoteAll(args))
-}
-
 // get returns a pact and this agent. name may be empty if the agent has only one pact.
 func (s *session) get(name string) (*adminv1.PactInfo, *adminv1.PactAgent, error) {
-	resp, err := s.GetPact(s.ctx, &adminv1.GetPactRequest{Pact: name})
+	resp, err := s.GetPact(s.Ctx, &adminv1.GetPactRequest{Pact: name})
 	return resp.GetPact(), resp.GetSelf(), err
 }
 
@@ -70,7 +60,7 @@ const activationWait = 5 * time.Second
 // awaitActive returns the pact once its version is at least number and it is active, or else its
 // state after activationWait.
 func (s *session) awaitActive(info *adminv1.PactInfo, number uint32) *adminv1.PactInfo {
-	ctx, cancel := context.WithTimeout(s.ctx, activationWait)
+	ctx, cancel := context.WithTimeout(s.Ctx, activationWait)
 	defer cancel()
 	for (info.Active.GetNumber() < number || info.State != adminv1.PactState_PACT_STATE_ACTIVE) && !awaitsPerson(info) && retry.Sleep(ctx, 50*time.Millisecond) {
 		if newer, _, err := s.get(info.Name); err == nil { // the change was made, so an error must not fail the command

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -46,7 +47,7 @@ func (a *fakeAgent) expect(t *testing.T, want string, run func(*session) error) 
 	c := &cobra.Command{}
 	c.SetOut(&out)
 	c.Flags().Bool("yes", true, "")
-	if err := run(&session{&admin.API{AgentServiceClient: a, PactServiceClient: a}, c, t.Context()}); err != nil {
+	if err := run(&session{&agentcmd.Session{API: &admin.API{AgentServiceClient: a, PactServiceClient: a}, Command: c, Ctx: t.Context()}}); err != nil {
 		out.WriteString(err.Error())
 	}
 	if !strings.Contains(out.String(), want) {
@@ -81,7 +82,7 @@ func TestProposalsAreUnknownWithoutTheHub(t *testing.T) {
 		func(s *session) error { return new(acceptFlags).acceptProposal(s, "ticket") },
 		func(s *session) error { return s.diffProposals(a.info) },
 		func(s *session) error {
-			return render.Show(s.cmd, nil, func(w *render.Text) { writeList(w, []*adminv1.PactInfo{a.info}) })
+			return render.Show(s.Command, nil, func(w *render.Text) { writeList(w, []*adminv1.PactInfo{a.info}) })
 		},
 	} {
 		a.expect(t, "hub.unreachable: down", run)

@@ -20,30 +20,28 @@ import (
 const optionalPactHelp = "PACT may be left out if the agent has only one."
 
 func newList() *cobra.Command {
-	return withAgent(&cobra.Command{
-		Use:     "list",
-		Aliases: []string{"ls"},
-		Short:   "List the agent's pacts",
-		Long:    "List the agent's pacts with their members and open proposals, and print the fingerprint of the agent's keys.",
-		Args:    cobra.NoArgs,
-	}, func(s *session, _ []string) error {
-		pacts, err := s.Pacts(s.ctx)
-		if err != nil {
-			return err
-		}
-		self, err := s.self()
-		if err != nil {
-			return err
-		}
-		return render.Show(s.cmd, pacts, func(w *render.Text) {
-			writeList(w, pacts)
-			fmt.Fprintf(w, "this agent is %s, with the fingerprint %s\nread aloud: %s\n", display.AgentName(self), self.Fingerprint, display.Words(self.Fingerprint))
-		})
-	}, "name")
+	c := newCommand("list", "List the agent's pacts",
+		"List the agent's pacts with their members and open proposals, and print the fingerprint of the agent's keys.",
+		func(s *session, _ []string) error {
+			pacts, err := s.Pacts(s.Ctx)
+			if err != nil {
+				return err
+			}
+			self, err := s.self()
+			if err != nil {
+				return err
+			}
+			return render.Show(s.Command, pacts, func(w *render.Text) {
+				writeList(w, pacts)
+				fmt.Fprintf(w, "this agent is %s, with the fingerprint %s\nread aloud: %s\n", display.AgentName(self), self.Fingerprint, display.Words(self.Fingerprint))
+			})
+		}, "name")
+	c.Aliases = []string{"ls"}
+	return c
 }
 
 func (s *session) self() (*adminv1.PactAgent, error) {
-	resp, err := s.ListPacts(s.ctx, &adminv1.ListPactsRequest{PageSize: 1})
+	resp, err := s.ListPacts(s.Ctx, &adminv1.ListPactsRequest{PageSize: 1})
 	return resp.GetSelf(), err
 }
 
@@ -82,31 +80,28 @@ func writeList(w *render.Text, pacts []*adminv1.PactInfo) {
 
 func newShow() *cobra.Command {
 	var document bool
-	c := withAgent(&cobra.Command{
-		Use:   "show [PACT]",
-		Short: "Show a pact's fields, members, fingerprints and history",
-		Long: "Show what a pact shares and in which direction, the fingerprints of its members, who signed each version, and the\n" +
-			"open proposals and invitations. With --document, print the active version as a pact file, which you can edit and\n" +
-			"pass to entente pact propose.\n" + optionalPactHelp,
-		Args: cobra.MaximumNArgs(1),
-	}, func(s *session, args []string) error {
-		info, self, err := s.get(cmdutil.OptionalArg(args, 0))
-		if err != nil {
+	c := newCommand("show [PACT]", "Show a pact's fields, members, fingerprints and history",
+		"Show what a pact shares and in which direction, the fingerprints of its members, who signed each version, and the\n"+
+			"open proposals and invitations. With --document, print the active version as a pact file, which you can edit and\n"+
+			"pass to entente pact propose.\n"+optionalPactHelp,
+		func(s *session, args []string) error {
+			info, self, err := s.get(cmdutil.OptionalArg(args, 0))
+			if err != nil {
+				return err
+			}
+			if !document {
+				return render.Show(s.Command, info, func(w *render.Text) { s.writePact(w, info, self) })
+			}
+			if info.Active == nil {
+				return render.Usagef("%s, so it has no version yet", display.DescribeState(info))
+			}
+			terms, err := display.Terms(info.Active)
+			if err != nil {
+				return err
+			}
+			_, err = s.OutOrStdout().Write(pactfile.Format(terms)) // Format escapes control characters
 			return err
-		}
-		if !document {
-			return render.Show(s.cmd, info, func(w *render.Text) { s.writePact(w, info, self) })
-		}
-		if info.Active == nil {
-			return render.Usagef("%s, so it has no version yet", display.DescribeState(info))
-		}
-		terms, err := display.Terms(info.Active)
-		if err != nil {
-			return err
-		}
-		_, err = s.cmd.OutOrStdout().Write(pactfile.Format(terms)) // Format escapes control characters
-		return err
-	})
+		})
 	c.Flags().BoolVar(&document, "document", false, "print only the active version, as a pact file")
 	return c
 }
@@ -132,7 +127,7 @@ func (s *session) writePact(w *render.Text, info *adminv1.PactInfo, self *adminv
 		render.Linef(w, "%s: %s", n.Code, n.Message)
 	}
 	if slices.ContainsFunc(info.Proposals, (*adminv1.PactVersion).GetNeedsAcceptance) {
-		render.Next(w, s.command("pact diff", info.Name))
+		render.Next(w, s.CommandLine("pact diff", info.Name))
 	}
 }
 
@@ -163,25 +158,24 @@ func writeActive(w *render.Text, info *adminv1.PactInfo, self *adminv1.PactAgent
 }
 
 func newDiff() *cobra.Command {
-	return withAgent(&cobra.Command{
-		Use:   "diff [PACT | FILE] [VERSION]",
-		Short: "Show what a proposal, a version or a pact file changes",
-		Long: "Compare the open proposals of a pact with its active version. With a version number, show what that version\n" +
-			"changed. With a pact file, compare the file with the active version.\n" + optionalPactHelp,
-		Args: cobra.MaximumNArgs(2),
-	}, func(s *session, args []string) error {
-		if len(args) == 1 && isFile(args[0]) {
-			return s.diffFile(args[0])
-		}
-		info, _, err := s.get(cmdutil.OptionalArg(args, 0))
-		if err != nil {
-			return err
-		}
-		if len(args) == 2 {
-			return s.diffVersion(info, args[1])
-		}
-		return s.diffProposals(info)
-	})
+	c := newCommand("diff [PACT | FILE] [VERSION]", "Show what a proposal, a version or a pact file changes",
+		"Compare the open proposals of a pact with its active version. With a version number, show what that version\n"+
+			"changed. With a pact file, compare the file with the active version.\n"+optionalPactHelp,
+		func(s *session, args []string) error {
+			if len(args) == 1 && isFile(args[0]) {
+				return s.diffFile(args[0])
+			}
+			info, _, err := s.get(cmdutil.OptionalArg(args, 0))
+			if err != nil {
+				return err
+			}
+			if len(args) == 2 {
+				return s.diffVersion(info, args[1])
+			}
+			return s.diffProposals(info)
+		})
+	c.Args = cobra.MaximumNArgs(2)
+	return c
 }
 
 func (s *session) diffFile(file string) error {
@@ -203,9 +197,9 @@ func (s *session) diffFile(file string) error {
 	if d.Warnings, err = display.PactWarnings(info.History, terms); err != nil {
 		return err
 	}
-	return render.Show(s.cmd, []difference{d}, func(w *render.Text) {
+	return render.Show(s.Command, []difference{d}, func(w *render.Text) {
 		if d.write(w); len(d.Changes) > 0 {
-			render.Next(w, s.command("pact propose", file))
+			render.Next(w, s.CommandLine("pact propose", file))
 		}
 	})
 }
@@ -221,7 +215,7 @@ func (s *session) diffVersion(info *adminv1.PactInfo, number string) error {
 		if err != nil {
 			return err
 		}
-		return render.Show(s.cmd, []difference{d}, func(w *render.Text) { d.write(w) })
+		return render.Show(s.Command, []difference{d}, func(w *render.Text) { d.write(w) })
 	}
 	return render.Usagef("version %q of pact %s has not taken effect; to see the proposals, leave out the version", number, info.Name)
 }
@@ -238,14 +232,14 @@ func (s *session) diffProposals(info *adminv1.PactInfo) error {
 			return err
 		}
 	}
-	return render.Show(s.cmd, differences, func(w *render.Text) {
+	return render.Show(s.Command, differences, func(w *render.Text) {
 		if len(open) == 0 {
 			fmt.Fprintf(w, "pact %s has no open proposals\n", info.Name)
 		}
 		for i, v := range open {
 			differences[i].write(w)
 			if fmt.Fprintln(w, describeProgress(v)); v.NeedsAcceptance {
-				render.Next(w, s.command("pact accept", info.Name, "--confirm", short(v.Hash)))
+				render.Next(w, s.CommandLine("pact accept", info.Name, "--confirm", short(v.Hash)))
 			}
 		}
 	})

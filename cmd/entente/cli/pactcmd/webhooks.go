@@ -17,7 +17,7 @@ const webhookWait = 15 * time.Second
 
 // usesWebhooks reports whether a connection of a running pact has webhooks.
 func (s *session) usesWebhooks(pact string) bool {
-	status, _ := s.Status(s.ctx) // webhookNote reports a failure
+	status, _ := s.Status(s.Ctx) // webhookNote reports a failure
 	return slices.ContainsFunc(status.GetSystems(), func(system *adminv1.SystemStatus) bool {
 		return system.Pact == pact && slices.ContainsFunc(status.Connections, func(c *adminv1.ConnectionStatus) bool {
 			return c.Connection == system.Connection && c.Webhooks != nil
@@ -30,7 +30,7 @@ func (s *session) usesWebhooks(pact string) bool {
 func (s *session) webhookNote(pact string, used bool) string {
 	const unknown = "\nrun entente status to see whether a webhook of the pact is left"
 	for deadline := time.Now().Add(webhookWait); ; {
-		status, err := s.Status(s.ctx)
+		status, err := s.Status(s.Ctx)
 		if err != nil {
 			return unknown
 		}
@@ -46,7 +46,7 @@ func (s *session) webhookNote(pact string, used bool) string {
 			return "\nthe registered webhooks that no other binding needs are deleted; delete any that you created by hand for this pact"
 		case !pending:
 			return note
-		case time.Now().After(deadline) || !retry.Sleep(s.ctx, 100*time.Millisecond):
+		case time.Now().After(deadline) || !retry.Sleep(s.Ctx, 100*time.Millisecond):
 			return note + unknown
 		}
 	}

@@ -75,10 +75,8 @@ type up struct {
 func New() *cobra.Command {
 	var u up
 	var logs cmdutil.LogFlags
-	c := &cobra.Command{
-		Use:   "up [CODE]",
-		Short: "Run Entente on this machine, and print the link to its console",
-		Long: `Run a hub, an agent and the web console in one process, and print the link to the console. They listen
+	c := cmdutil.NewCommand("up [CODE]", "Run Entente on this machine, and print the link to its console",
+		`Run a hub, an agent and the web console in one process, and print the link to the console. They listen
 only on this machine. The first run sets up the directory, and writes a recovery file for you to keep.
 Later runs continue. The other commands work in the same directory.
 
@@ -86,21 +84,20 @@ If a partner has invited you, give its CODE, or - to read that from standard inp
 the invitation. In an empty directory, the agent uses your partner's hub and gets its name from the code.
 
 Every hour, an encrypted backup is written to the subdirectory backups. Copy that to another machine. If
-this one is lost, pass the copy and the recovery file to --restore and --recovery-key-file.`,
-		Args: cobra.ArbitraryArgs, // an e-mail program may have wrapped the code
-		RunE: func(c *cobra.Command, args []string) (err error) {
-			if err := u.readCode(c, args); err != nil {
-				return err
-			}
-			if u.log, err = logs.Logger(c.ErrOrStderr()); err != nil {
-				return err
-			}
-			u.out, u.isService = c.OutOrStdout(), c.Flag("service").Changed
-			if u.install {
-				return u.installService(c)
-			}
-			return u.run(c, u.runAgent)
-		},
+this one is lost, pass the copy and the recovery file to --restore and --recovery-key-file.`)
+	c.Args = cobra.ArbitraryArgs // an e-mail program may have wrapped the code
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		if err := u.readCode(c, args); err != nil {
+			return err
+		}
+		if u.log, err = logs.Logger(c.ErrOrStderr()); err != nil {
+			return err
+		}
+		u.out, u.isService = c.OutOrStdout(), c.Flag("service").Changed
+		if u.install {
+			return u.installService(c)
+		}
+		return u.run(c, u.runAgent)
 	}
 	flags := c.Flags()
 	flags.StringVar(&u.dir, "dir", ".", "directory for the configuration, the data and the backups")
