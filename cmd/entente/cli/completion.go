@@ -15,8 +15,8 @@ func newCompletion() *cobra.Command {
 		"powershell": func(c *cobra.Command) error { return c.Root().GenPowerShellCompletionWithDesc(c.OutOrStdout()) },
 	}
 	c := cmdutil.NewCommand("completion bash|zsh|fish|powershell", "Print a shell completion script",
-		"Print a script that completes commands, flags, and the names of contexts, systems and pacts. Load it in your\n"+
-			"shell's profile, for example with: source <(entente completion bash).")
+		`Print a script that completes commands, flags, and the names of contexts, systems and pacts. Load it in your
+shell's profile, for example with: source <(entente completion bash).`)
 	c.Args = cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs)
 	c.ValidArgs = lists.SortedKeys(shells)
 	c.RunE = func(c *cobra.Command, args []string) error { return shells[args[0]](c) }

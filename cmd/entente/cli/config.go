@@ -18,8 +18,8 @@ import (
 
 func newConfig() *cobra.Command {
 	return cmdutil.NewGroup("config", "Validate and inspect configuration files",
-		"Validate and inspect the YAML files of agents, hub nodes, pacts and bindings. These commands need no\n"+
-			"running agent.",
+		`Validate and inspect the YAML files of agents, hub nodes, pacts and bindings. These commands need no
+running agent.`,
 		append(authoring.ConfigCommands(), newConfigShow())...)
 }
 
@@ -27,9 +27,9 @@ func newConfigShow() *cobra.Command {
 	var file string
 	var origin bool
 	c := cmdutil.NewCommand("show", "Print the effective settings of an agent or hub node",
-		"Print the effective settings of an agent or hub node. Environment variables override the file\n"+
-			"(ENTENTE_HUB_ADDRESSES sets hub.addresses), and the file overrides the defaults. Secrets are shown as ***. No\n"+
-			"other file is read.")
+		`Print the effective settings of an agent or hub node. Environment variables override the file
+(ENTENTE_HUB_ADDRESSES sets hub.addresses), and the file overrides the defaults. Secrets are shown as ***. No
+other file is read.`)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		file, err := findConfig(file)
 		if err != nil {

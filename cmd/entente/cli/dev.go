@@ -52,12 +52,12 @@ func newDev() *cobra.Command {
 	var f devFlags
 	var logs cmdutil.LogFlags
 	c := cmdutil.NewCommand("dev", "Run a demo: a hub, two agents and two simulated systems",
-		"Run a hub and two companies, Acme and Globex, in this process, on loopback. Each has a system, and an agent\n"+
-			"with its console. Acme's system is called the tracker, and Globex's the desk. The command prints the address of\n"+
-			"a start page with both systems, links to the consoles and a guided tour.\n"+
-			"Both systems are simulators of the vendors' APIs, by default of Jira and ServiceNow. They are\n"+
-			"synced through the built-in pacts that both support: ticket, contact, or catalog and order.\n"+
-			"Nothing is written outside a temporary directory, which is removed at the end. Only one demo runs at a time.")
+		`Run a hub and two companies, Acme and Globex, in this process, on loopback. Each has a system, and an agent
+with its console. Acme's system is called the tracker, and Globex's the desk. The command prints the address of
+a start page with both systems, links to the consoles and a guided tour.
+Both systems are simulators of the vendors' APIs, by default of Jira and ServiceNow. They are
+synced through the built-in pacts that both support: ticket, contact, or catalog and order.
+Nothing is written outside a temporary directory, which is removed at the end. Only one demo runs at a time.`)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		log, err := logs.Logger(c.ErrOrStderr())
 		if err != nil {

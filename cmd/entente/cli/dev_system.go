@@ -18,8 +18,8 @@ func newDevSystem() *cobra.Command {
 	var name string
 	var o demo.SimulatorOptions
 	c := cmdutil.NewCommand("system --connector NAME", "Run one simulated system, for an agent in another process",
-		"Run a simulator of a vendor's API on loopback, with a web page for its users, and print its credentials and\n"+
-			"connection settings. It starts empty, and its data is lost when it stops, unless it has a --data-file.")
+		`Run a simulator of a vendor's API on loopback, with a web page for its users, and print its credentials and
+connection settings. It starts empty, and its data is lost when it stops, unless it has a --data-file.`)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		s, err := demo.OpenSimulator(name, o)
 		if err != nil {

@@ -12,8 +12,8 @@ import (
 
 func newExplain() *cobra.Command {
 	c := cmdutil.NewCommand("explain [CODE]", "Explain an error code",
-		"Explain an error or hold code: what it means, who can fix it, whether it is retried, what happens to the data,\n"+
-			"and what to do next. Without CODE, list all codes. This command works offline.")
+		`Explain an error or hold code: what it means, who can fix it, whether it is retried, what happens to the data,
+and what to do next. Without CODE, list all codes. This command works offline.`)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			all := codes.All()

@@ -48,13 +48,13 @@ func newRoot(streams Streams) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "entente",
 		Short: "Two-way sync for business systems across companies",
-		Long: "Entente syncs tickets and other records in both directions between the systems of different companies.\n" +
-			"\n" +
-			"Each company (a site) runs an agent next to its own systems. Agents exchange changes through a hub. A pact\n" +
-			"defines the shared fields, and each site's binding maps them to its own system.\n" +
-			"\n" +
-			"To sync your own systems, run entente up. To see a demo that needs no accounts, run entente dev.\n" +
-			"See " + render.RepositoryURL + "docs/index.md for the documentation.",
+		Long: `Entente syncs tickets and other records in both directions between the systems of different companies.
+
+Each company (a site) runs an agent next to its own systems. Agents exchange changes through a hub. A pact
+defines the shared fields, and each site's binding maps them to its own system.
+
+To sync your own systems, run entente up. To see a demo that needs no accounts, run entente dev.
+See ` + render.RepositoryURL + "docs/index.md for the documentation.",
 		Example:       "  entente dev",
 		Version:       readVersion().String(),
 		SilenceErrors: true,

@@ -23,10 +23,10 @@ func newAgentRun() *cobra.Command {
 	var logs cmdutil.LogFlags
 	var record cmdutil.RecordFlag
 	c := cmdutil.NewCommand("run", "Run an agent",
-		"Run an agent in the foreground. It connects to its hub and its systems, and listens for webhooks only if they\n"+
-			"are configured. Configuration errors are reported with line and column before any connection is made. Changed\n"+
-			"files apply without a restart; see entente agent reload. On SIGTERM, the agent finishes the writes in progress\n"+
-			"and exits.")
+		`Run an agent in the foreground. It connects to its hub and its systems, and listens for webhooks only if they
+are configured. Configuration errors are reported with line and column before any connection is made. Changed
+files apply without a restart; see entente agent reload. On SIGTERM, the agent finishes the writes in progress
+and exits.`)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		log, err := logs.Logger(c.ErrOrStderr())
 		if err != nil {

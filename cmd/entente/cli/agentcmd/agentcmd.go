@@ -24,8 +24,8 @@ func NewAgent() *cobra.Command {
 // NewBinding returns "entente binding".
 func NewBinding() *cobra.Command {
 	return cmdutil.NewGroup("binding", "Create, test, plan and apply bindings",
-		"Create, test, plan and apply bindings. A binding maps the fields of one of your systems to the fields of a\n"+
-			"pact. It is private to your site.",
+		`Create, test, plan and apply bindings. A binding maps the fields of one of your systems to the fields of a
+pact. It is private to your site.`,
 		newPlan(), newApply(), newBindingList(), newBindingShow(), newBindingRollback())
 }
 

@@ -13,9 +13,9 @@ import (
 func newAudit() *cobra.Command {
 	req := &adminv1.ListAuditEventsRequest{}
 	c := NewCommand("audit", "Show who accepted, changed, paused, released or revoked what",
-		"Show the agent's audit log, oldest first. It has the actions of this site's operators, the partners' changes to\n"+
-			"pacts, revocations and key rotations. It contains no field values. To export it, use -o jsonl, or copy the\n"+
-			"file audit.jsonl from the agent's data directory.",
+		`Show the agent's audit log, oldest first. It has the actions of this site's operators, the partners' changes to
+pacts, revocations and key rotations. It contains no field values. To export it, use -o jsonl, or copy the
+file audit.jsonl from the agent's data directory.`,
 		func(c *Session, _ []string) error {
 			events, err := c.AuditEvents(c.Ctx, req)
 			if err != nil {

@@ -15,8 +15,8 @@ import (
 
 func newBackfill() *cobra.Command {
 	return cmdutil.NewGroup("backfill", "Sync the records that already exist in a system",
-		"Sync the records that already exist in a system, in a background job. Live edits have priority over the job.\n"+
-			"The job creates no duplicates and continues after a restart.",
+		`Sync the records that already exist in a system, in a background job. Live edits have priority over the job.
+The job creates no duplicates and continues after a restart.`,
 		newBackfillStart(), newResync(), newBackfillStatus(),
 		newSetJobState("pause", "Pause a backfill or resync", adminv1.Scan_STATE_PAUSED, "backfill resume"),
 		newSetJobState("resume", "Resume a paused backfill or resync", adminv1.Scan_STATE_RUNNING, "backfill status"),
@@ -60,8 +60,8 @@ func newJob(use, short, long string, req *adminv1.StartScanRequest) *cobra.Comma
 func newBackfillStart() *cobra.Command {
 	req := &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_BACKFILL}
 	c := newJob("start SYSTEM", "Share a system's existing records",
-		"Read all records of a system and share those that the binding's match rule selects. A record that the pact\n"+
-			"already has is linked, not duplicated. Live edits have priority, and the job continues after a restart.",
+		`Read all records of a system and share those that the binding's match rule selects. A record that the pact
+already has is linked, not duplicated. Live edits have priority, and the job continues after a restart.`,
 		req)
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "read and count the records without writing anything")
 	c.Flags().Var(pastTime(&req.Since), "since", "only records changed since a date (2026-01-31), time (RFC 3339) or duration ago (30d, 12h)")
@@ -71,15 +71,16 @@ func newBackfillStart() *cobra.Command {
 
 func newResync() *cobra.Command {
 	return newJob("resync SYSTEM|PACT [RECORD]", "Read the shared records and the linked records again, and sync them",
-		"Read all data from the hub and all linked records from the system again, and sync whatever differs. Nothing is\n"+
-			"deleted. With RECORD, only that record is read. To see what differs, use \"entente verify\".\n"+recordHelp,
+		`Read all data from the hub and all linked records from the system again, and sync whatever differs. Nothing is
+deleted. With RECORD, only that record is read. To see what differs, use "entente verify".
+`+recordHelp,
 		&adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_RESYNC})
 }
 
 func newBackfillStatus() *cobra.Command {
 	return newQuery("status [SYSTEM]", "Show the progress of backfills and resyncs",
-		"Show the progress and results of backfills and resyncs, and the reason if a job is waiting. A + after the\n"+
-			"total means that records are still being listed.",
+		`Show the progress and results of backfills and resyncs, and the reason if a job is waiting. A + after the
+total means that records are still being listed.`,
 		func(agents *selector, args []string) error {
 			jobs, err := querySystem(agents, args, (*admin.API).Jobs)
 			if err != nil {

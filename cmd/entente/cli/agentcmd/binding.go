@@ -16,8 +16,8 @@ import (
 
 func newBindingList() *cobra.Command {
 	return newQuery("ls [SYSTEM]", "List the versions of each system's binding",
-		"List the versions of each system's binding: when each was applied, by whom and why. A change of the binding file\n"+
-			"also makes a version.",
+		`List the versions of each system's binding: when each was applied, by whom and why. A change of the binding file
+also makes a version.`,
 		func(agents *selector, args []string) error {
 			versions, err := querySystem(agents, args, (*admin.API).Bindings)
 			if err != nil {
@@ -37,8 +37,8 @@ func newBindingShow() *cobra.Command {
 	var agents selector
 	var number uint32
 	c := cmdutil.NewCommand("show SYSTEM", "Print a system's binding",
-		"Print the active binding of a system, or an earlier version. Save and edit the output to prepare a change for\n"+
-			"entente binding plan.")
+		`Print the active binding of a system, or an earlier version. Save and edit the output to prepare a change for
+entente binding plan.`)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		v, err := findVersion(&agents, args[0], number, 0)
 		if err != nil {
@@ -56,9 +56,9 @@ func newBindingRollback() *cobra.Command {
 	var p planner
 	var dryRun bool
 	c := cmdutil.NewCommand("rollback SYSTEM", "Return to an earlier version of a binding",
-		"Activate the previous version of a system's binding, or the version given by --to, and show the effect on live\n"+
-			"data. To check the effect first, preview it with --dry-run, then rerun with --confirm and the hash that the preview\n"+
-			"prints. Nothing is rolled back if the effect has changed in between. The agent's binding file is rewritten.")
+		`Activate the previous version of a system's binding, or the version given by --to, and show the effect on live
+data. To check the effect first, preview it with --dry-run, then rerun with --confirm and the hash that the preview
+prints. Nothing is rolled back if the effect has changed in between. The agent's binding file is rewritten.`)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		v, err := findVersion(&p.agents, args[0], p.version, 1)
 		if err != nil {

@@ -21,20 +21,20 @@ func newBrakes() *cobra.Command {
 	c.AddCommand(
 		newBrakesList("ls", "List the engaged brakes"), newBrakeShow(),
 		newResolveBrake(adminv1.ResolveBrakeRequest_ACTION_RELEASE, "released", "Approve the changes that a brake stopped",
-			"Sync all changes that a brake has stopped, and reset its counter. To approve exactly the changes that you have\n"+
-				"reviewed, preview them with entente brakes show or --dry-run, then rerun with --confirm and the hash that the\n"+
-				"preview prints."),
+			`Sync all changes that a brake has stopped, and reset its counter. To approve exactly the changes that you have
+reviewed, preview them with entente brakes show or --dry-run, then rerun with --confirm and the hash that the
+preview prints.`),
 		newResolveBrake(adminv1.ResolveBrakeRequest_ACTION_DISCARD, "discarded", "Reject the changes that a brake stopped",
-			"Reject all changes that a brake has stopped. The shared data stays as it is, or is restored in your system.\n"+
-				"To reject exactly the changes that you have reviewed, preview them with entente brakes show or --dry-run, then\n"+
-				"rerun with --confirm and the hash that the preview prints."))
+			`Reject all changes that a brake has stopped. The shared data stays as it is, or is restored in your system.
+To reject exactly the changes that you have reviewed, preview them with entente brakes show or --dry-run, then
+rerun with --confirm and the hash that the preview prints.`))
 	return c
 }
 
 func newBrakesList(use, short string) *cobra.Command {
 	c := newQuery(use, short,
-		"List the engaged brakes and the number of changes that each has stopped. A brake engages when more records are\n"+
-			"created, changed or deleted in a short time than the binding allows. Other changes keep syncing.",
+		`List the engaged brakes and the number of changes that each has stopped. A brake engages when more records are
+created, changed or deleted in a short time than the binding allows. Other changes keep syncing.`,
 		func(agents *selector, _ []string) error {
 			brakes, err := query(agents, (*admin.API).Brakes)
 			if err != nil {
@@ -57,8 +57,8 @@ func newBrakesList(use, short string) *cobra.Command {
 
 func newBrakeShow() *cobra.Command {
 	return NewCommand("show SYSTEM KIND", "Preview the effect of releasing or discarding a brake",
-		"Show the first changes that a brake has stopped, and the effect of releasing or discarding them. Nothing is\n"+
-			"changed. The printed hash identifies this exact set of changes. KIND is as in entente brakes ls.",
+		`Show the first changes that a brake has stopped, and the effect of releasing or discarding them. Nothing is
+changed. The printed hash identifies this exact set of changes. KIND is as in entente brakes ls.`,
 		func(c *Session, args []string) error {
 			resp, err := c.GetBrake(c.Ctx, &adminv1.GetBrakeRequest{System: args[0], Kind: args[1]})
 			if err != nil {

@@ -29,9 +29,9 @@ func queryConflicts(agents *selector, req *adminv1.ListConflictsRequest) (listin
 func newConflictsList(use, short string) *cobra.Command {
 	req := &adminv1.ListConflictsRequest{}
 	c := newQuery(use, short,
-		"List open conflicts with both values and their authors. A conflict occurs when two sites edit the same field\n"+
-			"at the same time. One value wins, and the other is kept so that entente conflicts restore can put it back.\n"+
-			"The list also has the local values that the agent overwrote without having shared them, such as discarded edits.",
+		`List open conflicts with both values and their authors. A conflict occurs when two sites edit the same field
+at the same time. One value wins, and the other is kept so that entente conflicts restore can put it back.
+The list also has the local values that the agent overwrote without having shared them, such as discarded edits.`,
 		func(agents *selector, _ []string) error {
 			conflicts, err := queryConflicts(agents, req)
 			if err != nil {
@@ -117,9 +117,10 @@ func writeVersion(w io.Writer, label string, v *adminv1.FieldVersion) {
 func newConflictsRestore() *cobra.Command {
 	req := &adminv1.RestoreConflictRequest{}
 	c := NewCommand("restore RECORD FIELD --op OP", "Restore the value that lost a conflict",
-		"Write the value that lost a conflict as a new edit, which syncs to all sites and resolves the conflict.\n"+
-			"An overwritten value that cannot be sent, as of a receive-only field, is written only to this site's system.\n"+
-			"Repeating the command has no further effect.\n"+
+		`Write the value that lost a conflict as a new edit, which syncs to all sites and resolves the conflict.
+An overwritten value that cannot be sent, as of a receive-only field, is written only to this site's system.
+Repeating the command has no further effect.
+`+
 			recordHelp,
 		func(c *Session, args []string) error {
 			req.Record, req.Field = args[0], args[1]
@@ -146,8 +147,9 @@ func newConflictsRestore() *cobra.Command {
 func newConflictsKeep() *cobra.Command {
 	req := &adminv1.KeepConflictRequest{}
 	c := NewCommand("keep RECORD FIELD --op OP", "Close a conflict and keep the current value",
-		"Close a conflict at all sites without changing the field. The losing value can no longer be restored.\n"+
-			"A conflict whose losing value this site cannot restore, as in a deleted record, is closed only at this site.\n"+
+		`Close a conflict at all sites without changing the field. The losing value can no longer be restored.
+A conflict whose losing value this site cannot restore, as in a deleted record, is closed only at this site.
+`+
 			recordHelp,
 		func(c *Session, args []string) error {
 			req.Record, req.Field = args[0], args[1]

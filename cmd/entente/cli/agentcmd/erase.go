@@ -38,11 +38,11 @@ func newErase() *cobra.Command {
 	var agents selector
 	var f eraseFlags
 	c := cmdutil.NewCommand("erase RECORD... | --email ADDRESS", "Erase records from the hub and from every agent",
-		"Erase records from the hub and from every member's agent, with their comments, files, conflicts and history. This\n"+
-			"cannot be undone. RECORD is a ticket number, local key or record ID. --email selects the records that contain a\n"+
-			"person's address, and reads all linked records from your systems for that. The command shows what will happen\n"+
-			"to each copy, and asks first. A partner's copy is deleted if the pact and its binding allow that; otherwise its\n"+
-			"operator gets a task. The exit code is 1 if the search fails in part or a found record cannot be erased.")
+		`Erase records from the hub and from every member's agent, with their comments, files, conflicts and history. This
+cannot be undone. RECORD is a ticket number, local key or record ID. --email selects the records that contain a
+person's address, and reads all linked records from your systems for that. The command shows what will happen
+to each copy, and asks first. A partner's copy is deleted if the pact and its binding allow that; otherwise its
+operator gets a task. The exit code is 1 if the search fails in part or a found record cannot be erased.`)
 	c.Args = cobra.ArbitraryArgs
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if (len(args) == 0) == (f.search.Email == "") {
@@ -218,8 +218,8 @@ func (e *erasure) write(w io.Writer) {
 func newErasureList() *cobra.Command {
 	req := &adminv1.ListErasuresRequest{Limit: math.MaxInt32}
 	c := newQuery("ls [ID...]", "Show each site's progress with erasures",
-		"List the erasures by all sites, or those of the records with the given IDs, with the report of each agent. An erasure\n"+
-			"is complete when every agent has erased its data, and each copy is deleted or was kept by its operator.",
+		`List the erasures by all sites, or those of the records with the given IDs, with the report of each agent. An erasure
+is complete when every agent has erased its data, and each copy is deleted or was kept by its operator.`,
 		func(agents *selector, args []string) error {
 			req.Records = args
 			erasures, err := query(agents, func(api *admin.API, ctx context.Context) ([]*adminv1.Erasure, error) {

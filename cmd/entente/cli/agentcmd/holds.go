@@ -22,15 +22,15 @@ func newHolds() *cobra.Command {
 	c.AddCommand(
 		newHoldsList("ls", "List holds, grouped by cause"), newHoldsShow(),
 		newResolveHolds(adminv1.HoldAction_HOLD_ACTION_RETRY, "retried", "Retry held changes after fixing the cause",
-			"Retry held changes after you have fixed the cause. A change that fails again is held again, so nothing is\n"+
-				"lost."),
+			`Retry held changes after you have fixed the cause. A change that fails again is held again, so nothing is
+lost.`),
 		newResolveHolds(adminv1.HoldAction_HOLD_ACTION_SKIP, "skipped", "Skip held changes",
-			"Close holds without syncing their changes. An incoming value is ignored until a newer one arrives. A local\n"+
-				"edit stays unshared until the field is edited again or overwritten by another site. A hold on a whole record\n"+
-				"can be skipped only if a brake, an erasure or a deletion at another site caused it."),
+			`Close holds without syncing their changes. An incoming value is ignored until a newer one arrives. A local
+edit stays unshared until the field is edited again or overwritten by another site. A hold on a whole record
+can be skipped only if a brake, an erasure or a deletion at another site caused it.`),
 		newResolveHolds(adminv1.HoldAction_HOLD_ACTION_ACK, "acknowledged", "Acknowledge holds so that they stop alerting",
-			"Acknowledge holds. They stay open but no longer count as needing action. If a different value is held\n"+
-				"later, it opens a new hold."),
+			`Acknowledge holds. They stay open but no longer count as needing action. If a different value is held
+later, it opens a new hold.`),
 		newHoldsChoose())
 	return c
 }
@@ -38,14 +38,17 @@ func newHolds() *cobra.Command {
 func newHoldsChoose() *cobra.Command {
 	req := &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_CHOOSE}
 	c := withHolds(cmdutil.NewCommand("choose mine|theirs|copy|link", "Decide on rows with the same key, or on records that both sides had",
-		"Answer the question of a hold.\n\n"+
-			"key.collision: two sites have different rows with one primary key. If they are the same row, choose mine to\n"+
-			"keep the local values or theirs to take the other site's; entente conflicts lists the replaced values. If they\n"+
-			"are not, give one of them another key in its table instead.\n\n"+
-			"initial_sync.existing: two systems had records before they were bound, and there is no key. Choose copy if\n"+
-			"these are different records, or link if they are copies of each other. Linking matches equal primary keys or\n"+
-			"numbers, or the fields in --link-by, and copies the records without a match.\n\n"+
-			"Select the holds with --record, --system or --all."),
+		`Answer the question of a hold.
+
+key.collision: two sites have different rows with one primary key. If they are the same row, choose mine to
+keep the local values or theirs to take the other site's; entente conflicts lists the replaced values. If they
+are not, give one of them another key in its table instead.
+
+initial_sync.existing: two systems had records before they were bound, and there is no key. Choose copy if
+these are different records, or link if they are copies of each other. Linking matches equal primary keys or
+numbers, or the fields in --link-by, and copies the records without a match.
+
+Select the holds with --record, --system or --all.`),
 		req, "chose", "select all holds that offer the choice")
 	c.Example = "  entente holds choose theirs --all\n  entente holds choose link --system jira --link-by title"
 	c.Args = cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs)
@@ -56,10 +59,10 @@ func newHoldsChoose() *cobra.Command {
 
 func newHoldsList(use, short string) *cobra.Command {
 	c := newQuery(use, short,
-		"List holds grouped by cause, with a count and an example for each. A hold is a field or record that is not being\n"+
-			"synced, for example because a value has no mapping. Everything else keeps syncing.\n"+
-			"HOLDS counts all holds, and NEED ACTION those that need action. The rest are quiet holds, which record a\n"+
-			"setting or have waited for less than 10 minutes, and holds that were acknowledged or skipped.",
+		`List holds grouped by cause, with a count and an example for each. A hold is a field or record that is not being
+synced, for example because a value has no mapping. Everything else keeps syncing.
+HOLDS counts all holds, and NEED ACTION those that need action. The rest are quiet holds, which record a
+setting or have waited for less than 10 minutes, and holds that were acknowledged or skipped.`,
 		func(agents *selector, _ []string) error {
 			groups, err := query(agents, (*admin.API).HoldGroups)
 			if err != nil {
@@ -139,8 +142,8 @@ func addHoldFilterFlags(c *cobra.Command, f *adminv1.HoldFilter) {
 func newHoldsShow() *cobra.Command {
 	filter := &adminv1.HoldFilter{}
 	c := newQuery("show", "List individual holds",
-		"List individual holds with their record, field, cause and any operator decision. Use the flags to filter the\n"+
-			"list.",
+		`List individual holds with their record, field, cause and any operator decision. Use the flags to filter the
+list.`,
 		func(agents *selector, _ []string) error {
 			if err := agents.checkName("system", filter.System); err != nil {
 				return err

@@ -38,9 +38,9 @@ func newLink() *cobra.Command {
 	var l linker
 	var pairs pairLinker
 	c := l.newCommand(adminv1.LinkAction_LINK_ACTION_LINK, "link [RECORD LOCAL]", "Link existing records, one by one or in bulk",
-		"Link a shared record to an existing local record, so that they sync with each other. Nothing is created or\n"+
-			"deleted. The binding's on_initial_sync setting decides fields that differ. To reverse it, use entente record\n"+
-			"unlink.")
+		`Link a shared record to an existing local record, so that they sync with each other. Nothing is created or
+deleted. The binding's on_initial_sync setting decides fields that differ. To reverse it, use entente record
+unlink.`)
 	c.Long += "\nLOCAL is the number or key of the local record." +
 		"\nWith --follow, RECORD is the number or URL in the developers' system. Any number of local records can follow it.\n" +
 		"They receive its status and the developers' comments, and send nothing." + linkPairsHelp
@@ -65,8 +65,8 @@ func newLink() *cobra.Command {
 func newUnlink() *cobra.Command {
 	var l linker
 	c := l.newCommand(adminv1.LinkAction_LINK_ACTION_UNLINK, "unlink RECORD", "Stop syncing a record with its local copy",
-		"Remove the link between a shared record and its local copy. Both keep their content, but no longer sync. To\n"+
-			"reverse it, use entente record link. To unlink a follower, name it by its own number.")
+		`Remove the link between a shared record and its local copy. Both keep their content, but no longer sync. To
+reverse it, use entente record link. To unlink a follower, name it by its own number.`)
 	l.addFlags(c)
 	return c
 }
@@ -75,9 +75,9 @@ func newMerge() *cobra.Command {
 	var l linker
 	var undo bool
 	c := l.newCommand(adminv1.LinkAction_LINK_ACTION_MERGE, "merge RECORD RECORD", "Merge two duplicate records",
-		"Merge two duplicate records. One survives and receives the newer field values of the other. The local copies of\n"+
-			"the other record keep their content, but no longer sync. The pact must allow this site to merge (merge:\n"+
-			"{grant: [...]}). To reverse it, use --undo.")
+		`Merge two duplicate records. One survives and receives the newer field values of the other. The local copies of
+the other record keep their content, but no longer sync. The pact must allow this site to merge (merge:
+{grant: [...]}). To reverse it, use --undo.`)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if undo {
 			l.req.Action = adminv1.LinkAction_LINK_ACTION_UNMERGE

@@ -22,9 +22,9 @@ func newAuthLogin(loadSpecs func(agentFile string) (map[string]connectors.Spec, 
 	var objects []string
 	var paste bool
 	c := cmdutil.NewCommand("login CONNECTION", "Log in to a system with OAuth 2.0 in a browser",
-		"Log in to a system with OAuth 2.0 in a browser, and store the refresh token in the agent's data directory.\n"+
-			"Run it as the user that runs the agent. A running agent uses the new login without a restart.\n"+
-			"Only connections with the auth method oauth2_authorization_code need a login.")
+		`Log in to a system with OAuth 2.0 in a browser, and store the refresh token in the agent's data directory.
+Run it as the user that runs the agent. A running agent uses the new login without a restart.
+Only connections with the auth method oauth2_authorization_code need a login.`)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		specs, err := loadSpecs(file)
 		if err != nil {

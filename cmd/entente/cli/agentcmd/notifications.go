@@ -16,8 +16,8 @@ import (
 func newTestNotifications() *cobra.Command {
 	var file string
 	c := cmdutil.NewCommand("test-notifications", "Send a test message to each notification destination",
-		"Send a test message to each destination under notifications in the agent's file. The agent need not be running.\n"+
-			"The command fails if a destination does not accept the message.")
+		`Send a test message to each destination under notifications in the agent's file. The agent need not be running.
+The command fails if a destination does not accept the message.`)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		loaded, err := config.LoadNotifications(file)
 		if err != nil {

@@ -29,8 +29,9 @@ func addPauseFlags(c *cobra.Command, reason *string) {
 func newPause() *cobra.Command {
 	req := &adminv1.PauseSystemsRequest{}
 	c := NewCommand("pause NAME | --all", "Pause syncing",
-		"Stop syncing a system in both directions until it is resumed, even across restarts. The agent keeps recording\n"+
-			"which records change on either side, so nothing is lost and no backlog builds up in the system.\n"+pauseNameHelp,
+		`Stop syncing a system in both directions until it is resumed, even across restarts. The agent keeps recording
+which records change on either side, so nothing is lost and no backlog builds up in the system.
+`+pauseNameHelp,
 		func(c *Session, args []string) error {
 			req.Name = cmdutil.OptionalArg(args, 0)
 			resp, err := c.PauseSystems(c.Ctx, req)

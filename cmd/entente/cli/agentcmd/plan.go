@@ -27,11 +27,11 @@ const maxStdinBindingBytes = 1 << 20
 func newPlan() *cobra.Command {
 	var p planner
 	c := cmdutil.NewCommand("plan -f FILE | --system SYSTEM", "Preview the effect of a binding change on live data",
-		"Preview the effect of a changed binding on live data, without writing anything. The agent reads the system's\n"+
-			"records, simulates a sync with both the active and the new binding, and shows the differences. Pass the\n"+
-			"printed hash to entente binding apply.\n"+
-			"For a paused system, the plan shows everything that would happen on resuming. If the system offers its own dry\n"+
-			"run, each write is validated with it.")
+		`Preview the effect of a changed binding on live data, without writing anything. The agent reads the system's
+records, simulates a sync with both the active and the new binding, and shows the differences. Pass the
+printed hash to entente binding apply.
+For a paused system, the plan shows everything that would happen on resuming. If the system offers its own dry
+run, each write is validated with it.`)
 	c.RunE = p.run
 	p.addFileFlag(c)
 	p.addFlags(c)
@@ -46,9 +46,9 @@ func newPlan() *cobra.Command {
 func newApply() *cobra.Command {
 	var p planner
 	c := cmdutil.NewCommand("apply -f FILE --confirm HASH", "Activate a binding change that you have planned",
-		"Activate a changed binding. Preview it first with entente binding plan, then run this command with the hash that\n"+
-			"the preview prints. The agent plans the change again. If the result differs, nothing is applied and the new plan\n"+
-			"is shown. Otherwise the agent writes it to its binding file, and resyncs all records in the background.")
+		`Activate a changed binding. Preview it first with entente binding plan, then run this command with the hash that
+the preview prints. The agent plans the change again. If the result differs, nothing is applied and the new plan
+is shown. Otherwise the agent writes it to its binding file, and resyncs all records in the background.`)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if p.change.Confirmed == "" { // it would apply the binding unconditionally
 			return render.Usagef("--confirm needs the hash printed by entente binding plan")

@@ -18,9 +18,9 @@ import (
 
 func newReload() *cobra.Command {
 	return NewCommand("reload", "Make a running agent read its configuration again",
-		"Make a running agent read its file, its bindings and their people tables again, and wait for the result. If a\n"+
-			"file is invalid, the previous configuration keeps running and the errors are shown. The agent also reloads on\n"+
-			"SIGHUP, and by itself when a file changes, unless its file sets manual_reload.",
+		`Make a running agent read its file, its bindings and their people tables again, and wait for the result. If a
+file is invalid, the previous configuration keeps running and the errors are shown. The agent also reloads on
+SIGHUP, and by itself when a file changes, unless its file sets manual_reload.`,
 		func(c *Session, _ []string) error {
 			resp, err := c.ReloadConfig(c.Ctx, &adminv1.ReloadConfigRequest{})
 			if err != nil {

@@ -40,13 +40,13 @@ type serviceFlags struct{ name, file string }
 
 func newService() *cobra.Command {
 	return cmdutil.NewGroup("service", "Run an agent as a service of Windows or systemd",
-		"Run an agent as a service. On Windows, these commands need a terminal that runs as administrator. On Linux, root\n"+
-			"gets a system service, and every other user a service of their own. The deb and rpm packages have the unit\n"+
-			"entente-agent already. For a directory of entente up, use entente up --install-service, and here --name "+UpServiceName+".",
+		`Run an agent as a service. On Windows, these commands need a terminal that runs as administrator. On Linux, root
+gets a system service, and every other user a service of their own. The deb and rpm packages have the unit
+entente-agent already. For a directory of entente up, use entente up --install-service, and here --name `+UpServiceName+".",
 		newServiceCommand("install", "Register the agent as a service",
-			"Register the agent as a service that starts with the machine and restarts after a failure. On Windows, it runs\n"+
-				"under its own account, which may change the data directory and the whole directory of the agent's file, and logs\n"+
-				"to the Application event log. On Linux, it runs as the owner of the data directory, and logs to the journal.", (*serviceFlags).install),
+			`Register the agent as a service that starts with the machine and restarts after a failure. On Windows, it runs
+under its own account, which may change the data directory and the whole directory of the agent's file, and logs
+to the Application event log. On Linux, it runs as the owner of the data directory, and logs to the journal.`, (*serviceFlags).install),
 		newServiceCommand("uninstall", "Stop and remove the service", "Stop and remove the service. The agent's files and data stay.", (*serviceFlags).uninstall),
 		newServiceCommand("start", "Start the service", "Start the service, and wait until the agent responds or has failed.", (*serviceFlags).start),
 		newServiceCommand("stop", "Stop the service", "Stop the service, and wait until the agent has finished its writes.", (*serviceFlags).stop),

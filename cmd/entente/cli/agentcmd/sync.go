@@ -18,9 +18,10 @@ func newSync() *cobra.Command {
 	var timeout time.Duration
 	req := &adminv1.SyncRecordRequest{}
 	c := NewCommand("sync RECORD", "Share or refresh one record now",
-		"Share or refresh one record now, and wait for the outcome. If the binding has manual: true, only this command\n"+
-			"shares a record, which then stays in sync. The binding's match, restrictions and brakes still apply. The exit\n"+
-			"code is 1 if the record is not shared or the wait ends first.\n"+
+		`Share or refresh one record now, and wait for the outcome. If the binding has manual: true, only this command
+shares a record, which then stays in sync. The binding's match, restrictions and brakes still apply. The exit
+code is 1 if the record is not shared or the wait ends first.
+`+
 			recordHelp,
 		func(c *Session, args []string) error {
 			req.Record, req.Wait = args[0], durationpb.New(timeout)

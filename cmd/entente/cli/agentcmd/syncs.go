@@ -20,8 +20,8 @@ import (
 // NewSync returns "entente sync".
 func NewSync() *cobra.Command {
 	return cmdutil.NewGroup("sync", "Create, change and remove syncs without a browser",
-		"Create, change and remove syncs without a browser. A sync is a pact together with your bindings for it. These\n"+
-			"commands need a running agent, such as that of entente up, and write its ordinary files.",
+		`Create, change and remove syncs without a browser. A sync is a pact together with your bindings for it. These
+commands need a running agent, such as that of entente up, and write its ordinary files.`,
 		newSyncConnect(), newSyncCreate(), newSyncEdit(), newSyncExport(), newSyncList(), newSyncShow(), newSyncRemove())
 }
 
@@ -244,10 +244,10 @@ func newSyncShow() *cobra.Command {
 func newSyncRemove() *cobra.Command {
 	req := &adminv1.SyncChange{Remove: adminv1.SyncChange_REMOVE_SYNC}
 	c := NewCommand("rm NAME", "End a sync, and delete its bindings",
-		"End a sync for good, and delete its binding files and the agent's history of its records. The records stay in their\n"+
-			"systems, and the connections in the agent's file. A new sync needs another name, and adopts the links between\n"+
-			"the records if it has the same systems and partners. To stop only for a while, use\n"+
-			"entente agent pause.",
+		`End a sync for good, and delete its binding files and the agent's history of its records. The records stay in their
+systems, and the connections in the agent's file. A new sync needs another name, and adopts the links between
+the records if it has the same systems and partners. To stop only for a while, use
+entente agent pause.`,
 		func(c *Session, args []string) error {
 			s, err := display.FindSync(c.Ctx, c.API, args[0])
 			if err != nil {

@@ -255,8 +255,8 @@ func writeProposal(w *render.Text, proposal *adminv1.Proposal) {
 func newSyncExport() *cobra.Command {
 	var agents selector
 	c := cmdutil.NewCommand("export NAME", "Print the fields and rules of a sync, to use them for other systems",
-		"Print the fields and rules of a sync, for entente sync create --from. The output has no addresses, accounts,\n"+
-			"secrets or records. It does have the names and e-mail addresses in the rules' tables of people.")
+		`Print the fields and rules of a sync, for entente sync create --from. The output has no addresses, accounts,
+secrets or records. It does have the names and e-mail addresses in the rules' tables of people.`)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		agent, err := agents.session()
 		if err != nil {

@@ -18,8 +18,9 @@ import (
 func newTrace() *cobra.Command {
 	req := &adminv1.TraceRecordRequest{}
 	c := newQuery("trace RECORD", "Show the history of a record",
-		"Show the timeline of a record: edits with their authors and times, changes from other sites, writes and their\n"+
-			"results, holds and conflicts. If the pact keeps history, --as-of shows the record's fields at an earlier time.\n"+
+		`Show the timeline of a record: edits with their authors and times, changes from other sites, writes and their
+results, holds and conflicts. If the pact keeps history, --as-of shows the record's fields at an earlier time.
+`+
 			recordHelp,
 		func(agents *selector, args []string) error {
 			req.Record = args[0]

@@ -17,9 +17,9 @@ import (
 func newUnapplied() *cobra.Command {
 	req := &adminv1.ListUnappliedRequest{}
 	c := newQuery("unapplied", "List your changes that a partner has not applied",
-		"List your changes that a partner has not applied, oldest first, with a coarse reason. The partner's operator\n"+
-			"can see the details. A change appears after about a minute, or after three if the partner's agent is connected\n"+
-			"but silent. Changes that the hub does not have yet are counted in entente status, under OUTBOX.",
+		`List your changes that a partner has not applied, oldest first, with a coarse reason. The partner's operator
+can see the details. A change appears after about a minute, or after three if the partner's agent is connected
+but silent. Changes that the hub does not have yet are counted in entente status, under OUTBOX.`,
 		func(agents *selector, _ []string) error {
 			responses, err := queryOne(agents, withRequest((*admin.API).ListUnapplied, req))
 			if err != nil {

@@ -15,9 +15,10 @@ import (
 func newUndo() *cobra.Command {
 	req := &adminv1.UndoEditsRequest{}
 	c := NewCommand("undo", "Revert the edits of a site, user or binding revision",
-		"Revert the edits that a site, user or binding revision made in a period. Each field gets its previous value\n"+
-			"back as a new edit, unless it has been edited again since. Creations and deletions of records are not\n"+
-			"reverted. The pact's limits.history_days must be above 0. To revert an undo itself, pass its ID to --id.\n"+
+		`Revert the edits that a site, user or binding revision made in a period. Each field gets its previous value
+back as a new edit, unless it has been edited again since. Creations and deletions of records are not
+reverted. The pact's limits.history_days must be above 0. To revert an undo itself, pass its ID to --id.
+`+
 			previewHelp,
 		func(c *Session, _ []string) error {
 			resp, err := c.UndoEdits(c.Ctx, req)

@@ -27,13 +27,15 @@ type verifier struct {
 func newVerify() *cobra.Command {
 	var v verifier
 	c := cmdutil.NewCommand("verify [SYSTEM|PACT]", "Compare systems with the shared records, and list every difference",
-		"Read all records of a system afresh and compare them with the shared records. List each differing field and\n"+
-			"reference, and each missing or extra record, comment and file, with its reason and remedy. Nothing is changed\n"+
-			"without --repair. Intended differences and changes under way are counted apart.\n\n"+
-			"The check runs in the agent, within the API quota, and continues after a restart. Ctrl-C leaves it running; repeat\n"+
-			"the command to wait for it again.\n\n"+
-			"The exit code is 0 only if everything is equal or differs as intended. It is 1 if records differ, 3 if something\n"+
-			"was not compared, and 4 if the only differences are changes under way.")
+		`Read all records of a system afresh and compare them with the shared records. List each differing field and
+reference, and each missing or extra record, comment and file, with its reason and remedy. Nothing is changed
+without --repair. Intended differences and changes under way are counted apart.
+
+The check runs in the agent, within the API quota, and continues after a restart. Ctrl-C leaves it running; repeat
+the command to wait for it again.
+
+The exit code is 0 only if everything is equal or differs as intended. It is 1 if records differ, 3 if something
+was not compared, and 4 if the only differences are changes under way.`)
 	c.RunE = v.run
 	v.agents.addFlags(c, "system")
 	render.AddCSVFormat(c)

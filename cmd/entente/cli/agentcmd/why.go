@@ -18,8 +18,9 @@ const maxPartsShown = 10
 func newWhy() *cobra.Command {
 	req := &adminv1.ExplainFieldRequest{}
 	c := newQuery("why RECORD FIELD", "Explain why a field has its current value",
-		"Explain why a field has its current value: who wrote it, when and where, which binding rule mapped it, and\n"+
-			"which other edit it overrode. It also tells if a partner has not applied your edit.\n"+
+		`Explain why a field has its current value: who wrote it, when and where, which binding rule mapped it, and
+which other edit it overrode. It also tells if a partner has not applied your edit.
+`+
 			recordHelp,
 		func(agents *selector, args []string) error {
 			req.Record, req.Field = args[0], args[1]

@@ -33,11 +33,11 @@ type acceptFlags struct {
 func newAccept() *cobra.Command {
 	var f acceptFlags
 	c := newCommand("accept CODE | PACT", "Accept an invitation or a proposed version",
-		"With an invitation code, show what the pact would share and in which direction, and join it if you agree. To read\n"+
-			"the code from standard input, give - and --yes.\n"+
-			"\n"+
-			"With the name of a pact, show what the proposed version changes, and sign it if you agree. It takes effect when\n"+
-			"every member has signed it. Until then, the previous version keeps syncing.",
+		`With an invitation code, show what the pact would share and in which direction, and join it if you agree. To read
+the code from standard input, give - and --yes.
+
+With the name of a pact, show what the proposed version changes, and sign it if you agree. It takes effect when
+every member has signed it. Until then, the previous version keeps syncing.`,
 		func(s *session, args []string) error {
 			switch {
 			case f.codeFile != "" || args[0] == "-":

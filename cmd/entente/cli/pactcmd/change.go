@@ -17,10 +17,10 @@ import (
 func newPropose() *cobra.Command {
 	req := &adminv1.ProposePactRequest{}
 	c := newCommand("propose FILE", "Propose a new version of a pact",
-		"Propose and sign a new version of a pact. To get a file to edit, run entente pact show --document. The version\n"+
-			"number in the file must be the active one or the next. The version takes effect when every member has accepted\n"+
-			"it, and until then the previous one keeps syncing. The command asks first if the version removes a member, stops\n"+
-			"one of your systems, or stops existing values from syncing. To add a member, use entente pact invite --add-member.",
+		`Propose and sign a new version of a pact. To get a file to edit, run entente pact show --document. The version
+number in the file must be the active one or the next. The version takes effect when every member has accepted
+it, and until then the previous one keeps syncing. The command asks first if the version removes a member, stops
+one of your systems, or stops existing values from syncing. To add a member, use entente pact invite --add-member.`,
 		func(s *session, args []string) error {
 			terms, err := loadFile(args[0])
 			if err != nil {
@@ -68,9 +68,9 @@ func newPropose() *cobra.Command {
 func newMove() *cobra.Command {
 	req := &adminv1.ProposePactRequest{}
 	c := newCommand("move PACT --hub HUB", "Propose to move a pact to another hub",
-		"Propose a version that moves a pact to another hub. Every member must join that hub (entente agent join) and\n"+
-			"accept the version (entente pact accept). The agents then upload the pact to the new hub, and no edit is lost\n"+
-			"meanwhile. The history of earlier values stays at the old hub. A pact cannot return to a hub that it has left.",
+		`Propose a version that moves a pact to another hub. Every member must join that hub (entente agent join) and
+accept the version (entente pact accept). The agents then upload the pact to the new hub, and no edit is lost
+meanwhile. The history of earlier values stays at the old hub. A pact cannot return to a hub that it has left.`,
 		func(s *session, args []string) error {
 			if req.Hub == "" {
 				return render.Usagef("name the new hub with --hub")
@@ -110,8 +110,8 @@ func (s *session) reportProposal(before *adminv1.PactInfo, proposal *adminv1.Pac
 func newReject() *cobra.Command {
 	req := &adminv1.RejectProposalRequest{}
 	c := newCommand("reject PACT [HASH]", "Reject or withdraw a proposed version",
-		"Reject a proposed version, or withdraw one that this site has signed. The active version keeps syncing. HASH\n"+
-			"selects the proposal if there are several.",
+		`Reject a proposed version, or withdraw one that this site has signed. The active version keeps syncing. HASH
+selects the proposal if there are several.`,
 		func(s *session, args []string) error {
 			info, _, err := s.get(args[0])
 			if err != nil {
@@ -135,10 +135,10 @@ func newReject() *cobra.Command {
 func newLeave() *cobra.Command {
 	req := &adminv1.LeavePactRequest{}
 	c := newCommand("leave PACT", "Leave a pact at once",
-		"Leave a pact. Syncing stops at once, and no other member has to agree. The records in every system stay as they\n"+
-			"are. The remaining members replace their keys, and if only one remains, the pact ends. To return, you need a new\n"+
-			"invitation. To stop syncing for a while, use entente agent pause instead.\n"+
-			"The agent deletes the webhooks that it has registered only for this pact. Delete those that you have created by hand.",
+		`Leave a pact. Syncing stops at once, and no other member has to agree. The records in every system stay as they
+are. The remaining members replace their keys, and if only one remains, the pact ends. To return, you need a new
+invitation. To stop syncing for a while, use entente agent pause instead.
+The agent deletes the webhooks that it has registered only for this pact. Delete those that you have created by hand.`,
 		func(s *session, args []string) error {
 			req.Pact = args[0]
 			return s.leave(req)
@@ -195,9 +195,9 @@ func (s *session) outboxNote(name string) string {
 func newRemove() *cobra.Command {
 	req := &adminv1.RemoveFromPactRequest{}
 	c := newCommand("remove PACT SITE... | PACT SITE/AGENT", "Remove members or an agent from a pact",
-		"Propose to remove members from a pact. Only the remaining members must accept, if they are at least half of all.\n"+
-			"Removing one of your own site's agents needs no other site. The removed party keeps what it has received, and can\n"+
-			"decrypt nothing that is written afterward. If only one member remains, the pact ends.",
+		`Propose to remove members from a pact. Only the remaining members must accept, if they are at least half of all.
+Removing one of your own site's agents needs no other site. The removed party keeps what it has received, and can
+decrypt nothing that is written afterward. If only one member remains, the pact ends.`,
 		func(s *session, args []string) error {
 			before, self, err := s.get(args[0])
 			if err != nil {
@@ -240,8 +240,8 @@ func newRemove() *cobra.Command {
 func newRotate() *cobra.Command {
 	req := &adminv1.RotatePactKeysRequest{}
 	c := newCommand("rotate PACT", "Replace the keys with which this agent encrypts",
-		"Replace the keys with which this agent encrypts its changes in a pact. Existing data is not encrypted again. The\n"+
-			"agent also does this by itself every 90 days, and whenever a member leaves, is removed or is revoked.",
+		`Replace the keys with which this agent encrypts its changes in a pact. Existing data is not encrypted again. The
+agent also does this by itself every 90 days, and whenever a member leaves, is removed or is revoked.`,
 		func(s *session, args []string) error {
 			req.Pact = args[0]
 			resp, err := s.RotatePactKeys(s.Ctx, req)
@@ -257,9 +257,9 @@ func newRotate() *cobra.Command {
 func newTrust() *cobra.Command {
 	req := &adminv1.RestoreTrustRequest{}
 	c := newCommand("trust PACT FINGERPRINT", "Share keys again with an agent that was revoked by mistake",
-		"Once the hub has revoked an agent, this agent gives it no new keys, even if the hub admits it again. If the\n"+
-			"revocation was a mistake and the agent's keys are safe, this command undoes that. Confirm the fingerprint with\n"+
-			"the partner first. If the keys were stolen, use entente pact invite --replace instead.",
+		`Once the hub has revoked an agent, this agent gives it no new keys, even if the hub admits it again. If the
+revocation was a mistake and the agent's keys are safe, this command undoes that. Confirm the fingerprint with
+the partner first. If the keys were stolen, use entente pact invite --replace instead.`,
 		func(s *session, args []string) error {
 			req.Pact, req.Fingerprint = args[0], args[1]
 			resp, err := s.RestoreTrust(s.Ctx, req)
@@ -276,10 +276,10 @@ func newErase() *cobra.Command {
 	req := &adminv1.ErasePactRequest{}
 	var localOnly bool
 	c := newCommand("erase PACT", "Erase the data of a pact that has ended",
-		"Make the hub delete all data and keys of a pact that has ended, and delete this agent's copy. The records in your\n"+
-			"systems, the partners' copies, and the hub's earlier backups stay. The pact's name cannot be used again.\n"+
-			"If you have left a pact that others continue, delete your copy with --local. The command lists any webhook\n"+
-			"that is left in your systems.",
+		`Make the hub delete all data and keys of a pact that has ended, and delete this agent's copy. The records in your
+systems, the partners' copies, and the hub's earlier backups stay. The pact's name cannot be used again.
+If you have left a pact that others continue, delete your copy with --local. The command lists any webhook
+that is left in your systems.`,
 		func(s *session, args []string) error {
 			req.Pact, req.Hub, req.Local = args[0], !localOnly, true
 			where := "at the hub and at this agent"

@@ -38,12 +38,12 @@ type inviteFlags struct {
 func newInvite() *cobra.Command {
 	var f inviteFlags
 	c := newCommand("invite SITE", "Invite a site to a new or existing pact",
-		"Invite a site to a pact, and print the code that it needs to accept. Give the code to the partner directly, and not\n"+
-			"through the hub's operator: it proves to each of you that the other's keys are genuine. It works once.\n"+
-			"Under entente up, the code also admits the partner to your hub, so that it only needs to run entente up CODE.\n"+
-			"\n"+
-			"Each partner gets a new pact, which takes effect when it accepts. --pact is a pact file or a built-in pact\n"+
-			"("+strings.Join(builtin.Names(), ", ")+").\n"+
+		`Invite a site to a pact, and print the code that it needs to accept. Give the code to the partner directly, and not
+through the hub's operator: it proves to each of you that the other's keys are genuine. It works once.
+Under entente up, the code also admits the partner to your hub, so that it only needs to run entente up CODE.
+
+Each partner gets a new pact, which takes effect when it accepts. --pact is a pact file or a built-in pact
+(`+strings.Join(builtin.Names(), ", ")+").\n"+
 			"\n"+
 			"With --add-member, the site joins one of this agent's pacts instead, and gets the records of all its members. They\n"+
 			"must accept too.\n"+
@@ -294,9 +294,9 @@ func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, 
 func newCancel() *cobra.Command {
 	req := &adminv1.CancelInvitationRequest{}
 	c := newCommand("cancel PACT [INVITATION]", "Cancel an invitation",
-		"Cancel an invitation, so that its code no longer works. INVITATION is the ID that entente pact show prints. It may\n"+
-			"be left out if this site has only one open invitation to the pact. For an invitation that has lapsed, the command\n"+
-			"dismisses the notice. If the site has accepted and waits for other members, this site's signature is withdrawn.",
+		`Cancel an invitation, so that its code no longer works. INVITATION is the ID that entente pact show prints. It may
+be left out if this site has only one open invitation to the pact. For an invitation that has lapsed, the command
+dismisses the notice. If the site has accepted and waits for other members, this site's signature is withdrawn.`,
 		func(s *session, args []string) error {
 			req.Pact, req.Id = args[0], cmdutil.OptionalArg(args, 1)
 			return s.cancel(req)

@@ -29,8 +29,8 @@ import (
 // New returns "entente pact".
 func New() *cobra.Command {
 	return cmdutil.NewGroup("pact", "Invite partners, and agree on what is shared",
-		"Invite partners, and agree on what is shared. A pact lists the sites that sync and the fields that they share. Each\n"+
-			"version takes effect when all members have signed it. Except for init, these commands need a running agent.",
+		`Invite partners, and agree on what is shared. A pact lists the sites that sync and the fields that they share. Each
+version takes effect when all members have signed it. Except for init, these commands need a running agent.`,
 		newInvite(), newAccept(), newCancel(), newList(), newShow(), newDiff(), newPropose(), newReject(),
 		newMove(), newLeave(), newRemove(), newRotate(), newTrust(), newErase())
 }

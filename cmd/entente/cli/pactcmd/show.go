@@ -81,9 +81,10 @@ func writeList(w *render.Text, pacts []*adminv1.PactInfo) {
 func newShow() *cobra.Command {
 	var document bool
 	c := newCommand("show [PACT]", "Show a pact's fields, members, fingerprints and history",
-		"Show what a pact shares and in which direction, the fingerprints of its members, who signed each version, and the\n"+
-			"open proposals and invitations. With --document, print the active version as a pact file, which you can edit and\n"+
-			"pass to entente pact propose.\n"+optionalPactHelp,
+		`Show what a pact shares and in which direction, the fingerprints of its members, who signed each version, and the
+open proposals and invitations. With --document, print the active version as a pact file, which you can edit and
+pass to entente pact propose.
+`+optionalPactHelp,
 		func(s *session, args []string) error {
 			info, self, err := s.get(cmdutil.OptionalArg(args, 0))
 			if err != nil {
@@ -159,8 +160,9 @@ func writeActive(w *render.Text, info *adminv1.PactInfo, self *adminv1.PactAgent
 
 func newDiff() *cobra.Command {
 	c := newCommand("diff [PACT | FILE] [VERSION]", "Show what a proposal, a version or a pact file changes",
-		"Compare the open proposals of a pact with its active version. With a version number, show what that version\n"+
-			"changed. With a pact file, compare the file with the active version.\n"+optionalPactHelp,
+		`Compare the open proposals of a pact with its active version. With a version number, show what that version
+changed. With a pact file, compare the file with the active version.
+`+optionalPactHelp,
 		func(s *session, args []string) error {
 			if len(args) == 1 && isFile(args[0]) {
 				return s.diffFile(args[0])
