@@ -66,7 +66,7 @@ type setting struct{ Label, Value string }
 func (s *server) newSite() http.Handler {
 	site := web.NewSite(web.Config{})
 	views := site.Parse(tourFiles, template.FuncMap{"choices": choices})
-	site.HandlePublic("GET /{$}", func(r *http.Request) (web.Response, error) {
+	site.HandlePublic("GET /{$}", func(r *web.Request) (web.Response, error) {
 		return views.Page("page.html", "Demo", s.view(r.Context())).Live(), nil
 	})
 	return site

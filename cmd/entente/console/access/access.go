@@ -309,7 +309,7 @@ func (s *Server) stop() {
 }
 
 // auditRefusal records a failed login, unless there have been too many.
-func (s *Server) auditRefusal(r *http.Request, by adminrpc.Caller, reason string) {
+func (s *Server) auditRefusal(r *web.Request, by adminrpc.Caller, reason string) {
 	s.mu.Lock()
 	if !s.refusals.AllowN(s.now(), 1) {
 		s.omitted++
@@ -326,7 +326,7 @@ func (s *Server) auditRefusal(r *http.Request, by adminrpc.Caller, reason string
 }
 
 // clientAddress returns the IP address of the peer, which may be a proxy.
-func clientAddress(r *http.Request) string {
+func clientAddress(r *web.Request) string {
 	host, _, _ := net.SplitHostPort(r.RemoteAddr) // the server has set it
 	return host
 }

@@ -46,7 +46,7 @@ func start(t *testing.T, config Config) *console {
 	}, slog.New(slog.DiscardHandler))
 	c.now = func() time.Time { return c.advance(0) }
 	site := web.NewSite(web.Config{})
-	describe := func(r *http.Request) (web.Response, error) {
+	describe := func(r *web.Request) (web.Response, error) {
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			caller := adminrpc.CallerFrom(r.Context())
 			_, err := c.CreateLoginLink(r.Context(), &adminv1.CreateLoginLinkRequest{Role: admin})

@@ -89,12 +89,12 @@ func localPath(path string) string {
 }
 
 // next returns the page to show after the login, or "".
-func (p pages) next(r *http.Request) string {
-	remembered, _ := url.QueryUnescape(p.cookie(r, cookieNext)) // "" if it is malformed
+func (p pages) next(r *web.Request) string {
+	remembered, _ := url.QueryUnescape(p.cookie(r.Request, cookieNext)) // "" if it is malformed
 	return localPath(cmp.Or(r.FormValue("next"), remembered))
 }
 
-func (p pages) loginPage(r *http.Request, form *web.Form) *web.Page {
+func (p pages) loginPage(r *web.Request, form *web.Form) *web.Page {
 	data := map[string]any{"Next": p.next(r), "Command": p.config.Command, "Accounts": len(p.accounts.list()) > 0, "Passkeys": p.passkeySite(r)}
 	if p.settings.Load().oidc != nil {
 		data["OIDC"] = p.url.String() + "/login/oidc" // its cookie must be on the host of the redirect URI
@@ -103,7 +103,7 @@ func (p pages) loginPage(r *http.Request, form *web.Form) *web.Page {
 }
 
 // showLogin changes no state on the server, so a preview of a login link does not use it up.
-func (p pages) showLogin(r *http.Request) (web.Response, error) {
+func (p pages) showLogin(r *web.Request) (web.Response, error) {
 	next := p.next(r)
 	if next == "" {
 		return p.loginPage(r, &web.Form{}), nil
@@ -111,8 +111,8 @@ func (p pages) showLogin(r *http.Request) (web.Response, error) {
 	return withCookies(p.loginPage(r, &web.Form{}), p.newCookie(cookieNext, url.QueryEscape(next), LinkLifetime)), nil
 }
 
-func (p pages) redeemLink(r *http.Request) (web.Response, error) {
-	link := web.ReadForm(r).Get("link")
+func (p pages) redeemLink(r *web.Request) (web.Response, error) {
+	link := r.Get("link")
 	form := &web.Form{} // without the link, which is a secret
 	if link == "" {
 		form.Fail("link", "paste your login link")
@@ -129,8 +129,8 @@ func (p pages) redeemLink(r *http.Request) (web.Response, error) {
 }
 
 // withOIDC passes the current provider to h.
-func (p pages) withOIDC(h func(*http.Request, *relyingParty) (web.Response, error)) web.Handler {
-	return func(r *http.Request) (web.Response, error) {
+func (p pages) withOIDC(h func(*web.Request, *relyingParty) (web.Response, error)) web.Handler {
+	return func(r *web.Request) (web.Response, error) {
 		if oidc := p.settings.Load().oidc; oidc != nil {
 			return h(r, oidc)
 		}
@@ -138,17 +138,17 @@ func (p pages) withOIDC(h func(*http.Request, *relyingParty) (web.Response, erro
 	}
 }
 
-func (p pages) startOIDC(r *http.Request, oidc *relyingParty) (web.Response, error) {
+func (p pages) startOIDC(r *web.Request, oidc *relyingParty) (web.Response, error) {
 	a := newAttempt(p.next(r))
-	target, err := oidc.authURL(r.Context(), a)
+	target, err := oidc.authURL(r.Ctx, a)
 	if err != nil {
 		return p.providerFailed(r, a, err), nil
 	}
 	return withCookies(http.RedirectHandler(target, http.StatusSeeOther), p.newCookie(cookieAttempt, a.encode(), LinkLifetime)), nil
 }
 
-func (p pages) finishOIDC(r *http.Request, oidc *relyingParty) (web.Response, error) {
-	a, ok := decodeAttempt(p.cookie(r, cookieAttempt))
+func (p pages) finishOIDC(r *web.Request, oidc *relyingParty) (web.Response, error) {
+	a, ok := decodeAttempt(p.cookie(r.Request, cookieAttempt))
 	if !ok || r.FormValue("state") != a.state {
 		p.auditRefusal(r, adminrpc.Caller{Via: viaOIDC}, "the login has expired or was started in another browser")
 		return backToLogin(a, "The sign-in took too long, or was started in another browser or tab. Try again."), nil
@@ -156,12 +156,12 @@ func (p pages) finishOIDC(r *http.Request, oidc *relyingParty) (web.Response, er
 	return withCookies(p.redeemCode(r, oidc, a), p.newCookie(cookieAttempt, "", -time.Second)), nil
 }
 
-func (p pages) redeemCode(r *http.Request, oidc *relyingParty, a attempt) web.Response {
+func (p pages) redeemCode(r *web.Request, oidc *relyingParty, a attempt) web.Response {
 	if code := r.FormValue("error"); code != "" {
 		p.auditRefusal(r, adminrpc.Caller{Via: viaOIDC}, fmt.Sprintf("the identity provider answered %.50q", code))
 		return backToLogin(a, "Your identity provider did not sign you in. Try again, or ask its administrator for access.")
 	}
-	c, err := oidc.identify(r.Context(), a, r.FormValue("code"))
+	c, err := oidc.identify(r.Ctx, a, r.FormValue("code"))
 	if err != nil {
 		return p.providerFailed(r, a, err)
 	}
@@ -179,7 +179,7 @@ func (p pages) redeemCode(r *http.Request, oidc *relyingParty, a attempt) web.Re
 }
 
 // providerFailed keeps the cause from the user, who is not signed in.
-func (p pages) providerFailed(r *http.Request, a attempt, err error) web.Response {
+func (p pages) providerFailed(r *web.Request, a attempt, err error) web.Response {
 	p.auditRefusal(r, adminrpc.Caller{Via: viaOIDC}, fmt.Sprintf("the identity provider failed: %.300s", err))
 	return backToLogin(a, "Your identity provider cannot be reached, or its answer was not valid. Try again later, or use a login link.")
 }
@@ -190,8 +190,8 @@ func backToLogin(a attempt, message string) web.Response {
 }
 
 // replaceSession ends the browser's session, and returns the cookie of a new one.
-func (p pages) replaceSession(r *http.Request, g grant) *http.Cookie {
-	p.sessions.take(p.cookie(r, cookieSession), p.now())
+func (p pages) replaceSession(r *web.Request, g grant) *http.Cookie {
+	p.sessions.take(p.cookie(r.Request, cookieSession), p.now())
 	if g.signedIn.IsZero() { // a session that moves to another host name keeps its age
 		g.signedIn = p.now()
 	}
@@ -199,13 +199,13 @@ func (p pages) replaceSession(r *http.Request, g grant) *http.Cookie {
 }
 
 // startSession signs the browser in.
-func (p pages) startSession(r *http.Request, g grant, next string, details ...any) web.Response {
+func (p pages) startSession(r *web.Request, g grant, next string, details ...any) web.Response {
 	p.audit(g.caller().String(), "signed in to the console", "", append(details, "role", g.role(), "address", clientAddress(r))...)
 	return withCookies(web.Redirect(cmp.Or(next, "/"), ""), p.replaceSession(r, g), p.newCookie(cookieNext, "", -time.Second))
 }
 
-func (p pages) logout(r *http.Request) (web.Response, error) {
-	if g, ok := p.sessions.take(p.cookie(r, cookieSession), p.now()); ok {
+func (p pages) logout(r *web.Request) (web.Response, error) {
+	if g, ok := p.sessions.take(p.cookie(r.Request, cookieSession), p.now()); ok {
 		p.audit(g.caller().String(), "signed out of the console", "")
 	}
 	return withCookies(web.Redirect("/login", "You are signed out."), p.newCookie(cookieSession, "", -time.Second)), nil

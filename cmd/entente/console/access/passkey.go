@@ -33,7 +33,7 @@ type passkeySite struct {
 	host string
 }
 
-func (p pages) passkeySite(r *http.Request) passkeySite {
+func (p pages) passkeySite(r *web.Request) passkeySite {
 	u := url.URL{Scheme: p.url.Scheme, Host: strings.ToLower(r.Host)} // the handler has checked the host
 	switch {
 	case net.ParseIP(u.Hostname()) == nil:
@@ -46,7 +46,7 @@ func (p pages) passkeySite(r *http.Request) passkeySite {
 
 // webAuthn returns the relying party for a request. A passkey needs no name and no password, so it must be
 // discoverable and verify its user.
-func (p pages) webAuthn(r *http.Request) (*webauthn.WebAuthn, error) {
+func (p pages) webAuthn(r *web.Request) (*webauthn.WebAuthn, error) {
 	site := p.passkeySite(r)
 	if !site.Here {
 		return nil, errors.New("passkeys do not work at an IP address; use a password")
@@ -58,7 +58,7 @@ func (p pages) webAuthn(r *http.Request) (*webauthn.WebAuthn, error) {
 }
 
 // beginCeremony answers passkey.js with the options for the browser. They register a passkey for a, or sign in if a is nil.
-func (p pages) beginCeremony(r *http.Request, a *account) web.Response {
+func (p pages) beginCeremony(r *web.Request, a *account) web.Response {
 	party, err := p.webAuthn(r)
 	if err != nil {
 		return ceremonyError(err)
@@ -89,7 +89,7 @@ func jsonResponse(value any) web.Response {
 }
 
 // checkPasskey begins a sign-in, or finishes it if the form has the browser's answer.
-func (p pages) checkPasskey(r *http.Request) (web.Response, error) {
+func (p pages) checkPasskey(r *web.Request) (web.Response, error) {
 	if r.PostFormValue("credential") == "" {
 		return p.beginCeremony(r, nil), nil
 	}
@@ -101,7 +101,7 @@ func (p pages) checkPasskey(r *http.Request) (web.Response, error) {
 	return p.startSession(r, a.grant(viaPasskey), p.next(r)), nil
 }
 
-func (p pages) identifyByPasskey(r *http.Request) (account, error) {
+func (p pages) identifyByPasskey(r *web.Request) (account, error) {
 	begun, ok := p.ceremonies.take(r.PostFormValue("ceremony"), p.now())
 	if !ok {
 		return account{}, errCeremony
@@ -132,7 +132,7 @@ func (p pages) identifyByPasskey(r *http.Request) (account, error) {
 }
 
 // addPasskey adds the passkey in the browser's answer to a.
-func (p pages) addPasskey(r *http.Request, a *account) error {
+func (p pages) addPasskey(r *web.Request, a *account) error {
 	begun, ok := p.ceremonies.take(r.PostFormValue("ceremony"), p.now())
 	if !ok || begun.via != viaPasskey || begun.user != a.Name {
 		return errCeremony

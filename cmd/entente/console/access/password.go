@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"net/http"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -61,21 +60,21 @@ func (s *Server) reserveFailure(key string, now time.Time) *rate.Reservation {
 	return s.failures[i].ReserveN(now, 1)
 }
 
-func (p pages) checkPassword(r *http.Request) (web.Response, error) {
-	form, now := web.ReadForm(r), p.now()
+func (p pages) checkPassword(r *web.Request) (web.Response, error) {
+	now := p.now()
 	// The audit log gets no unknown name, which may be a password in the wrong field.
-	a, _ := p.accounts.find(named(form.Get("name")))
+	a, _ := p.accounts.find(named(r.Get("name")))
 	// All spellings of an account's name share its limit, and a reset lifts it.
-	failure := p.reserveFailure(cmp.Or(a.Stamp, strings.ToLower(form.Get("name"))), now)
+	failure := p.reserveFailure(cmp.Or(a.Stamp, strings.ToLower(r.Get("name"))), now)
 	reason := "the name or the password is wrong"
 	switch {
 	case failure == nil:
 		reason = "there were too many attempts. Wait a minute, and try again"
-	case a.hasPassword(form.Values.Get("password")):
+	case a.hasPassword(r.Values.Get("password")):
 		failure.CancelAt(now)
 		return p.startSession(r, a.grant(viaPassword), p.next(r)), nil
 	}
 	p.auditRefusal(r, a.grant(viaPassword).caller(), reason)
-	form.SetError(errors.New(reason))
-	return p.loginPage(r, form), nil
+	r.SetError(errors.New(reason))
+	return p.loginPage(r, r.Form), nil
 }

@@ -35,8 +35,8 @@ func (p pages) handleAccounts(site *web.Site) {
 }
 
 func (p pages) requireRecent(h web.Handler) web.Handler {
-	return func(r *http.Request) (web.Response, error) {
-		if g := sessionFrom(r.Context()); g.account != "" && p.now().Sub(g.signedIn) > recentSignIn {
+	return func(r *web.Request) (web.Response, error) {
+		if g := sessionFrom(r.Ctx); g.account != "" && p.now().Sub(g.signedIn) > recentSignIn {
 			return web.RedirectWith(web.URL("/login", "next", r.URL.Path), web.ToneInfo, "Sign in again to change accounts."), nil
 		}
 		return h(r)
@@ -69,8 +69,8 @@ func (p pages) amendFrame(r *http.Request, frame *web.Frame) {
 }
 
 // editOwnAccount shows and changes the session's account. An administrator who came with a link creates one.
-func (p pages) editOwnAccount(r *http.Request) (web.Response, error) {
-	g, form, site := sessionFrom(r.Context()), web.ReadForm(r), p.passkeySite(r)
+func (p pages) editOwnAccount(r *web.Request) (web.Response, error) {
+	g, site := sessionFrom(r.Ctx), p.passkeySite(r)
 	if !g.hasAccountPage() {
 		return nil, adminrpc.ReadOnlyError()
 	}
@@ -79,43 +79,43 @@ func (p pages) editOwnAccount(r *http.Request) (web.Response, error) {
 		return nil, errAccountChanged
 	}
 	page := p.views.Page("account.html", "Your account", map[string]any{"Account": a, "Passkeys": site, "Next": p.next(r), "URL": p.url.String()})
-	if r.Method != http.MethodPost {
+	if !r.Posted {
 		return page, nil
 	}
-	change := form.Get("change")
+	change := r.Get("change")
 	if change == "host" { // cookies do not follow to the other host name
-		g.path, g.replaces = web.URL("/account", "next", p.next(r)), p.cookie(r, cookieSession)
+		g.path, g.replaces = web.URL("/account", "next", p.next(r)), p.cookie(r.Request, cookieSession)
 		return http.RedirectHandler(site.Origin+"/login?now#"+p.links.add(g, p.now()), http.StatusSeeOther), nil
 	}
 	var err error
 	if g.account == "" {
-		a, err = p.accounts.draft(form.Get("name"), true)
+		a, err = p.accounts.draft(r.Get("name"), true)
 	}
 	via, event := viaPassword, "password set"
-	switch begins := change == "passkey" && form.Get("credential") == ""; {
+	switch begins := change == "passkey" && r.Get("credential") == ""; {
 	case begins && err != nil:
 		return ceremonyError(err), nil
 	case begins:
 		return p.beginCeremony(r, &a), nil
 	case err != nil:
-		form.Fail("name", err.Error())
+		r.Fail("name", err.Error())
 	case change == "passkey":
 		via, event = viaPasskey, "passkey added"
-		form.SetError(p.addPasskey(r, &a))
+		r.SetError(p.addPasskey(r, &a))
 	case change == "remove passkeys" && a.Password != "":
 		a.Passkeys, event = nil, "passkeys removed"
-	case form.Values.Get("password") != form.Values.Get("repeat"):
-		form.Fail("repeat", "the two passwords differ")
+	case r.Values.Get("password") != r.Values.Get("repeat"):
+		r.Fail("repeat", "the two passwords differ")
 	default:
-		if err := a.setPassword(form.Values.Get("password")); err != nil {
-			form.Fail("password", err.Error())
+		if err := a.setPassword(r.Values.Get("password")); err != nil {
+			r.Fail("password", err.Error())
 		}
 	}
-	if form.Valid() {
-		form.SetError(p.accounts.save(&a))
+	if r.Valid() {
+		r.SetError(p.accounts.save(&a))
 	}
-	if !form.Valid() {
-		return page.WithForm(form), nil
+	if !r.Valid() {
+		return page.WithForm(r.Form), nil
 	}
 	p.audit(g.caller().String(), "console "+event, "", "user", a.Name)
 	message := web.Sentence(event) + " Sign in as " + a.Name + " at " + p.url.String() + " from now on."
@@ -123,14 +123,14 @@ func (p pages) editOwnAccount(r *http.Request) (web.Response, error) {
 }
 
 // editPeople lists the accounts, and adds, resets or removes one.
-func (p pages) editPeople(r *http.Request) (web.Response, error) {
-	g, form := sessionFrom(r.Context()), &web.Form{}
+func (p pages) editPeople(r *web.Request) (web.Response, error) {
+	g, form := sessionFrom(r.Ctx), &web.Form{}
 	if !g.admin {
 		return nil, adminrpc.ReadOnlyError()
 	}
 	data := map[string]any{"Self": g.account, "URL": p.url.String()}
-	if r.Method == http.MethodPost {
-		submitted := web.ReadForm(r)
+	if r.Posted {
+		submitted := r.Form
 		switch a, password, err := p.changePerson(g, submitted); {
 		case err != nil:
 			form = submitted

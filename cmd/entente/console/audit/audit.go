@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"embed"
 	"html/template"
-	"net/http"
 	"strings"
 	"time"
 
@@ -44,18 +43,17 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("GET /audit/export", p.export)
 }
 
-func (p *pages) list(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
-	req := readFilters(form)
-	if !form.Valid() {
-		return p.page(form, &adminv1.ListAuditEventsResponse{}), nil
+func (p *pages) list(r *web.Request) (web.Response, error) {
+	req := readFilters(r.Form)
+	if !r.Valid() {
+		return p.page(r.Form, &adminv1.ListAuditEventsResponse{}), nil
 	}
-	req.PageSize, req.PageToken = pageSize, form.Get("page")
-	resp, err := p.api.ListAuditEvents(r.Context(), req)
+	req.PageSize, req.PageToken = pageSize, r.Get("page")
+	resp, err := p.api.ListAuditEvents(r.Ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	return p.page(form, resp), nil
+	return p.page(r.Form, resp), nil
 }
 
 func (p *pages) page(form *web.Form, resp *adminv1.ListAuditEventsResponse) web.Response {
@@ -65,13 +63,12 @@ func (p *pages) page(form *web.Form, resp *adminv1.ListAuditEventsResponse) web.
 	}{resp, cmp.Or(form.Get("from"), form.Get("to"), form.Get("by"), form.Get("action"), form.Get("pact")) != ""}).WithForm(form)
 }
 
-func (p *pages) export(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
-	req := readFilters(form)
+func (p *pages) export(r *web.Request) (web.Response, error) {
+	req := readFilters(r.Form)
 	req.PageSize = adminrpc.MaxPageSize
 	rows := [][]string{{"time", "by", "action", "reason", "details"}}
-	for form.Valid() {
-		resp, err := p.api.ListAuditEvents(r.Context(), req)
+	for r.Valid() {
+		resp, err := p.api.ListAuditEvents(r.Ctx, req)
 		if err != nil {
 			return nil, err
 		}
@@ -82,10 +79,10 @@ func (p *pages) export(r *http.Request) (web.Response, error) {
 			return web.CSV("audit.csv", rows), nil
 		}
 		if len(rows) > maxExported {
-			form.SetError(adminrpc.Invalidf("an export has at most %s events", web.Number(maxExported)).WithHint("choose a shorter period"))
+			r.SetError(adminrpc.Invalidf("an export has at most %s events", web.Number(maxExported)).WithHint("choose a shorter period"))
 		}
 	}
-	return p.page(form, &adminv1.ListAuditEventsResponse{}), nil
+	return p.page(r.Form, &adminv1.ListAuditEventsResponse{}), nil
 }
 
 func csvRow(e *adminv1.AuditEvent) []string {

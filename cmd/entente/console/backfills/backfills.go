@@ -6,7 +6,6 @@ package backfills
 import (
 	"embed"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,12 +37,12 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("GET /backfills/report.csv", p.report)
 }
 
-func (p *pages) list(r *http.Request) (web.Response, error) {
-	status, err := p.api.Status(r.Context())
+func (p *pages) list(r *web.Request) (web.Response, error) {
+	status, err := p.api.Status(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
-	all, err := p.api.Scans(r.Context(), &adminv1.ListScansRequest{})
+	all, err := p.api.Scans(r.Ctx, &adminv1.ListScansRequest{})
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +51,7 @@ func (p *pages) list(r *http.Request) (web.Response, error) {
 		HasSystems bool
 	}{HasSystems: len(systemOptions(status)) > 0}
 	for _, scan := range all {
-		j, system := describe(scan, status), r.URL.Query().Get("system")
+		j, system := describe(scan, status), r.Query("system")
 		if (j.IsJob() || j.Open) && (system == "" || system == j.System) { // the result of a check is on the page that started it
 			data.Jobs = append(data.Jobs, j)
 		}
@@ -71,68 +70,66 @@ func systemOptions(status *adminv1.AgentStatus) (options []web.Option) {
 	return options
 }
 
-func (p *pages) showForm(r *http.Request, form *web.Form) (web.Response, error) {
-	status, err := p.api.Status(r.Context())
+func (p *pages) showForm(r *web.Request) (web.Response, error) {
+	status, err := p.api.Status(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
-	return p.views.Page("new.html", "Sync existing records", systemOptions(status)).WithForm(form), nil
+	return p.views.Page("new.html", "Sync existing records", systemOptions(status)).WithForm(r.Form), nil
 }
 
 // start shows the form, with the values in the query. A POST starts a dry run, unless the form confirms the real job.
-func (p *pages) start(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
-	if r.Method != http.MethodPost {
-		return p.showForm(r, form)
+func (p *pages) start(r *web.Request) (web.Response, error) {
+	if !r.Posted {
+		return p.showForm(r)
 	}
-	req := &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_BACKFILL, Name: form.Required("system"), Filter: form.Get("filter"), DryRun: form.Get("confirmed") == ""}
-	if text := form.Get("since"); text != "" {
+	req := &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_BACKFILL, Name: r.Required("system"), Filter: r.Get("filter"), DryRun: r.Get("confirmed") == ""}
+	if text := r.Get("since"); text != "" {
 		since, err := time.Parse(time.DateOnly, text)
 		if err != nil {
 			since, err = time.Parse(time.RFC3339Nano, text) // from a dry run that the CLI started
 		}
 		if err != nil || since.Unix() <= 0 || since.After(time.Now()) {
-			form.Fail("since", "enter a date in the past, such as 2026-01-31")
+			r.Fail("since", "enter a date in the past, such as 2026-01-31")
 		}
 		req.Since = timestamppb.New(since)
 	}
-	if text := form.Get("rate"); text != "" {
+	if text := r.Get("rate"); text != "" {
 		rate, err := strconv.ParseUint(text, 10, 32)
 		if err != nil {
-			form.Fail("rate", "enter a whole number, such as 10, or nothing")
+			r.Fail("rate", "enter a whole number, such as 10, or nothing")
 		}
 		req.Rate = uint32(rate)
 	}
-	if form.Valid() {
-		if _, err := p.api.StartScan(r.Context(), req); adminrpc.CodeOf(err) == "job.filter" {
+	if r.Valid() {
+		if _, err := p.api.StartScan(r.Ctx, req); adminrpc.CodeOf(err) == "job.filter" {
 			message, _, isSyntax := strings.Cut(web.ErrorText(err), "Syntax error") // the rest lists the parser's tokens
 			if isSyntax {
 				message += "the condition is incomplete or has a typing mistake"
 			}
-			form.Fail("filter", message)
+			r.Fail("filter", message)
 		} else if adminrpc.CodeOf(err) == "job.running" {
-			form.Fail("system", "this system has an unfinished job. Wait until it ends, or cancel it under Existing records")
+			r.Fail("system", "this system has an unfinished job. Wait until it ends, or cancel it under Existing records")
 		} else {
-			form.SetError(err)
+			r.SetError(err)
 		}
 	}
 	switch {
-	case !form.Valid():
-		return p.showForm(r, form)
+	case !r.Valid():
+		return p.showForm(r)
 	case req.DryRun:
 		return web.Redirect("/backfills", "Started a dry run for "+req.Name+". It changes nothing."), nil
 	}
 	return web.Redirect("/backfills", "Started to sync the existing records of "+req.Name+"."), nil
 }
 
-func (p *pages) setState(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
-	req := &adminv1.SetScanStateRequest{Kind: adminv1.Scan_KIND_BACKFILL, Name: form.Get("system")}
-	if id := form.Get("id"); id != "" {
+func (p *pages) setState(r *web.Request) (web.Response, error) {
+	req := &adminv1.SetScanStateRequest{Kind: adminv1.Scan_KIND_BACKFILL, Name: r.Get("system")}
+	if id := r.Get("id"); id != "" {
 		req.Kind, req.Id = adminv1.Scan_KIND_UNSPECIFIED, id
 	}
 	var done string
-	switch form.Get("action") {
+	switch r.Get("action") {
 	case "pause":
 		req.State, done = adminv1.Scan_STATE_PAUSED, "Paused"
 	case "resume":
@@ -142,7 +139,7 @@ func (p *pages) setState(r *http.Request) (web.Response, error) {
 	default:
 		return nil, adminrpc.Invalidf("the action must be pause, resume or cancel")
 	}
-	_, err := p.api.SetScanState(r.Context(), req)
+	_, err := p.api.SetScanState(r.Ctx, req)
 	switch {
 	case adminrpc.CodeOf(err) == "job.ended":
 		return web.RedirectWith("/backfills", web.ToneInfo, "The job of "+req.Name+" had already ended."), nil
@@ -153,12 +150,12 @@ func (p *pages) setState(r *http.Request) (web.Response, error) {
 }
 
 // report returns the counts and warnings of a system's latest job.
-func (p *pages) report(r *http.Request) (web.Response, error) {
-	all, err := p.api.Jobs(r.Context())
+func (p *pages) report(r *web.Request) (web.Response, error) {
+	all, err := p.api.Jobs(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
-	scan := lists.FindBy(all, (*adminv1.Scan).GetSystem, r.URL.Query().Get("system"))
+	scan := lists.FindBy(all, (*adminv1.Scan).GetSystem, r.Query("system"))
 	if scan == nil {
 		return nil, web.NotFoundf("this system has had no such job")
 	}

@@ -108,8 +108,8 @@ func (p *pages) load(ctx context.Context) (listData, error) {
 	return data, nil
 }
 
-func (p *pages) list(r *http.Request) (web.Response, error) {
-	data, err := p.load(r.Context())
+func (p *pages) list(r *web.Request) (web.Response, error) {
+	data, err := p.load(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -123,8 +123,8 @@ type showData struct {
 	RedirectURL string
 }
 
-func (p *pages) find(r *http.Request) (showData, error) {
-	list, err := p.load(r.Context())
+func (p *pages) find(r *web.Request) (showData, error) {
+	list, err := p.load(r.Ctx)
 	if err != nil {
 		return showData{}, err
 	}
@@ -135,7 +135,7 @@ func (p *pages) find(r *http.Request) (showData, error) {
 	return showData{connection: list.All[i], List: list, RedirectURL: RedirectURL(r)}, nil
 }
 
-func (p *pages) show(r *http.Request) (web.Response, error) {
+func (p *pages) show(r *web.Request) (web.Response, error) {
 	data, err := p.find(r)
 	if err != nil {
 		return nil, err
@@ -143,12 +143,12 @@ func (p *pages) show(r *http.Request) (web.Response, error) {
 	return p.views.Page("show.html", data.Name, data).Live(), nil
 }
 
-func (p *pages) test(r *http.Request) (web.Response, error) {
+func (p *pages) test(r *web.Request) (web.Response, error) {
 	data, err := p.find(r)
 	if err != nil {
 		return nil, err
 	}
-	resp, err := p.api.TestConnection(r.Context(), &adminv1.TestConnectionRequest{Name: data.Name})
+	resp, err := p.api.TestConnection(r.Ctx, &adminv1.TestConnectionRequest{Name: data.Name})
 	if err != nil {
 		return web.RedirectError(data.Path(), err), nil
 	}
@@ -156,9 +156,9 @@ func (p *pages) test(r *http.Request) (web.Response, error) {
 	return p.views.Page("show.html", data.Name, data), nil
 }
 
-func (p *pages) remove(r *http.Request) (web.Response, error) {
+func (p *pages) remove(r *web.Request) (web.Response, error) {
 	name := r.PathValue("name")
-	if _, err := p.api.RemoveConnection(r.Context(), &adminv1.RemoveConnectionRequest{Name: name, Revision: r.PostFormValue("revision")}); err != nil {
+	if _, err := p.api.RemoveConnection(r.Ctx, &adminv1.RemoveConnectionRequest{Name: name, Revision: r.PostFormValue("revision")}); err != nil {
 		return web.RedirectError(pathOf(name), err), nil
 	}
 	return web.Redirect("/connections", "Removed the system "+name+"."), nil
@@ -166,7 +166,7 @@ func (p *pages) remove(r *http.Request) (web.Response, error) {
 
 // RedirectURL returns the address to register for an OAuth client. A console that is not on the
 // loopback interface is reached with TLS, which a proxy may have terminated.
-func RedirectURL(r *http.Request) string {
+func RedirectURL(r *web.Request) string {
 	u := url.URL{Scheme: "https", Host: r.Host, Path: callbackPath}
 	if host := u.Hostname(); r.TLS == nil && (host == "localhost" || net.ParseIP(host).IsLoopback()) {
 		u.Scheme = "http"
@@ -174,9 +174,9 @@ func RedirectURL(r *http.Request) string {
 	return u.String()
 }
 
-func (p *pages) beginLogin(r *http.Request) (web.Response, error) {
+func (p *pages) beginLogin(r *web.Request) (web.Response, error) {
 	name := r.PathValue("name")
-	resp, err := p.api.BeginConnectionLogin(r.Context(), &adminv1.BeginConnectionLoginRequest{Name: name, RedirectUrl: RedirectURL(r)})
+	resp, err := p.api.BeginConnectionLogin(r.Ctx, &adminv1.BeginConnectionLoginRequest{Name: name, RedirectUrl: RedirectURL(r)})
 	if err != nil {
 		return web.RedirectError(pathOf(name), err), nil
 	}
@@ -185,8 +185,8 @@ func (p *pages) beginLogin(r *http.Request) (web.Response, error) {
 
 // finishLogin has a side effect although its method is GET, and any site can cause the request. That is
 // safe because the query must have the secret state of a login that the same user has begun.
-func (p *pages) finishLogin(r *http.Request) (web.Response, error) {
-	resp, err := p.api.FinishConnectionLogin(r.Context(), &adminv1.FinishConnectionLoginRequest{Query: r.URL.Query().Encode()})
+func (p *pages) finishLogin(r *web.Request) (web.Response, error) {
+	resp, err := p.api.FinishConnectionLogin(r.Ctx, &adminv1.FinishConnectionLoginRequest{Query: r.URL.Query().Encode()})
 	if err != nil {
 		return web.RedirectError("/connections", err), nil
 	}

@@ -3,7 +3,6 @@ package connections
 import (
 	"cmp"
 	"errors"
-	"net/http"
 	"slices"
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -45,8 +44,8 @@ func FindAuth(c *adminv1.ConnectorInfo, method string) *adminv1.ConnectorAuth {
 	return cmp.Or(lists.FindBy(c.Auth, (*adminv1.ConnectorAuth).GetMethod, method), c.Auth[0])
 }
 
-func (p *pages) newForm(r *http.Request, d *formData) error {
-	resp, err := p.api.ListConnectors(r.Context(), &adminv1.ListConnectorsRequest{})
+func (p *pages) newForm(r *web.Request, d *formData) error {
+	resp, err := p.api.ListConnectors(r.Ctx, &adminv1.ListConnectorsRequest{})
 	if err != nil {
 		return err
 	}
@@ -55,7 +54,7 @@ func (p *pages) newForm(r *http.Request, d *formData) error {
 	}
 	method := d.Old.GetSettings()["auth.method"]
 	if !d.SecretOnly {
-		method = cmp.Or(r.URL.Query().Get("method"), method)
+		method = cmp.Or(r.Query("method"), method)
 	}
 	d.Auth = FindAuth(d.Connector, method)
 	if !d.SecretOnly {
@@ -66,11 +65,11 @@ func (p *pages) newForm(r *http.Request, d *formData) error {
 	return nil
 }
 
-func (p *pages) edit(r *http.Request) (web.Response, error) { return p.change(r, false) }
+func (p *pages) edit(r *web.Request) (web.Response, error) { return p.change(r, false) }
 
-func (p *pages) replaceSecret(r *http.Request) (web.Response, error) { return p.change(r, true) }
+func (p *pages) replaceSecret(r *web.Request) (web.Response, error) { return p.change(r, true) }
 
-func (p *pages) change(r *http.Request, secretOnly bool) (web.Response, error) {
+func (p *pages) change(r *web.Request, secretOnly bool) (web.Response, error) {
 	found, err := p.find(r)
 	if err != nil {
 		return nil, err
@@ -83,9 +82,9 @@ func (p *pages) change(r *http.Request, secretOnly bool) (web.Response, error) {
 	if secretOnly {
 		title = "Replace the secret of " + found.Name
 	}
-	form, posted := web.Submitted(r)
+	form := r.Submitted()
 	page := p.views.Page("form.html", title, d).WithForm(form)
-	if !posted || secretOnly && form.Required("secret") == "" {
+	if !r.Posted || secretOnly && form.Required("secret") == "" {
 		return page, nil
 	}
 	message, ok := p.save(r, d, form, &adminv1.SaveConnectionRequest{Name: found.Name, Revision: form.Get("revision")})
@@ -96,7 +95,7 @@ func (p *pages) change(r *http.Request, secretOnly bool) (web.Response, error) {
 }
 
 // save completes and sends req. It returns the message for the next page, or else marks the form.
-func (p *pages) save(r *http.Request, d *formData, form *web.Form, req *adminv1.SaveConnectionRequest) (message string, ok bool) {
+func (p *pages) save(r *web.Request, d *formData, form *web.Form, req *adminv1.SaveConnectionRequest) (message string, ok bool) {
 	req.Secret, req.SkipTest = form.Values.Get("secret"), form.Get("skip_test") != ""
 	form.Values.Del("secret")
 	req.SameSystem = form.Get("same_system") == "true"
@@ -106,7 +105,7 @@ func (p *pages) save(r *http.Request, d *formData, form *web.Form, req *adminv1.
 	for _, s := range d.settings {
 		req.Settings[s.Key] = form.Get(s.Key)
 	}
-	resp, err := p.api.SaveConnection(r.Context(), req)
+	resp, err := p.api.SaveConnection(r.Ctx, req)
 	form.SetError(err)
 	for _, problem := range resp.GetProblems() {
 		if d.Has(problem.Path) || problem.Path == "same_system" || problem.Path == "secret" && d.Auth.SecretLabel != "" {

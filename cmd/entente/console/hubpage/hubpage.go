@@ -7,7 +7,6 @@ package hubpage
 import (
 	"context"
 	"embed"
-	"net/http"
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -31,7 +30,7 @@ type API interface {
 // Register adds the page to site.
 func Register(site *web.Site, api API) {
 	views := site.Parse(files, nil)
-	site.Handle("GET /{$}", func(r *http.Request) (web.Response, error) {
+	site.Handle("GET /{$}", func(r *web.Request) (web.Response, error) {
 		v, err := load(r, api)
 		if err != nil {
 			return nil, err
@@ -40,17 +39,16 @@ func Register(site *web.Site, api API) {
 	})
 }
 
-func load(r *http.Request, api API) (*view, error) {
-	ctx, query := r.Context(), r.URL.Query()
-	status, err := api.GetHubStatus(ctx, &adminv1.GetHubStatusRequest{})
+func load(r *web.Request, api API) (*view, error) {
+	status, err := api.GetHubStatus(r.Ctx, &adminv1.GetHubStatusRequest{})
 	if err != nil {
 		return nil, err
 	}
-	agents, err := api.Enrollments(ctx)
+	agents, err := api.Enrollments(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
-	pacts, err := api.ListHubPacts(ctx, &adminv1.ListHubPactsRequest{PageSize: pageSize, PageToken: query.Get("pacts")})
+	pacts, err := api.ListHubPacts(r.Ctx, &adminv1.ListHubPactsRequest{PageSize: pageSize, PageToken: r.Query("pacts")})
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +56,7 @@ func load(r *http.Request, api API) (*view, error) {
 	v.addNodes(status.Nodes)
 	v.addAgents(agents.Enrollments)
 	v.mergeBackups()
-	page := &adminv1.ListEnrollmentsRequest{PageSize: pageSize, PageToken: query.Get("agents")}
+	page := &adminv1.ListEnrollmentsRequest{PageSize: pageSize, PageToken: r.Query("agents")}
 	v.Agents, v.NextAgents, err = adminrpc.Paginate(page, v.Agents, func(a agent) string { return a.Site + "/" + a.Agent })
 	return v, err
 }

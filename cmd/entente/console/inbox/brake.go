@@ -1,8 +1,6 @@
 package inbox
 
 import (
-	"net/http"
-
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -21,8 +19,8 @@ type brakeData struct {
 }
 
 // showBrake is not live, so that a decision applies to the changes that the user has seen.
-func (p *pages) showBrake(r *http.Request) (web.Response, error) {
-	resp, err := p.api.GetBrake(r.Context(), &adminv1.GetBrakeRequest{System: r.FormValue("system"), Kind: r.FormValue("kind")})
+func (p *pages) showBrake(r *web.Request) (web.Response, error) {
+	resp, err := p.api.GetBrake(r.Ctx, &adminv1.GetBrakeRequest{System: r.FormValue("system"), Kind: r.FormValue("kind")})
 	if adminrpc.CodeOf(err) == "brake.unknown" {
 		return web.RedirectWith(inboxPath, web.ToneInfo, "These changes are no longer stopped."), nil
 	}
@@ -36,11 +34,10 @@ func (p *pages) showBrake(r *http.Request) (web.Response, error) {
 	}), nil
 }
 
-func (p *pages) resolveBrake(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
-	req := &adminv1.ResolveBrakeRequest{System: r.FormValue("system"), Kind: r.FormValue("kind"), Hash: form.Get("hash"), Reason: form.Get("reason")}
+func (p *pages) resolveBrake(r *web.Request) (web.Response, error) {
+	req := &adminv1.ResolveBrakeRequest{System: r.FormValue("system"), Kind: r.FormValue("kind"), Hash: r.Get("hash"), Reason: r.Get("reason")}
 	var done string
-	switch form.Get("decision") {
+	switch r.Get("decision") {
 	case "approve":
 		req.Action, done = adminv1.ResolveBrakeRequest_ACTION_RELEASE, "Approved "
 	case "reject":
@@ -49,7 +46,7 @@ func (p *pages) resolveBrake(r *http.Request) (web.Response, error) {
 	if req.Hash == "" { // the API would then accept any changes
 		return nil, adminrpc.Invalidf("the form is incomplete")
 	}
-	resp, err := p.api.ResolveBrake(r.Context(), req)
+	resp, err := p.api.ResolveBrake(r.Ctx, req)
 	switch {
 	case adminrpc.CodeOf(err) == "brake.plan_stale":
 		return web.RedirectWith(submitted(r), web.ToneWarn, "The stopped changes are no longer those that you saw, so nothing was done. Review them again."), nil

@@ -2,7 +2,6 @@ package inbox
 
 import (
 	"cmp"
-	"net/http"
 	"regexp"
 	"strings"
 	"time"
@@ -41,8 +40,8 @@ func conflictName(c *adminv1.Conflict) string {
 	return cmp.Or(strings.Join(names, ", "), "Record without a local copy")
 }
 
-func (p *pages) listConflicts(r *http.Request) (web.Response, error) {
-	resp, err := p.api.ListConflicts(r.Context(), &adminv1.ListConflictsRequest{
+func (p *pages) listConflicts(r *web.Request) (web.Response, error) {
+	resp, err := p.api.ListConflicts(r.Ctx, &adminv1.ListConflictsRequest{
 		Pact: r.FormValue("pact"), Field: r.FormValue("field"), PageSize: pageSize, PageToken: r.FormValue("page"),
 	})
 	if err != nil {
@@ -55,8 +54,8 @@ func (p *pages) listConflicts(r *http.Request) (web.Response, error) {
 	return p.views.Page("conflicts.html", conflictTitle(r.FormValue("field")), resp).Live(), nil
 }
 
-func (p *pages) exportConflicts(r *http.Request) (web.Response, error) {
-	all, err := p.api.Conflicts(r.Context(), &adminv1.ListConflictsRequest{Pact: r.FormValue("pact"), Field: r.FormValue("field")})
+func (p *pages) exportConflicts(r *web.Request) (web.Response, error) {
+	all, err := p.api.Conflicts(r.Ctx, &adminv1.ListConflictsRequest{Pact: r.FormValue("pact"), Field: r.FormValue("field")})
 	if err != nil {
 		return nil, err
 	}
@@ -85,8 +84,8 @@ type conflictData struct {
 }
 
 // showConflict is not live, so that a decision applies to the values that the user has seen.
-func (p *pages) showConflict(r *http.Request) (web.Response, error) {
-	all, err := p.api.Conflicts(r.Context(), &adminv1.ListConflictsRequest{
+func (p *pages) showConflict(r *web.Request) (web.Response, error) {
+	all, err := p.api.Conflicts(r.Ctx, &adminv1.ListConflictsRequest{
 		Pact: r.FormValue("pact"), Record: r.FormValue("record"), Field: r.FormValue("field"), IncludeResolved: true,
 	})
 	if err != nil {
@@ -104,19 +103,18 @@ func (p *pages) showConflict(r *http.Request) (web.Response, error) {
 	return p.views.Page("conflict.html", "Conflict in "+conflictName(c)+": "+cmp.Or(fieldLabel(c.Field), "the whole record"), data), nil
 }
 
-func (p *pages) resolveConflict(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
+func (p *pages) resolveConflict(r *web.Request) (web.Response, error) {
 	pact, record, field, op := r.FormValue("pact"), r.FormValue("record"), r.FormValue("field"), r.FormValue("op")
-	current, reason := form.Get("current"), form.Get("reason")
+	current, reason := r.Get("current"), r.Get("reason")
 	var message string
 	var err error
-	switch decision := form.Get("decision"); {
+	switch decision := r.Get("decision"); {
 	case current != "" && decision == "keep":
 		message = "Kept the current value."
-		_, err = p.api.KeepConflict(r.Context(), &adminv1.KeepConflictRequest{Pact: pact, Record: record, Field: field, Op: op, CurrentOp: current, Reason: reason})
+		_, err = p.api.KeepConflict(r.Ctx, &adminv1.KeepConflictRequest{Pact: pact, Record: record, Field: field, Op: op, CurrentOp: current, Reason: reason})
 	case current != "" && decision == "restore":
 		message = "Restored the value. It is being written to all systems."
-		_, err = p.api.RestoreConflict(r.Context(), &adminv1.RestoreConflictRequest{Pact: pact, Record: record, Field: field, Op: op, CurrentOp: current, Reason: reason})
+		_, err = p.api.RestoreConflict(r.Ctx, &adminv1.RestoreConflictRequest{Pact: pact, Record: record, Field: field, Op: op, CurrentOp: current, Reason: reason})
 	default:
 		return nil, adminrpc.Invalidf("the form is incomplete")
 	}

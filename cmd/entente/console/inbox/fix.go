@@ -3,7 +3,6 @@ package inbox
 import (
 	"cmp"
 	"fmt"
-	"net/http"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/admin"
@@ -28,7 +27,7 @@ type fixData struct {
 }
 
 // fixPage asks for the counterpart of a value or person that has no mapping.
-func (p *pages) fixPage(r *http.Request, form *web.Form) (web.Response, error) {
+func (p *pages) fixPage(r *web.Request) (web.Response, error) {
 	g, err := p.group(r)
 	if err != nil {
 		return nil, err
@@ -36,11 +35,11 @@ func (p *pages) fixPage(r *http.Request, form *web.Form) (web.Response, error) {
 	if g == nil {
 		return web.Redirect(inboxPath, goneMessage), nil
 	}
-	choices, err := p.api.GetValueChoices(r.Context(), &adminv1.GetValueChoicesRequest{System: g.System, Field: g.Field, Outgoing: g.Outgoing})
+	choices, err := p.api.GetValueChoices(r.Ctx, &adminv1.GetValueChoicesRequest{System: g.System, Field: g.Field, Outgoing: g.Outgoing})
 	if err != nil {
 		return nil, err
 	}
-	data := fixData{HoldGroup: g, Value: r.URL.Query().Get("value"), Back: groupURL(g, ""), Target: targetField(g, choices), ReadOnly: choices.ReadOnly}
+	data := fixData{HoldGroup: g, Value: r.Query("value"), Back: groupURL(g, ""), Target: targetField(g, choices), ReadOnly: choices.ReadOnly}
 	data.CanSearch = choices.People && !g.Outgoing && choices.ReadOnly == ""
 	if query := r.URL.Query(); data.CanSearch && query.Has("q") {
 		p.addUsers(r, query.Get("q"), &data)
@@ -49,7 +48,7 @@ func (p *pages) fixPage(r *http.Request, form *web.Form) (web.Response, error) {
 	if choices.People {
 		title = "Choose a person"
 	}
-	return p.views.Page("fix.html", title, data).WithForm(form), nil
+	return p.views.Page("fix.html", title, data).WithForm(r.Submitted()), nil
 }
 
 func targetField(g *adminv1.HoldGroup, choices *adminv1.GetValueChoicesResponse) web.Field {
@@ -67,8 +66,8 @@ func targetField(g *adminv1.HoldGroup, choices *adminv1.GetValueChoicesResponse)
 }
 
 // addUsers turns the target into a choice among the users that match query, if there are any.
-func (p *pages) addUsers(r *http.Request, query string, data *fixData) {
-	resp, err := p.api.SearchPeople(r.Context(), &adminv1.SearchPeopleRequest{System: data.System, Query: query})
+func (p *pages) addUsers(r *web.Request, query string, data *fixData) {
+	resp, err := p.api.SearchPeople(r.Ctx, &adminv1.SearchPeopleRequest{System: data.System, Query: query})
 	switch users := resp.GetUsers(); {
 	case err != nil:
 		data.Found = web.ErrorText(err)
@@ -86,19 +85,19 @@ func (p *pages) addUsers(r *http.Request, query string, data *fixData) {
 }
 
 // fix shows the form. A POST adds the mapping, and retries the group's holds.
-func (p *pages) fix(r *http.Request) (web.Response, error) {
-	if r.Method != http.MethodPost {
-		return p.fixPage(r, &web.Form{})
+func (p *pages) fix(r *web.Request) (web.Response, error) {
+	if !r.Posted {
+		return p.fixPage(r)
 	}
-	form, filter := web.ReadForm(r), filterOf(r)
-	value, target := form.Values.Get("value"), form.Required("target")
-	if form.Valid() {
-		if _, err := p.api.ApplyChange(r.Context(), admin.AddValue(filter.System, filter.Field, filter.GetOutgoing(), value, target)); err != nil {
-			form.Fail("target", web.ErrorText(err))
+	filter := filterOf(r)
+	value, target := r.Values.Get("value"), r.Required("target")
+	if r.Valid() {
+		if _, err := p.api.ApplyChange(r.Ctx, admin.AddValue(filter.System, filter.Field, filter.GetOutgoing(), value, target)); err != nil {
+			r.Fail("target", web.ErrorText(err))
 		}
 	}
-	if !form.Valid() {
-		return p.fixPage(r, form)
+	if !r.Valid() {
+		return p.fixPage(r)
 	}
 	message := fmt.Sprintf("Mapped “%s” to “%s”.", value, target)
 	if err := p.retryValue(r, filter, value); err != nil {
@@ -108,8 +107,8 @@ func (p *pages) fix(r *http.Request) (web.Response, error) {
 }
 
 // retryValue retries the holds that have a value, so that the group's other holds stay in the inbox.
-func (p *pages) retryValue(r *http.Request, filter *adminv1.HoldFilter, value string) error {
-	holds, err := p.api.Holds(r.Context(), filter)
+func (p *pages) retryValue(r *web.Request, filter *adminv1.HoldFilter, value string) error {
+	holds, err := p.api.Holds(r.Ctx, filter)
 	if err != nil {
 		return err
 	}
@@ -120,7 +119,7 @@ func (p *pages) retryValue(r *http.Request, filter *adminv1.HoldFilter, value st
 		}
 	}
 	for filter.Ids = range slices.Chunk(ids, adminrpc.MaxPageSize) {
-		_, err := p.api.ResolveAllHolds(r.Context(), &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: filter})
+		_, err := p.api.ResolveAllHolds(r.Ctx, &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: filter})
 		if err != nil && adminrpc.CodeOf(err) != "hold.unknown" { // the new mapping closes holds too
 			return err
 		}

@@ -3,7 +3,6 @@ package inbox
 import (
 	"cmp"
 	"fmt"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -96,18 +95,17 @@ func groupURL(g *adminv1.HoldGroup, suffix string, pairs ...any) string {
 }
 
 // filterOf selects the holds that a URL names: a group, or all holds of a code if it has no direction.
-func filterOf(r *http.Request) *adminv1.HoldFilter {
-	query := r.URL.Query()
-	filter := &adminv1.HoldFilter{System: query.Get("system"), Code: query.Get("code"), Field: query.Get("field"), Cause: query.Get("cause")}
-	if way := query.Get("direction"); way != "" {
+func filterOf(r *web.Request) *adminv1.HoldFilter {
+	filter := &adminv1.HoldFilter{System: r.Query("system"), Code: r.Query("code"), Field: r.Query("field"), Cause: r.Query("cause")}
+	if way := r.Query("direction"); way != "" {
 		filter.Outgoing, filter.WholeRecord = new(way == "out"), filter.Field == "" && filter.Cause == ""
 	}
 	return filter
 }
 
 // group returns the group that a URL names, or nil.
-func (p *pages) group(r *http.Request) (*adminv1.HoldGroup, error) {
-	groups, err := p.api.HoldGroups(r.Context())
+func (p *pages) group(r *web.Request) (*adminv1.HoldGroup, error) {
+	groups, err := p.api.HoldGroups(r.Ctx)
 	f := filterOf(r)
 	for _, g := range groups {
 		if g.System == f.System && g.Code == f.Code && g.Field == f.Field && f.Outgoing != nil && g.Outgoing == *f.Outgoing && cmp.Or(f.Cause, g.Cause) == g.Cause {
@@ -173,7 +171,7 @@ type holdsData struct {
 	HasValues bool
 }
 
-func (p *pages) showHolds(r *http.Request) (web.Response, error) {
+func (p *pages) showHolds(r *web.Request) (web.Response, error) {
 	g, err := p.group(r)
 	if err != nil {
 		return nil, err
@@ -181,7 +179,7 @@ func (p *pages) showHolds(r *http.Request) (web.Response, error) {
 	if g == nil {
 		return web.Redirect(inboxPath, goneMessage), nil
 	}
-	page, err := p.api.ListHolds(r.Context(), &adminv1.ListHoldsRequest{Filter: filterOf(r), PageSize: pageSize, PageToken: r.FormValue("page")})
+	page, err := p.api.ListHolds(r.Ctx, &adminv1.ListHoldsRequest{Filter: filterOf(r), PageSize: pageSize, PageToken: r.FormValue("page")})
 	if err != nil {
 		return nil, err
 	}
@@ -204,7 +202,7 @@ func (p *pages) showHolds(r *http.Request) (web.Response, error) {
 }
 
 // resolveHolds applies the action that the parameter "all" or "selected" names.
-func (p *pages) resolveHolds(r *http.Request) (web.Response, error) {
+func (p *pages) resolveHolds(r *web.Request) (web.Response, error) {
 	g, err := p.group(r)
 	if err != nil {
 		return nil, err
@@ -212,27 +210,27 @@ func (p *pages) resolveHolds(r *http.Request) (web.Response, error) {
 	if g == nil {
 		return web.Redirect(inboxPath, goneMessage), nil
 	}
-	form, actions := web.ReadForm(r), actionsOf(g)
-	i := slices.IndexFunc(actions, func(a action) bool { return a.Name == cmp.Or(form.Get("selected"), form.Get("all")) })
+	actions := actionsOf(g)
+	i := slices.IndexFunc(actions, func(a action) bool { return a.Name == cmp.Or(r.Get("selected"), r.Get("all")) })
 	if i < 0 {
 		return web.RedirectWith(submitted(r), web.ToneBad, "This action is not possible for these items."), nil
 	}
-	req := &adminv1.ResolveHoldsRequest{Action: actions[i].action, Choice: actions[i].choice, Filter: filterOf(r), Reason: form.Get("reason")}
+	req := &adminv1.ResolveHoldsRequest{Action: actions[i].action, Choice: actions[i].choice, Filter: filterOf(r), Reason: r.Get("reason")}
 	if req.Choice == "link" {
-		req.LinkBy = strings.Fields(strings.ReplaceAll(form.Get("link-by"), ",", " "))
+		req.LinkBy = strings.Fields(strings.ReplaceAll(r.Get("link-by"), ",", " "))
 	}
-	if form.Get("selected") != "" {
-		if req.Filter.Ids = form.Values["id"]; len(req.Filter.Ids) == 0 {
+	if r.Get("selected") != "" {
+		if req.Filter.Ids = r.Values["id"]; len(req.Filter.Ids) == 0 {
 			return web.RedirectWith(submitted(r), web.ToneWarn, "Select at least one record first."), nil
 		}
 	} else if req.Action != adminv1.HoldAction_HOLD_ACTION_RETRY { // leave the holds that opened after the page was shown
-		newest, err := strconv.ParseInt(form.Get("newest"), 10, 64)
+		newest, err := strconv.ParseInt(r.Get("newest"), 10, 64)
 		if err != nil {
 			return web.RedirectWith(submitted(r), web.ToneBad, "Nothing was done, because the form was incomplete. Try again."), nil
 		}
 		req.Filter.OpenedUntil = timestamppb.New(time.UnixMilli(newest))
 	}
-	resp, err := p.api.ResolveAllHolds(r.Context(), req)
+	resp, err := p.api.ResolveAllHolds(r.Ctx, req)
 	if err != nil {
 		return web.RedirectError(submitted(r), err), nil
 	}
@@ -246,8 +244,8 @@ func (p *pages) resolveHolds(r *http.Request) (web.Response, error) {
 	return web.Redirect(target, message), nil
 }
 
-func (p *pages) exportHolds(r *http.Request) (web.Response, error) {
-	holds, err := p.api.Holds(r.Context(), filterOf(r))
+func (p *pages) exportHolds(r *web.Request) (web.Response, error) {
+	holds, err := p.api.Holds(r.Ctx, filterOf(r))
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"embed"
 	"html/template"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -85,8 +84,8 @@ type listData struct {
 	Filtered               bool
 }
 
-func (p *pages) list(r *http.Request) (web.Response, error) {
-	status, err := p.api.Status(r.Context())
+func (p *pages) list(r *web.Request) (web.Response, error) {
+	status, err := p.api.Status(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -119,16 +118,16 @@ func (p *pages) list(r *http.Request) (web.Response, error) {
 
 // causes returns all rows of the inbox, the most urgent first. The holds of a brake or of a conflict
 // have no row of their own.
-func (p *pages) causes(r *http.Request, site string) ([]cause, error) {
-	groups, err := p.api.HoldGroups(r.Context())
+func (p *pages) causes(r *web.Request, site string) ([]cause, error) {
+	groups, err := p.api.HoldGroups(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
-	brakes, err := p.api.Brakes(r.Context())
+	brakes, err := p.api.Brakes(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
-	conflicts, err := p.api.ConflictGroups(r.Context())
+	conflicts, err := p.api.ConflictGroups(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -235,4 +234,4 @@ func excerpt(text string) string {
 }
 
 // submitted returns the URL of a request, to which a form without an action was sent.
-func submitted(r *http.Request) string { return r.URL.RequestURI() }
+func submitted(r *web.Request) string { return r.URL.RequestURI() }

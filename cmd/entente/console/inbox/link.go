@@ -2,7 +2,6 @@ package inbox
 
 import (
 	"cmp"
-	"net/http"
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -37,25 +36,23 @@ type linkData struct {
 	Preview *adminv1.ChangeLinkResponse
 }
 
-func linkRequest(r *http.Request) (*adminv1.ChangeLinkRequest, error) {
-	query := r.URL.Query()
+func linkRequest(r *web.Request) (*adminv1.ChangeLinkRequest, error) {
 	action, ok := map[string]adminv1.LinkAction{
 		"link": adminv1.LinkAction_LINK_ACTION_LINK, "unlink": adminv1.LinkAction_LINK_ACTION_UNLINK, "merge": adminv1.LinkAction_LINK_ACTION_MERGE,
-	}[query.Get("action")]
+	}[r.Query("action")]
 	if !ok {
 		return nil, adminrpc.Invalidf("the address is incomplete").WithHint("start again from the inbox")
 	}
-	return &adminv1.ChangeLinkRequest{Action: action, System: query.Get("system"), Record: query.Get("record"), Other: query.Get("other")}, nil
+	return &adminv1.ChangeLinkRequest{Action: action, System: r.Query("system"), Record: r.Query("record"), Other: r.Query("other")}, nil
 }
 
 // showLink previews a link, an unlink or a merge.
-func (p *pages) showLink(r *http.Request) (web.Response, error) {
+func (p *pages) showLink(r *web.Request) (web.Response, error) {
 	req, err := linkRequest(r)
 	if err != nil {
 		return nil, err
 	}
-	form := web.ReadForm(r)
-	name, isLink := form.Get("name"), req.Action == adminv1.LinkAction_LINK_ACTION_LINK
+	name, isLink := r.Get("name"), req.Action == adminv1.LinkAction_LINK_ACTION_LINK
 	data := linkData{Action: "Link", Explanation: "Choose the record in " + req.System + " that is the same as the shared record. The two then sync."}
 	switch req.Action {
 	case adminv1.LinkAction_LINK_ACTION_UNLINK:
@@ -64,24 +61,24 @@ func (p *pages) showLink(r *http.Request) (web.Response, error) {
 		data.Action, data.Explanation = "Merge", "The partner's record and "+name+" become one shared record, which takes the newer value of each field."
 	}
 	if !isLink || req.Other != "" {
-		if data.Preview, err = p.api.ChangeLink(r.Context(), req); err != nil && isLink {
-			form.Fail("other", web.ErrorText(err))
+		if data.Preview, err = p.api.ChangeLink(r.Ctx, req); err != nil && isLink {
+			r.Fail("other", web.ErrorText(err))
 		} else {
-			form.SetError(err)
+			r.SetError(err)
 		}
 	}
-	return p.views.Page("link.html", data.Action+" "+cmp.Or(name, "a record"), data).WithForm(form), nil
+	return p.views.Page("link.html", data.Action+" "+cmp.Or(name, "a record"), data).WithForm(r.Form), nil
 }
 
 // link carries out a previewed change. After an unlink, it continues with the link of the record "then".
-func (p *pages) link(r *http.Request) (web.Response, error) {
+func (p *pages) link(r *web.Request) (web.Response, error) {
 	req, err := linkRequest(r)
 	if err != nil {
 		return nil, err
 	}
-	req.Hash = web.ReadForm(r).Get("hash")
-	resp, err := p.api.ChangeLink(r.Context(), req)
-	switch then := r.URL.Query().Get("then"); {
+	req.Hash = r.Get("hash")
+	resp, err := p.api.ChangeLink(r.Ctx, req)
+	switch then := r.Query("then"); {
 	case err != nil:
 		return web.RedirectError(submitted(r), err), nil
 	case resp.State != adminv1.ChangeState_CHANGE_STATE_DONE && !resp.AlreadyDone:

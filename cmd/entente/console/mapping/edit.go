@@ -3,7 +3,6 @@ package mapping
 import (
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -95,33 +94,33 @@ func isEdited(form *web.Form, prefix string) bool {
 func isRemoved(form *web.Form, item string) bool { return form.Has("action", "remove="+item) }
 
 // load applies the edits of a form to its draft, or starts a draft.
-func (p *pages) load(r *http.Request, system string, form *web.Form) (*editor, error) {
-	req := &adminv1.EditDraftRequest{System: system}
-	e := &editor{Back: web.Back(r, ""), Record: form.Get("record"), NewValue: form.Values.Get("new-value"), Chosen: map[string]string{}}
-	if r.Method == http.MethodPost && form.Values.Has("source") {
-		req.Source, req.Edits, e.Hash = new(form.Values.Get("source")), readEdits(form), form.Get("hash")
+func (p *pages) load(r *web.Request) (*editor, error) {
+	req := &adminv1.EditDraftRequest{System: r.PathValue("system")}
+	e := &editor{Back: r.Back(""), Record: r.Get("record"), NewValue: r.Values.Get("new-value"), Chosen: map[string]string{}}
+	if r.Posted && r.Values.Has("source") {
+		req.Source, req.Edits, e.Hash = new(r.Values.Get("source")), readEdits(r.Form), r.Get("hash")
 	}
 	for name, state := range map[string]*string{"tab": &e.Tab, "mode": &e.Mode, "way": &e.Way} {
-		*state = form.Get(name)
-		for _, action := range form.Values["action"] {
+		*state = r.Get(name)
+		for _, action := range r.Values["action"] {
 			if value, ok := strings.CutPrefix(action, name+"="); ok {
 				*state = value
 			}
 		}
 	}
-	for name := range form.Values {
-		if field, ok := strings.CutPrefix(name, "received."); ok && (changed(form, name) || form.Has("chosen", field)) {
-			e.Chosen[field] = form.Values.Get(name)
+	for name := range r.Values {
+		if field, ok := strings.CutPrefix(name, "received."); ok && (changed(r.Form, name) || r.Has("chosen", field)) {
+			e.Chosen[field] = r.Values.Get(name)
 		}
 	}
-	if r.URL.Query().Get("field") == "" { // or else the page only redirects
+	if r.Query("field") == "" { // or else the page only redirects
 		req.Preview = &adminv1.PreviewQuery{Record: e.Record, Received: e.Chosen}
 	}
 	var err error
-	if e.EditDraftResponse, err = p.api.EditDraft(r.Context(), req); err != nil {
+	if e.EditDraftResponse, err = p.api.EditDraft(r.Ctx, req); err != nil {
 		return nil, err
 	}
-	e.ReadOnly = !web.IsAdmin(r) || e.Mapping.ReadOnly != ""
+	e.ReadOnly = !r.Admin || e.Mapping.ReadOnly != ""
 	if req.Source == nil {
 		e.Hash = e.FileHash
 	}
@@ -137,22 +136,22 @@ func (p *pages) load(r *http.Request, system string, form *web.Form) (*editor, e
 	return e, nil
 }
 
-func (p *pages) edit(r *http.Request) (web.Response, error) {
-	p.api.CancelScans(r.Context(), plansOf(web.ReadForm(r))...) // the user may be back from a review
-	e, err := p.load(r, r.PathValue("system"), web.ReadForm(r))
+func (p *pages) edit(r *web.Request) (web.Response, error) {
+	p.api.CancelScans(r.Ctx, plansOf(r.Form)...) // the user may be back from a review
+	e, err := p.load(r)
 	if err != nil {
 		return nil, err
 	}
-	if field := r.URL.Query().Get("field"); field != "" { // a hold or a record knows its system, but not its sync
+	if field := r.Query("field"); field != "" { // a hold or a record knows its system, but not its sync
 		return web.Redirect(web.URL(display.SyncPath(e.Mapping.Pact)+"/fields/edit", "type", e.Mapping.RecordType, "field", field), ""), nil
 	}
 	return p.show(r, e, nil), nil
 }
 
 // show returns the editor, with problem above it unless that is nil.
-func (p *pages) show(r *http.Request, e *editor, problem error) web.Response {
-	if e.Place = p.locate(r.Context(), e.Mapping.System); e.Tab == tabRoutes && !e.ReadOnly {
-		e.scopes = p.listScopes(r.Context(), e.Mapping)
+func (p *pages) show(r *web.Request, e *editor, problem error) web.Response {
+	if e.Place = p.locate(r.Ctx, e.Mapping.System); e.Tab == tabRoutes && !e.ReadOnly {
+		e.scopes = p.listScopes(r.Ctx, e.Mapping)
 	}
 	form := &web.Form{}
 	form.SetError(problem)
@@ -160,8 +159,8 @@ func (p *pages) show(r *http.Request, e *editor, problem error) web.Response {
 }
 
 // save begins the review of a draft.
-func (p *pages) save(r *http.Request) (web.Response, error) {
-	e, err := p.load(r, r.PathValue("system"), web.ReadForm(r))
+func (p *pages) save(r *web.Request) (web.Response, error) {
+	e, err := p.load(r)
 	switch {
 	case err != nil:
 		return nil, err

@@ -2,7 +2,6 @@ package mapping
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -22,14 +21,14 @@ type target struct {
 	Back string
 }
 
-func (p *pages) withTarget(h func(*http.Request, target) (web.Response, error)) web.Handler {
-	return func(r *http.Request) (web.Response, error) {
-		s, err := OpenSync(r.Context(), p.api, r.PathValue("sync"))
+func (p *pages) withTarget(h func(*web.Request, target) (web.Response, error)) web.Handler {
+	return func(r *web.Request) (web.Response, error) {
+		s, err := OpenSync(r.Ctx, p.api, r.PathValue("sync"))
 		if err != nil {
 			return nil, err
 		}
 		query := r.URL.Query()
-		return h(r, target{Sync: s, Record: query.Get("type"), Field: query.Get("field"), Back: web.Back(r, s.Path())})
+		return h(r, target{Sync: s, Record: query.Get("type"), Field: query.Get("field"), Back: r.Back(s.Path())})
 	}
 }
 
@@ -39,11 +38,11 @@ func (t target) URL(form string) string {
 }
 
 // nextTable loads the table that a change of the pact starts from.
-func (t target) nextTable(r *http.Request) (*fieldtable.Table, error) {
-	if !web.IsAdmin(r) {
+func (t target) nextTable(r *web.Request) (*fieldtable.Table, error) {
+	if !r.Admin {
 		return nil, adminrpc.ReadOnlyError()
 	}
-	table, err := t.Table(r.Context(), Query{Record: t.Record, Version: t.OwnProposal()})
+	table, err := t.Table(r.Ctx, Query{Record: t.Record, Version: t.OwnProposal()})
 	if err == nil && len(table.Own()) == 0 {
 		return nil, adminrpc.Errorf(adminrpc.Refused, "", "none of your systems has these records").WithHint("finish the setup first")
 	}
@@ -59,9 +58,9 @@ func (t target) row(table *fieldtable.Table) (fieldtable.Row, error) {
 }
 
 // apply makes a change, and returns to the table. done is the message for a change that has taken effect.
-func (t target) apply(r *http.Request, e *adminv1.FieldEdit, done string) (web.Response, error) {
+func (t target) apply(r *web.Request, e *adminv1.FieldEdit, done string) (web.Response, error) {
 	e.Record, e.Field = t.Record, t.Field
-	applied, err := t.api.ApplyChange(r.Context(), &adminv1.SyncChange{Pact: t.Name, Fields: []*adminv1.FieldEdit{e}})
+	applied, err := t.api.ApplyChange(r.Ctx, &adminv1.SyncChange{Pact: t.Name, Fields: []*adminv1.FieldEdit{e}})
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package mapping
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
@@ -46,13 +45,13 @@ func newAddForm(t target, table *fieldtable.Table, action, button string) *addFo
 	return data
 }
 
-func (p *pages) addField(r *http.Request, t target) (web.Response, error) {
+func (p *pages) addField(r *web.Request, t target) (web.Response, error) {
 	table, err := t.nextTable(r)
 	if err != nil {
 		return nil, err
 	}
-	form, data := web.ReadForm(r), newAddForm(t, table, "new", "Add the field")
-	saving := r.Method == http.MethodPost && form.Get("save") != ""
+	data := newAddForm(t, table, "new", "Add the field")
+	saving := r.Posted && r.Get("save") != ""
 	data.Intro = "Choose a field of each system. The sync keeps running, and the values that your records have already are synced too."
 	if len(table.Own()) == 1 {
 		data.Intro = "Choose one of your fields. Your partner accepts it and chooses a field of its own. The values that your records have already are synced too."
@@ -62,7 +61,7 @@ func (p *pages) addField(r *http.Request, t target) (web.Response, error) {
 	} else {
 		data.Intro += " Where both sides have one, the newer wins, and you can restore the other."
 	}
-	picks := data.pickFields(table, form, saving)
+	picks := data.pickFields(table, r.Form, saving)
 	if fieldtable.Source(picks) < 0 && len(table.Columns) == 2 {
 		left, right := fieldtable.Cell{Column: table.Columns[0]}, fieldtable.Cell{Column: table.Columns[1]}
 		if right.Draft != nil {
@@ -70,9 +69,9 @@ func (p *pages) addField(r *http.Request, t target) (web.Response, error) {
 		}
 		data.Flow = &web.Field{Name: "flow", Label: "Direction", Options: flowOptions(fieldtable.Pair{Left: left, Right: right}, fieldtable.Both, fieldtable.Right, fieldtable.Left)}
 	}
-	if saving && form.Valid() {
+	if saving && r.Valid() {
 		e := &adminv1.FieldEdit{Kind: adminv1.FieldEdit_KIND_ADD}
-		e.Direction, _ = fieldtable.Flow(form.Get("flow")).Directions()
+		e.Direction, _ = fieldtable.Flow(r.Get("flow")).Directions()
 		for i, c := range table.Own() {
 			e.Choices = append(e.Choices, &adminv1.FieldEdit_Choice{System: c.System, Value: picks[i].Name})
 		}
@@ -80,9 +79,9 @@ func (p *pages) addField(r *http.Request, t target) (web.Response, error) {
 		if err == nil {
 			return response, nil
 		}
-		form.SetError(err)
+		r.SetError(err)
 	}
-	return p.views.Page("add.html", "Add a field", data).WithForm(form), nil
+	return p.views.Page("add.html", "Add a field", data).WithForm(r.Form), nil
 }
 
 // pickFields adds each system's list, which fits the choices before it, and returns the choices up to the first gap.
@@ -132,7 +131,7 @@ func flowOptions(pair fieldtable.Pair, flows ...fieldtable.Flow) (options []web.
 	return options
 }
 
-func (p *pages) addValue(r *http.Request, t target) (web.Response, error) {
+func (p *pages) addValue(r *web.Request, t target) (web.Response, error) {
 	table, err := t.nextTable(r)
 	if err != nil {
 		return nil, err
@@ -141,8 +140,8 @@ func (p *pages) addValue(r *http.Request, t target) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	form, data, e := web.ReadForm(r), newAddForm(t, table, "value", "Add the value"), &adminv1.FieldEdit{Kind: adminv1.FieldEdit_KIND_ADD_VALUE}
-	saving := r.Method == http.MethodPost && form.Get("save") != ""
+	data, e := newAddForm(t, table, "value", "Add the value"), &adminv1.FieldEdit{Kind: adminv1.FieldEdit_KIND_ADD_VALUE}
+	saving := r.Posted && r.Get("save") != ""
 	data.Intro = "Give a value, such as a status, a counterpart of its own. Records that have it now are updated on the other side, and the sync keeps running."
 	for i, cell := range row.Cells[:len(table.Own())] {
 		values := cell.Values()
@@ -153,27 +152,26 @@ func (p *pages) addValue(r *http.Request, t target) (web.Response, error) {
 			values = cell.SpareValues()
 		}
 		list := web.Field{Name: fmt.Sprint("value.", i), Label: "Value in " + cell.Title, Type: "select", Options: ValueOptions("Choose…", values)}
-		if chosen := form.Values.Get(list.Name); lists.ContainsBy(values, (*adminv1.ValueChoice).GetValue, chosen) {
+		if chosen := r.Values.Get(list.Name); lists.ContainsBy(values, (*adminv1.ValueChoice).GetValue, chosen) {
 			e.Choices = append(e.Choices, &adminv1.FieldEdit_Choice{System: cell.System, Value: chosen})
 		} else if saving {
-			form.Fail(list.Name, "choose a value")
+			r.Fail(list.Name, "choose a value")
 		}
 		data.Lists = append(data.Lists, []web.Field{list})
 	}
-	if saving && form.Valid() {
+	if saving && r.Valid() {
 		response, err := t.apply(r, e, "Added the value to "+row.Name()+".")
 		if err == nil {
 			return response, nil
 		}
-		form.SetError(err)
+		r.SetError(err)
 	}
-	return p.views.Page("add.html", "Add a value to "+row.Name(), data).WithForm(form), nil
+	return p.views.Page("add.html", "Add a value to "+row.Name(), data).WithForm(r.Form), nil
 }
 
 // turnOn turns on an option that needs a change of the pact.
-func (p *pages) turnOn(r *http.Request, t target) (web.Response, error) {
-	form := web.ReadForm(r)
-	e := &adminv1.FieldEdit{Kind: adminv1.FieldEdit_KIND_OPTION, Key: form.Get("key"), Choices: []*adminv1.FieldEdit_Choice{{System: form.Get("system"), Value: "true"}}}
+func (p *pages) turnOn(r *web.Request, t target) (web.Response, error) {
+	e := &adminv1.FieldEdit{Kind: adminv1.FieldEdit_KIND_OPTION, Key: r.Get("key"), Choices: []*adminv1.FieldEdit_Choice{{System: r.Get("system"), Value: "true"}}}
 	response, err := t.apply(r, e, "Saved the change of "+fieldtable.Words(t.Field)+".")
 	if err != nil {
 		return web.RedirectError(t.URL("edit"), err), nil

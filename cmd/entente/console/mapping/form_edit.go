@@ -3,7 +3,6 @@ package mapping
 import (
 	"errors"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -16,8 +15,8 @@ import (
 // The form for a field stores nothing. It carries each system's draft, and the hash of the file that the draft started
 // from. A control whose submitted value differs from the one that the drafts give it is an edit.
 
-func (p *pages) editField(r *http.Request, t target) (web.Response, error) {
-	submitted, _ := web.Submitted(r)
+func (p *pages) editField(r *web.Request, t target) (web.Response, error) {
+	submitted := r.Submitted()
 	query := Query{Record: t.Record, Sources: map[string]string{}}
 	for _, side := range t.Sides {
 		for _, m := range side.Mappings {
@@ -46,8 +45,8 @@ func (p *pages) editField(r *http.Request, t target) (web.Response, error) {
 	return p.views.Page("edit.html", data.Row.Name(), data).WithForm(shown), nil
 }
 
-func (t target) load(r *http.Request, query Query, submitted *web.Form) (*editForm, error) {
-	table, err := t.Table(r.Context(), query)
+func (t target) load(r *web.Request, query Query, submitted *web.Form) (*editForm, error) {
+	table, err := t.Table(r.Ctx, query)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +89,7 @@ func (f *editForm) rejection() error {
 	return nil
 }
 
-func (p *pages) saveField(r *http.Request, f *editForm) (web.Response, error) {
+func (p *pages) saveField(r *web.Request, f *editForm) (web.Response, error) {
 	change := &adminv1.SyncChange{Pact: f.Name, Fields: f.pairs}
 	for _, side := range f.Systems {
 		if d := side.Draft; d.Source != d.FileSource || side.Hash != d.FileHash || len(f.pairs) > 0 {

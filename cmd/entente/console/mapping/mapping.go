@@ -4,7 +4,6 @@ import (
 	"context"
 	"embed"
 	"html/template"
-	"net/http"
 	"net/url"
 	"strings"
 
@@ -41,8 +40,8 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("POST /mappings/{system}/rollback", p.rollBack)
 	site.Handle("GET /mappings/{system}/history", p.history)
 	// A browser may ask for the address of a form's result again, such as after signing in.
-	site.Handle("GET /mappings/{system}/{step}", func(r *http.Request) (web.Response, error) {
-		return web.Redirect(web.URL(pathOf(r.PathValue("system")), "back", web.Back(r, "")), ""), nil
+	site.Handle("GET /mappings/{system}/{step}", func(r *web.Request) (web.Response, error) {
+		return web.Redirect(web.URL(pathOf(r.PathValue("system")), "back", r.Back("")), ""), nil
 	})
 }
 

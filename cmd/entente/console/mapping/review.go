@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -70,9 +69,9 @@ func plansOf(form *web.Form) (plans []*adminv1.Scan) {
 }
 
 // startReview proposes a change, and applies it at once if it needs no plan.
-func (p *pages) startReview(r *http.Request, v *review) (web.Response, error) {
+func (p *pages) startReview(r *web.Request, v *review) (web.Response, error) {
 	v.Change.Plan = true
-	proposal, err := p.api.ProposeChange(r.Context(), v.Change)
+	proposal, err := p.api.ProposeChange(r.Ctx, v.Change)
 	if v.Busy = adminrpc.CodeOf(err) == "plan.running"; v.Busy {
 		v.Problem = "Another change of this system is being checked, and only one can be at a time."
 		return p.showReview(r, v), nil
@@ -91,50 +90,49 @@ func (p *pages) startReview(r *http.Request, v *review) (web.Response, error) {
 		if b.Before == b.After { // the change is in the file already
 			b.Before = h.Active.GetSource()
 		}
-		c, err := p.compare(r.Context(), b.Name, b.Before, b.After)
+		c, err := p.compare(r.Ctx, b.Name, b.Before, b.After)
 		if err != nil {
 			return nil, err
 		}
-		c.Title, v.Comparisons = p.locate(r.Context(), b.Name).Title, append(v.Comparisons, c)
+		c.Title, v.Comparisons = p.locate(r.Ctx, b.Name).Title, append(v.Comparisons, c)
 	}
 	return p.showReview(r, v), nil
 }
 
-func (p *pages) apply(r *http.Request, v *review) (web.Response, error) {
+func (p *pages) apply(r *web.Request, v *review) (web.Response, error) {
 	v.Change.Confirmed = v.Impact()
-	if _, err := p.api.ApplyChange(r.Context(), v.Change); err != nil {
+	if _, err := p.api.ApplyChange(r.Ctx, v.Change); err != nil {
 		return nil, err
 	}
 	return web.Redirect(cmp.Or(v.Done, pathOf(v.First().System)), "Saved the change."), nil
 }
 
 // continueReview does what the field "step" selects.
-func (p *pages) continueReview(r *http.Request) (web.Response, error) {
-	ctx, form := r.Context(), web.ReadForm(r)
-	v := &review{Change: &adminv1.SyncChange{}, Tab: form.Get("tab"), Version: form.Get("version"), Plans: plansOf(form)}
-	if protojson.Unmarshal([]byte(form.Get("change")), v.Change) != nil || len(v.Change.Bindings) == 0 {
+func (p *pages) continueReview(r *web.Request) (web.Response, error) {
+	v := &review{Change: &adminv1.SyncChange{}, Tab: r.Get("tab"), Version: r.Get("version"), Plans: plansOf(r.Form)}
+	if protojson.Unmarshal([]byte(r.Get("change")), v.Change) != nil || len(v.Change.Bindings) == 0 {
 		return nil, adminrpc.Invalidf("review the change before you apply it")
 	}
-	if web.IsLocalPath(form.Get("done")) {
-		v.Done = form.Get("done")
+	if web.IsLocalPath(r.Get("done")) {
+		v.Done = r.Get("done")
 	}
 	next := p.startReview
-	switch form.Get("step") {
+	switch r.Get("step") {
 	case "leave":
-		p.api.CancelScans(ctx, v.Plans...)
+		p.api.CancelScans(r.Ctx, v.Plans...)
 		return web.RedirectWith(cmp.Or(v.Done, pathOf(v.First().System)), web.ToneWarn, "The change was not made."), nil
 	case "status":
 		next = p.pollReview
 	case "apply": // the plans run again, because the records may have changed
-		v.Change.Confirmed, v.Change.Reason = form.Get("impact"), form.Get("reason")
+		v.Change.Confirmed, v.Change.Reason = r.Get("impact"), r.Get("reason")
 	case "cancel":
 		for _, e := range v.Change.Bindings { // not each has a running plan
-			_, _ = p.api.SetScanState(ctx, &adminv1.SetScanStateRequest{Name: e.System, Kind: adminv1.Scan_KIND_PLAN, State: adminv1.Scan_STATE_CANCELED})
+			_, _ = p.api.SetScanState(r.Ctx, &adminv1.SetScanStateRequest{Name: e.System, Kind: adminv1.Scan_KIND_PLAN, State: adminv1.Scan_STATE_CANCELED})
 		}
 	}
 	response, err := next(r, v)
 	if err != nil {
-		p.api.CancelScans(ctx, v.Plans...)
+		p.api.CancelScans(r.Ctx, v.Plans...)
 		v.Plans, v.Problem = nil, web.ErrorText(err)
 		return p.showReview(r, v), nil
 	}
@@ -143,9 +141,9 @@ func (p *pages) continueReview(r *http.Request) (web.Response, error) {
 
 // pollReview applies the change once its plans have the confirmed effect. A form of a field needs no confirmation
 // unless records change.
-func (p *pages) pollReview(r *http.Request, v *review) (web.Response, error) {
+func (p *pages) pollReview(r *web.Request, v *review) (web.Response, error) {
 	for i := range v.Plans {
-		plan, err := p.api.Scan(r.Context(), v.Plans[i].Id)
+		plan, err := p.api.Scan(r.Ctx, v.Plans[i].Id)
 		if err != nil {
 			return nil, fmt.Errorf("nothing was changed, because the result of the check is unknown: %w", err)
 		}
@@ -159,16 +157,16 @@ func (p *pages) pollReview(r *http.Request, v *review) (web.Response, error) {
 	return p.showReview(r, v), nil
 }
 
-func (p *pages) showReview(r *http.Request, v *review) web.Response {
+func (p *pages) showReview(r *web.Request, v *review) web.Response {
 	v.Titles = map[string]string{}
 	for _, e := range v.Change.Bindings {
-		v.Titles[e.System] = p.locate(r.Context(), e.System).Title
+		v.Titles[e.System] = p.locate(r.Ctx, e.System).Title
 	}
 	return p.views.Page("review.html", "Review the change", v)
 }
 
 // rollBack begins the review of an earlier version.
-func (p *pages) rollBack(r *http.Request) (web.Response, error) {
+func (p *pages) rollBack(r *web.Request) (web.Response, error) {
 	h, err := p.loadHistory(r, r.PathValue("system"), r.PostFormValue("version"))
 	if err != nil {
 		return nil, err
@@ -188,8 +186,8 @@ type history struct {
 }
 
 // loadHistory selects the version with the given number, or the active one if that is "".
-func (p *pages) loadHistory(r *http.Request, system, number string) (*history, error) {
-	all, err := p.api.Bindings(r.Context())
+func (p *pages) loadHistory(r *web.Request, system, number string) (*history, error) {
+	all, err := p.api.Bindings(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -211,17 +209,17 @@ func (p *pages) loadHistory(r *http.Request, system, number string) (*history, e
 	return h, nil
 }
 
-func (p *pages) history(r *http.Request) (web.Response, error) {
-	h, err := p.loadHistory(r, r.PathValue("system"), r.URL.Query().Get("version"))
+func (p *pages) history(r *web.Request) (web.Response, error) {
+	h, err := p.loadHistory(r, r.PathValue("system"), r.Query("version"))
 	if err != nil {
 		return nil, err
 	}
 	if h.Previous != nil {
-		if h.Comparison, err = p.compare(r.Context(), h.System, h.Previous.Source, h.Selected.Source); err != nil {
+		if h.Comparison, err = p.compare(r.Ctx, h.System, h.Previous.Source, h.Selected.Source); err != nil {
 			return nil, err
 		}
 	}
-	all, err := p.api.ListMappings(r.Context(), &adminv1.ListMappingsRequest{})
+	all, err := p.api.ListMappings(r.Ctx, &adminv1.ListMappingsRequest{})
 	if err != nil {
 		return nil, err
 	}
@@ -230,5 +228,5 @@ func (p *pages) history(r *http.Request) (web.Response, error) {
 			h.ReadOnly = m.ReadOnly
 		}
 	}
-	return p.views.Page("history.html", "History of "+p.locate(r.Context(), h.System).Title, h), nil
+	return p.views.Page("history.html", "History of "+p.locate(r.Ctx, h.System).Title, h), nil
 }

@@ -2,7 +2,6 @@ package partners
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -10,8 +9,8 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-func (p *pages) rotate(r *http.Request, c current) (web.Response, error) {
-	resp, err := p.api.RotatePactKeys(r.Context(), &adminv1.RotatePactKeysRequest{Pact: c.Name})
+func (p *pages) rotate(r *web.Request, c current) (web.Response, error) {
+	resp, err := p.api.RotatePactKeys(r.Ctx, &adminv1.RotatePactKeysRequest{Pact: c.Name})
 	return c.done("Your changes are now encrypted with new keys."+uploadNote(resp.GetPact()), err)
 }
 
@@ -26,13 +25,13 @@ const recordsStay = "The records in every system stay as they are, and each side
 
 const webhooksEnd = "Entente deletes the webhooks that it has registered only for this sync. Delete those that you have created by hand."
 
-func (p *pages) leave(r *http.Request, c current) (web.Response, error) {
+func (p *pages) leave(r *web.Request, c current) (web.Response, error) {
 	if c.Over() {
 		return web.RedirectWith(pactPath(c.Name), web.ToneInfo, "You no longer take part in this sync."), nil
 	}
-	form, posted := web.Submitted(r)
-	if posted {
-		resp, err := p.api.LeavePact(r.Context(), &adminv1.LeavePactRequest{Pact: c.Name, Reason: form.Get("reason")})
+	form := r.Submitted()
+	if r.Posted {
+		resp, err := p.api.LeavePact(r.Ctx, &adminv1.LeavePactRequest{Pact: c.Name, Reason: form.Get("reason")})
 		if form.SetError(err); err == nil {
 			return web.Redirect("/syncs", "You have left sync "+c.Name+"."+uploadNote(resp.Pact)), nil
 		}
@@ -46,31 +45,31 @@ func (p *pages) leave(r *http.Request, c current) (web.Response, error) {
 	default:
 		data.Consequences = append(data.Consequences, "The other members continue with new keys. To return, you need a new invitation.")
 	}
-	data.Consequences = append(data.Consequences, display.Undelivered(r.Context(), p.api, c.Name)...)
+	data.Consequences = append(data.Consequences, display.Undelivered(r.Ctx, p.api, c.Name)...)
 	return p.views.Page("confirm.html", "Leave "+c.Name+"?", data).WithForm(form), nil
 }
 
-func (p *pages) remove(r *http.Request, c current) (web.Response, error) {
-	site := r.URL.Query().Get("site")
+func (p *pages) remove(r *web.Request, c current) (web.Response, error) {
+	site := r.Query("site")
 	if err := c.checkChangeable(); err != nil {
 		return nil, err
 	}
 	if site == c.Self.GetSite() || !slices.Contains(c.Active.GetMembers(), site) {
 		return nil, web.NotFoundf("sync %s has no such partner", c.Name)
 	}
-	form, posted := web.Submitted(r)
-	if posted && r.URL.Query().Get("version") != fmt.Sprint(c.Active.Number) { // the consequences depend on the members
+	form := r.Submitted()
+	if r.Posted && r.Query("version") != fmt.Sprint(c.Active.Number) { // the consequences depend on the members
 		return web.RedirectWith(pactPath(c.Name), web.ToneWarn, "The sync has changed meanwhile, so "+site+" was not removed. Check it, and try again."), nil
 	}
-	if posted {
-		resp, err := p.api.RemoveFromPact(r.Context(), &adminv1.RemoveFromPactRequest{Pact: c.Name, Sites: []string{site}, Reason: form.Get("reason")})
+	if r.Posted {
+		resp, err := p.api.RemoveFromPact(r.Ctx, &adminv1.RemoveFromPactRequest{Pact: c.Name, Sites: []string{site}, Reason: form.Get("reason")})
 		if form.SetError(err); err == nil {
 			return c.done(outcome(resp.Pact, resp.Proposal, "You have proposed the removal as version %d."), nil)
 		}
 	}
 	data := confirmation{c, []string{"After its removal, " + site + " cannot read new changes.", recordsStay}, "Remove " + site}
 	if display.EndsWithout(c.PactInfo, 1) {
-		data.Consequences = append(append(data.Consequences, "Syncing stops at once, and the sync ends permanently."), display.Undelivered(r.Context(), p.api, c.Name)...)
+		data.Consequences = append(append(data.Consequences, "Syncing stops at once, and the sync ends permanently."), display.Undelivered(r.Ctx, p.api, c.Name)...)
 	} else {
 		data.Consequences = append(data.Consequences, "The other remaining members must accept. Until then, "+site+" keeps syncing.")
 	}

@@ -2,7 +2,6 @@ package partners
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -16,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-func (p *pages) showVersion(r *http.Request, c current) (web.Response, error) {
+func (p *pages) showVersion(r *web.Request, c current) (web.Response, error) {
 	i := slices.IndexFunc(c.History, func(v *adminv1.PactVersion) bool { return fmt.Sprint(v.Number) == r.PathValue("number") })
 	if i < 0 {
 		return nil, web.NotFoundf("sync %s has no such version", c.Name)
@@ -35,37 +34,37 @@ func (p *pages) showVersion(r *http.Request, c current) (web.Response, error) {
 
 // reviewProposal shows a proposal, and accepts or rejects it. The path has the whole hash, and the page
 // does not update itself, so a user can only sign the text that was shown.
-func (p *pages) reviewProposal(r *http.Request, c current) (web.Response, error) {
-	form, posted := web.Submitted(r)
+func (p *pages) reviewProposal(r *web.Request, c current) (web.Response, error) {
+	form := r.Submitted()
 	v := lists.FindBy(c.Proposals, (*adminv1.PactVersion).GetHash, r.PathValue("hash"))
-	if v == nil || posted && v.Rejection != nil {
+	if v == nil || r.Posted && v.Rejection != nil {
 		return web.RedirectWith(c.SyncPath(), web.ToneWarn,
 			"That proposal is no longer open: it was withdrawn, rejected or replaced, or has taken effect. Nothing was changed."), nil
 	}
 	var answer *mapping.Answer
-	follows := display.FollowsTables(r.Context(), p.api, c.PactInfo, v)
-	if !follows && web.IsAdmin(r) && c.Active != nil && (v.NeedsAcceptance || form.Get("answer") == "accept") {
-		s, err := mapping.OpenSync(r.Context(), p.api, c.Name)
+	follows := display.FollowsTables(r.Ctx, p.api, c.PactInfo, v)
+	if !follows && r.Admin && c.Active != nil && (v.NeedsAcceptance || form.Get("answer") == "accept") {
+		s, err := mapping.OpenSync(r.Ctx, p.api, c.Name)
 		if err != nil {
 			return nil, err
 		}
-		if answer, err = s.Answer(r.Context(), v); err != nil {
+		if answer, err = s.Answer(r.Ctx, v); err != nil {
 			return nil, err
 		}
 	}
 	switch choice := form.Get("answer"); {
 	case choice == "accept" && answer != nil:
-		info, err := answer.Accept(r.Context(), form, form.Get("reason"))
+		info, err := answer.Accept(r.Ctx, form, form.Get("reason"))
 		if form.SetError(err); err == nil {
 			return web.Redirect(c.SyncPath(), outcome(info, v, "You have accepted version %d.")), nil
 		}
 	case choice == "reject":
-		_, err := p.api.RejectProposal(r.Context(), &adminv1.RejectProposalRequest{Pact: c.Name, Hash: v.Hash, Reason: form.Get("reason")})
+		_, err := p.api.RejectProposal(r.Ctx, &adminv1.RejectProposalRequest{Pact: c.Name, Hash: v.Hash, Reason: form.Get("reason")})
 		if form.SetError(err); err == nil {
 			return web.Redirect(c.SyncPath(), "The proposal is closed. The sync stays as it is."), nil
 		}
 	}
-	consequences, err := p.reviewNext(r.Context(), c, v)
+	consequences, err := p.reviewNext(r.Ctx, c, v)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +107,7 @@ type changePage struct {
 }
 
 // change shows the pact as YAML, then what the edit changes, and then proposes it.
-func (p *pages) change(r *http.Request, c current) (web.Response, error) {
+func (p *pages) change(r *web.Request, c current) (web.Response, error) {
 	if err := c.checkChangeable(); err != nil {
 		return nil, err
 	}
@@ -116,10 +115,10 @@ func (p *pages) change(r *http.Request, c current) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	form, posted := web.Submitted(r)
+	form := r.Submitted()
 	data := &changePage{Pact: c, Base: fmt.Sprint(c.Active.Number), YAML: string(pactfile.Format(terms))}
 	page := p.views.Page("change.html", "Change "+c.Name, data).WithForm(form)
-	if !posted {
+	if !r.Posted {
 		return page, nil
 	}
 	if data.Base = form.Get("base"); data.Base != fmt.Sprint(c.Active.Number) {
@@ -134,7 +133,7 @@ func (p *pages) change(r *http.Request, c current) (web.Response, error) {
 		return page, nil
 	}
 	req := &adminv1.ProposePactRequest{Document: terms.Encode(), BaseVersion: c.Active.Number, Reason: form.Get("reason"), DryRun: form.Get("step") != "send"}
-	resp, err := p.api.ProposePact(r.Context(), req)
+	resp, err := p.api.ProposePact(r.Ctx, req)
 	switch {
 	case adminrpc.CodeOf(err) == "pact.unchanged":
 		form.SetError(adminrpc.Invalidf("you have not changed anything"))
@@ -143,7 +142,7 @@ func (p *pages) change(r *http.Request, c current) (web.Response, error) {
 	case !req.DryRun:
 		return c.done(outcome(resp.Pact, resp.Proposal, "You have proposed version %d."), nil)
 	default:
-		if data.Review, err = p.reviewNext(r.Context(), c, resp.Proposal); err != nil {
+		if data.Review, err = p.reviewNext(r.Ctx, c, resp.Proposal); err != nil {
 			return nil, err
 		}
 	}

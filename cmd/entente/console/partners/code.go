@@ -2,7 +2,6 @@ package partners
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -20,10 +19,10 @@ import (
 )
 
 // paste asks for a partner's code, and opens its invitation.
-func (p *pages) paste(r *http.Request) (web.Response, error) {
-	form, posted := web.Submitted(r)
-	if posted && form.Required("code") != "" {
-		_, err := p.api.OpenInvitation(r.Context(), &adminv1.OpenInvitationRequest{Code: form.Get("code")})
+func (p *pages) paste(r *web.Request) (web.Response, error) {
+	form := r.Submitted()
+	if r.Posted && form.Required("code") != "" {
+		_, err := p.api.OpenInvitation(r.Ctx, &adminv1.OpenInvitationRequest{Code: form.Get("code")})
 		if err == nil {
 			return web.Redirect("/setup/invitation", ""), nil
 		}
@@ -56,9 +55,9 @@ type offer struct {
 func (o *offer) SyncPath() string { return display.SyncPath(o.Pact.Name) }
 
 // invite asks for the partner's name, shows what the partner would get and how it reaches the hub, and creates the code.
-func (p *pages) invite(r *http.Request) (web.Response, error) {
-	ctx, form := r.Context(), web.ReadForm(r)
-	resp, err := p.api.GetPact(ctx, &adminv1.GetPactRequest{Pact: r.PathValue("name")})
+func (p *pages) invite(r *web.Request) (web.Response, error) {
+	form := r.Form
+	resp, err := p.api.GetPact(r.Ctx, &adminv1.GetPactRequest{Pact: r.PathValue("name")})
 	if err != nil {
 		return nil, err
 	}
@@ -75,12 +74,12 @@ func (p *pages) invite(r *http.Request) (web.Response, error) {
 	if err := o.describeTerms(); err != nil {
 		return nil, err
 	}
-	if err := p.loadHub(ctx, o); err != nil {
+	if err := p.loadHub(r.Ctx, o); err != nil {
 		return nil, err
 	}
-	if r.Method != http.MethodPost {
+	if !r.Posted {
 		form = &web.Form{} // a link must not fill in the hub's address
-	} else if p.submit(ctx, o, form); o.Created != nil {
+	} else if p.submit(r.Ctx, o, form); o.Created != nil {
 		return p.views.Page("code.html", "Send this code to "+o.Partner, o), nil
 	}
 	return p.views.Page("invite.html", "Invite "+o.Partner, o).WithForm(form), nil

@@ -3,7 +3,6 @@ package partners
 import (
 	"embed"
 	"html/template"
-	"net/http"
 	"net/url"
 	"strings"
 
@@ -48,9 +47,9 @@ type current struct {
 	Self *adminv1.PactAgent
 }
 
-func (p *pages) withPact(h func(*http.Request, current) (web.Response, error)) web.Handler {
-	return func(r *http.Request) (web.Response, error) {
-		resp, err := p.api.GetPact(r.Context(), &adminv1.GetPactRequest{Pact: r.PathValue("pact")})
+func (p *pages) withPact(h func(*web.Request, current) (web.Response, error)) web.Handler {
+	return func(r *web.Request) (web.Response, error) {
+		resp, err := p.api.GetPact(r.Ctx, &adminv1.GetPactRequest{Pact: r.PathValue("pact")})
 		if err != nil {
 			return nil, err
 		}

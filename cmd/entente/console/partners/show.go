@@ -1,7 +1,6 @@
 package partners
 
 import (
-	"net/http"
 	"strings"
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -65,8 +64,8 @@ func notices(c current) (all []notice) {
 // shownVersions limits the history on a pact's page. Each version links to the one before it.
 const shownVersions = 20
 
-func (p *pages) show(r *http.Request, c current) (web.Response, error) {
-	status, _ := p.api.Status(r.Context()) // the frame shows the error
+func (p *pages) show(r *web.Request, c current) (web.Response, error) {
+	status, _ := p.api.Status(r.Ctx) // the frame shows the error
 	data := struct {
 		current
 		Sides       []side

@@ -2,7 +2,6 @@ package records
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -22,60 +21,59 @@ type linkPreview struct {
 }
 
 // linkPage asks for the two records to link. A parameter "record" is the ID of the shared one.
-func (p *pages) linkPage(r *http.Request, form *web.Form) (web.Response, error) {
+func (p *pages) linkPage(r *web.Request) (web.Response, error) {
 	var shared *adminv1.SharedRecord
-	if id := form.Get("record"); id != "" {
-		resp, err := p.api.ExplainRecord(r.Context(), &adminv1.ExplainRecordRequest{Pact: form.Get("pact"), Record: id})
+	if id := r.Get("record"); id != "" {
+		resp, err := p.api.ExplainRecord(r.Ctx, &adminv1.ExplainRecordRequest{Pact: r.Get("pact"), Record: id})
 		if err != nil {
 			return nil, err
 		}
 		shared = resp.Record
 	}
-	return p.views.Page("link.html", "Link records", shared).WithForm(form), nil
+	return p.views.Page("link.html", "Link records", shared).WithForm(r.Form), nil
 }
 
 // link shows the form. A POST previews a link, and makes it if the form has the preview's hash.
-func (p *pages) link(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
-	if r.Method != http.MethodPost {
-		return p.linkPage(r, form)
+func (p *pages) link(r *web.Request) (web.Response, error) {
+	if !r.Posted {
+		return p.linkPage(r)
 	}
-	local := form.Required("local")
-	shared, err := p.findShared(r, form)
+	local := r.Required("local")
+	shared, err := p.findShared(r)
 	if err != nil {
 		return nil, err
 	}
-	if !form.Valid() {
-		return p.linkPage(r, form)
+	if !r.Valid() {
+		return p.linkPage(r)
 	}
-	resp, err := p.api.ChangeLink(r.Context(), &adminv1.ChangeLinkRequest{
-		Action: adminv1.LinkAction_LINK_ACTION_LINK, Pact: shared.Pact, Record: shared.Record, System: form.Get("system"), Other: local,
-		Hash: form.Get("hash"), Reason: form.Get("reason"),
+	resp, err := p.api.ChangeLink(r.Ctx, &adminv1.ChangeLinkRequest{
+		Action: adminv1.LinkAction_LINK_ACTION_LINK, Pact: shared.Pact, Record: shared.Record, System: r.Get("system"), Other: local,
+		Hash: r.Get("hash"), Reason: r.Get("reason"),
 	})
 	switch {
 	case adminrpc.CodeOf(err) == "link.unknown_local":
-		form.Fail("local", "the synced part of "+form.Get("system")+" has no record with this number")
+		r.Fail("local", "the synced part of "+r.Get("system")+" has no record with this number")
 	case err != nil:
-		form.SetError(err)
+		r.SetError(err)
 	case resp.AlreadyDone || resp.State == adminv1.ChangeState_CHANGE_STATE_DONE:
 		summary := display.LinkSummary(&adminv1.ChangeLinkRequest{Record: recordName(shared), Other: local}, resp)
 		return web.Redirect(recordURL(shared.Pact, shared.Record), web.Sentence(summary)), nil
 	default:
 		preview := linkPreview{resp, shared, local, resp.State == adminv1.ChangeState_CHANGE_STATE_STALE}
-		return p.views.Page("link_preview.html", "Link "+local+"?", preview).WithForm(form), nil
+		return p.views.Page("link_preview.html", "Link "+local+"?", preview).WithForm(r.Form), nil
 	}
-	return p.linkPage(r, form)
+	return p.linkPage(r)
 }
 
 // findShared returns the shared record of a link form. It marks the form unless there is exactly one.
-func (p *pages) findShared(r *http.Request, form *web.Form) (*adminv1.SharedRecord, error) {
-	name := form.Get("record")
+func (p *pages) findShared(r *web.Request) (*adminv1.SharedRecord, error) {
+	name := r.Get("record")
 	if name == "" {
-		if name = form.Required("shared"); name == "" {
+		if name = r.Required("shared"); name == "" {
 			return nil, nil
 		}
 	}
-	list, err := p.api.ListRecords(r.Context(), &adminv1.ListRecordsRequest{Query: name, Pact: form.Get("pact")})
+	list, err := p.api.ListRecords(r.Ctx, &adminv1.ListRecordsRequest{Query: name, Pact: r.Get("pact")})
 	if err != nil {
 		return nil, err
 	}
@@ -83,9 +81,9 @@ func (p *pages) findShared(r *http.Request, form *web.Form) (*adminv1.SharedReco
 	list.Records = slices.DeleteFunc(list.Records, func(r *adminv1.SharedRecord) bool { return isFoundByTitle(r, name) })
 	switch {
 	case len(list.Records) == 0:
-		form.Fail("shared", "no shared record has this number")
+		r.Fail("shared", "no shared record has this number")
 	case len(list.Records) > 1:
-		form.Fail("shared", "several shared records have this number; search for it under Records, open the right one, and link it there")
+		r.Fail("shared", "several shared records have this number; search for it under Records, open the right one, and link it there")
 	default:
 		return list.Records[0], nil
 	}
@@ -104,15 +102,14 @@ func isFoundByTitle(r *adminv1.SharedRecord, query string) bool {
 
 // unlink previews the removal of a link, and removes it if the form has the preview's hash. With the
 // field "relink", it then asks for another local record.
-func (p *pages) unlink(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
-	pact, id, system := form.Get("pact"), form.Get("record"), form.Get("system")
-	record, err := p.api.ExplainRecord(r.Context(), &adminv1.ExplainRecordRequest{Pact: pact, Record: id})
+func (p *pages) unlink(r *web.Request) (web.Response, error) {
+	pact, id, system := r.Get("pact"), r.Get("record"), r.Get("system")
+	record, err := p.api.ExplainRecord(r.Ctx, &adminv1.ExplainRecordRequest{Pact: pact, Record: id})
 	if err != nil {
 		return nil, err
 	}
 	req := &adminv1.ChangeLinkRequest{
-		Action: adminv1.LinkAction_LINK_ACTION_UNLINK, Pact: pact, Record: id, System: system, Hash: form.Get("hash"), Reason: form.Get("reason"),
+		Action: adminv1.LinkAction_LINK_ACTION_UNLINK, Pact: pact, Record: id, System: system, Hash: r.Get("hash"), Reason: r.Get("reason"),
 	}
 	local := ""
 	for _, c := range record.Record.Copies {
@@ -121,20 +118,20 @@ func (p *pages) unlink(r *http.Request) (web.Response, error) {
 		}
 	}
 	// The hash of an unlink does not cover the local record, which may have been replaced since the preview.
-	stale := req.Hash != "" && form.Get("local") != local
+	stale := req.Hash != "" && r.Get("local") != local
 	if stale {
 		req.Hash = ""
 	}
-	resp, err := p.api.ChangeLink(r.Context(), req)
+	resp, err := p.api.ChangeLink(r.Ctx, req)
 	if err != nil {
 		return web.RedirectError(recordURL(pact, id), err), nil
 	}
 	if resp.State != adminv1.ChangeState_CHANGE_STATE_DONE {
 		preview := linkPreview{resp, record.Record, local, stale || resp.State == adminv1.ChangeState_CHANGE_STATE_STALE}
-		return p.views.Page("unlink.html", "Unlink "+local+"?", preview).WithForm(form), nil
+		return p.views.Page("unlink.html", "Unlink "+local+"?", preview).WithForm(r.Form), nil
 	}
 	next := recordURL(pact, id)
-	if form.Get("relink") != "" {
+	if r.Get("relink") != "" {
 		next = web.URL("/records/link", "record", id, "pact", pact, "system", system)
 	}
 	return web.Redirect(next, web.Sentence(display.LinkSummary(&adminv1.ChangeLinkRequest{Record: cmp.Or(local, id)}, resp))), nil

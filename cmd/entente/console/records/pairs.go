@@ -1,8 +1,6 @@
 package records
 
 import (
-	"net/http"
-
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -10,14 +8,14 @@ import (
 )
 
 // pairsPage offers the links of a sync as a file, and asks for one. preview is nil until a file has been read.
-func (p *pages) pairsPage(r *http.Request, form *web.Form, preview *adminv1.LinkPairsResponse) (web.Response, error) {
-	status, err := p.api.Status(r.Context())
+func (p *pages) pairsPage(r *web.Request, preview *adminv1.LinkPairsResponse) (web.Response, error) {
+	status, err := p.api.Status(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
 	var systems []string
 	for _, s := range status.Systems {
-		if s.Pact == form.Get("pact") {
+		if s.Pact == r.Get("pact") {
 			systems = append(systems, s.System)
 		}
 	}
@@ -28,12 +26,12 @@ func (p *pages) pairsPage(r *http.Request, form *web.Form, preview *adminv1.Link
 		Systems []web.Option
 		Preview *adminv1.LinkPairsResponse
 		Refused bool
-	}{web.Options(systems...), preview, preview.GetState() == adminv1.ChangeState_CHANGE_STATE_REFUSED}).WithForm(form), nil
+	}{web.Options(systems...), preview, preview.GetState() == adminv1.ChangeState_CHANGE_STATE_REFUSED}).WithForm(r.Form), nil
 }
 
-func (p *pages) exportPairs(r *http.Request) (web.Response, error) {
-	system := web.ReadForm(r).Get("system")
-	resp, err := p.api.ListPairs(r.Context(), &adminv1.ListPairsRequest{System: system})
+func (p *pages) exportPairs(r *web.Request) (web.Response, error) {
+	system := r.Get("system")
+	resp, err := p.api.ListPairs(r.Ctx, &adminv1.ListPairsRequest{System: system})
 	if err != nil {
 		return nil, err
 	}
@@ -41,22 +39,21 @@ func (p *pages) exportPairs(r *http.Request) (web.Response, error) {
 }
 
 // importPairs shows the form. A POST previews the pairs of an uploaded file, and links them if the form has the preview's hash.
-func (p *pages) importPairs(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
-	if r.Method != http.MethodPost {
-		return p.pairsPage(r, form, nil)
+func (p *pages) importPairs(r *web.Request) (web.Response, error) {
+	if !r.Posted {
+		return p.pairsPage(r, nil)
 	}
 	pairs, err := display.ParsePairs("the file", []byte(r.PostForm.Get("file")))
 	if err != nil {
-		form.Fail("file", err.Error())
-		return p.pairsPage(r, form, nil)
+		r.Fail("file", err.Error())
+		return p.pairsPage(r, nil)
 	}
-	resp, err := p.api.LinkPairs(r.Context(), &adminv1.LinkPairsRequest{Pact: form.Get("pact"), System: form.Get("system"), Pairs: pairs, Hash: form.Get("hash")})
-	switch form.SetError(err); {
+	resp, err := p.api.LinkPairs(r.Ctx, &adminv1.LinkPairsRequest{Pact: r.Get("pact"), System: r.Get("system"), Pairs: pairs, Hash: r.Get("hash")})
+	switch r.SetError(err); {
 	case resp.GetState() == adminv1.ChangeState_CHANGE_STATE_DONE:
-		return web.Redirect("/syncs/"+form.Get("pact"), web.Sentence(display.PairsSummary(resp))), nil
+		return web.Redirect("/syncs/"+r.Get("pact"), web.Sentence(display.PairsSummary(resp))), nil
 	case resp.GetState() == adminv1.ChangeState_CHANGE_STATE_STALE:
-		form.SetError(adminrpc.Invalidf("the records have changed since the preview, so nothing was linked; check it again"))
+		r.SetError(adminrpc.Invalidf("the records have changed since the preview, so nothing was linked; check it again"))
 	}
-	return p.pairsPage(r, form, resp)
+	return p.pairsPage(r, resp)
 }

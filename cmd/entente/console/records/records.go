@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"embed"
 	"html/template"
-	"net/http"
 	"net/url"
 	"strings"
 
@@ -60,10 +59,9 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("GET /records/erasures", p.erasures)
 }
 
-func (p *pages) search(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
-	list, err := p.api.ListRecords(r.Context(), &adminv1.ListRecordsRequest{
-		PageSize: pageSize, PageToken: form.Get("page"), Query: form.Get("q"), Pact: form.Get("pact"),
+func (p *pages) search(r *web.Request) (web.Response, error) {
+	list, err := p.api.ListRecords(r.Ctx, &adminv1.ListRecordsRequest{
+		PageSize: pageSize, PageToken: r.Get("page"), Query: r.Get("q"), Pact: r.Get("pact"),
 	})
 	if err != nil {
 		return nil, err
@@ -72,15 +70,15 @@ func (p *pages) search(r *http.Request) (web.Response, error) {
 		*adminv1.ListRecordsResponse
 		Query   string
 		Systems []*adminv1.SystemStatus
-	}{ListRecordsResponse: list, Query: form.Get("q")}
+	}{ListRecordsResponse: list, Query: r.Get("q")}
 	if len(list.Records) == 0 || data.Query != "" {
-		status, err := p.api.Status(r.Context())
+		status, err := p.api.Status(r.Ctx)
 		if err != nil {
 			return nil, err
 		}
 		data.Systems = status.Systems
 	}
-	return p.views.Page("search.html", "Records", data).WithForm(form), nil
+	return p.views.Page("search.html", "Records", data).WithForm(r.Form), nil
 }
 
 // recordName returns the first number of a record, or else its title.

@@ -2,7 +2,6 @@ package records
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -45,13 +44,12 @@ type write struct {
 	Revision string
 }
 
-func (p *pages) timeline(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
-	record, err := p.api.ExplainRecord(r.Context(), &adminv1.ExplainRecordRequest{Pact: form.Get("pact"), Record: form.Get("record")})
+func (p *pages) timeline(r *web.Request) (web.Response, error) {
+	record, err := p.api.ExplainRecord(r.Ctx, &adminv1.ExplainRecordRequest{Pact: r.Get("pact"), Record: r.Get("record")})
 	if err != nil {
 		return nil, err
 	}
-	trace, err := p.api.TraceRecord(r.Context(), &adminv1.TraceRecordRequest{Pact: record.Record.Pact, Record: record.Record.Record, Field: form.Get("field")})
+	trace, err := p.api.TraceRecord(r.Ctx, &adminv1.TraceRecordRequest{Pact: record.Record.Pact, Record: record.Record.Record, Field: r.Get("field")})
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +68,7 @@ func (p *pages) timeline(r *http.Request) (web.Response, error) {
 	undoable := map[string]bool{}
 	for _, f := range record.Fields {
 		data.Options = append(data.Options, web.Option{Value: f.Field, Label: label(f.Field)})
-		if f.Field == form.Get("field") {
+		if f.Field == r.Get("field") {
 			data.Row = new(explain(f))
 		}
 		for _, e := range slices.Concat(f.Parts, []*adminv1.TraceEvent{f.Current}) {
@@ -78,7 +76,7 @@ func (p *pages) timeline(r *http.Request) (web.Response, error) {
 		}
 	}
 	entries := buildTimeline(trace.Events)
-	skip, _ := strconv.Atoi(form.Get("page")) // 0 for the first page
+	skip, _ := strconv.Atoi(r.Get("page")) // 0 for the first page
 	skip = min(max(skip, 0), len(entries))
 	if data.Entries = entries[skip:]; len(data.Entries) > entriesPerPage {
 		data.Entries, data.Next = data.Entries[:entriesPerPage], strconv.Itoa(skip+entriesPerPage)
@@ -86,7 +84,7 @@ func (p *pages) timeline(r *http.Request) (web.Response, error) {
 	for _, e := range data.Entries {
 		e.CanUndo = e.IsEdit && undoable[e.Event.Version.Op]
 	}
-	return p.views.Page("timeline.html", "Timeline of "+recordName(record.Record), data).WithForm(form), nil
+	return p.views.Page("timeline.html", "Timeline of "+recordName(record.Record), data).WithForm(r.Form), nil
 }
 
 // timelineBuilder folds the events of a trace into entries.

@@ -1,7 +1,6 @@
 package records
 
 import (
-	"net/http"
 	"slices"
 	"strconv"
 	"time"
@@ -22,12 +21,12 @@ const (
 )
 
 // undoPage shows the form for an undo in bulk, and the latest undos.
-func (p *pages) undoPage(r *http.Request, form *web.Form) (web.Response, error) {
-	pacts, err := p.api.Pacts(r.Context())
+func (p *pages) undoPage(r *web.Request) (web.Response, error) {
+	pacts, err := p.api.Pacts(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
-	undos, err := p.api.Undos(r.Context())
+	undos, err := p.api.Undos(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -45,33 +44,32 @@ func (p *pages) undoPage(r *http.Request, form *web.Form) (web.Response, error) 
 	}{
 		Pacts: web.Options(names...), Sites: append(web.Options("=Any side"), web.Options(lists.SortedSet(sites)...)...),
 		Since: time.Now().UTC().Add(-time.Hour).Format(inputTime), Undos: undos[:min(len(undos), maxUndosShown)],
-	}).WithForm(form), nil
+	}).WithForm(r.Form), nil
 }
 
 // undo shows the form. A POST previews an undo, and performs it if the form has the preview's hash. The form selects one
 // edit, an earlier undo, or the edits of a period.
-func (p *pages) undo(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
-	if r.Method != http.MethodPost || form.Get("change") != "" {
-		return p.undoPage(r, form)
+func (p *pages) undo(r *web.Request) (web.Response, error) {
+	if !r.Posted || r.Get("change") != "" {
+		return p.undoPage(r)
 	}
-	req, back := readUndo(form), "/records/undo"
+	req, back := readUndo(r.Form), "/records/undo"
 	if req.Op != "" {
 		back = recordURL(req.Pact, req.Record)
 	}
-	if !form.Valid() {
-		return p.undoPage(r, form)
+	if !r.Valid() {
+		return p.undoPage(r)
 	}
-	resp, err := p.api.UndoEdits(r.Context(), req)
+	resp, err := p.api.UndoEdits(r.Ctx, req)
 	switch {
 	case err != nil && req.Since == nil:
 		return web.RedirectError(back, err), nil
 	case adminrpc.CodeOf(err) == "record.unknown":
-		form.Fail("record", "no shared record has this number in your systems")
-		return p.undoPage(r, form)
+		r.Fail("record", "no shared record has this number in your systems")
+		return p.undoPage(r)
 	case err != nil:
-		form.SetError(err)
-		return p.undoPage(r, form)
+		r.SetError(err)
+		return p.undoPage(r)
 	case resp.State == adminv1.ChangeState_CHANGE_STATE_DONE:
 		tone, message := web.ToneOK, web.Sentence(display.UndoSummary(resp))
 		if field := lists.Find(resp.Fields, func(f *adminv1.UndoField) bool { return f.Code != "" }); field != nil {
@@ -84,7 +82,7 @@ func (p *pages) undo(r *http.Request) (web.Response, error) {
 		Reverts     int
 		Back        string
 		Stale, Bulk bool
-	}{resp, display.CountReverts(resp), back, resp.State == adminv1.ChangeState_CHANGE_STATE_STALE, req.Since != nil}).WithForm(form), nil
+	}{resp, display.CountReverts(resp), back, resp.State == adminv1.ChangeState_CHANGE_STATE_STALE, req.Since != nil}).WithForm(r.Form), nil
 }
 
 func readUndo(form *web.Form) *adminv1.UndoEditsRequest {

@@ -3,7 +3,6 @@ package records
 import (
 	"cmp"
 	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
@@ -43,14 +42,13 @@ type fieldRow struct {
 	Unidentified []string
 }
 
-func (p *pages) view(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
-	name, system := form.Get("record"), form.Get("system")
-	req := &adminv1.ExplainRecordRequest{Pact: form.Get("pact"), Record: name}
+func (p *pages) view(r *web.Request) (web.Response, error) {
+	name, system := r.Get("record"), r.Get("system")
+	req := &adminv1.ExplainRecordRequest{Pact: r.Get("pact"), Record: name}
 	if _, err := crdt.ParseRecordID(name); err != nil && system != "" {
 		req.Record = system + ":" + name
 	}
-	resp, err := p.api.ExplainRecord(r.Context(), req)
+	resp, err := p.api.ExplainRecord(r.Ctx, req)
 	switch code := adminrpc.CodeOf(err); {
 	case code == codeUnknown && system != "":
 		return p.viewUnshared(r, system, name)
@@ -60,7 +58,7 @@ func (p *pages) view(r *http.Request) (web.Response, error) {
 		return nil, err
 	}
 	if resp.Record.Title == "" { // an erased record has no values
-		erased, err := p.api.ListErasures(r.Context(), &adminv1.ListErasuresRequest{Pact: resp.Record.Pact, Records: []string{resp.Record.Record}})
+		erased, err := p.api.ListErasures(r.Ctx, &adminv1.ListErasuresRequest{Pact: resp.Record.Pact, Records: []string{resp.Record.Record}})
 		if err != nil {
 			return nil, err
 		}
@@ -87,8 +85,8 @@ func (p *pages) view(r *http.Request) (web.Response, error) {
 }
 
 // viewUnshared reads a record that is not linked from its system, and shows why it is not shared.
-func (p *pages) viewUnshared(r *http.Request, system, name string) (web.Response, error) {
-	resp, err := p.api.CheckRecord(r.Context(), &adminv1.CheckRecordRequest{System: system, Record: name})
+func (p *pages) viewUnshared(r *web.Request, system, name string) (web.Response, error) {
+	resp, err := p.api.CheckRecord(r.Ctx, &adminv1.CheckRecordRequest{System: system, Record: name})
 	switch {
 	case adminrpc.CodeOf(err) == codeUnknown:
 		message := fmt.Sprintf("The synced part of %s has no record %s.", system, name)
@@ -203,11 +201,10 @@ func syncCause(r *adminv1.SyncRecordResponse) string {
 	}[r.Cause], display.SyncCause(r))
 }
 
-func (p *pages) sync(r *http.Request) (web.Response, error) {
-	form := web.ReadForm(r)
-	req := &adminv1.SyncRecordRequest{System: form.Get("system"), Record: form.Get("record"), Wait: durationpb.New(syncWait)}
+func (p *pages) sync(r *web.Request) (web.Response, error) {
+	req := &adminv1.SyncRecordRequest{System: r.Get("system"), Record: r.Get("record"), Wait: durationpb.New(syncWait)}
 	back := web.URL("/records/view", "record", req.Record, "system", req.System)
-	resp, err := p.api.SyncRecord(r.Context(), req)
+	resp, err := p.api.SyncRecord(r.Ctx, req)
 	if err != nil {
 		return web.RedirectError(back, err), nil
 	}

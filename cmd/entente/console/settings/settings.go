@@ -6,7 +6,6 @@ package settings
 import (
 	"embed"
 	"errors"
-	"net/http"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/connections"
@@ -32,8 +31,8 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("POST /settings/recovery-file", p.takeRecoveryFile)
 }
 
-func (p *pages) list(r *http.Request) (web.Response, error) {
-	all, err := p.api.GetSettings(r.Context(), &adminv1.GetSettingsRequest{})
+func (p *pages) list(r *web.Request) (web.Response, error) {
+	all, err := p.api.GetSettings(r.Ctx, &adminv1.GetSettingsRequest{})
 	if err != nil {
 		return nil, err
 	}
@@ -46,8 +45,8 @@ type sectionData struct {
 	connections.Fields
 }
 
-func (p *pages) edit(r *http.Request) (web.Response, error) {
-	all, err := p.api.GetSettings(r.Context(), &adminv1.GetSettingsRequest{})
+func (p *pages) edit(r *web.Request) (web.Response, error) {
+	all, err := p.api.GetSettings(r.Ctx, &adminv1.GetSettingsRequest{})
 	if err != nil {
 		return nil, err
 	}
@@ -58,25 +57,24 @@ func (p *pages) edit(r *http.Request) (web.Response, error) {
 	data := sectionData{SettingsSection: section}
 	data.Add("", data.Settings, data.Values)
 	page := p.views.Page("section.html", data.Title, data)
-	if r.Method != http.MethodPost {
+	if !r.Posted {
 		return page, nil
 	}
-	form := web.ReadForm(r)
-	req := &adminv1.UpdateSettingsRequest{Section: data.Name, Revision: form.Get("revision"), Values: map[string]string{}, Remove: form.Values.Has("remove")}
+	req := &adminv1.UpdateSettingsRequest{Section: data.Name, Revision: r.Get("revision"), Values: map[string]string{}, Remove: r.Values.Has("remove")}
 	for _, setting := range data.Settings {
-		req.Values[setting.Key] = form.Get(setting.Key)
+		req.Values[setting.Key] = r.Get(setting.Key)
 	}
-	resp, err := p.api.UpdateSettings(r.Context(), req)
-	form.SetError(err)
+	resp, err := p.api.UpdateSettings(r.Ctx, req)
+	r.SetError(err)
 	for _, rejected := range resp.GetProblems() {
 		if rejected.Path == "" {
-			form.SetError(errors.New(rejected.Message))
+			r.SetError(errors.New(rejected.Message))
 		} else {
-			form.Fail(rejected.Path, rejected.Message)
+			r.Fail(rejected.Path, rejected.Message)
 		}
 	}
-	if !form.Valid() {
-		return page.WithForm(form), nil
+	if !r.Valid() {
+		return page.WithForm(r.Form), nil
 	}
 	result := web.Banner{Tone: web.ToneOK, Text: "Saved.", Link: "/settings"}
 	if resp.Test != nil {
@@ -91,9 +89,9 @@ func (p *pages) edit(r *http.Request) (web.Response, error) {
 	return web.RedirectWith(result.Link, result.Tone, result.Text), nil
 }
 
-func (p *pages) takeRecoveryFile(r *http.Request) (web.Response, error) {
+func (p *pages) takeRecoveryFile(r *web.Request) (web.Response, error) {
 	remove := r.PostForm.Has("remove")
-	file, err := p.api.TakeRecoveryFile(r.Context(), &adminv1.TakeRecoveryFileRequest{Remove: remove})
+	file, err := p.api.TakeRecoveryFile(r.Ctx, &adminv1.TakeRecoveryFileRequest{Remove: remove})
 	if err != nil {
 		return web.RedirectError("/settings", err), nil
 	}

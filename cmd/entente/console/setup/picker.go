@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -117,7 +116,7 @@ func applyPick(form *web.Form) string {
 	return name
 }
 
-func newPicker(r *http.Request, c *catalog, form *web.Form, name, title string, withPartner bool) *picker {
+func newPicker(r *web.Request, c *catalog, form *web.Form, name, title string, withPartner bool) *picker {
 	k := &picker{Name: name, Title: title, Choice: form.Get(name), RedirectURL: connections.RedirectURL(r)}
 	if connection, ok := strings.CutPrefix(k.Choice, prefixUse); ok {
 		k.Connection = c.connection(connection)

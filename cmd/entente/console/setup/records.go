@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -40,26 +39,25 @@ type recordsData struct {
 }
 
 // chooseRecords is the second screen, which creates the pact and the bindings.
-func (p *pages) chooseRecords(r *http.Request) (web.Response, error) {
-	ctx, query := r.Context(), r.URL.Query()
+func (p *pages) chooseRecords(r *web.Request) (web.Response, error) {
 	d, err := p.newRecordsForm(r)
 	if err != nil {
 		return nil, err
 	}
-	form, posted := web.Submitted(r)
+	form := r.Submitted()
 	page := p.views.Page("records.html", "Which records should sync?", d).WithForm(form)
-	if !posted {
+	if !r.Posted {
 		return page, nil
 	}
 	complete := true
 	for _, side := range d.Sides {
-		complete = side.readColumns(ctx, form, d.terms) && complete
+		complete = side.readColumns(r.Ctx, form, d.terms) && complete
 	}
 	req, sides := d.request(form)
-	if req.Pact, req.Partner = query.Get("sync"), query.Get("partner"); !complete || !form.Valid() {
+	if req.Pact, req.Partner = r.Query("sync"), r.Query("partner"); !complete || !form.Valid() {
 		return page, nil
 	}
-	if d.Earlier, err = p.findEarlier(ctx, req, sides); err != nil {
+	if d.Earlier, err = p.findEarlier(r.Ctx, req, sides); err != nil {
 		return nil, err
 	}
 	if d.Earlier != nil {
@@ -67,12 +65,12 @@ func (p *pages) chooseRecords(r *http.Request) (web.Response, error) {
 			d.Continue = fieldsScreen(d.Earlier, req.Partner)
 			return page, nil
 		}
-		if _, err := p.api.ApplyChange(ctx, &adminv1.SyncChange{Remove: adminv1.SyncChange_REMOVE_SYNC, Pact: d.Earlier.Name}); err != nil {
+		if _, err := p.api.ApplyChange(r.Ctx, &adminv1.SyncChange{Remove: adminv1.SyncChange_REMOVE_SYNC, Pact: d.Earlier.Name}); err != nil {
 			return nil, err
 		}
 		d.Earlier = nil
 	}
-	resp, err := p.api.ApplyChange(ctx, req)
+	resp, err := p.api.ApplyChange(r.Ctx, req)
 	if resp == nil {
 		form.SetError(err)
 	}
@@ -87,7 +85,7 @@ func (p *pages) chooseRecords(r *http.Request) (web.Response, error) {
 		return page, nil
 	}
 	next := fieldsScreen(&display.Sync{Name: resp.Pact}, req.Partner)
-	if query.Get("invited") != "" {
+	if r.Query("invited") != "" {
 		next = web.URL("/setup/check", "sync", resp.Pact, "invited", 1)
 	}
 	if len(resp.Notes) == 0 {
@@ -116,15 +114,15 @@ func (p *pages) findEarlier(ctx context.Context, req *adminv1.SyncChange, sides 
 	return nil, nil
 }
 
-func (p *pages) newRecordsForm(r *http.Request) (*recordsData, error) {
-	ctx, query, d := r.Context(), r.URL.Query(), &recordsData{}
-	c, err := p.loadCatalog(ctx)
+func (p *pages) newRecordsForm(r *web.Request) (*recordsData, error) {
+	d := &recordsData{}
+	c, err := p.loadCatalog(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
-	partner := query.Get("partner")
-	if query.Get("sync") != "" {
-		if d.terms, partner, err = p.terms(ctx, query.Get("sync")); err != nil {
+	partner := r.Query("partner")
+	if r.Query("sync") != "" {
+		if d.terms, partner, err = p.terms(r.Ctx, r.Query("sync")); err != nil {
 			return nil, err
 		}
 	}
@@ -133,7 +131,7 @@ func (p *pages) newRecordsForm(r *http.Request) (*recordsData, error) {
 		if name == "b" && (d.terms != nil || partner != "") {
 			break
 		}
-		side, err := p.newScopeForm(ctx, c, name+".", query.Get(name), d.terms)
+		side, err := p.newScopeForm(r.Ctx, c, name+".", r.Query(name), d.terms)
 		if err != nil {
 			return nil, err
 		}
@@ -154,7 +152,7 @@ func (p *pages) newRecordsForm(r *http.Request) (*recordsData, error) {
 		d.Template = pairControl(d.Sides[0], d.Sides[1], d.Kind.Value)
 	} else {
 		d.Template = sideControl(d.Sides[0], partner, d.HasLabels, d.terms != nil)
-		matchTemplate(&d.Template, query.Get("theirs"), partner)
+		matchTemplate(&d.Template, r.Query("theirs"), partner)
 	}
 	return d, nil
 }

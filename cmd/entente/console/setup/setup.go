@@ -10,7 +10,6 @@ package setup
 import (
 	"embed"
 	"html/template"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -50,21 +49,21 @@ func Register(site *web.Site, api *admin.API) {
 }
 
 // progress answers a page that waits for its form with the step that the agent is at.
-func (p *pages) progress(r *http.Request) (web.Response, error) {
-	resp, err := p.api.GetSetupProgress(r.Context(), &adminv1.GetSetupProgressRequest{})
+func (p *pages) progress(r *web.Request) (web.Response, error) {
+	resp, err := p.api.GetSetupProgress(r.Ctx, &adminv1.GetSetupProgressRequest{})
 	return p.views.Fragment("progress.html", resp), err
 }
 
 // ifPossible returns a handler that shows a screen only if the user and the agent could save it.
 func (p *pages) ifPossible(screen web.Handler) web.Handler {
-	return func(r *http.Request) (web.Response, error) {
-		list, err := p.api.ListConnections(r.Context(), &adminv1.ListConnectionsRequest{})
+	return func(r *web.Request) (web.Response, error) {
+		list, err := p.api.ListConnections(r.Ctx, &adminv1.ListConnectionsRequest{})
 		if err != nil {
 			return nil, err
 		}
 		reason := "A sync cannot be set up here, because Entente "
 		switch {
-		case !web.IsAdmin(r):
+		case !r.Admin:
 			reason = "Only an administrator can set up a sync."
 		case list.ReadOnly:
 			reason += "cannot write its configuration. Ask the person who runs Entente."
@@ -78,14 +77,14 @@ func (p *pages) ifPossible(screen web.Handler) web.Handler {
 }
 
 // discard removes a sync that has never been started, or else only its unfinished sides.
-func (p *pages) discard(r *http.Request) (web.Response, error) {
-	s, err := display.FindSync(r.Context(), p.api, r.PostFormValue("sync"))
+func (p *pages) discard(r *web.Request) (web.Response, error) {
+	s, err := display.FindSync(r.Ctx, p.api, r.PostFormValue("sync"))
 	if err == nil {
 		change := &adminv1.SyncChange{Remove: adminv1.SyncChange_REMOVE_SYNC, Pact: s.Name}
 		if wasStarted(s) {
 			change.Remove = adminv1.SyncChange_REMOVE_WAITING
 		}
-		_, err = p.api.ApplyChange(r.Context(), change)
+		_, err = p.api.ApplyChange(r.Ctx, change)
 	}
 	if err != nil {
 		return web.RedirectError("/setup", err), nil

@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"net/http"
 	"slices"
 	"strings"
 
@@ -65,8 +64,8 @@ type checkLine struct {
 }
 
 // loadSetup returns nil and the page to show instead if the sync has no waiting systems.
-func (p *pages) loadSetup(r *http.Request) (*setupData, web.Response, error) {
-	s, err := display.FindSync(r.Context(), p.api, r.URL.Query().Get("sync"))
+func (p *pages) loadSetup(r *web.Request) (*setupData, web.Response, error) {
+	s, err := display.FindSync(r.Ctx, p.api, r.Query("sync"))
 	switch {
 	case err != nil:
 		return nil, nil, err
@@ -75,8 +74,8 @@ func (p *pages) loadSetup(r *http.Request) (*setupData, web.Response, error) {
 	case !s.Pending():
 		return nil, web.RedirectWith(s.Path(), web.ToneInfo, "This sync has already been started."), nil
 	}
-	d := &setupData{Sync: s, FieldsScreen: fieldsScreen(s, r.URL.Query().Get("partner"))}
-	if d.Preview, err = p.api.ProposeChange(r.Context(), &adminv1.SyncChange{Pact: s.Name, Sample: true}); err != nil {
+	d := &setupData{Sync: s, FieldsScreen: fieldsScreen(s, r.Query("partner"))}
+	if d.Preview, err = p.api.ProposeChange(r.Ctx, &adminv1.SyncChange{Pact: s.Name, Sample: true}); err != nil {
 		return nil, nil, err
 	}
 	d.Blocked, d.Untimed = display.IsBlocked(d.Preview), display.IsUntimed(d.Preview)
@@ -94,12 +93,12 @@ func (p *pages) loadSetup(r *http.Request) (*setupData, web.Response, error) {
 }
 
 // check is the fourth screen, and an invited partner's last.
-func (p *pages) check(r *http.Request) (web.Response, error) {
+func (p *pages) check(r *web.Request) (web.Response, error) {
 	d, instead, err := p.loadSetup(r)
 	if d == nil {
 		return instead, err
 	}
-	resp, err := p.api.CheckSetup(r.Context(), &adminv1.CheckSetupRequest{Pact: d.Sync.Name})
+	resp, err := p.api.CheckSetup(r.Ctx, &adminv1.CheckSetupRequest{Pact: d.Sync.Name})
 	if err != nil {
 		return nil, err
 	}
@@ -164,18 +163,18 @@ func (d *setupData) Choices() []web.Option {
 }
 
 // start is the last screen.
-func (p *pages) start(r *http.Request) (web.Response, error) {
+func (p *pages) start(r *web.Request) (web.Response, error) {
 	d, instead, err := p.loadSetup(r)
 	if d == nil {
 		return instead, err
 	}
-	form, posted := web.Submitted(r)
+	form := r.Submitted()
 	page := p.views.Page("start.html", "Start "+d.Sync.Title(), d).WithForm(form)
-	if !posted {
+	if !r.Posted {
 		return page, nil
 	}
 	answer := form.Get("existing")
-	resp, err := display.StartSync(r.Context(), p.api, d.Preview, form.Get("revision"), &adminv1.Start{
+	resp, err := display.StartSync(r.Ctx, p.api, d.Preview, form.Get("revision"), &adminv1.Start{
 		Distinct: answer == existingCopy,
 		Existing: d.Untimed || answer == existingCopy || answer == existingDecide,
 	})
@@ -183,7 +182,7 @@ func (p *pages) start(r *http.Request) (web.Response, error) {
 	case err != nil:
 		return page, nil
 	case len(d.Sync.Sides)+len(d.Sync.Partners) == 1:
-		return web.Redirect(web.URL(d.Sync.Path()+"/invite", "partner", r.URL.Query().Get("partner")), ""), nil
+		return web.Redirect(web.URL(d.Sync.Path()+"/invite", "partner", r.Query("partner")), ""), nil
 	case !resp.PactActive:
 		return web.Redirect(d.Sync.Path(), "The setup is complete. Syncing begins as soon as both sides have confirmed the invitation."), nil
 	case form.Get("trial") != "":
@@ -192,9 +191,9 @@ func (p *pages) start(r *http.Request) (web.Response, error) {
 	return web.Redirect(d.Sync.Path(), "The sync has started."), nil
 }
 
-func (p *pages) startDryRun(r *http.Request) (web.Response, error) {
+func (p *pages) startDryRun(r *web.Request) (web.Response, error) {
 	back := r.URL.Query()
-	resp, err := p.api.StartPlan(r.Context(), &adminv1.StartPlanRequest{System: r.PostFormValue("system")})
+	resp, err := p.api.StartPlan(r.Ctx, &adminv1.StartPlanRequest{System: r.PostFormValue("system")})
 	if err != nil {
 		return web.RedirectError("/setup/check?"+back.Encode(), err), nil
 	}
@@ -202,8 +201,8 @@ func (p *pages) startDryRun(r *http.Request) (web.Response, error) {
 	return web.Redirect("/setup/dry-run?"+back.Encode(), ""), nil
 }
 
-func (p *pages) dryRun(r *http.Request) (web.Response, error) {
-	plan, err := p.api.Scan(r.Context(), r.URL.Query().Get("plan"))
+func (p *pages) dryRun(r *web.Request) (web.Response, error) {
+	plan, err := p.api.Scan(r.Ctx, r.Query("plan"))
 	if err != nil {
 		return nil, err
 	}

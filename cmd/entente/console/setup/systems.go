@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -22,14 +21,14 @@ type systemsData struct {
 }
 
 // chooseSystems is the first screen. With the parameter sync, it continues that setup, or adds a system.
-func (p *pages) chooseSystems(r *http.Request) (web.Response, error) {
-	ctx, query, d := r.Context(), r.URL.Query(), &systemsData{}
-	all, err := display.ListSyncs(ctx, p.api)
+func (p *pages) chooseSystems(r *web.Request) (web.Response, error) {
+	d := &systemsData{}
+	all, err := display.ListSyncs(r.Ctx, p.api)
 	if err != nil {
 		return nil, err
 	}
 	for _, s := range all {
-		if s.Name == query.Get("sync") || slices.ContainsFunc(s.Sides, func(side display.Side) bool { return side.Has(query.Get("system")) }) {
+		if s.Name == r.Query("sync") || slices.ContainsFunc(s.Sides, func(side display.Side) bool { return side.Has(r.Query("system")) }) {
 			d.Sync = s
 		} else if s.Pending() {
 			d.Unfinished = append(d.Unfinished, s)
@@ -38,14 +37,14 @@ func (p *pages) chooseSystems(r *http.Request) (web.Response, error) {
 	if d.Sync != nil && len(d.Sync.Sides) > 0 && d.Sync.Pending() {
 		return web.Redirect(fieldsScreen(d.Sync, ""), ""), nil
 	}
-	c, err := p.loadCatalog(ctx)
+	c, err := p.loadCatalog(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
-	form, posted := web.Submitted(r)
-	if !posted { // the user has come back from the next screen, or from a sign-in
-		form.Values = url.Values{"a": {prefixUse + query.Get("a")}, "b": {prefixUse + query.Get("b")}, "partner": {query.Get("partner")}}
-		if query.Get("partner") != "" {
+	form := r.Submitted()
+	if !r.Posted { // the user has come back from the next screen, or from a sign-in
+		form.Values = url.Values{"a": {prefixUse + r.Query("a")}, "b": {prefixUse + r.Query("b")}, "partner": {r.Query("partner")}}
+		if r.Query("partner") != "" {
 			form.Values.Set("b", choicePartner)
 		}
 	}
@@ -59,7 +58,7 @@ func (p *pages) chooseSystems(r *http.Request) (web.Response, error) {
 		k.Focus = k.Name == picked
 	}
 	page := p.views.Page("systems.html", title, d).WithForm(form)
-	if !posted || picked != "" {
+	if !r.Posted || picked != "" {
 		return page, nil
 	}
 	var next []any
@@ -69,7 +68,7 @@ func (p *pages) chooseSystems(r *http.Request) (web.Response, error) {
 	for _, k := range d.Pickers {
 		if k.IsPartner() {
 			next = append(next, "partner", readPartner(form))
-		} else if p.connect(ctx, k, form) {
+		} else if p.connect(r.Ctx, k, form) {
 			next = append(next, k.Name, k.Connection.Name)
 		}
 	}
@@ -98,9 +97,8 @@ type invitationData struct {
 }
 
 // acceptInvitation is an invited partner's first screen: what is offered, and its own system. The agent remembers the code.
-func (p *pages) acceptInvitation(r *http.Request) (web.Response, error) {
-	ctx := r.Context()
-	preview, err := p.api.PreviewInvitation(ctx, &adminv1.PreviewInvitationRequest{})
+func (p *pages) acceptInvitation(r *web.Request) (web.Response, error) {
+	preview, err := p.api.PreviewInvitation(r.Ctx, &adminv1.PreviewInvitationRequest{})
 	if adminrpc.CodeOf(err) == adminrpc.CodeNotFound {
 		return web.Redirect("/setup/code", ""), nil
 	} else if err != nil {
@@ -111,10 +109,10 @@ func (p *pages) acceptInvitation(r *http.Request) (web.Response, error) {
 		return nil, err
 	}
 	inv := preview.Invitation
-	form, posted := web.Submitted(r)
+	form := r.Submitted()
 	picked := applyPick(form)
-	if s, err := display.FindSync(ctx, p.api, inv.Pact); err != nil || len(s.Sides) == 0 {
-		c, err := p.loadCatalog(ctx)
+	if s, err := display.FindSync(r.Ctx, p.api, inv.Pact); err != nil || len(s.Sides) == 0 {
+		c, err := p.loadCatalog(r.Ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -122,12 +120,12 @@ func (p *pages) acceptInvitation(r *http.Request) (web.Response, error) {
 		d.Picker.Focus = picked != ""
 	}
 	page := p.views.Page("invitation.html", "Invitation from "+inv.Inviter.GetSigner().GetSite(), d).WithForm(form)
-	if !posted || picked != "" || d.Picker != nil && !p.connect(ctx, d.Picker, form) {
+	if !r.Posted || picked != "" || d.Picker != nil && !p.connect(r.Ctx, d.Picker, form) {
 		return page, nil
 	}
 	// The hash is that of the text that the user has seen.
 	if hash := form.Required("hash"); hash != "" {
-		_, err = p.api.AcceptInvitation(ctx, &adminv1.AcceptInvitationRequest{Hash: hash})
+		_, err = p.api.AcceptInvitation(r.Ctx, &adminv1.AcceptInvitationRequest{Hash: hash})
 	}
 	if form.SetError(err); !form.Valid() {
 		return page, nil
@@ -138,13 +136,13 @@ func (p *pages) acceptInvitation(r *http.Request) (web.Response, error) {
 	return web.Redirect(web.URL("/setup/records", "sync", inv.Pact, "a", d.Picker.Connection.Name, "invited", 1, "theirs", inv.Template), ""), nil
 }
 
-func (p *pages) describeInvitation(r *http.Request, preview *adminv1.PreviewInvitationResponse) (*invitationData, error) {
+func (p *pages) describeInvitation(r *web.Request, preview *adminv1.PreviewInvitationResponse) (*invitationData, error) {
 	inv := preview.Invitation
 	terms, err := display.DecodePact(inv.Document)
 	if err != nil {
 		return nil, err
 	}
-	pacts, err := p.api.PactsWithHistories(r.Context())
+	pacts, err := p.api.PactsWithHistories(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -164,7 +162,7 @@ func (p *pages) describeInvitation(r *http.Request, preview *adminv1.PreviewInvi
 	if earlier := display.EarlierPacts(pacts, inv.Pact); len(earlier) > 0 {
 		d.Warnings = append(d.Warnings, "if "+display.Join(earlier)+" had the same partner and system, its records sync again; a new installation on either side can duplicate records")
 	}
-	misfits, err := p.api.CheckPactBindings(r.Context(), &adminv1.CheckPactBindingsRequest{Document: inv.Document})
+	misfits, err := p.api.CheckPactBindings(r.Ctx, &adminv1.CheckPactBindingsRequest{Document: inv.Document})
 	if err != nil {
 		return nil, err
 	}

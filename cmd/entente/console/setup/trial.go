@@ -1,8 +1,6 @@
 package setup
 
 import (
-	"net/http"
-
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -19,17 +17,17 @@ type trialData struct {
 }
 
 // trial offers the trial of a running sync. A POST runs it.
-func (p *pages) trial(r *http.Request) (web.Response, error) {
-	s, err := display.FindSync(r.Context(), p.api, r.URL.Query().Get("sync"))
+func (p *pages) trial(r *web.Request) (web.Response, error) {
+	s, err := display.FindSync(r.Ctx, p.api, r.Query("sync"))
 	if err != nil {
 		return nil, err
 	}
 	d := &trialData{Sync: s}
 	page := p.views.Page("trial.html", "Trial of "+s.Title(), d)
-	if r.Method != http.MethodPost {
+	if !r.Posted {
 		return page, nil
 	}
-	resp, err := p.api.CheckSetup(r.Context(), &adminv1.CheckSetupRequest{Pact: s.Name, Trial: true, Outside: r.PostFormValue("outside") != ""})
+	resp, err := p.api.CheckSetup(r.Ctx, &adminv1.CheckSetupRequest{Pact: s.Name, Trial: true, Outside: r.PostFormValue("outside") != ""})
 	if err != nil {
 		return nil, err
 	}

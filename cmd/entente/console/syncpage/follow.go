@@ -3,7 +3,6 @@ package syncpage
 import (
 	"crypto/sha256"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -36,8 +35,8 @@ func checkboxes(checked, others []string) (all []checkbox) {
 }
 
 // follow shows how the sync would follow its databases, or a partner's proposal for its tables, and applies that.
-func (p *pages) follow(r *http.Request, s *mapping.Sync) (web.Response, error) {
-	form, _ := web.Submitted(r)
+func (p *pages) follow(r *web.Request, s *mapping.Sync) (web.Response, error) {
+	form := r.Submitted()
 	choice, offered := &adminv1.Follow{Renames: map[string]string{}}, form.Values["offered"]
 	for _, rename := range form.Values["rename"] {
 		before, after, _ := strings.Cut(rename, "=")
@@ -50,8 +49,8 @@ func (p *pages) follow(r *http.Request, s *mapping.Sync) (web.Response, error) {
 			choice.Ignore = append(choice.Ignore, name)
 		}
 	}
-	change := &adminv1.SyncChange{Pact: s.Name, Accept: r.URL.Query().Get("accept"), Follow: choice}
-	proposal, err := p.api.ProposeChange(r.Context(), change)
+	change := &adminv1.SyncChange{Pact: s.Name, Accept: r.Query("accept"), Follow: choice}
+	proposal, err := p.api.ProposeChange(r.Ctx, change)
 	if proposal == nil {
 		return web.RedirectError(s.Path(), err), nil
 	}
@@ -61,7 +60,7 @@ func (p *pages) follow(r *http.Request, s *mapping.Sync) (web.Response, error) {
 	}
 	if form.SetError(err); err == nil && form.Get("apply") == data.Shown {
 		change.Revision, change.Prepare = proposal.Revision, adminv1.SyncChange_PREPARE_RUN
-		applied, err := p.api.ApplyChange(r.Context(), change)
+		applied, err := p.api.ApplyChange(r.Ctx, change)
 		switch form.SetError(err); {
 		case err != nil:
 		case len(applied.WaitingFor) > 0:

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -116,53 +115,53 @@ func (s schedule) controls(settings map[string]string) []web.Field {
 	return append(all, web.Field{Name: "time_zone", Label: "Time zone", Value: settings["time_zone"], List: "time-zones", Lazy: true, Help: "Such as Europe/Berlin. Empty means UTC."})
 }
 
-func (p *pages) schedule(r *http.Request, s *mapping.Sync) (web.Response, error) {
+func (p *pages) schedule(r *web.Request, s *mapping.Sync) (web.Response, error) {
 	var connection *adminv1.ConnectionInfo
 	for _, side := range s.Sides {
-		if side.Connection.Name == r.URL.Query().Get("connection") {
+		if side.Connection.Name == r.Query("connection") {
 			connection = side.Connection
 		}
 	}
 	if connection == nil {
 		return nil, web.NotFoundf("the sync %s has no such system", s.Name)
 	}
-	form, chosen := web.ReadForm(r), parseSchedule(connection.Settings["schedule"])
-	if r.Method == http.MethodPost {
-		chosen = readSchedule(form, chosen)
+	chosen := parseSchedule(connection.Settings["schedule"])
+	if r.Posted {
+		chosen = readSchedule(r.Form, chosen)
 	}
-	if r.Method == http.MethodPost && form.Get("save") != "" {
-		if p.saveSchedule(r, form, connection, chosen); form.Valid() {
+	if r.Posted && r.Get("save") != "" {
+		if p.saveSchedule(r, connection, chosen); r.Valid() {
 			return web.Redirect(s.Path(), "Saved the schedule of "+connection.Title+"."), nil
 		}
 	}
 	data := map[string]any{"Sync": s, "Connection": connection, "Controls": chosen.controls(connection.Settings)}
-	return p.views.Page("schedule.html", "Schedule of "+connection.Title, data).WithForm(form), nil
+	return p.views.Page("schedule.html", "Schedule of "+connection.Title, data).WithForm(r.Form), nil
 }
 
 // saveSchedule saves a schedule, or marks the form.
-func (p *pages) saveSchedule(r *http.Request, form *web.Form, connection *adminv1.ConnectionInfo, s schedule) {
-	settings := map[string]string{"schedule": s.cron(), "time_zone": form.Get("time_zone")}
+func (p *pages) saveSchedule(r *web.Request, connection *adminv1.ConnectionInfo, s schedule) {
+	settings := map[string]string{"schedule": s.cron(), "time_zone": r.Get("time_zone")}
 	switch {
 	case s.Kind == "custom":
 		delete(settings, "schedule")
 	case s.Kind == "between" && s.Until <= s.From:
-		form.Fail("until", "choose a later hour")
+		r.Fail("until", "choose a later hour")
 		return
 	case s.cron() == "":
 		settings["time_zone"] = ""
 	}
-	list, err := p.api.ListConnections(r.Context(), &adminv1.ListConnectionsRequest{})
+	list, err := p.api.ListConnections(r.Ctx, &adminv1.ListConnectionsRequest{})
 	if err != nil {
-		form.SetError(err)
+		r.SetError(err)
 		return
 	}
-	resp, err := p.api.SaveConnection(r.Context(), &adminv1.SaveConnectionRequest{Name: connection.Name, Settings: settings, Revision: list.Revision, SkipTest: true})
-	form.SetError(err)
+	resp, err := p.api.SaveConnection(r.Ctx, &adminv1.SaveConnectionRequest{Name: connection.Name, Settings: settings, Revision: list.Revision, SkipTest: true})
+	r.SetError(err)
 	for _, problem := range resp.GetProblems() {
 		if problem.Path == "time_zone" {
-			form.Fail(problem.Path, "choose a time zone such as Europe/Berlin")
+			r.Fail(problem.Path, "choose a time zone such as Europe/Berlin")
 		} else {
-			form.SetError(errors.New(problem.Message))
+			r.SetError(errors.New(problem.Message))
 		}
 	}
 }

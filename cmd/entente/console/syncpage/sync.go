@@ -2,7 +2,6 @@ package syncpage
 
 import (
 	"cmp"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -22,9 +21,9 @@ const (
 	maxLines = 12
 )
 
-func (p *pages) withSync(h func(*http.Request, *mapping.Sync) (web.Response, error)) web.Handler {
-	return func(r *http.Request) (web.Response, error) {
-		s, err := mapping.OpenSync(r.Context(), p.api, r.PathValue("sync"))
+func (p *pages) withSync(h func(*web.Request, *mapping.Sync) (web.Response, error)) web.Handler {
+	return func(r *web.Request) (web.Response, error) {
+		s, err := mapping.OpenSync(r.Ctx, p.api, r.PathValue("sync"))
 		if err != nil {
 			return nil, err
 		}
@@ -73,22 +72,22 @@ func getsNotes(c fieldtable.Cell) bool {
 // Span returns the number of the table's HTML columns.
 func (t table) Span() int { return 2 * len(t.Columns) }
 
-func loadFields(r *http.Request, s *mapping.Sync, lastKnown bool) fields {
+func loadFields(r *web.Request, s *mapping.Sync, lastKnown bool) fields {
 	records := display.RecordTypes(s.Terms)
 	f := fields{Sync: s, RecordTypes: records}
 	if len(records) > maxTables {
 		f.Types = web.Options(records...)
-		records = []string{records[max(0, slices.Index(records, r.URL.Query().Get("type")))]}
+		records = []string{records[max(0, slices.Index(records, r.Query("type")))]}
 	}
 	for _, record := range records {
 		one := table{Record: record}
-		switch loaded, err := s.Table(r.Context(), mapping.Query{Record: record, LastKnown: lastKnown}); {
+		switch loaded, err := s.Table(r.Ctx, mapping.Query{Record: record, LastKnown: lastKnown}); {
 		case err != nil:
 			one.Problem = web.ErrorText(err)
 		case len(loaded.Own()) == 0 && len(s.Sides) > 0 && len(records) > 1: // none of the systems has such records
 			continue
 		default:
-			one.Table, one.proposed = loaded, s.ProposedRows(r.Context(), loaded)
+			one.Table, one.proposed = loaded, s.ProposedRows(r.Ctx, loaded)
 		}
 		f.Tables = append(f.Tables, one)
 	}
@@ -96,9 +95,9 @@ func loadFields(r *http.Request, s *mapping.Sync, lastKnown bool) fields {
 }
 
 // checkFields is the wizard's third screen. It passes its parameters on to the next one.
-func (p *pages) checkFields(r *http.Request, s *mapping.Sync) (web.Response, error) {
+func (p *pages) checkFields(r *web.Request, s *mapping.Sync) (web.Response, error) {
 	query := r.URL.Query()
-	if query.Get("setup") == "" || !web.IsAdmin(r) {
+	if query.Get("setup") == "" || !r.Admin {
 		return web.Redirect(s.Path(), ""), nil
 	}
 	data := struct {
@@ -144,9 +143,8 @@ func (s side) HasOneType() bool {
 	return !slices.ContainsFunc(s.Mappings, func(m *adminv1.Mapping) bool { return m.RecordType != s.Mappings[0].RecordType })
 }
 
-func (p *pages) show(r *http.Request, s *mapping.Sync) (web.Response, error) {
-	ctx := r.Context()
-	snapshot, err := p.load(ctx)
+func (p *pages) show(r *web.Request, s *mapping.Sync) (web.Response, error) {
+	snapshot, err := p.load(r.Ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -154,8 +152,8 @@ func (p *pages) show(r *http.Request, s *mapping.Sync) (web.Response, error) {
 	data := syncData{Sync: s, Card: snapshot.cardOf(s.Sync, problems), Changes: describeProposals(s), Fields: loadFields(r, s, true)}
 	data.Problems = slices.DeleteFunc(problems, func(e entry) bool { return !e.affects(s.Name) || e.Code == codeProposal })
 	if data.Card.Note == "" {
-		data.Verification = p.loadVerification(ctx, s)
-		data.Unsynced = p.loadUnsynced(ctx, &data.Card, data.Verification.scans)
+		data.Verification = p.loadVerification(r.Ctx, s)
+		data.Unsynced = p.loadUnsynced(r.Ctx, &data.Card, data.Verification.scans)
 	}
 	for _, one := range s.Sides {
 		running := lists.Filter(data.Card.Systems, func(row system) bool { return one.Has(row.System) })
@@ -192,20 +190,19 @@ func describeProposals(s *mapping.Sync) (all []proposal) {
 	return all
 }
 
-func (p *pages) remove(r *http.Request, s *mapping.Sync) (web.Response, error) {
-	form := web.ReadForm(r)
-	if r.Method == http.MethodPost {
-		_, err := p.api.ApplyChange(r.Context(), &adminv1.SyncChange{Remove: adminv1.SyncChange_REMOVE_SYNC, Pact: s.Name, Reason: form.Get("reason")})
-		if form.SetError(err); err == nil {
+func (p *pages) remove(r *web.Request, s *mapping.Sync) (web.Response, error) {
+	if r.Posted {
+		_, err := p.api.ApplyChange(r.Ctx, &adminv1.SyncChange{Remove: adminv1.SyncChange_REMOVE_SYNC, Pact: s.Name, Reason: r.Get("reason")})
+		if r.SetError(err); err == nil {
 			return web.Redirect("/syncs", "Removed the sync "+s.Title()+". The records stay in your systems."), nil
 		}
 	}
-	data := map[string]any{"Sync": s, "Undelivered": display.Undelivered(r.Context(), p.api, s.Name)}
-	return p.views.Page("remove.html", "Remove "+s.Title()+"?", data).WithForm(form), nil
+	data := map[string]any{"Sync": s, "Undelivered": display.Undelivered(r.Ctx, p.api, s.Name)}
+	return p.views.Page("remove.html", "Remove "+s.Title()+"?", data).WithForm(r.Form), nil
 }
 
-func (p *pages) export(r *http.Request, s *mapping.Sync) (web.Response, error) {
-	content, err := display.Export(r.Context(), p.api, s.Name)
+func (p *pages) export(r *web.Request, s *mapping.Sync) (web.Response, error) {
+	content, err := display.Export(r.Ctx, p.api, s.Name)
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,6 @@ import (
 	"embed"
 	"errors"
 	"html/template"
-	"net/http"
 	"slices"
 	"time"
 
@@ -87,8 +86,8 @@ type listData struct {
 	Self *adminv1.PactAgent
 }
 
-func (p *pages) list(r *http.Request) (web.Response, error) {
-	s, err := p.load(r.Context())
+func (p *pages) list(r *web.Request) (web.Response, error) {
+	s, err := p.load(r.Ctx)
 	if err != nil {
 		return nil, err
 	}

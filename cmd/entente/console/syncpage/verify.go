@@ -2,7 +2,6 @@ package syncpage
 
 import (
 	"context"
-	"net/http"
 	"strings"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -85,8 +84,8 @@ func summarizeVerifications(all []*adminv1.Scan) (v verification) {
 	return v
 }
 
-func (p *pages) verify(r *http.Request, s *mapping.Sync) (web.Response, error) {
-	if _, err := p.api.StartScan(r.Context(), &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_VERIFY, Name: s.Name}); err != nil {
+func (p *pages) verify(r *web.Request, s *mapping.Sync) (web.Response, error) {
+	if _, err := p.api.StartScan(r.Ctx, &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_VERIFY, Name: s.Name}); err != nil {
 		return web.RedirectError(s.Path(), err), nil
 	}
 	return web.Redirect(s.Path(), ""), nil

@@ -12,21 +12,20 @@
 //		site.Handle("POST /pets", p.add)
 //	}
 //
-//	func (p *pages) list(r *http.Request) (web.Response, error) {
-//		pets, err := p.api.Pets(r.Context())
+//	func (p *pages) list(r *web.Request) (web.Response, error) {
+//		pets, err := p.api.Pets(r.Ctx)
 //		if err != nil {
 //			return nil, err // shown as an error page
 //		}
 //		return p.views.Page("list.html", "Pets", pets).Live(), nil
 //	}
 //
-//	func (p *pages) add(r *http.Request) (web.Response, error) {
-//		form := web.ReadForm(r)
-//		if name := form.Required("name"); form.Valid() {
-//			form.SetError(p.api.AddPet(r.Context(), name))
+//	func (p *pages) add(r *web.Request) (web.Response, error) {
+//		if name := r.Required("name"); r.Valid() {
+//			r.SetError(p.api.AddPet(r.Ctx, name))
 //		}
-//		if !form.Valid() {
-//			return p.views.Page("add.html", "Add a pet", nil).WithForm(form), nil
+//		if !r.Valid() {
+//			return p.views.Page("add.html", "Add a pet", nil).WithForm(r.Form), nil
 //		}
 //		return web.Redirect("/pets", "Added the pet."), nil
 //	}

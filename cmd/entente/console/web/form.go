@@ -19,8 +19,8 @@ type Form struct {
 	errors  map[string]string // by field
 }
 
-// ReadForm returns the form in a request's body, or in its query for GET. Line endings are "\n".
-func ReadForm(r *http.Request) *Form {
+// readForm returns the form in a request's body, or in its query for GET. Line endings are "\n".
+func readForm(r *http.Request) *Form {
 	values := r.PostForm // parsed by the Site
 	if r.Method == http.MethodGet {
 		values = r.URL.Query()
@@ -32,14 +32,6 @@ func ReadForm(r *http.Request) *Form {
 		}
 	}
 	return form
-}
-
-// Submitted returns the request's form, and whether it was posted. The form of a GET is empty.
-func Submitted(r *http.Request) (*Form, bool) {
-	if r.Method != http.MethodPost {
-		return &Form{}, false
-	}
-	return ReadForm(r), true
 }
 
 // Get returns a field's value without surrounding white space.

@@ -137,7 +137,7 @@ func (p *Page) funcs(r *http.Request) template.FuncMap {
 	withQuery := func(pairs ...any) string { return withParameters(r.URL.EscapedPath(), r.URL.Query(), pairs) }
 	return template.FuncMap{
 		"title":     func() string { return p.title },
-		"admin":     func() bool { return IsAdmin(r) },
+		"admin":     func() bool { return isAdmin(r) },
 		"query":     func(name string) string { return r.URL.Query().Get(name) },
 		"withQuery": withQuery,
 		"form":      func() *Form { return p.form },

@@ -56,14 +56,6 @@ func IsLocalPath(path string) bool {
 		!strings.ContainsFunc(path, func(r rune) bool { return r == '\\' || unicode.IsControl(r) })
 }
 
-// Back returns the page in a request's parameter "back", or fallback unless that is a page of this site.
-func Back(r *http.Request, fallback string) string {
-	if path := r.URL.Query().Get("back"); IsLocalPath(path) {
-		return path
-	}
-	return fallback
-}
-
 // flashCookie includes the port in its name, because all ports of a host share their cookies.
 func flashCookie(r *http.Request, value string, maxAge int) *http.Cookie {
 	_, port, _ := net.SplitHostPort(r.Host)

@@ -81,15 +81,9 @@ func UserFrom(ctx context.Context) (User, bool) {
 	return user, ok
 }
 
-// IsAdmin reports whether the user of a request may make changes.
-func IsAdmin(r *http.Request) bool {
-	user, _ := UserFrom(r.Context())
-	return user.Admin
-}
-
 // Handler answers a request. An error is shown as an error page; an *adminrpc.Error selects its
 // status and hint.
-type Handler func(*http.Request) (Response, error)
+type Handler func(*Request) (Response, error)
 
 // Site is the http.Handler of one console. It authenticates nobody: the server in front of it calls
 // [WithUser]. Register all handlers before the first request.
@@ -112,7 +106,7 @@ func NewSite(config Config) *Site {
 	s.layout = template.Must(template.New("").Funcs(commonFuncs(config.Now)).ParseFS(templateFiles, "layout.html"))
 	s.views = s.parse(templateFiles, "error.html", nil)
 	s.mux.Handle("GET /static/", Static())
-	s.HandleQuery("/", func(*http.Request) (Response, error) { return nil, NotFoundf("there is no page at this address") })
+	s.HandleQuery("/", func(*Request) (Response, error) { return nil, NotFoundf("there is no page at this address") })
 	return s
 }
 
@@ -125,8 +119,8 @@ func (s *Site) Now() time.Time { return s.config.Now() }
 // Handle registers a handler for signed-in users, with a pattern of http.ServeMux. Viewers may only
 // use GET and HEAD.
 func (s *Site) Handle(pattern string, h Handler) {
-	s.HandleQuery(pattern, func(r *http.Request) (Response, error) {
-		if !IsAdmin(r) && r.Method != http.MethodGet && r.Method != http.MethodHead {
+	s.HandleQuery(pattern, func(r *Request) (Response, error) {
+		if !r.Admin && r.Method != http.MethodGet && r.Method != http.MethodHead {
 			return nil, adminrpc.ReadOnlyError()
 		}
 		return h(r)
@@ -141,8 +135,8 @@ func (s *Site) HandlePage(path string, h Handler) {
 
 // HandleForm registers the GET and the POST of a page that consists of a form, and is thus only for administrators.
 func (s *Site) HandleForm(path string, h Handler) {
-	s.HandlePage(path, func(r *http.Request) (Response, error) {
-		if !IsAdmin(r) {
+	s.HandlePage(path, func(r *Request) (Response, error) {
+		if !r.Admin {
 			return nil, adminrpc.ReadOnlyError()
 		}
 		return h(r)
@@ -152,8 +146,8 @@ func (s *Site) HandleForm(path string, h Handler) {
 // HandleQuery is like Handle for a POST without side effects, such as a preview, which viewers may
 // also send.
 func (s *Site) HandleQuery(pattern string, h Handler) {
-	s.HandlePublic(pattern, func(r *http.Request) (Response, error) {
-		if _, ok := UserFrom(r.Context()); !ok {
+	s.HandlePublic(pattern, func(r *Request) (Response, error) {
+		if _, ok := UserFrom(r.Ctx); !ok {
 			return s.errorPage(http.StatusUnauthorized, "Sign in", &adminrpc.Error{Message: "you are not signed in"}), nil
 		}
 		return h(r)
@@ -163,7 +157,7 @@ func (s *Site) HandleQuery(pattern string, h Handler) {
 // HandlePublic registers a handler that needs no user. Without one, its pages have no navigation.
 func (s *Site) HandlePublic(pattern string, h Handler) {
 	s.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-		response, err := h(r)
+		response, err := h(newRequest(r))
 		if err != nil {
 			response = s.explain(err)
 		}

@@ -30,12 +30,12 @@ func newClient(t *testing.T) (*webtest.Client, *int) {
 	t.Helper()
 	c, posts := webtest.New(t), new(int)
 	views := c.Site.Parse(fstest.MapFS{"form.html": {Data: []byte(formPage)}}, nil)
-	c.Site.Handle("GET /pets", func(*http.Request) (web.Response, error) {
+	c.Site.Handle("GET /pets", func(*web.Request) (web.Response, error) {
 		return views.Page("form.html", webtest.Hostile, webtest.Hostile).Live(), nil
 	})
-	c.Site.Handle("POST /pets", func(r *http.Request) (web.Response, error) {
+	c.Site.Handle("POST /pets", func(r *web.Request) (web.Response, error) {
 		*posts++
-		form := web.ReadForm(r)
+		form := r.Form
 		if form.Required("name"); !form.Valid() {
 			return views.Page("form.html", "Pets", "").WithForm(form), nil
 		}
@@ -105,7 +105,7 @@ func TestErrorPages(t *testing.T) {
 		http.StatusInternalServerError: errors.New("it failed"),
 	} {
 		c := webtest.New(t)
-		c.Site.Handle("GET /x", func(*http.Request) (web.Response, error) { return nil, err })
+		c.Site.Handle("GET /x", func(*web.Request) (web.Response, error) { return nil, err })
 		if got := c.Get("/x").Want("It failed.").Status; got != status {
 			t.Errorf("%v: status %d, want %d", err, got, status)
 		}
