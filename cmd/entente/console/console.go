@@ -9,6 +9,16 @@ import (
 	"log/slog"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/audit"
+	"github.com/entente-sync/entente/cmd/entente/console/backfills"
+	"github.com/entente-sync/entente/cmd/entente/console/connections"
+	"github.com/entente-sync/entente/cmd/entente/console/inbox"
+	"github.com/entente-sync/entente/cmd/entente/console/mapping"
+	"github.com/entente-sync/entente/cmd/entente/console/partners"
+	"github.com/entente-sync/entente/cmd/entente/console/records"
+	"github.com/entente-sync/entente/cmd/entente/console/settings"
+	"github.com/entente-sync/entente/cmd/entente/console/setup"
+	"github.com/entente-sync/entente/cmd/entente/console/syncpage"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 )
 
@@ -24,8 +34,15 @@ func ForAgent(api *admin.API, log *slog.Logger) *web.Site {
 		{Label: "Audit log", Path: "/audit", Icon: "audit", Secondary: true},
 		{Label: "Settings", Path: "/settings", Icon: "edit", Secondary: true, AdminOnly: true, Also: []string{"/people"}},
 	}})
-	for _, register := range sections() {
-		register(site, api)
-	}
+	syncpage.Register(site, api)
+	mapping.Register(site, api)
+	backfills.Register(site, api)
+	setup.Register(site, api)
+	connections.Register(site, api)
+	inbox.Register(site, api)
+	partners.Register(site, api)
+	audit.Register(site, api)
+	records.Register(site, api)
+	settings.Register(site, api)
 	return site
 }

@@ -183,3 +183,17 @@ func Undelivered(ctx context.Context, api *admin.API, name string) []string {
 	}
 	return nil
 }
+
+// CountLinked returns the number of a pact's records that sync with a system of this site.
+func CountLinked(status *adminv1.AgentStatus, pact string) (total uint32) {
+	linked := map[string]uint32{} // by record type, because the systems of one type have copies of the same records
+	for _, s := range status.Systems {
+		if s.Pact == pact {
+			linked[s.RecordType] = max(linked[s.RecordType], s.Linked-s.Detached)
+		}
+	}
+	for _, n := range linked {
+		total += n
+	}
+	return total
+}

@@ -139,3 +139,29 @@ func ParseExport(content []byte) (*adminv1.SyncExport, error) {
 	}
 	return exported, nil
 }
+
+// Catalog has the systems that a user can pick: the agent's connections, and the connectors for new ones.
+type Catalog struct {
+	*adminv1.ListConnectionsResponse
+	Connectors []*adminv1.ConnectorInfo
+}
+
+// LoadCatalog returns the catalog of an agent.
+func LoadCatalog(ctx context.Context, api *admin.API) (*Catalog, error) {
+	list, err := api.ListConnections(ctx, &adminv1.ListConnectionsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	resp, err := api.ListConnectors(ctx, &adminv1.ListConnectorsRequest{})
+	return &Catalog{list, resp.GetConnectors()}, err
+}
+
+// Connection returns the connection with a name, or nil.
+func (c *Catalog) Connection(name string) *adminv1.ConnectionInfo {
+	return lists.FindBy(c.Connections, (*adminv1.ConnectionInfo).GetName, name)
+}
+
+// Connector returns the connector with a name, or nil.
+func (c *Catalog) Connector(name string) *adminv1.ConnectorInfo {
+	return lists.FindBy(c.Connectors, (*adminv1.ConnectorInfo).GetName, name)
+}

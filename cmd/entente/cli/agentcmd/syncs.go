@@ -49,15 +49,7 @@ func summarizeSync(s *display.Sync, status *adminv1.AgentStatus) syncSummary {
 		return p.Code == admin.CodeRecoveryFile || len(p.Pacts) > 0 && !slices.Contains(p.Pacts, s.Name)
 	})
 	out.Problems = lists.Map(problems, problem.Line)
-	linked, paused := map[string]uint32{}, false // by record type, because the systems of one type have copies of the same records
-	for _, system := range status.Systems {
-		if system.Pact == s.Name {
-			linked[system.RecordType], paused = max(linked[system.RecordType], system.Linked-system.Detached), paused || system.Pause != nil
-		}
-	}
-	for _, n := range linked {
-		out.Linked += n
-	}
+	out.Linked = display.CountLinked(status, s.Name)
 	switch out.needsAction = problem.NeedsAction(problems); {
 	case s.Pending():
 		out.State = "not started"
@@ -65,7 +57,7 @@ func summarizeSync(s *display.Sync, status *adminv1.AgentStatus) syncSummary {
 		out.State = display.StateName(s.Pact.State)
 	case problem.Worst(problems) == problem.Critical:
 		out.State = "interrupted"
-	case paused:
+	case slices.ContainsFunc(status.Systems, func(system *adminv1.SystemStatus) bool { return system.Pact == s.Name && system.Pause != nil }):
 		out.State = "paused"
 	case out.needsAction:
 		out.State = "needs attention"

@@ -125,16 +125,12 @@ func (s *system) is(side display.Side) bool { return side.Is(s.connector, s.side
 // connect returns the system that an argument names, and adds its connection to the agent if that is new. mayCreate
 // allows an SQLite file that does not exist.
 func connect(c *Session, arg string, settings map[string]string, mayCreate bool) (*system, error) {
-	list, err := c.ListConnections(c.Ctx, &adminv1.ListConnectionsRequest{})
-	if err != nil {
-		return nil, err
-	}
-	all, err := c.ListConnectors(c.Ctx, &adminv1.ListConnectorsRequest{})
+	list, err := display.LoadCatalog(c.Ctx, c.API)
 	if err != nil {
 		return nil, err
 	}
 	name, scope, _ := strings.Cut(arg, ":")
-	known := lists.FindBy(list.Connections, (*adminv1.ConnectionInfo).GetName, name)
+	known := list.Connection(name)
 	s := &system{side: &adminv1.SetupSide{Scope: map[string]string{}}, wasConnected: known != nil}
 	connector, file := cmp.Or(settings["connector"], name), sqlitePath.FindStringSubmatch(arg)
 	if known != nil {
@@ -145,7 +141,7 @@ func connect(c *Session, arg string, settings map[string]string, mayCreate bool)
 		}
 		connector, scope = "sqlite", file[2]
 	}
-	found := lists.FindBy(all.Connectors, (*adminv1.ConnectorInfo).GetName, connector)
+	found := list.Connector(connector)
 	if found == nil {
 		return nil, render.Usagef("%s is neither a connection of the agent, nor a connector, nor an SQLite file; see entente connector ls", connector)
 	}
@@ -249,7 +245,7 @@ func settingError(c *cobra.Command, name string, p *adminv1.Problem) error {
 
 // connectSQLite returns the name of the connection to a file. It adds one to the agent's file itself, because the
 // admin API lets nobody name a path.
-func connectSQLite(c *Session, list *adminv1.ListConnectionsResponse, path string, mayCreate bool) (name string, isEmpty bool, err error) {
+func connectSQLite(c *Session, list *display.Catalog, path string, mayCreate bool) (name string, isEmpty bool, err error) {
 	if path, err = filepath.Abs(path); err != nil {
 		return "", false, err
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"embed"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -121,7 +120,7 @@ func (p pages) redeemLink(r *web.Request) (web.Response, error) {
 	g, ok := p.links.take(link[strings.LastIndexByte(link, '#')+1:], p.now())
 	if !ok {
 		p.auditRefusal(r, adminrpc.Caller{Via: viaLink}, "the link is unknown, used or expired")
-		form.SetError(errors.New("this link has been used already, has expired, or is incomplete. Ask for a new one"))
+		form.Reject("this link has been used already, has expired, or is incomplete. Ask for a new one")
 		return p.loginPage(r, form), nil
 	}
 	p.sessions.take(g.replaces, p.now())

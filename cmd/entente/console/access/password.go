@@ -2,7 +2,6 @@ package access
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"strings"
@@ -75,6 +74,6 @@ func (p pages) checkPassword(r *web.Request) (web.Response, error) {
 		return p.startSession(r, a.grant(viaPassword), p.next(r)), nil
 	}
 	p.auditRefusal(r, a.grant(viaPassword).caller(), reason)
-	r.SetError(errors.New(reason))
+	r.Reject(reason)
 	return p.loginPage(r, r.Form), nil
 }

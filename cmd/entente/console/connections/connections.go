@@ -38,8 +38,8 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("POST /connections/{name}/remove", p.remove)
 	site.Handle("POST /connections/{name}/login", p.beginLogin)
 	site.Handle("GET "+callbackPath, p.finishLogin)
-	site.HandlePage("/connections/{name}/edit", p.edit)
-	site.HandlePage("/connections/{name}/secret", p.replaceSecret)
+	site.HandlePage("/connections/{name}/edit", p.change)
+	site.HandlePage("/connections/{name}/secret", p.change)
 }
 
 // connection is a connection with its health.

@@ -2,8 +2,8 @@ package connections
 
 import (
 	"cmp"
-	"errors"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -65,11 +65,9 @@ func (p *pages) newForm(r *web.Request, d *formData) error {
 	return nil
 }
 
-func (p *pages) edit(r *web.Request) (web.Response, error) { return p.change(r, false) }
-
-func (p *pages) replaceSecret(r *web.Request) (web.Response, error) { return p.change(r, true) }
-
-func (p *pages) change(r *web.Request, secretOnly bool) (web.Response, error) {
+// change serves the form of a connection, and that of only its secret.
+func (p *pages) change(r *web.Request) (web.Response, error) {
+	secretOnly := strings.HasSuffix(r.Pattern, "/secret")
 	found, err := p.find(r)
 	if err != nil {
 		return nil, err
@@ -111,14 +109,14 @@ func (p *pages) save(r *web.Request, d *formData, form *web.Form, req *adminv1.S
 		if d.Has(problem.Path) || problem.Path == "same_system" || problem.Path == "secret" && d.Auth.SecretLabel != "" {
 			form.Fail(problem.Path, problem.Message)
 		} else {
-			form.SetError(errors.New(problem.Message))
+			form.Reject(problem.Message)
 		}
 	}
 	message = "Saved the system " + req.Name + "."
 	switch test := resp.GetTest(); {
 	case test.GetSeverity() == problem.Critical:
 		d.Test = test
-		form.SetError(errors.New(test.Message))
+		form.Reject(test.Message)
 	case test != nil:
 		message += " " + web.Sentence(test.Message)
 	}

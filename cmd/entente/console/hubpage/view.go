@@ -111,15 +111,13 @@ func (*view) PactState(state adminv1.HubPactState) web.Banner {
 
 // addNodes pairs each member with its status.
 func (v *view) addNodes(statuses []*adminv1.NodeStatus) {
-	byName := map[string]*adminv1.NodeStatus{}
 	for _, s := range statuses {
-		byName[s.Node] = s
 		if s.RootExpireTime != nil {
 			v.RootExpiry = s.RootExpireTime
 		}
 	}
 	for _, m := range v.Hub.Members {
-		v.Nodes = append(v.Nodes, node{m, byName[m.Name]})
+		v.Nodes = append(v.Nodes, node{m, lists.FindBy(statuses, (*adminv1.NodeStatus).GetNode, m.Name)})
 	}
 }
 

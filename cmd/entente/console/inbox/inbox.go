@@ -221,7 +221,7 @@ func headline(field, clause string) string {
 	if label := fieldLabel(field); label != "" {
 		clause = label + ": " + clause
 	}
-	return strings.TrimSuffix(web.Sentence(clause), ".")
+	return web.Heading(clause)
 }
 
 // excerpt shortens a value for a list.

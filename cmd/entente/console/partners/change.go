@@ -136,7 +136,7 @@ func (p *pages) change(r *web.Request, c current) (web.Response, error) {
 	resp, err := p.api.ProposePact(r.Ctx, req)
 	switch {
 	case adminrpc.CodeOf(err) == "pact.unchanged":
-		form.SetError(adminrpc.Invalidf("you have not changed anything"))
+		form.Reject("you have not changed anything")
 	case err != nil:
 		form.SetError(err)
 	case !req.DryRun:

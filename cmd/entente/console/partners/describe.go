@@ -40,7 +40,7 @@ var typeNames = map[pact.FieldType]string{
 
 // typeName returns the name of a field type for users.
 func typeName(t pact.FieldType) string {
-	return cmp.Or(typeNames[t], strings.TrimSuffix(web.Sentence(string(t)), "."))
+	return cmp.Or(typeNames[t], web.Heading(string(t)))
 }
 
 // review is the data of the template "review": what a version changes, and what follows from it.

@@ -3,7 +3,6 @@ package records
 import (
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
-	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -53,7 +52,7 @@ func (p *pages) importPairs(r *web.Request) (web.Response, error) {
 	case resp.GetState() == adminv1.ChangeState_CHANGE_STATE_DONE:
 		return web.Redirect("/syncs/"+r.Get("pact"), web.Sentence(display.PairsSummary(resp))), nil
 	case resp.GetState() == adminv1.ChangeState_CHANGE_STATE_STALE:
-		r.SetError(adminrpc.Invalidf("the records have changed since the preview, so nothing was linked; check it again"))
+		r.Reject("the records have changed since the preview, so nothing was linked; check it again")
 	}
 	return p.pairsPage(r, resp)
 }

@@ -7,6 +7,7 @@ package records
 import (
 	"cmp"
 	"embed"
+	"fmt"
 	"html/template"
 	"net/url"
 	"strings"
@@ -170,11 +171,8 @@ func host(address string) string {
 }
 
 func clip(text string) string {
-	runes := 0
-	for i := range text {
-		if runes++; runes > maxValueRunes {
-			return text[:i] + "…"
-		}
+	if short := fmt.Sprintf("%.*s", maxValueRunes, text); short != text {
+		return short + "…"
 	}
 	return text
 }
@@ -202,7 +200,7 @@ func label(field string) string {
 
 // words returns a name of the pact as the mapping editor shows it: "In progress" for in_progress.
 func words(name string) string {
-	return strings.TrimSuffix(web.Sentence(strings.ReplaceAll(name, "_", " ")), ".")
+	return web.Heading(strings.ReplaceAll(name, "_", " "))
 }
 
 // meaning returns the explanation of an error code, or else the code.

@@ -206,7 +206,7 @@ func (b *timelineBuilder) addWrite(e *adminv1.TraceEvent, edit *entry) {
 }
 
 func (b *timelineBuilder) addEvent(e *adminv1.TraceEvent) {
-	item := &entry{Event: e, At: e.At, Text: strings.TrimSuffix(web.Sentence(display.Event(e.Kind)), "."), Note: web.Sentence(e.Note)}
+	item := &entry{Event: e, At: e.At, Text: web.Heading(display.Event(e.Kind)), Note: web.Sentence(e.Note)}
 	switch e.Kind {
 	case "linked", "unlinked":
 		item.Text, item.Note = strings.TrimSuffix(item.Note, "."), ""

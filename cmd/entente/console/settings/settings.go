@@ -5,7 +5,6 @@ package settings
 
 import (
 	"embed"
-	"errors"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/connections"
@@ -68,7 +67,7 @@ func (p *pages) edit(r *web.Request) (web.Response, error) {
 	r.SetError(err)
 	for _, rejected := range resp.GetProblems() {
 		if rejected.Path == "" {
-			r.SetError(errors.New(rejected.Message))
+			r.Reject(rejected.Message)
 		} else {
 			r.Fail(rejected.Path, rejected.Message)
 		}

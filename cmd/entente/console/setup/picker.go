@@ -3,7 +3,6 @@ package setup
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -27,40 +26,13 @@ const (
 // groupOrder has the groups of connectors, the most common first. Unlisted ones follow.
 var groupOrder = []string{connectors.GroupHelpDesks, connectors.GroupTrackers, connectors.GroupSales, connectors.GroupStores, connectors.GroupDatabases}
 
-// catalog has what a user can pick.
-type catalog struct {
-	connections []*adminv1.ConnectionInfo
-	connectors  []*adminv1.ConnectorInfo
-}
-
-func (p *pages) loadCatalog(ctx context.Context) (*catalog, error) {
-	list, err := p.api.ListConnections(ctx, &adminv1.ListConnectionsRequest{})
-	if err != nil {
-		return nil, err
-	}
-	resp, err := p.api.ListConnectors(ctx, &adminv1.ListConnectorsRequest{})
-	if err != nil {
-		return nil, err
-	}
-	return &catalog{list.Connections, resp.Connectors}, nil
-}
-
-// connection returns nil if there is none with the name, and so does connector.
-func (c *catalog) connection(name string) *adminv1.ConnectionInfo {
-	return lists.FindBy(c.connections, (*adminv1.ConnectionInfo).GetName, name)
-}
-
-func (c *catalog) connector(name string) *adminv1.ConnectorInfo {
-	return lists.FindBy(c.connectors, (*adminv1.ConnectorInfo).GetName, name)
-}
-
 // group is a part of a picker's list.
 type group struct {
 	Title   string
 	Choices []web.Option
 }
 
-func (c *catalog) groups(withPartner bool) (all []group) {
+func groupsOf(c *display.Catalog, withPartner bool) (all []group) {
 	add := func(title string, choice web.Option) {
 		i := slices.IndexFunc(all, func(g group) bool { return g.Title == title })
 		if i < 0 {
@@ -68,14 +40,14 @@ func (c *catalog) groups(withPartner bool) (all []group) {
 		}
 		all[i].Choices = append(all[i].Choices, choice)
 	}
-	for _, info := range c.connections {
+	for _, info := range c.Connections {
 		add("Already connected", web.Option{Value: prefixUse + info.Name, Label: info.Title + " (" + info.Name + ")", Help: info.Settings["url"]})
 	}
 	if withPartner {
 		add("Partners", web.Option{Value: choicePartner, Label: "Another company", Help: "It connects its own system, with a code from you."})
 	}
 	rank := func(info *adminv1.ConnectorInfo) uint { return uint(slices.Index(groupOrder, info.Group)) } // -1 is last
-	for _, info := range slices.SortedStableFunc(slices.Values(c.connectors), func(a, b *adminv1.ConnectorInfo) int { return cmp.Compare(rank(a), rank(b)) }) {
+	for _, info := range slices.SortedStableFunc(slices.Values(c.Connectors), func(a, b *adminv1.ConnectorInfo) int { return cmp.Compare(rank(a), rank(b)) }) {
 		if info.FileOnly == "" {
 			choice := web.Option{Value: prefixNew + info.Name, Label: info.Title, Help: "Tested on a " + info.Tier}
 			if info.Tier == string(connectors.TierExperimental) {
@@ -116,13 +88,13 @@ func applyPick(form *web.Form) string {
 	return name
 }
 
-func newPicker(r *web.Request, c *catalog, form *web.Form, name, title string, withPartner bool) *picker {
+func newPicker(r *web.Request, c *display.Catalog, form *web.Form, name, title string, withPartner bool) *picker {
 	k := &picker{Name: name, Title: title, Choice: form.Get(name), RedirectURL: connections.RedirectURL(r)}
 	if connection, ok := strings.CutPrefix(k.Choice, prefixUse); ok {
-		k.Connection = c.connection(connection)
+		k.Connection = c.Connection(connection)
 	}
 	if connector, ok := strings.CutPrefix(k.Choice, prefixNew); ok {
-		k.Connector = c.connector(connector)
+		k.Connector = c.Connector(connector)
 	}
 	switch {
 	case k.Connector != nil:
@@ -130,7 +102,7 @@ func newPicker(r *web.Request, c *catalog, form *web.Form, name, title string, w
 		k.Add(name+".", slices.Concat(k.Connector.Settings, k.Auth.Settings), nil)
 		k.Advanced = slices.Insert(k.Advanced, 0, web.Field{Name: name + ".name", Label: "Name", Help: "How Entente refers to this system. It cannot be changed later."})
 	case k.Connection == nil && !(withPartner && k.IsPartner()):
-		k.Choice, k.Groups = "", c.groups(withPartner)
+		k.Choice, k.Groups = "", groupsOf(c, withPartner)
 	}
 	return k
 }
@@ -183,7 +155,7 @@ func (p *pages) saveConnection(ctx context.Context, k *picker, form *web.Form) b
 		if k.Has(prefix+problem.Path) || problem.Path == "secret" && k.Auth.SecretLabel != "" {
 			form.Fail(prefix+problem.Path, problem.Message)
 		} else {
-			form.SetError(errors.New(problem.Message))
+			form.Reject(problem.Message)
 		}
 	}
 	if resp.GetTest().GetSeverity() == problem.Critical {
@@ -194,7 +166,7 @@ func (p *pages) saveConnection(ctx context.Context, k *picker, form *web.Form) b
 		return false
 	}
 	k.Connection = &adminv1.ConnectionInfo{Name: req.Name, Title: k.Connector.Title, Settings: req.Settings, UsesLogin: k.Auth.Login}
-	k.Connection.HasLogin = (&catalog{connections: list.Connections}).connection(req.Name).GetHasLogin()
+	k.Connection.HasLogin = lists.FindBy(list.Connections, (*adminv1.ConnectionInfo).GetName, req.Name).GetHasLogin()
 	k.Choice, k.Connector = prefixUse+req.Name, nil
 	form.Values.Set(k.Name, k.Choice)
 	return true

@@ -3,7 +3,6 @@ package setup
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -116,7 +115,7 @@ func (p *pages) findEarlier(ctx context.Context, req *adminv1.SyncChange, sides 
 
 func (p *pages) newRecordsForm(r *web.Request) (*recordsData, error) {
 	d := &recordsData{}
-	c, err := p.loadCatalog(r.Ctx)
+	c, err := display.LoadCatalog(r.Ctx, p.api)
 	if err != nil {
 		return nil, err
 	}
@@ -283,7 +282,7 @@ func (d *recordsData) request(form *web.Form) (*adminv1.SyncChange, []*scopeForm
 	}
 	chosen, sides := form.Get("template"), slices.Clone(d.Sides)
 	if !web.HasOption(d.Template.Options, chosen) {
-		form.SetError(errors.New("choose how the systems work together"))
+		form.Reject("choose how the systems work together")
 	}
 	templates := [2]string{chosen}
 	if name, reversed := strings.CutSuffix(chosen, reversedSuffix); len(sides) == 2 {

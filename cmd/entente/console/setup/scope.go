@@ -2,7 +2,6 @@ package setup
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -49,9 +48,9 @@ type scopeForm struct {
 }
 
 // newScopeForm returns the form for a connection. terms is the pact to join, or nil.
-func (p *pages) newScopeForm(ctx context.Context, c *catalog, prefix, connection string, terms *pact.Pact) (*scopeForm, error) {
-	f := &scopeForm{Prefix: prefix, Connection: c.connection(connection), api: p.api}
-	if f.Connector = c.connector(f.Connection.GetConnector()); f.Connector == nil {
+func (p *pages) newScopeForm(ctx context.Context, c *display.Catalog, prefix, connection string, terms *pact.Pact) (*scopeForm, error) {
+	f := &scopeForm{Prefix: prefix, Connection: c.Connection(connection), api: p.api}
+	if f.Connector = c.Connector(f.Connection.GetConnector()); f.Connector == nil {
 		return nil, web.NotFoundf("there is no system %q", connection)
 	}
 	f.Title = f.Connector.Title
@@ -145,7 +144,7 @@ func (f *scopeForm) mark(form *web.Form, problem *adminv1.Problem) {
 	if f.Has(name) || slices.ContainsFunc(f.Columns, func(c web.Field) bool { return c.Name == name }) {
 		form.Fail(name, problem.Message)
 	} else {
-		form.SetError(errors.New(problem.Message))
+		form.Reject(problem.Message)
 	}
 }
 

@@ -37,7 +37,7 @@ func (p *pages) chooseSystems(r *web.Request) (web.Response, error) {
 	if d.Sync != nil && len(d.Sync.Sides) > 0 && d.Sync.Pending() {
 		return web.Redirect(fieldsScreen(d.Sync, ""), ""), nil
 	}
-	c, err := p.loadCatalog(r.Ctx)
+	c, err := display.LoadCatalog(r.Ctx, p.api)
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +112,7 @@ func (p *pages) acceptInvitation(r *web.Request) (web.Response, error) {
 	form := r.Submitted()
 	picked := applyPick(form)
 	if s, err := display.FindSync(r.Ctx, p.api, inv.Pact); err != nil || len(s.Sides) == 0 {
-		c, err := p.loadCatalog(r.Ctx)
+		c, err := display.LoadCatalog(r.Ctx, p.api)
 		if err != nil {
 			return nil, err
 		}

@@ -97,7 +97,6 @@ func (s *snapshot) activeCard(p *adminv1.PactStatus, problems []entry) card {
 	}
 	c.addUnknownPartners(s, p)
 	busy := p.Cursor < p.Head
-	linked := map[string]uint32{} // by record type, because the systems of one type have copies of the same records
 	for _, one := range s.status.Systems {
 		if one.Pact != p.Pact {
 			continue
@@ -105,13 +104,10 @@ func (s *snapshot) activeCard(p *adminv1.PactStatus, problems []entry) card {
 		row := s.describeSystem(one)
 		c.Systems = append(c.Systems, row)
 		c.Lag, c.Waiting = max(c.Lag, one.PendingAge.AsDuration()), c.Waiting+one.PendingWrites
-		linked[one.RecordType] = max(linked[one.RecordType], one.Linked-one.Detached)
 		c.CanPause, c.CanResume = c.CanPause || one.Pause == nil, c.CanResume || one.Pause != nil && !row.InSetup
 		busy = busy || one.Job.GetRunning() || one.PendingAge.AsDuration() > 0
 	}
-	for _, n := range linked {
-		c.Linked += n
-	}
+	c.Linked = display.CountLinked(s.status, p.Pact)
 	activity := lists.FilterBy(s.activity, (*adminv1.SystemActivity).GetPact, p.Pact)
 	for _, a := range activity {
 		if a.LastChange.AsTime().After(c.LastChange.AsTime()) {
@@ -119,11 +115,14 @@ func (s *snapshot) activeCard(p *adminv1.PactStatus, problems []entry) card {
 		}
 	}
 	c.Chart = newChart(activity)
-	has := func(matches func(entry) bool) bool {
-		return slices.ContainsFunc(problems, func(e entry) bool { return e.affects(p.Pact) && matches(e) })
+	severities := map[adminv1.Problem_Severity]bool{}
+	for _, e := range problems {
+		if e.affects(p.Pact) {
+			severities[e.Severity] = true
+		}
 	}
 	switch {
-	case has(func(e entry) bool { return e.Severity == problem.Critical }):
+	case severities[problem.Critical]:
 		c.Tone, c.State = web.ToneBad, "Interrupted"
 	case c.CanResume && c.CanPause:
 		c.Tone, c.State = web.TonePause, "Partly paused"
@@ -131,7 +130,7 @@ func (s *snapshot) activeCard(p *adminv1.PactStatus, problems []entry) card {
 		c.Tone, c.State = web.TonePause, "Paused"
 	case !c.CanPause:
 		c.Tone, c.State = web.ToneWait, "Not started"
-	case has(func(e entry) bool { return e.Severity == problem.Warning }):
+	case severities[problem.Warning]:
 		c.Tone, c.State = web.ToneWarn, "Needs attention"
 	case !admin.HubNamed(s.status, p.Hub).GetConnected():
 		c.Tone, c.State = web.ToneInfo, "Connecting to the hub"

@@ -2,7 +2,6 @@ package syncpage
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -161,7 +160,7 @@ func (p *pages) saveSchedule(r *web.Request, connection *adminv1.ConnectionInfo,
 		if problem.Path == "time_zone" {
 			r.Fail(problem.Path, "choose a time zone such as Europe/Berlin")
 		} else {
-			r.SetError(errors.New(problem.Message))
+			r.Reject(problem.Message)
 		}
 	}
 }

@@ -188,3 +188,6 @@ func parseField(name string, args []any) (Field, error) {
 	}
 	return field, nil
 }
+
+// Reject marks the whole form as invalid.
+func (f *Form) Reject(message string) { f.problem = Sentence(message) }

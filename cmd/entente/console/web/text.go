@@ -145,3 +145,6 @@ func Ago(t, now time.Time) string {
 		return Duration(d) + " ago"
 	}
 }
+
+// Heading is like [Sentence], but has no final period.
+func Heading(text string) string { return strings.TrimSuffix(Sentence(text), ".") }
