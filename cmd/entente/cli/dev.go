@@ -39,7 +39,7 @@ func (f *devFlags) open(ctx context.Context) (runnableDemo, error) {
 	case f.config.OldTickets < 0:
 		return nil, render.Usagef("--old-tickets needs a positive number")
 	case len(f.systems) != 2:
-		return nil, render.Usagef("--systems needs two simulators, such as jira,servicenow; choose from %s", strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", "))
+		return nil, render.Usagef("--systems needs two simulators, such as jira,servicenow; choose from %s", simulatorNames())
 	case slices.ContainsFunc(f.systems, demo.IsSink):
 		return demo.OpenOneWay(ctx, f.config, [2]string(f.systems))
 	case demo.IsRecordPair([2]string(f.systems)):
@@ -71,7 +71,7 @@ Nothing is written outside a temporary directory, which is removed at the end. O
 		return runDev(c, &f)
 	}
 	flags := c.Flags()
-	flags.StringSliceVar(&f.systems, "systems", []string{"jira", "servicenow"}, "simulators for Acme and Globex: two of "+strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", ")+"; the second may be slack")
+	flags.StringSliceVar(&f.systems, "systems", []string{"jira", "servicenow"}, "simulators for Acme and Globex: two of "+simulatorNames()+"; the second may be slack")
 	flags.StringVar(&f.config.Dir, "dir", "", "empty directory for the state, kept afterward (default: a temporary one)")
 	flags.DurationVar(&f.config.Poll, "poll", 250*time.Millisecond, "time between polls of a system")
 	flags.BoolVar(&f.config.NoWebhooks, "no-webhooks", false, "find edits only by polling")
@@ -115,4 +115,8 @@ func devError(err error) error {
 		return render.EnvironmentError(err)
 	}
 	return err
+}
+
+func simulatorNames() string {
+	return strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", ")
 }

@@ -4,14 +4,12 @@ package cli
 
 import (
 	"errors"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/demo"
-	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
 
 func newDevSystem() *cobra.Command {
@@ -31,7 +29,7 @@ connection settings. It starts empty, and its data is lost when it stops, unless
 		return s.Run(c.Context())
 	}
 	flags := c.Flags()
-	flags.StringVar(&name, "connector", "", "simulator to run: "+strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", ")+", slack")
+	flags.StringVar(&name, "connector", "", "simulator to run: "+simulatorNames()+", slack")
 	flags.StringVar(&o.Address, "listen", "127.0.0.1:0", "loopback address to listen on")
 	flags.StringVar(&o.DataFile, "data-file", "", "file in which a simulator of Jira or ServiceNow keeps its tickets across restarts")
 	flags.BoolVar(&o.AllowRemote, "allow-remote", false, "listen on any address, as in a container; the page needs no password, and the credentials are public")

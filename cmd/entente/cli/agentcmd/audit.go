@@ -32,8 +32,9 @@ file audit.jsonl from the agent's data directory.`,
 				}
 			})
 		})
-	c.Flags().Var(pastTime(&req.Since), "since", "only events at or after a date (2026-01-31), a time (RFC 3339) or a duration ago (30d)")
-	c.Flags().Var(pastTime(&req.Until), "until", "only events up to a date, a time or a duration ago")
-	c.Flags().StringVar(&req.Pact, "pact", "", "only events about this pact")
+	flags := c.Flags()
+	flags.Var(pastTime(&req.Since), "since", "only events at or after a date (2026-01-31), a time (RFC 3339) or a duration ago (30d)")
+	flags.Var(pastTime(&req.Until), "until", "only events up to a date, a time or a duration ago")
+	flags.StringVar(&req.Pact, "pact", "", "only events about this pact")
 	return c
 }

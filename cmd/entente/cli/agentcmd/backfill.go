@@ -63,9 +63,10 @@ func newBackfillStart() *cobra.Command {
 		`Read all records of a system and share those that the binding's match rule selects. A record that the pact
 already has is linked, not duplicated. Live edits have priority, and the job continues after a restart.`,
 		req)
-	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "read and count the records without writing anything")
-	c.Flags().Var(pastTime(&req.Since), "since", "only records changed since a date (2026-01-31), time (RFC 3339) or duration ago (30d, 12h)")
-	c.Flags().StringVar(&req.Filter, "filter", "", "only records that match this CEL expression, such as 'it.status == \"New\"'")
+	flags := c.Flags()
+	flags.BoolVarP(&req.DryRun, "dry-run", "n", false, "read and count the records without writing anything")
+	flags.Var(pastTime(&req.Since), "since", "only records changed since a date (2026-01-31), time (RFC 3339) or duration ago (30d, 12h)")
+	flags.StringVar(&req.Filter, "filter", "", "only records that match this CEL expression, such as 'it.status == \"New\"'")
 	return c
 }
 

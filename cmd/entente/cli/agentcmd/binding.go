@@ -69,9 +69,10 @@ prints. Nothing is rolled back if the effect has changed in between. The agent's
 	}
 	p.addFlags(c)
 	cmdutil.AddReasonFlag(c, &p.change.Reason)
-	c.Flags().Uint32Var(&p.version, "to", 0, "version to activate (default: the previous one)")
-	c.Flags().StringVar(&p.change.Confirmed, "confirm", "", "roll back only if the effect matches the plan with this hash")
-	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the plan without changing anything")
+	flags := c.Flags()
+	flags.Uint32Var(&p.version, "to", 0, "version to activate (default: the previous one)")
+	flags.StringVar(&p.change.Confirmed, "confirm", "", "roll back only if the effect matches the plan with this hash")
+	flags.BoolVarP(&dryRun, "dry-run", "n", false, "show the plan without changing anything")
 	return c
 }
 

@@ -114,9 +114,10 @@ func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short
 		return cobra.ExactArgs(2)(c, args)
 	}
 	cmdutil.AddReasonFlag(c, &req.Reason)
-	c.Flags().StringVar(&req.Hash, "confirm", "", "proceed only if the stopped changes match this hash from --dry-run or entente brakes show")
-	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the effect without changing anything")
-	c.Flags().BoolVar(&all, "all", false, "in place of SYSTEM: every system in which the brake is engaged, such as all tables of a restored database")
+	flags := c.Flags()
+	flags.StringVar(&req.Hash, "confirm", "", "proceed only if the stopped changes match this hash from --dry-run or entente brakes show")
+	flags.BoolVarP(&dryRun, "dry-run", "n", false, "show the effect without changing anything")
+	flags.BoolVar(&all, "all", false, "in place of SYSTEM: every system in which the brake is engaged, such as all tables of a restored database")
 	c.MarkFlagsMutuallyExclusive("all", "confirm")
 	c.MarkFlagsMutuallyExclusive("all", "dry-run")
 	return c

@@ -78,11 +78,7 @@ func (c *Session) CommandLine(name string, args ...string) string {
 func applyCommand(c *cobra.Command, hash string) string {
 	line := c.CommandPath() + render.QuoteAll(c.Flags().Args())
 	c.Flags().Visit(func(f *pflag.Flag) {
-		values := []string{f.Value.String()}
-		if list, ok := f.Value.(pflag.SliceValue); ok {
-			values = list.GetSlice()
-		}
-		for _, v := range values {
+		for _, v := range render.FlagValues(f) {
 			switch {
 			case f.Name == "confirm":
 			case f.Value.Type() != "bool":

@@ -19,13 +19,6 @@ func newConflicts() *cobra.Command {
 	return c
 }
 
-func queryConflicts(agents *selector, req *adminv1.ListConflictsRequest) (listing[*adminv1.Conflict], error) {
-	if err := agents.checkName("pact", req.Pact); err != nil {
-		return listing[*adminv1.Conflict]{}, err
-	}
-	return query(agents, withRequest((*admin.API).Conflicts, req))
-}
-
 func newConflictsList(use, short string) *cobra.Command {
 	req := &adminv1.ListConflictsRequest{}
 	c := newQuery(use, short,
@@ -33,7 +26,10 @@ func newConflictsList(use, short string) *cobra.Command {
 at the same time. One value wins, and the other is kept so that entente conflicts restore can put it back.
 The list also has the local values that the agent overwrote without having shared them, such as discarded edits.`,
 		func(agents *selector, _ []string) error {
-			conflicts, err := queryConflicts(agents, req)
+			if err := agents.checkName("pact", req.Pact); err != nil {
+				return err
+			}
+			conflicts, err := query(agents, withRequest((*admin.API).Conflicts, req))
 			if err != nil {
 				return err
 			}
@@ -66,7 +62,8 @@ func newConflictsShow() *cobra.Command {
 		"Show the winning and the losing value of each conflict of a record, in full.\n"+
 			recordHelp,
 		func(agents *selector, args []string) error {
-			conflicts, err := queryConflicts(agents, &adminv1.ListConflictsRequest{Record: args[0], Field: cmdutil.OptionalArg(args, 1), IncludeResolved: true})
+			req := &adminv1.ListConflictsRequest{Record: args[0], Field: cmdutil.OptionalArg(args, 1), IncludeResolved: true}
+			conflicts, err := query(agents, withRequest((*admin.API).Conflicts, req))
 			if err != nil {
 				return err
 			}

@@ -35,9 +35,10 @@ If the file has an entry with this name, its addresses and proxy are used. To re
 a hub, stop the agent first. If the command fails, run it again with the same token.`)
 	c.RunE = f.join
 	cmdutil.AddAgentFileFlag(c, &f.file)
-	c.Flags().StringVar(&f.name, "name", "", "this agent's name for the hub (required)")
-	c.Flags().StringVar(&f.tokenFile, "token-file", "", "file with the token, or - for standard input")
-	c.Flags().BoolVar(&f.replaceKeys, "replace-keys", false, "join with other keys than the last time, as after entente agent init --rekey")
+	flags := c.Flags()
+	flags.StringVar(&f.name, "name", "", "this agent's name for the hub (required)")
+	flags.StringVar(&f.tokenFile, "token-file", "", "file with the token, or - for standard input")
+	flags.BoolVar(&f.replaceKeys, "replace-keys", false, "join with other keys than the last time, as after entente agent init --rekey")
 	render.AddOutputFlag(c)
 	return c
 }

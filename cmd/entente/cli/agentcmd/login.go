@@ -62,8 +62,9 @@ Only connections with the auth method oauth2_authorization_code need a login.`)
 		return nil
 	}
 	cmdutil.AddAgentFileFlag(c, &file)
-	c.Flags().StringVar(&redirectURL, "redirect-url", auth.DefaultRedirectURL, "redirect URL that is registered for the OAuth client")
-	c.Flags().StringArrayVar(&objects, "object", nil, "record type to ask access for (repeatable), where each has its own scopes; default those of the bindings, or all")
-	c.Flags().BoolVar(&paste, "paste", false, "read the redirect URL from standard input, for a machine without a browser")
+	flags := c.Flags()
+	flags.StringVar(&redirectURL, "redirect-url", auth.DefaultRedirectURL, "redirect URL that is registered for the OAuth client")
+	flags.StringArrayVar(&objects, "object", nil, "record type to ask access for (repeatable), where each has its own scopes; default those of the bindings, or all")
+	flags.BoolVar(&paste, "paste", false, "read the redirect URL from standard input, for a machine without a browser")
 	return c
 }

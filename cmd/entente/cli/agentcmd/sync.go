@@ -45,9 +45,10 @@ code is 1 if the record is not shared or the wait ends first.
 			})
 		})
 	cmdutil.AddReasonFlag(c, &req.Reason)
-	c.Flags().BoolVar(&req.ShareErased, "share-erased", false, "share the copy of an erased record again, as a new record")
-	c.Flags().StringVar(&req.System, "system", "", "the record's system; required if several could have it")
-	c.Flags().DurationVar(&timeout, "timeout", time.Minute, "how long to wait for the outcome; the sync continues afterward")
+	flags := c.Flags()
+	flags.BoolVar(&req.ShareErased, "share-erased", false, "share the copy of an erased record again, as a new record")
+	flags.StringVar(&req.System, "system", "", "the record's system; required if several could have it")
+	flags.DurationVar(&timeout, "timeout", time.Minute, "how long to wait for the outcome; the sync continues afterward")
 	return c
 }
 

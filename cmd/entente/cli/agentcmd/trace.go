@@ -40,9 +40,10 @@ results, holds and conflicts. If the pact keeps history, --as-of shows the recor
 			})
 		})
 	addPactFlag(c, &req.Pact)
-	c.Flags().StringVar(&req.Field, "field", "", "only this field, including its history on the hub")
-	c.Flags().Var(pastTime(&req.Since), "since", "only events since a date (2026-01-31), time (RFC 3339) or duration ago (7d, 12h)")
-	c.Flags().Var(pastTime(&req.AsOf), "as-of", "show the record as of a date, time or duration ago")
+	flags := c.Flags()
+	flags.StringVar(&req.Field, "field", "", "only this field, including its history on the hub")
+	flags.Var(pastTime(&req.Since), "since", "only events since a date (2026-01-31), time (RFC 3339) or duration ago (7d, 12h)")
+	flags.Var(pastTime(&req.AsOf), "as-of", "show the record as of a date, time or duration ago")
 	return c
 }
 

@@ -31,8 +31,8 @@ const (
 		"  entente agent init TOKEN --rekey --recovery-key-file FILE    # if its keys were stolen\n"
 )
 
-// requestAgentToken is client.CreateAgentToken with retries for a node that is still starting.
-func requestAgentToken(ctx context.Context, client *admin.Client, req *adminv1.CreateAgentTokenRequest) (*adminv1.CreateAgentTokenResponse, error) {
+// RequestAgentToken is client.CreateAgentToken with retries for a node that is still starting.
+func RequestAgentToken(ctx context.Context, client *admin.Client, req *adminv1.CreateAgentTokenRequest) (*adminv1.CreateAgentTokenResponse, error) {
 	resp, err := client.CreateAgentToken(ctx, req)
 	for start := time.Now(); time.Since(start) < startupWait(err) && retry.Sleep(ctx, 100*time.Millisecond); {
 		resp, err = client.CreateAgentToken(ctx, req)
@@ -41,7 +41,7 @@ func requestAgentToken(ctx context.Context, client *admin.Client, req *adminv1.C
 }
 
 func createAgentToken(c *cobra.Command, client *admin.Client, req *adminv1.CreateAgentTokenRequest, save cmdutil.SaveFlag) error {
-	resp, err := requestAgentToken(c.Context(), client, req)
+	resp, err := RequestAgentToken(c.Context(), client, req)
 	if err != nil {
 		return err
 	}

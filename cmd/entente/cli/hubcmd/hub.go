@@ -22,7 +22,6 @@ import (
 	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/proto/adminrpc"
-	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -119,11 +118,6 @@ func (n *Node) Run(ctx context.Context) error {
 			return fmt.Errorf("the node stopped itself: %w", err)
 		}
 	}))
-}
-
-// CreateAgentToken creates a join token, as soon as the node can.
-func (n *Node) CreateAgentToken(ctx context.Context, req *adminv1.CreateAgentTokenRequest) (*adminv1.CreateAgentTokenResponse, error) {
-	return requestAgentToken(ctx, n.Client, req)
 }
 
 // PublicAddresses returns cluster.public_addresses.

@@ -41,9 +41,10 @@ Begin with --dry-run, which prints the ID of this hub. Pass that ID, not the nam
 		return render.Show(c, view, func(w *render.Text) { view.write(w, file) })
 	}
 	addConfigFlag(c, &file)
-	c.Flags().StringVar(&request.ConfirmHubID, "lose-others", "", "this hub's ID, as printed by --dry-run, to confirm that all other nodes are permanently lost")
-	c.Flags().StringVar(&request.Reason, "reason", "", "reason for the recovery, which the hub stores")
-	c.Flags().BoolVarP(&request.DryRun, "dry-run", "n", false, "only show what the node's directory contains")
+	flags := c.Flags()
+	flags.StringVar(&request.ConfirmHubID, "lose-others", "", "this hub's ID, as printed by --dry-run, to confirm that all other nodes are permanently lost")
+	flags.StringVar(&request.Reason, "reason", "", "reason for the recovery, which the hub stores")
+	flags.BoolVarP(&request.DryRun, "dry-run", "n", false, "only show what the node's directory contains")
 	render.AddOutputFlag(c)
 	return c
 }

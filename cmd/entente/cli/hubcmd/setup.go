@@ -30,9 +30,10 @@ The root key is printed once and not stored. Keep it offline. It is needed only 
 		}
 		return render.Done(c, "created hub "+id+"\n"+root.advice(), runCommand(setup.ConfigFile()), nil)
 	}
-	c.Flags().StringVar(&setup.Dir, "dir", ".", "directory for the node's config file, certificates and data")
-	c.Flags().StringVar(&setup.NodeAddress, "nodes", "", "HOST:PORT at which other nodes reach this node (required)")
-	c.Flags().StringVar(&setup.AgentAddress, "agents", "", "HOST:PORT at which agents reach this node (required)")
+	flags := c.Flags()
+	flags.StringVar(&setup.Dir, "dir", ".", "directory for the node's config file, certificates and data")
+	flags.StringVar(&setup.NodeAddress, "nodes", "", "HOST:PORT at which other nodes reach this node (required)")
+	flags.StringVar(&setup.AgentAddress, "agents", "", "HOST:PORT at which agents reach this node (required)")
 	cmdutil.AddMetricsFlag(c, &setup.Metrics, "127.0.0.1:9443")
 	cmdutil.RequireFlag(c, "nodes")
 	cmdutil.RequireFlag(c, "agents")

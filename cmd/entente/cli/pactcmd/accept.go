@@ -202,15 +202,16 @@ func (f *acceptFlags) acceptProposal(s *session, name string) error {
 	if err != nil {
 		return err
 	}
-	d.write(s.previewOutput())
-	s.writeNewHub(s.previewOutput(), d.Difference)
+	w := s.previewOutput()
+	d.write(w)
+	s.writeNewHub(w, d.Difference)
 	var change *adminv1.SyncChange
 	if !display.FollowsTables(s.Ctx, s.API, info, proposal) {
-		s.writeConsequences(s.previewOutput(), info.Active, proposal)
+		s.writeConsequences(w, info.Active, proposal)
 	} else if change, err = f.previewTables(s, info, proposal); err != nil {
 		return err
 	}
-	writeWarnings(s.previewOutput(), display.NamesakeWarnings(pacts, proposal.Agents, display.AllMembers(info)...))
+	writeWarnings(w, display.NamesakeWarnings(pacts, proposal.Agents, display.AllMembers(info)...))
 	if f.dryRun {
 		return s.Done("preview only: nothing was changed", s.CommandLine("pact accept", name, "--confirm", short(proposal.Hash)), d)
 	}

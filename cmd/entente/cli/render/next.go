@@ -73,14 +73,11 @@ func selectorFlags(c, next *cobra.Command) string {
 		if flag == nil || !slices.Equal(flag.Annotations[selectorAnnotation], mark) {
 			return
 		}
-		name, values := "--"+flag.Name, []string{set.Value.String()}
+		name := "--" + flag.Name
 		if flag.Shorthand != "" {
 			name = "-" + flag.Shorthand
 		}
-		if list, ok := set.Value.(pflag.SliceValue); ok {
-			values = list.GetSlice()
-		}
-		for _, v := range values {
+		for _, v := range FlagValues(set) {
 			fmt.Fprintf(&out, " %s %s", name, Quote(v))
 		}
 	})
@@ -106,4 +103,12 @@ func QuoteAll(args []string) (text string) {
 		text += " " + Quote(arg)
 	}
 	return text
+}
+
+// FlagValues returns each value of a flag that may be repeated, or else its only one.
+func FlagValues(f *pflag.Flag) []string {
+	if list, ok := f.Value.(pflag.SliceValue); ok {
+		return list.GetSlice()
+	}
+	return []string{f.Value.String()}
 }

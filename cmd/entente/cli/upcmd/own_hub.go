@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/cmd/entente/cli/hubcmd"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/crdt"
 	hubconfig "github.com/entente-sync/entente/hub/config"
@@ -45,7 +46,7 @@ func (h *ownHub) Admit(ctx context.Context, site crdt.Site, ttl time.Duration) (
 	if len(req.Addresses) == 0 {
 		req.Addresses = []string{h.loopbackAddress()}
 	}
-	resp, err := h.node.CreateAgentToken(ctx, req)
+	resp, err := hubcmd.RequestAgentToken(ctx, h.node.Client, req)
 	return resp.GetToken(), err
 }
 

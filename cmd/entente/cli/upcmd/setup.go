@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/agent/run/datadir"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/hubcmd"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/daemon"
 	"github.com/entente-sync/entente/crdt"
@@ -233,7 +234,7 @@ func (u *up) joinOwnHub(ctx context.Context, e *enrollment) error {
 	if err != nil {
 		return err
 	}
-	resp, err := u.node.CreateAgentToken(ctx, &adminv1.CreateAgentTokenRequest{Site: string(settings.Agent.Site), Agent: string(settings.Agent.Name)})
+	resp, err := hubcmd.RequestAgentToken(ctx, u.node.Client, &adminv1.CreateAgentTokenRequest{Site: string(settings.Agent.Site), Agent: string(settings.Agent.Name)})
 	if err != nil {
 		return err
 	}
