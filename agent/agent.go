@@ -26,7 +26,6 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/driver/engine"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/driver/transfer"
@@ -64,7 +63,7 @@ type Agent struct {
 	config    Config
 	store     *store.Badger
 	engine    *engine.Engine
-	hubs      hubSet
+	hubs      service.Hubs
 	spool     *transfer.Spool
 	wakeTimer *engine.WakeTimer
 	webhooks  *webhook.Service
@@ -142,18 +141,14 @@ func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
 	if err := a.openTransfers(pacts); err != nil {
 		return nil, err
 	}
-	a.systems.Connect(run.Drivers{
-		Engine: a.engine, Spool: a.spool, Wake: a.wakeTimer.Schedule, Connected: a.hubs.IsConnected, History: a.hubs.History,
-		Transfers: func(name crdt.Pact) *transfer.Service { return a.hubs.of(name).transfers },
-		Context:   func() context.Context { return a.ctx },
-		RunCommand: func(ctx context.Context, system string, rec *connectors.Record, note *connectors.Entry, c notemark.Command) (string, error) {
-			return a.records.RunCommand(ctx, system, rec, note, c)
-		},
-	})
 	if err := a.openWebhooks(); err != nil {
 		return nil, err
 	}
 	a.buildServices()
+	a.systems.Connect(run.Drivers{
+		Engine: a.engine, Spool: a.spool, Wake: a.wakeTimer.Schedule, Hubs: a.hubs, RunCommand: a.records.RunCommand,
+		Context: func() context.Context { return a.ctx },
+	})
 	if previous != nil {
 		a.inherit(previous)
 	}
@@ -166,8 +161,8 @@ func (a *Agent) inherit(previous *Agent) {
 	a.reload = previous.store == a.store && !previous.engine.Failed() && !a.config.TakeOver
 	a.systems.Inherit(previous.systems)
 	for _, h := range a.hubs {
-		if old := lists.Find(previous.hubs, func(old *hubDrivers) bool { return old.Name == h.Name }); old != nil {
-			h.presence.Inherit(old.presence)
+		if old := lists.Find(previous.hubs, func(old *service.Hub) bool { return old.Name == h.Name }); old != nil {
+			h.Presence.Inherit(old.Presence)
 		}
 	}
 	a.webhooks.Inherit(previous.webhooks)
@@ -188,8 +183,8 @@ func (a *Agent) openTransfers(active []crdt.Pact) (err error) {
 	for _, s := range c.Systems {
 		objects[s.Name] = s.Object
 	}
-	for _, h := range a.hubs {
-		h.transfers = transfer.New(transfer.Config{
+	for i, h := range c.Hubs() {
+		a.hubs[i].Transfers = transfer.New(transfer.Config{
 			Site: c.Site, Addresses: h.Addresses, Dial: h.Dial, Spool: a.spool, Engine: a.engine, Keyring: a.systems.Keyring, Systems: objects, Log: c.Log,
 		})
 	}
@@ -285,10 +280,10 @@ func (a *Agent) start(opened event.Opened) error {
 	a.spawn(func(ctx context.Context) error { a.activity.Run(ctx); return nil })
 	a.spawn(func(ctx context.Context) error { a.status.Summaries.Run(ctx); return nil })
 	for _, h := range a.hubs {
-		a.spawn(h.uplink.Run)
-		a.spawn(func(ctx context.Context) error { h.presence.Run(ctx); return nil })
+		a.spawn(h.Uplink.Run)
+		a.spawn(func(ctx context.Context) error { h.Presence.Run(ctx); return nil })
 		if slices.ContainsFunc(a.config.Pacts, transfer.IsNeeded) {
-			a.spawn(h.transfers.Run)
+			a.spawn(h.Transfers.Run)
 		}
 	}
 	a.systems.Start(a.spawn)
@@ -305,7 +300,7 @@ func (a *Agent) dispatch(eff effect.Effect) {
 	stopping := a.ctx.Err() != nil
 	switch e := eff.(type) {
 	case effect.Publish:
-		a.hubs.of(e.Pact).uplink.Publish(e)
+		a.hubs.Of(e.Pact).Uplink.Publish(e)
 	case effect.Wake:
 		a.wakeTimer.Schedule(e.AtMillis)
 	case effect.Notice:
@@ -341,11 +336,11 @@ func (a *Agent) dispatch(eff effect.Effect) {
 		}
 	case effect.ReadAttachment:
 		if !stopping { // a download needs no hub
-			a.group.Go(func() error { return a.hubs[0].transfers.Download(a.ctx, e) })
+			a.group.Go(func() error { return a.hubs[0].Transfers.Download(a.ctx, e) })
 		}
 	case effect.FetchAttachment:
 		if !stopping {
-			a.group.Go(func() error { return a.hubs.of(e.Entry.Pact).transfers.Fetch(a.ctx, e) })
+			a.group.Go(func() error { return a.hubs.Of(e.Entry.Pact).Transfers.Fetch(a.ctx, e) })
 		}
 	}
 }

@@ -80,7 +80,7 @@ func (s *signedPact) deliver(a *runningAgent, ops ...crdt.Op) {
 	for _, op := range ops {
 		last = s.hub.append(op)
 	}
-	eventually(s.t, "the agent to read the feed", func() bool { return a.agent.hubs[0].uplink.Status().Pacts["tickets"].Cursor >= last })
+	eventually(s.t, "the agent to read the feed", func() bool { return a.agent.hubs[0].Uplink.Status().Pacts["tickets"].Cursor >= last })
 }
 
 func (s *signedPact) view(a *runningAgent, fn func(store.Tx) error) {

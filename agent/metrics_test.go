@@ -223,7 +223,7 @@ func TestASystemThatFailsEveryWriteIsReported(t *testing.T) {
 	if got := problem.Line(status.Problems[0]); status.Ready || !strings.Contains(got, "critical: system desk: all recent writes failed") {
 		t.Errorf("ready: %v, first problem: %s", status.Ready, got)
 	}
-	if a.agent.status.Syncing(a.agent.hubs[0].uplink.Status())["tickets"] {
+	if a.agent.status.Syncing(a.agent.hubs[0].Uplink.Status())["tickets"] {
 		t.Error("the agent reports to its partners that it syncs")
 	}
 

@@ -60,7 +60,7 @@ func (a *runningAgent) wantActiveBinding(number uint32, source string) {
 		a.t.Fatal(err)
 	}
 	v := versions[slices.IndexFunc(versions, (*adminv1.BindingVersion).GetActive)]
-	if _, inUse := a.agent.systems.Running["desk"].Binding().Source(); v.Number != number || v.Source != source || string(inUse) != source {
+	if _, inUse := a.agent.systems.Running["desk"].Binding.Source(); v.Number != number || v.Source != source || string(inUse) != source {
 		a.t.Errorf("active version = %v, want number %d; the agent uses:\n%s", v, number, inUse)
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/run/spec"
-	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
@@ -262,9 +261,9 @@ func (s *Supervisor) checkBindings(next *Setup) error {
 		unchanged := slices.ContainsFunc(s.setup.Config.Systems, func(old spec.System) bool {
 			return old.Name == system.Name && old.BindingHeader().Revision() == h.Revision()
 		})
-		var running *service.System
-		if s.agent != nil && s.agent.Systems.Running[system.Name] != nil {
-			running = s.agent.Systems.Running[system.Name].SystemState.System
+		var running *System
+		if s.agent != nil {
+			running = s.agent.Systems.Running[system.Name]
 		}
 		if unchanged || running == nil && (system.AwaitStart || !h.HasPact(pacts)) {
 			continue

@@ -4,7 +4,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/health"
@@ -12,19 +11,16 @@ import (
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cache"
 	"github.com/entente-sync/entente/crdt"
 )
 
 // System is the runtime state of one configured system.
 type System struct {
-	service.SystemState
+	service.System
 	config *spec.System
 	Writer *systemio.Writer
 
-	binding atomic.Pointer[binding.Binding]   // the active binding: that of the file, or one applied since
-	schema  atomic.Pointer[connectors.Schema] // nil until it is loaded
 	// columns is the columnsOf the system when its schema was loaded.
 	columns atomic.Pointer[string]
 	// lookedUp has the unknown values for which the schema was loaded again.

@@ -113,7 +113,7 @@ func (set *Systems) ConfiguredSystems() (all []editor.System) {
 		s := editor.System{Header: c.BindingHeader(), Object: c.Object, Capabilities: c.Capabilities, Pact: set.config.Pact(c.BindingHeader().Pact()), BackfillBefore: c.BackfillBefore}
 		s.Connector, s.Options, s.AwaitStart = c.Connector, c.Options, c.AwaitStart
 		if running := set.Running[c.Name]; running != nil {
-			s.Header = &running.Binding().Header
+			s.Header = &running.Binding.Header
 		} else if !s.Header.HasPact(set.config.Pacts) && set.config.Hooks.Terms != nil {
 			s.Pact, _ = set.config.Hooks.Terms(s.Header.Pact())
 		}

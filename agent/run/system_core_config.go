@@ -76,7 +76,7 @@ func reconfigureSystem(set *Systems, s *System) error {
 		next.Systems = maps.Clone(next.Systems)
 		for name, other := range set.Running {
 			if other.isOutdated.Swap(false) {
-				next.Systems[name] = coreSystem(set, other, other.Binding(), all)
+				next.Systems[name] = coreSystem(set, other, other.Binding, all)
 			}
 		}
 		set.drivers.Engine.Configure(&next)
@@ -100,7 +100,7 @@ func (set *Systems) CoreConfig(candidate *binding.Binding) *model.Config {
 	}
 	all := indexBindings(set)
 	for name, s := range set.Running {
-		b := s.Binding()
+		b := s.Binding
 		if candidate != nil && candidate.System() == name {
 			b = candidate
 		}
@@ -122,7 +122,7 @@ func indexBindings(set *Systems) bindingIndex {
 // coreSystem returns the core's configuration of a system with the binding b.
 func coreSystem(set *Systems, s *System, b *binding.Binding, all bindingIndex) model.System {
 	c := set.config
-	b, schema := s.withSchema(b)
+	b, schema := s.WithSchema(b)
 	caps := s.Capabilities()
 	if schema != nil {
 		caps.Audience = connectors.AudienceOf(caps, *schema)
@@ -184,7 +184,7 @@ func (set *Systems) CountCreates(system string) (n int, err error) {
 func (set *Systems) neighborsOf(s *System) (all []binding.Neighbor) {
 	for _, n := range s.config.Neighbors {
 		if running := set.Running[n.System()]; running != nil {
-			n.Header = &running.Binding().Header
+			n.Header = &running.Binding.Header
 		}
 		all = append(all, n)
 	}
@@ -220,7 +220,7 @@ func (set *Systems) configuredByType() map[crdt.Type][]*binding.Header {
 	for _, c := range set.Configured {
 		h := c.BindingHeader()
 		if running := set.Running[c.Name]; running != nil {
-			h = &running.Binding().Header
+			h = &running.Binding.Header
 		}
 		if p := set.config.Pact(h.Pact()); p != nil && !c.AwaitStart {
 			byType[h.RecordIn(p)] = append(byType[h.RecordIn(p)], h)
@@ -234,7 +234,7 @@ func (set *Systems) configuredByType() map[crdt.Type][]*binding.Header {
 func (set *Systems) loadLineages(tx store.Tx) (err error) {
 	addresses, byType := addressesOf(set.config.Connections), set.configuredByType()
 	for name, s := range set.Running {
-		b := s.Binding()
+		b := s.Binding
 		others := set.config.Keyring.PartnerKeys(b.Pact())
 		if len(others) == 0 {
 			peers := peersOf(b, byType[b.Record()], set.config.Connections)

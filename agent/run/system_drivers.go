@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/agent/health"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/connectors"
@@ -32,14 +33,11 @@ type Drivers struct {
 	Spool  *transfer.Spool
 	// Wake makes the core run at a time. It must not block.
 	Wake func(atMillis int64)
-	// Transfers returns the transfer service of a pact's hub, and Connected reports whether that hub is connected.
-	Transfers func(crdt.Pact) *transfer.Service
-	Connected func(crdt.Pact) bool
+	Hubs service.Hubs
 	// Context returns a context that ends when the agent stops. It is called only while the agent runs.
 	Context func() context.Context
 	// RunCommand is called only while the agent runs.
 	RunCommand notes.CommandRunner
-	History    notes.History
 }
 
 // Connect creates the drivers of the running systems.
@@ -52,7 +50,7 @@ func (set *Systems) Connect(d Drivers) {
 
 // buildDrivers creates the poller, the writer and the note writer of a system.
 func (set *Systems) buildDrivers(s *System) {
-	c := set.config
+	c, hub := set.config, set.drivers.Hubs.Of(s.Pact.Name)
 	listed, slots := &systemio.ListedRecords{}, make(chan struct{}, s.config.Concurrency)
 	selection := func() connectors.Selection { return set.readSelection(s) }
 	_, mirrored := s.Source.(*systemio.Mirror)
@@ -80,8 +78,8 @@ func (set *Systems) buildDrivers(s *System) {
 	s.Writer = systemio.NewWriter(systemio.WriterConfig{
 		System: s.Name, Pact: s.Pact, Connector: s.Source, WriteBatch: s.Capabilities().WriteBatch, Select: selection, Engine: set.drivers.Engine, Spool: set.drivers.Spool,
 		Streak: s.Streak, Failures: s.Failures, Gate: s.Gate, Reach: writeReach, Listed: listed, Slots: slots,
-		Large:         set.drivers.Transfers(s.Pact.Name),
-		CreateMissing: func() []string { return binding.CreateMissing(s.Binding()) },
+		Large:         hub.Transfers,
+		CreateMissing: func() []string { return binding.CreateMissing(s.Binding) },
 		Inspect:       func(ctx context.Context, rec *connectors.Record) { set.learnValues(ctx, s, rec) },
 		Outage:        s.Poller.Outage, Report: s.Poller.ReportWrite, AwaitRecord: func(key connectors.Key) { s.Notes.Wait(key) },
 	})
@@ -89,18 +87,17 @@ func (set *Systems) buildDrivers(s *System) {
 		s.Notes = notes.New(notes.Config{
 			Core: set.drivers.Engine.Core, Site: c.Site, System: s.Name, Pact: s.Pact, Object: object, Store: set.store, Gate: s.Gate,
 			Keyring:  func() *keyring.Keyring { return txn.StoredKeys(set.store, set.keyring.Load()) },
-			Settings: func() binding.Notes { return s.Binding().Notes() },
-			OnChange: func() []binding.ChangeNote { return binding.OnChange(s.Binding()) },
-			Binding:  func() (*binding.Binding, *connectors.Schema) { return s.withSchema(s.Binding()) },
-			Delay:    min(max(s.Poll, 100*time.Millisecond), spec.DefaultPoll), AmbiguousWait: s.config.AmbiguousWait, Now: c.Now, Log: c.Log,
-			RunCommand: set.drivers.RunCommand, History: set.drivers.History, IsDown: func() bool { return s.Poller.ListFailure() != nil },
+			Settings: s.Binding.Notes(), OnChange: binding.OnChange(s.Binding),
+			Binding: func() (*binding.Binding, *connectors.Schema) { return s.WithSchema(s.Binding) },
+			Delay:   min(max(s.Poll, 100*time.Millisecond), spec.DefaultPoll), AmbiguousWait: s.config.AmbiguousWait, Now: c.Now, Log: c.Log,
+			RunCommand: set.drivers.RunCommand, History: hub.Uplink.History, IsDown: func() bool { return s.Poller.ListFailure() != nil },
 		})
 	}
 }
 
 // summaryFields is systemio.PollerConfig.Summarize.
 func (s *System) summaryFields() []string {
-	b := s.Binding()
+	b := s.Binding
 	switch fields := b.MatchFields(); {
 	case len(s.Pact.Key) > 0: // every record is read, to index its natural key
 		return nil
@@ -144,7 +141,7 @@ func (set *Systems) paceListing(pact crdt.Pact) {
 			state, err = outbox.GetState(tx, pact)
 			return err
 		})
-		if err != nil || state.Len <= opsMax || !set.drivers.Connected(pact) || !retry.Sleep(set.drivers.Context(), interval) {
+		if err != nil || state.Len <= opsMax || !set.drivers.Hubs.IsConnected(pact) || !retry.Sleep(set.drivers.Context(), interval) {
 			return // the next step reports a failing store
 		}
 	}
@@ -158,9 +155,9 @@ func (set *Systems) readSelection(s *System) connectors.Selection {
 		job, _, err = scan.Get(tx, s.Name, model.JobSlot)
 		return err
 	})
-	sel := s.Binding().Selection()
-	if schema := s.schema.Load(); schema != nil {
-		sel.Abbreviate = binding.LargeValues{Binding: s.Binding()}.Abbreviated(*schema)
+	sel := s.Binding.Selection()
+	if schema := s.Schema.Load(); schema != nil {
+		sel.Abbreviate = binding.LargeValues{Binding: s.Binding}.Abbreviated(*schema)
 	}
 	if err != nil || job.Open() && job.Filter != "" {
 		sel.Fields = nil
@@ -203,14 +200,4 @@ func (set *Systems) Hint(connection string, hints []connectors.Hint) error {
 		}
 	}
 	return nil
-}
-
-// RefreshNotes brings the notes on a record of a running system up to date.
-func (set *Systems) RefreshNotes(system string, record crdt.RecordID) error {
-	return set.Running[system].Notes.Refresh(record)
-}
-
-// NoteUnlink adds a note to a record of a running system that an operator has unlinked.
-func (set *Systems) NoteUnlink(system string, key connectors.Key) error {
-	return set.Running[system].Notes.NoteUnlink(key)
 }

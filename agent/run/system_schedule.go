@@ -125,7 +125,7 @@ func (set *Systems) pauseUntil(s *System, next time.Time) error {
 
 // observeRun updates run with the system's remaining work.
 func (set *Systems) observeRun(s *System, run *scheduledRun) error {
-	run.listedAt, run.waiting = time.Unix(s.Poller.ListedUnix(), 0), !set.drivers.Connected(s.Pact.Name)
+	run.listedAt, run.waiting = time.Unix(s.Poller.ListedUnix(), 0), !set.drivers.Hubs.IsConnected(s.Pact.Name)
 	if past := set.pastOf(s); past != nil {
 		q, _, err := past()
 		if err != nil {

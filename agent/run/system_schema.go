@@ -16,15 +16,6 @@ import (
 // schemaInterval is how often the agent reloads the fields of a system.
 const schemaInterval = time.Hour
 
-// withSchema adapts b to the system's schema. If that is not loaded yet, it returns b and nil.
-func (s *System) withSchema(b *binding.Binding) (*binding.Binding, *connectors.Schema) {
-	schema := s.schema.Load()
-	if schema == nil {
-		return b, nil
-	}
-	return b.ForSystem(*schema, s.Capabilities()), schema
-}
-
 // watchSchema keeps the text formats and length limits of a system current until ctx
 // ends. The core does not read or write the system before the first success, because it
 // would misread texts. first is the context of the first attempt.
@@ -64,13 +55,13 @@ func (set *Systems) loadSchema(ctx context.Context, s *System) error {
 		return err
 	}
 	s.columns.Store(new(columnsOf(s)))
-	if old := s.schema.Swap(&schema); !reflect.DeepEqual(old, &schema) {
+	if old := s.Schema.Swap(&schema); !reflect.DeepEqual(old, &schema) {
 		if err := reconfigureSystem(set, s); err != nil {
 			return err
 		}
 	}
 	if !s.Capabilities().Table { // a database has checks of its own
-		s.Warnings.Store(new(schemaWarnings(s.Binding(), schema)))
+		s.Warnings.Store(new(schemaWarnings(s.Binding, schema)))
 	}
 	return nil
 }
@@ -97,11 +88,11 @@ func schemaWarnings(b *binding.Binding, schema connectors.Schema) (warnings []st
 // with a new name. It does so at most once a schemaInterval for each
 // value, because old records may have one that no longer exists.
 func (set *Systems) learnValues(ctx context.Context, s *System, rec *connectors.Record) {
-	schema := s.schema.Load()
+	schema := s.Schema.Load()
 	if schema == nil {
 		return
 	}
-	for _, unknown := range s.Binding().UnknownValues(*schema, rec.Fields) {
+	for _, unknown := range s.Binding.UnknownValues(*schema, rec.Fields) {
 		if _, err := s.lookedUp.Get(ctx, unknown, func(ctx context.Context) (struct{}, error) { return struct{}{}, set.loadSchema(ctx, s) }); err != nil {
 			set.config.Log.Warn("cannot load the system's fields for a new status, priority or name", "system", s.Name, "error", err)
 		}
@@ -111,10 +102,4 @@ func (set *Systems) learnValues(ctx context.Context, s *System, rec *connectors.
 // LoadSchema loads the fields of a running system now.
 func (set *Systems) LoadSchema(ctx context.Context, system string) error {
 	return set.loadSchema(ctx, set.Running[system])
-}
-
-// BindingWithSchema returns the active binding of a running system, adapted to its fields.
-func (set *Systems) BindingWithSchema(system string) *binding.Binding {
-	b, _ := set.Running[system].withSchema(set.Running[system].Binding())
-	return b
 }

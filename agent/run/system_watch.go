@@ -128,7 +128,7 @@ func (set *Systems) watchTables(ctx context.Context, conn spec.Connection) {
 		for _, c := range set.Configured {
 			if s := set.Running[c.Name]; s != nil && c.Connection == conn.Name && !c.AwaitStart {
 				awaitCredentials(ctx, s)
-				systems, bindings = append(systems, s), append(bindings, s.binding.Load())
+				systems, bindings = append(systems, s), append(bindings, s.Binding)
 			}
 		}
 		warnings, err := check.TableWarnings(ctx, set.config, conn, bindings)
@@ -156,12 +156,12 @@ func (set *Systems) watchTables(ctx context.Context, conn spec.Connection) {
 
 // Uncompared inspects the databases, and returns a skipped verification for each that has tables or columns which are
 // not synced. name is a pact, a system, or "" for all.
-func Uncompared(ctx context.Context, set *Systems, name string) (all []*adminv1.Scan) {
+func (set *Systems) Uncompared(ctx context.Context, name string) (all []*adminv1.Scan) {
 	for _, conn := range set.config.Connections {
 		var bindings []*binding.Binding
 		for _, configured := range set.Configured {
 			if s := set.Running[configured.Name]; s != nil && configured.Connection == conn.Name && (name == "" || name == s.Name || name == string(s.Pact.Name)) {
-				bindings = append(bindings, s.Binding())
+				bindings = append(bindings, s.Binding)
 			}
 		}
 		v := &adminv1.Scan{Site: string(set.config.Site), System: conn.Name + " (other tables and columns)", Kind: adminv1.Scan_KIND_VERIFY, State: adminv1.Scan_STATE_SKIPPED}

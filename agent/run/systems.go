@@ -60,10 +60,10 @@ func LoadSystems(c *spec.Config, db store.Store, checkLock func() error) (*Syste
 			set.Gates[c.Connection] = systemio.NewAuthGate(connectors.Secret{})
 		}
 		set.Gates[c.Connection].Guard = checkLock
-		s.Gate, s.Poll, s.IdlePoll = set.Gates[c.Connection], c.Poll, c.IdlePoll
-		s.SystemState.System = &service.System{
-			Name: c.Name, Connection: c.Connection, Pact: set.config.Pact(c.BindingHeader().Pact()).ViewFor(s.binding.Load().Record()),
-			Object: c.Object, Capabilities: c.Capabilities, Binding: s.binding.Load, AwaitStart: c.AwaitStart,
+		s.System = service.System{
+			Name: c.Name, Connection: c.Connection, Pact: set.config.Pact(c.BindingHeader().Pact()).ViewFor(s.Binding.Record()),
+			Object: c.Object, Capabilities: c.Capabilities, Binding: s.Binding, AwaitStart: c.AwaitStart,
+			Gate: set.Gates[c.Connection], Poll: c.Poll, IdlePoll: c.IdlePoll,
 		}
 		for _, n := range c.Neighbors {
 			if hasSameKeys(c.BindingHeader(), n.Header) {
@@ -73,10 +73,10 @@ func LoadSystems(c *spec.Config, db store.Store, checkLock func() error) (*Syste
 		var readable bool
 		if s.Source, readable = c.Object.(connectors.Source); !readable {
 			sink := c.Object.(connectors.Sink) // Config.Validate requires one of the two
-			s.Source = systemio.NewMirror(c.Name, sink, c.Object.Capabilities(), set.store, func() []string { return s.Binding().Selection().Fields })
+			s.Source = systemio.NewMirror(c.Name, sink, c.Object.Capabilities(), set.store, func() []string { return s.Binding.Selection().Fields })
 		}
 		if _, discovers := c.Object.(connectors.Discoverer); !discovers {
-			s.schema.Store(&connectors.Schema{})
+			s.Schema.Store(&connectors.Schema{})
 		}
 	}
 	return set, db.View(set.loadLineages)
@@ -103,7 +103,7 @@ func (set *Systems) selectSystems(tx store.Tx) error {
 			set.stopped = append(set.stopped, stoppedSystem{c.Name, why, c.BindingHeader()})
 			continue
 		}
-		s.binding.Store(b)
+		s.Binding = b
 		set.Running[c.Name] = s
 		if s.behind, err = pactrows.IsBehind(tx, c.Name); err != nil {
 			return err
@@ -121,7 +121,7 @@ func (set *Systems) stopUnresolved() {
 		if s == nil {
 			continue
 		}
-		if _, findings := s.binding.Load().Targets(active); len(findings) > 0 {
+		if _, findings := s.Binding.Targets(active); len(findings) > 0 {
 			why := fmt.Sprintf(codeMisfit+": %v; the system starts when that is corrected", findings[0])
 			set.config.Log.Warn("a system is stopped", "system", c.Name, "reason", why)
 			set.stopped = append(set.stopped, stoppedSystem{c.Name, why, c.BindingHeader()})
@@ -135,7 +135,7 @@ func (set *Systems) stopUnresolved() {
 // activeBindings returns the bindings of the running systems, sorted by system.
 func (set *Systems) activeBindings() (all []*binding.Binding) {
 	for _, name := range lists.SortedKeys(set.Running) {
-		all = append(all, set.Running[name].binding.Load())
+		all = append(all, set.Running[name].Binding)
 	}
 	return all
 }

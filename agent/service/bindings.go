@@ -18,32 +18,21 @@ import (
 	"github.com/entente-sync/entente/proto/problem"
 )
 
-// BindingAgent is the part of the agent that plans need in addition to Env.
-type BindingAgent interface {
-	// LoadSchema reloads the fields of a system.
-	LoadSchema(ctx context.Context, system string) error
-	// Status returns the state of the agent.
-	Status() (*adminv1.AgentStatus, error)
-}
-
 // BindingService implements adminv1.BindingServiceHandler.
 type BindingService struct {
-	env   *Env
-	agent BindingAgent
+	*Env
+	// LoadSchema reloads the fields of a system.
+	LoadSchema func(ctx context.Context, system string) error
+	Status     func() (*adminv1.AgentStatus, error)
 
 	mu   sync.Mutex
 	runs map[string]*planRun // by system
 }
 
-// NewBindingService returns the service.
-func NewBindingService(env *Env, agent BindingAgent) *BindingService {
-	return &BindingService{env: env, agent: agent, runs: map[string]*planRun{}}
-}
-
 // ListBindings returns the stored versions of each system's binding.
 func (s *BindingService) ListBindings(_ context.Context, req *adminv1.ListBindingsRequest) (*adminv1.ListBindingsResponse, error) {
-	all, err := Read(s.env, func(tx store.Tx) (all []*adminv1.BindingVersion, err error) {
-		for _, system := range s.env.Systems {
+	all, err := Read(s.Env, func(tx store.Tx) (all []*adminv1.BindingVersion, err error) {
+		for _, system := range s.Systems {
 			state, err := journal.BindingStateOf(tx, system.Name)
 			if err != nil {
 				return nil, err
@@ -54,7 +43,7 @@ func (s *BindingService) ListBindings(_ context.Context, req *adminv1.ListBindin
 			}
 			for _, v := range versions {
 				all = append(all, &adminv1.BindingVersion{
-					Site: string(s.env.Site), System: system.Name, Number: uint32(v.Number), Revision: Revision(v.Revision), Active: v.Number == state.Number,
+					Site: string(s.Site), System: system.Name, Number: uint32(v.Number), Revision: Revision(v.Revision), Active: v.Number == state.Number,
 					At: Time(v.AtMillis), By: v.By, Reason: v.Reason, Plan: v.Plan, File: v.File, Source: string(v.Source),
 				})
 			}
@@ -87,29 +76,29 @@ func (s *BindingService) StartPlan(ctx context.Context, req *adminv1.StartPlanRe
 	if e.Request, err = proto.Marshal(req); err != nil {
 		return nil, err
 	}
-	err = scanCommand(s.env, system.Name, func(now int64) event.Event {
+	err = s.scanCommand(system.Name, func(now int64) event.Event {
 		e.NowMillis = now
 		return e
 	})
 	if err != nil {
 		return nil, err
 	}
-	s.env.Audit(ctx, "plan started", "", "system", system.Name)
-	plan, err := Read(s.env, func(tx store.Tx) (*adminv1.Scan, error) { return describeScan(s.env, tx, system, model.PlanSlot) })
+	s.Audit(ctx, "plan started", "", "system", system.Name)
+	plan, err := Read(s.Env, func(tx store.Tx) (*adminv1.Scan, error) { return s.describeScan(tx, system, model.PlanSlot) })
 	return &adminv1.StartPlanResponse{Plan: plan}, err
 }
 
 // firstReport returns the encoded report of a plan without records.
 func (s *BindingService) firstReport(system *System, candidate *binding.Binding) ([]byte, error) {
-	status, err := s.agent.Status()
+	status, err := s.Status()
 	if err != nil {
 		return nil, err
 	}
 	report := &adminv1.Scan{
-		ActiveRevision: Revision(system.Binding().Revision()), CandidateRevision: Revision(candidate.Revision()),
-		Changed: binding.Diff(system.Binding(), candidate), Problems: problem.Blocking(status.Problems),
+		ActiveRevision: Revision(system.Binding.Revision()), CandidateRevision: Revision(candidate.Revision()),
+		Changed: binding.Diff(system.Binding, candidate), Problems: problem.Blocking(status.Problems),
 	}
-	if report.Paused, err = Read(s.env, system.IsPaused); err != nil {
+	if report.Paused, err = Read(s.Env, system.IsPaused); err != nil {
 		return nil, err
 	}
 	return proto.Marshal(report)
@@ -119,25 +108,25 @@ func (s *BindingService) firstReport(system *System, candidate *binding.Binding)
 // the active one while the agent runs.
 func (s *BindingService) loadCandidate(req *adminv1.StartPlanRequest) (*binding.Binding, *System, error) {
 	file, source := req.File, []byte(req.Source)
-	if system := s.env.System(req.System); system != nil {
-		file, source = system.Binding().Source()
+	if system := s.System(req.System); system != nil {
+		file, source = system.Binding.Source()
 	} else if req.System != "" {
 		return nil, nil, notFound("system", req.System)
 	}
-	candidate, findings := binding.Load(file, source, s.env.Pacts...)
+	candidate, findings := binding.Load(file, source, s.Pacts...)
 	if candidate == nil {
 		return nil, nil, InvalidBinding(file, findings)
 	}
-	system := s.env.System(candidate.System())
+	system := s.System(candidate.System())
 	if system == nil {
 		return nil, nil, notFound("system", candidate.System())
 	}
-	if part := candidate.Differs(&system.Binding().Header, system.Pact); part != "" {
+	if part := candidate.Differs(&system.Binding.Header, system.Pact); part != "" {
 		return nil, nil, adminrpc.Errorf(adminrpc.Refused, "config.file_only", "a change of the %s of a binding cannot be planned", part).
 			WithHint("change the agent's own binding file, which the agent reloads")
 	}
-	_, findings = candidate.Targets(s.env.Bindings())
-	if findings = slices.Concat(findings, candidate.Checks().CheckWrites(system.Capabilities()), candidate.Checks().CheckReaders(s.env.Site)); len(findings) > 0 {
+	_, findings = candidate.Targets(s.Bindings())
+	if findings = slices.Concat(findings, candidate.Checks().CheckWrites(system.Capabilities()), candidate.Checks().CheckReaders(s.Site)); len(findings) > 0 {
 		return nil, nil, InvalidBinding(file, findings)
 	}
 	return candidate, system, nil

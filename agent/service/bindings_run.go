@@ -33,7 +33,7 @@ type planRun struct {
 // Plan performs an effect of a plan, and passes the core its result. A failure of the system fails at most the
 // plan; the returned errors are those of the store.
 func (s *BindingService) Plan(ctx context.Context, e effect.Plan) error {
-	stored, err := latestScan(s.env, e.System, model.PlanSlot)
+	stored, err := s.latestScan(e.System, model.PlanSlot)
 	if err != nil {
 		return err
 	}
@@ -54,11 +54,10 @@ func (s *BindingService) Plan(ctx context.Context, e effect.Plan) error {
 		return err
 	}
 	result.Ended = report.State != adminv1.Scan_STATE_UNSPECIFIED
-	_, err = s.env.Engine.StepWithEffects(func(now int64) event.Event {
+	return s.Engine.Step(func(now int64) event.Event {
 		result.NowMillis = now
 		return result
 	})
-	return err
 }
 
 // extend returns the report of a plan after the records of e. It has a state if the plan has ended.
@@ -67,12 +66,12 @@ func (s *BindingService) extend(ctx context.Context, stored scan.Scan, e *effect
 	if err != nil {
 		return nil, err
 	}
-	if report.ActiveRevision != Revision(r.system.Binding().Revision()) || report.CandidateRevision != Revision(r.candidate.Revision()) {
+	if report.ActiveRevision != Revision(r.system.Binding.Revision()) || report.CandidateRevision != Revision(r.candidate.Revision()) {
 		return nil, adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeInvalid, "one of the two bindings has changed during the plan; plan again")
 	}
 	request := PlanRequest{
-		System: e.System, Candidate: s.env.DryRunConfig(r.candidate), Active: s.env.DryRunConfig(nil),
-		Source: r.system.Source, Store: s.env.Store, Now: s.env.Now, Paused: report.Paused,
+		System: e.System, Candidate: s.DryRunConfig(r.candidate), Active: s.DryRunConfig(nil),
+		Source: r.system.Source, Store: s.Store, Now: s.Now, Paused: report.Paused,
 	}
 	if r.req.Rate > 0 {
 		request.Interval = time.Second / time.Duration(r.req.Rate)
@@ -110,21 +109,24 @@ func (s *BindingService) resume(ctx context.Context, stored scan.Scan, e *effect
 		return nil, nil, err
 	}
 	// The candidate may bind a field that was added since the schema was loaded.
-	if err := s.agent.LoadSchema(ctx, e.System); err != nil {
+	if err := s.LoadSchema(ctx, e.System); err != nil {
 		return nil, nil, adminrpc.Errorf(adminrpc.Unavailable, "connection.failed", "%v", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.runs == nil {
+		s.runs = map[string]*planRun{}
+	}
 	s.runs[e.System] = r
 	return r, proto.CloneOf(r.report), nil
 }
 
 // finish completes a report.
 func (s *BindingService) finish(r *planRun, report *adminv1.Scan) error {
-	err := s.env.Store.View(func(tx store.Tx) error {
+	err := s.Store.View(func(tx store.Tx) error {
 		for _, e := range report.Outcome.Effects {
 			for _, example := range e.Examples {
-				if err := s.env.NameRefs(tx, r.system.Pact, e.Field, example.From, example.To); err != nil {
+				if err := s.NameRefs(tx, r.system.Pact, e.Field, example.From, example.To); err != nil {
 					return err
 				}
 			}
@@ -135,7 +137,7 @@ func (s *BindingService) finish(r *planRun, report *adminv1.Scan) error {
 		return err
 	}
 	// This comes last, so that a hash from before a change of the pact approves nothing after it.
-	addToHash(report, fmt.Appendf(nil, "%q %q %q %q %s %s", s.env.Site, s.env.Agent, r.system.Name, r.system.Pact.Encode(), report.ActiveRevision, report.CandidateRevision))
+	addToHash(report, fmt.Appendf(nil, "%q %q %q %q %s %s", s.Site, s.Agent, r.system.Name, r.system.Pact.Encode(), report.ActiveRevision, report.CandidateRevision))
 	report.State = adminv1.Scan_STATE_DONE
 	return nil
 }
@@ -171,6 +173,6 @@ func (s *BindingService) addExamples(ctx context.Context, plan *adminv1.Scan) {
 	defer s.mu.Unlock()
 	if r := s.runs[plan.System]; r != nil && scanID(plan.System, r.id) == plan.Id && !adminrpc.CallerFrom(ctx).ReadOnly {
 		plan.Outcome = proto.CloneOf(r.report.Outcome)
-		s.env.AuditRead(ctx, "dry run of rules "+plan.Id, plan.System, "all")
+		s.AuditRead(ctx, "dry run of rules "+plan.Id, plan.System, "all")
 	}
 }

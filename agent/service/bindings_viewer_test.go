@@ -15,7 +15,7 @@ import (
 func TestViewerGetsPlansWithoutExamples(t *testing.T) {
 	examples := []*adminv1.PlanExample{{To: &adminv1.FieldValue{Text: "unshared"}}}
 	r := &planRun{report: &adminv1.Scan{Outcome: &adminv1.PlanOutcome{Effects: []*adminv1.PlanEffect{{Count: 1, Examples: examples}}}}}
-	s := &BindingService{env: &Env{AuditLog: audit.New(t.TempDir(), slog.New(slog.DiscardHandler), time.Now)}, runs: map[string]*planRun{"desk": r}}
+	s := &BindingService{Env: &Env{AuditLog: audit.New(t.TempDir(), slog.New(slog.DiscardHandler), time.Now)}, runs: map[string]*planRun{"desk": r}}
 	for _, viewer := range []bool{true, false} {
 		plan := withoutExamples(r.report) // as it is stored
 		plan.System, plan.Id = "desk", scanID("desk", r.id)

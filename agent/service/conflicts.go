@@ -21,14 +21,11 @@ import (
 )
 
 // ConflictService implements adminv1.ConflictServiceHandler.
-type ConflictService struct{ env *Env }
-
-// NewConflictService returns the service.
-func NewConflictService(env *Env) *ConflictService { return &ConflictService{env} }
+type ConflictService struct{ *Env }
 
 // ListConflicts returns the conflicts of the agent's pacts, or of one record.
 func (s *ConflictService) ListConflicts(ctx context.Context, req *adminv1.ListConflictsRequest) (*adminv1.ListConflictsResponse, error) {
-	return Read(s.env, func(tx store.Tx) (*adminv1.ListConflictsResponse, error) {
+	return Read(s.Env, func(tx store.Tx) (*adminv1.ListConflictsResponse, error) {
 		find := s.ofPacts
 		if req.Record != "" {
 			find = s.ofRecord
@@ -43,7 +40,7 @@ func (s *ConflictService) ListConflicts(ctx context.Context, req *adminv1.ListCo
 		}
 		for i := range all {
 			items = append(items, item{sortKey(&all[i]), func() (*adminv1.Conflict, error) {
-				conflict, err := describeConflict(s.env, tx, &all[i])
+				conflict, err := s.describeConflict(tx, &all[i])
 				if err != nil || req.Record == "" { // for a whole pact, the users would need too many journals
 					return conflict, err
 				}
@@ -83,8 +80,8 @@ func fieldSortKey(key crdt.Key) string {
 // ListConflictGroups counts the open conflicts by field.
 func (s *ConflictService) ListConflictGroups(_ context.Context, req *adminv1.ListConflictGroupsRequest) (*adminv1.ListConflictGroupsResponse, error) {
 	var all []*adminv1.ConflictGroup
-	for _, p := range s.env.Pacts {
-		open, err := Read(s.env, func(tx store.Tx) ([]inbox.OpenConflict, error) { return inbox.ListConflicts(tx, p.Name) })
+	for _, p := range s.Pacts {
+		open, err := Read(s.Env, func(tx store.Tx) ([]inbox.OpenConflict, error) { return inbox.ListConflicts(tx, p.Name) })
 		if err != nil {
 			return nil, err
 		}
@@ -119,8 +116,8 @@ func (s *ConflictService) matches(req *adminv1.ListConflictsRequest, c *fields.C
 // isVisible reports whether this site may read a register, and field is empty or its name. The name
 // of a set or collection matches all of its registers.
 func (s *ConflictService) isVisible(key crdt.Key, field crdt.Field) bool {
-	f, ok := s.env.Pact(key.Pact).FieldForKey(key)
-	return (!ok || f.MayRead(s.env.Site)) && (field == "" || field == key.Field || ok && field == f.Name)
+	f, ok := s.Pact(key.Pact).FieldForKey(key)
+	return (!ok || f.MayRead(s.Site)) && (field == "" || field == key.Field || ok && field == f.Name)
 }
 
 // scanOpenPage calls add for the open conflicts of a pact that a page of the given size needs after
@@ -158,7 +155,7 @@ func (s *ConflictService) ofPacts(ctx context.Context, tx store.Tx, req *adminv1
 	if err != nil {
 		return nil, err
 	}
-	pacts, err := s.env.selectPacts(req.Pact)
+	pacts, err := s.selectPacts(req.Pact)
 	if err != nil {
 		return nil, err
 	}
@@ -198,7 +195,7 @@ func (s *ConflictService) ofPacts(ctx context.Context, tx store.Tx, req *adminv1
 // ofRecord returns the matching conflicts of one record or entry. It fails for an
 // unknown record or field, because an empty list would suggest that all is well.
 func (s *ConflictService) ofRecord(_ context.Context, tx store.Tx, req *adminv1.ListConflictsRequest) (all []fields.Conflict, err error) {
-	found, err := s.env.FindRecords(tx, req.Record, req.Pact)
+	found, err := s.FindRecords(tx, req.Record, req.Pact)
 	if err != nil {
 		return nil, err
 	}
@@ -207,7 +204,7 @@ func (s *ConflictService) ofRecord(_ context.Context, tx store.Tx, req *adminv1.
 	}
 	var pacts []*pact.Pact
 	for _, key := range found {
-		p := s.env.PactFor(key)
+		p := s.PactFor(key)
 		pacts = append(pacts, p)
 		for _, key.Type = range p.IDTypes() {
 			conflicts, err := fields.ConflictsOf(tx, key)
@@ -224,8 +221,8 @@ func (s *ConflictService) ofRecord(_ context.Context, tx store.Tx, req *adminv1.
 }
 
 // describeConflict returns the API message for a conflict.
-func describeConflict(env *Env, tx store.Tx, c *fields.Conflict) (out *adminv1.Conflict, err error) {
-	key, p := c.Loser.Key, env.PactFor(c.Loser.Key)
+func (e *Env) describeConflict(tx store.Tx, c *fields.Conflict) (out *adminv1.Conflict, err error) {
+	key, p := c.Loser.Key, e.PactFor(c.Loser.Key)
 	current, err := c.ShownOp(tx)
 	if err != nil {
 		return nil, err
@@ -233,7 +230,7 @@ func describeConflict(env *Env, tx store.Tx, c *fields.Conflict) (out *adminv1.C
 	// Only the loser and the current version still have their values.
 	version := func(ref crdt.OpRef) *adminv1.FieldVersion {
 		if ref.ID == c.Current.Op.ID() {
-			return env.OpVersion(p, &c.Current.Op)
+			return e.OpVersion(p, &c.Current.Op)
 		}
 		v := Version(ref.ID, ref.Stamp)
 		if ref.Field == crdt.FieldLifecycle && key.Field != crdt.FieldLifecycle {
@@ -242,8 +239,8 @@ func describeConflict(env *Env, tx store.Tx, c *fields.Conflict) (out *adminv1.C
 		return v
 	}
 	out = &adminv1.Conflict{
-		Site: string(env.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: adminv1.Conflict_STATE_OPEN,
-		Loser: env.OpVersion(p, &c.Loser), Winner: version(c.Winner), Current: env.OpVersion(p, current),
+		Site: string(e.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: adminv1.Conflict_STATE_OPEN,
+		Loser: e.OpVersion(p, &c.Loser), Winner: version(c.Winner), Current: e.OpVersion(p, current),
 	}
 	switch {
 	case c.State == crdt.ConflictResolved:
@@ -253,13 +250,13 @@ func describeConflict(env *Env, tx store.Tx, c *fields.Conflict) (out *adminv1.C
 	case c.Restoring:
 		out.State = adminv1.Conflict_STATE_RESTORING
 	default:
-		refusal, err := fields.CheckWritable(env.begin(tx), p, key)
+		refusal, err := fields.CheckWritable(e.begin(tx), p, key)
 		if err != nil {
 			return nil, err
 		}
 		out.DecidingSite, out.Obstacle = string(fields.DecidingSite(p, key.Field, c.Loser.Author.Site)), refusal.Message
 	}
-	if err := env.NameRefs(tx, p, out.Field, out.Loser.Value, out.Winner.Value, out.Current.Value, out.Resolver.GetValue()); err != nil {
+	if err := e.NameRefs(tx, p, out.Field, out.Loser.Value, out.Winner.Value, out.Current.Value, out.Resolver.GetValue()); err != nil {
 		return nil, err
 	}
 	times, err := LoadConsentTimes(tx, p, key)
@@ -272,7 +269,7 @@ func describeConflict(env *Env, tx store.Tx, c *fields.Conflict) (out *adminv1.C
 	}
 	out.OrderUncertain = out.OrderUncertain && times == nil // the order does not decide a consent
 	out.Overruled = times != nil && out.Current.Value.GetText() == pact.Unsubscribed && out.Loser.Value.GetText() != pact.Unsubscribed
-	out.LocalRecords, err = env.LocalRecords(tx, key)
+	out.LocalRecords, err = e.LocalRecords(tx, key)
 	return out, err
 }
 
@@ -328,7 +325,7 @@ func (s *ConflictService) RestoreConflict(ctx context.Context, req *adminv1.Rest
 	if !result.Op.IsZero() {
 		resp.Op = result.Op.String()
 	}
-	s.env.Audit(ctx, "conflicting value restored", req.Reason,
+	s.Audit(ctx, "conflicting value restored", req.Reason,
 		"pact", resp.Pact, "record", resp.Record, "field", req.Field, "loser", req.Op, "op", resp.Op, "already_done", resp.AlreadyDone)
 	return resp, nil
 }
@@ -340,7 +337,7 @@ func (s *ConflictService) KeepConflict(ctx context.Context, req *adminv1.KeepCon
 		return nil, err
 	}
 	resp := &adminv1.KeepConflictResponse{Pact: string(key.Pact), Record: key.Record.String(), Field: req.Field}
-	s.env.Audit(ctx, "current value kept", req.Reason, "pact", resp.Pact, "record", resp.Record, "field", req.Field, "loser", req.Op)
+	s.Audit(ctx, "current value kept", req.Reason, "pact", resp.Pact, "record", resp.Record, "field", req.Field, "loser", req.Op)
 	return resp, nil
 }
 
@@ -362,10 +359,10 @@ func (s *ConflictService) resolve(req resolveRequest, keep bool) (key crdt.Key, 
 	if err != nil {
 		return key, result, adminrpc.Invalidf("%v", err)
 	}
-	if key, err = s.env.FindRecord(req.GetRecord(), req.GetPact()); err != nil {
+	if key, err = s.FindRecord(req.GetRecord(), req.GetPact()); err != nil {
 		return key, result, err
 	}
-	result, err = s.env.Command(func(now int64) event.Event {
+	result, err = s.Command(func(now int64) event.Event {
 		cmd.NowMillis, cmd.Pact, cmd.Type, cmd.Record, cmd.Keep = now, key.Pact, key.Type, key.Record, keep
 		return cmd
 	})

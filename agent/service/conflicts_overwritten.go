@@ -24,11 +24,11 @@ func (s *ConflictService) overwrittenItems(ctx context.Context, tx store.Tx, req
 	}
 	records := []crdt.Key{{Pact: crdt.Pact(req.Pact)}}
 	if req.Record != "" {
-		if records, err = s.env.FindRecords(tx, req.Record, req.Pact); err != nil {
+		if records, err = s.FindRecords(tx, req.Record, req.Pact); err != nil {
 			return nil, err
 		}
 	}
-	cfg := s.env.Engine.Core()
+	cfg := s.Engine.Core()
 	for _, system := range lists.SortedKeys(cfg.Systems) {
 		p := cfg.PactOf(system)
 		for _, of := range records {
@@ -60,8 +60,8 @@ func (s *ConflictService) describeOverwritten(tx store.Tx, key crdt.Key, o *fiel
 	if err != nil {
 		return nil, err
 	}
-	p := s.env.PactFor(key)
-	loser := Version(o.ID(s.env.Engine.Core()), 0)
+	p := s.PactFor(key)
+	loser := Version(o.ID(s.Engine.Core()), 0)
 	loser.At, loser.User = Time(o.AtMillis), o.User
 	switch {
 	case o.Converted:
@@ -72,12 +72,12 @@ func (s *ConflictService) describeOverwritten(tx store.Tx, key crdt.Key, o *fiel
 		loser.Value = Value(value.Map(o.Locals.Map()))
 	}
 	out := &adminv1.Conflict{
-		Site: string(s.env.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: adminv1.Conflict_STATE_OPEN,
-		Overwritten: string(o.Reason), Loser: loser, Winner: s.env.OpVersion(p, &current.Op), Current: s.env.OpVersion(p, &current.Op),
+		Site: string(s.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: adminv1.Conflict_STATE_OPEN,
+		Overwritten: string(o.Reason), Loser: loser, Winner: s.OpVersion(p, &current.Op), Current: s.OpVersion(p, &current.Op),
 	}
-	if err := s.env.NameRefs(tx, p, out.Field, out.Loser.Value, out.Winner.Value, out.Current.Value); err != nil {
+	if err := s.NameRefs(tx, p, out.Field, out.Loser.Value, out.Winner.Value, out.Current.Value); err != nil {
 		return nil, err
 	}
-	out.LocalRecords, err = s.env.LocalRecords(tx, key)
+	out.LocalRecords, err = s.LocalRecords(tx, key)
 	return out, err
 }

@@ -24,10 +24,7 @@ import (
 const maxRecords = 1000
 
 // ErasureService implements adminv1.ErasureServiceHandler.
-type ErasureService struct{ env *Env }
-
-// NewErasureService returns the service.
-func NewErasureService(env *Env) *ErasureService { return &ErasureService{env} }
+type ErasureService struct{ *Env }
 
 // EraseRecords previews an erasure, and starts it if the request has the preview's hash.
 func (s *ErasureService) EraseRecords(ctx context.Context, req *adminv1.EraseRecordsRequest) (*adminv1.EraseRecordsResponse, error) {
@@ -38,11 +35,11 @@ func (s *ErasureService) EraseRecords(ctx context.Context, req *adminv1.EraseRec
 	if err != nil {
 		return nil, err
 	}
-	plans, err := Read(s.env, func(tx store.Tx) ([]plan, error) { return s.planAll(tx, named, req.DeleteLocal) })
+	plans, err := Read(s.Env, func(tx store.Tx) ([]plan, error) { return s.planAll(tx, named, req.DeleteLocal) })
 	if err != nil {
 		return nil, err
 	}
-	resp := &adminv1.EraseRecordsResponse{Site: string(s.env.Site), State: adminv1.ChangeState_CHANGE_STATE_PLANNED}
+	resp := &adminv1.EraseRecordsResponse{Site: string(s.Site), State: adminv1.ChangeState_CHANGE_STATE_PLANNED}
 	hash := sha256.New()
 	for _, p := range plans {
 		resp.Records = append(resp.Records, p.ErasurePlan)
@@ -55,7 +52,7 @@ func (s *ErasureService) EraseRecords(ctx context.Context, req *adminv1.EraseRec
 		return resp, nil
 	}
 	for _, p := range slices.Backward(plans) { // the named records come last, so that a retry still finds the merged ones
-		result, err := s.env.Command(func(now int64) event.Event {
+		result, err := s.Command(func(now int64) event.Event {
 			return event.EraseCommand{NowMillis: now, Record: p.key, DeleteLocal: req.DeleteLocal}
 		})
 		if err != nil {
@@ -65,7 +62,7 @@ func (s *ErasureService) EraseRecords(ctx context.Context, req *adminv1.EraseRec
 			return nil, RefusalError(result.Refusal, "ask a member that may edit it")
 		}
 		if !result.AlreadyDone {
-			s.env.Audit(ctx, "record erased", req.Reason, "pact", p.Pact, "record", p.Record, "delete_local", req.DeleteLocal)
+			s.Audit(ctx, "record erased", req.Reason, "pact", p.Pact, "record", p.Record, "delete_local", req.DeleteLocal)
 		}
 	}
 	resp.State = adminv1.ChangeState_CHANGE_STATE_DONE
@@ -81,13 +78,13 @@ func (s *ErasureService) findRecords(names []*adminv1.RecordName) (keys []crdt.K
 		if err != nil {
 			return nil, err
 		}
-		stored, err := Read(s.env, func(tx store.Tx) (bool, error) { return isStored(tx, key) })
+		stored, err := Read(s.Env, func(tx store.Tx) (bool, error) { return isStored(tx, key) })
 		switch {
 		case err != nil:
 			return nil, err
 		case !stored: // the ID of an entry or a hold
 			return nil, UnknownRecord(name.Record)
-		case !s.env.Pact(key.Pact).MayErase(s.env.Site, key.Type):
+		case !s.Pact(key.Pact).MayErase(s.Site, key.Type):
 			return nil, adminrpc.Errorf(adminrpc.Refused, effect.RefusedEraseDenied, "sync %s lets your side only read records of type %s", key.Pact, key.Type).
 				WithHint("ask a member that may edit them to erase the record")
 		}
@@ -98,8 +95,8 @@ func (s *ErasureService) findRecords(names []*adminv1.RecordName) (keys []crdt.K
 
 // findRecord returns the named record. If name has no pact, it also returns the twins that this site may erase.
 func (s *ErasureService) findRecord(name *adminv1.RecordName) (key crdt.Key, twins []crdt.Key, err error) {
-	found, err := Read(s.env, func(tx store.Tx) ([]crdt.Key, error) {
-		found, err := s.env.FindRecords(tx, name.Record, name.Pact)
+	found, err := Read(s.Env, func(tx store.Tx) ([]crdt.Key, error) {
+		found, err := s.FindRecords(tx, name.Record, name.Pact)
 		if err == nil && len(found) > 0 && name.Pact == "" {
 			twins, err = s.twinsOf(tx, found[0])
 		}
@@ -109,21 +106,21 @@ func (s *ErasureService) findRecord(name *adminv1.RecordName) (key crdt.Key, twi
 		return key, nil, err
 	}
 	if len(found) == 0 || slices.ContainsFunc(found[1:], func(k crdt.Key) bool { return !slices.Contains(twins, k) }) {
-		key, err = s.env.FindRecord(name.Record, name.Pact) // for its error
+		key, err = s.FindRecord(name.Record, name.Pact) // for its error
 		return key, nil, err
 	}
-	return found[0], slices.DeleteFunc(twins, func(k crdt.Key) bool { return !s.env.Pact(k.Pact).MayErase(s.env.Site, k.Type) }), nil
+	return found[0], slices.DeleteFunc(twins, func(k crdt.Key) bool { return !s.Pact(k.Pact).MayErase(s.Site, k.Type) }), nil
 }
 
 // twinsOf returns the records as which other pacts share the local copies of a record.
 func (s *ErasureService) twinsOf(tx store.Tx, key crdt.Key) (twins []crdt.Key, err error) {
-	for _, system := range s.env.SystemsFor(key) {
+	for _, system := range s.SystemsFor(key) {
 		own, linked, err := inbox.Shadow(tx, system.Name, key.Record)
 		if err != nil {
 			return nil, err
 		}
 		for _, name := range system.Neighbors {
-			neighbor := s.env.System(name)
+			neighbor := s.System(name)
 			if !linked || neighbor == nil {
 				continue
 			}
@@ -141,13 +138,13 @@ func (s *ErasureService) twinsOf(tx store.Tx, key crdt.Key) (twins []crdt.Key, e
 
 // ListErasures returns the erasures with the report of each agent, newest first.
 func (s *ErasureService) ListErasures(_ context.Context, req *adminv1.ListErasuresRequest) (*adminv1.ListErasuresResponse, error) {
-	pacts, err := s.env.selectPacts(req.Pact)
+	pacts, err := s.selectPacts(req.Pact)
 	if err != nil {
 		return nil, err
 	}
 	var all []*adminv1.Erasure
 	for _, p := range pacts {
-		more, err := Read(s.env, func(tx store.Tx) ([]*adminv1.Erasure, error) { return s.list(tx, p.Name, req) })
+		more, err := Read(s.Env, func(tx store.Tx) ([]*adminv1.Erasure, error) { return s.list(tx, p.Name, req) })
 		if err != nil {
 			return nil, err
 		}
@@ -155,11 +152,11 @@ func (s *ErasureService) ListErasures(_ context.Context, req *adminv1.ListErasur
 	}
 	slices.SortStableFunc(all, func(a, b *adminv1.Erasure) int { return b.EraseTime.AsTime().Compare(a.EraseTime.AsTime()) })
 	total := uint32(len(all))
-	return &adminv1.ListErasuresResponse{Site: string(s.env.Site), Erasures: all[:min(total, cmp.Or(req.Limit, maxRecords))], Total: total}, nil
+	return &adminv1.ListErasuresResponse{Site: string(s.Site), Erasures: all[:min(total, cmp.Or(req.Limit, maxRecords))], Total: total}, nil
 }
 
 func (s *ErasureService) list(tx store.Tx, name crdt.Pact, req *adminv1.ListErasuresRequest) (out []*adminv1.Erasure, err error) {
-	all, err := erasure.List(tx, s.env.Engine.Core(), name)
+	all, err := erasure.List(tx, s.Engine.Core(), name)
 	if err != nil {
 		return nil, err
 	}
@@ -192,8 +189,8 @@ func (s *ErasureService) describe(tx store.Tx, st *erasure.Status) (*adminv1.Era
 	for _, c := range st.Open {
 		e.LocalRecords = append(e.LocalRecords, &adminv1.LocalRecord{System: c.System, Key: c.Key, Number: c.Number})
 	}
-	for _, a := range s.env.Keyring().CurrentAuthors(key.Pact) {
-		r, err := erasure.ReportOf(tx, s.env.Engine.Core(), key, a.Site, a.Agent)
+	for _, a := range s.Keyring().CurrentAuthors(key.Pact) {
+		r, err := erasure.ReportOf(tx, s.Engine.Core(), key, a.Site, a.Agent)
 		if err != nil {
 			return nil, err
 		}

@@ -21,7 +21,7 @@ type plan struct {
 // planAll returns the plans for the named records, followed by those for the records that were merged with
 // them. A merge copies values and entries, so erasing only one of its records would leave the data.
 func (s *ErasureService) planAll(tx store.Tx, named []crdt.Key, deleteLocal bool) (plans []plan, err error) {
-	t := s.env.begin(tx)
+	t := s.begin(tx)
 	if _, err := t.LoadIdentity(); err != nil {
 		return nil, err
 	}
@@ -35,7 +35,7 @@ func (s *ErasureService) planAll(tx store.Tx, named []crdt.Key, deleteLocal bool
 	merges := map[crdt.Pact]map[crdt.Key][]crdt.RecordID{}
 	for _, key := range named {
 		if add(key, ""); merges[key.Pact] == nil {
-			if merges[key.Pact], err = links.Merges(t, s.env.Pact(key.Pact)); err != nil {
+			if merges[key.Pact], err = links.Merges(t, s.Pact(key.Pact)); err != nil {
 				return nil, err
 			}
 		}
@@ -67,7 +67,7 @@ func (s *ErasureService) fillPlan(t *txn.Txn, p plan, deleteLocal bool) (err err
 	if p.AlreadyDone, err = erasure.HasTombstone(t, p.key); err != nil || p.AlreadyDone {
 		return err
 	}
-	if p.Title, err = Title(t, s.env.PactFor(p.key), p.key); err != nil {
+	if p.Title, err = Title(t, s.PactFor(p.key), p.key); err != nil {
 		return err
 	}
 	children, err := inbox.Children(t.Tx, p.key.Pact, p.key.Record)
@@ -75,7 +75,7 @@ func (s *ErasureService) fillPlan(t *txn.Txn, p plan, deleteLocal bool) (err err
 		return err
 	}
 	p.Entries = uint32(len(children))
-	for _, system := range s.env.SystemsFor(p.key) {
+	for _, system := range s.SystemsFor(p.key) {
 		if err := addLocalCopy(t, p, system, deleteLocal); err != nil {
 			return err
 		}

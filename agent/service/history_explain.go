@@ -29,8 +29,8 @@ func (s *HistoryService) ExplainField(ctx context.Context, req *adminv1.ExplainF
 	if err != nil {
 		return nil, err
 	}
-	return Read(s.env, func(tx store.Tx) (*adminv1.ExplainFieldResponse, error) {
-		t, err := loadTimeline(s.env, tx, key, 0)
+	return Read(s.Env, func(tx store.Tx) (*adminv1.ExplainFieldResponse, error) {
+		t, err := s.loadTimeline(tx, key, 0)
 		if err != nil {
 			return nil, err
 		}
@@ -49,8 +49,8 @@ func (s *HistoryService) ExplainRecord(ctx context.Context, req *adminv1.Explain
 	if err != nil {
 		return nil, err
 	}
-	return Read(s.env, func(tx store.Tx) (*adminv1.ExplainRecordResponse, error) {
-		if record, ok, err := s.recordOf(tx, s.env.Pact(key.Pact), key.Record); err != nil {
+	return Read(s.Env, func(tx store.Tx) (*adminv1.ExplainRecordResponse, error) {
+		if record, ok, err := s.recordOf(tx, s.Pact(key.Pact), key.Record); err != nil {
 			return nil, err
 		} else if ok { // the name may be the ID of a comment, or name a follower
 			key = record
@@ -59,14 +59,14 @@ func (s *HistoryService) ExplainRecord(ctx context.Context, req *adminv1.Explain
 		if err != nil {
 			return nil, err
 		}
-		t, err := loadTimeline(s.env, tx, key, 0)
+		t, err := s.loadTimeline(tx, key, 0)
 		if err != nil {
 			return nil, err
 		}
-		resp := &adminv1.ExplainRecordResponse{Site: string(s.env.Site), Record: summaries[0], KeepsHistory: t.pact.Limits.HistoryDays > 0}
+		resp := &adminv1.ExplainRecordResponse{Site: string(s.Site), Record: summaries[0], KeepsHistory: t.pact.Limits.HistoryDays > 0}
 		for i := range t.pact.Fields {
 			f := &t.pact.Fields[i]
-			if !f.MayRead(s.env.Site) {
+			if !f.MayRead(s.Site) {
 				continue
 			}
 			field, err := s.explain(ctx, tx, t.ofField(f.Name), key.Sibling(f.Name))
@@ -93,7 +93,7 @@ func (s *HistoryService) explain(ctx context.Context, tx store.Tx, t *timeline, 
 	}
 	t.current = withoutDeletedEntries(t.pact, t.current)
 	resp := &adminv1.ExplainFieldResponse{
-		Site: string(s.env.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), Shape: shapeOf(t.pact, key.Field),
+		Site: string(s.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), Shape: shapeOf(t.pact, key.Field),
 	}
 	for i := range t.current {
 		if err := s.addRegister(tx, t, &t.current[i].Op, resp); err != nil {
@@ -120,7 +120,7 @@ func (s *HistoryService) explain(ctx context.Context, tx store.Tx, t *timeline, 
 		}
 		resp.Systems = append(resp.Systems, in)
 	}
-	resp.LocalRecords, err = s.env.LocalRecords(tx, key)
+	resp.LocalRecords, err = s.LocalRecords(tx, key)
 	return resp, err
 }
 
@@ -171,7 +171,7 @@ func (s *HistoryService) addRegister(tx store.Tx, t *timeline, op *crdt.Op, resp
 	} else {
 		resp.Parts = append(resp.Parts, current)
 	}
-	if err := s.env.NameRefs(tx, t.pact, string(op.Key.Field), current.Version.GetValue()); err != nil {
+	if err := s.NameRefs(tx, t.pact, string(op.Key.Field), current.Version.GetValue()); err != nil {
 		return err
 	}
 	_, pending, err := txn.Desired(tx, op.Key)
@@ -184,7 +184,7 @@ func (s *HistoryService) addRegister(tx store.Tx, t *timeline, op *crdt.Op, resp
 		return err
 	}
 	for i := range all {
-		conflict, err := describeConflict(s.env, tx, &all[i])
+		conflict, err := s.describeConflict(tx, &all[i])
 		if err != nil {
 			return err
 		}
@@ -198,7 +198,7 @@ func (s *HistoryService) fieldInSystem(ctx context.Context, tx store.Tx, t *time
 	if err != nil {
 		return nil, err
 	}
-	out := &adminv1.FieldInSystem{System: system.Name, State: state, Rule: system.Binding().RulePosition(key.Field)}
+	out := &adminv1.FieldInSystem{System: system.Name, State: state, Rule: system.Binding.RulePosition(key.Field)}
 	if out.UnidentifiedPerson, err = hasUnidentifiedPerson(tx, t.pact, system, key); err != nil {
 		return nil, err
 	}
@@ -224,10 +224,10 @@ func (s *HistoryService) fieldInSystem(ctx context.Context, tx store.Tx, t *time
 			if h.Outgoing && k.Field != "" { // the shadow has the version from before the held edit
 				out.State = adminv1.FieldInSystem_STATE_DIFFERENT
 			}
-			if out.Hold, err = describeHold(s.env, tx, &h); err != nil {
+			if out.Hold, err = s.describeHold(tx, &h); err != nil {
 				return nil, err
 			}
-			return out, GuardUnshared(ctx, s.env, tx, out.Hold)
+			return out, GuardUnshared(ctx, s.Env, tx, out.Hold)
 		}
 	}
 	return out, nil
@@ -235,7 +235,7 @@ func (s *HistoryService) fieldInSystem(ctx context.Context, tx store.Tx, t *time
 
 // hasUnidentifiedPerson reports whether the last observed value of a field is a person who cannot be sent.
 func hasUnidentifiedPerson(tx store.Tx, p *pact.Pact, system *System, key crdt.Key) (bool, error) {
-	b := system.Binding()
+	b := system.Binding
 	if f, ok := p.Field(key.Field); !ok || f.Type != pact.TypePerson || !b.Sends(key.Field) {
 		return false, nil
 	}
@@ -273,7 +273,7 @@ func compareShadow(tx store.Tx, t *timeline, system *System, key crdt.Key, field
 			}
 			current = present
 		case adminv1.ExplainFieldResponse_SHAPE_COUNTER:
-			n, _ := system.Binding().Get(key.Field, sh.Field(key.Field).Observed.Tuple())
+			n, _ := system.Binding.Get(key.Field, sh.Field(key.Field).Observed.Tuple())
 			present, current = !n.IsNull(), field.CounterTotal != nil && n.AsInt() == *field.CounterTotal
 		}
 		anyPresent, allCurrent = anyPresent || present, allCurrent && current

@@ -14,7 +14,7 @@ import (
 // one of several peers, and a system that does not accept it. The latter stays if the record syncs with nothing else,
 // because it then is not linked indeed, and an operator may want to link it.
 func (s *HistoryService) systemsToShow(tx store.Tx, key crdt.Key) ([]*System, error) {
-	locals, err := s.env.LocalRecords(tx, key)
+	locals, err := s.LocalRecords(tx, key)
 	if err != nil {
 		return nil, err
 	}
@@ -22,7 +22,7 @@ func (s *HistoryService) systemsToShow(tx store.Tx, key crdt.Key) ([]*System, er
 	for _, local := range locals {
 		linked[local.System] = true
 	}
-	systems := s.env.SystemsFor(key)
+	systems := s.SystemsFor(key)
 	if len(systems) == len(linked) {
 		return systems, nil
 	}
@@ -30,13 +30,13 @@ func (s *HistoryService) systemsToShow(tx store.Tx, key crdt.Key) ([]*System, er
 	if err != nil {
 		return nil, err
 	}
-	t, syncsElsewhere := s.env.view(tx), len(linked) > 0 && max(len(linked), len(links)) > 1
+	t, syncsElsewhere := s.view(tx), len(linked) > 0 && max(len(linked), len(links)) > 1
 	var shown []*System
 	for _, system := range systems {
 		show := linked[system.Name]
 		switch {
 		case show, slices.ContainsFunc(t.Config.Systems[system.Name].Peers, func(peer string) bool { return linked[peer] }):
-		case slices.Contains(links, crdt.LinkField(s.env.Site, system.Name)): // it was unlinked
+		case slices.Contains(links, crdt.LinkField(s.Site, system.Name)): // it was unlinked
 			show = true
 		default:
 			p, err := record.Place(t, system.Name, key.Record)

@@ -34,14 +34,14 @@ func (s *HistoryService) ListRecords(ctx context.Context, req *adminv1.ListRecor
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.env.selectPacts(req.Pact); err != nil {
+	if _, err := s.selectPacts(req.Pact); err != nil {
 		return nil, err
 	}
 	if len(req.Query) > maxQueryBytes {
 		return nil, adminrpc.Invalidf("the query is %d bytes long and the limit is %d", len(req.Query), maxQueryBytes)
 	}
 	resp := &adminv1.ListRecordsResponse{}
-	return resp, s.env.Store.View(func(tx store.Tx) (err error) {
+	return resp, s.Store.View(func(tx store.Tx) (err error) {
 		var keys []crdt.Key
 		if req.Query != "" {
 			if keys, err = s.search(tx, req.Query, req.Pact); err == nil && len(keys) == 0 {
@@ -65,12 +65,12 @@ func (s *HistoryService) ListRecords(ctx context.Context, req *adminv1.ListRecor
 func (s *HistoryService) search(tx store.Tx, query, pactName string) ([]crdt.Key, error) {
 	var found []crdt.Key
 	for _, name := range namesIn(query) {
-		keys, err := s.env.FindRecords(tx, name, pactName)
+		keys, err := s.FindRecords(tx, name, pactName)
 		if err != nil {
 			return nil, err
 		}
 		found = append(found, keys...)
-		for _, system := range s.env.Systems {
+		for _, system := range s.Systems {
 			ids, err := shadow.ByNumber(tx, system.Name, name)
 			if err != nil {
 				return nil, err
@@ -86,8 +86,8 @@ func (s *HistoryService) search(tx store.Tx, query, pactName string) ([]crdt.Key
 				found = append(found, system.RecordKey(id))
 			}
 		}
-		for _, p := range s.env.Pacts {
-			if keys, err = reports.ByNumber(tx, s.env.Keyring(), p.Name, name); err != nil {
+		for _, p := range s.Pacts {
+			if keys, err = reports.ByNumber(tx, s.Keyring(), p.Name, name); err != nil {
 				return nil, err
 			}
 			found = append(found, keys...)
@@ -98,7 +98,7 @@ func (s *HistoryService) search(tx store.Tx, query, pactName string) ([]crdt.Key
 		if pactName != "" && pactName != string(key.Pact) {
 			continue
 		}
-		record, ok, err := s.recordOf(tx, s.env.Pact(key.Pact), key.Record)
+		record, ok, err := s.recordOf(tx, s.Pact(key.Pact), key.Record)
 		if err != nil {
 			return nil, err
 		}
@@ -125,7 +125,7 @@ func namesIn(query string) []string {
 // recent returns the records whose last change precedes position, newest first, and the position
 // of the next page.
 func (s *HistoryService) recent(tx store.Tx, pactName string, size int, position string) (records []crdt.Key, next string, err error) {
-	last := journal.Change{AtMillis: s.env.Now().UnixMilli()}
+	last := journal.Change{AtMillis: s.Now().UnixMilli()}
 	if position != "" {
 		var id []byte
 		if _, err := fmt.Sscanf(position, "%d %q %x", &last.AtMillis, &last.Pact, &id); err != nil || len(id) != len(last.Record) {
@@ -140,7 +140,7 @@ func (s *HistoryService) recent(tx store.Tx, pactName string, size int, position
 			return store.ErrStop
 		}
 		last = c
-		p, id := s.env.Pact(c.Pact), journal.Change{Pact: c.Pact, Record: c.Record}
+		p, id := s.Pact(c.Pact), journal.Change{Pact: c.Pact, Record: c.Record}
 		if p == nil || pactName != "" && pactName != string(c.Pact) || seen[id] {
 			return nil
 		}
@@ -164,7 +164,7 @@ func (s *HistoryService) recent(tx store.Tx, pactName string, size int, position
 // recordOf returns the shared record that has the given ID, that contains the entry with that ID, or that the
 // follower with that ID follows.
 func (s *HistoryService) recordOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) (key crdt.Key, ok bool, err error) {
-	for _, system := range s.env.SystemsOf(p.Name) {
+	for _, system := range s.SystemsOf(p.Name) {
 		if sh, _, err := inbox.Shadow(tx, system.Name, id); err != nil {
 			return key, false, err
 		} else if sh.IsFollower() {
@@ -182,7 +182,7 @@ func (s *HistoryService) recordOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) (
 				return key, false, err
 			}
 			if !r.IsZero() {
-				key = recordKey(view, ParentRecord(s.env.Keyring(), p, &r.Op))
+				key = recordKey(view, ParentRecord(s.Keyring(), p, &r.Op))
 				return key, recordType == view.Record || key.Record != id, nil
 			}
 		}

@@ -40,7 +40,7 @@ func (s *HistoryService) summarize(ctx context.Context, tx store.Tx, keys []crdt
 		for _, f := range r.Followers {
 			owners[owner{system: f.System, key: f.Key}] = r
 		}
-		for _, system := range s.env.SystemsFor(key) {
+		for _, system := range s.SystemsFor(key) {
 			owners[owner{system: system.Name, record: key.Record}] = r
 		}
 		for _, c := range r.Copies {
@@ -57,17 +57,17 @@ func (s *HistoryService) summarize(ctx context.Context, tx store.Tx, keys []crdt
 		if r == nil {
 			return nil
 		}
-		hold, err := describeHold(s.env, tx, &h)
+		hold, err := s.describeHold(tx, &h)
 		if err != nil {
 			return err
 		}
 		r.Holds = append(r.Holds, hold)
-		return GuardUnshared(ctx, s.env, tx, hold)
+		return GuardUnshared(ctx, s.Env, tx, hold)
 	})
 }
 
 func (s *HistoryService) summarizeOne(tx store.Tx, key crdt.Key) (*adminv1.SharedRecord, error) {
-	p, t := s.env.PactFor(key), s.env.view(tx)
+	p, t := s.PactFor(key), s.view(tx)
 	title, err := Title(t, p, key)
 	if err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func (s *HistoryService) summarizeOne(tx store.Tx, key crdt.Key) (*adminv1.Share
 	}
 	r.Deleted, r.Conflicts, r.Changed = IsDelete(&life.Op), uint32(len(conflicts)), Time(changed)
 	r.Pending = slices.ContainsFunc(unsent, func(e outbox.Entry) bool { return !e.Op.Key.Field.Reserved() })
-	if r.Followers, err = s.env.Followers(tx, key); err != nil {
+	if r.Followers, err = s.Followers(tx, key); err != nil {
 		return nil, err
 	}
 	r.Copies, err = s.copies(tx, key)
@@ -153,7 +153,7 @@ func (s *HistoryService) copies(tx store.Tx, key crdt.Key) ([]*adminv1.SystemCop
 	var copies []*adminv1.SystemCopy
 	local := map[string]*adminv1.SystemCopy{}
 	for _, system := range systems {
-		c := &adminv1.SystemCopy{Site: string(s.env.Site), System: system.Name, State: adminv1.SystemCopy_STATE_NOT_LINKED}
+		c := &adminv1.SystemCopy{Site: string(s.Site), System: system.Name, State: adminv1.SystemCopy_STATE_NOT_LINKED}
 		copies, local[system.Name] = append(copies, c), c
 		sh, linked, err := inbox.Shadow(tx, system.Name, key.Record)
 		if err != nil {
@@ -167,16 +167,16 @@ func (s *HistoryService) copies(tx store.Tx, key crdt.Key) ([]*adminv1.SystemCop
 			c.Key, c.Number, c.State = string(sh.Key), shadowNumber(sh), copyState(sh.State(), paused)
 		}
 	}
-	numbers, err := reports.NumbersOf(tx, s.env.Keyring(), key)
+	numbers, err := reports.NumbersOf(tx, s.Keyring(), key)
 	if err != nil {
 		return nil, err
 	}
 	for _, n := range numbers {
 		// LinkOf validates the number and the URL, which may come from another site.
-		switch link, ok := notes.LinkOf(s.env.Site, n); {
+		switch link, ok := notes.LinkOf(s.Site, n); {
 		case !ok:
 		case local[n.System] == nil && s.isOwnSystem(key, n.Site, n.System): // the record has moved to a peer
-		case n.Site != s.env.Site || local[n.System] == nil:
+		case n.Site != s.Site || local[n.System] == nil:
 			copies = append(copies, &adminv1.SystemCopy{Site: string(n.Site), System: n.System, Number: link.Number, Url: link.URL})
 		case local[n.System].Number == link.Number: // otherwise it is that of an earlier link
 			local[n.System].Url = link.URL
@@ -187,8 +187,8 @@ func (s *HistoryService) copies(tx store.Tx, key crdt.Key) ([]*adminv1.SystemCop
 
 // isOwnSystem reports whether this agent syncs the records of key's pact with the given system.
 func (s *HistoryService) isOwnSystem(key crdt.Key, site crdt.Site, name string) bool {
-	system := s.env.System(name)
-	return site == s.env.Site && system != nil && system.Pact.Name == key.Pact
+	system := s.System(name)
+	return site == s.Site && system != nil && system.Pact.Name == key.Pact
 }
 
 // addStops marks the copies that other agents no longer sync, and adds those that have no number.
@@ -197,14 +197,14 @@ func (s *HistoryService) addStops(tx store.Tx, key crdt.Key, copies []*adminv1.S
 	if err != nil {
 		return nil, err
 	}
-	p, t := s.env.PactFor(key), s.env.view(tx)
+	p, t := s.PactFor(key), s.view(tx)
 	for i := range registers {
 		r, stop := &registers[i], adminv1.SystemCopy_STOP_OUT_OF_SCOPE
 		site, system, isLink := r.Op.Key.Field.LinkOf()
 		if links.ReportsAbsence(t, r) {
 			site, system, _ = r.Op.Key.Field.AbsenceOf()
 			stop = adminv1.SystemCopy_STOP_MISSING
-		} else if !isLink || !model.IsNullLink(s.env.Keyring(), r) {
+		} else if !isLink || !model.IsNullLink(s.Keyring(), r) {
 			continue
 		}
 		if p.CheckFeedOp(&r.Op) != "" || s.isOwnSystem(key, site, system) {

@@ -51,8 +51,8 @@ func opEvent(kind journal.Kind, atMillis int64, op *crdt.Op) timelineEvent {
 }
 
 // loadTimeline reads the timeline of a record, or of a field if key names one.
-func loadTimeline(env *Env, tx store.Tx, key crdt.Key, sinceMillis int64) (*timeline, error) {
-	t := &timeline{env: env, pact: env.PactFor(key), ops: map[crdt.OpID]crdt.Op{}, elements: map[crdt.Field]string{}}
+func (e *Env) loadTimeline(tx store.Tx, key crdt.Key, sinceMillis int64) (*timeline, error) {
+	t := &timeline{env: e, pact: e.PactFor(key), ops: map[crdt.OpID]crdt.Op{}, elements: map[crdt.Field]string{}}
 	registers, err := txn.RegistersOf(tx, t.pact, key.Record)
 	if err != nil {
 		return nil, err
@@ -175,7 +175,7 @@ func (t *timeline) ofField(field crdt.Field) *timeline {
 func (t *timeline) loadBindings(tx store.Tx) error {
 	t.bindings = map[uint32]*binding.Binding{}
 	for _, system := range t.env.Systems {
-		active := system.Binding()
+		active := system.Binding
 		t.bindings[active.Revision()] = active
 		versions, err := journal.ListBindings(tx, system.Name)
 		if err != nil {

@@ -25,17 +25,17 @@ const (
 
 // searchTitles returns up to limit records that have all words of query in their title.
 func (s *HistoryService) searchTitles(ctx context.Context, tx store.Tx, req *adminv1.ListRecordsRequest, limit int, position string) (found []crdt.Key, incomplete bool, err error) {
-	query, pactName, deadline := req.Query, req.Pact, s.env.Now().Add(quickSearch)
+	query, pactName, deadline := req.Query, req.Pact, s.Now().Add(quickSearch)
 	if position == allTitles {
-		deadline = s.env.Now().Add(fullSearch)
+		deadline = s.Now().Add(fullSearch)
 	}
 	recent, _, err := s.recent(tx, pactName, recentTitles, "")
 	if err != nil {
 		return nil, false, err
 	}
-	t := s.env.view(tx)
+	t := s.view(tx)
 	for _, key := range recent {
-		title, err := Title(t, s.env.PactFor(key), key)
+		title, err := Title(t, s.PactFor(key), key)
 		if err != nil {
 			return nil, false, err
 		}
@@ -43,11 +43,11 @@ func (s *HistoryService) searchTitles(ctx context.Context, tx store.Tx, req *adm
 			found = append(found, key)
 		}
 	}
-	for _, system := range s.env.selectSystems(pactName, "") {
+	for _, system := range s.selectSystems(pactName, "") {
 		if len(found) >= limit {
 			break
 		}
-		more, err := EachWithTitle(ctx, s.env, tx, system, query, deadline, func(key crdt.Key, _ connectors.Key) bool {
+		more, err := EachWithTitle(ctx, s.Env, tx, system, query, deadline, func(key crdt.Key, _ connectors.Key) bool {
 			found = lists.Add(found, key)
 			return len(found) < limit
 		})

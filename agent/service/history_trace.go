@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -19,25 +18,18 @@ const maxPastFields = 1_000
 
 // HistoryService implements adminv1.HistoryServiceHandler.
 type HistoryService struct {
-	env              *Env
-	hub              HubHistory
-	partners         *Summaries
-	journalRetention time.Duration
-}
-
-// NewHistoryService returns the service.
-func NewHistoryService(env *Env, hub HubHistory, partners *Summaries, journalRetention time.Duration) *HistoryService {
-	return &HistoryService{env, hub, partners, journalRetention}
+	*Env
+	Summaries *Summaries
 }
 
 // findKey returns the key of a record, or of its field if field is not empty.
 func (s *HistoryService) findKey(pactName, record, field string) (crdt.Key, error) {
-	key, err := s.env.FindRecord(record, pactName)
+	key, err := s.FindRecord(record, pactName)
 	if err != nil {
 		return key, err
 	}
 	if field != "" {
-		key.Field, err = ParseField(s.env.PactFor(key), field)
+		key.Field, err = ParseField(s.PactFor(key), field)
 	}
 	return key, err
 }
@@ -49,12 +41,12 @@ func (s *HistoryService) TraceRecord(ctx context.Context, req *adminv1.TraceReco
 		return nil, err
 	}
 	since := Millis(req.Since)
-	t, err := Read(s.env, func(tx store.Tx) (*timeline, error) { return loadTimeline(s.env, tx, key, since) })
+	t, err := Read(s.Env, func(tx store.Tx) (*timeline, error) { return s.loadTimeline(tx, key, since) })
 	if err != nil {
 		return nil, err
 	}
 	resp := &adminv1.TraceRecordResponse{
-		Site: string(s.env.Site), Pact: string(key.Pact), Record: key.Record.String(), JournalRetention: durationpb.New(s.journalRetention),
+		Site: string(s.Site), Pact: string(key.Pact), Record: key.Record.String(), JournalRetention: durationpb.New(s.Engine.Core().JournalRetention),
 	}
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
@@ -76,21 +68,21 @@ func (s *HistoryService) TraceRecord(ctx context.Context, req *adminv1.TraceReco
 	for i := range t.events {
 		resp.Events = append(resp.Events, t.describe(&t.events[i]))
 	}
-	return resp, s.env.Store.View(func(tx store.Tx) (err error) {
+	return resp, s.Store.View(func(tx store.Tx) (err error) {
 		for _, e := range resp.Events {
-			if err := s.env.NameRefs(tx, t.pact, e.Field, e.Version.GetValue()); err != nil {
+			if err := s.NameRefs(tx, t.pact, e.Field, e.Version.GetValue()); err != nil {
 				return err
 			}
 		}
 		for _, f := range resp.Past {
-			if err := s.env.NameRefs(tx, t.pact, f.Field, f.Version.GetValue()); err != nil {
+			if err := s.NameRefs(tx, t.pact, f.Field, f.Version.GetValue()); err != nil {
 				return err
 			}
 		}
 		if resp.Unapplied, err = s.unapplied(tx, key); err != nil {
 			return err
 		}
-		resp.LocalRecords, err = s.env.LocalRecords(tx, key)
+		resp.LocalRecords, err = s.LocalRecords(tx, key)
 		return err
 	})
 }
@@ -110,7 +102,7 @@ func (s *HistoryService) addHubVersions(ctx context.Context, t *timeline, key cr
 		registers = append(registers, key)
 	}
 	for _, register := range registers {
-		versions, err := Versions(ctx, s.hub, wire.HistoryQuery{Key: register, FromMillis: sinceMillis})
+		versions, err := s.Hubs.Versions(ctx, wire.HistoryQuery{Key: register, FromMillis: sinceMillis})
 		if err != nil {
 			return err
 		}
@@ -131,7 +123,7 @@ func (s *HistoryService) pastFields(ctx context.Context, t *timeline, key crdt.K
 	for _, record := range t.withEntries(key) {
 		query := wire.AsOfQuery{Key: record.Sibling(""), Millis: atMillis}
 		for more := true; more && len(fields) < maxPastFields; more = query.After != "" {
-			page, err := s.hub.AsOf(ctx, query)
+			page, err := s.Hubs.Of(key.Pact).Uplink.AsOf(ctx, query)
 			if err != nil {
 				return nil, HistoryError(err, key.Pact)
 			}

@@ -11,14 +11,14 @@ import (
 
 // ListUnapplied returns this agent's changes that partners have not applied.
 func (s *HistoryService) ListUnapplied(_ context.Context, req *adminv1.ListUnappliedRequest) (*adminv1.ListUnappliedResponse, error) {
-	pacts, err := s.env.selectPacts(req.Pact)
+	pacts, err := s.selectPacts(req.Pact)
 	if err != nil {
 		return nil, err
 	}
-	return Read(s.env, func(tx store.Tx) (*adminv1.ListUnappliedResponse, error) {
-		resp := &adminv1.ListUnappliedResponse{Site: string(s.env.Site)}
+	return Read(s.Env, func(tx store.Tx) (*adminv1.ListUnappliedResponse, error) {
+		resp := &adminv1.ListUnappliedResponse{Site: string(s.Site)}
 		for _, p := range pacts {
-			changes, more, err := s.partners.Unapplied(tx, p, crdt.RecordID{})
+			changes, more, err := s.Summaries.Unapplied(tx, p, crdt.RecordID{})
 			if err != nil {
 				return nil, err
 			}
@@ -31,7 +31,7 @@ func (s *HistoryService) ListUnapplied(_ context.Context, req *adminv1.ListUnapp
 
 // unapplied returns the unapplied changes of a record, or those that concern its field if key has one.
 func (s *HistoryService) unapplied(tx store.Tx, key crdt.Key) ([]*adminv1.UnappliedChange, error) {
-	changes, _, err := s.partners.Unapplied(tx, s.env.Pact(key.Pact), key.Record)
+	changes, _, err := s.Summaries.Unapplied(tx, s.Pact(key.Pact), key.Record)
 	return slices.DeleteFunc(changes, func(c *adminv1.UnappliedChange) bool {
 		return key.Field != "" && c.Field != "" && c.Field != string(key.Field)
 	}), err

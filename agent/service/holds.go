@@ -25,20 +25,17 @@ import (
 )
 
 // HoldService implements adminv1.HoldServiceHandler.
-type HoldService struct{ env *Env }
-
-// NewHoldService returns the service.
-func NewHoldService(env *Env) *HoldService { return &HoldService{env} }
+type HoldService struct{ *Env }
 
 // describeHold returns the API message for a hold.
-func describeHold(env *Env, tx store.Tx, h *model.Hold) (*adminv1.Hold, error) {
+func (e *Env) describeHold(tx store.Tx, h *model.Hold) (*adminv1.Hold, error) {
 	number, err := waits.LocalNumber(tx, h)
 	if err != nil {
 		return nil, err
 	}
 	out := &adminv1.Hold{
-		Site: string(env.Site), System: h.System, Record: h.Record.String(), Key: string(h.Key), Number: number, Field: string(h.Field),
-		Code: h.Code, Message: h.Message, Since: Time(h.SinceMillis), Quiet: h.Quiet && !isOverdue(env, h), Outgoing: h.Outgoing,
+		Site: string(e.Site), System: h.System, Record: h.Record.String(), Key: string(h.Key), Number: number, Field: string(h.Field),
+		Code: h.Code, Message: h.Message, Since: Time(h.SinceMillis), Quiet: h.Quiet && !e.isOverdue(h), Outgoing: h.Outgoing,
 		Id: holdID(h), Value: h.Value, RivalKey: string(h.Rival),
 	}
 	if h.Subject != "" {
@@ -49,9 +46,9 @@ func describeHold(env *Env, tx store.Tx, h *model.Hold) (*adminv1.Hold, error) {
 			return nil, err
 		}
 	}
-	if system := env.System(h.System); system != nil { // nil if it was removed from the configuration
+	if system := e.System(h.System); system != nil { // nil if it was removed from the configuration
 		out.Pact = string(system.Pact.Name)
-		if err := addValue(env, tx, system, h, out); err != nil {
+		if err := e.addValue(tx, system, h, out); err != nil {
 			return nil, err
 		}
 	}
@@ -70,8 +67,8 @@ func describeHold(env *Env, tx store.Tx, h *model.Hold) (*adminv1.Hold, error) {
 }
 
 // isOverdue reports whether the quiet hold h has become a problem.
-func isOverdue(env *Env, h *model.Hold) bool {
-	return !h.IsIntended() && health.ListsAsOverdue(env.Problems(), h.Cause(), env.Now().Sub(time.UnixMilli(h.SinceMillis)))
+func (e *Env) isOverdue(h *model.Hold) bool {
+	return !h.IsIntended() && health.ListsAsOverdue(e.Problems(), h.Cause(), e.Now().Sub(time.UnixMilli(h.SinceMillis)))
 }
 
 // GuardUnshared removes the local values of records that are not shared if the caller is read-only, and
@@ -102,7 +99,7 @@ func GuardUnshared(ctx context.Context, env *Env, tx store.Tx, holds ...*adminv1
 const maxValueBytes = 200
 
 // addValue sets the element or the received value of a field's hold.
-func addValue(env *Env, tx store.Tx, system *System, h *model.Hold, out *adminv1.Hold) error {
+func (e *Env) addValue(tx store.Tx, system *System, h *model.Hold, out *adminv1.Hold) error {
 	_, isElement := h.Field.ElementOf()
 	field, isField := system.Pact.Field(h.Field)
 	if !isElement && (!isField || h.Outgoing || len(field.Refs()) > 0) {
@@ -112,7 +109,7 @@ func addValue(env *Env, tx store.Tx, system *System, h *model.Hold, out *adminv1
 	if err != nil {
 		return err
 	}
-	switch v, unreadable := env.Keyring().Open(&r.Op); {
+	switch v, unreadable := e.Keyring().Open(&r.Op); {
 	case r.IsZero() || unreadable != nil || v.IsNull():
 	case isElement:
 		out.Element = v.AsText()
@@ -144,7 +141,7 @@ func actionsFor(h *model.Hold) (actions []adminv1.HoldAction) {
 func mayDuplicate(h model.Hold) bool { return h.Code == model.CodeLinkUnreadable && h.Outgoing }
 
 func (s *HoldService) fieldType(h *model.Hold) string {
-	if system := s.env.System(h.System); system != nil {
+	if system := s.System(h.System); system != nil {
 		if field, ok := system.Pact.Field(h.PactField()); ok {
 			return string(field.Type)
 		}
@@ -155,7 +152,7 @@ func (s *HoldService) fieldType(h *model.Hold) string {
 func (s *HoldService) describeAll(tx store.Tx, holds []model.Hold) (out []*adminv1.Hold, err error) {
 	out = make([]*adminv1.Hold, len(holds))
 	for i := range holds {
-		if out[i], err = describeHold(s.env, tx, &holds[i]); err != nil {
+		if out[i], err = s.describeHold(tx, &holds[i]); err != nil {
 			return nil, err
 		}
 	}
@@ -165,22 +162,22 @@ func (s *HoldService) describeAll(tx store.Tx, holds []model.Hold) (out []*admin
 // ListHoldGroups summarizes the holds by cause.
 func (s *HoldService) ListHoldGroups(ctx context.Context, req *adminv1.ListHoldGroupsRequest) (*adminv1.ListHoldGroupsResponse, error) {
 	var all []*adminv1.HoldGroup
-	err := s.env.Store.View(func(tx store.Tx) error {
+	err := s.Store.View(func(tx store.Tx) error {
 		groups, err := waits.HoldGroups(tx)
 		if err != nil {
 			return err
 		}
 		for i := range groups {
 			g := &groups[i]
-			oldest, err := describeHold(s.env, tx, &g.Example)
+			oldest, err := s.describeHold(tx, &g.Example)
 			if err != nil {
 				return err
 			}
-			if err := GuardUnshared(ctx, s.env, tx, oldest); err != nil {
+			if err := GuardUnshared(ctx, s.Env, tx, oldest); err != nil {
 				return err
 			}
 			waiting := g.Holds - g.Quiet - g.Resolved
-			if g.Pending > 0 && isOverdue(s.env, &g.OldestPending) {
+			if g.Pending > 0 && s.isOverdue(&g.OldestPending) {
 				waiting += g.Pending
 			}
 			all = append(all, &adminv1.HoldGroup{
@@ -201,7 +198,7 @@ func (s *HoldService) ListHoldGroups(ctx context.Context, req *adminv1.ListHoldG
 // ListHolds returns the holds that match a filter. It fails if the filter names an
 // unknown system, field or record, because an empty list would suggest that all is well.
 func (s *HoldService) ListHolds(ctx context.Context, req *adminv1.ListHoldsRequest) (*adminv1.ListHoldsResponse, error) {
-	return Read(s.env, func(tx store.Tx) (*adminv1.ListHoldsResponse, error) {
+	return Read(s.Env, func(tx store.Tx) (*adminv1.ListHoldsResponse, error) {
 		holds, next, err := s.page(tx, req, req.Filter)
 		if err != nil {
 			return nil, err
@@ -213,14 +210,14 @@ func (s *HoldService) ListHolds(ctx context.Context, req *adminv1.ListHoldsReque
 		if err != nil {
 			return nil, err
 		}
-		return &adminv1.ListHoldsResponse{Holds: page, NextPageToken: next}, GuardUnshared(ctx, s.env, tx, page...)
+		return &adminv1.ListHoldsResponse{Holds: page, NextPageToken: next}, GuardUnshared(ctx, s.Env, tx, page...)
 	})
 }
 
 // checkNames validates a filter that matches no hold. Other filters need not be valid, because holds
 // remain after their system or field has been removed from the configuration.
 func (s *HoldService) checkNames(tx store.Tx, f *adminv1.HoldFilter) error {
-	if name := f.GetSystem(); name != "" && s.env.System(name) == nil {
+	if name := f.GetSystem(); name != "" && s.System(name) == nil {
 		return UnknownName("system", name)
 	}
 	if f.GetRecord() != "" {
@@ -228,7 +225,7 @@ func (s *HoldService) checkNames(tx store.Tx, f *adminv1.HoldFilter) error {
 			return err
 		}
 	}
-	return CheckFieldFilter(f.GetField(), s.env.Pacts...)
+	return CheckFieldFilter(f.GetField(), s.Pacts...)
 }
 
 // checkRecordExists fails unless the named record is held or linked.
@@ -240,12 +237,12 @@ func (s *HoldService) checkRecordExists(tx store.Tx, name string) error {
 	if len(holds) > 0 {
 		return nil
 	}
-	found, err := s.env.FindRecords(tx, name, "")
+	found, err := s.FindRecords(tx, name, "")
 	if err != nil {
 		return err
 	}
 	for _, key := range found {
-		locals, err := s.env.LocalRecords(tx, key)
+		locals, err := s.LocalRecords(tx, key)
 		if err != nil {
 			return err
 		}
@@ -288,7 +285,7 @@ func (s *HoldService) page(tx store.Tx, req adminrpc.PageRequest, filter *adminv
 // matches compares the record's name with the hold itself, because a held record may
 // not be linked yet.
 func (s *HoldService) matches(tx store.Tx, f *adminv1.HoldFilter, h *model.Hold) (bool, error) {
-	system, name := s.env.SplitName(f.GetRecord())
+	system, name := s.SplitName(f.GetRecord())
 	field := crdt.Field(f.GetField())
 	switch {
 	case f.GetCode() != "" && f.GetCode() != h.Code, field != "" && field != h.Field && field != h.PactField(), system != "" && system != h.System:
@@ -333,7 +330,7 @@ func (s *HoldService) ResolveHolds(ctx context.Context, req *adminv1.ResolveHold
 	}
 	retry := req.Action == adminv1.HoldAction_HOLD_ACTION_RETRY
 	resp := &adminv1.ResolveHoldsResponse{}
-	holds, err := Read(s.env, func(tx store.Tx) (holds []model.Hold, err error) {
+	holds, err := Read(s.Env, func(tx store.Tx) (holds []model.Hold, err error) {
 		holds, resp.NextPageToken, err = s.page(tx, req, req.Filter)
 		return holds, err
 	})
@@ -362,7 +359,7 @@ func (s *HoldService) ResolveHolds(ctx context.Context, req *adminv1.ResolveHold
 		}
 	}
 	resp.Resolved = resp.Matched - resp.Refused
-	s.env.Audit(ctx, "inbox items "+action, req.Reason, "matched", resp.Matched, "resolved", resp.Resolved,
+	s.Audit(ctx, "inbox items "+action, req.Reason, "matched", resp.Matched, "resolved", resp.Resolved,
 		"system", req.Filter.GetSystem(), "code", req.Filter.GetCode(), "field", req.Filter.GetField())
 	switch {
 	case resp.Resolved > 0 || resp.Refused == 0:
@@ -420,7 +417,7 @@ func (s *HoldService) resolve(ctx context.Context, h *model.Hold, req *adminv1.R
 		for _, name := range req.LinkBy {
 			linkBy = append(linkBy, crdt.Field(name))
 		}
-		result, err := s.env.Command(func(now int64) event.Event {
+		result, err := s.Command(func(now int64) event.Event {
 			return event.ResolveHoldCommand{
 				NowMillis: now, System: h.System, Record: h.Record, Field: h.Field, Choice: model.Choice(req.Choice), LinkBy: linkBy,
 				Skip: req.Action == adminv1.HoldAction_HOLD_ACTION_SKIP, By: Operator(ctx), Reason: req.Reason,
@@ -432,7 +429,7 @@ func (s *HoldService) resolve(ctx context.Context, h *model.Hold, req *adminv1.R
 	if h.IsMerged() && !s.isDeleted(ctx, h) {
 		return effect.Refusal{Code: h.Code, Message: fmt.Sprintf("record %q was merged, and system %s does not report it as deleted", h.Key, h.System)}, nil
 	}
-	_, err := s.env.Command(func(now int64) event.Event {
+	_, err := s.Command(func(now int64) event.Event {
 		return event.ReleaseHoldCommand{NowMillis: now, System: h.System, Record: h.Record, Field: h.Field}
 	})
 	return effect.Refusal{}, err
@@ -440,7 +437,7 @@ func (s *HoldService) resolve(ctx context.Context, h *model.Hold, req *adminv1.R
 
 // isDeleted reports whether the system confirms that the held record no longer exists.
 func (s *HoldService) isDeleted(ctx context.Context, h *model.Hold) bool {
-	system := s.env.System(h.System)
+	system := s.System(h.System)
 	if system == nil {
 		return true
 	}

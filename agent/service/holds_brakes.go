@@ -18,7 +18,7 @@ const brakeSampleSize = 10
 
 // ListBrakes returns the brakes that are engaged or still have holds.
 func (s *HoldService) ListBrakes(_ context.Context, req *adminv1.ListBrakesRequest) (*adminv1.ListBrakesResponse, error) {
-	all, err := Read(s.env, s.brakes)
+	all, err := Read(s.Env, s.brakes)
 	if err != nil {
 		return nil, err
 	}
@@ -28,16 +28,16 @@ func (s *HoldService) ListBrakes(_ context.Context, req *adminv1.ListBrakesReque
 
 func (s *HoldService) brakes(tx store.Tx) (all []*adminv1.Brake, err error) {
 	var names []string
-	for _, system := range s.env.Systems {
+	for _, system := range s.Systems {
 		names = append(names, system.Name)
 	}
 	engaged, err := waits.ListBrakes(tx, names)
 	for _, b := range engaged {
 		out := &adminv1.Brake{
-			Site: string(s.env.Site), System: b.System, Kind: string(b.Kind),
+			Site: string(s.Site), System: b.System, Kind: string(b.Kind),
 			Since: Time(b.SinceMillis), Waiting: uint32(b.Waiting), Discarded: uint32(b.Discarded),
 		}
-		if system := s.env.System(b.System); system != nil {
+		if system := s.System(b.System); system != nil {
 			out.Pact = string(system.Pact.Name)
 		}
 		all = append(all, out)
@@ -53,7 +53,7 @@ func (s *HoldService) GetBrake(_ context.Context, req *adminv1.GetBrakeRequest) 
 
 // inspectBrake also returns the time of the newest waiting change.
 func (s *HoldService) inspectBrake(system, kind string) (resp *adminv1.GetBrakeResponse, newestMillis int64, err error) {
-	err = s.env.Store.View(func(tx store.Tx) error {
+	err = s.Store.View(func(tx store.Tx) error {
 		all, err := s.brakes(tx)
 		if err != nil {
 			return err
@@ -102,7 +102,7 @@ func (s *HoldService) ResolveBrake(ctx context.Context, req *adminv1.ResolveBrak
 	}
 	resp := &adminv1.ResolveBrakeResponse{}
 	for more := true; more; more = cmd.After != nil {
-		result, err := Send[effect.ResolveBrakeResult](s.env, func(now int64) event.Event {
+		result, err := Send[effect.ResolveBrakeResult](s.Env, func(now int64) event.Event {
 			cmd.NowMillis = now
 			return cmd
 		})
@@ -112,6 +112,6 @@ func (s *HoldService) ResolveBrake(ctx context.Context, req *adminv1.ResolveBrak
 		resp.Resolved += uint32(result.Done)
 		cmd.After = result.Next
 	}
-	s.env.Audit(ctx, "stopped changes "+action, req.Reason, "system", req.System, "kind", req.Kind, "resolved", resp.Resolved)
+	s.Audit(ctx, "stopped changes "+action, req.Reason, "system", req.System, "kind", req.Kind, "resolved", resp.Resolved)
 	return resp, nil
 }

@@ -22,19 +22,19 @@ func (s *HoldService) SearchPeople(ctx context.Context, req *adminv1.SearchPeopl
 	if err := RefuseViewer(ctx, "search the users of a system"); err != nil {
 		return nil, err
 	}
-	system := s.env.System(req.System)
+	system := s.System(req.System)
 	if system == nil {
 		return nil, UnknownName("system", req.System)
 	}
 	var locals []string
-	for _, name := range system.Binding().Fields() {
+	for _, name := range system.Binding.Fields() {
 		if field, ok := system.Pact.Field(name); ok && field.Type == pact.TypePerson {
-			locals = append(locals, system.Binding().Locals(name)...)
+			locals = append(locals, system.Binding.Locals(name)...)
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
-	s.env.AuditRead(ctx, "search for people", system.Name, "all")
+	s.AuditRead(ctx, "search for people", system.Name, "all")
 	people, err := readPeople(ctx, system.Source, locals)
 	if err != nil {
 		return nil, adminrpc.Errorf(adminrpc.Unavailable, "system.unavailable", "cannot read the users of system %s: %s", system.Name, model.FaultOf(err).Message).

@@ -22,7 +22,7 @@ import (
 func open(t *testing.T, s *HoldService, name string, nowMillis int64, linked bool) {
 	t.Helper()
 	h := model.Hold{System: "desk", Record: crdt.RecordID{name[0]}, Field: "priority", Key: connectors.Key(name), Code: "value.unmapped", Outgoing: true, Value: name}
-	if err := s.env.Store.Update(func(tx store.Tx) error {
+	if err := s.Store.Update(func(tx store.Tx) error {
 		if linked {
 			if err := inbox.PutShadow(tx, h.System, &shadow.Record{ID: h.Record, Key: h.Key}); err != nil {
 				return err
@@ -35,7 +35,7 @@ func open(t *testing.T, s *HoldService, name string, nowMillis int64, linked boo
 }
 
 func TestViewerGetsOnlyHeldValuesOfSharedRecords(t *testing.T) {
-	s := NewHoldService(&Env{Store: store.NewMemory(), AuditLog: audit.New(t.TempDir(), slog.New(slog.DiscardHandler), time.Now)})
+	s := &HoldService{&Env{Store: store.NewMemory(), AuditLog: audit.New(t.TempDir(), slog.New(slog.DiscardHandler), time.Now)}}
 	open(t, s, "unshared", 1000, false)
 	open(t, s, "shared", 2000, true)
 	for _, viewer := range []bool{false, true} {
@@ -58,13 +58,13 @@ func TestViewerGetsOnlyHeldValuesOfSharedRecords(t *testing.T) {
 
 func TestViewerCannotSearchPeople(t *testing.T) {
 	ctx := adminrpc.WithCaller(t.Context(), adminrpc.Caller{ReadOnly: true})
-	if _, err := NewHoldService(&Env{}).SearchPeople(ctx, &adminv1.SearchPeopleRequest{System: "desk"}); adminrpc.CodeOf(err) != adminrpc.CodeReadOnly {
+	if _, err := (&HoldService{&Env{}}).SearchPeople(ctx, &adminv1.SearchPeopleRequest{System: "desk"}); adminrpc.CodeOf(err) != adminrpc.CodeReadOnly {
 		t.Errorf("got %v, want %s", err, adminrpc.CodeReadOnly)
 	}
 }
 
 func TestFilterLeavesOutNewerHolds(t *testing.T) {
-	s := NewHoldService(&Env{Store: store.NewMemory()})
+	s := &HoldService{&Env{Store: store.NewMemory()}}
 	open(t, s, "a", 2000, true)
 	open(t, s, "b", 1000, true)
 	shown, err := s.ListHoldGroups(t.Context(), &adminv1.ListHoldGroupsRequest{})

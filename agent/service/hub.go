@@ -4,26 +4,44 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/driver/transfer"
+	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// HubHistory queries the history that the hub keeps. It is implemented by uplink.Loop.
-type HubHistory interface {
-	History(context.Context, wire.HistoryQuery) (wire.HistoryPage, error)
-	AsOf(context.Context, wire.AsOfQuery) (wire.AsOfPage, error)
+// Hub has the drivers that connect to one hub. They share nothing with those of another hub but
+// the engine and the spool, so an outage affects only the pacts of this one.
+type Hub struct {
+	Name      string // "" for the first
+	Pacts     []crdt.Pact
+	Uplink    *uplink.Loop
+	Presence  *uplink.Presence
+	Transfers *transfer.Service // connected only if a pact needs it
 }
+
+// Hubs has all hubs of an agent, starting with the first.
+type Hubs []*Hub
+
+// Of returns the hub of a pact, or the first hub if the agent does not run the pact.
+func (s Hubs) Of(name crdt.Pact) *Hub {
+	return s[max(0, slices.IndexFunc(s, func(h *Hub) bool { return slices.Contains(h.Pacts, name) }))]
+}
+
+// IsConnected reports whether the agent has a session with the hub of a pact.
+func (s Hubs) IsConnected(name crdt.Pact) bool { return s.Of(name).Uplink.Status().Connected }
 
 // Versions returns all versions that match a query, oldest first. Errors are those of
 // [HistoryError].
-func Versions(ctx context.Context, hub HubHistory, query wire.HistoryQuery) ([]wire.Version, error) {
+func (s Hubs) Versions(ctx context.Context, query wire.HistoryQuery) ([]wire.Version, error) {
 	var all []wire.Version
 	for {
-		page, err := hub.History(ctx, query)
+		page, err := s.Of(query.Key.Pact).Uplink.History(ctx, query)
 		if err != nil {
 			return nil, HistoryError(err, query.Key.Pact)
 		}
@@ -34,7 +52,7 @@ func Versions(ctx context.Context, hub HubHistory, query wire.HistoryQuery) ([]w
 	}
 }
 
-// HistoryError converts the error of a [HubHistory] call to an *adminrpc.Error.
+// HistoryError converts the error of a query of the hub's history to an *adminrpc.Error.
 func HistoryError(err error, pactName crdt.Pact) error {
 	reason := wire.ReasonOf(err)
 	e := &adminrpc.Error{Status: adminrpc.Unavailable, Code: string(reason), Hint: "check the hub connection with: entente status"}

@@ -23,7 +23,7 @@ import (
 )
 
 // describeJob adds the progress of a job to out.
-func describeJob(env *Env, tx store.Tx, system *System, j scan.Scan, out *adminv1.Scan) error {
+func (e *Env) describeJob(tx store.Tx, system *System, j scan.Scan, out *adminv1.Scan) error {
 	feed, err := inbox.GetFeed(tx, system.Pact.Name)
 	if err != nil {
 		return err
@@ -32,7 +32,7 @@ func describeJob(env *Env, tx store.Tx, system *System, j scan.Scan, out *adminv
 	if err != nil {
 		return err
 	}
-	now := env.Now().UnixMilli()
+	now := e.Now().UnixMilli()
 	out.Done, out.Total, out.Listing = uint32(j.Count().Done()), uint32(j.Total), !j.TotalFinal()
 	out.Counts, out.PerSecond, out.RebindPending = &adminv1.RecordCounts{}, j.PerSecond(), j.RebindPending
 	out.Ended = out.Finished
@@ -51,7 +51,7 @@ func describeJob(env *Env, tx store.Tx, system *System, j scan.Scan, out *adminv
 		return nil
 	}
 	// A dry run previews each record separately, so it never engages a brake.
-	config := env.Engine.Core()
+	config := e.Engine.Core()
 	allowed, err := waits.RemainingCreates(tx, config, system.Name, now)
 	if err != nil {
 		return err
@@ -69,7 +69,7 @@ func (s *ScanService) startJobs(ctx context.Context, req *adminv1.StartScanReque
 	}
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
-	systems, keys, err := s.selectSystems(req)
+	systems, keys, err := s.jobSystems(req)
 	if err != nil {
 		return nil, err
 	}
@@ -92,16 +92,16 @@ func (s *ScanService) startJobs(ctx context.Context, req *adminv1.StartScanReque
 		if err := s.start(ctx, req, event.StartScanCommand{System: system.Name, Key: keys[system.Name], Filter: req.Filter, DryRun: req.DryRun}); err != nil {
 			return nil, err
 		}
-		s.Env.Audit(ctx, action, "", "system", system.Name, "dry_run", req.DryRun, "rate", req.Rate)
+		s.Audit(ctx, action, "", "system", system.Name, "dry_run", req.DryRun, "rate", req.Rate)
 	}
 	return s.scansOf(systems, req.Kind, "")
 }
 
-// selectSystems returns the systems of a job. If the request names a record, it returns
+// jobSystems returns the systems of a job. If the request names a record, it returns
 // only the systems that have the record, and its local key in each.
-func (s *ScanService) selectSystems(req *adminv1.StartScanRequest) ([]*System, map[string]connectors.Key, error) {
+func (s *ScanService) jobSystems(req *adminv1.StartScanRequest) ([]*System, map[string]connectors.Key, error) {
 	resync := req.Kind == adminv1.Scan_KIND_RESYNC
-	systems := lists.Without(s.Env.Systems, func(system *System) bool {
+	systems := lists.Without(s.Systems, func(system *System) bool {
 		return req.Name != system.Name && (!resync || req.Name != string(system.Pact.Name))
 	})
 	switch {
@@ -112,11 +112,11 @@ func (s *ScanService) selectSystems(req *adminv1.StartScanRequest) ([]*System, m
 	case req.Record == "":
 		return systems, nil, nil
 	}
-	record, err := s.Env.FindRecord(req.Record, string(systems[0].Pact.Name))
+	record, err := s.FindRecord(req.Record, string(systems[0].Pact.Name))
 	if err != nil {
 		return nil, nil, err
 	}
-	locals, err := Read(s.Env, func(tx store.Tx) ([]*adminv1.LocalRecord, error) { return s.Env.LocalRecords(tx, record) })
+	locals, err := Read(s.Env, func(tx store.Tx) ([]*adminv1.LocalRecord, error) { return s.LocalRecords(tx, record) })
 	if err != nil {
 		return nil, nil, err
 	}
@@ -154,7 +154,7 @@ func checkFilter(ctx context.Context, source string, systems []*System) error {
 			return adminrpc.Errorf(adminrpc.Unavailable, "connection.failed", "cannot load the fields of system %s to check the filter: %s", system.Name, connectors.ClassOf(err)).
 				WithHint("check the system, then try again")
 		}
-		if err := filter.CheckSchema(system.Binding(), schema); err != nil {
+		if err := filter.CheckSchema(system.Binding, schema); err != nil {
 			return invalid(err)
 		}
 	}
@@ -163,7 +163,7 @@ func checkFilter(ctx context.Context, source string, systems []*System) error {
 
 func (s *ScanService) checkNoOpenJob(systems []*System) error {
 	for _, system := range systems {
-		j, err := latestScan(s.Env, system.Name, model.JobSlot)
+		j, err := s.latestScan(system.Name, model.JobSlot)
 		if err != nil {
 			return err
 		}
@@ -177,12 +177,12 @@ func (s *ScanService) checkNoOpenJob(systems []*System) error {
 // rewindFeeds makes the agent read the systems' feeds again from the start. It runs
 // between two sessions, so that a batch of the old session cannot advance the cursor.
 func (s *ScanService) rewindFeeds(ctx context.Context, systems []*System) error {
-	for _, p := range s.Env.Pacts {
+	for _, p := range s.Pacts {
 		if !slices.ContainsFunc(systems, func(system *System) bool { return system.Pact == p }) {
 			continue
 		}
-		err := s.Hubs.RunBetweenSessions(ctx, p.Name, func() error {
-			_, err := s.Env.Command(func(now int64) event.Event { return event.RereadFeed{NowMillis: now, Pact: p.Name} })
+		err := s.Hubs.Of(p.Name).Uplink.RunBetweenSessions(ctx, func() error {
+			_, err := s.Command(func(now int64) event.Event { return event.RereadFeed{NowMillis: now, Pact: p.Name} })
 			return err
 		})
 		if errors.Is(err, context.DeadlineExceeded) {

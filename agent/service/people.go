@@ -15,16 +15,7 @@ import (
 )
 
 // PeopleService implements adminv1.PersonServiceHandler.
-type PeopleService struct {
-	env     *Env
-	hub     HubHistory
-	stopped []*adminv1.SystemStatus
-}
-
-// NewPeopleService returns the service. stopped lists the configured systems that do not run.
-func NewPeopleService(env *Env, hub HubHistory, stopped []*adminv1.SystemStatus) *PeopleService {
-	return &PeopleService{env, hub, stopped}
-}
+type PeopleService struct{ *Env }
 
 // personSearch collects the results of one request.
 type personSearch struct {
@@ -57,7 +48,7 @@ func (s *PeopleService) FindPerson(ctx context.Context, req *adminv1.FindPersonR
 	if err != nil {
 		return nil, err
 	}
-	pacts, err := s.env.selectPacts(req.Pact)
+	pacts, err := s.selectPacts(req.Pact)
 	if err != nil {
 		return nil, err
 	}
@@ -70,17 +61,17 @@ func (s *PeopleService) FindPerson(ctx context.Context, req *adminv1.FindPersonR
 			return nil, err
 		}
 	}
-	stored, err := Read(s.env, inbox.Pacts)
+	stored, err := Read(s.Env, inbox.Pacts)
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range stored {
-		if req.Pact == "" && s.env.Pact(name) == nil {
+		if req.Pact == "" && s.Pact(name) == nil {
 			found.addGap(adminv1.SearchGap_KIND_INACTIVE_PACT, string(name), "")
 		}
 	}
-	s.env.Audit(ctx, "records searched for a person", "", "records", len(found.matches))
-	return Read(s.env, found.response)
+	s.Audit(ctx, "records searched for a person", "", "records", len(found.matches))
+	return Read(s.Env, found.response)
 }
 
 func (s *personSearch) response(tx store.Tx) (*adminv1.FindPersonResponse, error) {
@@ -94,7 +85,7 @@ func (s *personSearch) response(tx store.Tx) (*adminv1.FindPersonResponse, error
 			s.addGap(adminv1.SearchGap_KIND_FEED, string(key.Pact), "")
 			continue
 		}
-		locals, err := s.env.LocalRecords(tx, key)
+		locals, err := s.LocalRecords(tx, key)
 		if err != nil {
 			return nil, err
 		}

@@ -17,12 +17,12 @@ import (
 // searchSystems searches the shadows of a pact's systems and, if read is set, their linked records.
 // A pact often shares what a person has written, but not that person's address.
 func (s *personSearch) searchSystems(ctx context.Context, pact crdt.Pact, read bool) error {
-	for _, stopped := range s.stopped {
+	for _, stopped := range s.Stopped {
 		if read && stopped.Pact == string(pact) {
 			s.addGap(adminv1.SearchGap_KIND_SYSTEM, stopped.System, "")
 		}
 	}
-	for _, system := range s.env.SystemsOf(pact) {
+	for _, system := range s.SystemsOf(pact) {
 		linked, err := s.searchShadows(system)
 		if err != nil {
 			return err
@@ -37,7 +37,7 @@ func (s *personSearch) searchSystems(ctx context.Context, pact crdt.Pact, read b
 // searchShadows searches the local values as they were last read, and returns the system's links.
 func (s *personSearch) searchShadows(system *System) (map[connectors.Key]crdt.Key, error) {
 	linked := map[connectors.Key]crdt.Key{}
-	return linked, s.env.Store.View(func(tx store.Tx) error {
+	return linked, s.Store.View(func(tx store.Tx) error {
 		return shadow.Keys(tx, system.Name, nil, func(key connectors.Key) error {
 			sh, err := LinkedShadow(tx, system.Name, key)
 			if err != nil {

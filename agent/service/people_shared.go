@@ -40,7 +40,7 @@ func (s *personSearch) searchPact(ctx context.Context, p *pact.Pact) error {
 			replaced = append(replaced, op.Key)
 		}
 	}
-	err := s.env.Store.View(func(tx store.Tx) error {
+	err := s.Store.View(func(tx store.Tx) error {
 		feed, err := inbox.GetFeed(tx, p.Name)
 		if err != nil {
 			return err
@@ -70,7 +70,7 @@ func (s *personSearch) searchPact(ctx context.Context, p *pact.Pact) error {
 
 // searchOp searches the value of an op and returns it. An entry counts for its record.
 func (s *personSearch) searchOp(p *pact.Pact, op *crdt.Op, earlier bool) value.Value {
-	v, err := s.env.Keyring().Open(op)
+	v, err := s.Keyring().Open(op)
 	if err != nil {
 		s.addGap(adminv1.SearchGap_KIND_SEALED, string(p.Name), "")
 		return v
@@ -83,7 +83,7 @@ func (s *personSearch) searchOp(p *pact.Pact, op *crdt.Op, earlier bool) value.V
 		kind = adminv1.PersonMatch_KIND_AUTHOR
 	}
 	view := p.ViewFor(op.Key.Type)
-	record := recordKey(view, ParentRecord(s.env.Keyring(), p, op))
+	record := recordKey(view, ParentRecord(s.Keyring(), p, op))
 	s.add(record, &adminv1.PersonMatch{Kind: kind, Field: string(view.FieldOf(op.Key)), Earlier: earlier})
 	return v
 }
@@ -95,7 +95,7 @@ func (s *personSearch) searchHistory(ctx context.Context, p *pact.Pact, register
 	}
 	for _, key := range registers {
 		call, cancel := context.WithTimeout(ctx, CallTimeout)
-		versions, err := Versions(call, s.hub, wire.HistoryQuery{Key: key})
+		versions, err := s.Hubs.Versions(call, wire.HistoryQuery{Key: key})
 		cancel()
 		if err != nil {
 			s.addGap(adminv1.SearchGap_KIND_HISTORY, string(p.Name), adminrpc.CodeOf(err))

@@ -103,7 +103,7 @@ func (s *RecordService) RunCommand(ctx context.Context, system string, rec *conn
 		return "This ticket is not linked to another one. Write /escalate to share it, or /link and a number to link it.", nil
 	case c.Name == notemark.Escalate:
 		answer, err := s.runEscalate(ctx, affected[0])
-		return withRemarks(answer, note, notemark.RemarksFor(note, s.env.Engine.Core().Systems[affected[0].system.Name].Addressees) != ""), err
+		return withRemarks(answer, note, notemark.RemarksFor(note, s.Engine.Core().Systems[affected[0].system.Name].Addressees) != ""), err
 	case c.Name == notemark.Unlink:
 		return s.runUnlink(ctx, affected[0])
 	}
@@ -140,13 +140,13 @@ func withRemarks(answer string, note *connectors.Entry, sent bool) string {
 
 // ticketsOf returns a ticket for the given system, and for each other that has the record and takes commands.
 func (s *RecordService) ticketsOf(ctx context.Context, system string, rec *connectors.Record, reason string) (all []*ticket, err error) {
-	systems := s.env.Engine.Core().Systems
+	systems := s.Engine.Core().Systems
 	own := systems[system]
 	for _, name := range append([]string{system}, own.NeighborNames()...) {
 		if !systems[name].Commands {
 			continue
 		}
-		t := &ticket{system: s.env.System(name), binding: s.agent.BindingWithSchema(name), rec: rec, reason: reason}
+		t := &ticket{system: s.System(name), binding: s.System(name).adaptedBinding(), rec: rec, reason: reason}
 		if name != system {
 			read, err := connectors.ReadOne(ctx, t.system.Source, rec.Key, t.binding.Selection())
 			if connectors.ClassOf(err) == connectors.ClassNotFound {
@@ -157,7 +157,7 @@ func (s *RecordService) ticketsOf(ctx context.Context, system string, rec *conne
 			t.rec = &read
 		}
 		t.partners = s.partnersOf(t.system)
-		if t.shadow, err = Read(s.env, func(tx store.Tx) (*shadow.Record, error) { return LinkedShadow(tx, name, rec.Key) }); err != nil {
+		if t.shadow, err = Read(s.Env, func(tx store.Tx) (*shadow.Record, error) { return LinkedShadow(tx, name, rec.Key) }); err != nil {
 			return nil, err
 		}
 		all = append(all, t)
@@ -173,7 +173,7 @@ func (s *RecordService) ticketsOf(ctx context.Context, system string, rec *conne
 func (s *RecordService) partnersOf(system *System) (names []string) {
 	for _, site := range system.Pact.Members {
 		switch site {
-		case s.env.Site:
+		case s.Site:
 		case model.UnnamedSite:
 			names = append(names, "the partner")
 		default:
@@ -183,9 +183,9 @@ func (s *RecordService) partnersOf(system *System) (names []string) {
 	if len(names) > 0 {
 		return names
 	}
-	peers := s.env.Engine.Core().Systems[system.Name].Peers
-	for _, other := range s.env.SystemsFor(system.RecordKey(crdt.RecordID{})) {
-		name := notes.SystemLabel(s.env.Site, s.env.Site, other.Name)
+	peers := s.Engine.Core().Systems[system.Name].Peers
+	for _, other := range s.SystemsFor(system.RecordKey(crdt.RecordID{})) {
+		name := notes.SystemLabel(s.Site, s.Site, other.Name)
 		if other.Name != system.Name && !slices.Contains(peers, other.Name) {
 			names = lists.Add(names, name)
 		}
@@ -217,7 +217,7 @@ func (s *RecordService) runEscalate(ctx context.Context, t *ticket) (string, err
 		}
 	}
 	if t.shadow == nil {
-		if _, err := s.env.Command(func(now int64) event.Event {
+		if _, err := s.Command(func(now int64) event.Event {
 			return event.SyncRequested{NowMillis: now, System: t.system.Name, Key: t.rec.Key, ShareUnlinked: true}
 		}); err != nil {
 			return "", err
@@ -297,7 +297,7 @@ func (s *RecordService) runUnlink(ctx context.Context, t *ticket) (string, error
 
 // changeLink sends a command for a ticket to the core. A temporary refusal is an error.
 func (s *RecordService) changeLink(ctx context.Context, t *ticket, e event.LinkCommand, action adminv1.LinkAction) (effect.Refusal, error) {
-	result, err := s.env.Command(func(now int64) event.Event {
+	result, err := s.Command(func(now int64) event.Event {
 		e.NowMillis, e.System, e.Key = now, t.system.Name, t.rec.Key
 		return e
 	})
@@ -307,7 +307,7 @@ func (s *RecordService) changeLink(ctx context.Context, t *ticket, e event.LinkC
 	case result.Refusal.Temporary:
 		return effect.Refusal{}, errors.New(result.Refusal.Message)
 	case result == effect.CommandResult{}:
-		s.env.Audit(ctx, linkActions[action], t.reason, "pact", string(t.system.Pact.Name), "system", t.system.Name, "record", e.Record.String(), "other", string(t.rec.Key))
+		s.Audit(ctx, linkActions[action], t.reason, "pact", string(t.system.Pact.Name), "system", t.system.Name, "record", e.Record.String(), "other", string(t.rec.Key))
 	}
 	return result.Refusal, nil
 }
@@ -332,8 +332,8 @@ func (s *RecordService) repeatLink(ctx context.Context, tickets []*ticket, note 
 		if t.shadow != nil || len(t.system.Pact.Members) > 1 || slices.ContainsFunc(t.rec.Comments(), isRevoked) {
 			continue
 		}
-		lost, err := Read(s.env, func(tx store.Tx) (bool, error) {
-			return core.MayHaveLostLink(tx, s.env.Engine.Core(), t.system.Name, t.rec.Key)
+		lost, err := Read(s.Env, func(tx store.Tx) (bool, error) {
+			return core.MayHaveLostLink(tx, s.Engine.Core(), t.system.Name, t.rec.Key)
 		})
 		if lost {
 			_, err = s.runLink(ctx, []*ticket{t}, number, answer)
@@ -359,7 +359,7 @@ func (s *RecordService) runLink(ctx context.Context, tickets []*ticket, number, 
 	var offers []offer
 	var t *ticket
 	var first bool
-	err := s.env.Store.View(func(tx store.Tx) (err error) {
+	err := s.Store.View(func(tx store.Tx) (err error) {
 		for _, candidate := range tickets {
 			found, err := s.findOffers(tx, candidate.system, number)
 			if err != nil {
@@ -396,8 +396,8 @@ func (s *RecordService) offerOwnRecord(ctx context.Context, t *ticket, number st
 	if t.binding.Role() != model.RoleDesk || len(t.system.Pact.Members) > 1 || t.shadow != nil {
 		return nil
 	}
-	for _, team := range s.env.SystemsFor(t.system.RecordKey(crdt.RecordID{})) {
-		b := s.agent.BindingWithSchema(team.Name)
+	for _, team := range s.SystemsFor(t.system.RecordKey(crdt.RecordID{})) {
+		b := team.adaptedBinding()
 		if b.Role() == model.RoleDesk || !b.Manual() {
 			continue
 		}
@@ -417,15 +417,15 @@ func (s *RecordService) offerOwnRecord(ctx context.Context, t *ticket, number st
 
 // hasOtherLink reports whether a ticket is linked in another pact, or may be.
 func (s *RecordService) hasOtherLink(t *ticket) bool {
-	return slices.ContainsFunc(s.env.Engine.Core().Systems[t.system.Name].Neighbors, func(n model.Neighbor) bool {
-		sh, err := Read(s.env, func(tx store.Tx) (*shadow.Record, error) { return LinkedShadow(tx, n.System, t.rec.Key) })
+	return slices.ContainsFunc(s.Engine.Core().Systems[t.system.Name].Neighbors, func(n model.Neighbor) bool {
+		sh, err := Read(s.Env, func(tx store.Tx) (*shadow.Record, error) { return LinkedShadow(tx, n.System, t.rec.Key) })
 		return !n.Passes && (err != nil || sh != nil)
 	})
 }
 
 // linkTo is runLink for one offer. first is the result of isUnclaimed.
 func (s *RecordService) linkTo(ctx context.Context, t *ticket, o *offer, first bool) (string, error) {
-	follows, hasNeighbors := t.shadow.IsFollower(), len(s.env.Engine.Core().Systems[t.system.Name].Neighbors) > 0
+	follows, hasNeighbors := t.shadow.IsFollower(), len(s.Engine.Core().Systems[t.system.Name].Neighbors) > 0
 	switch {
 	case t.shadow != nil && t.shadow.Shared() != o.Record:
 		return "Nothing was done, because this ticket is already linked to another one. Write /unlink first.", nil

@@ -35,12 +35,12 @@ func (s *RecordService) findOffers(tx store.Tx, system *System, name string) ([]
 	if err != nil {
 		return nil, err
 	}
-	t := s.env.view(tx)
+	t := s.view(tx)
 	var offers []offer
 	for _, n := range numbers {
 		key := system.RecordKey(n.Record)
-		link, valid := notes.LinkOf(s.env.Site, n)
-		if !valid || n.Site == s.env.Site && n.System == system.Name || address != "" && link.URL != address {
+		link, valid := notes.LinkOf(s.Site, n)
+		if !valid || n.Site == s.Site && n.System == system.Name || address != "" && link.URL != address {
 			continue
 		}
 		end, err := txn.SharingEnd(t, key, system.Name)
@@ -51,7 +51,7 @@ func (s *RecordService) findOffers(tx store.Tx, system *System, name string) ([]
 		if err != nil {
 			return nil, err
 		}
-		if end == nil && !model.IsNullLink(s.env.Keyring(), &theirs) {
+		if end == nil && !model.IsNullLink(s.Keyring(), &theirs) {
 			offers = append(offers, offer{shadow.Followed{Record: n.Record, System: shadow.SystemName(n.Site, n.System)}, system, link})
 		}
 	}
@@ -68,25 +68,25 @@ func splitAddress(name string) (number, address string) {
 
 // findNumbers returns the copies with a number, in any system of system's pact.
 func (s *RecordService) findNumbers(tx store.Tx, system *System, number string) ([]reports.Number, error) {
-	keys, err := reports.ByNumber(tx, s.env.Keyring(), system.Pact.Name, number)
+	keys, err := reports.ByNumber(tx, s.Keyring(), system.Pact.Name, number)
 	if err != nil {
 		return nil, err
 	}
 	var found []reports.Number
-	for _, own := range s.env.SystemsFor(system.RecordKey(crdt.RecordID{})) {
+	for _, own := range s.SystemsFor(system.RecordKey(crdt.RecordID{})) {
 		sh, err := ShadowByNumber(tx, own.Name, number)
 		switch {
 		case err != nil:
 			return nil, err
 		case sh == nil || sh.IsFollower():
-		case own.Binding().SharesNumber(): // which has its URL
+		case own.Binding.SharesNumber(): // which has its URL
 			keys = append(keys, own.RecordKey(sh.ID))
 		default:
-			found = append(found, reports.Number{Record: sh.ID, Site: s.env.Site, System: own.Name, Number: shadowNumber(sh)})
+			found = append(found, reports.Number{Record: sh.ID, Site: s.Site, System: own.Name, Number: shadowNumber(sh)})
 		}
 	}
 	for _, key := range keys {
-		numbers, err := reports.NumbersOf(tx, s.env.Keyring(), system.RecordKey(key.Record))
+		numbers, err := reports.NumbersOf(tx, s.Keyring(), system.RecordKey(key.Record))
 		if err != nil {
 			return nil, err
 		}
@@ -104,7 +104,7 @@ func (s *RecordService) findNumbers(tx store.Tx, system *System, number string) 
 // third member, two sites could each decide that at once. A desk only follows a bug that it has not escalated itself,
 // because its title and description would replace the bug's.
 func (s *RecordService) isUnclaimed(tx store.Tx, o *offer, key connectors.Key) (bool, error) {
-	t, record := s.env.view(tx), o.to.RecordKey(o.Record)
+	t, record := s.view(tx), o.to.RecordKey(o.Record)
 	if _, err := t.LoadIdentity(); err != nil || len(o.to.Pact.Members) > 2 {
 		return false, err
 	}
@@ -113,10 +113,10 @@ func (s *RecordService) isUnclaimed(tx store.Tx, o *offer, key connectors.Key) (
 		return false, err
 	}
 	published := len(fields)
-	for _, own := range s.env.SystemsFor(record) { // their links may not have reached the hub
-		fields = append(fields, crdt.LinkField(s.env.Site, own.Name))
+	for _, own := range s.SystemsFor(record) { // their links may not have reached the hub
+		fields = append(fields, crdt.LinkField(s.Site, own.Name))
 	}
-	unclaimed := o.to.Binding().Role() != model.RoleDesk
+	unclaimed := o.to.Binding.Role() != model.RoleDesk
 	for i, f := range fields {
 		r, err := t.DesiredRegister(record.Sibling(f))
 		if err != nil {
@@ -124,7 +124,7 @@ func (s *RecordService) isUnclaimed(tx store.Tx, o *offer, key connectors.Key) (
 		}
 		site, system, _ := f.LinkOf()
 		link, _ := t.OpenLink(&r)
-		former := site == s.env.Site && system == o.to.Name && link.Key == key
+		former := site == s.Site && system == o.to.Name && link.Key == key
 		if (i < published || !r.IsZero()) && !former && shadow.SystemName(site, system) != o.System {
 			return false, nil
 		}
@@ -136,8 +136,8 @@ func (s *RecordService) isUnclaimed(tx store.Tx, o *offer, key connectors.Key) (
 // resolveFollow is resolveChange for a new follower.
 func (s *RecordService) resolveFollow(ctx context.Context, req *adminv1.ChangeLinkRequest) (*linkChange, error) {
 	var offers []offer
-	err := s.env.Store.View(func(tx store.Tx) error {
-		for _, system := range s.env.SystemsNamed(req.System) {
+	err := s.Store.View(func(tx store.Tx) error {
+		for _, system := range s.SystemsNamed(req.System) {
 			if req.Pact != "" && req.Pact != string(system.Pact.Name) {
 				continue
 			}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
@@ -24,26 +23,8 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// RecordAgent is the part of the agent that the service needs in addition to Env.
-type RecordAgent interface {
-	// HubConnected reports whether the agent has a session with the hub of a pact.
-	HubConnected(crdt.Pact) bool
-	// BindingWithSchema returns a system's active binding, adapted to its schema.
-	BindingWithSchema(system string) *binding.Binding
-	// RefreshNotes rewrites the partner links and the notes of a record.
-	RefreshNotes(system string, record crdt.RecordID) error
-	// NoteUnlink adds the note that an operator has unlinked a record.
-	NoteUnlink(system string, key connectors.Key) error
-}
-
 // RecordService implements adminv1.RecordServiceHandler.
-type RecordService struct {
-	env   *Env
-	agent RecordAgent
-}
-
-// NewRecordService returns the service.
-func NewRecordService(env *Env, agent RecordAgent) *RecordService { return &RecordService{env, agent} }
+type RecordService struct{ *Env }
 
 var linkActions = map[adminv1.LinkAction]string{
 	adminv1.LinkAction_LINK_ACTION_LINK: "record linked", adminv1.LinkAction_LINK_ACTION_UNLINK: "record unlinked",
@@ -73,7 +54,7 @@ func (s *RecordService) ChangeLink(ctx context.Context, req *adminv1.ChangeLinkR
 	if err != nil {
 		return nil, err
 	}
-	resp, err := Read(s.env, func(tx store.Tx) (*adminv1.ChangeLinkResponse, error) { return s.preview(tx, req.Action, c) })
+	resp, err := Read(s.Env, func(tx store.Tx) (*adminv1.ChangeLinkResponse, error) { return s.preview(tx, req.Action, c) })
 	switch {
 	case err != nil:
 		return nil, err
@@ -83,14 +64,14 @@ func (s *RecordService) ChangeLink(ctx context.Context, req *adminv1.ChangeLinkR
 		resp.State = adminv1.ChangeState_CHANGE_STATE_STALE
 		return resp, nil
 	}
-	before, err := Read(s.env, func(tx store.Tx) (*shadow.Record, error) {
+	before, err := Read(s.Env, func(tx store.Tx) (*shadow.Record, error) {
 		sh, _, err := inbox.Shadow(tx, c.system.Name, c.record.Record)
 		return sh, err
 	})
 	if err != nil {
 		return nil, err
 	}
-	result, err := s.env.Command(c.command)
+	result, err := s.Command(c.command)
 	if err != nil {
 		return nil, err
 	}
@@ -98,9 +79,9 @@ func (s *RecordService) ChangeLink(ctx context.Context, req *adminv1.ChangeLinkR
 		return nil, c.refusalError(result.Refusal)
 	}
 	resp.State = adminv1.ChangeState_CHANGE_STATE_DONE
-	s.env.Audit(ctx, linkActions[req.Action], req.Reason, "pact", resp.Pact, "system", resp.System, "record", resp.Record, "other", resp.Other)
+	s.Audit(ctx, linkActions[req.Action], req.Reason, "pact", resp.Pact, "system", resp.System, "record", resp.Record, "other", resp.Other)
 	if req.Action == adminv1.LinkAction_LINK_ACTION_UNLINK && before != nil {
-		return resp, s.agent.NoteUnlink(c.system.Name, before.Key)
+		return resp, c.system.Notes.NoteUnlink(before.Key)
 	}
 	return resp, nil
 }
@@ -113,7 +94,7 @@ func (c *linkChange) refusalError(r effect.Refusal) error {
 }
 
 func (s *RecordService) preview(tx store.Tx, action adminv1.LinkAction, c *linkChange) (*adminv1.ChangeLinkResponse, error) {
-	dryRun, err := core.DryRunCommand(tx, s.env.DryRunConfig(nil), c.command(s.env.Now().UnixMilli()), c.system.Name, c.local, systemio.ClockOffset(c.system.Source))
+	dryRun, err := core.DryRunCommand(tx, s.DryRunConfig(nil), c.command(s.Now().UnixMilli()), c.system.Name, c.local, systemio.ClockOffset(c.system.Source))
 	if err != nil {
 		return nil, err
 	}
@@ -121,15 +102,15 @@ func (s *RecordService) preview(tx store.Tx, action adminv1.LinkAction, c *linkC
 		return nil, c.refusalError(dryRun.Result.Refusal)
 	}
 	resp := &adminv1.ChangeLinkResponse{
-		Site: string(s.env.Site), Action: action, Pact: string(c.record.Pact), System: c.system.Name, Record: c.record.Record.String(), Other: c.other,
+		Site: string(s.Site), Action: action, Pact: string(c.record.Pact), System: c.system.Name, Record: c.record.Record.String(), Other: c.other,
 		State: adminv1.ChangeState_CHANGE_STATE_PLANNED, AlreadyDone: dryRun.Result.AlreadyDone,
 	}
-	if resp.Followers, err = s.env.Followers(tx, c.record); err != nil {
+	if resp.Followers, err = s.Followers(tx, c.record); err != nil {
 		return nil, err
 	}
 	for i := range dryRun.Ops {
 		op := &dryRun.Ops[i]
-		if v, err := s.env.Keyring().Open(op); err == nil && !op.Key.Field.Reserved() {
+		if v, err := s.Keyring().Open(op); err == nil && !op.Key.Field.Reserved() {
 			resp.Changes = append(resp.Changes, &adminv1.LinkFieldChange{Field: string(op.Key.Field), Value: Value(v)})
 		}
 	}
@@ -142,7 +123,7 @@ func (s *RecordService) preview(tx store.Tx, action adminv1.LinkAction, c *linkC
 	fmt.Fprintf(hash, "%d %q %q %q %q\n", action, resp.Pact, resp.Record, resp.System, resp.Other)
 	for _, change := range resp.Changes {
 		fmt.Fprintf(hash, "%q %q %q\n", change.System, change.Field, change.Value.Text)
-		if err := s.env.NameRefs(tx, c.system.Pact, change.Field, change.Value); err != nil {
+		if err := s.NameRefs(tx, c.system.Pact, change.Field, change.Value); err != nil {
 			return nil, err
 		}
 	}
@@ -160,7 +141,7 @@ func (s *RecordService) resolveChange(ctx context.Context, req *adminv1.ChangeLi
 	if err != nil {
 		return nil, err
 	}
-	systems := slices.DeleteFunc(s.env.SystemsFor(record), func(system *System) bool { return req.System != "" && req.System != system.Name })
+	systems := slices.DeleteFunc(s.SystemsFor(record), func(system *System) bool { return req.System != "" && req.System != system.Name })
 	if len(systems) == 0 {
 		return nil, adminrpc.Invalidf("sync %s has no system %q for records of type %s here", record.Pact, req.System, record.Type)
 	}
@@ -200,13 +181,13 @@ func (s *RecordService) resolveChange(ctx context.Context, req *adminv1.ChangeLi
 // unlinked local record also refers to the record that it was linked to, so that a
 // change can be reversed with the names that made it.
 func (s *RecordService) findRecord(ctx context.Context, req *adminv1.ChangeLinkRequest, name, pactName string) (crdt.Key, error) {
-	record, notFound := s.env.FindRecord(name, pactName)
+	record, notFound := s.FindRecord(name, pactName)
 	reverses := req.Action == adminv1.LinkAction_LINK_ACTION_LINK || req.Action == adminv1.LinkAction_LINK_ACTION_UNMERGE
 	if !reverses || adminrpc.CodeOf(notFound) != CodeUnknownRecord {
 		return record, notFound
 	}
 	var former []crdt.Key
-	for _, system := range s.env.selectSystems(pactName, req.System) {
+	for _, system := range s.selectSystems(pactName, req.System) {
 		id, found, err := s.formerRecord(ctx, system, name)
 		if err != nil {
 			return record, err
@@ -225,7 +206,7 @@ func (s *RecordService) findRecord(ctx context.Context, req *adminv1.ChangeLinkR
 // works even if the local record has been deleted since.
 func (s *RecordService) formerRecord(ctx context.Context, system *System, name string) (id crdt.RecordID, found bool, err error) {
 	byKey := func(key connectors.Key) error {
-		return s.env.Store.View(func(tx store.Tx) (err error) {
+		return s.Store.View(func(tx store.Tx) (err error) {
 			id, found, err = shadow.UnlinkedFrom(tx, system.Name, key)
 			return err
 		})
@@ -251,10 +232,10 @@ func (s *RecordService) formerRecord(ctx context.Context, system *System, name s
 // readLocal reads a record from a system, given its number, key or record ID. If there
 // is none, the error has the code notFoundCode.
 func (s *RecordService) readLocal(ctx context.Context, system *System, name string, sel connectors.Selection, notFoundCode string) (*connectors.Record, error) {
-	if prefix, local := s.env.SplitName(name); prefix == system.Name {
+	if prefix, local := s.SplitName(name); prefix == system.Name {
 		name = local
 	}
-	sh, err := Read(s.env, func(tx store.Tx) (sh *shadow.Record, err error) {
+	sh, err := Read(s.Env, func(tx store.Tx) (sh *shadow.Record, err error) {
 		if id, err := crdt.ParseRecordID(name); err == nil {
 			sh, _, err = inbox.Shadow(tx, system.Name, id)
 			return sh, err
@@ -279,7 +260,7 @@ func (s *RecordService) readLocal(ctx context.Context, system *System, name stri
 	case err != nil:
 		return nil, readError(system.Name, err)
 	}
-	return rec, s.env.AuditIfUnshared(ctx, "record lookup", system.Name, rec)
+	return rec, s.AuditIfUnshared(ctx, "record lookup", system.Name, rec)
 }
 
 func readError(system string, err error) error {

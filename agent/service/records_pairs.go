@@ -29,22 +29,22 @@ func (s *RecordService) LinkPairs(ctx context.Context, req *adminv1.LinkPairsReq
 	switch {
 	case (len(req.Pairs) == 0) == (req.Field == ""):
 		return nil, adminrpc.Invalidf("either pairs or a field is required")
-	case req.Since.AsTime().After(s.env.Now()):
+	case req.Since.AsTime().After(s.Now()):
 		return nil, adminrpc.Invalidf("--since is in the future")
 	case err != nil:
 		return nil, err
 	}
-	others := lists.Without(s.env.SystemsFor(system.RecordKey(crdt.RecordID{})), func(other *System) bool {
-		isPeer := other == system || slices.Contains(s.env.Engine.Core().Systems[system.Name].Peers, other.Name)
-		return isPeer || len(system.Pact.Members) > 1 || len(system.Pact.Key) > 0 || !isPartner(req.Partner, s.env.Site, other.Name)
+	others := lists.Without(s.SystemsFor(system.RecordKey(crdt.RecordID{})), func(other *System) bool {
+		isPeer := other == system || slices.Contains(s.Engine.Core().Systems[system.Name].Peers, other.Name)
+		return isPeer || len(system.Pact.Members) > 1 || len(system.Pact.Key) > 0 || !isPartner(req.Partner, s.Site, other.Name)
 	})
-	s.env.AuditRead(ctx, "plan of links", system.Name, "all")
-	p := &planner{LinkPairsRequest: req, env: s.env, system: system, config: s.env.DryRunConfig(nil), others: others}
+	s.AuditRead(ctx, "plan of links", system.Name, "all")
+	p := &planner{LinkPairsRequest: req, env: s.Env, system: system, config: s.DryRunConfig(nil), others: others}
 	resp, err := p.plan(connectors.WithPriority(ctx, connectors.PriorityBackfill))
 	if err != nil {
 		return nil, pairingError(system.Name, req.Field, err)
 	}
-	if resp.Paused, err = Read(s.env, system.IsPaused); err != nil {
+	if resp.Paused, err = Read(s.Env, system.IsPaused); err != nil {
 		return nil, err
 	}
 	switch {
@@ -55,7 +55,7 @@ func (s *RecordService) LinkPairs(ctx context.Context, req *adminv1.LinkPairsReq
 	case req.Hash != resp.Hash:
 		resp.State = adminv1.ChangeState_CHANGE_STATE_STALE
 	default:
-		s.env.Audit(ctx, "linking pairs", req.Reason, "system", system.Name, "pairs", len(p.rows))
+		s.Audit(ctx, "linking pairs", req.Reason, "system", system.Name, "pairs", len(p.rows))
 		resp.State = adminv1.ChangeState_CHANGE_STATE_DONE
 		err = s.applyPairs(ctx, p.rows)
 	}
@@ -64,7 +64,7 @@ func (s *RecordService) LinkPairs(ctx context.Context, req *adminv1.LinkPairsReq
 
 // pairedSystem returns the system whose records are the local ones of some pairs.
 func (s *RecordService) pairedSystem(name, pact string) (*System, error) {
-	systems := slices.DeleteFunc(s.env.SystemsNamed(name), func(system *System) bool { return pact != "" && pact != string(system.Pact.Name) })
+	systems := slices.DeleteFunc(s.SystemsNamed(name), func(system *System) bool { return pact != "" && pact != string(system.Pact.Name) })
 	if len(systems) != 1 {
 		return nil, adminrpc.Invalidf("%d systems of this agent match", len(systems)).WithHint("name one with --system")
 	}
@@ -78,10 +78,10 @@ func (s *RecordService) ListPairs(ctx context.Context, req *adminv1.ListPairsReq
 	if err != nil {
 		return nil, err
 	}
-	s.env.AuditRead(ctx, "list of links", system.Name, "all")
+	s.AuditRead(ctx, "list of links", system.Name, "all")
 	resp := &adminv1.ListPairsResponse{}
-	return resp, s.env.Store.View(func(tx store.Tx) error {
-		keys := txn.Keys(s.env.view(tx))
+	return resp, s.Store.View(func(tx store.Tx) error {
+		keys := txn.Keys(s.view(tx))
 		return shadow.ActiveKeys(tx, system.Name, "", func(key connectors.Key) error {
 			sh, err := LinkedShadow(tx, system.Name, key)
 			if err != nil || sh == nil {
@@ -94,7 +94,7 @@ func (s *RecordService) ListPairs(ctx context.Context, req *adminv1.ListPairsReq
 			pair := &adminv1.LinkPair{Local: cmp.Or(sh.Number, string(key)), Follows: sh.IsFollower()}
 			for _, n := range numbers {
 				other, _, err := inbox.Shadow(tx, n.System, sh.Shared())
-				switch own := n.Site == s.env.Site; {
+				switch own := n.Site == s.Site; {
 				case err != nil:
 					return err
 				case pair.Follows && shadow.SystemName(n.Site, n.System) != sh.Follows.System:
@@ -122,7 +122,7 @@ func (s *RecordService) applyPairs(ctx context.Context, rows []pairingRow) error
 		if row.Command.Key == "" || row.AlreadyDone {
 			continue
 		}
-		result, err := s.env.Command(func(now int64) event.Event {
+		result, err := s.Command(func(now int64) event.Event {
 			if row.Code != "" {
 				return event.ExcludeCommand{NowMillis: now, System: row.Command.System, Key: row.Command.Key, Record: row.Command.Record}
 			}

@@ -40,12 +40,12 @@ func (s *RecordService) CheckRecord(ctx context.Context, req *adminv1.CheckRecor
 	if err != nil {
 		return nil, err
 	}
-	link, _ := notes.LinkOf(s.env.Site, reports.Number{System: system.Name, Number: numberOf(rec), URL: rec.URL})
+	link, _ := notes.LinkOf(s.Site, reports.Number{System: system.Name, Number: numberOf(rec), URL: rec.URL})
 	resp := &adminv1.CheckRecordResponse{Result: result, Url: link.URL}
 	if sh != nil {
 		resp.LinkedTo = sh.Shared().String()
 	}
-	return resp, s.env.Store.View(func(tx store.Tx) error {
+	return resp, s.Store.View(func(tx store.Tx) error {
 		former, unlinked, err := shadow.UnlinkedFrom(tx, system.Name, rec.Key)
 		if err != nil {
 			return err
@@ -56,24 +56,24 @@ func (s *RecordService) CheckRecord(ctx context.Context, req *adminv1.CheckRecor
 		if err := s.addHoldsAndCopies(tx, system, rec.Key, result); err != nil {
 			return err
 		}
-		return GuardUnshared(ctx, s.env, tx, result.Holds...)
+		return GuardUnshared(ctx, s.Env, tx, result.Holds...)
 	})
 }
 
 // check returns the response for a record that has not been synced, and its shadow if it is linked.
 func (s *RecordService) check(system *System, rec *connectors.Record, shareErased bool) (*adminv1.SyncRecordResponse, *shadow.Record, error) {
-	b := s.agent.BindingWithSchema(system.Name)
+	b := system.adaptedBinding()
 	resp := &adminv1.SyncRecordResponse{
 		Pact: string(system.Pact.Name), BindingFile: b.File(), State: adminv1.SyncRecordResponse_STATE_NOT_SHARED,
 		LocalRecord: &adminv1.LocalRecord{System: system.Name, Key: string(rec.Key), Number: rec.Number},
 	}
-	sh, err := Read(s.env, func(tx store.Tx) (*shadow.Record, error) {
+	sh, err := Read(s.Env, func(tx store.Tx) (*shadow.Record, error) {
 		sh, err := LinkedShadow(tx, system.Name, rec.Key)
 		if err != nil {
 			return nil, err
 		}
 		if sh == nil && !shareErased {
-			if erased, err := erasure.IsCopy(tx, s.env.Engine.Core(), system.Name, rec); err != nil || erased {
+			if erased, err := erasure.IsCopy(tx, s.Engine.Core(), system.Name, rec); err != nil || erased {
 				resp.Cause = adminv1.SyncRecordResponse_CAUSE_ERASED
 				return nil, err
 			}
@@ -104,24 +104,24 @@ func (s *RecordService) syncLocal(ctx context.Context, system *System, rec *conn
 	if resp.Cause != adminv1.SyncRecordResponse_CAUSE_UNSPECIFIED {
 		return resp, nil // no request is stored, so that the record is not shared unexpectedly later
 	}
-	if _, err := s.env.Command(func(now int64) event.Event {
+	if _, err := s.Command(func(now int64) event.Event {
 		return event.SyncRequested{NowMillis: now, System: system.Name, Key: rec.Key, ShareErased: req.ShareErased}
 	}); err != nil {
 		return nil, err
 	}
-	s.env.Audit(ctx, "record sync requested", req.Reason, "system", system.Name, "key", string(rec.Key))
+	s.Audit(ctx, "record sync requested", req.Reason, "system", system.Name, "key", string(rec.Key))
 	if req.ShareErased && before == nil {
-		s.env.Audit(ctx, "sharing of an erased record allowed", req.Reason, "system", system.Name)
+		s.Audit(ctx, "sharing of an erased record allowed", req.Reason, "system", system.Name)
 	}
 	if before != nil {
-		if err := s.agent.RefreshNotes(system.Name, before.ID); err != nil {
+		if err := system.Notes.Refresh(before.ID); err != nil {
 			return nil, err
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, req.Wait.AsDuration())
 	defer cancel()
 	for {
-		if err := s.env.Store.View(func(tx store.Tx) error { return s.setProgress(tx, system, rec.Key, resp) }); err != nil {
+		if err := s.Store.View(func(tx store.Tx) error { return s.setProgress(tx, system, rec.Key, resp) }); err != nil {
 			return nil, err
 		}
 		if resp.State != adminv1.SyncRecordResponse_STATE_PENDING || !retry.Sleep(ctx, syncCheckInterval) {
@@ -131,24 +131,24 @@ func (s *RecordService) syncLocal(ctx context.Context, system *System, rec *conn
 	if resp.State == adminv1.SyncRecordResponse_STATE_SHARED && before != nil && !before.State().IsPaused() {
 		resp.State = adminv1.SyncRecordResponse_STATE_REFRESHED
 	}
-	return resp, s.env.Store.View(func(tx store.Tx) error { return s.addHoldsAndCopies(tx, system, rec.Key, resp) })
+	return resp, s.Store.View(func(tx store.Tx) error { return s.addHoldsAndCopies(tx, system, rec.Key, resp) })
 }
 
 // readToSync reads the local record that a request names.
 func (s *RecordService) readToSync(ctx context.Context, req *adminv1.SyncRecordRequest) (*System, *connectors.Record, error) {
-	prefix, _ := s.env.SplitName(req.Record)
-	shared, notShared := s.env.FindRecord(req.Record, "")
-	systems := s.env.Systems
-	if notShared == nil && req.System+prefix == "" && len(s.env.Pacts) == 1 {
-		systems = s.env.SystemsFor(shared)
+	prefix, _ := s.SplitName(req.Record)
+	shared, notShared := s.FindRecord(req.Record, "")
+	systems := s.Systems
+	if notShared == nil && req.System+prefix == "" && len(s.Pacts) == 1 {
+		systems = s.SystemsFor(shared)
 	}
 	system, err := systemToSync(systems, cmp.Or(req.System, prefix))
 	if err != nil {
 		return nil, nil, err
 	}
-	rec, err := s.readLocal(ctx, system, req.Record, system.Binding().Selection(), CodeUnknownRecord)
+	rec, err := s.readLocal(ctx, system, req.Record, system.Binding.Selection(), CodeUnknownRecord)
 	if notShared == nil && adminrpc.CodeOf(err) == CodeUnknownRecord && shared == system.RecordKey(shared.Record) { // a natural key
-		rec, err = s.readLocal(ctx, system, shared.Record.String(), system.Binding().Selection(), CodeUnknownRecord)
+		rec, err = s.readLocal(ctx, system, shared.Record.String(), system.Binding.Selection(), CodeUnknownRecord)
 	}
 	return system, rec, err
 }
@@ -197,7 +197,7 @@ func setObstacle(tx store.Tx, system *System, b *binding.Binding, rec *connector
 // setProgress sets the state and the cause of resp.
 func (s *RecordService) setProgress(tx store.Tx, system *System, key connectors.Key, resp *adminv1.SyncRecordResponse) error {
 	// A file that waits for its comment does not keep the record from being shared.
-	reading, err := waits.ReadPendingBy(tx, system.Name, key, s.env.Now().Add(time.Minute).UnixMilli())
+	reading, err := waits.ReadPendingBy(tx, system.Name, key, s.Now().Add(time.Minute).UnixMilli())
 	if err != nil {
 		return err
 	}
@@ -217,7 +217,7 @@ func (s *RecordService) setProgress(tx store.Tx, system *System, key connectors.
 	}
 	const pending, notShared = adminv1.SyncRecordResponse_STATE_PENDING, adminv1.SyncRecordResponse_STATE_NOT_SHARED
 	switch {
-	case (reading || len(unsent) > 0) && !s.agent.HubConnected(system.Pact.Name):
+	case (reading || len(unsent) > 0) && !s.Hubs.IsConnected(system.Pact.Name):
 		resp.State, resp.Cause = pending, adminv1.SyncRecordResponse_CAUSE_HUB_UNREACHABLE
 	case reading || writing || len(unsent) > 0:
 		resp.State, resp.Cause = pending, adminv1.SyncRecordResponse_CAUSE_IN_PROGRESS
@@ -238,7 +238,7 @@ func (s *RecordService) addHoldsAndCopies(tx store.Tx, system *System, key conne
 		if h.Key != key || h.Quiet && !h.Outgoing {
 			return nil
 		}
-		hold, err := describeHold(s.env, tx, &h)
+		hold, err := s.describeHold(tx, &h)
 		resp.Holds = append(resp.Holds, hold)
 		return err
 	})
@@ -249,10 +249,10 @@ func (s *RecordService) addHoldsAndCopies(tx store.Tx, system *System, key conne
 	if err != nil || sh == nil {
 		return err
 	}
-	numbers, err := reports.NumbersOf(tx, s.env.Keyring(), system.RecordKey(sh.Shared()))
+	numbers, err := reports.NumbersOf(tx, s.Keyring(), system.RecordKey(sh.Shared()))
 	for _, n := range numbers {
 		// LinkOf validates the number and the URL, which come from another site.
-		if link, ok := notes.LinkOf(s.env.Site, n); ok && (n.Site != s.env.Site || n.System != system.Name) {
+		if link, ok := notes.LinkOf(s.Site, n); ok && (n.Site != s.Site || n.System != system.Name) {
 			resp.Copies = append(resp.Copies, &adminv1.RecordCopy{Site: string(n.Site), System: n.System, Number: link.Number, Url: link.URL})
 		}
 	}

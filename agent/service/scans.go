@@ -10,25 +10,15 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// ScanHubs is the agent's connection to the hub of each pact. See uplink.Loop.
-type ScanHubs interface {
-	RunBetweenSessions(ctx context.Context, name crdt.Pact, do func() error) error
-	IsConnected(name crdt.Pact) bool
-}
-
 // ScanService implements adminv1.ScanServiceHandler. Its kinds and states have the numbers of the stored ones.
 type ScanService struct {
-	Env   *Env
-	Hubs  ScanHubs
+	*Env
 	Plans *BindingService
-	// Stopped lists the systems that are configured but do not run.
-	Stopped []*adminv1.SystemStatus
 	// Uncompared returns skipped verifications for the tables and columns of databases that are not synced.
 	Uncompared func(ctx context.Context, name string) []*adminv1.Scan
 }
@@ -69,7 +59,7 @@ func (s *ScanService) ListScans(ctx context.Context, req *adminv1.ListScansReque
 }
 
 func (s *ScanService) systemsNamed(name string) ([]*System, error) {
-	systems := s.Env.SystemsNamed(name)
+	systems := s.SystemsNamed(name)
 	if len(systems) == 0 && name != "" {
 		return nil, UnknownName("system or pact", name)
 	}
@@ -81,7 +71,7 @@ func (s *ScanService) scansOf(systems []*System, kind adminv1.Scan_Kind, id stri
 	all, err := Read(s.Env, func(tx store.Tx) (all []*adminv1.Scan, err error) {
 		for _, system := range systems {
 			for _, slot := range slotsOf(kind) {
-				one, err := describeScan(s.Env, tx, system, slot)
+				one, err := s.describeScan(tx, system, slot)
 				if err != nil {
 					return nil, err
 				}
@@ -104,23 +94,23 @@ func scanID(system string, id model.ScanID) string {
 }
 
 // latestScan returns the scan in a slot of a system, which is zero if there has been none.
-func latestScan(env *Env, system string, slot model.ScanSlot) (scan.Scan, error) {
-	return Read(env, func(tx store.Tx) (scan.Scan, error) {
+func (e *Env) latestScan(system string, slot model.ScanSlot) (scan.Scan, error) {
+	return Read(e, func(tx store.Tx) (scan.Scan, error) {
 		latest, _, err := scan.Get(tx, system, slot)
 		return latest, err
 	})
 }
 
 // describeScan returns the latest scan in a slot of a system, or nil if there has been none.
-func describeScan(env *Env, tx store.Tx, system *System, slot model.ScanSlot) (*adminv1.Scan, error) {
+func (e *Env) describeScan(tx store.Tx, system *System, slot model.ScanSlot) (*adminv1.Scan, error) {
 	from, ok, err := scan.Get(tx, system.Name, slot)
 	if err != nil || !ok {
 		return nil, err
 	}
-	code, until := from.Wait(env.Now().UnixMilli())
+	code, until := from.Wait(e.Now().UnixMilli())
 	out := &adminv1.Scan{
 		Id:   scanID(system.Name, model.ScanID{Slot: slot, StartedMillis: from.StartedMillis}),
-		Site: string(env.Site), System: system.Name, Pact: string(system.Pact.Name), Kind: adminv1.Scan_Kind(from.Kind), State: adminv1.Scan_State(from.State),
+		Site: string(e.Site), System: system.Name, Pact: string(system.Pact.Name), Kind: adminv1.Scan_Kind(from.Kind), State: adminv1.Scan_State(from.State),
 		DryRun: from.DryRun, Since: Time(from.SinceMillis), Filter: from.Filter, Sample: uint32(from.Sample), Rate: uint32(from.Rate), By: from.By,
 		Started: Time(from.StartedMillis), WaitCode: code, WaitUntil: Time(until), ErrorCode: from.ErrorCode, ErrorMessage: from.ErrorMessage,
 	}
@@ -129,7 +119,7 @@ func describeScan(env *Env, tx store.Tx, system *System, slot model.ScanSlot) (*
 	}
 	switch slot {
 	case model.JobSlot:
-		err = describeJob(env, tx, system, from, out)
+		err = e.describeJob(tx, system, from, out)
 	case model.VerifySlot:
 		err = describeVerification(tx, system, from, out)
 	default:
@@ -163,15 +153,15 @@ func (s *ScanService) StartScan(ctx context.Context, req *adminv1.StartScanReque
 // start starts the scan of a request in one system. e has the settings that depend on the system.
 func (s *ScanService) start(ctx context.Context, req *adminv1.StartScanRequest, e event.StartScanCommand) error {
 	e.Kind, e.By, e.SinceMillis, e.Rate = model.ScanKind(req.Kind), Operator(ctx), Millis(req.Since), uint64(req.Rate)
-	return scanCommand(s.Env, e.System, func(now int64) event.Event {
+	return s.scanCommand(e.System, func(now int64) event.Event {
 		e.NowMillis = now
 		return e
 	})
 }
 
 // scanCommand sends a command about a scan of a system, and returns a refusal as an error.
-func scanCommand(env *Env, system string, build func(nowMillis int64) event.Event) error {
-	result, err := env.Command(build)
+func (e *Env) scanCommand(system string, build func(nowMillis int64) event.Event) error {
+	result, err := e.Command(build)
 	if err != nil || result.Refusal.Code == "" {
 		return err
 	}
@@ -205,7 +195,7 @@ func (s *ScanService) SetScanState(ctx context.Context, req *adminv1.SetScanStat
 		return nil, adminrpc.Invalidf("name a kind or an ID")
 	}
 	oneJob := req.Id == "" && slotsOf(req.Kind)[0] == model.JobSlot
-	if oneJob && s.Env.System(req.Name) == nil {
+	if oneJob && s.System(req.Name) == nil {
 		return nil, notFound("system", req.Name)
 	}
 	systems, err := s.systemsNamed(req.Name)
@@ -224,15 +214,15 @@ func (s *ScanService) SetScanState(ctx context.Context, req *adminv1.SetScanStat
 	resp := &adminv1.SetScanStateResponse{}
 	for _, one := range selected {
 		slot := slotsOf(one.Kind)[0]
-		err := scanCommand(s.Env, one.System, func(now int64) event.Event {
+		err := s.scanCommand(one.System, func(now int64) event.Event {
 			return event.SetScanStateCommand{NowMillis: now, System: one.System, Slot: slot, State: model.ScanState(req.State)}
 		})
 		if err != nil {
 			return nil, err
 		}
 		noun := map[model.ScanSlot]string{model.JobSlot: "job", model.VerifySlot: "verification", model.PlanSlot: "plan"}[slot]
-		s.Env.Audit(ctx, noun+" "+action, req.Reason, "system", one.System)
-		now, err := s.scansOf([]*System{s.Env.System(one.System)}, one.Kind, "")
+		s.Audit(ctx, noun+" "+action, req.Reason, "system", one.System)
+		now, err := s.scansOf([]*System{s.System(one.System)}, one.Kind, "")
 		if err != nil {
 			return nil, err
 		}

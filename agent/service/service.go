@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -17,6 +18,10 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/driver/engine"
+	"github.com/entente-sync/entente/agent/driver/notes"
+	"github.com/entente-sync/entente/agent/driver/systemio"
+	"github.com/entente-sync/entente/agent/health"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -39,7 +44,10 @@ type Env struct {
 	Pacts   []*pact.Pact
 	Systems []*System
 	Store   store.Store
-	Engine  Engine
+	Engine  *engine.Engine
+	Hubs    Hubs
+	// Stopped lists the systems that are configured but do not run.
+	Stopped []*adminv1.SystemStatus
 	// DryRunConfig returns a private copy of the core's configuration. A candidate that
 	// is not nil replaces the active binding of its system.
 	DryRunConfig func(candidate *binding.Binding) *model.Config
@@ -50,12 +58,6 @@ type Env struct {
 	Problems func() []*adminv1.Problem
 }
 
-// Engine runs the agent's core. It is implemented by engine.Engine.
-type Engine interface {
-	StepWithEffects(build func(nowMillis int64) event.Event) ([]effect.Effect, error)
-	Core() *model.Config
-}
-
 // System is one of the agent's systems.
 type System struct {
 	Name, Connection string
@@ -64,12 +66,49 @@ type System struct {
 	// Source reads the system, or its mirror if the system is write-only.
 	Source       connectors.Source
 	Capabilities func() connectors.Capabilities
-	// Binding returns the active binding.
-	Binding func() *binding.Binding
+	// Binding is the active binding. A change of it replaces the agent.
+	Binding *binding.Binding
 	// Neighbors names the systems that bind the same records, by the same keys, to other pacts. They may not be running.
 	Neighbors []string
 	// AwaitStart means that the system is paused until its setup is finished.
 	AwaitStart bool
+	// Schema holds nil until the schema is loaded.
+	Schema atomic.Pointer[connectors.Schema]
+
+	Gate     *systemio.AuthGate
+	Poller   *systemio.Poller
+	Failures *systemio.Failures
+	Reach    *systemio.Reachability
+	Streak   *systemio.Streak
+	Lag      *health.Lag
+	Notes    *notes.Writer // nil for a read-only or write-only system
+	// Poll and IdlePoll are the shortest and the longest interval between polls.
+	Poll, IdlePoll time.Duration
+	// Sent and Written count the outgoing changes and the writes since the agent started.
+	Sent, Written atomic.Uint64
+	// LastSentMillis and LastWriteMillis are when a change was last captured, and a write last confirmed, or 0.
+	LastSentMillis, LastWriteMillis atomic.Int64
+	// Hidden holds health.System.Hidden, or nil.
+	Hidden atomic.Pointer[error]
+	// Warnings holds SystemStatus.warnings, or nil.
+	Warnings atomic.Pointer[[]string]
+
+	waits waitWatch
+}
+
+// WithSchema adapts b to the system's schema. If that is not loaded yet, it returns b and nil.
+func (s *System) WithSchema(b *binding.Binding) (*binding.Binding, *connectors.Schema) {
+	schema := s.Schema.Load()
+	if schema == nil {
+		return b, nil
+	}
+	return b.ForSystem(*schema, s.Capabilities()), schema
+}
+
+// adaptedBinding returns the active binding, adapted to the system's schema.
+func (s *System) adaptedBinding() *binding.Binding {
+	b, _ := s.WithSchema(s.Binding)
+	return b
 }
 
 // RecordKey returns the key of a record in the system's pact.
@@ -116,7 +155,7 @@ func (e *Env) view(tx store.Tx) *txn.Txn { return txn.New(tx, e.Engine.Core(), 0
 
 // Bindings returns the active binding of each system.
 func (e *Env) Bindings() []*binding.Binding {
-	return lists.Map(e.Systems, func(s *System) *binding.Binding { return s.Binding() })
+	return lists.Map(e.Systems, func(s *System) *binding.Binding { return s.Binding })
 }
 
 // System returns the system with the given name, or nil.
@@ -146,7 +185,7 @@ func (e *Env) SystemsFor(key crdt.Key) []*System {
 // An empty name selects all systems.
 func (e *Env) SystemsNamed(name string) []*System {
 	return lists.Without(e.Systems, func(s *System) bool {
-		return name != "" && name != s.Name && name != s.Binding().Name() && name != string(s.Pact.Name)
+		return name != "" && name != s.Name && name != s.Binding.Name() && name != string(s.Pact.Name)
 	})
 }
 

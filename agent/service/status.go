@@ -3,7 +3,6 @@ package service
 import (
 	"context"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -18,9 +17,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/driver/notes"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/driver/uplink"
+	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/agent/health"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -38,30 +37,16 @@ const maxAmbiguousWrites = 20
 // StatusService implements adminv1.AgentServiceHandler and adminv1.ActivityServiceHandler. Fields are
 // required unless noted.
 type StatusService struct {
-	Env        *Env
+	*Env
 	Software   string
 	ConfigFile string // may be empty
-	Engine     interface {
-		Failed() bool
-		Progress() (steps uint64, stuck time.Duration)
-	}
-	// Hubs starts with the first hub.
-	Hubs     []HubState
-	Webhooks interface {
-		Status(connection string) *adminv1.WebhookStatus
-	}
-	Presence interface {
-		Partners(crdt.Pact) []uplink.Partner
-	}
-	Summaries *Summaries
-	Activity  *health.Activity
-	// CertificateExpiry, if not nil, is like spec.Config.FirstExpiry.
+	Webhooks   *webhook.Service
+	Summaries  *Summaries
+	Activity   *health.Activity
+	// CertificateExpiry is spec.Config.FirstExpiry.
 	CertificateExpiry func() (agent, root time.Time, lifetime time.Duration)
 	Connections       []ConnectionState
-	Systems           []*SystemState
 	ResumedAll        func() // see spec.Hooks
-	// StoppedSystems is AgentStatus.StoppedSystems.
-	StoppedSystems []*adminv1.SystemStatus
 	// Reports returns health.Facts.Reports.
 	Reports func() []*adminv1.Problem
 	Health  *health.Tracker
@@ -71,42 +56,11 @@ type StatusService struct {
 	holds holdSummary
 }
 
-// HubState is the runtime state of one of the agent's hubs.
-type HubState struct {
-	Name   string // "" for the first
-	Pacts  []crdt.Pact
-	Uplink *uplink.Loop
-}
-
 // ConnectionState is the runtime state of an account that at least one system uses.
 type ConnectionState struct {
 	Name  string
 	Gate  *systemio.AuthGate
 	Quota connectors.QuotaReporter // may be nil
-}
-
-// SystemState is the runtime state of a system.
-type SystemState struct {
-	*System
-	Gate     *systemio.AuthGate
-	Poller   *systemio.Poller
-	Failures *systemio.Failures
-	Reach    *systemio.Reachability
-	Streak   *systemio.Streak
-	Lag      *health.Lag
-	Notes    *notes.Writer // nil for a read-only or write-only system
-	// Poll and IdlePoll are the shortest and the longest interval between polls.
-	Poll, IdlePoll time.Duration
-	// Sent and Written count the outgoing changes and the writes since the agent started.
-	Sent, Written atomic.Uint64
-	// LastSentMillis and LastWriteMillis are when a change was last captured, and a write last confirmed, or 0.
-	LastSentMillis, LastWriteMillis atomic.Int64
-	// Hidden holds health.System.Hidden, or nil.
-	Hidden atomic.Pointer[error]
-	// Warnings holds SystemStatus.warnings, or nil.
-	Warnings atomic.Pointer[[]string]
-
-	waits waitWatch
 }
 
 // GetAgentStatus returns the state of the agent.
@@ -119,23 +73,21 @@ func (s *StatusService) GetAgentStatus(context.Context, *adminv1.GetAgentStatusR
 func (s *StatusService) Status() (*adminv1.AgentStatus, error) {
 	reports := s.Reports()
 	status := &adminv1.AgentStatus{
-		Site: string(s.Env.Site), Agent: string(s.Env.Agent), Software: s.Software, ConfigFile: s.ConfigFile,
-		StoppedSystems: s.StoppedSystems, Hub: s.Hubs[0].status(),
+		Site: string(s.Site), Agent: string(s.Agent), Software: s.Software, ConfigFile: s.ConfigFile,
+		StoppedSystems: s.Stopped, Hub: s.Hubs[0].status(),
 	}
-	status.FurtherHubs = lists.Map(s.Hubs[1:], HubState.status)
-	if s.CertificateExpiry != nil {
-		agent, root, _ := s.CertificateExpiry()
-		status.CertificateExpires, status.RootExpires = optionalTime(agent), optionalTime(root)
-	}
+	status.FurtherHubs = lists.Map(s.Hubs[1:], (*Hub).status)
+	agent, root, _ := s.CertificateExpiry()
+	status.CertificateExpires, status.RootExpires = optionalTime(agent), optionalTime(root)
 	steps, _ := s.Engine.Progress()
 	status.Steps = s.EarlierSteps + steps
 	status.Connections = lists.Map(s.Connections, s.connectionStatus)
-	return status, s.Env.Store.View(func(tx store.Tx) (err error) {
+	return status, s.Store.View(func(tx store.Tx) (err error) {
 		if status.Incarnation, err = txn.Incarnation(tx); err != nil {
 			return err
 		}
-		for _, p := range s.Env.Pacts {
-			hub := s.hubOf(p.Name)
+		for _, p := range s.Pacts {
+			hub := s.Hubs.Of(p.Name)
 			one, err := s.pactStatus(tx, p, hub.Uplink.Status().Pacts[p.Name])
 			if err != nil {
 				return err
@@ -180,7 +132,7 @@ func (s *StatusService) Status() (*adminv1.AgentStatus, error) {
 	})
 }
 
-func (h HubState) status() *adminv1.UplinkStatus {
+func (h *Hub) status() *adminv1.UplinkStatus {
 	up := h.Uplink.Status()
 	status := &adminv1.UplinkStatus{
 		Name: h.Name, Connected: up.Connected, Address: up.Address, Path: up.Path, Id: up.Hub, Error: up.Problem,
@@ -190,10 +142,6 @@ func (h HubState) status() *adminv1.UplinkStatus {
 		status.Epoch = up.Epoch.String()
 	}
 	return status
-}
-
-func (s *StatusService) hubOf(name crdt.Pact) HubState {
-	return s.Hubs[max(0, slices.IndexFunc(s.Hubs, func(h HubState) bool { return slices.Contains(h.Pacts, name) }))]
 }
 
 func (s *StatusService) connectionStatus(c ConnectionState) *adminv1.ConnectionStatus {
@@ -222,7 +170,7 @@ func (s *StatusService) pactStatus(tx store.Tx, p *pact.Pact, up uplink.PactStat
 	if err != nil {
 		return nil, err
 	}
-	pendingHeads, err := reports.CountPending(tx, s.Env.Engine.Core(), p)
+	pendingHeads, err := reports.CountPending(tx, s.Engine.Core(), p)
 	if err != nil {
 		return nil, err
 	}
@@ -233,7 +181,7 @@ func (s *StatusService) pactStatus(tx store.Tx, p *pact.Pact, up uplink.PactStat
 	oldest = slices.DeleteFunc(oldest, func(e outbox.Entry) bool { return e.Op.Key.IsHead() })
 	var waited time.Duration
 	if len(oldest) > 0 { // the time of the edit would mislead: a backfill sends edits that are years old
-		waited = max(s.Env.Now().Sub(time.UnixMilli(oldest[0].SinceMillis)), 0)
+		waited = max(s.Now().Sub(time.UnixMilli(oldest[0].SinceMillis)), 0)
 	}
 	announced, err := s.partnerPauses(tx, p)
 	if err != nil {
@@ -250,7 +198,7 @@ func (s *StatusService) pactStatus(tx store.Tx, p *pact.Pact, up uplink.PactStat
 	return status, s.addHeads(tx, p, status)
 }
 
-func (s *StatusService) systemStatus(tx store.Tx, system *SystemState) (*adminv1.SystemStatus, error) {
+func (s *StatusService) systemStatus(tx store.Tx, system *System) (*adminv1.SystemStatus, error) {
 	counts, err := core.StatusOf(tx, system.Name)
 	if err != nil {
 		return nil, err
@@ -270,7 +218,7 @@ func (s *StatusService) systemStatus(tx store.Tx, system *SystemState) (*adminv1
 		status.LastFailure = &adminv1.CallFailure{At: timestamppb.New(f.At), Code: "system." + string(f.Fault.Class), Message: f.Fault.Message}
 	}
 	status.WritesFailing = system.Streak.Failure() != nil
-	b := system.Binding()
+	b := system.Binding
 	sent, received := binding.Directions(b)
 	status.SentFields, status.ReceivedFields = uint32(len(sent)), uint32(len(received))
 	if warnings := system.Warnings.Load(); warnings != nil {
@@ -282,7 +230,7 @@ func (s *StatusService) systemStatus(tx store.Tx, system *SystemState) (*adminv1
 			status.MissingFields = append(status.MissingFields, name)
 		}
 	}
-	writes, err := intents.WaitingWrites(tx, s.Env.Engine.Core(), system.Name)
+	writes, err := intents.WaitingWrites(tx, s.Engine.Core(), system.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -300,7 +248,7 @@ func (s *StatusService) systemStatus(tx store.Tx, system *SystemState) (*adminv1
 			status.ActiveBrakes = append(status.ActiveBrakes, string(kind))
 		}
 	}
-	if status.Pause, err = s.pauseOf(tx, system.System); err != nil {
+	if status.Pause, err = s.pauseOf(tx, system); err != nil {
 		return nil, err
 	}
 	if status.Pause == nil {
@@ -325,7 +273,7 @@ func jobProgress(tx store.Tx, system string, paused bool) (*adminv1.JobProgress,
 
 // PollSystems retries rejected credentials and polls every system now.
 func (s *StatusService) PollSystems(ctx context.Context, _ *adminv1.PollSystemsRequest) (*adminv1.PollSystemsResponse, error) {
-	s.Env.Audit(ctx, "poll requested", "")
+	s.Audit(ctx, "poll requested", "")
 	for _, c := range s.Connections {
 		c.Gate.ProbeNow()
 	}

@@ -10,7 +10,7 @@ import (
 
 // GetActivity returns the hourly counts of each running system.
 func (s *StatusService) GetActivity(context.Context, *adminv1.GetActivityRequest) (*adminv1.GetActivityResponse, error) {
-	resp, now := &adminv1.GetActivityResponse{}, s.Env.Now()
+	resp, now := &adminv1.GetActivityResponse{}, s.Now()
 	for _, system := range s.Systems {
 		hours, last := s.Activity.Recent(system.Name, now)
 		one := &adminv1.SystemActivity{System: system.Name, Pact: string(system.Pact.Name), LastChange: optionalTime(last)}

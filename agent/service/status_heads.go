@@ -12,7 +12,7 @@ import (
 
 // addHeads adds the results of the checks of the hub, and the partners' summaries, to the status of a pact.
 func (s *StatusService) addHeads(tx store.Tx, p *pact.Pact, status *adminv1.PactStatus) error {
-	checks, err := reports.HeadStatusOf(tx, s.Env.Engine.Core(), p)
+	checks, err := reports.HeadStatusOf(tx, s.Engine.Core(), p)
 	if err != nil {
 		return err
 	}

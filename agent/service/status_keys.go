@@ -24,7 +24,7 @@ func (s *StatusService) keyWait(tx store.Tx, name crdt.Pact) (*adminv1.Problem, 
 		Code: admin.CodeKeyMissing, Subject: string(name), Pacts: []string{string(name)},
 		Remedy: "Check that the other members are online.", Command: []string{"pact", "show", string(name)},
 	}
-	if !s.Env.Keyring().HasCurrentKeys(name) {
+	if !s.Keyring().HasCurrentKeys(name) {
 		p.Message = fmt.Sprintf("sync %s: Entente has no current encryption key, so nothing syncs until one arrives", name)
 		return p, nil
 	}
@@ -34,7 +34,7 @@ func (s *StatusService) keyWait(tx store.Tx, name crdt.Pact) (*adminv1.Problem, 
 	}
 	for _, w := range waits {
 		since := time.UnixMilli(w.SinceMillis)
-		age := s.Env.Now().Sub(since).Round(time.Second)
+		age := s.Now().Sub(since).Round(time.Second)
 		if age < feed.KeyGrace {
 			continue
 		}
@@ -48,12 +48,12 @@ func (s *StatusService) keyWait(tx store.Tx, name crdt.Pact) (*adminv1.Problem, 
 			p.Remedy = "Ask that partner whether its sync is running."
 			return p, nil
 		}
-		if !s.Env.Keyring().LacksKey(&r.Op) {
+		if !s.Keyring().LacksKey(&r.Op) {
 			continue // the key has just arrived, or this site is no longer a reader
 		}
 		counts, err := inbox.CountKeyWaits(tx, name)
 		p.Message = fmt.Sprintf("sync %s: %d received values are applied once their encryption keys arrive; field %s of record %s, by %s, has waited for %s",
-			name, counts.All, s.Env.Pact(name).FieldOf(w.Register), w.Register.Record, r.Op.Author.Site, age)
+			name, counts.All, s.Pact(name).FieldOf(w.Register), w.Register.Record, r.Op.Author.Site, age)
 		p.Remedy = "Check that the other members are online, or edit the field again."
 		return p, err
 	}

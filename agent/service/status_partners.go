@@ -11,7 +11,7 @@ import (
 )
 
 func (s *StatusService) partners(pact crdt.Pact) (all []*adminv1.PartnerStatus) {
-	for _, p := range s.Presence.Partners(pact) {
+	for _, p := range s.Hubs.Of(pact).Presence.Partners(pact) {
 		all = append(all, &adminv1.PartnerStatus{
 			Site: string(p.Site), Connected: p.Connected, Syncing: p.Syncing,
 			LastSeen: optionalTime(p.LastSeen), LastSyncing: optionalTime(p.LastSyncing),
@@ -34,16 +34,16 @@ func (s *StatusService) Syncing(up uplink.Status) map[crdt.Pact]bool {
 		if p.Refused != "" {
 			continue
 		}
-		syncing[name] = healthy && len(s.Env.SystemsOf(name)) > 0 &&
+		syncing[name] = healthy && len(s.SystemsOf(name)) > 0 &&
 			!lists.ContainsBy(pauses, (*adminv1.Pause).GetPact, string(name)) &&
-			!lists.ContainsBy(s.StoppedSystems, (*adminv1.SystemStatus).GetPact, string(name)) &&
-			!slices.ContainsFunc(s.Systems, func(system *SystemState) bool { return system.Pact.Name == name && system.Fault() != 0 })
+			!lists.ContainsBy(s.Stopped, (*adminv1.SystemStatus).GetPact, string(name)) &&
+			!slices.ContainsFunc(s.Systems, func(system *System) bool { return system.Pact.Name == name && system.Fault() != 0 })
 	}
 	return syncing
 }
 
 // Fault returns why the calls to the system fail, or zero.
-func (s *SystemState) Fault() reports.Reason {
+func (s *System) Fault() reports.Reason {
 	if !s.Reach.Up() || s.Gate.Failure() != nil || s.Poller.ListFailure() != nil {
 		return reports.ReasonSystemDown
 	}

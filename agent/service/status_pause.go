@@ -24,7 +24,7 @@ func (s *StatusService) PauseSystems(ctx context.Context, req *adminv1.PauseSyst
 	if len(req.Notice) > maxNoticeBytes {
 		return nil, adminrpc.Invalidf("the notice is %d bytes long and the limit is %d", len(req.Notice), maxNoticeBytes)
 	}
-	if req.Until != nil && !req.Until.AsTime().After(s.Env.Now()) {
+	if req.Until != nil && !req.Until.AsTime().After(s.Now()) {
 		return nil, adminrpc.Invalidf("the end of the pause is in the past")
 	}
 	all, err := s.sendToSystems(ctx, req.Name, "system paused", req.Reason, func(now int64, system string) event.Event {
@@ -51,7 +51,7 @@ func (s *StatusService) ResumeSystems(ctx context.Context, req *adminv1.ResumeSy
 
 // sendToSystems sends a command for each named system, and returns the pauses afterward.
 func (s *StatusService) sendToSystems(ctx context.Context, name, action, reason string, build func(nowMillis int64, system string) event.Event) ([]*adminv1.Pause, error) {
-	systems := s.Env.SystemsNamed(name)
+	systems := s.SystemsNamed(name)
 	if len(systems) == 0 {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no system, binding or pact %q", name).WithHint("use a name from: entente status")
 	}
@@ -61,10 +61,10 @@ func (s *StatusService) sendToSystems(ctx context.Context, name, action, reason 
 			WithHint("finish its setup first")
 	}
 	for _, system := range systems {
-		if _, err := s.Env.Command(func(now int64) event.Event { return build(now, system.Name) }); err != nil {
+		if _, err := s.Command(func(now int64) event.Event { return build(now, system.Name) }); err != nil {
 			return nil, err
 		}
-		s.Env.Audit(ctx, action, reason, "system", system.Name)
+		s.Audit(ctx, action, reason, "system", system.Name)
 	}
 	return s.Pauses()
 }
@@ -72,7 +72,7 @@ func (s *StatusService) sendToSystems(ctx context.Context, name, action, reason 
 // Pauses returns the pauses of the agent's systems.
 func (s *StatusService) Pauses() ([]*adminv1.Pause, error) {
 	return Read(s.Env, func(tx store.Tx) (all []*adminv1.Pause, err error) {
-		for _, system := range s.Env.Systems {
+		for _, system := range s.Systems {
 			pause, err := s.pauseOf(tx, system)
 			if err != nil {
 				return nil, err
@@ -95,14 +95,14 @@ func (s *StatusService) pauseOf(tx store.Tx, system *System) (*adminv1.Pause, er
 		return nil, nil
 	}
 	return &adminv1.Pause{
-		Site: string(s.Env.Site), System: system.Name, Pact: string(system.Pact.Name),
+		Site: string(s.Site), System: system.Name, Pact: string(system.Pact.Name),
 		Since: Time(p.SinceMillis), Until: Time(p.UntilMillis), By: p.By, Reason: p.Reason, Notice: p.Notice,
 	}, nil
 }
 
 // partnerPauses returns the pauses that the other agents of a pact have announced.
 func (s *StatusService) partnerPauses(tx store.Tx, p *pact.Pact) (all []*adminv1.Pause, err error) {
-	announced, err := feed.AnnouncedPauses(tx, s.Env.Keyring(), p, s.Env.Now().UnixMilli())
+	announced, err := feed.AnnouncedPauses(tx, s.Keyring(), p, s.Now().UnixMilli())
 	for _, a := range announced {
 		pause := &adminv1.Pause{
 			Site: string(a.Author.Site), System: a.System, Pact: string(p.Name),
@@ -110,7 +110,7 @@ func (s *StatusService) partnerPauses(tx store.Tx, p *pact.Pact) (all []*adminv1
 		}
 		// A partner's out-of-range time would make the status fail to encode as JSON.
 		valid := pause.Since.IsValid() && (pause.Until == nil || pause.Until.IsValid())
-		if valid && (a.Author.Site != s.Env.Site || a.Author.Agent != s.Env.Agent) {
+		if valid && (a.Author.Site != s.Site || a.Author.Agent != s.Agent) {
 			all = append(all, pause)
 		}
 	}

@@ -21,7 +21,7 @@ import (
 
 // LivenessProblems returns the problems that a restart might fix.
 func (s *StatusService) LivenessProblems() []*adminv1.Problem {
-	return health.Liveness(s.engineFacts(), s.Env.Now())
+	return health.Liveness(s.engineFacts(), s.Now())
 }
 
 func (s *StatusService) engineFacts() health.Engine {
@@ -33,7 +33,7 @@ func (s *StatusService) engineFacts() health.Engine {
 func (s *StatusService) WatchProblems(ctx context.Context) error {
 	for retry.Sleep(ctx, health.Interval) {
 		if _, err := s.Status(); err != nil {
-			s.Env.Log.Debug("cannot read the status", "error", err)
+			s.Log.Debug("cannot read the status", "error", err)
 		}
 	}
 	return nil
@@ -42,16 +42,14 @@ func (s *StatusService) WatchProblems(ctx context.Context) error {
 // facts returns what package health needs besides the status.
 func (s *StatusService) facts(tx store.Tx, status *adminv1.AgentStatus) (f *health.Facts, err error) {
 	f = &health.Facts{
-		Now: s.Env.Now(), Status: status, Engine: s.engineFacts(),
+		Now: s.Now(), Status: status, Engine: s.engineFacts(),
 		Hubs: map[string]uplink.Status{}, Systems: map[string]health.System{},
 	}
-	if s.CertificateExpiry != nil {
-		_, _, f.CertificateLifetime = s.CertificateExpiry()
-	}
+	_, _, f.CertificateLifetime = s.CertificateExpiry()
 	for _, h := range s.Hubs {
 		f.Hubs[h.Name] = h.Uplink.Status()
 	}
-	t, outboxes := txn.New(tx, s.Env.Engine.Core(), f.Now.UnixMilli()), map[string]uint32{}
+	t, outboxes := txn.New(tx, s.Engine.Core(), f.Now.UnixMilli()), map[string]uint32{}
 	for _, p := range status.Pacts {
 		outboxes[p.Pact] = p.Outbox
 	}
@@ -60,7 +58,7 @@ func (s *StatusService) facts(tx store.Tx, status *adminv1.AgentStatus) (f *heal
 			return nil, err
 		}
 	}
-	for _, p := range s.Env.Pacts {
+	for _, p := range s.Pacts {
 		wait, err := s.keyWait(tx, p.Name)
 		if err != nil {
 			return nil, err
@@ -73,7 +71,7 @@ func (s *StatusService) facts(tx store.Tx, status *adminv1.AgentStatus) (f *heal
 	return f, err
 }
 
-func (s *SystemState) facts(t *txn.Txn, status *adminv1.SystemStatus, outbox uint32) (f health.System, err error) {
+func (s *System) facts(t *txn.Txn, status *adminv1.SystemStatus, outbox uint32) (f health.System, err error) {
 	f = health.System{
 		AwaitStart: s.AwaitStart, Poll: s.Poll, IdlePoll: s.IdlePoll,
 		PollFailure: s.Poller.ListFailure(), PollIsBulk: s.Poller.AwaitsBulkQuota(), Outage: s.Reach.Outage(), WriteFailure: s.Streak.Failure(),

@@ -18,8 +18,8 @@ func (s *StatusService) memberStorage(tx store.Tx, p *pact.Pact, full []quota.Fu
 	for _, site := range p.Members {
 		u := usage.Of(site)
 		m := &adminv1.MemberStorage{Site: string(site), Bytes: u.Bytes, Dropping: u.DroppingAt != 0}
-		if site != s.Env.Site {
-			m.LimitBytes = s.Env.Engine.Core().MemberLimit(p)
+		if site != s.Site {
+			m.LimitBytes = s.Engine.Core().MemberLimit(p)
 		}
 		m.HubRefusal = lists.Find(full, func(f quota.Full) bool { return f.Site == site }).Code
 		out = append(out, m)

@@ -72,7 +72,7 @@ func (w *waitWatch) update(t *txn.Txn, s *adminv1.SystemStatus, stopped bool, ou
 }
 
 // LoadAdvanced returns health.Waits.Loaded.
-func (s *SystemState) LoadAdvanced() time.Time {
+func (s *System) LoadAdvanced() time.Time {
 	s.waits.mu.Lock()
 	defer s.waits.mu.Unlock()
 	return s.waits.waits.Loaded

@@ -86,7 +86,7 @@ type change struct {
 
 // Partners returns PactStatus.partner_summaries.
 func (s *Summaries) Partners(tx store.Tx, p *pact.Pact) (all []*adminv1.PartnerSummary, err error) {
-	standings, err := s.standings(s.Env.begin(tx), p)
+	standings, err := s.standings(s.begin(tx), p)
 	for _, st := range standings {
 		for _, c := range st.changes {
 			count := lists.FindBy(st.Unapplied, (*adminv1.UnappliedCount).GetReason, c.reason)
@@ -104,7 +104,7 @@ func (s *Summaries) Partners(tx store.Tx, p *pact.Pact) (all []*adminv1.PartnerS
 // Unapplied returns this agent's changes in a pact that partners have not applied, oldest first for each partner.
 // record selects one record, unless it is zero. more means that there may be others.
 func (s *Summaries) Unapplied(tx store.Tx, p *pact.Pact, record crdt.RecordID) (all []*adminv1.UnappliedChange, more bool, err error) {
-	standings, err := s.standings(s.Env.begin(tx), p)
+	standings, err := s.standings(s.begin(tx), p)
 	if err != nil {
 		return nil, false, err
 	}
@@ -115,7 +115,7 @@ func (s *Summaries) Unapplied(tx store.Tx, p *pact.Pact, record crdt.RecordID) (
 			if !record.IsZero() && c.Record != record {
 				continue
 			}
-			locals, err := s.Env.LocalRecords(tx, crdt.Key{Pact: p.Name, Type: c.Type, Record: c.Record})
+			locals, err := s.LocalRecords(tx, crdt.Key{Pact: p.Name, Type: c.Type, Record: c.Record})
 			if err != nil {
 				return nil, false, err
 			}
@@ -140,7 +140,7 @@ func (s *Summaries) standings(t *txn.Txn, p *pact.Pact) (all []standing, err err
 	for i := range list {
 		r := &list[i]
 		st := standing{PartnerSummary: &adminv1.PartnerSummary{Site: string(r.Site), Partner: string(r.Site)}}
-		if r.Site == s.Env.Site || slices.ContainsFunc(list, func(other reports.Report) bool { return other.Site == r.Site && other.Agent != r.Agent }) {
+		if r.Site == s.Site || slices.ContainsFunc(list, func(other reports.Report) bool { return other.Site == r.Site && other.Agent != r.Agent }) {
 			st.Partner += "/" + string(r.Agent)
 		}
 		if err := st.addSummary(t, p, r); err != nil {
@@ -180,7 +180,7 @@ func (st *standing) addSummary(t *txn.Txn, p *pact.Pact, r *reports.Report) erro
 
 // addPresence adds the obstacles that a partner cannot report itself, and reports whether there is one.
 func (s *Summaries) addPresence(st *standing, name crdt.Pact, r *reports.Report, nowMillis int64) bool {
-	all := s.Hubs.Partners(name)
+	all := s.Hubs.Of(name).Presence.Partners(name)
 	i := slices.IndexFunc(all, func(p uplink.Partner) bool { return p.Site == r.Site })
 	if i < 0 || !s.Hubs.IsConnected(name) {
 		return false

@@ -9,29 +9,20 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/verified"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // Summaries publishes and reads summaries. All exported fields are required. It is safe for concurrent use.
 type Summaries struct {
-	Env *Env
+	*Env
 	// Interval is the time between two looks at the systems. It is the least time between two heads.
 	Interval time.Duration
-	Hubs     interface {
-		IsConnected(crdt.Pact) bool
-		Partners(crdt.Pact) []uplink.Partner
-	}
-	// Fault returns why the calls to a running system fail, or zero.
-	Fault func(system string) reports.Reason
-	// LoadAdvanced returns when a first load of a running system last advanced, or zero.
-	LoadAdvanced func(system string) time.Time
-	// Stopped lists the pacts that have a system which does not run.
-	Stopped []crdt.Pact
 
 	// waiting has, for each pact, when each change without a hold was first seen. Only Run uses it.
 	waiting map[crdt.Pact]map[reports.Change]int64
@@ -44,24 +35,24 @@ type Summaries struct {
 func (s *Summaries) Run(ctx context.Context) {
 	s.waiting = map[crdt.Pact]map[reports.Change]int64{}
 	for retry.Sleep(ctx, s.Interval) {
-		for _, p := range s.Env.Pacts {
+		for _, p := range s.Pacts {
 			if err := s.update(p); err != nil && ctx.Err() == nil {
-				s.Env.Log.Warn("cannot update the summary for partners; retrying", "pact", p.Name, "error", err)
+				s.Log.Warn("cannot update the summary for partners; retrying", "pact", p.Name, "error", err)
 			}
 		}
 	}
 }
 
 func (s *Summaries) update(p *pact.Pact) error {
-	if err := s.Env.Store.View(func(tx store.Tx) error { return s.watchPartners(s.Env.begin(tx), p) }); err != nil {
+	if err := s.Store.View(func(tx store.Tx) error { return s.watchPartners(s.begin(tx), p) }); err != nil {
 		return err
 	}
-	if len(s.Env.SystemsOf(p.Name)) == 0 { // only an agent with a system emits heads
+	if len(s.SystemsOf(p.Name)) == 0 { // only an agent with a system emits heads
 		return nil
 	}
 	var summary reports.Summary
 	needed, err := Read(s.Env, func(tx store.Tx) (_ bool, err error) {
-		t := s.Env.begin(tx)
+		t := s.begin(tx)
 		if summary, err = s.summarize(t, p.Name); err != nil {
 			return false, err
 		}
@@ -70,20 +61,19 @@ func (s *Summaries) update(p *pact.Pact) error {
 	if err != nil || !needed {
 		return err
 	}
-	_, err = s.Env.Engine.StepWithEffects(func(now int64) event.Event {
+	return s.Engine.Step(func(now int64) event.Event {
 		return reports.Summarized{NowMillis: now, Pact: p.Name, Summary: summary}
 	})
-	return err
 }
 
 // summarize combines the states of all systems of a pact.
 func (s *Summaries) summarize(t *txn.Txn, name crdt.Pact) (out reports.Summary, err error) {
-	if slices.Contains(s.Stopped, name) {
+	if lists.ContainsBy(s.Stopped, (*adminv1.SystemStatus).GetPact, string(name)) {
 		out.Obstacle, out.Check.Partial = reports.ReasonNotSetUp, true
 	}
 	waiting := map[reports.Change]int64{}
-	for _, system := range s.Env.SystemsOf(name) {
-		obstacle, err := s.obstacleOf(t.Tx, system)
+	for _, system := range s.SystemsOf(name) {
+		obstacle, err := obstacleOf(t.Tx, system)
 		if err != nil {
 			return out, err
 		}
@@ -99,7 +89,7 @@ func (s *Summaries) summarize(t *txn.Txn, name crdt.Pact) (out reports.Summary, 
 			if c := &changes[i]; obstacle != 0 && isUnderWay(c.Reason) {
 				c.Reason = obstacle
 			} else if c.Reason == reports.ReasonQueued { // a change behind a load has waited only since that last advanced
-				c.SinceMillis = max(c.SinceMillis, s.LoadAdvanced(system.Name).UnixMilli())
+				c.SinceMillis = max(c.SinceMillis, system.LoadAdvanced().UnixMilli())
 			}
 		}
 		out.Obstacle, out.Changes, out.More = max(out.Obstacle, obstacle), append(out.Changes, changes...), out.More || more && len(changes) > 0
@@ -133,7 +123,7 @@ func (s *Summaries) withoutRecent(changes []reports.Change, nowMillis int64, bef
 	})
 }
 
-func (s *Summaries) obstacleOf(tx store.Tx, system *System) (reports.Reason, error) {
+func obstacleOf(tx store.Tx, system *System) (reports.Reason, error) {
 	switch paused, err := system.IsPaused(tx); {
 	case err != nil:
 		return 0, err
@@ -142,7 +132,7 @@ func (s *Summaries) obstacleOf(tx store.Tx, system *System) (reports.Reason, err
 	case paused:
 		return reports.ReasonPaused, nil
 	}
-	return s.Fault(system.Name), nil
+	return system.Fault(), nil
 }
 
 // addCheck adds the latest check of a system to sum.

@@ -19,13 +19,9 @@ import (
 
 // UndoService implements adminv1.UndoServiceHandler.
 type UndoService struct {
-	env *Env
-	hub HubHistory
-	mu  sync.Mutex // allows one undo at a time
+	*Env
+	mu sync.Mutex // allows one undo at a time
 }
-
-// NewUndoService returns the service.
-func NewUndoService(env *Env, hub HubHistory) *UndoService { return &UndoService{env: env, hub: hub} }
 
 // UndoEdits plans an undo, and performs it if the request has the plan's hash.
 func (s *UndoService) UndoEdits(ctx context.Context, req *adminv1.UndoEditsRequest) (*adminv1.UndoEditsResponse, error) {
@@ -47,7 +43,7 @@ func (s *UndoService) UndoEdits(ctx context.Context, req *adminv1.UndoEditsReque
 		return nil, adminrpc.Errorf(adminrpc.NotFound, CodeUnknownName, "%q is not a member of sync %s", req.Site, sel.pact.Name).
 			WithHint("use one of: %s", strings.Trim(fmt.Sprint(sel.pact.Members), "[]"))
 	}
-	resp, err := Read(s.env, func(tx store.Tx) (*adminv1.UndoEditsResponse, error) { return s.describe(tx, sel.pact, reverts) })
+	resp, err := Read(s.Env, func(tx store.Tx) (*adminv1.UndoEditsResponse, error) { return s.describe(tx, sel.pact, reverts) })
 	switch {
 	case err != nil:
 		return nil, err
@@ -64,15 +60,15 @@ func (s *UndoService) UndoEdits(ctx context.Context, req *adminv1.UndoEditsReque
 
 // describe returns a response with one field for each revert.
 func (s *UndoService) describe(tx store.Tx, p *pact.Pact, reverts []revert) (*adminv1.UndoEditsResponse, error) {
-	resp := &adminv1.UndoEditsResponse{Site: string(s.env.Site), Pact: string(p.Name)}
+	resp := &adminv1.UndoEditsResponse{Site: string(s.Site), Pact: string(p.Name)}
 	hash := sha256.New()
 	for i := range reverts {
 		r := &reverts[i]
-		key, record := r.op.Key, ParentRecord(s.env.Keyring(), p, &r.op)
+		key, record := r.op.Key, ParentRecord(s.Keyring(), p, &r.op)
 		fmt.Fprintf(hash, "%x|%s|%s|%s|%x|", key.Record, key.Field, r.op.ID(), r.code, r.previous.Canonical())
 		f := &adminv1.UndoField{
 			Record: record.String(), Field: string(p.FieldOf(key)), Code: r.code,
-			Current: s.env.OpVersion(p, &r.op), Previous: RegisterValue(p, key, r.previous),
+			Current: s.OpVersion(p, &r.op), Previous: RegisterValue(p, key, r.previous),
 		}
 		if r.delta != 0 {
 			f.Current.Value, f.Previous = &adminv1.FieldValue{Text: fmt.Sprintf("%+d", r.delta)}, &adminv1.FieldValue{Text: fmt.Sprintf("%+d", -r.delta)}
@@ -85,10 +81,10 @@ func (s *UndoService) describe(tx store.Tx, p *pact.Pact, reverts []revert) (*ad
 			return nil, err
 		}
 		times.Apply(f.Current)
-		if f.LocalRecords, err = s.env.LocalRecords(tx, crdt.Key{Pact: p.Name, Record: record}); err != nil {
+		if f.LocalRecords, err = s.LocalRecords(tx, crdt.Key{Pact: p.Name, Record: record}); err != nil {
 			return nil, err
 		}
-		if err := s.env.NameRefs(tx, p.ViewFor(key.Type), string(key.Field), f.Current.Value, f.Previous); err != nil {
+		if err := s.NameRefs(tx, p.ViewFor(key.Type), string(key.Field), f.Current.Value, f.Previous); err != nil {
 			return nil, err
 		}
 		resp.Fields = append(resp.Fields, f)
@@ -100,13 +96,13 @@ func (s *UndoService) describe(tx store.Tx, p *pact.Pact, reverts []revert) (*ad
 // apply performs the reverts, records their results in fields, and stores the undo. It
 // ignores the cancellation of ctx, so that every revert is part of a stored undo.
 func (s *UndoService) apply(ctx context.Context, sel *selection, reverts []revert, fields []*adminv1.UndoField) (number uint32, err error) {
-	u := journal.Undo{AtMillis: s.env.Now().UnixMilli(), By: Operator(ctx), Reason: sel.req.Reason, Selection: sel.String(), Pact: sel.pact.Name}
+	u := journal.Undo{AtMillis: s.Now().UnixMilli(), By: Operator(ctx), Reason: sel.req.Reason, Selection: sel.String(), Pact: sel.pact.Name}
 	for i := range reverts {
 		r, key := &reverts[i], reverts[i].op.Key
 		if r.code != "" {
 			continue
 		}
-		result, err := s.env.Command(func(now int64) event.Event {
+		result, err := s.Command(func(now int64) event.Event {
 			return event.UndoCommand{
 				NowMillis: now, Pact: key.Pact, Type: key.Type, Record: key.Record, Field: key.Field, Op: r.op.ID(), Value: r.previous, Delta: r.delta,
 				Note: strings.TrimSpace(u.By + " " + u.Reason),
@@ -123,18 +119,18 @@ func (s *UndoService) apply(ctx context.Context, sel *selection, reverts []rever
 	if len(u.Items) == 0 {
 		return 0, nil
 	}
-	err = s.env.Store.Update(func(tx store.Tx) error {
+	err = s.Store.Update(func(tx store.Tx) error {
 		n, err := journal.PutUndo(tx, u)
 		number = uint32(n)
 		return err
 	})
-	s.env.Audit(ctx, "edits undone", u.Reason, "undo", number, "pact", string(u.Pact), "fields", len(u.Items), "selection", u.Selection)
+	s.Audit(ctx, "edits undone", u.Reason, "undo", number, "pact", string(u.Pact), "fields", len(u.Items), "selection", u.Selection)
 	return number, err
 }
 
 // ListUndos returns the completed undos, oldest first.
 func (s *UndoService) ListUndos(_ context.Context, req *adminv1.ListUndosRequest) (*adminv1.ListUndosResponse, error) {
-	all, err := Read(s.env, journal.ListUndos)
+	all, err := Read(s.Env, journal.ListUndos)
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +138,7 @@ func (s *UndoService) ListUndos(_ context.Context, req *adminv1.ListUndosRequest
 	resp := &adminv1.ListUndosResponse{NextPageToken: next}
 	for _, u := range page {
 		resp.Undos = append(resp.Undos, &adminv1.Undo{
-			Site: string(s.env.Site), Number: uint32(u.Number), At: Time(u.AtMillis), By: u.By, Reason: u.Reason,
+			Site: string(s.Site), Number: uint32(u.Number), At: Time(u.AtMillis), By: u.By, Reason: u.Reason,
 			Selection: u.Selection, Pact: string(u.Pact), Fields: uint32(len(u.Items)),
 		})
 	}

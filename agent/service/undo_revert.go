@@ -46,7 +46,7 @@ type revert struct {
 
 // planReverts returns the reverts for a selection, sorted by record and field.
 func (s *UndoService) planReverts(ctx context.Context, sel *selection) ([]revert, error) {
-	candidates, err := Read(s.env, func(tx store.Tx) ([]revert, error) { return s.findCandidates(tx, sel) })
+	candidates, err := Read(s.Env, func(tx store.Tx) ([]revert, error) { return s.findCandidates(tx, sel) })
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func isCounterShare(op *crdt.Op) bool {
 // whose earlier versions may be selected.
 func (s *UndoService) findCandidates(tx store.Tx, sel *selection) (found []revert, err error) {
 	err = scanRegisters(tx, sel, func(r crdt.Register) (err error) {
-		if !sel.coversRegister(s.env.Keyring(), &r.Op) {
+		if !sel.coversRegister(s.Keyring(), &r.Op) {
 			return nil
 		}
 		if err := sel.dateConsent(tx, r.Op.Key); err != nil {
@@ -101,7 +101,7 @@ func (s *UndoService) findCandidates(tx store.Tx, sel *selection) (found []rever
 			if users, err = journalUsers(tx, r.Op.Key); err != nil {
 				return err
 			}
-			users[r.Op.ID()] = cmp.Or(users[r.Op.ID()], s.env.EntryAuthor(sel.pact, &r.Op))
+			users[r.Op.ID()] = cmp.Or(users[r.Op.ID()], s.EntryAuthor(sel.pact, &r.Op))
 		}
 		if sel.matches(&r.Op, users) || isCounterShare(&r.Op) {
 			found = append(found, revert{op: r.Op, users: users})
@@ -172,7 +172,7 @@ func (s *UndoService) findPrevious(ctx context.Context, sel *selection, r *rever
 		r.code = codeBaseline
 		return nil
 	}
-	versions, err := Versions(ctx, s.hub, wire.HistoryQuery{Key: r.op.Key})
+	versions, err := s.Hubs.Versions(ctx, wire.HistoryQuery{Key: r.op.Key})
 	if err != nil {
 		return err
 	}
@@ -187,7 +187,7 @@ func (s *UndoService) findPrevious(ctx context.Context, sel *selection, r *rever
 	switch {
 	case i >= 0:
 		var unreadable error
-		if r.previous, unreadable = s.env.Keyring().Open(&versions[i].Register.Op); unreadable != nil {
+		if r.previous, unreadable = s.Keyring().Open(&versions[i].Register.Op); unreadable != nil {
 			r.code = codeUnreadable
 			return nil
 		}
@@ -209,17 +209,17 @@ func isFirstVersion(v *wire.Version) bool { return v.Replaced == 0 && v.Millis >
 // operator.CounterLedger). Inverse deltas are selected only by the ID of their undo.
 func (s *UndoService) planCounter(ctx context.Context, sel *selection, share revert) ([]revert, error) {
 	key := share.op.Key
-	ledger, err := Read(s.env, func(tx store.Tx) (*operator.CounterLedger, error) {
-		return operator.LoadCounterLedger(tx, s.env.Engine.Core(), key)
+	ledger, err := Read(s.Env, func(tx store.Tx) (*operator.CounterLedger, error) {
+		return operator.LoadCounterLedger(tx, s.Engine.Core(), key)
 	})
 	if err != nil {
 		return nil, err
 	}
-	baselines, err := Versions(ctx, s.hub, wire.HistoryQuery{Key: key.Sibling(crdt.BaselineField(sel.pact.FieldOf(key)))})
+	baselines, err := s.Hubs.Versions(ctx, wire.HistoryQuery{Key: key.Sibling(crdt.BaselineField(sel.pact.FieldOf(key)))})
 	if err != nil {
 		return nil, err
 	}
-	versions, err := Versions(ctx, s.hub, wire.HistoryQuery{Key: key})
+	versions, err := s.Hubs.Versions(ctx, wire.HistoryQuery{Key: key})
 	if err != nil {
 		return nil, err
 	}
@@ -227,7 +227,7 @@ func (s *UndoService) planCounter(ctx context.Context, sel *selection, share rev
 	previousSum, previousKnown := int64(0), true
 	for i := range versions {
 		v := &versions[i]
-		sum, unreadable := s.env.Keyring().Open(&v.Register.Op)
+		sum, unreadable := s.Keyring().Open(&v.Register.Op)
 		r := revert{op: v.Register.Op, previous: sum, delta: sum.AsInt() - previousSum}
 		deltaKnown := unreadable == nil && previousKnown
 		previousSum, previousKnown = sum.AsInt(), unreadable == nil
@@ -251,14 +251,14 @@ func (s *UndoService) planCounter(ctx context.Context, sel *selection, share rev
 // writeRefusal returns the reason why the pact forbids this site to write r.previous, or "".
 func (s *UndoService) writeRefusal(p *pact.Pact, r *revert) string {
 	field, ok := p.ViewFor(r.op.Key.Type).FieldForRegister(r.op.Key.Field)
-	if !ok || !field.MayWrite(s.env.Site) {
+	if !ok || !field.MayWrite(s.Site) {
 		return pact.ReasonWriter
 	}
 	if pact.CheckRegister(field, r.op.Key, r.previous) != nil {
 		return pact.ReasonValue
 	}
 	if field.Type == pact.TypeConsent && r.previous.AsText() != pact.Unsubscribed {
-		if current, _ := s.env.Keyring().Open(&r.op); current.AsText() == pact.Unsubscribed {
+		if current, _ := s.Keyring().Open(&r.op); current.AsText() == pact.Unsubscribed {
 			return effect.RefusedUnsubscribed
 		}
 	}

@@ -31,7 +31,7 @@ type selection struct {
 }
 
 func (s *UndoService) parseSelection(req *adminv1.UndoEditsRequest) (*selection, error) {
-	sel := &selection{req: req, sinceMillis: Millis(req.Since), untilMillis: s.env.Now().UnixMilli() + 1, journaled: map[crdt.OpID]int64{}}
+	sel := &selection{req: req, sinceMillis: Millis(req.Since), untilMillis: s.Now().UnixMilli() + 1, journaled: map[crdt.OpID]int64{}}
 	if req.Until != nil {
 		sel.untilMillis = Millis(req.Until)
 	}
@@ -51,7 +51,7 @@ func (s *UndoService) parseSelection(req *adminv1.UndoEditsRequest) (*selection,
 		return nil, adminrpc.Invalidf("the ID of an undo cannot be combined with a site, user, binding or period").
 			WithHint("use --record or --field to revert a part of the undo")
 	case req.Undo != 0:
-		u, err := Read(s.env, func(tx store.Tx) (journal.Undo, error) { return journal.GetUndo(tx, uint64(req.Undo)) })
+		u, err := Read(s.Env, func(tx store.Tx) (journal.Undo, error) { return journal.GetUndo(tx, uint64(req.Undo)) })
 		if errors.Is(err, journal.ErrUnknownUndo) {
 			return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "there is no undo with ID %d", req.Undo).WithHint("entente record undo ls")
 		}
@@ -76,17 +76,17 @@ func (s *UndoService) parseSelection(req *adminv1.UndoEditsRequest) (*selection,
 	case req.Site == "" && req.User == "" && req.Binding == "" && !req.AnyAuthor:
 		return nil, adminrpc.Invalidf("an undo needs the source of the edits").WithHint("add --site, --user, --binding-revision or --id")
 	}
-	if pactName == "" && len(s.env.Pacts) == 1 {
-		pactName = s.env.Pacts[0].Name
+	if pactName == "" && len(s.Pacts) == 1 {
+		pactName = s.Pacts[0].Name
 	}
-	if sel.pact = s.env.Pact(pactName); sel.pact == nil {
+	if sel.pact = s.Pact(pactName); sel.pact == nil {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no pact %q", pactName).WithHint("add --pact with a name from: entente status")
 	}
 	if err := CheckFieldFilter(req.Field, sel.pact); err != nil {
 		return nil, err
 	}
 	if req.Record != "" {
-		key, err := s.env.FindRecord(req.Record, string(pactName))
+		key, err := s.FindRecord(req.Record, string(pactName))
 		if err != nil {
 			return nil, err
 		}

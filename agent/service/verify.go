@@ -55,10 +55,10 @@ func (s *ScanService) startVerifications(ctx context.Context, req *adminv1.Start
 			return nil, err
 		}
 		if len(accept[system]) > 0 {
-			s.Env.Audit(ctx, "limitation acknowledged", "", "system", system.Name, "names", strings.Join(req.Acknowledge, ", "))
+			s.Audit(ctx, "limitation acknowledged", "", "system", system.Name, "names", strings.Join(req.Acknowledge, ", "))
 		}
 		if !s.isWriteOnly(system) {
-			s.Env.Audit(ctx, "verification started", "", "system", system.Name)
+			s.Audit(ctx, "verification started", "", "system", system.Name)
 		}
 	}
 	all, err := s.verificationsOf(systems)
@@ -66,7 +66,7 @@ func (s *ScanService) startVerifications(ctx context.Context, req *adminv1.Start
 }
 
 func (s *ScanService) isWriteOnly(system *System) bool {
-	return s.Env.Engine.Core().Systems[system.Name].WriteOnly
+	return s.Engine.Core().Systems[system.Name].WriteOnly
 }
 
 // resolveAcknowledged returns event.StartScanCommand.Accept for each system.
@@ -130,7 +130,7 @@ func (s *ScanService) listVerifications(ctx context.Context, name string, system
 	}
 	if !slices.ContainsFunc(all, func(v *adminv1.Scan) bool { return v.State != adminv1.Scan_STATE_SKIPPED }) {
 		all = nil // there has been none
-	} else if s.Env.System(name) == nil && !slices.ContainsFunc(all, isOpen) { // clients poll while one runs
+	} else if s.System(name) == nil && !slices.ContainsFunc(all, isOpen) { // clients poll while one runs
 		all = append(all, s.Uncompared(ctx, name)...)
 	}
 	return all, nil
@@ -139,7 +139,7 @@ func (s *ScanService) listVerifications(ctx context.Context, name string, system
 func (s *ScanService) verificationsOf(systems []*System) ([]*adminv1.Scan, error) {
 	return Read(s.Env, func(tx store.Tx) (all []*adminv1.Scan, err error) {
 		for _, system := range systems {
-			v, err := describeScan(s.Env, tx, system, model.VerifySlot)
+			v, err := s.describeScan(tx, system, model.VerifySlot)
 			if err != nil {
 				return nil, err
 			}
@@ -163,7 +163,7 @@ func (s *ScanService) verificationsOf(systems []*System) ([]*adminv1.Scan, error
 }
 
 func (s *ScanService) describeSkipped(system, pact string, uncompared ...string) *adminv1.Scan {
-	return &adminv1.Scan{Site: string(s.Env.Site), System: system, Pact: pact, Kind: adminv1.Scan_KIND_VERIFY, State: adminv1.Scan_STATE_SKIPPED, Uncompared: uncompared}
+	return &adminv1.Scan{Site: string(s.Site), System: system, Pact: pact, Kind: adminv1.Scan_KIND_VERIFY, State: adminv1.Scan_STATE_SKIPPED, Uncompared: uncompared}
 }
 
 // describeVerification adds the progress of a verification to v.
@@ -208,7 +208,7 @@ func (s *ScanService) ListDifferingRecords(_ context.Context, req *adminv1.ListD
 			if found.Outcome == verified.Unsettled || found.Outcome <= verified.Intended && !req.Intended {
 				return nil
 			}
-			resp.Records = append(resp.Records, describeFinding(s.Env.System(req.System), subject, &found, req.Intended))
+			resp.Records = append(resp.Records, describeFinding(s.System(req.System), subject, &found, req.Intended))
 			if differences += len(found.Differences); len(resp.Records) < size && differences < maxPageDifferences {
 				return nil
 			}
@@ -248,17 +248,17 @@ func describeFinding(system *System, subject verified.Subject, found *verified.F
 
 // RepairVerification starts the repair of what a verification has found.
 func (s *ScanService) RepairVerification(ctx context.Context, req *adminv1.RepairVerificationRequest) (*adminv1.RepairVerificationResponse, error) {
-	system := s.Env.System(req.System)
+	system := s.System(req.System)
 	if system == nil {
 		return nil, UnknownName("system", req.System)
 	}
-	err := scanCommand(s.Env, system.Name, func(now int64) event.Event {
+	err := s.scanCommand(system.Name, func(now int64) event.Event {
 		return event.RepairCommand{NowMillis: now, System: system.Name, StartedMillis: Millis(req.Started)}
 	})
 	if err != nil {
 		return nil, err
 	}
-	s.Env.Audit(ctx, "repair started", "", "system", system.Name)
+	s.Audit(ctx, "repair started", "", "system", system.Name)
 	all, err := s.verificationsOf([]*System{system})
 	if err != nil {
 		return nil, err

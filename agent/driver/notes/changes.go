@@ -46,7 +46,7 @@ func ruleTask(rule *binding.ChangeNote) *task {
 func (w *Writer) registerRules() error {
 	var added []*task
 	err := w.config.Store.View(func(tx store.Tx) error {
-		for _, rule := range w.config.OnChange() {
+		for _, rule := range w.config.OnChange {
 			t := ruleTask(&rule)
 			if err := w.loadRow(tx, t); err != nil {
 				return err
@@ -65,19 +65,19 @@ func (w *Writer) registerRules() error {
 
 // isFollowed reports whether a change of f may get a note.
 func (w *Writer) isFollowed(f crdt.Field) bool {
-	return slices.ContainsFunc(w.config.OnChange(), func(rule binding.ChangeNote) bool { return rule.Field == f })
+	return slices.ContainsFunc(w.config.OnChange, func(rule binding.ChangeNote) bool { return rule.Field == f })
 }
 
 // enqueueIfChanged enqueues a record whose followed fields have a recent version.
 func (w *Writer) enqueueIfChanged(tx store.Tx, id crdt.RecordID) error {
-	if len(w.config.OnChange()) == 0 {
+	if len(w.config.OnChange) == 0 {
 		return nil
 	}
 	sh, linked, err := inbox.Shadow(tx, w.config.System, id)
 	if err != nil || !linked {
 		return err
 	}
-	for _, rule := range w.config.OnChange() {
+	for _, rule := range w.config.OnChange {
 		r, _, err := txn.Desired(tx, plan.RegisterKey(w.config.Pact, sh.Shared(), rule.Field))
 		if err != nil {
 			return err

@@ -57,7 +57,7 @@ const unlinkedText = "An administrator has unlinked this ticket. It is not synce
 
 // NoteUnlink tells the users of a ticket that an operator has just unlinked it. The note is stored like the answer to a command.
 func (w *Writer) NoteUnlink(key connectors.Key) error {
-	if w == nil || !w.config.Settings().Links || !CanComment(w.caps, w.config.Settings()) {
+	if w == nil || !w.config.Settings.Links || !CanComment(w.caps, w.config.Settings) {
 		return nil
 	}
 	mark := notemark.UnlinkedAt(w.config.System, w.config.Now().UnixMilli())
@@ -69,7 +69,7 @@ func (w *Writer) NoteUnlink(key connectors.Key) error {
 // found. A crash may repeat a command, but only before the ticket's next one. The results are as for perform.
 func (w *Writer) runCommand(ctx context.Context, t *task, rec *connectors.Record) (failure, err error) {
 	comments := rec.Comments()
-	if note, ok := notemark.LinkIn(rec, w.config.Settings().LinkFrom); ok {
+	if note, ok := notemark.LinkIn(rec, w.config.Settings.LinkFrom); ok {
 		note.At = w.config.Now()
 		comments = append(slices.Clip(comments), note)
 	}
@@ -78,7 +78,7 @@ func (w *Writer) runCommand(ctx context.Context, t *task, rec *connectors.Record
 		return nil, nil
 	}
 	command, ok := notemark.ParseCommand(&comments[i])
-	if !ok || !notemark.MayRun(&comments[i]) || !TakesCommands(w.caps, w.config.Settings()) {
+	if !ok || !notemark.MayRun(&comments[i]) || !TakesCommands(w.caps, w.config.Settings) {
 		return nil, nil
 	}
 	if err := w.config.Gate.Check(); err != nil {

@@ -68,11 +68,11 @@ func (w *Writer) enqueueRecord(record crdt.RecordID, kinds ...itemKind) {
 }
 
 func (w *Writer) enqueue(it item) {
-	settings, now := w.config.Settings(), time.Now()
+	settings, now := w.config.Settings, time.Now()
 	due := now
 	switch {
 	case it.kind == kindCommands:
-	case it.kind == kindChanges && len(w.config.OnChange()) == 0:
+	case it.kind == kindChanges && len(w.config.OnChange) == 0:
 		return
 	case it.kind == kindLinks && !settings.Links, it.kind != kindLinks && it.kind != kindChanges && !settings.Edits:
 		return
@@ -122,7 +122,7 @@ func (w *Writer) HandleFeedBatch(e *event.FeedBatch) {
 }
 
 func (w *Writer) requestSummaryScan() {
-	if !w.config.Settings().Edits {
+	if !w.config.Settings.Edits {
 		return
 	}
 	w.mu.Lock()

@@ -43,9 +43,6 @@ type Object interface {
 // CommandRunner is the type of Config.RunCommand.
 type CommandRunner func(ctx context.Context, system string, ticket *connectors.Record, note *connectors.Entry, c notemark.Command) (string, error)
 
-// History is the type of Config.History.
-type History func(context.Context, wire.HistoryQuery) (wire.HistoryPage, error)
-
 // Config configures the writer of one system. All fields are required.
 type Config struct {
 	Site   crdt.Site
@@ -60,10 +57,9 @@ type Config struct {
 	Core func() *model.Config
 	// Keyring returns the current keyring.
 	Keyring func() *keyring.Keyring
-	// Settings returns the note settings of the active binding. It must be fast.
-	Settings func() binding.Notes
-	// OnChange returns the active binding's notes for changes. It must be fast.
-	OnChange func() []binding.ChangeNote
+	// Settings and OnChange are the active binding's note settings and its notes for changes.
+	Settings binding.Notes
+	OnChange []binding.ChangeNote
 	// Binding returns the active binding, adapted to the system's schema, and that schema. The
 	// schema is nil until it is loaded.
 	Binding func() (*binding.Binding, *connectors.Schema)
@@ -71,7 +67,7 @@ type Config struct {
 	// idempotent, and return "" if the ticket has the answer already. An error is temporary.
 	RunCommand CommandRunner
 	// History queries the hub for the versions of a field.
-	History History
+	History func(context.Context, wire.HistoryQuery) (wire.HistoryPage, error)
 	// Delay is the debounce time of a note. Links are written once no record has been created for
 	// this long.
 	Delay time.Duration
@@ -110,7 +106,7 @@ type Writer struct {
 
 // New returns a writer that starts by checking all records in the store. It makes no call before Run.
 func New(c Config) *Writer {
-	settings, hasRules := c.Settings(), len(c.OnChange()) > 0
+	settings, hasRules := c.Settings, len(c.OnChange) > 0
 	return &Writer{
 		config: c, caps: c.Object.Capabilities(), started: c.Now(), wake: make(chan struct{}, 1),
 		backoff: retry.Backoff{Min: c.Delay, Max: maxOutageWait},
