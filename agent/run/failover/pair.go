@@ -18,7 +18,6 @@ import (
 	"github.com/entente-sync/entente/agent/run/datadir"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -184,10 +183,8 @@ func (p *Pair) updateState() error {
 		if state.Pauses, err = scan.AllPauses(tx); err != nil {
 			return err
 		}
-		if state.Brakes, err = waits.EngagedBrakes(tx); err != nil {
-			return err
-		}
-		return useAppliedRevisions(tx, state.Bindings)
+		state.Brakes, err = waits.EngagedBrakes(tx)
+		return err
 	})
 	if err != nil {
 		return err
@@ -204,24 +201,6 @@ func fileRevisions(c *spec.Config) map[string]uint32 {
 		revisions[s.Name] = s.BindingHeader().Revision()
 	}
 	return revisions
-}
-
-// useAppliedRevisions replaces the revisions of the files that an applied binding overrides.
-func useAppliedRevisions(tx store.Tx, revisions map[string]uint32) error {
-	for system, file := range revisions {
-		active, err := journal.BindingStateOf(tx, system)
-		if err != nil {
-			return err
-		}
-		if active.Number > 0 && active.File == file {
-			v, err := journal.GetBinding(tx, system, active.Number)
-			if err != nil {
-				return err
-			}
-			revisions[system] = v.Revision
-		}
-	}
-	return nil
 }
 
 func loginIDs(c *spec.Config) map[string]string {
