@@ -25,29 +25,27 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 	return d
 }
 
-// gauge is a metric whose value is computed from a part of the agent's status.
-type gauge[T any] struct {
+// sample is the current value of a gauge.
+type sample struct {
 	name  string
-	value func(T) float64
+	value float64
 	help  string
 }
 
-// gauges are metrics with the same labels.
+// gauges are metrics with the same labels, whose values are computed from a part of the agent's status.
 type gauges[T any] struct {
-	descs  []*prometheus.Desc
-	values []func(T) float64
+	descs   []*prometheus.Desc
+	samples func(*T) []sample
 }
 
-func newGauges[T any](labels []string, all []gauge[T]) (g gauges[T]) {
-	for _, one := range all {
-		g.descs, g.values = append(g.descs, desc(one.name, one.help, labels...)), append(g.values, one.value)
-	}
-	return g
+// newGauges declares the results of samples, which must have the same names for every status, including an empty one.
+func newGauges[T any](samples func(*T) []sample, labels ...string) gauges[T] {
+	return gauges[T]{lists.Map(samples(new(T)), func(s sample) *prometheus.Desc { return desc(s.name, s.help, labels...) }), samples}
 }
 
-func (g gauges[T]) collect(out sink, status T, labels ...string) {
-	for i, d := range g.descs {
-		out.gauge(d, g.values[i](status), labels...)
+func (g gauges[T]) collect(out sink, status *T, labels ...string) {
+	for i, s := range g.samples(status) {
+		out.gauge(g.descs[i], s.value, labels...)
 	}
 }
 
@@ -62,95 +60,14 @@ func (s sink) counter(d *prometheus.Desc, value uint64, labels ...string) {
 	s <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(value), labels...)
 }
 
-type (
-	agentStatus   = *adminv1.AgentStatus
-	hubStatus     = *adminv1.UplinkStatus
-	pactStatus    = *adminv1.PactStatus
-	partnerStatus = *adminv1.PartnerStatus
-	memberStatus  = *adminv1.MemberStorage
-	systemStatus  = *adminv1.SystemStatus
-)
-
 // Label values come from the agent's configuration, from pacts that its site has signed, and from
 // constants, so nobody else can add series.
 var (
-	agentGauges = newGauges(nil, []gauge[agentStatus]{
-		{"ready", func(s agentStatus) float64 { return flag(s.Ready) }, "1 while /readyz passes."},
-		{"holds", func(s agentStatus) float64 { return float64(s.Holds) }, "Holds that need an operator."},
-		{
-			"hub_connected", func(s agentStatus) float64 { return slices.Min(lists.Map(admin.Hubs(s), hubConnected)) },
-			"1 while the agent has a session with the hub, or with each if it has several.",
-		},
-		{
-			"hub_last_contact_timestamp_seconds", func(s agentStatus) float64 { return slices.Min(lists.Map(admin.Hubs(s), hubLastContact)) },
-			"Time of the last message from the hub, or 0. With several hubs, the earliest of these times.",
-		},
-	})
-	pactGauges = newGauges([]string{"pact"}, []gauge[pactStatus]{
-		{"conflicts_open", func(p pactStatus) float64 { return float64(p.Conflicts) }, "Open conflicts."},
-		{"feed_alarms", func(p pactStatus) float64 { return float64(len(p.Alarms)) }, "Findings that the hub withholds changes or shows members different histories."},
-		{
-			"head_matched_timestamp_seconds", oldestMatch,
-			"Time of the last matching head of the partner for which that is longest ago, or 0. It does not advance in an idle pact.",
-		},
-		{"inbox_bytes", inboxBytes, "Size of the current versions that the agent has received from the hub, including its own."},
-		{"outbox_ops", func(p pactStatus) float64 { return float64(p.Outbox) }, "Local ops that the feed does not include yet."},
-		{
-			"outbox_oldest_age_seconds", func(p pactStatus) float64 { return p.Lag.AsDuration().Seconds() },
-			"How long the oldest local op has waited for the hub's acknowledgment, or 0.",
-		},
-		{
-			"feed_behind_offsets", func(p pactStatus) float64 { return float64(p.Head - min(p.Head, p.Cursor)) },
-			"Distance from the agent's cursor to the last known head of the feed.",
-		},
-		{"reseeding", func(p pactStatus) float64 { return flag(p.Reseeding) }, "1 while the agent uploads its state to a hub that lost data. Edits wait meanwhile."},
-		{"reseed_accepted_registers", func(p pactStatus) float64 { return float64(p.ReseedAccepted) }, "Registers that the hub accepted in the reseed of this epoch."},
-		{
-			"reseed_refused_registers", func(p pactStatus) float64 { return float64(p.ReseedRefused) },
-			"Registers that the hub refused in the reseed of this epoch. The agent keeps them.",
-		},
-		{
-			"reseed_remaining_registers", func(p pactStatus) float64 { return float64(p.ReseedRemaining) },
-			"Upper bound of the registers that the reseed still has to upload.",
-		},
-	})
-	partnerGauges = newGauges([]string{"pact", "partner"}, []gauge[partnerStatus]{
-		{
-			"partner_connected", func(p partnerStatus) float64 { return flag(p.Connected) },
-			"0 if no agent of the partner has reported to the hub for 30 seconds, else 1. Absent while this agent cannot ask the hub.",
-		},
-		{
-			"partner_syncing", func(p partnerStatus) float64 { return flag(p.Syncing) },
-			"0 if no agent of the partner has been able to sync for 30 seconds, else 1. Absent while this agent cannot ask the hub.",
-		},
-		{
-			"partner_last_seen_timestamp_seconds", func(p partnerStatus) float64 { return unix(p.LastSeen) },
-			"Time of the partner's last report to the hub, or 0 if none is known. Absent while this agent cannot ask the hub.",
-		},
-	})
-	memberGauges = newGauges([]string{"pact", "site"}, []gauge[memberStatus]{
-		{"member_stored_bytes", func(m memberStatus) float64 { return float64(m.Bytes) }, "Size of the site's current versions in this agent's store."},
-		{"member_dropping", func(m memberStatus) float64 { return flag(m.Dropping) }, "1 while this agent drops the site's ops because of its own storage limit."},
-	})
-	systemGauges = newGauges([]string{"pact", "system"}, []gauge[systemStatus]{
-		{"system_up", func(s systemStatus) float64 { return flag(s.Up) }, "0 while the system refuses connections, hangs or reports server errors, else 1."},
-		{"system_paused", func(s systemStatus) float64 { return flag(s.Pause != nil) }, "1 while an operator has paused the system."},
-		{
-			"pending_oldest_age_seconds", func(s systemStatus) float64 { return s.PendingAge.AsDuration().Seconds() },
-			"How long the oldest change has waited to be applied, or 0. Held changes, bulk loads and paused systems do not count.",
-		},
-		{"linked_records", func(s systemStatus) float64 { return float64(s.Linked) }, "Shared records that are linked to a local record."},
-		{"detached_records", func(s systemStatus) float64 { return float64(s.Detached) }, "Linked records that no longer sync."},
-		{"reads_waiting", func(s systemStatus) float64 { return float64(s.PendingReads) }, "Records that wait to be read or created."},
-		{"writes_waiting", func(s systemStatus) float64 { return float64(s.PendingWrites) }, "Writes that are not confirmed yet."},
-		{"writes_in_doubt", func(s systemStatus) float64 { return float64(s.InDoubt) }, "Writes whose outcome is unknown."},
-		{
-			"last_poll_timestamp_seconds", func(s systemStatus) float64 { return unix(s.LastPoll) },
-			"Time at which a poll of the system last completed, or 0. For a write-only system, it does not show that the system is up.",
-		},
-		{"last_write_timestamp_seconds", func(s systemStatus) float64 { return unix(s.LastWrite) }, "Time of the last confirmed write to the system, or 0."},
-		{"backfill_running", func(s systemStatus) float64 { return flag(s.Job.GetRunning()) }, "1 while a backfill, resync or rebind runs and is not paused."},
-	})
+	agentGauges   = newGauges(agentSamples)
+	pactGauges    = newGauges(pactSamples, "pact")
+	partnerGauges = newGauges(partnerSamples, "pact", "partner")
+	memberGauges  = newGauges(memberSamples, "pact", "site")
+	systemGauges  = newGauges(systemSamples, "pact", "system")
 
 	hubDesc           = desc("joined_hub_connected", "1 while the agent has a session with this hub. The first hub is named default.", "hub")
 	stepsDesc         = desc("steps_total", "Events that the sync engine has committed.")
@@ -165,10 +82,102 @@ var (
 	registeredDesc = desc("webhook_registered", "1 if the last attempt to register a system's webhook succeeded. Only with register: true.", "system")
 )
 
-func hubConnected(h hubStatus) float64   { return flag(h.GetConnected()) }
-func hubLastContact(h hubStatus) float64 { return unix(h.GetLastContact()) }
+func agentSamples(s *adminv1.AgentStatus) []sample {
+	return []sample{
+		{"ready", flag(s.Ready), "1 while /readyz passes."},
+		{"holds", float64(s.Holds), "Holds that need an operator."},
+		{
+			"hub_connected", slices.Min(lists.Map(admin.Hubs(s), hubConnected)),
+			"1 while the agent has a session with the hub, or with each if it has several.",
+		},
+		{
+			"hub_last_contact_timestamp_seconds", slices.Min(lists.Map(admin.Hubs(s), hubLastContact)),
+			"Time of the last message from the hub, or 0. With several hubs, the earliest of these times.",
+		},
+	}
+}
 
-func collectStatus(out sink, s agentStatus) {
+func pactSamples(p *adminv1.PactStatus) []sample {
+	return []sample{
+		{"conflicts_open", float64(p.Conflicts), "Open conflicts."},
+		{"feed_alarms", float64(len(p.Alarms)), "Findings that the hub withholds changes or shows members different histories."},
+		{
+			"head_matched_timestamp_seconds", oldestMatch(p),
+			"Time of the last matching head of the partner for which that is longest ago, or 0. It does not advance in an idle pact.",
+		},
+		{"inbox_bytes", inboxBytes(p), "Size of the current versions that the agent has received from the hub, including its own."},
+		{"outbox_ops", float64(p.Outbox), "Local ops that the feed does not include yet."},
+		{
+			"outbox_oldest_age_seconds", p.Lag.AsDuration().Seconds(),
+			"How long the oldest local op has waited for the hub's acknowledgment, or 0.",
+		},
+		{
+			"feed_behind_offsets", float64(p.Head - min(p.Head, p.Cursor)),
+			"Distance from the agent's cursor to the last known head of the feed.",
+		},
+		{"reseeding", flag(p.Reseeding), "1 while the agent uploads its state to a hub that lost data. Edits wait meanwhile."},
+		{"reseed_accepted_registers", float64(p.ReseedAccepted), "Registers that the hub accepted in the reseed of this epoch."},
+		{
+			"reseed_refused_registers", float64(p.ReseedRefused),
+			"Registers that the hub refused in the reseed of this epoch. The agent keeps them.",
+		},
+		{
+			"reseed_remaining_registers", float64(p.ReseedRemaining),
+			"Upper bound of the registers that the reseed still has to upload.",
+		},
+	}
+}
+
+func partnerSamples(p *adminv1.PartnerStatus) []sample {
+	return []sample{
+		{
+			"partner_connected", flag(p.Connected),
+			"0 if no agent of the partner has reported to the hub for 30 seconds, else 1. Absent while this agent cannot ask the hub.",
+		},
+		{
+			"partner_syncing", flag(p.Syncing),
+			"0 if no agent of the partner has been able to sync for 30 seconds, else 1. Absent while this agent cannot ask the hub.",
+		},
+		{
+			"partner_last_seen_timestamp_seconds", unix(p.LastSeen),
+			"Time of the partner's last report to the hub, or 0 if none is known. Absent while this agent cannot ask the hub.",
+		},
+	}
+}
+
+func memberSamples(m *adminv1.MemberStorage) []sample {
+	return []sample{
+		{"member_stored_bytes", float64(m.Bytes), "Size of the site's current versions in this agent's store."},
+		{"member_dropping", flag(m.Dropping), "1 while this agent drops the site's ops because of its own storage limit."},
+	}
+}
+
+func systemSamples(s *adminv1.SystemStatus) []sample {
+	return []sample{
+		{"system_up", flag(s.Up), "0 while the system refuses connections, hangs or reports server errors, else 1."},
+		{"system_paused", flag(s.Pause != nil), "1 while an operator has paused the system."},
+		{
+			"pending_oldest_age_seconds", s.PendingAge.AsDuration().Seconds(),
+			"How long the oldest change has waited to be applied, or 0. Held changes, bulk loads and paused systems do not count.",
+		},
+		{"linked_records", float64(s.Linked), "Shared records that are linked to a local record."},
+		{"detached_records", float64(s.Detached), "Linked records that no longer sync."},
+		{"reads_waiting", float64(s.PendingReads), "Records that wait to be read or created."},
+		{"writes_waiting", float64(s.PendingWrites), "Writes that are not confirmed yet."},
+		{"writes_in_doubt", float64(s.InDoubt), "Writes whose outcome is unknown."},
+		{
+			"last_poll_timestamp_seconds", unix(s.LastPoll),
+			"Time at which a poll of the system last completed, or 0. For a write-only system, it does not show that the system is up.",
+		},
+		{"last_write_timestamp_seconds", unix(s.LastWrite), "Time of the last confirmed write to the system, or 0."},
+		{"backfill_running", flag(s.Job.GetRunning()), "1 while a backfill, resync or rebind runs and is not paused."},
+	}
+}
+
+func hubConnected(h *adminv1.UplinkStatus) float64   { return flag(h.GetConnected()) }
+func hubLastContact(h *adminv1.UplinkStatus) float64 { return unix(h.GetLastContact()) }
+
+func collectStatus(out sink, s *adminv1.AgentStatus) {
 	out.counter(stepsDesc, s.Steps)
 	agentGauges.collect(out, s)
 	for _, h := range admin.Hubs(s) {
@@ -188,7 +197,7 @@ func collectStatus(out sink, s agentStatus) {
 	}
 }
 
-func collectPact(out sink, p pactStatus, ownSite string) {
+func collectPact(out sink, p *adminv1.PactStatus, ownSite string) {
 	pactGauges.collect(out, p, p.Pact)
 	for _, partner := range p.Partners {
 		partnerGauges.collect(out, partner, p.Pact, partner.Site)
@@ -203,7 +212,7 @@ func collectPact(out sink, p pactStatus, ownSite string) {
 	}
 }
 
-func collectSystem(out sink, s systemStatus) {
+func collectSystem(out sink, s *adminv1.SystemStatus) {
 	systemGauges.collect(out, s, s.Pact, s.System)
 	for state, n := range map[string]uint64{"listed": s.Job.GetListed(), "done": s.Job.GetDone(), "waiting": s.Job.GetWaiting()} {
 		out.gauge(backfillDesc, float64(n), s.Pact, s.System, state)
@@ -227,7 +236,7 @@ func collectConnection(out sink, c *adminv1.ConnectionStatus) {
 	}
 }
 
-func oldestMatch(p pactStatus) float64 {
+func oldestMatch(p *adminv1.PactStatus) float64 {
 	var oldest int64
 	for i, partner := range p.PartnerHeads {
 		if at := partner.Matched.GetSeconds(); i == 0 || at < oldest {
@@ -237,7 +246,7 @@ func oldestMatch(p pactStatus) float64 {
 	return float64(oldest)
 }
 
-func inboxBytes(p pactStatus) (sum float64) {
+func inboxBytes(p *adminv1.PactStatus) (sum float64) {
 	for _, m := range p.Storage {
 		sum += float64(m.Bytes)
 	}
