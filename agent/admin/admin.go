@@ -17,8 +17,6 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
-	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -209,17 +207,17 @@ func (a *API) Poll(ctx context.Context) error {
 
 // Holds returns all holds that match filter, which may be nil.
 func (a *API) Holds(ctx context.Context, filter *adminv1.HoldFilter) ([]*adminv1.Hold, error) {
-	return listAll(ctx, a.ListHolds, &adminv1.ListHoldsRequest{Filter: filter}, (*adminv1.ListHoldsResponse).GetHolds)
+	return adminrpc.ListAll(ctx, a.ListHolds, &adminv1.ListHoldsRequest{Filter: filter}, (*adminv1.ListHoldsResponse).GetHolds)
 }
 
 // HoldGroups returns all hold groups.
 func (a *API) HoldGroups(ctx context.Context) ([]*adminv1.HoldGroup, error) {
-	return listAll(ctx, a.ListHoldGroups, &adminv1.ListHoldGroupsRequest{}, (*adminv1.ListHoldGroupsResponse).GetGroups)
+	return adminrpc.ListAll(ctx, a.ListHoldGroups, &adminv1.ListHoldGroupsRequest{}, (*adminv1.ListHoldGroupsResponse).GetGroups)
 }
 
 // ResolveAllHolds repeats req for every page of holds and sums the responses. It does not modify req.
 func (a *API) ResolveAllHolds(ctx context.Context, req *adminv1.ResolveHoldsRequest) (*adminv1.ResolveHoldsResponse, error) {
-	pages, err := listAll(ctx, a.ResolveHolds, req, func(page *adminv1.ResolveHoldsResponse) []*adminv1.ResolveHoldsResponse {
+	pages, err := adminrpc.ListAll(ctx, a.ResolveHolds, req, func(page *adminv1.ResolveHoldsResponse) []*adminv1.ResolveHoldsResponse {
 		return []*adminv1.ResolveHoldsResponse{page}
 	})
 	total := &adminv1.ResolveHoldsResponse{}
@@ -231,27 +229,27 @@ func (a *API) ResolveAllHolds(ctx context.Context, req *adminv1.ResolveHoldsRequ
 
 // AuditEvents returns all audit events that match req.
 func (a *API) AuditEvents(ctx context.Context, req *adminv1.ListAuditEventsRequest) ([]*adminv1.AuditEvent, error) {
-	return listAll(ctx, a.ListAuditEvents, req, (*adminv1.ListAuditEventsResponse).GetEvents)
+	return adminrpc.ListAll(ctx, a.ListAuditEvents, req, (*adminv1.ListAuditEventsResponse).GetEvents)
 }
 
 // Brakes returns all brakes that are engaged or still have holds.
 func (a *API) Brakes(ctx context.Context) ([]*adminv1.Brake, error) {
-	return listAll(ctx, a.ListBrakes, &adminv1.ListBrakesRequest{}, (*adminv1.ListBrakesResponse).GetBrakes)
+	return adminrpc.ListAll(ctx, a.ListBrakes, &adminv1.ListBrakesRequest{}, (*adminv1.ListBrakesResponse).GetBrakes)
 }
 
 // Conflicts returns all conflicts that match req.
 func (a *API) Conflicts(ctx context.Context, req *adminv1.ListConflictsRequest) ([]*adminv1.Conflict, error) {
-	return listAll(ctx, a.ListConflicts, req, (*adminv1.ListConflictsResponse).GetConflicts)
+	return adminrpc.ListAll(ctx, a.ListConflicts, req, (*adminv1.ListConflictsResponse).GetConflicts)
 }
 
 // ConflictGroups returns all conflict groups.
 func (a *API) ConflictGroups(ctx context.Context) ([]*adminv1.ConflictGroup, error) {
-	return listAll(ctx, a.ListConflictGroups, &adminv1.ListConflictGroupsRequest{}, (*adminv1.ListConflictGroupsResponse).GetGroups)
+	return adminrpc.ListAll(ctx, a.ListConflictGroups, &adminv1.ListConflictGroupsRequest{}, (*adminv1.ListConflictGroupsResponse).GetGroups)
 }
 
 // Scans returns the scans that req selects.
 func (a *API) Scans(ctx context.Context, req *adminv1.ListScansRequest) ([]*adminv1.Scan, error) {
-	return listAll(ctx, a.ListScans, req, (*adminv1.ListScansResponse).GetScans)
+	return adminrpc.ListAll(ctx, a.ListScans, req, (*adminv1.ListScansResponse).GetScans)
 }
 
 // Scan returns the scan with an ID.
@@ -278,12 +276,12 @@ func (a *API) Verifications(ctx context.Context, name string) ([]*adminv1.Scan, 
 
 // Bindings returns all stored versions of all bindings.
 func (a *API) Bindings(ctx context.Context) ([]*adminv1.BindingVersion, error) {
-	return listAll(ctx, a.ListBindings, &adminv1.ListBindingsRequest{}, (*adminv1.ListBindingsResponse).GetVersions)
+	return adminrpc.ListAll(ctx, a.ListBindings, &adminv1.ListBindingsRequest{}, (*adminv1.ListBindingsResponse).GetVersions)
 }
 
 // Pacts returns all pacts, without their histories.
 func (a *API) Pacts(ctx context.Context) ([]*adminv1.PactInfo, error) {
-	return listAll(ctx, a.ListPacts, &adminv1.ListPactsRequest{}, (*adminv1.ListPactsResponse).GetPacts)
+	return adminrpc.ListAll(ctx, a.ListPacts, &adminv1.ListPactsRequest{}, (*adminv1.ListPactsResponse).GetPacts)
 }
 
 // PactsWithHistories is like Pacts, but includes the histories. It makes one call for each pact.
@@ -309,21 +307,5 @@ func (a *API) Plans(ctx context.Context) ([]*adminv1.Scan, error) {
 
 // Undos returns all completed undos.
 func (a *API) Undos(ctx context.Context) ([]*adminv1.Undo, error) {
-	return listAll(ctx, a.ListUndos, &adminv1.ListUndosRequest{}, (*adminv1.ListUndosResponse).GetUndos)
-}
-
-type pageResponse interface{ GetNextPageToken() string }
-
-// listAll calls a list method for every page. It does not modify req.
-func listAll[Req proto.Message, Resp pageResponse, T any](
-	ctx context.Context, list func(context.Context, Req) (Resp, error), req Req, items func(Resp) []T,
-) ([]T, error) {
-	req = proto.CloneOf(req)
-	m := req.ProtoReflect()
-	m.Set(m.Descriptor().Fields().ByName("page_size"), protoreflect.ValueOfInt32(adminrpc.MaxPageSize))
-	return adminrpc.AllPages(func(token string) ([]T, string, error) {
-		m.Set(m.Descriptor().Fields().ByName("page_token"), protoreflect.ValueOfString(token))
-		resp, err := list(ctx, req)
-		return items(resp), resp.GetNextPageToken(), err
-	})
+	return adminrpc.ListAll(ctx, a.ListUndos, &adminv1.ListUndosRequest{}, (*adminv1.ListUndosResponse).GetUndos)
 }

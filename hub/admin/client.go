@@ -39,27 +39,21 @@ func (c *Client) Members(ctx context.Context) (*adminv1.ListMembersResponse, err
 
 // Enrollments returns all pages of ListEnrollments as one response.
 func (c *Client) Enrollments(ctx context.Context) (*adminv1.ListEnrollmentsResponse, error) {
-	all, err := adminrpc.AllPages(func(token string) ([]*adminv1.Enrollment, string, error) {
-		resp, err := c.ListEnrollments(ctx, &adminv1.ListEnrollmentsRequest{PageSize: adminrpc.MaxPageSize, PageToken: token})
-		return resp.GetEnrollments(), resp.GetNextPageToken(), err
-	})
+	all, err := adminrpc.ListAll(ctx, c.ListEnrollments, &adminv1.ListEnrollmentsRequest{}, (*adminv1.ListEnrollmentsResponse).GetEnrollments)
 	return &adminv1.ListEnrollmentsResponse{Enrollments: all}, err
 }
 
 // Pacts returns all pages of ListHubPacts as one response.
 func (c *Client) Pacts(ctx context.Context) (*adminv1.ListHubPactsResponse, error) {
-	all, err := adminrpc.AllPages(func(token string) ([]*adminv1.HubPact, string, error) {
-		resp, err := c.ListHubPacts(ctx, &adminv1.ListHubPactsRequest{PageSize: adminrpc.MaxPageSize, PageToken: token})
-		return resp.GetPacts(), resp.GetNextPageToken(), err
-	})
+	all, err := adminrpc.ListAll(ctx, c.ListHubPacts, &adminv1.ListHubPactsRequest{}, (*adminv1.ListHubPactsResponse).GetPacts)
 	return &adminv1.ListHubPactsResponse{Pacts: all}, err
 }
 
 // Digests returns all pages of ListPactDigests as one response.
 func (c *Client) Digests(ctx context.Context) (resp *adminv1.ListPactDigestsResponse, err error) {
-	all, err := adminrpc.AllPages(func(token string) ([]*adminv1.HubPactDigest, string, error) {
-		resp, err = c.ListPactDigests(ctx, &adminv1.ListPactDigestsRequest{PageSize: adminrpc.MaxPageSize, PageToken: token})
-		return resp.GetPacts(), resp.GetNextPageToken(), err
+	all, err := adminrpc.ListAll(ctx, c.ListPactDigests, &adminv1.ListPactDigestsRequest{}, func(page *adminv1.ListPactDigestsResponse) []*adminv1.HubPactDigest {
+		resp = page
+		return page.Pacts
 	})
 	if err != nil {
 		return nil, err

@@ -173,11 +173,13 @@ func TestListenReplacesOnlyStaleSockets(t *testing.T) {
 func TestPagesSurviveRemovals(t *testing.T) {
 	items := []string{"e", "a", "c", "b", "d"}
 	key := func(s string) string { return s }
-	got, err := adminrpc.AllPages(func(token string) ([]string, string, error) {
-		page, next, err := adminrpc.Paginate(&adminv1.ListScansRequest{PageSize: 2, PageToken: token}, items, key)
+	var page []string
+	got, err := adminrpc.ListAll(t.Context(), func(_ context.Context, req *adminv1.ListScansRequest) (resp *adminv1.ListScansResponse, err error) {
+		resp = &adminv1.ListScansResponse{}
+		page, resp.NextPageToken, err = adminrpc.Paginate(&adminv1.ListScansRequest{PageSize: 2, PageToken: req.PageToken}, items, key)
 		items = items[1:]
-		return page, next, err
-	})
+		return resp, err
+	}, &adminv1.ListScansRequest{}, func(*adminv1.ListScansResponse) []string { return page })
 	if err != nil || !slices.Equal(got, []string{"a", "b", "c", "d", "e"}) {
 		t.Errorf("got %v, %v", got, err)
 	}

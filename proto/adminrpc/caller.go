@@ -1,6 +1,7 @@
 package adminrpc
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"os/user"
@@ -22,10 +23,7 @@ const ViaSocket = "socket"
 
 // String returns the caller as logs and audit records show it: "alice (socket)".
 func (c Caller) String() string {
-	name := c.Name
-	if name == "" {
-		name = "unknown"
-	}
+	name := cmp.Or(c.Name, "unknown")
 	if c.Via == "" {
 		return name
 	}

@@ -38,7 +38,7 @@ func NewClientWithDialer(dial func(context.Context) (net.Conn, error)) *Client {
 // that the server sends are returned as *Error.
 func Bind[T any](c *Client, newClient func(connect.HTTPClient, string, ...connect.ClientOption) T, opts ...connect.ClientOption) T {
 	// The dialer ignores the host name. Compression is not worth its cost on a socket.
-	return newClient(c.http, "http://entente", connect.WithInterceptors(readOnlyGuard(), errorDecoder{}), connect.WithAcceptCompression("gzip", nil, nil),
+	return newClient(c.http, "http://entente", connect.WithInterceptors(readOnlyGuard(), errorCodec{}), connect.WithAcceptCompression("gzip", nil, nil),
 		connect.WithClientOptions(opts...))
 }
 

@@ -137,12 +137,15 @@ func decodeError(procedure string, err error) error {
 	return err
 }
 
-// errorEncoder is the interceptor that applies encodeError and repairStrings on the server.
-type errorEncoder struct{}
+// errorCodec is the interceptor that applies encodeError and repairStrings on the server, and decodeError on the client.
+type errorCodec struct{}
 
-func (errorEncoder) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
+func (errorCodec) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, req connect.AnyRequest) (connect.AnyResponse, error) {
 		resp, err := next(ctx, req)
+		if req.Spec().IsClient {
+			return resp, decodeError(req.Spec().Procedure, err)
+		}
 		if err != nil {
 			return nil, encodeError(err)
 		}
@@ -153,31 +156,13 @@ func (errorEncoder) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	}
 }
 
-func (errorEncoder) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
+func (errorCodec) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
 	return func(ctx context.Context, conn connect.StreamingHandlerConn) error {
 		return encodeError(next(ctx, conn))
 	}
 }
 
-func (errorEncoder) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
-	return next
-}
-
-// errorDecoder is the interceptor that applies decodeError on the client.
-type errorDecoder struct{}
-
-func (errorDecoder) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
-	return func(ctx context.Context, req connect.AnyRequest) (connect.AnyResponse, error) {
-		resp, err := next(ctx, req)
-		return resp, decodeError(req.Spec().Procedure, err)
-	}
-}
-
-func (errorDecoder) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
-	return next
-}
-
-func (errorDecoder) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
+func (errorCodec) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
 	return func(ctx context.Context, spec connect.Spec) connect.StreamingClientConn {
 		return decodingConn{next(ctx, spec)}
 	}

@@ -1,6 +1,7 @@
 package adminrpc
 
 import (
+	"context"
 	"encoding/base64"
 	"encoding/binary"
 	"hash/crc32"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
 // The number of items on a page when the request sets no size, and the upper limit.
@@ -77,18 +79,25 @@ func Paginate[T any](req PageRequest, items []T, key func(T) string) (page []T, 
 	return page[:size], PageToken(req, key(page[size-1])), nil
 }
 
-// AllPages calls fetch with successive page tokens and returns the items of all pages.
-func AllPages[T any](fetch func(token string) (items []T, nextToken string, err error)) ([]T, error) {
+type pageResponse interface{ GetNextPageToken() string }
+
+// ListAll calls a list method for every page. It does not modify req.
+func ListAll[Req proto.Message, Resp pageResponse, T any](
+	ctx context.Context, list func(context.Context, Req) (Resp, error), req Req, items func(Resp) []T,
+) ([]T, error) {
+	req = proto.CloneOf(req)
+	m := req.ProtoReflect()
+	m.Set(m.Descriptor().Fields().ByName("page_size"), protoreflect.ValueOfInt32(MaxPageSize))
 	var all []T
 	for token := ""; ; {
-		items, next, err := fetch(token)
+		m.Set(m.Descriptor().Fields().ByName("page_token"), protoreflect.ValueOfString(token))
+		resp, err := list(ctx, req)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, items...)
-		if next == "" {
+		all = append(all, items(resp)...)
+		if token = resp.GetNextPageToken(); token == "" {
 			return all, nil
 		}
-		token = next
 	}
 }

@@ -46,7 +46,7 @@ const (
 // with an ErrorDetail, and a request message is limited to 64 KiB. To change the
 // limit, pass connect.WithReadMaxBytes after it.
 func HandlerOptions() connect.HandlerOption {
-	return connect.WithHandlerOptions(connect.WithInterceptors(errorEncoder{}), connect.WithReadMaxBytes(maxRequestBytes))
+	return connect.WithHandlerOptions(connect.WithInterceptors(errorCodec{}), connect.WithReadMaxBytes(maxRequestBytes))
 }
 
 // NewMux returns a mux that answers unknown services with CodeUnknownMethod.
