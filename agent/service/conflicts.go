@@ -26,28 +26,22 @@ type ConflictService struct{ *Env }
 // ListConflicts returns the conflicts of the agent's pacts, or of one record.
 func (s *ConflictService) ListConflicts(ctx context.Context, req *adminv1.ListConflictsRequest) (*adminv1.ListConflictsResponse, error) {
 	return Read(s.Env, func(tx store.Tx) (*adminv1.ListConflictsResponse, error) {
-		find := s.ofPacts
+		size, after, err := adminrpc.ParsePage(req)
+		if err != nil {
+			return nil, err
+		}
+		l := &conflictList{ConflictService: s, tx: tx, req: req, size: size, after: after}
+		addConflicts := l.addOfPacts
 		if req.Record != "" {
-			find = s.ofRecord
+			addConflicts = l.addOfRecord
 		}
-		all, err := find(ctx, tx, req)
-		if err != nil {
+		if err := addConflicts(ctx); err != nil {
 			return nil, err
 		}
-		items, err := s.overwrittenItems(ctx, tx, req)
-		if err != nil {
+		if err := l.addOverwritten(ctx); err != nil {
 			return nil, err
 		}
-		for i := range all {
-			items = append(items, item{sortKey(&all[i]), func() (*adminv1.Conflict, error) {
-				conflict, err := s.describeConflict(tx, &all[i])
-				if err != nil || req.Record == "" { // for a whole pact, the users would need too many journals
-					return conflict, err
-				}
-				return conflict, addUsers(tx, all[i].Loser.Key, conflict)
-			}})
-		}
-		page, next, err := adminrpc.Paginate(req, items, func(it item) string { return it.sortKey })
+		page, next, err := adminrpc.Paginate(req, l.items, func(it item) string { return it.sortKey })
 		if err != nil {
 			return nil, err
 		}
@@ -69,8 +63,40 @@ type item struct {
 	describe func() (*adminv1.Conflict, error)
 }
 
-func sortKey(c *fields.Conflict) string {
-	return fieldSortKey(c.Loser.Key) + c.Loser.ID().String()
+// conflictList collects the items of the requested page, and at least one more if there is one.
+type conflictList struct {
+	*ConflictService
+	tx    store.Tx
+	req   *adminv1.ListConflictsRequest
+	size  int
+	after string // the position of the page
+	items []item
+}
+
+// add adds an item unless it precedes the page.
+func (l *conflictList) add(sortKey string, describe func() (*adminv1.Conflict, error)) {
+	if sortKey > l.after {
+		l.items = append(l.items, item{sortKey, describe})
+	}
+	if len(l.items) > 2*(l.size+1) { // bounds the memory
+		slices.SortFunc(l.items, func(a, b item) int { return strings.Compare(a.sortKey, b.sortKey) })
+		l.items = l.items[:l.size+1]
+	}
+}
+
+// addConflict adds c if it passes the filters of the request.
+func (l *conflictList) addConflict(c fields.Conflict) {
+	listed := l.req.IncludeResolved || c.State == crdt.ConflictOpen && !c.Hidden
+	if !listed || !l.isVisible(c.Loser.Key, crdt.Field(l.req.Field)) {
+		return
+	}
+	l.add(fieldSortKey(c.Loser.Key)+c.Loser.ID().String(), func() (*adminv1.Conflict, error) {
+		conflict, err := l.describeConflict(l.tx, &c)
+		if err != nil || l.req.Record == "" { // for a whole pact, the users would need too many journals
+			return conflict, err
+		}
+		return conflict, addUsers(l.tx, c.Loser.Key, conflict)
+	})
 }
 
 func fieldSortKey(key crdt.Key) string {
@@ -108,11 +134,6 @@ func (s *ConflictService) ListConflictGroups(_ context.Context, req *adminv1.Lis
 	return &adminv1.ListConflictGroupsResponse{Groups: page, NextPageToken: next}, err
 }
 
-// matches applies the filters of req.
-func (s *ConflictService) matches(req *adminv1.ListConflictsRequest, c *fields.Conflict) bool {
-	return (req.IncludeResolved || c.State == crdt.ConflictOpen && !c.Hidden) && s.isVisible(c.Loser.Key, crdt.Field(req.Field))
-}
-
 // isVisible reports whether this site may read a register, and field is empty or its name. The name
 // of a set or collection matches all of its registers.
 func (s *ConflictService) isVisible(key crdt.Key, field crdt.Field) bool {
@@ -120,23 +141,23 @@ func (s *ConflictService) isVisible(key crdt.Key, field crdt.Field) bool {
 	return (!ok || f.MayRead(s.Site)) && (field == "" || field == key.Field || ok && field == f.Name)
 }
 
-// scanOpenPage calls add for the open conflicts of a pact that a page of the given size needs after
-// a position, and one more. Decoding all would be too slow.
-func (s *ConflictService) scanOpenPage(tx store.Tx, p crdt.Pact, field crdt.Field, size int, after string, add func(crdt.Register) error) error {
-	open, err := inbox.ListConflicts(tx, p)
+// scanOpenPage calls add for the open conflicts of a pact that the page needs, and one more. Decoding all would be
+// too slow.
+func (l *conflictList) scanOpenPage(p crdt.Pact, add func(crdt.Register) error) error {
+	open, err := inbox.ListConflicts(l.tx, p)
 	if err != nil {
 		return err
 	}
 	byField := map[string][]crdt.Key{}
 	for _, c := range open {
-		if at := fieldSortKey(c.Loser); (at > after || strings.HasPrefix(after, at)) && s.isVisible(c.Loser, field) {
+		if at := fieldSortKey(c.Loser); (at > l.after || strings.HasPrefix(l.after, at)) && l.isVisible(c.Loser, crdt.Field(l.req.Field)) {
 			byField[at] = append(byField[at], c.Key)
 		}
 	}
 	sorted := lists.SortedKeys(byField)
-	for _, at := range sorted[:min(len(sorted), size+2)] { // the first may have nothing after the position
+	for _, at := range sorted[:min(len(sorted), l.size+2)] { // the first may have nothing after the position
 		for _, key := range byField[at] {
-			r, err := inbox.Register(tx, key)
+			r, err := inbox.Register(l.tx, key)
 			if err != nil {
 				return err
 			}
@@ -148,76 +169,69 @@ func (s *ConflictService) scanOpenPage(tx store.Tx, p crdt.Pact, field crdt.Fiel
 	return nil
 }
 
-// ofPacts returns the matching conflicts of all records, and at least those of the
-// requested page and one more.
-func (s *ConflictService) ofPacts(ctx context.Context, tx store.Tx, req *adminv1.ListConflictsRequest) (all []fields.Conflict, err error) {
-	size, after, err := adminrpc.ParsePage(req)
+// addOfPacts adds the conflicts of all records.
+func (l *conflictList) addOfPacts(ctx context.Context) error {
+	pacts, err := l.selectPacts(l.req.Pact)
 	if err != nil {
-		return nil, err
-	}
-	pacts, err := s.selectPacts(req.Pact)
-	if err != nil {
-		return nil, err
+		return err
 	}
 	add := func(r crdt.Register) error {
 		if !r.Op.Key.Field.IsConflict() {
 			return nil
 		}
-		c, ok, err := fields.DecodeConflict(tx, &r)
+		c, ok, err := fields.DecodeConflict(l.tx, &r)
 		if err != nil {
 			return err
 		}
-		if ok && s.matches(req, &c) && sortKey(&c) > after {
-			all = append(all, c)
-		}
-		if len(all) > 2*(size+1) { // bounds the memory
-			slices.SortFunc(all, func(a, b fields.Conflict) int { return strings.Compare(sortKey(&a), sortKey(&b)) })
-			all = all[:size+1]
+		if ok {
+			l.addConflict(c)
 		}
 		return ctx.Err()
 	}
 	for _, p := range pacts {
-		if req.IncludeResolved { // only open conflicts are indexed
-			err = inbox.Scan(tx, p.Name, nil, func(_ []byte, r crdt.Register) error { return add(r) })
+		if l.req.IncludeResolved { // only open conflicts are indexed
+			err = inbox.Scan(l.tx, p.Name, nil, func(_ []byte, r crdt.Register) error { return add(r) })
 		} else {
-			err = s.scanOpenPage(tx, p.Name, crdt.Field(req.Field), size, after, add)
+			err = l.scanOpenPage(p.Name, add)
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 	}
-	if len(all) > 0 {
-		return all, nil
+	if len(l.items) > 0 {
+		return nil
 	}
-	return nil, CheckFieldFilter(req.Field, pacts...)
+	return CheckFieldFilter(l.req.Field, pacts...)
 }
 
-// ofRecord returns the matching conflicts of one record or entry. It fails for an
+// addOfRecord adds the conflicts of one record or entry. It fails for an
 // unknown record or field, because an empty list would suggest that all is well.
-func (s *ConflictService) ofRecord(_ context.Context, tx store.Tx, req *adminv1.ListConflictsRequest) (all []fields.Conflict, err error) {
-	found, err := s.FindRecords(tx, req.Record, req.Pact)
+func (l *conflictList) addOfRecord(context.Context) error {
+	found, err := l.FindRecords(l.tx, l.req.Record, l.req.Pact)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if len(found) == 0 {
-		return nil, UnknownRecord(req.Record)
+		return UnknownRecord(l.req.Record)
 	}
 	var pacts []*pact.Pact
 	for _, key := range found {
-		p := s.PactFor(key)
+		p := l.PactFor(key)
 		pacts = append(pacts, p)
 		for _, key.Type = range p.IDTypes() {
-			conflicts, err := fields.ConflictsOf(tx, key)
+			conflicts, err := fields.ConflictsOf(l.tx, key)
 			if err != nil {
-				return nil, err
+				return err
 			}
-			all = append(all, slices.DeleteFunc(conflicts, func(c fields.Conflict) bool { return !s.matches(req, &c) })...)
+			for _, c := range conflicts {
+				l.addConflict(c)
+			}
 		}
 	}
-	if len(all) > 0 {
-		return all, nil
+	if len(l.items) > 0 || l.after != "" { // the first page has checked the filter
+		return nil
 	}
-	return nil, CheckFieldFilter(req.Field, pacts...)
+	return CheckFieldFilter(l.req.Field, pacts...)
 }
 
 // describeConflict returns the API message for a conflict.

@@ -2,56 +2,45 @@ package service
 
 import (
 	"context"
-	"slices"
-	"strings"
 
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// overwrittenItems returns the overwritten values that match req, at least those of the requested page
-// and one more. Routine ones are listed only for one record, or along with the resolved conflicts.
-func (s *ConflictService) overwrittenItems(ctx context.Context, tx store.Tx, req *adminv1.ListConflictsRequest) (items []item, err error) {
-	size, after, err := adminrpc.ParsePage(req)
-	if err != nil {
-		return nil, err
-	}
-	records := []crdt.Key{{Pact: crdt.Pact(req.Pact)}}
-	if req.Record != "" {
-		if records, err = s.FindRecords(tx, req.Record, req.Pact); err != nil {
-			return nil, err
+// addOverwritten adds the overwritten values that match the request. Routine ones are listed only for one record,
+// or along with the resolved conflicts.
+func (l *conflictList) addOverwritten(ctx context.Context) (err error) {
+	records := []crdt.Key{{Pact: crdt.Pact(l.req.Pact)}}
+	if l.req.Record != "" {
+		if records, err = l.FindRecords(l.tx, l.req.Record, l.req.Pact); err != nil {
+			return err
 		}
 	}
-	cfg := s.Engine.Core()
+	cfg := l.Engine.Core()
 	for _, system := range lists.SortedKeys(cfg.Systems) {
 		p := cfg.PactOf(system)
 		for _, of := range records {
 			if p == nil || of.Pact != "" && of.Pact != p.Name {
 				continue
 			}
-			if err := fields.ScanOverwritten(tx, system, of.Record, func(o fields.Overwritten) error {
+			if err := fields.ScanOverwritten(l.tx, system, of.Record, func(o fields.Overwritten) error {
 				key := recordKey(p, o.Record).Sibling(o.Field)
-				at, listed := fieldSortKey(key)+o.ID(cfg).String(), !o.Reason.IsRoutine() || req.IncludeResolved || req.Record != ""
-				if listed && at > after && s.isVisible(key, crdt.Field(req.Field)) {
-					items = append(items, item{at, func() (*adminv1.Conflict, error) { return s.describeOverwritten(tx, key, &o) }})
-				}
-				if len(items) > 2*(size+1) { // bounds the memory
-					slices.SortFunc(items, func(a, b item) int { return strings.Compare(a.sortKey, b.sortKey) })
-					items = items[:size+1]
+				listed := !o.Reason.IsRoutine() || l.req.IncludeResolved || l.req.Record != ""
+				if listed && l.isVisible(key, crdt.Field(l.req.Field)) {
+					l.add(fieldSortKey(key)+o.ID(cfg).String(), func() (*adminv1.Conflict, error) { return l.describeOverwritten(l.tx, key, &o) })
 				}
 				return ctx.Err()
 			}); err != nil {
-				return nil, err
+				return err
 			}
 		}
 	}
-	return items, nil
+	return nil
 }
 
 // describeOverwritten returns the API message for an overwritten value of the register key.
