@@ -290,8 +290,7 @@ func (w *Writer) waited(it item) time.Duration {
 // records, and reports whether it did anything.
 func (w *Writer) scan() (bool, error) {
 	w.mu.Lock()
-	edits, summaries, commands, rulesChanged := w.rescanEdits, w.rescanSummaries, w.rescanCommands, w.rulesChanged
-	w.rulesChanged = false
+	edits, summaries, commands := w.rescanEdits, w.rescanSummaries, w.rescanCommands
 	if w.rescanLinks && !w.scanningLinks {
 		w.rescanLinks, w.scanningLinks, w.scanned = false, true, nil
 	}
@@ -299,11 +298,6 @@ func (w *Writer) scan() (bool, error) {
 	w.rescanEdits, w.rescanSummaries, w.rescanCommands = false, false, false
 	w.scanning = edits || summaries || commands || w.scanningLinks
 	w.mu.Unlock()
-	if rulesChanged {
-		if err := w.registerRules(); err != nil {
-			return false, err
-		}
-	}
 	if !edits && !summaries && !commands && !links {
 		return false, nil
 	}

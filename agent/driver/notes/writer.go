@@ -95,7 +95,6 @@ type Writer struct {
 	links, edits             map[item]*queued
 	rescanLinks, rescanEdits bool
 	rescanSummaries          bool
-	rulesChanged             bool
 	rescanCommands           bool
 	scanning                 bool
 	lastNewRecord            time.Time
@@ -106,18 +105,21 @@ type Writer struct {
 
 // New returns a writer that starts by checking all records in the store. It makes no call before Run.
 func New(c Config) *Writer {
-	settings, hasRules := c.Settings, len(c.OnChange) > 0
+	settings := c.Settings
 	return &Writer{
 		config: c, caps: c.Object.Capabilities(), started: c.Now(), wake: make(chan struct{}, 1),
 		backoff: retry.Backoff{Min: c.Delay, Max: maxOutageWait},
 		links:   map[item]*queued{}, edits: map[item]*queued{}, limiter: limiter{},
-		rescanLinks: settings.Links || hasRules, rescanEdits: settings.Edits, rescanSummaries: settings.Edits,
-		rescanCommands: settings.Commands || settings.Links, rulesChanged: hasRules,
+		rescanLinks: settings.Links || len(c.OnChange) > 0, rescanEdits: settings.Edits, rescanSummaries: settings.Edits,
+		rescanCommands: settings.Commands || settings.Links,
 	}
 }
 
 // Run works until ctx ends, and then returns nil. It fails only if the store does.
 func (w *Writer) Run(ctx context.Context) error {
+	if err := w.registerRules(); err != nil {
+		return err
+	}
 	for ctx.Err() == nil {
 		if w.Pending() == 0 {
 			select {
