@@ -21,36 +21,27 @@ import (
 )
 
 // ConflictService implements adminv1.ConflictServiceHandler.
-type ConflictService struct{ env *Env }
-
-// NewConflictService returns the service.
-func NewConflictService(env *Env) *ConflictService { return &ConflictService{env} }
+type ConflictService struct{ *Env }
 
 // ListConflicts returns the conflicts of the agent's pacts, or of one record.
 func (s *ConflictService) ListConflicts(ctx context.Context, req *adminv1.ListConflictsRequest) (*adminv1.ListConflictsResponse, error) {
-	return Read(s.env, func(tx store.Tx) (*adminv1.ListConflictsResponse, error) {
-		find := s.ofPacts
+	return Read(s.Env, func(tx store.Tx) (*adminv1.ListConflictsResponse, error) {
+		size, after, err := adminrpc.ParsePage(req)
+		if err != nil {
+			return nil, err
+		}
+		l := &conflictList{ConflictService: s, tx: tx, req: req, size: size, after: after}
+		addConflicts := l.addOfPacts
 		if req.Record != "" {
-			find = s.ofRecord
+			addConflicts = l.addOfRecord
 		}
-		all, err := find(ctx, tx, req)
-		if err != nil {
+		if err := addConflicts(ctx); err != nil {
 			return nil, err
 		}
-		items, err := s.overwrittenItems(ctx, tx, req)
-		if err != nil {
+		if err := l.addOverwritten(ctx); err != nil {
 			return nil, err
 		}
-		for i := range all {
-			items = append(items, item{sortKey(&all[i]), func() (*adminv1.Conflict, error) {
-				conflict, err := describeConflict(s.env, tx, &all[i])
-				if err != nil || req.Record == "" { // for a whole pact, the users would need too many journals
-					return conflict, err
-				}
-				return conflict, addUsers(tx, all[i].Loser.Key, conflict)
-			}})
-		}
-		page, next, err := adminrpc.Paginate(req, items, func(it item) string { return it.sortKey })
+		page, next, err := adminrpc.Paginate(req, l.items, func(it item) string { return it.sortKey })
 		if err != nil {
 			return nil, err
 		}
@@ -72,8 +63,40 @@ type item struct {
 	describe func() (*adminv1.Conflict, error)
 }
 
-func sortKey(c *fields.Conflict) string {
-	return fieldSortKey(c.Loser.Key) + c.Loser.ID().String()
+// conflictList collects the items of the requested page, and at least one more if there is one.
+type conflictList struct {
+	*ConflictService
+	tx    store.Tx
+	req   *adminv1.ListConflictsRequest
+	size  int
+	after string // the position of the page
+	items []item
+}
+
+// add adds an item unless it precedes the page.
+func (l *conflictList) add(sortKey string, describe func() (*adminv1.Conflict, error)) {
+	if sortKey > l.after {
+		l.items = append(l.items, item{sortKey, describe})
+	}
+	if len(l.items) > 2*(l.size+1) { // bounds the memory
+		slices.SortFunc(l.items, func(a, b item) int { return strings.Compare(a.sortKey, b.sortKey) })
+		l.items = l.items[:l.size+1]
+	}
+}
+
+// addConflict adds c if it passes the filters of the request.
+func (l *conflictList) addConflict(c fields.Conflict) {
+	listed := l.req.IncludeResolved || c.State == crdt.ConflictOpen && !c.Hidden
+	if !listed || !l.isVisible(c.Loser.Key, crdt.Field(l.req.Field)) {
+		return
+	}
+	l.add(fieldSortKey(c.Loser.Key)+c.Loser.ID().String(), func() (*adminv1.Conflict, error) {
+		conflict, err := l.describeConflict(l.tx, &c)
+		if err != nil || l.req.Record == "" { // for a whole pact, the users would need too many journals
+			return conflict, err
+		}
+		return conflict, addUsers(l.tx, c.Loser.Key, conflict)
+	})
 }
 
 func fieldSortKey(key crdt.Key) string {
@@ -83,8 +106,8 @@ func fieldSortKey(key crdt.Key) string {
 // ListConflictGroups counts the open conflicts by field.
 func (s *ConflictService) ListConflictGroups(_ context.Context, req *adminv1.ListConflictGroupsRequest) (*adminv1.ListConflictGroupsResponse, error) {
 	var all []*adminv1.ConflictGroup
-	for _, p := range s.env.Pacts {
-		open, err := Read(s.env, func(tx store.Tx) ([]inbox.OpenConflict, error) { return inbox.ListConflicts(tx, p.Name) })
+	for _, p := range s.Pacts {
+		open, err := Read(s.Env, func(tx store.Tx) ([]inbox.OpenConflict, error) { return inbox.ListConflicts(tx, p.Name) })
 		if err != nil {
 			return nil, err
 		}
@@ -111,35 +134,30 @@ func (s *ConflictService) ListConflictGroups(_ context.Context, req *adminv1.Lis
 	return &adminv1.ListConflictGroupsResponse{Groups: page, NextPageToken: next}, err
 }
 
-// matches applies the filters of req.
-func (s *ConflictService) matches(req *adminv1.ListConflictsRequest, c *fields.Conflict) bool {
-	return (req.IncludeResolved || c.State == crdt.ConflictOpen && !c.Hidden) && s.isVisible(c.Loser.Key, crdt.Field(req.Field))
-}
-
 // isVisible reports whether this site may read a register, and field is empty or its name. The name
 // of a set or collection matches all of its registers.
 func (s *ConflictService) isVisible(key crdt.Key, field crdt.Field) bool {
-	f, ok := s.env.Pact(key.Pact).FieldForKey(key)
-	return (!ok || f.MayRead(s.env.Site)) && (field == "" || field == key.Field || ok && field == f.Name)
+	f, ok := s.Pact(key.Pact).FieldForKey(key)
+	return (!ok || f.MayRead(s.Site)) && (field == "" || field == key.Field || ok && field == f.Name)
 }
 
-// scanOpenPage calls add for the open conflicts of a pact that a page of the given size needs after
-// a position, and one more. Decoding all would be too slow.
-func (s *ConflictService) scanOpenPage(tx store.Tx, p crdt.Pact, field crdt.Field, size int, after string, add func(crdt.Register) error) error {
-	open, err := inbox.ListConflicts(tx, p)
+// scanOpenPage calls add for the open conflicts of a pact that the page needs, and one more. Decoding all would be
+// too slow.
+func (l *conflictList) scanOpenPage(p crdt.Pact, add func(crdt.Register) error) error {
+	open, err := inbox.ListConflicts(l.tx, p)
 	if err != nil {
 		return err
 	}
 	byField := map[string][]crdt.Key{}
 	for _, c := range open {
-		if at := fieldSortKey(c.Loser); (at > after || strings.HasPrefix(after, at)) && s.isVisible(c.Loser, field) {
+		if at := fieldSortKey(c.Loser); (at > l.after || strings.HasPrefix(l.after, at)) && l.isVisible(c.Loser, crdt.Field(l.req.Field)) {
 			byField[at] = append(byField[at], c.Key)
 		}
 	}
 	sorted := lists.SortedKeys(byField)
-	for _, at := range sorted[:min(len(sorted), size+2)] { // the first may have nothing after the position
+	for _, at := range sorted[:min(len(sorted), l.size+2)] { // the first may have nothing after the position
 		for _, key := range byField[at] {
-			r, err := inbox.Register(tx, key)
+			r, err := inbox.Register(l.tx, key)
 			if err != nil {
 				return err
 			}
@@ -151,81 +169,74 @@ func (s *ConflictService) scanOpenPage(tx store.Tx, p crdt.Pact, field crdt.Fiel
 	return nil
 }
 
-// ofPacts returns the matching conflicts of all records, and at least those of the
-// requested page and one more.
-func (s *ConflictService) ofPacts(ctx context.Context, tx store.Tx, req *adminv1.ListConflictsRequest) (all []fields.Conflict, err error) {
-	size, after, err := adminrpc.ParsePage(req)
+// addOfPacts adds the conflicts of all records.
+func (l *conflictList) addOfPacts(ctx context.Context) error {
+	pacts, err := l.selectPacts(l.req.Pact)
 	if err != nil {
-		return nil, err
-	}
-	pacts, err := s.env.selectPacts(req.Pact)
-	if err != nil {
-		return nil, err
+		return err
 	}
 	add := func(r crdt.Register) error {
 		if !r.Op.Key.Field.IsConflict() {
 			return nil
 		}
-		c, ok, err := fields.DecodeConflict(tx, &r)
+		c, ok, err := fields.DecodeConflict(l.tx, &r)
 		if err != nil {
 			return err
 		}
-		if ok && s.matches(req, &c) && sortKey(&c) > after {
-			all = append(all, c)
-		}
-		if len(all) > 2*(size+1) { // bounds the memory
-			slices.SortFunc(all, func(a, b fields.Conflict) int { return strings.Compare(sortKey(&a), sortKey(&b)) })
-			all = all[:size+1]
+		if ok {
+			l.addConflict(c)
 		}
 		return ctx.Err()
 	}
 	for _, p := range pacts {
-		if req.IncludeResolved { // only open conflicts are indexed
-			err = inbox.Scan(tx, p.Name, nil, func(_ []byte, r crdt.Register) error { return add(r) })
+		if l.req.IncludeResolved { // only open conflicts are indexed
+			err = inbox.Scan(l.tx, p.Name, nil, func(_ []byte, r crdt.Register) error { return add(r) })
 		} else {
-			err = s.scanOpenPage(tx, p.Name, crdt.Field(req.Field), size, after, add)
+			err = l.scanOpenPage(p.Name, add)
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 	}
-	if len(all) > 0 {
-		return all, nil
+	if len(l.items) > 0 {
+		return nil
 	}
-	return nil, CheckFieldFilter(req.Field, pacts...)
+	return CheckFieldFilter(l.req.Field, pacts...)
 }
 
-// ofRecord returns the matching conflicts of one record or entry. It fails for an
+// addOfRecord adds the conflicts of one record or entry. It fails for an
 // unknown record or field, because an empty list would suggest that all is well.
-func (s *ConflictService) ofRecord(_ context.Context, tx store.Tx, req *adminv1.ListConflictsRequest) (all []fields.Conflict, err error) {
-	found, err := s.env.FindRecords(tx, req.Record, req.Pact)
+func (l *conflictList) addOfRecord(context.Context) error {
+	found, err := l.FindRecords(l.tx, l.req.Record, l.req.Pact)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if len(found) == 0 {
-		return nil, UnknownRecord(req.Record)
+		return UnknownRecord(l.req.Record)
 	}
 	var pacts []*pact.Pact
 	for _, key := range found {
-		p := s.env.PactFor(key)
+		p := l.PactFor(key)
 		pacts = append(pacts, p)
 		for _, key.Type = range p.IDTypes() {
-			conflicts, err := fields.ConflictsOf(tx, key)
+			conflicts, err := fields.ConflictsOf(l.tx, key)
 			if err != nil {
-				return nil, err
+				return err
 			}
-			all = append(all, slices.DeleteFunc(conflicts, func(c fields.Conflict) bool { return !s.matches(req, &c) })...)
+			for _, c := range conflicts {
+				l.addConflict(c)
+			}
 		}
 	}
-	if len(all) > 0 {
-		return all, nil
+	if len(l.items) > 0 || l.after != "" { // the first page has checked the filter
+		return nil
 	}
-	return nil, CheckFieldFilter(req.Field, pacts...)
+	return CheckFieldFilter(l.req.Field, pacts...)
 }
 
 // describeConflict returns the API message for a conflict.
-func describeConflict(env *Env, tx store.Tx, c *fields.Conflict) (out *adminv1.Conflict, err error) {
-	key, p := c.Loser.Key, env.PactFor(c.Loser.Key)
+func (e *Env) describeConflict(tx store.Tx, c *fields.Conflict) (out *adminv1.Conflict, err error) {
+	key, p := c.Loser.Key, e.PactFor(c.Loser.Key)
 	current, err := c.ShownOp(tx)
 	if err != nil {
 		return nil, err
@@ -233,7 +244,7 @@ func describeConflict(env *Env, tx store.Tx, c *fields.Conflict) (out *adminv1.C
 	// Only the loser and the current version still have their values.
 	version := func(ref crdt.OpRef) *adminv1.FieldVersion {
 		if ref.ID == c.Current.Op.ID() {
-			return env.OpVersion(p, &c.Current.Op)
+			return e.OpVersion(p, &c.Current.Op)
 		}
 		v := Version(ref.ID, ref.Stamp)
 		if ref.Field == crdt.FieldLifecycle && key.Field != crdt.FieldLifecycle {
@@ -242,8 +253,8 @@ func describeConflict(env *Env, tx store.Tx, c *fields.Conflict) (out *adminv1.C
 		return v
 	}
 	out = &adminv1.Conflict{
-		Site: string(env.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: adminv1.Conflict_STATE_OPEN,
-		Loser: env.OpVersion(p, &c.Loser), Winner: version(c.Winner), Current: env.OpVersion(p, current),
+		Site: string(e.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: adminv1.Conflict_STATE_OPEN,
+		Loser: e.OpVersion(p, &c.Loser), Winner: version(c.Winner), Current: e.OpVersion(p, current),
 	}
 	switch {
 	case c.State == crdt.ConflictResolved:
@@ -253,13 +264,13 @@ func describeConflict(env *Env, tx store.Tx, c *fields.Conflict) (out *adminv1.C
 	case c.Restoring:
 		out.State = adminv1.Conflict_STATE_RESTORING
 	default:
-		refusal, err := fields.CheckWritable(env.begin(tx), p, key)
+		refusal, err := fields.CheckWritable(e.begin(tx), p, key)
 		if err != nil {
 			return nil, err
 		}
 		out.DecidingSite, out.Obstacle = string(fields.DecidingSite(p, key.Field, c.Loser.Author.Site)), refusal.Message
 	}
-	if err := env.NameRefs(tx, p, out.Field, out.Loser.Value, out.Winner.Value, out.Current.Value, out.Resolver.GetValue()); err != nil {
+	if err := e.NameRefs(tx, p, out.Field, out.Loser.Value, out.Winner.Value, out.Current.Value, out.Resolver.GetValue()); err != nil {
 		return nil, err
 	}
 	times, err := LoadConsentTimes(tx, p, key)
@@ -272,7 +283,7 @@ func describeConflict(env *Env, tx store.Tx, c *fields.Conflict) (out *adminv1.C
 	}
 	out.OrderUncertain = out.OrderUncertain && times == nil // the order does not decide a consent
 	out.Overruled = times != nil && out.Current.Value.GetText() == pact.Unsubscribed && out.Loser.Value.GetText() != pact.Unsubscribed
-	out.LocalRecords, err = env.LocalRecords(tx, key)
+	out.LocalRecords, err = e.LocalRecords(tx, key)
 	return out, err
 }
 
@@ -328,7 +339,7 @@ func (s *ConflictService) RestoreConflict(ctx context.Context, req *adminv1.Rest
 	if !result.Op.IsZero() {
 		resp.Op = result.Op.String()
 	}
-	s.env.Audit(ctx, "conflicting value restored", req.Reason,
+	s.Audit(ctx, "conflicting value restored", req.Reason,
 		"pact", resp.Pact, "record", resp.Record, "field", req.Field, "loser", req.Op, "op", resp.Op, "already_done", resp.AlreadyDone)
 	return resp, nil
 }
@@ -340,7 +351,7 @@ func (s *ConflictService) KeepConflict(ctx context.Context, req *adminv1.KeepCon
 		return nil, err
 	}
 	resp := &adminv1.KeepConflictResponse{Pact: string(key.Pact), Record: key.Record.String(), Field: req.Field}
-	s.env.Audit(ctx, "current value kept", req.Reason, "pact", resp.Pact, "record", resp.Record, "field", req.Field, "loser", req.Op)
+	s.Audit(ctx, "current value kept", req.Reason, "pact", resp.Pact, "record", resp.Record, "field", req.Field, "loser", req.Op)
 	return resp, nil
 }
 
@@ -362,10 +373,10 @@ func (s *ConflictService) resolve(req resolveRequest, keep bool) (key crdt.Key, 
 	if err != nil {
 		return key, result, adminrpc.Invalidf("%v", err)
 	}
-	if key, err = s.env.FindRecord(req.GetRecord(), req.GetPact()); err != nil {
+	if key, err = s.FindRecord(req.GetRecord(), req.GetPact()); err != nil {
 		return key, result, err
 	}
-	result, err = s.env.Command(func(now int64) event.Event {
+	result, err = s.Command(func(now int64) event.Event {
 		cmd.NowMillis, cmd.Pact, cmd.Type, cmd.Record, cmd.Keep = now, key.Pact, key.Type, key.Record, keep
 		return cmd
 	})
