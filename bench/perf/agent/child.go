@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -25,7 +24,6 @@ import (
 	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
@@ -36,7 +34,7 @@ import (
 const (
 	system   = "stub"
 	pactName = "records"
-	envAgent = "ENTENTE_BENCH_AGENT" // set in a child process, to the agent's directory
+	envAgent = "ENTENTE_BENCH_AGENT" // set in a child process
 )
 
 // request is a command from the parent to an agent process, sent as one line of JSON.
@@ -47,31 +45,29 @@ type request struct {
 
 // response is the result of a request.
 type response struct {
-	Acked   float64 `json:",omitempty"` // seconds until the hub acked the last op
-	Latency float64 `json:",omitempty"` // seconds from a single edit to its write
-	CPU     float64 `json:",omitempty"` // seconds of CPU time that the process used for the request
+	Acked   float64 // seconds until the hub acked the last op
+	Latency float64 // seconds from a single edit to its write
+	CPU     float64 // seconds of CPU time that the process used for the request
 	// SinceStart and CPUSinceStart count seconds from the start of the agent, which does not wait for
 	// a request before it applies changes. SinceStart ends at the last write.
-	SinceStart, CPUSinceStart float64 `json:",omitempty"`
-	Ops                       int64   `json:",omitempty"` // ops that the hub has acked since the start
-	Error                     string  `json:",omitempty"`
+	SinceStart, CPUSinceStart float64
+	Ops                       int64 // ops that the hub has acked since the start
 }
 
-// childConfig is the content of config.json in an agent's directory.
+// childConfig is the first line of JSON that an agent process gets.
 type childConfig struct {
-	Site, Hub     string
+	Dir, Hub      string
+	Self          identity.Agent
 	Cert, Key, CA []byte // in PEM
 	Ledger        []ledger.Entry
-	Profile       string // directory for a profile of each request; empty for none
-	Plain         bool   // no keyring, so no encryption and no signatures
-	Bulk          bool   // see stub.bulk
+	Plain         bool // no keyring, so no encryption and no signatures
+	Bulk          bool // see stub.bulk
 }
 
 // worker runs one agent and its stub system in a child process.
 type worker struct {
 	stub     *stub
 	agent    *agent.Agent
-	profile  string
 	started  time.Time            // when the agent began to run
 	startCPU time.Duration        // CPU time of the process at that moment
 	acked    atomic.Int64         // number of ops that the hub acked
@@ -82,31 +78,31 @@ type worker struct {
 // runIfChild returns at once in the parent. In a child process it runs the agent, serves requests
 // until standard input is closed, and exits.
 func runIfChild() {
-	dir := os.Getenv(envAgent)
-	if dir == "" {
+	if os.Getenv(envAgent) == "" {
 		return
 	}
-	if err := runChild(dir); err != nil {
+	if err := runChild(); err != nil {
 		fmt.Fprintln(os.Stderr, "agent:", err)
 		os.Exit(1)
 	}
 	os.Exit(0)
 }
 
-func runChild(dir string) error {
-	text, err := os.ReadFile(filepath.Join(dir, "config.json"))
-	if err != nil {
-		return err
-	}
+func runChild() error {
+	requests := json.NewDecoder(os.Stdin)
 	var cfg childConfig
-	if err := json.Unmarshal(text, &cfg); err != nil {
+	if err := requests.Decode(&cfg); err != nil {
 		return err
 	}
-	s := &worker{stub: newStub(recordFields, cfg.Bulk), profile: cfg.Profile, counters: prometheus.NewRegistry()}
-	if err := s.loadStub(dir); err != nil {
+	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return err
 	}
-	if err := s.open(dir, &cfg); err != nil {
+	s := &worker{stub: &stub{bulk: cfg.Bulk, writes: make(chan writeEvent, 1<<14)}, counters: prometheus.NewRegistry()}
+	stubFile := filepath.Join(cfg.Dir, "stub.json")
+	if err := s.stub.load(stubFile); err != nil {
+		return err
+	}
+	if err := s.open(&cfg); err != nil {
 		return err
 	}
 	ctx, stop := context.WithCancel(context.Background())
@@ -114,26 +110,26 @@ func runChild(dir string) error {
 	s.started, s.startCPU = time.Now(), processCPU()
 	ended := make(chan error, 1)
 	go func() { ended <- s.agent.Run(ctx) }()
-	err = s.serve()
+	err := s.serve(requests)
 	stop()
-	return errors.Join(err, <-ended, s.agent.Close(), s.saveStub(dir))
+	return errors.Join(err, <-ended, s.agent.Close(), s.stub.save(stubFile))
 }
 
-// serve handles requests until standard input is closed.
-func (s *worker) serve() error {
+// serve handles requests until one fails or standard input is closed.
+func (s *worker) serve(requests *json.Decoder) error {
 	responses := json.NewEncoder(os.Stdout)
-	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+	for requests.More() {
 		var req request
-		if err := json.Unmarshal(lines.Bytes(), &req); err != nil {
+		if err := requests.Decode(&req); err != nil {
 			return err
 		}
 		before := processCPU()
-		resp, err := s.handleProfiled(req)
+		resp, err := s.handle(req)
+		if err != nil {
+			return err
+		}
 		after := processCPU()
 		resp.CPU, resp.CPUSinceStart, resp.Ops = (after - before).Seconds(), (after - s.startCPU).Seconds(), s.acked.Load()
-		if err != nil {
-			resp.Error = err.Error()
-		}
 		if err := responses.Encode(resp); err != nil {
 			return err
 		}
@@ -178,7 +174,7 @@ func (s *worker) noticeCount(kind effect.NoticeKind) (n int) {
 	return n
 }
 
-func (s *worker) open(dir string, cfg *childConfig) error {
+func (s *worker) open(cfg *childConfig) error {
 	tls, err := authority.TLSConfig(authority.Pair{CertPEM: cfg.Cert, KeyPEM: cfg.Key}, cfg.CA)
 	if err != nil {
 		return err
@@ -187,8 +183,8 @@ func (s *worker) open(dir string, cfg *childConfig) error {
 	if err != nil {
 		return err
 	}
-	p, self := l.Active().Pact, identity.Agent{Site: crdt.Site(cfg.Site), Name: "main"}
-	bound, findings := binding.Load("binding.yaml", []byte(bindingText(s.stub.fields)), p)
+	p, self := l.Active().Pact, cfg.Self
+	bound, findings := binding.Load("binding.yaml", []byte(bindingText()), p)
 	if len(findings) > 0 {
 		return fmt.Errorf("binding: %v", findings)
 	}
@@ -197,7 +193,7 @@ func (s *worker) open(dir string, cfg *childConfig) error {
 		keys = keyring.New(keyringtest.FromLedger(l, self, 0))
 	}
 	s.agent, err = agent.Open(agent.Config{
-		Site: self.Site, Name: self.Name, Dir: filepath.Join(dir, "store"), Hub: []string{cfg.Hub},
+		Site: self.Site, Name: self.Name, Dir: filepath.Join(cfg.Dir, "store"), Hub: []string{cfg.Hub},
 		Dial: func(address string) (*grpc.ClientConn, error) {
 			return grpc.NewClient(address, append(wire.DialOptions(),
 				grpc.WithTransportCredentials(credentials.NewTLS(tls)), grpc.WithChainStreamInterceptor(s.intercept))...)
@@ -210,11 +206,11 @@ func (s *worker) open(dir string, cfg *childConfig) error {
 	return err
 }
 
-func bindingText(fields []string) string {
+func bindingText() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: %[2]s}\npact: %[1]s@1\nsystem: {name: %[2]s, connector: memory}\n"+
 		"brakes: {create_in: none, create_out: none, change_in: none, change_out: none}\nfields:\n", pactName, system)
-	for _, f := range fields {
+	for _, f := range fieldNames {
 		fmt.Fprintf(&b, "  %[1]s: %[1]s\n", f)
 	}
 	return b.String()
@@ -255,35 +251,4 @@ func resultCount(m any) int {
 		}
 	}
 	return n
-}
-
-// stubFile stores the stub system's records across restarts of the agent process.
-const stubFile = "stub.json"
-
-// savedStub is the content of stubFile.
-type savedStub struct {
-	Rows []row
-	Log  []uint32
-}
-
-func (s *worker) saveStub(dir string) error {
-	text, err := json.Marshal(savedStub{s.stub.rows, s.stub.log})
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(dir, stubFile), text, 0o600)
-}
-
-func (s *worker) loadStub(dir string) error {
-	text, err := os.ReadFile(filepath.Join(dir, stubFile))
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	var saved savedStub
-	err = json.Unmarshal(text, &saved)
-	s.stub.rows, s.stub.log = saved.Rows, saved.Log
-	return err
 }

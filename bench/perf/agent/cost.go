@@ -70,14 +70,7 @@ func costRound(ctx context.Context, s *settings, r *report.Run, dir string, roun
 	const plain, secured = 0, 1
 	var beds [2]*testbed
 	for i, name := range []string{plain: "plain", secured: "secured"} {
-		own := *s
-		if s.profile != "" {
-			own.profile = filepath.Join(s.profile, name)
-			if err := os.MkdirAll(own.profile, 0o700); err != nil {
-				return err
-			}
-		}
-		beds[i] = &testbed{s: &own}
+		beds[i] = &testbed{s: s}
 		defer beds[i].close()
 		if err := beds[i].open(ctx, filepath.Join(dir, name), i == plain); err != nil {
 			return err
@@ -113,7 +106,7 @@ func (b *testbed) bytesPerOp(ctx context.Context, send func() error) (float64, e
 		if err != nil {
 			return 0, 0, err
 		}
-		metrics, err := b.hub.Nodes[0].Scrape(ctx)
+		metrics, err := b.hub.Leading.Scrape(ctx)
 		return metrics["entente_hub_raft_log_bytes"], idle.Ops, err
 	}
 	bytesBefore, opsBefore, err := totals()
@@ -145,7 +138,7 @@ func sampleCapture(ctx context.Context, b *testbed, action string) (sample, erro
 // sampleApply starts the target and measures it until its last write. That includes reading and
 // verifying the feed.
 func sampleApply(ctx context.Context, b *testbed) (_ sample, err error) {
-	if b.target, err = start(ctx, b.dirs[1]); err != nil {
+	if b.target, err = start(ctx, b.configs[1]); err != nil {
 		return sample{}, err
 	}
 	a, err := b.target.call("apply", b.s.Records)
@@ -183,14 +176,13 @@ func sampleSingles(ctx context.Context, b *testbed) (sample, error) {
 	return s, nil
 }
 
-func costTable(r *report.Run) string {
+func costTable(s *settings, r *report.Run) string {
 	rows := [][]string{{"metric", "plain", "encrypted and signed", "ratio", "spread of the ratio"}}
 	for _, f := range r.Figures {
 		if name, ok := strings.CutSuffix(f.Name, suffixRatio); ok {
 			rows = append(rows, []string{name, r.Figure(name + suffixPlain).String(), r.Figure(name + suffixSecured).String(), fmt.Sprintf("%.2f", f.Median), f.FormatSpread()})
 		}
 	}
-	s := r.Settings.(*settings)
 	return fmt.Sprintf("%s.\nMedians of %d rounds with %d records of %d fields and %d single edits. Durability: %s.\n\n%s",
-		r.Machine, len(r.Figures[0].Rounds), s.Records, recordFields, s.Singles, r.Durability, report.Table(rows))
+		r.Machine, len(r.Figures[0].Rounds), s.Records, len(fieldNames), s.Singles, r.Durability, report.Table(rows))
 }

@@ -35,12 +35,7 @@ type settings struct {
 	// Cost compares agents with and without keys instead; see runCost. Limit is its time limit.
 	Cost  bool          `json:"cost,omitempty"`
 	Limit time.Duration `json:"limit_ns,omitempty"`
-
-	profile string
 }
-
-// recordFields is the number of fields of a record.
-const recordFields = 5
 
 // minRecords is the least number of records with which every part has work.
 const minRecords = 100
@@ -52,7 +47,6 @@ func parse(args []string) (*settings, error) {
 	f.IntVar(&s.Large, "large", 1_000_000, "linked records at the end; 0 ends at -records")
 	f.IntVar(&s.Singles, "singles", 200, "number of edits that are timed individually")
 	f.DurationVar(&s.Window, "window", 25*time.Second, "idle time before memory at rest is measured")
-	f.StringVar(&s.profile, "profile", "", "directory for profiles of the agents")
 	f.BoolVar(&s.Cost, "cost", false, "measure only the cost of encryption and signatures")
 	f.DurationVar(&s.Limit, "limit", 2*time.Minute, "with -cost: stop after this time, and report the complete rounds")
 	if err := s.Parse(f, args); err != nil {
@@ -72,11 +66,6 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if s.profile != "" {
-		if err := os.MkdirAll(s.profile, 0o700); err != nil {
-			return err
-		}
-	}
 	r := &report.Run{Benchmark: "bench/perf/agent", Settings: s, Durability: "fsync of the agent's store before each effect, and of the hub's before each ack"}
 	dir, err := s.Begin(r)
 	if err != nil {
@@ -87,16 +76,15 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		if err := runCost(ctx, s, r, dir); err != nil {
 			return err
 		}
-		return s.Write(out, r, costTable(r))
+		return s.Write(out, r, costTable(s, r))
 	}
 	if err := scale(ctx, s, r, filepath.Join(dir, "scale")); err != nil {
 		return err
 	}
-	return s.Write(out, r, table(r))
+	return s.Write(out, r, table(s, r))
 }
 
-func table(r *report.Run) string {
-	s := r.Settings.(*settings)
-	text := fmt.Sprintf("%s.\n%d rounds, %s records of %d fields. Durability: %s.\n\n", r.Machine, s.Rounds, report.Short(float64(s.Records)), recordFields, r.Durability)
+func table(s *settings, r *report.Run) string {
+	text := fmt.Sprintf("%s.\n%d rounds, %s records of %d fields. Durability: %s.\n\n", r.Machine, s.Rounds, report.Short(float64(s.Records)), len(fieldNames), r.Durability)
 	return text + r.Table()
 }

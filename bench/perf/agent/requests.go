@@ -4,9 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"runtime/pprof"
 	"strconv"
 	"strings"
 	"time"
@@ -16,30 +13,6 @@ import (
 
 // requestTimeout limits each wait within a request.
 const requestTimeout = 30 * time.Minute
-
-// handleProfiled handles a request and, if profiling is on, writes its CPU and heap profiles.
-func (s *worker) handleProfiled(req request) (response, error) {
-	if s.profile == "" {
-		return s.handle(req)
-	}
-	base := filepath.Join(s.profile, fmt.Sprintf("%s-%d-%d", req.Action, req.N, time.Now().UnixMilli()))
-	cpu, err := os.Create(base + ".cpu")
-	if err != nil {
-		return response{}, err
-	}
-	defer cpu.Close()
-	if err := pprof.StartCPUProfile(cpu); err != nil {
-		return response{}, err
-	}
-	resp, err := s.handle(req)
-	pprof.StopCPUProfile()
-	heap, errHeap := os.Create(base + ".heap")
-	if errHeap != nil {
-		return resp, errors.Join(err, errHeap)
-	}
-	defer heap.Close()
-	return resp, errors.Join(err, pprof.WriteHeapProfile(heap))
-}
 
 func (s *worker) handle(req request) (response, error) {
 	switch req.Action {

@@ -25,8 +25,10 @@ func scale(ctx context.Context, s *settings, r *report.Run, dir string) error {
 	if err := b.open(ctx, dir, false); err != nil {
 		return err
 	}
-	peak := watchMemory(ctx, b.source)
-	defer peak.stop()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var peak atomic.Int64
+	go watchMemory(ctx, b.source, &peak)
 	tenth, linked, first := s.Records/10, 0, 0.0
 	for _, size := range []int{tenth, s.Records, s.Large} {
 		if size <= linked {
@@ -49,7 +51,7 @@ func scale(ctx context.Context, s *settings, r *report.Run, dir string) error {
 			continue
 		}
 		r.Add("scale: changes"+at+", ratio to "+report.Short(float64(tenth)), "", changed/first)
-		r.Add("scale: peak memory"+at, "MB", float64(peak.bytes.Load())/1e6)
+		r.Add("scale: peak memory"+at, "MB", float64(peak.Load())/1e6)
 		if err := b.footprint(ctx, size, at); err != nil {
 			return err
 		}
@@ -77,27 +79,17 @@ func (b *testbed) footprint(ctx context.Context, linked int, at string) error {
 		return err
 	}
 	memory, errMemory := rig.AnonymousRSS(b.source.cmd.Process.Pid)
-	disk, errDisk := rig.DiskBytes(filepath.Join(b.dirs[0], "store"))
+	disk, errDisk := rig.DiskBytes(filepath.Join(b.configs[0].Dir, "store"))
 	b.r.Add("scale: memory at rest"+at, "MB", float64(memory)/1e6)
 	b.r.Add("scale: disk per record"+at, "B", float64(disk)/float64(linked))
 	return errors.Join(errMemory, errDisk)
 }
 
-// peakMemory is the highest sample of a process's resident memory without mapped files.
-type peakMemory struct {
-	bytes atomic.Int64
-	stop  context.CancelFunc
-}
-
-func watchMemory(ctx context.Context, p *process) *peakMemory {
+// watchMemory keeps in peak the highest sample of a process's resident memory without mapped files, until ctx ends.
+func watchMemory(ctx context.Context, p *process, peak *atomic.Int64) {
 	const interval = 20 * time.Millisecond
-	peak := new(peakMemory)
-	ctx, peak.stop = context.WithCancel(ctx)
-	go func() {
-		for rig.Sleep(ctx, interval) == nil {
-			bytes, _ := rig.AnonymousRSS(p.cmd.Process.Pid) // if the process has ended, its next request fails
-			peak.bytes.Store(max(peak.bytes.Load(), bytes))
-		}
-	}()
-	return peak
+	for rig.Sleep(ctx, interval) == nil {
+		bytes, _ := rig.AnonymousRSS(p.cmd.Process.Pid) // if the process has ended, its next request fails
+		peak.Store(max(peak.Load(), bytes))
+	}
 }

@@ -3,8 +3,10 @@ package main
 import (
 	"context"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -15,25 +17,18 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// fieldNames returns the names of the n fields of a record, which the pact shares and the binding maps.
-func fieldNames(n int) []string {
-	names := make([]string, n)
-	for i := range names {
-		names[i] = fmt.Sprintf("attribute_%02d", i+1)
-	}
-	return names
-}
+// fieldNames are the fields of a record, which the pact shares and the binding maps.
+var fieldNames = []string{"attribute_01", "attribute_02", "attribute_03", "attribute_04", "attribute_05"}
 
 // stub is an in-memory system with negligible cost, so that the benchmark measures the agent. It
 // generates field values on demand and stores only those that the agent wrote. It is safe for
 // concurrent use.
 type stub struct {
-	fields []string
-	bulk   bool // listings include the records and reads are batched, as with a database
+	bulk bool // listings include the records and reads are batched, as with a database
 
 	mu    sync.Mutex
-	rows  []row
-	log   []uint32 // row indexes in order of change
+	Rows  []row
+	Log   []uint32 // row indexes in order of change
 	edits int      // calls of edit
 
 	writes chan writeEvent // the agent's writes; dropped when full
@@ -55,8 +50,25 @@ type writeEvent struct {
 
 const pageSize = 1000
 
-func newStub(fields int, bulk bool) *stub {
-	return &stub{fields: fieldNames(fields), bulk: bulk, writes: make(chan writeEvent, 1<<14)}
+// save stores the records in a file, for the next start of the agent process.
+func (d *stub) save(file string) error {
+	text, err := json.Marshal(d)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, text, 0o600)
+}
+
+// load reads the file of save, if there is one.
+func (d *stub) load(file string) error {
+	text, err := os.ReadFile(file)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, d)
 }
 
 func (d *stub) Capabilities() connectors.Capabilities {
@@ -72,8 +84,8 @@ func (d *stub) add(n int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for range n {
-		d.log = append(d.log, uint32(len(d.rows)))
-		d.rows = append(d.rows, row{Version: 1})
+		d.Log = append(d.Log, uint32(len(d.Rows)))
+		d.Rows = append(d.Rows, row{Version: 1})
 	}
 }
 
@@ -85,13 +97,13 @@ func (d *stub) edit(n int) {
 	now := time.Now().UnixNano()
 	d.edits++
 	for i := range n {
-		index := i * len(d.rows) / n
+		index := i * len(d.Rows) / n
 		if n > 1 {
-			index = (index + d.edits) % len(d.rows)
+			index = (index + d.edits) % len(d.Rows)
 		}
-		d.rows[index].Version++
-		d.rows[index].Edited = now
-		d.log = append(d.log, uint32(index))
+		d.Rows[index].Version++
+		d.Rows[index].Edited = now
+		d.Log = append(d.Log, uint32(index))
 	}
 }
 
@@ -107,12 +119,12 @@ func (d *stub) Changes(_ context.Context, q connectors.Query) (connectors.Page, 
 	if len(cursor) == 8 {
 		from = int(binary.BigEndian.Uint64(cursor))
 	}
-	to := min(from+pageSize, len(d.log))
-	page := connectors.Page{Next: binary.BigEndian.AppendUint64(nil, uint64(to)), More: to < len(d.log)}
-	for _, index := range d.log[from:to] {
-		item := connectors.Item{Key: keyOf(index), Revision: revisionOf(&d.rows[index])}
+	to := min(from+pageSize, len(d.Log))
+	page := connectors.Page{Next: binary.BigEndian.AppendUint64(nil, uint64(to)), More: to < len(d.Log)}
+	for _, index := range d.Log[from:to] {
+		item := connectors.Item{Key: keyOf(index), Revision: revisionOf(&d.Rows[index])}
 		if d.bulk {
-			item.Record = new(d.recordOf(index, &d.rows[index]))
+			item.Record = new(d.recordOf(index, &d.Rows[index]))
 		}
 		page.Items = append(page.Items, item)
 	}
@@ -124,10 +136,10 @@ func revisionOf(r *row) string          { return strconv.Itoa(int(r.Version)) }
 
 func (d *stub) row(key connectors.Key) (uint32, *row, error) {
 	n, err := strconv.Atoi(string(key))
-	if err != nil || n < 1 || n > len(d.rows) {
+	if err != nil || n < 1 || n > len(d.Rows) {
 		return 0, nil, &connectors.Error{Class: connectors.ClassNotFound, System: system, Op: "find", Err: errors.New("no such record")}
 	}
-	return uint32(n - 1), &d.rows[n-1], nil
+	return uint32(n - 1), &d.Rows[n-1], nil
 }
 
 func (d *stub) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
@@ -146,10 +158,10 @@ func (d *stub) read(_ context.Context, key connectors.Key, _ connectors.Selectio
 
 func (d *stub) recordOf(index uint32, r *row) connectors.Record {
 	rec := connectors.Record{
-		Key: keyOf(index), Revision: revisionOf(r), Correlation: r.Correlation, Fields: make(map[string]value.Value, len(d.fields)),
+		Key: keyOf(index), Revision: revisionOf(r), Correlation: r.Correlation, Fields: make(map[string]value.Value, len(fieldNames)),
 		Created: createdAt, Updated: createdAt.Add(time.Duration(r.Version) * time.Second),
 	}
-	for i, name := range d.fields {
+	for i, name := range fieldNames {
 		rec.Fields[name] = value.Text(textOf(index, r, i))
 	}
 	return rec
@@ -180,9 +192,9 @@ func (d *stub) write(_ context.Context, w connectors.Write) (connectors.Receipt,
 	var r *row
 	var index uint32
 	if w.Kind == connectors.WriteCreate {
-		index = uint32(len(d.rows))
-		d.rows = append(d.rows, row{Correlation: w.Correlation, Values: make([]string, len(d.fields))})
-		r = &d.rows[index]
+		index = uint32(len(d.Rows))
+		d.Rows = append(d.Rows, row{Correlation: w.Correlation, Values: make([]string, len(fieldNames))})
+		r = &d.Rows[index]
 	} else {
 		var err error
 		if index, r, err = d.row(w.Key); err != nil {
@@ -193,19 +205,19 @@ func (d *stub) write(_ context.Context, w connectors.Write) (connectors.Receipt,
 		}
 	}
 	if r.Values == nil {
-		values := make([]string, len(d.fields))
+		values := make([]string, len(fieldNames))
 		for i := range values {
 			values[i] = textOf(index, r, i)
 		}
 		r.Values = values
 	}
-	for i, name := range d.fields {
+	for i, name := range fieldNames {
 		if v, ok := w.Fields[name]; ok {
 			r.Values[i] = v.AsText()
 		}
 	}
 	r.Version++
-	d.log = append(d.log, index)
+	d.Log = append(d.Log, index)
 	select {
 	case d.writes <- writeEvent{time.Now(), r.Values[0]}:
 	default: // the channel is full
@@ -216,7 +228,7 @@ func (d *stub) write(_ context.Context, w connectors.Write) (connectors.Receipt,
 func (d *stub) Find(_ context.Context, correlation string) ([]connectors.Key, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	i := slices.IndexFunc(d.rows, func(r row) bool { return r.Correlation == correlation })
+	i := slices.IndexFunc(d.Rows, func(r row) bool { return r.Correlation == correlation })
 	if i < 0 {
 		return nil, nil
 	}

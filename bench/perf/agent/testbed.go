@@ -7,6 +7,8 @@ import (
 
 	"github.com/entente-sync/entente/bench/perf/nodes"
 	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/identity"
 )
 
 // pollInterval is the agent's default. The benchmark also triggers a poll after each edit.
@@ -14,25 +16,22 @@ const pollInterval = 5 * time.Second
 
 // testbed is a source agent that captures edits and a target agent that applies them.
 type testbed struct {
-	s      *settings
-	r      *report.Run
-	hub    *nodes.Cluster
-	source *process
-	target *process
-	dirs   [2]string
-	bulk   bool // see stub.bulk
+	s       *settings
+	r       *report.Run
+	hub     *nodes.Cluster
+	source  *process
+	target  *process
+	configs [2]childConfig // of the source and the target
+	bulk    bool           // see stub.bulk
 }
 
 // open starts a hub and the source agent. With plain, the agents have no keyring.
 func (b *testbed) open(ctx context.Context, dir string, plain bool) (err error) {
-	if b.hub, err = nodes.New(filepath.Join(dir, "hub"), 1, 0); err != nil {
-		return err
-	}
-	if err := b.hub.Start(ctx); err != nil {
+	if b.hub, err = nodes.Start(ctx, filepath.Join(dir, "hub"), 1, nodes.NoLimits); err != nil {
 		return err
 	}
 	sites := []string{"acme", "aida"}
-	l, err := nodes.NewLedger(pactName, sites, fieldNames(recordFields), "main")
+	l, err := nodes.NewLedger(pactName, sites, fieldNames, "main")
 	if err != nil {
 		return err
 	}
@@ -40,13 +39,17 @@ func (b *testbed) open(ctx context.Context, dir string, plain bool) (err error) 
 		return err
 	}
 	for i, site := range sites {
-		b.dirs[i] = filepath.Join(dir, site)
-		cfg := childConfig{Site: site, Hub: b.hub.Nodes[0].Agents, Profile: b.s.profile, Plain: plain, Bulk: b.bulk}
-		if err := createAgentDir(b.hub, l, b.dirs[i], cfg); err != nil {
+		self := identity.Agent{Site: crdt.Site(site), Name: "main"}
+		pair, err := b.hub.CA.Issue(self)
+		if err != nil {
 			return err
 		}
+		b.configs[i] = childConfig{
+			Dir: filepath.Join(dir, site), Hub: b.hub.Leading.Agents, Self: self, Cert: pair.CertPEM, Key: pair.KeyPEM, CA: b.hub.CA.CertPEM(),
+			Ledger: l.Entries(), Plain: plain, Bulk: b.bulk,
+		}
 	}
-	b.source, err = start(ctx, b.dirs[0])
+	b.source, err = start(ctx, b.configs[0])
 	return err
 }
 

@@ -1,12 +1,14 @@
 package client
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/entente-sync/entente/bench/perf/workload"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // clockOps is the number of send times kept per writer. It exceeds the number of ops that can be in
@@ -65,4 +67,23 @@ func (l *Latencies) Quantile(q float64) time.Duration {
 	}
 	slices.Sort(l.samples)
 	return l.samples[min(len(l.samples)-1, int(q*float64(len(l.samples))))]
+}
+
+// RecordLatencies passes record a destination for samples, and nil after window. It extends the window until there
+// is a sample, because at a low rate a short one can fall between two batches.
+func RecordLatencies(ctx context.Context, window time.Duration, record func(*Latencies)) (*Latencies, error) {
+	got := &Latencies{}
+	record(got)
+	defer record(nil)
+	return got, AwaitWindow(ctx, window, func() bool { return got.Count() > 0 })
+}
+
+// AwaitWindow waits for window, and then until an op has arrived.
+func AwaitWindow(ctx context.Context, window time.Duration, arrived func() bool) error {
+	for wait := window; retry.Sleep(ctx, wait); wait = 10 * time.Millisecond {
+		if arrived() {
+			return nil
+		}
+	}
+	return context.Cause(ctx)
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -31,11 +30,14 @@ func markDisturbed(err error) error {
 // Publisher sends the ops of one writer over one stream, with as many batches in flight as the
 // protocol allows. It is not safe for concurrent use.
 type Publisher struct {
-	writer *workload.Writer
+	// Writer generates the ops. Do not use it during Publishers.Send, except in the function more.
+	Writer *workload.Writer
+	// Epoch is the hub's epoch at the handshake.
+	Epoch crdt.Epoch
+
 	shape  workload.Shape
 	sealer *workload.Sealer
 	number int
-	epoch  crdt.Epoch
 	clock  *Clock
 	stream *wire.PublishClient
 
@@ -55,53 +57,27 @@ type sentBatch struct {
 	ops int
 }
 
-// NewPublisher opens a publish stream for a writer. The stream ends with ctx. clock may be nil.
+// NewPublisher opens a publish stream for a writer, whose pact the hub must have. The stream ends with ctx. clock may be nil.
 func NewPublisher(ctx context.Context, c *wire.Client, sealer *workload.Sealer, shape workload.Shape, number int, clock *Clock) (*Publisher, error) {
-	w, err := handshake(ctx, c, sealer)
+	w, err := c.Handshake(ctx, wire.HandshakeRequest{Software: "bench", Incarnation: sealer.Author.Incarnation, Pacts: []crdt.Pact{sealer.Pact()}})
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("handshake: %w", markDisturbed(err))
+	}
+	if refused := w.Pacts[0].Refused; refused != "" {
+		return nil, fmt.Errorf("handshake: %s", refused)
 	}
 	stream, err := c.Publish(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("publish: %w", err)
 	}
 	p := &Publisher{
-		writer: shape.Writer(number), shape: shape, sealer: sealer, number: number, epoch: w.Epoch, clock: clock, stream: stream,
+		Writer: shape.Writer(number), shape: shape, sealer: sealer, number: number, Epoch: w.Epoch, clock: clock, stream: stream,
 		slots: make(chan struct{}, wire.MaxInFlight), inFlight: make(chan sentBatch, wire.MaxInFlight),
 		failed: make(chan struct{}),
 	}
 	go p.receive()
 	return p, nil
 }
-
-// handshake retries while the pact is unknown, because a hub's first leader activates it shortly
-// after becoming ready.
-func handshake(ctx context.Context, c *wire.Client, sealer *workload.Sealer) (wire.HandshakeResponse, error) {
-	req := wire.HandshakeRequest{Software: "bench", Incarnation: sealer.Author.Incarnation, Pacts: []crdt.Pact{sealer.Pact()}}
-	const maxAttempts, every = 1000, 10 * time.Millisecond
-	for try := 1; ; try++ {
-		w, err := c.Handshake(ctx, req)
-		if err != nil {
-			return w, fmt.Errorf("handshake: %w", markDisturbed(err))
-		}
-		refused := w.Pacts[0].Refused
-		if refused == "" {
-			return w, nil
-		}
-		if refused != wire.ReasonPactUnknown || try == maxAttempts {
-			return w, fmt.Errorf("handshake: %s", refused)
-		}
-		if !retry.Sleep(ctx, every) {
-			return w, fmt.Errorf("handshake: %w", context.Cause(ctx))
-		}
-	}
-}
-
-// Writer returns the op generator. Do not use it during Publishers.Send, except in the function more.
-func (p *Publisher) Writer() *workload.Writer { return p.writer }
-
-// Epoch returns the hub's epoch at the handshake.
-func (p *Publisher) Epoch() crdt.Epoch { return p.epoch }
 
 // send sends batches while more returns true, and then waits for their results. It uses the prepared
 // batches first.
@@ -126,18 +102,18 @@ func (p *Publisher) send(ctx context.Context, schedule *Schedule, more func() bo
 // prepare generates, encrypts and signs batches of n ops.
 func (p *Publisher) prepare(batches, n int) error {
 	for range batches {
-		b := wire.Batch{Pact: p.sealer.Pact(), Epoch: p.epoch, Ops: make([]crdt.Op, 0, n)}
-		if before := p.writer.Seq(); before > 0 {
+		b := wire.Batch{Pact: p.sealer.Pact(), Epoch: p.Epoch, Ops: make([]crdt.Op, 0, n)}
+		if before := p.Writer.Seq(); before > 0 {
 			b.After = crdt.OpID{Author: p.sealer.Author, Seq: crdt.Seq(before)}
 		}
-		filling := !p.writer.Filled()
-		for len(b.Ops) < n && (!filling || !p.writer.Filled()) { // the fill ends with its last register
-			b.Ops = append(b.Ops, p.shape.CRDT(p.writer.Next(), p.sealer.Author))
+		filling := !p.Writer.Filled()
+		for len(b.Ops) < n && (!filling || !p.Writer.Filled()) { // the fill ends with its last register
+			b.Ops = append(b.Ops, p.shape.CRDT(p.Writer.Next(), p.sealer.Author))
 		}
 		if err := p.sealer.Seal(b.Ops); err != nil {
 			return err
 		}
-		b.ID = p.writer.Seq()
+		b.ID = p.Writer.Seq()
 		p.prepared = append(p.prepared, b)
 	}
 	return nil

@@ -25,7 +25,7 @@ func (ps Publishers) Send(ctx context.Context, pace Pace, more func(*Publisher) 
 
 // Fill writes every register once, at full speed.
 func (ps Publishers) Fill(ctx context.Context) error {
-	return ps.Send(ctx, FullSpeed(), func(p *Publisher) bool { return !p.writer.Filled() })()
+	return ps.Send(ctx, FullSpeed(), func(p *Publisher) bool { return !p.Writer.Filled() })()
 }
 
 // Start sends until stop is called, which waits for the results. The context sending

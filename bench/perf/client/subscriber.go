@@ -148,7 +148,7 @@ func CatchUp(ctx context.Context, c *wire.Client, publishers Publishers) (int, t
 	}
 	var writers []*workload.Writer
 	for _, p := range publishers {
-		writers = append(writers, p.writer)
+		writers = append(writers, p.Writer)
 	}
 	for register := range found {
 		if want := workload.Winner(writers, uint32(register)); found[register] != want {

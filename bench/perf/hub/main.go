@@ -13,7 +13,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/bench/perf/client"
@@ -30,48 +29,30 @@ func main() {
 // settings are the flags of one run.
 type settings struct {
 	report.Flags
-	Nodes     int           `json:"nodes"`
 	Registers int           `json:"registers"`
-	Writers   int           `json:"publishers"`
 	Window    time.Duration `json:"window_ns"` // duration of each throughput and latency measurement
-	Contested int           `json:"contested_one_in"`
-	Seed      uint64        `json:"seed"`
-	Parts     string        `json:"parts"`
 
-	profile, sites           string
+	sites                    string
 	checkpoint, warmUp, idle time.Duration
 }
 
-// allParts lists the parts in the order in which they run.
-const allParts = filledParts + ",sites"
-
-// filledParts share one hub, which is filled first.
-const filledParts = "throughput,fanout,contested,catchup,restart,idle"
-
-func (s *settings) has(part string) bool {
-	return strings.Contains(","+s.Parts+",", ","+part+",")
-}
+const (
+	nodeCount = 3
+	// contestedOneIn is the share of the changes that are concurrent with another in measureContested.
+	contestedOneIn = 100
+)
 
 func parse(args []string) (*settings, error) {
-	s := &settings{Writers: 4, Nodes: 3}
+	s := &settings{}
 	f := flag.NewFlagSet("hub", flag.ContinueOnError)
 	f.IntVar(&s.Registers, "registers", 1_000_000, "number of registers, a multiple of 8")
 	f.DurationVar(&s.Window, "window", 5*time.Second, "duration of each measurement")
 	f.DurationVar(&s.warmUp, "warm-up", time.Second, "warm-up time before each measurement")
 	f.DurationVar(&s.idle, "idle", 25*time.Second, "idle time before memory at rest is measured; a hub releases unused memory every 10 s")
 	f.StringVar(&s.sites, "sites", "100,1000", "numbers of sites for the sites part, which has a pact for each pair")
-	f.IntVar(&s.Contested, "contested", 100, "in the contested part, one in this many changes is concurrent with another")
 	f.DurationVar(&s.checkpoint, "checkpoint", 0, "checkpoint interval (default: the hub's)")
-	f.Uint64Var(&s.Seed, "seed", 1, "seed of the workload")
-	f.StringVar(&s.Parts, "parts", allParts, "parts to run, separated by commas")
-	f.StringVar(&s.profile, "profile", "", "directory for CPU and heap profiles of every node")
 	if err := s.Parse(f, args); err != nil {
 		return nil, err
-	}
-	for _, part := range strings.Split(s.Parts, ",") {
-		if !strings.Contains(","+allParts+",", ","+part+",") {
-			return nil, fmt.Errorf("unknown part %q; choose from %s", part, allParts)
-		}
 	}
 	if s.Window <= 0 {
 		return nil, errors.New("-window must be positive")
@@ -80,7 +61,7 @@ func parse(args []string) (*settings, error) {
 }
 
 func (s *settings) shape() workload.Shape {
-	return workload.Shape{Registers: s.Registers, Writers: s.Writers, Seed: s.Seed}
+	return workload.Shape{Registers: s.Registers, Writers: workload.MaxWriters, Seed: 1}
 }
 
 func run(ctx context.Context, args []string, out io.Writer) error {
@@ -110,5 +91,5 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 // table formats the figures as Markdown.
 func table(s *settings, r *report.Run) string {
 	return fmt.Sprintf("%s.\n%d nodes, %d publishers, %s registers, %d rounds, windows of %s. Durability: %s.\n\n%s",
-		r.Machine, s.Nodes, s.Writers, report.Short(float64(s.Registers)), s.Rounds, s.Window, r.Durability, r.Table())
+		r.Machine, nodeCount, workload.MaxWriters, report.Short(float64(s.Registers)), s.Rounds, s.Window, r.Durability, r.Table())
 }

@@ -15,7 +15,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestInvalidArguments(t *testing.T) {
-	for _, args := range [][]string{{"-rounds", "0"}, {"-parts", "nothing"}, {"extra"}, {"-window", "-1s"}} {
+	for _, args := range [][]string{{"-rounds", "0"}, {"extra"}, {"-window", "-1s"}} {
 		if err := run(context.Background(), args, os.Stdout); err == nil || strings.Contains(err.Error(), "round 1") {
 			t.Errorf("run(%v) = %v, want a usage error", args, err)
 		}

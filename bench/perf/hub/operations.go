@@ -13,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -21,13 +20,13 @@ import (
 // subscriber has them all. The memory includes the garbage that the load has left.
 func (b *testbed) measureFill(ctx context.Context) error {
 	began := time.Now()
-	if err := b.publishers.Fill(ctx); err != nil {
+	if err := b.Fill(ctx); err != nil {
 		return err
 	}
-	if err := b.subscriber.WaitFor(ctx, b.publishers.Head()); err != nil {
+	if err := b.Subscriber.WaitFor(ctx, b.Head()); err != nil {
 		return err
 	}
-	b.r.Add("fill", "fields/s", float64(b.publishers.Acked())/time.Since(began).Seconds())
+	b.r.Add("fill", "fields/s", float64(b.Acked())/time.Since(began).Seconds())
 	full, err := b.memory()
 	if err != nil {
 		return err
@@ -36,7 +35,7 @@ func (b *testbed) measureFill(ctx context.Context) error {
 	for i := range full {
 		most = max(most, full[i]-b.emptyRSS[i])
 	}
-	b.r.Add("memory", "MB", full[slices.Index(b.cluster.Nodes, b.leader)]/1e6)
+	b.r.Add("memory", "MB", full[slices.Index(b.cluster.Nodes, b.cluster.Leading)]/1e6)
 	b.r.Add("memory per register", "B", most/float64(b.s.Registers))
 	return nil
 }
@@ -46,9 +45,7 @@ func (b *testbed) measureFill(ctx context.Context) error {
 func (b *testbed) throughput(ctx context.Context, figure string) (perField [3]float64, err error) {
 	var before [3]time.Duration
 	var errBefore error
-	var profiled func() error
-	got, err := b.publishers.Throughput(ctx, b.subscriber, b.s.warmUp, b.s.Window, func() {
-		profiled = b.profile(ctx, b.s.Window)
+	got, err := b.Throughput(ctx, b.Subscriber, b.s.warmUp, b.s.Window, func() {
 		before, errBefore = b.cpu()
 	})
 	if err != nil {
@@ -59,7 +56,7 @@ func (b *testbed) throughput(ctx context.Context, figure string) (perField [3]fl
 		perField[i] = (after[i] - before[i]).Seconds() * 1e6 / float64(got.Ops)
 	}
 	b.r.Add(figure, "fields/s", got.Rate())
-	return perField, errors.Join(errBefore, err, profiled())
+	return perField, errors.Join(errBefore, err)
 }
 
 func (b *testbed) measureThroughput(ctx context.Context) error {
@@ -73,11 +70,11 @@ func (b *testbed) measureThroughput(ctx context.Context) error {
 // measureContested measures throughput when some changes are concurrent with the current version. Each
 // of their fields creates a conflict record.
 func (b *testbed) measureContested(ctx context.Context) error {
-	for _, p := range b.publishers {
-		p.Writer().Contest(b.s.Contested)
-		defer p.Writer().Contest(0)
+	for _, p := range b.Publishers {
+		p.Writer.Contest(contestedOneIn)
+		defer p.Writer.Contest(0)
 	}
-	_, err := b.throughput(ctx, fmt.Sprintf("merged, 1 change in %d concurrent", b.s.Contested))
+	_, err := b.throughput(ctx, fmt.Sprintf("merged, 1 change in %d concurrent", contestedOneIn))
 	return err
 }
 
@@ -105,45 +102,40 @@ func (b *testbed) fanOut(ctx context.Context, n int) error {
 	}
 	waitForAll := func() error {
 		for _, s := range subscribers {
-			if err := s.WaitFor(ctx, b.publishers.Head()); err != nil {
+			if err := s.WaitFor(ctx, b.Head()); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	sending, stop := b.publishers.Start(ctx, client.PaceFor(1_000, 1, len(b.publishers)))
-	var got client.Latencies
-	err = errors.Join(rig.Sleep(ctx, b.s.warmUp), waitForAll())
-	recordLatencies(subscribers, &got)
-	if err == nil {
-		err = waitForSamples(sending, b.s.Window, &got)
+	sending, stop := b.Start(ctx, client.PaceFor(1_000, 1, len(b.Publishers)))
+	var got *client.Latencies
+	if err = errors.Join(rig.Sleep(ctx, b.s.warmUp), waitForAll()); err == nil {
+		got, err = client.RecordLatencies(sending, b.s.Window, func(to *client.Latencies) {
+			for _, s := range subscribers {
+				s.Record(to)
+			}
+		})
 	}
-	recordLatencies(subscribers, nil)
 	if err := errors.Join(err, stop(), waitForAll()); err != nil {
 		return err
 	}
-	b.addLatencies(fmt.Sprintf("at 1 k ops/s, %d subscribers on all nodes", n), &got)
+	addLatencies(b.r, fmt.Sprintf("at 1 k ops/s, %d subscribers on all nodes", n), got)
 
 	// Send a burst and wait until every subscriber has it.
-	each := min(burstDeliveries/n, b.s.Registers) / len(b.publishers)
-	target := map[*client.Publisher]int64{}
-	for _, p := range b.publishers {
-		target[p] = int64(p.Writer().Seq()) + int64(each)
+	each := min(burstDeliveries/n, b.s.Registers) / len(b.Publishers)
+	target := map[*client.Publisher]uint64{}
+	for _, p := range b.Publishers {
+		target[p] = p.Writer.Seq() + uint64(each)
 	}
-	before, began := b.publishers.Acked(), time.Now()
-	err = b.publishers.Send(ctx, client.FullSpeed(), func(p *client.Publisher) bool { return int64(p.Writer().Seq()) < target[p] })()
+	before, began := b.Acked(), time.Now()
+	err = b.Send(ctx, client.FullSpeed(), func(p *client.Publisher) bool { return p.Writer.Seq() < target[p] })()
 	if err := errors.Join(err, waitForAll()); err != nil {
 		return err
 	}
 	took := time.Since(began).Seconds()
-	b.r.Add(fmt.Sprintf("burst to %d subscribers", n), "fields/s", float64(b.publishers.Acked()-before)/took)
+	b.r.Add(fmt.Sprintf("burst to %d subscribers", n), "fields/s", float64(b.Acked()-before)/took)
 	return nil
-}
-
-func recordLatencies(subscribers []*client.Subscriber, to *client.Latencies) {
-	for _, s := range subscribers {
-		s.Record(to)
-	}
 }
 
 // subscribeMany opens n feeds over one connection per node. Real agents would each have their own
@@ -151,16 +143,16 @@ func recordLatencies(subscribers []*client.Subscriber, to *client.Latencies) {
 func (b *testbed) subscribeMany(ctx context.Context, n int) ([]*client.Subscriber, error) {
 	var clients []*wire.Client
 	for _, node := range b.cluster.Nodes {
-		c, err := b.cluster.Client(ctx, node, identity.Agent{Site: reader.Site, Name: crdt.AgentName(node.Name)})
+		c, err := b.cluster.Client(ctx, node, crdt.AgentName(node.Name))
 		if err != nil {
 			return nil, err
 		}
 		clients = append(clients, c)
 	}
-	from := crdt.Position{Epoch: b.publishers[0].Epoch(), Offset: b.subscriber.Cursor()}
+	from := crdt.Position{Epoch: b.Publishers[0].Epoch, Offset: b.Subscriber.Cursor()}
 	var out []*client.Subscriber
 	for i := range n {
-		s, err := client.Subscribe(ctx, clients[i%len(clients)], workload.Pact, from, b.clock)
+		s, err := client.Subscribe(ctx, clients[i%len(clients)], workload.Pact, from, b.Clock)
 		if err != nil {
 			return nil, err
 		}
@@ -171,11 +163,11 @@ func (b *testbed) subscribeMany(ctx context.Context, n int) ([]*client.Subscribe
 
 // measureCatchUp reads the whole feed from the leader as a new subscriber, and verifies it.
 func (b *testbed) measureCatchUp(ctx context.Context) error {
-	c, err := b.cluster.Client(ctx, b.leader, reader)
+	c, err := b.cluster.Client(ctx, b.cluster.Leading, nodes.Reader)
 	if err != nil {
 		return err
 	}
-	entries, took, err := client.CatchUp(ctx, c, b.publishers)
+	entries, took, err := client.CatchUp(ctx, c, b.Publishers)
 	b.r.Add("catch-up of a new subscriber", "registers/s", float64(entries)/took.Seconds())
 	return err
 }
@@ -218,7 +210,7 @@ func (b *testbed) measureIdle(ctx context.Context) error {
 		return err
 	}
 	b.r.Add("memory per register at rest", "B", (slices.Max(all)-slices.Max(b.emptyRSS))/float64(b.s.Registers))
-	disk, err := rig.DiskBytes(filepath.Join(b.leader.Dir, "data", "state")) // without the log, whose size does not depend on the state
+	disk, err := rig.DiskBytes(filepath.Join(b.cluster.Leading.Dir, "data", "state")) // without the log, whose size does not depend on the state
 	b.r.Add("disk per register", "B", float64(disk)/float64(b.s.Registers))
 	return err
 }

@@ -5,14 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/bench/perf/client"
 	"github.com/entente-sync/entente/bench/perf/nodes"
 	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // setupTimeout is the time allowed for a step in addition to its window.
@@ -39,33 +38,32 @@ func roundWithRetry(ctx context.Context, s *settings, r *report.Run, dir string)
 	}
 }
 
-// round measures every selected part once. Each hub starts with an empty directory.
+// round measures every part once. Each hub starts with an empty directory.
 func round(ctx context.Context, s *settings, r *report.Run, dir string) error {
-	if slices.ContainsFunc(strings.Split(filledParts, ","), s.has) {
-		if err := measureFilled(ctx, s, r, filepath.Join(dir, "hub")); err != nil {
-			return err
-		}
+	if err := measureFilled(ctx, s, r, dir); err != nil {
+		return err
 	}
-	if s.has("sites") {
-		return measureSites(ctx, s, r, filepath.Join(dir, "sites"))
-	}
-	return nil
+	return measureSites(ctx, s, r, dir)
 }
 
-// measureFilled fills a hub and measures filledParts on it.
+// measureFilled fills a hub and measures it.
 func measureFilled(ctx context.Context, s *settings, r *report.Run, dir string) (err error) {
-	c, err := nodes.New(dir, s.Nodes, s.checkpoint)
+	config := nodes.NoLimits
+	if s.checkpoint > 0 {
+		config += fmt.Sprintf("timing: {checkpoint_interval: %s}\n", s.checkpoint)
+	}
+	c, err := nodes.Start(ctx, dir, nodeCount, config)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.Kill(), os.RemoveAll(dir)) }()
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
-	b, err := startTestbed(ctx, s, r, c)
-	if err != nil {
+	b := &testbed{s: s, r: r, cluster: c, follower: lists.Find(c.Nodes, func(n *rig.Node) bool { return n != c.Leading })}
+	if b.Load, err = c.ConnectLoad(ctx, s.shape()); err != nil {
 		return err
 	}
-	if err := b.connect(ctx); err != nil {
+	if b.emptyRSS, err = b.memory(); err != nil {
 		return err
 	}
 	const perRegister = 50 * time.Microsecond
@@ -82,9 +80,6 @@ func measureFilled(ctx context.Context, s *settings, r *report.Run, dir string) 
 		{"restart", b.measureRestart},
 		{"idle", b.measureIdle},
 	} {
-		if part.name != "fill" && !s.has(part.name) {
-			continue
-		}
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		err := part.measure(ctx)
 		cancel()

@@ -18,7 +18,6 @@ import (
 	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/ledger"
 )
 
@@ -47,33 +46,29 @@ func measureSites(ctx context.Context, s *settings, r *report.Run, dir string) e
 func measurePairs(ctx context.Context, s *settings, r *report.Run, dir string, n int) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*s.idle+2*s.Window+setupTimeout)
 	defer cancel()
-	c, err := nodes.NewShared(dir, s.Nodes)
+	c, err := nodes.Start(ctx, dir, nodeCount, "")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.Kill()) }()
-	b, err := startTestbed(ctx, s, r, c)
-	if err != nil {
-		return err
-	}
 	suffix := fmt.Sprintf(", %d sites", n)
-	empty, err := b.idleLeader(ctx)
+	empty, err := measureIdleUse(ctx, c.Leading, s.idle)
 	if err != nil {
 		return err
 	}
-	ledgers, err := foundPairs(ctx, b.cluster, n)
+	ledgers, err := foundPairs(ctx, c, n)
 	if err != nil {
 		return err
 	}
-	founded, err := b.idleLeader(ctx)
+	founded, err := measureIdleUse(ctx, c.Leading, s.idle)
 	if err != nil {
 		return err
 	}
-	sites, err := b.connectSites(ctx, ledgers)
+	sites, err := connectSites(ctx, c, ledgers)
 	if err != nil {
 		return err
 	}
-	connected, err := b.idleLeader(ctx)
+	connected, err := measureIdleUse(ctx, c.Leading, s.idle)
 	if err != nil {
 		return err
 	}
@@ -89,13 +84,13 @@ func measurePairs(ctx context.Context, s *settings, r *report.Run, dir string, n
 	if err != nil {
 		return err
 	}
-	b.addLatencies("of acks at 1 k ops/s"+suffix, acks)
-	rate, err := b.burstAll(ctx, sites)
+	addLatencies(r, "of acks at 1 k ops/s"+suffix, acks)
+	rate, err := burstAll(ctx, sites, s.Window)
 	if err != nil {
 		return err
 	}
 	r.Add("merged"+suffix, "fields/s", rate)
-	rss, err := rig.RSS(b.leader.PID())
+	rss, err := rig.RSS(c.Leading.PID())
 	r.Add("memory after the load"+suffix, "MB", float64(rss)/1e6)
 	return err
 }
@@ -103,12 +98,12 @@ func measurePairs(ctx context.Context, s *settings, r *report.Run, dir string, n
 // idleUse is the resident memory of an idle node, and its CPU use in percent of one core.
 type idleUse struct{ bytes, percent float64 }
 
-func (b *testbed) idleLeader(ctx context.Context) (idleUse, error) {
+func measureIdleUse(ctx context.Context, n *rig.Node, window time.Duration) (idleUse, error) {
 	began := time.Now()
-	before, errBefore := rig.CPUTime(b.leader.PID())
-	errSleep := rig.Sleep(ctx, b.s.idle)
-	after, errAfter := rig.CPUTime(b.leader.PID())
-	rss, errRSS := rig.RSS(b.leader.PID())
+	before, errBefore := rig.CPUTime(n.PID())
+	errSleep := rig.Sleep(ctx, window)
+	after, errAfter := rig.CPUTime(n.PID())
+	rss, errRSS := rig.RSS(n.PID())
 	return idleUse{float64(rss), 100 * (after - before).Seconds() / time.Since(began).Seconds()}, errors.Join(errBefore, errSleep, errAfter, errRSS)
 }
 
@@ -130,7 +125,7 @@ func foundPairs(ctx context.Context, c *nodes.Cluster, sites int) ([]*ledger.Led
 
 // connectSites gives each member of the pacts a connection of its own. Partners are adjacent in the
 // result.
-func (b *testbed) connectSites(ctx context.Context, ledgers []*ledger.Ledger) ([]*client.Site, error) {
+func connectSites(ctx context.Context, c *nodes.Cluster, ledgers []*ledger.Ledger) ([]*client.Site, error) {
 	sites := make([]*client.Site, 2*len(ledgers))
 	var group errgroup.Group
 	group.SetLimit(siteSetups)
@@ -142,11 +137,10 @@ func (b *testbed) connectSites(ctx context.Context, ledgers []*ledger.Ledger) ([
 			if err != nil {
 				return err
 			}
-			conn, err := b.cluster.Connect(b.leader, identity.Agent{Site: author.Site, Name: author.Agent})
+			conn, err := c.Dial(ctx, c.Leading, author.Site, author.Agent)
 			if err != nil {
 				return err
 			}
-			context.AfterFunc(ctx, func() { conn.Close() })
 			sites[i], err = client.NewSite(ctx, conn, sealer, uint64(i))
 			return err
 		})
@@ -170,8 +164,8 @@ func trickleAll(ctx context.Context, sites []*client.Site, window time.Duration)
 
 // burstAll makes all sites send prepared batches at once. It returns the ops per second until both
 // members of each pact have received them.
-func (b *testbed) burstAll(ctx context.Context, sites []*client.Site) (float64, error) {
-	batches := 1 + int(b.s.Window.Seconds()*client.NominalRate)/len(sites)/siteBatch
+func burstAll(ctx context.Context, sites []*client.Site, window time.Duration) (float64, error) {
+	batches := 1 + int(window.Seconds()*client.NominalRate)/len(sites)/siteBatch
 	var preparing errgroup.Group
 	for _, site := range sites {
 		preparing.Go(func() error { return site.Prepare(batches, siteBatch) })
@@ -179,7 +173,7 @@ func (b *testbed) burstAll(ctx context.Context, sites []*client.Site) (float64, 
 	if err := preparing.Wait(); err != nil {
 		return 0, err
 	}
-	profiled, began := b.profile(ctx, b.s.Window), time.Now()
+	began := time.Now()
 	group, sending := errgroup.WithContext(ctx)
 	for pair := range slices.Chunk(sites, 2) {
 		for _, site := range pair {
@@ -190,6 +184,5 @@ func (b *testbed) burstAll(ctx context.Context, sites []*client.Site) (float64, 
 		}
 	}
 	err := group.Wait()
-	rate := float64(len(sites)*batches*siteBatch) / time.Since(began).Seconds()
-	return rate, errors.Join(err, profiled())
+	return float64(len(sites)*batches*siteBatch) / time.Since(began).Seconds(), err
 }

@@ -57,18 +57,17 @@ func TestSmall(t *testing.T) {
 }
 
 func TestWindowIsExtendedUntilSamplesArrive(t *testing.T) {
-	var early, late client.Latencies
-	early.Add(time.Millisecond)
-	go func() {
-		time.Sleep(50 * time.Millisecond)
-		late.Add(time.Millisecond)
-	}()
-	if err := waitForSamples(t.Context(), time.Millisecond, &early, &late); err != nil || late.Count() == 0 {
+	late, err := client.RecordLatencies(t.Context(), time.Millisecond, func(to *client.Latencies) {
+		if to != nil {
+			time.AfterFunc(50*time.Millisecond, func() { to.Add(time.Millisecond) })
+		}
+	})
+	if err != nil || late.Count() == 0 {
 		t.Errorf("%v, %d samples", err, late.Count())
 	}
 	ended, end := context.WithCancel(t.Context())
 	end()
-	if err := waitForSamples(ended, 0, &client.Latencies{}); err == nil {
+	if _, err := client.RecordLatencies(ended, 0, func(*client.Latencies) {}); err == nil {
 		t.Error("no error although no sample arrived")
 	}
 }

@@ -1,7 +1,7 @@
-// Package nodes adds to a rig.Cluster what benchmarks need: the workload's pact, its clients, and profiles.
+// Package nodes adds to a rig.Cluster what benchmarks need: the workload's pact and its clients.
 //
 // The nodes are child processes of the calling program, whose main function must call RunIfChild
-// first. This ensures that the current build is measured, and allows profiling each node.
+// first. This ensures that the current build is measured.
 package nodes
 
 import (
@@ -9,9 +9,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
 	"time"
+
+	"google.golang.org/grpc"
 
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/bench/perf/client"
@@ -26,49 +27,69 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Cluster is a hub with the workload's pact.
+// Cluster is a running hub with the workload's pact.
 type Cluster struct {
 	*rig.Cluster
+	// Leading is the node that was the leader at the start.
+	Leading *rig.Node
 
-	pprof map[*rig.Node]string // the address at which each node serves profiles
+	ledger *ledger.Ledger
 }
 
-// New writes the certificates and configuration of a hub with size nodes below dir, without
-// starting it. checkpoint is the checkpoint interval, or 0 for the default.
-func New(dir string, size int, checkpoint time.Duration) (*Cluster, error) {
-	settings := fmt.Sprintf("limits: {ops_per_second: %[1]d, bytes_per_second: %[2]d, pact_ops_per_second: %[1]d, pact_bytes_per_second: %[2]d}\n",
-		opsPerSecond, opsPerSecond*wire.MaxBatchBytes/wire.MaxBatchOps)
-	if checkpoint > 0 {
-		settings += fmt.Sprintf("timing: {checkpoint_interval: %s}\n", checkpoint)
-	}
-	return create(dir, size, settings)
-}
+// opsPerSecond is a quota so high that admission control runs but rejects nothing.
+const opsPerSecond = 100_000_000
 
-// NewShared is like New, but keeps the default limits of a hub that many sites share.
-func NewShared(dir string, size int) (*Cluster, error) {
-	return create(dir, size, "")
-}
+// NoLimits is a line of hub.yaml that raises the rate limits out of reach.
+var NoLimits = fmt.Sprintf("limits: {ops_per_second: %[1]d, bytes_per_second: %[2]d, pact_ops_per_second: %[1]d, pact_bytes_per_second: %[2]d}\n",
+	opsPerSecond, opsPerSecond*wire.MaxBatchBytes/wire.MaxBatchOps)
 
-// create writes the nodes' files.
-func create(dir string, size int, settings string) (*Cluster, error) {
+// startTimeout limits Start.
+const startTimeout = 5 * time.Minute
+
+// Start runs a hub with size nodes below dir, waits until they are ready, and founds the pact. settings has further
+// keys of hub.yaml. The caller must kill the nodes.
+func Start(ctx context.Context, dir string, size int, settings string) (*Cluster, error) {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{pprof: map[*rig.Node]string{}}
+	c := &Cluster{}
 	if c.Cluster, err = rig.NewCluster(dir, self, size); err != nil {
 		return nil, err
 	}
-	for _, n := range c.Nodes {
-		if c.pprof[n], err = rig.ReserveAddress(); err != nil {
-			return nil, err
-		}
-		n.Env = []string{envPprof + "=" + c.pprof[n]}
-		if err := c.Configure(n, "dir: .\n"+settings, nil); err != nil {
-			return nil, err
-		}
+	if err := c.start(ctx, settings); err != nil {
+		return nil, errors.Join(err, c.Kill())
 	}
 	return c, nil
+}
+
+func (c *Cluster) start(ctx context.Context, settings string) (err error) {
+	agents := []crdt.AgentName{"main", Reader} // each member also has one that is named like each node
+	for _, n := range c.Nodes {
+		agents = append(agents, crdt.AgentName(n.Name))
+		n.Env = []string{envNode + "=1"}
+		if err := c.Configure(n, "dir: .\n"+settings, nil); err != nil {
+			return err
+		}
+		if err := n.Start(); err != nil {
+			return err
+		}
+	}
+	for _, n := range c.Nodes {
+		if err := n.WaitReady(ctx); err != nil {
+			return err
+		}
+	}
+	if c.ledger, err = NewLedger(workload.Pact, workload.Sites(), workload.Fields(), agents...); err != nil {
+		return err
+	}
+	if err := c.Found(ctx, c.ledger); err != nil {
+		return fmt.Errorf("found pact %s: %w", workload.Pact, err)
+	}
+	c.Leading, err = c.Leader(ctx)
+	return err
 }
 
 func pactText(name string, members, fields []string) string {
@@ -83,41 +104,6 @@ func pactText(name string, members, fields []string) string {
 	return b.String()
 }
 
-// opsPerSecond is a quota so high that admission control runs but rejects nothing.
-const opsPerSecond = 100_000_000
-
-// Start starts all nodes, waits until they are ready, and founds the pact.
-func (c *Cluster) Start(ctx context.Context) error {
-	for _, n := range c.Nodes {
-		if err := n.Start(); err != nil {
-			return errors.Join(err, c.Kill())
-		}
-	}
-	for _, n := range c.Nodes {
-		if err := n.WaitReady(ctx); err != nil {
-			return errors.Join(err, c.Kill())
-		}
-	}
-	l, err := c.ledger()
-	if err == nil {
-		err = c.Found(ctx, l)
-	}
-	if err != nil {
-		return errors.Join(fmt.Errorf("found pact %s: %w", workload.Pact, err), c.Kill())
-	}
-	return nil
-}
-
-// ledger returns the workload's ledger, which is the same in every call. Each member has the agents "main"
-// and "reader", and one more for each node, which is named like the node.
-func (c *Cluster) ledger() (*ledger.Ledger, error) {
-	agents := []crdt.AgentName{"main", "reader"}
-	for _, n := range c.Nodes {
-		agents = append(agents, crdt.AgentName(n.Name))
-	}
-	return NewLedger(workload.Pact, workload.Sites(), workload.Fields(), agents...)
-}
-
 // NewLedger returns the ledger of a pact with the given text fields, in which each member has the given
 // agents.
 func NewLedger(name string, members, fields []string, agents ...crdt.AgentName) (*ledger.Ledger, error) {
@@ -128,48 +114,57 @@ func NewLedger(name string, members, fields []string, agents ...crdt.AgentName) 
 	return ledgertest.FoundWithoutKeys(p, agents...), nil
 }
 
-// Client connects to n as the agent, until ctx ends.
-func (c *Cluster) Client(ctx context.Context, n *rig.Node, agent identity.Agent) (*wire.Client, error) {
-	conn, err := c.Connect(n, agent)
-	if err != nil {
-		return nil, err
+// Reader is the name of an agent that does not publish.
+const Reader = "reader"
+
+// Dial connects to n as an agent, until ctx ends.
+func (c *Cluster) Dial(ctx context.Context, n *rig.Node, site crdt.Site, name crdt.AgentName) (*grpc.ClientConn, error) {
+	conn, err := c.Connect(n, identity.Agent{Site: site, Name: name})
+	if err == nil {
+		context.AfterFunc(ctx, func() { conn.Close() })
 	}
-	context.AfterFunc(ctx, func() { conn.Close() })
-	return wire.NewClient(conn), nil
+	return conn, err
 }
 
-// Publishers connects each writer of the shape to the leader, until ctx ends.
-func (c *Cluster) Publishers(ctx context.Context, leader *rig.Node, shape workload.Shape, clock *client.Clock) (client.Publishers, error) {
-	l, err := c.ledger()
-	if err != nil {
-		return nil, err
-	}
-	all := make(client.Publishers, shape.Writers)
-	for i := range all {
+// Load is the publishers of a workload, and one subscriber.
+type Load struct {
+	client.Publishers
+	Subscriber *client.Subscriber
+	Clock      *client.Clock
+}
+
+// ConnectLoad connects each writer of the shape and a subscriber to the leader, until ctx ends.
+func (c *Cluster) ConnectLoad(ctx context.Context, shape workload.Shape) (*Load, error) {
+	l := &Load{Publishers: make(client.Publishers, shape.Writers), Clock: client.NewClock()}
+	for i := range l.Publishers {
 		author := workload.Author(i)
-		hub, err := c.Client(ctx, leader, identity.Agent{Site: author.Site, Name: author.Agent})
+		conn, err := c.Dial(ctx, c.Leading, author.Site, author.Agent)
 		if err != nil {
 			return nil, err
 		}
-		sealer, err := workload.NewSealer(l, author)
+		sealer, err := workload.NewSealer(c.ledger, author)
 		if err != nil {
 			return nil, err
 		}
-		if all[i], err = client.NewPublisher(ctx, hub, sealer, shape, i, clock); err != nil {
+		if l.Publishers[i], err = client.NewPublisher(ctx, wire.NewClient(conn), sealer, shape, i, l.Clock); err != nil {
 			return nil, err
 		}
 	}
-	return all, nil
+	reader, err := c.Client(ctx, c.Leading, Reader)
+	if err != nil {
+		return nil, err
+	}
+	l.Subscriber, err = client.Subscribe(ctx, reader, workload.Pact, crdt.Position{}, l.Clock)
+	return l, err
 }
 
-// Follower returns a node other than n, or n if there is none.
-func (c *Cluster) Follower(n *rig.Node) *rig.Node {
-	for _, m := range c.Nodes {
-		if m != n {
-			return m
-		}
+// Client is like Dial for an agent of the workload's first site.
+func (c *Cluster) Client(ctx context.Context, n *rig.Node, name crdt.AgentName) (*wire.Client, error) {
+	conn, err := c.Dial(ctx, n, workload.Author(0).Site, name)
+	if err != nil {
+		return nil, err
 	}
-	return n
+	return wire.NewClient(conn), nil
 }
 
 // WaitCheckpoint waits until a node has checkpointed every applied entry. No load may be running.
@@ -181,18 +176,4 @@ func WaitCheckpoint(ctx context.Context, n *rig.Node) error {
 		}
 		return err
 	})
-}
-
-// Profile writes a node's pprof profile to file. The kind "profile", for the CPU, covers d.
-// Other kinds, such as "heap", are taken at once.
-func (c *Cluster) Profile(ctx context.Context, n *rig.Node, kind string, d time.Duration, file string) error {
-	url := "http://" + c.pprof[n] + "/debug/pprof/" + kind
-	if kind == "profile" {
-		url += "?seconds=" + strconv.Itoa(max(1, int(d.Seconds())))
-	}
-	text, err := rig.Fetch(ctx, url)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(file, []byte(text), 0o600)
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/entente-sync/entente/bench/perf/client"
 	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/bench/rig"
 )
@@ -82,9 +84,6 @@ func drive(ctx context.Context, s *settings, to store, l load) (result, error) {
 				ops := make([]workload.Op, l.batch)
 				for more(w) {
 					batch := w.next(ops)
-					if len(batch) == 0 {
-						continue
-					}
 					if err := to.Apply(ctx, batch); err != nil {
 						return err
 					}
@@ -103,10 +102,7 @@ func drive(ctx context.Context, s *settings, to store, l load) (result, error) {
 	applying, wait := apply(func(*writer) bool { return !stopped.Load() })
 	rate, err := measureWindow(applying, s.Window, &acked)
 	stopped.Store(true)
-	if err := wait(); err != nil {
-		return result{}, err
-	}
-	if err != nil {
+	if err := cmp.Or(wait(), err); err != nil {
 		return result{}, err
 	}
 	got := result{rate: rate}
@@ -124,15 +120,8 @@ func measureWindow(ctx context.Context, d time.Duration, acked *atomic.Int64) (f
 		return 0, err
 	}
 	began, before := time.Now(), acked.Load()
-	if err := rig.Sleep(ctx, d); err != nil {
-		return 0, err
-	}
-	for acked.Load() == before {
-		if err := rig.Sleep(ctx, 10*time.Millisecond); err != nil {
-			return 0, err
-		}
-	}
-	return float64(acked.Load()-before) / time.Since(began).Seconds(), nil
+	err := client.AwaitWindow(ctx, d, func() bool { return acked.Load() > before })
+	return float64(acked.Load()-before) / time.Since(began).Seconds(), err
 }
 
 // verify reads back a sample of registers if the store is a mergingStore.

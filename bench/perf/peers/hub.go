@@ -6,9 +6,6 @@ import (
 
 	"github.com/entente-sync/entente/bench/perf/client"
 	"github.com/entente-sync/entente/bench/perf/nodes"
-	"github.com/entente-sync/entente/bench/perf/workload"
-	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/identity"
 )
 
 const (
@@ -26,47 +23,31 @@ func hubSystems() []system {
 func measureHub(ctx context.Context, s *settings, p *processes) (got result, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	c, err := nodes.New(p.dir, 3, 0)
+	c, err := nodes.Start(ctx, p.dir, 3, nodes.NoLimits)
 	if err != nil {
-		return result{}, err
-	}
-	if err := c.Start(ctx); err != nil {
 		return result{}, err
 	}
 	defer func() { err = errors.Join(err, c.Kill()) }()
-	leader, err := c.Leader(ctx)
+	l, err := c.ConnectLoad(ctx, s.shape())
 	if err != nil {
 		return result{}, err
 	}
-	clock := client.NewClock()
-	publishers, err := c.Publishers(ctx, leader, s.shape(), clock)
+	if err := l.Fill(ctx); err != nil {
+		return result{}, err
+	}
+	window, err := l.Throughput(ctx, l.Subscriber, warmUp, s.Window, nil)
 	if err != nil {
 		return result{}, err
 	}
-	w, err := c.Client(ctx, leader, identity.Agent{Site: workload.Author(0).Site, Name: "reader"})
+	sending, stop := l.Start(ctx, client.PaceFor(latencyRate, 1, len(l.Publishers)))
+	latencies, err := recordLatencies(sending, s, l.Subscriber.Record)
+	if err := errors.Join(err, stop()); err != nil {
+		return result{}, err
+	}
+	reader, err := c.Client(ctx, c.Leading, nodes.Reader)
 	if err != nil {
 		return result{}, err
 	}
-	subscriber, err := client.Subscribe(ctx, w, workload.Pact, crdt.Position{}, clock)
-	if err != nil {
-		return result{}, err
-	}
-	if got, err = drivePublishers(ctx, s, publishers, subscriber); err != nil {
-		return result{}, err
-	}
-	_, _, err = client.CatchUp(ctx, w, publishers)
-	return got, err
-}
-
-func drivePublishers(ctx context.Context, s *settings, publishers client.Publishers, subscriber *client.Subscriber) (result, error) {
-	if err := publishers.Fill(ctx); err != nil {
-		return result{}, err
-	}
-	window, err := publishers.Throughput(ctx, subscriber, warmUp, s.Window, nil)
-	if err != nil {
-		return result{}, err
-	}
-	sending, stop := publishers.Start(ctx, client.PaceFor(latencyRate, 1, len(publishers)))
-	latencies, err := recordLatencies(sending, s, subscriber.Record)
-	return result{window.Rate(), latencies}, errors.Join(err, stop())
+	_, _, err = client.CatchUp(ctx, reader, l.Publishers)
+	return result{window.Rate(), latencies}, err
 }

@@ -29,21 +29,10 @@ type watchedStore interface {
 
 // recordLatencies passes record a destination for samples after the warm-up, and nil after the window.
 func recordLatencies(ctx context.Context, s *settings, record func(*client.Latencies)) (*client.Latencies, error) {
-	got := &client.Latencies{}
 	if err := rig.Sleep(ctx, warmUp); err != nil {
 		return nil, err
 	}
-	record(got)
-	defer record(nil)
-	if err := rig.Sleep(ctx, s.Window); err != nil {
-		return nil, err
-	}
-	for got.Count() == 0 {
-		if err := rig.Sleep(ctx, 50*time.Millisecond); err != nil {
-			return nil, err
-		}
-	}
-	return got, nil
+	return client.RecordLatencies(ctx, s.Window, record)
 }
 
 // measureLatency sends single ops on the schedule of the hub's publishers. No op waits for an earlier one.

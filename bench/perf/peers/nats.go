@@ -17,24 +17,23 @@ import (
 )
 
 func natsSystems() []system {
-	row := func(name string, kind natsKind, syncAlways bool, l load) system {
-		durability := "majority, fsync every 2 minutes (default)"
+	row := func(name string, kind natsKind, syncAlways bool) system {
+		suffix, durability := ", default sync", "majority, fsync every 2 minutes (default)"
 		if syncAlways {
-			durability = "fsync always on a majority"
+			suffix, durability = "", "fsync always on a majority"
 		}
 		return system{
-			name: "NATS JetStream, " + name + map[bool]string{true: "", false: ", default sync"}[syncAlways], nodes: 3, durability: durability,
+			name: "NATS JetStream, " + name + suffix, nodes: 3, durability: durability,
 			short: syncAlways && kind != natsStream,
 			measure: func(ctx context.Context, s *settings, p *processes) (result, error) {
-				return measureNATS(ctx, s, p, kind, syncAlways, l)
+				return measureNATS(ctx, s, p, kind, syncAlways)
 			},
 		}
 	}
-	wide := load{clients: 16, batch: workload.Batch}
 	return []system{
-		row("stream, 1 op per message", natsStream, true, wide), row("stream, 1 op per message", natsStream, false, wide),
-		row("KV, 1 op per message", natsKV, true, wide), row("KV, 1 op per message", natsKV, false, wide),
-		row("KV, atomic batches of 256", natsBatches, true, wide), row("KV, atomic batches of 256", natsBatches, false, wide),
+		row("stream, 1 op per message", natsStream, true), row("stream, 1 op per message", natsStream, false),
+		row("KV, 1 op per message", natsKV, true), row("KV, 1 op per message", natsKV, false),
+		row("KV, atomic batches of 256", natsBatches, true), row("KV, atomic batches of 256", natsBatches, false),
 	}
 }
 
@@ -76,7 +75,7 @@ type natsStore struct {
 	batch atomic.Uint64
 }
 
-func measureNATS(ctx context.Context, s *settings, p *processes, kind natsKind, syncAlways bool, l load) (result, error) {
+func measureNATS(ctx context.Context, s *settings, p *processes, kind natsKind, syncAlways bool) (result, error) {
 	ports, err := startThree(p, "nats", syncAlways)
 	if err != nil {
 		return result{}, err
@@ -115,7 +114,7 @@ func measureNATS(ctx context.Context, s *settings, p *processes, kind natsKind, 
 	if kind == natsKV && syncAlways {
 		to = natsWatched{n}
 	}
-	got, err := drive(ctx, s, to, l)
+	got, err := drive(ctx, s, to, load{clients: 16, batch: workload.Batch})
 	if err != nil || kind == natsStream {
 		return got, err
 	}

@@ -77,11 +77,11 @@ func (p *postgres) run(ctx context.Context, program string, args ...string) erro
 	return err
 }
 
-func (p *postgres) serve(name string, port int, settings ...string) error {
+func (p *postgres) serve(name string, port int) error {
 	args := []string{"-D", name, "-p", strconv.Itoa(port), "-k", p.dir}
-	for _, s := range append([]string{
+	for _, s := range []string{
 		"listen_addresses=127.0.0.1", "fsync=on", "synchronous_commit=on", "shared_buffers=256MB", "max_wal_size=4GB", "max_connections=50",
-	}, settings...) {
+	} {
 		args = append(args, "-c", s)
 	}
 	return p.start(name, "LC_ALL=C", p.command("postgres", args...)...)
