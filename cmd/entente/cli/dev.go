@@ -5,8 +5,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -26,26 +24,14 @@ type devFlags struct {
 	systems []string
 }
 
-// runnableDemo is a demo.Pair, a demo.RecordPair or a demo.OneWay.
-type runnableDemo interface {
-	Run(context.Context) error
-	WaitForAgents(context.Context) bool
-	Describe(io.Writer) error
-	Close() error
-}
-
-func (f *devFlags) open(ctx context.Context) (runnableDemo, error) {
+func (f *devFlags) open(ctx context.Context) (*demo.Demo, error) {
 	switch {
 	case f.config.OldTickets < 0:
 		return nil, render.Usagef("--old-tickets needs a positive number")
 	case len(f.systems) != 2:
 		return nil, render.Usagef("--systems needs two simulators, such as jira,servicenow; choose from %s", strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", "))
-	case slices.ContainsFunc(f.systems, demo.IsSink):
-		return demo.OpenOneWay(ctx, f.config, [2]string(f.systems))
-	case demo.IsRecordPair([2]string(f.systems)):
-		return demo.OpenRecordPair(ctx, f.config, [2]string(f.systems))
 	}
-	return demo.OpenPair(ctx, f.config, [2]string(f.systems))
+	return demo.Open(ctx, f.config, [2]string(f.systems))
 }
 
 func newDev() *cobra.Command {

@@ -18,7 +18,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/daemon"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
-	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -60,18 +60,9 @@ const agentWebhooks = `    webhook: {secret_file: %s, register: %t}
 webhooks: {listen: %q, public_url: "http://%[3]s"}
 `
 
-// webhookSetup creates a webhook as an administrator of the system. It is nil if the agent's account may
-// do that itself.
-type webhookSetup func(url, secret string)
-
-// agentFile returns the path of a site's agent.yaml.
-func (h *host) agentFile(site crdt.Site) string {
-	return filepath.Join(h.Dir, string(site), "agent.yaml")
-}
-
-// writeFile writes a file at a path that is relative to a site's agent.yaml.
-func (h *host) writeFile(site crdt.Site, name string, content []byte) error {
-	path := filepath.Join(h.Dir, string(site), name)
+// writeFile writes a file at a path that is relative to the company's agent.yaml.
+func (s *company) writeFile(name string, content []byte) error {
+	path := filepath.Join(filepath.Dir(s.File), name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
@@ -79,39 +70,39 @@ func (h *host) writeFile(site crdt.Site, name string, content []byte) error {
 }
 
 // writeBinding writes a binding file, unless the demo is unpaired.
-func (h *host) writeBinding(site crdt.Site, name string, text []byte) error {
+func (h *Demo) writeBinding(s *company, name string, text []byte) error {
 	if h.cfg.Unpaired {
 		return nil
 	}
 	// The demo's systems start with different records.
 	text = bytes.ReplaceAll(text, []byte("\nfields:"), []byte("\non_existing: copy\nfields:"))
-	return h.writeFile(site, filepath.Join(config.BindingsDir, name), text)
+	return s.writeFile(filepath.Join(config.BindingsDir, name), text)
 }
 
 // openAgent writes a site's agent.yaml and its secrets, and opens the agent. Run starts it.
-func (h *host) openAgent(site crdt.Site, c tourConnection, setUp webhookSetup) (err error) {
+func (h *Demo) openAgent(s *company) error {
 	specs, err := all.Specs()
 	if err != nil {
 		return err
 	}
 	opts := daemon.Options{
-		File:    h.agentFile(site),
-		Runtime: config.Runtime{Specs: specs, Log: h.members[site].log, Software: h.cfg.Software},
+		File:    s.File,
+		Runtime: config.Runtime{Specs: specs, Log: s.log, Software: h.cfg.Software},
 	}
-	socket, err := filepath.Abs(h.socket(site))
+	socket, err := filepath.Abs(s.Socket)
 	if err != nil {
 		return err
 	}
-	text := fmt.Appendf(nil, agentHeader, site, dataDir, socket, h.HubAddress, config.BindingsDir)
+	text := fmt.Appendf(nil, agentHeader, s.Site, dataDir, socket, h.Hub.Address, config.BindingsDir)
 	if h.cfg.Unpaired {
-		err = h.writeFile(site, filepath.Base(opts.File), append(text, "connections: {}\n"...))
+		err = s.writeFile(filepath.Base(opts.File), append(text, "connections: {}\n"...))
 	} else {
-		opts.WebhookListener, err = h.writeConnected(site, text, c, opts.Runtime, setUp)
+		opts.WebhookListener, err = h.writeConnected(s, text, opts.Runtime)
 	}
 	if err != nil {
 		return err
 	}
-	opts.Runtime.Metrics = siteRegistry{prometheus.WrapRegistererWith(prometheus.Labels{"process": string(site)}, h.agentMetrics), h.agentMetrics}
+	opts.Runtime.Metrics = siteRegistry{prometheus.WrapRegistererWith(prometheus.Labels{"process": s.Site}, h.agentMetrics), h.agentMetrics}
 	p, err := daemon.Open(opts)
 	if err != nil {
 		return err
@@ -122,20 +113,21 @@ func (h *host) openAgent(site crdt.Site, c tourConnection, setUp webhookSetup) (
 		}
 		return closeConnections(p.Initial)
 	})
-	h.mux.Handle("/"+string(site)+"/", http.StripPrefix("/"+string(site), p.Supervisor))
+	h.mux.Handle("/"+s.Site+"/", http.StripPrefix("/"+s.Site, p.Supervisor))
 	h.agents = append(h.agents, p)
 	return nil
 }
 
 // writeConnected writes an agent.yaml that starts with header and has one connection. If the connector
 // can register webhooks, the file enables them on the returned listener.
-func (h *host) writeConnected(site crdt.Site, header []byte, c tourConnection, rt config.Runtime, setUp webhookSetup) (net.Listener, error) {
-	file, secretFile := h.agentFile(site), config.SecretsDir+"/"+c.Name
+func (h *Demo) writeConnected(s *company, header []byte, rt config.Runtime) (net.Listener, error) {
+	file, c := s.File, s.Connection
+	secretFile := config.SecretsDir + "/" + c.Name
 	text := fmt.Appendf(header, agentConnection, c.Name, c.Connector, c.URL, formatAuth(c, secretFile), h.cfg.Poll, agentRate)
 	if len(c.Options) > 0 {
 		text = fmt.Appendf(text, "    options: %s\n", yamlfile.FormatMapping(c.Options))
 	}
-	if err := h.writeFile(site, secretFile, []byte(c.Secret+"\n")); err != nil {
+	if err := s.writeFile(secretFile, []byte(c.Secret+"\n")); err != nil {
 		return nil, err
 	}
 	if err := os.WriteFile(file, text, 0o600); err != nil {
@@ -156,7 +148,7 @@ func (h *host) writeConnected(site crdt.Site, header []byte, c tourConnection, r
 		return nil, nil
 	}
 	secret := rand.Text()
-	if err := h.writeFile(site, secretFile+"-webhook", []byte(secret+"\n")); err != nil {
+	if err := s.writeFile(secretFile+"-webhook", []byte(secret+"\n")); err != nil {
 		return nil, err
 	}
 	listener, err := listen(0)
@@ -167,10 +159,11 @@ func (h *host) writeConnected(site crdt.Site, header []byte, c tourConnection, r
 		_ = listener.Close() // an agent that ran has closed it already
 		return nil
 	})
-	if setUp != nil {
-		setUp(fmt.Sprintf("http://%s/webhooks/%s", listener.Addr(), c.Name), secret)
+	if s.manualWebhook {
+		url := fmt.Sprintf("http://%s/webhooks/%s", listener.Addr(), c.Name)
+		s.server.Use(func(t simkit.Tracker) { t.(simkit.WebhookAdmin).SetUpWebhook(url, secret) })
 	}
-	return listener, os.WriteFile(file, fmt.Appendf(text, agentWebhooks, secretFile+"-webhook", setUp == nil, listener.Addr().String()), 0o600)
+	return listener, os.WriteFile(file, fmt.Appendf(text, agentWebhooks, secretFile+"-webhook", !s.manualWebhook, listener.Addr().String()), 0o600)
 }
 
 // formatAuth returns the value of a connection's auth key.

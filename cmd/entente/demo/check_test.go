@@ -57,9 +57,9 @@ func runSteps[C any](t *testing.T, c C, all []step[C]) (skipped []string) {
 }
 
 // checkNoHolds returns an error if an agent has a hold.
-func (h *host) checkNoHolds(ctx context.Context) error {
-	for _, site := range sites {
-		holds, err := admin.NewClient(h.socket(site)).Holds(ctx, nil)
+func (h *Demo) checkNoHolds(ctx context.Context) error {
+	for side, site := range sites {
+		holds, err := admin.NewClient(h.sides[side].Socket).Holds(ctx, nil)
 		if err != nil {
 			return err
 		}
@@ -72,7 +72,7 @@ func (h *host) checkNoHolds(ctx context.Context) error {
 }
 
 // checkIdle returns an error while an agent has work left.
-func (h *host) checkIdle(ctx context.Context) error {
+func (h *Demo) checkIdle(ctx context.Context) error {
 	statuses, err := h.statuses(ctx)
 	if err != nil {
 		return err

@@ -39,7 +39,7 @@ func TestLostStoresWithSeveralRecordTypes(t *testing.T) {
 				p.create(1, typeCampaign, fieldMap{"name": "Spring"}),
 				p.create(1, typeMembership, fieldMap{"campaign": "Spring", "contact": ada, "status": "sent"})))
 			p.stop(0, 1)
-			for _, m := range p.members {
+			for _, m := range p.sides {
 				store := filepath.Join(m.dir, "store")
 				_, err := os.Stat(store)
 				p.must(err, os.RemoveAll(store))

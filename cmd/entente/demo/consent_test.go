@@ -26,9 +26,9 @@ import (
 // subscribeRequest matches the body of a request that subscribes a person in Mailchimp, HubSpot or Salesforce.
 var subscribeRequest = regexp.MustCompile(`"status(_if_new)?":"subscribed"|"statusState":"SUBSCRIBED"|"HasOptedOutOfEmail":false`)
 
-// crmPair is a RecordPair whose agents start and stop separately.
+// crmPair is a recordPair whose agents start and stop separately.
 type crmPair struct {
-	*RecordPair
+	*recordPair
 	t     *testing.T
 	ctx   context.Context
 	stops [2]func()
@@ -40,8 +40,8 @@ type crmPair struct {
 func startCRMPair(t *testing.T, first, second string) *crmPair {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	t.Cleanup(cancel)
-	pair, err := OpenRecordPair(ctx, Config{Sockets: socketDir(t)}, [2]string{first, second})
-	p := &crmPair{RecordPair: pair, t: t, ctx: ctx}
+	pair, err := openRecordPair(ctx, Config{Sockets: socketDir(t)}, [2]string{first, second})
+	p := &crmPair{recordPair: pair, t: t, ctx: ctx}
 	p.must(err)
 	t.Cleanup(func() { p.must(p.Close()) })
 	for side, s := range p.sides {
@@ -54,7 +54,7 @@ func startCRMPair(t *testing.T, first, second string) *crmPair {
 			s.server.ServeHTTP(w, r)
 		}))
 		t.Cleanup(front.Close)
-		s.url = front.URL
+		s.Connection, s.manualWebhook = connectionOf(s.server.Definition, front.URL), false
 	}
 	t.Cleanup(func() { p.stop(0, 1) })
 	p.start(0, 1)
@@ -74,7 +74,7 @@ func (p *crmPair) start(sides ...int) {
 	for _, side := range sides {
 		s := p.sides[side]
 		p.mux, p.agentMetrics = http.NewServeMux(), prometheus.NewRegistry() // both reject a second registration
-		p.must(p.openAgent(s.site, connectionOf(s.server.Definition, s.url), nil))
+		p.must(p.openAgent(s))
 		ctx, cancel := context.WithCancel(context.Background())
 		process, done := p.agents[len(p.agents)-1], make(chan error, 1)
 		go func() { done <- process.Run(ctx) }()
@@ -95,7 +95,7 @@ func (p *crmPair) stop(sides ...int) {
 	}
 }
 
-func (p *crmPair) api(side int) *admin.API { return admin.NewClient(p.socket(sites[side])) }
+func (p *crmPair) api(side int) *admin.API { return admin.NewClient(p.sides[side].Socket) }
 
 func (p *crmPair) is(side int, name string) bool { return p.sides[side].server.Definition.Name == name }
 

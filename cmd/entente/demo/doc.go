@@ -1,5 +1,5 @@
 // Package demo implements "entente dev": a hub and two companies, each with an agent and a
-// system, in one process. The systems are vendor simulators, in a [Pair], [RecordPair] or [OneWay].
+// system, in one process. The systems are vendor simulators.
 // Each agent runs from its own files in the state directory.
 // All traffic uses the real protocols over loopback, with certificates from a
 // temporary CA. The pact is founded with an invitation, and all values are encrypted and signed.

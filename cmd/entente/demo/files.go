@@ -10,7 +10,7 @@ import (
 const pactFile = "pact.yaml"
 
 // openStateDir sets h.Dir. A given directory must be empty and is kept. Otherwise a temporary one is created.
-func (h *host) openStateDir() (err error) {
+func (h *Demo) openStateDir() (err error) {
 	if h.Dir = h.cfg.Dir; h.Dir == "" {
 		h.Dir, err = os.MkdirTemp("", "entente-dev-*")
 		h.onClose(func() error { return os.RemoveAll(h.Dir) })

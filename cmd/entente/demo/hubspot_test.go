@@ -13,8 +13,8 @@ import (
 )
 
 // startWithHubSpot syncs HubSpot, as side 0, with another simulator until the test ends.
-func startWithHubSpot(t *testing.T, other string) *RecordPair {
-	p, err := OpenRecordPair(t.Context(), Config{Sockets: socketDir(t)}, [2]string{"hubspot", other})
+func startWithHubSpot(t *testing.T, other string) *recordPair {
+	p, err := openRecordPair(t.Context(), Config{Sockets: socketDir(t)}, [2]string{"hubspot", other})
 	if err != nil {
 		t.Fatal(err)
 	}

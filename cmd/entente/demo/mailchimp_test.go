@@ -25,7 +25,7 @@ func TestMailchimpRules(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p, err := OpenRecordPair(ctx, Config{Sockets: socketDir(t)}, [2]string{"salesforce", "mailchimp"})
+	p, err := openRecordPair(ctx, Config{Sockets: socketDir(t)}, [2]string{"salesforce", "mailchimp"})
 	done := make(chan error, 1)
 	defer stop()
 	must(err)
@@ -48,7 +48,7 @@ func TestMailchimpRules(t *testing.T) {
 	}
 	holds := func(texts ...string) error {
 		return await(ctx, func() error {
-			open, err := admin.NewClient(p.socket(sites[mailchimp])).Holds(ctx, nil)
+			open, err := admin.NewClient(p.sides[mailchimp].Socket).Holds(ctx, nil)
 			var messages []string
 			for _, h := range open {
 				messages = append(messages, h.Message)

@@ -20,19 +20,25 @@ type expectedThread struct {
 	replies []string
 }
 
-// oneWayCheck is one check of a OneWay in progress.
+// oneWay is a demo of oneWayScenario.
+type oneWay struct {
+	*Demo
+	source, sink *company
+}
+
+// oneWayCheck is one check of a oneWay in progress.
 type oneWayCheck struct {
-	*OneWay
+	*oneWay
 	threads []*expectedThread
 }
 
 // check edits tickets as a user, and after each edit waits until the sink shows
-// exactly the expected messages. The OneWay must be running.
-func (o *OneWay) check(t *testing.T) {
+// exactly the expected messages. The oneWay must be running.
+func (o *oneWay) check(t *testing.T) {
 	t.Helper()
-	c := &oneWayCheck{OneWay: o}
+	c := &oneWayCheck{oneWay: o}
 	for _, seed := range oneWayTickets {
-		thread := &expectedThread{key: o.source.ticket(seed.fields["title"]).Key, title: seed.fields["title"]}
+		thread := &expectedThread{key: o.source.titled(seed.fields["title"]).Key, title: seed.fields["title"]}
 		if seed.comment != "" && o.source.isPublic(seed.comment) {
 			thread.replies = []string{seed.comment}
 		}

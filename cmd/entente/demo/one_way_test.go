@@ -9,10 +9,11 @@ import (
 
 func checkOneWay(t *testing.T, source string) {
 	t.Helper()
-	o, err := OpenOneWay(t.Context(), Config{Sockets: socketDir(t)}, [2]string{source, "slack"})
+	d, err := Open(t.Context(), Config{Sockets: socketDir(t)}, [2]string{source, "slack"})
 	must(t, err)
+	o := &oneWay{d, d.sides[0], d.sides[1]}
 	t.Cleanup(func() { must(t, o.Close()) })
-	run(t, o.host)
+	run(t, o.Demo)
 	o.check(t)
 }
 

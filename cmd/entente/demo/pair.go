@@ -2,11 +2,7 @@ package demo
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -17,103 +13,34 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// Pair is two companies that each use a vendor simulator. They sync through the
-// built-in ticket pact and the connectors' ready bindings. Open it with OpenPair,
-// Run it once, and Close it.
-type Pair struct {
-	*host
-	sides [2]*pairSide
+// ticketScenario syncs two ticket systems both ways, and has a guided tour.
+var ticketScenario = scenario{(*Demo).chooseTicketPact, (*Demo).seedTicketPair}
+
+func (h *Demo) seedTicketPair() error {
+	h.Guided, h.Hints = true, h.ticketHints()
+	h.Comments = h.sides[0].binds("comments") && h.sides[1].binds("comments")
+	return h.createTickets(seedTickets)
 }
 
-// pairSide is one company of a Pair or RecordPair.
-type pairSide struct {
-	site     crdt.Site
-	spec     connectors.Spec
-	server   *simkit.Server
-	url      string
-	bindings []*binding.Binding
-	terms    simkit.Terms
-	// manualWebhook is set if only an administrator can create the system's webhook.
-	manualWebhook bool
-}
-
-// OpenPair starts a hub and the named simulators, the first for Acme and the second
-// for Globex, each with a few tickets. An unknown name is an [ErrSystem].
-func OpenPair(ctx context.Context, cfg Config, names [2]string) (*Pair, error) {
-	p, err := openSides(ctx, cfg, names)
-	if err != nil {
-		return nil, err
+// chooseTicketPact selects the built-in ticket pact with a grant to merge records, which the guides practice.
+func (h *Demo) chooseTicketPact() error {
+	if !h.sides[0].server.HasTracker() || !h.sides[1].server.HasTracker() {
+		return nil
 	}
-	if err := p.seed(seedTickets); err != nil {
-		return nil, errors.Join(err, p.Close())
-	}
-	p.page.Comments = p.sides[0].binds("comments") && p.sides[1].binds("comments")
-	if err := p.serveTour(true, p.hints()...); err != nil {
-		return nil, errors.Join(err, p.Close())
-	}
-	return p, nil
-}
-
-// newSides starts the named simulators. The first one gets the old tickets.
-func newSides(names [2]string, oldTickets int) (sides [2]*pairSide, err error) {
-	for i, name := range names {
-		d, spec, err := lookupSimulator(name)
-		if err != nil {
-			return sides, err
-		}
-		sides[i] = &pairSide{site: sites[i], spec: spec, server: simkit.New(d, simkit.Config{Quota: -1, Company: string(sites[i]), OldTickets: [2]int{oldTickets, 0}[i]}), terms: d.Terms}
-	}
-	return sides, nil
-}
-
-// openSides starts a hub and the named simulators, without tickets.
-func openSides(ctx context.Context, cfg Config, names [2]string) (p *Pair, err error) {
-	p = &Pair{}
-	if p.sides, err = newSides(names, cfg.OldTickets); err != nil {
-		return nil, err
-	}
-	if !p.sides[0].server.HasTracker() || !p.sides[1].server.HasTracker() {
-		return nil, fmt.Errorf("%w: %s and %s have no built-in pact in common", ErrSystem, names[0], names[1])
-	}
-	text, ticketPact, err := newTicketPact()
-	if err != nil {
-		return nil, err
-	}
-	if cfg.editPact != nil {
-		cfg.editPact(ticketPact)
-	}
-	if p.host, err = openHost(ctx, cfg, ticketPact); err != nil {
-		return nil, err
-	}
-	if err := errors.Join(os.WriteFile(filepath.Join(p.Dir, pactFile), text, 0o600), p.openSimulators(p.sides)); err != nil {
-		return nil, errors.Join(err, p.Close())
-	}
-	return p, nil
-}
-
-// newTicketPact returns the built-in ticket pact with a grant to merge records, which the guides practice.
-func newTicketPact() ([]byte, *pact.Pact, error) {
 	text, _, err := builtin.Pact(builtin.Ticket, builtin.Ticket, sites[:]...)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	text = bytes.Replace(text, []byte("\nfields:"), []byte("\nmerge: {grant: [globex]}  # sites that may run entente record merge\nfields:"), 1)
 	p, findings := pactfile.Load(pactFile, text)
-	return text, p, yamlfile.Err(findings)
-}
-
-// openSimulators serves the simulators, and opens an agent for each with its ready bindings.
-func (h *host) openSimulators(sides [2]*pairSide) error {
-	for i, port := range []int{h.cfg.Ports.Tracker, h.cfg.Ports.Desk} {
-		if err := h.openSimulator(sides[i], port); err != nil {
-			return fmt.Errorf("%s: %w", sides[i], err)
-		}
+	if h.cfg.editPact != nil {
+		h.cfg.editPact(p)
 	}
-	return nil
+	h.pacts, h.pactFiles[pactFile] = append(h.pacts, p), text
+	return yamlfile.Err(findings)
 }
 
 // The ready bindings map every value of their simulators. The demo removes one, to show a hold.
@@ -125,13 +52,15 @@ const (
 // lowBrake is in Acme's binding of tickets, so that a user of the demo can engage a brake.
 const lowBrake = "brakes: {create_out: 40}  # more than 40 new tickets in an hour need approval"
 
-func (h *host) openSimulator(s *pairSide, port int) (err error) {
+// openSimulator serves a simulator, and opens its agent with the ready bindings.
+func (h *Demo) openSimulator(s *company, port int) error {
 	d := s.server.Definition
 	h.onClose(func() error {
 		s.server.Close()
 		return nil
 	})
-	if s.url, err = h.serve(port, s.server); err != nil {
+	url, err := h.serve(port, s.server)
+	if err != nil {
 		return err
 	}
 	settings, problems := options.Parse(s.spec.Options, d.Options)
@@ -139,11 +68,11 @@ func (h *host) openSimulator(s *pairSide, port int) (err error) {
 		return problems[0]
 	}
 	for _, p := range h.pacts {
-		name, file := string(s.site)+"-"+d.Connector, string(s.site)+".yaml"
+		name, file := s.Site+"-"+d.Connector, s.Site+".yaml"
 		if len(h.pacts) > 1 {
-			name, file = name+"-"+string(p.Name), string(s.site)+"-"+string(p.Name)+".yaml"
+			name, file = name+"-"+string(p.Name), s.Site+"-"+string(p.Name)+".yaml"
 		}
-		target := builtin.Target{Site: s.site, Name: name, Connection: d.Connector, Spec: s.spec, Options: settings, Scope: d.Scope}
+		target := builtin.Target{Site: crdt.Site(s.Site), Name: name, Connection: d.Connector, Spec: s.spec, Options: settings, Scope: d.Scope}
 		if s.server.HasTracker() && builtin.Identify(p) != builtin.Ticket {
 			target.Scope = nil // it selects the tickets
 		}
@@ -151,14 +80,14 @@ func (h *host) openSimulator(s *pairSide, port int) (err error) {
 		if err != nil {
 			return err
 		}
-		if h.page.Gap == nil && bytes.Contains(text, []byte(jiraPriorities)) {
+		if h.Gap == nil && bytes.Contains(text, []byte(jiraPriorities)) {
 			text = bytes.Replace(text, []byte(jiraPriorities), []byte(jiraPrioritiesWithGap), 1)
-			h.page.Gap = &tourGap{Site: string(s.site), Value: "Lowest", MapsTo: "low"}
+			h.Gap = &tourGap{Site: s.Site, Value: "Lowest", MapsTo: "low"}
 		}
-		if s.site == sites[0] && p.Name == builtin.Ticket && h.cfg.OldTickets == 0 {
+		if s == h.sides[0] && p.Name == builtin.Ticket && h.cfg.OldTickets == 0 {
 			text = bytes.Replace(text, []byte("\nfields:"), []byte("\n"+lowBrake+"\nfields:"), 1)
 		}
-		if err := h.writeBinding(s.site, file, text); err != nil {
+		if err := h.writeBinding(s, file, text); err != nil {
 			return err
 		}
 		for _, document := range yamlfile.Split(text) {
@@ -169,25 +98,19 @@ func (h *host) openSimulator(s *pairSide, port int) (err error) {
 			s.bindings = append(s.bindings, b)
 		}
 	}
-	side := &tourSide{Product: s.spec.Title, Connection: connectionOf(d, s.url), UserToken: d.UserAuth.Secret.Reveal()}
-	if builtin.Identify(h.pacts[0]) == builtin.Ticket {
-		side.Use, side.Page, side.TicketPage = s.server.Use, s.url+simkit.PagePath, s.url+simkit.PagePath+"?key="
-		if side.Started = s.terms.Local("status", "in_progress"); side.Started == s.terms.Local("status", "open") {
-			side.Started = s.terms.Local("status", "done")
+	s.Connection = connectionOf(d, url)
+	if s.HasTickets = builtin.Identify(h.pacts[0]) == builtin.Ticket; s.HasTickets {
+		s.Page, s.TicketPage = url+simkit.PagePath, url+simkit.PagePath+"?key="
+		if s.Started = s.terms.Local("status", "in_progress"); s.Started == s.terms.Local("status", "open") {
+			s.Started = s.terms.Local("status", "done")
 		}
 	} else {
-		side.Edit, side.Page = s.server.Edit, s.url+simkit.RecordsPath
+		s.Page = url + simkit.RecordsPath
 	}
 	if s.server.HasTracker() {
 		s.server.Use(func(t simkit.Tracker) { _, s.manualWebhook = t.(simkit.WebhookAdmin) })
 	}
-	var setUp webhookSetup
-	if s.manualWebhook {
-		setUp = func(url, secret string) {
-			s.server.Use(func(t simkit.Tracker) { t.(simkit.WebhookAdmin).SetUpWebhook(url, secret) })
-		}
-	}
-	return h.openSide(s.site, side, setUp)
+	return h.openAgent(s)
 }
 
 // fieldMap has the fields of a ticket or record as texts.
@@ -200,7 +123,7 @@ type seedTicket struct {
 	comment string
 }
 
-// seedTickets are the tickets that the initial sync of a Pair copies.
+// seedTickets are the tickets that the initial sync of ticketScenario copies.
 var seedTickets = []seedTicket{
 	{0, fieldMap{"title": "Export times out for large accounts", "description": "It started after the update on Monday.", "status": "in_progress", "priority": "high", "labels": "bug"}, "It fails above 50,000 rows."},
 	{0, fieldMap{"title": "Add a dark theme", "priority": "low", "labels": "design,feature"}, ""},
@@ -208,10 +131,10 @@ var seedTickets = []seedTicket{
 	{1, fieldMap{"title": "Update the install guide", "status": "done", "labels": "docs"}, ""},
 }
 
-// seed creates tickets as the users of their sides.
-func (p *Pair) seed(tickets []seedTicket) (err error) {
+// createTickets creates tickets as the users of their sides.
+func (h *Demo) createTickets(tickets []seedTicket) (err error) {
 	for _, t := range tickets {
-		s := p.sides[t.side]
+		s := h.sides[t.side]
 		s.server.Use(func(tracker simkit.Tracker) {
 			var key connectors.Key
 			if key, err = tracker.Create(s.localFields(t.fields)); err == nil && t.comment != "" {
@@ -226,7 +149,7 @@ func (p *Pair) seed(tickets []seedTicket) (err error) {
 }
 
 // localFields returns the values that a user on this side enters to set fields of the pact. It omits unbound fields.
-func (s *pairSide) localFields(fields fieldMap) fieldMap {
+func (s *company) localFields(fields fieldMap) fieldMap {
 	local := fieldMap{}
 	for name, text := range fields {
 		if s.binds(name) {
@@ -237,17 +160,17 @@ func (s *pairSide) localFields(fields fieldMap) fieldMap {
 }
 
 // String names the side in messages: "acme's jira".
-func (s *pairSide) String() string { return fmt.Sprintf("%s's %s", s.site, s.server.Definition.Name) }
+func (s *company) String() string { return fmt.Sprintf("%s's %s", s.Site, s.server.Definition.Name) }
 
-func (s *pairSide) binds(field string) bool {
+func (s *company) binds(field string) bool {
 	return !slices.Contains(s.bindings[0].UnmappedFields(), crdt.Field(field))
 }
 
-// hints returns the notes for the start page.
-func (p *Pair) hints() []string {
+// ticketHints returns the notes for the start page.
+func (h *Demo) ticketHints() []string {
 	var unsynced []string
-	for _, f := range p.pacts[0].Fields {
-		if name := string(f.Name); !p.sides[0].binds(name) || !p.sides[1].binds(name) {
+	for _, f := range h.pacts[0].Fields {
+		if name := string(f.Name); !h.sides[0].binds(name) || !h.sides[1].binds(name) {
 			unsynced = append(unsynced, name)
 		}
 	}

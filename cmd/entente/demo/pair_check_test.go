@@ -13,20 +13,20 @@ import (
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
-// pairCheck is one check of a Pair in progress.
+// pairCheck is one check of a ticketPair in progress.
 type pairCheck struct {
-	*Pair
+	*ticketPair
 	expected []*expectedTicket
 	// created are the tickets of the create step, by the side that created them.
 	created [2]*expectedTicket
 }
 
 // check edits tickets as a user on both sides. After each edit it waits until both
-// systems show exactly the expected tickets, fields and comments. The Pair must be
+// systems show exactly the expected tickets, fields and comments. The ticketPair must be
 // running, and must not be used otherwise. It returns the names of the skipped steps.
-func (p *Pair) check(t *testing.T) (skipped []string) {
+func (p *ticketPair) check(t *testing.T) (skipped []string) {
 	t.Helper()
-	return runSteps(t, &pairCheck{Pair: p, expected: p.seeded()}, []step[*pairCheck]{
+	return runSteps(t, &pairCheck{ticketPair: p, expected: p.seeded()}, []step[*pairCheck]{
 		{"initial sync", (*pairCheck).initialSync},
 		{"webhook registration", (*pairCheck).awaitRegistration},
 		{"create", (*pairCheck).createTickets},
@@ -171,14 +171,14 @@ func (c *pairCheck) addInternalComments(ctx context.Context) (string, error) {
 		s.server.Use(func(tracker simkit.Tracker) {
 			if notes, ok := tracker.(simkit.NoteTaker); ok {
 				added++
-				err = notes.Note(t.keys[side], "Only for "+string(s.site))
+				err = notes.Note(t.keys[side], "Only for "+s.Site)
 			}
 		})
 		if err != nil {
 			return "", err
 		}
 		// Once this later comment has arrived, the agent has also seen the internal one.
-		if err := c.comment(side, t, "For everyone, from "+string(s.site)); err != nil {
+		if err := c.comment(side, t, "For everyone, from "+s.Site); err != nil {
 			return "", err
 		}
 	}
@@ -190,7 +190,7 @@ func (c *pairCheck) addInternalComments(ctx context.Context) (string, error) {
 	}
 	for side, s := range c.sides {
 		for _, comment := range c.ticketAt(1-side, t).Comments {
-			if strings.Contains(comment.Text, "Only for "+string(s.site)) {
+			if strings.Contains(comment.Text, "Only for "+s.Site) {
 				return "", fmt.Errorf("an internal comment of %s was copied", s)
 			}
 		}
@@ -231,7 +231,7 @@ func (c *pairCheck) checkLinks(ctx context.Context) (string, error) {
 
 // awaitWebhooks waits until check accepts each connection that receives webhooks. It
 // returns the result of a step, whose detail is format with the number of those connections.
-func (c *pairCheck) awaitWebhooks(ctx context.Context, format string, check func(*pairSide, *adminv1.WebhookStatus) error) (string, error) {
+func (c *pairCheck) awaitWebhooks(ctx context.Context, format string, check func(*company, *adminv1.WebhookStatus) error) (string, error) {
 	n := 0
 	err := await(ctx, func() error {
 		statuses, err := c.statuses(ctx)
@@ -257,7 +257,7 @@ func (c *pairCheck) awaitWebhooks(ctx context.Context, format string, check func
 
 func (c *pairCheck) awaitRegistration(ctx context.Context) (string, error) {
 	const detail = "%d of 2 systems have an API for webhooks, and an administrator or the agent created one"
-	return c.awaitWebhooks(ctx, detail, func(s *pairSide, hooks *adminv1.WebhookStatus) error {
+	return c.awaitWebhooks(ctx, detail, func(s *company, hooks *adminv1.WebhookStatus) error {
 		if !s.manualWebhook && (len(hooks.Registrations) == 0 || hooks.Registrations[0].State != adminv1.WebhookRegistration_STATE_REGISTERED) {
 			return fmt.Errorf("the webhook is not registered: %+v", hooks.Registrations)
 		}
@@ -267,7 +267,7 @@ func (c *pairCheck) awaitRegistration(ctx context.Context) (string, error) {
 
 func (c *pairCheck) awaitDeliveries(ctx context.Context) (string, error) {
 	const detail = "%d agents received signed webhooks and rejected none"
-	return c.awaitWebhooks(ctx, detail, func(_ *pairSide, hooks *adminv1.WebhookStatus) error {
+	return c.awaitWebhooks(ctx, detail, func(_ *company, hooks *adminv1.WebhookStatus) error {
 		if hooks.Accepted == 0 || hooks.LastRejection != nil {
 			return fmt.Errorf("%d webhooks accepted, rejected: %v", hooks.Accepted, hooks.Rejected)
 		}
@@ -280,7 +280,7 @@ func (c *pairCheck) checkNoEcho(ctx context.Context) (string, error) {
 	for side, s := range c.sides {
 		before := countCalls(c.sides, simkit.KindWrite)
 		var edits [2]fieldMap
-		edits[side] = fieldMap{"title": "Last edit at " + string(s.site)}
+		edits[side] = fieldMap{"title": "Last edit at " + s.Site}
 		if err := c.editAndConverge(ctx, c.created[0], edits); err != nil {
 			return "", err
 		}
@@ -296,7 +296,7 @@ func (c *pairCheck) checkQuiet(ctx context.Context) (string, error) {
 }
 
 // checkQuiet checks that the agents keep polling but write nothing while nobody edits.
-func checkQuiet(ctx context.Context, sides [2]*pairSide, converge func(context.Context) error) (string, error) {
+func checkQuiet(ctx context.Context, sides [2]*company, converge func(context.Context) error) (string, error) {
 	before := countCalls(sides, simkit.KindWrite)
 	if !retry.Sleep(ctx, quietPeriod) {
 		return "", ctx.Err()
@@ -311,7 +311,7 @@ func checkQuiet(ctx context.Context, sides [2]*pairSide, converge func(context.C
 }
 
 // countCalls returns the number of API calls of one kind that each simulator received.
-func countCalls(sides [2]*pairSide, kind simkit.Kind) (n [2]int) {
+func countCalls(sides [2]*company, kind simkit.Kind) (n [2]int) {
 	for side, s := range sides {
 		n[side] = s.server.Counts().ByKind[kind]
 	}

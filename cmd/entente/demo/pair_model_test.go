@@ -23,7 +23,7 @@ type expectedTicket struct {
 // translate returns the local values that a user on this side enters to set fields, and their
 // meaning in the pact. It omits unbound fields. A status that the system cannot distinguish from
 // open means open.
-func (s *pairSide) translate(fields fieldMap) (local, shared fieldMap) {
+func (s *company) translate(fields fieldMap) (local, shared fieldMap) {
 	local, shared = s.localFields(fields), fieldMap{}
 	for name := range local {
 		shared[name] = fields[name]
@@ -44,12 +44,12 @@ func newExpectedTicket(fields fieldMap) *expectedTicket {
 }
 
 // seeded returns what both systems must show of seedTickets.
-func (p *Pair) seeded() (all []*expectedTicket) {
+func (p *ticketPair) seeded() (all []*expectedTicket) {
 	for _, seed := range seedTickets {
 		s := p.sides[seed.side]
 		_, shared := s.translate(seed.fields)
 		t := newExpectedTicket(shared)
-		t.keys[seed.side] = s.ticket(seed.fields["title"]).Key
+		t.keys[seed.side] = s.titled(seed.fields["title"]).Key
 		if seed.comment != "" && s.isPublic(seed.comment) {
 			t.comments[seed.side] = []string{seed.comment}
 		}
@@ -59,7 +59,7 @@ func (p *Pair) seeded() (all []*expectedTicket) {
 }
 
 // create adds a ticket as a user on one side.
-func (p *Pair) create(side int, fields fieldMap) (*expectedTicket, error) {
+func (p *ticketPair) create(side int, fields fieldMap) (*expectedTicket, error) {
 	local, shared := p.sides[side].translate(fields)
 	t := newExpectedTicket(shared)
 	var err error
@@ -69,7 +69,7 @@ func (p *Pair) create(side int, fields fieldMap) (*expectedTicket, error) {
 
 // edit changes a ticket as a user on each side. It holds both simulators' locks, so that no agent
 // sees one edit before the other is made.
-func (p *Pair) edit(t *expectedTicket, edits [2]fieldMap) (err error) {
+func (p *ticketPair) edit(t *expectedTicket, edits [2]fieldMap) (err error) {
 	p.sides[0].server.Use(func(first simkit.Tracker) {
 		p.sides[1].server.Use(func(second simkit.Tracker) {
 			for side, tracker := range []simkit.Tracker{first, second} {
@@ -90,7 +90,7 @@ func (p *Pair) edit(t *expectedTicket, edits [2]fieldMap) (err error) {
 
 // comment adds a comment as a user on one side. It is expected on the other side unless the system
 // has only internal comments.
-func (p *Pair) comment(side int, t *expectedTicket, text string) error {
+func (p *ticketPair) comment(side int, t *expectedTicket, text string) error {
 	public, err := p.sides[side].comment(t.keys[side], text)
 	if public {
 		t.comments[side] = append(t.comments[side], text)
@@ -99,24 +99,19 @@ func (p *Pair) comment(side int, t *expectedTicket, text string) error {
 }
 
 // comment adds a comment as a user. public is false if the system has only internal comments.
-func (s *pairSide) comment(key connectors.Key, text string) (public bool, err error) {
+func (s *company) comment(key connectors.Key, text string) (public bool, err error) {
 	s.server.Use(func(tracker simkit.Tracker) { err = tracker.Comment(key, text) })
 	return s.isPublic(text), err
 }
 
 // isPublic reports whether no ticket has text as an internal comment.
-func (s *pairSide) isPublic(text string) bool {
+func (s *company) isPublic(text string) bool {
 	isNote := func(c simkit.Comment) bool { return c.Internal && c.Text == text }
 	return !slices.ContainsFunc(s.tickets(), func(shown simkit.Ticket) bool { return slices.ContainsFunc(shown.Comments, isNote) })
 }
 
-func (s *pairSide) tickets() (all []simkit.Ticket) {
-	s.server.Use(func(tracker simkit.Tracker) { all = tracker.Tickets() })
-	return all
-}
-
-// ticket returns the first ticket with a title, or one without a key.
-func (s *pairSide) ticket(title string) simkit.Ticket {
+// titled returns the first ticket with a title, or one without a key.
+func (s *company) titled(title string) simkit.Ticket {
 	for _, t := range s.tickets() {
 		if t.Fields["title"] == title {
 			return t
@@ -127,7 +122,7 @@ func (s *pairSide) ticket(title string) simkit.Ticket {
 
 // compare returns the first difference between the systems and the expected
 // tickets, whose titles are unique. It fills in their missing keys.
-func (p *Pair) compare(expected []*expectedTicket) error {
+func (p *ticketPair) compare(expected []*expectedTicket) error {
 	for side, s := range p.sides {
 		shown := s.tickets()
 		if len(shown) != len(expected) {
@@ -154,7 +149,7 @@ func (p *Pair) compare(expected []*expectedTicket) error {
 	return nil
 }
 
-func (s *pairSide) compareFields(shown simkit.Ticket, expected fieldMap) error {
+func (s *company) compareFields(shown simkit.Ticket, expected fieldMap) error {
 	for _, name := range slices.Sorted(maps.Keys(expected)) {
 		got, want := shown.Fields[name], s.terms.Local(name, expected[name])
 		if name == "labels" {

@@ -13,11 +13,14 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
-// openPair opens a Pair whose agents are not running.
-func openPair(t *testing.T, cfg Config, first, second string) *Pair {
+// ticketPair is a demo of ticketScenario.
+type ticketPair struct{ *Demo }
+
+// openPair opens a ticketPair whose agents are not running.
+func openPair(t *testing.T, cfg Config, first, second string) *ticketPair {
 	t.Helper()
 	cfg.Sockets = socketDir(t)
-	p, err := OpenPair(t.Context(), cfg, [2]string{first, second})
+	p, err := ticketScenario.open(t.Context(), cfg, [2]string{first, second})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,11 +29,11 @@ func openPair(t *testing.T, cfg Config, first, second string) *Pair {
 			t.Error(err)
 		}
 	})
-	return p
+	return &ticketPair{p}
 }
 
 // run runs the agents until the test ends.
-func run(t *testing.T, h *host) {
+func run(t *testing.T, h *Demo) {
 	t.Helper()
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan error, 1)
@@ -43,11 +46,11 @@ func run(t *testing.T, h *host) {
 	})
 }
 
-// startPair opens a Pair, and runs it until the test ends.
-func startPair(t *testing.T, cfg Config, first, second string) *Pair {
+// startPair opens a ticketPair, and runs it until the test ends.
+func startPair(t *testing.T, cfg Config, first, second string) *ticketPair {
 	t.Helper()
 	p := openPair(t, cfg, first, second)
-	run(t, p.host)
+	run(t, p.Demo)
 	return p
 }
 
@@ -123,9 +126,9 @@ func TestCompareFindsDifferences(t *testing.T) {
 }
 
 // awaitHold waits until Acme's only hold has the given code and field.
-func (p *Pair) awaitHold(ctx context.Context, code, field string) error {
+func (p *ticketPair) awaitHold(ctx context.Context, code, field string) error {
 	return await(ctx, func() error {
-		holds, err := admin.NewClient(p.socket(sites[0])).Holds(ctx, nil)
+		holds, err := admin.NewClient(p.sides[0].Socket).Holds(ctx, nil)
 		if err != nil {
 			return err
 		}
@@ -142,7 +145,7 @@ func TestHolds(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
 	defer cancel()
 	p := startPair(t, Config{}, "jira", "servicenow")
-	c := &pairCheck{Pair: p, expected: p.seeded()}
+	c := &pairCheck{ticketPair: p, expected: p.seeded()}
 	ticket, jira := c.expected[1], p.sides[0].server
 	must(t, c.converge(ctx))
 

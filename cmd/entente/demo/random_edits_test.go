@@ -35,7 +35,7 @@ func TestConcurrentEditsConverge(t *testing.T) {
 	}}, "jira", "jira-datacenter")
 	ctx, cancel := context.WithTimeout(t.Context(), 2*stepTimeout)
 	defer cancel()
-	c := &randomCheck{pairCheck: pairCheck{Pair: p, expected: p.seeded()}}
+	c := &randomCheck{pairCheck: pairCheck{ticketPair: p, expected: p.seeded()}}
 	must(t, c.converge(ctx))
 	seeded := slices.Clone(c.expected)
 	var users errgroup.Group

@@ -12,20 +12,20 @@ import (
 )
 
 // syncsField reports whether both sides have a field of a record type.
-func (p *RecordPair) syncsField(typ, field string) bool {
+func (p *recordPair) syncsField(typ, field string) bool {
 	first, _ := p.recordType(0, typ)
 	second, _ := p.recordType(1, typ)
 	return slices.Contains(first.Fields, field) && slices.Contains(second.Fields, field)
 }
 
 // lookup returns the expected record with the given identifying field. There must be one.
-func (p *RecordPair) lookup(typ, id string) *userRecord {
+func (p *recordPair) lookup(typ, id string) *userRecord {
 	return p.records[slices.IndexFunc(p.records, func(r *userRecord) bool { return r.typ == typ && r.id() == id })]
 }
 
 // editBoth edits a record on both sides while neither agent can reach its system, so the edits are
 // concurrent. If both set a field, the second side's value is expected.
-func (p *RecordPair) editBoth(r *userRecord, edits [2]fieldMap) (err error) {
+func (p *recordPair) editBoth(r *userRecord, edits [2]fieldMap) (err error) {
 	var types [2]simkit.RecordType
 	for side := range types {
 		types[side], _ = p.recordType(side, r.typ)
@@ -45,7 +45,7 @@ func (p *RecordPair) editBoth(r *userRecord, edits [2]fieldMap) (err error) {
 }
 
 // compare returns an error unless both systems show each expected record once, and no others.
-func (p *RecordPair) compare() (err error) {
+func (p *recordPair) compare() (err error) {
 	for side, s := range p.sides {
 		counts := map[string]int{}
 		for _, r := range p.records {

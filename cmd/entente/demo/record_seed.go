@@ -46,9 +46,9 @@ func (r *userRecord) id() string { return r.fields[identifyingField[r.typ]] }
 
 // recordType returns a side's description of a record type. ok is false if the side lacks it or
 // the pair does not sync its pact.
-func (p *RecordPair) recordType(side int, typ string) (t simkit.RecordType, ok bool) {
-	for _, t := range p.sides[side].recordTypes() {
-		if t.String() == typ && p.view(typ) != nil {
+func (h *Demo) recordType(side int, typ string) (t simkit.RecordType, ok bool) {
+	for _, t := range h.sides[side].recordTypes() {
+		if t.String() == typ && h.view(typ) != nil {
 			return t, true
 		}
 	}
@@ -56,8 +56,8 @@ func (p *RecordPair) recordType(side int, typ string) (t simkit.RecordType, ok b
 }
 
 // view returns the pact of a record type as seen from that type, or nil.
-func (p *RecordPair) view(typ string) *pact.Pact {
-	for _, whole := range p.pacts {
+func (h *Demo) view(typ string) *pact.Pact {
+	for _, whole := range h.pacts {
 		for _, v := range whole.Views() {
 			if string(v.Name)+"."+string(v.Record) == typ {
 				return v
@@ -68,15 +68,15 @@ func (p *RecordPair) view(typ string) *pact.Pact {
 }
 
 // syncs reports whether both sides have a record type.
-func (p *RecordPair) syncs(typ string) bool {
-	_, first := p.recordType(0, typ)
-	_, second := p.recordType(1, typ)
+func (h *Demo) syncs(typ string) bool {
+	_, first := h.recordType(0, typ)
+	_, second := h.recordType(1, typ)
 	return first && second
 }
 
 // mapRefs returns the fields of a record with each reference, also within items, replaced by f.
-func (p *RecordPair) mapRefs(typ string, fields map[string]value.Value, f func(target, ref string) string) map[string]value.Value {
-	view := p.view(typ)
+func (h *Demo) mapRefs(typ string, fields map[string]value.Value, f func(target, ref string) string) map[string]value.Value {
+	view := h.view(typ)
 	var walk func(schema []pact.Field, fields map[string]value.Value) map[string]value.Value
 	walk = func(schema []pact.Field, fields map[string]value.Value) map[string]value.Value {
 		fields = maps.Clone(fields)
@@ -104,10 +104,10 @@ func (p *RecordPair) mapRefs(typ string, fields map[string]value.Value, f func(t
 }
 
 // rows returns the records of one type, with references as in userRecord.
-func (p *RecordPair) rows(e simkit.Editor, typ string) []simkit.Row {
+func (h *Demo) rows(e simkit.Editor, typ string) []simkit.Row {
 	rows := slices.Clone(rawRows(e, typ))
 	for i := range rows {
-		rows[i].Fields = p.mapRefs(typ, rows[i].Fields, func(target, key string) string {
+		rows[i].Fields = h.mapRefs(typ, rows[i].Fields, func(target, key string) string {
 			for _, row := range rawRows(e, target) {
 				if string(row.Key) == key {
 					return row.Fields[identifyingField[target]].AsText()
@@ -125,13 +125,13 @@ func rawRows(e simkit.Editor, typ string) []simkit.Row {
 }
 
 // find returns the rows with the given identifying field.
-func (p *RecordPair) find(e simkit.Editor, typ, id string) []simkit.Row {
-	return slices.DeleteFunc(p.rows(e, typ), func(row simkit.Row) bool { return row.Fields[identifyingField[typ]].AsText() != id })
+func (h *Demo) find(e simkit.Editor, typ, id string) []simkit.Row {
+	return slices.DeleteFunc(h.rows(e, typ), func(row simkit.Row) bool { return row.Fields[identifyingField[typ]].AsText() != id })
 }
 
 // put sets fields of the record with the given identifying field, or creates it. It ignores fields
 // that the system lacks.
-func (p *RecordPair) put(e simkit.Editor, t simkit.RecordType, id string, fields fieldMap) error {
+func (h *Demo) put(e simkit.Editor, t simkit.RecordType, id string, fields fieldMap) error {
 	values := map[string]value.Value{}
 	for _, name := range t.Fields {
 		if text, set := fields[name]; set {
@@ -142,13 +142,13 @@ func (p *RecordPair) put(e simkit.Editor, t simkit.RecordType, id string, fields
 			values[name] = v
 		}
 	}
-	values = p.mapRefs(t.String(), values, func(target, id string) string {
-		if rows := p.find(e, target, id); len(rows) > 0 {
+	values = h.mapRefs(t.String(), values, func(target, id string) string {
+		if rows := h.find(e, target, id); len(rows) > 0 {
 			return string(rows[0].Key)
 		}
 		return "unknown " + id
 	})
-	if rows := p.find(e, t.String(), id); len(rows) > 0 {
+	if rows := h.find(e, t.String(), id); len(rows) > 0 {
 		maps.DeleteFunc(values, func(name string, v value.Value) bool {
 			return t.String() == typeStock && name != "available" // a variant may come with its stock record
 		})
@@ -160,36 +160,36 @@ func (p *RecordPair) put(e simkit.Editor, t simkit.RecordType, id string, fields
 
 // create adds a record as a user of one side, unless that side lacks its type or the other side
 // could not create a copy.
-func (p *RecordPair) create(side int, typ string, fields fieldMap) (err error) {
-	t, ok := p.recordType(side, typ)
-	if other, _ := p.recordType(1-side, typ); !ok || other.ReadOnly {
+func (h *Demo) create(side int, typ string, fields fieldMap) (err error) {
+	t, ok := h.recordType(side, typ)
+	if other, _ := h.recordType(1-side, typ); !ok || other.ReadOnly {
 		return nil
 	}
 	r := &userRecord{typ: typ, fields: fields, origin: side}
 	maps.DeleteFunc(fields, func(name, _ string) bool { return !slices.Contains(t.Fields, name) })
-	p.sides[side].server.Edit(func(e simkit.Editor) { err = p.put(e, t, r.id(), fields) })
+	h.sides[side].server.Edit(func(e simkit.Editor) { err = h.put(e, t, r.id(), fields) })
 	if err != nil {
-		return fmt.Errorf("%s: create %s %s: %w", p.sides[side], typ, r.id(), err)
+		return fmt.Errorf("%s: create %s %s: %w", h.sides[side], typ, r.id(), err)
 	}
-	p.records = append(p.records, r)
+	h.records = append(h.records, r)
 	return nil
 }
 
 // createPerson adds a contact with its company, or a customer.
-func (p *RecordPair) createPerson(side int, first, last, company string) error {
+func (h *Demo) createPerson(side int, first, last, employer string) error {
 	person := fieldMap{"email": strings.ToLower(first) + "@example.com", "first_name": first, "last_name": last}
 	contact := maps.Clone(person)
-	contact["company"], contact["tags"] = company, "press, vip"
+	contact["company"], contact["tags"] = employer, "press, vip"
 	contact["address"] = "city=Boston, country=US, line1=1 Main St, postal_code=02134, region=MA"
-	return errors.Join(p.create(side, typeCustomer, person), p.create(side, typeCompany, fieldMap{"name": company}), p.create(side, typeContact, contact))
+	return errors.Join(h.create(side, typeCustomer, person), h.create(side, typeCompany, fieldMap{"name": employer}), h.create(side, typeContact, contact))
 }
 
 // createProduct adds a product with one variant, whose SKU is its title in upper case, and its stock.
-func (p *RecordPair) createProduct(side int, title, price string, stock int) error {
+func (h *Demo) createProduct(side int, title, price string, stock int) error {
 	handle, sku := strings.ToLower(title), strings.ToUpper(title)
 	return errors.Join(
-		p.create(side, typeProduct, fieldMap{"handle": handle, "title": title, "status": "active", "tags": "new, sale"}),
-		p.create(side, typeVariant, fieldMap{"sku": sku, "product": handle, "title": "Blue " + handle, "price": price}),
-		p.create(side, typeStock, fieldMap{"sku": sku, "location": "default", "variant": sku, "available": strconv.Itoa(stock)}),
+		h.create(side, typeProduct, fieldMap{"handle": handle, "title": title, "status": "active", "tags": "new, sale"}),
+		h.create(side, typeVariant, fieldMap{"sku": sku, "product": handle, "title": "Blue " + handle, "price": price}),
+		h.create(side, typeStock, fieldMap{"sku": sku, "location": "default", "variant": sku, "available": strconv.Itoa(stock)}),
 	)
 }

@@ -27,15 +27,15 @@ func TestShopifyLostResponsesAndDuplicateSKU(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p, err := OpenRecordPair(ctx, Config{Sockets: socketDir(t)}, [2]string{"shopify", "shopify"})
+	p, err := openRecordPair(ctx, Config{Sockets: socketDir(t)}, [2]string{"shopify", "shopify"})
 	must(err)
 	done := make(chan error, 1)
 	go func() { done <- p.Run(ctx) }()
 	t.Cleanup(func() { must(<-done, p.Close()) })
 	must(p.converge(ctx))
 
-	for _, step := range []func(*RecordPair, context.Context) (string, error){
-		(*RecordPair).createRecords, (*RecordPair).changeStock, (*RecordPair).placeOrders,
+	for _, step := range []func(*recordPair, context.Context) (string, error){
+		(*recordPair).createRecords, (*recordPair).changeStock, (*recordPair).placeOrders,
 	} {
 		for _, s := range p.sides {
 			s.server.SetFaults(simkit.Fault{Type: simkit.FaultDropResponse, Kind: simkit.KindWrite, Times: 4})
@@ -52,7 +52,7 @@ func TestShopifyLostResponsesAndDuplicateSKU(t *testing.T) {
 	})
 	must(err, p.createProduct(0, "Hat", "3 USD", 9))
 	must(await(ctx, func() error {
-		holds, err := admin.NewClient(p.socket(sites[0])).Holds(ctx, nil)
+		holds, err := admin.NewClient(p.sides[0].Socket).Holds(ctx, nil)
 		if err != nil || len(holds) == 0 || slices.ContainsFunc(holds, func(h *adminv1.Hold) bool { return h.Code != "key.duplicate" }) {
 			return errors.Join(err, fmt.Errorf("got the holds %+v, want only key.duplicate", holds))
 		}

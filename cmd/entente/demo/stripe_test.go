@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/stripesim"
 )
 
-// TestStripePrices runs the check of a RecordPair, and then changes prices under faults.
+// TestStripePrices runs the check of a recordPair, and then changes prices under faults.
 func TestStripePrices(t *testing.T) {
 	t.Parallel()
 	const shopify, stripe = 0, 1
@@ -26,7 +26,7 @@ func TestStripePrices(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p, err := OpenRecordPair(ctx, Config{Sockets: socketDir(t)}, [2]string{"shopify", "stripe"})
+	p, err := openRecordPair(ctx, Config{Sockets: socketDir(t)}, [2]string{"shopify", "stripe"})
 	must(err)
 	done := make(chan error, 1)
 	go func() { done <- p.Run(ctx) }()
@@ -71,7 +71,7 @@ func TestStripePrices(t *testing.T) {
 		variant, _ := p.recordType(shopify, typeVariant)
 		mug.fields["title"] = "Bulk mug"
 		p.sides[shopify].server.Edit(func(e simkit.Editor) { err = compareRecord(mug, variant, p.find(e, typeVariant, "MUG")) })
-		holds, listErr := admin.NewClient(p.socket(sites[stripe])).Holds(ctx, nil)
+		holds, listErr := admin.NewClient(p.sides[stripe].Socket).Holds(ctx, nil)
 		if len(holds) != 1 || !strings.Contains(holds[0].Message, "tiered") {
 			return errors.Join(listErr, fmt.Errorf("got the holds %v, want one for a tiered price", holds))
 		}

@@ -41,13 +41,12 @@ type stepView struct {
 }
 
 type sideView struct {
-	*tourSide
+	*company
 	Tone  web.Tone
 	State string
 	// Syncing means that the agent has a system, which can be paused.
 	Syncing, Paused bool
 	Holds           uint32
-	HasTickets      bool
 	Choices         map[string][]string
 	// Ticket is the tour's ticket. It may have no key.
 	Ticket   simkit.Ticket
@@ -99,7 +98,7 @@ func (s *server) view(ctx context.Context) *pageView {
 		pair = s.pair(ctx)
 	}
 	for i, side := range s.sides {
-		v.Sides[i] = &sideView{tourSide: side, Ticket: pair[i], Settings: side.Connection.settings()}
+		v.Sides[i] = &sideView{company: side, Ticket: pair[i], Settings: side.Connection.settings()}
 		v.Sides[i].readAgent(ctx)
 		v.Sides[i].readSystem()
 		if s.Gap != nil && s.Gap.Site == side.Site {
@@ -137,15 +136,15 @@ func (v *sideView) readAgent(ctx context.Context) {
 }
 
 func (v *sideView) readSystem() {
-	if v.HasTickets = v.Use != nil; !v.HasTickets {
-		v.Edit(func(e simkit.Editor) {
+	if !v.HasTickets {
+		v.server.Edit(func(e simkit.Editor) {
 			for _, t := range e.Types() {
 				v.Records = append(v.Records, recordCount{t, len(e.Rows(t.Pact, t.Record))})
 			}
 		})
 		return
 	}
-	v.Use(func(t simkit.Tracker) { v.Choices = t.Choices() })
+	v.server.Use(func(t simkit.Tracker) { v.Choices = t.Choices() })
 }
 
 // settings returns the values that the setup wizard asks for.

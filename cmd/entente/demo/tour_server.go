@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // tourConfig describes a running demo.
@@ -23,10 +24,10 @@ type tourConfig struct {
 	Dir     string `json:"dir"`
 	Metrics string `json:"metrics"`
 	// Unpaired means that the agents start without a connection, a pact or a binding.
-	Unpaired bool      `json:"unpaired"`
-	Hub      tourHub   `json:"hub"`
-	Acme     *tourSide `json:"acme"`
-	Globex   *tourSide `json:"globex"`
+	Unpaired bool     `json:"unpaired"`
+	Hub      tourHub  `json:"hub"`
+	Acme     *company `json:"acme"`
+	Globex   *company `json:"globex"`
 	// Guided enables the steps. They need two ticket systems that sync both ways.
 	Guided bool `json:"guided"`
 	// Comments enables the step about a comment.
@@ -43,37 +44,6 @@ type tourHub struct {
 	Socket  string `json:"socket"`
 	// Console is the URL that redirects to a login link. New sets it.
 	Console string `json:"console"`
-}
-
-// tourSide describes one company.
-type tourSide struct {
-	Site    string `json:"site"`
-	Company string `json:"company"`
-	// Product is the name of the simulated product: "Jira".
-	Product string `json:"product"`
-	// Page is the URL of the simulator's own web page.
-	Page string `json:"page"`
-	// Console is the URL that redirects to a login link. New sets it.
-	Console string `json:"console"`
-	// Socket and File are the paths of the agent's admin socket and of its agent.yaml.
-	Socket     string         `json:"socket"`
-	File       string         `json:"file"`
-	Connection tourConnection `json:"connection"`
-	// UserToken is the API credential of a person.
-	UserToken string `json:"user_token"`
-
-	// Use calls a function with exclusive access to the tickets. It is nil if tickets are not synced.
-	Use func(func(simkit.Tracker)) `json:"-"`
-	// ReadOnly is set if users cannot create or edit tickets.
-	ReadOnly bool `json:"-"`
-	// TicketPage is the URL of a ticket's page, without the key at its end.
-	TicketPage string `json:"-"`
-	// Edit calls a function with exclusive access to the records. It is nil if Use is set.
-	Edit func(func(simkit.Editor)) `json:"-"`
-	// Started is a status, in the system's terms, that means something else than that of a new ticket.
-	Started string `json:"-"`
-
-	api *admin.API
 }
 
 // tourConnection holds the settings with which an agent reaches a simulator, keyed as in agent.yaml.
@@ -101,7 +71,7 @@ type tourGap struct {
 
 type server struct {
 	tourConfig
-	sides [2]*tourSide
+	sides [2]*company
 	// seeds holds the titles of the tickets that existed at the start.
 	seeds map[string]bool
 
@@ -113,8 +83,8 @@ type server struct {
 }
 
 // newTour returns the tour's handler. The systems must have their initial tickets.
-func newTour(c tourConfig) http.Handler {
-	s := &server{tourConfig: c, sides: [2]*tourSide{c.Acme, c.Globex}, seeds: map[string]bool{}, done: map[string]bool{}}
+func newTour(c tourConfig, sides [2]*company) http.Handler {
+	s := &server{tourConfig: c, sides: sides, seeds: map[string]bool{}, done: map[string]bool{}}
 	s.Hub.Console = c.URL + "/console/hub"
 	for _, side := range s.sides {
 		side.Console, side.api = c.URL+"/console/"+side.Site, admin.NewClient(side.Socket)
@@ -154,13 +124,8 @@ func guard(next http.Handler) http.Handler {
 }
 
 // side returns the side of a site, or nil.
-func (s *server) side(site string) *tourSide {
-	for _, side := range s.sides {
-		if side.Site == site {
-			return side
-		}
-	}
-	return nil
+func (s *server) side(site string) *company {
+	return lists.Find(s.sides[:], func(c *company) bool { return c.Site == site })
 }
 
 func (s *server) openConsole(w http.ResponseWriter, r *http.Request) {

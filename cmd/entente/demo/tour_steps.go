@@ -113,7 +113,7 @@ func (s *server) ticketKey() connectors.Key {
 }
 
 // explain returns the state of a field of a shared record, or nil.
-func (s *tourSide) explain(ctx context.Context, record, field string) *adminv1.ExplainFieldResponse {
+func (s *company) explain(ctx context.Context, record, field string) *adminv1.ExplainFieldResponse {
 	if record == "" {
 		return nil
 	}
@@ -148,7 +148,7 @@ func (s *server) awaitPair(ctx context.Context) (pair [2]simkit.Ticket, err erro
 func (s *server) hasArrived(ctx context.Context) bool { return s.pair(ctx)[1].Key != "" }
 
 func (s *server) create(ctx context.Context) error {
-	key, err := s.Acme.save(ctx, "", map[string]string{"title": ticketTitle, "description": "The discount is subtracted twice."}, "")
+	key, err := s.Acme.save(ctx, "", fieldMap{"title": ticketTitle, "description": "The discount is subtracted twice."}, "")
 	if err != nil {
 		return err
 	}
@@ -199,14 +199,14 @@ func (s *server) editAtGlobex(ctx context.Context) error {
 	if pair[1].Fields[field] == text {
 		field, text = "title", pair[1].Fields["title"]+" (confirmed)"
 	}
-	if _, err := s.Globex.save(ctx, pair[1].Key, map[string]string{field: text}, ""); err != nil {
+	if _, err := s.Globex.save(ctx, pair[1].Key, fieldMap{field: text}, ""); err != nil {
 		return err
 	}
 	return awaitStep(ctx, "the edit to arrive at Acme", func() bool { return s.isFromGlobex(ctx, field) })
 }
 
 // conflicts returns the conflicts in a state that a side lists. It is empty if the agent does not answer.
-func (s *tourSide) conflicts(ctx context.Context, state adminv1.Conflict_State) []*adminv1.Conflict {
+func (s *company) conflicts(ctx context.Context, state adminv1.Conflict_State) []*adminv1.Conflict {
 	all, _ := s.api.Conflicts(ctx, &adminv1.ListConflictsRequest{IncludeResolved: true})
 	return lists.FilterBy(all, (*adminv1.Conflict).GetState, state)
 }
@@ -220,7 +220,7 @@ func (s *server) hasResolvedConflict(ctx context.Context) bool {
 }
 
 // setPaused pauses or resumes all systems of a side.
-func (s *tourSide) setPaused(ctx context.Context, paused bool) (err error) {
+func (s *company) setPaused(ctx context.Context, paused bool) (err error) {
 	if paused {
 		_, err = s.api.PauseSystems(ctx, &adminv1.PauseSystemsRequest{Reason: reason})
 	} else {
@@ -260,7 +260,7 @@ func (s *server) editBoth(ctx context.Context, pair [2]simkit.Ticket, titles [2]
 		if i > 0 && !retry.Sleep(ctx, editGap) {
 			return ctx.Err()
 		}
-		if _, err := side.save(ctx, pair[i].Key, map[string]string{"title": titles[i]}, ""); err != nil {
+		if _, err := side.save(ctx, pair[i].Key, fieldMap{"title": titles[i]}, ""); err != nil {
 			return err
 		}
 	}
@@ -311,7 +311,7 @@ func (s *server) causeHold(ctx context.Context) error {
 	}
 	side := s.side(s.Gap.Site)
 	key := pair[slices.Index(s.sides[:], side)].Key
-	if _, err := side.save(ctx, key, map[string]string{"priority": s.Gap.Value}, ""); err != nil {
+	if _, err := side.save(ctx, key, fieldMap{"priority": s.Gap.Value}, ""); err != nil {
 		return err
 	}
 	return awaitStep(ctx, "the hold, which needs a priority without a mapping", func() bool {

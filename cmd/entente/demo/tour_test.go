@@ -35,7 +35,7 @@ func request(t *testing.T, method, url string, headers ...string) (status int, b
 }
 
 // checkTour has the tour carry out each step, which the page must offer exactly then.
-func checkTour(t *testing.T, h *host) {
+func checkTour(t *testing.T, h *Demo) {
 	t.Helper()
 	if !h.WaitForAgents(t.Context()) {
 		t.Fatal("the agents did not start")
@@ -59,12 +59,12 @@ var pairedRow = regexp.MustCompile(`(?s)class="tour-ticket">\s*<div class="tour-
 
 func TestTour(t *testing.T) {
 	t.Parallel()
-	checkTour(t, startPair(t, Config{}, "jira", "servicenow").host)
+	checkTour(t, startPair(t, Config{}, "jira", "servicenow").Demo)
 }
 
 func TestPageOfRecords(t *testing.T) {
 	t.Parallel()
-	p, err := OpenRecordPair(t.Context(), Config{Sockets: socketDir(t)}, [2]string{"salesforce", "mailchimp"})
+	p, err := openRecordPair(t.Context(), Config{Sockets: socketDir(t)}, [2]string{"salesforce", "mailchimp"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +89,7 @@ func TestUnpaired(t *testing.T) {
 	if err := json.Unmarshal([]byte(get(t, demo.URL+"/info.json")), &info); err != nil {
 		t.Fatal(err)
 	}
-	for _, side := range []*tourSide{info.Acme, info.Globex} {
+	for _, side := range []*company{info.Acme, info.Globex} {
 		status, err := admin.NewClient(side.Socket).Status(t.Context())
 		if err != nil || len(status.Systems)+len(status.Pacts) > 0 || status.ConfigFile != side.File {
 			t.Errorf("%s: status %v, %v", side.Site, status, err)

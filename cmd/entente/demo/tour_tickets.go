@@ -8,32 +8,28 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // tickets returns the side's tickets, oldest first.
-func (s *tourSide) tickets() (all []simkit.Ticket) {
-	if s.Use != nil {
-		s.Use(func(t simkit.Tracker) { all = t.Tickets() })
+func (s *company) tickets() []simkit.Ticket {
+	if !s.HasTickets {
+		return nil
 	}
-	return all
+	return s.server.Tickets()
 }
 
 // ticket returns one ticket, or one without a key if there is none.
-func (s *tourSide) ticket(key connectors.Key) simkit.Ticket {
-	for _, t := range s.tickets() {
-		if t.Key == key {
-			return t
-		}
-	}
-	return simkit.Ticket{}
+func (s *company) ticket(key connectors.Key) simkit.Ticket {
+	return lists.Find(s.tickets(), func(t simkit.Ticket) bool { return t.Key == key })
 }
 
 // save edits a ticket as a user, or creates one if key is "". It returns the ticket's key.
-func (s *tourSide) save(ctx context.Context, key connectors.Key, fields map[string]string, comment string) (_ connectors.Key, err error) {
+func (s *company) save(ctx context.Context, key connectors.Key, fields fieldMap, comment string) (_ connectors.Key, err error) {
 	if title, ok := fields["title"]; (ok || key == "") && strings.TrimSpace(title) == "" {
 		return "", errors.New("nothing was saved, because a ticket needs a title")
 	}
-	s.Use(func(t simkit.Tracker) {
+	s.server.Use(func(t simkit.Tracker) {
 		if key == "" {
 			key, err = t.Create(fields)
 		} else if len(fields) > 0 {
@@ -49,9 +45,9 @@ func (s *tourSide) save(ctx context.Context, key connectors.Key, fields map[stri
 }
 
 // commentAs adds a comment by any author to an existing ticket, if the system allows that.
-func (s *tourSide) commentAs(author string, key connectors.Key, text string) error {
+func (s *company) commentAs(author string, key connectors.Key, text string) error {
 	err := errors.New("nothing was saved, because only the simulator of Jira accepts a comment's author")
-	s.Use(func(t simkit.Tracker) {
+	s.server.Use(func(t simkit.Tracker) {
 		if t, ok := t.(interface {
 			CommentAs(key connectors.Key, p simkit.Person, text string) error
 		}); ok {
@@ -62,9 +58,9 @@ func (s *tourSide) commentAs(author string, key connectors.Key, text string) err
 }
 
 // withTickets calls h with the side that the path names.
-func (s *server) withTickets(h func(http.ResponseWriter, *http.Request, *tourSide)) http.HandlerFunc {
+func (s *server) withTickets(h func(http.ResponseWriter, *http.Request, *company)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if side := s.side(r.PathValue("site")); side != nil && side.Use != nil {
+		if side := s.side(r.PathValue("site")); side != nil && side.HasTickets {
 			h(w, r, side)
 		} else {
 			http.NotFound(w, r)
@@ -85,7 +81,7 @@ func ticketJSON(t simkit.Ticket) map[string]any {
 	return out
 }
 
-func listTickets(w http.ResponseWriter, _ *http.Request, side *tourSide) {
+func listTickets(w http.ResponseWriter, _ *http.Request, side *company) {
 	all := []map[string]any{}
 	for _, t := range side.tickets() {
 		all = append(all, ticketJSON(t))
@@ -94,7 +90,7 @@ func listTickets(w http.ResponseWriter, _ *http.Request, side *tourSide) {
 }
 
 // saveTicket takes the form of simkit.FormFields, "key", "comment" and the comment's "author".
-func saveTicket(w http.ResponseWriter, r *http.Request, side *tourSide) {
+func saveTicket(w http.ResponseWriter, r *http.Request, side *company) {
 	key, comment, author := connectors.Key(r.PostFormValue("key")), r.PostFormValue("comment"), r.PostFormValue("author")
 	var err error
 	if author != "" {

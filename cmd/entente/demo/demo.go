@@ -23,6 +23,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/access"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/daemon"
+	"github.com/entente-sync/entente/connectors/sim/simulators"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub"
@@ -68,22 +69,21 @@ var ErrRunning = errors.New("another `entente dev` is running")
 // sites are the two companies. A "side" is an index into this array.
 var sites = [2]crdt.Site{"acme", "globex"}
 
-// host runs the hub, agents and HTTP servers of a demo.
-type host struct {
-	Dir        string
-	URL        string // of the start page
-	Metrics    string // URL
-	Hub        *hub.Hub
-	HubAddress string // host:port
+// Demo is a hub and two companies that each use a vendor simulator. They sync through built-in pacts and the
+// connectors' ready bindings. Open it, Run it once, and Close it.
+type Demo struct {
+	tourConfig
 
 	cfg        Config
+	sides      [2]*company
 	pacts      []*pact.Pact
+	pactFiles  map[string][]byte // by name in the state directory
+	records    []*userRecord     // what the method create has added
 	ca         *authority.Authority
-	members    map[crdt.Site]*member
+	node       *hub.Hub
 	hubConsole *access.Server
 	agents     []*daemon.Process
-	started    bool       // Run was called, so the agents close their connections
-	page       tourConfig // collects the sides for serveTour
+	started    bool // Run was called, so the agents close their connections
 	registry   *prometheus.Registry
 	// agentMetrics is apart from registry, because its metrics have the additional label process.
 	agentMetrics *prometheus.Registry
@@ -92,54 +92,105 @@ type host struct {
 	closers      []func() error // run in reverse
 }
 
-// openHost starts the hub and the metrics server, and founds the pacts.
-func openHost(ctx context.Context, cfg Config, pacts ...*pact.Pact) (h *host, err error) {
+// scenario is a kind of demo.
+type scenario struct {
+	// choosePacts sets the pacts and their files. It sets none if the systems have none in common.
+	choosePacts func(*Demo) error
+	// seed creates the records that the initial sync copies, and selects the steps and hints of the start page.
+	seed func(*Demo) error
+}
+
+// Open starts a hub and the named simulators, the first for Acme and the second for Globex, each with a few
+// records. The second may be write-only. An unknown name, or systems without a common pact, are an [ErrSystem].
+func Open(ctx context.Context, cfg Config, names [2]string) (*Demo, error) {
+	kind := ticketScenario
+	switch sinks := simulators.Names(simulators.Sinks()); {
+	case slices.Contains(sinks, names[0]):
+		return nil, fmt.Errorf("%w: %s is write-only, so name a ticket system first, as in jira,%[2]s", ErrSystem, names[0])
+	case slices.Contains(sinks, names[1]):
+		kind = oneWayScenario
+	case isRecordPair(names):
+		kind = recordScenario
+	}
+	return kind.open(ctx, cfg, names)
+}
+
+func (kind scenario) open(ctx context.Context, cfg Config, names [2]string) (_ *Demo, err error) {
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
 	if cfg.Poll <= 0 {
 		cfg.Poll = 250 * time.Millisecond
 	}
-	h = &host{cfg: cfg, pacts: pacts, members: map[crdt.Site]*member{}, registry: prometheus.NewRegistry(), mux: http.NewServeMux(), failed: make(chan error, 4)}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, h.Close())
-		}
-	}()
-	if err := h.openStateDir(); err != nil {
-		return h, err
+	h := &Demo{
+		cfg: cfg, pactFiles: map[string][]byte{}, registry: prometheus.NewRegistry(), agentMetrics: prometheus.NewRegistry(),
+		mux: http.NewServeMux(), failed: make(chan error, 4),
 	}
-	h.agentMetrics = prometheus.NewRegistry()
-	h.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	if err := h.openSockets(); err != nil {
-		return h, err
-	}
-	if h.ca, err = authority.New("entente dev", time.Now); err != nil {
-		return h, err
-	}
-	if err := h.openHub(ctx); err != nil {
-		return h, err
-	}
-	for _, site := range sites {
-		if h.members[site], err = h.newMember(site); err != nil {
-			return h, err
+	for i, name := range names {
+		if h.sides[i], err = newCompany(cfg, i, name); err != nil {
+			return nil, err
 		}
 	}
-	if !cfg.Unpaired {
-		if err := h.foundPacts(ctx); err != nil {
-			return h, err
-		}
+	if err := kind.choosePacts(h); err != nil {
+		return nil, err
 	}
-	h.mux.Handle("GET /metrics", promhttp.HandlerFor(prometheus.Gatherers{h.registry, h.agentMetrics}, promhttp.HandlerOpts{}))
-	if h.Metrics, err = h.serve(cfg.Ports.Metrics, h.mux); err != nil {
-		return h, fmt.Errorf("metrics: %w", err)
+	if len(h.pacts) == 0 {
+		return nil, fmt.Errorf("%w: %s and %s have no built-in pact in common", ErrSystem, names[0], names[1])
 	}
-	h.Metrics += "/metrics"
+	if err := h.start(ctx, kind); err != nil {
+		return nil, errors.Join(err, h.Close())
+	}
 	return h, nil
 }
 
-func (h *host) onClose(closer func() error) { h.closers = append(h.closers, closer) }
+// start starts all servers, founds the pacts, and opens the agents.
+func (h *Demo) start(ctx context.Context, kind scenario) (err error) {
+	if err := h.openStateDir(); err != nil {
+		return err
+	}
+	h.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	if err := h.openSockets(); err != nil {
+		return err
+	}
+	if h.ca, err = authority.New("entente dev", time.Now); err != nil {
+		return err
+	}
+	if err := h.openHub(ctx); err != nil {
+		return err
+	}
+	for _, s := range h.sides {
+		if err := h.enroll(s); err != nil {
+			return err
+		}
+	}
+	if !h.cfg.Unpaired {
+		if err := h.foundPacts(ctx); err != nil {
+			return err
+		}
+	}
+	h.mux.Handle("GET /metrics", promhttp.HandlerFor(prometheus.Gatherers{h.registry, h.agentMetrics}, promhttp.HandlerOpts{}))
+	if h.Metrics, err = h.serve(h.cfg.Ports.Metrics, h.mux); err != nil {
+		return fmt.Errorf("metrics: %w", err)
+	}
+	h.Metrics += "/metrics"
+	for name, text := range h.pactFiles {
+		if err := os.WriteFile(filepath.Join(h.Dir, name), text, 0o600); err != nil {
+			return err
+		}
+	}
+	for i, port := range []int{h.cfg.Ports.Tracker, h.cfg.Ports.Desk} {
+		if err := h.openSimulator(h.sides[i], port); err != nil {
+			return fmt.Errorf("%s: %w", h.sides[i], err)
+		}
+	}
+	if err := kind.seed(h); err != nil {
+		return err
+	}
+	return h.serveTour()
+}
+
+func (h *Demo) onClose(closer func() error) { h.closers = append(h.closers, closer) }
 
 // openSockets creates the socket directory, accessible only to this user.
-func (h *host) openSockets() error {
+func (h *Demo) openSockets() error {
 	dir := h.cfg.Sockets
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -147,10 +198,9 @@ func (h *host) openSockets() error {
 	if err := os.Chmod(dir, 0o700); err != nil { // fails if another user owns it
 		return err
 	}
-	for _, site := range sites {
-		path := h.socket(site)
-		if conn, err := adminrpc.Dial(context.Background(), path); err == nil {
-			return errors.Join(fmt.Errorf("%w; its agent is listening on %s; stop it first, because only one demo runs at a time", ErrRunning, path), conn.Close())
+	for _, s := range h.sides {
+		if conn, err := adminrpc.Dial(context.Background(), s.Socket); err == nil {
+			return errors.Join(fmt.Errorf("%w; its agent is listening on %s; stop it first, because only one demo runs at a time", ErrRunning, s.Socket), conn.Close())
 		}
 	}
 	h.onClose(func() error {
@@ -160,20 +210,13 @@ func (h *host) openSockets() error {
 	return nil
 }
 
-func (h *host) socket(site crdt.Site) string {
-	return filepath.Join(h.cfg.Sockets, string(site)+".sock")
-}
-
-// hubSocket has no .sock extension, by which the command line finds the agents of a demo.
-func (h *host) hubSocket() string { return filepath.Join(h.cfg.Sockets, "hub") }
-
 // listen listens on loopback only, because the web pages need no password.
 func listen(port int) (net.Listener, error) {
 	return net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 }
 
 // serve serves handler until Close and returns its URL.
-func (h *host) serve(port int, handler http.Handler) (string, error) {
+func (h *Demo) serve(port int, handler http.Handler) (string, error) {
 	listener, err := listen(port)
 	if err != nil {
 		return "", err
@@ -182,7 +225,7 @@ func (h *host) serve(port int, handler http.Handler) (string, error) {
 	return "http://" + listener.Addr().String(), nil
 }
 
-func (h *host) serveOn(listener net.Listener, handler http.Handler) {
+func (h *Demo) serveOn(listener net.Listener, handler http.Handler) {
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
 	go func() {
 		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
@@ -193,14 +236,14 @@ func (h *host) serveOn(listener net.Listener, handler http.Handler) {
 }
 
 // fail makes Run return err, unless it is failing already.
-func (h *host) fail(err error) {
+func (h *Demo) fail(err error) {
 	select {
 	case h.failed <- err:
 	default:
 	}
 }
 
-func (h *host) openHub(ctx context.Context) error {
+func (h *Demo) openHub(ctx context.Context) error {
 	id := hub.NewID()
 	pair, err := h.ca.Issue(identity.Node{Hub: id.String(), Name: "n1"}, "127.0.0.1")
 	if err != nil {
@@ -214,10 +257,11 @@ func (h *host) openHub(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("hub: %w", err)
 	}
-	h.HubAddress = listener.Addr().String()
+	// The socket has no .sock extension, by which the command line finds the agents of a demo.
+	h.Hub = tourHub{Address: listener.Addr().String(), Socket: filepath.Join(h.cfg.Sockets, "hub")}
 	h.hubConsole = access.New(access.Config{ViewersOnly: true, Command: "entente hub console"}, func(string, string, string, ...any) {}, h.cfg.Log)
-	h.Hub, err = hub.Open(ctx, hub.Config{
-		Dir: filepath.Join(h.Dir, "hub"), TLS: secure, AgentListener: listener, AdminSocket: h.hubSocket(), AdminServices: h.hubConsole.Handle,
+	h.node, err = hub.Open(ctx, hub.Config{
+		Dir: filepath.Join(h.Dir, "hub"), TLS: secure, AgentListener: listener, AdminSocket: h.Hub.Socket, AdminServices: h.hubConsole.Handle,
 		SoftwareVersion: h.cfg.Software, Log: h.cfg.Log.With("part", "hub"), Metrics: h.registry,
 		OnFatal: func(err error) { h.fail(fmt.Errorf("hub: %w", err)) },
 		Timing:  hub.Timing{HeartbeatTimeout: 300 * time.Millisecond, DrainTimeout: time.Second},
@@ -226,8 +270,8 @@ func (h *host) openHub(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("hub: %w", err)
 	}
-	h.onClose(h.Hub.Close)
-	h.mux.Handle("/hub/", http.StripPrefix("/hub", h.Hub.Handler()))
+	h.onClose(h.node.Close)
+	h.mux.Handle("/hub/", http.StripPrefix("/hub", h.node.Handler()))
 	return h.waitForHub(ctx)
 }
 
@@ -235,17 +279,17 @@ func (h *host) openHub(ctx context.Context) error {
 const hubStartTimeout = 30 * time.Second
 
 // waitForHub waits until the hub accepts agents.
-func (h *host) waitForHub(ctx context.Context) error {
+func (h *Demo) waitForHub(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, hubStartTimeout)
 	defer cancel()
-	if err := await(ctx, h.Hub.Readyz); err != nil {
+	if err := await(ctx, h.node.Readyz); err != nil {
 		return fmt.Errorf("the hub is not ready: %w", err)
 	}
 	return nil
 }
 
 // Run runs the agents until ctx is done, in which case it returns nil, or until a fatal error.
-func (h *host) Run(ctx context.Context) error {
+func (h *Demo) Run(ctx context.Context) error {
 	h.started = true
 	group, ctx := errgroup.WithContext(ctx)
 	for _, a := range h.agents {
@@ -253,7 +297,7 @@ func (h *host) Run(ctx context.Context) error {
 	}
 	group.Go(func() error {
 		return h.hubConsole.Run(ctx, func() *web.Site {
-			return console.ForHub(hubadmin.Bind(adminrpc.NewLocalClient(h.Hub.AdminHandler())), h.cfg.Log)
+			return console.ForHub(hubadmin.Bind(adminrpc.NewLocalClient(h.node.AdminHandler())), h.cfg.Log)
 		})
 	})
 	group.Go(func() error {
@@ -269,7 +313,7 @@ func (h *host) Run(ctx context.Context) error {
 
 // WaitForAgents waits until the agents respond on their admin sockets. It returns false if ctx is
 // done first.
-func (h *host) WaitForAgents(ctx context.Context) bool {
+func (h *Demo) WaitForAgents(ctx context.Context) bool {
 	return await(ctx, func() error {
 		_, err := h.statuses(ctx)
 		return err
@@ -277,10 +321,10 @@ func (h *host) WaitForAgents(ctx context.Context) bool {
 }
 
 // statuses returns the status of each agent.
-func (h *host) statuses(ctx context.Context) ([]*adminv1.AgentStatus, error) {
+func (h *Demo) statuses(ctx context.Context) ([]*adminv1.AgentStatus, error) {
 	var all []*adminv1.AgentStatus
-	for _, site := range sites {
-		status, err := admin.NewClient(h.socket(site)).Status(ctx)
+	for _, s := range h.sides {
+		status, err := admin.NewClient(s.Socket).Status(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -310,7 +354,7 @@ func await(ctx context.Context, check func() error) error {
 }
 
 // Close stops all servers and removes temporary files. Run must have returned.
-func (h *host) Close() error {
+func (h *Demo) Close() error {
 	var errs []error
 	for _, closer := range slices.Backward(h.closers) {
 		errs = append(errs, closer())
