@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"slices"
@@ -51,17 +50,15 @@ func (r oldAccount) missed() (missed []string) {
 	return missed
 }
 
-func writeOldAccounts(out io.Writer, tickets int, results []oldAccount) error {
+func writeOldAccounts(t *tabwriter.Writer, tickets int, results []oldAccount) {
 	if len(results) == 0 {
-		return nil
+		return
 	}
-	t := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintf(t, "\n%d old tickets on each side, with the vendor's rate limits. One is tagged after the first poll.\n\n", tickets)
 	fmt.Fprintln(t, "\ttag to arrival\ttwo polls\tcalls for the old tickets\tmatching\tothers read")
 	for _, r := range results {
 		fmt.Fprintf(t, "%s\t%.1f s\t%.0f s\t%d\t%d\t%d\n", r.Connector, r.Seconds, r.LimitSeconds, r.Calls, r.Matching, r.NeedlessReads)
 	}
-	return t.Flush()
 }
 
 // twoPolls returns the time in which a tagged ticket must arrive.
@@ -80,12 +77,11 @@ type tagging struct {
 
 const tag = "escalate"
 
-func taggingOf(connector string) tagging {
-	return map[string]tagging{
-		"azuredevops": {"System.Title", "System.Tags"}, "github": {"title", "labels"}, "hubspot": {"subject", ""},
-		"jira": {"summary", "labels"}, "jsm": {"summary", "labels"}, "salesforce": {"Subject", ""},
-		"servicedeskplus": {"subject", ""}, "servicenow": {"short_description", ""}, "zendesk": {"subject", "tags"},
-	}[connector]
+// taggings is keyed by the connector.
+var taggings = map[string]tagging{
+	"azuredevops": {"System.Title", "System.Tags"}, "github": {"title", "labels"}, "hubspot": {"subject", ""},
+	"jira": {"summary", "labels"}, "jsm": {"summary", "labels"}, "salesforce": {"Subject", ""},
+	"servicedeskplus": {"subject", ""}, "servicenow": {"short_description", ""}, "zendesk": {"subject", "tags"},
 }
 
 // match returns the condition for a tagged ticket, or one whose title has the suffix.
@@ -116,46 +112,36 @@ type ticketObject interface {
 	connectors.Clocked
 }
 
-// callLog records the keys that an agent reads, and when it has created a ticket.
-type callLog struct {
-	mu      sync.Mutex
-	read    map[connectors.Key]bool
-	created map[string]time.Time // by title
-}
-
-// wrap is a rig.System.Wrap for a system whose tickets have the given title field.
-func (l *callLog) wrap(title string) func(connectors.Object) connectors.Object {
-	l.read, l.created = map[connectors.Key]bool{}, map[string]time.Time{}
-	return func(o connectors.Object) connectors.Object {
-		if tickets, ok := o.(ticketObject); ok {
-			return loggedObject{tickets, l, title}
-		}
-		return nil // which the agent refuses
-	}
-}
-
+// loggedObject records the keys that an agent reads, and when it has created a ticket.
 type loggedObject struct {
 	ticketObject
-	log   *callLog
-	title string
+	title string // the name of the field
+
+	read    sync.Map // with keys of type connectors.Key
+	created sync.Map // from a title to a time.Time
 }
 
-func (o loggedObject) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
-	o.log.mu.Lock()
-	for _, key := range keys {
-		o.log.read[key] = true
+// wrap is a rig.System.Wrap.
+func (o *loggedObject) wrap(object connectors.Object) connectors.Object {
+	var ok bool
+	if o.ticketObject, ok = object.(ticketObject); !ok {
+		return nil // which the agent refuses
 	}
-	o.log.mu.Unlock()
+	return o
+}
+
+func (o *loggedObject) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
+	for _, key := range keys {
+		o.read.Store(key, true)
+	}
 	return o.ticketObject.Read(ctx, keys, sel)
 }
 
-func (o loggedObject) Write(ctx context.Context, writes []connectors.Write) []connectors.WriteResult {
+func (o *loggedObject) Write(ctx context.Context, writes []connectors.Write) []connectors.WriteResult {
 	results := o.ticketObject.Write(ctx, writes)
-	o.log.mu.Lock()
-	defer o.log.mu.Unlock()
 	for i, w := range writes {
 		if w.Kind == connectors.WriteCreate && results[i].Err == nil {
-			o.log.created[w.Fields[o.title].AsText()] = time.Now()
+			o.created.Store(w.Fields[o.title].AsText(), time.Now())
 		}
 	}
 	return results
@@ -166,7 +152,7 @@ type oldBench struct {
 	oldAccountSettings
 	pair
 	tagging tagging
-	logs    [2]callLog // of the source and the target
+	logs    [2]loggedObject // of the source and the target
 
 	// tagged is the oldest open ticket, which a listing of the recent ones reaches last.
 	tagged   simkit.Ticket
@@ -194,13 +180,13 @@ func (b *oldBench) config(s *system, match string) rig.System {
 }
 
 func measureOldAccount(ctx context.Context, d simkit.Definition, s oldAccountSettings) (r oldAccount, err error) {
-	b := &oldBench{oldAccountSettings: s, tagging: taggingOf(d.Connector)}
+	b := &oldBench{oldAccountSettings: s, tagging: taggings[d.Connector]}
 	b.source, b.target = b.newSystem(d, "acme"), b.newSystem(d, "globex")
 	defer b.close()
 	b.source.Use(b.chooseTickets)
 	systems := [2]rig.System{b.config(b.source, b.tagging.match(s.sharedSuffix)), b.config(b.target, "false")}
 	for i := range systems {
-		systems[i].Wrap = b.logs[i].wrap(b.tagging.title)
+		b.logs[i].title, systems[i].Wrap = b.tagging.title, b.logs[i].wrap
 	}
 	err = b.run(ctx, systems, func(ctx context.Context) error {
 		r, err = b.measure(ctx)
@@ -241,10 +227,8 @@ func (b *oldBench) measure(ctx context.Context) (oldAccount, error) {
 		return r, fmt.Errorf("list the old tickets: %w", err)
 	}
 	r.Calls, _ = b.source.calls()
-	b.logs[0].mu.Lock()
-	defer b.logs[0].mu.Unlock()
-	for key := range b.logs[0].read {
-		if b.matching[key] == "" {
+	for key := range b.logs[0].read.Range {
+		if b.matching[key.(connectors.Key)] == "" {
 			r.NeedlessReads++
 		}
 	}
@@ -271,10 +255,8 @@ func (b *oldBench) tagAndWait(ctx context.Context) (time.Duration, error) {
 	began := time.Now()
 	var arrived time.Time
 	err = rig.Await(ctx, func() error {
-		b.logs[1].mu.Lock()
-		arrived = b.logs[1].created[title]
-		b.logs[1].mu.Unlock()
-		if arrived.IsZero() {
+		at, _ := b.logs[1].created.Load(title)
+		if arrived, _ = at.(time.Time); arrived.IsZero() {
 			return errors.Join(errors.New("the tagged ticket has not arrived"), b.rig.CheckIdle())
 		}
 		return nil

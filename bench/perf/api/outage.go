@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"os"
@@ -50,16 +49,15 @@ type outage struct {
 	body   string
 }
 
-func outages() []outage {
-	const denial = `{"message": "Forbidden"}`
-	return []outage{
-		{"403 on writes", http.StatusForbidden, simkit.KindWrite, denial},
-		{"403 on everything", http.StatusForbidden, "", denial},
-		{"404 on every path", http.StatusNotFound, "", "<html><body><h1>404 Not Found</h1></body></html>"},
-		{"JSON 404 on every path", http.StatusNotFound, "", `{"message": "no route matched"}`},
-		{"HTML 503", http.StatusServiceUnavailable, "", "<html><body><h1>503 Service Unavailable</h1></body></html>"},
-		{name: "restart"},
-	}
+const denial = `{"message": "Forbidden"}`
+
+var outages = []outage{
+	{"403 on writes", http.StatusForbidden, simkit.KindWrite, denial},
+	{"403 on everything", http.StatusForbidden, "", denial},
+	{"404 on every path", http.StatusNotFound, "", "<html><body><h1>404 Not Found</h1></body></html>"},
+	{"JSON 404 on every path", http.StatusNotFound, "", `{"message": "no route matched"}`},
+	{"HTML 503", http.StatusServiceUnavailable, "", "<html><body><h1>503 Service Unavailable</h1></body></html>"},
+	{name: "restart"},
 }
 
 // recovery is the result of one outage of one connector.
@@ -96,7 +94,7 @@ func runOutages(ctx context.Context, all []simkit.Definition) []recovery {
 		fmt.Fprintln(os.Stderr, "interrupting", d.Name)
 		wg.Go(func() {
 			var err error
-			if results[i], err = measureRecoveries(ctx, d, outages()); err != nil { // the others' results still count
+			if results[i], err = measureRecoveries(ctx, d); err != nil { // the others' results still count
 				results[i] = append(results[i], recovery{Connector: d.Name, Outage: "stopped", Problem: err.Error()})
 			}
 		})
@@ -105,7 +103,7 @@ func runOutages(ctx context.Context, all []simkit.Definition) []recovery {
 	return slices.Concat(results...)
 }
 
-func measureRecoveries(ctx context.Context, d simkit.Definition, all []outage) (results []recovery, err error) {
+func measureRecoveries(ctx context.Context, d simkit.Definition) (results []recovery, err error) {
 	var b outageBench
 	b.source, b.target = newSystem(d, simkit.Config{Company: "acme"}), newSystem(d, simkit.Config{Company: "globex"})
 	defer b.close()
@@ -119,10 +117,10 @@ func measureRecoveries(ctx context.Context, d simkit.Definition, all []outage) (
 		}
 	}
 	err = b.run(ctx, systems, func(ctx context.Context) error {
-		if err := b.shareTickets(ctx, ticketsPerOutage*len(all)); err != nil {
+		if err := b.shareTickets(ctx, ticketsPerOutage*len(outages)); err != nil {
 			return fmt.Errorf("first tickets: %w", err)
 		}
-		for n, o := range all {
+		for n, o := range outages {
 			r, err := b.interrupt(ctx, n, &o)
 			if err != nil {
 				return fmt.Errorf("%s: %w", o.name, err)
@@ -294,14 +292,13 @@ func missedRecoveryTargets(results []recovery) (missed []string) {
 }
 
 // writeRecoveries prints one row for each connector.
-func writeRecoveries(out io.Writer, results []recovery) error {
+func writeRecoveries(t *tabwriter.Writer, results []recovery) {
 	if len(results) == 0 {
-		return nil
+		return
 	}
-	t := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintf(t, "\nSeconds from the end of an outage of %.0f s until all changes have arrived, with the default settings; at most %.0f.\n",
 		outageDuration.Seconds(), maxRecovery.Seconds())
-	for _, o := range outages() {
+	for _, o := range outages {
 		fmt.Fprint(t, "\t", o.name)
 	}
 	for i, r := range results {
@@ -315,8 +312,7 @@ func writeRecoveries(out io.Writer, results []recovery) error {
 		}
 	}
 	fmt.Fprintln(t)
-	for _, name := range slices.Sorted(maps.Keys(recoveryAllowances)) {
+	for _, name := range lists.SortedKeys(recoveryAllowances) {
 		fmt.Fprintf(t, "An API limit raises the target of %s to %.0f s: %s.\n", name, recoveryLimit(name).Seconds(), recoveryAllowances[name].reason)
 	}
-	return t.Flush()
 }

@@ -161,11 +161,7 @@ func (r summary) writeTables(out io.Writer) error {
 			fmt.Fprintf(t, "An API limit keeps %s above a target: %s.\n", result.Connector, limit.reason)
 		}
 	}
-	if err := t.Flush(); err != nil {
-		return err
-	}
-	if err := writeRecoveries(out, r.Recoveries); err != nil {
-		return err
-	}
-	return writeOldAccounts(out, r.Settings.OldTickets, r.OldAccounts)
+	writeRecoveries(t, r.Recoveries)
+	writeOldAccounts(t, r.Settings.OldTickets, r.OldAccounts)
+	return t.Flush()
 }
