@@ -3,10 +3,12 @@
 package tcpproxy
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,6 +26,7 @@ const (
 type Proxy struct {
 	listener net.Listener
 	target   string
+	cancel   context.CancelFunc // closes all pipes
 
 	mu      sync.Mutex
 	blocked [directions]bool
@@ -31,7 +34,6 @@ type Proxy struct {
 	rate    int           // bytes per second in each direction; 0 means no limit
 	changed chan struct{} // closed when a setting changes
 	pipes   map[*pipe]bool
-	closed  bool
 }
 
 // chunkBytes is the most that a connection forwards at once.
@@ -43,8 +45,9 @@ func New(target string) (*Proxy, error) {
 	if err != nil {
 		return nil, err
 	}
-	proxy := &Proxy{listener: l, target: target, changed: make(chan struct{}), pipes: map[*pipe]bool{}}
-	go proxy.accept()
+	ctx, cancel := context.WithCancel(context.Background())
+	proxy := &Proxy{listener: l, target: target, cancel: cancel, changed: make(chan struct{}), pipes: map[*pipe]bool{}}
+	go proxy.accept(ctx)
 	return proxy, nil
 }
 
@@ -70,7 +73,7 @@ func (proxy *Proxy) Slow(delay time.Duration, rate int) {
 func (proxy *Proxy) HalfOpen() (n int) {
 	proxy.set(func() {
 		for p := range proxy.pipes {
-			p.dead = true
+			p.dead.Store(true)
 			n++
 		}
 	})
@@ -82,7 +85,7 @@ func (proxy *Proxy) Heal() {
 	proxy.set(func() {
 		proxy.blocked, proxy.delay, proxy.rate = [directions]bool{}, 0, 0
 		for p := range proxy.pipes {
-			if p.dead {
+			if p.dead.Load() {
 				p.close()
 			}
 		}
@@ -91,12 +94,7 @@ func (proxy *Proxy) Heal() {
 
 // Close stops the proxy and closes its connections.
 func (proxy *Proxy) Close() error {
-	proxy.set(func() {
-		proxy.closed = true
-		for p := range proxy.pipes {
-			p.close()
-		}
-	})
+	proxy.cancel()
 	return proxy.listener.Close()
 }
 
@@ -110,25 +108,13 @@ func (proxy *Proxy) set(change func()) {
 
 // pipe is one proxied connection.
 type pipe struct {
-	proxy          *Proxy
-	client, server net.Conn      // server is nil until the target is dialed
-	dead           bool          // half-open; guarded by proxy.mu
-	ended          chan struct{} // closed with the pipe
-	closedOnce     sync.Once
+	proxy *Proxy
+	dead  atomic.Bool        // half-open
+	ctx   context.Context    // ends with the pipe
+	close context.CancelFunc // closes both connections
 }
 
-// close closes both connections. The caller holds proxy.mu.
-func (p *pipe) close() {
-	p.closedOnce.Do(func() {
-		close(p.ended)
-		p.client.Close()
-		if p.server != nil {
-			p.server.Close()
-		}
-	})
-}
-
-func (proxy *Proxy) accept() {
+func (proxy *Proxy) accept(ctx context.Context) {
 	for {
 		client, err := proxy.listener.Accept()
 		if errors.Is(err, net.ErrClosed) {
@@ -137,19 +123,17 @@ func (proxy *Proxy) accept() {
 		if err != nil {
 			continue
 		}
-		p := &pipe{proxy: proxy, client: client, ended: make(chan struct{})}
+		p := &pipe{proxy: proxy}
+		p.ctx, p.close = context.WithCancel(ctx)
 		proxy.mu.Lock()
-		if proxy.closed {
-			p.close()
-		} else {
-			proxy.pipes[p] = true
-			go p.run()
-		}
+		proxy.pipes[p] = true
 		proxy.mu.Unlock()
+		go p.run(client)
 	}
 }
 
-func (p *pipe) run() {
+func (p *pipe) run(client net.Conn) {
+	context.AfterFunc(p.ctx, func() { client.Close() })
 	defer func() {
 		p.proxy.mu.Lock()
 		defer p.proxy.mu.Unlock()
@@ -163,17 +147,10 @@ func (p *pipe) run() {
 	if err != nil {
 		return
 	}
-	p.proxy.mu.Lock()
-	p.server = server
-	select {
-	case <-p.ended:
-		server.Close()
-	default:
-	}
-	p.proxy.mu.Unlock()
+	context.AfterFunc(p.ctx, func() { server.Close() })
 	var both sync.WaitGroup
-	both.Go(func() { p.forward(Upstream, p.client, server) })
-	both.Go(func() { p.forward(Downstream, server, p.client) })
+	both.Go(func() { p.forward(Upstream, client, server) })
+	both.Go(func() { p.forward(Downstream, server, client) })
 	both.Wait()
 }
 
@@ -184,9 +161,9 @@ func (p *pipe) forward(w Direction, from, to net.Conn) {
 		n, err := from.Read(buf)
 		if n > 0 {
 			p.pace(n)
-			if p.waitUnblocked(w) && !p.isDead() {
+			if p.waitUnblocked(w) && !p.dead.Load() {
 				if _, err := to.Write(buf[:n]); err != nil {
-					p.end()
+					p.close()
 					return
 				}
 			}
@@ -200,7 +177,7 @@ func (p *pipe) forward(w Direction, from, to net.Conn) {
 
 // finish propagates the end of one direction, unless the pipe is half-open.
 func (p *pipe) finish(to net.Conn, err error) {
-	if p.isDead() {
+	if p.dead.Load() {
 		return
 	}
 	half, ok := to.(*net.TCPConn)
@@ -208,33 +185,21 @@ func (p *pipe) finish(to net.Conn, err error) {
 		_ = half.CloseWrite() // the other side may already be closed
 		return
 	}
-	p.end()
-}
-
-func (p *pipe) end() {
-	p.proxy.mu.Lock()
-	defer p.proxy.mu.Unlock()
 	p.close()
-}
-
-func (p *pipe) isDead() bool {
-	p.proxy.mu.Lock()
-	defer p.proxy.mu.Unlock()
-	return p.dead
 }
 
 // waitUnblocked waits while a direction is blocked. It returns false if the pipe closes first.
 func (p *pipe) waitUnblocked(w Direction) bool {
 	for {
 		p.proxy.mu.Lock()
-		blocked, changed := p.proxy.blocked[w] && !p.dead, p.proxy.changed
+		blocked, changed := p.proxy.blocked[w] && !p.dead.Load(), p.proxy.changed
 		p.proxy.mu.Unlock()
 		if !blocked {
-			return true
+			return p.ctx.Err() == nil
 		}
 		select {
 		case <-changed:
-		case <-p.ended:
+		case <-p.ctx.Done():
 			return false
 		}
 	}
@@ -254,6 +219,6 @@ func (p *pipe) pace(n int) {
 	select {
 	case <-time.After(wait):
 	case <-changed:
-	case <-p.ended:
+	case <-p.ctx.Done():
 	}
 }
