@@ -18,14 +18,11 @@ func CheckEnvelopes(t *Tree) []Finding {
 			imports[Module+"/crdt"]:      {"Plain", "OpenPlain", "SplitEnvelope"},
 			imports[Module+"/crdt/seal"]: {"NewCipher", "NewFileCipher"},
 		}
-		ast.Inspect(f.AST, func(n ast.Node) bool {
-			if sel, ok := n.(*ast.SelectorExpr); ok {
-				if x, ok := sel.X.(*ast.Ident); ok && slices.Contains(forbidden[x.Name], sel.Sel.Name) {
-					out.add(f.position(n), "envelope", "uses "+x.Name+"."+sel.Sel.Name+" instead of the keyring")
-				}
+		for _, sel := range nodesOf[*ast.SelectorExpr](f) {
+			if x, ok := sel.X.(*ast.Ident); ok && slices.Contains(forbidden[x.Name], sel.Sel.Name) {
+				out.add(f.position(sel), "envelope", "uses "+x.Name+"."+sel.Sel.Name+" instead of the keyring")
 			}
-			return true
-		})
+		}
 	}
 	return out
 }

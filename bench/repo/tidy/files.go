@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"golang.org/x/mod/modfile"
 )
 
 // DesignRoots returns the directories that must have a DESIGN.md.
@@ -41,17 +43,17 @@ func CheckPins(t *Tree) ([]Finding, error) {
 	if err != nil {
 		return nil, err
 	}
+	mod, err := modfile.Parse("go.mod", text, nil)
+	if err != nil {
+		return nil, err
+	}
 	var out findingList
+	for range mod.Replace {
+		out.add("go.mod", "pin", "has a replace directive")
+	}
 	found := map[string]string{}
-	for line := range strings.Lines(string(text)) {
-		line, _, _ = strings.Cut(line, "//")
-		words := strings.Fields(strings.TrimPrefix(strings.TrimSpace(line), "require "))
-		if len(words) > 0 && words[0] == "replace" || slices.Contains(words, "=>") {
-			out.add("go.mod", "pin", "has a replace directive")
-		}
-		if len(words) == 2 {
-			found[words[0]] = words[1]
-		}
+	for _, r := range mod.Require {
+		found[r.Mod.Path] = r.Mod.Version
 	}
 	for module, want := range Pins() {
 		if found[module] != want {

@@ -59,31 +59,20 @@ func CheckPure(t *Tree) []Finding {
 				find(spec, "imports "+p)
 			}
 		}
-		ast.Inspect(f.AST, func(n ast.Node) bool {
-			switch n := n.(type) {
-			case *ast.GoStmt:
-				find(n, "starts a goroutine")
-			case *ast.SelectorExpr:
-				if called := forbiddenFunc(n, imports); called != "" {
-					find(n, "uses "+called)
+		for _, n := range nodesOf[*ast.GoStmt](f) {
+			find(n, "starts a goroutine")
+		}
+		for _, n := range nodesOf[*ast.SelectorExpr](f) {
+			x, ok := n.X.(*ast.Ident)
+			if !ok || x.Obj != nil { // x.Obj is set for a local name, not for a package
+				continue
+			}
+			for pkg, names := range impureCalls() {
+				if imports[pkg] == x.Name && slices.Contains(names, n.Sel.Name) {
+					find(n, "uses "+pkg+"."+n.Sel.Name)
 				}
 			}
-			return true
-		})
-	}
-	return out
-}
-
-// forbiddenFunc returns the name of the forbidden function that n refers to, or "".
-func forbiddenFunc(n *ast.SelectorExpr, imports map[string]string) string {
-	x, ok := n.X.(*ast.Ident)
-	if !ok || x.Obj != nil { // x.Obj is set for a local name, not for a package
-		return ""
-	}
-	for pkg, names := range impureCalls() {
-		if imports[pkg] == x.Name && slices.Contains(names, n.Sel.Name) {
-			return pkg + "." + n.Sel.Name
 		}
 	}
-	return ""
+	return out
 }

@@ -15,10 +15,9 @@ func CheckReasons(t *Tree, known func(code string) bool) []Finding {
 		if f.Test || !within(f.Dir, "hub") && !within(f.Dir, "proto") {
 			continue
 		}
-		ast.Inspect(f.AST, func(n ast.Node) bool {
-			spec, ok := n.(*ast.ValueSpec)
-			if !ok || len(spec.Values) != len(spec.Names) {
-				return true
+		for _, spec := range nodesOf[*ast.ValueSpec](f) {
+			if len(spec.Values) != len(spec.Names) {
+				continue
 			}
 			for i, name := range spec.Names {
 				lit, ok := spec.Values[i].(*ast.BasicLit)
@@ -29,8 +28,7 @@ func CheckReasons(t *Tree, known func(code string) bool) []Finding {
 					out.add(f.position(spec), "reason", code+" is not in the table of package wire")
 				}
 			}
-			return true
-		})
+		}
 	}
 	return out
 }

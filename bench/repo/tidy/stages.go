@@ -36,12 +36,11 @@ func CheckRules(t *Tree) []Finding {
 				out.add(f.Path, "rules", "a rule may not import "+dir+"; add a fact or an action")
 			}
 		}
-		ast.Inspect(f.AST, func(n ast.Node) bool {
-			if literal, ok := n.(*ast.CompositeLit); ok && literal.Type != nil && types.ExprString(literal.Type) == "plan.Planner" {
-				out.add(f.position(n), "rules", "only agent/core/pipeline may run a rule")
+		for _, literal := range nodesOf[*ast.CompositeLit](f) {
+			if literal.Type != nil && types.ExprString(literal.Type) == "plan.Planner" {
+				out.add(f.position(literal), "rules", "only agent/core/pipeline may run a rule")
 			}
-			return true
-		})
+		}
 	}
 	return out
 }

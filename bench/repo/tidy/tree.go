@@ -7,6 +7,7 @@ import (
 	"go/token"
 	"io/fs"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -46,17 +47,23 @@ func (f *File) position(n ast.Node) string {
 func (f *File) imports() map[string]string {
 	out := make(map[string]string, len(f.AST.Imports))
 	for _, spec := range f.AST.Imports {
-		p, err := strconv.Unquote(spec.Path.Value)
-		if err != nil {
-			continue // the parser accepted it, so it is quoted
-		}
-		name := path.Base(p)
+		p := strings.Trim(spec.Path.Value, "`\"")
+		out[p] = path.Base(p)
 		if spec.Name != nil {
-			name = spec.Name.Name
+			out[p] = spec.Name.Name
 		}
-		out[p] = name
 	}
 	return out
+}
+
+// nodesOf returns the nodes of one type in f.
+func nodesOf[N ast.Node](f *File) (nodes []N) {
+	for n := range ast.Preorder(f.AST) {
+		if n, ok := n.(N); ok {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
 }
 
 // Tree is a source tree.
@@ -110,10 +117,5 @@ func (t *Tree) parse(p string) error {
 func within(dir, root string) bool { return strings.HasPrefix(dir+"/", root+"/") }
 
 func withinAny(dir string, roots []string) bool {
-	for _, r := range roots {
-		if within(dir, r) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(roots, func(root string) bool { return within(dir, root) })
 }
