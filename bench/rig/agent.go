@@ -89,27 +89,27 @@ type Agent struct {
 	webhookURL string
 }
 
-// connect opens the connection and the object, and loads the ready binding.
-func (a *Agent) connect() (connectors.Connection, error) {
+// start opens the connection and the object, loads the ready binding, and runs the agent.
+func (a *Agent) start() (err error) {
 	specs, err := all.Specs()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	spec := specs[a.Connector]
 	settings, problems := options.Parse(spec.Options, a.Options)
 	if len(problems) > 0 {
-		return nil, problems[0]
+		return problems[0]
 	}
 	if a.Binding != "" {
 		spec.Bindings = connectors.OneBinding(func(string, any) string { return a.Binding })
 	}
 	b, err := a.loadBinding(spec, settings)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	scope, invalid := config.ParseScope(spec, b.System(), b.Object(), b.Scope())
 	if len(invalid) > 0 {
-		return nil, invalid[0]
+		return invalid[0]
 	}
 	rate := a.Rate
 	if !a.Defaults {
@@ -119,24 +119,29 @@ func (a *Agent) connect() (connectors.Connection, error) {
 		Name: a.Connector, URL: a.URL, Options: settings, Auth: a.Auth, State: &a.state, RatePerSecond: rate, Log: a.rig.log,
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, conn.Close())
+		}
+	}()
 	if a.object, err = conn.Object(scope); err != nil {
-		return nil, errors.Join(err, conn.Close())
+		return err
 	}
 	if a.FromAccount && a.schema.Fields == nil {
 		if a.schema, err = a.object.(connectors.Discoverer).Discover(context.Background()); err == nil {
 			b, err = a.loadBinding(spec, settings)
 		}
 		if err != nil {
-			return nil, errors.Join(err, conn.Close())
+			return err
 		}
 	}
 	if a.Wrap != nil {
 		a.object = a.Wrap(a.object)
 	}
 	a.binding = b
-	return conn, nil
+	return a.run(conn)
 }
 
 var commentsRule = regexp.MustCompile(`(?m)^  comments: (?:comments\b|\{field: comments(.*)\})`)
@@ -166,13 +171,9 @@ func (a *Agent) loadBinding(spec connectors.Spec, settings any) (*binding.Bindin
 	return b, nil
 }
 
-func (a *Agent) start() error {
+func (a *Agent) run(conn connectors.Connection) error {
 	r, id := a.rig, identity.Agent{Site: a.site, Name: hubtest.Agent}
 	peer, err := hubtest.IssueTLS(r.ca, id)
-	if err != nil {
-		return err
-	}
-	conn, err := a.connect()
 	if err != nil {
 		return err
 	}
@@ -190,15 +191,12 @@ func (a *Agent) start() error {
 	}
 	if _, ok := conn.(connectors.WebhookParser); ok {
 		if c.Webhooks.Listener, err = listen(); err != nil {
-			return errors.Join(err, conn.Close())
+			return err
 		}
 		c.Connections[0].Webhook = &webhook.Settings{Secret: connectors.NewSecret(webhookSecret)}
 		a.webhookURL = fmt.Sprintf("http://%s/webhooks/%s", c.Webhooks.Listener.Addr(), a.Connector)
 	}
-	if err := a.open(c); err != nil {
-		return errors.Join(err, conn.Close())
-	}
-	return nil
+	return a.open(c)
 }
 
 func (a *Agent) newKeyring() *keyring.Keyring {
@@ -255,7 +253,7 @@ func (a *Agent) Object() connectors.Object { return a.object }
 
 // Status returns the agent's status.
 func (a *Agent) Status() (*adminv1.AgentStatus, error) {
-	return a.running.Admin().Status(context.Background())
+	return a.Admin().Status(context.Background())
 }
 
 func (a *Agent) checkIdle() error {
@@ -266,7 +264,7 @@ func (a *Agent) checkIdle() error {
 	p, s := status.Pacts[0], status.Systems[0]
 	switch {
 	case status.Holds > 0:
-		open, err := a.running.Admin().Holds(context.Background(), nil)
+		open, err := a.Admin().Holds(context.Background(), nil)
 		if err != nil {
 			return err
 		}
@@ -281,7 +279,7 @@ func (a *Agent) checkIdle() error {
 		return fmt.Errorf("%d reads and %d writes are pending; last failure: %+v", s.PendingReads, s.PendingWrites, s.LastFailure)
 	}
 	// A write that has failed repeatedly waits for its retry in a quiet hold, which the status does not count.
-	failed, err := a.running.Admin().Holds(context.Background(), &adminv1.HoldFilter{Code: model.CodeFailed})
+	failed, err := a.Admin().Holds(context.Background(), &adminv1.HoldFilter{Code: model.CodeFailed})
 	if err == nil && len(failed) > 0 {
 		err = fmt.Errorf("%d failed writes wait for their retry", len(failed))
 	}

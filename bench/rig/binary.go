@@ -2,9 +2,7 @@ package rig
 
 import (
 	"context"
-	"fmt"
 	"os"
-	"os/exec"
 )
 
 // BinaryEnv names the environment variable that holds the absolute path of a prebuilt
@@ -17,10 +15,7 @@ func InstallBinary(ctx context.Context, root, dst string) error {
 	if prebuilt := os.Getenv(BinaryEnv); prebuilt != "" {
 		return os.Symlink(prebuilt, dst)
 	}
-	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", dst, "./cmd/entente")
-	cmd.Dir = root
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("build entente: %w: %s", err, out)
-	}
-	return nil
+	compiler := Process{Dir: root, Command: []string{"go"}}
+	_, err := compiler.Exec(ctx, "build", "-buildvcs=false", "-o", dst, "./cmd/entente")
+	return err
 }

@@ -213,9 +213,8 @@ func (m *Company) Titles() map[string]int {
 // Attach adds a file to the ticket with the given title.
 func (m *Company) Attach(title, name string, content []byte) {
 	m.tb.Helper()
-	if _, err := m.System.AddAttachment("ana", m.findTicket(title), name, content, false, time.Time{}); err != nil {
-		m.tb.Fatal(err)
-	}
+	_, err := m.System.AddAttachment("ana", m.findTicket(title), name, content, false, time.Time{})
+	must(m.tb, err)
 }
 
 // Files returns the name and SHA-256 of each file of the ticket with the given title.

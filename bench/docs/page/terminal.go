@@ -61,7 +61,7 @@ func (t *Terminal) Write(name, text string) {
 	t.page.tb.Helper()
 	path, temporary := filepath.Join(t.Dir, name), filepath.Join(t.home, "file.tmp")
 	t.page.must(os.MkdirAll(filepath.Dir(path), 0o700))
-	t.page.must(os.WriteFile(temporary, []byte(text), 0o600))
+	rig.WriteFile(t.page.tb, temporary, text)
 	t.page.must(os.Rename(temporary, path))
 }
 
@@ -165,11 +165,7 @@ type Process struct {
 	exited   chan struct{}
 }
 
-var (
-	fileFlag = regexp.MustCompile(` (?:-f|--file) (\S+)`)
-	// listening matches the end of the banner of "entente dev" and "entente up".
-	listening = regexp.MustCompile(`Ctrl-C`)
-)
+var fileFlag = regexp.MustCompile(` (?:-f|--file) (\S+)`)
 
 // Start runs the command again after it has exited, and waits until it is ready, as a person would.
 func (p *Process) Start() {
@@ -193,7 +189,7 @@ func (p *Process) Start() {
 			return strings.Contains(status, " connected ")
 		}
 	case strings.HasPrefix(p.Command, "entente dev"), strings.HasPrefix(p.Command, "entente up"):
-		ready = func() bool { return listening.MatchString(p.Output()[earlier:]) }
+		ready = func() bool { return strings.Contains(p.Output()[earlier:], "Ctrl-C") } // the end of the banner
 	}
 	page.must(cmd.Start())
 	p.cmd, p.exited = cmd, exited

@@ -25,7 +25,7 @@ func RealGitea(t *testing.T) *Company {
 		Site: Site{Profile: Profiles()["gitea"], System: &gitea{g, cache{}}}, Gitea: g,
 		Connector: "gitea", Secret: g.Service.Token, Connect: []string{"--url", g.URL}, Scope: map[string]string{"repository": "entente/app"},
 	}
-	return c.prepareSite(t, g.URL, connectors.Auth{Method: connectors.AuthToken, Secret: connectors.NewSecret(g.Human.Token)}, nil)
+	return c.prepareSite(t, g.URL, simkit.TokenAuth(g.Human.Token), nil)
 }
 
 // gitea is a System on a real Gitea.

@@ -27,7 +27,7 @@ func RealRedmine(t *testing.T) *Company {
 		Site: Site{Profile: Profiles()["redmine"], System: &redmine{rm, people, cache{}}}, Redmine: rm,
 		Connector: "redmine", Secret: rm.Service.Token, Connect: []string{"--url", rm.URL}, Scope: map[string]string{"project": rm.Project},
 	}
-	return c.prepareSite(t, rm.URL, connectors.Auth{Method: connectors.AuthToken, Secret: connectors.NewSecret(rm.Human.Token)}, nil)
+	return c.prepareSite(t, rm.URL, simkit.TokenAuth(rm.Human.Token), nil)
 }
 
 // RealRT starts a real Request Tracker for the duration of the test.

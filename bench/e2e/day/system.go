@@ -54,18 +54,13 @@ func (s Simulated) Tickets(context.Context) (tickets []Ticket, _ error) {
 }
 
 // Fields implements System.
-func (s Simulated) Fields(_ context.Context, key connectors.Key) (fields map[string]string, err error) {
-	s.Server.Use(func(t simkit.Tracker) {
-		for _, ticket := range t.Tickets() {
-			if ticket.Key == key {
-				fields = ticket.Fields
-			}
+func (s Simulated) Fields(_ context.Context, key connectors.Key) (map[string]string, error) {
+	for _, ticket := range s.Server.Tickets() {
+		if ticket.Key == key {
+			return ticket.Fields, nil
 		}
-	})
-	if fields == nil {
-		return nil, fmt.Errorf("no ticket %s", key)
 	}
-	return fields, nil
+	return nil, fmt.Errorf("no ticket %s", key)
 }
 
 // Choices implements System.

@@ -1,13 +1,15 @@
 package soak
 
 import (
-	"context"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
+	"testing"
+
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // shortening replaces a value in the source that no setting changes.
@@ -48,61 +50,34 @@ func shortenings() []shortening {
 	}
 }
 
-// apply returns source with the new value. The old declaration must occur exactly once.
-func (s shortening) apply(source string) (string, error) {
-	declaration := regexp.MustCompile(`(?m)(\b` + regexp.QuoteMeta(s.name) + ` += )` + regexp.QuoteMeta(s.old) + `( +//.*)?$`)
-	if n := len(declaration.FindAllString(source, -1)); n != 1 {
-		return "", fmt.Errorf("%s has %d declarations %s = %s, want 1; update the list of shortenings", s.file, n, s.name, s.old)
-	}
-	return declaration.ReplaceAllString(source, "${1}"+s.new), nil
-}
-
-// shortenedSources returns the content of each changed file of the module at root, by its path.
-func shortenedSources(root string) (map[string]string, error) {
+// shortenedSources returns the content of each changed file, by its path. Each old declaration must occur exactly once.
+func shortenedSources(t *testing.T) map[string]string {
 	sources := map[string]string{}
 	for _, s := range shortenings() {
-		path := filepath.Join(root, s.file)
-		if sources[path] == "" {
-			text, err := os.ReadFile(path)
-			if err != nil {
-				return nil, err
-			}
-			sources[path] = string(text)
+		path := rig.Root(t, s.file)
+		text, err := os.ReadFile(path)
+		must(t, err)
+		source := cmp.Or(sources[path], string(text))
+		declaration := regexp.MustCompile(`(?m)(\b` + regexp.QuoteMeta(s.name) + ` += )` + regexp.QuoteMeta(s.old) + `( +//.*)?$`)
+		if n := len(declaration.FindAllString(source, -1)); n != 1 {
+			t.Fatalf("%s has %d declarations %s = %s, want 1; update the list of shortenings", s.file, n, s.name, s.old)
 		}
-		var err error
-		if sources[path], err = s.apply(sources[path]); err != nil {
-			return nil, err
-		}
+		sources[path] = declaration.ReplaceAllString(source, "${1}"+s.new)
 	}
-	return sources, nil
+	return sources
 }
 
-// Build compiles the module at root with short lifetimes, and returns the path of the program in dir. Both paths
-// must be absolute. The module's files do not change.
-func Build(ctx context.Context, root, dir string) (string, error) {
-	sources, err := shortenedSources(root)
-	if err != nil {
-		return "", err
-	}
-	replace := map[string]string{}
-	for path, text := range sources {
+// Build compiles the program with short lifetimes, and returns its path. The module's files do not change.
+func Build(t *testing.T) string {
+	dir, replace := t.TempDir(), map[string]string{}
+	for path, text := range shortenedSources(t) {
 		replace[path] = filepath.Join(dir, fmt.Sprint(len(replace), ".go"))
-		if err := os.WriteFile(replace[path], []byte(text), 0o600); err != nil {
-			return "", err
-		}
+		rig.WriteFile(t, replace[path], text)
 	}
 	overlay, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		return "", err
-	}
+	must(t, err)
 	overlayFile, binary := filepath.Join(dir, "overlay.json"), filepath.Join(dir, "entente")
-	if err := os.WriteFile(overlayFile, overlay, 0o600); err != nil {
-		return "", err
-	}
-	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-overlay", overlayFile, "-o", binary, "./cmd/entente")
-	cmd.Dir = root
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build entente: %w: %s", err, out)
-	}
-	return binary, nil
+	rig.WriteFile(t, overlayFile, string(overlay))
+	rig.Run(t, rig.Root(t), "go", "build", "-buildvcs=false", "-overlay", overlayFile, "-o", binary, "./cmd/entente")
+	return binary
 }

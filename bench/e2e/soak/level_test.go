@@ -4,8 +4,6 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
-
-	"github.com/entente-sync/entente/bench/rig"
 )
 
 // hourOf samples f every ten seconds of an hour.
@@ -57,7 +55,5 @@ func TestMissingSamplesAreAnError(t *testing.T) {
 }
 
 func TestShorteningsMatchTheSource(t *testing.T) {
-	if _, err := shortenedSources(rig.Root(t)); err != nil {
-		t.Error(err)
-	}
+	shortenedSources(t)
 }

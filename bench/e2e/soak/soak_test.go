@@ -6,8 +6,6 @@ import (
 	"flag"
 	"os"
 	"testing"
-
-	"github.com/entente-sync/entente/bench/rig"
 )
 
 var (
@@ -23,9 +21,7 @@ func TestSoak(t *testing.T) {
 		must(t, os.MkdirAll(o.Keep, 0o700))
 	}
 	if o.Binary == "" {
-		var err error
-		o.Binary, err = Build(t.Context(), rig.Root(t), t.TempDir())
-		must(t, err)
+		o.Binary = Build(t)
 	}
 	Run(t, o)
 }
