@@ -57,9 +57,7 @@ func testReplace(t *testing.T, d backup.Destination) {
 	}
 	for _, n := range []int{2 * PartBytes, 5, 3 * PartBytes} {
 		content := randomBytes(n)
-		if err := d.Put(t.Context(), "a.backup", bytes.NewReader(content)); err != nil {
-			t.Fatal(err)
-		}
+		put(t, d, "a.backup", content)
 		if got := read(t, d, "a.backup"); !bytes.Equal(got, content) {
 			t.Errorf("after a replacement: %d bytes, want %d", len(got), n)
 		}
@@ -77,9 +75,7 @@ func testFailedPut(t *testing.T, d backup.Destination) {
 		}
 	}
 	wantNames(t, d)
-	if err := d.Put(t.Context(), "old.backup", bytes.NewReader([]byte("old"))); err != nil {
-		t.Fatal(err)
-	}
+	put(t, d, "old.backup", []byte("old"))
 	r := io.MultiReader(bytes.NewReader(randomBytes(2*PartBytes)), iotest.ErrReader(broken))
 	if err := d.Put(t.Context(), "old.backup", r); !errors.Is(err, broken) {
 		t.Errorf("replace: %v", err)
@@ -94,9 +90,7 @@ func testMissing(t *testing.T, d backup.Destination) {
 	if r, err := d.Get(t.Context(), "none.backup"); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("get: %v, %v", r, err)
 	}
-	if err := d.Put(t.Context(), "a.backup", bytes.NewReader(nil)); err != nil {
-		t.Fatal(err)
-	}
+	put(t, d, "a.backup", nil)
 	for range 2 {
 		if err := d.Delete(t.Context(), "a.backup"); err != nil {
 			t.Errorf("delete: %v", err)
@@ -120,9 +114,7 @@ func testPagination(t *testing.T, d backup.Destination) {
 	for i := range 25 {
 		name := string(rune('a'+i)) + ".backup"
 		names = append(names, name)
-		if err := d.Put(t.Context(), name, bytes.NewReader([]byte(name))); err != nil {
-			t.Fatal(err)
-		}
+		put(t, d, name, []byte(name))
 	}
 	wantNames(t, d, names...)
 }
@@ -132,6 +124,13 @@ func wantNames(t *testing.T, d backup.Destination, names ...string) {
 	got, err := d.List(t.Context())
 	if err != nil || !slices.Equal(got, names) {
 		t.Errorf("list: %v, %v, want %v", got, err, names)
+	}
+}
+
+func put(t *testing.T, d backup.Destination, name string, content []byte) {
+	t.Helper()
+	if err := d.Put(t.Context(), name, bytes.NewReader(content)); err != nil {
+		t.Fatal(err)
 	}
 }
 
@@ -149,7 +148,7 @@ func read(t *testing.T, d backup.Destination, name string) []byte {
 	return b
 }
 
-// randomBytes returns n bytes that depend only on n.
+// randomBytes returns n random bytes.
 func randomBytes(n int) []byte {
 	b := make([]byte, n)
 	_, _ = rand.Read(b) // never fails
