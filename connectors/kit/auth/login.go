@@ -50,7 +50,7 @@ func Login(ctx context.Context, env connectors.Env, opts LoginOptions) error {
 	if err != nil {
 		return err
 	}
-	results := make(chan callback, 1)
+	results := make(chan url.Values, 1)
 	if opts.Paste == nil {
 		stop, err := listen(ctx, redirect, login.State, results)
 		if err != nil {
@@ -60,11 +60,14 @@ func Login(ctx context.Context, env connectors.Env, opts LoginOptions) error {
 	}
 	opts.Show(login.URL())
 	if opts.Paste != nil {
-		go func() { results <- readPasted(opts.Paste, login.State) }()
+		go func() { results <- readPasted(opts.Paste) }()
 	}
 	select {
-	case result := <-results:
-		return login.finish(ctx, result)
+	case query := <-results:
+		if query == nil {
+			return errors.New("want the complete URL from the browser's address bar, including the part after the question mark")
+		}
+		return login.Finish(ctx, query)
 	case <-ctx.Done():
 		return fmt.Errorf("the login was not completed: %w", ctx.Err())
 	}
@@ -92,7 +95,7 @@ func BeginLogin(env connectors.Env, redirect *url.URL) (*PendingLogin, error) {
 	case !redirect.IsAbs():
 		return nil, errRelativeRedirect
 	}
-	if _, err := newServer(env.WithDefaults()); err != nil {
+	if _, err := newServer(env); err != nil {
 		return nil, err
 	}
 	authURL, err := endpointURL(env, "auth.auth_url", env.Auth.OAuth.AuthURL)
@@ -120,19 +123,21 @@ func (l *PendingLogin) URL() string {
 
 // Finish exchanges the code in the query of the redirect, and stores the result in the connection's State.
 func (l *PendingLogin) Finish(ctx context.Context, query url.Values) error {
-	return l.finish(ctx, parseCallback(query, l.State))
-}
-
-func (l *PendingLogin) finish(ctx context.Context, result callback) error {
-	if result.err != nil {
-		return result.err
+	switch {
+	case !hasState(query, l.State):
+		return errWrongState
+	case query.Has("error"):
+		description := safeDescription(query.Get("error_description"))
+		return fmt.Errorf("the authorization server refused the login (%s)", reason(query.Get("error"), description))
+	case query.Get("code") == "":
+		return errors.New("the redirect has no code parameter")
 	}
-	server, err := newServer(l.env.WithDefaults())
+	server, err := newServer(l.env)
 	if err != nil {
 		return err
 	}
 	defer server.client.CloseIdleConnections()
-	params := url.Values{"code": {result.code}, "code_verifier": {l.verifier}, "redirect_uri": {l.redirect.String()}}
+	params := url.Values{"code": {query.Get("code")}, "code_verifier": {l.verifier}, "redirect_uri": {l.redirect.String()}}
 	token, err := server.requestAsClient(ctx, "authorization_code", params)
 	if err != nil {
 		return server.classify(err, "check the client ID and secret, and log in again")
@@ -159,39 +164,25 @@ func Logout(state connectors.State) error {
 	return state.Set(rotatedKey, nil)
 }
 
-// callback is the outcome of the redirect.
-type callback struct {
-	code string
-	err  error
-}
-
 var errWrongState = errors.New("the URL does not belong to this login (wrong state parameter); log in again and use the new link")
 
-func parseCallback(query url.Values, state string) callback {
-	switch {
-	case subtle.ConstantTimeCompare([]byte(query.Get("state")), []byte(state)) != 1:
-		return callback{err: errWrongState}
-	case query.Has("error"):
-		description := safeDescription(query.Get("error_description"))
-		return callback{err: fmt.Errorf("the authorization server refused the login (%s)", reason(query.Get("error"), description))}
-	case query.Get("code") == "":
-		return callback{err: errors.New("the redirect has no code parameter")}
-	}
-	return callback{code: query.Get("code")}
+func hasState(query url.Values, state string) bool {
+	return subtle.ConstantTimeCompare([]byte(query.Get("state")), []byte(state)) == 1
 }
 
-func readPasted(in io.Reader, state string) callback {
+// readPasted returns the query of a pasted URL, or nil if it has none.
+func readPasted(in io.Reader) url.Values {
 	line, _ := bufio.NewReader(in).ReadString('\n') // a failed read leaves no valid URL
 	u, err := url.Parse(strings.TrimSpace(line))
 	if err != nil || u.RawQuery == "" {
-		return callback{err: errors.New("want the complete URL from the browser's address bar, including the part after the question mark")}
+		return nil
 	}
-	return parseCallback(u.Query(), state)
+	return u.Query()
 }
 
-// listen serves the redirect URL and sends the first callback with the right state
+// listen serves the redirect URL and sends the first query with the right state
 // to results. It replaces port 0 in redirect with the port that it got.
-func listen(ctx context.Context, redirect *url.URL, state string, results chan<- callback) (stop func(), err error) {
+func listen(ctx context.Context, redirect *url.URL, state string, results chan<- url.Values) (stop func(), err error) {
 	host := redirect.Hostname()
 	if addr, _ := netip.ParseAddr(host); redirect.Scheme != "http" || host != "localhost" && !addr.IsLoopback() {
 		return nil, errors.New("the redirect URL is not an http URL on this machine; use --paste")
@@ -209,12 +200,12 @@ func listen(ctx context.Context, redirect *url.URL, state string, results chan<-
 	return func() { _ = server.Close() }, nil
 }
 
-func callbackHandler(state string, results chan<- callback) http.HandlerFunc {
+func callbackHandler(state string, results chan<- url.Values) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		result := parseCallback(r.URL.Query(), state)
-		if errors.Is(result.err, errWrongState) {
+		query := r.URL.Query()
+		if !hasState(query, state) {
 			// Any web page can send this request, so it must not end the login.
-			http.Error(w, result.err.Error(), http.StatusBadRequest)
+			http.Error(w, errWrongState.Error(), http.StatusBadRequest)
 			return
 		}
 		const page = "Entente received the response. Close this tab and return to the terminal.\n"
@@ -222,7 +213,7 @@ func callbackHandler(state string, results chan<- callback) http.HandlerFunc {
 		_, _ = io.WriteString(w, page)
 		_ = http.NewResponseController(w).Flush() // before the result closes the server
 		select {
-		case results <- result:
+		case results <- query:
 		default:
 		}
 	}

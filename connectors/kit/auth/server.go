@@ -29,12 +29,13 @@ type server struct {
 }
 
 func newServer(env connectors.Env) (*server, error) {
+	env = env.WithDefaults()
 	u, err := endpointURL(env, "auth.token_url", env.Auth.OAuth.TokenURL)
 	if err != nil {
 		return nil, err
 	}
 	if env.Auth.ClientID == "" {
-		return nil, connectors.BadSetting(env.Name, "auth.client_id", "OAuth 2.0 requires a client id")
+		return nil, env.BadSetting("auth.client_id", "OAuth 2.0 requires a client id")
 	}
 	client := &http.Client{
 		Transport: env.Transport, Timeout: env.Timeout,
@@ -44,7 +45,7 @@ func newServer(env connectors.Env) (*server, error) {
 	if client.Transport == nil {
 		client.Transport = transport.New(u.Hostname(), env.Network)
 	}
-	return &server{env: env.WithDefaults(), tokenURL: u.String(), client: client, style: oauth2.AuthStyleInHeader}, nil
+	return &server{env: env, tokenURL: u.String(), client: client, style: oauth2.AuthStyleInHeader}, nil
 }
 
 func endpointURL(env connectors.Env, key, text string) (*url.URL, error) {
@@ -53,7 +54,7 @@ func endpointURL(env connectors.Env, key, text string) (*url.URL, error) {
 	}
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || u.User != nil {
-		return nil, connectors.BadSetting(env.Name, key, "want an http(s) URL without a user, or a path that starts with /")
+		return nil, env.BadSetting(key, "want an http(s) URL without a user, or a path that starts with /")
 	}
 	return u, nil
 }

@@ -76,7 +76,7 @@ func NewTokenSource(env connectors.Env, app AppTokenFunc) (*TokenSource, error) 
 		s.refresher = &refresher{server: s.server}
 		s.fetch = s.refresher.fetch
 	default:
-		return nil, connectors.BadSetting(env.Name, "auth.method", "unknown authentication method %q", env.Auth.Method)
+		return nil, env.BadSetting("auth.method", "unknown authentication method %q", env.Auth.Method)
 	}
 	return s, nil
 }
