@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/sale"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Kinds of products. Only Goods can be sold from a copy: the files of a download, the parts of a bundle and
@@ -76,11 +77,7 @@ func List(texts []string) value.Value {
 	if len(texts) == 0 {
 		return value.Null()
 	}
-	elements := make([]value.Value, len(texts))
-	for i, text := range texts {
-		elements[i] = value.Text(text)
-	}
-	return value.List(elements...)
+	return value.List(lists.Map(texts, value.Text)...)
 }
 
 // Texts reverses List.
@@ -120,11 +117,7 @@ type Option struct {
 // Format returns each option as one text: "Size: S | M | L". A separator inside a name or value is replaced.
 func Format(options []Option) (texts []string) {
 	for _, o := range options {
-		values := make([]string, len(o.Values))
-		for i, v := range o.Values {
-			values[i] = plainValue(v)
-		}
-		texts = append(texts, plainName(o.Name)+": "+strings.Join(values, " | "))
+		texts = append(texts, plainName(o.Name)+": "+strings.Join(lists.Map(o.Values, plainValue), " | "))
 	}
 	return texts
 }

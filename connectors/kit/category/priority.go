@@ -57,11 +57,7 @@ func Priorities(f *connectors.FieldSchema, order Order) map[connectors.Category]
 		slices.SortStableFunc(values, func(a, b string) int { return cmp.Compare(numberOf(a), numberOf(b)) })
 		order = HighestFirst
 	}
-	names := make([]string, len(values))
-	for i, v := range values {
-		names[i] = name(v)
-	}
-	named := namedLevels(names)
+	named := namedLevels(lists.Map(values, name))
 	if known := lists.Without(named, func(l level) bool { return l == unnamed }); len(known) > 1 && known[0] != known[len(known)-1] {
 		order = known[0] < known[len(known)-1]
 	}

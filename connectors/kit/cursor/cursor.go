@@ -47,3 +47,19 @@ func Decode[T any](system string, version byte, c connectors.Cursor) (T, error) 
 func Expired(system, reason string) error {
 	return &connectors.Error{Class: connectors.ClassCursorExpired, System: system, Op: "list", Message: reason}
 }
+
+// Advance returns one page of a listing. It decodes the cursor of q, and calls list to fill in the page and move the
+// position past it. That position becomes the next cursor, unless list has set Page.Next.
+func Advance[T any](system string, version byte, q connectors.Query, list func(*T, *connectors.Page) error) (page connectors.Page, err error) {
+	position, err := Decode[T](system, version, q.Cursor)
+	if err != nil {
+		return page, err
+	}
+	if err := list(&position, &page); err != nil {
+		return connectors.Page{}, err
+	}
+	if page.Next == nil {
+		page.Next = Encode(version, &position)
+	}
+	return page, nil
+}

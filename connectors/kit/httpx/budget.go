@@ -27,10 +27,8 @@ const (
 type budget struct {
 	limiter *rate.Limiter
 	quotas  quotas
+	cfg     Config
 	now     func() time.Time
-	sleep   func(context.Context, time.Duration) error
-	random  func() float64
-	maxWait time.Duration
 
 	mu          sync.Mutex
 	queue       []*waiter
@@ -46,7 +44,7 @@ func newBudget(cfg Config) *budget {
 	perSecond := cfg.Env.RatePerSecond
 	return &budget{
 		limiter: rate.NewLimiter(rate.Limit(perSecond), max(1, int(math.Ceil(perSecond)))),
-		now:     cfg.Env.Now, sleep: cfg.Sleep, random: cfg.Random, maxWait: cfg.MaxWait,
+		cfg:     cfg, now: cfg.Env.Now,
 	}
 }
 
@@ -58,7 +56,7 @@ type delay struct {
 
 const reasonRate = "waiting for the rate limit"
 
-// wait blocks until r may be sent. If that would take longer than maxWait, it
+// wait blocks until r may be sent. If that would take longer than Config.MaxWait, it
 // returns the remaining delay instead.
 func (b *budget) wait(ctx context.Context, r Request) (waited time.Duration, remaining delay, err error) {
 	w := &waiter{connectors.PriorityOf(ctx)}
@@ -79,12 +77,12 @@ func (b *budget) wait(ctx context.Context, r Request) (waited time.Duration, rem
 		if d.duration <= 0 {
 			return waited, delay{}, nil
 		}
-		if waited+d.duration > b.maxWait {
+		if waited+d.duration > b.cfg.MaxWait {
 			b.release(slot)
 			return waited, d, nil
 		}
 		waited += d.duration
-		if err := b.sleep(ctx, d.duration); err != nil {
+		if err := b.cfg.Sleep(ctx, d.duration); err != nil {
 			b.release(slot)
 			return waited, delay{}, err
 		}
@@ -168,7 +166,7 @@ func (b *budget) throttle(r Request, retryAfter time.Duration, reason string) ti
 	b.throttledAt = now
 	if retryAfter <= 0 {
 		bound := min(maxThrottlePause, minThrottlePause<<min(b.throttles, 6))
-		retryAfter = bound/2 + time.Duration(b.random()*float64(bound/2))
+		retryAfter = bound/2 + time.Duration(b.cfg.Random()*float64(bound/2))
 		b.throttles++
 	}
 	b.mu.Unlock()

@@ -7,6 +7,7 @@
 package httpx
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -112,7 +113,7 @@ func New(cfg Config) (*Client, error) {
 	base, err := url.Parse(env.URL)
 	if err != nil || base.Scheme != "http" && base.Scheme != "https" || base.Hostname() == "" ||
 		base.User != nil || base.RawQuery != "" || base.Fragment != "" {
-		return nil, connectors.BadSetting(env.Name, "url", "the address must be http(s)://host[:port][/path], without user, query or fragment")
+		return nil, env.BadSetting("url", "the address must be http(s)://host[:port][/path], without user, query or fragment")
 	}
 	base.Path, base.RawPath = strings.TrimRight(base.Path, "/"), ""
 	tokens, err := auth.NewTokenSource(env, cfg.AppToken)
@@ -132,18 +133,9 @@ func New(cfg Config) (*Client, error) {
 
 func setDefaults(cfg *Config) {
 	cfg.Env = cfg.Env.WithDefaults()
-	if cfg.Env.RatePerSecond <= 0 {
-		cfg.Env.RatePerSecond = cfg.RatePerSecond
-	}
-	if cfg.Env.RatePerSecond <= 0 {
-		cfg.Env.RatePerSecond = DefaultRate
-	}
-	if cfg.MaxBodyBytes <= 0 {
-		cfg.MaxBodyBytes = DefaultMaxBodyBytes
-	}
-	if cfg.MaxWait <= 0 {
-		cfg.MaxWait = defaultMaxWait
-	}
+	cfg.Env.RatePerSecond = cmp.Or(max(0, cfg.Env.RatePerSecond), max(0, cfg.RatePerSecond), DefaultRate)
+	cfg.MaxBodyBytes = cmp.Or(cfg.MaxBodyBytes, DefaultMaxBodyBytes)
+	cfg.MaxWait = cmp.Or(cfg.MaxWait, defaultMaxWait)
 	if cfg.Sleep == nil {
 		cfg.Sleep = sleep
 	}
@@ -359,6 +351,14 @@ func isTransient(class connectors.Class) bool {
 // backoff returns an exponential delay with full jitter.
 func backoff(attempt int, random float64) time.Duration {
 	return time.Duration(random * float64(min(maxBackoff, minBackoff<<attempt)))
+}
+
+// Pause waits for d. If ctx ends first, the error is of ClassUnavailable. op is as in [Request].
+func (c *Client) Pause(ctx context.Context, op string, d time.Duration) error {
+	if err := sleep(ctx, d); err != nil {
+		return c.Unavailable(op, "", err)
+	}
+	return nil
 }
 
 func sleep(ctx context.Context, d time.Duration) error {

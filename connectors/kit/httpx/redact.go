@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/transport"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const (
@@ -60,9 +61,7 @@ func flatten(v any) string {
 	case string:
 		return v
 	case []any:
-		for _, e := range v {
-			parts = append(parts, flatten(e))
-		}
+		parts = lists.Map(v, flatten)
 	case map[string]any:
 		for name, e := range v {
 			if text := flatten(e); text != "" {

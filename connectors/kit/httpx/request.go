@@ -13,6 +13,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const userAgent = "entente"
@@ -107,11 +109,7 @@ func (r Request) WithQuery(query url.Values) Request {
 
 // Path escapes each segment and joins them with slashes.
 func Path(segments ...string) string {
-	escaped := make([]string, len(segments))
-	for i, s := range segments {
-		escaped[i] = url.PathEscape(s)
-	}
-	return strings.Join(escaped, "/")
+	return strings.Join(lists.Map(segments, url.PathEscape), "/")
 }
 
 func (r Request) method() string { return cmp.Or(r.Method, http.MethodGet) }

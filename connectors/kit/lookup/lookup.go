@@ -125,9 +125,7 @@ func Describe(f *connectors.FieldSchema, noun string, items []Item) {
 			active = append(active, it.Name)
 		}
 	}
-	slices.Sort(active)
-	slices.Sort(retired)
-	f.Values, f.Lookup = slices.Compact(active), &connectors.Lookup{Noun: noun, Retired: slices.Compact(retired)}
+	f.Values, f.Lookup = lists.SortedSet(active), &connectors.Lookup{Noun: noun, Retired: lists.SortedSet(retired)}
 }
 
 // Remember stores the name of an item from another response.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // maxLive limits the names that one comment causes to be looked up, and so the people whom a partner can notify.
@@ -82,8 +83,8 @@ func candidates(ctx context.Context, markdown string, search Search) (map[string
 			return nil, err
 		}
 		for _, p := range people {
-			if strings.HasPrefix(p.Name, m[1]) && strings.Contains(markdown, "@"+p.Name) && !slices.Contains(byName[p.Name], p) {
-				byName[p.Name] = append(byName[p.Name], p)
+			if strings.HasPrefix(p.Name, m[1]) && strings.Contains(markdown, "@"+p.Name) {
+				byName[p.Name] = lists.Add(byName[p.Name], p)
 			}
 		}
 	}

@@ -41,14 +41,12 @@ func Describe(prototype any) []Option {
 		return nil
 	}
 	var all []Option
-	t := reflect.TypeOf(prototype)
-	for i := range t.NumField() {
-		f := t.Field(i)
+	for f := range reflect.TypeOf(prototype).Fields() {
 		name, flag, _ := strings.Cut(f.Tag.Get("yaml"), ",")
 		if name == "" {
 			continue
 		}
-		o := Option{Name: name, Type: typeName(f.Type), Required: flag == "required", Doc: f.Tag.Get("doc"), index: i}
+		o := Option{Name: name, Type: typeName(f.Type), Required: flag == "required", Doc: f.Tag.Get("doc"), index: f.Index[0]}
 		o.FileOnly, o.Target = f.Tag.Get("setup") == "file", f.Tag.Get("setup") == "target"
 		if enum := f.Tag.Get("enum"); enum != "" {
 			o.Values = strings.Split(enum, ",")

@@ -84,11 +84,9 @@ func scrubValue(s *scrub.Scrubber, name string, v value.Value) Value {
 	out := Value{Kind: v.Kind().String()}
 	switch v.Kind() {
 	case value.KindBool:
-		out.Text = strconv.FormatBool(v.AsBool())
-	case value.KindInt:
-		out.Text = s.Field(name, strconv.FormatInt(v.AsInt(), 10))
-	case value.KindDecimal:
-		out.Text = s.Field(name, v.AsDecimal())
+		out.Text = v.String()
+	case value.KindInt, value.KindDecimal:
+		out.Text = s.Field(name, v.String())
 	case value.KindText:
 		out.Text = s.Field(name, v.AsText())
 	case value.KindTime, value.KindDate:

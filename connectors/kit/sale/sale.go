@@ -6,7 +6,9 @@
 package sale
 
 import (
+	"errors"
 	"math/big"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/schema"
@@ -220,4 +222,13 @@ func Min(a, b *big.Rat) *big.Rat {
 		a = b
 	}
 	return new(big.Rat).Set(a)
+}
+
+// CheckAmount is the schema.Codec.Encode of a money field that the connector adds to a request itself. It only
+// rejects a value that is neither null nor an amount of at least zero.
+func CheckAmount(v value.Value) (any, error) {
+	if amount, _, ok := connectors.SplitMoney(v); !v.IsNull() && (!ok || strings.HasPrefix(amount, "-")) {
+		return nil, errors.New("want an amount that is not negative, with its currency")
+	}
+	return "", nil
 }

@@ -28,9 +28,7 @@ func Untyped(yes, no string) Codec {
 				return "", nil
 			case value.KindText:
 				return v.AsText(), nil
-			case value.KindDecimal:
-				return v.AsDecimal(), nil
-			case value.KindInt, value.KindDate:
+			case value.KindInt, value.KindDecimal, value.KindDate:
 				return v.String(), nil
 			case value.KindBool:
 				if v.AsBool() {
