@@ -83,7 +83,7 @@ func (p *products) ensureCollection(ctx context.Context, path string) (string, e
 		return "", err
 	}
 	_, name := splitPath(path)
-	metafield := node{"namespace": metafieldNamespace, "key": pathKey, "type": "single_line_text_field", "value": path}
+	metafield := metafieldInput(pathKey, "single_line_text_field", path)
 	if i := slices.IndexFunc(all, func(c any) bool { return strings.EqualFold(pathOf(c), path) }); i >= 0 {
 		if at(all[i], "ruleSet") != nil {
 			return "", p.invalid(fieldCategories, "the collection "+idOf(all[i])+" selects its products by conditions; make the product meet them, or rename the collection")
@@ -108,18 +108,12 @@ func (p *products) ensureCollection(ctx context.Context, path string) (string, e
 	return id, p.publish(ctx, id)
 }
 
-func (c *connection) loadCollections(ctx context.Context) (all []any, err error) {
+func (c *connection) loadCollections(ctx context.Context) ([]any, error) {
 	req := request{op: "list collections", query: `query Collections($after: String) {
 		collections(first: 250, after: $after) { nodes { ` + collectionFields + ` } ` + pageInfo + ` } }`}
-	for {
-		resp, err := c.call(ctx, req)
-		if err != nil {
-			return nil, err
-		}
-		collections, next, err := c.page(req, resp.data["collections"])
-		if all = append(all, collections...); err != nil || next == "" {
-			return all, err
-		}
-		req.vars = node{"after": next}
+	resp, err := c.call(ctx, req)
+	if err != nil {
+		return nil, err
 	}
+	return c.allNodes(ctx, req, resp.data, "collections")
 }

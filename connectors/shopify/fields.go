@@ -170,12 +170,11 @@ func addressField(name, path, writePath string) schema.Field {
 	return f
 }
 
-// checkDecimals rejects a MoneyInput with more decimal places than its currency has. Shopify would
+// checkDecimals rejects an amount with more decimal places than its currency has. Shopify would
 // round it, and the rounded amount would be sent back as an edit.
-func (o *object) checkDecimals(field string, money any) error {
-	currency := text(money, "currencyCode")
+func (o *object) checkDecimals(field, amount, currency string) error {
 	limit := sale.Decimals(currency)
-	if digits, _ := amountOf(money).FloatPrec(); digits > limit {
+	if digits, _ := sale.Parse(amount).FloatPrec(); digits > limit {
 		return o.invalid(field, fmt.Sprintf("an amount in %s can have at most %d decimal places in Shopify; round it in the system that it comes from", currency, limit))
 	}
 	return nil

@@ -3,6 +3,7 @@ package shopify
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -201,6 +202,29 @@ func (c *connection) page(r request, connection any) (nodes []any, next string, 
 	}
 	return nodes, next, nil
 }
+
+// allNodes returns the nodes of all pages of a GraphQL connection, which is at path in the response to r. owner
+// has its first page. r takes the variable after, and the id of owner if that has one.
+func (c *connection) allNodes(ctx context.Context, r request, owner node, path ...string) (all []any, err error) {
+	for connection := owner[path[len(path)-1]]; ; {
+		nodes, next, err := c.page(r, connection)
+		if err != nil {
+			return nil, err
+		}
+		if all = append(all, nodes...); next == "" {
+			return all, nil
+		}
+		r.vars = node{"id": owner["id"], "after": next}
+		dropNulls(r.vars)
+		resp, err := c.call(ctx, r)
+		if err != nil {
+			return nil, err
+		}
+		connection = at(resp.data, path...)
+	}
+}
+
+func dropNulls(input node) { maps.DeleteFunc(input, func(_ string, v any) bool { return v == nil }) }
 
 // optional returns nil for "", which sets a variable to null.
 func optional(s string) any {

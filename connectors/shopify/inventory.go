@@ -64,27 +64,21 @@ func (c *connection) locationNames(ctx context.Context, has func(map[string]stri
 func (c *connection) loadLocations(ctx context.Context) (map[string]string, error) {
 	req := request{op: "list locations", query: `query Locations($after: String) {
 		location { id } locations(first: 250, after: $after, includeLegacy: true) { nodes { id name } ` + pageInfo + ` } }`}
+	resp, err := c.call(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	locations, err := c.allNodes(ctx, req, resp.data, "locations")
+	if err != nil {
+		return nil, err
+	}
 	names, hasDefault := map[string]string{}, false
-	for {
-		resp, err := c.call(ctx, req)
-		if err != nil {
-			return nil, err
+	for _, l := range locations {
+		name, chosen := text(l, "name"), c.options.DefaultLocation
+		if name == chosen || chosen == "" && idOf(l) == idOf(resp.data, "location") {
+			name, hasDefault = defaultLocation, true
 		}
-		locations, next, err := c.page(req, resp.data["locations"])
-		if err != nil {
-			return nil, err
-		}
-		for _, l := range locations {
-			name, chosen := text(l, "name"), c.options.DefaultLocation
-			if name == chosen || chosen == "" && idOf(l) == idOf(resp.data, "location") {
-				name, hasDefault = defaultLocation, true
-			}
-			names[idOf(l)] = name
-		}
-		if next == "" {
-			break
-		}
-		req.vars = node{"after": next}
+		names[idOf(l)] = name
 	}
 	if !hasDefault {
 		return nil, c.Fail(req.http(), connectors.ClassInvalid, "options.default_location", "set it to the name of an active location")
@@ -192,12 +186,12 @@ func (v *inventory) Scan(ctx context.Context, q connectors.Query) (connectors.Pa
 // do not reliably change with a sale, so it lists the changed levels of each location. It then
 // lists the changed items, because a new SKU or the start of tracking does not change a level.
 func (v *inventory) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	return v.listPage(ctx, q, levelPageSize, v.fetch)
+	return v.Scan(ctx, q)
 }
 
-func (v *inventory) fetch(ctx context.Context, p *position, limit int) (page connectors.Page, resp response, err error) {
+func (v *inventory) fetch(ctx context.Context, p *position, limit int, page *connectors.Page) (resp response, err error) {
 	if p.Items {
-		return v.fetchItems(ctx, p, limit)
+		return v.fetchItems(ctx, p, limit, page)
 	}
 	req := request{
 		"list inventory", `query Levels($location: String, $first: Int!, $after: String, $query: String) {
@@ -206,16 +200,16 @@ func (v *inventory) fetch(ctx context.Context, p *position, limit int) (page con
 		node{"location": optional(p.Location), "first": limit, "after": optional(p.After), "query": p.filter()},
 	}
 	if resp, err = v.call(ctx, req); err != nil {
-		return page, resp, err
+		return resp, err
 	}
 	locations, nextLocation, err := v.page(req, resp.data["locations"])
 	if err != nil {
-		return page, resp, err
+		return resp, err
 	}
 	var levels []any
 	if p.After = ""; len(locations) > 0 {
 		if levels, p.After, err = v.page(req, at(locations[0], "inventoryLevels")); err != nil {
-			return page, resp, err
+			return resp, err
 		}
 	}
 	for _, level := range levels {
@@ -227,10 +221,10 @@ func (v *inventory) fetch(ctx context.Context, p *position, limit int) (page con
 		p.Location, p.Items = nextLocation, nextLocation == "" && !p.Since.IsZero()
 	}
 	page.More = p.After != "" || p.Location != "" || p.Items
-	return page, resp, nil
+	return resp, nil
 }
 
-func (v *inventory) fetchItems(ctx context.Context, p *position, limit int) (page connectors.Page, resp response, err error) {
+func (v *inventory) fetchItems(ctx context.Context, p *position, limit int, page *connectors.Page) (resp response, err error) {
 	req := request{
 		"list inventory items", `query Items($first: Int!, $after: String, $query: String) {
 		inventoryItems(first: $first, after: $after, query: $query) {
@@ -238,11 +232,11 @@ func (v *inventory) fetchItems(ctx context.Context, p *position, limit int) (pag
 		node{"first": limit, "after": optional(p.After), "query": p.filter()},
 	}
 	if resp, err = v.call(ctx, req); err != nil {
-		return page, resp, err
+		return resp, err
 	}
 	items, next, err := v.page(req, resp.data["inventoryItems"])
 	if err != nil {
-		return page, resp, err
+		return resp, err
 	}
 	var keys []connectors.Key
 	for _, item := range items {
@@ -260,7 +254,7 @@ func (v *inventory) fetchItems(ctx context.Context, p *position, limit int) (pag
 		}
 	}
 	p.After, page.More = next, next != ""
-	return page, resp, nil
+	return resp, nil
 }
 
 // Read implements connectors.Source. It makes one call for each location in a batch.

@@ -69,7 +69,7 @@ func (v *inventory) create(ctx context.Context, w connectors.Write, input node) 
 		return "", connectors.NotWritten(err)
 	}
 	key := w.Correlation + "-" + item // a record may be created again after its variant was deleted
-	metafield := metafieldInput(levelMetafield(location), w.Correlation)
+	metafield := metafieldInput(levelMetafield(location), "id", w.Correlation)
 	metafield["ownerId"] = input[fieldVariant]
 	_, err = v.execute(ctx, opCreateLevel, `mutation Stock(
 		$metafield: MetafieldsSetInput!, $item: ID!, $location: ID!, $quantity: Int!, $activateKey: String!, $setKey: String!

@@ -86,8 +86,7 @@ func exactPrice(line any, stored value.Value) value.Value {
 		if !ok || text(p, "key") != priceProperty || at(line, "variant") != nil {
 			continue
 		}
-		limit := sale.Decimals(currency)
-		if amountOf(node{"amount": text(p, "value")}).FloatString(limit) == amountOf(price).FloatString(limit) {
+		if sale.Format(sale.Number(exact), currency) == sale.Format(amountOf(price), currency) {
 			return exact
 		}
 	}
@@ -178,9 +177,6 @@ func quantityOf(v value.Value) int64 {
 	if v.Kind() == value.KindDecimal {
 		v, _ = schema.CodecOf(connectors.FieldNumber).Decode(v.AsDecimal()) // a decimal is a valid number
 	}
-	if v.Kind() != value.KindInt {
-		return 0
-	}
 	return v.AsInt()
 }
 
@@ -196,33 +192,21 @@ func partError(err error) error {
 func (o *orders) loadLines(ctx context.Context, order node) error {
 	req := request{op: "read line items", query: `query Lines($id: ID!, $after: String) {
 		order(id: $id) { lineItems(first: 250, after: $after) { ` + lineFields + ` } } }`}
-	connection, ok := order["lineItems"]
-	if !ok {
+	if _, ok := order["lineItems"]; !ok {
 		return nil
 	}
-	var all []any
-	for {
-		lines, next, err := o.page(req, connection)
-		if err != nil {
-			return err
-		}
-		for _, line := range lines {
-			n, _ := line.(node)
-			if err := o.identifyLine(ctx, n); err != nil {
-				return err
-			}
-		}
-		if all = append(all, lines...); next == "" {
-			order["lineItems"] = node{"nodes": all}
-			return nil
-		}
-		req.vars = node{"id": order["id"], "after": next}
-		resp, err := o.call(ctx, req)
-		if err != nil {
-			return err
-		}
-		connection = at(resp.data, "order", "lineItems")
+	lines, err := o.allNodes(ctx, req, order, "order", "lineItems")
+	if err != nil {
+		return err
 	}
+	for _, line := range lines {
+		n, _ := line.(node)
+		if err := o.identifyLine(ctx, n); err != nil {
+			return err
+		}
+	}
+	order["lineItems"] = node{"nodes": lines}
+	return nil
 }
 
 // refundedUnits returns the refunded quantity that wanted has for each of the old lines. ok is false if

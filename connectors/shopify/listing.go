@@ -33,25 +33,22 @@ func (p *position) filter() any {
 }
 
 // fetchFunc lists one page of up to limit records and advances p. It sets Items and More of the page.
-type fetchFunc func(ctx context.Context, p *position, limit int) (connectors.Page, response, error)
+type fetchFunc func(ctx context.Context, p *position, limit int, page *connectors.Page) (response, error)
 
 // listPage implements Scan and Changes, which differ only in whether the caller starts another pass.
 func (c *connection) listPage(ctx context.Context, q connectors.Query, maxLimit int, fetch fetchFunc) (connectors.Page, error) {
-	p, err := cursor.Decode[position](c.env.Name, cursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	page, resp, err := fetch(ctx, &p, q.PageSize(maxLimit))
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	p.Observe(resp.started.Add(-c.options.SearchLag).Truncate(time.Second))
-	if !page.More {
-		p.EndSearchPass()
-		p = position{Watermark: p.Watermark}
-	}
-	page.Next = cursor.Encode(cursorVersion, p)
-	return page, nil
+	return cursor.Advance(c.env.Name, cursorVersion, q, func(p *position, page *connectors.Page) error {
+		resp, err := fetch(ctx, p, q.PageSize(maxLimit), page)
+		if err != nil {
+			return err
+		}
+		p.Observe(resp.started.Add(-c.options.SearchLag).Truncate(time.Second))
+		if !page.More {
+			p.EndSearchPass()
+			*p = position{Watermark: p.Watermark}
+		}
+		return nil
+	})
 }
 
 // itemOf returns the item of a listed record. Only the choice of records comes from the search

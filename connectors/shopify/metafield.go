@@ -2,6 +2,7 @@ package shopify
 
 import (
 	"context"
+	"encoding/json"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
@@ -17,8 +18,13 @@ const (
 	metafieldKey       = "correlation"
 )
 
-func metafieldInput(key, correlation string) node {
-	return node{"namespace": metafieldNamespace, "key": key, "type": "id", "value": correlation}
+func metafieldInput(key, typeName, value string) node {
+	return node{"namespace": metafieldNamespace, "key": key, "type": typeName, "value": value}
+}
+
+func jsonMetafield(key string, v any) node {
+	encoded, _ := json.Marshal(v) // texts, flags, integers and times
+	return metafieldInput(key, "json", string(encoded))
 }
 
 // findBy returns the selected fields of the record that has a correlation key in a metafield, or nil.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
@@ -236,7 +235,7 @@ func (o *object) settleOptions(ctx context.Context, product node) error {
 			input := cloneInput(record, idOf(record), product)
 			if wanted[key] = record; holder == nil {
 				input["optionValues"] = valueInputs(product, values)
-				maps.DeleteFunc(input, func(_ string, v any) bool { return v == nil })
+				dropNulls(input)
 				created = append(created, input)
 			} else if fmt.Sprint(input) != fmt.Sprint(cloneInput(holder, variantStateOf(holder, product).CloneOf, product)) {
 				input["id"], updated = text(holder, "id"), append(updated, input)

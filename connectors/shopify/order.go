@@ -3,7 +3,6 @@ package shopify
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"math/big"
@@ -80,12 +79,7 @@ func computedField(s connectors.FieldSchema) schema.Field {
 		return v, nil
 	}
 	if s.Kind == connectors.FieldMoney {
-		f.Codec.Encode = func(v value.Value) (any, error) {
-			if _, _, ok := connectors.SplitMoney(v); !v.IsNull() && (!ok || sale.Number(v).Sign() < 0) {
-				return nil, errors.New("want an amount that is not negative, with its currency")
-			}
-			return "", nil
-		}
+		f.Codec.Encode = sale.CheckAmount
 	}
 	return f
 }

@@ -3,7 +3,6 @@ package shopify
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"math/big"
 	"slices"
 	"strings"
@@ -106,7 +105,7 @@ func (o *orders) setCharges(input node, from *origin, fields map[string]value.Va
 	if name := sale.OtherCurrency(fields, currency); name != "" {
 		return nil, o.invalid(name, "the amount has another currency than the line items")
 	}
-	if err := o.checkDecimals(fieldTotal, node{"amount": cmp.Or(from.Total, "0"), "currencyCode": currency}); err != nil {
+	if err := o.checkDecimals(fieldTotal, from.Total, currency); err != nil {
 		return nil, err
 	}
 	from.Currency, input["currency"], input["taxesIncluded"] = currency, currency, from.IncludesTax()
@@ -154,8 +153,7 @@ func setPayment(input node, from *origin, total *big.Rat, refundFollows bool) {
 }
 
 func (from *origin) metafield() node {
-	encoded, _ := json.Marshal(from) // it has only texts, flags and integers
-	return node{"namespace": metafieldNamespace, "key": originKey, "type": "json", "value": string(encoded)}
+	return jsonMetafield(originKey, from)
 }
 
 // attributes returns the custom attributes of a copy, which show its origin to the staff. It keeps the other

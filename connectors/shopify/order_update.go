@@ -209,6 +209,8 @@ func (c *orderChange) pay(context.Context) error {
 	return nil
 }
 
+// fulfill adds a mutation for each open fulfillment order, because they may be at different locations.
+// https://shopify.dev/docs/api/admin-graphql/2026-07/mutations/fulfillmentCreate
 func (c *orderChange) fulfill(ctx context.Context) error {
 	v, ok := c.wanted[fieldFulfillment]
 	if !ok {
@@ -217,13 +219,35 @@ func (c *orderChange) fulfill(ctx context.Context) error {
 	if v.AsText() != "fulfilled" {
 		return c.invalid(fieldFulfillment, "an existing order can only be fulfilled completely; make other changes in Shopify")
 	}
-	mutations, err := c.fulfillments(ctx, c.id)
+	const op = "fulfill order"
+	resp, err := c.call(ctx, request{op, `query FulfillmentOrders($id: ID!) {
+		order(id: $id) { fulfillmentOrders(first: 250) { nodes { id status } } } }`, node{"id": c.id}})
+	if err != nil {
+		return connectors.NotWritten(err)
+	}
+	var mutations []mutation
+	for _, part := range list(resp.data, "order", "fulfillmentOrders", "nodes") {
+		switch text(part, "status") {
+		case "CLOSED", "CANCELLED":
+		case "OPEN", "IN_PROGRESS":
+			mutations = append(mutations, mutation{field: fieldFulfillment, request: request{
+				op, `mutation Fulfill($id: ID!) {
+				fulfillmentCreate(fulfillment: {lineItemsByFulfillmentOrder: [{fulfillmentOrderId: $id}], notifyCustomer: false}) { ` + userErrors + ` } }`,
+				node{"id": text(part, "id")},
+			}})
+		default:
+			return c.invalid(fieldFulfillment, "a part of the order is on hold, scheduled or incomplete; release it in Shopify")
+		}
+	}
+	if mutations == nil {
+		return c.invalid(fieldFulfillment, "the order has no open fulfillment order that the app may see")
+	}
 	if c.wanted[fieldFinancial].AsText() == "refunded" { // the refund would leave nothing to fulfill
 		c.mutations = append(mutations, c.mutations...)
 	} else {
 		c.mutations = append(c.mutations, mutations...)
 	}
-	return err
+	return nil
 }
 
 // saveOrigin stores the changes that the earlier steps have made to the origin of a copy.
@@ -261,33 +285,4 @@ func (c *orderChange) cancel(context.Context) error {
 		orderCancel(orderId: $id, reason: OTHER, restock: $restock, notifyCustomer: false) {
 			job { id done } userErrors: orderCancelUserErrors { field message } } }`, node{"id": c.id, "restock": c.from == nil}}})
 	return nil
-}
-
-// fulfillments returns a mutation for each open fulfillment order, because they may be at different locations.
-// https://shopify.dev/docs/api/admin-graphql/2026-07/mutations/fulfillmentCreate
-func (o *orders) fulfillments(ctx context.Context, id string) ([]mutation, error) {
-	const op = "fulfill order"
-	resp, err := o.call(ctx, request{op, `query FulfillmentOrders($id: ID!) {
-		order(id: $id) { fulfillmentOrders(first: 250) { nodes { id status } } } }`, node{"id": id}})
-	if err != nil {
-		return nil, connectors.NotWritten(err)
-	}
-	var mutations []mutation
-	for _, part := range list(resp.data, "order", "fulfillmentOrders", "nodes") {
-		switch text(part, "status") {
-		case "CLOSED", "CANCELLED":
-		case "OPEN", "IN_PROGRESS":
-			mutations = append(mutations, mutation{field: fieldFulfillment, request: request{
-				op, `mutation Fulfill($id: ID!) {
-				fulfillmentCreate(fulfillment: {lineItemsByFulfillmentOrder: [{fulfillmentOrderId: $id}], notifyCustomer: false}) { ` + userErrors + ` } }`,
-				node{"id": text(part, "id")},
-			}})
-		default:
-			return nil, o.invalid(fieldFulfillment, "a part of the order is on hold, scheduled or incomplete; release it in Shopify")
-		}
-	}
-	if mutations == nil {
-		return nil, o.invalid(fieldFulfillment, "the order has no open fulfillment order that the app may see")
-	}
-	return mutations, nil
 }

@@ -75,14 +75,9 @@ func productStateOf(product any) productState {
 	return s
 }
 
-// stateInput returns the metafield for a productState or a variantState.
-func stateInput(state any) node {
-	encoded, _ := json.Marshal(state) // texts, flags and times
-	return node{"namespace": metafieldNamespace, "key": stateKey, "type": "json", "value": string(encoded)}
-}
-
+// addState adds the metafield for a productState or a variantState to an input.
 func addState(input node, state any) {
-	input["metafields"] = append(list(input, "metafields"), stateInput(state))
+	input["metafields"] = append(list(input, "metafields"), jsonMetafield(stateKey, state))
 }
 
 // derivedField returns a field that resource.complete computes, and that a write takes from Write.Fields.
@@ -195,23 +190,12 @@ func (p *products) derive(ctx context.Context, n node) error {
 func (o *object) loadVariants(ctx context.Context, product node, selection string) error {
 	req := request{op: "read variants", query: `query Variants($id: ID!, $after: String) {
 		product(id: $id) { variants(first: 250, after: $after) { ` + selection + ` } } }`}
-	var all []any
-	for connection := product["variants"]; ; {
-		variants, next, err := o.page(req, connection)
-		if err != nil {
-			return err
-		}
-		if all = append(all, variants...); next == "" {
-			product["variants"] = node{"nodes": all, "pageInfo": node{"hasNextPage": false}}
-			return nil
-		}
-		req.vars = node{"id": product["id"], "after": next}
-		resp, err := o.call(ctx, req)
-		if err != nil {
-			return err
-		}
-		connection = at(resp.data, "product", "variants")
+	all, err := o.allNodes(ctx, req, product, "product", "variants")
+	if err != nil {
+		return err
 	}
+	product["variants"] = node{"nodes": all, "pageInfo": node{"hasNextPage": false}}
+	return nil
 }
 
 // variantsOf returns the variants of a product that are records.
@@ -398,7 +382,7 @@ func (p *products) Write(ctx context.Context, ws []connectors.Write) []connector
 			}
 			defer unlock()
 		}
-		result := p.resource.Write(ctx, []connectors.Write{w})[0]
+		result := p.write(ctx, w)
 		_, hasOptions := w.Fields[fieldOptions]
 		_, hasSKUs := w.Fields[fieldSKUs]
 		_, hasImages := w.Fields[fieldImages]

@@ -79,44 +79,40 @@ func (r *resource) Check(ctx context.Context) error {
 
 // Scan implements connectors.Source.
 func (r *resource) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	return r.listPage(ctx, q, r.pageSize, func(ctx context.Context, p *position, limit int) (connectors.Page, response, error) {
-		return r.fetch(ctx, p, limit, q.Select)
+	return r.listPage(ctx, q, r.pageSize, func(ctx context.Context, p *position, limit int, page *connectors.Page) (resp response, err error) {
+		sortKey := "ID"
+		if !p.Since.IsZero() {
+			sortKey = r.sortKey
+		}
+		req := request{
+			op: "list " + r.name + "s", vars: node{"first": limit, "after": optional(p.After), "query": p.filter()},
+			query: fmt.Sprintf(`query List($first: Int!, $after: String, $query: String) {
+			%ss(first: $first, after: $after, query: $query, sortKey: %s) { nodes { ...fields } %s } } `, r.root, sortKey, pageInfo),
+		}
+		if resp, err = r.query(ctx, req, q.Select); err != nil {
+			return resp, err
+		}
+		nodes, next, err := r.page(req, resp.data[r.root+"s"])
+		if err != nil {
+			return resp, err
+		}
+		for _, v := range nodes {
+			if n, ok := r.visible(v); ok {
+				item := itemOf(connectors.Key(idOf(n)), r.decode(ctx, n))
+				if r.unsettled != nil && r.unsettled(n) { // a listing has no side effects
+					item = connectors.Item{Key: item.Key}
+				}
+				page.Items = append(page.Items, item)
+			}
+		}
+		p.After, page.More = next, next != ""
+		return resp, nil
 	})
 }
 
 // Changes implements connectors.Source.
 func (r *resource) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
 	return r.Scan(ctx, q)
-}
-
-func (r *resource) fetch(ctx context.Context, p *position, limit int, sel connectors.Selection) (page connectors.Page, resp response, err error) {
-	sortKey := "ID"
-	if !p.Since.IsZero() {
-		sortKey = r.sortKey
-	}
-	req := request{
-		op: "list " + r.name + "s", vars: node{"first": limit, "after": optional(p.After), "query": p.filter()},
-		query: fmt.Sprintf(`query List($first: Int!, $after: String, $query: String) {
-			%ss(first: $first, after: $after, query: $query, sortKey: %s) { nodes { ...fields } %s } } `, r.root, sortKey, pageInfo),
-	}
-	if resp, err = r.query(ctx, req, sel); err != nil {
-		return page, resp, err
-	}
-	nodes, next, err := r.page(req, resp.data[r.root+"s"])
-	if err != nil {
-		return page, resp, err
-	}
-	for _, v := range nodes {
-		if n, ok := r.visible(v); ok {
-			item := itemOf(connectors.Key(idOf(n)), r.decode(ctx, n))
-			if r.unsettled != nil && r.unsettled(n) { // a listing has no side effects
-				item = connectors.Item{Key: item.Key}
-			}
-			page.Items = append(page.Items, item)
-		}
-	}
-	p.After, page.More = next, next != ""
-	return page, resp, nil
 }
 
 // visible returns v if it is a record in scope.

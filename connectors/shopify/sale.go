@@ -37,7 +37,7 @@ func (s schedule) covers(now time.Time) bool {
 // cancels the schedule.
 func pricesOf(variant any, stored schedule) (regular string, offer schedule) {
 	price, compareAt := text(variant, fieldPrice), text(variant, "compareAtPrice")
-	switch reduced := amountOf(node{"amount": cmp.Or(compareAt, "0")}).Cmp(amountOf(node{"amount": cmp.Or(price, "0")})) > 0; {
+	switch reduced := sale.Parse(compareAt).Cmp(sale.Parse(price)) > 0; {
 	case reduced && stored.Running:
 		stored.Price = price
 		return compareAt, stored
@@ -64,9 +64,9 @@ func (v *variants) encodePrices(ctx context.Context, current any, fields map[str
 		case fieldSalePrice:
 			offer.Price, err = v.amountFor(ctx, name, f)
 		case fieldSaleStarts:
-			offer.Starts = timeOf(f)
+			offer.Starts = f.AsTime()
 		case fieldSaleEnds:
-			offer.Ends = timeOf(f)
+			offer.Ends = f.AsTime()
 		default:
 			continue
 		}
@@ -78,7 +78,7 @@ func (v *variants) encodePrices(ctx context.Context, current any, fields map[str
 		return nil
 	}
 	regular = cmp.Or(regular, "0")
-	if offer.Price != "" && amountOf(node{"amount": offer.Price}).Cmp(amountOf(node{"amount": regular})) >= 0 {
+	if offer.Price != "" && sale.Parse(offer.Price).Cmp(sale.Parse(regular)) >= 0 {
 		if _, ok := fields[fieldSalePrice]; ok {
 			return v.invalid(fieldSalePrice, "a sale price must be below the regular price")
 		}
@@ -89,13 +89,6 @@ func (v *variants) encodePrices(ctx context.Context, current any, fields map[str
 		input[fieldPrice], input["compareAtPrice"] = offer.Price, regular
 	}
 	return nil
-}
-
-func timeOf(v value.Value) time.Time {
-	if v.IsNull() {
-		return time.Time{}
-	}
-	return v.AsTime()
 }
 
 // amountFor returns the amount of a price that Shopify can store as it is, or "" for null.
@@ -113,7 +106,7 @@ func (v *variants) amountFor(ctx context.Context, field string, price value.Valu
 	case sale.Number(price).Sign() < 0:
 		return "", v.invalid(field, "a price must not be negative")
 	}
-	return amount, v.checkDecimals(field, node{"amount": amount, "currencyCode": currency})
+	return amount, v.checkDecimals(field, amount, currency)
 }
 
 // isSaleDue reports whether the sale of a variant must start or end.

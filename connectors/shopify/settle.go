@@ -106,12 +106,12 @@ func (o *object) settleProduct(ctx context.Context, id any) error {
 		}
 		s.Incomplete, s.Status = false, ""
 	}
-	addState(input, s)
-	return o.updateParent(ctx, input, nil)
+	return o.updateParent(ctx, input, s, nil)
 }
 
-// updateParent updates a product on behalf of another write.
-func (o *object) updateParent(ctx context.Context, input node, media []any) error {
+// updateParent updates a product and its state on behalf of another write.
+func (o *object) updateParent(ctx context.Context, input node, s productState, media []any) error {
+	addState(input, s)
 	_, err := o.execute(ctx, "update product", `mutation SettleProduct($product: ProductUpdateInput!, $media: [CreateMediaInput!]) {
 		productUpdate(product: $product, media: $media) { `+userErrors+` } }`, node{"product": input, "media": media})
 	return err

@@ -135,9 +135,8 @@ func open(env connectors.Env) (connectors.Connection, error) {
 		return nil, err
 	}
 	c := &connection{env: env, options: options, Client: client}
-	cache.SetTTL(metadataTTL, env.Now, &c.currency, &c.locations)
-	c.parents.TTL, c.parents.Now = 24*time.Hour, env.Now
-	cache.SetTTL(metadataTTL, env.Now, &c.collections, &c.onlineStore, &c.definitions)
+	cache.SetTTL(24*time.Hour, env.Now, &c.parents)
+	cache.SetTTL(metadataTTL, env.Now, &c.currency, &c.locations, &c.collections, &c.onlineStore, &c.definitions)
 	return c, nil
 }
 

@@ -88,17 +88,8 @@ func (c *connection) awaitPoints(ctx context.Context, r request) error {
 			e.RetryAfter = d
 			return e
 		}
-		if err := c.sleep(ctx, r.op, d); err != nil {
+		if err := c.Pause(ctx, r.op, d); err != nil {
 			return err
 		}
-	}
-}
-
-func (c *connection) sleep(ctx context.Context, op string, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return c.Unavailable(op, "", ctx.Err())
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -220,13 +219,10 @@ func (o *object) checkSKUFree(ctx context.Context, id, sku string) error {
 func (v *variants) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
 	return batch.WriteEach(catalog.WithinWrite(ctx), ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
 		if w.Kind != connectors.WriteUpdate || !isID(w.Key) {
-			return v.resource.Write(ctx, []connectors.Write{w})[0]
+			return v.write(ctx, w)
 		}
 		saved, err := v.updateVariant(ctx, w)
-		if err != nil {
-			return connectors.WriteResult{Err: err}
-		}
-		return v.result(ctx, w.Key, saved)
+		return v.result(ctx, w.Key, saved, err)
 	})
 }
 
@@ -327,7 +323,7 @@ func (v *variants) saveMutation(product node, w connectors.Write, input node) mu
 		return mutation{byKey: true, request: request{"update variant", `mutation UpdateVariant($product: ID!, $variant: ProductVariantsBulkInput!) {
 			productVariantsBulkUpdate(productId: $product, variants: [$variant])` + result, vars}}
 	}
-	maps.DeleteFunc(input, func(_ string, v any) bool { return v == nil })
+	dropNulls(input)
 	// The default strategy deletes a product's only variant if it has the default title, even if it is on sale.
 	if vars["strategy"] = "PRESERVE_STANDALONE_VARIANT"; len(list(product, "variants", "nodes")) == 1 && isUnused(first(product, "variants", "nodes"), product) {
 		vars["strategy"] = "REMOVE_STANDALONE_VARIANT"
@@ -403,10 +399,8 @@ func (v *variants) encodeImage(ctx context.Context, product, input node, url str
 	}
 	s := productStateOf(product)
 	if media := addImages(product, &s, []string{url}); media != nil {
-		update := node{"id": product["id"]}
 		s.Extra = append(s.Extra, url)
-		addState(update, s)
-		err := v.updateParent(ctx, update, media)
+		err := v.updateParent(ctx, node{"id": product["id"]}, s, media)
 		if httpx.IsInvalid(err) {
 			err = v.invalid(fieldImage, "Shopify cannot load the image; its URL must be public")
 		}
@@ -423,9 +417,7 @@ func (v *variants) encodeImage(ctx context.Context, product, input node, url str
 	}
 	s = productStateOf(product) // a variant is read without the gallery, and needs the source by id
 	s.Images = catalog.SourcesOf(gallery(product))
-	update := node{"id": product["id"]}
-	addState(update, s)
-	return product, v.updateParent(ctx, update, nil)
+	return product, v.updateParent(ctx, node{"id": product["id"]}, s, nil)
 }
 
 // createWithProduct creates a variant and a product for it in one mutation.
@@ -439,7 +431,7 @@ func (v *variants) createWithProduct(ctx context.Context, w connectors.Write, in
 			return nil, v.invalid(name, "the variant has no product yet")
 		}
 	}
-	maps.DeleteFunc(input, func(_ string, v any) bool { return v == nil })
+	dropNulls(input)
 	input["optionValues"] = []any{node{"optionName": defaultOption, "name": defaultTitle}}
 	addState(input, s)
 	product := node{

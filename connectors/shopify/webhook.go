@@ -114,10 +114,7 @@ func identifyingFields(topic string) []string {
 func (o *object) findSubscriptions(ctx context.Context, op, address string) ([]any, error) {
 	resp, err := o.call(ctx, request{op, `query Subscriptions($uri: String!, $topics: [WebhookSubscriptionTopic!]) {
 		webhookSubscriptions(first: 25, uri: $uri, topics: $topics) { nodes { id topic includeFields } } }`, node{"uri": address, "topics": o.topics}})
-	if err != nil {
-		return nil, err
-	}
-	return list(resp.data, "webhookSubscriptions", "nodes"), nil
+	return list(resp.data, "webhookSubscriptions", "nodes"), err
 }
 
 func (o *object) unsubscribe(ctx context.Context, op string, subscription any) error {

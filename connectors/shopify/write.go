@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -123,7 +122,7 @@ func (o *object) awaitJob(ctx context.Context, op string, payload node) error {
 		if pause > lastPause {
 			return o.Fail(req.http(), connectors.ClassAmbiguous, "", "Shopify's background job has not finished")
 		}
-		if err := o.sleep(ctx, op, pause); err != nil {
+		if err := o.Pause(ctx, op, pause); err != nil {
 			return httpx.Ambiguous(err)
 		}
 		resp, err := o.call(ctx, req)
@@ -137,70 +136,70 @@ func (o *object) awaitJob(ctx context.Context, op string, payload node) error {
 
 // Write implements connectors.Sink.
 func (r *resource) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
-	return batch.WriteEach(ctx, ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
-		input, err := r.fields.Write(r.env.Name, w.Fields)
-		switch {
-		case err != nil:
-		case w.Kind == connectors.WriteCreate:
-			return r.writeCreate(ctx, w, input)
-		case !isID(w.Key):
-			err = r.notFound()
-		case w.Kind == connectors.WriteUpdate:
-			return r.writeUpdate(ctx, w, input)
-		case w.Kind == connectors.WriteDelete && r.remove != nil:
-			var m mutation
-			if m, err = r.remove(ctx, w.Key); err == nil {
-				_, err = r.mutate(ctx, m)
-			}
-		default:
-			err = r.invalid("", "the object does not support the operation "+w.Kind.String())
-		}
-		return batch.Result(connectors.Receipt{Key: w.Key}, err)
-	})
+	return batch.WriteEach(ctx, ws, r.write)
 }
 
-func (r *resource) writeCreate(ctx context.Context, w connectors.Write, input node) connectors.WriteResult {
-	maps.DeleteFunc(input, func(_ string, v any) bool { return v == nil })
+func (r *resource) write(ctx context.Context, w connectors.Write) connectors.WriteResult {
+	input, err := r.fields.Write(r.env.Name, w.Fields)
+	switch {
+	case err != nil:
+	case w.Kind == connectors.WriteCreate:
+		created, err := r.writeCreate(ctx, w, input)
+		return r.result(ctx, connectors.Key(idOf(created)), created, err)
+	case !isID(w.Key):
+		err = r.notFound()
+	case w.Kind == connectors.WriteUpdate:
+		payload, err := r.writeUpdate(ctx, w, input)
+		return r.result(ctx, w.Key, r.nodeIn(payload), err)
+	case w.Kind == connectors.WriteDelete && r.remove != nil:
+		var m mutation
+		if m, err = r.remove(ctx, w.Key); err == nil {
+			_, err = r.mutate(ctx, m)
+		}
+	default:
+		err = r.invalid("", "the object does not support the operation "+w.Kind.String())
+	}
+	return batch.Result(connectors.Receipt{Key: w.Key}, err)
+}
+
+func (r *resource) writeCreate(ctx context.Context, w connectors.Write, input node) (node, error) {
+	dropNulls(input)
 	if w.Correlation != "" {
 		if err := r.defineMetafield(ctx, r.typeName, metafieldKey); err != nil {
-			return connectors.WriteResult{Err: err}
+			return nil, err
 		}
-		input["metafields"] = []any{metafieldInput(metafieldKey, w.Correlation)}
+		input["metafields"] = []any{metafieldInput(metafieldKey, "id", w.Correlation)}
 	}
 	created, err := r.create(ctx, w, input)
 	if httpx.IsInvalid(err) {
 		// An earlier attempt may have taken the correlation key, the handle or the e-mail address.
 		keys, findErr := r.Find(ctx, w.Correlation)
 		if findErr != nil {
-			return connectors.WriteResult{Err: connectors.NotWritten(findErr)}
+			return nil, connectors.NotWritten(findErr)
 		}
 		if len(keys) > 0 {
-			return batch.Result(connectors.Receipt{Key: keys[0]}, nil)
+			return node{"id": globalID(r.typeName, keys[0])}, nil
 		}
 	}
 	if err != nil {
-		return connectors.WriteResult{Err: err}
+		return nil, err
 	}
 	if idOf(created) == "" {
-		return connectors.WriteResult{Err: httpx.Ambiguous(r.invalid("", "the response lacks the new record"))}
+		return nil, httpx.Ambiguous(r.invalid("", "the response lacks the new record"))
 	}
-	return r.result(ctx, connectors.Key(idOf(created)), created)
+	return created, nil
 }
 
-func (r *resource) writeUpdate(ctx context.Context, w connectors.Write, input node) connectors.WriteResult {
+func (r *resource) writeUpdate(ctx context.Context, w connectors.Write, input node) (node, error) {
 	mutations, err := r.tagMutations(w)
 	if err != nil {
-		return connectors.WriteResult{Err: err}
+		return nil, err
 	}
 	more, err := r.update(ctx, w, input)
 	if err != nil {
-		return connectors.WriteResult{Err: err}
+		return nil, err
 	}
-	payload, err := r.mutateAll(ctx, append(mutations, more...))
-	if err != nil {
-		return connectors.WriteResult{Err: err}
-	}
-	return r.result(ctx, w.Key, r.nodeIn(payload))
+	return r.mutateAll(ctx, append(mutations, more...))
 }
 
 // nodeIn returns the record in the payload of a mutation, or nil.
@@ -212,9 +211,12 @@ func (r *resource) nodeIn(payload node) node {
 	return n
 }
 
-// result returns the result of a successful write, with the record if the response has all of it.
-func (r *resource) result(ctx context.Context, key connectors.Key, n node) connectors.WriteResult {
-	result := batch.Result(connectors.Receipt{Key: key}, nil)
+// result returns the result of a write, with the record if the response has all of it.
+func (r *resource) result(ctx context.Context, key connectors.Key, n node, err error) (result connectors.WriteResult) {
+	if err != nil {
+		return connectors.WriteResult{Err: err}
+	}
+	result.Key = key
 	if _, ok := r.visible(n); ok && n["createdAt"] != nil {
 		if read := r.decode(ctx, n); read.Err == nil {
 			result.Record = &read.Record

@@ -7,7 +7,6 @@ package shopifytest
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -25,6 +24,7 @@ import (
 	"github.com/vektah/gqlparser/v2/ast"
 
 	"github.com/entente-sync/entente/connectors/kit/contract"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/shopify"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
@@ -101,7 +101,7 @@ func (s *Schema) Check(request, response []byte) error {
 		Query     string
 		Variables map[string]any
 	}
-	if err := decode(request, &in); err != nil {
+	if err := httpx.DecodeJSON(request, &in); err != nil {
 		return err
 	}
 	doc, err := s.parse(in.Query)
@@ -120,7 +120,7 @@ func (s *Schema) Check(request, response []byte) error {
 		Data   map[string]any
 		Errors []struct{ Extensions struct{ Code string } }
 	}
-	if err := decode(response, &out); err != nil {
+	if err := httpx.DecodeJSON(response, &out); err != nil {
 		return err
 	}
 	for _, e := range out.Errors {
@@ -132,12 +132,6 @@ func (s *Schema) Check(request, response []byte) error {
 		return nil // an error may set any field to null
 	}
 	return s.checkObject(op.Name, op.SelectionSet, out.Data)
-}
-
-func decode(b []byte, v any) error {
-	d := json.NewDecoder(bytes.NewReader(b))
-	d.UseNumber()
-	return d.Decode(v)
 }
 
 func (s *Schema) parse(query string) (*ast.QueryDocument, error) {
