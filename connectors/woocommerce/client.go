@@ -15,6 +15,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const (
@@ -62,7 +63,7 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 	case strings.HasSuffix(code, "_invalid_id"):
 		e.Class = connectors.ClassNotFound
 	case len(params) > 0:
-		e.Field = slices.Min(slices.Collect(maps.Keys(params)))
+		e.Field = lists.SortedKeys(params)[0]
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -99,11 +98,7 @@ func (o *object) loadFamilies(ctx context.Context, page []*resource) error {
 func (c *connection) readByID(ctx context.Context, path, members string, ids []int64) (map[int64]*resource, error) {
 	found := map[int64]*resource{}
 	for chunk := range slices.Chunk(ids, maxPageSize) {
-		texts := make([]string, len(chunk))
-		for i, id := range chunk {
-			texts[i] = strconv.FormatInt(id, 10)
-		}
-		list, _, err := c.list(ctx, source{path, "any"}, url.Values{"include": {strings.Join(texts, ",")}, "_fields": {members}})
+		list, _, err := c.list(ctx, source{path, "any"}, url.Values{"include": {strings.Join(lists.Map(chunk, formatID), ",")}, "_fields": {members}})
 		if err != nil {
 			return nil, err
 		}

@@ -8,12 +8,13 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
+	"github.com/entente-sync/entente/connectors/kit/sale"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
 // derived is the path of the fields that the API has in another form or not at all. The table checks
-// their values, objectType.derive reads them, and objectType.save removes them from the body.
+// their values, objectType.derive reads them, and objectType.save takes them from Write.Fields.
 const derived = "$derived"
 
 func derivedField(f connectors.FieldSchema) schema.Field {
@@ -24,12 +25,7 @@ func derivedField(f connectors.FieldSchema) schema.Field {
 	case connectors.FieldList:
 		field.Codec = catalog.ListCodec()
 	case connectors.FieldMoney:
-		field.Codec.Encode = func(v value.Value) (any, error) {
-			if amount, _, ok := connectors.SplitMoney(v); !v.IsNull() && (!ok || strings.HasPrefix(amount, "-")) {
-				return nil, errors.New("want an amount that is not negative, with its currency")
-			}
-			return "", nil
-		}
+		field.Codec.Encode = sale.CheckAmount
 	case connectors.FieldItems:
 		field.Codec.Encode = func(v value.Value) (any, error) {
 			if _, ok := connectors.ItemsOf(v); !ok {

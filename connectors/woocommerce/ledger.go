@@ -2,7 +2,6 @@ package woocommerce
 
 import (
 	"context"
-	"encoding/json"
 	"maps"
 	"slices"
 	"strconv"
@@ -43,7 +42,7 @@ type ledger struct {
 
 func ledgerOf(r *resource) ledger {
 	var l ledger
-	if json.Unmarshal([]byte(r.Meta.get(metaLedger)), &l) != nil || l.ID != r.ID && l.ID != r.variantAddress().id {
+	if !r.Meta.decode(metaLedger, &l) || l.ID != r.ID && l.ID != r.variantAddress().id {
 		l = ledger{}
 	}
 	l.ID = r.ID
@@ -147,7 +146,7 @@ func (c *connection) indexOrders(ctx context.Context, product, from int64, now t
 			index.shares[variant] = maps.Clone(shares)
 		}
 	}
-	filter.Set("product", strconv.FormatInt(product, 10))
+	filter.Set("product", formatID(product))
 	filter.Set("after", formatTime(from))
 	filter.Set("dates_are_gmt", "true")
 	filter.Set("_fields", "id,status,date_created_gmt,date_modified_gmt,line_items")

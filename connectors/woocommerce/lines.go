@@ -3,7 +3,6 @@ package woocommerce
 import (
 	"cmp"
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"math/big"
 	"strings"
@@ -74,7 +73,7 @@ func (o *object) soldLines(r *resource, withTax bool, known map[int64]lineMemory
 		if sold.price, _ = l.amounts(withTax, r.Currency); sold.quantity.Sign() != 0 {
 			sold.price = sale.Parse(sold.price.Quo(sold.price, sold.quantity).FloatString(decimals))
 		}
-		if json.Unmarshal([]byte(l.Meta.get(metaLine)), &sold.article) != nil {
+		if !l.Meta.decode(metaLine, &sold.article) {
 			seen[l.ID] = l.remember(known[l.ID])
 			sold.article = seen[l.ID].article
 		} else if sold.article.Variant != "" {

@@ -3,6 +3,7 @@ package woocommerce
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
@@ -50,7 +51,7 @@ func optionsState(attributes []attribute) []string {
 	for _, a := range attributes {
 		if i := catalog.Index(options, unescape(a.Name)); i >= 0 && a.ID != 0 {
 			for j, v := range options[i].Values {
-				options[i].Values[j] = foldCase(v)
+				options[i].Values[j] = strings.ToLower(v)
 			}
 			slices.Sort(options[i].Values)
 		}

@@ -70,7 +70,7 @@ type annotation struct {
 
 func annotationOf(r *resource) annotation {
 	var a annotation
-	if json.Unmarshal([]byte(r.Meta.get(metaOrder)), &a) != nil {
+	if !r.Meta.decode(metaOrder, &a) {
 		return annotation{}
 	}
 	return a

@@ -7,7 +7,6 @@ import (
 	"math/big"
 	"regexp"
 	"slices"
-	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sale"
@@ -50,7 +49,6 @@ type orderWrite struct {
 }
 
 func saveOrder(ctx context.Context, o *object, current *resource, write connectors.Write, body document) (saved *resource, err error) {
-	delete(body, derived)
 	if current != nil && o.isUnfinished(current) {
 		// The precondition reads the order, and that read would wait for finishCopy.
 		unchecked := connectors.WithPrecondition(ctx, func(context.Context) error { return nil })
@@ -62,6 +60,7 @@ func saveOrder(ctx context.Context, o *object, current *resource, write connecto
 	if err := w.load(ctx); err != nil {
 		return nil, connectors.NotWritten(err)
 	}
+	w.next = w.old.annotation
 	if err := w.applyFields(); err != nil {
 		return nil, err
 	}
@@ -79,17 +78,13 @@ func saveOrder(ctx context.Context, o *object, current *resource, write connecto
 func (w *orderWrite) load(ctx context.Context) (err error) {
 	if w.current != nil {
 		w.customer, w.email = w.current.CustomerID, w.current.Billing.Email
-		if w.old, err = w.loadOrder(ctx, w.current); err != nil {
-			return err
-		}
-		w.next = w.old.annotation
-		return nil
+		w.old, err = w.loadOrder(ctx, w.current)
+		return err
 	}
 	w.old = &order{annotation: annotation{Copy: true, checkpoint: checkpoint{}.advance(&resource{})}, refunded: new(big.Rat)}
 	if w.old.Currency = currencyOf(w.fields); w.old.Currency != "" {
 		w.body["currency"] = w.old.Currency
 	}
-	w.next = w.old.annotation
 	return nil
 }
 
@@ -106,7 +101,7 @@ func (w *orderWrite) applyFields() error {
 			}
 			if name == "number" {
 				w.next.Number = v.AsText()
-			} else if w.next.PlacedAt = (time.Time{}); !v.IsNull() {
+			} else {
 				w.next.PlacedAt = v.AsTime()
 			}
 		case "state":

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
@@ -50,7 +49,7 @@ type productState struct {
 
 func productStateOf(r *resource) productState {
 	var s productState
-	if json.Unmarshal([]byte(r.Meta.get(metaProduct)), &s) != nil || s.ID != 0 && s.ID != r.ID {
+	if !r.Meta.decode(metaProduct, &s) || s.ID != 0 && s.ID != r.ID {
 		s = productState{Images: s.Images}
 	}
 	s.ID = r.ID
@@ -180,7 +179,7 @@ func deriveProduct(ctx context.Context, o *object, r *resource, fields values) e
 func (r *resource) gallery() []catalog.Image {
 	images := make([]catalog.Image, len(r.Images))
 	for i, image := range r.Images {
-		images[i] = catalog.Image{ID: strconv.FormatInt(image.ID, 10), URL: image.Src}
+		images[i] = catalog.Image{ID: formatID(image.ID), URL: image.Src}
 	}
 	return productStateOf(r).Images.Resolve(images)
 }
@@ -204,7 +203,6 @@ func encodeImage(image catalog.Image) document {
 
 // saveProduct creates a product as a draft, which settleProduct publishes once it has its variants.
 func saveProduct(ctx context.Context, o *object, current *resource, w connectors.Write, body document) (*resource, error) {
-	delete(body, derived)
 	old := cmp.Or(current, &resource{Type: productSimple, Status: statusDraft})
 	s := productStateOf(old)
 	if current == nil {

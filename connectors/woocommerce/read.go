@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -50,66 +49,63 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 }
 
 func (o *object) page(ctx context.Context, q connectors.Query, changes bool) (connectors.Page, error) {
-	p, err := cursor.Decode[position](o.env.Name, cursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	if p.Source < 0 || p.Source >= len(o.sources) || p.Offset < 0 {
-		return connectors.Page{}, cursor.Expired(o.env.Name, "the cursor is damaged")
-	}
-	filter := modifiedAfter(max(0, p.Since.Unix()))
-	if o.name == typeCustomer { // they cannot be filtered by time
-		filter = nil
-		if at := o.listedAt.Load(); changes && !p.Since.IsZero() && !p.InPass && at != nil && o.env.Now().Sub(*at).Abs() < o.opts.CustomerInterval {
-			return connectors.Page{Next: q.Cursor}, nil
+	return cursor.Advance(o.env.Name, cursorVersion, q, func(p *position, page *connectors.Page) error {
+		if p.Source < 0 || p.Source >= len(o.sources) || p.Offset < 0 {
+			return cursor.Expired(o.env.Name, "the cursor is damaged")
 		}
-	}
-	var page connectors.Page
-	for limit := cmp.Or(max(q.Limit, 0), maxPageSize); p.Source < len(o.sources) && len(page.Items) < limit && !page.More; {
-		if len(p.Affected) > 0 {
-			page.Items, p.Affected = append(page.Items, connectors.Item{Key: p.Affected[0]}), p.Affected[1:]
-			continue
-		}
-		s := o.sources[p.Source]
-		if s.status == statusTrash && !changes {
-			p.Source++
-			continue
-		}
-		list, now, more, err := o.nextPage(ctx, s, filter, limit-len(page.Items), &p.bookmark)
-		if err != nil {
-			return connectors.Page{}, err
-		}
-		if err := o.loadFamilies(ctx, list); err != nil {
-			return connectors.Page{}, err
-		}
-		p.Observe(now.Add(-o.opts.Overlap))
-		page.More = more
-		if !more {
-			p.Source, p.bookmark = p.Source+1, bookmark{}
-		}
-		for _, r := range list {
-			if o.includes(r) {
-				page.Items = mergeItem(page.Items, o.item(ctx, r))
+		filter := modifiedAfter(max(0, p.Since.Unix()))
+		if o.name == typeCustomer { // they cannot be filtered by time
+			filter = nil
+			if at := o.listedAt.Load(); changes && !p.Since.IsZero() && !p.InPass && at != nil && o.env.Now().Sub(*at).Abs() < o.opts.CustomerInterval {
+				page.Next = q.Cursor
+				return nil
 			}
-			if !changes {
+		}
+		for limit := cmp.Or(max(q.Limit, 0), maxPageSize); p.Source < len(o.sources) && len(page.Items) < limit && !page.More; {
+			if len(p.Affected) > 0 {
+				page.Items, p.Affected = append(page.Items, connectors.Item{Key: p.Affected[0]}), p.Affected[1:]
 				continue
 			}
-			keys, err := o.affectedVariations(ctx, r, p.Since.IsZero())
-			if err != nil {
-				return connectors.Page{}, err
+			s := o.sources[p.Source]
+			if s.status == statusTrash && !changes {
+				p.Source++
+				continue
 			}
-			p.Affected = append(p.Affected, keys...)
+			list, now, more, err := o.nextPage(ctx, s, filter, limit-len(page.Items), &p.bookmark)
+			if err != nil {
+				return err
+			}
+			if err := o.loadFamilies(ctx, list); err != nil {
+				return err
+			}
+			p.Observe(now.Add(-o.opts.Overlap))
+			page.More = more
+			if !more {
+				p.Source, p.bookmark = p.Source+1, bookmark{}
+			}
+			for _, r := range list {
+				if o.includes(r) {
+					page.Items = mergeItem(page.Items, o.item(ctx, r))
+				}
+				if !changes {
+					continue
+				}
+				keys, err := o.affectedVariations(ctx, r, p.Since.IsZero())
+				if err != nil {
+					return err
+				}
+				p.Affected = append(p.Affected, keys...)
+			}
 		}
-	}
-	if page.More = p.Source < len(o.sources); !page.More {
-		p.EndPass()
-		p = position{Watermark: p.Watermark}
-		if changes {
-			o.listedAt.Store(new(o.env.Now()))
+		if page.More = p.Source < len(o.sources); !page.More {
+			p.EndPass()
+			*p = position{Watermark: p.Watermark}
+			if changes {
+				o.listedAt.Store(new(o.env.Now()))
+			}
 		}
-	}
-	page.Next = cursor.Encode(cursorVersion, p)
-	return page, nil
+		return nil
+	})
 }
 
 // mergeItem adds an item to a page, or replaces the one with its key.
@@ -137,7 +133,7 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, _ connectors.S
 			var ids []string
 			for i, a := range wanted {
 				if _, done := found[keys[i]]; !done && a.id != 0 && (a.parent != 0 && a.parent != a.id) == (s.path == "variations") {
-					ids = append(ids, strconv.FormatInt(a.id, 10))
+					ids = append(ids, formatID(a.id))
 				}
 			}
 			if len(ids) == 0 {

@@ -176,7 +176,6 @@ func (o *object) takeSnapshot(ctx context.Context, r *resource, before *orderInd
 
 // saveStock creates a stock record by turning on the tracking of a variant's stock.
 func saveStock(ctx context.Context, o *object, current *resource, w connectors.Write, body document) (*resource, error) {
-	delete(body, derived)
 	if v, ok := w.Fields["location"]; ok && v.AsText() != location {
 		return nil, o.Invalid("location", fmt.Sprintf("WooCommerce has only the location %q", location))
 	}

@@ -27,8 +27,6 @@ func unescape(text string) string {
 	})
 }
 
-func foldCase(text string) string { return strings.ToLower(text) }
-
 var (
 	// blockPattern matches the tags between which WordPress forms paragraphs, and the elements whose content
 	// it leaves alone.

@@ -3,10 +3,8 @@ package woocommerce
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
@@ -50,7 +48,7 @@ type variantState struct {
 func variantStateOf(r *resource) variantState {
 	var s variantState
 	product := cmp.Or(r.address().parent, r.ID)
-	if json.Unmarshal([]byte(r.Meta.get(metaVariant)), &s) != nil || s.Product != 0 && s.Product != product {
+	if !r.Meta.decode(metaVariant, &s) || s.Product != 0 && s.Product != product {
 		s = variantState{Images: s.Images}
 	}
 	if s.Product = product; r.ManageStock != false || r.StockStatus != outOfStock {
@@ -126,7 +124,7 @@ func (r *resource) ownImage() []catalog.Image {
 	if r.Image == nil || r.Image.ID == 0 {
 		return nil
 	}
-	return variantStateOf(r).Images.Resolve([]catalog.Image{{ID: strconv.FormatInt(r.Image.ID, 10), URL: r.Image.Src}})
+	return variantStateOf(r).Images.Resolve([]catalog.Image{{ID: formatID(r.Image.ID), URL: r.Image.Src}})
 }
 
 func availabilityOf(r *resource) string {
@@ -195,7 +193,6 @@ func sharedURL(image catalog.Image, product *resource) string {
 // saveVariant leaves the stock of a new variant untracked, so that no stock record exists until
 // the agent creates it. The caller holds the lock of the product.
 func saveVariant(ctx context.Context, o *object, current *resource, w connectors.Write, body document) (*resource, error) {
-	delete(body, derived)
 	if err := o.encodeAmounts(ctx, cmp.Or(current, &resource{}), w.Fields, body); err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"strconv"
 	"time"
 
 	"github.com/entente-sync/entente/connectors/kit/catalog"
@@ -33,7 +32,7 @@ func (o *object) Warnings(ctx context.Context) ([]string, error) {
 		}
 		for _, r := range page {
 			if seen++; o.name == typeProduct && r.ownKind() != catalog.Goods || o.name == typeVariant && r.lacksSKU() {
-				ids = append(ids, strconv.FormatInt(r.ID, 10))
+				ids = append(ids, formatID(r.ID))
 			}
 		}
 	}

@@ -173,7 +173,7 @@ func (a address) key() connectors.Key {
 	case a.parent != 0:
 		return connectors.Key(fmt.Sprintf("%d-%d", a.parent, a.id))
 	}
-	return connectors.Key(strconv.FormatInt(a.id, 10))
+	return connectors.Key(formatID(a.id))
 }
 
 func (a address) path(collection string) string {
@@ -210,6 +210,9 @@ func (m metadata) get(key string) string {
 	return ""
 }
 
+// decode stores the JSON under a key in v, and reports whether it is valid.
+func (m metadata) decode(key string, v any) bool { return json.Unmarshal([]byte(m.get(key)), v) == nil }
+
 // setMeta adds a metadata entry to a request body.
 func setMeta(body document, key, text string) {
 	entries, _ := body["meta_data"].(metadata)
@@ -235,3 +238,5 @@ func (t *timestamp) UnmarshalJSON(b []byte) error {
 }
 
 func formatTime(unix int64) string { return time.Unix(unix, 0).UTC().Format(timeLayout) }
+
+func formatID(id int64) string { return strconv.FormatInt(id, 10) }

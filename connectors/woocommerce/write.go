@@ -20,7 +20,8 @@ func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.
 		if err != nil {
 			return connectors.WriteResult{Err: o.nameField(err, w)}
 		}
-		result := connectors.WriteResult{Receipt: connectors.Receipt{Key: o.keyOf(r)}}
+		var result connectors.WriteResult
+		result.Key = o.keyOf(r)
 		if w.Kind != connectors.WriteDelete {
 			result.Record = o.item(ctx, r).Record
 		}
@@ -41,6 +42,7 @@ func (o *object) write(ctx context.Context, w connectors.Write) (*resource, erro
 	if err != nil {
 		return nil, err
 	}
+	delete(body, derived)
 	unlock, err := o.lockProduct(ctx, w)
 	if err != nil {
 		return nil, err
