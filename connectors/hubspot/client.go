@@ -88,7 +88,7 @@ func fetchListing(ctx context.Context, c *connection, r httpx.Request) (list[row
 	if err != nil {
 		return list[row]{}, err
 	}
-	l := list[row]{Paging: page.Paging, Errors: page.Errors, date: page.date}
+	l := list[row]{Paging: page.Paging, date: page.date}
 	for _, listed := range page.Results {
 		if listed.Damaged && !isID(listed.Value.ID) {
 			return list[row]{}, c.Unexpected(r, "a record has no valid id: "+listed.Err.Error())

@@ -140,7 +140,7 @@ func (c *connection) consent(ctx context.Context, address string) (string, error
 	}
 	l, err := fetch[status](ctx, c, httpx.Get(op, preferencesPath+httpx.Path("statuses", address), emailChannel()))
 	if err != nil {
-		return "", c.addressError(err)
+		return "", addressError(err)
 	}
 	for _, e := range l.Errors {
 		if e.Category != "OBJECT_NOT_FOUND" {
@@ -151,7 +151,7 @@ func (c *connection) consent(ctx context.Context, address string) (string, error
 }
 
 // addressError removes the address, which is part of the path, from the error of a status call.
-func (c *connection) addressError(err error) error {
+func addressError(err error) error {
 	return httpx.Amend(err, func(e *connectors.Error) {
 		if e.Class == connectors.ClassInvalid || e.Class == connectors.ClassNotFound {
 			e.Class, e.Field, e.Message = connectors.ClassInvalid, propertyEmail, "HubSpot does not accept this e-mail address"

@@ -42,33 +42,31 @@ func (o *object) inScope(r row) bool {
 
 // Scan implements connectors.Source. The listing is ordered by id and does not lag.
 func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	p, err := cursor.Decode[position](o.env.Name, cursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	l, err := o.list(ctx, q, p.After, false)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	// Without a revision, a sweep reads the record and finds what changed outside its properties.
-	external := o.name == typeTicket && q.Select.HasCollection(connectors.Comments) ||
-		slices.ContainsFunc(o.extraFields(), func(f connectors.FieldSchema) bool { return q.Select.HasField(f.Name) })
-	summaries, err := o.summarize(ctx, q, l.Results)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	after := l.Paging.Next.After
-	page := connectors.Page{Next: cursor.Encode(cursorVersion, position{After: after}), More: after != ""}
-	for _, r := range l.Results {
-		item := connectors.Item{Key: r.key(), Summary: summaries[r.ID]}
-		if !external {
-			item.Revision = r.revision()
+	return cursor.Advance(o.env.Name, cursorVersion, q, func(p *position, page *connectors.Page) error {
+		l, err := o.list(ctx, q, p.After, false)
+		if err != nil {
+			return err
 		}
-		if r.damaged || o.inScope(r) {
-			page.Items = append(page.Items, item)
+		// Without a revision, a sweep reads the record and finds what changed outside its properties.
+		external := o.name == typeTicket && q.Select.HasCollection(connectors.Comments) ||
+			slices.ContainsFunc(o.extraFields(), func(f connectors.FieldSchema) bool { return q.Select.HasField(f.Name) })
+		summaries, err := o.summarize(ctx, q, l.Results)
+		if err != nil {
+			return err
 		}
-	}
-	return page, nil
+		*p = position{After: l.Paging.Next.After}
+		page.More = p.After != ""
+		for _, r := range l.Results {
+			item := connectors.Item{Key: r.key(), Summary: summaries[r.ID]}
+			if !external {
+				item.Revision = r.revision()
+			}
+			if r.damaged || o.inScope(r) {
+				page.Items = append(page.Items, item)
+			}
+		}
+		return nil
+	})
 }
 
 // summaryProperties returns the properties that summarize needs. HubSpot ignores those that do not exist.
@@ -119,73 +117,68 @@ func (o *object) list(ctx context.Context, q connectors.Query, after string, arc
 // Changes implements connectors.Source.
 // https://developers.hubspot.com/docs/guides/api/crm/search
 func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	p, err := cursor.Decode[position](o.env.Name, cursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	if p.Archive {
-		return o.listArchive(ctx, q, p)
-	}
-	if len(q.Cursor) == 0 {
-		p.Since = q.Since
-	}
-	filter := func(name, operator, text string) body {
-		return body{"propertyName": name, "operator": operator, "value": text}
-	}
-	filters := []body{filter(o.modified, "GTE", strconv.FormatInt(max(0, p.Since.UnixMilli()), 10)), filter(propertyID, "GT", cmp.Or(p.After, "0"))}
-	if o.scope.Pipeline != "" {
-		filters = append(filters, filter(o.pipeline, "EQ", o.scope.Pipeline))
-	}
-	if q.ListsPast() {
-		filters = append(filters, filter(o.modified, "LT", strconv.FormatInt(q.Until.UnixMilli(), 10)))
-	}
-	limit := q.PageSize(searchPage)
-	l, err := fetchListing(ctx, o.connection, httpx.Request{
-		Op: "search " + o.plural, Method: http.MethodPost, Safe: true, Bucket: "search", Path: objectsPath + o.plural + "/search",
-		Body: body{
-			"filterGroups": []body{{"filters": filters}}, "sorts": []body{{"propertyName": propertyID, "direction": "ASCENDING"}},
-			"properties": append([]string{propertyMerged}, summaryProperties(q)...), "limit": limit, "after": 0,
-		},
-	})
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	p.Observe(l.date.Add(-o.opts.SearchLag))
-	summaries, err := o.summarize(ctx, q, l.Results)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	var page connectors.Page
-	for _, r := range l.Results {
-		page.Items, p.After = append(page.Items, connectors.Item{Key: r.key(), Revision: r.revision(), Summary: summaries[r.ID]}), r.ID
-	}
-	for _, r := range l.Results { // as far as they fit; a sweep finds the others
-		for _, key := range r.mergedKeys() {
-			if len(page.Items) < limit {
-				page.Items = append(page.Items, connectors.Item{Key: key})
+	return cursor.Advance(o.env.Name, cursorVersion, q, func(p *position, page *connectors.Page) error {
+		if p.Archive {
+			return o.listArchive(ctx, q, p, page)
+		}
+		if len(q.Cursor) == 0 {
+			p.Since = q.Since
+		}
+		filter := func(name, operator, text string) body {
+			return body{"propertyName": name, "operator": operator, "value": text}
+		}
+		filters := []body{filter(o.modified, "GTE", strconv.FormatInt(max(0, p.Since.UnixMilli()), 10)), filter(propertyID, "GT", cmp.Or(p.After, "0"))}
+		if o.scope.Pipeline != "" {
+			filters = append(filters, filter(o.pipeline, "EQ", o.scope.Pipeline))
+		}
+		if q.ListsPast() {
+			filters = append(filters, filter(o.modified, "LT", strconv.FormatInt(q.Until.UnixMilli(), 10)))
+		}
+		limit := q.PageSize(searchPage)
+		l, err := fetchListing(ctx, o.connection, httpx.Request{
+			Op: "search " + o.plural, Method: http.MethodPost, Safe: true, Bucket: "search", Path: objectsPath + o.plural + "/search",
+			Body: body{
+				"filterGroups": []body{{"filters": filters}}, "sorts": []body{{"propertyName": propertyID, "direction": "ASCENDING"}},
+				"properties": append([]string{propertyMerged}, summaryProperties(q)...), "limit": limit, "after": 0,
+			},
+		})
+		if err != nil {
+			return err
+		}
+		p.Observe(l.date.Add(-o.opts.SearchLag))
+		summaries, err := o.summarize(ctx, q, l.Results)
+		if err != nil {
+			return err
+		}
+		for _, r := range l.Results {
+			page.Items, p.After = append(page.Items, connectors.Item{Key: r.key(), Revision: r.revision(), Summary: summaries[r.ID]}), r.ID
+		}
+		for _, r := range l.Results { // as far as they fit; a sweep finds the others
+			for _, key := range r.mergedKeys() {
+				if len(page.Items) < limit {
+					page.Items = append(page.Items, connectors.Item{Key: key})
+				}
 			}
 		}
-	}
-	if page.More = l.Paging.Next.After != "" && len(l.Results) > 0; !page.More && !q.ListsPast() {
-		page.More = o.env.Now().Sub(time.Unix(0, o.archiveListed.Load())) >= o.opts.ArchivePoll
-		p.After, p.Archive = "", page.More
-		p.Archived.Since = cmp.Or(p.Archived.Since, p.Next)
-		p.EndSearchPass()
-	}
-	page.Next = cursor.Encode(cursorVersion, p)
-	return page, nil
+		if page.More = l.Paging.Next.After != "" && len(l.Results) > 0; !page.More && !q.ListsPast() {
+			page.More = o.env.Now().Sub(time.Unix(0, o.archiveListed.Load())) >= o.opts.ArchivePoll
+			p.After, p.Archive = "", page.More
+			p.Archived.Since = cmp.Or(p.Archived.Since, p.Next)
+			p.EndSearchPass()
+		}
+		return nil
+	})
 }
 
 // listArchive lists one page of the deleted records, which HubSpot keeps for 90 days and cannot
 // filter by time. The items have no tombstone, because only a read tells a deletion from a merge.
-func (o *object) listArchive(ctx context.Context, q connectors.Query, p position) (connectors.Page, error) {
+func (o *object) listArchive(ctx context.Context, q connectors.Query, p *position, page *connectors.Page) error {
 	l, err := o.list(ctx, q, p.After, true)
 	// HubSpot does not list the deleted records of every type. A sweep finds those.
 	if err != nil && !httpx.IsInvalid(err) {
-		return connectors.Page{}, err
+		return err
 	}
 	p.Archived.Observe(l.date.Add(-o.opts.SearchLag))
-	var page connectors.Page
 	for _, r := range l.Results {
 		if o.inScope(r) && !r.ArchivedAt.Before(p.Archived.Since) {
 			page.Items = append(page.Items, connectors.Item{Key: r.key()})
@@ -197,6 +190,5 @@ func (o *object) listArchive(ctx context.Context, q connectors.Query, p position
 		p.Archived.EndPass()
 		o.archiveListed.Store(o.env.Now().UnixNano())
 	}
-	page.Next = cursor.Encode(cursorVersion, p)
-	return page, nil
+	return nil
 }

@@ -106,61 +106,61 @@ func (o *activity) Scan(ctx context.Context, q connectors.Query) (connectors.Pag
 
 // Changes implements connectors.Source. Each pass visits the campaigns in the order of their ids.
 func (o *activity) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	c, err := cursor.Decode[activityCursor](o.env.Name, cursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	if c.Offset == 0 {
-		if c.Campaign, c.Hash, err = o.nextCampaign(ctx, c); err != nil {
-			return connectors.Page{}, err
+	return cursor.Advance(o.env.Name, cursorVersion, q, func(c *activityCursor, page *connectors.Page) error {
+		if c.Offset == 0 {
+			if err := o.nextCampaign(ctx, c); err != nil {
+				return err
+			}
+			if c.Campaign == "" {
+				return nil
+			}
 		}
-		if c.Campaign == "" {
-			return connectors.Page{Next: cursor.Encode(cursorVersion, c)}, nil
+		col := collection{
+			op: "list activity of campaign " + c.Campaign, array: "emails", path: apiPath("reports", c.Campaign, "email-activity"),
+			fields: []string{"email_id", "activity.action"},
 		}
-	}
-	col := collection{
-		op: "list activity of campaign " + c.Campaign, array: "emails", path: []string{"reports", c.Campaign, "email-activity"},
-		fields: []string{"email_id", "activity.action"},
-	}
-	recipients, clock, err := getPage[recipient](ctx, o.connection, col, nil, c.Offset, q.PageSize(maxCount-1))
-	if err != nil && !httpx.IsNotFound(err) { // the campaign may just have been deleted
-		return connectors.Page{}, err
-	}
-	items, err := o.items(ctx, c.Campaign, recipients)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	if c.Offset += len(recipients); len(recipients) < q.PageSize(maxCount-1) {
-		listed := listedReport{Hash: c.Hash}
-		if pages := c.Offset / maxCount; pages > 0 {
-			listed.NotBefore = clock.Add(time.Duration(pages) * pausePerPage)
+		recipients, clock, err := getPage[recipient](ctx, o.connection, col, nil, c.Offset, q.PageSize(maxCount-1))
+		if err != nil && !httpx.IsNotFound(err) { // the campaign may just have been deleted
+			return err
 		}
-		if c.Listed == nil {
-			c.Listed = map[string]listedReport{}
+		if page.Items, err = o.items(ctx, c.Campaign, recipients); err != nil {
+			return err
 		}
-		c.Listed[c.Campaign], c.Offset = listed, 0
-	}
-	return cursor.Page(items, cursorVersion, c, true), nil
+		if c.Offset += len(recipients); len(recipients) < q.PageSize(maxCount-1) {
+			listed := listedReport{Hash: c.Hash}
+			if pages := c.Offset / maxCount; pages > 0 {
+				listed.NotBefore = clock.Add(time.Duration(pages) * pausePerPage)
+			}
+			if c.Listed == nil {
+				c.Listed = map[string]listedReport{}
+			}
+			c.Listed[c.Campaign], c.Offset = listed, 0
+		}
+		page.More = true
+		return nil
+	})
 }
 
-// nextCampaign returns the next campaign to list after c.Campaign, or "" at the end of the pass.
-func (o *activity) nextCampaign(ctx context.Context, c activityCursor) (id string, hash uint32, err error) {
-	col := collection{op: "list reports", array: "reports", path: []string{"reports"}, fields: []string{
+// nextCampaign moves c to the next campaign to list, or to none at the end of the pass.
+func (o *activity) nextCampaign(ctx context.Context, c *activityCursor) error {
+	col := collection{op: "list reports", array: "reports", path: apiPath("reports"), fields: []string{
 		"id", "list_id", "emails_sent", "opens.unique_opens", "clicks.unique_subscriber_clicks", "bounces.hard_bounces", "bounces.soft_bounces",
 	}}
 	reports, clock, err := getAll[report](ctx, o.connection, col, nil)
 	if err != nil {
-		return "", 0, err
+		return err
 	}
 	slices.SortFunc(reports, func(a, b report) int { return strings.Compare(a.ID, b.ID) })
 	for _, r := range reports {
 		listed, known := c.Listed[r.ID]
 		due := !known || listed.Hash != hashOf(r) && !clock.Before(listed.NotBefore)
 		if r.ListID == o.id && r.ID > c.Campaign && due {
-			return r.ID, hashOf(r), nil
+			c.Campaign, c.Hash = r.ID, hashOf(r)
+			return nil
 		}
 	}
-	return "", 0, nil
+	c.Campaign, c.Hash = "", 0
+	return nil
 }
 
 // items leaves out the recipients who are no longer members.
@@ -182,9 +182,6 @@ func (o *activity) items(ctx context.Context, campaign string, recipients []reci
 
 // updatePeople reads the members that changed since its last call. The caller holds o.mu.
 func (o *activity) updatePeople(ctx context.Context) error {
-	if o.people == nil {
-		o.people = map[string]person{}
-	}
 	for at, more := o.next, true; more; {
 		var page []member
 		var err error

@@ -66,37 +66,34 @@ func (o *campaigns) Scan(ctx context.Context, q connectors.Query) (connectors.Pa
 
 // Changes implements connectors.Source.
 func (o *campaigns) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	c, err := cursor.Decode[campaignCursor](o.env.Name, cursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	col := collection{op: "list campaigns", array: "campaigns", path: []string{"campaigns"}, fields: campaignPaths}
-	all, _, err := getAll[map[string]any](ctx, o.connection, col, url.Values{"list_id": {o.id}, "sort_field": {"create_time"}, "sort_dir": {"ASC"}})
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	var page connectors.Page
-	listed := map[string]uint32{}
-	for _, doc := range all {
-		id, hash := member(doc).text("id"), hashOf(doc)
-		if !idSyntax.MatchString(id) {
-			return connectors.Page{}, o.Lacks(col.op, "the id of a campaign")
+	return cursor.Advance(o.env.Name, cursorVersion, q, func(c *campaignCursor, page *connectors.Page) error {
+		col := collection{op: "list campaigns", array: "campaigns", path: apiPath("campaigns"), fields: campaignPaths}
+		all, _, err := getAll[map[string]any](ctx, o.connection, col, url.Values{"list_id": {o.id}, "sort_field": {"create_time"}, "sort_dir": {"ASC"}})
+		if err != nil {
+			return err
 		}
-		if old, known := c.Listed[id]; !known || old != hash {
-			if len(page.Items) == q.PageSize(maxCount-1) {
-				page.More = true
-				continue
+		listed := map[string]uint32{}
+		for _, doc := range all {
+			id, hash := member(doc).text("id"), hashOf(doc)
+			if !idSyntax.MatchString(id) {
+				return o.Lacks(col.op, "the id of a campaign")
 			}
-			item := connectors.Item{Key: connectors.Key(id)}
-			if rec, err := o.record(doc, q.Select); err == nil {
-				item.Record = &rec
+			if old, known := c.Listed[id]; !known || old != hash {
+				if len(page.Items) == q.PageSize(maxCount-1) {
+					page.More = true
+					continue
+				}
+				item := connectors.Item{Key: connectors.Key(id)}
+				if rec, err := o.record(doc, q.Select); err == nil {
+					item.Record = &rec
+				}
+				page.Items = append(page.Items, item)
 			}
-			page.Items = append(page.Items, item)
+			listed[id] = hash
 		}
-		listed[id] = hash
-	}
-	page.Next = cursor.Encode(cursorVersion, campaignCursor{listed})
-	return page, nil
+		c.Listed = listed
+		return nil
+	})
 }
 
 // Read implements connectors.Source.

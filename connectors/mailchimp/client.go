@@ -28,8 +28,7 @@ func apiPath(segments ...string) string { return apiVersion + "/" + httpx.Path(s
 
 // collection names a paginated resource whose elements are in the response's member array.
 type collection struct {
-	op, array string
-	path      []string
+	op, array, path string
 	// fields lists the needed members of an element. Nil means all.
 	fields []string
 }
@@ -44,7 +43,7 @@ func getPage[T any](ctx context.Context, c *connection, col collection, filter u
 		query.Set("fields", col.array+"."+strings.Join(col.fields, ","+col.array+"."))
 	}
 	var body map[string]json.RawMessage
-	r := httpx.Get(col.op, apiPath(col.path...), query)
+	r := httpx.Get(col.op, col.path, query)
 	resp, err := c.JSON(ctx, r, &body)
 	if err != nil {
 		return nil, time.Time{}, err

@@ -42,7 +42,7 @@ var (
 
 // isLeadTag ignores case, as Mailchimp does.
 func isLeadTag(tag string) bool {
-	return slices.ContainsFunc(leadStatuses, func(status string) bool { return strings.EqualFold(tag, leadTagPrefix+status) })
+	return leadStatusOf([]string{tag}) != ""
 }
 
 // leadStatusOf returns the lead status that tags stand for, or "".
@@ -147,7 +147,7 @@ func (m mergeField) field() schema.Field {
 }
 
 func (m *members) loadFields(ctx context.Context) (schema.Table, error) {
-	col := collection{op: "list merge fields", array: "merge_fields", path: []string{"lists", m.id, "merge-fields"}}
+	col := collection{op: "list merge fields", array: "merge_fields", path: apiPath("lists", m.id, "merge-fields")}
 	defined, _, err := getAll[mergeField](ctx, m.connection, col, nil)
 	if err != nil {
 		return nil, m.explainMissing(col.op, err)

@@ -11,7 +11,7 @@ var _ connectors.ScopeLister = (*connection)(nil)
 // ListScopes returns the names of the first 1000 audiences, which are one page, by id.
 // https://mailchimp.com/developer/marketing/api/lists/get-lists-info/
 func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) {
-	lists := collection{op: "list audiences", array: "lists", path: []string{"lists"}, fields: []string{"id", "name"}}
+	lists := collection{op: "list audiences", array: "lists", path: apiPath("lists"), fields: []string{"id", "name"}}
 	audiences, _, err := getPage[struct{ ID, Name string }](ctx, c, lists, nil, 0, maxCount)
 	if err != nil {
 		return nil, err

@@ -52,7 +52,7 @@ func (p position) nextPass() position {
 // listMembers returns up to size members and advances p. An empty status selects all that are not
 // archived. fields is as in collection.
 func (a audience) listMembers(ctx context.Context, p *position, status string, fields []string, size int) (page []member, more bool, err error) {
-	col := collection{op: "list members", array: "members", path: []string{"lists", a.id, "members"}, fields: fields}
+	col := collection{op: "list members", array: "members", path: apiPath("lists", a.id, "members"), fields: fields}
 	filter := url.Values{"sort_field": {"last_changed"}, "sort_dir": {"ASC"}}
 	if !p.Since.IsZero() {
 		filter.Set("since_last_changed", p.Since.UTC().Format("2006-01-02T15:04:05-07:00"))

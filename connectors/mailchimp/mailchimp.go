@@ -157,7 +157,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	case objectCampaign:
 		return &campaigns{a}, nil
 	case objectActivity:
-		return &activity{audience: a}, nil
+		return &activity{audience: a, people: map[string]person{}}, nil
 	}
 	return nil, c.env.BadSetting("object", "want member, campaign or activity, got %q", cfg.Type)
 }

@@ -46,55 +46,48 @@ type memberCursor struct {
 
 // Scan implements connectors.Source.
 func (m *members) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	c, err := cursor.Decode[memberCursor](m.env.Name, cursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	items, more, err := m.listCurrent(ctx, q, &c.Current)
-	return cursor.Page(items, cursorVersion, c, more), err
+	return cursor.Advance(m.env.Name, cursorVersion, q, func(c *memberCursor, page *connectors.Page) error {
+		return m.listCurrent(ctx, q, &c.Current, page)
+	})
 }
 
 // Changes implements connectors.Source.
 func (m *members) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	c, err := cursor.Decode[memberCursor](m.env.Name, cursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	var page connectors.Page
-	if !c.InArchived {
-		if page.Items, page.More, err = m.listCurrent(ctx, q, &c.Current); err != nil {
-			return connectors.Page{}, err
+	return cursor.Advance(m.env.Name, cursorVersion, q, func(c *memberCursor, page *connectors.Page) error {
+		if !c.InArchived {
+			if err := m.listCurrent(ctx, q, &c.Current, page); err != nil {
+				return err
+			}
+			if !page.More {
+				c.Current, c.InArchived = c.Current.nextPass(), true
+			}
 		}
-		if !page.More {
-			c.Current, c.InArchived = c.Current.nextPass(), true
+		if c.InArchived { // the last page of the other pass is never full
+			archived, more, err := m.listMembers(ctx, &c.Archived, statusArchived, []string{"contact_id", "last_changed"}, q.PageSize(maxCount-1)-len(page.Items))
+			if err != nil {
+				return err
+			}
+			for _, doc := range archived {
+				page.Items = append(page.Items, connectors.Item{Key: connectors.Key(doc.key()), Deleted: &connectors.Tombstone{At: doc.changed()}})
+			}
+			if page.More = more; !more {
+				c.Archived, c.InArchived = c.Archived.nextPass(), false
+			}
 		}
-	}
-	if c.InArchived { // the last page of the other pass is never full
-		archived, more, err := m.listMembers(ctx, &c.Archived, statusArchived, []string{"contact_id", "last_changed"}, q.PageSize(maxCount-1)-len(page.Items))
-		if err != nil {
-			return connectors.Page{}, err
-		}
-		for _, doc := range archived {
-			page.Items = append(page.Items, connectors.Item{Key: connectors.Key(doc.key()), Deleted: &connectors.Tombstone{At: doc.changed()}})
-		}
-		if page.More = more; !more {
-			c.Archived, c.InArchived = c.Archived.nextPass(), false
-		}
-	}
-	page.Next = cursor.Encode(cursorVersion, c)
-	return page, nil
+		return nil
+	})
 }
 
-func (m *members) listCurrent(ctx context.Context, q connectors.Query, p *position) (items []connectors.Item, more bool, err error) {
-	page, more, err := m.listMembers(ctx, p, "", nil, q.PageSize(maxCount-1))
+func (m *members) listCurrent(ctx context.Context, q connectors.Query, p *position, page *connectors.Page) error {
+	docs, more, err := m.listMembers(ctx, p, "", nil, q.PageSize(maxCount-1))
 	if err != nil {
-		return nil, false, err
+		return err
 	}
 	table, err := m.fields.Get(ctx, m.loadFields)
 	if err != nil {
-		return nil, false, err
+		return err
 	}
-	for _, doc := range page {
+	for _, doc := range docs {
 		item := connectors.Item{Key: connectors.Key(doc.key())}
 		// Without a record the agent reads the member, and an error then concerns only that one.
 		if tags, complete := doc.tags(); complete && !q.KeysOnly {
@@ -102,9 +95,10 @@ func (m *members) listCurrent(ctx context.Context, q connectors.Query, p *positi
 				item.Record = &rec
 			}
 		}
-		items = append(items, item)
+		page.Items = append(page.Items, item)
 	}
-	return items, more, nil
+	page.More = more
+	return nil
 }
 
 // Read implements connectors.Source.
@@ -165,7 +159,7 @@ func (a audience) allTags(ctx context.Context, doc member) ([]string, error) {
 	if complete {
 		return names, nil
 	}
-	col := collection{op: "list tags of member " + doc.key(), array: "tags", path: []string{"lists", a.id, "members", doc.key(), "tags"}}
+	col := collection{op: "list tags of member " + doc.key(), array: "tags", path: apiPath("lists", a.id, "members", doc.key(), "tags")}
 	tags, _, err := getAll[struct{ Name string }](ctx, a.connection, col, nil)
 	names = nil
 	for _, tag := range tags {

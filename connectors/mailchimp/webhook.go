@@ -2,7 +2,6 @@ package mailchimp
 
 import (
 	"context"
-	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -56,7 +55,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 	}
 	parts, _ := url.ParseQuery(strings.ReplaceAll(header.Get("X-Mailchimp-Signature"), ",", "&")) // a bad one matches nothing
 	signed, got := append([]byte(parts.Get("t")+"."), body...), "sha256="+parts.Get("v1")
-	if hook.SigningSecret == "" || !hmac.Equal([]byte(got), []byte(signature.SHA256(hook.SigningSecret, signed))) {
+	if signature.VerifySHA256(c.env.Name, connectors.NewSecret(hook.SigningSecret), signed, got) != nil {
 		if err := signature.VerifySHA256(c.env.Name, secret, signed, got); err != nil {
 			return nil, err
 		}

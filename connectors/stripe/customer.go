@@ -77,13 +77,6 @@ func addressField() field {
 	}
 }
 
-// Capabilities implements connectors.Object.
-func (c *customers) Capabilities() connectors.Capabilities {
-	caps := c.writable.Capabilities()
-	caps.Deletes = true
-	return caps
-}
-
 // Write implements connectors.Sink.
 func (c *customers) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
 	return batch.WriteEach(ctx, ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {

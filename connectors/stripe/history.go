@@ -144,12 +144,10 @@ func (l *eventLog) invalidate(key connectors.Key) {
 	}
 }
 
-// expect invalidates the records of events that a poll found and the log lacks.
-func (l *eventLog) expect(events []event) {
-	for _, e := range events {
-		if e.object().text("object") == l.kind && !l.has(e.id()) {
-			l.invalidate(e.key())
-		}
+// expect invalidates the record of an event that a poll found, if the log lacks the event.
+func (l *eventLog) expect(e event) {
+	if e.object().text("object") == l.kind && !l.has(e.id()) {
+		l.invalidate(e.key())
 	}
 }
 
@@ -186,9 +184,10 @@ func (l *eventLog) annotate(ctx context.Context, records []connectors.Record) er
 	return nil
 }
 
-// find returns the existing records that were created with a correlation key. Stripe's search is
-// no alternative: it can lag by an hour, and some accounts lack it.
-func (l *eventLog) find(ctx context.Context, correlation string) ([]connectors.Key, error) {
+// Find implements connectors.Finder with the event log. Stripe's search is no alternative: it can
+// lag by an hour, and some accounts lack it.
+func (r *writable) Find(ctx context.Context, correlation string) ([]connectors.Key, error) {
+	l := r.log
 	if err := l.load(ctx); err != nil {
 		return nil, err
 	}

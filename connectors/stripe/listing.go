@@ -33,12 +33,12 @@ type position struct {
 	After string `json:"after,omitempty"`
 }
 
-// advance moves p past a page.
-func (p position) advance(page listPage) position {
+// advance moves p past a page, and reports whether the pass has another.
+func (p *position) advance(page listPage) (more bool) {
 	if p.After = page.next; page.next == "" {
 		p.EndPass()
 	}
-	return p
+	return page.next != ""
 }
 
 // listFrom returns the page at p, and records its time in p.
@@ -53,83 +53,78 @@ func (r *resource) listFrom(ctx context.Context, p *position, collection string,
 
 // Scan implements connectors.Source.
 func (r *resource) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	p, err := cursor.Decode[position](r.env.Name, cursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	page, err := r.listFrom(ctx, &p, r.collection, r.expansion("data."), q)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	out := connectors.Page{Next: cursor.Encode(cursorVersion, p.advance(page)), More: page.next != ""}
-	for _, n := range page.nodes {
-		out.Items = append(out.Items, connectors.Item{Key: connectors.Key(n.id())})
-	}
-	if q.KeysOnly {
-		return out, nil
-	}
-	records, err := r.records(ctx, page.nodes...)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	for i := range records {
-		out.Items[i].Record = &records[i]
-	}
-	return out, nil
+	return cursor.Advance(r.env.Name, cursorVersion, q, func(p *position, page *connectors.Page) error {
+		listed, err := r.listFrom(ctx, p, r.collection, r.expansion("data."), q)
+		if err != nil {
+			return err
+		}
+		page.More = p.advance(listed)
+		for _, n := range listed.nodes {
+			page.Items = append(page.Items, connectors.Item{Key: connectors.Key(n.id())})
+		}
+		if q.KeysOnly {
+			return nil
+		}
+		records, err := r.records(ctx, listed.nodes...)
+		if err != nil {
+			return err
+		}
+		for i := range records {
+			page.Items[i].Record = &records[i]
+		}
+		return nil
+	})
 }
 
 // Changes implements connectors.Source.
 func (r *resource) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	page, _, err := r.changes(ctx, q)
-	return page, err
+	return r.changes(ctx, q, func(event) {})
 }
 
-// changes returns a page of Changes and the events behind it.
-func (r *resource) changes(ctx context.Context, q connectors.Query) (connectors.Page, []event, error) {
-	p, err := cursor.Decode[position](r.env.Name, cursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, nil, err
-	}
-	if p.Since.IsZero() {
-		page, err := r.Scan(ctx, q)
-		return page, nil, err
-	}
-	filter := indexed("types", r.events...)
-	filter.Set("created[gte]", strconv.FormatInt(p.Since.Unix(), 10))
-	page, err := r.listFrom(ctx, &p, "events", filter, q)
-	if err != nil {
-		return connectors.Page{}, nil, err
-	}
-	age := page.clock.Sub(p.Since)
-	if age > eventRetention {
-		return connectors.Page{}, nil, cursor.Expired(r.env.Name, "Stripe keeps events for 30 days, and the last poll was too long ago")
-	}
-	if len(page.nodes) == 0 && p.After == "" && age < time.Hour {
-		return connectors.Page{Next: q.Cursor}, nil, nil // the agent need not store a new cursor
-	}
-	out := connectors.Page{More: page.next != ""}
-	var events []event
-	for _, n := range page.nodes {
-		e, mark := event{n}, digest(n.id())[:12]
-		if p.WasListed(mark, e.time("created")) || e.key() == "" {
-			continue
+// changes returns a page of Changes, and calls visit for each event behind it, newest first.
+func (r *resource) changes(ctx context.Context, q connectors.Query, visit func(event)) (connectors.Page, error) {
+	return cursor.Advance(r.env.Name, cursorVersion, q, func(p *position, page *connectors.Page) error {
+		if p.Since.IsZero() {
+			var err error
+			*page, err = r.Scan(ctx, q)
+			return err
 		}
-		p.MarkListed(mark, e.time("created"), maxListed)
-		events = append(events, e)
-		if slices.ContainsFunc(out.Items, func(item connectors.Item) bool { return item.Key == e.key() }) {
-			continue
+		filter := indexed("types", r.events...)
+		filter.Set("created[gte]", strconv.FormatInt(p.Since.Unix(), 10))
+		listed, err := r.listFrom(ctx, p, "events", filter, q)
+		if err != nil {
+			return err
 		}
-		item := connectors.Item{Key: e.key()}
-		if e.text("type") == r.kind+".deleted" {
-			item.Deleted = &connectors.Tombstone{At: e.time("created"), By: e.actor(r.tag)}
+		age := listed.clock.Sub(p.Since)
+		if age > eventRetention {
+			return cursor.Expired(r.env.Name, "Stripe keeps events for 30 days, and the last poll was too long ago")
 		}
-		out.Items = append(out.Items, item)
-	}
-	if r.log != nil {
-		r.log.expect(events)
-	}
-	out.Next = cursor.Encode(cursorVersion, p.advance(page))
-	return out, events, nil
+		if len(listed.nodes) == 0 && p.After == "" && age < time.Hour {
+			page.Next = q.Cursor // the agent need not store a new cursor
+			return nil
+		}
+		for _, n := range listed.nodes {
+			e, mark := event{n}, digest(n.id())[:12]
+			if p.WasListed(mark, e.time("created")) || e.key() == "" {
+				continue
+			}
+			p.MarkListed(mark, e.time("created"), maxListed)
+			visit(e)
+			if r.log != nil {
+				r.log.expect(e)
+			}
+			if slices.ContainsFunc(page.Items, func(item connectors.Item) bool { return item.Key == e.key() }) {
+				continue
+			}
+			item := connectors.Item{Key: e.key()}
+			if e.text("type") == r.kind+".deleted" {
+				item.Deleted = &connectors.Tombstone{At: e.time("created"), By: e.actor(r.tag)}
+			}
+			page.Items = append(page.Items, item)
+		}
+		page.More = p.advance(listed)
+		return nil
+	})
 }
 
 // event is an element of the list of events, or the body of a webhook. Its object has the shape of

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sale"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -34,11 +35,10 @@ func fromMinorUnits(amount, currency string) (value.Value, error) {
 		return value.Null(), err
 	}
 	if decimal, ok := value.ParseDecimal(amount); ok {
-		if n, ok := new(big.Rat).SetString(decimal.AsDecimal()); ok {
-			digits, _ := n.Quo(n, units).FloatPrec()
-			if money, ok := connectors.Money(n.FloatString(digits), currency); ok {
-				return money, nil
-			}
+		n := sale.Number(decimal)
+		digits, _ := n.Quo(n, units).FloatPrec()
+		if money, ok := connectors.Money(n.FloatString(digits), currency); ok {
+			return money, nil
 		}
 	}
 	return value.Null(), errors.New("a malformed amount or currency")
@@ -46,15 +46,15 @@ func fromMinorUnits(amount, currency string) (value.Value, error) {
 
 // toMinorUnits reverses fromMinorUnits. It never rounds.
 func toMinorUnits(money value.Value) (amount, currency string, err error) {
-	amount, currency, ok := connectors.SplitMoney(money)
-	n, parsed := new(big.Rat).SetString(amount)
-	if !ok || !parsed {
+	_, currency, ok := connectors.SplitMoney(money)
+	if !ok {
 		return "", "", errors.New("a value that is not money")
 	}
 	units, err := minorUnits(currency)
 	if err != nil {
 		return "", "", err
 	}
+	n := sale.Number(money)
 	digits, _ := n.Mul(n, units).FloatPrec()
 	if n.Sign() < 0 || digits > maxFractionDigits {
 		return "", "", errors.New("an amount that is negative or has too many decimal places")

@@ -55,7 +55,7 @@ func nested(parent, name string) string {
 	return parent + "[" + name + "]"
 }
 
-// setAmount adds money that passed checkPrice to a form.
+// setAmount adds money that the price field has accepted to a form.
 func setAmount(form url.Values, parent string, money value.Value) {
 	amount, currency, _ := toMinorUnits(money)
 	form.Set(nested(parent, "currency"), currency)
@@ -220,22 +220,22 @@ func (p *products) settle(ctx context.Context, key connectors.Key) error {
 // Changes implements connectors.Source. It also settles the prices that the connection's own writes
 // left marked. The cursor passes the event of a mark only after that.
 func (p *products) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	page, events, err := p.changes(ctx, q)
+	var marked []node
+	seen := map[string]bool{} // only the newest event of a price counts
+	page, err := p.changes(ctx, q, func(e event) {
+		price := e.object()
+		if p.isMarked(price) && !seen[price.id()] {
+			marked = append(marked, price)
+		}
+		seen[price.id()] = true
+	})
 	if err != nil {
 		return page, err
 	}
-	var marked []node
-	if len(q.Cursor) == 0 { // events may have been missed
+	if len(q.Cursor) == 0 { // the page has no events, and some may have been missed
 		if marked, err = p.listAll(ctx, "prices", url.Values{"active": {"true"}}, p.isMarked); err != nil {
 			return connectors.Page{}, err
 		}
-	}
-	seen := map[string]bool{} // only the newest event of a price counts
-	for _, e := range events {
-		if price := e.object(); p.isMarked(price) && !seen[price.id()] {
-			marked = append(marked, price)
-		}
-		seen[e.object().id()] = true
 	}
 	for _, price := range marked {
 		if err := p.settleAfterPoll(ctx, connectors.Key(price.ref("product"))); err != nil {

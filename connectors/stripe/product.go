@@ -41,8 +41,13 @@ func newProducts(c *connection, o Options) *products {
 	sku.MaxLength = 0 // a key must be rejected and not shortened
 	price := field{
 		FieldSchema: connectors.FieldSchema{Name: fieldPrice, Kind: connectors.FieldMoney}, param: newPriceParam,
-		read:  func(n node) value.Value { return moneyOrReason(amountOf(n.child("default_price"))) },
-		write: func(_ url.Values, v value.Value) error { return checkPrice(v) },
+		read: func(n node) value.Value { return moneyOrReason(amountOf(n.child("default_price"))) },
+		write: func(_ url.Values, v value.Value) error {
+			if _, _, err := toMinorUnits(v); err != nil && !v.IsNull() {
+				return fmt.Errorf("the connector cannot write %w", err)
+			}
+			return nil
+		},
 	}
 	interval := readOnlyField("interval", connectors.FieldText, func(n node) value.Value {
 		return schema.Text(n.child("default_price").child("recurring").text("interval"))
@@ -52,13 +57,6 @@ func newProducts(c *connection, o Options) *products {
 		events: []string{"product.created", "product.updated", "product.deleted", "price.created", "price.updated"},
 		fields: allFields(o, name, sku, price, interval, textField("description", 0), textField("url", 0), boolField("active")),
 	})}
-}
-
-func checkPrice(v value.Value) error {
-	if _, _, err := toMinorUnits(v); err != nil && !v.IsNull() {
-		return fmt.Errorf("the connector cannot write %w", err)
-	}
-	return nil
 }
 
 // Write implements connectors.Sink. It does not delete, since Stripe refuses that for a product that

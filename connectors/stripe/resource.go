@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/url"
 	"regexp"
+	"slices"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
@@ -38,7 +39,7 @@ func (r *resource) Discover(context.Context) (connectors.Schema, error) {
 	var s connectors.Schema
 	for _, f := range r.fields {
 		f.ReadOnly = f.write == nil || r.log == nil
-		f.Values = append([]string(nil), f.Values...)
+		f.Values = slices.Clone(f.Values)
 		s.Fields = append(s.Fields, f.FieldSchema)
 	}
 	return s, nil

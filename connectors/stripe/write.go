@@ -28,16 +28,12 @@ func newWritable(r resource) writable {
 func (r *writable) Capabilities() connectors.Capabilities {
 	c := r.resource.Capabilities()
 	c.History, c.HistoryExpires, c.Correlation, c.DeleteEvidence = true, true, true, true
+	c.Deletes = r.name == typeCustomer
 	c.Quiet = true // Stripe sends no e-mail about these changes
 	for _, f := range r.log.fields {
 		c.HistoryFields = append(c.HistoryFields, f.Name)
 	}
 	return c
-}
-
-// Find implements connectors.Finder.
-func (r *writable) Find(ctx context.Context, correlation string) ([]connectors.Key, error) {
-	return r.log.find(ctx, correlation)
 }
 
 // encode validates a create or an update and returns its parameters.
@@ -97,11 +93,11 @@ func (r *writable) update(ctx context.Context, key connectors.Key, form url.Valu
 }
 
 // result converts the response to a create or an update.
-func (r *writable) result(ctx context.Context, w connectors.Write, n node, err error) connectors.WriteResult {
+func (r *writable) result(ctx context.Context, w connectors.Write, n node, err error) (result connectors.WriteResult) {
 	if err != nil {
 		return connectors.WriteResult{Err: r.nameField(w, err)}
 	}
-	result := connectors.WriteResult{Receipt: connectors.Receipt{Key: connectors.Key(n.id())}}
+	result.Key = connectors.Key(n.id())
 	if records, err := r.records(ctx, n); err == nil { // otherwise the agent reads the record
 		result.Record = &records[0]
 	}
