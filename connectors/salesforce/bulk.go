@@ -32,7 +32,7 @@ type bulkState struct {
 // loadFirst returns one page of the first load, and whether that was the last.
 func (r reader) loadFirst(ctx context.Context, q connectors.Query, c *changeCursor) (items []connectors.Item, done bool, err error) {
 	p, limit := &c.Pass, pageSize(q)
-	remaining := []string{changedSince(c.Watermark), changedBefore(q.Until), idAfter(p.Records.After)}
+	remaining := []string{modstamp(">=", c.Watermark), modstamp("<", q.Until), idAfter(p.Records.After)}
 	// A job returns no summaries, so the agent would read every record.
 	if p.Records.After != "" && !p.Bulk.Decided && (!q.KeysOnly || q.Summarize == nil) {
 		p.Bulk.Decided = true
@@ -98,12 +98,10 @@ func (r reader) awaitJob(ctx context.Context, id string) error {
 			return r.Rejected(op, "", "the job's state is "+job.State+" "+job.ErrorMessage)
 		}
 		pause := min(max(waited, time.Second), 30*time.Second)
-		select {
-		case <-ctx.Done():
-			return r.Unavailable(op, "", ctx.Err())
-		case <-time.After(pause):
-			waited += pause
+		if err := r.Pause(ctx, op, pause); err != nil {
+			return err
 		}
+		waited += pause
 	}
 	return r.Rejected(op, "", "the job did not finish within "+maxJobWait.String())
 }

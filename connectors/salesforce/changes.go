@@ -144,7 +144,7 @@ func (r reader) childStreams(p *pass, since time.Time) []childStream {
 	add := func(at *position, relationship, parent string, columns []string, condition string) {
 		if relationship != "" && !at.Done {
 			columns = append(columns, parent, "IsDeleted", "SystemModstamp")
-			streams = append(streams, childStream{at, parent, selectFrom(columns, r.m.children[relationship], condition, changedSince(since), idAfter(at.After))})
+			streams = append(streams, childStream{at, parent, selectFrom(columns, r.m.children[relationship], condition, modstamp(">=", since), idAfter(at.After))})
 		}
 	}
 	add(&p.Comments, r.relationship(connectors.Comments), "ParentId", r.comments.columns(r.m), r.comments.condition)
@@ -160,7 +160,7 @@ func (r reader) listChanges(ctx context.Context, q connectors.Query, c *changeCu
 	streams := r.childStreams(p, since)
 	queries := lists.Map(streams, func(s childStream) string { return orderByID(s.soql, batchSize) })
 	// The records come last, so that they include the child rows of this page.
-	queries = append(queries, orderByID(r.selectInScope(r.listColumns(q), changedSince(since), idAfter(p.Records.After)), limit))
+	queries = append(queries, orderByID(r.selectInScope(r.listColumns(q), modstamp(">=", since), idAfter(p.Records.After)), limit))
 	results, err := r.queryPass(ctx, p, queries...)
 	if err != nil {
 		return nil, false, err

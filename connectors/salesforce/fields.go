@@ -219,9 +219,9 @@ func (f *field) encode(v value.Value) (any, error) {
 	case f.Kind == connectors.FieldNumber && kind == value.KindDecimal:
 		return json.Number(v.AsDecimal()), nil
 	case f.Kind == connectors.FieldDate && kind == value.KindDate:
-		return v.AsTime().UTC().Format(time.DateOnly), nil
+		return v.String(), nil
 	case f.Kind == connectors.FieldTime && kind == value.KindTime:
-		return v.AsTime().UTC().Format(time.RFC3339), nil
+		return v.AsTime().Format(time.RFC3339), nil
 	case f.Kind == connectors.FieldSet && kind == value.KindList:
 		elements := connectors.Elements(v)
 		return strings.Join(elements, ";"), f.checkChoices(elements...)

@@ -255,13 +255,13 @@ func (o *object) resolveNames(ctx context.Context, m *metadata, w connectors.Wri
 	return fields, nil
 }
 
-// writtenName returns the field of a write that sets a column, if that is a field for a name.
-func (m *metadata) writtenName(w connectors.Write, column string) (string, bool) {
+// writtenName returns the field of a write that sets a column, if that is a field for a name, and otherwise column.
+func (m *metadata) writtenName(w connectors.Write, column string) string {
 	named := m.nameFields()
 	for name := range w.Fields {
 		if n, ok := named[strings.TrimSuffix(name, "."+nameColumn)]; ok && n.Name == column {
-			return name, true
+			return name
 		}
 	}
-	return "", false
+	return column
 }

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/entente-sync/entente/connectors/kit/condition"
 )
 
 // Id prefixes of standard objects.
@@ -20,6 +22,7 @@ var (
 	idSyntax   = regexp.MustCompile(`^[a-zA-Z0-9]{18}$`)
 
 	// See the SOQL and SOSL Reference, "Quoted String Escape Sequences".
+	literalSyntax  = regexp.MustCompile(`(?s)'(?:[^'\\]|\\.)*'`)
 	literalEscaper = strings.NewReplacer(`\`, `\\`, `'`, `\'`, `"`, `\"`, "\n", `\n`, "\r", `\r`, "\t", `\t`, "\b", `\b`, "\f", `\f`)
 )
 
@@ -38,7 +41,7 @@ func idIn[S ~string](ids []S) string {
 	return "Id IN (" + strings.Join(quoted, ",") + ")"
 }
 
-// idAfter, changedSince and changedBefore return a condition, or "" for a zero argument.
+// idAfter and modstamp return a condition, or "" for a zero id or time.
 func idAfter(id string) string {
 	if id == "" {
 		return ""
@@ -46,18 +49,11 @@ func idAfter(id string) string {
 	return "Id > " + quote(id)
 }
 
-func changedSince(t time.Time) string {
+func modstamp(operator string, t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
-	return "SystemModstamp >= " + t.UTC().Format(time.RFC3339)
-}
-
-func changedBefore(t time.Time) string {
-	if t.IsZero() {
-		return ""
-	}
-	return "SystemModstamp < " + t.UTC().Format(time.RFC3339)
+	return "SystemModstamp " + operator + " " + t.UTC().Format(time.RFC3339)
 }
 
 // selectFrom returns a query for the rows that match all non-empty conditions.
@@ -82,20 +78,7 @@ func (o *object) selectInScope(columns []string, conditions ...string) string {
 // validateCondition checks that an administrator's condition stays within the
 // parentheses that are put around it. Salesforce checks the rest.
 func validateCondition(s string) error {
-	depth, quoted := 0, false
-	for i := 0; i < len(s) && depth >= 0; i++ {
-		switch c := s[i]; {
-		case quoted && c == '\\':
-			i++
-		case c == '\'':
-			quoted = !quoted
-		case !quoted && c == '(':
-			depth++
-		case !quoted && c == ')':
-			depth--
-		}
-	}
-	if depth != 0 || quoted {
+	if bare := literalSyntax.ReplaceAllString(s, ""); strings.Contains(bare, "'") || !condition.IsBalanced(bare) {
 		return errors.New("the condition has unbalanced parentheses or quotes")
 	}
 	return nil

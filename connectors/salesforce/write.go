@@ -146,7 +146,7 @@ func (o *object) prepareRecord(ctx context.Context, m *metadata, w connectors.Wr
 		return op, o.Rejected(w.Kind.String(), name, message)
 	}
 	if len(w.Deltas) > 0 {
-		return reject(slices.Min(slices.Collect(maps.Keys(w.Deltas))), "Salesforce cannot change a field relative to its value")
+		return reject(lists.SortedKeys(w.Deltas)[0], "Salesforce cannot change a field relative to its value")
 	}
 	var err error
 	if w.Fields, err = o.resolveNames(ctx, m, w); err != nil {
@@ -331,8 +331,6 @@ func (o *object) rejection(m *metadata, op operation, errs []apiError) error {
 			break
 		}
 	}
-	if name, ok := m.writtenName(w, e.Field); ok {
-		e.Field = name
-	}
+	e.Field = m.writtenName(w, e.Field)
 	return e
 }

@@ -5,7 +5,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/crdt/value"
@@ -124,12 +123,8 @@ func display(v value.Value) string {
 		return ""
 	case value.KindText:
 		return v.AsText()
-	case value.KindDecimal:
-		return v.AsDecimal()
-	case value.KindDate:
-		return v.AsTime().UTC().Format(time.DateOnly)
 	case value.KindTime:
-		return v.AsTime().UTC().Format("2006-01-02 15:04 UTC")
+		return v.AsTime().Format("2006-01-02 15:04 UTC")
 	case value.KindList:
 		texts := make([]string, v.Len())
 		for i := range texts {

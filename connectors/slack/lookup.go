@@ -33,13 +33,6 @@ type search struct {
 	pages          int
 }
 
-func (x *index) add(correlation, ts string) {
-	if x.roots == nil {
-		x.roots = map[string]string{}
-	}
-	x.roots[correlation] = ts
-}
-
 // findRoot returns the ts of the message for a correlation key, or "". It reads the
 // channel's history on first use, and its new messages if refresh is set.
 func (c *channel) findRoot(ctx context.Context, correlation string, refresh bool) (string, error) {
@@ -83,7 +76,7 @@ func (c *channel) searchHistory(ctx context.Context) error {
 		for _, m := range page.Messages {
 			x.search.newest = max(x.search.newest, m.TS)
 			if mark, ok := m.marker(eventRecord); ok && mark.ID != "" {
-				x.add(mark.ID, m.TS)
+				x.roots[mark.ID] = m.TS
 			}
 		}
 		x.search.cursor = page.Metadata.NextCursor
@@ -130,10 +123,12 @@ type thread struct {
 
 // readThread fails with ClassNotFound unless key names a message of the connector in this channel.
 func (c *channel) readThread(ctx context.Context, key connectors.Key) (*thread, error) {
-	notFound := c.fail(methodReplies, connectors.ClassNotFound, "the record's message was deleted or is in another channel")
+	notFound := func() error {
+		return c.conn.NotFound(methodReplies, "the record's message was deleted or is in another channel")
+	}
 	ts, ok := strings.CutPrefix(string(key), c.id+"/")
 	if !ok || !timestamp.MatchString(ts) {
-		return nil, notFound
+		return nil, notFound()
 	}
 	var messages []message
 	for query := (url.Values{"ts": {ts}, "limit": {pageSize}}); ; {
@@ -148,12 +143,12 @@ func (c *channel) readThread(ctx context.Context, key connectors.Key) (*thread, 
 		query.Set("cursor", page.Metadata.NextCursor)
 	}
 	if len(messages) == 0 {
-		return nil, notFound
+		return nil, notFound()
 	}
 	root := messages[0]
 	mark, ok := root.marker(eventRecord)
 	if !ok || root.TS != ts {
-		return nil, notFound
+		return nil, notFound()
 	}
 	t := &thread{ts: ts, digests: url.Values{}, comments: map[string]string{}}
 	t.addDigests(mark)
@@ -176,11 +171,9 @@ func (t *thread) addDigests(mark marker) {
 	maps.Copy(t.digests, digests)
 }
 
-// ambiguousPosts records when a post had an ambiguous outcome. Slack may still publish it.
-type ambiguousPosts struct{ since sync.Map }
-
-func (d *ambiguousPosts) get(id string) (since time.Time, ok bool) {
-	v, _ := d.since.Load(id)
+// ambiguousSince returns when a post had an ambiguous outcome. Slack may still publish it.
+func (c *channel) ambiguousSince(id string) (since time.Time, ok bool) {
+	v, _ := c.ambiguous.Load(id)
 	since, ok = v.(time.Time)
 	return since, ok
 }

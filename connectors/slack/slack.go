@@ -21,6 +21,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
@@ -102,7 +103,7 @@ type channel struct {
 	id              string
 	message, update template
 	index           index
-	ambiguous       ambiguousPosts
+	ambiguous       sync.Map // see ambiguousSince
 }
 
 // Object implements connectors.Connection.
@@ -114,7 +115,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	if !channelID.MatchString(scope.Channel) {
 		return nil, c.env.BadSetting("scope.channel", "use the channel's ID, such as C0123456789; Slack shows it at the bottom of the channel's details")
 	}
-	ch := &channel{conn: c, id: scope.Channel}
+	ch := &channel{conn: c, id: scope.Channel, index: index{roots: map[string]string{}}}
 	var err error
 	if ch.message, err = parseTemplate(cmp.Or(scope.Message, "{"+changesName+"}")); err != nil {
 		return nil, c.env.BadSetting("scope.message", "%v", err)
@@ -153,15 +154,11 @@ func (c *channel) CheckWrites(ctx context.Context, needs connectors.Needs) conne
 	}
 	for _, name := range append(c.message.fields(), c.update.fields()...) {
 		if len(needs.Fields) > 0 && !slices.Contains(needs.Fields, name) {
-			return connectors.WriteCheck{Err: c.fail("check", connectors.ClassInvalid, fmt.Sprintf("a template uses {%s}, but the binding writes no such field", name))}
+			return connectors.WriteCheck{Err: c.conn.Rejected("check", "", fmt.Sprintf("a template uses {%s}, but the binding writes no such field", name))}
 		}
 	}
 	if len(scopes) == 0 {
 		return connectors.WriteCheck{Unchecked: "the permission to post, because Slack did not list the token's scopes"}
 	}
 	return connectors.WriteCheck{}
-}
-
-func (c *channel) fail(op string, class connectors.Class, message string) *connectors.Error {
-	return &connectors.Error{Class: class, System: c.conn.env.Name, Op: op, Message: message}
 }

@@ -26,13 +26,14 @@ func (c *channel) Write(ctx context.Context, ws []connectors.Write) []connectors
 func (c *channel) write(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
 	receipt := connectors.Receipt{Key: w.Key}
 	reject := func(message string) (connectors.Receipt, error) {
-		return receipt, c.fail(w.Kind.String(), connectors.ClassInvalid, message)
+		return receipt, c.conn.Rejected(w.Kind.String(), "", message)
 	}
 	switch {
 	case len(w.Deltas) > 0:
 		return reject("deltas are not supported")
 	case w.Kind == connectors.WriteCreate:
-		return c.create(ctx, w)
+		key, err := c.create(ctx, w)
+		return connectors.Receipt{Key: key}, err
 	case w.Kind == connectors.WriteUpdate:
 		return receipt, c.announceChanges(ctx, w)
 	case w.Kind == connectors.WriteDelete:
@@ -54,33 +55,33 @@ func (c *channel) write(ctx context.Context, w connectors.Write) (connectors.Rec
 	return receipt, c.changeComment(ctx, t, w)
 }
 
-func (c *channel) create(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
+func (c *channel) create(ctx context.Context, w connectors.Write) (connectors.Key, error) {
 	started := c.conn.env.Now()
 	if w.Correlation != "" {
-		_, inDoubt := c.ambiguous.get(w.Correlation)
+		_, inDoubt := c.ambiguousSince(w.Correlation)
 		ts, err := c.findRoot(ctx, w.Correlation, inDoubt)
 		if err != nil {
-			return connectors.Receipt{}, connectors.NotWritten(err)
+			return "", connectors.NotWritten(err)
 		}
 		if ts != "" {
 			// An earlier attempt posted the message, possibly with older values.
-			c.ambiguous.since.Delete(w.Correlation)
+			c.ambiguous.Delete(w.Correlation)
 			w.Key = c.key(ts)
-			return connectors.Receipt{Key: w.Key}, c.announceChanges(ctx, w)
+			return w.Key, c.announceChanges(ctx, w)
 		}
 	}
 	names := slices.DeleteFunc(lists.SortedKeys(w.Fields), func(name string) bool { return isEmpty(w.Fields[name]) })
 	form := c.message.render(w.Fields, names).form(eventRecord, marker{ID: w.Correlation, Fields: digests(w.Fields, names)})
 	ts, err := c.post(ctx, w.Correlation, form, started)
 	if err != nil {
-		return connectors.Receipt{}, err
+		return "", err
 	}
 	if w.Correlation != "" {
 		c.index.mu.Lock()
 		defer c.index.mu.Unlock()
-		c.index.add(w.Correlation, ts)
+		c.index.roots[w.Correlation] = ts
 	}
-	return connectors.Receipt{Key: c.key(ts)}, nil
+	return c.key(ts), nil
 }
 
 // announceChanges replies with the fields of w whose values the thread has not announced yet.
@@ -94,7 +95,7 @@ func (c *channel) announceChanges(ctx context.Context, w connectors.Write) error
 		return t.digests.Get(name) == digest(w.Fields[name])
 	})
 	if len(changed) == 0 {
-		c.ambiguous.since.Delete(t.ts)
+		c.ambiguous.Delete(t.ts)
 		return nil
 	}
 	fields := map[string]value.Value{}
@@ -109,7 +110,7 @@ func (c *channel) announceChanges(ctx context.Context, w connectors.Write) error
 func (c *channel) addComment(ctx context.Context, t *thread, w connectors.Write, started time.Time) (string, error) {
 	for ts, correlation := range t.comments {
 		if correlation != "" && correlation == w.Correlation {
-			c.ambiguous.since.Delete(w.Correlation)
+			c.ambiguous.Delete(w.Correlation)
 			return ts, nil
 		}
 	}
@@ -121,7 +122,7 @@ func (c *channel) addComment(ctx context.Context, t *thread, w connectors.Write,
 func (c *channel) changeComment(ctx context.Context, t *thread, w connectors.Write) error {
 	correlation, ok := t.comments[w.Entry.Key]
 	if !ok {
-		return c.fail(w.Kind.String(), connectors.ClassNotFound, "the reply was deleted")
+		return c.conn.NotFound(w.Kind.String(), "the reply was deleted")
 	}
 	method, form := methodDelete, url.Values{}
 	if w.Kind == connectors.WriteUpdateEntry {
@@ -135,13 +136,13 @@ func (c *channel) changeComment(ctx context.Context, t *thread, w connectors.Wri
 // post publishes a message that a search, begun at searched, did not find, and returns
 // its ts. It refuses while an earlier post with the same id could still appear.
 func (c *channel) post(ctx context.Context, id string, form url.Values, searched time.Time) (string, error) {
-	if since, ok := c.ambiguous.get(id); ok {
+	if since, ok := c.ambiguousSince(id); ok {
 		if wait := c.conn.maxStaleness - searched.Sub(since); wait > 0 {
-			e := c.fail(methodPost, connectors.ClassUnavailable, "waiting to see whether an earlier attempt posted the message")
+			e := c.conn.Temporary(methodPost, "waiting to see whether an earlier attempt posted the message")
 			e.RetryAfter = min(wait, c.conn.maxStaleness)
 			return "", e
 		}
-		c.ambiguous.since.Delete(id)
+		c.ambiguous.Delete(id)
 	}
 	for _, name := range []string{"mrkdwn", "unfurl_links", "unfurl_media"} {
 		form.Set(name, "false")
@@ -152,7 +153,7 @@ func (c *channel) post(ctx context.Context, id string, form url.Values, searched
 		err = c.conn.Fail(r, connectors.ClassAmbiguous, "", "the response has no ts")
 	}
 	if connectors.ClassOf(err) == connectors.ClassAmbiguous && id != "" {
-		c.ambiguous.since.Store(id, c.conn.env.Now())
+		c.ambiguous.Store(id, c.conn.env.Now())
 	}
 	if err != nil {
 		return "", err

@@ -8,7 +8,6 @@ package webhook
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"net/http"
 
 	"github.com/entente-sync/entente/connectors"
@@ -31,7 +30,7 @@ func Spec() connectors.Spec {
 		},
 		Objects:  []string{objectType},
 		Auth:     []connectors.AuthMethod{connectors.AuthToken},
-		Bindings: connectors.OneBinding(binding), Open: open,
+		Bindings: connectors.TicketBinding(ticketBinding), Open: open,
 	}
 }
 
@@ -46,13 +45,6 @@ fields:
   comments: comments
 `
 
-func binding(pact string, _ any) string {
-	if pact != "ticket" {
-		return ""
-	}
-	return ticketBinding
-}
-
 type connection struct {
 	*httpx.Client
 	env connectors.Env
@@ -65,7 +57,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 		return nil, err
 	}
 	if _, err := signature.Standard(env.Auth.Secret, "", env.Now(), nil); err != nil {
-		return nil, connectors.BadSetting(env.Name, "auth", "%v", err)
+		return nil, env.BadSetting("auth", "%v", err)
 	}
 	return &connection{client, env}, nil
 }
@@ -91,7 +83,7 @@ type endpoint struct {
 // Object implements connectors.Connection.
 func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, error) {
 	if cfg.Type != "" && cfg.Type != objectType {
-		return nil, connectors.BadSetting(c.env.Name, "object", "the only object is %s", objectType)
+		return nil, c.env.BadSetting("object", "the only object is %s", objectType)
 	}
 	return &endpoint{c, cfg.Name}, nil
 }
@@ -110,11 +102,9 @@ func (*endpoint) Capabilities() connectors.Capabilities {
 // Ping implements connectors.Pinger. It sends a HEAD request, which the receiver need not support:
 // any answer but a server error will do.
 func (e *endpoint) Ping(ctx context.Context) error {
-	_, err := e.conn.Do(ctx, httpx.Request{Op: "ping", Method: http.MethodHead, Path: e.conn.env.URL, NoAuth: true})
-	if failure, ok := errors.AsType[*connectors.Error](err); ok && failure.Status != 0 {
-		if failure.Status < http.StatusInternalServerError || failure.Status == http.StatusNotImplemented {
-			return nil
-		}
+	err := e.conn.Send(ctx, httpx.Request{Op: "ping", Method: http.MethodHead, Path: e.conn.env.URL, NoAuth: true})
+	if status := httpx.StatusOf(err); status != 0 && status < http.StatusInternalServerError || status == http.StatusNotImplemented {
+		return nil
 	}
 	return err
 }
@@ -132,17 +122,17 @@ func (e *endpoint) deliver(ctx context.Context, w connectors.Write) (connectors.
 	r := httpx.Request{Op: w.Kind.String(), Method: http.MethodPost, Path: env.URL, NoAuth: true}
 	ev, err := newEvent(e.name, w)
 	if err != nil {
-		return connectors.Receipt{}, e.conn.Fail(r, connectors.ClassInvalid, "", err.Error())
+		return connectors.Receipt{}, e.conn.Rejected(r.Op, "", err.Error())
 	}
 	body, err := json.Marshal(ev)
 	if err != nil {
-		return connectors.Receipt{}, e.conn.Fail(r, connectors.ClassInvalid, "", "the record cannot be encoded as JSON")
+		return connectors.Receipt{}, e.conn.Rejected(r.Op, "", "the record cannot be encoded as JSON")
 	}
 	r.Body = body
 	if r.Header, err = signature.Standard(env.Auth.Secret, ev.id, env.Now(), body); err != nil {
 		return connectors.Receipt{}, e.conn.Fail(r, connectors.ClassUnauthenticated, "", err.Error())
 	}
-	if _, err := e.conn.Do(ctx, r); err != nil {
+	if err := e.conn.Send(ctx, r); err != nil {
 		return connectors.Receipt{}, err
 	}
 	receipt := connectors.Receipt{Key: ev.Data.ID}

@@ -10,6 +10,7 @@ package pubsub
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/encoding/protowire"
@@ -183,8 +184,8 @@ func NewServer(s Service) *grpc.Server {
 
 // Topic returns the channel with the change events of an object.
 func Topic(sobject string) string {
-	if n := len(sobject); n > 3 && sobject[n-3:] == "__c" {
-		sobject = sobject[:n-1]
+	if stem, custom := strings.CutSuffix(sobject, "__c"); custom {
+		sobject = stem + "__"
 	}
 	return "/data/" + sobject + "ChangeEvent"
 }
