@@ -73,6 +73,7 @@ type hub struct {
 	head        atomic.Uint64
 	restores    atomic.Uint64 // each one starts a new epoch
 	initial     []wire.Entry  // the first feed batch of epoch 1
+	fromStart   atomic.Uint64 // subscriptions from the start of the feed
 	deferOps    atomic.Bool
 	deferReseed atomic.Bool
 	// feedInterval is the time between two feed batches; 0 means 10 ms.
@@ -188,6 +189,9 @@ func (h *hub) Subscribe(ctx context.Context, name crdt.Pact, from crdt.Position,
 		entries = nil
 	}
 	at := from.Offset
+	if at == 0 {
+		h.fromStart.Add(1)
+	}
 	for epoch := h.epoch(); ; entries = nil {
 		if h.epoch() != epoch {
 			return wire.Errorf(wire.ReasonEpochChanged, "the epoch has changed")

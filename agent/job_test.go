@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -31,6 +32,24 @@ func TestBackfillAndResyncRunToCompletion(t *testing.T) {
 		}
 	}
 	a.waitUntilIdle(5)
+}
+
+func TestResyncOfASecondRecordTypeReadsTheFeedAgain(t *testing.T) {
+	p := ticketsPact(t)
+	p.Related = []pact.RecordType{{Name: "work", Fields: p.Fields}}
+	desk, h := newDesk(), &hub{document: p.Encode()}
+	desk.Create("ana", titled("printer"), time.Time{})
+	config := newConfig(t, h, desk)
+	config.Pacts[0], config.Systems[0].Binding = p, loadBinding(t, bindingText+"record: work\n", p)
+	a := start(t, config)
+	a.waitUntilIdle(1)
+
+	before := h.fromStart.Load()
+	if _, err := a.StartScan(t.Context(), &adminv1.StartScanRequest{Kind: resync, Name: "desk"}); err != nil {
+		t.Fatal(err)
+	}
+	a.waitForJob(resync)
+	a.waitFor("the feed from its start", func(*adminv1.AgentStatus) bool { return h.fromStart.Load() > before })
 }
 
 func (a *runningAgent) waitForJob(kind adminv1.Scan_Kind) *adminv1.Scan {

@@ -178,7 +178,7 @@ func (s *ScanService) checkNoOpenJob(systems []*System) error {
 // between two sessions, so that a batch of the old session cannot advance the cursor.
 func (s *ScanService) rewindFeeds(ctx context.Context, systems []*System) error {
 	for _, p := range s.Pacts {
-		if !slices.ContainsFunc(systems, func(system *System) bool { return system.Pact == p }) {
+		if !slices.ContainsFunc(systems, func(system *System) bool { return system.Pact.Name == p.Name }) {
 			continue
 		}
 		err := s.Hubs.Of(p.Name).Uplink.RunBetweenSessions(ctx, func() error {
