@@ -14,7 +14,7 @@ func (p *pages) cancelInvitation(r *web.Request, c current) (web.Response, error
 	message := "The invitation of " + resp.Invitation.Site + " is canceled, and its code no longer works."
 	after, err := p.api.GetPact(r.Ctx, &adminv1.GetPactRequest{Pact: c.Name})
 	if err != nil { // the pact consisted only of the invitation
-		return web.Redirect("/partners", message), nil
+		return web.Redirect("/syncs", message), nil
 	}
 	warning, err := display.CheckCanceled(after.Pact, resp.Invitation)
 	if warning != "" {

@@ -135,7 +135,11 @@ func (a *fakeAgent) CheckPactBindings(context.Context, *adminv1.CheckPactBinding
 }
 
 func (a *fakeAgent) CancelInvitation(_ context.Context, req *adminv1.CancelInvitationRequest) (*adminv1.CancelInvitationResponse, error) {
-	return &adminv1.CancelInvitationResponse{Invitation: a.info.Invitations[0]}, a.record(req)
+	canceled := a.info.Invitations[0]
+	if a.info.Active == nil {
+		a.info = nil
+	}
+	return &adminv1.CancelInvitationResponse{Invitation: canceled}, a.record(req)
 }
 
 func (a *fakeAgent) ProposePact(_ context.Context, req *adminv1.ProposePactRequest) (*adminv1.ProposePactResponse, error) {
@@ -295,6 +299,11 @@ func TestCancelInvitation(t *testing.T) {
 	c.Get("/partners/ops").Want("initech Invited", "Cancel invitation", "/syncs/ops/invite?partner=initech")
 	c.Post("/partners/ops/invitations/abcd/cancel").Follow().Want("no longer works")
 	only[*adminv1.CancelInvitationRequest](t, a)
+
+	a.info.Active = nil
+	if got := c.Post("/partners/ops/invitations/abcd/cancel").Header.Get("Location"); got != "/syncs" {
+		t.Errorf("canceling all that there is of a sync leads to %q", got)
+	}
 }
 
 func favorGlobex(p *pact.Pact) {
