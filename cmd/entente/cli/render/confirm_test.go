@@ -22,3 +22,14 @@ func TestConfirmWithoutInput(t *testing.T) {
 		t.Errorf("Confirm = %v, and printed %q", err, prompt.String())
 	}
 }
+
+func TestTextOnADeviceIsATerminal(t *testing.T) {
+	device, err := os.Open(os.DevNull)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer device.Close()
+	if !IsTerminal(NewText(device)) || IsTerminal(NewText(new(strings.Builder))) {
+		t.Error("IsTerminal ignores where a Text goes")
+	}
+}

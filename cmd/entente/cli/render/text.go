@@ -99,6 +99,9 @@ func Count[N int | uint32](n N, noun string) string {
 
 // IsTerminal reports whether w is a terminal.
 func IsTerminal(w io.Writer) bool {
+	if text, ok := w.(*Text); ok {
+		w = text.out
+	}
 	file, ok := w.(*os.File)
 	if !ok {
 		return false
