@@ -44,22 +44,28 @@ func (r Request) WithFile(f File) Request {
 	head, tail := frame.Bytes()[:headLength], frame.Bytes()[headLength:]
 
 	r.ContentType, r.ContentBytes = w.FormDataContentType(), int64(frame.Len())+f.Size
-	r.Content = io.MultiReader(bytes.NewReader(head), &exactReader{f.Content, f.Size}, bytes.NewReader(tail))
+	// The closing boundary must not follow a truncated file, which a server could accept.
+	content := ExactReader(f.Content, f.Size, errors.New("the file's length differs from its stated size"))
+	r.Content = io.MultiReader(bytes.NewReader(head), content, bytes.NewReader(tail))
 	return r
 }
 
-// exactReader fails unless its source has exactly the stated length. Without it the
-// closing boundary would follow a truncated file, which a server could accept.
+// ExactReader returns a reader that fails with mismatch unless source has exactly size bytes.
+func ExactReader(source io.Reader, size int64, mismatch error) io.Reader {
+	return &exactReader{source, size, mismatch}
+}
+
 type exactReader struct {
-	source io.Reader
-	left   int64
+	source   io.Reader
+	left     int64
+	mismatch error
 }
 
 func (e *exactReader) Read(p []byte) (int, error) {
 	n, err := e.source.Read(p)
 	e.left -= int64(n)
 	if e.left < 0 || e.left > 0 && errors.Is(err, io.EOF) {
-		return 0, errors.New("the file's length differs from its stated size")
+		return 0, e.mismatch
 	}
 	return n, err
 }
