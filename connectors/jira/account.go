@@ -73,11 +73,11 @@ func lacks(screen map[string]fieldMeta, id string) bool {
 // issue of the type, or the account may not edit it.
 func (o *object) editScreen(ctx context.Context, typeID string) (map[string]fieldMeta, error) {
 	if !isID(typeID) {
-		return map[string]fieldMeta{}, nil
+		return nil, nil
 	}
 	page, err := o.searchPage(ctx, search{jql: o.projectJQL() + " AND issuetype = " + typeID + " AND resolution IS EMPTY", limit: 1}, position{})
 	if httpx.IsInvalid(err) || err == nil && len(page.issues) == 0 {
-		return map[string]fieldMeta{}, nil
+		return nil, nil
 	}
 	if err != nil {
 		return nil, err

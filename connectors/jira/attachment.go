@@ -2,7 +2,6 @@ package jira
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net/http"
 	"net/url"
@@ -50,7 +49,7 @@ func (o *object) findAttachment(ctx context.Context, id, attachmentID string) (*
 
 // Download implements connectors.Downloader.
 func (o *object) Download(ctx context.Context, key connectors.Key, attachmentID string) (io.ReadCloser, error) {
-	r := httpx.Request{Op: "download attachment of issue " + string(key), Header: http.Header{"Accept": {"*/*"}}}
+	r := httpx.GetAs("download attachment of issue "+string(key), "", "*/*")
 	a, err := o.findAttachment(ctx, string(key), attachmentID)
 	if err != nil {
 		return nil, err
@@ -77,22 +76,7 @@ func (o *object) Download(ctx context.Context, key connectors.Key, attachmentID 
 	return struct {
 		io.Reader
 		io.Closer
-	}{&exactReader{body, a.Size, wrongSize}, body}, nil
-}
-
-// exactReader returns err unless its source has exactly left bytes.
-type exactReader struct {
-	source io.Reader
-	left   int64
-	err    error
-}
-
-func (r *exactReader) Read(p []byte) (int, error) {
-	n, err := r.source.Read(p)
-	if r.left -= int64(n); r.left < 0 || r.left > 0 && errors.Is(err, io.EOF) {
-		return 0, r.err
-	}
-	return n, err
+	}{httpx.ExactReader(body, a.Size, wrongSize), body}, nil
 }
 
 func (o *object) addAttachment(ctx context.Context, id string, in connectors.EntryInput) (string, error) {
@@ -104,7 +88,7 @@ func (o *object) addAttachment(ctx context.Context, id string, in connectors.Ent
 		return "", o.Invalid(name, "an attachment needs a name and content")
 	}
 	if err := o.checkScope(ctx, id); err != nil {
-		return "", connectors.NotWritten(err)
+		return "", err
 	}
 	file := httpx.File{Field: "file", Name: in.Name, ContentType: in.Media, Content: in.Content, Size: in.Bytes}
 	if o.desk != nil {
@@ -113,7 +97,7 @@ func (o *object) addAttachment(ctx context.Context, id string, in connectors.Ent
 	op := "attach file to issue " + id
 	r := httpx.Request{Op: op, Method: http.MethodPost, Path: "issue/" + id + "/attachments", Header: http.Header{"X-Atlassian-Token": {"no-check"}}}
 	var added []attachment
-	_, err := o.do(ctx, r.WithFile(file), &added)
+	err := o.send(ctx, r.WithFile(file), &added)
 	if err != nil {
 		return "", err
 	}
@@ -131,5 +115,5 @@ func (o *object) deleteAttachment(ctx context.Context, id, attachmentID string) 
 	if a == nil {
 		return nil
 	}
-	return ignoreNotFound(o.send(ctx, "delete attachment of issue "+id, http.MethodDelete, "attachment/"+a.ID, nil, nil))
+	return ignoreNotFound(o.send(ctx, httpx.Delete("delete attachment of issue "+id, "attachment/"+a.ID), nil))
 }

@@ -49,12 +49,11 @@ func (c *connection) do(ctx context.Context, r httpx.Request, out any) (*httpx.R
 }
 
 func (c *connection) get(ctx context.Context, op, path string, query url.Values, out any) error {
-	_, err := c.do(ctx, httpx.Get(op, path, query), out)
-	return err
+	return c.send(ctx, httpx.Get(op, path, query), out)
 }
 
-func (c *connection) send(ctx context.Context, op, method, path string, body, out any) error {
-	_, err := c.do(ctx, httpx.Request{Op: op, Method: method, Path: path, Body: body}, out)
+func (c *connection) send(ctx context.Context, r httpx.Request, out any) error {
+	_, err := c.do(ctx, r, out)
 	return err
 }
 

@@ -45,7 +45,8 @@ func (o *object) Discover(ctx context.Context) (connectors.Schema, error) {
 		return connectors.Schema{}, err
 	}
 	for _, name := range lists.SortedKeys(table) {
-		f, meta := table[name].FieldSchema, screen[table[name].id]
+		id := table[name].id
+		f, meta := table[name].FieldSchema, screen[id]
 		// The connector supplies the issue type, and Jira the reporter.
 		f.Required = f.Required || meta.Required && !meta.HasDefaultValue && name != fieldIssueType && name != "reporter" && name != fieldRequestType
 		switch {
@@ -69,7 +70,7 @@ func (o *object) Discover(ctx context.Context) (connectors.Schema, error) {
 			f.Categories = category.Resolutions(&f)
 		}
 		if table[name].needsScreen() {
-			f.NoCreate, f.NoUpdate = lacks(screen, table[name].id), lacks(editScreen, table[name].id)
+			f.NoCreate, f.NoUpdate = lacks(screen, id), lacks(editScreen, id)
 		}
 		result.Fields = append(result.Fields, f)
 	}
@@ -117,7 +118,7 @@ func (o *object) createScreenOf(ctx context.Context, issueType string) (map[stri
 	}
 	i := slices.IndexFunc(types, func(t issueTypeStatuses) bool { return t.Name == issueType })
 	if i < 0 {
-		return map[string]fieldMeta{}, nil
+		return nil, nil
 	}
 	return o.createScreen(ctx, types[i].ID)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -34,7 +33,7 @@ func (e *entry) property(key string) json.RawMessage {
 
 func (r *reader) setCollections(ctx context.Context, rec *connectors.Record, iss *issue) error {
 	var comments []connectors.Entry
-	for _, c := range []connectors.Collection{connectors.Comments, connectors.Worklogs, connectors.Attachments} {
+	for _, c := range connectors.StandardCollections() {
 		// Jira leaves a field out if the feature is off or the field is hidden.
 		if !r.needs(c) || iss.Fields.raw[collectionFields[c]] == nil {
 			rec.Partial = append(rec.Partial, c)
@@ -107,7 +106,7 @@ func (r *reader) loadCommentCorrelations(ctx context.Context, issues []*issue) e
 	for chunk := range slices.Chunk(ids, 1000) {
 		var response struct{ Values []entry }
 		request := httpx.SafePost("read comment properties", "comment/list", map[string]any{"ids": chunk})
-		_, err := r.do(ctx, request.WithQuery(url.Values{"expand": {"properties"}}), &response)
+		err := r.send(ctx, request.WithQuery(url.Values{"expand": {"properties"}}), &response)
 		if ignoreNotFound(err) != nil {
 			return err
 		}
@@ -234,12 +233,24 @@ func (o *object) entryBody(c connectors.Collection, in connectors.EntryInput) (m
 	return body, nil
 }
 
-func (o *object) addEntry(ctx context.Context, id string, w connectors.Write) (string, error) {
+// prepareEntry returns the request body for the comment or worklog of w, if the issue may take it.
+func (o *object) prepareEntry(ctx context.Context, id string, w connectors.Write) (map[string]any, error) {
 	in, err := o.withLiveMentions(ctx, w)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	body, err := o.entryBody(w.Collection, in)
+	if err != nil {
+		return nil, err
+	}
+	if err := o.checkFileReferences(ctx, id, w); err != nil {
+		return nil, err
+	}
+	return body, o.checkScope(ctx, id)
+}
+
+func (o *object) addEntry(ctx context.Context, id string, w connectors.Write) (string, error) {
+	body, err := o.prepareEntry(ctx, id, w)
 	if err != nil {
 		return "", err
 	}
@@ -250,12 +261,6 @@ func (o *object) addEntry(ctx context.Context, id string, w connectors.Write) (s
 	addCorrelation(body, correlation)
 	if _, has := body["started"]; !has && w.Collection == connectors.Worklogs {
 		body["started"] = o.env.Now().UTC().Format(timeLayout)
-	}
-	if err := o.checkFileReferences(ctx, id, w); err != nil {
-		return "", err
-	}
-	if err := o.checkScope(ctx, id); err != nil {
-		return "", connectors.NotWritten(err)
 	}
 	hasCustomers := w.Collection == connectors.Comments && o.hasCustomers()
 	if hasCustomers {
@@ -268,7 +273,7 @@ func (o *object) addEntry(ctx context.Context, id string, w connectors.Write) (s
 		return "", err
 	}
 	var added entry
-	if _, err := o.do(ctx, httpx.Post(op, "issue/"+id+"/"+name, body).WithQuery(query), &added); err != nil {
+	if err := o.send(ctx, httpx.Post(op, "issue/"+id+"/"+name, body).WithQuery(query), &added); err != nil {
 		return "", err
 	}
 	if !isID(added.ID) {
@@ -283,19 +288,9 @@ func (o *object) addEntry(ctx context.Context, id string, w connectors.Write) (s
 
 // updateEntry replaces the text of an entry. It never makes the entry more visible.
 func (o *object) updateEntry(ctx context.Context, id string, w connectors.Write) error {
-	in, err := o.withLiveMentions(ctx, w)
+	body, err := o.prepareEntry(ctx, id, w)
 	if err != nil {
 		return err
-	}
-	body, err := o.entryBody(w.Collection, in)
-	if err != nil {
-		return err
-	}
-	if err := o.checkFileReferences(ctx, id, w); err != nil {
-		return err
-	}
-	if err := o.checkScope(ctx, id); err != nil {
-		return connectors.NotWritten(err)
 	}
 	name := collectionFields[w.Collection]
 	op, path := "update "+name+" of issue "+id, "issue/"+id+"/"+name+"/"+w.Entry.Key
@@ -314,14 +309,14 @@ func (o *object) updateEntry(ctx context.Context, id string, w connectors.Write)
 	if err := o.keepVisibility(body, &current[0], w); err != nil {
 		return err
 	}
-	return o.send(ctx, op, http.MethodPut, path, body, &entry{})
+	return o.send(ctx, httpx.Put(op, path, body), &entry{})
 }
 
 // deleteEntry overwrites a comment before it deletes it, because Jira can copy the text of a deleted
 // comment into the issue's history.
 func (o *object) deleteEntry(ctx context.Context, id string, w connectors.Write) error {
 	if err := o.checkScope(ctx, id); err != nil {
-		return connectors.NotWritten(err)
+		return err
 	}
 	if !isID(w.Entry.Key) {
 		return nil
@@ -332,7 +327,7 @@ func (o *object) deleteEntry(ctx context.Context, id string, w connectors.Write)
 		}
 	}
 	name := collectionFields[w.Collection]
-	return ignoreNotFound(o.send(ctx, "delete "+name+" of issue "+id, http.MethodDelete, "issue/"+id+"/"+name+"/"+w.Entry.Key, nil, nil))
+	return ignoreNotFound(o.send(ctx, httpx.Delete("delete "+name+" of issue "+id, "issue/"+id+"/"+name+"/"+w.Entry.Key), nil))
 }
 
 // blankComment replaces the text of a comment, and keeps its visibility. It ignores a refusal, because the

@@ -56,6 +56,17 @@ type field struct {
 // fieldTable holds fields by name. It is read-only once it is built.
 type fieldTable map[string]field
 
+// ids returns the fields to request for t, in any order and possibly repeated.
+func (t fieldTable) ids() (ids []string) {
+	for _, f := range t {
+		if f.link != nil {
+			f.id = "issuelinks"
+		}
+		ids = append(ids, f.id)
+	}
+	return ids
+}
+
 func newField(name, label string, kind connectors.FieldKind, codec schema.Codec) field {
 	return field{
 		Field:  schema.Field{FieldSchema: connectors.FieldSchema{Name: name, Label: label, Kind: kind}, Codec: codec},
@@ -64,8 +75,13 @@ func newField(name, label string, kind connectors.FieldKind, codec schema.Codec)
 	}
 }
 
+// richTextField passes wiki markup through. An ADF document becomes JSON text with
+// sorted keys, so that equal documents are equal text.
 func (c *connection) richTextField(name, label string) field {
-	f := newField(name, label, connectors.FieldRichText, c.richTextCodec())
+	f := newField(name, label, connectors.FieldRichText, schema.Codec{})
+	if c.cloud {
+		f.Codec = schema.Codec{Decode: decodeADF, Encode: encodeADF}
+	}
 	f.Format, f.MaxLength = c.format, maxTextLength
 	return f
 }
@@ -109,6 +125,10 @@ type fieldDefinition struct {
 	Schema   struct{ Type, Items, Custom string }
 }
 
+func (d fieldDefinition) field(kind connectors.FieldKind, codec schema.Codec) field {
+	return newField(d.ID, d.Name, kind, codec)
+}
+
 func (c *connection) loadCustomFields(ctx context.Context) (fieldTable, error) {
 	var definitions []fieldDefinition
 	if err := c.get(ctx, "list fields", "field", nil, &definitions); err != nil {
@@ -125,7 +145,7 @@ func (c *connection) loadCustomFields(ctx context.Context) (fieldTable, error) {
 			continue
 		}
 		if d.ID == fieldTimeTracking { // it is missing if time tracking is turned off
-			table[d.ID] = newField(d.ID, d.Name, connectors.FieldJSON, schema.Codec{Decode: decodeEstimates, Encode: encodeAny})
+			table[d.ID] = d.field(connectors.FieldJSON, schema.Codec{Decode: decodeEstimates, Encode: encodeAny})
 		}
 		if strings.HasPrefix(d.ID, customPrefix) {
 			f := c.customField(d)
@@ -150,21 +170,21 @@ func (c *connection) customField(d fieldDefinition) field {
 	case builtIn == "textarea":
 		return c.richTextField(d.ID, d.Name)
 	case t == "string" && isBuiltIn:
-		f := newField(d.ID, d.Name, connectors.FieldText, schema.Codec{})
+		f := d.field(connectors.FieldText, schema.Codec{})
 		f.MaxLength, f.Syntax.UTF16 = 255, true
 		return f
 	case t == "number":
-		return newField(d.ID, d.Name, connectors.FieldNumber, schema.Codec{Decode: decodeDouble})
+		return d.field(connectors.FieldNumber, schema.Codec{Decode: decodeDouble})
 	case t == "date":
-		return newField(d.ID, d.Name, connectors.FieldDate, schema.Codec{})
+		return d.field(connectors.FieldDate, schema.Codec{})
 	case t == "datetime":
-		return newField(d.ID, d.Name, connectors.FieldTime, schema.Time(timeLayout))
+		return d.field(connectors.FieldTime, schema.Time(timeLayout))
 	case t == "user":
-		return newField(d.ID, d.Name, connectors.FieldPerson, elements[t])
+		return d.field(connectors.FieldPerson, elements[t])
 	case t == "option", t == "version", t == "group":
-		return newField(d.ID, d.Name, connectors.FieldEnum, elements[t])
+		return d.field(connectors.FieldEnum, elements[t])
 	case t == "array" && isBuiltIn && elements[d.Schema.Items].Decode != nil:
-		f := newField(d.ID, d.Name, connectors.FieldSet, schema.Set(elements[d.Schema.Items]))
+		f := d.field(connectors.FieldSet, schema.Set(elements[d.Schema.Items]))
 		f.people = d.Schema.Items == "user"
 		if builtIn == "labels" {
 			f.MaxLength, f.Syntax = 255, labelSyntax()
@@ -208,15 +228,6 @@ func (c *connection) fields(ctx context.Context, names []string) (fieldTable, er
 		}
 	}
 	return table, nil
-}
-
-// richTextCodec passes wiki markup through. An ADF document becomes JSON text with
-// sorted keys, so that equal documents are equal text.
-func (c *connection) richTextCodec() schema.Codec {
-	if !c.cloud {
-		return schema.CodecOf(connectors.FieldText)
-	}
-	return schema.Codec{Decode: decodeADF, Encode: encodeADF}
 }
 
 func decodeADF(raw any) (value.Value, error) {

@@ -24,25 +24,25 @@ const fieldTimeTracking = "timetracking"
 func otherField(d fieldDefinition) field {
 	switch s := d.Schema; {
 	case s.Type == "option-with-child":
-		return newField(d.ID, d.Name, connectors.FieldEnum, schema.Codec{Decode: decodeCascade, Encode: encodeCascade})
+		return d.field(connectors.FieldEnum, schema.Codec{Decode: decodeCascade, Encode: encodeCascade})
 	case s.Type == "project":
-		return newField(d.ID, d.Name, connectors.FieldEnum, schema.Member("key"))
+		return d.field(connectors.FieldEnum, schema.Member("key"))
 	case s.Type == "team":
-		f := newField(d.ID, d.Name, connectors.FieldText, schema.Codec{Decode: decodeTeam})
+		f := d.field(connectors.FieldText, schema.Codec{Decode: decodeTeam})
 		f.team = true
 		return f
 	case s.Items == "cmdb-object-field":
-		f := newField(d.ID, d.Name, connectors.FieldSet, schema.Set(schema.Codec{Decode: schema.Member("id").Decode, Encode: encodeAsset}))
+		f := d.field(connectors.FieldSet, schema.Set(schema.Codec{Decode: schema.Member("id").Decode, Encode: encodeAsset}))
 		f.listOperand = true
 		return f
 	case s.Custom == "com.riadalabs.jira.plugins.insight:rlabs-customfield-default-object":
-		f := newField(d.ID, d.Name, connectors.FieldSet, schema.Set(schema.Codec{Decode: decodeAssetKey, Encode: schema.Member("key").Encode}))
+		f := d.field(connectors.FieldSet, schema.Set(schema.Codec{Decode: decodeAssetKey, Encode: schema.Member("key").Encode}))
 		f.listOperand = true
 		return f
 	case s.Type == "string", s.Custom == "com.pyxis.greenhopper.jira:gh-epic-link":
-		return newField(d.ID, d.Name, connectors.FieldText, schema.Codec{Decode: decodeAppText})
+		return d.field(connectors.FieldText, schema.Codec{Decode: decodeAppText})
 	}
-	return newField(d.ID, d.Name, connectors.FieldJSON, schema.Codec{Decode: decodeAny, Encode: encodeAny})
+	return d.field(connectors.FieldJSON, schema.Codec{Decode: decodeAny, Encode: encodeAny})
 }
 
 // A value of a cascading select is "Parent" or "Parent > Child". The separator is escaped in a parent's name.

@@ -72,10 +72,10 @@ func (c *connection) newServiceObject(cfg connectors.ObjectConfig) (connectors.O
 	return o, nil
 }
 
-// deskRequest returns a request to the service desk API. Data Center rejects some
-// operations without the header.
-func deskRequest(op, method, path string) httpx.Request {
-	return httpx.Request{Op: op, Method: method, Path: deskPath + path, Header: http.Header{"X-Experimentalapi": {"opt-in"}}}
+// deskRequest addresses r to the service desk API. Data Center rejects some operations without the header.
+func deskRequest(r httpx.Request) httpx.Request {
+	r.Path, r.Header = deskPath+r.Path, http.Header{"X-Experimentalapi": {"opt-in"}}
+	return r
 }
 
 // deskPage is a page of the service desk API.
@@ -88,11 +88,10 @@ type deskPage[T any] struct {
 func listDesk[T any](ctx context.Context, c *connection, op, path string, query url.Values) ([]T, error) {
 	var all []T
 	for {
-		r := deskRequest(op, "", path)
-		r.Query = url.Values{"start": {strconv.Itoa(len(all))}, "limit": {"100"}}
+		r := deskRequest(httpx.Get(op, path, url.Values{"start": {strconv.Itoa(len(all))}, "limit": {"100"}}))
 		maps.Copy(r.Query, query)
 		var page deskPage[T]
-		if _, err := c.do(ctx, r, &page); err != nil {
+		if err := c.send(ctx, r, &page); err != nil {
 			return nil, err
 		}
 		if all = append(all, page.Values...); page.IsLastPage {

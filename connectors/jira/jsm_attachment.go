@@ -2,7 +2,6 @@ package jira
 
 import (
 	"context"
-	"net/http"
 	"net/url"
 	"path"
 	"slices"
@@ -133,22 +132,22 @@ func (o *object) attachToRequest(ctx context.Context, id string, file httpx.File
 	if err != nil {
 		return "", connectors.NotWritten(err)
 	}
-	upload := deskRequest(op, http.MethodPost, "servicedesk/"+deskID+"/attachTemporaryFile")
+	upload := deskRequest(httpx.Post(op, "servicedesk/"+deskID+"/attachTemporaryFile", nil))
 	upload.Header.Set("X-Atlassian-Token", "no-check")
 	var uploaded struct {
 		TemporaryAttachments []struct{ TemporaryAttachmentID string }
 	}
 	// Jira discards a temporary file that is not attached, so a lost one has no effect.
-	if _, err := o.do(ctx, upload.WithFile(file), &uploaded); err != nil {
+	if err := o.send(ctx, upload.WithFile(file), &uploaded); err != nil {
 		return "", connectors.NotWritten(err)
 	}
 	if len(uploaded.TemporaryAttachments) != 1 {
 		return "", o.Temporary(op, "the response does not describe the uploaded file")
 	}
-	attach := deskRequest(op, http.MethodPost, "request/"+id+"/attachment")
-	attach.Body = map[string]any{"temporaryAttachmentIds": []string{uploaded.TemporaryAttachments[0].TemporaryAttachmentID}, "public": !internal}
+	attach := deskRequest(httpx.Post(op, "request/"+id+"/attachment",
+		map[string]any{"temporaryAttachmentIds": []string{uploaded.TemporaryAttachments[0].TemporaryAttachmentID}, "public": !internal}))
 	var attached struct{ Attachments deskPage[deskFile] }
-	if _, err := o.do(ctx, attach, &attached); err != nil {
+	if err := o.send(ctx, attach, &attached); err != nil {
 		return "", err
 	}
 	if files := attached.Attachments.Values; len(files) == 1 && isID(files[0].id()) {

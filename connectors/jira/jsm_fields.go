@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"strings"
 
@@ -231,7 +230,7 @@ func (o *object) setRequestType(ctx context.Context, e *edit, written value.Valu
 	f, exists := table[fieldRequestType]
 	switch {
 	case !exists:
-		return o.Invalid(fieldRequestType, fmt.Sprintf("the account cannot see the Request Type field; make it an agent of %s", o.project))
+		return o.Invalid(fieldRequestType, "the account cannot see the Request Type field; make it an agent of "+o.project)
 	case !o.cloud && o.desk.requestTypeKey == "":
 		return o.Invalid(fieldRequestType, "Data Center needs the request type key to create a request")
 	}

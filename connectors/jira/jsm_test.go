@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
@@ -261,7 +262,7 @@ func TestMissingVisibilityIsInternal(t *testing.T) {
 func TestCommentOfAnApp(t *testing.T) {
 	s := newSite(t, jirasim.ServiceDataCenter(), simkit.Config{Quota: -1})
 	key := s.create(s.alice, nil)
-	check(t, s.alice.send(t.Context(), "test", http.MethodPost, "issue/"+string(key)+"/comment", map[string]any{"body": "no property"}, &entry{}))
+	check(t, s.alice.send(t.Context(), httpx.Post("test", "issue/"+string(key)+"/comment", map[string]any{"body": "no property"}), &entry{}))
 	s.wantInternal(s.read(s.sync, key).Children[connectors.Comments], false)
 	s.wantInternal(s.read(s.open(helpScopes()[1]), key).Children[connectors.Comments], true)
 }

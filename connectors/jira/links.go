@@ -2,7 +2,6 @@ package jira
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 	"unicode"
@@ -27,7 +26,7 @@ type linkEnd struct {
 func (c *connection) loadLinkFields(ctx context.Context) (fieldTable, error) {
 	var response struct{ IssueLinkTypes []linkType }
 	// Jira responds with 404 if linking is turned off.
-	if err := c.get(ctx, "list link types", "issueLinkType", nil, &response); err != nil && !httpx.IsNotFound(err) {
+	if err := c.get(ctx, "list link types", "issueLinkType", nil, &response); ignoreNotFound(err) != nil {
 		return nil, err
 	}
 	table := fieldTable{}
@@ -74,7 +73,7 @@ func (e *linkEnd) value(links []issueLink) value.Value {
 }
 
 // linkSteps returns the calls that apply change to a link field of iss.
-func (c *connection) linkSteps(iss *issue, f field, change func(value.Value) value.Value) (steps []step) {
+func (c *connection) linkSteps(iss *issue, f field, change linkChange) (steps []step) {
 	before := f.link.value(iss.Fields.IssueLinks)
 	current, targets := connectors.Elements(before), connectors.Elements(change(before))
 	for _, target := range targets {
@@ -88,7 +87,7 @@ func (c *connection) linkSteps(iss *issue, f field, change func(value.Value) val
 		}
 		body := map[string]map[string]string{"type": {"id": f.link.typeID}, "inwardIssue": {"id": from}, "outwardIssue": {"id": to}}
 		steps = append(steps, step{f.Name, func(ctx context.Context) error {
-			err := c.send(ctx, "link issue "+iss.ID, http.MethodPost, "issueLink", body, nil)
+			err := c.send(ctx, httpx.Post("link issue "+iss.ID, "issueLink", body), nil)
 			if httpx.IsNotFound(err) {
 				return c.Invalid(f.Name, "the issue to link to is not visible, or the account lacks the Link issues permission")
 			}
@@ -100,7 +99,7 @@ func (c *connection) linkSteps(iss *issue, f field, change func(value.Value) val
 			continue
 		}
 		steps = append(steps, step{f.Name, func(ctx context.Context) error {
-			return ignoreNotFound(c.send(ctx, "unlink issue "+iss.ID, http.MethodDelete, "issueLink/"+l.ID, nil, &struct{}{}))
+			return ignoreNotFound(c.send(ctx, httpx.Delete("unlink issue "+iss.ID, "issueLink/"+l.ID), &struct{}{}))
 		}})
 	}
 	return steps

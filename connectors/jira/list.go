@@ -52,11 +52,15 @@ func (o *object) scan(ctx context.Context, q connectors.Query, jql string, first
 // searchItems returns the next issues of a search, and an item for each.
 func (o *object) searchItems(ctx context.Context, q connectors.Query, jql string, from position, firstLoad bool) (searchPage, []connectors.Item, error) {
 	s := search{jql: jql, limit: q.Limit}
-	summaries, err := o.newSummarizer(ctx, q)
-	if err != nil {
-		return searchPage{}, nil, err
+	var summaries *reader // of only the fields of Query.Summarize
+	var err error
+	if q.Summarize != nil {
+		if summaries, err = o.newReader(ctx, connectors.Selection{Fields: q.Summarize}); err != nil {
+			return searchPage{}, nil, err
+		}
+		maps.DeleteFunc(summaries.table, func(_ string, f field) bool { return !q.Summarizes(f.FieldSchema) })
+		s.fields = lists.SortedSet(append(summaries.table.ids(), "creator"))
 	}
-	s.fields = summaries.fieldIDs()
 	var found searchPage
 	var records map[string]*connectors.Record
 	if firstLoad && !o.cloud && !q.KeysOnly {
@@ -69,49 +73,20 @@ func (o *object) searchItems(ctx context.Context, q connectors.Query, jql string
 	}
 	items := make([]connectors.Item, len(found.issues))
 	for i, iss := range found.issues {
-		items[i] = connectors.Item{Key: connectors.Key(iss.ID), Revision: iss.revision(), Record: records[iss.ID], Summary: summaries.summary(iss)}
+		items[i] = connectors.Item{Key: connectors.Key(iss.ID), Revision: iss.revision(), Record: records[iss.ID]}
+		if summaries != nil {
+			items[i].Summary = summaries.summary(iss)
+		}
 	}
 	return found, items, nil
 }
 
-// summarizer is a reader of only the fields of Query.Summarize. A nil one makes no summaries.
-type summarizer reader
-
-func (o *object) newSummarizer(ctx context.Context, q connectors.Query) (*summarizer, error) {
-	if q.Summarize == nil {
-		return nil, nil
-	}
-	r, err := o.newReader(ctx, connectors.Selection{Fields: q.Summarize})
-	if err != nil {
-		return nil, err
-	}
-	maps.DeleteFunc(r.table, func(_ string, f field) bool { return !q.Summarizes(f.FieldSchema) })
-	return (*summarizer)(r), nil
-}
-
-func (s *summarizer) fieldIDs() []string {
-	if s == nil {
-		return nil
-	}
-	ids := []string{"creator"}
-	for _, f := range s.table {
-		if f.link != nil {
-			f.id = "issuelinks"
-		}
-		ids = append(ids, f.id)
-	}
-	return lists.SortedSet(ids)
-}
-
-func (s *summarizer) summary(iss *issue) *connectors.Summary {
-	if s == nil {
-		return nil
-	}
+func (r *reader) summary(iss *issue) *connectors.Summary {
 	var rec connectors.Record
-	if (*reader)(s).setFields(&rec, iss) != nil { // the agent's Read reports the error
+	if r.setFields(&rec, iss) != nil { // the agent's Read reports the error
 		return nil
 	}
-	return &connectors.Summary{Fields: rec.Fields, Updated: iss.Fields.Updated.Time, Foreign: !actor(iss.Fields.Creator, s.account).Self}
+	return &connectors.Summary{Fields: rec.Fields, Updated: iss.Fields.Updated.Time, Foreign: !actor(iss.Fields.Creator, r.account).Self}
 }
 
 // hasCoarseRevision reports whether the issue's update time may have been cut to

@@ -3,12 +3,10 @@ package jira
 import (
 	"cmp"
 	"context"
-	"net/url"
 	"regexp"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/mention"
 )
 
@@ -30,14 +28,7 @@ func (c *connection) nameMentions(ctx context.Context, rec *connectors.Record) e
 			p, err := c.personByKey(ctx, key)
 			return cmp.Or(p.Name, mention.Unknown), err
 		}
-		p, err := c.people.Get(ctx, "~"+id, func(ctx context.Context) (connectors.Person, error) {
-			var u user
-			err := c.get(ctx, "read user", "user", url.Values{"username": {id}}, &u)
-			if httpx.IsRefusal(err) {
-				return connectors.Person{}, nil
-			}
-			return u.person(), err
-		})
+		p, err := c.personBy(ctx, "~"+id, "username", id)
 		return p.Name, err
 	})
 }

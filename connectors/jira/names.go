@@ -3,11 +3,10 @@ package jira
 import (
 	"context"
 	"encoding/json"
-	"fmt"
-	"net/http"
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/lookup"
 )
 
@@ -106,7 +105,7 @@ func (o *object) createProjectItem(ctx context.Context, noun, name string) (stri
 		body = map[string]any{"name": name, "projectId": json.Number(project.ID)}
 	}
 	var created struct{ ID string }
-	err := o.send(ctx, "create "+noun, http.MethodPost, noun, body, &created)
+	err := o.send(ctx, httpx.Post("create "+noun, noun, body), &created)
 	return created.ID, err
 }
 
@@ -137,21 +136,17 @@ func (o *object) addOrganization(ctx context.Context, name string) (string, erro
 	var org deskItem
 	switch all = slices.DeleteFunc(all, func(it deskItem) bool { return it.Name != name }); len(all) {
 	case 0:
-		r := deskRequest("create organization", http.MethodPost, "organization")
-		r.Body = map[string]string{"name": name}
-		if _, err := o.do(ctx, r, &org); err != nil {
+		if err := o.send(ctx, deskRequest(httpx.Post("create organization", "organization", map[string]string{"name": name})), &org); err != nil {
 			return "", err
 		}
 	case 1:
 		org = all[0]
 	default:
-		return "", o.Invalid(fieldOrganizations, fmt.Sprintf("the name is ambiguous: Jira has several organizations with it; add one to project %s", o.project))
+		return "", o.Invalid(fieldOrganizations, "the name is ambiguous: Jira has several organizations with it; add one to project "+o.project)
 	}
 	if !isID(org.ID) {
 		return "", o.Unconfirmed("create organization", "the response has no id")
 	}
-	r := deskRequest("add organization to the project", http.MethodPost, "servicedesk/"+desk+"/organization")
-	r.Body = map[string]any{"organizationId": json.Number(org.ID)}
-	_, err = o.do(ctx, r, nil)
-	return org.ID, err
+	r := httpx.Post("add organization to the project", "servicedesk/"+desk+"/organization", map[string]any{"organizationId": json.Number(org.ID)})
+	return org.ID, o.send(ctx, deskRequest(r), nil)
 }

@@ -18,14 +18,14 @@ const quietAdvice = "A Jira administrator can give the project an empty notifica
 // write. They are empty unless the account may use them: Data Center rejects the write.
 func (o *object) quietQuery(ctx context.Context, quiet bool) (url.Values, error) {
 	if !quiet {
-		return url.Values{}, nil
+		return nil, nil
 	}
 	allowed, err := o.administers.Get(ctx, o.loadAdministers)
 	if err != nil {
 		return nil, connectors.NotWritten(err)
 	}
 	if !allowed {
-		return url.Values{}, nil
+		return nil, nil
 	}
 	return url.Values{"notifyUsers": {"false"}}, nil
 }

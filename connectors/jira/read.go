@@ -77,18 +77,12 @@ func (r *reader) needs(c connectors.Collection) bool {
 // parts always includes the system fields, because the history is restored from
 // them and must not depend on the selection.
 func (r *reader) parts() parts {
-	p := parts{fields: []string{"created", "creator"}, expand: []string{"changelog"}, correlation: true}
+	p := parts{fields: append(r.table.ids(), "created", "creator"), expand: []string{"changelog"}, correlation: true}
 	if r.cloud {
 		p.fields = append(p.fields, "issuerestriction")
 	}
 	if r.sel.Fields == nil {
 		p.fields = append(p.fields, "*all")
-	}
-	for _, f := range r.table {
-		if f.link != nil {
-			f.id = "issuelinks"
-		}
-		p.fields = append(p.fields, f.id)
 	}
 	for collection, name := range collectionFields {
 		if r.needs(collection) {
@@ -192,7 +186,7 @@ func (c *connection) bulkFetch(ctx context.Context, ids []string, p parts) (issu
 		IssueErrors []struct{ ID string }
 	}
 	request := httpx.SafePost(op, "/"+c.apiPath+"issue/bulkfetch", body)
-	_, err = c.do(ctx, request, &response)
+	err = c.send(ctx, request, &response)
 	switch {
 	case httpx.IsNotFound(err):
 		return nil, nil, c.noAPI(op)

@@ -2,10 +2,10 @@ package jira
 
 import (
 	"context"
-	"net/http"
 	"unicode/utf16"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // maxLinkText is Jira's limit for the title and the global id of a remote link, in
@@ -18,7 +18,7 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 	id, globalID := string(key), "entente:"+link.ID
 	op := "set remote link of issue " + id
 	if err := o.checkScope(ctx, id); err != nil {
-		return connectors.NotWritten(err)
+		return err
 	}
 	tooLong := func(text string) bool { return len(utf16.Encode([]rune(text))) > maxLinkText }
 	if link.URL == "" || tooLong(link.Title()) || tooLong(globalID) {
@@ -26,7 +26,7 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 	}
 	body := map[string]any{"globalId": globalID, "object": map[string]string{"url": link.URL, "title": link.Title()}}
 	var saved struct{ ID int64 }
-	if err := o.send(ctx, op, http.MethodPost, "issue/"+id+"/remotelink", body, &saved); err != nil {
+	if err := o.send(ctx, httpx.Post(op, "issue/"+id+"/remotelink", body), &saved); err != nil {
 		return err
 	}
 	if saved.ID == 0 {

@@ -133,7 +133,7 @@ func (r *recentIssues) forget(ids ...string) {
 	}
 }
 
-// checkScope returns a ClassNotFound error unless the issue is in scope.
+// checkScope precedes a write. It returns a ClassNotFound error unless the issue is in scope.
 func (o *object) checkScope(ctx context.Context, id string) error {
 	if _, ok := o.recent.consume(o, id); ok {
 		return nil
@@ -141,7 +141,7 @@ func (o *object) checkScope(ctx context.Context, id string) error {
 	// An update can return the record only if the correlation key is known.
 	iss, err := o.getInScope(ctx, id, parts{correlation: true})
 	if err != nil {
-		return err
+		return connectors.NotWritten(err)
 	}
 	o.rememberCorrelation(iss)
 	return nil

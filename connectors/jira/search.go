@@ -144,11 +144,7 @@ func (o *object) searchBody(q search, after int64) map[string]any {
 		body["properties"] = []string{correlationProperty}
 	}
 	if o.cloud && q.reconcile != nil {
-		ids := make([]json.Number, len(q.reconcile))
-		for i, id := range q.reconcile {
-			ids[i] = json.Number(id)
-		}
-		body["reconcileIssues"] = ids
+		body["reconcileIssues"] = lists.Map(q.reconcile, func(id string) json.Number { return json.Number(id) })
 	}
 	return body
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
@@ -175,7 +174,7 @@ func (o *object) createSprint(ctx context.Context, name string) (string, error) 
 		return "", o.Invalid(fieldSprint, fmt.Sprintf("the sprint is missing, and project %s has %d boards with sprints; create it on the right one", o.project, len(boards)))
 	}
 	var created sprint
-	err = o.send(ctx, "create sprint", http.MethodPost, agilePath+"sprint", map[string]any{"name": name, "originBoardId": boards[0].ID}, &created)
+	err = o.send(ctx, httpx.Post("create sprint", agilePath+"sprint", map[string]any{"name": name, "originBoardId": boards[0].ID}), &created)
 	if created.ID == 0 {
 		return "", err
 	}
@@ -199,7 +198,7 @@ func (o *object) sprintSteps(iss *issue, e *edit) []step {
 		path = agilePath + "backlog/issue"
 	}
 	return []step{{fieldSprint, func(ctx context.Context) error {
-		err := o.send(ctx, "move issue "+iss.ID, http.MethodPost, path, map[string]any{"issues": []string{iss.Key}}, nil)
+		err := o.send(ctx, httpx.Post("move issue "+iss.ID, path, map[string]any{"issues": []string{iss.Key}}), nil)
 		return o.directory(nounSprint).Refused(err, fieldSprint)
 	}}}
 }

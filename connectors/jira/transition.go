@@ -3,7 +3,6 @@ package jira
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -54,7 +53,7 @@ func (c *connection) chooseTransition(iss *issue, e *edit) (*transition, error) 
 	case best != nil:
 		return best, nil
 	case lacking == fieldComment:
-		return nil, c.Invalid(fieldStatus, fmt.Sprintf("the transition requires a comment; %s", commentAdvice))
+		return nil, c.Invalid(fieldStatus, "the transition requires a comment; "+commentAdvice)
 	case lacking != "":
 		return nil, c.Invalid(fieldStatus, fmt.Sprintf(`the transition requires the field %s; give it a value in the rule for the status`, lacking))
 	}
@@ -99,7 +98,7 @@ func (e *edit) extract(screen map[string]fieldMeta) *edit {
 func (c *connection) transition(ctx context.Context, id, transitionID string, onScreen *edit) error {
 	body := onScreen.body()
 	body["transition"] = map[string]string{"id": transitionID}
-	err := c.send(ctx, "transition issue "+id, http.MethodPost, "issue/"+id+"/transitions", body, nil)
+	err := c.send(ctx, httpx.Post("transition issue "+id, "issue/"+id+"/transitions", body), nil)
 	if onScreen.update[fieldComment] == nil {
 		return explainMissingComment(err)
 	}

@@ -95,15 +95,19 @@ func (c *connection) rememberUser(u *user) {
 // personByKey returns the user that the changelog refers to. A user who was
 // deleted, or whom the account may not look up, has only an ID.
 func (c *connection) personByKey(ctx context.Context, key string) (connectors.Person, error) {
+	if c.cloud {
+		return c.personBy(ctx, key, "accountId", key)
+	}
+	return c.personBy(ctx, key, "key", key)
+}
+
+// personBy is personByKey for any query parameter that identifies a user. It caches the result under key.
+func (c *connection) personBy(ctx context.Context, key, parameter, id string) (connectors.Person, error) {
 	return c.people.Get(ctx, key, func(ctx context.Context) (connectors.Person, error) {
-		query := url.Values{"key": {key}}
-		if c.cloud {
-			query = url.Values{"accountId": {key}}
-		}
 		var u user
-		err := c.get(ctx, "read user", "user", query, &u)
+		err := c.get(ctx, "read user", "user", url.Values{parameter: {id}}, &u)
 		if httpx.IsRefusal(err) {
-			return connectors.Person{ID: key}, nil
+			return connectors.Person{ID: id}, nil
 		}
 		return u.person(), err
 	})

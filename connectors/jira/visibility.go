@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"net/http"
 	"net/url"
 	"path"
 	"regexp"
@@ -134,7 +133,7 @@ func (o *object) keepVisibility(body map[string]any, current *entry, w connector
 
 // withdrawPublished deletes an internal comment that Jira reports as public.
 func (o *object) withdrawPublished(ctx context.Context, op, id, commentID string) error {
-	err := o.send(context.WithoutCancel(ctx), op, http.MethodDelete, "issue/"+id+"/comment/"+commentID, nil, nil)
+	err := o.send(context.WithoutCancel(ctx), httpx.Delete(op, "issue/"+id+"/comment/"+commentID), nil)
 	if ignoreNotFound(err) != nil {
 		return o.Unconfirmed(op, "Jira made the internal comment "+commentID+" public, and it could not be deleted; delete it in Jira")
 	}

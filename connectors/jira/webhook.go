@@ -127,7 +127,6 @@ func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (tim
 	// The filter is the whole project, so that an issue that leaves Scope.JQL is reported.
 	name := o.webhookName()
 	filters := map[string]string{"issue-related-events-section": o.projectJQL()}
-	endpoint := o.webhookPath()
 	body := map[string]any{"name": name, "url": w.URL, "events": webhookEvents, "filters": filters, "excludeBody": w.OmitContent, "enabled": true, "secret": w.Secret.Reveal()}
 	if !o.cloud {
 		body = map[string]any{
@@ -143,11 +142,11 @@ func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (tim
 	default:
 		return time.Time{}, connectors.NotWritten(err)
 	}
-	method := http.MethodPost
+	r := httpx.Post(op, o.webhookPath(), body)
 	if len(ids) > 0 {
-		method, endpoint = http.MethodPut, endpoint+"/"+ids[0]
+		r.Method, r.Path = http.MethodPut, r.Path+"/"+ids[0]
 	}
-	return time.Time{}, o.send(ctx, op, method, endpoint, body, &struct{}{})
+	return time.Time{}, o.send(ctx, r, &struct{}{})
 }
 
 func (o *object) webhookName() string { return "Entente " + o.env.Name + " " + o.project }
@@ -182,7 +181,7 @@ func (o *object) UnregisterWebhook(ctx context.Context, address string) error {
 		return err
 	}
 	for _, id := range ids {
-		if err := o.send(ctx, op, http.MethodDelete, o.webhookPath()+"/"+id, nil, nil); err != nil {
+		if err := o.send(ctx, httpx.Delete(op, o.webhookPath()+"/"+id), nil); err != nil {
 			return err
 		}
 	}

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -64,8 +62,10 @@ type edit struct {
 	// sprint is the result of [object.sprintID], or "" to leave the sprint.
 	sprint string
 	// links computes the new value of each changed link field from its current one.
-	links map[string]func(value.Value) value.Value
+	links map[string]linkChange
 }
+
+type linkChange func(current value.Value) value.Value
 
 func (e *edit) body() map[string]any {
 	body := map[string]any{}
@@ -101,7 +101,7 @@ func (o *object) newEdit(ctx context.Context, w connectors.Write) (*edit, error)
 	if err := o.createMissing(ctx, table, w); err != nil {
 		return nil, err
 	}
-	e := &edit{table: table, fields: map[string]any{}, update: map[string][]any{}, links: map[string]func(value.Value) value.Value{}}
+	e := &edit{table: table, fields: map[string]any{}, update: map[string][]any{}, links: map[string]linkChange{}}
 	for _, name := range names {
 		v := w.Fields[name]
 		raw, err := o.encode(ctx, table, name, v)
@@ -113,7 +113,7 @@ func (o *object) newEdit(ctx context.Context, w connectors.Write) (*edit, error)
 		case name == fieldStatus:
 			e.status = v.AsText()
 		case name == fieldComment && w.Fields[fieldStatus].IsNull() && !v.IsNull():
-			return nil, o.Invalid(name, fmt.Sprintf("this field is the comment of a transition; %s", commentAdvice))
+			return nil, o.Invalid(name, "this field is the comment of a transition; "+commentAdvice)
 		case name == fieldComment:
 			if e.comment, err = o.transitionComment(v.AsText()); err != nil {
 				return nil, err
@@ -141,6 +141,7 @@ func (o *object) newEdit(ctx context.Context, w connectors.Write) (*edit, error)
 }
 
 func (o *object) addDelta(ctx context.Context, e *edit, name string, d connectors.Delta) error {
+	f := e.table[name]
 	for _, operation := range []struct {
 		verb     string
 		elements []string
@@ -153,17 +154,16 @@ func (o *object) addDelta(ctx context.Context, e *edit, name string, d connector
 		if err != nil {
 			return err
 		}
-		if e.table[name].link != nil {
+		if f.link != nil {
 			e.links[name] = d.Apply
 			continue
 		}
 		operands, _ := raw.([]any)
-		if e.table[name].listOperand {
+		if f.listOperand {
 			operands = []any{raw}
 		}
 		for _, operand := range operands {
-			id := e.table[name].id
-			e.update[id] = append(e.update[id], map[string]any{operation.verb: operand})
+			e.update[f.id] = append(e.update[f.id], map[string]any{operation.verb: operand})
 		}
 	}
 	return nil
@@ -211,18 +211,15 @@ func runSteps(ctx context.Context, steps []step) error {
 		if err == nil {
 			continue
 		}
-		var e *connectors.Error
-		if !errors.As(err, &e) {
-			return err
-		}
-		rejected := e.Class == connectors.ClassInvalid || e.Class == connectors.ClassDenied
-		if rejected && e.Field == "" && (i > 0 || s.field == fieldStatus) {
-			e.Field = s.field
-		}
-		if !rejected && i > 0 {
-			e.Class = connectors.ClassAmbiguous
-		}
-		return e
+		return httpx.Amend(err, func(e *connectors.Error) {
+			rejected := httpx.IsInvalid(e) || httpx.IsDenied(e)
+			if rejected && e.Field == "" && (i > 0 || s.field == fieldStatus) {
+				e.Field = s.field
+			}
+			if !rejected && i > 0 {
+				e.Class = connectors.ClassAmbiguous
+			}
+		})
 	}
 	return nil
 }
@@ -265,7 +262,7 @@ func (o *object) create(ctx context.Context, w connectors.Write) (connectors.Key
 	body := e.body()
 	addCorrelation(body, w.Correlation)
 	var created struct{ ID string }
-	if err := o.send(ctx, op, http.MethodPost, "issue", body, &created); err != nil {
+	if err := o.send(ctx, httpx.Post(op, "issue", body), &created); err != nil {
 		o.screens.Delete(issueType) // it may have changed
 		return "", err
 	}
@@ -310,7 +307,7 @@ func (o *object) splitCreate(ctx context.Context, e *edit, issueType string) (*e
 
 // finishCreate applies the result of [object.splitCreate].
 func (o *object) finishCreate(ctx context.Context, id string, e *edit) error {
-	maps.DeleteFunc(e.links, func(_ string, change func(value.Value) value.Value) bool { return change(value.Null()).Len() == 0 })
+	maps.DeleteFunc(e.links, func(_ string, change linkChange) bool { return change(value.Null()).Len() == 0 })
 	if !e.needsSteps() {
 		return nil
 	}
@@ -318,14 +315,10 @@ func (o *object) finishCreate(ctx context.Context, id string, e *edit) error {
 	if err != nil {
 		return err
 	}
-	steps, err := o.plan(iss, e)
-	if err != nil {
-		return err
-	}
-	return runSteps(ctx, steps)
+	return o.apply(ctx, iss, e)
 }
 
-// parts returns the parts of the issue that plan needs.
+// parts returns the parts of the issue that apply needs.
 func (e *edit) parts() parts {
 	if e.status == "" {
 		return parts{fields: []string{"issuelinks"}}
@@ -364,20 +357,16 @@ func (o *object) update(ctx context.Context, id string, w connectors.Write) (*co
 	if err != nil {
 		return nil, connectors.NotWritten(err)
 	}
-	steps, err := o.plan(iss, e)
-	if err != nil {
-		return nil, err
-	}
-	return nil, runSteps(ctx, steps)
+	return nil, o.apply(ctx, iss, e)
 }
 
-// plan returns the calls that apply e to iss.
-func (o *object) plan(iss *issue, e *edit) ([]step, error) {
+// apply makes the calls that apply e to iss.
+func (o *object) apply(ctx context.Context, iss *issue, e *edit) error {
 	var transitionStep, steps []step
 	if e.status != "" && e.status != iss.Fields.Status.Name {
 		t, err := o.chooseTransition(iss, e)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		onScreen := e.extract(t.Fields)
 		if e.comment != nil {
@@ -395,8 +384,7 @@ func (o *object) plan(iss *issue, e *edit) ([]step, error) {
 	}
 	if names := e.names(); len(names) > 0 {
 		steps = append(steps, step{names[0], func(ctx context.Context) error {
-			_, err := o.do(ctx, e.request(iss.ID), nil)
-			return err
+			return o.send(ctx, e.request(iss.ID), nil)
 		}})
 	}
 	for _, name := range lists.SortedKeys(e.links) {
@@ -405,15 +393,15 @@ func (o *object) plan(iss *issue, e *edit) ([]step, error) {
 	steps = append(steps, o.sprintSteps(iss, e)...)
 	// Workflows often forbid edits of finished issues.
 	if iss.Fields.Status.StatusCategory.Key == "done" {
-		return append(transitionStep, steps...), nil
+		return runSteps(ctx, append(transitionStep, steps...))
 	}
-	return append(steps, transitionStep...), nil
+	return runSteps(ctx, append(steps, transitionStep...))
 }
 
 // updateFields makes an update that needs one call. On Cloud it returns the record.
 func (o *object) updateFields(ctx context.Context, id string, e *edit, sel connectors.Selection) (*connectors.Record, error) {
 	if err := o.checkScope(ctx, id); err != nil {
-		return nil, connectors.NotWritten(err)
+		return nil, err
 	}
 	if len(e.names()) == 0 {
 		return nil, nil
@@ -421,8 +409,7 @@ func (o *object) updateFields(ctx context.Context, id string, e *edit, sel conne
 	request := e.request(id)
 	// With a filter, only a Read can determine whether the issue is still in scope.
 	if !o.cloud || o.filter != "" {
-		_, err := o.do(ctx, request, nil)
-		return nil, err
+		return nil, o.send(ctx, request, nil)
 	}
 	r, err := o.newReader(ctx, sel)
 	if err != nil {
@@ -431,7 +418,7 @@ func (o *object) updateFields(ctx context.Context, id string, e *edit, sel conne
 	request.Query = url.Values{"returnIssue": {"true"}, "expand": {strings.Join(r.parts().expand, ",")}}
 	maps.Copy(request.Query, e.query)
 	iss := &issue{}
-	if _, err := o.do(ctx, request, iss); err != nil {
+	if err := o.send(ctx, request, iss); err != nil {
 		return nil, err
 	}
 	// The response has no properties, so the correlation key must be known.
@@ -453,5 +440,5 @@ func (o *object) deleteIssue(ctx context.Context, id string) error {
 		return connectors.NotWritten(err)
 	}
 	o.recent.forget(id)
-	return o.send(ctx, "delete issue "+id, http.MethodDelete, "issue/"+id, nil, nil)
+	return o.send(ctx, httpx.Delete("delete issue "+id, "issue/"+id), nil)
 }

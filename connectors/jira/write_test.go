@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -179,7 +180,7 @@ func TestServiceProjectNotesAreInternal(t *testing.T) {
 		body, err := alice.entryBody(connectors.Comments, s.comment(key, "note", false).Entry)
 		check(s.T, err)
 		body["properties"] = []property{{"sd.public.comment", json.RawMessage(`{"internal":true}`)}}
-		check(s.T, alice.send(s.Context(), "test", http.MethodPost, "issue/"+string(key)+"/comment", body, &entry{}))
+		check(s.T, alice.send(s.Context(), httpx.Post("test", "issue/"+string(key)+"/comment", body), &entry{}))
 		file := connectors.EntryInput{Name: "a.txt", Bytes: 1, Content: strings.NewReader("a")}
 		s.write(alice, connectors.Write{Kind: connectors.WriteAddEntry, Key: key, Collection: connectors.Attachments, Entry: file})
 
