@@ -142,8 +142,6 @@ func (o *object) milestones() *lookup.Directory {
 
 // listMilestones includes the closed ones, which an issue can still get.
 func (o *object) listMilestones(ctx context.Context) ([]lookup.Item, error) {
-	r := httpx.Get("list milestones", o.path("milestones"), perPage(maxPageSize))
-	r.Query.Set("state", "all")
-	milestones, err := fetchAll(ctx, o.connection, r, func(m milestone) int64 { return int64(m.Number) })
+	milestones, err := fetchAll(ctx, o.connection, "list milestones", o.path("milestones")+"?state=all", func(m milestone) int64 { return int64(m.Number) })
 	return lists.Map(milestones, func(m milestone) lookup.Item { return lookup.Item{ID: strconv.Itoa(m.Number), Name: m.Title} }), o.repositoryError(err)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -197,7 +196,7 @@ func (c *connection) graphQL(ctx context.Context, op, query string, variables ma
 			out.Class = connectors.ClassDenied
 		case e.Type == "UNPROCESSABLE":
 			out.Class = connectors.ClassInvalid
-		case slices.Contains([]string{"undefinedField", "undefinedType"}, e.Extensions.Code):
+		case e.Extensions.Code == "undefinedField", e.Extensions.Code == "undefinedType":
 			out.Class, out.Message = connectors.ClassUnavailable, out.Message+"; set the option disable_sub_issues, or api to rest"
 		case r.Safe: // such as a timeout
 			out.Class = connectors.ClassUnavailable

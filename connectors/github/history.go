@@ -34,6 +34,8 @@ type step struct {
 	event
 	field string
 	delta connectors.Delta
+	// before and after are the whole set; see history.
+	before, after value.Value
 }
 
 // steps converts a timeline, oldest first. GitHub records the replacement of an
@@ -92,16 +94,15 @@ func (o *object) history(events []event, current map[string]value.Value, sel con
 		fieldMilestone: connectors.SetOf([]string{current[fieldMilestone].AsText()}),
 		fieldParent:    connectors.SetOf([]string{current[fieldParent].AsText()}),
 	}
-	before, after := make([]value.Value, len(steps)), make([]value.Value, len(steps))
 	for i, s := range slices.Backward(steps) {
 		undo := connectors.Delta{Add: s.delta.Remove, Remove: s.delta.Add}
-		before[i], after[i] = connectors.SetOf(connectors.Elements(undo.Apply(sets[s.field]))), sets[s.field]
-		sets[s.field] = before[i]
+		steps[i].before, steps[i].after = connectors.SetOf(connectors.Elements(undo.Apply(sets[s.field]))), sets[s.field]
+		sets[s.field] = steps[i].before
 	}
 
 	var changes []connectors.Change
 	state, reason := value.Text("open"), value.Null()
-	for i, s := range steps {
+	for _, s := range steps {
 		add := func(field string, from, to value.Value) {
 			if o.selects(sel, field) && !from.Equal(to) {
 				changes = append(changes, connectors.Change{
@@ -109,7 +110,7 @@ func (o *object) history(events []event, current map[string]value.Value, sel con
 				})
 			}
 		}
-		firstBefore, firstAfter := first(connectors.Elements(before[i])), first(connectors.Elements(after[i]))
+		firstBefore, firstAfter := first(connectors.Elements(s.before)), first(connectors.Elements(s.after))
 		switch s.field {
 		case fieldTitle:
 			add(fieldTitle, schema.Text(s.Rename.From), schema.Text(s.Rename.To))
@@ -122,9 +123,9 @@ func (o *object) history(events []event, current map[string]value.Value, sel con
 			add(fieldStateReason, reason, newReason)
 			state, reason = newState, newReason
 		case fieldLabels:
-			add(fieldLabels, before[i], after[i])
+			add(fieldLabels, s.before, s.after)
 		case fieldAssignees:
-			add(fieldAssignees, before[i], after[i])
+			add(fieldAssignees, s.before, s.after)
 			add(fieldAssignee, firstBefore, firstAfter)
 		case fieldMilestone, fieldParent:
 			add(s.field, firstBefore, firstAfter)

@@ -146,7 +146,7 @@ func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page,
 
 func (o *object) scopeFilter() url.Values {
 	if len(o.scope.Labels) == 0 {
-		return url.Values{}
+		return nil
 	}
 	return url.Values{"labels": {strings.Join(o.scope.Labels, ",")}}
 }

@@ -100,16 +100,13 @@ func (o *object) record(ctx context.Context, s snapshot, sel connectors.Selectio
 	if err != nil {
 		return connectors.Record{}, err
 	}
-	list := func(name string) httpx.Request {
-		return httpx.Get(fmt.Sprint("read the ", name, " of issue ", s.Number), o.path("issues", s.Number, name), perPage(maxPageSize))
-	}
 	if o.selectsHistory(sel) && !s.hasEvents {
-		if s.events, err = fetchAll(ctx, o.connection, list("timeline"), eventID); err != nil {
+		if s.events, err = fetchAll(ctx, o.connection, fmt.Sprint("read the timeline of issue ", s.Number), o.path("issues", s.Number, "timeline"), eventID); err != nil {
 			return connectors.Record{}, err
 		}
 	}
 	if o.selectsComments(sel) && !s.hasComments {
-		if s.comments, err = fetchAll(ctx, o.connection, list("comments"), func(c comment) int64 { return c.ID }); err != nil {
+		if s.comments, err = fetchAll(ctx, o.connection, fmt.Sprint("read the comments of issue ", s.Number), o.path("issues", s.Number, "comments"), commentID); err != nil {
 			return connectors.Record{}, err
 		}
 	}
@@ -153,6 +150,8 @@ func (o *object) revision(is issue, sel connectors.Selection) string {
 	sum := sha256.Sum256(value.Map(values).Append(state))
 	return hex.EncodeToString(sum[:12])
 }
+
+func commentID(c comment) int64 { return c.ID }
 
 // eventID is 0 for the entries of a timeline that change no field. Comments are
 // among them, and have ids from another sequence.

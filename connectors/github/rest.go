@@ -255,8 +255,8 @@ func fetchPages[T resource](ctx context.Context, c *connection, r httpx.Request,
 }
 
 // fetchAll returns all items of a list once, ordered by id.
-func fetchAll[T resource](ctx context.Context, c *connection, r httpx.Request, id func(T) int64) ([]T, error) {
-	items, _, err := fetchPages[T](ctx, c, r, nil)
+func fetchAll[T resource](ctx context.Context, c *connection, op, path string, id func(T) int64) ([]T, error) {
+	items, _, err := fetchPages[T](ctx, c, httpx.Get(op, path, perPage(maxPageSize)), nil)
 	slices.SortStableFunc(items, func(a, b T) int { return cmp.Compare(id(a), id(b)) })
 	return slices.CompactFunc(items, func(a, b T) bool { return id(a) == id(b) }), err
 }

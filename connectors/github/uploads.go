@@ -92,8 +92,7 @@ func (o *object) downloadUpload(ctx context.Context, op string, number int, key 
 	if err != nil {
 		return nil, err
 	}
-	list, err := fetchAll(ctx, o.connection, httpx.Get(op, o.path("issues", number, "comments"), perPage(maxPageSize)),
-		func(c comment) int64 { return c.ID })
+	list, err := fetchAll(ctx, o.connection, op, o.path("issues", number, "comments"), commentID)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/signature"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 func (c *connection) webhookEvents() []string {
@@ -68,9 +69,10 @@ type hook struct {
 
 func (h hook) valid() bool { return h.ID > 0 }
 
-func (o *object) listHooks(ctx context.Context, op string) ([]hook, error) {
-	r := httpx.Get(op, o.path("hooks"), perPage(maxPageSize))
-	return fetchAll(ctx, o.connection, r, func(h hook) int64 { return h.ID })
+// findHook returns the id of the hook that delivers to address, or 0.
+func (o *object) findHook(ctx context.Context, op, address string) (int64, error) {
+	hooks, err := fetchAll(ctx, o.connection, op, o.path("hooks"), func(h hook) int64 { return h.ID })
+	return lists.Find(hooks, func(h hook) bool { return h.Config.URL == address }).ID, err
 }
 
 // RegisterWebhook implements connectors.WebhookRegistrar. GitHub never returns a
@@ -83,7 +85,7 @@ func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (tim
 	explain := func(err error) error {
 		return reclassifyNotFound(err, connectors.ClassDenied, "the account may not manage the webhooks of "+o.scope.Repository+"; grant that, or add the webhook by hand")
 	}
-	hooks, err := o.listHooks(ctx, op)
+	id, err := o.findHook(ctx, op, w.URL)
 	if err != nil {
 		return time.Time{}, explain(connectors.NotWritten(err))
 	}
@@ -91,8 +93,8 @@ func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (tim
 		"active": true, "events": o.webhookEvents(),
 		"config": map[string]string{"url": w.URL, "content_type": "json", "secret": w.Secret.Reveal()},
 	})
-	if i := slices.IndexFunc(hooks, func(h hook) bool { return h.Config.URL == w.URL }); i >= 0 {
-		r.Method, r.Path = http.MethodPatch, o.path("hooks", hooks[i].ID)
+	if id != 0 {
+		r.Method, r.Path = http.MethodPatch, o.path("hooks", id)
 	}
 	_, err = fetch[hook](ctx, o.connection, r)
 	return time.Time{}, explain(err)
@@ -101,12 +103,12 @@ func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (tim
 // UnregisterWebhook implements connectors.WebhookRegistrar.
 func (o *object) UnregisterWebhook(ctx context.Context, address string) error {
 	const op = "delete a webhook"
-	hooks, err := o.listHooks(ctx, op)
+	id, err := o.findHook(ctx, op, address)
 	if err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(hooks, func(h hook) bool { return h.Config.URL == address }); i >= 0 {
-		err = o.Send(ctx, httpx.Delete(op, o.path("hooks", hooks[i].ID)))
+	if id != 0 {
+		err = o.Send(ctx, httpx.Delete(op, o.path("hooks", id)))
 	}
 	return err
 }
