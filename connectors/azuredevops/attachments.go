@@ -135,7 +135,7 @@ func (o *object) measure(ctx context.Context, id string) (int64, error) {
 }
 
 func (o *object) openFile(ctx context.Context, id string) (io.ReadCloser, error) {
-	r := o.request("download attachment "+id, http.MethodGet, o.wit("attachments", id))
+	r := o.getRequest("download attachment "+id, o.wit("attachments", id))
 	r.Header = http.Header{"Accept": {"application/octet-stream"}}
 	return o.Open(ctx, r)
 }

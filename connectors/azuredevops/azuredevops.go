@@ -25,6 +25,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 	"unicode"
@@ -159,8 +160,9 @@ type object struct {
 
 	metadata cache.Value[*metadata]
 	// states holds the work items that were last seen in the scope.
-	states       cache.Map[int, itemState]
-	correlations correlationIndex
+	states cache.Map[int, itemState]
+	// correlations holds the correlation keys of the work items that the account created, by ID.
+	correlations sync.Map
 
 	// mustNotify is set once the account is known to lack the permission to suppress notifications.
 	mustNotify atomic.Bool

@@ -10,15 +10,12 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
-// patch is the request for the write with an index.
+// patch is the request for the write with an index, and its outcome.
 type patch struct {
 	index   int
 	request httpx.Request
-}
-
-type outcome struct {
-	item *workItem
-	err  error
+	item    *workItem
+	err     error
 }
 
 // batchResponse is the response to one request of a $batch. Body is JSON in a string.
@@ -27,12 +24,12 @@ type batchResponse struct {
 	Body string
 }
 
-// sendPatches returns one outcome per patch. $batch is not a transaction: each request
+// sendPatches sets the outcome of each patch. $batch is not a transaction: each request
 // succeeds or fails by itself.
-func (o *object) sendPatches(ctx context.Context, patches []patch) []outcome {
-	if len(patches) == 1 {
-		item, err := o.sendPatch(ctx, patches[0].request)
-		return []outcome{{item, err}}
+func (o *object) sendPatches(ctx context.Context, patches []patch) {
+	if p := &patches[0]; len(patches) == 1 {
+		p.item, p.err = o.sendPatch(ctx, p.request)
+		return
 	}
 	body := make([]map[string]any, len(patches))
 	for i, p := range patches {
@@ -53,40 +50,38 @@ func (o *object) sendPatches(ctx context.Context, patches []patch) []outcome {
 	if err == nil && len(responses) != len(patches) {
 		err = o.incomplete(r, "count")
 	}
-	outcomes := make([]outcome, len(patches))
-	for i, p := range patches {
+	for i := range patches {
+		p := &patches[i]
 		e, failed := errors.AsType[*connectors.Error](err)
 		switch {
 		case !failed:
-			outcomes[i] = o.batchOutcome(p.request, responses[i])
-			if isQuietDenied(p.request, outcomes[i].err) {
-				outcomes[i].item, outcomes[i].err = o.sendWithNotifications(ctx, p.request)
+			p.item, p.err = o.batchOutcome(p.request, responses[i])
+			if isQuietDenied(p.request, p.err) {
+				p.item, p.err = o.sendWithNotifications(ctx, p.request)
 			}
 		case httpx.IsRefusal(e) || isQuietDenied(p.request, e): // no request ran; find the one at fault
-			outcomes[i].item, outcomes[i].err = o.sendPatch(ctx, p.request)
+			p.item, p.err = o.sendPatch(ctx, p.request)
 		default:
-			own := *e
-			outcomes[i].err = &own
+			p.err = new(*e)
 		}
 	}
-	return outcomes
 }
 
-func (o *object) batchOutcome(r httpx.Request, response batchResponse) outcome {
+func (o *object) batchOutcome(r httpx.Request, response batchResponse) (*workItem, error) {
 	resp := &httpx.Response{Status: response.Code, Body: []byte(response.Body)}
 	if class := httpx.Class(resp.Status, false); class != "" {
 		cause := connectors.Error{Class: class}
 		classify(resp, &cause)
 		e := o.Fail(r, cause.Class, cause.Field, cause.Message)
 		e.Status = resp.Status
-		return outcome{err: e}
+		return nil, e
 	}
 	var item workItem
 	if err := resp.Decode(&item); err != nil {
-		return outcome{err: o.Unexpected(r, err.Error())}
+		return nil, o.Unexpected(r, err.Error())
 	}
 	if !item.isValid() {
-		return outcome{err: o.incomplete(r, "id")}
+		return nil, o.incomplete(r, "id")
 	}
-	return outcome{item: &item}
+	return &item, nil
 }

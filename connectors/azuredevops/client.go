@@ -26,7 +26,7 @@ func (c *connection) newClient(env connectors.Env) (*httpx.Client, error) {
 }
 
 func (c *connection) accountRequest() httpx.Request {
-	return c.request("read the account", http.MethodGet, "_apis/connectionData", "api-version", c.version+"-preview.1")
+	return c.getRequest("read the account", "_apis/connectionData", "api-version", c.version+"-preview.1")
 }
 
 // request returns a call of a path below the organization. query holds names and values.
@@ -39,6 +39,10 @@ func (c *connection) request(op, method, path string, query ...string) httpx.Req
 		}
 	}
 	return httpx.Request{Op: op, Method: method, Path: path, Query: q, RetryAfterOnOK: true}
+}
+
+func (c *connection) getRequest(op, path string, query ...string) httpx.Request {
+	return c.request(op, http.MethodGet, path, query...)
 }
 
 // wit returns the path of a Work Item Tracking resource of the object's project.
@@ -145,7 +149,7 @@ func (c *connection) selfID(ctx context.Context) (string, error) {
 func (o *object) projectID(ctx context.Context) (string, error) {
 	return o.projectIDs.Get(ctx, o.scope.Project, func(ctx context.Context) (string, error) {
 		var project struct{ ID string }
-		r := o.request("read the project", http.MethodGet, httpx.Path("_apis", "projects", o.scope.Project))
+		r := o.getRequest("read the project", httpx.Path("_apis", "projects", o.scope.Project))
 		if _, err := o.JSON(ctx, r, &project); err != nil {
 			return "", err
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/schema"
@@ -30,17 +29,6 @@ func correlationOf(w *workItem) string {
 	return ""
 }
 
-// correlationIndex holds the correlation keys of the work items that the account created.
-type correlationIndex struct{ byID sync.Map }
-
-func (x *correlationIndex) add(w *workItem) { x.byID.Store(w.ID, correlationOf(w)) }
-
-func (x *correlationIndex) lookup(id int) (correlation string, known bool) {
-	v, known := x.byID.Load(id)
-	correlation, _ = v.(string)
-	return correlation, known
-}
-
 // Find implements connectors.Finder. WIQL cannot search hyperlinks, so it lists the work
 // items that the account created, and reads those that it has not seen since it started.
 func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key, error) {
@@ -58,7 +46,7 @@ func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key
 			return nil, err
 		}
 		for _, id := range ids {
-			if found, _ := o.correlations.lookup(id); found == correlation {
+			if found, _ := o.correlations.Load(id); found == correlation {
 				keys = append(keys, keyOf(id))
 			}
 		}
@@ -71,7 +59,7 @@ func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key
 
 func (o *object) indexCorrelations(ctx context.Context, ids []int) error {
 	unknown := lists.Without(ids, func(id int) bool {
-		_, known := o.correlations.lookup(id)
+		_, known := o.correlations.Load(id)
 		return known
 	})
 	for chunk := range slices.Chunk(unknown, pageSize) {
@@ -80,7 +68,7 @@ func (o *object) indexCorrelations(ctx context.Context, ids []int) error {
 			return err
 		}
 		for _, w := range items {
-			o.correlations.add(w)
+			o.correlations.Store(w.ID, correlationOf(w))
 		}
 	}
 	return nil

@@ -2,7 +2,6 @@ package azuredevops
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -45,7 +44,7 @@ func (o *object) Discover(ctx context.Context) (connectors.Schema, error) {
 	// project can make the calls that have the project in their path.
 	// https://learn.microsoft.com/azure/devops/extend/develop/public-project
 	s := table.Schema()
-	s.Public, err = anonymous.CanRead(ctx, o.env, o.request("", http.MethodGet, o.wit("workitemtypes", o.scope.Type)), "name")
+	s.Public, err = anonymous.CanRead(ctx, o.env, o.getRequest("", o.wit("workitemtypes", o.scope.Type)), "name")
 	return s, err
 }
 
@@ -91,7 +90,7 @@ func (o *object) checkDeletes(ctx context.Context) connectors.WriteCheck {
 	if err != nil {
 		return connectors.WriteCheck{Err: err}
 	}
-	r := o.request("check permissions", http.MethodGet, httpx.Path("_apis", "permissions", namespace, permission),
+	r := o.getRequest("check permissions", httpx.Path("_apis", "permissions", namespace, permission),
 		"tokens", "$PROJECT:vstfs:///Classification/TeamProject/"+strings.ToLower(id))
 	granted, err := list[bool](ctx, o.connection, r)
 	switch {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -42,8 +41,7 @@ func standardFields() []string {
 			names = append(names, "Microsoft.VSTS."+group+"."+name)
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return lists.SortedSet(names)
 }
 
 // isComputed reports whether Azure DevOps maintains a field. WEF_ fields belong to boards.
@@ -77,11 +75,11 @@ func (o *object) loadMetadata(ctx context.Context) (*metadata, error) {
 	if err != nil {
 		return nil, err
 	}
-	definitions, err := list[fieldDefinition](ctx, o.connection, o.request("list fields", http.MethodGet, o.wit("fields")))
+	definitions, err := list[fieldDefinition](ctx, o.connection, o.getRequest("list fields", o.wit("fields")))
 	if err != nil {
 		return nil, err
 	}
-	r := o.request("list the fields of the type", http.MethodGet, o.wit("workitemtypes", o.scope.Type, "fields"), "$expand", "allowedValues")
+	r := o.getRequest("list the fields of the type", o.wit("workitemtypes", o.scope.Type, "fields"), "$expand", "allowedValues")
 	usages, err := list[fieldUsage](ctx, o.connection, r)
 	if err != nil {
 		return nil, err
@@ -91,7 +89,7 @@ func (o *object) loadMetadata(ctx context.Context) (*metadata, error) {
 		States        []state
 		Transitions   map[string][]struct{ To string }
 	}
-	if _, err := o.JSON(ctx, o.request("read the type", http.MethodGet, o.wit("workitemtypes", o.scope.Type)), &itemType); err != nil {
+	if _, err := o.JSON(ctx, o.getRequest("read the type", o.wit("workitemtypes", o.scope.Type)), &itemType); err != nil {
 		return nil, err
 	}
 	m := &metadata{selfID: selfID, workflow: connectors.Workflow{}}

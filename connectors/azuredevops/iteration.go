@@ -31,7 +31,7 @@ func iterationName(path string) string {
 // listNodes returns the paths of the project's areas and iterations, by field.
 func (o *object) listNodes(ctx context.Context) (map[string][]string, error) {
 	const maxDepth = "14"
-	r := o.request("list areas and iterations", http.MethodGet, o.wit("classificationnodes"), "$depth", maxDepth)
+	r := o.getRequest("list areas and iterations", o.wit("classificationnodes"), "$depth", maxDepth)
 	roots, err := list[node](ctx, o.connection, r)
 	paths := map[string][]string{}
 	for _, root := range roots {

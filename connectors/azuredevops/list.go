@@ -3,7 +3,6 @@ package azuredevops
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"strconv"
 	"time"
@@ -70,12 +69,13 @@ func (o *object) fetchListed(ctx context.Context, ids []int) (found []*workItem,
 	return nil, unknown, nil
 }
 
+func itemOf(w *workItem) connectors.Item {
+	return connectors.Item{Key: keyOf(w.ID), Revision: w.revision()}
+}
+
 // itemsOf converts revisions. Their summaries have only the fields that the feed shows as a read does.
 func (o *object) itemsOf(ctx context.Context, q connectors.Query, revisions []*workItem) ([]connectors.Item, error) {
-	items := make([]connectors.Item, len(revisions))
-	for i, w := range revisions {
-		items[i] = connectors.Item{Key: keyOf(w.ID), Revision: w.revision()}
-	}
+	items := lists.Map(revisions, itemOf)
 	if q.Summarize == nil || len(items) == 0 {
 		return items, nil
 	}
@@ -159,7 +159,7 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 	}
 	var page connectors.Page
 	if position.InLinks {
-		page.Items, position, err = o.changedLinks(ctx, position, q.PageSize(pageSize))
+		page.Items, err = o.changedLinks(ctx, &position, q.PageSize(pageSize))
 		page.More = position.InLinks
 	} else {
 		page.Items, position.Revisions, page.More, err = o.changedRevisions(ctx, q, position)
@@ -176,7 +176,7 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 // changedRevisions reads one batch of revisions with all their fields, from which the
 // reads that follow take the history.
 func (o *object) changedRevisions(ctx context.Context, q connectors.Query, from feedPosition) (items []connectors.Item, next string, more bool, err error) {
-	r := o.request("list revisions", http.MethodGet, o.wit("reporting", "workitemrevisions"), "types", o.scope.Type,
+	r := o.getRequest("list revisions", o.wit("reporting", "workitemrevisions"), "types", o.scope.Type,
 		"continuationToken", from.Revisions, "startDateTime", from.start(from.Revisions),
 		"includeDeleted", "true", "includeIdentityRef", "true", "$expand", "fields", "$maxPageSize", strconv.Itoa(q.PageSize(pageSize)))
 	b, err := readFeed[httpx.Partial[*workItem]](ctx, o.connection, r)
@@ -250,25 +250,24 @@ func (o *object) listRevisions(ctx context.Context, q connectors.Query, revision
 	return append(items, changed...), err
 }
 
-// changedLinks lists both ends of the links that were added or removed.
-func (o *object) changedLinks(ctx context.Context, position feedPosition, limit int) ([]connectors.Item, feedPosition, error) {
+// changedLinks lists both ends of the links that were added or removed, and advances position.
+func (o *object) changedLinks(ctx context.Context, position *feedPosition, limit int) ([]connectors.Item, error) {
 	if len(position.Linked) == 0 {
-		r := o.request("list links", http.MethodGet, o.wit("reporting", "workitemlinks"), "continuationToken", position.Links,
+		r := o.getRequest("list links", o.wit("reporting", "workitemlinks"), "continuationToken", position.Links,
 			"startDateTime", position.start(position.Links))
 		b, err := readFeed[struct {
 			Attributes struct{ SourceID, TargetID int }
 		}](ctx, o.connection, r)
 		if err != nil {
-			return nil, position, err
+			return nil, err
 		}
 		for _, link := range b.Values {
 			if link.Attributes.SourceID <= 0 || link.Attributes.TargetID <= 0 {
-				return nil, position, o.incomplete(r, "sourceId")
+				return nil, o.incomplete(r, "sourceId")
 			}
 			position.Linked = append(position.Linked, link.Attributes.SourceID, link.Attributes.TargetID)
 		}
-		slices.Sort(position.Linked)
-		position.Linked, position.Links = slices.Compact(position.Linked), b.ContinuationToken
+		position.Linked, position.Links = lists.SortedSet(position.Linked), b.ContinuationToken
 		// After a batch with links, the next call asks again and finds the end.
 		position.InLinks = !b.IsLastBatch || len(position.Linked) > 0
 	}
@@ -278,11 +277,8 @@ func (o *object) changedLinks(ctx context.Context, position feedPosition, limit 
 		found, err = o.inScope(ctx, found)
 	}
 	if err != nil {
-		return nil, position, err
+		return nil, err
 	}
 	position.Linked = position.Linked[n:]
-	for _, w := range found {
-		items = append(items, connectors.Item{Key: keyOf(w.ID), Revision: w.revision()})
-	}
-	return items, position, nil
+	return append(items, lists.Map(found, itemOf)...), nil
 }

@@ -3,7 +3,6 @@ package azuredevops
 import (
 	"context"
 	"errors"
-	"net/http"
 	"strconv"
 
 	"github.com/entente-sync/entente/connectors"
@@ -25,7 +24,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 	const top, limit = 100, 1000
 	names := map[string]string{}
 	for skip := 0; skip < limit; skip += top {
-		r := c.request("list projects", http.MethodGet, "_apis/projects", "$top", strconv.Itoa(top), "$skip", strconv.Itoa(skip))
+		r := c.getRequest("list projects", "_apis/projects", "$top", strconv.Itoa(top), "$skip", strconv.Itoa(skip))
 		projects, err := list[struct{ Name string }](ctx, c, r)
 		if e, ok := errors.AsType[*connectors.Error](err); ok && e.Class == connectors.ClassDenied {
 			e.Hint = "to choose from a list, give the token the scope Project and Team: Read"

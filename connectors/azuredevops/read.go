@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // fetch returns those of up to pageSize work items that are visible, in any scope.
@@ -59,12 +60,7 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors
 }
 
 func (o *object) readChunk(ctx context.Context, keys []connectors.Key, sel connectors.Selection) (batch.Records, error) {
-	var ids []int
-	for _, key := range keys {
-		if id := idOf(key); id > 0 {
-			ids = append(ids, id)
-		}
-	}
+	ids := lists.Map(lists.Filter(keys, schema.IsID), idOf)
 	visible, err := o.fetch(ctx, ids)
 	if err != nil {
 		return nil, err
@@ -98,7 +94,7 @@ func (o *object) readChunk(ctx context.Context, keys []connectors.Key, sel conne
 // Scope.WIQL is not applied, and the record has no fields.
 func (o *object) readDeleted(ctx context.Context, id int) (connectors.Record, error) {
 	var entry struct{ Resource *workItem }
-	r := o.request(fmt.Sprint("look for work item ", id, " in the recycle bin"), http.MethodGet, o.wit("recyclebin", strconv.Itoa(id)))
+	r := o.getRequest(fmt.Sprint("look for work item ", id, " in the recycle bin"), o.wit("recyclebin", strconv.Itoa(id)))
 	_, err := o.JSON(ctx, r, &entry)
 	if err != nil && !httpx.IsHidden(err) {
 		return connectors.Record{}, err

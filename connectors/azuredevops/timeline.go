@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/http"
 	"reflect"
 	"slices"
 	"strconv"
@@ -81,9 +80,6 @@ func (t timeline) extend(w *workItem) timeline {
 
 // history converts the steps after the creation. current is the last revision.
 func (c *connection) history(t timeline, m *metadata, current *workItem) ([]connectors.Change, error) {
-	format := func(field string, v storedValue) string {
-		return cmp.Or(v.format, current.MultilineFieldsFormat[field])
-	}
 	var history []connectors.Change
 	for i, s := range t.steps[1:] {
 		for _, change := range s.changes {
@@ -91,11 +87,12 @@ func (c *connection) history(t timeline, m *metadata, current *workItem) ([]conn
 			if !ok {
 				continue
 			}
-			before, err := c.decode(f, change.old.raw, format(f.Name, change.old))
+			format := current.MultilineFieldsFormat[f.Name]
+			before, err := c.decode(f, change.old.raw, cmp.Or(change.old.format, format))
 			if err != nil {
 				return nil, err
 			}
-			after, err := c.decode(f, change.new.raw, format(f.Name, change.new))
+			after, err := c.decode(f, change.new.raw, cmp.Or(change.new.format, format))
 			if err != nil {
 				return nil, err
 			}
@@ -117,7 +114,7 @@ func (o *object) timelineOf(ctx context.Context, w *workItem) (timeline, error) 
 		return timeline{steps: t.steps[:w.Rev]}, nil
 	}
 	for t.rev() < w.Rev-1 {
-		r := o.request(fmt.Sprint("read the revisions of work item ", w.ID), http.MethodGet, o.wit("workItems", strconv.Itoa(w.ID), "revisions"),
+		r := o.getRequest(fmt.Sprint("read the revisions of work item ", w.ID), o.wit("workItems", strconv.Itoa(w.ID), "revisions"),
 			"$skip", strconv.Itoa(t.rev()), "$top", strconv.Itoa(min(pageSize, w.Rev-1-t.rev())))
 		revisions, err := list[*workItem](ctx, o.connection, r)
 		if err != nil {

@@ -45,11 +45,7 @@ func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (tim
 	if w.Secret.IsZero() || strings.ContainsAny(w.Secret.Reveal(), "\r\n") {
 		return time.Time{}, o.env.BadSetting("webhook.secret", "the secret must be one line of text")
 	}
-	projectID, err := o.projectID(ctx)
-	if err != nil {
-		return time.Time{}, err
-	}
-	existing, err := o.findSubscriptions(ctx, projectID, w.URL)
+	projectID, existing, err := o.findSubscriptions(ctx, w.URL)
 	if err != nil {
 		return time.Time{}, err
 	}
@@ -72,11 +68,15 @@ func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (tim
 	return time.Time{}, nil
 }
 
-// findSubscriptions returns the service hooks that deliver the object's events to address.
-func (o *object) findSubscriptions(ctx context.Context, projectID, address string) ([]subscription, error) {
-	r := o.request("list service hooks", http.MethodGet, subscriptionsPath, "publisherId", "tfs", "consumerId", "webHooks")
+// findSubscriptions returns the project's ID, and the service hooks that deliver the object's events to address.
+func (o *object) findSubscriptions(ctx context.Context, address string) (string, []subscription, error) {
+	projectID, err := o.projectID(ctx)
+	if err != nil {
+		return "", nil, err
+	}
+	r := o.getRequest("list service hooks", subscriptionsPath, "publisherId", "tfs", "consumerId", "webHooks")
 	all, err := list[subscription](ctx, o.connection, r)
-	return slices.DeleteFunc(all, func(s subscription) bool {
+	return projectID, slices.DeleteFunc(all, func(s subscription) bool {
 		return s.ConsumerInputs["url"] != address || s.PublisherInputs["projectId"] != projectID || s.PublisherInputs["workItemType"] != o.scope.Type
 	}), err
 }
@@ -143,11 +143,7 @@ func (c *connection) CanOmitWebhookContent(byHand bool) bool { return !byHand }
 
 // UnregisterWebhook implements connectors.WebhookRegistrar.
 func (o *object) UnregisterWebhook(ctx context.Context, address string) error {
-	projectID, err := o.projectID(ctx)
-	if err != nil {
-		return err
-	}
-	existing, err := o.findSubscriptions(ctx, projectID, address)
+	_, existing, err := o.findSubscriptions(ctx, address)
 	if err != nil {
 		return err
 	}

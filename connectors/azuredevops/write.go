@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 )
@@ -27,15 +28,15 @@ func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.
 		case err != nil:
 			results[i].Err = err
 		case ready:
-			patches = append(patches, patch{i, o.patchRequest(w, ops)})
+			patches = append(patches, patch{index: i, request: o.patchRequest(w, ops)})
 		default:
 			results[i] = o.writeOne(ctx, w)
 		}
 	}
 	for chunk := range slices.Chunk(patches, writeBatch) {
-		for i, outcome := range o.sendPatches(ctx, chunk) {
-			index := chunk[i].index
-			results[index] = o.result(ctx, ws[index], outcome.item, outcome.err)
+		o.sendPatches(ctx, chunk)
+		for _, p := range chunk {
+			results[p.index] = o.result(ctx, ws[p.index], p.item, p.err)
 		}
 	}
 	return results
@@ -99,8 +100,7 @@ func (o *object) sendInScope(ctx context.Context, key connectors.Key, r httpx.Re
 	if _, err := o.fetchOne(ctx, key); err != nil {
 		return connectors.WriteResult{Err: connectors.NotWritten(err)}
 	}
-	err := o.Send(ctx, r)
-	return connectors.WriteResult{Receipt: connectors.Receipt{Key: key}, Err: err}
+	return batch.Result(connectors.Receipt{Key: key}, o.Send(ctx, r))
 }
 
 // modify reads a work item, and patches it provided that it still has that revision.
@@ -170,7 +170,7 @@ func (o *object) result(ctx context.Context, w connectors.Write, item *workItem,
 		return connectors.WriteResult{Err: nameLinkField(o.blameIteration(err, w), w)}
 	}
 	if w.Kind == connectors.WriteCreate {
-		o.correlations.add(item)
+		o.correlations.Store(item.ID, correlationOf(item))
 	}
 	result := connectors.WriteResult{Receipt: connectors.Receipt{Key: keyOf(item.ID), Revision: item.revision()}}
 	if o.scope.WIQL != "" || !o.scope.matches(item) {
