@@ -44,8 +44,6 @@ type issueList struct {
 	Issues   []issue `json:"issues"`
 	Total    *int    `json:"total_count"`
 	response *httpx.Response
-	// summaries is set by project.listSummarized, by id.
-	summaries map[int]*connectors.Summary
 }
 
 // UnmarshalJSON also keeps the JSON of each issue, for the field table.
@@ -73,7 +71,7 @@ func (l issueList) items(w cursor.Watermark) []connectors.Item {
 	var items []connectors.Item
 	for _, i := range l.Issues {
 		if updated := i.Updated.Unix(); updated > w.Since.Unix() {
-			items = append(items, connectors.Item{Key: i.key(), Provisional: updated > w.Next.Unix(), Summary: l.summaries[i.ID]})
+			items = append(items, connectors.Item{Key: i.key(), Provisional: updated > w.Next.Unix(), Summary: i.summary})
 		}
 	}
 	return items
@@ -101,7 +99,7 @@ func (p *project) Scan(ctx context.Context, q connectors.Query) (connectors.Page
 	page := connectors.Page{More: !list.isLast()}
 	for _, i := range list.Issues {
 		if pos.LastID = i.ID; q.InRange(i.Updated) {
-			page.Items = append(page.Items, connectors.Item{Key: i.key(), Summary: list.summaries[i.ID]})
+			page.Items = append(page.Items, connectors.Item{Key: i.key(), Summary: i.summary})
 		}
 	}
 	page.Next = cursor.Encode(cursorVersion, pos)
@@ -118,8 +116,7 @@ func (p *project) listSummarized(ctx context.Context, q connectors.Query, query 
 	if err != nil {
 		return list, err
 	}
-	list.summaries = map[int]*connectors.Summary{}
-	for _, i := range list.Issues {
+	for n, i := range list.Issues {
 		table := p.table(m, i.Custom).Summarized(q)
 		if !slices.Contains(q.Summarize, fieldAssignee) {
 			i.Assignee = nil // which saves looking the user up
@@ -128,7 +125,7 @@ func (p *project) listSummarized(ctx context.Context, q connectors.Query, query 
 		switch err := p.readFields(ctx, table, &i, &rec); {
 		case err == nil:
 			i.nameFields(&rec)
-			list.summaries[i.ID] = &connectors.Summary{Fields: rec.Fields, Updated: i.Updated.UTC(), Foreign: i.Author.ID != m.accountID}
+			list.Issues[n].summary = &connectors.Summary{Fields: rec.Fields, Updated: i.Updated.UTC(), Foreign: i.Author.ID != m.accountID}
 		case connectors.ClassOf(err) != connectors.ClassMalformed: // which the agent's Read reports
 			return list, err
 		}

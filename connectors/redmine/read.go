@@ -36,7 +36,8 @@ type issue struct {
 	Attachments []attachment
 	Children    []struct{}
 
-	doc map[string]any // the same JSON, for the field table
+	doc     map[string]any      // the same JSON, for the field table
+	summary *connectors.Summary // set by project.listSummarized
 }
 
 func (i *issue) key() connectors.Key { return connectors.Key(strconv.Itoa(i.ID)) }
@@ -82,12 +83,7 @@ func (p *project) getIssue(ctx context.Context, key connectors.Key, include stri
 		return nil, err
 	}
 	op := "read issue " + string(key)
-	request := httpx.Get(op, issuePath(key), url.Values{"include": {include}})
-	res, err := p.Do(ctx, request)
-	if err != nil {
-		return nil, err
-	}
-	i, err := p.parseIssue(request, res)
+	i, err := p.fetchIssue(ctx, httpx.Get(op, issuePath(key), url.Values{"include": {include}}))
 	switch {
 	case err != nil:
 		return nil, err
@@ -99,8 +95,12 @@ func (p *project) getIssue(ctx context.Context, key connectors.Key, include stri
 	return i, nil
 }
 
-// parseIssue returns the issue in the response to r. The Field of an error is the invalid member.
-func (p *project) parseIssue(r httpx.Request, res *httpx.Response) (*issue, error) {
+// fetchIssue sends r and returns the issue in the response. If that is invalid, the Field of the error is the member at fault.
+func (p *project) fetchIssue(ctx context.Context, r httpx.Request) (*issue, error) {
+	res, err := p.Do(ctx, r)
+	if err != nil {
+		return nil, err
+	}
 	unexpected := func(member, problem string) error {
 		e := p.Unexpected(r, problem)
 		e.Field = member
@@ -208,7 +208,7 @@ func (p *project) readFields(ctx context.Context, table schema.Table, i *issue, 
 			return err
 		}
 		rec.Fields[fieldAssignee] = value.Text(assignee.Ref())
-		rec.People = map[string]connectors.Person{assignee.Ref(): assignee}
+		rec.SetPerson(assignee.Ref(), assignee)
 	}
 	return nil
 }

@@ -53,14 +53,9 @@ func (p *project) create(ctx context.Context, w connectors.Write) (connectors.Ke
 		maps.Copy(custom, others)
 		body[customValues] = custom
 	}
-	request := httpx.Post(op, "issues.json", map[string]any{"issue": body})
-	res, err := p.Do(ctx, request)
+	i, err := p.fetchIssue(ctx, httpx.Post(op, "issues.json", map[string]any{"issue": body}))
 	if err != nil {
 		return "", nil, withField(err, table)
-	}
-	i, err := p.parseIssue(request, res)
-	if err != nil {
-		return "", nil, err
 	}
 	// From here on the issue exists, so failures only leave the record out, and the
 	// caller's own read shows the outcome.
