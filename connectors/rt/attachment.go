@@ -3,13 +3,11 @@ package rt
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"io"
 	"mime"
-	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
@@ -126,17 +124,10 @@ func (q *queue) attach(ctx context.Context, op string, w connectors.Write) error
 	case w.Entry.Bytes == 0:
 		return q.Rejected(op, "", "RT does not accept empty files")
 	}
-	boundary := rand.Text() // unpredictable, so that no file can contain it
-	head := "--" + boundary + "\r\nContent-Disposition: form-data; name=\"JSON\"\r\n\r\n{}\r\n--" + boundary +
-		"\r\nContent-Disposition: form-data; name=\"Attachments\"; filename=\"" + sanitizeFilename(w.Entry.Name) +
-		"\"\r\nContent-Type: " + uploadType(w.Entry.Media) + "\r\n\r\n"
-	tail := "\r\n--" + boundary + "--\r\n"
-	return q.Send(ctx, httpx.Request{
-		Op: op, Method: http.MethodPost, Path: messagePath(w.Key, w.Entry.Internal),
-		ContentType:  "multipart/form-data; boundary=" + boundary,
-		Content:      io.MultiReader(strings.NewReader(head), w.Entry.Content, strings.NewReader(tail)),
-		ContentBytes: int64(len(head)) + w.Entry.Bytes + int64(len(tail)),
-	})
+	return q.Send(ctx, httpx.Post(op, messagePath(w.Key, w.Entry.Internal), nil).WithFile(httpx.File{
+		Field: "Attachments", Name: sanitizeFilename(w.Entry.Name), ContentType: uploadType(w.Entry.Media),
+		Content: w.Entry.Content, Size: w.Entry.Bytes, Form: map[string]string{"JSON": "{}"},
+	}))
 }
 
 // sanitizeFilename replaces the characters that could end the header. Escaping them

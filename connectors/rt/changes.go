@@ -51,22 +51,22 @@ func number(id json.Number) int64 {
 	return n
 }
 
-// beginListing decodes a query's cursor and limit.
-func (q *queue) beginListing(ctx context.Context, query connectors.Query) (m *metadata, pos position, limit int, err error) {
+// beginListing returns the metadata and a query's cursor.
+func (q *queue) beginListing(ctx context.Context, query connectors.Query) (m *metadata, pos position, err error) {
 	if pos, err = cursor.Decode[position](q.env.Name, cursorVersion, query.Cursor); err != nil {
-		return nil, pos, 0, err
+		return nil, pos, err
 	}
 	m, err = q.metadata.Get(ctx, q.loadMetadata)
-	return m, pos, query.PageSize(pageSize), err
+	return m, pos, err
 }
 
 // Scan lists the tickets by id, with their revisions.
 func (q *queue) Scan(ctx context.Context, query connectors.Query) (connectors.Page, error) {
-	m, pos, limit, err := q.beginListing(ctx, query)
+	m, pos, err := q.beginListing(ctx, query)
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	page, err := q.ticketPage(ctx, m, query, pos, limit)
+	page, err := q.ticketPage(ctx, m, query, pos)
 	if err != nil {
 		return connectors.Page{}, err
 	}
@@ -76,13 +76,13 @@ func (q *queue) Scan(ctx context.Context, query connectors.Query) (connectors.Pa
 // Changes lists all tickets first, and then those with new transactions. It records the end of the
 // transaction log before it lists any ticket.
 func (q *queue) Changes(ctx context.Context, query connectors.Query) (connectors.Page, error) {
-	m, pos, limit, err := q.beginListing(ctx, query)
+	m, pos, err := q.beginListing(ctx, query)
 	if err != nil {
 		return connectors.Page{}, err
 	}
 	if query.ListsPast() {
 		pos.Since = query.Since
-		return q.ticketPage(ctx, m, query, pos, limit)
+		return q.ticketPage(ctx, m, query, pos)
 	}
 	if len(query.Cursor) == 0 {
 		if pos.Watermark, err = q.initialWatermark(ctx, m); err != nil {
@@ -91,8 +91,9 @@ func (q *queue) Changes(ctx context.Context, query connectors.Query) (connectors
 		pos.After, pos.Scanning, pos.Since = pos.Watermark, true, query.Since
 	}
 	if pos.Scanning {
-		return q.ticketPage(ctx, m, query, pos, limit)
+		return q.ticketPage(ctx, m, query, pos)
 	}
+	limit := query.PageSize(pageSize)
 	rows, finalUntil, err := q.listTransactions(ctx, m, fmt.Sprintf("id > %d", pos.After), "ASC", limit)
 	if err != nil {
 		return connectors.Page{}, err
@@ -104,8 +105,9 @@ func (q *queue) Changes(ctx context.Context, query connectors.Query) (connectors
 const summaryFields = "Subject,Status,Priority,Due,Owner,Creator,CustomFields"
 
 // ticketPage lists the tickets after pos.LastTicket that were last changed from pos.Since to query.Until.
-func (q *queue) ticketPage(ctx context.Context, m *metadata, query connectors.Query, pos position, limit int) (connectors.Page, error) {
+func (q *queue) ticketPage(ctx context.Context, m *metadata, query connectors.Query, pos position) (connectors.Page, error) {
 	const op, zoneMargin = "list tickets", 15 * time.Hour // RT reads a time in the account's zone
+	limit := query.PageSize(pageSize)
 	sql := fmt.Sprintf("Queue = %s AND id > %d", m.queueID, pos.LastTicket)
 	if !pos.Since.IsZero() {
 		sql += " AND LastUpdated > '" + pos.Since.Add(-zoneMargin).UTC().Format(time.DateTime) + "'"

@@ -1,6 +1,7 @@
 package rt
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/category"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // defaultStatuses is the default lifecycle, without the status deleted.
@@ -32,10 +34,7 @@ func (q *queue) loadStatuses(ctx context.Context, m *metadata) ([]category.Statu
 	add := func(name string) *category.Status {
 		is := func(s category.Status) bool { return s.Value == name }
 		if !slices.ContainsFunc(all, is) {
-			all = append(all, category.Status{Value: name})
-			if i := slices.IndexFunc(defaultStatuses, is); i >= 0 {
-				all[len(all)-1] = defaultStatuses[i]
-			}
+			all = append(all, cmp.Or(lists.Find(defaultStatuses, is), category.Status{Value: name}))
 		}
 		return &all[slices.IndexFunc(all, is)]
 	}

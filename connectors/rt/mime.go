@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // MIME types that RT stores as text or splits into parts. It has already removed transfer
@@ -209,10 +210,7 @@ func joinBodies(parts []body) body {
 		return parts[0]
 	}
 	if !slices.ContainsFunc(parts, func(b body) bool { return b.format == connectors.FormatHTML }) {
-		texts := make([]string, len(parts))
-		for i, b := range parts {
-			texts[i] = strings.Trim(b.text, "\n")
-		}
+		texts := lists.Map(parts, func(b body) string { return strings.Trim(b.text, "\n") })
 		return body{text: strings.Join(texts, "\n\n"), format: connectors.FormatPlain}
 	}
 	if markdown, err := toMarkdown(parts); err == nil {

@@ -1,7 +1,6 @@
 package rt
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"net/url"
@@ -122,7 +121,7 @@ func (q *queue) record(ctx context.Context, t *ticket, history []transaction, se
 		return rec, err
 	}
 	if rec.Fields[fieldOwner] = t.Owner.asOwner(); t.Owner.Login != loginNobody {
-		rec.People = map[string]connectors.Person{t.Owner.person().Ref(): t.Owner.person()}
+		rec.SetPerson(t.Owner.person().Ref(), t.Owner.person())
 	}
 	if err := q.readChanges(ctx, m, history, &rec); err != nil {
 		return rec, err
@@ -135,9 +134,7 @@ func (q *queue) record(ctx context.Context, t *ticket, history []transaction, se
 	if err := q.readMessages(ctx, m, history, sel, &rec); err != nil {
 		return rec, err
 	}
-	slices.SortStableFunc(rec.History, func(a, b connectors.Change) int {
-		return cmp.Compare(number(json.Number(a.ID)), number(json.Number(b.ID)))
-	})
+	slices.SortStableFunc(rec.History, func(a, b connectors.Change) int { return schema.CompareIDs(a.ID, b.ID) })
 	return rec, nil
 }
 
