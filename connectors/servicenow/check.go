@@ -87,12 +87,12 @@ func (o *object) childProbes(t *table) (probes []probe) {
 		where := []string{in("name", slices.Concat(t.classes, t.lineage[1:])...), "element=" + fieldComments}
 		probes = append(probes, probe{query{table: tableJournal, where: where, fields: []string{"element_id", "value"}}, "element_id"})
 	}
-	where := []string{in("tablename", t.classes...)}
+	where := in("tablename", t.classes...)
 	if o.history {
-		probes = append(probes, probe{query{table: tableAudit, where: where, fields: []string{"documentkey", "newvalue"}}, "documentkey"})
+		probes = append(probes, probe{newQuery(tableAudit, where, "documentkey", "newvalue"), "documentkey"})
 	}
 	if o.deletions {
-		probes = append(probes, probe{query: query{table: tableDeletions, where: where, fields: []string{"documentkey"}}})
+		probes = append(probes, probe{query: newQuery(tableDeletions, where, "documentkey")})
 	}
 	return probes
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/category"
 	"github.com/entente-sync/entente/connectors/kit/schema"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Fields with a fixed meaning.
@@ -115,14 +116,28 @@ func (o *object) loadTable(ctx context.Context) (*table, error) {
 	return t, o.loadTargets(ctx, t, entries)
 }
 
+// lineageFields returns the fields of sys_db_object that name a table and its ancestors, nearest first.
+func lineageFields() (fields []string) {
+	for depth := range maxDepth + 1 {
+		fields = append(fields, strings.Repeat("super_class.", depth)+"name")
+	}
+	return fields
+}
+
+// lineageOf returns the table in a row of sys_db_object and its ancestors, nearest first.
+func lineageOf(r row) (names []string) {
+	for _, field := range lineageFields() {
+		if identifier.MatchString(r[field]) {
+			names = append(names, r[field])
+		}
+	}
+	return names
+}
+
 // loadHierarchy returns a table with its lineage and classes.
 func (o *object) loadHierarchy(ctx context.Context) (*table, error) {
-	var ancestors, isAncestor []string
-	for depth := 1; depth <= maxDepth; depth++ {
-		name := strings.Repeat("super_class.", depth) + "name"
-		ancestors, isAncestor = append(ancestors, name), append(isAncestor, name+"="+o.name)
-	}
-	rows, err := o.getRows(ctx, newQuery("sys_db_object", "name="+o.name+"^OR"+strings.Join(isAncestor, "^OR"), append(ancestors, "name")...))
+	anyLevel := lists.Map(lineageFields(), func(field string) string { return field + "=" + o.name })
+	rows, err := o.getRows(ctx, newQuery("sys_db_object", strings.Join(anyLevel, "^OR"), lineageFields()...))
 	if err != nil {
 		return nil, err
 	}
@@ -132,14 +147,8 @@ func (o *object) loadHierarchy(ctx context.Context) (*table, error) {
 			continue
 		}
 		t.classes = append(t.classes, r["name"])
-		if r["name"] != o.name {
-			continue
-		}
-		t.lineage = []string{o.name}
-		for _, name := range ancestors {
-			if identifier.MatchString(r[name]) {
-				t.lineage = append(t.lineage, r[name])
-			}
+		if r["name"] == o.name {
+			t.lineage = lineageOf(r)
 		}
 	}
 	if t.lineage == nil {
@@ -267,10 +276,7 @@ func (o *object) validateTable(t *table) error {
 
 // unreadable returns the error for system tables whose rows ACLs hide.
 func (o *object) unreadable(tables ...string) *connectors.Error {
-	acls := make([]string, len(tables))
-	for i, name := range tables {
-		acls[i] = name + " and " + name + ".*"
-	}
+	acls := lists.Map(tables, func(name string) string { return name + " and " + name + ".*" })
 	return o.badScope("", "ACLs hide rows of %s from the account; it needs read ACLs for %s, which the script in the manual's page on ServiceNow creates",
 		strings.Join(tables, ", "), strings.Join(acls, ", "))
 }

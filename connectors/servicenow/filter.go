@@ -31,11 +31,7 @@ func isName(s string) bool {
 
 // in returns the condition that a field has one of the values, which must be safe.
 func in[S ~string](field string, values ...S) string {
-	texts := make([]string, len(values))
-	for i, v := range values {
-		texts[i] = string(v)
-	}
-	return field + "IN" + strings.Join(texts, ",")
+	return field + "IN" + strings.Join(lists.Strings(values), ",")
 }
 
 // filter is a validated Scope.Query. ^OR binds more tightly than ^, so conditions that

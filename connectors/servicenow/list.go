@@ -101,10 +101,8 @@ func summaryColumns(t *table, q connectors.Query) []string {
 		return nil
 	}
 	columns := append(t.walkColumns(summarySelection(q)), fieldCreatedBy)
-	for _, f := range t.fields {
-		if q.Summarizes(f.FieldSchema) {
-			columns = append(columns, f.Name)
-		}
+	for _, f := range t.fields.Summarized(q) {
+		columns = append(columns, f.Name)
 	}
 	return columns
 }
@@ -258,14 +256,14 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 // all records that were listed last must be hidden, and a page of others too. listed is a page of the poll.
 func (o *object) checkAccess(ctx context.Context, listed result, pos *position) error {
 	for _, r := range listed.rows {
-		if isID(r.id()) && !slices.Contains(pos.Known, r.id()) {
+		if !slices.Contains(pos.Known, r.id()) {
 			pos.Known = append(pos.Known[max(0, len(pos.Known)+1-maxKnown):], r.id())
 		}
 	}
 	if missed := o.missed.Swap(false); len(listed.rows) > 0 || len(pos.Known) < minKnown || !missed && !listed.hidden() {
 		return nil
 	}
-	for _, q := range []query{{table: o.name, where: []string{in(fieldID, pos.Known...)}}, o.scoped("")} {
+	for _, q := range []query{newQuery(o.name, in(fieldID, pos.Known...)), o.scoped("")} {
 		q.limit = pageSize
 		res, err := o.get(ctx, q)
 		if err != nil {

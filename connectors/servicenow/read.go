@@ -118,7 +118,7 @@ func (o *object) fetch(ctx context.Context, t *table, keys []connectors.Key, sel
 		records[r.id()] = &stored{row: r}
 	}
 	for i := 1; i < len(qs) && len(records) > 0; i++ {
-		if err := o.distribute(records, qs[i], results[i]); err != nil {
+		if err := o.distribute(t, records, qs[i], results[i]); err != nil {
 			return nil, err
 		}
 	}
@@ -126,8 +126,8 @@ func (o *object) fetch(ctx context.Context, t *table, keys []connectors.Key, sel
 }
 
 // distribute assigns the rows of a child table to their records. The first field of q
-// refers to the record.
-func (o *object) distribute(records map[string]*stored, q query, res result) error {
+// refers to the record, or for a variable to its requested item.
+func (o *object) distribute(t *table, records map[string]*stored, q query, res result) error {
 	if q.table == tableAudit && res.hidden() {
 		return o.unreadable(tableAudit) // a history with gaps would hide users' edits
 	}
@@ -146,6 +146,10 @@ func (o *object) distribute(records map[string]*stored, q query, res result) err
 			s.journal, s.allJournal = children[id], !res.hidden()
 		case tableAttachments:
 			s.attachments, s.allAttachments = children[id], !res.hidden()
+		case tableSLAs:
+			s.slas, s.slasHidden = children[id], res.hidden()
+		case tableOwnership:
+			s.answers, s.answersHidden = children[s.row[variableOwner(t)]], res.hidden()
 		}
 	}
 	return nil

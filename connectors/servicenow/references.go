@@ -51,22 +51,13 @@ func (o *object) loadTargets(ctx context.Context, t *table, entries []row) error
 	if len(tables) == 0 {
 		return nil
 	}
-	levels := []string{"name"}
-	for depth := 1; depth <= maxDepth; depth++ {
-		levels = append(levels, strings.Repeat("super_class.", depth)+"name")
-	}
-	objects, err := o.getRows(ctx, newQuery("sys_db_object", in("name", slices.Compact(slices.Sorted(maps.Values(tables)))...), append(levels, "label")...))
+	objects, err := o.getRows(ctx, newQuery("sys_db_object", in("name", slices.Compact(slices.Sorted(maps.Values(tables)))...), append(lineageFields(), "label")...))
 	if err != nil {
 		return err
 	}
-	lineages, nouns, all := map[string][]string{}, map[string]string{}, []string(nil)
+	described, all := map[string]row{}, []string(nil)
 	for _, r := range objects {
-		for _, level := range levels {
-			if identifier.MatchString(r[level]) {
-				lineages[r["name"]], all = append(lineages[r["name"]], r[level]), append(all, r[level])
-			}
-		}
-		nouns[r["name"]] = strings.ToLower(r["label"])
+		described[r["name"]], all = r, append(all, lineageOf(r)...)
 	}
 	if len(all) == 0 {
 		return nil
@@ -80,8 +71,8 @@ func (o *object) loadTargets(ctx context.Context, t *table, entries []row) error
 	}
 	t.targets = map[string]target{}
 	for field, name := range tables {
-		if display := displayField(lineages[name], candidates); display != "" {
-			t.targets[field] = target{table: name, noun: cmp.Or(nouns[name], name), display: display}
+		if display := displayField(lineageOf(described[name]), candidates); display != "" {
+			t.targets[field] = target{table: name, noun: cmp.Or(strings.ToLower(described[name]["label"]), name), display: display}
 		}
 	}
 	return nil
@@ -145,7 +136,10 @@ func (c *connection) directoryOf(to target) *lookup.Directory {
 			rows, err := c.listTarget(ctx, search(""))
 			return itemsOf(rows), err
 		}
-		source.Create = func(ctx context.Context, name string) (string, error) { return c.createTarget(ctx, to, name) }
+		source.Create = func(ctx context.Context, name string) (string, error) {
+			created, err := c.save(ctx, httpx.Post("create "+to.noun, tablePath+to.table, map[string]any{to.display: name}), to.display)
+			return created.id(), err
+		}
 	}
 	return c.directories.Directory(c.env, to.table+"."+to.display, source)
 }
@@ -167,12 +161,6 @@ func (c *connection) listTarget(ctx context.Context, q query) ([]row, error) {
 		return c.getRows(ctx, q)
 	}
 	return res.rows, err
-}
-
-// createTarget adds a record that has only a name.
-func (c *connection) createTarget(ctx context.Context, to target, name string) (string, error) {
-	created, err := c.save(ctx, httpx.Post("create "+to.noun, tablePath+to.table, map[string]any{to.display: name}), to.display)
-	return created.id(), err
 }
 
 // describeReferences adds the names and the paths to the fields of a schema.

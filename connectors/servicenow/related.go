@@ -35,19 +35,8 @@ func (o *object) fetchRelated(ctx context.Context, t *table, records map[string]
 		return err
 	}
 	for i, q := range qs {
-		byOwner := map[string][]row{}
-		for _, r := range results[i].rows {
-			if !hasFields(r, q.fields) {
-				return o.unreadable(q.table)
-			}
-			byOwner[r[q.fields[0]]] = append(byOwner[r[q.fields[0]]], r)
-		}
-		for id, s := range records {
-			if q.table == tableSLAs {
-				s.slas, s.slasHidden = byOwner[id], results[i].hidden()
-			} else {
-				s.answers, s.answersHidden = byOwner[s.row[variableOwner(t)]], results[i].hidden()
-			}
+		if err := o.distribute(t, records, q, results[i]); err != nil {
+			return err
 		}
 	}
 	return nil

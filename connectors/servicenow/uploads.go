@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/inline"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // An image in the [code] section of a journal entry is a row of sys_attachment, which often belongs to
@@ -36,7 +37,7 @@ func (o *object) linkImages(comments []connectors.Entry) []connectors.Entry {
 // uploads returns the images in comments that are not among the record's own files.
 func (o *object) uploads(comments []connectors.Entry, own []row) []inline.Upload {
 	return slices.DeleteFunc(o.pasted.Find(comments), func(u inline.Upload) bool {
-		return slices.ContainsFunc(own, func(file row) bool { return file.id() == u.ID })
+		return lists.ContainsBy(own, row.id, u.ID)
 	})
 }
 

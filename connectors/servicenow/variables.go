@@ -100,18 +100,17 @@ func variableValue(name string, rows []row) (v value.Value, ok bool) {
 	return schema.Text(unescapeValue(answers[0][answerValue])), true
 }
 
-// splitVariables separates the variables of a write from its other fields.
-func splitVariables(t *table, all map[string]value.Value) (columns, variables map[string]value.Value) {
-	columns, variables = maps.Clone(all), maps.Clone(all)
-	maps.DeleteFunc(columns, func(name string, _ value.Value) bool { return isVariable(t, name) })
-	maps.DeleteFunc(variables, func(name string, _ value.Value) bool { return !isVariable(t, name) })
-	return columns, variables
-}
-
 // updateWithVariables updates the record's own fields, and then its variables.
 func (o *object) updateWithVariables(ctx context.Context, t *table, w connectors.Write) error {
-	var variables map[string]value.Value
-	w.Fields, variables = splitVariables(t, w.Fields)
+	columns, variables := map[string]value.Value{}, map[string]value.Value{}
+	for name, v := range w.Fields {
+		if isVariable(t, name) {
+			variables[name] = v
+		} else {
+			columns[name] = v
+		}
+	}
+	w.Fields = columns
 	if err := o.update(ctx, t, w); err != nil { // it also checks the scope
 		return err
 	}
