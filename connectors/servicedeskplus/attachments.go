@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"io"
-	"net/http"
 	"regexp"
 	"slices"
 	"strconv"
@@ -72,25 +71,25 @@ func (o *object) Download(ctx context.Context, key connectors.Key, attachment st
 // writeAttachment adds or deletes a file. It returns the key of a new file if the
 // response has it.
 func (o *object) writeAttachment(ctx context.Context, w connectors.Write) (string, error) {
-	r := httpx.Request{Op: "write a file of " + o.describe(w.Key)}
+	op := "write a file of " + o.describe(w.Key)
 	switch {
 	case w.Kind == connectors.WriteDeleteEntry && !o.cloud:
-		r.Method, r.Path = http.MethodDelete, o.module.path(w.Key, "attachments", w.Entry.Key)
-		_, _, err := o.call(ctx, r, "")
+		_, _, err := o.call(ctx, httpx.Delete(op, o.module.path(w.Key, "attachments", w.Entry.Key)), "")
 		return "", err
 	case w.Kind != connectors.WriteAddEntry:
-		return "", o.Rejected(r.Op, string(w.Collection), "the API cannot change this file")
+		return "", o.Rejected(op, string(w.Collection), "the API cannot change this file")
 	case w.Entry.Internal:
-		return "", o.Rejected(r.Op, string(w.Collection), "a file cannot be hidden from the requester")
+		return "", o.Rejected(op, string(w.Collection), "a file cannot be hidden from the requester")
 	}
 	file := httpx.File{Name: w.Entry.Name, ContentType: w.Entry.Media, Content: w.Entry.Content, Size: w.Entry.Bytes}
 	if o.cloud {
-		r.Method, r.Path = http.MethodPost, o.module.path(w.Key, "_uploads")
+		r := httpx.Post(op, o.module.path(w.Key, "_uploads"), nil)
 		file.Field, file.Form = "filename", map[string]string{"addtoattachment": "true"}
 		_, _, err := o.call(ctx, r.WithFile(file), "")
 		return "", err
 	}
-	r.Method, r.Path, file.Field = http.MethodPut, o.module.path(w.Key, "upload"), "input_file"
+	r := httpx.Put(op, o.module.path(w.Key, "upload"), nil)
+	file.Field = "input_file"
 	d, err := o.entity(ctx, r.WithFile(file), "attachment")
 	return text(d, "id"), err
 }

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const (
@@ -101,7 +101,8 @@ func (o *object) updatedRequests(ctx context.Context, q connectors.Query, pos po
 	}
 	if pos.LastID = page.lastID(); pos.LastID == "" {
 		pos.EndPass()
-		pos.InTrash = o.trash.due(o.env.Now())
+		due := o.trashDue.Load()
+		pos.InTrash = due == nil || !o.env.Now().Before(*due)
 	}
 	return pos.page(items), nil
 }
@@ -177,8 +178,7 @@ func (o *object) requiredFields(all schema.Table, sel connectors.Selection) []st
 			names = append(names, name)
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return lists.SortedSet(names)
 }
 
 // isComplete reports whether a row has all that a Read would return. A listing
@@ -196,24 +196,6 @@ func (o *object) isComplete(all schema.Table, row document, sel connectors.Selec
 	})
 }
 
-// trashSchedule spaces out the listings of the trash.
-type trashSchedule struct {
-	mu   sync.Mutex
-	next time.Time
-}
-
-func (s *trashSchedule) due(now time.Time) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return !now.Before(s.next)
-}
-
-func (s *trashSchedule) postpone(until time.Time) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.next = until
-}
-
 // trashedRequests lists one page of the trash. Moving a request there does not change
 // its last_updated_time.
 func (o *object) trashedRequests(ctx context.Context, q connectors.Query, pos position) (connectors.Page, error) {
@@ -228,7 +210,7 @@ func (o *object) trashedRequests(ctx context.Context, q connectors.Query, pos po
 	if refused || slices.ContainsFunc(page.rows, func(row document) bool { return !isTrashed(row) }) {
 		// The view is not documented, and a role may lack it.
 		o.env.Log.Warn("cannot list the trash; deleted requests are found only by webhooks and sweeps", "connection", o.env.Name, "error", err)
-		o.trash.postpone(o.env.Now().Add(metadataTTL))
+		o.trashDue.Store(new(o.env.Now().Add(metadataTTL)))
 		return position{Watermark: pos.Watermark, Trashed: pos.Trashed}.page(nil), nil
 	}
 	if err != nil {
@@ -242,7 +224,7 @@ func (o *object) trashedRequests(ctx context.Context, q connectors.Query, pos po
 	}
 	if pos.LastID = page.lastID(); pos.LastID == "" {
 		pos.InTrash, pos.Trashed = false, pos.Since
-		o.trash.postpone(o.env.Now().Add(o.trashPoll))
+		o.trashDue.Store(new(o.env.Now().Add(o.trashPoll)))
 	}
 	return pos.page(items), nil
 }

@@ -35,6 +35,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
@@ -217,7 +218,7 @@ type object struct {
 	inScopeAt cache.Map[connectors.Key, time.Time]
 	clock     cursor.Clock
 	rows      rowTracker
-	trash     trashSchedule
+	trashDue  atomic.Pointer[time.Time] // of the next listing of the trash; nil before the first
 }
 
 var fieldNameSyntax = regexp.MustCompile(`^[a-z][a-z0-9_]{0,99}$`)

@@ -29,9 +29,7 @@ func (o *object) write(ctx context.Context, w connectors.Write) connectors.Write
 	}
 	switch w.Kind {
 	case connectors.WriteCreate, connectors.WriteUpdate:
-		result, err := o.save(ctx, w)
-		result.Err = err
-		return result
+		return o.save(ctx, w)
 	case connectors.WriteDelete:
 		return batch.Result(connectors.Receipt{Key: w.Key}, o.delete(ctx, w.Key))
 	}
@@ -65,30 +63,30 @@ func (o *object) delete(ctx context.Context, key connectors.Key) error {
 }
 
 // save creates or updates a record.
-func (o *object) save(ctx context.Context, w connectors.Write) (connectors.WriteResult, error) {
+func (o *object) save(ctx context.Context, w connectors.Write) connectors.WriteResult {
 	all, err := o.fieldsFor(ctx, w)
 	if err != nil {
-		return connectors.WriteResult{}, err
+		return connectors.WriteResult{Err: err}
 	}
 	d, err := o.send(ctx, all, w)
 	if closing, ok := o.withClosureFields(w, err); ok {
 		d, err = o.send(ctx, all, closing)
 	}
 	if err != nil {
-		return connectors.WriteResult{}, explainMissing(w, err)
+		return connectors.WriteResult{Err: explainMissing(w, err)}
 	}
 	if w.Kind == connectors.WriteCreate {
 		o.self.learn(o.env, personOf(child(d, "created_by")))
 	} else if field := o.ignoredField(all, w, d); field != "" {
-		return connectors.WriteResult{}, o.Rejected("update "+o.describe(w.Key), field,
-			"the server accepted the update but kept another value; a rule or the template may forbid this one")
+		return connectors.WriteResult{Err: o.Rejected("update "+o.describe(w.Key), field,
+			"the server accepted the update but kept another value; a rule or the template may forbid this one")}
 	}
 	result := connectors.WriteResult{Receipt: connectors.Receipt{Key: keyOf(d), Revision: o.revision(d)}}
 	// If the notes cannot be read, the caller reads the record itself.
 	if rec, err := o.record(ctx, all, d, w.Select); err == nil && o.inScope(d) {
 		result.Record = &rec
 	}
-	return result, nil
+	return result
 }
 
 // fieldsFor returns the field definitions, and reloads them if w has a field that they lack.
