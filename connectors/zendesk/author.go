@@ -3,11 +3,11 @@ package zendesk
 import (
 	"context"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // metaAuthor is the member of the audit metadata that has the id of the user in whose name the agent has commented.
@@ -32,12 +32,11 @@ func (c *connection) findAuthor(ctx context.Context, w connectors.Write) (user, 
 		if err != nil && !httpx.IsDenied(err) {
 			return user{}, connectors.NotWritten(err)
 		}
-		i := slices.IndexFunc(body.Users, func(u user) bool { return strings.EqualFold(u.Email, address) }) // the search also matches parts
-		if i < 0 {
-			return user{}, nil
+		author := lists.Find(body.Users, func(u user) bool { return strings.EqualFold(u.Email, address) }) // the search also matches parts
+		if author != (user{}) {
+			c.users.Put(author.ID, author)
 		}
-		c.users.Put(body.Users[i].ID, body.Users[i])
-		return body.Users[i], nil
+		return author, nil
 	})
 }
 

@@ -99,36 +99,52 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 	e.Message = cmp.Or(strings.Join(messages, "; "), e.Message)
 }
 
-// paging is the part of a list response that leads to the next page. Endpoints without
+// listPage is a page of any list, and has only the members of that list. Endpoints without
 // cursor pagination, such as the audits of an archived ticket, use NextPage.
 // https://developer.zendesk.com/api-reference/introduction/pagination/
-type paging struct {
+type listPage struct {
 	Meta struct {
 		HasMore     bool   `json:"has_more"`
 		AfterCursor string `json:"after_cursor"`
 	}
 	NextPage string `json:"next_page"`
-}
 
-func (p paging) position() paging { return p }
+	Audits   []audit
+	Tickets  []ticket
+	Users    []user
+	Groups   []group
+	Fields   []fieldDefinition `json:"ticket_fields"`
+	Webhooks []webhook
+	Triggers []struct {
+		ID    int64
+		Title string
+	}
+	Organizations []struct {
+		ID   int64
+		Name string
+	}
+
+	date time.Time // of the response, or zero
+}
 
 // maxPages prevents an endless loop if the server always reports another page.
 const maxPages = 1000
 
-// eachPage calls visit for every page of a list. P embeds paging.
-func eachPage[P interface{ position() paging }](ctx context.Context, c *connection, op, path string, query url.Values, visit func(P, http.Header) error) error {
+// eachPage calls visit for every page of a list.
+func (c *connection) eachPage(ctx context.Context, op, path string, query url.Values, visit func(listPage) error) error {
 	q := url.Values{"page[size]": {"100"}}
 	maps.Copy(q, query)
 	for range maxPages {
-		var page P
-		resp, err := c.JSON(ctx, httpx.Get(op, apiPath+path, q), &page)
+		var p listPage
+		resp, err := c.JSON(ctx, httpx.Get(op, apiPath+path, q), &p)
 		if err != nil {
 			return err
 		}
-		if err := visit(page, resp.Header); err != nil {
+		p.date = resp.Date
+		if err := visit(p); err != nil {
 			return err
 		}
-		switch p := page.position(); {
+		switch {
 		case p.Meta.HasMore && p.Meta.AfterCursor == "":
 			return c.Lacks(op, "after_cursor")
 		case p.Meta.HasMore:

@@ -263,15 +263,16 @@ func (o *object) list(ctx context.Context, q connectors.Query, fetch func(contex
 	page := connectors.Page{Next: cursor.Encode(cursorVersion, at), More: !exported.end}
 	var tickets []*ticket // by item
 	for _, row := range exported.rows {
+		mayMatch := scope.includes(cmp.Or(row.group, scope.group), cmp.Or(row.brand, scope.brand))
 		switch deleted := row.item.Deleted; {
 		case q.ListsPast() && !row.updated.Before(q.Until):
 			// The export is ordered by a time that is at least updated_at, so a later period has all further rows.
 			page.More = false
 		case deleted == nil && scope.includes(row.group, row.brand),
-			deleted == nil && row.damaged && scope.includes(cmp.Or(row.group, scope.group), cmp.Or(row.brand, scope.brand)):
+			deleted == nil && row.damaged && mayMatch:
 			page.Items, tickets = append(page.Items, row.item), append(tickets, row.ticket)
 		// Zendesk scrubs the fields of deleted tickets, so a missing group proves nothing.
-		case deleted != nil && tombstones && scope.includes(cmp.Or(row.group, scope.group), cmp.Or(row.brand, scope.brand)):
+		case deleted != nil && tombstones && mayMatch:
 			page.Items, tickets = append(page.Items, connectors.Item{Key: row.item.Key, Deleted: new(*deleted)}), append(tickets, nil)
 		}
 	}

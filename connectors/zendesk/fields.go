@@ -2,7 +2,6 @@ package zendesk
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -116,7 +115,7 @@ func customField(d fieldDefinition) (schema.Field, bool) {
 	case "text", "textarea", "regexp", "lookup":
 		f.Kind = connectors.FieldText
 	case "integer", "decimal":
-		f.Kind, f.Codec.Decode = connectors.FieldNumber, decodeNumber
+		f.Kind = connectors.FieldNumber
 	case "checkbox":
 		f.Kind = connectors.FieldBool
 		f.Codec.Decode = func(raw any) (value.Value, error) { return value.Bool(raw == true || raw == "1" || raw == "true"), nil }
@@ -201,15 +200,6 @@ func encodeID(v value.Value) (any, error) {
 		return id, nil
 	}
 	return nil, errors.New("want the id of a ticket")
-}
-
-// decodeNumber accepts a string too, which is how Zendesk returns numbers.
-func decodeNumber(raw any) (value.Value, error) {
-	text := fmt.Sprint(raw)
-	if text == "" {
-		return value.Null(), nil
-	}
-	return schema.CodecOf(connectors.FieldNumber).Decode(json.Number(text))
 }
 
 // words returns the tags in an array, or in a string that separates them with spaces.

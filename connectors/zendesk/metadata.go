@@ -3,7 +3,6 @@ package zendesk
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -64,13 +63,8 @@ func (c *connection) metadataWith(ctx context.Context, complete func(*metadata) 
 
 func (c *connection) loadMetadata(ctx context.Context) (*metadata, error) {
 	m := &metadata{}
-	type page struct {
-		paging
-		Groups []group
-		Fields []fieldDefinition `json:"ticket_fields"`
-	}
 	for _, path := range []string{"groups", "ticket_fields"} {
-		if err := eachPage(ctx, c, "list "+path, path, nil, func(p page, _ http.Header) error {
+		if err := c.eachPage(ctx, "list "+path, path, nil, func(p listPage) error {
 			if p.Groups == nil && p.Fields == nil {
 				return c.Lacks("list "+path, path)
 			}

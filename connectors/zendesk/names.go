@@ -3,7 +3,6 @@ package zendesk
 import (
 	"context"
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -50,34 +49,25 @@ func (c *connection) groupDirectory() *lookup.Directory {
 	})
 }
 
-// organizationPage is a page of any list of organizations.
-type organizationPage struct {
-	paging
-	Organizations []struct {
-		ID   int64
-		Name string
-	}
-}
-
 // organizationDirectory creates none, because a ticket can only have an organization of its requester.
 // https://developer.zendesk.com/api-reference/ticketing/organizations/organizations/
 func (c *connection) organizationDirectory() *lookup.Directory {
 	const op = "list organizations"
-	itemsOf := func(p organizationPage) (items []lookup.Item) {
+	itemsOf := func(p listPage) (items []lookup.Item) {
 		for _, org := range p.Organizations {
 			items = append(items, lookup.Item{ID: formatID(org.ID), Name: org.Name})
 		}
 		return items
 	}
 	get := func(ctx context.Context, path string, query url.Values) ([]lookup.Item, error) {
-		var page organizationPage
+		var page listPage
 		err := c.Get(ctx, op, apiPath+path, query, &page)
 		return itemsOf(page), err
 	}
 	return c.directories.Directory(c.env, "organizations", lookup.Source{
 		Noun: fieldOrganization, Owner: "Zendesk",
 		List: func(ctx context.Context) (items []lookup.Item, err error) {
-			err = eachPage(ctx, c, op, "organizations", nil, func(p organizationPage, _ http.Header) error {
+			err = c.eachPage(ctx, op, "organizations", nil, func(p listPage) error {
 				if items = append(items, itemsOf(p)...); len(items) > maxListedOrganizations {
 					return lookup.ErrTooMany
 				}

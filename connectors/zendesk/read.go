@@ -3,7 +3,6 @@ package zendesk
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"net/url"
 	"slices"
 	"time"
@@ -94,14 +93,8 @@ func (o *object) checkScope(ctx context.Context, s *snapshot) error {
 
 func (c *connection) readAudits(ctx context.Context, id int64) (*snapshot, error) {
 	op, path := "read ticket "+formatID(id), "tickets/"+formatID(id)
-	type page struct {
-		paging
-		Audits  []audit
-		Tickets []*ticket
-		Users   []user
-	}
 	s := &snapshot{}
-	err := eachPage(ctx, c, op, path+"/audits", url.Values{"include": {"users,tickets"}}, func(p page, h http.Header) error {
+	err := c.eachPage(ctx, op, path+"/audits", url.Values{"include": {"users,tickets"}}, func(p listPage) error {
 		if len(p.Audits)+len(s.audits) == 0 {
 			return c.Lacks(op, "audits")
 		}
@@ -110,10 +103,9 @@ func (c *connection) readAudits(ctx context.Context, id int64) (*snapshot, error
 			c.users.Put(u.ID, u)
 		}
 		// If the ticket changes between two pages, its first state causes another read.
-		if i := slices.IndexFunc(p.Tickets, func(t *ticket) bool { return t != nil && t.ID == id }); i >= 0 && s.ticket == nil {
-			s.ticket = p.Tickets[i]
-			date, err := http.ParseTime(h.Get("Date"))
-			s.timestampFinal = err == nil && date.Sub(s.ticket.UpdatedAt) >= timestampWindow
+		if i := slices.IndexFunc(p.Tickets, func(t ticket) bool { return t.ID == id }); i >= 0 && s.ticket == nil {
+			s.ticket = &p.Tickets[i]
+			s.timestampFinal = p.date.Sub(s.ticket.UpdatedAt) >= timestampWindow
 		}
 		return nil
 	})
@@ -142,12 +134,8 @@ func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key
 	if correlation == "" {
 		return nil, nil
 	}
-	type page struct {
-		paging
-		Tickets []ticket
-	}
 	var keys []connectors.Key
-	err := eachPage(ctx, o.connection, op, "tickets", url.Values{"external_id": {externalIDPrefix + correlation}}, func(p page, _ http.Header) error {
+	err := o.eachPage(ctx, op, "tickets", url.Values{"external_id": {externalIDPrefix + correlation}}, func(p listPage) error {
 		if p.Tickets == nil {
 			return o.Lacks(op, "tickets")
 		}

@@ -3,7 +3,6 @@ package zendesk
 import (
 	"context"
 	"net/http"
-	"net/url"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
@@ -13,14 +12,7 @@ func (c *connection) triggerTitle(webhookID string) string { return c.webhookNam
 
 // findTrigger returns the path of the trigger that saveTrigger has created for a webhook, or "".
 func (c *connection) findTrigger(ctx context.Context, op, webhookID string) (path string, err error) {
-	type page struct {
-		paging
-		Triggers []struct {
-			ID    int64
-			Title string
-		}
-	}
-	err = eachPage(ctx, c, op, "triggers", url.Values{}, func(p page, _ http.Header) error {
+	err = c.eachPage(ctx, op, "triggers", nil, func(p listPage) error {
 		for _, t := range p.Triggers {
 			if t.Title == c.triggerTitle(webhookID) {
 				path = apiPath + "triggers/" + formatID(t.ID)

@@ -129,11 +129,7 @@ func (c *connection) webhookName() string { return "Entente " + c.env.Name }
 
 // findWebhook returns the registered webhook that delivers to address, or the zero webhook.
 func (c *connection) findWebhook(ctx context.Context, op, address string) (found webhook, err error) {
-	type page struct {
-		paging
-		Webhooks []webhook
-	}
-	err = eachPage(ctx, c, op, "webhooks", url.Values{"filter[name_contains]": {c.webhookName()}}, func(p page, _ http.Header) error {
+	err = c.eachPage(ctx, op, "webhooks", url.Values{"filter[name_contains]": {c.webhookName()}}, func(p listPage) error {
 		for _, hook := range p.Webhooks { // another agent may use the same name with its own address
 			if hook.Name == c.webhookName() && hook.Endpoint == address {
 				found = hook
