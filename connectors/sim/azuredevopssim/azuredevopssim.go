@@ -16,7 +16,7 @@
 //
 // # WIQL
 //
-// A flat query may use AND, OR, parentheses, ORDER BY, @Me, @Project, and the operators
+// A flat query may use AND, OR, parentheses, ORDER BY [System.Id], @Me, @Project, and the operators
 // =, <>, <, <=, >, >=, [NOT] IN, [NOT] UNDER and [NOT] CONTAINS.
 //
 // # Limits

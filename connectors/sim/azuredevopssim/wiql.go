@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // Condition is a node of a parsed WIQL condition: AND or OR with Operands, or a comparison
@@ -19,12 +17,6 @@ type Condition struct {
 	Field    string
 	Negated  bool
 	Values   []string
-}
-
-type query struct {
-	where      *Condition
-	order      *field
-	descending bool
 }
 
 func queryError(format string, args ...any) error {
@@ -64,20 +56,20 @@ func (p *parser) expect(word string) {
 	}
 }
 
-func parseQuery(source string, macros map[string]string) (query, error) {
+func parseQuery(source string, macros map[string]string) (*Condition, error) {
 	const maxLength = 32 << 10
 	if len(source) > maxLength {
-		return query{}, queryError("VS403309: The query is longer than %d characters.", maxLength)
+		return nil, queryError("VS403309: The query is longer than %d characters.", maxLength)
 	}
 	p := &parser{macros: macros}
 	for source = strings.TrimSpace(source); source != ""; {
 		token := wiqlToken.FindString(source)
 		if token == "" {
-			return query{}, queryError("TF51006: The query statement has an unexpected character or an unclosed quote.")
+			return nil, queryError("TF51006: The query statement has an unexpected character or an unclosed quote.")
 		}
 		p.tokens, source = append(p.tokens, token), strings.TrimSpace(source[len(token):])
 	}
-	q := query{where: &Condition{Operator: "AND"}, order: fields[0]}
+	where := &Condition{Operator: "AND"}
 	p.expect("SELECT")
 	for p.field(); p.accept(","); {
 		p.field()
@@ -85,17 +77,16 @@ func parseQuery(source string, macros map[string]string) (query, error) {
 	p.expect("FROM")
 	p.expect("WorkItems")
 	if p.accept("WHERE") {
-		q.where = p.disjunction()
+		where = p.disjunction()
 	}
 	if p.accept("ORDER") {
 		p.expect("BY")
-		q.order = p.field()
-		q.descending = !p.accept("ASC") && p.accept("DESC")
+		p.expect("[System.Id]")
 	}
 	if len(p.tokens) > 0 {
 		p.fail("the end of the query")
 	}
-	return q, p.err
+	return where, p.err
 }
 
 func (p *parser) field() *field {
@@ -243,36 +234,22 @@ func (c *call) runQuery() (any, error) {
 	if err := c.decode(&request); err != nil {
 		return nil, err
 	}
-	q, err := parseQuery(request.Query, map[string]string{"@me": c.uniqueName(c.user), "@project": c.project.name})
+	where, err := parseQuery(request.Query, map[string]string{"@me": c.uniqueName(c.user), "@project": c.project.name})
 	if err != nil {
 		return nil, err
 	}
-	c.LastQuery = q.where
-	if err := c.checkPaths(q.where); err != nil {
+	c.LastQuery = where
+	if err := c.checkPaths(where); err != nil {
 		return nil, err
 	}
-	var found []*item
-	enough := len(c.items)
-	if q.order.ref == "System.Id" && !q.descending {
-		enough = c.number("$top", enough)
-	}
-	for _, it := range c.items[min(q.where.idFloor(), len(c.items)):] {
-		if len(found) < enough && !it.current().deleted && c.matches(it, q.where) {
-			found = append(found, it)
+	references, top := []object{}, c.number("$top", len(c.items))
+	for _, it := range c.items[min(where.idFloor(), len(c.items)):] {
+		if len(references) < top && !it.current().deleted && c.matches(it, where) {
+			references = append(references, object{"id": it.id, "url": c.itemURL(it)})
 		}
 	}
-	if q.order.ref != "System.Id" { // which is the order of c.items
-		slices.SortStableFunc(found, func(a, b *item) int { return compareValues(c.queryValue(a, q.order.ref), c.queryValue(b, q.order.ref)) })
-	}
-	if q.descending {
-		slices.Reverse(found)
-	}
-	if found = simkit.Window(found, 0, c.number("$top", len(found))); len(found) > maxResults {
+	if len(references) > maxResults {
 		return nil, queryError("VS402337: The number of work items returned exceeds the size limit of %d.", maxResults)
-	}
-	references := []object{}
-	for _, it := range found {
-		references = append(references, object{"id": it.id, "url": c.itemURL(it)})
 	}
 	return object{"queryType": "flat", "queryResultType": "workItem", "asOf": formatTime(c.server.Now()), "workItems": references}, nil
 }

@@ -19,7 +19,11 @@ import (
 //go:embed schema.graphql
 var Schema string
 
-var loadSchema = sync.OnceValue(func() *ast.Schema { return gqlparser.MustLoadSchema(&ast.Source{Input: Schema}) })
+var loadSchema = sync.OnceValue(func() *ast.Schema {
+	schema := gqlparser.MustLoadSchema(&ast.Source{Input: Schema})
+	clear(schema.Directives) // @skip and @include are not simulated
+	return schema
+})
 
 // A node is a GraphQL object. It maps "__typename" to its type, and each field to
 // a scalar, a node, a []node or a resolver of one of those.
@@ -95,7 +99,7 @@ type execution struct {
 // object returns the selected fields of n, or nil if a non-null field is null.
 func (x *execution) object(n node, selections ast.SelectionSet, path []any) any {
 	out := object{}
-	fields := x.collect(nil, n["__typename"].(string), selections)
+	fields := collect(nil, n["__typename"].(string), selections)
 	for i, field := range fields {
 		name := cmp.Or(field.Alias, field.Name)
 		if _, done := out[name]; done {
@@ -137,31 +141,23 @@ func (x *execution) complete(v any, selections ast.SelectionSet, path []any) any
 }
 
 // collect appends the fields that apply to an object of the given type.
-func (x *execution) collect(fields []*ast.Field, typeName string, selections ast.SelectionSet) []*ast.Field {
+func collect(fields []*ast.Field, typeName string, selections ast.SelectionSet) []*ast.Field {
 	applies := func(condition string) bool {
 		return condition == "" || ast.DefinitionList(loadSchema().PossibleTypes[condition]).ForName(typeName) != nil
 	}
 	for _, selection := range selections {
 		switch s := selection.(type) {
 		case *ast.Field:
-			if x.included(s.Directives) {
-				fields = append(fields, s)
-			}
+			fields = append(fields, s)
 		case *ast.InlineFragment:
-			if x.included(s.Directives) && applies(s.TypeCondition) {
-				fields = x.collect(fields, typeName, s.SelectionSet)
+			if applies(s.TypeCondition) {
+				fields = collect(fields, typeName, s.SelectionSet)
 			}
 		case *ast.FragmentSpread:
-			if x.included(s.Directives) && applies(s.Definition.TypeCondition) {
-				fields = x.collect(fields, typeName, s.Definition.SelectionSet)
+			if applies(s.Definition.TypeCondition) {
+				fields = collect(fields, typeName, s.Definition.SelectionSet)
 			}
 		}
 	}
 	return fields
-}
-
-func (x *execution) included(directives ast.DirectiveList) bool {
-	return !slices.ContainsFunc(directives, func(d *ast.Directive) bool {
-		return d.ArgumentMap(x.variables)["if"] == (d.Name == "skip")
-	})
 }

@@ -1,7 +1,6 @@
 package githubsim
 
 import (
-	"encoding/base64"
 	"fmt"
 	"slices"
 	"strconv"
@@ -159,28 +158,17 @@ func (v view) timelineNode(item any) node {
 	}
 }
 
-// connection pages through list. GitHub requires a page size of at most 100.
+// connection returns the first page of list. GitHub requires a page size of at most 100.
 func connection[T any](typeName string, list []T, render func(T) node) resolver {
 	return func(args object) (any, *graphQLError) {
-		first, start := integer(args["first"]), 0
+		first := integer(args["first"])
 		switch {
 		case args["first"] == nil:
 			return nil, &graphQLError{Type: "MISSING_PAGINATION_BOUNDARIES", Message: "You must provide a `first` or `last` value."}
 		case first < 0 || first > 100:
 			return nil, &graphQLError{Type: "EXCESSIVE_PAGINATION", Message: "The `first` limit is 100 records."}
 		}
-		if after, ok := args["after"].(string); ok {
-			text, _ := base64.StdEncoding.DecodeString(after) // checked below
-			if start = integer(string(text)); start < 1 {
-				return nil, &graphQLError{Type: "INVALID_CURSOR_ARGUMENTS", Message: "`after` does not appear to be a valid cursor."}
-			}
-		}
-		start = min(start, len(list))
-		end := min(start+first, len(list))
-		info := node{"__typename": "PageInfo", "hasNextPage": end < len(list)}
-		if end > start {
-			info["endCursor"] = base64.StdEncoding.EncodeToString([]byte(strconv.Itoa(end)))
-		}
-		return node{"__typename": typeName, "nodes": simkit.Map(list[start:end], render), "pageInfo": info, "totalCount": len(list)}, nil
+		info := node{"__typename": "PageInfo", "hasNextPage": first < len(list)}
+		return node{"__typename": typeName, "nodes": simkit.Map(simkit.Window(list, 0, first), render), "pageInfo": info}, nil
 	}
 }

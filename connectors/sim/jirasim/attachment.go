@@ -3,7 +3,6 @@ package jirasim
 import (
 	"bytes"
 	"cmp"
-	"crypto/rand"
 	"errors"
 	"io"
 	"net/http"
@@ -23,8 +22,6 @@ type attachment struct {
 	author          *user
 	created         time.Time
 	content         []byte
-	// token authorizes a download from the address that Cloud redirects to.
-	token string
 }
 
 var attachmentField = &field{id: "attachment", logName: "Attachment"}
@@ -42,7 +39,7 @@ func (s *session) attachmentJSON(a *attachment) object {
 }
 
 func (s *session) attach(is *issue, a *attachment) {
-	a.id, a.issue, a.author, a.created, a.token = strconv.Itoa(s.nextID("attachment")), is, s.user, s.nextTime(is), rand.Text()
+	a.id, a.issue, a.author, a.created = strconv.Itoa(s.nextID("attachment")), is, s.user, s.nextTime(is)
 	is.attachments = append(is.attachments, a)
 	s.attachments[a.id] = a
 	s.commit(is, s.changeItem(attachmentField, nil, logEntry{a.id, a.name}))
@@ -118,18 +115,7 @@ func deleteAttachment(c *call, a *attachment) (any, error) {
 
 func downloadAttachment(c *call, a *attachment) (any, error) {
 	if c.cloud && c.query.Get("redirect") != "false" {
-		c.header.Set("Location", c.base+"/file/"+a.id+"/binary?token="+a.token)
-		return reply{status: http.StatusSeeOther}, nil
-	}
-	return a, nil
-}
-
-// downloadMedia stands in for Atlassian's media service, which takes a token
-// instead of the user's credentials.
-func downloadMedia(c *call) (any, error) {
-	a := c.attachments[c.r.PathValue("id")]
-	if a == nil || c.query.Get("token") != a.token {
-		return nil, fail(401, "The token is not valid.")
+		return nil, fail(400, "The redirect to the media service is not simulated.")
 	}
 	return a, nil
 }

@@ -204,7 +204,7 @@ func createIssue(c *call) (any, error) {
 }
 
 func getIssue(c *call, is *issue) (any, error) {
-	v := c.newView(c.list("fields"), "*all", c.list("expand"), c.list("properties"))
+	v := c.newView(c.list("fields"), c.list("expand"), c.list("properties"))
 	return c.issueJSON(is, v), nil
 }
 
@@ -220,7 +220,7 @@ func editIssue(c *call, is *issue) (any, error) {
 		return nil, err
 	}
 	if c.cloud && c.query.Get("returnIssue") == "true" {
-		return c.issueJSON(is, c.newView(nil, "*all", c.list("expand"), nil)), nil
+		return c.issueJSON(is, c.newView(nil, c.list("expand"), nil)), nil
 	}
 	return nil, nil
 }

@@ -31,7 +31,7 @@
 //
 // # JQL
 //
-// A query may use AND, OR, NOT, parentheses, ORDER BY, and the operators =, !=,
+// A query may use AND, OR, NOT, parentheses, ORDER BY key ASC, and the operators =, !=,
 // IN, NOT IN, IS [NOT] EMPTY, <, <=, >, >=, ~ and !~ on the fields that support
 // them. The only function is currentUser(). Text search compares whole words and
 // has no stemming. Anything else is rejected with status 400.
@@ -39,7 +39,8 @@
 // # Not simulated
 //
 // OAuth, dynamic webhooks, webhook retries, the events of links and attachments,
-// the order of comments, the filters of the project search,
+// the order of comments, the filters of the project search, the later pages of a JQL search
+// (the connector continues after a key instead), the redirect of a download,
 // a transition within a create, permission schemes, moving and
 // archiving issues, rendered fields, time estimates, Data Center's Epic Link, and
 // the audit log, whose records of deleted issues have no documented form. The

@@ -155,12 +155,10 @@ func TestAttachments(t *testing.T) {
 	c.create("s", "")
 	c.upload(403, "OPS-1", "")
 	id := c.upload(200, "OPS-1", "no-check").want("0.filename=a b.txt", "0.size=5", "0.mimeType=text/plain").at("0.id")
-	for _, query := range []string{"", "?redirect=false"} {
-		if got := string(c.get("attachment/content/" + id + query).body); got != "hello" {
-			t.Errorf("content = %q", got)
-		}
+	if got := string(c.get("attachment/content/" + id + "?redirect=false").body); got != "hello" {
+		t.Errorf("content = %q", got)
 	}
-	c.do(401, "GET /file/"+id+"/binary", "")
+	c.do(400, "GET attachment/content/"+id, "")
 	c.do(204, "DELETE attachment/"+id, "")
 	c.do(404, "GET attachment/content/"+id, "")
 	c.get("issue/OPS-1?expand=changelog").want("fields.attachment=[]", "changelog.histories.*.items.0.to=[<nil> "+id+"]")
@@ -194,7 +192,7 @@ func TestLinksParentsAndDeletes(t *testing.T) {
 
 	c.asPerson().do(204, "PUT issue/OPS-2", `{"fields":{"security":{"name":"Confidential"}}}`)
 	c.do(404, "GET issue/OPS-2", "")
-	c.get("search/jql?jql=project=OPS").want("issues=[]")
+	c.get("search/jql?jql=project=OPS&fields=key").want("issues=[]")
 }
 
 func TestDataCenter(t *testing.T) {
@@ -213,12 +211,12 @@ func TestDataCenter(t *testing.T) {
 	if got := string(c.get(strings.TrimPrefix(content, c.base)).body); got != "hello" {
 		t.Errorf("content = %q", got)
 	}
-	c.do(200, "POST search", `{"jql":"ORDER BY key DESC","startAt":1,"fields":["*all"],"expand":["changelog"]}`).want(
+	c.do(200, "POST search", `{"jql":"ORDER BY key ASC","maxResults":1,"fields":["*all"],"expand":["changelog"]}`).want(
 		"total=2", "issues.*.fields.description=[*bold*]", "issues.0.fields.comment.comments.#=21",
 		"issues.0.changelog.histories.*.items.0.field=[assignee Attachment]",
 		"issues.0.changelog.histories.0.items.0.to=JIRAUSER10003", "issues.0.changelog.histories.0.items.0.fieldId=<nil>")
-	c.do(400, "POST search", `{"jql":"id in (1, OPS-1)"}`)
-	c.do(200, "POST search", `{"jql":"id in (1, OPS-1)","validateQuery":false}`).want("total=1")
+	c.do(400, "POST search", `{"jql":"id in (1, OPS-1)","fields":["key"]}`)
+	c.do(200, "POST search", `{"jql":"id in (1, OPS-1)","fields":["key"],"validateQuery":false}`).want("total=1")
 	for _, request := range []string{"GET search/jql", "GET issue/OPS-1/changelog", "GET /rest/api/3/myself"} {
 		c.do(404, request, "")
 	}

@@ -17,7 +17,8 @@ type predicate func(*issue) bool
 type jqlQuery struct {
 	// where is nil if the query has no condition.
 	where predicate
-	order []func(a, b *issue) int
+	// byKey orders the results by key. Otherwise the newest issue is first.
+	byKey bool
 	// after is set if all results follow that issue in its project, and are ordered by key.
 	after *issue
 }
@@ -60,13 +61,12 @@ func (s *session) parseJQL(text string, lenient bool) (jqlQuery, error) {
 	if len(p.tokens) > 0 && !p.at("order") {
 		q.where = p.or()
 	}
-	if p.accept("order") {
+	if q.byKey = p.accept("order"); q.byKey {
 		p.expect("by")
-		if len(p.tokens) == 2 && p.at("key") && strings.EqualFold(p.tokens[1].text, "asc") && !p.alternatives {
+		p.expect("key")
+		p.expect("asc")
+		if !p.alternatives {
 			q.after = p.after
-		}
-		for more := true; more; more = p.accept(",") {
-			q.order = append(q.order, p.sortKey())
 		}
 	}
 	if len(p.tokens) > 0 {
@@ -175,13 +175,13 @@ func (p *parser) term() predicate {
 	return p.clause()
 }
 
-func (p *parser) field(unknown string) (*field, string) {
+func (p *parser) field() (*field, string) {
 	name := p.word("a field name").text
 	f := find(append([]*field{keyField}, p.fields...), func(f *field) bool {
 		return slices.ContainsFunc(f.clauseNames(), func(clause string) bool { return strings.EqualFold(clause, name) })
 	})
 	if f == nil {
-		p.fail(unknown, name)
+		p.fail("Field '%s' does not exist or you do not have permission to view it.", name)
 		return keyField, name
 	}
 	return f, name
@@ -219,7 +219,7 @@ func (p *parser) operator() string {
 }
 
 func (p *parser) clause() predicate {
-	f, name := p.field("Field '%s' does not exist or you do not have permission to view it.")
+	f, name := p.field()
 	if p.accept("is") {
 		negated := p.accept("not")
 		if !p.accept("null") {
@@ -400,42 +400,4 @@ func containsText(text, query string) bool {
 		}
 	}
 	return true
-}
-
-func (p *parser) sortKey() func(a, b *issue) int {
-	f, _ := p.field("Not able to sort using field '%s'.")
-	// Without a direction, Jira sorts these fields in descending order.
-	descending := f.kind == "datetime" || f.kind == "priority"
-	if p.accept("asc") {
-		descending = false
-	} else if p.accept("desc") {
-		descending = true
-	}
-	return func(a, b *issue) int {
-		if descending {
-			a, b = b, a
-		}
-		if f == keyField {
-			return cmp.Or(cmp.Compare(a.project.key, b.project.key), cmp.Compare(a.number, b.number))
-		}
-		return compareValues(a.values[f.id], b.values[f.id])
-	}
-}
-
-// compareValues orders two values of one field. Empty values come last.
-func compareValues(a, b any) int {
-	if a == nil || b == nil {
-		return cmp.Compare(len(elements(b)), len(elements(a)))
-	}
-	switch a := a.(type) {
-	case time.Time:
-		return a.Compare(b.(time.Time))
-	case float64:
-		return cmp.Compare(a, b.(float64))
-	case *item:
-		if a.resource == "priority" {
-			return cmp.Compare(b.(*item).id, a.id)
-		}
-	}
-	return cmp.Compare(display(elements(a)[0]), display(elements(b)[0]))
 }

@@ -144,8 +144,8 @@ func getUser(c *call) (any, error) {
 }
 
 func searchUsers(c *call) (any, error) {
-	if c.cloud && !c.query.Has("query") && !c.query.Has("accountId") {
-		return nil, fail(400, "One of 'query', 'accountId' or 'property' query parameters must be provided.")
+	if c.cloud && !c.query.Has("query") {
+		return nil, fail(400, "Only a search with the parameter 'query' is simulated.")
 	}
 	if !c.cloud && c.query.Get("username") == "" {
 		return nil, fail(400, "The username query parameter was not provided")
@@ -163,9 +163,6 @@ func (c *call) matchingUsers() []object {
 	found := filter(c.users, func(u *user) bool {
 		if u.inactive && (c.cloud || c.query.Get("includeInactive") != "true") {
 			return false
-		}
-		if c.cloud && c.query.Has("accountId") {
-			return u.accountID == c.query.Get("accountId")
 		}
 		byEmail := u.email == text || strings.HasPrefix(u.email, text) && (!c.cloud || !u.hideEmail)
 		return byEmail || strings.Contains(" "+strings.ToLower(u.displayName), " "+text)

@@ -18,11 +18,11 @@ type view struct {
 	maxComments, maxChanges int
 }
 
-// newView interprets the "fields" parameter. fallback applies if the parameter
+// newView interprets the "fields" parameter. It selects all fields if the parameter
 // is empty or only excludes fields. Unknown names are ignored.
-func (s *session) newView(names []string, fallback string, expand, properties []string) view {
+func (s *session) newView(names, expand, properties []string) view {
 	if !slices.ContainsFunc(names, func(name string) bool { return !strings.HasPrefix(name, "-") }) {
-		names = append(names, fallback)
+		names = append(names, "*all")
 	}
 	has := func(name string) bool { return slices.Contains(names, name) }
 	selected := filter(s.fields, func(f *field) bool {

@@ -92,13 +92,11 @@ func (s *Site) routeWebhooks() {
 
 func (s *Site) routeCloud() {
 	s.route("GET project/search", read, searchProjects)
-	s.route("GET,POST search", listing, searchRemoved)
 	s.route("GET,POST search/jql", listing, searchCloud)
 	s.route("POST issue/bulkfetch", read, bulkFetchIssues)
 	s.route("GET issue/{issue}/changelog", read, onIssue(listChangelog))
 	s.route("POST comment/list", read, listCommentsByID)
 	s.route("GET attachment/content/{id}", read, onAttachment(downloadAttachment))
-	s.server.Handle("GET /file/{id}/binary", read, s.serve(downloadMedia))
 }
 
 func noSuchResource(c *call) (any, error) {

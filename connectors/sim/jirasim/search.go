@@ -2,13 +2,9 @@ package jirasim
 
 import (
 	"cmp"
-	"encoding/base64"
-	"fmt"
-	"hash/crc32"
 	"net/http"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
@@ -42,36 +38,12 @@ func (s *session) search(q jqlQuery, reconcile []int, enough int) []*issue {
 	return found
 }
 
-// compare orders search results. Ties have the newest issue first.
+// compare orders search results.
 func (q jqlQuery) compare(a, b *issue) int {
-	for _, key := range q.order {
-		if order := key(a, b); order != 0 {
-			return order
-		}
+	if q.byKey {
+		return cmp.Or(cmp.Compare(a.project.key, b.project.key), cmp.Compare(a.number, b.number))
 	}
 	return cmp.Compare(b.id, a.id)
-}
-
-// pageToken encodes an offset for one query. Atlassian documents that a token
-// expires after seven days, and does not promise that pages are stable: an
-// issue that moves in the sort order shifts the issues behind it.
-func (s *session) pageToken(query string, offset int) string {
-	return base64.URLEncoding.EncodeToString(fmt.Appendf(nil, "%d %d %d", offset, s.now.Unix(), crc32.ChecksumIEEE([]byte(query))))
-}
-
-func (s *session) pageOffset(query, token string) (int, error) {
-	if token == "" {
-		return 0, nil
-	}
-	var offset int
-	var issued int64
-	var sum uint32
-	text, _ := base64.URLEncoding.DecodeString(token)
-	_, err := fmt.Sscan(string(text), &offset, &issued, &sum)
-	if err != nil || offset < 0 || sum != crc32.ChecksumIEEE([]byte(query)) || s.now.Sub(time.Unix(issued, 0)) > 7*24*time.Hour {
-		return 0, fail(400, "The provided next page token is invalid or expired.")
-	}
-	return offset, nil
 }
 
 // pageSize applies a limit of Jira's and Site.PageSize to a requested size.
@@ -99,34 +71,50 @@ func pageBean[T any](c *call, list []T, limit int, render func(T) object) object
 	return o
 }
 
-// searchView is newView with the limits of Cloud's bulk reads.
-func (s *session) searchView(names []string, fallback string, expand, properties []string) (view, error) {
+// issuesJSON renders the result of a search or a bulk read, which embeds shorter lists on Cloud.
+func (s *session) issuesJSON(list []*issue, names, expand, properties []string) ([]object, error) {
 	if len(properties) > 5 {
-		return view{}, fail(400, "A maximum of 5 issue property keys can be specified.")
+		return nil, fail(400, "A maximum of 5 issue property keys can be specified.")
 	}
-	v := s.newView(splitList(names), fallback, splitList(expand), properties)
+	if len(names) == 0 {
+		return nil, fail(400, "The default fields are not simulated.")
+	}
+	v := s.newView(splitList(names), splitList(expand), properties)
 	v.maxComments, v.maxChanges = 20, 40
-	return v, nil
+	return each(list, func(is *issue) object { return s.issueJSON(is, v) }), nil
+}
+
+// searchRequest has the members of a search that Cloud and Data Center share.
+type searchRequest struct {
+	JQL        string
+	MaxResults int
+	Fields     []string
+}
+
+// decode reads a GET into req, or a POST into whole, which embeds req.
+func (req *searchRequest) decode(c *call, whole any) error {
+	req.MaxResults = 50
+	if c.r.Method == http.MethodPost {
+		return c.decodeStrict(whole)
+	}
+	if len(c.query) != 2 || !c.query.Has("jql") {
+		return fail(400, "A GET is simulated only with the parameters jql and fields.")
+	}
+	req.JQL, req.Fields = c.query.Get("jql"), c.query["fields"]
+	return nil
 }
 
 func searchCloud(c *call) (any, error) {
-	req := struct {
-		JQL           string   `json:"jql"`
-		NextPageToken string   `json:"nextPageToken"`
-		MaxResults    int      `json:"maxResults"`
-		Fields        []string `json:"fields"`
-		Expand        string   `json:"expand"`
-		Properties    []string `json:"properties"`
-		Reconcile     []int    `json:"reconcileIssues"`
-	}{MaxResults: 50}
-	if c.r.Method == http.MethodGet {
-		req.JQL, req.NextPageToken, req.MaxResults = c.query.Get("jql"), c.query.Get("nextPageToken"), c.number("maxResults", 50)
-		req.Fields, req.Expand, req.Properties = c.list("fields"), c.query.Get("expand"), c.list("properties")
-		req.Reconcile = each(c.list("reconcileIssues"), func(id string) int { n, _ := strconv.Atoi(id); return n })
-	} else if err := c.decodeStrict(&req); err != nil {
+	var req struct {
+		searchRequest
+		Expand          string
+		Properties      []string
+		ReconcileIssues []int
+	}
+	if err := req.decode(c, &req); err != nil {
 		return nil, err
 	}
-	if len(req.Reconcile) > 50 {
+	if len(req.ReconcileIssues) > 50 {
 		return nil, fail(400, "The reconcileIssues parameter accepts at most 50 issue IDs.")
 	}
 	if req.MaxResults < 1 || req.MaxResults > 5000 {
@@ -139,60 +127,31 @@ func searchCloud(c *call) (any, error) {
 	if q.where == nil {
 		return nil, fail(400, "Unbounded JQL queries are not allowed here. Please add a search restriction to your query.")
 	}
-	v, err := c.searchView(req.Fields, "id", []string{req.Expand}, req.Properties)
-	if err != nil {
-		return nil, err
+	found, size := c.search(q, req.ReconcileIssues, req.MaxResults+1), c.pageSize(req.MaxResults, 100)
+	issues, err := c.issuesJSON(simkit.Window(found, 0, size), req.Fields, []string{req.Expand}, req.Properties)
+	o := object{"isLast": len(found) <= size, "issues": issues}
+	if len(found) > size {
+		o["nextPageToken"] = "not-simulated"
 	}
-	offset, err := c.pageOffset(req.JQL, req.NextPageToken)
-	if err != nil {
-		return nil, err
-	}
-	limit, idsOnly := 100, len(v.fields)+len(v.expand)+len(v.properties) == 0
-	if idsOnly {
-		limit = 5000
-	}
-	found := c.search(q, req.Reconcile, offset+req.MaxResults+1)
-	page := simkit.Window(found, offset, c.pageSize(req.MaxResults, limit))
-	o := object{"isLast": offset+len(page) >= len(found), "issues": each(page, func(is *issue) object {
-		if idsOnly && !slices.Contains(splitList(req.Fields), "key") {
-			return object{"id": strconv.Itoa(is.id)}
-		}
-		return c.issueJSON(is, v)
-	})}
-	if o["isLast"] == false {
-		o["nextPageToken"] = c.pageToken(req.JQL, offset+len(page))
-	}
-	return o, nil
-}
-
-func searchRemoved(c *call) (any, error) {
-	return nil, fail(410, "The requested API has been removed. Please migrate to the /rest/api/3/search/jql API. "+
-		"A full migration guideline is available at https://developer.atlassian.com/changelog/#CHANGE-2046")
+	return o, err
 }
 
 func searchDataCenter(c *call) (any, error) {
 	req := struct {
-		JQL           string   `json:"jql"`
-		StartAt       int      `json:"startAt"`
-		MaxResults    int      `json:"maxResults"`
-		Fields        []string `json:"fields"`
-		Expand        []string `json:"expand"`
-		ValidateQuery bool     `json:"validateQuery"`
-	}{MaxResults: 50, ValidateQuery: true}
-	if c.r.Method == http.MethodGet {
-		req.JQL, req.StartAt, req.MaxResults = c.query.Get("jql"), c.number("startAt", 0), c.number("maxResults", 50)
-		req.Fields, req.Expand, req.ValidateQuery = c.list("fields"), c.list("expand"), c.query.Get("validateQuery") != "false"
-	} else if err := c.decodeStrict(&req); err != nil {
+		searchRequest
+		Expand        []string
+		ValidateQuery bool
+	}{ValidateQuery: true}
+	if err := req.decode(c, &req); err != nil {
 		return nil, err
 	}
 	q, err := c.parseJQL(req.JQL, !req.ValidateQuery)
 	if err != nil {
 		return nil, err
 	}
-	v := c.newView(splitList(req.Fields), "*navigable", splitList(req.Expand), nil)
-	found, start, size := c.search(q, nil, 0), max(req.StartAt, 0), c.pageSize(max(req.MaxResults, 0), 1000)
-	issues := each(simkit.Window(found, start, size), func(is *issue) object { return c.issueJSON(is, v) })
-	return object{"expand": "schema,names", "startAt": start, "maxResults": size, "total": len(found), "issues": issues}, nil
+	found, size := c.search(q, nil, 0), c.pageSize(max(req.MaxResults, 0), 1000)
+	issues, err := c.issuesJSON(simkit.Window(found, 0, size), req.Fields, req.Expand, nil)
+	return object{"expand": "schema,names", "startAt": 0, "maxResults": size, "total": len(found), "issues": issues}, err
 }
 
 func bulkFetchIssues(c *call) (any, error) {
@@ -210,12 +169,8 @@ func bulkFetchIssues(c *call) (any, error) {
 	}
 	list := simkit.Except(each(req.Refs, c.visibleIssue), nil) // missing and hidden issues are left out
 	slices.SortFunc(list, func(a, b *issue) int { return cmp.Compare(a.id, b.id) })
-	list = slices.Compact(list)
-	v, err := c.searchView(req.Fields, "*navigable", req.Expand, req.Properties)
-	if err != nil {
-		return nil, err
-	}
-	return object{"issueErrors": []object{}, "issues": each(list, func(is *issue) object { return c.issueJSON(is, v) })}, nil
+	issues, err := c.issuesJSON(slices.Compact(list), req.Fields, req.Expand, req.Properties)
+	return object{"issueErrors": []object{}, "issues": issues}, err
 }
 
 func listChangelog(c *call, is *issue) (any, error) {

@@ -3,7 +3,6 @@ package jirasim_test
 import (
 	"fmt"
 	"net/url"
-	"strconv"
 	"testing"
 	"time"
 
@@ -20,10 +19,10 @@ func TestJQL(t *testing.T) {
 	c.create("Other", `,"customfield_10052":3,"priority":{"name":"Low"}`)
 
 	for jql, want := range map[string]string{
-		`project = OPS`: "OPS-3 OPS-2 OPS-1",
-		`project = SUP`: "",
-		`project in (10000) ORDER BY updated ASC, key ASC`:   "OPS-1 OPS-2 OPS-3",
-		`type = Task AND status = "To Do" order by priority`: "OPS-1 OPS-2 OPS-3",
+		`project = OPS`:                       "OPS-3 OPS-2 OPS-1",
+		`project = SUP`:                       "",
+		`project in (10000) ORDER BY key ASC`: "OPS-1 OPS-2 OPS-3",
+		`type = Task AND status = "To Do" order by key asc`: "OPS-1 OPS-2 OPS-3",
 		`id > ` + first: "OPS-3 OPS-2",
 		`key >= OPS-3 OR issue in (OPS-1, OPS-99)`:            "OPS-3 OPS-1",
 		`updated >= "2026-01-15 13:10"`:                       "OPS-3 OPS-2",
@@ -44,16 +43,16 @@ func TestJQL(t *testing.T) {
 		}
 	}
 	for _, jql := range []string{
-		``, `ORDER BY key`, `project = NOPE`, `nope = 1`, `project =`, `(project = OPS`, `project = OPS)`, `project = "OPS`,
+		``, `ORDER BY key ASC`, `project = OPS ORDER BY key DESC`, `project = NOPE`, `nope = 1`, `project =`, `(project = OPS`, `project = OPS)`, `project = "OPS`,
 		`project = OPS AND`, `project = OPS ORDER BY nope`, `project in ()`, `cf[10050] = x`, `labels ~ a`, `status WAS Done`,
 		`updated >= "2026-01-15 13:10:00"`, `updated >= 2026-01-15 13:10`, `updated >= "1768478400000"`, `updated > startOfDay()`,
 		`issue.property[k].n = 1`, `summary ~ "a\-b"`,
 	} {
-		c.do(400, "GET search/jql?jql="+url.QueryEscape(jql), "")
+		c.do(400, "GET search/jql?fields=key&jql="+url.QueryEscape(jql), "")
 	}
-	c.do(410, "GET search?jql=project=OPS", "")
-	c.do(410, "POST search", `{"jql":"project = OPS"}`)
-	c.do(400, "POST search/jql", `{"jql":"project = OPS","startAt":1}`)
+	c.do(404, "GET search?jql=project=OPS", "")
+	c.do(404, "POST search", `{"jql":"project = OPS"}`)
+	c.do(400, "POST search/jql", `{"jql":"project = OPS","fields":["key"],"startAt":1}`)
 }
 
 func TestSearchLag(t *testing.T) {
@@ -64,15 +63,15 @@ func TestSearchLag(t *testing.T) {
 	c.advance(time.Minute)
 	c.do(204, "PUT issue/OPS-1", `{"fields":{"summary":"new"}}`)
 	c.get(search).want("issues.*.fields.summary=[old]")
-	c.get(search + "&reconcileIssues=" + id).want("issues.*.fields.summary=[new]")
-	c.do(200, "POST issue/bulkfetch", `{"issueIdsOrKeys":["OPS-1","OPS-9"]}`).want("issues.*.fields.summary=[new]", "issueErrors=[]")
+	c.do(200, "POST search/jql", `{"jql":"project = OPS","fields":["summary"],"reconcileIssues":[`+id+`]}`).want("issues.*.fields.summary=[new]")
+	c.do(200, "POST issue/bulkfetch", `{"issueIdsOrKeys":["OPS-1","OPS-9"],"fields":["summary"]}`).want("issues.*.fields.summary=[new]", "issueErrors=[]")
 	c.advance(time.Minute)
 	c.get(search).want("issues.*.fields.summary=[new]")
 }
 
 func TestPaging(t *testing.T) {
 	c := cloud(t)
-	const total = 1050
+	const total = 150
 	c.sim.Use(func(tracker simkit.Tracker) {
 		for range total {
 			key, err := tracker.Create(map[string]string{"title": "t", "status": "Done"})
@@ -84,16 +83,10 @@ func TestPaging(t *testing.T) {
 			}
 		}
 	})
-	c.get("search/jql?jql=project=OPS&maxResults=5000").want("issues.#="+strconv.Itoa(total), "issues.0.key=<nil>")
-
-	search := "search/jql?fields=summary&maxResults=1000&jql=" + url.QueryEscape("project = OPS ORDER BY key")
-	page := c.get(search)
-	token := url.QueryEscape(page.at("nextPageToken"))
-	for seen := 100; seen < total; seen += 100 {
-		page = c.get(search + "&nextPageToken=" + url.QueryEscape(page.at("nextPageToken"))).want(fmt.Sprint("issues.0.key=OPS-", seen+1))
-	}
-	page.want("isLast=true", "nextPageToken=<nil>", "issues.#=50")
-	c.do(400, "GET search/jql?jql=project=OPS&nextPageToken="+token, "")
-	c.advance(8 * 24 * time.Hour)
-	c.do(400, "GET "+search+"&nextPageToken="+token, "")
+	const search = `{"fields":["summary"],"maxResults":1000,"jql":"project = OPS `
+	c.do(200, "POST search/jql", search+`ORDER BY key ASC"}`).want("isLast=false", "issues.#=100", "issues.0.key=OPS-1")
+	c.do(200, "POST search/jql", search+`AND key > OPS-100 ORDER BY key ASC"}`).want("isLast=true", "nextPageToken=<nil>", "issues.#=50")
+	c.do(400, "POST search/jql", search+`","nextPageToken":"x"}`)
+	c.do(400, "GET search/jql?jql=project=OPS&fields=key&nextPageToken=x", "")
+	c.do(400, "GET search/jql?jql=project=OPS&nextPageToken=x", "")
 }

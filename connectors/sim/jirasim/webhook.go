@@ -62,9 +62,9 @@ func (s *session) eventJSON(event string, actor *user, is *issue, members func(*
 	o := object{"timestamp": s.now.UnixMilli(), "webhookEvent": event}
 	// Worklog events do not contain the issue.
 	if strings.HasPrefix(event, "jira:issue_") {
-		o["user"], o["issue"] = s.userJSON(actor), s.issueJSON(is, s.newView([]string{"-comment", "-worklog"}, "*all", nil, nil))
+		o["user"], o["issue"] = s.userJSON(actor), s.issueJSON(is, s.newView([]string{"-comment", "-worklog"}, nil, nil))
 	} else if strings.HasPrefix(event, "comment_") && s.cloud {
-		o["issue"] = s.issueJSON(is, s.newView([]string{"summary", "issuetype", "project", "assignee", "priority", "status"}, "", nil, nil))
+		o["issue"] = s.issueJSON(is, s.newView([]string{"summary", "issuetype", "project", "assignee", "priority", "status"}, nil, nil))
 	}
 	if members != nil {
 		maps.Copy(o, members(s))

@@ -95,9 +95,6 @@ var undescribed = []string{
 	"POST /rest/webhooks/1.0/webhook",
 	"PUT /rest/webhooks/1.0/webhook/{id}",
 	"DELETE /rest/webhooks/1.0/webhook/{id}",
-
-	// This is the target of the redirect from attachment/content.
-	"GET /file/{id}/binary",
 }
 
 var errata = []contract.Erratum{

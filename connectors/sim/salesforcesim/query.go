@@ -96,7 +96,7 @@ func (o *Org) compile(q *query, t *table, all bool) (*plan, *apiError) {
 		p.paths = append(p.paths, field)
 	}
 	for _, by := range q.order {
-		field, err := o.resolve(t, by.field)
+		field, err := o.resolve(t, by)
 		if err != nil {
 			return nil, err
 		}
@@ -267,7 +267,7 @@ func compareKeys(a, b any) int {
 func (p *plan) run() []*row {
 	rows := cmp.Or(p.table.viewOf, p.table).rows
 	// A table's rows are in the order of their ids, so a page of a large table needs no full search.
-	if len(p.order) != 1 || p.order[0].field != "Id" || p.order[0].descending || p.limit < 0 {
+	if len(p.order) != 1 || p.order[0] != "Id" || p.limit < 0 {
 		return p.pick(rows)
 	}
 	skipped, _ := slices.BinarySearchFunc(rows, p.where.idFloor(), func(r *row, id string) int { return strings.Compare(r.id(), id) })
@@ -304,12 +304,9 @@ func (p *plan) pick(candidates []*row) []*row {
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b *row) int {
-		for i, by := range p.sortBy {
+		for _, by := range p.sortBy {
 			c := by[0]
 			if order := compareKeys(c.sortKey(a.values[c.name]), c.sortKey(b.values[c.name])); order != 0 {
-				if p.order[i].descending {
-					return -order
-				}
 				return order
 			}
 		}
@@ -402,11 +399,8 @@ func (r *row) render(c *column) any {
 	return parts
 }
 
-// partName returns the name of a field within its compound field: "City", "LastName".
+// partName returns the name of a field within its compound field: "City", "Latitude".
 func partName(c *column) string {
-	if c.compound == "Name" {
-		return c.name
-	}
 	prefix := strings.TrimSuffix(strings.TrimSuffix(c.compound, "Address"), "__c")
 	return strings.Trim(strings.TrimSuffix(strings.TrimPrefix(c.name, prefix), "__s"), "_")
 }

@@ -23,7 +23,7 @@
 // # SOQL
 //
 // A query may use fields, parent fields, child subqueries, COUNT(), AND, OR, NOT,
-// the comparison operators, LIKE, IN with a list or a semi-join, ORDER BY and LIMIT.
+// the comparison operators, LIKE, IN with a list or a semi-join, ORDER BY without a direction, and LIMIT.
 // Anything else, such as a date function, is rejected with MALFORMED_QUERY.
 //
 // # Not simulated

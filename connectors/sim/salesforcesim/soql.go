@@ -68,13 +68,8 @@ type query struct {
 	subqueries []*query
 	from       string
 	where      *condition
-	order      []ordering
+	order      []string
 	limit      int // negative if there is none
-}
-
-type ordering struct {
-	field      string
-	descending bool
 }
 
 // condition is AND, OR or NOT with operands, or a comparison of a field.
@@ -184,7 +179,7 @@ func (p *parser) queryAfterSelect() *query {
 		q.where = p.condition()
 	}
 	for more := p.accept("ORDER", "BY"); more; more = p.accept(",") {
-		q.order = append(q.order, ordering{p.name(), !p.accept("ASC") && p.accept("DESC")})
+		q.order = append(q.order, p.name())
 	}
 	if p.accept("LIMIT") {
 		n, ok := p.literal().(float64)

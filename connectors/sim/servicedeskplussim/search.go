@@ -1,7 +1,6 @@
 package servicedeskplussim
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -46,26 +45,14 @@ func (c Criteria) idFloor() string {
 	return *c[0].Value
 }
 
-// UnmarshalJSON accepts an array or a single criterion.
-func (c *Criteria) UnmarshalJSON(b []byte) error {
-	if bytes.HasPrefix(b, []byte("{")) {
-		b = slices.Concat([]byte("["), b, []byte("]"))
-	}
-	return decodeStrictly(b, (*[]Criterion)(c))
-}
-
-func decodeStrictly(b []byte, out any) error {
-	decoder := json.NewDecoder(bytes.NewReader(b))
-	decoder.DisallowUnknownFields()
-	return decoder.Decode(out)
-}
-
 // ParseListInfo parses the input_data parameter of a listing, and applies the defaults.
 func ParseListInfo(inputData string) (ListInfo, error) {
 	var input struct {
 		Info ListInfo `json:"list_info"`
 	}
-	if inputData != "" && decodeStrictly([]byte(inputData), &input) != nil || input.Info.RowCount < 0 || input.Info.StartIndex < 0 {
+	decoder := json.NewDecoder(strings.NewReader(inputData))
+	decoder.DisallowUnknownFields()
+	if inputData != "" && decoder.Decode(&input) != nil || input.Info.RowCount < 0 || input.Info.StartIndex < 0 {
 		return ListInfo{}, invalid("list_info")
 	}
 	info := input.Info
@@ -102,8 +89,7 @@ func (c *call) listRecords() (object, error) {
 	if err != nil {
 		return nil, err
 	}
-	sortKey := c.accessor(cmp.Or(info.SortField, "created_time"))
-	if sortKey == nil {
+	if info.SortField != "" && info.SortField != "id" { // only the order of creation is simulated
 		return nil, invalid("sort_field")
 	}
 	candidates, enough := c.module.records, len(c.module.records)
@@ -120,7 +106,6 @@ func (c *call) listRecords() (object, error) {
 			found = append(found, r)
 		}
 	}
-	slices.SortStableFunc(found, func(a, b *record) int { return compare(sortKey(a), sortKey(b)) })
 	if info.SortOrder != "asc" {
 		slices.Reverse(found)
 	}

@@ -177,7 +177,10 @@ func (in *Instance) serveQuery(c *call) (any, error) {
 	if text := params.Get("sysparm_query"); !t.system && !t.admin && t.root() != "cmdb" && !strings.Contains(text, "sys_idIN") && !strings.Contains(text, "correlation_id=") {
 		in.server.CountAs(simkit.KindList)
 	}
-	rows := in.search(t, c.user, params.Get("sysparm_query"))
+	rows, err := in.search(t, c.user, params.Get("sysparm_query"))
+	if err != nil {
+		return nil, err
+	}
 	c.header.Set("X-Total-Count", strconv.Itoa(len(rows)))
 	offset, _ := strconv.Atoi(params.Get("sysparm_offset"))
 	limit, _ := strconv.Atoi(params.Get("sysparm_limit"))

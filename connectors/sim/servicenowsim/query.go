@@ -2,6 +2,7 @@ package servicenowsim
 
 import (
 	"cmp"
+	"net/http"
 	"regexp"
 	"slices"
 	"strconv"
@@ -9,28 +10,22 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors/sim/simkit"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // accountOffset is the offset of every account's time zone. Reports differ on whether a
 // time in a query is read in that zone or in UTC; the simulator takes the harder case.
 const accountOffset = -8 * time.Hour
 
-// encodedQuery is a parsed sysparm_query: alternatives (^NQ) of conjunctions (^) of
-// disjunctions (^OR).
+// encodedQuery is a parsed sysparm_query: a conjunction (^) of disjunctions (^OR).
 type encodedQuery struct {
-	branches [][][]predicate
-	order    []ordering
+	conditions [][]predicate
 	// structure is the query without its values, with "?" for an ignored term.
 	structure []string
+	// unsupported is set by ^NQ, and by an order other than that of sys_id.
+	unsupported bool
 }
 
 type predicate func(row) bool
-
-type ordering struct {
-	field      string
-	descending bool
-}
 
 var (
 	termPattern = regexp.MustCompile(`(?s)^([a-z][a-z0-9_.]*)` +
@@ -49,19 +44,15 @@ func splitTerms(text string) []string {
 
 // parseQuery ignores invalid terms, as ServiceNow does by default.
 func (in *Instance) parseQuery(t *table, user, text string) encodedQuery {
-	q := encodedQuery{branches: make([][][]predicate, 1)}
+	var q encodedQuery
 	for _, term := range splitTerms(text) {
-		if field, ok := strings.CutPrefix(term, "ORDERBY"); ok {
-			field, descending := strings.CutPrefix(field, "DESC")
-			q.order, q.structure = append(q.order, ordering{field, descending}), append(q.structure, term)
+		if strings.HasPrefix(term, "ORDERBY") || strings.HasPrefix(term, "NQ") {
+			q.unsupported = q.unsupported || term != "ORDERBYsys_id"
+			q.structure = append(q.structure, term)
 			continue
 		}
 		if term == "" || term == "EQ" {
 			continue
-		}
-		term, newBranch := strings.CutPrefix(term, "NQ")
-		if newBranch {
-			q.branches, q.structure = append(q.branches, nil), append(q.structure, "NQ")
 		}
 		term, alternative := strings.CutPrefix(term, "OR")
 		m := termPattern.FindStringSubmatch(term)
@@ -69,15 +60,14 @@ func (in *Instance) parseQuery(t *table, user, text string) encodedQuery {
 		if m != nil {
 			p = in.compile(t, user, m[1], m[2], m[3])
 		}
-		branch := &q.branches[len(q.branches)-1]
 		switch {
 		case p == nil:
 			q.structure = append(q.structure, "?")
-		case alternative && len(*branch) > 0:
-			last := &(*branch)[len(*branch)-1]
+		case alternative && len(q.conditions) > 0:
+			last := &q.conditions[len(q.conditions)-1]
 			*last, q.structure = append(*last, p), append(q.structure, "OR"+m[1]+m[2])
 		default:
-			*branch, q.structure = append(*branch, []predicate{p}), append(q.structure, m[1]+m[2])
+			q.conditions, q.structure = append(q.conditions, []predicate{p}), append(q.structure, m[1]+m[2])
 		}
 	}
 	return q
@@ -179,51 +169,34 @@ func (in *Instance) resolve(t *table, path string) (c column, get func(row) stri
 }
 
 func (q encodedQuery) matches(r row) bool {
-	return slices.ContainsFunc(q.branches, func(branch [][]predicate) bool {
-		for _, alternatives := range branch {
-			if !slices.ContainsFunc(alternatives, func(p predicate) bool { return p(r) }) {
-				return false
-			}
+	for _, alternatives := range q.conditions {
+		if !slices.ContainsFunc(alternatives, func(p predicate) bool { return p(r) }) {
+			return false
 		}
-		return true
-	})
+	}
+	return true
 }
 
-// search returns the matching rows of a table and its extensions, before ACLs.
-func (in *Instance) search(t *table, user, text string) []row {
+// search returns the matching rows of a table and its extensions in the order of sys_id, before ACLs.
+func (in *Instance) search(t *table, user, text string) ([]row, error) {
 	q := in.parseQuery(t, user, text)
 	if in.OnQuery != nil {
 		in.OnQuery(t.name, strings.Join(q.structure, "^"))
 	}
-	// The keys are extracted first, because looking them up in each comparison takes seconds in a large table.
+	if q.unsupported {
+		return nil, &failure{http.StatusBadRequest, "Not simulated", "The query has ^NQ, or another order than sys_id."}
+	}
+	// The ids are extracted first, because looking them up in each comparison takes seconds in a large table.
 	type keyed struct {
 		row
-		id   string
-		keys []string
+		id string
 	}
-	order := lists.Without(q.order, func(o ordering) bool { return len(q.order) == 1 && o == ordering{field: "sys_id"} })
 	var found []keyed
 	for _, r := range in.rows[t.root()] {
-		if !q.matches(r) || !in.belongs(r, t) {
-			continue
+		if q.matches(r) && in.belongs(r, t) {
+			found = append(found, keyed{r, r["sys_id"]})
 		}
-		k := keyed{row: r, id: r["sys_id"]}
-		for _, o := range order {
-			k.keys = append(k.keys, r[o.field])
-		}
-		found = append(found, k)
 	}
-	slices.SortFunc(found, func(a, b keyed) int {
-		for i, o := range order {
-			result := t.columns[o.field].compare(a.keys[i], b.keys[i])
-			if o.descending {
-				result = -result
-			}
-			if result != 0 {
-				return result
-			}
-		}
-		return strings.Compare(a.id, b.id)
-	})
-	return simkit.Map(found, func(k keyed) row { return k.row })
+	slices.SortFunc(found, func(a, b keyed) int { return strings.Compare(a.id, b.id) })
+	return simkit.Map(found, func(k keyed) row { return k.row }), nil
 }
