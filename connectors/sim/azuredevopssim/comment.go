@@ -38,11 +38,11 @@ func (o *Organization) renderComment(it *item, m *comment) object {
 
 func (c *call) listComments(it *item) (any, error) {
 	all := it.visibleComments()
-	if c.query.Get("order") != "asc" {
+	if c.Param("order") != "asc" {
 		slices.Reverse(all)
 	}
-	skip, list := c.number("continuationToken", 0), []object{}
-	for _, m := range simkit.Window(all, skip, min(c.number("$top", maxBatch), maxBatch)) {
+	skip, list := c.Number("continuationToken", 0), []object{}
+	for _, m := range simkit.Window(all, skip, min(c.Number("$top", maxBatch), maxBatch)) {
 		list = append(list, c.renderComment(it, m))
 	}
 	page := object{"totalCount": len(all), "count": len(list), "comments": list}
@@ -54,21 +54,21 @@ func (c *call) listComments(it *item) (any, error) {
 
 // changeComment edits or deletes a comment, which makes a revision.
 func (c *call) changeComment(it *item) (any, error) {
-	m := lists.Find(it.visibleComments(), func(m *comment) bool { return strconv.Itoa(m.id) == c.r.PathValue("comment") })
+	m := lists.Find(it.visibleComments(), func(m *comment) bool { return strconv.Itoa(m.id) == c.PathValue("comment") })
 	if m == nil {
 		return nil, failure(http.StatusNotFound, "CommentNotFoundException", "The comment does not exist.")
 	}
-	if c.r.Method == http.MethodDelete {
+	if c.Method == http.MethodDelete {
 		m.deleted = true
 	} else {
 		var update struct{ Text string }
-		if err := c.decode(&update); err != nil {
+		if err := c.Decode(&update); err != nil {
 			return nil, err
 		}
 		if m.author != c.user {
 			return nil, failure(http.StatusForbidden, "CommentUpdateException", "Only the author can edit a comment.")
 		}
-		m.text, m.markdown = sanitize(update.Text, c.query.Get("format")), c.query.Get("format") == "markdown"
+		m.text, m.markdown = sanitize(update.Text, c.Param("format")), c.Param("format") == "markdown"
 	}
 	r := it.current().next()
 	c.stamp(r)

@@ -41,18 +41,18 @@ func (o *Organization) registerClientRoutes() {
 
 // apiVersion returns the version in the query or else in the header Accept. OPTIONS needs none.
 func (c *call) apiVersion() string {
-	if c.r.Method == http.MethodOptions {
+	if c.Method == http.MethodOptions {
 		return c.version
 	}
-	_, accepted, _ := strings.Cut(c.r.Header.Get("Accept"), "api-version=")
+	_, accepted, _ := strings.Cut(c.Header.Get("Accept"), "api-version=")
 	accepted, _, _ = strings.Cut(accepted, ";")
-	return cmp.Or(c.query.Get("api-version"), accepted)
+	return cmp.Or(c.Param("api-version"), accepted)
 }
 
 func (c *call) listLocations() (any, error) {
 	found := []object{}
 	for _, l := range locations {
-		if strings.EqualFold(l.area, c.r.PathValue("area")) {
+		if strings.EqualFold(l.area, c.PathValue("area")) {
 			found = append(found, object{
 				"id": l.id, "area": l.area, "resourceName": l.resource, "routeTemplate": l.template, "resourceVersion": l.version,
 				"minVersion": "1.0", "maxVersion": c.version, "releasedVersion": c.version,
@@ -68,12 +68,12 @@ func (c *call) getItem(it *item) (any, error) {
 
 func (c *call) getItems() (any, error) {
 	var ids []int
-	for ref := range strings.SplitSeq(c.query.Get("ids"), ",") {
+	for ref := range strings.SplitSeq(c.Param("ids"), ",") {
 		id, err := strconv.Atoi(ref)
 		if err != nil {
 			return nil, badRequest("The parameter ids must be a list of numbers.")
 		}
 		ids = append(ids, id)
 	}
-	return c.renderItems(ids, c.query.Get("$expand"), c.query.Get("errorPolicy"))
+	return c.renderItems(ids, c.Param("$expand"), c.Param("errorPolicy"))
 }

@@ -36,7 +36,7 @@ func (c *call) saveSubscription() (any, error) {
 		return nil, denied("Edit subscriptions")
 	}
 	var s object
-	if err := c.decode(&s); err != nil {
+	if err := c.Decode(&s); err != nil {
 		return nil, err
 	}
 	url, projectID := text(inputs(s, "consumer")["url"]), text(inputs(s, "publisher")["projectId"])
@@ -46,12 +46,12 @@ func (c *call) saveSubscription() (any, error) {
 	case inputs(s, "consumer")["basicAuthPassword"] != nil && !strings.HasPrefix(url, "https://"):
 		return nil, badRequest("A subscription with confidential inputs needs an HTTPS URL.")
 	}
-	if c.r.Method == http.MethodPost {
+	if c.Method == http.MethodPost {
 		s["id"] = c.nextGUID()
 		c.subscriptions = append(c.subscriptions, s)
 		return masked(s), nil
 	}
-	s["id"] = c.r.PathValue("id")
+	s["id"] = c.PathValue("id")
 	i := slices.IndexFunc(c.subscriptions, func(old object) bool { return old["id"] == s["id"] })
 	if i < 0 {
 		return nil, failure(http.StatusNotFound, "SubscriptionNotFoundException", "The subscription does not exist.")
@@ -64,7 +64,7 @@ func (c *call) deleteSubscription() (any, error) {
 	if !c.isAdmin() {
 		return nil, denied("Edit subscriptions")
 	}
-	c.subscriptions = slices.DeleteFunc(c.subscriptions, func(s object) bool { return s["id"] == c.r.PathValue("id") })
+	c.subscriptions = slices.DeleteFunc(c.subscriptions, func(s object) bool { return s["id"] == c.PathValue("id") })
 	return []byte{}, nil
 }
 

@@ -78,9 +78,9 @@ func (o *Organization) lookup(ref string, deleted bool) (*item, error) {
 }
 
 // onItem adapts a handler for the work item that the path names.
-func onItem(h func(*call, *item) (any, error)) func(*call) (any, error) {
+func onItem(h func(*call, *item) (any, error)) handler {
 	return func(c *call) (any, error) {
-		it, err := c.lookup(c.r.PathValue("id"), false)
+		it, err := c.lookup(c.PathValue("id"), false)
 		if err != nil {
 			return nil, err
 		}
@@ -130,7 +130,7 @@ func (c *call) readBatch() (any, error) {
 		Expand      string `json:"$expand"`
 		ErrorPolicy string
 	}
-	if err := c.decode(&request); err != nil {
+	if err := c.Decode(&request); err != nil {
 		return nil, err
 	}
 	return c.renderItems(request.IDs, request.Expand, request.ErrorPolicy)
@@ -154,7 +154,7 @@ func (c *call) renderItems(ids []int, expand, errorPolicy string) (any, error) {
 
 func (c *call) listRevisions(it *item) (any, error) {
 	var list []object
-	for _, r := range simkit.Window(it.revisions, c.number("$skip", 0), min(c.number("$top", maxBatch), maxBatch)) {
+	for _, r := range simkit.Window(it.revisions, c.Number("$skip", 0), min(c.Number("$top", maxBatch), maxBatch)) {
 		list = append(list, c.render(r, false))
 	}
 	return collection(list), nil
@@ -165,7 +165,7 @@ func (c *call) deleteItem() (any, error) { return c.setDeleted(true, "workitem.d
 func (c *call) restoreItem() (any, error) { return c.setDeleted(false, "workitem.restored") }
 
 func (c *call) setDeleted(deleted bool, event string) (any, error) {
-	it, err := c.lookup(c.r.PathValue("id"), !deleted)
+	it, err := c.lookup(c.PathValue("id"), !deleted)
 	if err != nil {
 		return nil, err
 	}
@@ -180,7 +180,7 @@ func (c *call) setDeleted(deleted bool, event string) (any, error) {
 }
 
 func (c *call) getDeleted() (any, error) {
-	it, err := c.lookup(c.r.PathValue("id"), true)
+	it, err := c.lookup(c.PathValue("id"), true)
 	if err != nil {
 		return nil, err
 	}
@@ -198,40 +198,39 @@ func (o *Organization) renderDeleted(it *item) object {
 // feed answers a reporting feed of n events. render returns nil for an event that is filtered out.
 func (c *call) feed(n int, at func(int) time.Time, render func(int) object) (any, error) {
 	next := 0
-	if token := c.query.Get("continuationToken"); token != "" {
+	if token := c.Param("continuationToken"); token != "" {
 		if _, err := fmt.Sscanf(token, "%d;0;1", &next); err != nil || next < 0 || next > n {
 			return nil, badRequest("The continuation token is not valid.")
 		}
 	}
-	if text := c.query.Get("startDateTime"); text != "" {
+	if text := c.Param("startDateTime"); text != "" {
 		start, err := time.Parse(time.RFC3339, text)
-		if err != nil || c.query.Get("continuationToken") != "" {
+		if err != nil || c.Param("continuationToken") != "" {
 			return nil, badRequest("startDateTime must be a time, and cannot be used with continuationToken.")
 		}
 		for next < n && at(next).Before(start) {
 			next++
 		}
-		c.query.Del("startDateTime")
+		c.Params.Del("startDateTime")
 	}
 	visible := func(i int) bool {
 		return i < n && (c.server.SearchLag == 0 || c.server.Now().Sub(at(i)) >= c.server.SearchLag)
 	}
-	values, size := []object{}, min(max(c.number("$maxPageSize", 1000), 1), 1000)
+	values, size := []object{}, min(max(c.Number("$maxPageSize", 1000), 1), 1000)
 	for ; visible(next) && len(values) < size; next++ {
 		if v := render(next); v != nil {
 			values = append(values, v)
 		}
 	}
 	token := fmt.Sprintf("%d;0;1", next)
-	c.query.Set("continuationToken", token)
 	return object{
-		"values": values, "continuationToken": token, "isLastBatch": !visible(next), "nextLink": c.base + c.r.URL.Path + "?" + c.query.Encode(),
+		"values": values, "continuationToken": token, "isLastBatch": !visible(next), "nextLink": c.URLWith("continuationToken", token),
 	}, nil
 }
 
 // revisionFeed has neither relations nor the formats of fields, nor the IDs of comments.
 func (c *call) revisionFeed() (any, error) {
-	types := c.query.Get("types")
+	types := c.Param("types")
 	return c.feed(len(c.log), func(i int) time.Time { return c.log[i].at }, func(i int) object {
 		r := c.log[i]
 		if r.item.project != c.project || r.item.current().deleted && !c.flag("includeDeleted") ||

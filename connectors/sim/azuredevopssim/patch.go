@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 const patchMediaType = "application/json-patch+json"
@@ -33,11 +35,11 @@ type draft struct {
 
 func (c *call) patchItem() (any, error) {
 	var ops []operation
-	if err := c.decode(&ops); err != nil {
+	if err := c.Decode(&ops); err != nil {
 		return nil, badRequest("You must pass a valid patch document in the body of the request.")
 	}
-	mediaType, _, _ := strings.Cut(c.r.Header.Get("Content-Type"), ";")
-	return c.patch(c.r.PathValue("id"), mediaType, ops)
+	mediaType, _, _ := strings.Cut(c.Header.Get("Content-Type"), ";")
+	return c.patch(c.PathValue("id"), mediaType, ops)
 }
 
 // patch changes the work item with an ID, or creates one if ref is "$" and a type.
@@ -118,7 +120,7 @@ func (c *call) apply(d *draft, op operation) error {
 
 func ruleError(f *field, flags, format string, args ...any) error {
 	e := failure(http.StatusBadRequest, "RuleValidationException", format, args...)
-	e.properties = object{"RuleValidationErrors": []object{{"fieldReferenceName": f.ref, "fieldStatusFlags": flags, "errorMessage": e.message}}}
+	e.Body["customProperties"] = object{"RuleValidationErrors": []object{{"fieldReferenceName": f.ref, "fieldStatusFlags": flags, "errorMessage": e.Error()}}}
 	return e
 }
 
@@ -175,7 +177,7 @@ func (c *call) convert(p *project, f *field, s string) (any, error) {
 			return u, nil
 		}
 		e := failure(http.StatusBadRequest, "WorkItemFieldInvalidException", "The identity value '%s' for field '%s' is an unknown identity.", s, f.name)
-		e.properties = object{"ReferenceName": f.ref}
+		e.Body["customProperties"] = object{"ReferenceName": f.ref}
 		return nil, e
 	case "treePath":
 		if path := findFold(c.paths(p, f.ref), s); path != "" {
@@ -294,7 +296,7 @@ func (c *call) writeBatch() (any, error) {
 		Headers     map[string]string
 		Body        []operation
 	}
-	if err := c.decode(&requests); err != nil {
+	if err := c.Decode(&requests); err != nil {
 		return nil, err
 	}
 	if len(requests) > maxBatch {
@@ -327,7 +329,7 @@ func (c *call) patchURI(method, uri, mediaType string, ops []operation) (object,
 		return nil, fmt.Errorf("a batch cannot contain %s %s", method, u.Path)
 	}
 	inner := *c
-	inner.query = u.Query()
+	inner.Call = &simkit.Call{Request: c.Request, Params: u.Query()}
 	if err := inner.resolve(m[1]); err != nil {
 		return nil, err
 	}

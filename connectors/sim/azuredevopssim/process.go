@@ -172,7 +172,7 @@ func (c *call) listFields() (any, error) {
 }
 
 func (c *call) listTypeFields() (any, error) {
-	if _, err := c.project.itemType(c.r.PathValue("type")); err != nil {
+	if _, err := c.project.itemType(c.PathValue("type")); err != nil {
 		return nil, err
 	}
 	var list []object
@@ -193,7 +193,7 @@ func (c *call) listTypeFields() (any, error) {
 
 // getType describes an inherited process, which allows every transition.
 func (c *call) getType() (any, error) {
-	name, err := c.project.itemType(c.r.PathValue("type"))
+	name, err := c.project.itemType(c.PathValue("type"))
 	if err != nil {
 		return nil, err
 	}
@@ -219,7 +219,7 @@ var stateCategories = map[string]string{
 // createIteration adds an iteration below the root. The wording of the error is not that of Azure DevOps.
 func (c *call) createIteration() (any, error) {
 	var body struct{ Name string }
-	if err := c.decode(&body); err != nil || body.Name == "" {
+	if err := c.Decode(&body); err != nil || body.Name == "" {
 		return nil, badRequest("The node needs a name.")
 	}
 	if findFold(c.paths(c.project, fieldIteration), c.project.name+`\`+body.Name) != "" {
@@ -237,7 +237,7 @@ func (c *call) listNodes() (any, error) {
 		for _, name := range names {
 			children = append(children, object{"name": name, "structureType": kind, "path": path + `\` + name, "hasChildren": false})
 		}
-		if children != nil && c.number("$depth", 0) > 0 {
+		if children != nil && c.Number("$depth", 0) > 0 {
 			n["children"] = children
 		}
 		return n

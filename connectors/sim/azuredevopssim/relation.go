@@ -1,7 +1,6 @@
 package azuredevopssim
 
 import (
-	"io"
 	"net/http"
 	"net/url"
 	"path"
@@ -156,20 +155,17 @@ func (c *call) linkFeed() (any, error) {
 
 func (c *call) upload() (any, error) {
 	const maxBytes = 60 << 20
-	content, err := io.ReadAll(c.r.Body)
-	if err != nil {
-		return nil, err
-	}
+	content := c.Content()
 	if len(content) > maxBytes {
 		return nil, badRequest("TF237082: The file you are trying to upload is bigger than the supported maximum file upload size.")
 	}
-	f := &file{id: c.nextGUID(), name: c.query.Get("fileName"), content: content}
+	f := &file{id: c.nextGUID(), name: c.Param("fileName"), content: content}
 	c.files[f.id] = f
 	return object{"id": f.id, "url": c.base + "/" + c.project.id + "/_apis/wit/attachments/" + f.id + "?fileName=" + url.QueryEscape(f.name)}, nil
 }
 
 func (c *call) download() (any, error) {
-	f := c.files[c.r.PathValue("id")]
+	f := c.files[c.PathValue("id")]
 	if f == nil {
 		return nil, failure(http.StatusNotFound, "WorkItemAttachmentNotFoundException", "The attachment does not exist.")
 	}
@@ -181,6 +177,6 @@ func (c *call) destroyFile() (any, error) {
 	if _, err := c.download(); err != nil {
 		return nil, err
 	}
-	delete(c.files, c.r.PathValue("id"))
-	return object{"id": c.r.PathValue("id")}, nil
+	delete(c.files, c.PathValue("id"))
+	return object{"id": c.PathValue("id")}, nil
 }

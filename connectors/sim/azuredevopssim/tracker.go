@@ -103,7 +103,7 @@ func (o *Organization) Comment(key connectors.Key, text string) error {
 }
 
 func (o *Organization) patchAsUser(key connectors.Key, ops []operation) error {
-	_, err := (&call{Organization: o, user: o.person(), project: projects[0]}).patch(string(key), patchMediaType, ops)
+	_, err := (&call{Organization: o, Call: &simkit.Call{}, user: o.person(), project: projects[0]}).patch(string(key), patchMediaType, ops)
 	return err
 }
 

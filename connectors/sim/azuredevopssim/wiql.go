@@ -231,7 +231,7 @@ func (o *Organization) checkPaths(c *Condition) error {
 func (c *call) runQuery() (any, error) {
 	const maxResults = 20_000
 	var request struct{ Query string }
-	if err := c.decode(&request); err != nil {
+	if err := c.Decode(&request); err != nil {
 		return nil, err
 	}
 	where, err := parseQuery(request.Query, map[string]string{"@me": c.uniqueName(c.user), "@project": c.project.name})
@@ -242,7 +242,7 @@ func (c *call) runQuery() (any, error) {
 	if err := c.checkPaths(where); err != nil {
 		return nil, err
 	}
-	references, top := []object{}, c.number("$top", len(c.items))
+	references, top := []object{}, c.Number("$top", len(c.items))
 	for _, it := range c.items[min(where.idFloor(), len(c.items)):] {
 		if len(references) < top && !it.current().deleted && c.matches(it, where) {
 			references = append(references, object{"id": it.id, "url": c.itemURL(it)})

@@ -3,7 +3,6 @@ package githubsim
 import (
 	"cmp"
 	_ "embed" // for the schema
-	"net/http"
 	"slices"
 	"sync"
 
@@ -37,16 +36,16 @@ type graphQLError struct {
 	Message string `json:"message"`
 }
 
-func (g *GitHub) graphQL(c *call) reply {
+func (g *GitHub) graphQL(c *call) any {
 	var request struct {
 		Query, OperationName string
 		Variables            object
 	}
-	if simkit.DecodeJSON(c.r.Body, &request) != nil {
+	if simkit.DecodeJSON(c.Body, &request) != nil {
 		return badJSON()
 	}
-	rejected := func(message string) reply {
-		return reply{http.StatusOK, object{"errors": []graphQLError{{Message: message}}}}
+	rejected := func(message string) any {
+		return object{"errors": []graphQLError{{Message: message}}}
 	}
 	doc, errs := g.parse(request.Query)
 	if errs != nil {
@@ -70,7 +69,7 @@ func (g *GitHub) graphQL(c *call) reply {
 	if x.errors != nil {
 		response["errors"] = x.errors
 	}
-	return reply{http.StatusOK, response}
+	return response
 }
 
 // parse validates a query. Clients repeat a few queries, so the results are kept.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors/kit/signature"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -44,14 +45,14 @@ func (c *call) hook(h *hook) object {
 	}
 }
 
-func (g *GitHub) listHooks(c *call) reply {
+func (g *GitHub) listHooks(c *call) any {
 	if !g.isAdmin(c.user) {
 		return notFound()
 	}
 	return paginate(c, c.repo.hooks, c.hook)
 }
 
-func (g *GitHub) postHook(c *call) reply {
+func (g *GitHub) postHook(c *call) any {
 	settings := hookSettings{Active: true, Events: []string{"push"}}
 	switch {
 	case !g.isAdmin(c.user):
@@ -66,10 +67,10 @@ func (g *GitHub) postHook(c *call) reply {
 	h := &hook{g.nextID(), g.now(), c.view, settings}
 	c.repo.hooks = append(c.repo.hooks, h)
 	g.deliver(h, "ping", object{"zen": "Keep it simple.", "hook_id": h.id, "hook": c.hook(h), "repository": c.repository(c.repo)})
-	return reply{http.StatusCreated, c.hook(h)}
+	return simkit.Created(c.hook(h))
 }
 
-func (g *GitHub) patchHook(c *call) reply {
+func (g *GitHub) patchHook(c *call) any {
 	h := lists.Find(c.repo.hooks, func(h *hook) bool { return h.id == c.id() })
 	if h == nil || !g.isAdmin(c.user) {
 		return notFound()
@@ -80,16 +81,16 @@ func (g *GitHub) patchHook(c *call) reply {
 		return badJSON()
 	}
 	h.hookSettings = settings
-	return reply{http.StatusOK, c.hook(h)}
+	return c.hook(h)
 }
 
-func (g *GitHub) deleteHook(c *call) reply {
+func (g *GitHub) deleteHook(c *call) any {
 	i := slices.IndexFunc(c.repo.hooks, func(h *hook) bool { return h.id == c.id() })
 	if i < 0 || !g.isAdmin(c.user) {
 		return notFound()
 	}
 	c.repo.hooks = slices.Delete(c.repo.hooks, i, i+1)
-	return reply{status: http.StatusNoContent}
+	return nil
 }
 
 // SetUpWebhook implements simkit.WebhookAdmin with a hook on the default repository.

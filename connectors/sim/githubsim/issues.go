@@ -12,13 +12,13 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-func (g *GitHub) getRepository(c *call) reply {
+func (g *GitHub) getRepository(c *call) any {
 	o := c.repository(c.repo)
 	if !c.user.bot {
 		admin, push := g.isAdmin(c.user), c.user.push
 		o["permissions"] = object{"admin": admin, "maintain": admin, "push": push, "triage": push, "pull": true}
 	}
-	return reply{http.StatusOK, o}
+	return o
 }
 
 // repositories returns all repositories, sorted by name.
@@ -27,30 +27,30 @@ func (g *GitHub) repositories() []*repository {
 	return slices.Compact(all) // a renamed one has two keys
 }
 
-func (g *GitHub) listUserRepositories(c *call) reply {
+func (g *GitHub) listUserRepositories(c *call) any {
 	if c.user.bot {
 		return failure(http.StatusForbidden, "Resource not accessible by integration")
 	}
 	return paginate(c, g.repositories(), c.repository)
 }
 
-func (g *GitHub) listInstalledRepositories(c *call) reply {
+func (g *GitHub) listInstalledRepositories(c *call) any {
 	if !c.user.bot {
 		return failure(http.StatusForbidden, "This endpoint needs an installation access token")
 	}
 	all := g.repositories()
-	return reply{http.StatusOK, object{"total_count": len(all), "repositories": paginate(c, all, c.repository).body}}
+	return object{"total_count": len(all), "repositories": paginate(c, all, c.repository)}
 }
 
-func listMilestones(c *call) reply {
+func listMilestones(c *call) any {
 	list := c.repo.milestones
-	if c.query("state") == "closed" {
+	if c.Param("state") == "closed" {
 		list = nil
 	}
 	return paginate(c, list, func(m *milestone) object { return c.milestone(c.repo, m) })
 }
 
-func (g *GitHub) createMilestone(c *call) reply {
+func (g *GitHub) createMilestone(c *call) any {
 	var body struct{ Title string }
 	switch {
 	case !c.user.push:
@@ -62,12 +62,12 @@ func (g *GitHub) createMilestone(c *call) reply {
 	}
 	m := &milestone{id: g.nextID(), number: len(c.repo.milestones) + 1, title: body.Title}
 	c.repo.milestones = append(c.repo.milestones, m)
-	return reply{http.StatusCreated, c.milestone(c.repo, m)}
+	return simkit.Created(c.milestone(c.repo, m))
 }
 
 // ordered applies the parameters since, sort and direction. Ties are ordered by id.
 func ordered[T any](c *call, list []T, defaultDirection string, keys func(T) (id int64, created, updated time.Time)) ([]T, *validationError) {
-	since, err := time.Parse(time.RFC3339, cmp.Or(c.query("since"), "0001-01-01T00:00:00Z"))
+	since, err := time.Parse(time.RFC3339, cmp.Or(c.Param("since"), "0001-01-01T00:00:00Z"))
 	if err != nil {
 		return nil, fieldError("Issue", "since", "invalid")
 	}
@@ -75,7 +75,7 @@ func ordered[T any](c *call, list []T, defaultDirection string, keys func(T) (id
 		_, _, updated := keys(e)
 		return updated.Before(since)
 	})
-	byUpdate := c.query("sort") == "updated"
+	byUpdate := c.Param("sort") == "updated"
 	slices.SortFunc(list, func(a, b T) int {
 		idA, createdA, updatedA := keys(a)
 		idB, createdB, updatedB := keys(b)
@@ -84,7 +84,7 @@ func ordered[T any](c *call, list []T, defaultDirection string, keys func(T) (id
 		}
 		return cmp.Or(createdA.Compare(createdB), cmp.Compare(idA, idB))
 	})
-	if cmp.Or(c.query("direction"), defaultDirection) == "desc" {
+	if cmp.Or(c.Param("direction"), defaultDirection) == "desc" {
 		slices.Reverse(list)
 	}
 	return list, nil
@@ -94,9 +94,9 @@ func (is *issue) label(name string) *label {
 	return lists.Find(is.labels, func(l *label) bool { return strings.EqualFold(l.name, name) })
 }
 
-func listIssues(c *call) reply {
-	state, creator := cmp.Or(c.query("state"), "open"), c.query("creator")
-	labels := simkit.Except(strings.Split(c.query("labels"), ","), "")
+func listIssues(c *call) any {
+	state, creator := cmp.Or(c.Param("state"), "open"), c.Param("creator")
+	labels := simkit.Except(strings.Split(c.Param("labels"), ","), "")
 	list := lists.Without(c.repo.issues, func(is *issue) bool {
 		return is.gone || c.repo.issuesDisabled && !is.pullRequest || state != "all" && state != is.state() ||
 			creator != "" && !strings.EqualFold(creator, is.author.login) ||
@@ -109,7 +109,7 @@ func listIssues(c *call) reply {
 	return paginate(c, list, c.view.issue)
 }
 
-func listRepositoryComments(c *call) reply {
+func listRepositoryComments(c *call) any {
 	list, invalid := ordered(c, slices.Collect(maps.Values(c.repo.comments)), "asc",
 		func(e *comment) (int64, time.Time, time.Time) { return e.id, e.created, e.updated })
 	if invalid != nil {
@@ -118,13 +118,13 @@ func listRepositoryComments(c *call) reply {
 	return paginate(c, list, c.comment)
 }
 
-func listRepositoryEvents(c *call) reply {
+func listRepositoryEvents(c *call) any {
 	list := slices.Clone(c.repo.events)
 	slices.Reverse(list)
 	return paginate(c, list, func(e *event) object { return merge(c.event(e), object{"issue": c.view.issue(e.issue)}) })
 }
 
-func (g *GitHub) postIssue(c *call) reply {
+func (g *GitHub) postIssue(c *call) any {
 	var p patch
 	if !c.decode(&p) {
 		return badJSON()
@@ -137,17 +137,17 @@ func (g *GitHub) postIssue(c *call) reply {
 	if invalid != nil {
 		return unprocessable(invalid)
 	}
-	c.header.Set("Location", c.issueURL(is))
-	return reply{http.StatusCreated, c.view.issue(is)}
+	c.SetHeader("Location", c.issueURL(is))
+	return simkit.Created(c.view.issue(is))
 }
 
-func getIssue(c *call) reply {
-	return reply{http.StatusOK, c.withHTML(c.view.issue(c.issue), c.issue.body)}
+func getIssue(c *call) any {
+	return c.withHTML(c.view.issue(c.issue), c.issue.body)
 }
 
-func forbidden() reply { return failure(http.StatusForbidden, "Must have admin rights to Repository.") }
+func forbidden() any { return failure(http.StatusForbidden, "Must have admin rights to Repository.") }
 
-func (g *GitHub) patchIssue(c *call) reply {
+func (g *GitHub) patchIssue(c *call) any {
 	var p patch
 	if !c.decode(&p) {
 		return badJSON()
@@ -165,7 +165,7 @@ func labelNames(labels []*label) []string {
 	return simkit.Map(labels, func(l *label) string { return l.name })
 }
 
-func (g *GitHub) postLabels(c *call) reply {
+func (g *GitHub) postLabels(c *call) any {
 	var body struct{ Labels []string }
 	if !c.decode(&body) {
 		return badJSON()
@@ -176,11 +176,11 @@ func (g *GitHub) postLabels(c *call) reply {
 	if invalid := g.updateIssue(c.issue, c.user, patch{Labels: some(append(labelNames(c.issue.labels), body.Labels...))}); invalid != nil {
 		return unprocessable(invalid)
 	}
-	return reply{http.StatusOK, c.labels(c.issue)}
+	return c.labels(c.issue)
 }
 
-func (g *GitHub) deleteLabel(c *call) reply {
-	l := c.issue.label(c.r.PathValue("name"))
+func (g *GitHub) deleteLabel(c *call) any {
+	l := c.issue.label(c.PathValue("name"))
 	switch {
 	case !c.user.push:
 		return forbidden()
@@ -188,23 +188,23 @@ func (g *GitHub) deleteLabel(c *call) reply {
 		return failure(http.StatusNotFound, "Label does not exist")
 	}
 	g.setLabels(c.issue, c.user, labelNames(simkit.Except(c.issue.labels, l)))
-	return reply{http.StatusOK, c.labels(c.issue)}
+	return c.labels(c.issue)
 }
 
 // changeAssignees adds or removes assignees. It silently ignores users who cannot
 // be assigned, and callers without push access.
-func (g *GitHub) changeAssignees(c *call) reply {
+func (g *GitHub) changeAssignees(c *call) any {
 	var body struct{ Assignees []string }
 	if !c.decode(&body) {
 		return badJSON()
 	}
 	want, status := slices.Clone(c.issue.assignees), http.StatusOK
-	if c.r.Method == http.MethodPost {
+	if c.Method == http.MethodPost {
 		status = http.StatusCreated
 	}
 	for _, login := range body.Assignees {
 		switch {
-		case c.r.Method == http.MethodDelete:
+		case c.Method == http.MethodDelete:
 			want = simkit.Except(want, g.user(login))
 		case g.canAssign(login) && len(want) < maxAssignees:
 			want = append(want, g.user(login))
@@ -213,7 +213,7 @@ func (g *GitHub) changeAssignees(c *call) reply {
 	if c.user.push {
 		g.setAssignees(c.issue, c.user, want)
 	}
-	return reply{status, c.view.issue(c.issue)}
+	return simkit.Status(status, c.view.issue(c.issue))
 }
 
 type subIssueRequest struct {
@@ -221,7 +221,7 @@ type subIssueRequest struct {
 	Replace bool  `json:"replace_parent"`
 }
 
-func (g *GitHub) postSubIssue(c *call) reply {
+func (g *GitHub) postSubIssue(c *call) any {
 	var body subIssueRequest
 	if !c.decode(&body) {
 		return badJSON()
@@ -239,10 +239,10 @@ func (g *GitHub) postSubIssue(c *call) reply {
 		return unprocessable(fieldError("Issue", "sub_issue_id", "invalid"))
 	}
 	g.setParent(child, c.user, c.issue)
-	return reply{http.StatusCreated, c.view.issue(c.issue)}
+	return simkit.Created(c.view.issue(c.issue))
 }
 
-func (g *GitHub) deleteSubIssue(c *call) reply {
+func (g *GitHub) deleteSubIssue(c *call) any {
 	var body subIssueRequest
 	if !c.decode(&body) {
 		return badJSON()
@@ -271,7 +271,7 @@ func timeline(is *issue) []any {
 	return items
 }
 
-func listTimeline(c *call) reply {
+func listTimeline(c *call) any {
 	return paginate(c, timeline(c.issue), func(item any) object {
 		if e, ok := item.(*comment); ok {
 			return merge(c.comment(e), object{"event": "commented", "actor": c.view.user(e.author)})
@@ -280,9 +280,9 @@ func listTimeline(c *call) reply {
 	})
 }
 
-func listComments(c *call) reply { return paginate(c, c.issue.comments, c.comment) }
+func listComments(c *call) any { return paginate(c, c.issue.comments, c.comment) }
 
-func (g *GitHub) postComment(c *call) reply {
+func (g *GitHub) postComment(c *call) any {
 	var body struct{ Body string }
 	if !c.decode(&body) {
 		return badJSON()
@@ -290,18 +290,18 @@ func (g *GitHub) postComment(c *call) reply {
 	if invalid := validateComment(body.Body); invalid != nil {
 		return unprocessable(invalid)
 	}
-	return reply{http.StatusCreated, c.comment(g.addComment(c.issue, c.user, body.Body))}
+	return simkit.Created(c.comment(g.addComment(c.issue, c.user, body.Body)))
 }
 
-func getComment(c *call) reply {
+func getComment(c *call) any {
 	e := c.repo.comments[c.id()]
 	if e == nil {
 		return notFound()
 	}
-	return reply{http.StatusOK, c.withHTML(c.comment(e), e.body)}
+	return c.withHTML(c.comment(e), e.body)
 }
 
-func (g *GitHub) patchComment(c *call) reply {
+func (g *GitHub) patchComment(c *call) any {
 	var body struct{ Body string }
 	e := c.repo.comments[c.id()]
 	switch {
@@ -319,10 +319,10 @@ func (g *GitHub) patchComment(c *call) reply {
 		e.body, e.updated = body.Body, g.now()
 		g.notifyComment(e, c.user, "edited")
 	}
-	return reply{http.StatusOK, c.comment(e)}
+	return c.comment(e)
 }
 
-func (g *GitHub) deleteComment(c *call) reply {
+func (g *GitHub) deleteComment(c *call) any {
 	e := c.repo.comments[c.id()]
 	switch {
 	case e == nil:
@@ -333,5 +333,5 @@ func (g *GitHub) deleteComment(c *call) reply {
 	delete(c.repo.comments, e.id)
 	e.issue.comments, e.issue.updated = simkit.Except(e.issue.comments, e), g.now()
 	g.notifyComment(e, c.user, "deleted")
-	return reply{status: http.StatusNoContent}
+	return nil
 }

@@ -2,9 +2,10 @@ package githubsim
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 	"regexp"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 const maxAssets = 1000 // of one release
@@ -26,26 +27,26 @@ func (c *call) asset(a *asset) object {
 	}
 }
 
-func getRelease(c *call) reply {
-	if c.r.PathValue("tag") != ReleaseTag {
+func getRelease(c *call) any {
+	if c.PathValue("tag") != ReleaseTag {
 		return notFound()
 	}
-	return reply{http.StatusOK, object{
+	return object{
 		"id": c.repo.releaseID, "tag_name": ReleaseTag, "draft": false,
 		"upload_url": fmt.Sprint(c.web, "/api/uploads/repos/", c.repo.name, "/releases/", c.repo.releaseID, "/assets{?name,label}"),
-	}}
+	}
 }
 
-func (g *GitHub) postAsset(c *call) reply {
-	invalid := func(field, code string) reply {
+func (g *GitHub) postAsset(c *call) any {
+	invalid := func(field, code string) any {
 		return unprocessable(fieldError("ReleaseAsset", field, code))
 	}
-	content, err := io.ReadAll(c.r.Body)
-	a := &asset{g.nextID(), specialCharacters.ReplaceAllString(c.query("name"), "."), c.r.Header.Get("Content-Type"), content}
+	content := c.Content()
+	a := &asset{g.nextID(), specialCharacters.ReplaceAllString(c.Param("name"), "."), c.Header.Get("Content-Type"), content}
 	switch {
 	case !c.user.push || c.id() != c.repo.releaseID:
 		return notFound()
-	case err != nil || c.r.ContentLength < 0:
+	case c.ContentLength < 0:
 		return failure(http.StatusBadRequest, "Bad Content-Length")
 	case len(content) == 0:
 		return invalid("size", "custom")
@@ -62,24 +63,24 @@ func (g *GitHub) postAsset(c *call) reply {
 		}
 	}
 	c.repo.assets[a.id] = a
-	return reply{http.StatusCreated, c.asset(a)}
+	return simkit.Created(c.asset(a))
 }
 
-func getAsset(c *call) reply {
+func getAsset(c *call) any {
 	a := c.repo.assets[c.id()]
 	if a == nil {
 		return notFound()
 	}
-	if c.r.Header.Get("Accept") != "application/octet-stream" {
-		return reply{http.StatusOK, c.asset(a)}
+	if c.Header.Get("Accept") != "application/octet-stream" {
+		return c.asset(a)
 	}
-	return reply{http.StatusOK, a.content}
+	return a.content
 }
 
-func deleteAsset(c *call) reply {
+func deleteAsset(c *call) any {
 	if c.repo.assets[c.id()] == nil {
 		return notFound()
 	}
 	delete(c.repo.assets, c.id())
-	return reply{status: http.StatusNoContent}
+	return nil
 }

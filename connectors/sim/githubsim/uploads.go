@@ -45,7 +45,7 @@ var uploadedImage = regexp.MustCompile(`/user-attachments/assets/([0-9a-f-]{36})
 
 // withHTML adds body_html to an issue or a comment if the request asks for it. Only images are rendered.
 func (c *call) withHTML(o object, body string) object {
-	if strings.Contains(c.r.Header.Get("Accept"), "full+json") {
+	if strings.Contains(c.Header.Get("Accept"), "full+json") {
 		rendered := "<p>" + html.EscapeString(body) + "</p>"
 		for _, m := range uploadedImage.FindAllStringSubmatch(body, -1) {
 			rendered += fmt.Sprintf(`<img alt="Image" src="%s/private-user-images/%s.png?jwt=signed-%[2]s">`, c.web, m[1])

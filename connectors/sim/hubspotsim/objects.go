@@ -21,18 +21,17 @@ type input struct {
 }
 
 func (a *Account) list(c *call) (any, error) {
-	q := c.URL.Query()
-	limit, archived := int(min(cmp.Or(number(q.Get("limit")), 10), 100)), q.Get("archived") == "true"
+	limit, archived := int(min(cmp.Or(number(c.Param("limit")), 10), 100)), c.Param("archived") == "true"
 	results, out := []object{}, object{}
 	for _, r := range c.typ.records {
-		if r.id < number(q.Get("after")) || r.mergedInto != nil || r.archived.IsZero() == archived {
+		if r.id < number(c.Param("after")) || r.mergedInto != nil || r.archived.IsZero() == archived {
 			continue
 		}
 		if len(results) == limit {
 			out["paging"] = object{"next": object{"after": text(r.id)}}
 			break
 		}
-		results = append(results, r.render(r.updated, strings.Split(q.Get("properties"), ","), nil))
+		results = append(results, r.render(r.updated, strings.Split(c.Param("properties"), ","), nil))
 	}
 	out["results"] = results
 	return out, nil
@@ -165,7 +164,7 @@ func (a *Account) batchRead(c *call) (any, error) {
 		r := a.find(c.typ, one.ID)
 		if in.IDProperty != "" {
 			r = c.typ.findBy(in.IDProperty, one.ID)
-		} else if c.URL.Query().Get("archived") == "true" {
+		} else if c.Param("archived") == "true" {
 			if r = a.records[number(one.ID)]; r != nil && (r.typ != c.typ || r.archived.IsZero()) {
 				r = nil
 			}

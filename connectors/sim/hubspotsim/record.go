@@ -87,7 +87,7 @@ func (r *record) validate(values map[string]string) (map[string]string, error) {
 	if details != nil {
 		quoted, _ := json.Marshal(summary) // it has only texts
 		e := invalid("Property values were not valid: " + string(quoted))
-		e.body["errors"] = details
+		e.Body["errors"] = details
 		return nil, e
 	}
 	for _, p := range t.properties {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"net/http"
 	"strconv"
@@ -26,32 +25,23 @@ func number(s string) int64 {
 
 // call is an authenticated request.
 type call struct {
-	*http.Request
+	*simkit.Call
 	source source
 	typ    *objectType // nil if the path has none
 }
 
 func (c *call) decode(out any) error {
-	if json.NewDecoder(c.Body).Decode(out) != nil {
+	if c.Decode(out) != nil {
 		return invalid("Invalid input JSON")
 	}
 	return nil
 }
 
-type apiError struct {
-	status int
-	body   object
+func failure(status int, category, message string) *simkit.Rejection {
+	return simkit.Reject(status, message, object{"status": "error", "category": category, "message": message, "correlationId": "c0895ebf-0000-4000-8000-000000000000"})
 }
 
-func (e *apiError) Error() string { return fmt.Sprint(e.body["message"]) }
-
-func (e *apiError) Reply() simkit.Reply { return simkit.Status(e.status, e.body) }
-
-func failure(status int, category, message string) *apiError {
-	return &apiError{status, object{"status": "error", "category": category, "message": message, "correlationId": "c0895ebf-0000-4000-8000-000000000000"}}
-}
-
-func invalid(message string) *apiError {
+func invalid(message string) *simkit.Rejection {
 	return failure(http.StatusBadRequest, "VALIDATION_ERROR", message)
 }
 
@@ -60,8 +50,8 @@ func errNotFound() error {
 }
 
 func isConflict(err error) bool {
-	e, ok := errors.AsType[*apiError](err)
-	return ok && e.status == http.StatusConflict
+	e, ok := errors.AsType[*simkit.Rejection](err)
+	return ok && e.Status == http.StatusConflict
 }
 
 // handler returns what a simkit.Endpoint does.
@@ -83,52 +73,52 @@ type batch[T any] struct{ Inputs []T }
 
 func (a *Account) routes() {
 	const (
-		list, read, write = simkit.KindList, simkit.KindRead, simkit.KindWrite
-
 		objects      = "/crm/objects/2026-09/{type}"
 		associations = "/crm/associations/2026-09/{type}/{to}/batch"
 		preferences  = "/communication-preferences/2026-09"
 	)
-	for _, r := range []struct {
-		pattern string
-		kind    simkit.Kind
-		handler handler
-	}{
-		{"GET " + objects, list, a.list},
-		{"POST " + objects + "/search", list, a.search},
-		{"POST " + objects + "/batch/read", read, a.batchRead},
-		{"POST " + objects, write, withBody(a.createOne)},
-		{"POST " + objects + "/batch/create", write, withBody(a.batchCreate)},
-		{"PATCH " + objects + "/{id}", write, withBody(a.updateOne)},
-		{"POST " + objects + "/batch/update", write, withBody(a.batchUpdate)},
-		{"DELETE " + objects + "/{id}", write, a.deleteOne},
-		{"POST " + associations + "/read", read, withBody(a.readLinks)},
-		{"POST " + associations + "/create", write, withBody(a.createLinks)},
-		{"POST " + associations + "/archive", write, a.archiveLinks},
-		{"GET /crm/properties/2026-09/{type}", read, listProperties},
-		{"POST /crm/properties/2026-09/{type}", write, createProperty},
-		{"GET /crm/pipelines/2026-09/{type}", read, listPipelines},
-		{"GET /crm/owners/2026-09", read, func(*call) (any, error) { return object{"results": a.owners}, nil }},
-		{"GET " + preferences + "/definitions", read, a.listDefinitions},
-		{"GET " + preferences + "/statuses/{address}", read, a.readStatuses},
-		{"POST " + preferences + "/statuses/batch/read", read, a.batchReadStatuses},
-		{"POST " + preferences + "/statuses/{address}", write, a.writeStatus},
-		{"POST /oauth/v2/private-apps/get/access-token-info", read, describeToken},
-	} {
-		a.server.Route(r.pattern, r.kind, func(header http.Header, req *http.Request) (any, error) { return a.serve(header, req, r.handler) })
-	}
-	a.server.Handle("POST /oauth/2026-09/token", read, grantToken)
+	simkit.Routes[handler]{
+		simkit.KindList: {
+			"GET " + objects:              a.list,
+			"POST " + objects + "/search": a.search,
+		},
+		simkit.KindRead: {
+			"POST " + objects + "/batch/read":                   a.batchRead,
+			"POST " + associations + "/read":                    withBody(a.readLinks),
+			"GET /crm/properties/2026-09/{type}":                listProperties,
+			"GET /crm/pipelines/2026-09/{type}":                 listPipelines,
+			"GET /crm/owners/2026-09":                           func(*call) (any, error) { return object{"results": a.owners}, nil },
+			"GET " + preferences + "/definitions":               a.listDefinitions,
+			"GET " + preferences + "/statuses/{address}":        a.readStatuses,
+			"POST " + preferences + "/statuses/batch/read":      a.batchReadStatuses,
+			"POST /oauth/v2/private-apps/get/access-token-info": describeToken,
+		},
+		simkit.KindWrite: {
+			"POST " + objects:                             withBody(a.createOne),
+			"POST " + objects + "/batch/create":           withBody(a.batchCreate),
+			"PATCH " + objects + "/{id}":                  withBody(a.updateOne),
+			"POST " + objects + "/batch/update":           withBody(a.batchUpdate),
+			"DELETE " + objects + "/{id}":                 a.deleteOne,
+			"POST " + associations + "/create":            withBody(a.createLinks),
+			"POST " + associations + "/archive":           a.archiveLinks,
+			"POST /crm/properties/2026-09/{type}":         createProperty,
+			"POST " + preferences + "/statuses/{address}": a.writeStatus,
+		},
+	}.Register(func(pattern string, kind simkit.Kind, h handler) {
+		a.server.Route(pattern, kind, func(r *simkit.Call) (any, error) { return a.serve(r, h) })
+	})
+	a.server.Handle("POST /oauth/2026-09/token", simkit.KindRead, grantToken)
 }
 
 var apps = map[string]int64{syncToken: SyncApp, accessToken: SyncApp, otherToken: otherApp}
 
-func (a *Account) serve(header http.Header, r *http.Request, h handler) (any, error) {
+func (a *Account) serve(r *simkit.Call, h handler) (any, error) {
 	token, isBearer := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if !isBearer || apps[token] == 0 {
 		return nil, failure(http.StatusUnauthorized, "INVALID_AUTHENTICATION", "Authentication credentials not found.")
 	}
 	c := &call{r, source{kind: "INTEGRATION", id: text(apps[token])}, a.types[r.PathValue("type")]}
-	if err := a.limitApp(c, header); err != nil {
+	if err := a.limitApp(c); err != nil {
 		return nil, err
 	}
 	if c.typ == nil && r.PathValue("type") != "" {
@@ -163,13 +153,13 @@ func (a *Account) count(policy, app string, total int, period time.Duration) (in
 	left, _, ok := a.limits.Charge(policy+app, a.server.Now(), total, period)
 	if !ok {
 		e := failure(http.StatusTooManyRequests, "RATE_LIMITS", "You have reached your "+strings.ToLower(policy)+" limit.")
-		e.body["errorType"], e.body["policyName"] = "RATE_LIMIT", policy
+		e.Body["errorType"], e.Body["policyName"] = "RATE_LIMIT", policy
 		return 0, e
 	}
 	return left, nil
 }
 
-func (a *Account) limitApp(c *call, header http.Header) error {
+func (a *Account) limitApp(c *call) error {
 	if a.server.Quota < 0 {
 		return nil
 	}
@@ -182,7 +172,7 @@ func (a *Account) limitApp(c *call, header http.Header) error {
 		maps.Copy(limits, map[string]int{"Max": burst, "Remaining": left, "Interval-Milliseconds": 10_000})
 	}
 	for name, n := range limits {
-		header.Set("X-HubSpot-RateLimit-"+name, strconv.Itoa(n))
+		c.SetHeader("X-HubSpot-RateLimit-"+name, n)
 	}
 	return err
 }

@@ -80,7 +80,7 @@ func checkSubscriber(address, channel string) error {
 
 func (a *Account) readStatuses(c *call) (any, error) {
 	address := c.PathValue("address")
-	if err := checkSubscriber(address, c.URL.Query().Get("channel")); err != nil {
+	if err := checkSubscriber(address, c.Param("channel")); err != nil {
 		return nil, err
 	}
 	return a.batchResult(http.StatusOK, a.renderStatuses(address, Marketing, oneToOne), nil)
@@ -96,7 +96,7 @@ func (a *Account) batchReadStatuses(c *call) (any, error) {
 	}
 	var results []object
 	for _, address := range in.Inputs {
-		if err := checkSubscriber(address, c.URL.Query().Get("channel")); err != nil {
+		if err := checkSubscriber(address, c.Param("channel")); err != nil {
 			return nil, err
 		}
 		results = append(results, object{"subscriberIdString": address, "statuses": a.renderStatuses(address, Marketing, oneToOne)})

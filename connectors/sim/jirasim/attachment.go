@@ -53,8 +53,9 @@ func (s *session) detach(a *attachment) {
 }
 
 func addAttachments(c *call, is *issue) (any, error) {
-	if c.r.Header.Get("X-Atlassian-Token") != "no-check" {
-		return reply{403, "XSRF check failed"}, nil
+	if c.Header.Get("X-Atlassian-Token") != "no-check" {
+		c.SetHeader("Content-Type", "text/html;charset=UTF-8")
+		return simkit.Status(403, []byte("XSRF check failed")), nil
 	}
 	files, err := c.readFiles()
 	if err != nil {
@@ -68,7 +69,7 @@ func addAttachments(c *call, is *issue) (any, error) {
 
 // readFiles returns the files of a multipart request.
 func (c *call) readFiles() ([]*attachment, error) {
-	parts, err := c.r.MultipartReader()
+	parts, err := c.MultipartReader()
 	if err != nil {
 		return nil, fail(415, "Unsupported Media Type")
 	}
@@ -100,9 +101,9 @@ func (c *call) readFiles() ([]*attachment, error) {
 // onAttachment adapts a handler for the attachment that the path names.
 func onAttachment(h func(*call, *attachment) (any, error)) handler {
 	return func(c *call) (any, error) {
-		a := c.attachments[c.r.PathValue("id")]
+		a := c.attachments[c.PathValue("id")]
 		if a == nil || c.visibleIssue(a.issue.key) == nil {
-			return nil, fail(404, "The attachment with id '%s' does not exist", c.r.PathValue("id"))
+			return nil, fail(404, "The attachment with id '%s' does not exist", c.PathValue("id"))
 		}
 		return h(c, a)
 	}
@@ -114,7 +115,7 @@ func deleteAttachment(c *call, a *attachment) (any, error) {
 }
 
 func downloadAttachment(c *call, a *attachment) (any, error) {
-	if c.cloud && c.query.Get("redirect") != "false" {
+	if c.cloud && c.Param("redirect") != "false" {
 		return nil, fail(400, "The redirect to the media service is not simulated.")
 	}
 	return a, nil

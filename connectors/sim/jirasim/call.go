@@ -4,12 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"mime"
-	"net/http"
-	"net/url"
-	"strconv"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors/sim/simkit"
@@ -18,22 +14,11 @@ import (
 // call is one API request. Handlers parse it, act through its session, and render the response.
 type call struct {
 	*session
-	r      *http.Request
-	query  url.Values
-	header http.Header // of the response
+	*simkit.Call
 }
 
-// A handler returns a JSON body for status 200, nil for status 204, a reply, or
-// an http.Handler that writes the response.
+// handler returns what a simkit.Endpoint does.
 type handler func(*call) (any, error)
-
-// reply is a response with its status. A string body is sent as HTML.
-type reply struct {
-	status int
-	body   any
-}
-
-func created(body any) reply { return reply{http.StatusCreated, body} }
 
 // apiError is an error response in the form of Jira's ErrorCollection.
 type apiError struct {
@@ -73,36 +58,15 @@ func asAPIError(err error) *apiError {
 	return &apiError{status: 500, messages: []string{err.Error()}}
 }
 
-func (s *Site) serve(h handler) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		c := &call{session: s.newSession(nil, simkit.BaseURL(r)), r: r, query: r.URL.Query(), header: w.Header()}
-		result, err := h(c)
+func (s *Site) serve(h handler) simkit.Endpoint {
+	return func(r *simkit.Call) (any, error) {
+		r.SetHeader("Content-Type", "application/json;charset=UTF-8")
+		result, err := h(&call{s.newSession(nil, r.Base), r})
 		if err != nil {
 			e := asAPIError(err)
-			result = reply{e.status, e.body()}
+			result = simkit.Status(e.status, e.body())
 		}
-		switch result := result.(type) {
-		case nil:
-			w.WriteHeader(http.StatusNoContent)
-		case http.Handler:
-			result.ServeHTTP(w, r)
-		default:
-			reply{http.StatusOK, result}.ServeHTTP(w, r)
-		}
-	}
-}
-
-func (p reply) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
-	switch body := p.body.(type) {
-	case nil:
-		w.WriteHeader(p.status)
-	case string:
-		w.Header().Set("Content-Type", "text/html;charset=UTF-8")
-		w.WriteHeader(p.status)
-		_, _ = io.WriteString(w, body) // the response is buffered
-	default:
-		w.Header().Set("Content-Type", "application/json;charset=UTF-8")
-		simkit.WriteJSON(w, p.status, body)
+		return result, nil
 	}
 }
 
@@ -111,19 +75,19 @@ func (p reply) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 // access token, or a user name and a password.
 func authenticated(h handler) handler {
 	return func(c *call) (any, error) {
-		login, secret, basic := c.r.BasicAuth()
+		login, secret, basic := c.BasicAuth()
 		c.user = find(c.users, func(u *user) bool {
 			if c.cloud {
 				return basic && login == u.email && secret == u.token()
 			}
-			return basic && login == u.name && secret == u.token() || c.r.Header.Get("Authorization") == "Bearer "+u.token()
+			return basic && login == u.name && secret == u.token() || c.Header.Get("Authorization") == "Bearer "+u.token()
 		})
 		if own := c.server.Definition.UserAuth; basic && login == own.Username && secret == own.Secret.Reveal() ||
-			!c.cloud && c.r.Header.Get("Authorization") == "Bearer "+own.Secret.Reveal() {
+			!c.cloud && c.Header.Get("Authorization") == "Bearer "+own.Secret.Reveal() {
 			c.user = c.person
 		}
 		if c.user == nil || c.user.inactive || c.user == c.customer {
-			c.header.Set("X-Seraph-LoginReason", "AUTHENTICATED_FAILED")
+			c.SetHeader("X-Seraph-LoginReason", "AUTHENTICATED_FAILED")
 			return nil, fail(401, "Client must be authenticated to access this resource.")
 		}
 		if err := c.chargeRateLimits(); err != nil {
@@ -137,7 +101,7 @@ func authenticated(h handler) handler {
 func browsable(h handler) handler {
 	return func(c *call) (any, error) {
 		switch {
-		case c.r.Header.Get("Authorization") != "":
+		case c.Header.Get("Authorization") != "":
 			return authenticated(h)(c)
 		case !c.Public:
 			return nil, c.projectNotFound()
@@ -147,7 +111,7 @@ func browsable(h handler) handler {
 }
 
 func (c *call) projectNotFound() error {
-	return fail(404, "No project could be found with key '%s'.", c.r.PathValue("project"))
+	return fail(404, "No project could be found with key '%s'.", c.PathValue("project"))
 }
 
 func (s *session) isAdmin() bool { return s.user == s.person || s.user == syncUser && s.server.Admin }
@@ -171,7 +135,7 @@ func (s *session) issueNotFound() error {
 // onIssue adapts a handler for the issue that the path names.
 func onIssue(h func(*call, *issue) (any, error)) handler {
 	return func(c *call) (any, error) {
-		is := c.visibleIssue(c.r.PathValue("issue"))
+		is := c.visibleIssue(c.PathValue("issue"))
 		if is == nil {
 			return nil, c.issueNotFound()
 		}
@@ -182,7 +146,7 @@ func onIssue(h func(*call, *issue) (any, error)) handler {
 // onProject adapts a handler for the project that the path names.
 func onProject(h func(*call, *project) (any, error)) handler {
 	return func(c *call) (any, error) {
-		p := c.project(c.r.PathValue("project"))
+		p := c.project(c.PathValue("project"))
 		if p == nil {
 			return nil, c.projectNotFound()
 		}
@@ -191,17 +155,17 @@ func onProject(h func(*call, *project) (any, error)) handler {
 }
 
 // decode reads the request's JSON body.
-func (c *call) decode(v any) error { return c.decodeWith(json.NewDecoder(c.r.Body), v) }
+func (c *call) decode(v any) error { return c.decodeWith(json.NewDecoder(c.Body), v) }
 
 // decodeStrict is decode for the resources that reject unknown members.
 func (c *call) decodeStrict(v any) error {
-	decoder := json.NewDecoder(c.r.Body)
+	decoder := json.NewDecoder(c.Body)
 	decoder.DisallowUnknownFields()
 	return c.decodeWith(decoder, v)
 }
 
 func (c *call) decodeWith(decoder *json.Decoder, v any) error {
-	if media, _, _ := mime.ParseMediaType(c.r.Header.Get("Content-Type")); media != "application/json" {
+	if media, _, _ := mime.ParseMediaType(c.Header.Get("Content-Type")); media != "application/json" {
 		return fail(415, "Unsupported Media Type")
 	}
 	if decoder.Decode(v) != nil {
@@ -220,17 +184,9 @@ func convert(from, to any) error {
 }
 
 // list returns a query parameter that may be repeated or separated by commas.
-func (c *call) list(name string) []string { return splitList(c.query[name]) }
+func (c *call) list(name string) []string { return splitList(c.Params[name]) }
 
 func splitList(values []string) []string {
 	parts := each(strings.Split(strings.Join(values, ","), ","), strings.TrimSpace)
 	return simkit.Except(parts, "")
-}
-
-// number returns a query parameter, or fallback if it is not a number of at least 0.
-func (c *call) number(name string, fallback int) int {
-	if n, err := strconv.Atoi(c.query.Get(name)); err == nil && n >= 0 {
-		return n
-	}
-	return fallback
 }

@@ -145,8 +145,8 @@ func (s *session) cascadeOptionsJSON(f *field) []object {
 
 // suggestValues completes a value in JQL, only for teams. It highlights the text that was typed.
 func suggestValues(c *call) (any, error) {
-	typed, results := c.query.Get("fieldValue"), []object{}
-	if f := c.fieldByID(TeamField); f != nil && slices.Contains(f.clauseNames(), c.query.Get("fieldName")) {
+	typed, results := c.Param("fieldValue"), []object{}
+	if f := c.fieldByID(TeamField); f != nil && slices.Contains(f.clauseNames(), c.Param("fieldName")) {
 		for _, team := range teams {
 			if rest, ok := strings.CutPrefix(team.name, typed); ok {
 				results = append(results, object{"value": team.id, "displayName": "<b>" + html.EscapeString(typed) + "</b>" + html.EscapeString(rest)})

@@ -200,7 +200,7 @@ func createIssue(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return created(c.issueRef(is)), nil
+	return simkit.Created(c.issueRef(is)), nil
 }
 
 func getIssue(c *call, is *issue) (any, error) {
@@ -213,20 +213,20 @@ func editIssue(c *call, is *issue) (any, error) {
 	if err := c.decode(&req); err != nil {
 		return nil, err
 	}
-	if c.query.Get("notifyUsers") == "false" && !c.isAdmin() {
+	if c.Param("notifyUsers") == "false" && !c.isAdmin() {
 		return nil, fail(403, "To discard the user notification either admin or project admin permissions are required.")
 	}
 	if err := c.update(is, req); err != nil {
 		return nil, err
 	}
-	if c.cloud && c.query.Get("returnIssue") == "true" {
+	if c.cloud && c.Param("returnIssue") == "true" {
 		return c.issueJSON(is, c.newView(nil, c.list("expand"), nil)), nil
 	}
 	return nil, nil
 }
 
 func deleteIssue(c *call, is *issue) (any, error) {
-	if len(is.subtasks()) > 0 && c.query.Get("deleteSubtasks") != "true" {
+	if len(is.subtasks()) > 0 && c.Param("deleteSubtasks") != "true" {
 		return nil, fail(400, "The issue '%s' has subtasks. You must specify the 'deleteSubtasks' parameter to delete this issue and all its subtasks.", is.key)
 	}
 	c.remove(is)

@@ -82,14 +82,14 @@ func createLink(c *call) (any, error) {
 	case source == destination:
 		return nil, fail(400, "You cannot link an issue to itself.")
 	}
-	c.header.Set("Location", c.self("issueLink", strconv.Itoa(c.link(kind, source, destination).id)))
-	return created(nil), nil
+	c.SetHeader("Location", c.self("issueLink", strconv.Itoa(c.link(kind, source, destination).id)))
+	return simkit.Created(nil), nil
 }
 
 func deleteLink(c *call) (any, error) {
-	l := c.links[c.r.PathValue("id")]
+	l := c.links[c.PathValue("id")]
 	if l == nil || !c.canSee(l.source) || !c.canSee(l.destination) {
-		return nil, fail(404, "No issue link with id '%s' exists.", c.r.PathValue("id"))
+		return nil, fail(404, "No issue link with id '%s' exists.", c.PathValue("id"))
 	}
 	c.unlink(l)
 	return nil, nil

@@ -28,7 +28,7 @@ func forAdministrators(key string) bool {
 }
 
 func myPermissions(c *call) (any, error) {
-	for _, ref := range slices.Concat(c.query["projectKey"], c.query["projectId"]) {
+	for _, ref := range slices.Concat(c.Params["projectKey"], c.Params["projectId"]) {
 		if c.project(ref) == nil {
 			return nil, fail(404, "Could not find project with key %s", ref)
 		}
@@ -107,9 +107,9 @@ func listStatuses(c *call, p *project) (any, error) {
 func getEditMeta(c *call, is *issue) (any, error) { return c.editMeta(is), nil }
 
 func createMetaFields(c *call, p *project) (any, error) {
-	issueType := findItem(issueTypes, object{"id": c.r.PathValue("id")}, "")
+	issueType := findItem(issueTypes, object{"id": c.PathValue("id")}, "")
 	if issueType == nil {
-		return nil, fail(400, "Issue type with id '%s' does not exist.", c.r.PathValue("id"))
+		return nil, fail(400, "Issue type with id '%s' does not exist.", c.PathValue("id"))
 	}
 	screen := filter(c.fields, func(f *field) bool { return c.onCreateScreen(f, p, issueType) })
 	render := func(f *field) object {
@@ -128,9 +128,9 @@ func createMetaFields(c *call, p *project) (any, error) {
 func getUser(c *call) (any, error) {
 	u := find(c.users, func(u *user) bool {
 		if c.cloud {
-			return u.accountID == c.query.Get("accountId")
+			return u.accountID == c.Param("accountId")
 		}
-		return u.name == c.query.Get("username") || u.key == c.query.Get("key")
+		return u.name == c.Param("username") || u.key == c.Param("key")
 	})
 	if u == nil {
 		return nil, fail(404, "Specified user does not exist or you do not have required permissions")
@@ -144,10 +144,10 @@ func getUser(c *call) (any, error) {
 }
 
 func searchUsers(c *call) (any, error) {
-	if c.cloud && !c.query.Has("query") {
+	if c.cloud && !c.Params.Has("query") {
 		return nil, fail(400, "Only a search with the parameter 'query' is simulated.")
 	}
-	if !c.cloud && c.query.Get("username") == "" {
+	if !c.cloud && c.Param("username") == "" {
 		return nil, fail(400, "The username query parameter was not provided")
 	}
 	return c.matchingUsers(), nil
@@ -156,16 +156,16 @@ func searchUsers(c *call) (any, error) {
 // matchingUsers finds active users by a prefix of a name or an e-mail address. A
 // hidden address matches only in full, and stays hidden in the result.
 func (c *call) matchingUsers() []object {
-	text := strings.ToLower(c.query.Get("username"))
+	text := strings.ToLower(c.Param("username"))
 	if c.cloud {
-		text = strings.ToLower(c.query.Get("query"))
+		text = strings.ToLower(c.Param("query"))
 	}
 	found := filter(c.users, func(u *user) bool {
-		if u.inactive && (c.cloud || c.query.Get("includeInactive") != "true") {
+		if u.inactive && (c.cloud || c.Param("includeInactive") != "true") {
 			return false
 		}
 		byEmail := u.email == text || strings.HasPrefix(u.email, text) && (!c.cloud || !u.hideEmail)
 		return byEmail || strings.Contains(" "+strings.ToLower(u.displayName), " "+text)
 	})
-	return each(simkit.Window(found, c.number("startAt", 0), c.number("maxResults", 50)), c.userJSON)
+	return each(simkit.Window(found, c.Number("startAt", 0), c.Number("maxResults", 50)), c.userJSON)
 }

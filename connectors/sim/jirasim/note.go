@@ -232,7 +232,7 @@ func (c *call) expandsProperties() bool { return slices.Contains(c.list("expand"
 
 // note returns the note that the request's path names.
 func (k noteKind) note(c *call, is *issue) (*note, error) {
-	id := c.r.PathValue("id")
+	id := c.PathValue("id")
 	if n := find(c.visibleNotes(*k.of(is)), func(n *note) bool { return strconv.Itoa(n.id) == id }); n != nil {
 		return n, nil
 	}
@@ -273,7 +273,7 @@ func (k noteKind) add(c *call, is *issue) (any, error) {
 		return nil, fail(413, "The issue has reached its limit of %ss.", k)
 	}
 	o, err := k.write(c, is, &note{})
-	return created(o), err
+	return simkit.Created(o), err
 }
 
 func (k noteKind) edit(c *call, is *issue) (any, error) {
@@ -298,7 +298,7 @@ func (k noteKind) write(c *call, is *issue, old *note) (object, error) {
 	}
 	c.saveNote(k, is, n)
 	o := c.noteJSON(k, n, c.expandsProperties())
-	c.header.Set("Location", identifier(o, "self"))
+	c.SetHeader("Location", identifier(o, "self"))
 	return o, nil
 }
 

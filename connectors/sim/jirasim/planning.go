@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // This file has the calls that create components, versions and organizations, and the Agile API:
@@ -22,17 +23,6 @@ const (
 
 // sprintField holds all sprints that an issue has been in. It is on no screen; see [Site.RequireSprint].
 var sprintField = &field{id: "customfield_10020", name: "Sprint", kind: "json", array: true, custom: "com.pyxis.greenhopper.jira:gh-sprint"}
-
-func (s *Site) routePlanning() {
-	const agile = "/rest/agile/1.0/"
-	s.route("POST component", write, asAdmin(createProjectItem("component", func(p *project) *[]*item { return &p.components })))
-	s.route("POST version", write, asAdmin(createProjectItem("version", func(p *project) *[]*item { return &p.versions })))
-	s.route("GET "+agile+"board", read, listBoards)
-	s.route("GET "+agile+"board/{id}/sprint", read, listSprints)
-	s.route("POST "+agile+"sprint", write, createSprint)
-	s.route("POST "+agile+"sprint/{id}/issue", write, moveToSprint)
-	s.route("POST "+agile+"backlog/issue", write, func(c *call) (any, error) { return nil, moveIssues(c, nil) })
-}
 
 func (s *Site) newItem(resource, name string, extra object) *item {
 	s.lastItem++
@@ -59,13 +49,13 @@ func createProjectItem(resource string, listOf func(*project) *[]*item) handler 
 			it.extra = object{"archived": false, "released": false}
 		}
 		*listOf(p) = append(slices.Clip(*listOf(p)), it)
-		return created(c.itemJSON(it)), nil
+		return simkit.Created(c.itemJSON(it)), nil
 	}
 }
 
 func agilePage[T any](c *call, all []T) object {
-	size := c.pageSize(c.number("maxResults", 50), 50)
-	start := min(c.number("startAt", 0), len(all))
+	size := c.pageSize(c.Number("maxResults", 50), 50)
+	start := min(c.Number("startAt", 0), len(all))
 	end := min(start+size, len(all))
 	return object{"startAt": start, "maxResults": size, "isLast": end == len(all), "values": append([]T{}, all[start:end]...)}
 }
@@ -76,10 +66,10 @@ func (p *project) boardID() int {
 }
 
 func listBoards(c *call) (any, error) {
-	p := c.project(c.query.Get("projectKeyOrId"))
+	p := c.project(c.Param("projectKeyOrId"))
 	switch {
 	case p == nil:
-		return nil, fail(400, "No project could be found with key or id '%s'.", c.query.Get("projectKeyOrId"))
+		return nil, fail(400, "No project could be found with key or id '%s'.", c.Param("projectKeyOrId"))
 	case p.typeKey != "software":
 		return agilePage[object](c, nil), nil
 	}
@@ -89,7 +79,7 @@ func listBoards(c *call) (any, error) {
 }
 
 func listSprints(c *call) (any, error) {
-	p := c.project(c.r.PathValue("id"))
+	p := c.project(c.PathValue("id"))
 	if p == nil {
 		return nil, fail(400, "The board does not support sprints")
 	}
@@ -123,7 +113,7 @@ func createSprint(c *call) (any, error) {
 	case name == "" || length(name) > maxSprintName:
 		return nil, failField("name", "Sprint name must be shorter than 30 characters.")
 	}
-	return created(sprintJSON(c.addSprint(p, name), "originBoardId")), nil
+	return simkit.Created(sprintJSON(c.addSprint(p, name), "originBoardId")), nil
 }
 
 func (s *Site) addSprint(p *project, name string) *item {
@@ -136,7 +126,7 @@ func isClosedSprint(v any) bool { return v.(*item).extra["state"] == "closed" }
 
 func moveToSprint(c *call) (any, error) {
 	for _, p := range c.projects {
-		switch it := find(p.sprints, func(it *item) bool { return it.id == c.r.PathValue("id") }); {
+		switch it := find(p.sprints, func(it *item) bool { return it.id == c.PathValue("id") }); {
 		case it == nil:
 		case isClosedSprint(it):
 			return nil, fail(400, "You must specify a sprint which has not been completed.")
@@ -252,7 +242,7 @@ func createOrganization(c *call) (any, error) {
 	}
 	it := c.newItem(organizationResource, body.Name, nil)
 	c.organizations = append(slices.Clip(c.organizations), it)
-	return created(c.deskItemJSON(it)), nil
+	return simkit.Created(c.deskItemJSON(it)), nil
 }
 
 func addOrganization(c *call, p *project) (any, error) {

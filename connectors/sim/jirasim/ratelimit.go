@@ -3,7 +3,6 @@ package jirasim
 import (
 	"math"
 	"net/http"
-	"strconv"
 	"time"
 )
 
@@ -34,11 +33,11 @@ func (c *call) limits() []limit {
 		return limits
 	}
 	burst := 100
-	if c.r.Method == http.MethodPut || c.r.Method == http.MethodDelete {
+	if c.Method == http.MethodPut || c.Method == http.MethodDelete {
 		burst = 50
 	}
-	limits = append(limits, limit{c.r.Pattern, burst, time.Second, "jira-burst-based"})
-	if is := c.visibleIssue(c.r.PathValue("issue")); is != nil && c.r.Method != http.MethodGet {
+	limits = append(limits, limit{c.Pattern, burst, time.Second, "jira-burst-based"})
+	if is := c.visibleIssue(c.PathValue("issue")); is != nil && c.Method != http.MethodGet {
 		limits = append(limits,
 			limit{is.key + " short", 20, 2 * time.Second, "jira-per-issue-on-write"},
 			limit{is.key + " long", 100, 30 * time.Second, "jira-per-issue-on-write"})
@@ -59,10 +58,10 @@ func (c *call) chargeRateLimits() error {
 			continue
 		}
 		c.reportLimit(l)
-		c.header.Set("Retry-After", strconv.Itoa(int(math.Ceil(u.end.Sub(c.now).Seconds()))))
+		c.SetHeader("Retry-After", int(math.Ceil(u.end.Sub(c.now).Seconds())))
 		if c.cloud {
-			c.header.Set("RateLimit-Reason", l.reason)
-			c.header.Set("X-RateLimit-Reset", u.end.Format(time.RFC3339))
+			c.SetHeader("RateLimit-Reason", l.reason)
+			c.SetHeader("X-RateLimit-Reset", u.end.Format(time.RFC3339))
 		}
 		return fail(429, "Rate limit exceeded.")
 	}
@@ -77,12 +76,12 @@ func (c *call) chargeRateLimits() error {
 
 func (c *call) reportLimit(l limit) {
 	remaining := l.requests - c.usage[l.scope].requests
-	c.header.Set("X-RateLimit-Limit", strconv.Itoa(l.requests))
-	c.header.Set("X-RateLimit-Remaining", strconv.Itoa(remaining))
+	c.SetHeader("X-RateLimit-Limit", l.requests)
+	c.SetHeader("X-RateLimit-Remaining", remaining)
 	if !c.cloud {
-		c.header.Set("X-RateLimit-Interval-Seconds", strconv.Itoa(int(l.window.Seconds())))
-		c.header.Set("X-RateLimit-FillRate", strconv.Itoa(l.requests))
+		c.SetHeader("X-RateLimit-Interval-Seconds", int(l.window.Seconds()))
+		c.SetHeader("X-RateLimit-FillRate", l.requests)
 	} else if l.window == time.Hour && remaining*5 < l.requests {
-		c.header.Set("X-RateLimit-NearLimit", "true")
+		c.SetHeader("X-RateLimit-NearLimit", "true")
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // remoteLink is a link from an issue to a web page.
@@ -45,7 +47,7 @@ func saveRemoteLink(c *call, is *issue) (any, error) {
 		l.id = c.nextID("remotelink")
 		is.remoteLinks = append(is.remoteLinks, l)
 		c.commit(is, c.changeItem(logged, nil, entry(l)))
-		return created(c.remoteLinkRef(is, l)), nil
+		return simkit.Created(c.remoteLinkRef(is, l)), nil
 	}
 	old := is.remoteLinks[i]
 	l.id, is.remoteLinks = old.id, slices.Clone(is.remoteLinks)

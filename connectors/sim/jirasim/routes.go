@@ -21,51 +21,12 @@ func (s *Site) route(pattern string, kind simkit.Kind, h handler) {
 		path = s.apiPath + "/" + path
 	}
 	for method := range strings.SplitSeq(methods, ",") {
-		s.server.Handle(method+" "+path, kind, s.serve(authenticated(h)))
+		s.server.Route(method+" "+path, kind, s.serve(authenticated(h)))
 	}
 }
 
 func (s *Site) registerRoutes() {
-	s.routeMetadata()
-	s.routeIssues()
-	s.routeWebhooks()
-	s.routePlanning()
-	if s.cloud {
-		s.routeCloud()
-	} else {
-		s.route("GET,POST search", listing, searchDataCenter)
-		s.route("GET project", read, func(c *call) (any, error) { return each(c.projects, c.projectJSON), nil })
-		s.route("GET /secure/attachment/{id}/{name}", read, onAttachment(downloadAttachment))
-	}
-	s.server.Handle("/rest/", read, s.serve(noSuchResource))
-}
-
-func (s *Site) routeMetadata() {
-	s.route("GET myself", read, myself)
-	s.route("GET mypermissions", read, myPermissions)
-	s.route("GET field", read, listFields)
-	s.route("GET priority", read, listItems(priorities))
-	s.route("GET resolution", read, listItems(resolutions))
-	s.route("GET issueLinkType", read, listLinkTypes)
-	s.route("GET user", read, getUser)
-	s.route("GET user/search", read, searchUsers)
-	s.route("GET jql/autocompletedata/suggestions", read, suggestValues)
-
-	s.server.Handle("GET "+s.apiPath+"/project/{project}", read, s.serve(browsable(onProject(getProject))))
-	s.route("GET project/{project}/components", read, onProject(listComponents))
-	s.route("GET project/{project}/versions", read, onProject(listVersions))
-	s.route("GET project/{project}/statuses", read, onProject(listStatuses))
-	s.route("GET issue/createmeta/{project}/issuetypes/{id}", read, onProject(createMetaFields))
-}
-
-func (s *Site) routeIssues() {
-	s.route("POST issue", write, createIssue)
-	s.route("GET issue/{issue}", read, onIssue(getIssue))
-	s.route("PUT issue/{issue}", write, onIssue(editIssue))
-	s.route("DELETE issue/{issue}", write, onIssue(deleteIssue))
-	s.route("GET issue/{issue}/editmeta", read, onIssue(getEditMeta))
-	s.route("POST issue/{issue}/transitions", write, onIssue(transitionIssue))
-
+	s.routeCommon()
 	for _, kind := range []noteKind{comments, worklogs} {
 		path := "issue/{issue}/" + string(kind)
 		s.route("GET "+path, read, onIssue(kind.list))
@@ -74,31 +35,73 @@ func (s *Site) routeIssues() {
 		s.route("PUT "+path+"/{id}", write, onIssue(kind.edit))
 		s.route("DELETE "+path+"/{id}", write, onIssue(kind.delete))
 	}
-
-	s.route("POST issue/{issue}/attachments", write, onIssue(addAttachments))
-	s.route("DELETE attachment/{id}", write, onAttachment(deleteAttachment))
-
-	s.route("POST issue/{issue}/remotelink", write, onIssue(saveRemoteLink))
-	s.route("POST issueLink", write, createLink)
-	s.route("DELETE issueLink/{id}", write, deleteLink)
-}
-
-func (s *Site) routeWebhooks() {
-	s.route("GET "+s.webhookPath(), read, asAdmin(listWebhooks))
-	s.route("POST "+s.webhookPath(), write, asAdmin(createWebhook))
-	s.route("PUT "+s.webhookPath()+"/{id}", write, onWebhook(updateWebhook))
-	s.route("DELETE "+s.webhookPath()+"/{id}", write, onWebhook(deleteWebhook))
-}
-
-func (s *Site) routeCloud() {
-	s.route("GET project/search", read, searchProjects)
-	s.route("GET,POST search/jql", listing, searchCloud)
-	s.route("POST issue/bulkfetch", read, bulkFetchIssues)
-	s.route("GET issue/{issue}/changelog", read, onIssue(listChangelog))
-	s.route("POST comment/list", read, listCommentsByID)
-	s.route("GET attachment/content/{id}", read, onAttachment(downloadAttachment))
+	s.server.Route("GET "+s.apiPath+"/project/{project}", read, s.serve(browsable(onProject(getProject))))
+	if s.cloud {
+		simkit.Routes[handler]{
+			listing: {
+				"GET,POST search/jql": searchCloud,
+			},
+			read: {
+				"GET project/search":          searchProjects,
+				"POST issue/bulkfetch":        bulkFetchIssues,
+				"GET issue/{issue}/changelog": onIssue(listChangelog),
+				"POST comment/list":           listCommentsByID,
+				"GET attachment/content/{id}": onAttachment(downloadAttachment),
+			},
+		}.Register(s.route)
+	} else {
+		s.route("GET,POST search", listing, searchDataCenter)
+		s.route("GET project", read, func(c *call) (any, error) { return each(c.projects, c.projectJSON), nil })
+		s.route("GET /secure/attachment/{id}/{name}", read, onAttachment(downloadAttachment))
+	}
+	s.server.Route("/rest/", read, s.serve(noSuchResource))
 }
 
 func noSuchResource(c *call) (any, error) {
-	return reply{http.StatusNotFound, object{"status": 404, "error": "Not Found", "message": "No message available", "path": c.r.URL.Path}}, nil
+	return simkit.Status(http.StatusNotFound, object{"status": 404, "error": "Not Found", "message": "No message available", "path": c.URL.Path}), nil
+}
+
+// routeCommon registers the resources that Cloud and Data Center share.
+func (s *Site) routeCommon() {
+	simkit.Routes[handler]{
+		read: {
+			"GET myself":                           myself,
+			"GET mypermissions":                    myPermissions,
+			"GET field":                            listFields,
+			"GET priority":                         listItems(priorities),
+			"GET resolution":                       listItems(resolutions),
+			"GET issueLinkType":                    listLinkTypes,
+			"GET user":                             getUser,
+			"GET user/search":                      searchUsers,
+			"GET jql/autocompletedata/suggestions": suggestValues,
+			"GET project/{project}/components":     onProject(listComponents),
+			"GET project/{project}/versions":       onProject(listVersions),
+			"GET project/{project}/statuses":       onProject(listStatuses),
+			"GET issue/createmeta/{project}/issuetypes/{id}": onProject(createMetaFields),
+			"GET issue/{issue}":                     onIssue(getIssue),
+			"GET issue/{issue}/editmeta":            onIssue(getEditMeta),
+			"GET " + s.webhookPath():                asAdmin(listWebhooks),
+			"GET /rest/agile/1.0/board":             listBoards,
+			"GET /rest/agile/1.0/board/{id}/sprint": listSprints,
+		},
+		write: {
+			"POST issue":                             createIssue,
+			"PUT issue/{issue}":                      onIssue(editIssue),
+			"DELETE issue/{issue}":                   onIssue(deleteIssue),
+			"POST issue/{issue}/transitions":         onIssue(transitionIssue),
+			"POST issue/{issue}/attachments":         onIssue(addAttachments),
+			"DELETE attachment/{id}":                 onAttachment(deleteAttachment),
+			"POST issue/{issue}/remotelink":          onIssue(saveRemoteLink),
+			"POST issueLink":                         createLink,
+			"DELETE issueLink/{id}":                  deleteLink,
+			"POST " + s.webhookPath():                asAdmin(createWebhook),
+			"PUT " + s.webhookPath() + "/{id}":       onWebhook(updateWebhook),
+			"DELETE " + s.webhookPath() + "/{id}":    onWebhook(deleteWebhook),
+			"POST component":                         asAdmin(createProjectItem("component", func(p *project) *[]*item { return &p.components })),
+			"POST version":                           asAdmin(createProjectItem("version", func(p *project) *[]*item { return &p.versions })),
+			"POST /rest/agile/1.0/sprint":            createSprint,
+			"POST /rest/agile/1.0/sprint/{id}/issue": moveToSprint,
+			"POST /rest/agile/1.0/backlog/issue":     func(c *call) (any, error) { return nil, moveIssues(c, nil) },
+		},
+	}.Register(s.route)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
-	"strconv"
 
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
@@ -54,19 +53,17 @@ func (s *Site) pageSize(requested, limit int) int {
 // paginate applies the startAt and maxResults parameters. It returns the page and
 // the members that describe it.
 func paginate[T any](c *call, list []T, fallback, limit int) ([]T, object) {
-	start, size := c.number("startAt", 0), c.pageSize(c.number("maxResults", fallback), limit)
+	start, size := c.Number("startAt", 0), c.pageSize(c.Number("maxResults", fallback), limit)
 	return simkit.Window(list, start, size), object{"startAt": start, "maxResults": size, "total": len(list)}
 }
 
 // pageBean is paginate for the resources that respond with "values" and "isLast".
 func pageBean[T any](c *call, list []T, limit int, render func(T) object) object {
 	page, o := paginate(c, list, limit, limit)
-	next := c.number("startAt", 0) + len(page)
-	o["self"], o["values"], o["isLast"] = c.base+c.r.URL.RequestURI(), each(page, render), next >= len(list)
+	next := c.Number("startAt", 0) + len(page)
+	o["self"], o["values"], o["isLast"] = c.base+c.URL.RequestURI(), each(page, render), next >= len(list)
 	if next < len(list) {
-		query := c.r.URL.Query()
-		query.Set("startAt", strconv.Itoa(next))
-		o["nextPage"] = c.base + c.r.URL.Path + "?" + query.Encode()
+		o["nextPage"] = c.URLWith("startAt", next)
 	}
 	return o
 }
@@ -94,13 +91,13 @@ type searchRequest struct {
 // decode reads a GET into req, or a POST into whole, which embeds req.
 func (req *searchRequest) decode(c *call, whole any) error {
 	req.MaxResults = 50
-	if c.r.Method == http.MethodPost {
+	if c.Method == http.MethodPost {
 		return c.decodeStrict(whole)
 	}
-	if len(c.query) != 2 || !c.query.Has("jql") {
+	if len(c.Params) != 2 || !c.Params.Has("jql") {
 		return fail(400, "A GET is simulated only with the parameters jql and fields.")
 	}
-	req.JQL, req.Fields = c.query.Get("jql"), c.query["fields"]
+	req.JQL, req.Fields = c.Param("jql"), c.Params["fields"]
 	return nil
 }
 

@@ -15,22 +15,28 @@ import (
 const deskPath = "/rest/servicedeskapi/"
 
 func (s *Site) routeServiceDesk() {
-	route := func(method, path string, kind simkit.Kind, h handler) {
-		s.server.Handle(method+" "+deskPath+path, kind, s.serve(withDeskErrors(authenticated(h))))
+	route := func(pattern string, kind simkit.Kind, h handler) {
+		s.server.Route(strings.Replace(pattern, " ", " "+deskPath, 1), kind, s.serve(withDeskErrors(authenticated(h))))
 	}
-	route("GET", "servicedesk", read, listDesks)
-	route("GET", "servicedesk/{desk}/requesttype", read, onDesk(listRequestTypes))
-	route("GET", "servicedesk/{desk}/organization", read, onDesk(listOrganizations))
-	route("POST", "servicedesk/{desk}/organization", write, onDesk(addOrganization))
-	route("GET", "organization", read, listSiteOrganizations)
-	route("POST", "organization", write, createOrganization)
-	route("POST", "servicedesk/{desk}/attachTemporaryFile", write, onDesk(attachTemporaryFiles))
-	route("POST", "request/{issue}/attachment", write, onRequest(attachToRequest))
-	route("GET", "request/{issue}/comment", read, onRequest(listRequestComments))
-	route("GET", "request/{issue}/sla", read, onRequest(listSLAs))
-	route("GET", "request/{issue}/approval", read, onRequest(listApprovals))
+	simkit.Routes[handler]{
+		read: {
+			"GET servicedesk":                     listDesks,
+			"GET servicedesk/{desk}/requesttype":  onDesk(listRequestTypes),
+			"GET servicedesk/{desk}/organization": onDesk(listOrganizations),
+			"GET organization":                    listSiteOrganizations,
+			"GET request/{issue}/comment":         onRequest(listRequestComments),
+			"GET request/{issue}/sla":             onRequest(listSLAs),
+			"GET request/{issue}/approval":        onRequest(listApprovals),
+		},
+		write: {
+			"POST servicedesk/{desk}/organization":        onDesk(addOrganization),
+			"POST organization":                           createOrganization,
+			"POST servicedesk/{desk}/attachTemporaryFile": onDesk(attachTemporaryFiles),
+			"POST request/{issue}/attachment":             onRequest(attachToRequest),
+		},
+	}.Register(route)
 	if s.cloud {
-		route("GET", "request/{issue}/comment/{id}/attachment", read, onRequest(listCommentFiles))
+		route("GET request/{issue}/comment/{id}/attachment", read, onRequest(listCommentFiles))
 	}
 }
 
@@ -40,7 +46,7 @@ func withDeskErrors(h handler) handler {
 		result, err := h(c)
 		if err != nil {
 			e := asAPIError(err)
-			return reply{e.status, object{"errorMessage": e.Error()}}, nil
+			return simkit.Status(e.status, object{"errorMessage": e.Error()}), nil
 		}
 		return result, nil
 	}
@@ -49,7 +55,7 @@ func withDeskErrors(h handler) handler {
 // onDesk adapts a handler for the service desk that the path names.
 func onDesk(h func(*call, *project) (any, error)) handler {
 	return func(c *call) (any, error) {
-		p := find(c.projects, func(p *project) bool { return p.deskID == c.r.PathValue("desk") })
+		p := find(c.projects, func(p *project) bool { return p.deskID == c.PathValue("desk") })
 		if p == nil {
 			return nil, fail(404, "The service desk does not exist.")
 		}
@@ -69,7 +75,7 @@ func onRequest(h func(*call, *issue) (any, error)) handler {
 
 // deskPage renders the page that the parameters start and limit select.
 func deskPage[T any](c *call, all []T, render func(T) object) object {
-	return deskWindow(c, all, c.number("start", 0), c.number("limit", 50), render)
+	return deskWindow(c, all, c.Number("start", 0), c.Number("limit", 50), render)
 }
 
 func deskWindow[T any](c *call, all []T, start, limit int, render func(T) object) object {
@@ -148,9 +154,9 @@ func (c *call) deskCommentJSON(n *note) object {
 func listRequestComments(c *call, is *issue) (any, error) {
 	list := filter(c.visibleNotes(is.comments), func(n *note) bool {
 		if n.internal() {
-			return c.query.Get("internal") != "false"
+			return c.Param("internal") != "false"
 		}
-		return c.query.Get("public") != "false"
+		return c.Param("public") != "false"
 	})
 	return deskPage(c, list, c.deskCommentJSON), nil
 }
@@ -164,14 +170,14 @@ func listCommentFiles(c *call, is *issue) (any, error) {
 }
 
 func attachTemporaryFiles(c *call, _ *project) (any, error) {
-	if c.r.Header.Get("X-Atlassian-Token") != "no-check" {
+	if c.Header.Get("X-Atlassian-Token") != "no-check" {
 		return nil, fail(403, "XSRF check failed")
 	}
 	files, err := c.readFiles()
 	if err != nil {
 		return nil, err
 	}
-	return created(object{"temporaryAttachments": each(files, func(a *attachment) object {
+	return simkit.Created(object{"temporaryAttachments": each(files, func(a *attachment) object {
 		id := "temp" + strconv.Itoa(c.nextID("upload"))
 		c.uploads[id] = a
 		return object{"temporaryAttachmentId": id, "fileName": a.name}
@@ -208,7 +214,7 @@ func attachToRequest(c *call, is *issue) (any, error) {
 	}
 	n := &note{body: body, files: files, properties: object{publicCommentProperty: object{"internal": !*req.Public}}}
 	c.saveNote(comments, is, n)
-	return created(object{"comment": c.deskCommentJSON(n), "attachments": deskWindow(c, files, 0, 50, c.deskFileJSON)}), nil
+	return simkit.Created(object{"comment": c.deskCommentJSON(n), "attachments": deskWindow(c, files, 0, 50, c.deskFileJSON)}), nil
 }
 
 // fileCommentBody returns a text followed by references to files. On Cloud they are

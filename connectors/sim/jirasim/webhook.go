@@ -126,13 +126,13 @@ func createWebhook(c *call) (any, error) {
 		return nil, err
 	}
 	c.webhooks = append(c.webhooks, &hook)
-	return created(c.webhookJSON(&hook)), nil
+	return simkit.Created(c.webhookJSON(&hook)), nil
 }
 
 // onWebhook adapts a handler for the webhook that the path names.
 func onWebhook(h func(*call, *webhook) (any, error)) handler {
 	return asAdmin(func(c *call) (any, error) {
-		hook := find(c.webhooks, func(hook *webhook) bool { return strconv.Itoa(hook.id) == c.r.PathValue("id") })
+		hook := find(c.webhooks, func(hook *webhook) bool { return strconv.Itoa(hook.id) == c.PathValue("id") })
 		if hook == nil {
 			return nil, fail(404, "The webhook does not exist.")
 		}

@@ -166,25 +166,24 @@ func (a *Account) findCampaign(id string) *campaign {
 	return nil
 }
 
-// problem is an error of the API.
-type problem struct {
-	status        int
-	title, detail string
-	// field and message are the element of the array errors, if there is one.
-	field, message string
-}
-
-// Error implements error.
-func (p *problem) Error() string {
-	return strings.TrimSpace(p.title + ": " + p.detail + " " + p.message)
+// problem returns an error of the API. field and message are the element of its array errors, if there is one.
+func problem(status int, title, detail, field, message string) error {
+	body := object{
+		"type": "https://mailchimp.com/developer/marketing/docs/errors/", "title": title, "status": status, "detail": detail,
+		"instance": "00000000-0000-4000-8000-000000000000",
+	}
+	if message != "" {
+		body["errors"] = []object{{"field": field, "message": message}}
+	}
+	return simkit.Reject(status, strings.TrimSpace(title+": "+detail+" "+message), body)
 }
 
 func notFound() error {
-	return &problem{status: 404, title: "Resource Not Found", detail: "The requested resource could not be found."}
+	return problem(404, "Resource Not Found", "The requested resource could not be found.", "", "")
 }
 
-func rejected(title, detail string) error { return &problem{status: 400, title: title, detail: detail} }
+func rejected(title, detail string) error { return problem(400, title, detail, "", "") }
 
 func invalid(field, message string) error {
-	return &problem{400, "Invalid Resource", "The resource submitted could not be validated. For field-specific details, see the 'errors' array.", field, message}
+	return problem(400, "Invalid Resource", "The resource submitted could not be validated. For field-specific details, see the 'errors' array.", field, message)
 }

@@ -82,12 +82,12 @@ func (a *Account) change(m *member, in input) error {
 		if raw := in.Merges[f.tag]; raw != nil {
 			v, ok := f.convert(raw)
 			if !ok {
-				return &problem{400, "Invalid Resource", "Your merge fields were invalid.", f.tag, "Please enter a valid value"}
+				return problem(400, "Invalid Resource", "Your merge fields were invalid.", f.tag, "Please enter a valid value")
 			}
 			next.merges[f.tag] = v
 		}
 		if v := next.merges[f.tag]; f.required && !in.skipValidation && (v == nil || v == "") {
-			return &problem{400, "Invalid Resource", "Your merge fields were invalid.", f.tag, "Please enter a value"}
+			return problem(400, "Invalid Resource", "Your merge fields were invalid.", f.tag, "Please enter a value")
 		}
 	}
 	next.changed = a.now()

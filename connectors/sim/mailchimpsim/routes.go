@@ -2,12 +2,10 @@ package mailchimpsim
 
 import (
 	"cmp"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/connectors/sim/simkit"
@@ -17,80 +15,76 @@ import (
 // call is one authenticated request, with the resources that its path names.
 type call struct {
 	*Account
-	r        *http.Request
+	*simkit.Call
 	list     *audience
 	member   *member
 	campaign *campaign
 }
 
 func (a *Account) registerRoutes() {
-	const list, read, write = simkit.KindList, simkit.KindRead, simkit.KindWrite
 	const memberPath = "lists/{list}/members/{member}"
-	a.route("GET", "{$}", read, func(*call) (object, error) { return object{"role": cmp.Or(a.Role, "manager")}, nil })
-	a.route("GET", "ping", read, func(*call) (object, error) { return object{"health_status": "Everything's Chimpy!"}, nil })
-	a.route("GET", "lists", read, func(c *call) (object, error) {
-		return paginate(c, "lists", []*audience{a.audiences[DefaultAudience], a.audiences[OtherAudience]}, (*audience).render)
-	})
-	a.route("GET", "lists/{list}", read, func(c *call) (object, error) { return c.list.render(), nil })
-	a.route("GET", "lists/{list}/merge-fields", read, (*call).listMergeFields)
-	a.route("GET", "lists/{list}/members", list, (*call).listMembers)
-	a.route("POST", "lists/{list}/members", write, (*call).addMember)
-	a.route("GET", memberPath, read, func(c *call) (object, error) { return c.member.render(), nil })
-	a.route("PATCH", memberPath, write, (*call).updateMember)
-	a.route("PUT", memberPath, write, (*call).updateMember) // only for a member that exists
-	a.route("DELETE", memberPath, write, (*call).archiveMember)
-	a.route("POST", memberPath+"/actions/delete-permanent", write, (*call).deleteMember)
-	a.route("GET", memberPath+"/tags", read, func(c *call) (object, error) {
-		return paginate(c, "tags", c.member.renderTags(), func(tag object) object { return tag })
-	})
-	a.route("POST", memberPath+"/tags", write, (*call).changeTags)
-	a.route("GET", "lists/{list}/webhooks", read, (*call).listWebhooks)
-	a.route("POST", "lists/{list}/webhooks", write, (*call).addWebhook)
-	a.route("DELETE", "lists/{list}/webhooks/{id}", write, func(c *call) (object, error) {
-		c.list.webhooks = slices.DeleteFunc(c.list.webhooks, func(h *webhook) bool { return h.id == c.r.PathValue("id") })
-		return nil, nil
-	})
-	a.route("GET", "campaigns", list, (*call).listCampaigns)
-	a.route("GET", "campaigns/{campaign}", read, func(c *call) (object, error) { return c.campaign.render(), nil })
-	a.route("GET", "reports", list, (*call).listReports)
-	a.route("GET", "reports/{campaign}/email-activity", list, func(c *call) (object, error) {
-		return paginate(c, "emails", c.campaign.recipients, c.campaign.renderActivity)
-	})
-	a.route("GET", "reports/{campaign}/email-activity/{hash}", read, (*call).readActivity)
+	simkit.Routes[handler]{
+		simkit.KindList: {
+			"GET lists/{list}/members": (*call).listMembers,
+			"GET campaigns":            (*call).listCampaigns,
+			"GET reports":              (*call).listReports,
+			"GET reports/{campaign}/email-activity": func(c *call) (any, error) {
+				return paginate(c, "emails", c.campaign.recipients, c.campaign.renderActivity)
+			},
+		},
+		simkit.KindRead: {
+			"GET {$}":  func(*call) (any, error) { return object{"role": cmp.Or(a.Role, "manager")}, nil },
+			"GET ping": func(*call) (any, error) { return object{"health_status": "Everything's Chimpy!"}, nil },
+			"GET lists": func(c *call) (any, error) {
+				return paginate(c, "lists", []*audience{a.audiences[DefaultAudience], a.audiences[OtherAudience]}, (*audience).render)
+			},
+			"GET lists/{list}":              func(c *call) (any, error) { return c.list.render(), nil },
+			"GET lists/{list}/merge-fields": (*call).listMergeFields,
+			"GET " + memberPath:             func(c *call) (any, error) { return c.member.render(), nil },
+			"GET " + memberPath + "/tags": func(c *call) (any, error) {
+				return paginate(c, "tags", c.member.renderTags(), func(tag object) object { return tag })
+			},
+			"GET lists/{list}/webhooks":                    (*call).listWebhooks,
+			"GET campaigns/{campaign}":                     func(c *call) (any, error) { return c.campaign.render(), nil },
+			"GET reports/{campaign}/email-activity/{hash}": (*call).readActivity,
+		},
+		simkit.KindWrite: {
+			"POST lists/{list}/members":                        (*call).addMember,
+			"PATCH " + memberPath:                              (*call).updateMember,
+			"PUT " + memberPath:                                (*call).updateMember, // only for a member that exists
+			"DELETE " + memberPath:                             (*call).archiveMember,
+			"POST " + memberPath + "/actions/delete-permanent": (*call).deleteMember,
+			"POST " + memberPath + "/tags":                     (*call).changeTags,
+			"POST lists/{list}/webhooks":                       (*call).addWebhook,
+			"DELETE lists/{list}/webhooks/{id}": func(c *call) (any, error) {
+				c.list.webhooks = slices.DeleteFunc(c.list.webhooks, func(h *webhook) bool { return h.id == c.PathValue("id") })
+				return nil, nil
+			},
+		},
+	}.Register(a.route)
 }
 
-// route registers a handler, which returns nil for a response without content.
-func (a *Account) route(method, path string, kind simkit.Kind, h func(*call) (object, error)) {
-	a.server.Handle(method+" /3.0/"+path, kind, func(w http.ResponseWriter, r *http.Request) {
-		var body object
+// handler returns what a simkit.Endpoint does.
+type handler func(*call) (any, error)
+
+func (a *Account) route(pattern string, kind simkit.Kind, h handler) {
+	a.server.Route(strings.Replace(pattern, " ", " /3.0/", 1), kind, func(r *simkit.Call) (body any, err error) {
 		c, err := a.newCall(r)
 		if err == nil {
 			body, err = h(c)
 		}
-		switch p, failed := errors.AsType[*problem](err); {
-		case failed:
-			body = object{
-				"type": "https://mailchimp.com/developer/marketing/docs/errors/", "title": p.title, "status": p.status, "detail": p.detail,
-				"instance": "00000000-0000-4000-8000-000000000000",
-			}
-			if p.message != "" {
-				body["errors"] = []object{{"field": p.field, "message": p.message}}
-			}
-			w.Header().Set("Content-Type", "application/problem+json; charset=utf-8")
-			simkit.WriteJSON(w, p.status, body)
-		case body == nil:
-			w.WriteHeader(http.StatusNoContent)
-		default:
-			simkit.WriteJSON(w, http.StatusOK, body)
+		if err != nil {
+			r.SetHeader("Content-Type", "application/problem+json; charset=utf-8")
 		}
+		return body, err
 	})
 }
 
-func (a *Account) newCall(r *http.Request) (*call, error) {
+func (a *Account) newCall(r *simkit.Call) (*call, error) {
 	if header := r.Header.Get("Authorization"); header != "Bearer sync-token" && header != "Bearer alice-token" {
-		return nil, &problem{status: 401, title: "API Key Invalid", detail: "Your API key may be invalid, or you've attempted to access the wrong datacenter."}
+		return nil, problem(401, "API Key Invalid", "Your API key may be invalid, or you've attempted to access the wrong datacenter.", "", "")
 	}
-	c := &call{Account: a, r: r, list: a.audiences[r.PathValue("list")], campaign: a.findCampaign(r.PathValue("campaign"))}
+	c := &call{Account: a, Call: r, list: a.audiences[r.PathValue("list")], campaign: a.findCampaign(r.PathValue("campaign"))}
 	if c.list != nil {
 		c.member = c.list.find(r.PathValue("member"))
 	}
@@ -103,16 +97,16 @@ func (a *Account) newCall(r *http.Request) (*call, error) {
 }
 
 func (c *call) decode(into any) error {
-	if err := json.NewDecoder(c.r.Body).Decode(into); err != nil {
+	if c.Decode(into) != nil {
 		return rejected("JSON Parse Error", "We encountered an unspecified JSON parsing error.")
 	}
 	return nil
 }
 
 // paginate applies count, which defaults to 10, and offset.
-func paginate[T any](c *call, name string, all []T, render func(T) object) (object, error) {
-	offset, _ := strconv.Atoi(c.r.FormValue("offset"))
-	count, err := strconv.Atoi(c.r.FormValue("count"))
+func paginate[T any](c *call, name string, all []T, render func(T) object) (any, error) {
+	offset, _ := strconv.Atoi(c.FormValue("offset"))
+	count, err := strconv.Atoi(c.FormValue("count"))
 	if err != nil {
 		count = 10
 	}
@@ -125,7 +119,7 @@ func paginate[T any](c *call, name string, all []T, render func(T) object) (obje
 
 func (l *audience) render() object { return object{"id": l.id, "name": l.name} }
 
-func (c *call) listMergeFields() (object, error) {
+func (c *call) listMergeFields() (any, error) {
 	return paginate(c, "merge_fields", c.list.fields, func(f mergeField) object {
 		options := object{}
 		if f.choices != nil {
@@ -135,8 +129,8 @@ func (c *call) listMergeFields() (object, error) {
 	})
 }
 
-func (c *call) listMembers() (object, error) {
-	text, status := c.r.FormValue("since_last_changed"), c.r.FormValue("status")
+func (c *call) listMembers() (any, error) {
+	text, status := c.FormValue("since_last_changed"), c.FormValue("status")
 	since, err := time.Parse(time.RFC3339, text)
 	if err != nil && text != "" {
 		return nil, invalid("since_last_changed", "This value is not a valid datetime.")
@@ -144,17 +138,17 @@ func (c *call) listMembers() (object, error) {
 	found := lists.Without(c.list.members, func(m *member) bool {
 		return !m.changed.After(since) || status != m.status && (status != "" || m.status == archived)
 	})
-	if c.r.FormValue("sort_field") == "last_changed" {
+	if c.FormValue("sort_field") == "last_changed" {
 		slices.SortStableFunc(found, func(a, b *member) int { return a.changed.Compare(b.changed) })
 	}
-	if c.r.FormValue("sort_dir") == "DESC" {
+	if c.FormValue("sort_dir") == "DESC" {
 		slices.Reverse(found)
 	}
 	return paginate(c, "members", found, (*member).render)
 }
 
-func (c *call) addMember() (object, error) {
-	in := input{skipValidation: c.r.FormValue("skip_merge_validation") == "true"}
+func (c *call) addMember() (any, error) {
+	in := input{skipValidation: c.FormValue("skip_merge_validation") == "true"}
 	if err := c.decode(&in); err != nil {
 		return nil, err
 	}
@@ -165,8 +159,8 @@ func (c *call) addMember() (object, error) {
 	return m.render(), nil
 }
 
-func (c *call) updateMember() (object, error) {
-	in := input{skipValidation: c.r.FormValue("skip_merge_validation") == "true"}
+func (c *call) updateMember() (any, error) {
+	in := input{skipValidation: c.FormValue("skip_merge_validation") == "true"}
 	if err := c.decode(&in); err != nil {
 		return nil, err
 	}
@@ -176,17 +170,17 @@ func (c *call) updateMember() (object, error) {
 	return c.member.render(), nil
 }
 
-func (c *call) archiveMember() (object, error) {
+func (c *call) archiveMember() (any, error) {
 	if slices.Contains([]string{archived, cleaned, pending}, c.member.status) {
-		return nil, &problem{status: 405, title: "Method Not Allowed", detail: "This list member cannot be removed."}
+		return nil, problem(405, "Method Not Allowed", "This list member cannot be removed.", "", "")
 	}
 	c.member.status, c.member.changed = archived, c.now()
 	return nil, nil
 }
 
 // deleteMember accepts only the hash of the address, as the API reference says for this endpoint.
-func (c *call) deleteMember() (object, error) {
-	if c.r.PathValue("member") != hash(c.member.email) {
+func (c *call) deleteMember() (any, error) {
+	if c.PathValue("member") != hash(c.member.email) {
 		return nil, notFound()
 	}
 	c.list.forget(c.member)
@@ -194,8 +188,8 @@ func (c *call) deleteMember() (object, error) {
 }
 
 // changeTags accepts only the hash of the address, as the API reference says for this endpoint.
-func (c *call) changeTags() (object, error) {
-	if c.r.PathValue("member") != hash(c.member.email) {
+func (c *call) changeTags() (any, error) {
+	if c.PathValue("member") != hash(c.member.email) {
 		return nil, notFound()
 	}
 	var in struct {
@@ -211,7 +205,7 @@ func (c *call) changeTags() (object, error) {
 	return nil, nil
 }
 
-func (c *call) listWebhooks() (object, error) {
+func (c *call) listWebhooks() (any, error) {
 	hooks := []object{}
 	for _, h := range c.list.webhooks {
 		hooks = append(hooks, object{"id": h.id, "url": h.url, "list_id": c.list.id})
@@ -220,7 +214,7 @@ func (c *call) listWebhooks() (object, error) {
 }
 
 // addWebhook subscribes to all events, whatever the request selects.
-func (c *call) addWebhook() (object, error) {
+func (c *call) addWebhook() (any, error) {
 	var in struct{ URL string }
 	if err := c.decode(&in); err != nil {
 		return nil, err
@@ -234,8 +228,8 @@ func (c *call) addWebhook() (object, error) {
 	return object{"id": h.id, "url": h.url, "list_id": c.list.id, "signing_enabled": true, "signing_secret": h.secret}, nil
 }
 
-func (c *call) listCampaigns() (object, error) {
-	list := c.r.FormValue("list_id")
+func (c *call) listCampaigns() (any, error) {
+	list := c.FormValue("list_id")
 	found := lists.Without(c.campaigns, func(k *campaign) bool { return list != "" && k.audience.id != list })
 	return paginate(c, "campaigns", found, (*campaign).render)
 }
@@ -247,7 +241,7 @@ func (c *campaign) render() object {
 	}
 }
 
-func (c *call) listReports() (object, error) {
+func (c *call) listReports() (any, error) {
 	sent := lists.Without(c.campaigns, func(k *campaign) bool { return k.sent.IsZero() })
 	return paginate(c, "reports", sent, func(k *campaign) object {
 		counts := map[string]int{}
@@ -271,9 +265,9 @@ func (c *campaign) renderActivity(r *recipient) object {
 	return object{"campaign_id": c.id(), "list_id": c.audience.id, "email_id": hash(r.member.email), "email_address": r.member.email, "activity": activity}
 }
 
-func (c *call) readActivity() (object, error) {
+func (c *call) readActivity() (any, error) {
 	for _, r := range c.campaign.recipients {
-		if hash(r.member.email) == c.r.PathValue("hash") {
+		if hash(r.member.email) == c.PathValue("hash") {
 			return c.campaign.renderActivity(r), nil
 		}
 	}

@@ -26,7 +26,7 @@ func serveAsana(s *Store) {
 	s.handle("GET /signed/{file}", s.download)
 	a.one("GET /users/me", func(c *call) object { return a.showUser(c.user) })
 	a.many("GET /users", func(c *call) []object {
-		require(c.query("workspace") == asanaWorkspace, "workspace", "Missing input")
+		require(c.Param("workspace") == asanaWorkspace, "workspace", "Missing input")
 		return simkit.Map(users, a.showUser)
 	})
 	a.one("GET /projects/{id}", func(c *call) object {
@@ -35,7 +35,7 @@ func serveAsana(s *Store) {
 	a.many("GET /workspaces/"+asanaWorkspace+"/tags", func(*call) []object { return simkit.Map(s.labels, a.showTag) })
 	a.one("POST /workspaces/"+asanaWorkspace+"/tags", func(c *call) object { return a.showTag(text(member(c.body, "data", "name"))) })
 	a.many("GET /tasks", func(c *call) []object {
-		return simkit.Map(s.changed(a.projectOf(c.query("project")), c.query("modified_since")), a.show)
+		return simkit.Map(s.changed(a.projectOf(c.Param("project")), c.Param("modified_since")), a.show)
 	})
 	a.one("POST /tasks", func(c *call) object { return a.write(c, ticket{author: c.user}) })
 	a.one("GET /tasks/{id}", func(c *call) object { return a.show(a.task(c.PathValue("id"))) })
@@ -71,7 +71,7 @@ func serveAsana(s *Store) {
 		s.deleteNote(found(s.note(c.PathValue("id"))))
 		return object{}
 	})
-	a.many("GET /attachments", func(c *call) []object { return simkit.Map(a.task(c.query("parent")).files, a.showFile) })
+	a.many("GET /attachments", func(c *call) []object { return simkit.Map(a.task(c.Param("parent")).files, a.showFile) })
 	a.one("POST /attachments", func(c *call) object {
 		t, f := a.task(c.body["parent"]), s.upload(c, "file")
 		name, _ := url.PathUnescape(f.name)
@@ -90,7 +90,7 @@ func serveAsana(s *Store) {
 
 func (a asana) one(pattern string, endpoint func(*call) object) {
 	a.handle(pattern, func(c *call) any {
-		if fields := c.query("opt_fields"); fields != "" {
+		if fields := c.Param("opt_fields"); fields != "" {
 			return object{"data": optFields(endpoint(c), texts(fields))}
 		}
 		return object{"data": endpoint(c)}
@@ -99,8 +99,8 @@ func (a asana) one(pattern string, endpoint func(*call) object) {
 
 func (a asana) many(pattern string, endpoint func(*call) []object) {
 	a.handle(pattern, func(c *call) any {
-		page, next := window(endpoint(c), number(c.query("offset")), number(c.query("limit")))
-		result := object{"data": optFields(page, texts(cmp.Or(c.query("opt_fields"), "name"))), "next_page": nil}
+		page, next := window(endpoint(c), number(c.Param("offset")), number(c.Param("limit")))
+		result := object{"data": optFields(page, texts(cmp.Or(c.Param("opt_fields"), "name"))), "next_page": nil}
 		if next > 0 {
 			result["next_page"] = object{"offset": text(next)}
 		}

@@ -54,9 +54,9 @@ func (f freshworks) serve() {
 		handle("GET ticket_fields", "", f.showFields)
 	}
 	handle("GET tickets", "tickets", func(c *call) any {
-		since := c.query("updated_since")
+		since := c.Param("updated_since")
 		all := lists.Filter(f.changed("", since), func(t *ticket) bool { return since != "" || f.server.Now().Sub(t.created) < 30*24*time.Hour })
-		return paged(c, ordered(all, c.query("order_type")), f.summarize)
+		return paged(c, ordered(all, c.Param("order_type")), f.summarize)
 	})
 	handle("POST tickets", "ticket", func(c *call) any {
 		for _, name := range []string{"requester_id", "subject", "description", "status", "priority"} {
@@ -149,7 +149,7 @@ func (f freshworks) summarize(t *ticket) object {
 func (f freshworks) show(c *call, t *ticket) object {
 	shown := f.summarize(t)
 	shown["description"], shown["description_text"], shown["attachments"] = t.body, f.words(t.body), simkit.Map(t.files, f.showFile)
-	if !f.isService || c.Method != http.MethodGet || strings.Contains(c.query("include"), "tags") {
+	if !f.isService || c.Method != http.MethodGet || strings.Contains(c.Param("include"), "tags") {
 		shown["tags"] = append([]string{}, t.labels...)
 	}
 	return shown

@@ -36,9 +36,9 @@ func serveGitLab(s *Store) {
 	s.handle("GET "+project, func(c *call) any { return g.showProject(g.projectOf(c)) })
 	s.handle("GET "+project+"/members/all", func(c *call) any { return paged(c, users, g.showUser) })
 	s.handle("GET "+project+"/issues", func(c *call) any {
-		author := findUser(c.query("author_id"))
-		all := lists.Filter(s.changed(g.projectOf(c), c.query("updated_after")), func(t *ticket) bool { return author == nil || t.author == author })
-		return paged(c, ordered(all, c.query("sort")), g.show)
+		author := findUser(c.Param("author_id"))
+		all := lists.Filter(s.changed(g.projectOf(c), c.Param("updated_after")), func(t *ticket) bool { return author == nil || t.author == author })
+		return paged(c, ordered(all, c.Param("sort")), g.show)
 	})
 	s.handle("POST "+project+"/issues", func(c *call) any {
 		only(c.body, "title", "description", "labels", "assignee_ids", "due_date")
@@ -53,7 +53,7 @@ func serveGitLab(s *Store) {
 		g.issue(c).deleted = true
 		return nil
 	})
-	s.handle("GET "+issue+"/notes", func(c *call) any { return paged(c, ordered(g.issue(c).notes, c.query("sort")), g.showNote) })
+	s.handle("GET "+issue+"/notes", func(c *call) any { return paged(c, ordered(g.issue(c).notes, c.Param("sort")), g.showNote) })
 	s.handle("POST "+issue+"/notes", func(c *call) any {
 		only(c.body, "body", "internal")
 		t := g.issue(c)

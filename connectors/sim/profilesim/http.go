@@ -18,11 +18,10 @@ const maxPage = 20
 
 // call is an authenticated request.
 type call struct {
-	*http.Request
+	*simkit.Call
 	user   *user
 	body   object // the JSON, or the texts of a multipart form
 	status int
-	header http.Header // of the response
 }
 
 // rejection ends a handler by a panic, so that the endpoints read like their documentation.
@@ -81,32 +80,32 @@ func (s *Store) handle(pattern string, endpoint func(*call) any) {
 	} else if strings.HasPrefix(pattern, "POST ") {
 		status = http.StatusCreated
 	}
-	s.server.Handle(pattern, kind, func(w http.ResponseWriter, r *http.Request) {
+	s.server.Route(pattern, kind, func(r *simkit.Call) (reply any, _ error) {
 		defer func() {
 			if v := recover(); v != nil {
 				e, ok := v.(rejection)
 				if !ok {
 					panic(v)
 				}
-				simkit.WriteJSON(w, e.status, s.failure(e.status, e.field, e.message))
+				reply = simkit.Status(e.status, s.failure(e.status, e.field, e.message))
 			}
 		}()
-		c := &call{Request: r, status: status, header: w.Header(), body: object{}}
+		c := &call{Call: r, status: status, body: object{}}
 		c.user = lists.Find(users, func(u *user) bool { return r.Header.Get("Authorization") == s.authorization(authOf(u).Secret.Reveal()) })
 		if isSigned := strings.HasPrefix(r.URL.Path, "/signed/"); isSigned {
-			require(r.URL.Query().Has("signature"), "", "the address is not signed")
-		} else if s.origin = simkit.BaseURL(r); c.user == nil {
+			require(r.Params.Has("signature"), "", "the address is not signed")
+		} else if s.origin = r.Base; c.user == nil {
 			panic(rejection{http.StatusUnauthorized, "", "Unauthorized"})
 		} else {
 			c.parseBody()
 		}
 		switch result := endpoint(c).(type) {
 		case nil:
-			w.WriteHeader(http.StatusNoContent)
+			return nil, nil
 		case *file:
-			simkit.Status(http.StatusOK, result.content).Write(w)
+			return result.content, nil
 		default:
-			simkit.WriteJSON(w, c.status, result)
+			return simkit.Status(c.status, result), nil
 		}
 	})
 }
@@ -120,8 +119,6 @@ func (c *call) parseBody() {
 		}
 	}
 }
-
-func (c *call) query(name string) string { return c.URL.Query().Get(name) }
 
 // upload stores the file in a field of the form.
 func (s *Store) upload(c *call, field string) *file {
@@ -167,12 +164,10 @@ func pageSize(wanted int) int {
 
 // paged applies the parameters page and per_page, and sets the header Link.
 func paged[T any](c *call, all []T, show func(T) object) []object {
-	n, size := max(1, number(c.query("page"))), pageSize(number(c.query("per_page")))
+	n, size := max(1, number(c.Param("page"))), pageSize(number(c.Param("per_page")))
 	page, next := window(all, (n-1)*size, size)
 	if next > 0 {
-		query := c.URL.Query()
-		query.Set("page", text(n+1))
-		c.header.Set("Link", "<"+simkit.BaseURL(c.Request)+c.URL.EscapedPath()+"?"+query.Encode()+`>; rel="next"`)
+		c.SetHeader("Link", "<"+c.URLWith("page", n+1)+`>; rel="next"`)
 	}
 	return simkit.Map(page, show)
 }

@@ -2,7 +2,6 @@ package profilesim
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -37,7 +36,7 @@ func serveLinear(s *Store) {
 	s.addressOf = func(f *file) string { return fmt.Sprintf("%s%s%036d", s.originOf(linearFiles), folder, f.id) }
 	s.handle("GET "+folder+"{file}", s.download)
 	s.handle("PUT /signed/{file}", func(c *call) any {
-		content, _ := io.ReadAll(c.Body) // it is in memory
+		content := c.Content()
 		require(c.Header.Get("X-Goog-Content-Length-Range") == fmt.Sprintf("%d,%[1]d", len(content)), "", "a signed header is wrong")
 		found(s.files[number(c.PathValue("file"))]).content = content
 		return nil

@@ -32,7 +32,7 @@ func serveZammad(s *Store) {
 	}
 
 	list := func(c *call, all []*ticket) any {
-		defer c.header.Del("Link")
+		defer c.SetHeader("Link", nil)
 		return paged(c, all, func(t *ticket) object { return z.show(c, t) })
 	}
 	s.handle("GET /api/v1/users/me", func(c *call) any { return object{"id": c.user.id, "login": c.user.email, "email": c.user.email} })
@@ -80,8 +80,8 @@ func serveZammad(s *Store) {
 		return f
 	})
 	s.handle("GET /api/v1/tags", func(c *call) any {
-		requireFound(c.query("object") == "Ticket")
-		return object{"tags": append([]string{}, found(s.ticket(c.query("o_id"))).labels...)}
+		requireFound(c.Param("object") == "Ticket")
+		return object{"tags": append([]string{}, found(s.ticket(c.Param("o_id"))).labels...)}
 	})
 	tag := func(c *call) any {
 		requireFound(c.body["object"] == "Ticket")
@@ -100,7 +100,7 @@ const zammadUnknown = "No lookup value found for 'FIELD'"
 
 // expanded adds the names of an object's references if the request asks for them.
 func expanded(c *call, o, names object) object {
-	if c.query("expand") == "true" {
+	if c.Param("expand") == "true" {
 		maps.Copy(o, names)
 	}
 	return o

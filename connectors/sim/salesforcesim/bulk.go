@@ -1,7 +1,6 @@
 package salesforcesim
 
 import (
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -69,7 +68,7 @@ func (c *call) createJob() (any, *apiError) {
 }
 
 func (c *call) jobStatus() (any, *apiError) {
-	job := c.jobs[c.r.PathValue("id")]
+	job := c.jobs[c.PathValue("id")]
 	if job == nil {
 		return nil, notFound()
 	}
@@ -81,22 +80,21 @@ func (c *call) jobStatus() (any, *apiError) {
 }
 
 func (c *call) jobResults() (any, *apiError) {
-	job := c.jobs[c.r.PathValue("id")]
+	job := c.jobs[c.PathValue("id")]
 	if job == nil {
 		return nil, notFound()
 	}
 	if job.info["state"] != "JobComplete" {
 		return nil, badRequest("INVALIDJOBSTATE", "Results are available only for a completed job")
 	}
-	start, _ := strconv.Atoi(strings.TrimPrefix(c.r.FormValue("locator"), "L")) // 0 without a locator
+	start, _ := strconv.Atoi(strings.TrimPrefix(c.FormValue("locator"), "L")) // 0 without a locator
 	start = max(0, min(start, len(job.lines)))
 	end, next := len(job.lines), "null"
-	if n, err := strconv.Atoi(c.r.FormValue("maxRecords")); err == nil && n > 0 && n < end-start {
+	if n := c.Number("maxRecords", 0); n > 0 && n < end-start {
 		end, next = start+n, "L"+strconv.Itoa(start+n)
 	}
-	c.w.Header().Set("Content-Type", "text/csv")
-	c.w.Header().Set("Sforce-Locator", next)
-	c.w.Header().Set("Sforce-NumberOfRecords", strconv.Itoa(end-start))
-	_, _ = io.WriteString(c.w, job.header+strings.Join(job.lines[start:end], "")) // the client may be gone
-	return nil, nil
+	c.SetHeader("Content-Type", "text/csv")
+	c.SetHeader("Sforce-Locator", next)
+	c.SetHeader("Sforce-NumberOfRecords", end-start)
+	return []byte(job.header + strings.Join(job.lines[start:end], "")), nil
 }

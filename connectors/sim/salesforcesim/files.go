@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"io"
-	"net/http"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
@@ -17,7 +15,7 @@ import (
 // The file is private until a ContentDocumentLink shares it.
 func (c *call) upload() (any, *apiError) {
 	invalid := badRequest("INVALID_MULTIPART_REQUEST", "Multipart message must include a non-binary part and a binary part")
-	parts, err := c.r.MultipartReader()
+	parts, err := c.MultipartReader()
 	if err != nil {
 		return nil, invalid
 	}
@@ -41,8 +39,7 @@ func (c *call) upload() (any, *apiError) {
 		return nil, rejection
 	}
 	c.storeDocument(version, content)
-	simkit.WriteJSON(c.w, http.StatusCreated, saveResult(version.id(), nil))
-	return nil, nil
+	return simkit.Created(saveResult(version.id(), nil)), nil
 }
 
 // storeDocument stores the content of a new version, and returns the id of its new document.
@@ -76,14 +73,13 @@ func (o *Org) addFile(title, path string, content []byte, link object) (document
 }
 
 func (c *call) download() (any, *apiError) {
-	version := c.byID[c.r.PathValue("id")]
+	version := c.byID[c.PathValue("id")]
 	if version == nil || version.content == nil || c.byID[version.text("ContentDocumentId")].deleted() {
 		return nil, notFound()
 	}
-	c.w.Header().Set("Content-Type", "application/octetstream")
-	c.w.Header().Set("Content-Length", strconv.Itoa(len(version.content)))
-	_, _ = c.w.Write(version.content) // the client may be gone
-	return nil, nil
+	c.SetHeader("Content-Type", "application/octetstream")
+	c.SetHeader("Content-Length", len(version.content))
+	return version.content, nil
 }
 
 // AddPrivateFile adds a file to a record as a person, with the privacy "Private on Records". Its link has

@@ -41,10 +41,7 @@ func (o *Org) issueToken(w http.ResponseWriter, r *http.Request) {
 func (o *Org) authenticateGrant(r *http.Request) (*row, string) {
 	switch r.FormValue("grant_type") {
 	case "client_credentials":
-		id, secret, ok := r.BasicAuth()
-		if !ok {
-			id, secret = r.FormValue("client_id"), r.FormValue("client_secret")
-		}
+		id, secret := simkit.ClientCredentials(r)
 		if r.Form.Has("scope") {
 			return nil, "invalid_request" // the connected app alone determines the scopes
 		}

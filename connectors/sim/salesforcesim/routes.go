@@ -2,7 +2,6 @@ package salesforcesim
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -25,44 +24,53 @@ const (
 // call is one authenticated request.
 type call struct {
 	transaction
-	w    http.ResponseWriter
-	r    *http.Request
+	*simkit.Call
 	base string // "/services/data/v62.0"
 }
 
-// A handler returns a JSON response, or nil if it has written the response itself.
+// handler returns what a simkit.Endpoint does.
 type handler func(*call) (any, *apiError)
 
 var versionSyntax = regexp.MustCompile(`^v\d\d\.0$`)
 
 func (o *Org) registerRoutes() {
-	const list, read, write = simkit.KindList, simkit.KindRead, simkit.KindWrite
-	o.server.Handle("POST /services/oauth2/token", read, o.issueToken)
-	o.server.Handle("GET /services/oauth2/userinfo", read, o.userInfo)
-	o.route("GET", "sobjects", read, (*call).describeGlobal)
-	o.route("GET", "sobjects/{type}/describe", read, (*call).describe)
-	o.route("GET", "sobjects/{type}/deleted", list, (*call).getDeleted)
-	o.route("GET", "query", read, (*call).query)
-	o.route("GET", "queryAll", read, (*call).query)
-	o.route("GET", "query/{locator}", read, (*call).queryMore)
-	o.route("POST", "composite", list, (*call).composite)
-	o.route("POST", "composite/sobjects", write, (*call).createRecords)
-	o.route("PATCH", "composite/sobjects", write, (*call).updateRecords)
-	o.route("PATCH", "composite/sobjects/{type}/{field}", write, (*call).upsertRecords)
-	o.route("DELETE", "composite/sobjects", write, (*call).deleteRecords)
-	o.route("POST", "sobjects/ContentVersion", write, (*call).upload)
-	o.route("GET", "sobjects/ContentVersion/{id}/VersionData", read, (*call).download)
-	o.route("POST", "jobs/query", list, (*call).createJob)
-	o.route("GET", "jobs/query/{id}", list, (*call).jobStatus)
-	o.route("GET", "jobs/query/{id}/results", list, (*call).jobResults)
-	o.registerRecordRoutes()
+	o.server.Handle("POST /services/oauth2/token", simkit.KindRead, o.issueToken)
+	o.server.Handle("GET /services/oauth2/userinfo", simkit.KindRead, o.userInfo)
+	simkit.Routes[handler]{
+		simkit.KindList: {
+			"GET sobjects/{type}/deleted": (*call).getDeleted,
+			"POST composite":              (*call).composite,
+			"POST jobs/query":             (*call).createJob,
+			"GET jobs/query/{id}":         (*call).jobStatus,
+			"GET jobs/query/{id}/results": (*call).jobResults,
+		},
+		simkit.KindRead: {
+			"GET sobjects":                 (*call).describeGlobal,
+			"GET sobjects/{type}/describe": (*call).describe,
+			"GET query":                    (*call).query,
+			"GET queryAll":                 (*call).query,
+			"GET query/{locator}":          (*call).queryMore,
+			"GET sobjects/ContentVersion/{id}/VersionData": (*call).download,
+			"GET sobjects/{type}/{id}":                     (*call).retrieveOne,
+		},
+		simkit.KindWrite: {
+			"POST composite/sobjects":                 (*call).createRecords,
+			"PATCH composite/sobjects":                (*call).updateRecords,
+			"PATCH composite/sobjects/{type}/{field}": (*call).upsertRecords,
+			"DELETE composite/sobjects":               (*call).deleteRecords,
+			"POST sobjects/ContentVersion":            (*call).upload,
+			"POST sobjects/{type}":                    (*call).createOne,
+			"PATCH sobjects/{type}/{id}":              (*call).updateOne,
+			"DELETE sobjects/{type}/{id}":             (*call).deleteOne,
+		},
+	}.Register(o.route)
 }
 
-func (o *Org) route(method, path string, kind simkit.Kind, h handler) {
-	o.server.Handle(method+" /services/data/{version}/"+path, kind, func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Type", "application/json;charset=UTF-8")
-		c := &call{w: w, r: r, base: "/services/data/" + r.PathValue("version"), transaction: transaction{
-			Org: o, user: o.session(r), autoAssign: !strings.EqualFold(r.Header.Get("Sforce-Auto-Assign"), "false"),
+func (o *Org) route(pattern string, kind simkit.Kind, h handler) {
+	o.server.Route(strings.Replace(pattern, " ", " /services/data/{version}/", 1), kind, func(r *simkit.Call) (any, error) {
+		r.SetHeader("Content-Type", "application/json;charset=UTF-8")
+		c := &call{Call: r, base: "/services/data/" + r.PathValue("version"), transaction: transaction{
+			Org: o, user: o.session(r.Request), autoAssign: !strings.EqualFold(r.Header.Get("Sforce-Auto-Assign"), "false"),
 			client: strings.TrimPrefix(r.Header.Get("Sforce-Call-Options"), "client="),
 		}}
 		c.stopsAtAlert = !strings.Contains(r.Header.Get("Sforce-Duplicate-Rule-Header"), "allowSave=true")
@@ -72,10 +80,9 @@ func (o *Org) route(method, path string, kind simkit.Kind, h handler) {
 			body, err = h(c)
 		}
 		if err != nil {
-			simkit.WriteJSON(w, err.status, err.body())
-		} else if body != nil {
-			simkit.WriteJSON(w, http.StatusOK, body)
+			body = simkit.Status(err.status, err.body())
 		}
+		return body, nil
 	})
 }
 
@@ -90,11 +97,11 @@ func (e *apiError) body() []object {
 // admit authenticates a call and counts it against the limit for the last 24 hours.
 func (c *call) admit() *apiError {
 	switch {
-	case len(c.r.RequestURI) > maxURIBytes:
+	case len(c.RequestURI) > maxURIBytes:
 		return &apiError{status: http.StatusRequestURITooLong, code: "URI_TOO_LONG", message: "URI Too Long"}
 	case c.user == nil:
 		return &apiError{status: http.StatusUnauthorized, code: "INVALID_SESSION_ID", message: "Session expired or invalid"}
-	case !versionSyntax.MatchString(c.r.PathValue("version")):
+	case !versionSyntax.MatchString(c.PathValue("version")):
 		return notFound()
 	case c.server.Quota < 0:
 		return nil
@@ -107,12 +114,12 @@ func (c *call) admit() *apiError {
 		return &apiError{status: http.StatusForbidden, code: "REQUEST_LIMIT_EXCEEDED", message: "TotalRequests Limit exceeded."}
 	}
 	c.calls = append(c.calls, c.now())
-	c.w.Header().Set("Sforce-Limit-Info", fmt.Sprintf("api-usage=%d/%d", len(c.calls), limit))
+	c.SetHeader("Sforce-Limit-Info", fmt.Sprintf("api-usage=%d/%d", len(c.calls), limit))
 	return nil
 }
 
 func (c *call) decode(into any) *apiError {
-	if err := json.NewDecoder(c.r.Body).Decode(into); err != nil {
+	if err := c.Decode(into); err != nil {
 		return badRequest("JSON_PARSER_ERROR", "%v", err)
 	}
 	return nil
@@ -130,7 +137,7 @@ func (c *call) describeGlobal() (any, *apiError) {
 }
 
 func (c *call) describe() (any, *apiError) {
-	t := c.table(c.r.PathValue("type"))
+	t := c.table(c.PathValue("type"))
 	if t == nil {
 		return nil, notFound()
 	}
@@ -139,12 +146,12 @@ func (c *call) describe() (any, *apiError) {
 
 // getDeleted reads the delete log, which has whole minutes and covers 15 days.
 func (c *call) getDeleted() (any, *apiError) {
-	t := c.table(c.r.PathValue("type"))
+	t := c.table(c.PathValue("type"))
 	if t == nil {
 		return nil, notFound()
 	}
-	start, startErr := time.Parse(time.RFC3339, c.r.FormValue("start"))
-	end, endErr := time.Parse(time.RFC3339, c.r.FormValue("end"))
+	start, startErr := time.Parse(time.RFC3339, c.FormValue("start"))
+	end, endErr := time.Parse(time.RFC3339, c.FormValue("end"))
 	start, end = start.Truncate(time.Minute), end.Truncate(time.Minute)
 	earliest := c.now().AddDate(0, 0, -15)
 	if startErr != nil || endErr != nil || !start.Before(end) || start.Before(earliest) {
@@ -162,7 +169,7 @@ func (c *call) getDeleted() (any, *apiError) {
 	return object{"deletedRecords": records, "earliestDateAvailable": earliest.Format(timeLayout), "latestDateCovered": end.Format(timeLayout)}, nil
 }
 
-func (c *call) query() (any, *apiError) { return c.runQuery(c.r.URL) }
+func (c *call) query() (any, *apiError) { return c.runQuery(c.URL) }
 
 func (c *call) runQuery(u *url.URL) (any, *apiError) {
 	resource := strings.TrimSuffix(strings.TrimPrefix(u.Path, c.base+"/"), "/")
@@ -182,7 +189,7 @@ func (c *call) runQuery(u *url.URL) (any, *apiError) {
 }
 
 func (c *call) queryMore() (any, *apiError) {
-	set := c.locators[c.r.PathValue("locator")]
+	set := c.locators[c.PathValue("locator")]
 	if set == nil {
 		return nil, badRequest("INVALID_QUERY_LOCATOR", "invalid query locator")
 	}
@@ -286,13 +293,13 @@ func (c *call) updateRecords() (any, *apiError) {
 
 func (c *call) upsertRecords() (any, *apiError) {
 	var field *column
-	t := c.table(c.r.PathValue("type"))
+	t := c.table(c.PathValue("type"))
 	if t != nil {
-		field = t.column(c.r.PathValue("field"))
+		field = t.column(c.PathValue("field"))
 	}
 	if field == nil || !field.externalID {
 		err := notFound()
-		err.message = "Provided external ID field does not exist or is not accessible: " + c.r.PathValue("field")
+		err.message = "Provided external ID field does not exist or is not accessible: " + c.PathValue("field")
 		return nil, err
 	}
 	return c.saveEach(func(_ *table, record object) (result object) {
@@ -312,7 +319,7 @@ func (c *call) upsertRecords() (any, *apiError) {
 }
 
 func (c *call) deleteRecords() (any, *apiError) {
-	ids := strings.FieldsFunc(c.r.FormValue("ids"), func(r rune) bool { return r == ',' })
+	ids := strings.FieldsFunc(c.FormValue("ids"), func(r rune) bool { return r == ',' })
 	if err := checkCollectionSize(len(ids)); err != nil {
 		return nil, err
 	}

@@ -1,25 +1,18 @@
 package salesforcesim
 
 import (
-	"net/http"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
-// registerRecordRoutes serves single records. The connector uses collections, but other clients do not.
+// This file serves single records. The connector uses collections, but other clients do not.
 // https://developer.salesforce.com/docs/atlas.en-us.api_rest.meta/api_rest/resources_sobject_retrieve.htm
-func (o *Org) registerRecordRoutes() {
-	o.route("POST", "sobjects/{type}", simkit.KindWrite, (*call).createOne)
-	o.route("GET", "sobjects/{type}/{id}", simkit.KindRead, (*call).retrieveOne)
-	o.route("PATCH", "sobjects/{type}/{id}", simkit.KindWrite, (*call).updateOne)
-	o.route("DELETE", "sobjects/{type}/{id}", simkit.KindWrite, (*call).deleteOne)
-}
 
 // addressed returns the record that the path names.
 func (c *call) addressed() (*row, *apiError) {
-	r := c.byID[c.r.PathValue("id")]
-	if r == nil || r.deleted() || r.table != c.table(c.r.PathValue("type")) {
+	r := c.byID[c.PathValue("id")]
+	if r == nil || r.deleted() || r.table != c.table(c.PathValue("type")) {
 		return nil, notFound()
 	}
 	return r, nil
@@ -32,7 +25,7 @@ func (c *call) decodeRecord() (record object, err *apiError) {
 }
 
 func (c *call) createOne() (any, *apiError) {
-	t := c.table(c.r.PathValue("type"))
+	t := c.table(c.PathValue("type"))
 	if t == nil {
 		return nil, notFound()
 	}
@@ -44,8 +37,7 @@ func (c *call) createOne() (any, *apiError) {
 	if err != nil {
 		return nil, err
 	}
-	simkit.WriteJSON(c.w, http.StatusCreated, saveResult(r.id(), nil))
-	return nil, nil
+	return simkit.Created(saveResult(r.id(), nil)), nil
 }
 
 func (c *call) retrieveOne() (any, *apiError) {
@@ -54,7 +46,7 @@ func (c *call) retrieveOne() (any, *apiError) {
 		return nil, err
 	}
 	p := &plan{}
-	for name := range strings.FieldsFuncSeq(c.r.FormValue("fields"), func(r rune) bool { return r == ',' }) {
+	for name := range strings.FieldsFuncSeq(c.FormValue("fields"), func(r rune) bool { return r == ',' }) {
 		field, err := c.resolve(r.table, name)
 		if err != nil {
 			return nil, err
@@ -62,7 +54,7 @@ func (c *call) retrieveOne() (any, *apiError) {
 		p.paths = append(p.paths, field)
 	}
 	for _, col := range r.table.columns {
-		if col.name == "Id" || c.r.FormValue("fields") == "" {
+		if col.name == "Id" || c.FormValue("fields") == "" {
 			p.paths = append(p.paths, path{col})
 		}
 	}
@@ -78,7 +70,7 @@ func (c *call) updateOne() (any, *apiError) {
 	if err != nil {
 		return nil, err
 	}
-	return c.noContent(c.update(r.id(), record))
+	return nil, c.update(r.id(), record)
 }
 
 func (c *call) deleteOne() (any, *apiError) {
@@ -86,15 +78,7 @@ func (c *call) deleteOne() (any, *apiError) {
 	if err != nil {
 		return nil, err
 	}
-	return c.noContent(c.remove(r.id()))
-}
-
-func (c *call) noContent(err *apiError) (any, *apiError) {
-	if err == nil {
-		c.w.Header().Del("Content-Type")
-		c.w.WriteHeader(http.StatusNoContent)
-	}
-	return nil, err
+	return nil, c.remove(r.id())
 }
 
 // takeID removes the id from a record of a collection, and returns it. Field names ignore case.

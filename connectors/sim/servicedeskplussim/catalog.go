@@ -138,7 +138,7 @@ func (d *Desk) parentOf(f *field) string {
 	return f.parent
 }
 
-func (c *call) metainfo() (object, error) {
+func (c *call) metainfo() (any, error) {
 	fields := object{"id": object{"type": "long", "read_only": true}}
 	for _, name := range []string{"created_time", c.module.updateTime} {
 		if name != "" {
@@ -176,7 +176,7 @@ func subobject(o object, name string) object {
 	return inner
 }
 
-func (c *call) allowedValues(f *field) (object, error) {
+func (c *call) allowedValues(f *field) (any, error) {
 	var rows []object
 	for _, name := range f.options {
 		row := renderOption(f, name)

@@ -1,7 +1,6 @@
 package servicedeskplussim
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -36,7 +35,7 @@ func (c *call) renderNote(n *note) object {
 	return out
 }
 
-func (c *call) listNotes() (object, error) {
+func (c *call) listNotes() (any, error) {
 	var rows []object
 	for _, n := range slices.Backward(c.record.notes) {
 		row := c.renderNote(n)
@@ -74,7 +73,7 @@ func (c *call) parseNote(n note) (note, error) {
 	return n, nil
 }
 
-func (c *call) addNote() (object, error) {
+func (c *call) addNote() (any, error) {
 	n, err := c.parseNote(note{})
 	if err != nil {
 		return nil, err
@@ -89,11 +88,11 @@ func (c *call) appendNote(r *record, n *note) {
 	r.notes = append(r.notes, n)
 }
 
-func (c *call) getNote() (object, error) {
+func (c *call) getNote() (any, error) {
 	return object{c.noteMember(): c.renderNote(c.note)}, nil
 }
 
-func (c *call) updateNote() (object, error) {
+func (c *call) updateNote() (any, error) {
 	edited, err := c.parseNote(*c.note)
 	if err != nil {
 		return nil, err
@@ -103,7 +102,7 @@ func (c *call) updateNote() (object, error) {
 	return c.getNote()
 }
 
-func (c *call) deleteNote() (object, error) {
+func (c *call) deleteNote() (any, error) {
 	c.record.notes = simkit.Except(c.record.notes, c.note)
 	c.touch(c.record)
 	return object{}, nil
@@ -132,20 +131,20 @@ func (d *Desk) renderAttachment(r *record, a *attachment) object {
 	return out
 }
 
-func (c *call) upload() (object, error) {
+func (c *call) upload() (any, error) {
 	part := c.byEdition("filename", "input_file")
-	file, header, err := c.request.FormFile(part)
+	file, header, err := c.FormFile(part)
 	if err != nil {
 		return nil, invalid(part)
 	}
-	defer c.request.MultipartForm.RemoveAll() //nolint:errcheck // temporary files
+	defer c.MultipartForm.RemoveAll() //nolint:errcheck // temporary files
 	defer file.Close()
 	content, err := io.ReadAll(file)
 	if err != nil || len(content) > maxAttachmentBytes {
 		return nil, invalid(part)
 	}
 	a := &attachment{id: c.nextID(), name: header.Filename, contentType: header.Header.Get("Content-Type"), content: content, author: c.user, added: c.now()}
-	if !c.cloud || c.request.FormValue("addtoattachment") == "true" {
+	if !c.cloud || c.FormValue("addtoattachment") == "true" {
 		c.record.attachments = append(c.record.attachments, a)
 		c.touch(c.record)
 	}
@@ -155,13 +154,12 @@ func (c *call) upload() (object, error) {
 	return object{"attachment": c.renderAttachment(c.record, a)}, nil
 }
 
-func (c *call) download() (object, error) {
-	c.writer.Header().Set("Content-Type", cmp.Or(c.file.contentType, "application/octet-stream"))
-	_, _ = c.writer.Write(c.file.content) // the client may be gone
-	return nil, nil
+func (c *call) download() (any, error) {
+	c.SetHeader("Content-Type", c.file.contentType)
+	return c.file.content, nil
 }
 
-func (c *call) deleteAttachment() (object, error) {
+func (c *call) deleteAttachment() (any, error) {
 	c.record.attachments = simkit.Except(c.record.attachments, c.file)
 	c.touch(c.record)
 	return object{}, nil

@@ -40,11 +40,11 @@ func (c *call) payload(member string) (object, error) {
 	return body, nil
 }
 
-func (c *call) getRecord() (object, error) {
+func (c *call) getRecord() (any, error) {
 	return object{c.module.name: c.render(c.record)}, nil
 }
 
-func (c *call) createRecord() (object, error) {
+func (c *call) createRecord() (any, error) {
 	body, err := c.payload(c.module.name)
 	if err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func (c *call) create(body object) (*record, error) {
 	return r, nil
 }
 
-func (c *call) updateRecord() (object, error) {
+func (c *call) updateRecord() (any, error) {
 	body, err := c.payload(c.module.name)
 	if err != nil {
 		return nil, err
@@ -196,7 +196,7 @@ func (d *Desk) parseValue(f *field, raw any) (v any, ok bool) {
 }
 
 // trashRecord leaves the update time alone, as a real server does.
-func (c *call) trashRecord() (object, error) {
+func (c *call) trashRecord() (any, error) {
 	r := c.record
 	if !r.trashed.IsZero() {
 		return nil, errInTrash
@@ -209,7 +209,7 @@ func (c *call) trashRecord() (object, error) {
 	return c.getRecord()
 }
 
-func (c *call) purgeRecord() (object, error) {
+func (c *call) purgeRecord() (any, error) {
 	m, r := c.module, c.record
 	if r.trashed.IsZero() && m.name != "problem" {
 		return nil, errNotInTrash

@@ -4,8 +4,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
-	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -15,45 +14,41 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// apiError is one message of a failed response.
-type apiError struct {
-	httpStatus, code int
-	message, field   string
-	fields           []string
-}
-
-func (e *apiError) Error() string {
-	return strings.TrimSpace(fmt.Sprintf("%s %s%s", e.message, e.field, strings.Join(e.fields, ", ")))
+// failure returns a failed response with one message, which also has the members of about. subject names them for a person.
+func failure(httpStatus, code int, text, subject string, about object) error {
+	message := object{"status_code": code, "type": "failed", "message": text}
+	maps.Copy(message, about)
+	body := object{"response_status": object{"status_code": 4000, "status": "failed", "messages": []object{message}}}
+	return simkit.Reject(httpStatus, strings.TrimSpace(text+" "+subject), body)
 }
 
 func invalid(field string) error {
-	return &apiError{httpStatus: http.StatusBadRequest, code: 4001, message: "Invalid Input", field: field}
+	return failure(http.StatusBadRequest, 4001, "Invalid Input", field, object{"field": field})
 }
 
 func extraKey(field string) error {
-	return &apiError{httpStatus: http.StatusBadRequest, code: 4001, message: "Extra key found in JSON", field: field}
+	return failure(http.StatusBadRequest, 4001, "Extra key found in JSON", field, object{"field": field})
 }
 
 func mandatory(fields ...string) error {
-	return &apiError{httpStatus: http.StatusBadRequest, code: 4012, message: "Value for mandatory field is not provided", fields: fields}
+	return failure(http.StatusBadRequest, 4012, "Value for mandatory field is not provided", strings.Join(fields, ", "), object{"fields": fields})
 }
 
 var (
-	errNotFound     = &apiError{httpStatus: http.StatusNotFound, code: 4007, message: "Invalid URL"}
-	errInTrash      = &apiError{httpStatus: http.StatusBadRequest, code: 4016, message: "Already in trash"}
-	errNotInTrash   = &apiError{httpStatus: http.StatusBadRequest, code: 4017, message: "Not in trash"}
-	errUnauthorized = &apiError{httpStatus: http.StatusUnauthorized, code: 4022, message: "Invalid API key"}
-	errForbidden    = &apiError{httpStatus: http.StatusForbidden, code: 4002, message: "Forbidden"}
+	errNotFound     = failure(http.StatusNotFound, 4007, "Invalid URL", "", nil)
+	errInTrash      = failure(http.StatusBadRequest, 4016, "Already in trash", "", nil)
+	errNotInTrash   = failure(http.StatusBadRequest, 4017, "Not in trash", "", nil)
+	errUnauthorized = failure(http.StatusUnauthorized, 4022, "Invalid API key", "", nil)
+	errForbidden    = failure(http.StatusForbidden, 4002, "Forbidden", "", nil)
 )
 
 // call is one API request, or one action of the Tracker.
 type call struct {
 	*Desk
-	module  *module
-	user    *user
-	request *http.Request
-	writer  http.ResponseWriter
-	input   object // input_data
+	module       *module
+	user         *user
+	*simkit.Call        // nil for the Tracker
+	input        object // input_data
 
 	// These are set if the path names them.
 	record *record
@@ -61,8 +56,8 @@ type call struct {
 	file   *attachment
 }
 
-// handler returns the members of the response. Nil means that it has written the response.
-type handler func(*call) (object, error)
+// handler returns an object with the members of the response, or the content of a file.
+type handler func(*call) (any, error)
 
 const tokenPath = "/oauth/v2/token"
 
@@ -78,7 +73,7 @@ func (d *Desk) registerRoutes() {
 			} else if method == http.MethodGet {
 				kind = simkit.KindRead
 			}
-			d.server.Handle(method+" "+d.apiPath+"/"+m.plural+path, kind, d.serve(m, h))
+			d.server.Route(method+" "+d.apiPath+"/"+m.plural+path, kind, d.serve(m, h))
 		}
 		route("GET", "", (*call).listRecords)
 		route("POST", "", (*call).createRecord)
@@ -108,49 +103,31 @@ func (d *Desk) registerRoutes() {
 				continue
 			}
 			for _, parent := range slices.Compact([]string{f.parent, d.parentOf(f)}) { // both forms of a UDF
-				route("GET", strings.TrimSuffix("/"+parent, "/")+"/"+f.name, func(c *call) (object, error) { return c.allowedValues(f) })
+				route("GET", strings.TrimSuffix("/"+parent, "/")+"/"+f.name, func(c *call) (any, error) { return c.allowedValues(f) })
 			}
 		}
 	}
 }
 
-func (d *Desk) serve(m *module, h handler) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		c := &call{Desk: d, module: m, request: r, writer: w}
-		var body object
-		err := cmp.Or(c.admit(), c.resolve())
-		if err == nil {
-			body, err = h(c)
+func (d *Desk) serve(m *module, h handler) simkit.Endpoint {
+	return func(r *simkit.Call) (any, error) {
+		c := &call{Desk: d, module: m, Call: r}
+		if err := cmp.Or(c.admit(), c.resolve()); err != nil {
+			return nil, err
 		}
-		if e, failed := errors.AsType[*apiError](err); failed {
-			writeError(w, e)
-			return
+		result, err := h(c)
+		if body, ok := result.(object); ok {
+			success := object{"status_code": 2000, "status": "success"}
+			body["response_status"] = success
+			if body["list_info"] != nil {
+				body["response_status"] = []object{success}
+			}
 		}
-		if body == nil {
-			return
-		}
-		success := object{"status_code": 2000, "status": "success"}
-		body["response_status"] = success
-		if body["list_info"] != nil {
-			body["response_status"] = []object{success}
-		}
-		status := http.StatusOK
 		if r.Method == http.MethodPost {
-			status = http.StatusCreated
+			result = simkit.Created(result)
 		}
-		simkit.WriteJSON(w, status, body)
+		return result, err
 	}
-}
-
-func writeError(w http.ResponseWriter, e *apiError) {
-	message := object{"status_code": e.code, "type": "failed", "message": e.message}
-	if e.field != "" {
-		message["field"] = e.field
-	}
-	if e.fields != nil {
-		message["fields"] = e.fields
-	}
-	simkit.WriteJSON(w, e.httpStatus, object{"response_status": object{"status_code": 4000, "status": "failed", "messages": []object{message}}})
 }
 
 // admit authenticates and counts the call, and parses its input_data.
@@ -158,16 +135,16 @@ func (c *call) admit() error {
 	if err := c.authenticate(); err != nil {
 		return err
 	}
-	if c.exceedsLimit(c.user, c.request.Pattern, time.Minute, cmp.Or(c.server.Quota, 6000)/60) {
+	if c.exceedsLimit(c.user, c.Pattern, time.Minute, cmp.Or(c.server.Quota, 6000)/60) {
 		if c.cloud {
-			return &apiError{httpStatus: http.StatusTooManyRequests, code: 4015, message: "API Rate Limit reached"}
+			return failure(http.StatusTooManyRequests, 4015, "API Rate Limit reached", "", nil)
 		}
-		return &apiError{httpStatus: http.StatusBadRequest, code: 4001, message: "URL blocked as maximum access limit exceeded"}
+		return failure(http.StatusBadRequest, 4001, "URL blocked as maximum access limit exceeded", "", nil)
 	}
-	if strings.HasPrefix(c.request.Header.Get("Content-Type"), "multipart/") {
+	if strings.HasPrefix(c.Header.Get("Content-Type"), "multipart/") {
 		return nil
 	}
-	if input := c.request.FormValue("input_data"); input != "" {
+	if input := c.FormValue("input_data"); input != "" {
 		decoder := json.NewDecoder(strings.NewReader(input))
 		decoder.UseNumber()
 		if decoder.Decode(&c.input) != nil || decoder.More() {
@@ -179,11 +156,11 @@ func (c *call) admit() error {
 
 // resolve finds what the path names. Only a GET, or the deletion of the record itself, finds a record in the trash.
 func (c *call) resolve() error {
-	id, noteID, fileID := c.request.PathValue("id"), c.request.PathValue("note"), c.request.PathValue("file")
+	id, noteID, fileID := c.PathValue("id"), c.PathValue("note"), c.PathValue("file")
 	if id == "" {
 		return nil
 	}
-	seesTrash := c.request.Method == "GET" || c.request.Method == "DELETE" && noteID == "" && fileID == ""
+	seesTrash := c.Method == "GET" || c.Method == "DELETE" && noteID == "" && fileID == ""
 	if c.record = c.module.byID[id]; c.record == nil || !c.record.trashed.IsZero() && !seesTrash {
 		return errNotFound
 	}
@@ -203,13 +180,13 @@ type token struct {
 
 func (c *call) authenticate() error {
 	if !c.cloud {
-		name, ok := strings.CutSuffix(c.request.Header.Get("authtoken"), "-key")
+		name, ok := strings.CutSuffix(c.Header.Get("authtoken"), "-key")
 		if c.user = c.logins[name]; !ok || c.user == nil {
 			return errUnauthorized
 		}
 		return nil
 	}
-	text, ok := strings.CutPrefix(c.request.Header.Get("Authorization"), "Zoho-oauthtoken ")
+	text, ok := strings.CutPrefix(c.Header.Get("Authorization"), "Zoho-oauthtoken ")
 	t := c.tokens[text]
 	switch {
 	case !ok || !c.server.Now().Before(t.expires):

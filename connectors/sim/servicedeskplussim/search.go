@@ -67,8 +67,8 @@ func paginate[T any](info ListInfo, list []T) ([]T, object) {
 	return page, object{"has_more_rows": len(page) < len(list), "start_index": info.StartIndex, "row_count": len(page)}
 }
 
-func (c *call) listResponse(member string, rows []object) (object, error) {
-	info, err := ParseListInfo(c.request.FormValue("input_data"))
+func (c *call) listResponse(member string, rows []object) (any, error) {
+	info, err := ParseListInfo(c.FormValue("input_data"))
 	if err != nil {
 		return nil, err
 	}
@@ -76,8 +76,8 @@ func (c *call) listResponse(member string, rows []object) (object, error) {
 	return object{member: append([]object{}, page...), "list_info": listInfo}, nil
 }
 
-func (c *call) listRecords() (object, error) {
-	info, err := ParseListInfo(c.request.FormValue("input_data"))
+func (c *call) listRecords() (any, error) {
+	info, err := ParseListInfo(c.FormValue("input_data"))
 	if err != nil {
 		return nil, err
 	}

@@ -2,14 +2,11 @@ package servicenowsim
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"net/http/httptest"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -24,9 +21,8 @@ const (
 
 // call is a request of an authenticated user.
 type call struct {
-	*http.Request
-	user   string
-	header http.Header // of the response
+	*simkit.Call
+	user string
 }
 
 // handler returns what a simkit.Endpoint does.
@@ -34,36 +30,38 @@ type handler func(*call) (any, error)
 
 func (in *Instance) route() {
 	handle := func(pattern string, kind simkit.Kind, h handler) {
-		in.server.Route(pattern, kind, func(header http.Header, r *http.Request) (any, error) {
+		in.server.Route(pattern, kind, func(r *simkit.Call) (any, error) {
 			user, err := in.authenticate(r)
 			if err != nil {
 				return nil, err
 			}
-			if err := in.limitRate(header, user); err != nil {
+			if err := in.limitRate(r, user); err != nil {
 				return nil, err
 			}
-			return h(&call{r, user, header})
+			return h(&call{r, user})
 		})
 	}
-	handle(queryPattern, simkit.KindRead, in.serveQuery)
-	handle("GET /api/now/table/{table}/{id}", simkit.KindRead, in.serveRecord)
-	handle("POST /api/now/table/{table}", simkit.KindWrite, in.serveInsert)
-	handle("PATCH /api/now/table/{table}/{id}", simkit.KindWrite, in.serveUpdate)
-	handle("DELETE /api/now/table/{table}/{id}", simkit.KindWrite, in.serveDelete)
-	handle("POST /api/now/v1/batch", simkit.KindRead, in.serveBatch)
-	handle("POST /api/now/attachment/file", simkit.KindWrite, in.serveUpload)
-	handle("GET /api/now/attachment/{id}/file", simkit.KindRead, in.serveDownload)
-	handle("DELETE /api/now/attachment/{id}", simkit.KindWrite, in.serveDetach)
+	simkit.Routes[handler]{
+		simkit.KindRead: {
+			queryPattern:                        in.serveQuery,
+			"GET /api/now/table/{table}/{id}":   in.serveRecord,
+			"POST /api/now/v1/batch":            in.serveBatch,
+			"GET /api/now/attachment/{id}/file": in.serveDownload,
+		},
+		simkit.KindWrite: {
+			"POST /api/now/table/{table}":        in.serveInsert,
+			"PATCH /api/now/table/{table}/{id}":  in.serveUpdate,
+			"DELETE /api/now/table/{table}/{id}": in.serveDelete,
+			"POST /api/now/attachment/file":      in.serveUpload,
+			"DELETE /api/now/attachment/{id}":    in.serveDetach,
+		},
+	}.Register(handle)
 	in.server.Handle("POST /oauth_token.do", simkit.KindRead, in.serveToken)
-}
-
-func (f *failure) Reply() simkit.Reply {
-	return simkit.Status(f.status, map[string]any{"error": row{"message": f.message, "detail": f.detail}, "status": "failure"})
 }
 
 func result(v any) any { return map[string]any{"result": v} }
 
-func (in *Instance) authenticate(r *http.Request) (string, error) {
+func (in *Instance) authenticate(r *simkit.Call) (string, error) {
 	user, password, _ := r.BasicAuth()
 	token := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
 	switch {
@@ -74,7 +72,7 @@ func (in *Instance) authenticate(r *http.Request) (string, error) {
 	case r.Header.Get("x-sn-apikey") == APIKey, in.tokens[token].After(in.server.Now()):
 		return SyncUser, nil
 	}
-	return "", &failure{http.StatusUnauthorized, "User is not authenticated", "Required to provide Auth information"}
+	return "", failure(http.StatusUnauthorized, "User is not authenticated", "Required to provide Auth information")
 }
 
 func (in *Instance) serveToken(w http.ResponseWriter, r *http.Request) {
@@ -89,7 +87,7 @@ func (in *Instance) serveToken(w http.ResponseWriter, r *http.Request) {
 }
 
 // limitRate applies a rate limit rule. An instance has none by default.
-func (in *Instance) limitRate(header http.Header, user string) error {
+func (in *Instance) limitRate(c *simkit.Call, user string) error {
 	limit, now := in.server.Quota, in.server.Now()
 	if limit <= 0 {
 		return nil
@@ -97,23 +95,23 @@ func (in *Instance) limitRate(header http.Header, user string) error {
 	reset := now.Truncate(time.Hour).Add(time.Hour)
 	key := fmt.Sprint(user, reset.Unix())
 	in.calls[key]++
-	header.Set("X-RateLimit-Limit", strconv.Itoa(limit))
-	header.Set("X-RateLimit-Remaining", strconv.Itoa(max(0, limit-in.calls[key])))
-	header.Set("X-RateLimit-Reset", fmt.Sprint(reset.Unix()))
+	c.SetHeader("X-RateLimit-Limit", limit)
+	c.SetHeader("X-RateLimit-Remaining", max(0, limit-in.calls[key]))
+	c.SetHeader("X-RateLimit-Reset", reset.Unix())
 	if in.calls[key] <= limit {
 		return nil
 	}
-	header.Set("Retry-After", fmt.Sprint(reset.Unix()-now.Unix()))
-	return &failure{http.StatusTooManyRequests, "Rate limit exceeded", fmt.Sprintf("Rate limit of %d requests per hour for Table API exceeded", limit)}
+	c.SetHeader("Retry-After", reset.Unix()-now.Unix())
+	return failure(http.StatusTooManyRequests, "Rate limit exceeded", fmt.Sprintf("Rate limit of %d requests per hour for Table API exceeded", limit))
 }
 
 func (in *Instance) tableOf(c *call) (*table, error) {
 	t := in.tables[c.PathValue("table")]
 	switch {
 	case t == nil:
-		return nil, &failure{http.StatusBadRequest, "Invalid table " + c.PathValue("table"), ""}
+		return nil, failure(http.StatusBadRequest, "Invalid table "+c.PathValue("table"), "")
 	case (t.system || t.admin && !in.server.Admin) && c.Method != http.MethodGet:
-		return nil, &failure{http.StatusForbidden, "User Not Authorized", "Failed API level ACL Validation"}
+		return nil, failure(http.StatusForbidden, "User Not Authorized", "Failed API level ACL Validation")
 	}
 	return t, nil
 }
@@ -135,10 +133,10 @@ func (in *Instance) recordOf(c *call) (*table, row, error) {
 // hidden fields are left out.
 func (in *Instance) renderer(t *table, c *call) func(row) map[string]any {
 	names := slices.Collect(maps.Keys(t.columns))
-	if list := c.URL.Query().Get("sysparm_fields"); list != "" {
+	if list := c.Param("sysparm_fields"); list != "" {
 		names = strings.Split(list, ",")
 	}
-	links := c.URL.Query().Get("sysparm_exclude_reference_link") != "true"
+	links := c.Param("sysparm_exclude_reference_link") != "true"
 	return func(record row) map[string]any {
 		out := make(map[string]any, len(names))
 		for _, name := range names {
@@ -148,7 +146,7 @@ func (in *Instance) renderer(t *table, c *call) func(row) map[string]any {
 			case in.walksHidden(t, c.user, record, name):
 				out[name] = ""
 			case links && column.kind == "reference" && get(record) != "":
-				out[name] = row{"link": simkit.BaseURL(c.Request) + "/api/now/table/" + column.reference + "/" + get(record), "value": get(record)}
+				out[name] = row{"link": c.Base + "/api/now/table/" + column.reference + "/" + get(record), "value": get(record)}
 			default:
 				out[name] = get(record)
 			}
@@ -173,19 +171,16 @@ func (in *Instance) serveQuery(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	params := c.URL.Query()
-	if text := params.Get("sysparm_query"); !t.system && !t.admin && t.root() != "cmdb" && !strings.Contains(text, "sys_idIN") && !strings.Contains(text, "correlation_id=") {
+	if text := c.Param("sysparm_query"); !t.system && !t.admin && t.root() != "cmdb" && !strings.Contains(text, "sys_idIN") && !strings.Contains(text, "correlation_id=") {
 		in.server.CountAs(simkit.KindList)
 	}
-	rows, err := in.search(t, c.user, params.Get("sysparm_query"))
+	rows, err := in.search(t, c.user, c.Param("sysparm_query"))
 	if err != nil {
 		return nil, err
 	}
-	c.header.Set("X-Total-Count", strconv.Itoa(len(rows)))
-	offset, _ := strconv.Atoi(params.Get("sysparm_offset"))
-	limit, _ := strconv.Atoi(params.Get("sysparm_limit"))
+	c.SetHeader("X-Total-Count", len(rows))
 	render, page := in.renderer(t, c), []any{}
-	for _, record := range simkit.Window(rows, max(offset, 0), cmp.Or(max(limit, 0), defaultLimit)) {
+	for _, record := range simkit.Window(rows, c.Number("sysparm_offset", 0), cmp.Or(c.Number("sysparm_limit", 0), defaultLimit)) {
 		if !in.hidden(c.user, t.name, record, "") {
 			page = append(page, render(record))
 		}
@@ -203,8 +198,8 @@ func (in *Instance) serveRecord(c *call) (any, error) {
 
 func readInput(c *call) (row, error) {
 	var members map[string]any
-	if err := json.NewDecoder(c.Body).Decode(&members); err != nil {
-		return nil, &failure{http.StatusBadRequest, "Exception while reading request", "The payload is not valid JSON."}
+	if c.Decode(&members) != nil {
+		return nil, failure(http.StatusBadRequest, "Exception while reading request", "The payload is not valid JSON.")
 	}
 	input := row{}
 	for name, v := range members {
@@ -264,16 +259,16 @@ func (in *Instance) serveBatch(c *call) (any, error) {
 		ID       string                             `json:"batch_request_id"`
 		Requests []struct{ ID, Method, URL string } `json:"rest_requests"`
 	}
-	if err := json.NewDecoder(c.Body).Decode(&batch); err != nil || len(batch.Requests) == 0 {
-		return nil, &failure{http.StatusBadRequest, "Exception while reading request", "The payload is not a valid batch."}
+	if c.Decode(&batch) != nil || len(batch.Requests) == 0 {
+		return nil, failure(http.StatusBadRequest, "Exception while reading request", "The payload is not a valid batch.")
 	}
 	mux := http.NewServeMux()
-	mux.Handle(queryPattern, simkit.Endpoint(func(header http.Header, r *http.Request) (any, error) {
-		return in.serveQuery(&call{r, c.user, header})
+	mux.Handle(queryPattern, simkit.Endpoint(func(r *simkit.Call) (any, error) {
+		return in.serveQuery(&call{r, c.user})
 	}))
 	serviced, unserviced := []any{}, []string{}
 	for i, item := range batch.Requests {
-		request, err := http.NewRequestWithContext(c.Context(), item.Method, simkit.BaseURL(c.Request)+item.URL, nil)
+		request, err := http.NewRequestWithContext(c.Context(), item.Method, c.Base+item.URL, nil)
 		if err != nil || in.BatchLimit > 0 && i >= in.BatchLimit {
 			unserviced = append(unserviced, item.ID)
 			continue
@@ -293,17 +288,15 @@ func (in *Instance) serveBatch(c *call) (any, error) {
 
 // serveUpload attaches a file. As in ServiceNow, that does not update the record.
 func (in *Instance) serveUpload(c *call) (any, error) {
-	params := c.URL.Query()
-	t, name := in.tables[params.Get("table_name")], params.Get("file_name")
-	content, err := io.ReadAll(c.Body)
-	if err != nil || t == nil || name == "" || in.lookup(t, params.Get("table_sys_id")) == nil {
-		return nil, &failure{http.StatusBadRequest, "Failed to create the attachment", "Check table_name, table_sys_id and file_name"}
+	t, name := in.tables[c.Param("table_name")], c.Param("file_name")
+	if t == nil || name == "" || in.lookup(t, c.Param("table_sys_id")) == nil {
+		return nil, failure(http.StatusBadRequest, "Failed to create the attachment", "Check table_name, table_sys_id and file_name")
 	}
 	a := in.store("sys_attachment", c.user, row{
-		"table_name": t.name, "table_sys_id": params.Get("table_sys_id"), "file_name": in.evaluate(c.user, name), "state": "available",
-		"content_type": c.Header.Get("Content-Type"), "encryption_context": params.Get("encryption_context"),
+		"table_name": t.name, "table_sys_id": c.Param("table_sys_id"), "file_name": in.evaluate(c.user, name), "state": "available",
+		"content_type": c.Header.Get("Content-Type"), "encryption_context": c.Param("encryption_context"),
 	})
-	in.setContent(a, content)
+	in.setContent(a, c.Content())
 	return simkit.Created(result(a)), nil
 }
 
@@ -320,7 +313,7 @@ func (in *Instance) serveDownload(c *call) (any, error) {
 	if a == nil {
 		return nil, noRecord()
 	}
-	c.header.Set("Content-Type", a["content_type"])
+	c.SetHeader("Content-Type", a["content_type"])
 	return in.files[a["sys_id"]], nil
 }
 

@@ -184,7 +184,7 @@ func (in *Instance) search(t *table, user, text string) ([]row, error) {
 		in.OnQuery(t.name, strings.Join(q.structure, "^"))
 	}
 	if q.unsupported {
-		return nil, &failure{http.StatusBadRequest, "Not simulated", "The query has ^NQ, or another order than sys_id."}
+		return nil, failure(http.StatusBadRequest, "Not simulated", "The query has ^NQ, or another order than sys_id.")
 	}
 	// The ids are extracted first, because looking them up in each comparison takes seconds in a large table.
 	type keyed struct {

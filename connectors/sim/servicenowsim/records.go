@@ -11,23 +11,21 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors/kit/signature"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// failure is an error response.
-type failure struct {
-	status          int
-	message, detail string
+// failure returns an error response.
+func failure(status int, message, detail string) error {
+	return simkit.Reject(status, message+": "+detail, map[string]any{"error": row{"message": message, "detail": detail}, "status": "failure"})
 }
 
-func (f *failure) Error() string { return f.message + ": " + f.detail }
-
 func refuse(format string, args ...any) error {
-	return &failure{http.StatusForbidden, "Operation Failed", fmt.Sprintf(format, args...)}
+	return failure(http.StatusForbidden, "Operation Failed", fmt.Sprintf(format, args...))
 }
 
 func noRecord() error {
-	return &failure{http.StatusNotFound, "No Record found", "Record doesn't exist or ACL restricts the record retrieval"}
+	return failure(http.StatusNotFound, "No Record found", "Record doesn't exist or ACL restricts the record retrieval")
 }
 
 // store adds a row without running any rules.

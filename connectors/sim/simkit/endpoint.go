@@ -6,15 +6,24 @@ import (
 	"net/http"
 )
 
-// Endpoint serves a request, and may set the header of the response. Its result is a [Reply], nil for status 204, or
-// else a body for status 200. An error that is no [Rejection] has status 500.
-type Endpoint func(header http.Header, r *http.Request) (any, error)
+// Endpoint serves a request. Its result is a [Reply] or another http.Handler, nil for status 204, or else a body for
+// status 200. An error that is no [Rejection] has status 500.
+type Endpoint func(*Call) (any, error)
 
 // Rejection is an error that has a response in the vendor's form.
-type Rejection interface {
-	error
-	Reply() Reply
+type Rejection struct {
+	Status  int
+	Body    map[string]any
+	message string
 }
+
+// Reject returns a Rejection. Only the users of a Tracker or an Editor see the message.
+func Reject(status int, message string, body map[string]any) *Rejection {
+	return &Rejection{status, body, message}
+}
+
+// Error implements error.
+func (e *Rejection) Error() string { return e.message }
 
 // Reply is a response with its status.
 type Reply struct {
@@ -28,10 +37,11 @@ func Status(status int, body any) Reply { return Reply{status, body} }
 // Created returns a Reply with status 201.
 func Created(body any) Reply { return Reply{http.StatusCreated, body} }
 
-// Write sends the reply. A []byte is an application/octet-stream unless w has another Content-Type.
-func (p Reply) Write(w http.ResponseWriter) {
+// ServeHTTP sends the reply. A []byte is an application/octet-stream unless w has another Content-Type.
+func (p Reply) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	switch body := p.body.(type) {
 	case nil:
+		w.Header().Del("Content-Type")
 		w.WriteHeader(p.status)
 	case []byte:
 		w.Header().Set("Content-Type", cmp.Or(w.Header().Get("Content-Type"), "application/octet-stream"))
@@ -44,11 +54,11 @@ func (p Reply) Write(w http.ResponseWriter) {
 
 // ServeHTTP implements http.Handler.
 func (e Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	result, err := e(w.Header(), r)
-	reply, isReply := result.(Reply)
-	switch rejection, rejected := errors.AsType[Rejection](err); {
+	result, err := e(&Call{r, r.URL.Query(), BaseURL(r), w.Header()})
+	reply, isReply := result.(http.Handler)
+	switch rejection, rejected := errors.AsType[*Rejection](err); {
 	case rejected:
-		reply = rejection.Reply()
+		reply = Reply{rejection.Status, rejection.Body}
 	case err != nil:
 		reply = Reply{http.StatusInternalServerError, err.Error()}
 	case result == nil:
@@ -56,8 +66,20 @@ func (e Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case !isReply:
 		reply = Reply{http.StatusOK, result}
 	}
-	reply.Write(w)
+	reply.ServeHTTP(w, r)
 }
 
 // Route is Handle for an Endpoint.
 func (s *Server) Route(pattern string, kind Kind, e Endpoint) { s.Handle(pattern, kind, e.ServeHTTP) }
+
+// Routes lists a simulator's handlers by kind and pattern.
+type Routes[H any] map[Kind]map[string]H
+
+// Register calls route for each handler, in any order.
+func (r Routes[H]) Register(route func(pattern string, kind Kind, h H)) {
+	for kind, handlers := range r {
+		for pattern, h := range handlers {
+			route(pattern, kind, h)
+		}
+	}
+}

@@ -96,7 +96,7 @@ func (s *Server) serveFile(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": files[i].Name}))
-	Status(http.StatusOK, files[i].Content).Write(w)
+	Status(http.StatusOK, files[i].Content).ServeHTTP(w, r)
 }
 
 // formFile returns the file of a posted form, or nil if it has none.

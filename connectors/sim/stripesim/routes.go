@@ -2,7 +2,6 @@ package stripesim
 
 import (
 	"cmp"
-	"io"
 	"maps"
 	"net/http"
 	"net/url"
@@ -47,29 +46,20 @@ func (a *Account) registerRoutes() {
 }
 
 func (a *Account) handle(pattern string, kind simkit.Kind, h handler) {
-	a.server.Route(pattern, kind, func(header http.Header, r *http.Request) (any, error) { return a.serve(header, r, h) })
+	a.server.Route(pattern, kind, func(r *simkit.Call) (any, error) { return a.serve(r, h) })
 }
 
-func (p *problem) Reply() simkit.Reply {
-	details := Object{"type": p.kind, "message": p.message}
-	if p.param != "" {
-		details["param"] = p.param
-	}
-	return simkit.Status(p.status, Object{"error": details})
-}
-
-func (a *Account) serve(header http.Header, r *http.Request, h handler) (Object, error) {
+func (a *Account) serve(r *simkit.Call, h handler) (Object, error) {
 	if token := r.Header.Get("Authorization"); token != "Bearer sk_test_sync" && token != "Bearer sk_test_alice" {
-		return nil, &problem{http.StatusUnauthorized, "invalid_request_error", "", "Invalid API Key provided"}
+		return nil, problem(http.StatusUnauthorized, "invalid_request_error", "", "Invalid API Key provided")
 	}
 	if a.countCall() {
-		return nil, &problem{http.StatusTooManyRequests, "invalid_request_error", "", "Request rate limit exceeded."}
+		return nil, problem(http.StatusTooManyRequests, "invalid_request_error", "", "Request rate limit exceeded.")
 	}
 	if r.Method != http.MethodPost {
-		return h(r.PathValue("id"), r.URL.Query())
+		return h(r.PathValue("id"), r.Params)
 	}
-	body, _ := io.ReadAll(r.Body) // it is in memory
-	params, err := url.ParseQuery(string(body))
+	params, err := url.ParseQuery(string(r.Content()))
 	if err != nil {
 		return nil, invalid("", "Invalid request (check your POST parameters)")
 	}
@@ -79,9 +69,9 @@ func (a *Account) serve(header http.Header, r *http.Request, h handler) (Object,
 	}
 	if stored, ok := a.replies[key]; ok && a.server.Now().Sub(stored.at) < 24*time.Hour {
 		if stored.request != request {
-			return nil, &problem{http.StatusBadRequest, "idempotency_error", "", "This idempotency key was first used with other parameters."}
+			return nil, problem(http.StatusBadRequest, "idempotency_error", "", "This idempotency key was first used with other parameters.")
 		}
-		header.Set("Idempotent-Replayed", "true")
+		r.SetHeader("Idempotent-Replayed", "true")
 		return stored.body, nil
 	}
 	a.idempotencyKey = key

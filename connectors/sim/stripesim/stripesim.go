@@ -127,9 +127,9 @@ func (a *Account) find(collection, id, param string) (Object, error) {
 	if o := a.byID[collection+"/"+id]; o != nil && !a.deleted[id] {
 		return o, nil
 	}
-	p := &problem{http.StatusBadRequest, "invalid_request_error", param, fmt.Sprintf("No such %s: '%s'", strings.TrimSuffix(collection, "s"), id)}
+	p := problem(http.StatusBadRequest, "invalid_request_error", param, fmt.Sprintf("No such %s: '%s'", strings.TrimSuffix(collection, "s"), id))
 	if param == "id" {
-		p.status = http.StatusNotFound
+		p.Status = http.StatusNotFound
 	}
 	return nil, p
 }
@@ -210,15 +210,15 @@ func (a *Account) render(o Object, expand []string) Object {
 	return out
 }
 
-// problem is an error of the API.
-type problem struct {
-	status               int
-	kind, param, message string
+// problem returns an error of the API.
+func problem(status int, kind, param, message string) *simkit.Rejection {
+	details := Object{"type": kind, "message": message}
+	if param != "" {
+		details["param"] = param
+	}
+	return simkit.Reject(status, message, Object{"error": details})
 }
 
-// Error implements error.
-func (p *problem) Error() string { return p.message }
-
 func invalid(param, format string, args ...any) error {
-	return &problem{http.StatusBadRequest, "invalid_request_error", param, fmt.Sprintf(format, args...)}
+	return problem(http.StatusBadRequest, "invalid_request_error", param, fmt.Sprintf(format, args...))
 }

@@ -26,9 +26,9 @@ type refund struct {
 }
 
 // amountRoutes adds the endpoints for refunds, and those that set up taxes and percentage coupons.
-func (s *Store) amountRoutes(handle func(method, path string, kind simkit.Kind, h simkit.Endpoint)) {
-	write := func(method, path string, h func(*http.Request, document) (any, error)) {
-		handle(method, path, simkit.KindWrite, func(_ http.Header, r *http.Request) (any, error) {
+func (s *Store) amountRoutes() {
+	write := func(pattern string, h func(*simkit.Call, document) (any, error)) {
+		s.route(pattern, simkit.KindWrite, func(r *simkit.Call) (any, error) {
 			var body document
 			if simkit.DecodeJSON(r.Body, &body) != nil {
 				return nil, reject("rest_invalid_json", "Invalid JSON body passed.")
@@ -37,34 +37,34 @@ func (s *Store) amountRoutes(handle func(method, path string, kind simkit.Kind, 
 		})
 	}
 	s.settings, s.taxRates, s.coupons = map[string]string{}, map[string]*big.Rat{}, map[string]*big.Rat{}
-	write(http.MethodPut, "settings/{group}/{id}", func(r *http.Request, body document) (any, error) {
+	write("PUT settings/{group}/{id}", func(r *simkit.Call, body document) (any, error) {
 		s.settings[r.PathValue("id")] = text(body["value"])
 		return body, nil
 	})
-	write(http.MethodPost, "taxes", func(_ *http.Request, body document) (any, error) {
+	write("POST taxes", func(_ *simkit.Call, body document) (any, error) {
 		s.taxRates[text(body["country"])] = times(amount(body["rate"]), 1, 100)
 		return body, nil
 	})
-	write(http.MethodPost, "coupons", func(_ *http.Request, body document) (any, error) {
+	write("POST coupons", func(_ *simkit.Call, body document) (any, error) {
 		if body["discount_type"] != "percent" {
 			return nil, invalidParameter("discount_type")
 		}
 		s.coupons[text(body["code"])] = amount(body["amount"])
 		return body, nil
 	})
-	write(http.MethodPost, "orders/{id}/refunds", s.createRefund)
-	handle(http.MethodGet, "orders/{id}/refunds", simkit.KindRead, func(_ http.Header, r *http.Request) (any, error) {
+	write("POST orders/{id}/refunds", s.createRefund)
+	s.route("GET orders/{id}/refunds", simkit.KindRead, func(r *simkit.Call) (any, error) {
 		e := s.byID[number(r.PathValue("id"))]
 		if e == nil || e.kind != orders {
 			return nil, errNoOrder()
 		}
-		offset := int(number(r.URL.Query().Get("offset")))
+		offset := r.Number("offset", 0)
 		return simkit.Map(e.refunds[min(len(e.refunds), offset):], (*refund).render), nil
 	})
 }
 
 func errNoOrder() error {
-	return &apiError{status: http.StatusNotFound, code: "woocommerce_rest_invalid_order_id", message: "Invalid order ID."}
+	return failure(http.StatusNotFound, "woocommerce_rest_invalid_order_id", "Invalid order ID.", nil)
 }
 
 func cents(amount *big.Rat) *big.Rat { return sale.Round(amount, storeCurrency) }
@@ -180,7 +180,7 @@ func (e *entity) refundedUnits(l *line) (n int64) {
 }
 
 // createRefund fails unless api_refund is false, because the store has no gateway that could pay it.
-func (s *Store) createRefund(request *http.Request, body document) (any, error) {
+func (s *Store) createRefund(request *simkit.Call, body document) (any, error) {
 	e := s.byID[number(request.PathValue("id"))]
 	if e == nil || e.kind != orders {
 		return nil, errNoOrder()
@@ -199,7 +199,7 @@ func (s *Store) createRefund(request *http.Request, body document) (any, error) 
 }
 
 func refundError(message string) error {
-	return &apiError{status: http.StatusInternalServerError, code: "woocommerce_rest_cannot_create_order_refund", message: message}
+	return failure(http.StatusInternalServerError, "woocommerce_rest_cannot_create_order_refund", message, nil)
 }
 
 // addRefund restocks only units that the order has taken. A refund of all that is left changes the status.

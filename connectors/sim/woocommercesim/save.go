@@ -2,6 +2,7 @@ package woocommercesim
 
 import (
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -142,9 +143,7 @@ func (s *Store) validate(e *entity, body document) error {
 	switch e.kind {
 	case products, variations:
 		if other := s.holder(e, body, "sku"); other != nil {
-			err := reject("product_invalid_sku", "Invalid or duplicated SKU.")
-			err.data = document{"resource_id": other.id}
-			return err
+			return failure(http.StatusBadRequest, "product_invalid_sku", "Invalid or duplicated SKU.", document{"resource_id": other.id})
 		}
 		if s.holder(e, body, "global_unique_id") != nil {
 			return reject("product_invalid_global_unique_id", "Invalid or duplicated GTIN, UPC, EAN or ISBN.")

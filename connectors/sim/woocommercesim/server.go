@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -17,99 +16,93 @@ import (
 
 const timeLayout = "2006-01-02T15:04:05"
 
+func (s *Store) route(pattern string, kind simkit.Kind, h simkit.Endpoint) {
+	s.server.Route(strings.Replace(pattern, " ", " /wp-json/wc/v3/", 1), kind, func(r *simkit.Call) (any, error) {
+		if err := authenticate(r); err != nil {
+			return nil, err
+		}
+		body, err := h(r)
+		if r.Method == http.MethodPost {
+			body = simkit.Created(body)
+		}
+		return body, err
+	})
+}
+
 func (s *Store) routes() {
-	handle := func(method, path string, kind simkit.Kind, h simkit.Endpoint) {
-		s.server.Route(method+" /wp-json/wc/v3/"+path, kind, func(header http.Header, r *http.Request) (any, error) {
-			if err := authenticate(r); err != nil {
-				return nil, err
-			}
-			body, err := h(header, r)
-			if method == http.MethodPost {
-				body = simkit.Created(body)
-			}
-			return body, err
-		})
-	}
-	handle(http.MethodGet, "data/currencies/current", simkit.KindRead, func(http.Header, *http.Request) (any, error) {
+	s.route("GET data/currencies/current", simkit.KindRead, func(*simkit.Call) (any, error) {
 		return document{"code": storeCurrency, "name": "United States (US) dollar", "symbol": "&#36;"}, nil
 	})
-	handle(http.MethodGet, "settings/products/woocommerce_weight_unit", simkit.KindRead, func(http.Header, *http.Request) (any, error) {
+	s.route("GET settings/products/woocommerce_weight_unit", simkit.KindRead, func(*simkit.Call) (any, error) {
 		return document{"id": "woocommerce_weight_unit", "value": WeightUnit}, nil
 	})
-	handle(http.MethodGet, "products/{parent}/variations", simkit.KindList, func(h http.Header, r *http.Request) (any, error) {
-		q := r.URL.Query()
-		q.Set("parent", r.PathValue("parent"))
-		return s.list(variations, h, q)
+	s.route("GET products/{parent}/variations", simkit.KindList, func(r *simkit.Call) (any, error) {
+		r.Params.Set("parent", r.PathValue("parent"))
+		return s.list(variations, r)
 	})
 	for _, kind := range []string{categories, globalAttributes} {
-		handle(http.MethodGet, kind, simkit.KindRead, func(h http.Header, r *http.Request) (any, error) { return s.list(kind, h, r.URL.Query()) })
-		handle(http.MethodPost, kind, simkit.KindWrite, func(_ http.Header, r *http.Request) (any, error) { return s.serve(kind, r) })
+		s.route("GET "+kind, simkit.KindRead, func(r *simkit.Call) (any, error) { return s.list(kind, r) })
+		s.route("POST "+kind, simkit.KindWrite, func(r *simkit.Call) (any, error) { return s.serve(kind, r) })
 	}
-	s.amountRoutes(handle)
+	s.amountRoutes()
 	for _, kind := range []string{products, variations, customers, orders, webhooks} {
-		handle(http.MethodGet, kind, simkit.KindList, func(h http.Header, r *http.Request) (any, error) { return s.list(kind, h, r.URL.Query()) })
+		s.route("GET "+kind, simkit.KindList, func(r *simkit.Call) (any, error) { return s.list(kind, r) })
 		path := kind
 		if kind == variations {
 			path = "products/{parent}/variations"
 		}
-		one := func(_ http.Header, r *http.Request) (any, error) { return s.serve(kind, r) }
-		handle(http.MethodPost, path, simkit.KindWrite, one)
-		handle(http.MethodGet, path+"/{id}", simkit.KindRead, one)
-		handle(http.MethodPut, path+"/{id}", simkit.KindWrite, one)
+		one := func(r *simkit.Call) (any, error) { return s.serve(kind, r) }
+		s.route("POST "+path, simkit.KindWrite, one)
+		s.route("GET "+path+"/{id}", simkit.KindRead, one)
+		s.route("PUT "+path+"/{id}", simkit.KindWrite, one)
 		if kind == products || kind == orders || kind == webhooks {
-			handle(http.MethodDelete, path+"/{id}", simkit.KindWrite, one)
+			s.route("DELETE "+path+"/{id}", simkit.KindWrite, one)
 		}
 	}
 }
 
-func (e *apiError) Reply() simkit.Reply {
-	data := document{"status": e.status}
-	maps.Copy(data, e.data)
-	return simkit.Status(e.status, document{"code": e.code, "message": e.message, "data": data})
-}
-
 // authenticate prefers the credentials in the query. A request without a known key is a visitor's.
-func authenticate(r *http.Request) error {
+func authenticate(r *simkit.Call) error {
 	key, secret, _ := r.BasicAuth()
-	if q := r.URL.Query(); q.Has("consumer_key") {
+	if q := r.Params; q.Has("consumer_key") {
 		key, secret = q.Get("consumer_key"), q.Get("consumer_secret")
 	}
 	switch {
 	case key != syncKey && key != userKey:
-		return &apiError{status: http.StatusUnauthorized, code: "woocommerce_rest_cannot_view", message: "Visitors cannot view this resource."}
+		return failure(http.StatusUnauthorized, "woocommerce_rest_cannot_view", "Visitors cannot view this resource.", nil)
 	case secret != consumerSecret:
-		return &apiError{status: http.StatusUnauthorized, code: "woocommerce_rest_authentication_error", message: "The consumer secret is invalid."}
+		return failure(http.StatusUnauthorized, "woocommerce_rest_authentication_error", "The consumer secret is invalid.", nil)
 	}
 	return nil
 }
 
 // serve handles a request for one entity.
-func (s *Store) serve(kind string, r *http.Request) (any, error) {
+func (s *Store) serve(kind string, r *simkit.Call) (any, error) {
 	parent := number(r.PathValue("parent"))
 	e := s.byID[number(r.PathValue("id"))]
 	if r.Method == http.MethodPost {
 		e = newEntity(kind, parent)
 	}
 	if e == nil || e.kind != kind || e.parent != parent || kind == variations && (s.byID[parent] == nil || s.byID[parent].kind != products) {
-		err := reject("woocommerce_rest_invalid_id", "Invalid ID.")
-		if r.Method != http.MethodPut {
-			err.status = http.StatusNotFound
+		status := http.StatusNotFound
+		if r.Method == http.MethodPut {
+			status = http.StatusBadRequest
 		}
-		return nil, err
+		return nil, failure(status, "woocommerce_rest_invalid_id", "Invalid ID.", nil)
 	}
 	switch r.Method {
 	case http.MethodDelete:
-		if kind == webhooks && r.URL.Query().Get("force") != "true" {
-			return nil, &apiError{status: http.StatusNotImplemented, code: "woocommerce_rest_trash_not_supported", message: "Webhooks have no trash."}
+		if kind == webhooks && r.Param("force") != "true" {
+			return nil, failure(http.StatusNotImplemented, "woocommerce_rest_trash_not_supported", "Webhooks have no trash.", nil)
 		}
-		if r.URL.Query().Get("force") == "true" {
-			doc := s.render(e, r.URL.Query())
+		if r.Param("force") == "true" {
+			doc := s.render(e, r.Params)
 			s.entities = slices.DeleteFunc(s.entities, func(other *entity) bool { return other == e || other.parent == e.id })
 			maps.DeleteFunc(s.byID, func(_ int64, other *entity) bool { return other == e || other.parent == e.id })
 			return doc, nil
 		}
 		if e.text("status") == "trash" {
-			return nil, &apiError{status: http.StatusGone, code: "woocommerce_rest_already_trashed", message: "It has already been deleted."}
+			return nil, failure(http.StatusGone, "woocommerce_rest_already_trashed", "It has already been deleted.", nil)
 		}
 		for _, other := range s.entities {
 			if other == e || other.parent == e.id {
@@ -129,11 +122,12 @@ func (s *Store) serve(kind string, r *http.Request) (any, error) {
 			return nil, err
 		}
 	}
-	return s.render(e, r.URL.Query()), nil
+	return s.render(e, r.Params), nil
 }
 
 // list returns one page. It can order only by id.
-func (s *Store) list(kind string, h http.Header, q url.Values) (any, error) {
+func (s *Store) list(kind string, c *simkit.Call) (any, error) {
+	q := c.Params
 	size := int(number(cmp.Or(q.Get("per_page"), "10")))
 	if size < 1 || size > 100 {
 		return nil, invalidParameter("per_page")
@@ -154,8 +148,8 @@ func (s *Store) list(kind string, h http.Header, q url.Values) (any, error) {
 	if q.Get("order") != "asc" {
 		slices.Reverse(found)
 	}
-	h.Set("X-WP-Total", strconv.Itoa(len(found)))
-	h.Set("X-WP-TotalPages", strconv.Itoa((len(found)+size-1)/size))
+	c.SetHeader("X-WP-Total", len(found))
+	c.SetHeader("X-WP-TotalPages", (len(found)+size-1)/size)
 	offset := max(0, cmp.Or(int(number(q.Get("offset"))), (int(number(q.Get("page")))-1)*size))
 	return simkit.Map(simkit.Window(found, offset, size), func(e *entity) document { return s.render(e, q) }), nil
 }

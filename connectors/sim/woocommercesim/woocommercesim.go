@@ -9,6 +9,7 @@ package woocommercesim
 
 import (
 	"fmt"
+	"maps"
 	"math/big"
 	"net/http"
 	"slices"
@@ -146,23 +147,19 @@ func (s *Store) setMeta(m *metadata, key string, v any) {
 	}
 }
 
-// apiError is an error response.
-type apiError struct {
-	status        int
-	code, message string
-	data          document
+// failure returns an error response. details are further members of its data.
+func failure(status int, code, message string, details document) error {
+	data := document{"status": status}
+	maps.Copy(data, details)
+	return simkit.Reject(status, message, document{"code": code, "message": message, "data": data})
 }
 
-func (e *apiError) Error() string { return e.message }
-
-func reject(code, message string) *apiError {
-	return &apiError{status: http.StatusBadRequest, code: code, message: message}
+func reject(code, message string) error {
+	return failure(http.StatusBadRequest, code, message, nil)
 }
 
-func invalidParameter(name string) *apiError {
-	e := reject("rest_invalid_param", "Invalid parameter(s): "+name)
-	e.data = document{"params": document{name: name + " is not valid."}}
-	return e
+func invalidParameter(name string) error {
+	return failure(http.StatusBadRequest, "rest_invalid_param", "Invalid parameter(s): "+name, document{"params": document{name: name + " is not valid."}})
 }
 
 func text(v any) string {

@@ -34,12 +34,12 @@ func listOrganizations(c *call) (any, error) {
 
 // searchOrganizations compares whole names, regardless of case.
 func searchOrganizations(c *call) (any, error) {
-	found := organizations(func(_ int64, name string) bool { return strings.EqualFold(name, c.query.Get("name")) })
+	found := organizations(func(_ int64, name string) bool { return strings.EqualFold(name, c.Param("name")) })
 	return object{"organizations": found, "count": len(found), "next_page": nil}, nil
 }
 
 func showOrganizations(c *call) (any, error) {
-	ids := strings.Split(c.query.Get("ids"), ",")
+	ids := strings.Split(c.Param("ids"), ",")
 	return object{"organizations": organizations(func(id int64, _ string) bool { return slices.Contains(ids, text(id)) })}, nil
 }
 
@@ -54,7 +54,7 @@ func checkOrganization(next, requested map[string]string) error {
 // createGroup accepts a name that another group has.
 func (a *Account) createGroup(c *call) (any, error) {
 	var body struct{ Group struct{ Name string } }
-	if json.Unmarshal(c.body(), &body) != nil || body.Group.Name == "" {
+	if json.Unmarshal(c.Content(), &body) != nil || body.Group.Name == "" {
 		return nil, invalid("name", "Name: cannot be blank")
 	}
 	id := a.newID()

@@ -17,12 +17,11 @@ func (a *Account) export(c *call) (any, error) {
 	if err := a.limitEndpoint(c, "incremental-exports", "", 10, time.Minute); err != nil {
 		return nil, err
 	}
-	q := c.URL.Query()
-	after, err := decodeCursor(q.Get("cursor"))
+	after, err := decodeCursor(c.Param("cursor"))
 	if err != nil {
 		return nil, err
 	}
-	if !q.Has("cursor") && !q.Has("start_time") {
+	if !c.Params.Has("cursor") && !c.Params.Has("start_time") {
 		return nil, badRequest("start_time is required")
 	}
 	withheld := a.server.SearchLag
@@ -30,17 +29,17 @@ func (a *Account) export(c *call) (any, error) {
 		withheld = time.Minute
 	}
 	changed := lists.Without(a.tickets, func(t *ticket) bool {
-		return t.sequence <= after || t.updated.Unix() < number(q.Get("start_time"))
+		return t.sequence <= after || t.updated.Unix() < number(c.Param("start_time"))
 	})
 	slices.SortFunc(changed, func(x, y *ticket) int { return cmp.Compare(x.sequence, y.sequence) })
 	if i := slices.IndexFunc(changed, func(t *ticket) bool { return t.updated.Add(withheld).After(a.now()) }); i >= 0 && withheld > 0 {
 		changed = changed[:i]
 	}
-	size := min(max(1, int(cmp.Or(number(q.Get("per_page")), 1000))), 1000, len(changed))
+	size := min(max(1, int(cmp.Or(number(c.Param("per_page")), 1000))), 1000, len(changed))
 	body := object{"end_of_stream": size == len(changed), "after_cursor": nil}
 	rows := []object{}
 	for _, t := range changed[:size] {
-		row := t.render(c.base)
+		row := t.render(c.Base)
 		if c.includes("comment_count") {
 			row["comment_count"] = len(t.comments())
 		}
@@ -53,8 +52,8 @@ func (a *Account) export(c *call) (any, error) {
 func (a *Account) listTickets(c *call) (any, error) {
 	var found []object
 	for _, t := range a.tickets {
-		if id := c.query.Get("external_id"); !t.deleted && (id == "" || strings.EqualFold(t.values["external_id"], id)) {
-			found = append(found, t.render(c.base))
+		if id := c.Param("external_id"); !t.deleted && (id == "" || strings.EqualFold(t.values["external_id"], id)) {
+			found = append(found, t.render(c.Base))
 		}
 	}
 	return paginate(c, "tickets", found)
@@ -65,7 +64,7 @@ func (a *Account) showTicket(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := t.render(c.base)
+	out := t.render(c.Base)
 	if c.includes("slas") {
 		out["slas"] = object{"policy_metrics": t.slaMetrics()}
 	}
@@ -95,9 +94,9 @@ func (t *ticket) slaMetrics() []object {
 // showTickets leaves out the tickets that do not exist.
 func (a *Account) showTickets(c *call) (any, error) {
 	tickets := []object{}
-	for id := range strings.SplitSeq(c.query.Get("ids"), ",") {
+	for id := range strings.SplitSeq(c.Param("ids"), ",") {
 		if t, err := a.ticket(id); err == nil {
-			tickets = append(tickets, t.render(c.base))
+			tickets = append(tickets, t.render(c.Base))
 		}
 	}
 	return object{"tickets": tickets}, nil
@@ -111,7 +110,7 @@ func (a *Account) listAudits(c *call) (any, error) {
 	var audits []object
 	authors := map[int64]user{}
 	for _, made := range t.audits {
-		audits, authors[made.author] = append(audits, t.renderAudit(made, c.base)), a.user(made.author)
+		audits, authors[made.author] = append(audits, t.renderAudit(made, c.Base)), a.user(made.author)
 	}
 	body, err := paginate(c, "audits", audits)
 	if err != nil {
@@ -122,7 +121,7 @@ func (a *Account) listAudits(c *call) (any, error) {
 		body["users"] = slices.SortedFunc(maps.Values(authors), func(x, y user) int { return cmp.Compare(x.ID, y.ID) })
 	}
 	if c.includes("tickets") {
-		body["tickets"] = []object{t.render(c.base)}
+		body["tickets"] = []object{t.render(c.Base)}
 	}
 	return body, nil
 }
@@ -156,7 +155,7 @@ func listFields(c *call) (any, error) {
 }
 
 func (a *Account) showUsers(c *call) (any, error) {
-	ids := strings.Split(c.query.Get("ids"), ",")
+	ids := strings.Split(c.Param("ids"), ",")
 	return object{"users": lists.Filter(a.users, func(u user) bool { return slices.Contains(ids, text(u.ID)) })}, nil
 }
 
@@ -193,7 +192,7 @@ func (t Term) matches(u user) bool {
 
 func (a *Account) searchUsers(c *call) (any, error) {
 	const kept = 100
-	terms := parseSearch(c.query.Get("query"))
+	terms := parseSearch(c.Param("query"))
 	a.UserSearches = append(a.UserSearches[max(0, len(a.UserSearches)-kept):], terms)
 	found := lists.Without(a.users, func(u user) bool {
 		return slices.ContainsFunc(terms, func(t Term) bool { return !t.matches(u) })

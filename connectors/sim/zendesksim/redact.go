@@ -64,7 +64,7 @@ func (a *Account) redactComment(c *call) (any, error) {
 		HTML   string   `json:"html_body"`
 		Files  []string `json:"external_attachment_urls"`
 	}
-	if err := decode(c.body(), &in); err != nil {
+	if err := decode(c.Content(), &in); err != nil {
 		return nil, err
 	}
 	_, found, err := a.findComment(text(in.Ticket), c.PathValue("comment"))
@@ -79,7 +79,7 @@ func (a *Account) redactComment(c *call) (any, error) {
 		found.html = strings.TrimSuffix(strings.TrimPrefix(redactedElement.ReplaceAllString(left, "$1$3"), commentStart), commentEnd)
 	}
 	for _, f := range found.files {
-		if slices.Contains(in.Files, f.address(c.base)) {
+		if slices.Contains(in.Files, f.address(c.Base)) {
 			f.redact()
 		}
 	}

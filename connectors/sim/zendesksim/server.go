@@ -4,8 +4,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net/http"
-	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -22,11 +20,8 @@ const (
 
 // call is an authenticated request.
 type call struct {
-	*http.Request
-	query  url.Values
-	user   user
-	header http.Header // of the response
-	base   string
+	*simkit.Call
+	user user
 }
 
 // PathValue leaves out the suffix .json, which every path may have.
@@ -38,59 +33,63 @@ func (c *call) PathValue(name string) string {
 type handler func(*call) (any, error)
 
 func (a *Account) routes() {
-	const list, read, write = simkit.KindList, simkit.KindRead, simkit.KindWrite
-	for _, r := range []struct {
-		method, path string
-		kind         simkit.Kind
-		handler      handler
-	}{
-		{"GET", "incremental/tickets/cursor", list, asAdmin(a.export)},
-		{"GET", "tickets", read, a.listTickets},
-		{"POST", "tickets", write, a.createTicket},
-		{"GET", "tickets/{id}", read, a.showTicket},
-		{"PUT", "tickets/{id}", write, a.updateTicket},
-		{"DELETE", "tickets/{id}", write, asAdmin(a.deleteTicket)},
-		{"GET", "tickets/{id}/audits", read, a.listAudits},
-		{"PUT", "tickets/{id}/tags", write, a.changeTags},
-		{"DELETE", "tickets/{id}/tags", write, a.changeTags},
-		{"PUT", "tickets/{id}/comments/{comment}/make_private", write, a.makeCommentPrivate},
-		{"PUT", "comment_redactions/{comment}", write, a.redactComment},
-		{"POST", "uploads", write, a.upload},
-		{"GET", "users/me", read, func(c *call) (any, error) { return object{"user": c.user}, nil }},
-		{"GET", "users/search", read, a.searchUsers},
-		{"GET", "tickets/show_many", read, a.showTickets},
-		{"GET", "users/show_many", read, a.showUsers},
-		{"GET", "groups", read, a.listGroups},
-		{"POST", "groups", write, asAdmin(a.createGroup)},
-		{"GET", "organizations", read, listOrganizations},
-		{"GET", "organizations/search", read, searchOrganizations},
-		{"GET", "organizations/show_many", read, showOrganizations},
-		{"GET", "ticket_fields", read, listFields},
-		{"GET", "custom_statuses", read, func(*call) (any, error) { return object{"custom_statuses": customStatuses}, nil }},
-		{"GET", "webhooks", read, asAdmin(a.listWebhooks)},
-		{"POST", "webhooks", write, asAdmin(a.saveWebhook)},
-		{"PUT", "webhooks/{id}", write, asAdmin(a.saveWebhook)},
-		{"GET", "webhooks/{id}/signing_secret", read, asAdmin(a.showSigningSecret)},
-		{"DELETE", "webhooks/{id}", write, asAdmin(a.deleteWebhook)},
-		{"GET", "triggers", read, a.listTriggers},
-		{"POST", "triggers", write, asAdmin(a.changeTrigger)},
-		{"PUT", "triggers/{id}", write, asAdmin(a.changeTrigger)},
-		{"DELETE", "triggers/{id}", write, asAdmin(a.changeTrigger)},
-	} {
-		a.server.Route(r.method+" /api/v2/"+r.path, r.kind, a.serve(r.handler))
-		if !strings.HasSuffix(r.path, "}") {
-			a.server.Route(r.method+" /api/v2/"+r.path+".json", r.kind, a.serve(r.handler))
-		}
+	simkit.Routes[handler]{
+		simkit.KindList: {
+			"GET incremental/tickets/cursor": asAdmin(a.export),
+		},
+		simkit.KindRead: {
+			"GET tickets":                      a.listTickets,
+			"GET tickets/{id}":                 a.showTicket,
+			"GET tickets/{id}/audits":          a.listAudits,
+			"GET users/me":                     func(c *call) (any, error) { return object{"user": c.user}, nil },
+			"GET users/search":                 a.searchUsers,
+			"GET tickets/show_many":            a.showTickets,
+			"GET users/show_many":              a.showUsers,
+			"GET groups":                       a.listGroups,
+			"GET organizations":                listOrganizations,
+			"GET organizations/search":         searchOrganizations,
+			"GET organizations/show_many":      showOrganizations,
+			"GET ticket_fields":                listFields,
+			"GET custom_statuses":              func(*call) (any, error) { return object{"custom_statuses": customStatuses}, nil },
+			"GET webhooks":                     asAdmin(a.listWebhooks),
+			"GET webhooks/{id}/signing_secret": asAdmin(a.showSigningSecret),
+			"GET triggers":                     a.listTriggers,
+		},
+		simkit.KindWrite: {
+			"POST tickets":             a.createTicket,
+			"PUT tickets/{id}":         a.updateTicket,
+			"DELETE tickets/{id}":      asAdmin(a.deleteTicket),
+			"PUT tickets/{id}/tags":    a.changeTags,
+			"DELETE tickets/{id}/tags": a.changeTags,
+			"PUT tickets/{id}/comments/{comment}/make_private": a.makeCommentPrivate,
+			"PUT comment_redactions/{comment}":                 a.redactComment,
+			"POST uploads":                                     a.upload,
+			"POST groups":                                      asAdmin(a.createGroup),
+			"POST webhooks":                                    asAdmin(a.saveWebhook),
+			"PUT webhooks/{id}":                                asAdmin(a.saveWebhook),
+			"DELETE webhooks/{id}":                             asAdmin(a.deleteWebhook),
+			"POST triggers":                                    asAdmin(a.changeTrigger),
+			"PUT triggers/{id}":                                asAdmin(a.changeTrigger),
+			"DELETE triggers/{id}":                             asAdmin(a.changeTrigger),
+		},
+	}.Register(a.route)
+	a.server.Handle("GET /attachments/token/{token}/", simkit.KindRead, a.download)
+	a.server.Handle("POST /oauth/tokens", simkit.KindRead, grantToken)
+}
+
+func (a *Account) route(pattern string, kind simkit.Kind, h handler) {
+	pattern = strings.Replace(pattern, " ", " /api/v2/", 1)
+	a.server.Route(pattern, kind, a.serve(h))
+	if !strings.HasSuffix(pattern, "}") {
+		a.server.Route(pattern+".json", kind, a.serve(h))
 	}
-	a.server.Handle("GET /attachments/token/{token}/", read, a.download)
-	a.server.Handle("POST /oauth/tokens", read, grantToken)
 }
 
 func (a *Account) serve(h handler) simkit.Endpoint {
-	return func(header http.Header, r *http.Request) (any, error) {
-		c := &call{r, r.URL.Query(), a.authenticate(r), header, simkit.BaseURL(r)}
+	return func(r *simkit.Call) (any, error) {
+		c := &call{r, a.authenticate(r.Request)}
 		if c.user.ID == 0 {
-			return nil, &apiError{http.StatusUnauthorized, object{"error": "Couldn't authenticate you"}}
+			return nil, reject(http.StatusUnauthorized, object{"error": "Couldn't authenticate you"})
 		}
 		if err := a.limitAccount(c); err != nil {
 			return nil, err
@@ -102,7 +101,7 @@ func (a *Account) serve(h handler) simkit.Endpoint {
 func asAdmin(h handler) handler {
 	return func(c *call) (any, error) {
 		if c.user.Role != "admin" {
-			return nil, &apiError{http.StatusForbidden, object{"error": object{"title": "Forbidden", "message": "You do not have access to this page."}}}
+			return nil, reject(http.StatusForbidden, object{"error": object{"title": "Forbidden", "message": "You do not have access to this page."}})
 		}
 		return h(c)
 	}
@@ -140,7 +139,7 @@ func decode(body []byte, out any) error {
 }
 
 func (c *call) includes(sideload string) bool {
-	return strings.Contains(","+c.query.Get("include")+",", ","+sideload+",")
+	return strings.Contains(","+c.Param("include")+",", ","+sideload+",")
 }
 
 // count charges a call to a limit, and returns what is left and the seconds until the reset.
@@ -148,7 +147,7 @@ func (a *Account) count(c *call, name string, total int, period time.Duration) (
 	remaining, ends, ok := a.limits.Charge(name, a.now(), total, period)
 	resets = int(ends.Sub(a.now()) / time.Second)
 	if !ok {
-		c.header.Set("Retry-After", strconv.Itoa(resets))
+		c.SetHeader("Retry-After", resets)
 		return 0, resets, failure(http.StatusTooManyRequests, "TooManyRequests", "Number of allowed API requests exceeded")
 	}
 	return remaining, resets, nil
@@ -166,7 +165,7 @@ func (a *Account) limitAccount(c *call) error {
 	for name, n := range map[string]int{
 		"X-Rate-Limit": total, "X-Rate-Limit-Remaining": remaining, "RateLimit-Limit": total, "RateLimit-Remaining": remaining, "RateLimit-Reset": resets,
 	} {
-		c.header.Set(name, strconv.Itoa(n))
+		c.SetHeader(name, n)
 	}
 	return err
 }
@@ -177,7 +176,7 @@ func (a *Account) limitEndpoint(c *call, name, key string, total int, period tim
 		return nil
 	}
 	remaining, resets, err := a.count(c, name+key, total, period)
-	c.header.Set("Zendesk-RateLimit-"+name, fmt.Sprintf("total=%d; remaining=%d; resets=%d", total, remaining, resets))
+	c.SetHeader("Zendesk-RateLimit-"+name, fmt.Sprintf("total=%d; remaining=%d; resets=%d", total, remaining, resets))
 	return err
 }
 
@@ -195,11 +194,11 @@ func decodeCursor(cursor string) (int64, error) {
 
 // paginate returns a response with one page of items.
 func paginate[T any](c *call, member string, items []T) (object, error) {
-	from, err := decodeCursor(c.query.Get("page[after]"))
+	from, err := decodeCursor(c.Param("page[after]"))
 	if err != nil {
 		return nil, err
 	}
-	size := number(c.query.Get("page[size]"))
+	size := number(c.Param("page[size]"))
 	if size < 1 || size > 100 {
 		size = 100
 	}
@@ -207,9 +206,7 @@ func paginate[T any](c *call, member string, items []T) (object, error) {
 	to := min(from+size, int64(len(items)))
 	more, links := to < int64(len(items)), object{}
 	if more {
-		query := c.URL.Query()
-		query.Set("page[after]", encodeCursor(to))
-		links["next"] = c.base + c.URL.Path + "?" + query.Encode()
+		links["next"] = c.URLWith("page[after]", encodeCursor(to))
 	}
 	return object{member: append([]T{}, items[from:to]...), "meta": object{"has_more": more, "after_cursor": encodeCursor(to)}, "links": links}, nil
 }

@@ -68,25 +68,17 @@ type update struct {
 	metadata any
 }
 
-// apiError is an error response.
-type apiError struct {
-	status int
-	body   object
-}
-
-func (e *apiError) Error() string { return fmt.Sprint(e.body) }
-
-func (e *apiError) Reply() simkit.Reply { return simkit.Status(e.status, e.body) }
+func reject(status int, body object) error { return simkit.Reject(status, fmt.Sprint(body), body) }
 
 func failure(status int, code, description string) error {
-	return &apiError{status, object{"error": code, "description": description}}
+	return reject(status, object{"error": code, "description": description})
 }
 
 func invalid(field, description string) error {
-	return &apiError{http.StatusUnprocessableEntity, object{
+	return reject(http.StatusUnprocessableEntity, object{
 		"error": "RecordInvalid", "description": "Record validation errors",
 		"details": object{field: []object{{"description": description}}},
-	}}
+	})
 }
 
 var errNotFound = failure(http.StatusNotFound, "RecordNotFound", "Not found")

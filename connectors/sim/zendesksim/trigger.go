@@ -47,7 +47,7 @@ func (a *Account) changeTrigger(c *call) (any, error) {
 		return nil, nil
 	}
 	var request struct{ Trigger trigger }
-	if err := decode(c.body(), &request); err != nil {
+	if err := decode(c.Content(), &request); err != nil {
 		return nil, err
 	}
 	next := request.Trigger

@@ -27,7 +27,7 @@ type webhook struct {
 
 func (a *Account) listWebhooks(c *call) (any, error) {
 	return paginate(c, "webhooks", lists.Filter(a.webhooks, func(h *webhook) bool {
-		return strings.Contains(h.Name, c.query.Get("filter[name_contains]"))
+		return strings.Contains(h.Name, c.Param("filter[name_contains]"))
 	}))
 }
 
@@ -47,7 +47,7 @@ func (a *Account) saveWebhook(c *call) (any, error) {
 		return nil, err
 	}
 	var request struct{ Webhook webhook }
-	if err := decode(c.body(), &request); err != nil {
+	if err := decode(c.Content(), &request); err != nil {
 		return nil, err
 	}
 	next := request.Webhook

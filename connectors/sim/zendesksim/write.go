@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"fmt"
 	"html"
-	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -44,12 +43,6 @@ type ticketRequest struct {
 	Metadata     any
 	SafeUpdate   bool   `json:"safe_update"`
 	UpdatedStamp string `json:"updated_stamp"`
-}
-
-// body returns the request's body, which simkit has buffered.
-func (c *call) body() []byte {
-	body, _ := io.ReadAll(c.Body)
-	return body
 }
 
 // stored returns a JSON value in the form of ticket.values.
@@ -117,12 +110,12 @@ func paragraph(plain string) string {
 }
 
 func (a *Account) createTicket(c *call) (any, error) {
-	body, key := c.body(), c.Header.Get("Idempotency-Key")
+	body, key := c.Content(), c.Header.Get("Idempotency-Key")
 	if earlier := a.replies[key]; earlier.expires.After(a.now()) {
 		if !bytes.Equal(earlier.request, body) {
 			return nil, failure(http.StatusBadRequest, "IdempotentRequestError", "Request parameters don't match the given idempotency key")
 		}
-		c.header.Set("X-Idempotency-Lookup", "hit")
+		c.SetHeader("X-Idempotency-Lookup", "hit")
 		return simkit.Created(earlier.response), nil
 	}
 	u, _, err := a.parseUpdate(c, body)
@@ -133,10 +126,10 @@ func (a *Account) createTicket(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	response := object{"ticket": t.render(c.base), "audit": t.renderAudit(t.audits[0], c.base)}
+	response := object{"ticket": t.render(c.Base), "audit": t.renderAudit(t.audits[0], c.Base)}
 	if key != "" {
 		a.replies[key] = reply{body, response, a.now().Add(idempotencyKeyTTL)}
-		c.header.Set("X-Idempotency-Lookup", "miss")
+		c.SetHeader("X-Idempotency-Lookup", "miss")
 	}
 	return simkit.Created(response), nil
 }
@@ -158,7 +151,7 @@ func (a *Account) updateTicket(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	u, r, err := a.parseUpdate(c, c.body())
+	u, r, err := a.parseUpdate(c, c.Content())
 	if err != nil {
 		return nil, err
 	}
@@ -169,9 +162,9 @@ func (a *Account) updateTicket(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	response := object{"ticket": t.render(c.base)}
+	response := object{"ticket": t.render(c.Base)}
 	if made != nil {
-		response["audit"] = t.renderAudit(made, c.base)
+		response["audit"] = t.renderAudit(made, c.Base)
 	}
 	return response, nil
 }
@@ -183,11 +176,11 @@ func (a *Account) changeTags(c *call) (any, error) {
 	}
 	var request struct{ Tags []string }
 	if c.Method == http.MethodPut {
-		if err := decode(c.body(), &request); err != nil {
+		if err := decode(c.Content(), &request); err != nil {
 			return nil, err
 		}
 	}
-	removed := strings.Split(c.query.Get("tags"), ",")
+	removed := strings.Split(c.Param("tags"), ",")
 	tags := simkit.Except(append(t.tags(), request.Tags...), removed...)
 	if _, err := a.apply(t, update{author: c.user.ID, values: map[string]string{"tags": joinTags(tags...)}}); err != nil {
 		return nil, err
@@ -210,11 +203,11 @@ func (a *Account) deleteTicket(c *call) (any, error) {
 }
 
 func (a *Account) upload(c *call) (any, error) {
-	f := &file{a.newID(), rand.Text(), c.query.Get("filename"), c.Header.Get("Content-Type"), c.body()}
+	f := &file{a.newID(), rand.Text(), c.Param("filename"), c.Header.Get("Content-Type"), c.Content()}
 	if f.name == "" || len(f.content) > maxUploadBytes {
 		return nil, failure(http.StatusUnprocessableEntity, "AttachmentUnprocessable", "The file has no name or is larger than 50 MB")
 	}
 	token := rand.Text()
 	a.uploads[token], a.files[f.token] = f, f
-	return simkit.Created(object{"upload": object{"token": token, "attachment": f.render(c.base), "attachments": []object{f.render(c.base)}}}), nil
+	return simkit.Created(object{"upload": object{"token": token, "attachment": f.render(c.Base), "attachments": []object{f.render(c.Base)}}}), nil
 }
