@@ -1,12 +1,13 @@
 package azuredevopssim
 
 import (
-	"cmp"
 	"net/http"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // Condition is a node of a parsed WIQL condition: AND or OR with Operands, or a comparison
@@ -25,35 +26,14 @@ func queryError(format string, args ...any) error {
 
 var wiqlToken = regexp.MustCompile(`^(?:'(?:[^']|'')*'|"(?:[^"]|"")*"|\[[^\]]*\]|<>|<=|>=|[=<>(),]|@?[\w.-]+)`)
 
-// parser reads tokens and keeps the first error, after which it has no more tokens.
+// parser reads WIQL. Its strings keep their quotes.
 type parser struct {
-	tokens []string
+	*simkit.Parser
 	macros map[string]string
-	err    error
 }
 
-func (p *parser) fail(expected string) {
-	if p.err == nil {
-		p.err = queryError("TF51006: The query statement is not valid. Expecting %s.", expected)
-	}
-	p.tokens = nil
-}
-
-func (p *parser) next() (token string) {
-	if len(p.tokens) > 0 {
-		token, p.tokens = p.tokens[0], p.tokens[1:]
-	}
-	return token
-}
-
-func (p *parser) accept(word string) bool {
-	return len(p.tokens) > 0 && strings.EqualFold(p.tokens[0], word) && p.next() != ""
-}
-
-func (p *parser) expect(word string) {
-	if !p.accept(word) {
-		p.fail(word)
-	}
+func syntaxError(want string, _ []simkit.Token) error {
+	return queryError("TF51006: The query statement is not valid. Expecting %s.", want)
 }
 
 func parseQuery(source string, macros map[string]string) (*Condition, error) {
@@ -61,43 +41,34 @@ func parseQuery(source string, macros map[string]string) (*Condition, error) {
 	if len(source) > maxLength {
 		return nil, queryError("VS403309: The query is longer than %d characters.", maxLength)
 	}
-	p := &parser{macros: macros}
+	p := &parser{&simkit.Parser{Unexpected: syntaxError}, macros}
 	for source = strings.TrimSpace(source); source != ""; {
 		token := wiqlToken.FindString(source)
 		if token == "" {
 			return nil, queryError("TF51006: The query statement has an unexpected character or an unclosed quote.")
 		}
-		p.tokens, source = append(p.tokens, token), strings.TrimSpace(source[len(token):])
+		p.Tokens, source = append(p.Tokens, simkit.Token{Text: token}), strings.TrimSpace(source[len(token):])
 	}
 	where := &Condition{Operator: "AND"}
-	p.expect("SELECT")
-	for p.field(); p.accept(","); {
-		p.field()
-	}
-	p.expect("FROM")
-	p.expect("WorkItems")
-	if p.accept("WHERE") {
+	p.Expect("SELECT")
+	simkit.Separated(p.Parser, ",", p.field)
+	p.Expect("FROM", "WorkItems")
+	if p.Accept("WHERE") {
 		where = p.disjunction()
 	}
-	if p.accept("ORDER") {
-		p.expect("BY")
-		p.expect("[System.Id]")
+	if p.Accept("ORDER") {
+		p.Expect("BY", "[System.Id]")
 	}
-	if len(p.tokens) > 0 {
-		p.fail("the end of the query")
-	}
-	return where, p.err
+	p.Require(len(p.Tokens) == 0, "the end of the query")
+	return where, p.Err
 }
 
 func (p *parser) field() *field {
-	name := p.next()
+	name := p.Next().Text
 	if f := findField(strings.Trim(name, "[]")); f != nil {
 		return f
 	}
-	if p.err == nil {
-		p.err = queryError("TF51005: The query references a field that does not exist. The error is caused by «%s».", name)
-	}
-	p.tokens = nil
+	p.Fail(queryError("TF51005: The query references a field that does not exist. The error is caused by «%s».", name))
 	return fields[0]
 }
 
@@ -106,40 +77,35 @@ func (p *parser) disjunction() *Condition {
 }
 
 func (p *parser) chain(operator string, operand func() *Condition) *Condition {
-	c := &Condition{Operator: operator, Operands: []*Condition{operand()}}
-	for p.accept(operator) {
-		c.Operands = append(c.Operands, operand())
+	operands := simkit.Separated(p.Parser, operator, operand)
+	if len(operands) == 1 {
+		return operands[0]
 	}
-	if len(c.Operands) == 1 {
-		return c.Operands[0]
-	}
-	return c
+	return &Condition{Operator: operator, Operands: operands}
 }
 
 func (p *parser) comparison() *Condition {
-	if p.accept("(") {
+	if p.Accept("(") {
 		c := p.disjunction()
-		p.expect(")")
+		p.Expect(")")
 		return c
 	}
-	c := &Condition{Field: p.field().ref, Negated: p.accept("NOT"), Operator: strings.ToUpper(p.next())}
+	c := &Condition{Field: p.field().ref, Negated: p.Accept("NOT"), Operator: strings.ToUpper(p.Next().Text)}
 	switch {
 	case c.Operator == "IN":
-		p.expect("(")
-		for c.Values = []string{p.value()}; p.accept(","); {
-			c.Values = append(c.Values, p.value())
-		}
-		p.expect(")")
+		p.Expect("(")
+		c.Values = simkit.Separated(p.Parser, ",", p.value)
+		p.Expect(")")
 	case c.Operator == "UNDER" || c.Operator == "CONTAINS" || !c.Negated && slices.Contains([]string{"=", "<>", "<", "<=", ">", ">="}, c.Operator):
 		c.Values = []string{p.value()}
 	default:
-		p.fail("a comparison operator")
+		p.Require(false, "a comparison operator")
 	}
 	return c
 }
 
 func (p *parser) value() string {
-	token := p.next()
+	token := p.Next().Text
 	if strings.HasPrefix(token, "'") || strings.HasPrefix(token, `"`) {
 		quote := token[:1]
 		return strings.ReplaceAll(token[1:len(token)-1], quote+quote, quote)
@@ -147,9 +113,8 @@ func (p *parser) value() string {
 	if v, ok := p.macros[strings.ToLower(token)]; ok {
 		return v
 	}
-	if _, err := strconv.ParseFloat(token, 64); err != nil {
-		p.fail("a value")
-	}
+	_, err := strconv.ParseFloat(token, 64)
+	p.Require(err == nil, "a value")
 	return token
 }
 
@@ -169,15 +134,6 @@ func (o *Organization) queryValue(it *item, ref string) string {
 	return text(it.current().fields[ref])
 }
 
-func compareValues(a, b string) int {
-	x, errX := strconv.ParseFloat(a, 64)
-	y, errY := strconv.ParseFloat(b, 64)
-	if errX == nil && errY == nil {
-		return cmp.Compare(x, y)
-	}
-	return strings.Compare(strings.ToLower(a), strings.ToLower(b))
-}
-
 func (o *Organization) matches(it *item, c *Condition) bool {
 	switch c.Operator {
 	case "AND":
@@ -195,9 +151,9 @@ func (o *Organization) matches(it *item, c *Condition) bool {
 		case c.Operator == "CONTAINS":
 			return strings.Contains(got, want)
 		case c.Operator == "IN":
-			return compareValues(got, want) == 0
+			return simkit.CompareValues(got, want) == 0
 		}
-		return strings.Contains(c.Operator, []string{"<", "=", ">"}[compareValues(got, want)+1])
+		return simkit.Holds(c.Operator, simkit.CompareValues(got, want))
 	})
 }
 

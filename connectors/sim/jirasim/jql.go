@@ -8,10 +8,12 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // predicate is a compiled JQL condition.
-type predicate func(*issue) bool
+type predicate = func(*issue) bool
 
 // jqlQuery is a compiled query.
 type jqlQuery struct {
@@ -21,12 +23,6 @@ type jqlQuery struct {
 	byKey bool
 	// after is set if all results follow that issue in its project, and are ordered by key.
 	after *issue
-}
-
-type token struct {
-	text   string
-	quoted bool
-	offset int
 }
 
 var (
@@ -40,39 +36,30 @@ var (
 	keyField = &field{id: "issuekey", kind: "issuelink", clauses: []string{"id", "key", "issue", "issuekey"}}
 )
 
-// parser compiles the JQL subset that the package comment describes. After the
-// first error it consumes no more tokens, so that every loop ends.
+// parser compiles the JQL subset that the package comment describes.
 type parser struct {
 	*session
-	tokens []token
-	err    error
+	*simkit.Parser
 	// lenient makes an unknown issue match nothing instead of failing the query.
 	lenient bool
 	depth   int
 	// after is the operand of a clause key > KEY that the whole query requires.
-	after        *issue
-	alternatives bool // the whole query is a disjunction
+	after *issue
 }
 
 func (s *session) parseJQL(text string, lenient bool) (jqlQuery, error) {
-	p := &parser{session: s, lenient: lenient}
+	p := &parser{session: s, Parser: &simkit.Parser{Unexpected: syntaxError}, lenient: lenient}
 	p.scan(text)
 	var q jqlQuery
-	if len(p.tokens) > 0 && !p.at("order") {
+	if len(p.Tokens) > 0 && !p.At("order") {
 		q.where = p.or()
 	}
-	if q.byKey = p.accept("order"); q.byKey {
-		p.expect("by")
-		p.expect("key")
-		p.expect("asc")
-		if !p.alternatives {
-			q.after = p.after
-		}
+	if q.byKey = p.Accept("order"); q.byKey {
+		p.Expect("by", "key", "asc")
+		q.after = p.after
 	}
-	if len(p.tokens) > 0 {
-		p.syntaxError("either 'OR' or 'AND'")
-	}
-	return q, p.err
+	p.Require(len(p.Tokens) == 0, "either 'OR' or 'AND'")
+	return q, p.Err
 }
 
 func (p *parser) scan(text string) {
@@ -82,80 +69,49 @@ func (p *parser) scan(text string) {
 			p.fail("Error in the JQL Query: The character '%c' is a reserved JQL character. You must enclose it in a string.", []rune(rest)[0])
 			return
 		}
-		t := token{text: word, offset: len(text) - len(rest), quoted: word[0] == '"' || word[0] == '\''}
-		if t.quoted {
+		t := simkit.Token{Text: word, Offset: len(text) - len(rest), Quoted: word[0] == '"' || word[0] == '\''}
+		if t.Quoted {
 			for _, escape := range escapePattern.FindAllString(word, -1) {
 				if !strings.Contains(`"'\ `, escape[1:]) {
 					p.fail("Error in the JQL Query: '%s' is an illegal JQL escape sequence.", escape)
 					return
 				}
 			}
-			t.text = escapePattern.ReplaceAllStringFunc(word[1:len(word)-1], func(escape string) string { return escape[1:] })
+			t.Text = escapePattern.ReplaceAllStringFunc(word[1:len(word)-1], func(escape string) string { return escape[1:] })
 		}
-		p.tokens = append(p.tokens, t)
+		p.Tokens = append(p.Tokens, t)
 		rest = strings.TrimSpace(rest[len(word):])
 	}
 }
 
-func (p *parser) fail(format string, args ...any) {
-	if p.err == nil {
-		p.err = fail(400, format, args...)
-	}
-	p.tokens = nil
-}
+func (p *parser) fail(format string, args ...any) { p.Fail(fail(400, format, args...)) }
 
-func (p *parser) syntaxError(want string) {
-	if len(p.tokens) == 0 {
-		p.fail("Error in the JQL Query: Expecting %s before the end of the query.", want)
-		return
+func syntaxError(want string, rest []simkit.Token) error {
+	if !strings.Contains(want, " ") && want != "operator" { // a keyword or a symbol
+		want = "'" + want + "'"
 	}
-	p.fail("Error in the JQL Query: Expecting %s but got '%s'. (line 1, character %d)", want, p.tokens[0].text, p.tokens[0].offset+1)
-}
-
-func (p *parser) at(word string) bool {
-	return len(p.tokens) > 0 && !p.tokens[0].quoted && strings.EqualFold(p.tokens[0].text, word)
-}
-
-func (p *parser) accept(word string) bool {
-	if !p.at(word) {
-		return false
+	if len(rest) == 0 {
+		return fail(400, "Error in the JQL Query: Expecting %s before the end of the query.", want)
 	}
-	p.tokens = p.tokens[1:]
-	return true
-}
-
-func (p *parser) expect(word string) {
-	if !p.accept(word) {
-		p.syntaxError("'" + word + "'")
-	}
+	return fail(400, "Error in the JQL Query: Expecting %s but got '%s'. (line 1, character %d)", want, rest[0].Text, rest[0].Offset+1)
 }
 
 // word consumes a field name or a value.
-func (p *parser) word(want string) token {
-	if len(p.tokens) == 0 || slices.ContainsFunc(reservedWords, p.at) || !p.tokens[0].quoted && strings.ContainsAny(p.tokens[0].text, "=~<>(),") {
-		p.syntaxError(want)
-		return token{}
-	}
-	t := p.tokens[0]
-	p.tokens = p.tokens[1:]
-	return t
+func (p *parser) word(want string) simkit.Token {
+	t := p.Peek()
+	p.Require(t.Quoted || t.Text != "" && !slices.ContainsFunc(reservedWords, p.At) && !strings.ContainsAny(t.Text, "=~<>(),"), want)
+	return p.Next()
 }
 
 func (p *parser) or() predicate {
-	terms := []predicate{p.and()}
-	for p.accept("or") {
-		terms, p.alternatives = append(terms, p.and()), p.alternatives || p.depth == 0
+	terms := simkit.Separated(p.Parser, "or", p.and)
+	if len(terms) > 1 && p.depth == 0 {
+		p.after = nil
 	}
-	return func(is *issue) bool { return slices.ContainsFunc(terms, func(t predicate) bool { return t(is) }) }
+	return simkit.AnyOf(terms)
 }
 
-func (p *parser) and() predicate {
-	terms := []predicate{p.term()}
-	for p.accept("and") {
-		terms = append(terms, p.term())
-	}
-	return func(is *issue) bool { return !slices.ContainsFunc(terms, func(t predicate) bool { return !t(is) }) }
-}
+func (p *parser) and() predicate { return simkit.AllOf(simkit.Separated(p.Parser, "and", p.term)) }
 
 func (p *parser) term() predicate {
 	p.depth++
@@ -164,19 +120,19 @@ func (p *parser) term() predicate {
 	case p.depth > 100:
 		p.fail("Error in the JQL Query: The query is nested too deeply.")
 		return nil
-	case p.accept("not"):
+	case p.Accept("not"):
 		inner := p.term()
 		return func(is *issue) bool { return !inner(is) }
-	case p.accept("("):
+	case p.Accept("("):
 		inner := p.or()
-		p.expect(")")
+		p.Expect(")")
 		return inner
 	}
 	return p.clause()
 }
 
 func (p *parser) field() (*field, string) {
-	name := p.word("a field name").text
+	name := p.word("a field name").Text
 	f := find(append([]*field{keyField}, p.fields...), func(f *field) bool {
 		return slices.ContainsFunc(f.clauseNames(), func(clause string) bool { return strings.EqualFold(clause, name) })
 	})
@@ -205,25 +161,20 @@ func (f *field) operators() []string {
 }
 
 func (p *parser) operator() string {
-	if p.accept("not") {
-		p.expect("in")
+	if p.Accept("not") {
+		p.Expect("in")
 		return "not in"
 	}
-	for _, op := range []string{"=", "!=", "~", "!~", "<", "<=", ">", ">=", "in"} {
-		if p.accept(op) {
-			return op
-		}
-	}
-	p.syntaxError("operator")
-	return ""
+	p.Require(slices.ContainsFunc([]string{"=", "!=", "~", "!~", "<", "<=", ">", ">=", "in"}, p.At), "operator")
+	return strings.ToLower(p.Next().Text)
 }
 
 func (p *parser) clause() predicate {
 	f, name := p.field()
-	if p.accept("is") {
-		negated := p.accept("not")
-		if !p.accept("null") {
-			p.expect("EMPTY")
+	if p.Accept("is") {
+		negated := p.Accept("not")
+		if !p.Accept("null") {
+			p.Expect("EMPTY")
 		}
 		return func(is *issue) bool { return (len(f.searchValues(is)) > 0) == negated }
 	}
@@ -231,57 +182,54 @@ func (p *parser) clause() predicate {
 	if !slices.Contains(f.operators(), op) {
 		p.fail("The operator '%s' is not supported by the '%s' field.", op, name)
 	}
-	if f == keyField && op == ">" && p.depth == 1 && len(p.tokens) > 0 && strings.Contains(p.tokens[0].text, "-") {
-		p.after = p.visibleIssue(p.tokens[0].text)
+	if f == keyField && op == ">" && p.depth == 1 && strings.Contains(p.Peek().Text, "-") {
+		p.after = p.visibleIssue(p.Peek().Text)
 	}
-	var tests []func(any) bool
+	var test func(any) bool
 	if strings.HasSuffix(op, "in") {
-		p.expect("(")
-		for more := true; more; more = p.accept(",") {
-			tests = append(tests, p.operand(f, name, op))
-		}
-		p.expect(")")
+		p.Expect("(")
+		test = simkit.AnyOf(simkit.Separated(p.Parser, ",", func() func(any) bool { return p.operand(f, name, op) }))
+		p.Expect(")")
 	} else {
-		tests = append(tests, p.operand(f, name, op))
+		test = p.operand(f, name, op)
 	}
 	negated := op == "!=" || op == "!~" || op == "not in"
 	return func(is *issue) bool {
 		values := f.searchValues(is)
-		matches := slices.ContainsFunc(tests, func(test func(any) bool) bool { return slices.ContainsFunc(values, test) })
 		// As in Jira, a negative operator never matches an empty field.
-		return len(values) > 0 && matches != negated
+		return len(values) > 0 && slices.ContainsFunc(values, test) != negated
 	}
 }
 
 // operand consumes one value and returns its test for an element of the field.
 func (p *parser) operand(f *field, name, op string) func(any) bool {
 	t := p.word("a value")
-	if p.accept("(") {
-		p.expect(")")
-		if f.kind != "user" || !strings.EqualFold(t.text, "currentUser") {
-			p.fail("Unable to find JQL function '%s()'.", t.text)
+	if p.Accept("(") {
+		p.Expect(")")
+		if f.kind != "user" || !strings.EqualFold(t.Text, "currentUser") {
+			p.fail("Unable to find JQL function '%s()'.", t.Text)
 		}
-		t.text = p.userID(p.user)
+		t.Text = p.userID(p.user)
 	}
 	holds := func(order int) bool {
 		if op[0] != '<' && op[0] != '>' {
 			return order == 0
 		}
-		return order < 0 && op[0] == '<' || order > 0 && op[0] == '>' || order == 0 && len(op) == 2
+		return simkit.Holds(op, order)
 	}
 	switch f.kind {
 	case "string":
 		if f.array {
-			return func(v any) bool { return strings.EqualFold(display(v), t.text) }
+			return func(v any) bool { return strings.EqualFold(display(v), t.Text) }
 		}
-		if len(words(t.text)) == 0 {
+		if len(words(t.Text)) == 0 {
 			p.fail("The field '%s' does not support searching for an empty string.", name)
 		}
-		return func(v any) bool { return containsText(display(v), t.text) }
+		return func(v any) bool { return containsText(display(v), t.Text) }
 	case "number":
-		n, err := strconv.ParseFloat(t.text, 64)
+		n, err := strconv.ParseFloat(t.Text, 64)
 		if err != nil {
-			p.fail("Value '%s' is not a valid number for the field '%s'.", t.text, name)
+			p.fail("Value '%s' is not a valid number for the field '%s'.", t.Text, name)
 		}
 		return func(v any) bool { return holds(cmp.Compare(v.(float64), n)) }
 	case "date":
@@ -291,13 +239,13 @@ func (p *parser) operand(f *field, name, op string) func(any) bool {
 		at := p.time(t, name)
 		return func(v any) bool { return holds(v.(time.Time).Compare(at)) }
 	case "issuelink":
-		return p.issueOperand(t.text, name, holds)
+		return p.issueOperand(t.Text, name, holds)
 	}
 	matches := filter(p.candidates(f), func(v any) bool {
-		return slices.ContainsFunc(p.names(v), func(s string) bool { return strings.EqualFold(s, t.text) })
+		return slices.ContainsFunc(p.names(v), func(s string) bool { return strings.EqualFold(s, t.Text) })
 	})
 	if len(matches) == 0 {
-		p.fail("The value '%s' does not exist for the field '%s'.", t.text, name)
+		p.fail("The value '%s' does not exist for the field '%s'.", t.Text, name)
 	}
 	return func(v any) bool { return slices.Contains(matches, v) }
 }
@@ -347,18 +295,18 @@ func (p *parser) names(v any) []string {
 
 // time interprets a date in the user's time zone, a period relative to now, or
 // an unquoted number of milliseconds since 1970.
-func (p *parser) time(t token, name string) time.Time {
-	if ms, err := strconv.ParseInt(t.text, 10, 64); err == nil && !t.quoted {
+func (p *parser) time(t simkit.Token, name string) time.Time {
+	if ms, err := strconv.ParseInt(t.Text, 10, 64); err == nil && !t.Quoted {
 		return time.UnixMilli(ms)
 	}
 	for _, layout := range []string{"2006/1/2 15:04", "2006-1-2 15:04", "2006/1/2", "2006-1-2"} {
-		if at, err := time.ParseInLocation(layout, t.text, userZone); err == nil {
+		if at, err := time.ParseInLocation(layout, t.Text, userZone); err == nil {
 			return at
 		}
 	}
-	d, ok := parsePeriod(t.text)
+	d, ok := parsePeriod(t.Text)
 	if !ok {
-		p.fail("Date value '%s' for field '%s' is invalid. Valid formats include: 'yyyy/MM/dd HH:mm', 'yyyy-MM-dd HH:mm', 'yyyy/MM/dd', 'yyyy-MM-dd', or a period format e.g. '-5d', '4w 2d'.", t.text, name)
+		p.fail("Date value '%s' for field '%s' is invalid. Valid formats include: 'yyyy/MM/dd HH:mm', 'yyyy-MM-dd HH:mm', 'yyyy/MM/dd', 'yyyy-MM-dd', or a period format e.g. '-5d', '4w 2d'.", t.Text, name)
 	}
 	return p.now.Add(d)
 }

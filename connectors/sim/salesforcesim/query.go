@@ -126,18 +126,13 @@ func (o *Org) compileCondition(c *condition, t *table) (func(*row) bool, *apiErr
 		}
 		operands = append(operands, f)
 	}
-	return func(r *row) bool {
-		some := func(want bool) bool {
-			return slices.ContainsFunc(operands, func(f func(*row) bool) bool { return f(r) == want })
-		}
-		switch c.op {
-		case "AND":
-			return !some(false)
-		case "OR":
-			return some(true)
-		}
-		return some(false)
-	}, nil
+	switch c.op {
+	case "AND":
+		return simkit.AllOf(operands), nil
+	case "OR":
+		return simkit.AnyOf(operands), nil
+	}
+	return func(r *row) bool { return !operands[0](r) }, nil
 }
 
 func (o *Org) compileComparison(c *condition, t *table) (func(*row) bool, *apiError) {
@@ -180,7 +175,7 @@ func (o *Org) compileComparison(c *condition, t *table) (func(*row) bool, *apiEr
 		case "!=", "<>":
 			return got != want
 		}
-		return got != nil && want != nil && strings.Contains(c.op, [...]string{"<", "=", ">"}[compareKeys(got, want)+1])
+		return got != nil && want != nil && simkit.Holds(c.op, compareKeys(got, want))
 	}, nil
 }
 

@@ -1,21 +1,19 @@
 package salesforcesim
 
 import (
+	"errors"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // This file parses SOQL. See the SOQL and SOSL Reference, "SOQL SELECT Syntax".
 
 const maxQueryLength = 100_000
-
-type token struct {
-	text   string
-	quoted bool
-}
 
 var (
 	wordToken     = regexp.MustCompile(`^(?:[A-Za-z0-9_.:+-]+|!=|<>|<=|>=|[=<>(),])`)
@@ -29,18 +27,18 @@ func malformed(format string, args ...any) *apiError {
 	return badRequest("MALFORMED_QUERY", format, args...)
 }
 
-func tokenize(s string) ([]token, *apiError) {
+func tokenize(s string) ([]simkit.Token, *apiError) {
 	if len(s) > maxQueryLength {
 		return nil, malformed("SOQL statements can not be longer than %d characters", maxQueryLength)
 	}
-	var tokens []token
+	var tokens []simkit.Token
 	for s = strings.TrimSpace(s); s != ""; s = strings.TrimLeft(s, " \t\r\n") {
 		if s[0] != '\'' {
 			word := wordToken.FindString(s[:min(len(s), 256)])
 			if word == "" {
 				return nil, malformed("unexpected token: %q", s[:1])
 			}
-			tokens, s = append(tokens, token{text: word}), s[len(word):]
+			tokens, s = append(tokens, simkit.Token{Text: word}), s[len(word):]
 			continue
 		}
 		var literal []byte
@@ -57,7 +55,7 @@ func tokenize(s string) ([]token, *apiError) {
 			}
 			literal = append(literal, c)
 		}
-		tokens, s = append(tokens, token{string(literal), true}), s[1:]
+		tokens, s = append(tokens, simkit.Token{Text: string(literal), Quoted: true}), s[1:]
 	}
 	return tokens, nil
 }
@@ -84,23 +82,18 @@ type condition struct {
 // date is a date literal, as opposed to a string.
 type date string
 
-// parser keeps its first error, after which it consumes no more tokens.
-type parser struct {
-	tokens []token
-	err    *apiError
-}
+type parser struct{ *simkit.Parser }
 
 func parse(soql string) (*query, *apiError) {
 	tokens, err := tokenize(soql)
 	if err != nil {
 		return nil, err
 	}
-	p := &parser{tokens: tokens}
+	p := &parser{&simkit.Parser{Tokens: tokens, Unexpected: syntaxError}}
 	q := p.query()
-	if len(p.tokens) > 0 {
-		p.fail()
-	}
-	return q, p.err
+	p.Require(len(p.Tokens) == 0, "the end")
+	err, _ = errors.AsType[*apiError](p.Err)
+	return q, err
 }
 
 // Shape parses a query and returns its tokens with each string literal replaced by
@@ -112,80 +105,54 @@ func Shape(soql string) (shape string, literals []string, err error) {
 	tokens, _ := tokenize(soql) // parse has checked it
 	var words []string
 	for _, t := range tokens {
-		if t.quoted {
-			literals, t.text = append(literals, t.text), "?"
+		if t.Quoted {
+			literals, t.Text = append(literals, t.Text), "?"
 		}
-		words = append(words, t.text)
+		words = append(words, t.Text)
 	}
 	return strings.Join(words, " "), literals, nil
 }
 
-func (p *parser) fail() {
-	if p.err == nil {
-		p.err = malformed("unexpected token: '<EOF>'")
-		if len(p.tokens) > 0 {
-			p.err = malformed("unexpected token: '%s'", p.tokens[0].text)
-		}
+func syntaxError(_ string, rest []simkit.Token) error {
+	if len(rest) == 0 {
+		return malformed("unexpected token: '<EOF>'")
 	}
-	p.tokens = nil
-}
-
-// accept consumes the given keywords if all of them come next.
-func (p *parser) accept(words ...string) bool {
-	for i, word := range words {
-		if i >= len(p.tokens) || p.tokens[i].quoted || !strings.EqualFold(p.tokens[i].text, word) {
-			return false
-		}
-	}
-	p.tokens = p.tokens[len(words):]
-	return true
-}
-
-func (p *parser) expect(word string) {
-	if !p.accept(word) {
-		p.fail()
-	}
+	return malformed("unexpected token: '%s'", rest[0].Text)
 }
 
 func (p *parser) name() string {
-	if len(p.tokens) == 0 || p.tokens[0].quoted || !nameSyntax.MatchString(p.tokens[0].text) ||
-		slices.Contains(reservedWords, strings.ToUpper(p.tokens[0].text)) {
-		p.fail()
-		return ""
-	}
-	name := p.tokens[0].text
-	p.tokens = p.tokens[1:]
-	return name
+	t := p.Peek()
+	p.Require(!t.Quoted && nameSyntax.MatchString(t.Text) && !slices.ContainsFunc(reservedWords, p.At), "a name")
+	return p.Next().Text
 }
 
 func (p *parser) query() *query {
-	p.expect("SELECT")
-	return p.queryAfterSelect()
-}
-
-func (p *parser) queryAfterSelect() *query {
-	q := &query{limit: -1, count: p.accept("COUNT", "(", ")")}
-	for more := !q.count; more; more = p.accept(",") {
-		if p.accept("(") {
+	p.Expect("SELECT")
+	q := &query{limit: -1, count: p.Accept("COUNT")}
+	if q.count {
+		p.Expect("(", ")")
+	}
+	for more := !q.count; more; more = p.Accept(",") {
+		if p.Accept("(") {
 			q.subqueries = append(q.subqueries, p.query())
-			p.expect(")")
+			p.Expect(")")
 		} else {
 			q.fields = append(q.fields, p.name())
 		}
 	}
-	p.expect("FROM")
+	p.Expect("FROM")
 	q.from = p.name()
-	if p.accept("WHERE") {
+	if p.Accept("WHERE") {
 		q.where = p.condition()
 	}
-	for more := p.accept("ORDER", "BY"); more; more = p.accept(",") {
-		q.order = append(q.order, p.name())
+	if p.Accept("ORDER") {
+		p.Expect("BY")
+		q.order = simkit.Separated(p.Parser, ",", p.name)
 	}
-	if p.accept("LIMIT") {
+	if p.Accept("LIMIT") {
 		n, ok := p.literal().(float64)
-		if q.limit = int(n); !ok || n < 0 {
-			p.fail()
-		}
+		p.Require(ok && n >= 0, "a limit")
+		q.limit = int(n)
 	}
 	return q
 }
@@ -194,43 +161,37 @@ func (p *parser) queryAfterSelect() *query {
 func (p *parser) condition() *condition {
 	first := p.operand()
 	for _, op := range []string{"AND", "OR"} {
-		c := &condition{op: op, operands: []*condition{first}}
-		for p.accept(op) {
-			c.operands = append(c.operands, p.operand())
-		}
-		if len(c.operands) > 1 {
-			return c
+		if p.Accept(op) {
+			return &condition{op: op, operands: append([]*condition{first}, simkit.Separated(p.Parser, op, p.operand)...)}
 		}
 	}
 	return first
 }
 
 func (p *parser) operand() *condition {
-	if p.accept("NOT") {
+	if p.Accept("NOT") {
 		return &condition{op: "NOT", operands: []*condition{p.operand()}}
 	}
-	if p.accept("(") {
-		defer p.expect(")")
+	if p.Accept("(") {
+		defer p.Expect(")")
 		return p.condition()
 	}
 	c := &condition{field: p.name()}
 	for _, op := range []string{"=", "!=", "<>", "<", "<=", ">", ">=", "LIKE"} {
-		if p.accept(op) {
+		if p.Accept(op) {
 			c.op, c.literals = op, []any{p.literal()}
 			return c
 		}
 	}
-	negated := p.accept("NOT")
+	negated := p.Accept("NOT")
 	c.op = "IN"
-	p.expect("IN")
-	p.expect("(")
-	if p.accept("SELECT") {
-		c.join = p.queryAfterSelect()
+	p.Expect("IN", "(")
+	if p.At("SELECT") {
+		c.join = p.query()
+	} else {
+		c.literals = simkit.Separated(p.Parser, ",", p.literal)
 	}
-	for more := c.join == nil; more; more = p.accept(",") {
-		c.literals = append(c.literals, p.literal())
-	}
-	p.expect(")")
+	p.Expect(")")
 	if negated {
 		return &condition{op: "NOT", operands: []*condition{c}}
 	}
@@ -238,20 +199,16 @@ func (p *parser) operand() *condition {
 }
 
 func (p *parser) literal() any {
-	if len(p.tokens) > 0 {
-		if v, ok := literalValue(p.tokens[0]); ok {
-			p.tokens = p.tokens[1:]
-			return v
-		}
-	}
-	p.fail()
-	return nil
+	v, ok := literalValue(p.Peek())
+	p.Require(ok, "a literal")
+	p.Next()
+	return v
 }
 
-func literalValue(t token) (any, bool) {
-	switch word := strings.ToLower(t.text); {
-	case t.quoted:
-		return t.text, true
+func literalValue(t simkit.Token) (any, bool) {
+	switch word := strings.ToLower(t.Text); {
+	case t.Quoted:
+		return t.Text, true
 	case word == "null":
 		return nil, true
 	case word == "true" || word == "false":
@@ -260,9 +217,9 @@ func literalValue(t token) (any, bool) {
 		n, err := strconv.ParseFloat(word, 64)
 		return n, err == nil
 	}
-	if _, err := time.Parse(time.DateOnly, t.text); err == nil {
-		return date(t.text), true
+	if _, err := time.Parse(time.DateOnly, t.Text); err == nil {
+		return date(t.Text), true
 	}
-	at, err := time.Parse(time.RFC3339, t.text)
+	at, err := time.Parse(time.RFC3339, t.Text)
 	return at, err == nil
 }

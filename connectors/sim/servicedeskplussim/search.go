@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // ListInfo is the parsed query of a listing.
@@ -183,7 +185,7 @@ var conditions = map[string]func(stored, given string) bool{
 	"lesser than":  func(s, g string) bool { return compare(s, g) < 0 },
 }
 
-type predicate func(*record) bool
+type predicate = func(*record) bool
 
 func (c *call) compile(criteria Criteria) (predicate, error) {
 	alternatives := [][]predicate{nil}
@@ -200,11 +202,7 @@ func (c *call) compile(criteria Criteria) (predicate, error) {
 		last := len(alternatives) - 1
 		alternatives[last] = append(alternatives[last], p)
 	}
-	return func(r *record) bool {
-		return slices.ContainsFunc(alternatives, func(all []predicate) bool {
-			return !slices.ContainsFunc(all, func(p predicate) bool { return !p(r) })
-		})
-	}, nil
+	return simkit.AnyOf(simkit.Map(alternatives, simkit.AllOf)), nil
 }
 
 func (c *call) compileOne(criterion Criterion) (predicate, error) {

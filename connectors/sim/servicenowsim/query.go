@@ -1,11 +1,9 @@
 package servicenowsim
 
 import (
-	"cmp"
 	"net/http"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -18,14 +16,14 @@ const accountOffset = -8 * time.Hour
 
 // encodedQuery is a parsed sysparm_query: a conjunction (^) of disjunctions (^OR).
 type encodedQuery struct {
-	conditions [][]predicate
+	conditions []predicate
 	// structure is the query without its values, with "?" for an ignored term.
 	structure []string
 	// unsupported is set by ^NQ, and by an order other than that of sys_id.
 	unsupported bool
 }
 
-type predicate func(row) bool
+type predicate = func(row) bool
 
 var (
 	termPattern = regexp.MustCompile(`(?s)^([a-z][a-z0-9_.]*)` +
@@ -65,9 +63,9 @@ func (in *Instance) parseQuery(t *table, user, text string) encodedQuery {
 			q.structure = append(q.structure, "?")
 		case alternative && len(q.conditions) > 0:
 			last := &q.conditions[len(q.conditions)-1]
-			*last, q.structure = append(*last, p), append(q.structure, "OR"+m[1]+m[2])
+			*last, q.structure = simkit.AnyOf([]predicate{*last, p}), append(q.structure, "OR"+m[1]+m[2])
 		default:
-			q.conditions, q.structure = append(q.conditions, []predicate{p}), append(q.structure, m[1]+m[2])
+			q.conditions, q.structure = append(q.conditions, p), append(q.structure, m[1]+m[2])
 		}
 	}
 	return q
@@ -127,26 +125,11 @@ func (in *Instance) compile(t *table, user, path, operator, operand string) pred
 		since := in.server.Now().Add(-ago).UTC().Format(time.DateTime)
 		return test(func(v string) bool { return v >= since })
 	}
-	return test(func(v string) bool {
-		switch order := c.compare(v, operand); {
-		case order < 0:
-			return operator == "!=" || operator[0] == '<'
-		case order > 0:
-			return operator == "!=" || operator[0] == '>'
-		}
-		return operator != "!=" && strings.HasSuffix(operator, "=")
-	})
-}
-
-func (c column) compare(a, b string) int {
+	compare := strings.Compare
 	if c.kind == "integer" || c.kind == "decimal" {
-		x, errX := strconv.ParseFloat(a, 64)
-		y, errY := strconv.ParseFloat(b, 64)
-		if errX == nil && errY == nil {
-			return cmp.Compare(x, y)
-		}
+		compare = simkit.CompareValues
 	}
-	return strings.Compare(a, b)
+	return test(func(v string) bool { return simkit.Holds(operator, compare(v, operand)) })
 }
 
 // resolve follows a path with dots through reference fields. get is nil if there is no
@@ -168,15 +151,6 @@ func (in *Instance) resolve(t *table, path string) (c column, get func(row) stri
 	return c, func(r row) string { return inner(in.lookup(target, r[name])) }
 }
 
-func (q encodedQuery) matches(r row) bool {
-	for _, alternatives := range q.conditions {
-		if !slices.ContainsFunc(alternatives, func(p predicate) bool { return p(r) }) {
-			return false
-		}
-	}
-	return true
-}
-
 // search returns the matching rows of a table and its extensions in the order of sys_id, before ACLs.
 func (in *Instance) search(t *table, user, text string) ([]row, error) {
 	q := in.parseQuery(t, user, text)
@@ -192,8 +166,9 @@ func (in *Instance) search(t *table, user, text string) ([]row, error) {
 		id string
 	}
 	var found []keyed
+	matches := simkit.AllOf(q.conditions)
 	for _, r := range in.rows[t.root()] {
-		if q.matches(r) && in.belongs(r, t) {
+		if matches(r) && in.belongs(r, t) {
 			found = append(found, keyed{r, r["sys_id"]})
 		}
 	}
