@@ -57,7 +57,7 @@ func (g *GitHub) postHook(c *call) any {
 	switch {
 	case !g.isAdmin(c.user):
 		return notFound()
-	case !c.decode(&settings):
+	case c.Decode(&settings) != nil:
 		return badJSON()
 	case settings.Config.URL == "":
 		return unprocessable(&validationError{Resource: "Hook", Code: "custom", Message: "Config must contain a url"})
@@ -77,7 +77,7 @@ func (g *GitHub) patchHook(c *call) any {
 	}
 	settings := hookSettings{h.Active, slices.Clone(h.Events), h.Config}
 	settings.Config.Secret = "" // an update without the secret removes it
-	if !c.decode(&settings) {
+	if c.Decode(&settings) != nil {
 		return badJSON()
 	}
 	h.hookSettings = settings

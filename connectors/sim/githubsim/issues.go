@@ -55,7 +55,7 @@ func (g *GitHub) createMilestone(c *call) any {
 	switch {
 	case !c.user.push:
 		return notFound()
-	case !c.decode(&body) || body.Title == "":
+	case c.Decode(&body) != nil || body.Title == "":
 		return unprocessable(fieldError("Milestone", "title", "missing_field"))
 	case slices.ContainsFunc(c.repo.milestones, func(m *milestone) bool { return m.title == body.Title }):
 		return unprocessable(fieldError("Milestone", "title", "already_exists"))
@@ -65,11 +65,11 @@ func (g *GitHub) createMilestone(c *call) any {
 	return simkit.Created(c.milestone(c.repo, m))
 }
 
-// ordered applies the parameters since, sort and direction. Ties are ordered by id.
-func ordered[T any](c *call, list []T, defaultDirection string, keys func(T) (id int64, created, updated time.Time)) ([]T, *validationError) {
+// paginateOrdered applies the parameters since, sort and direction before paginate. Ties are ordered by id.
+func paginateOrdered[T any](c *call, list []T, render func(T) object, defaultDirection string, keys func(T) (id int64, created, updated time.Time)) any {
 	since, err := time.Parse(time.RFC3339, cmp.Or(c.Param("since"), "0001-01-01T00:00:00Z"))
 	if err != nil {
-		return nil, fieldError("Issue", "since", "invalid")
+		return unprocessable(fieldError("Issue", "since", "invalid"))
 	}
 	list = slices.DeleteFunc(list, func(e T) bool {
 		_, _, updated := keys(e)
@@ -87,7 +87,7 @@ func ordered[T any](c *call, list []T, defaultDirection string, keys func(T) (id
 	if cmp.Or(c.Param("direction"), defaultDirection) == "desc" {
 		slices.Reverse(list)
 	}
-	return list, nil
+	return paginate(c, list, render)
 }
 
 func (is *issue) label(name string) *label {
@@ -102,20 +102,12 @@ func listIssues(c *call) any {
 			creator != "" && !strings.EqualFold(creator, is.author.login) ||
 			slices.ContainsFunc(labels, func(name string) bool { return is.label(name) == nil })
 	})
-	list, invalid := ordered(c, list, "desc", func(is *issue) (int64, time.Time, time.Time) { return is.id, is.created, is.updated })
-	if invalid != nil {
-		return unprocessable(invalid)
-	}
-	return paginate(c, list, c.view.issue)
+	return paginateOrdered(c, list, c.view.issue, "desc", func(is *issue) (int64, time.Time, time.Time) { return is.id, is.created, is.updated })
 }
 
 func listRepositoryComments(c *call) any {
-	list, invalid := ordered(c, slices.Collect(maps.Values(c.repo.comments)), "asc",
+	return paginateOrdered(c, slices.Collect(maps.Values(c.repo.comments)), c.comment, "asc",
 		func(e *comment) (int64, time.Time, time.Time) { return e.id, e.created, e.updated })
-	if invalid != nil {
-		return unprocessable(invalid)
-	}
-	return paginate(c, list, c.comment)
 }
 
 func listRepositoryEvents(c *call) any {
@@ -124,11 +116,7 @@ func listRepositoryEvents(c *call) any {
 	return paginate(c, list, func(e *event) object { return merge(c.event(e), object{"issue": c.view.issue(e.issue)}) })
 }
 
-func (g *GitHub) postIssue(c *call) any {
-	var p patch
-	if !c.decode(&p) {
-		return badJSON()
-	}
+func (g *GitHub) postIssue(c *call, p patch) any {
 	if c.repo.issuesDisabled {
 		return issuesDisabled()
 	}
@@ -147,11 +135,7 @@ func getIssue(c *call) any {
 
 func forbidden() any { return failure(http.StatusForbidden, "Must have admin rights to Repository.") }
 
-func (g *GitHub) patchIssue(c *call) any {
-	var p patch
-	if !c.decode(&p) {
-		return badJSON()
-	}
+func (g *GitHub) patchIssue(c *call, p patch) any {
 	if !c.user.push && c.user != c.issue.author {
 		return forbidden()
 	}
@@ -165,11 +149,7 @@ func labelNames(labels []*label) []string {
 	return simkit.Map(labels, func(l *label) string { return l.name })
 }
 
-func (g *GitHub) postLabels(c *call) any {
-	var body struct{ Labels []string }
-	if !c.decode(&body) {
-		return badJSON()
-	}
+func (g *GitHub) postLabels(c *call, body struct{ Labels []string }) any {
 	if !c.user.push {
 		return forbidden()
 	}
@@ -193,11 +173,7 @@ func (g *GitHub) deleteLabel(c *call) any {
 
 // changeAssignees adds or removes assignees. It silently ignores users who cannot
 // be assigned, and callers without push access.
-func (g *GitHub) changeAssignees(c *call) any {
-	var body struct{ Assignees []string }
-	if !c.decode(&body) {
-		return badJSON()
-	}
+func (g *GitHub) changeAssignees(c *call, body struct{ Assignees []string }) any {
 	want, status := slices.Clone(c.issue.assignees), http.StatusOK
 	if c.Method == http.MethodPost {
 		status = http.StatusCreated
@@ -221,11 +197,7 @@ type subIssueRequest struct {
 	Replace bool  `json:"replace_parent"`
 }
 
-func (g *GitHub) postSubIssue(c *call) any {
-	var body subIssueRequest
-	if !c.decode(&body) {
-		return badJSON()
-	}
+func (g *GitHub) postSubIssue(c *call, body subIssueRequest) any {
 	child, cycle := g.issues[body.ID], false
 	for above := c.issue; above != nil; above = above.parent {
 		cycle = cycle || above == child
@@ -242,11 +214,7 @@ func (g *GitHub) postSubIssue(c *call) any {
 	return simkit.Created(c.view.issue(c.issue))
 }
 
-func (g *GitHub) deleteSubIssue(c *call) any {
-	var body subIssueRequest
-	if !c.decode(&body) {
-		return badJSON()
-	}
+func (g *GitHub) deleteSubIssue(c *call, body subIssueRequest) any {
 	child := g.issues[body.ID]
 	switch {
 	case !c.user.push:
@@ -282,11 +250,7 @@ func listTimeline(c *call) any {
 
 func listComments(c *call) any { return paginate(c, c.issue.comments, c.comment) }
 
-func (g *GitHub) postComment(c *call) any {
-	var body struct{ Body string }
-	if !c.decode(&body) {
-		return badJSON()
-	}
+func (g *GitHub) postComment(c *call, body struct{ Body string }) any {
 	if invalid := validateComment(body.Body); invalid != nil {
 		return unprocessable(invalid)
 	}
@@ -301,12 +265,9 @@ func getComment(c *call) any {
 	return c.withHTML(c.comment(e), e.body)
 }
 
-func (g *GitHub) patchComment(c *call) any {
-	var body struct{ Body string }
+func (g *GitHub) patchComment(c *call, body struct{ Body string }) any {
 	e := c.repo.comments[c.id()]
 	switch {
-	case !c.decode(&body):
-		return badJSON()
 	case e == nil:
 		return notFound()
 	case !c.user.push && c.user != e.author:

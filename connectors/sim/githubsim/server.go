@@ -32,6 +32,17 @@ type call struct {
 // handler returns the result of a simkit.Endpoint.
 type handler func(*call) any
 
+// withBody adapts a handler for the decoded body of the request.
+func withBody[T any](h func(*call, T) any) handler {
+	return func(c *call) any {
+		var body T
+		if c.Decode(&body) != nil {
+			return badJSON()
+		}
+		return h(c, body)
+	}
+}
+
 func failure(status int, message string) any {
 	return simkit.Status(status, object{"message": message, "documentation_url": documentationURL, "status": strconv.Itoa(status)})
 }
@@ -73,16 +84,17 @@ func (g *GitHub) route() {
 				"GET " + repo + "/releases/assets/{id}": getAsset,
 			},
 			simkit.KindWrite: {
-				"POST " + repo + "/milestones":             g.createMilestone,
-				"POST " + repo + "/issues":                 g.postIssue,
-				"PATCH " + issue:                           g.patchIssue,
-				"POST " + issue + "/labels":                g.postLabels,
-				"DELETE " + issue + "/labels/{name}":       g.deleteLabel,
-				"POST " + issue + "/assignees":             g.changeAssignees,
-				"POST " + issue + "/sub_issues":            g.postSubIssue,
-				"POST " + issue + "/comments":              g.postComment,
-				"PATCH " + repo + "/issues/comments/{id}":  g.patchComment,
-				"DELETE " + issue + "/{id}":                byLastSegment(g.deleteComment, map[string]handler{"assignees": g.changeAssignees, "sub_issue": g.deleteSubIssue}),
+				"POST " + repo + "/milestones":            g.createMilestone,
+				"POST " + repo + "/issues":                withBody(g.postIssue),
+				"PATCH " + issue:                          withBody(g.patchIssue),
+				"POST " + issue + "/labels":               withBody(g.postLabels),
+				"DELETE " + issue + "/labels/{name}":      g.deleteLabel,
+				"POST " + issue + "/assignees":            withBody(g.changeAssignees),
+				"POST " + issue + "/sub_issues":           withBody(g.postSubIssue),
+				"POST " + issue + "/comments":             withBody(g.postComment),
+				"PATCH " + repo + "/issues/comments/{id}": withBody(g.patchComment),
+				"DELETE " + issue + "/{id}": byLastSegment(g.deleteComment,
+					map[string]handler{"assignees": withBody(g.changeAssignees), "sub_issue": withBody(g.deleteSubIssue)}),
 				"POST " + repo + "/hooks":                  g.postHook,
 				"PATCH " + repo + "/hooks/{id}":            g.patchHook,
 				"DELETE " + repo + "/hooks/{id}":           g.deleteHook,
@@ -202,8 +214,6 @@ func (c *call) redirect(to string) any {
 	}
 	return simkit.Status(status, object{"message": "Moved Permanently", "url": to, "documentation_url": documentationURL})
 }
-
-func (c *call) decode(into any) bool { return c.Decode(into) == nil }
 
 func (c *call) id() int64 {
 	id, _ := strconv.ParseInt(c.PathValue("id"), 10, 64) // 0 matches nothing

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // linksPerPage limits the associations of one record in a response.
@@ -24,6 +25,11 @@ type reference struct{ ID string }
 type linkInput struct {
 	From, To reference
 	Types    []struct{ AssociationTypeID int }
+}
+
+type unlinkInput struct {
+	From reference
+	To   []reference
 }
 
 // resolve returns the target of a new association, and whether it is the primary one.
@@ -48,7 +54,7 @@ func (a *Account) link(r, other *record, primary bool, by source) {
 	}
 	for _, pair := range [][2]*record{{r, other}, {other, r}} {
 		from, to := pair[0], pair[1]
-		if to.typ.name == Companies && (primary || from.linked(Companies) == nil) {
+		if to.typ.name == Companies && (primary || len(from.linked(Companies)) == 0) {
 			from.primary = to
 		}
 		if !linked {
@@ -76,13 +82,8 @@ func (a *Account) changedLink(from, to *record, removed bool, by source) {
 	a.publish(from, "associationChange", by, object{"fromObjectId": from.id, "toObjectId": to.id, "associationRemoved": removed})
 }
 
-func (r *record) linked(objectType string) (list []*record) {
-	for _, l := range r.links {
-		if l.typ.name == objectType {
-			list = append(list, l)
-		}
-	}
-	return list
+func (r *record) linked(objectType string) []*record {
+	return lists.Filter(r.links, func(l *record) bool { return l.typ.name == objectType })
 }
 
 func (a *Account) readLinks(c *call, in batch[struct{ ID, After string }]) (any, error) {
@@ -133,16 +134,7 @@ func (a *Account) createLinks(c *call, in batch[linkInput]) (any, error) {
 	return a.batchResult(http.StatusCreated, results, errs)
 }
 
-func (a *Account) archiveLinks(c *call) (any, error) {
-	var in struct {
-		Inputs []struct {
-			From reference
-			To   []reference
-		}
-	}
-	if err := c.decode(&in); err != nil {
-		return nil, err
-	}
+func (a *Account) archiveLinks(c *call, in batch[unlinkInput]) (any, error) {
 	for _, one := range in.Inputs {
 		for _, to := range one.To {
 			if r := a.find(c.typ, one.From.ID); r != nil {

@@ -100,7 +100,7 @@ func (a *Account) routes() {
 			"POST " + objects + "/batch/update":           withBody(a.batchUpdate),
 			"DELETE " + objects + "/{id}":                 a.deleteOne,
 			"POST " + associations + "/create":            withBody(a.createLinks),
-			"POST " + associations + "/archive":           a.archiveLinks,
+			"POST " + associations + "/archive":           withBody(a.archiveLinks),
 			"POST /crm/properties/2026-09/{type}":         createProperty,
 			"POST " + preferences + "/statuses/{address}": a.writeStatus,
 		},

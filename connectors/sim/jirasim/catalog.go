@@ -176,8 +176,9 @@ type field struct {
 	rich bool
 	// custom is a custom field's type key, without the prefix of Jira's own types.
 	custom string
-	// clauses are the JQL names of a system field.
-	clauses []string
+	// clauses are the JQL names of a system field, if they differ from its ID.
+	clauses      []string
+	unsearchable bool
 	// logName is the field's name in the changelog, if that is not its ID.
 	logName string
 	// onScreen reports whether the create and edit screens have the field.
@@ -188,33 +189,33 @@ type field struct {
 }
 
 var fields = []*field{
-	{id: "summary", name: "Summary", kind: "string", clauses: []string{"summary"}, onScreen: true, required: true},
+	{id: "summary", name: "Summary", kind: "string", onScreen: true, required: true},
 	{id: "issuetype", name: "Issue Type", kind: "issuetype", clauses: []string{"issuetype", "type"}, onScreen: true, required: true, options: issueTypes},
-	{id: "project", name: "Project", kind: "project", clauses: []string{"project"}, onScreen: true, required: true},
-	{id: "description", name: "Description", kind: "string", rich: true, clauses: []string{"description"}, onScreen: true},
-	{id: "environment", name: "Environment", kind: "string", rich: true, clauses: []string{"environment"}, onScreen: true},
-	{id: "priority", name: "Priority", kind: "priority", clauses: []string{"priority"}, onScreen: true, options: priorities},
-	{id: "assignee", name: "Assignee", kind: "user", clauses: []string{"assignee"}, onScreen: true},
-	{id: "reporter", name: "Reporter", kind: "user", clauses: []string{"reporter"}, onScreen: true, required: true},
+	{id: "project", name: "Project", kind: "project", onScreen: true, required: true},
+	{id: "description", name: "Description", kind: "string", rich: true, onScreen: true},
+	{id: "environment", name: "Environment", kind: "string", rich: true, onScreen: true},
+	{id: "priority", name: "Priority", kind: "priority", onScreen: true, options: priorities},
+	{id: "assignee", name: "Assignee", kind: "user", onScreen: true},
+	{id: "reporter", name: "Reporter", kind: "user", onScreen: true, required: true},
 	{id: "duedate", name: "Due date", kind: "date", clauses: []string{"due", "duedate"}, onScreen: true},
-	{id: "labels", name: "Labels", kind: "string", array: true, clauses: []string{"labels"}, onScreen: true},
+	{id: "labels", name: "Labels", kind: "string", array: true, onScreen: true},
 	{id: "components", name: "Components", kind: "component", array: true, clauses: []string{"component"}, logName: "Component", onScreen: true},
 	{id: "fixVersions", name: "Fix versions", kind: "version", array: true, clauses: []string{"fixVersion"}, logName: "Fix Version", onScreen: true},
 	{id: "versions", name: "Affects versions", kind: "version", array: true, clauses: []string{"affectedVersion"}, logName: "Version", onScreen: true},
 	{id: "security", name: "Security Level", kind: "securitylevel", clauses: []string{"level"}, onScreen: true, options: securityLevels},
-	{id: "parent", name: "Parent", kind: "issuelink", clauses: []string{"parent"}, logName: "IssueParentAssociation", onScreen: true},
-	{id: "resolution", name: "Resolution", kind: "resolution", clauses: []string{"resolution"}, options: resolutions},
-	{id: "status", name: "Status", kind: "status", clauses: []string{"status"}, options: statuses},
-	{id: "creator", name: "Creator", kind: "user", clauses: []string{"creator"}},
+	{id: "parent", name: "Parent", kind: "issuelink", logName: "IssueParentAssociation", onScreen: true},
+	{id: "resolution", name: "Resolution", kind: "resolution", options: resolutions},
+	{id: "status", name: "Status", kind: "status", options: statuses},
+	{id: "creator", name: "Creator", kind: "user"},
 	{id: "created", name: "Created", kind: "datetime", clauses: []string{"created", "createdDate"}},
 	{id: "updated", name: "Updated", kind: "datetime", clauses: []string{"updated", "updatedDate"}},
 	{id: "resolutiondate", name: "Resolved", kind: "datetime", clauses: []string{"resolutiondate", "resolved"}},
-	{id: "timespent", name: "Time Spent", kind: "number"},
-	{id: "comment", name: "Comment", kind: "comments-page"},
-	{id: "worklog", name: "Log Work", kind: "worklog", array: true},
-	{id: "attachment", name: "Attachment", kind: "attachment", array: true},
-	{id: "issuelinks", name: "Linked Issues", kind: "issuelinks", array: true},
-	{id: "subtasks", name: "Sub-tasks", kind: "issuelinks", array: true},
+	{id: "timespent", name: "Time Spent", kind: "number", unsearchable: true},
+	{id: "comment", name: "Comment", kind: "comments-page", unsearchable: true},
+	{id: "worklog", name: "Log Work", kind: "worklog", array: true, unsearchable: true},
+	{id: "attachment", name: "Attachment", kind: "attachment", array: true, unsearchable: true},
+	{id: "issuelinks", name: "Linked Issues", kind: "issuelinks", array: true, unsearchable: true},
+	{id: "subtasks", name: "Sub-tasks", kind: "issuelinks", array: true, unsearchable: true},
 
 	sprintField,
 	{id: "customfield_10050", name: "External ID", kind: "string", custom: "textfield", onScreen: true},
@@ -240,6 +241,9 @@ func (f *field) customID() int {
 func (f *field) clauseNames() []string {
 	if f.custom != "" {
 		return []string{"cf[" + strconv.Itoa(f.customID()) + "]", f.name}
+	}
+	if f.clauses == nil && !f.unsearchable {
+		return []string{f.id}
 	}
 	return append([]string{}, f.clauses...)
 }

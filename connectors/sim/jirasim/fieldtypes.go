@@ -45,7 +45,7 @@ func (s *Site) InstallApps(required ...string) {
 		{id: CascadeField, name: "Category", kind: "option-with-child", custom: "cascadingselect", options: newItems("customFieldOption", 10040, nil, "Hardware", "Software")},
 		{id: ProjectField, name: "Affected project", kind: "project", custom: "project"},
 		{id: AppField, name: "Checklist", kind: "any", custom: "com.example.checklist:items"},
-		{id: "timetracking", name: "Time tracking", kind: "timetracking"},
+		{id: "timetracking", name: "Time tracking", kind: "timetracking", unsearchable: true},
 	}
 	added[0].children = map[*item][]*item{
 		added[0].options[0]: newItems("customFieldOption", 10042, nil, "Laptop", "Printer"),

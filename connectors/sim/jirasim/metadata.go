@@ -143,6 +143,8 @@ func getUser(c *call) (any, error) {
 	return o, nil
 }
 
+// searchUsers finds active users by a prefix of a name or an e-mail address. A
+// hidden address matches only in full, and stays hidden in the result.
 func searchUsers(c *call) (any, error) {
 	if c.cloud && !c.Params.Has("query") {
 		return nil, fail(400, "Only a search with the parameter 'query' is simulated.")
@@ -150,12 +152,6 @@ func searchUsers(c *call) (any, error) {
 	if !c.cloud && c.Param("username") == "" {
 		return nil, fail(400, "The username query parameter was not provided")
 	}
-	return c.matchingUsers(), nil
-}
-
-// matchingUsers finds active users by a prefix of a name or an e-mail address. A
-// hidden address matches only in full, and stays hidden in the result.
-func (c *call) matchingUsers() []object {
 	text := strings.ToLower(c.Param("username"))
 	if c.cloud {
 		text = strings.ToLower(c.Param("query"))
@@ -167,5 +163,5 @@ func (c *call) matchingUsers() []object {
 		byEmail := u.email == text || strings.HasPrefix(u.email, text) && (!c.cloud || !u.hideEmail)
 		return byEmail || strings.Contains(" "+strings.ToLower(u.displayName), " "+text)
 	})
-	return each(simkit.Window(found, c.Number("startAt", 0), c.Number("maxResults", 50)), c.userJSON)
+	return each(simkit.Window(found, c.Number("startAt", 0), c.Number("maxResults", 50)), c.userJSON), nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // This file has the calls that create components, versions and organizations, and the Agile API:
@@ -179,12 +180,7 @@ func (s *Site) Shown(key connectors.Key, field string) []string {
 
 // Fill sets one field of an issue as a person. v is its JSON in a request.
 func (s *Site) Fill(key connectors.Key, field string, v any) error {
-	as := s.asPerson()
-	is := as.visibleIssue(string(key))
-	if is == nil {
-		return as.issueNotFound()
-	}
-	return as.update(is, editRequest{Fields: object{field: v}})
+	return s.asPerson().submit(key, editRequest{Fields: object{field: v}}, "")
 }
 
 // AddVersion adds a version to the default project.
@@ -254,8 +250,6 @@ func addOrganization(c *call, p *project) (any, error) {
 	if it == nil {
 		return nil, fail(404, "The organization does not exist.")
 	}
-	if !slices.Contains(p.organizations, it) {
-		p.organizations = append(slices.Clip(p.organizations), it)
-	}
+	p.organizations = lists.Add(slices.Clip(p.organizations), it)
 	return nil, nil //nolint:nilnil // status 204
 }

@@ -99,7 +99,7 @@ func (s *Site) CommentAsCustomer(key connectors.Key, text string) error {
 	if s.home.deskID == "" {
 		return errors.New("only a service project has customers")
 	}
-	return s.newSession(s.customer, "").addComment(key, text, deskComment(false))
+	return s.newSession(s.customer, "").addComment(key, text, s.audience(false))
 }
 
 // SetUpWebhook implements simkit.WebhookAdmin with a signed webhook for the default project.

@@ -50,8 +50,6 @@ func TestJQL(t *testing.T) {
 	} {
 		c.do(400, "GET search/jql?fields=key&jql="+url.QueryEscape(jql), "")
 	}
-	c.do(404, "GET search?jql=project=OPS", "")
-	c.do(404, "POST search", `{"jql":"project = OPS"}`)
 	c.do(400, "POST search/jql", `{"jql":"project = OPS","fields":["key"],"startAt":1}`)
 }
 

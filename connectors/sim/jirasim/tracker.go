@@ -82,6 +82,11 @@ func (s *session) editTicket(key connectors.Key, values map[string]string) error
 	if err != nil {
 		return err
 	}
+	return s.submit(key, req, values["status"])
+}
+
+// submit edits the issue with a key of the Tracker, and then moves it to a status unless that is "".
+func (s *session) submit(key connectors.Key, req editRequest, status string) error {
 	is := s.visibleIssue(string(key))
 	if is == nil {
 		return s.issueNotFound()
@@ -89,15 +94,12 @@ func (s *session) editTicket(key connectors.Key, values map[string]string) error
 	if err := s.update(is, req); err != nil {
 		return err
 	}
-	return s.moveTo(is, values["status"])
+	return s.moveTo(is, status)
 }
 
 // Comment implements simkit.Tracker.
 func (s *Site) Comment(key connectors.Key, text string) error {
-	if s.home.deskID != "" {
-		return s.asPerson().addComment(key, text, deskComment(false))
-	}
-	return s.asPerson().addComment(key, text, object{})
+	return s.asPerson().addComment(key, text, s.audience(false))
 }
 
 // CommentAs adds an unrestricted comment as a person, who gets an account if necessary.
@@ -113,15 +115,18 @@ func (s *Site) CommentAs(key connectors.Key, p simkit.Person, text string) error
 // Note implements simkit.NoteTaker. It adds an internal note in a service project, and
 // restricts the comment to [InternalRole] elsewhere.
 func (s *Site) Note(key connectors.Key, text string) error {
-	if s.home.deskID != "" {
-		return s.asPerson().addComment(key, text, deskComment(true))
-	}
-	return s.asPerson().addComment(key, text, object{"visibility": object{"type": "role", "value": InternalRole}})
+	return s.asPerson().addComment(key, text, s.audience(true))
 }
 
-// deskComment returns the members of a request that make a comment in a service project internal or public.
-func deskComment(internal bool) object {
-	return object{"properties": []property{{publicCommentProperty, object{"internal": internal}}}}
+// audience returns the members of a request that make a comment in the default project internal or public.
+func (s *Site) audience(internal bool) object {
+	switch {
+	case s.home.deskID != "":
+		return object{"properties": []property{{publicCommentProperty, object{"internal": internal}}}}
+	case internal:
+		return object{"visibility": object{"type": "role", "value": InternalRole}}
+	}
+	return object{}
 }
 
 // addComment adds a comment with the other members of its request.
@@ -131,11 +136,7 @@ func (s *session) addComment(key connectors.Key, text string, comment object) er
 		return err
 	}
 	comment["body"] = body
-	is := s.visibleIssue(string(key))
-	if is == nil {
-		return s.issueNotFound()
-	}
-	return s.update(is, editRequest{Update: map[string][]object{"comment": {{"add": comment}}}})
+	return s.submit(key, editRequest{Update: map[string][]object{"comment": {{"add": comment}}}}, "")
 }
 
 // ticketRequest converts the Tracker's fields, except for the status, which it only validates.

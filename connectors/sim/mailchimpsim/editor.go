@@ -42,12 +42,7 @@ func recordTypes() []simkit.RecordType {
 }
 
 func (m *member) leadStatus() string {
-	for _, tag := range m.tags {
-		if status, ok := strings.CutPrefix(tag, leadPrefix); ok {
-			return status
-		}
-	}
-	return ""
+	return strings.TrimPrefix(lists.Find(m.tags, isLeadTag), leadPrefix)
 }
 
 func (m *member) isContact() bool { return m.leadStatus() == "" || m.leadStatus() == "converted" }

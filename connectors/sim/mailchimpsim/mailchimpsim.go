@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // The ids of the audiences.
@@ -158,12 +159,7 @@ func (l *audience) find(id string) *member {
 }
 
 func (a *Account) findCampaign(id string) *campaign {
-	for _, c := range a.campaigns {
-		if c.id() == id {
-			return c
-		}
-	}
-	return nil
+	return lists.FindBy(a.campaigns, (*campaign).id, id)
 }
 
 // problem returns an error of the API. field and message are the element of its array errors, if there is one.

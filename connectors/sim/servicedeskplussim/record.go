@@ -215,7 +215,7 @@ func (c *call) purgeRecord() (any, error) {
 		return nil, errNotInTrash
 	}
 	delete(m.byID, r.id)
-	m.records = slices.DeleteFunc(m.records, func(other *record) bool { return other == r })
+	m.records = simkit.Except(m.records, r)
 	return object{}, nil
 }
 

@@ -3,7 +3,6 @@ package shopifysim
 import (
 	"cmp"
 	"math/big"
-	"slices"
 
 	"github.com/entente-sync/entente/connectors/kit/sale"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -123,21 +122,21 @@ func (s *Shop) createRefund(in args) (object, *userError) {
 	}
 	var apply []func()
 	for _, item := range children(in, "refundLineItems") {
-		i, n := slices.IndexFunc(o.lines, func(l *line) bool { return l.globalID() == str(item, "lineItemId") }), integer(item, "quantity")
-		if i < 0 || n <= 0 || n > o.lines[i].due() || !o.canceled.IsZero() {
+		l, n := lists.FindBy(o.lines, (*line).globalID, str(item, "lineItemId")), integer(item, "quantity")
+		if l == nil || n <= 0 || n > l.due() || !o.canceled.IsZero() {
 			return nil, reject("Quantity cannot refund more items than were purchased", "refundLineItems")
 		}
-		apply = append(apply, func() { s.refundUnits(o.lines[i], n, item["restockType"] == "CANCEL") })
+		apply = append(apply, func() { s.refundUnits(l, n, item["restockType"] == "CANCEL") })
 	}
 	rest := sale.Sub(o.sum("SALE"), o.sum("REFUND"))
 	for _, t := range children(in, "transactions") {
-		i := slices.IndexFunc(o.transactions, func(parent *transaction) bool { return parent.globalID() == str(t, "parentId") })
+		parent := lists.FindBy(o.transactions, (*transaction).globalID, str(t, "parentId"))
 		amount := parseAmount(str(t, "amount"))
-		if i < 0 || amount == nil || rest.Sub(rest, amount).Sign() < 0 {
+		if parent == nil || amount == nil || rest.Sub(rest, amount).Sign() < 0 {
 			return nil, reject("The refund is greater than the net payment received, or lacks its parent transaction", "transactions")
 		}
 		apply = append(apply, func() {
-			s.addTransaction(o, "REFUND", "SUCCESS", o.transactions[i].gateway, amount)
+			s.addTransaction(o, "REFUND", "SUCCESS", parent.gateway, amount)
 			if o.financial = "PARTIALLY_REFUNDED"; rest.Sign() == 0 {
 				o.financial = "REFUNDED"
 			}

@@ -42,20 +42,15 @@ func (p *product) optionIndex(name string) int {
 // listValues adds the values of a variant to the options of its product.
 func (v *variant) listValues() {
 	for i, o := range v.product.options {
-		if !slices.Contains(o.values, v.values[i]) {
-			o.values = append(o.values, v.values[i])
-		}
+		o.values = lists.Add(o.values, v.values[i])
 	}
 }
 
 // createOptions implements the strategy LEAVE_AS_IS: each variant gets the first value. New options replace
 // the default one.
-func (s *Shop) createOptions(a args) (*product, *userError) {
+func (s *Shop) createOptions(p *product, a args) (*product, *userError) {
 	const maxOptions = 3
-	p, options := lookup[*product](s, str(a, "productId")), s.newOptions(children(a, "options"))
-	if p == nil {
-		return nil, reject("Product does not exist", "productId")
-	}
+	options := s.newOptions(children(a, "options"))
 	kept := p.options
 	if len(p.variants) == 1 && p.variants[0].title() == defaultTitle {
 		kept = nil
@@ -76,11 +71,7 @@ func (s *Shop) createOptions(a args) (*product, *userError) {
 }
 
 // deleteOptions implements the strategy NON_DESTRUCTIVE.
-func (s *Shop) deleteOptions(a args) (*product, *userError) {
-	p := lookup[*product](s, str(a, "productId"))
-	if p == nil {
-		return nil, reject("Product does not exist", "productId")
-	}
+func (s *Shop) deleteOptions(p *product, a args) (*product, *userError) {
 	for _, id := range texts(a, "options") {
 		i := slices.IndexFunc(p.options, func(o *option) bool { return o.id == id })
 		if i < 0 {
@@ -162,11 +153,7 @@ func (s *Shop) updateFiles(a args) ([]any, *userError) {
 	return []any{}, nil
 }
 
-func (s *Shop) reorderMedia(a args) (object, *userError) {
-	p := lookup[*product](s, str(a, "id"))
-	if p == nil {
-		return nil, reject("Product does not exist", "id")
-	}
+func (s *Shop) reorderMedia(p *product, a args) (object, *userError) {
 	for _, move := range children(a, "moves") {
 		moved := lookup[*image](s, str(move, "id"))
 		if from := slices.Index(p.images, moved); from >= 0 {

@@ -173,11 +173,7 @@ func (s *Shop) setAddress(a args) (any, *userError) {
 	return renderAddress(c.addressID(), c.address), nil
 }
 
-func (s *Shop) deleteCustomer(in args) (string, *userError) {
-	c := lookup[*customer](s, str(in, "id"))
-	if c == nil {
-		return "", reject("Customer can't be found", "id")
-	}
+func (s *Shop) deleteCustomer(c *customer, _ args) (string, *userError) {
 	if slices.ContainsFunc(s.orders, func(o *order) bool { return o.customer == c }) {
 		return "", reject("Customer can’t be deleted because they have associated orders", "id")
 	}

@@ -147,11 +147,11 @@ func (s *Shop) saveStock(key connectors.Key, fields values) (connectors.Key, *us
 	var l *level
 	if key == "" {
 		v, name := s.findVariant(fields["variant"], fields["sku"]), cmp.Or(fields["location"].AsText(), "default")
-		i := slices.IndexFunc(s.locations, func(l *location) bool { return l.rowName() == name })
-		if v == nil || i < 0 {
+		at := lists.FindBy(s.locations, (*location).rowName, name)
+		if v == nil || at == nil {
 			return "", reject("the variant or the location does not exist")
 		}
-		l = s.stock(v.item, s.locations[i])
+		l = s.stock(v.item, at)
 		s.editItem(v.item, args{"tracked": true})
 	} else {
 		itemKey, locationKey, _ := strings.Cut(string(key), "@")

@@ -123,11 +123,7 @@ func (s *Shop) editItem(i *item, in args) {
 	s.notify("INVENTORY_ITEMS_UPDATE", args{"id": i.id, "sku": i.sku, "tracked": i.tracked})
 }
 
-func (s *Shop) updateItem(a args) (*item, *userError) {
-	i := lookup[*item](s, str(a, "id"))
-	if i == nil {
-		return nil, reject("The product couldn't be updated because it does not exist.", "id")
-	}
+func (s *Shop) updateItem(i *item, a args) (*item, *userError) {
 	s.editItem(i, child(a, "input"))
 	return i, nil
 }

@@ -51,32 +51,42 @@ func onInput[T any](f func(in args) (T, *userError)) func(args) (T, *userError) 
 	return func(a args) (T, *userError) { return f(child(a, "input")) }
 }
 
+// onEntity adapts a function of the entity whose id is the argument key. missing is the message if there is none.
+func onEntity[E entity, T any](s *Shop, key, missing string, f func(E, args) (T, *userError)) func(args) (T, *userError) {
+	return func(a args) (none T, _ *userError) {
+		if e, ok := s.byID[str(a, key)].(E); ok {
+			return f(e, a)
+		}
+		return none, reject(missing, key)
+	}
+}
+
 func (s *Shop) mutationRoot() object {
 	return object{
 		"productCreate": mutation("product", s.createProduct),
 		"productUpdate": mutation("product", s.updateProductWithMedia),
 		"productSet":    mutation("product", s.setProduct),
-		"productDelete": mutation("deletedProductId", onInput(s.deleteProduct)),
+		"productDelete": mutation("deletedProductId", onInput(onEntity(s, "id", noProduct, s.deleteProduct))),
 
-		"productOptionsCreate": mutation("product", s.createOptions),
-		"productOptionsDelete": mutation("product", s.deleteOptions),
-		"productReorderMedia":  mutation("job", s.reorderMedia),
+		"productOptionsCreate": mutation("product", onEntity(s, "productId", noProduct, s.createOptions)),
+		"productOptionsDelete": mutation("product", onEntity(s, "productId", noProduct, s.deleteOptions)),
+		"productReorderMedia":  mutation("job", onEntity(s, "id", noProduct, s.reorderMedia)),
 		"fileUpdate":           mutation("files", s.updateFiles),
 		"collectionCreate":     mutation("collection", onInput(s.createCollection)),
 		"publishablePublish":   mutation("publishable", s.publish),
 
 		"productVariantsBulkCreate": mutation("productVariants", s.createVariants),
 		"productVariantsBulkUpdate": mutation("productVariants", s.updateVariants),
-		"productVariantsBulkDelete": mutation("product", s.deleteVariants),
+		"productVariantsBulkDelete": mutation("product", onEntity(s, "productId", noProduct, s.deleteVariants)),
 
-		"inventoryItemUpdate":       mutation("inventoryItem", s.updateItem),
+		"inventoryItemUpdate":       mutation("inventoryItem", onEntity(s, "id", "The product couldn't be updated because it does not exist.", s.updateItem)),
 		"inventoryActivate":         idempotent(mutation("inventoryLevel", s.activate)),
 		"inventoryAdjustQuantities": s.changeQuantities("changes", "InventoryChangeInput"),
 		"inventorySetQuantities":    s.changeQuantities("quantities", "InventoryQuantityInput"),
 
 		"customerCreate":                      mutation("customer", onInput(s.createCustomer)),
 		"customerUpdate":                      mutation("customer", onInput(s.updateCustomer)),
-		"customerDelete":                      mutation("deletedCustomerId", onInput(s.deleteCustomer)),
+		"customerDelete":                      mutation("deletedCustomerId", onInput(onEntity(s, "id", "Customer can't be found", s.deleteCustomer))),
 		"customerEmailMarketingConsentUpdate": mutation("customer", onInput(s.updateConsent)),
 		"customerAddressCreate":               mutation("address", s.setAddress),
 		"customerAddressUpdate":               mutation("address", s.setAddress),
@@ -86,7 +96,7 @@ func (s *Shop) mutationRoot() object {
 		"orderUpdate":         mutation("order", onInput(s.updateOrder)),
 		"orderCustomerSet":    mutation("order", s.setOrderCustomer),
 		"orderCustomerRemove": mutation("order", s.setOrderCustomer),
-		"orderMarkAsPaid":     mutation("order", onInput(s.markAsPaid)),
+		"orderMarkAsPaid":     mutation("order", onInput(onEntity(s, "id", "Order does not exist", s.markAsPaid))),
 		"orderCancel":         mutation("job", s.startCancel),
 		"refundCreate":        idempotent(mutation("refund", onInput(s.createRefund))),
 		"fulfillmentCreate":   mutation("fulfillment", s.createFulfillment),

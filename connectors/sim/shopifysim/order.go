@@ -264,11 +264,7 @@ func (s *Shop) setOrderCustomer(a args) (*order, *userError) {
 	return o, nil
 }
 
-func (s *Shop) markAsPaid(in args) (*order, *userError) {
-	o := lookup[*order](s, str(in, "id"))
-	if o == nil {
-		return nil, reject("Order does not exist", "id")
-	}
+func (s *Shop) markAsPaid(o *order, _ args) (*order, *userError) {
 	if o.financial != "PENDING" && o.financial != "AUTHORIZED" && o.financial != "PARTIALLY_PAID" || !o.canceled.IsZero() {
 		return nil, reject("Order cannot be marked as paid.", "id")
 	}

@@ -11,6 +11,7 @@ import (
 )
 
 const (
+	noProduct                   = "Product does not exist"
 	defaultOption, defaultTitle = "Title", "Default Title"
 	maxName                     = 255
 )
@@ -170,7 +171,7 @@ func (s *Shop) updateProductWithMedia(a args) (*product, *userError) {
 func (s *Shop) updateProduct(in args) (*product, *userError) {
 	p := lookup[*product](s, str(in, "id"))
 	if p == nil {
-		return nil, reject("Product does not exist", "id")
+		return nil, reject(noProduct, "id")
 	}
 	edited, e := s.editProduct(*p, in)
 	if e != nil {
@@ -187,11 +188,7 @@ func (s *Shop) productChanged(p *product) {
 	s.notifyProduct("PRODUCTS_UPDATE", p)
 }
 
-func (s *Shop) deleteProduct(in args) (string, *userError) {
-	p := lookup[*product](s, str(in, "id"))
-	if p == nil {
-		return "", reject("Product does not exist", "id")
-	}
+func (s *Shop) deleteProduct(p *product, _ args) (string, *userError) {
 	for len(p.variants) > 0 {
 		s.removeVariant(p.variants[0])
 	}
@@ -273,7 +270,7 @@ func (s *Shop) removeVariant(v *variant) {
 func (s *Shop) eachVariant(a args, save func(p *product, in args) (*variant, *userError)) ([]any, *userError) {
 	p, saved := lookup[*product](s, str(a, "productId")), []any{}
 	if p == nil {
-		return nil, reject("Product does not exist", "productId").withCode("PRODUCT_DOES_NOT_EXIST")
+		return nil, reject(noProduct, "productId").withCode("PRODUCT_DOES_NOT_EXIST")
 	}
 	for _, in := range children(a, "variants") {
 		v, e := save(p, in)
@@ -324,11 +321,7 @@ func (s *Shop) updateVariants(a args) ([]any, *userError) {
 	})
 }
 
-func (s *Shop) deleteVariants(a args) (*product, *userError) {
-	p := lookup[*product](s, str(a, "productId"))
-	if p == nil {
-		return nil, reject("Product does not exist", "productId")
-	}
+func (s *Shop) deleteVariants(p *product, a args) (*product, *userError) {
 	for _, id := range texts(a, "variantsIds") {
 		v := lookup[*variant](s, id)
 		if v == nil || v.product != p {

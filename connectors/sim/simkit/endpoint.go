@@ -17,7 +17,7 @@ type Rejection struct {
 	message string
 }
 
-// Reject returns a Rejection. Only the users of a Tracker or an Editor see the message.
+// Reject returns a Rejection. The message is its text as an error, which the users of a Tracker or an Editor see.
 func Reject(status int, message string, body map[string]any) *Rejection {
 	return &Rejection{status, body, message}
 }

@@ -3,6 +3,7 @@ package simkit
 import (
 	"bytes"
 	"context"
+	"maps"
 	"net/http"
 	"sync"
 	"time"
@@ -13,27 +14,27 @@ const deliveryTimeout = 10 * time.Second
 // deliveries sends webhooks in order, one at a time.
 type deliveries struct {
 	mu      sync.Mutex
-	queue   []delivery
+	queue   []*http.Request
 	running bool
 	closed  bool
 	done    sync.WaitGroup
 }
 
-type delivery struct {
-	url    string
-	header http.Header
-	body   []byte
-}
-
 // Deliver posts a JSON webhook in the background. A failed delivery is not retried.
 func (s *Server) Deliver(url string, header http.Header, body []byte) {
+	req, err := http.NewRequest(http.MethodPost, url, bytes.NewReader(body))
+	if err != nil {
+		return
+	}
+	maps.Copy(req.Header, header)
+	req.Header.Set("Content-Type", "application/json")
 	d := &s.hooks
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed {
 		return
 	}
-	d.queue = append(d.queue, delivery{url, header.Clone(), body})
+	d.queue = append(d.queue, req)
 	if !d.running {
 		d.running = true
 		d.done.Go(d.run)
@@ -43,37 +44,26 @@ func (s *Server) Deliver(url string, header http.Header, body []byte) {
 func (d *deliveries) run() {
 	transport := &http.Transport{}
 	defer transport.CloseIdleConnections()
-	for next, ok := d.next(); ok; next, ok = d.next() {
-		next.send(transport)
+	for req := d.next(); req != nil; req = d.next() {
+		ctx, cancel := context.WithTimeout(context.Background(), deliveryTimeout)
+		if resp, err := transport.RoundTrip(req.WithContext(ctx)); err == nil {
+			resp.Body.Close()
+		}
+		cancel()
 	}
 }
 
-func (d *deliveries) next() (delivery, bool) {
+// next returns nil if the queue is empty.
+func (d *deliveries) next() *http.Request {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.queue) == 0 {
 		d.running = false
-		return delivery{}, false
+		return nil
 	}
 	next := d.queue[0]
 	d.queue = d.queue[1:]
-	return next, true
-}
-
-func (d delivery) send(transport http.RoundTripper) {
-	ctx, cancel := context.WithTimeout(context.Background(), deliveryTimeout)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, d.url, bytes.NewReader(d.body))
-	if err != nil {
-		return
-	}
-	if d.header != nil {
-		req.Header = d.header
-	}
-	req.Header.Set("Content-Type", "application/json")
-	if resp, err := transport.RoundTrip(req); err == nil {
-		resp.Body.Close()
-	}
+	return next
 }
 
 func (d *deliveries) close() {

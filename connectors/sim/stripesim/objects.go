@@ -3,7 +3,6 @@ package stripesim
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"net/mail"
 	"net/url"
 	"regexp"
@@ -11,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Post creates a customer, a product or a price with the parameters of the API, or updates the one
@@ -53,7 +54,7 @@ func members(params url.Values, parent string) url.Values {
 // setTexts sets the members whose maximum lengths are in limits, and the metadata. An empty
 // parameter clears a member.
 func setTexts(o Object, params url.Values, limits map[string]int) error {
-	for _, name := range slices.Sorted(maps.Keys(limits)) {
+	for _, name := range lists.SortedKeys(limits) {
 		if s := params.Get(name); utf8.RuneCountInString(s) > limits[name] {
 			return invalid(name, "Invalid string: %s; must be at most %d characters", s, limits[name])
 		} else if s != "" {

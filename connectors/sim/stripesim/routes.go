@@ -2,7 +2,6 @@ package stripesim
 
 import (
 	"cmp"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // reply is the stored response to a request with an idempotency key.
@@ -103,7 +103,7 @@ func elements(params url.Values, name string) []string {
 
 // checkParams rejects parameters other than expand, the allowed ones and their members.
 func checkParams(params url.Values, allowed ...string) error {
-	for _, name := range slices.Sorted(maps.Keys(params)) {
+	for _, name := range lists.SortedKeys(params) {
 		if base, _, _ := strings.Cut(name, "["); base != "expand" && !slices.Contains(allowed, base) {
 			return invalid(base, "Received unknown parameter: %s", base)
 		}
