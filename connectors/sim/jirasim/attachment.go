@@ -3,7 +3,6 @@ package jirasim
 import (
 	"bytes"
 	"cmp"
-	"crypto/rand"
 	"errors"
 	"io"
 	"net/http"
@@ -23,8 +22,6 @@ type attachment struct {
 	author          *user
 	created         time.Time
 	content         []byte
-	// token authorizes a download from the address that Cloud redirects to.
-	token string
 }
 
 var attachmentField = &field{id: "attachment", logName: "Attachment"}
@@ -42,7 +39,7 @@ func (s *session) attachmentJSON(a *attachment) object {
 }
 
 func (s *session) attach(is *issue, a *attachment) {
-	a.id, a.issue, a.author, a.created, a.token = strconv.Itoa(s.nextID("attachment")), is, s.user, s.nextTime(is), rand.Text()
+	a.id, a.issue, a.author, a.created = strconv.Itoa(s.nextID("attachment")), is, s.user, s.nextTime(is)
 	is.attachments = append(is.attachments, a)
 	s.attachments[a.id] = a
 	s.commit(is, s.changeItem(attachmentField, nil, logEntry{a.id, a.name}))
@@ -56,8 +53,9 @@ func (s *session) detach(a *attachment) {
 }
 
 func addAttachments(c *call, is *issue) (any, error) {
-	if c.r.Header.Get("X-Atlassian-Token") != "no-check" {
-		return reply{403, "XSRF check failed"}, nil
+	if c.Header.Get("X-Atlassian-Token") != "no-check" {
+		c.SetHeader("Content-Type", "text/html;charset=UTF-8")
+		return simkit.Status(403, []byte("XSRF check failed")), nil
 	}
 	files, err := c.readFiles()
 	if err != nil {
@@ -71,7 +69,7 @@ func addAttachments(c *call, is *issue) (any, error) {
 
 // readFiles returns the files of a multipart request.
 func (c *call) readFiles() ([]*attachment, error) {
-	parts, err := c.r.MultipartReader()
+	parts, err := c.MultipartReader()
 	if err != nil {
 		return nil, fail(415, "Unsupported Media Type")
 	}
@@ -103,9 +101,9 @@ func (c *call) readFiles() ([]*attachment, error) {
 // onAttachment adapts a handler for the attachment that the path names.
 func onAttachment(h func(*call, *attachment) (any, error)) handler {
 	return func(c *call) (any, error) {
-		a := c.attachments[c.r.PathValue("id")]
+		a := c.attachments[c.PathValue("id")]
 		if a == nil || c.visibleIssue(a.issue.key) == nil {
-			return nil, fail(404, "The attachment with id '%s' does not exist", c.r.PathValue("id"))
+			return nil, fail(404, "The attachment with id '%s' does not exist", c.PathValue("id"))
 		}
 		return h(c, a)
 	}
@@ -117,19 +115,8 @@ func deleteAttachment(c *call, a *attachment) (any, error) {
 }
 
 func downloadAttachment(c *call, a *attachment) (any, error) {
-	if c.cloud && c.query.Get("redirect") != "false" {
-		c.header.Set("Location", c.base+"/file/"+a.id+"/binary?token="+a.token)
-		return reply{status: http.StatusSeeOther}, nil
-	}
-	return a, nil
-}
-
-// downloadMedia stands in for Atlassian's media service, which takes a token
-// instead of the user's credentials.
-func downloadMedia(c *call) (any, error) {
-	a := c.attachments[c.r.PathValue("id")]
-	if a == nil || c.query.Get("token") != a.token {
-		return nil, fail(401, "The token is not valid.")
+	if c.cloud && c.Param("redirect") != "false" {
+		return nil, fail(400, "The redirect to the media service is not simulated.")
 	}
 	return a, nil
 }

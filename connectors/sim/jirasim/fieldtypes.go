@@ -45,7 +45,7 @@ func (s *Site) InstallApps(required ...string) {
 		{id: CascadeField, name: "Category", kind: "option-with-child", custom: "cascadingselect", options: newItems("customFieldOption", 10040, nil, "Hardware", "Software")},
 		{id: ProjectField, name: "Affected project", kind: "project", custom: "project"},
 		{id: AppField, name: "Checklist", kind: "any", custom: "com.example.checklist:items"},
-		{id: "timetracking", name: "Time tracking", kind: "timetracking"},
+		{id: "timetracking", name: "Time tracking", kind: "timetracking", unsearchable: true},
 	}
 	added[0].children = map[*item][]*item{
 		added[0].options[0]: newItems("customFieldOption", 10042, nil, "Laptop", "Printer"),
@@ -145,8 +145,8 @@ func (s *session) cascadeOptionsJSON(f *field) []object {
 
 // suggestValues completes a value in JQL, only for teams. It highlights the text that was typed.
 func suggestValues(c *call) (any, error) {
-	typed, results := c.query.Get("fieldValue"), []object{}
-	if f := c.fieldByID(TeamField); f != nil && slices.Contains(f.clauseNames(), c.query.Get("fieldName")) {
+	typed, results := c.Param("fieldValue"), []object{}
+	if f := c.fieldByID(TeamField); f != nil && slices.Contains(f.clauseNames(), c.Param("fieldName")) {
 		for _, team := range teams {
 			if rest, ok := strings.CutPrefix(team.name, typed); ok {
 				results = append(results, object{"value": team.id, "displayName": "<b>" + html.EscapeString(typed) + "</b>" + html.EscapeString(rest)})

@@ -62,9 +62,9 @@ func (s *session) eventJSON(event string, actor *user, is *issue, members func(*
 	o := object{"timestamp": s.now.UnixMilli(), "webhookEvent": event}
 	// Worklog events do not contain the issue.
 	if strings.HasPrefix(event, "jira:issue_") {
-		o["user"], o["issue"] = s.userJSON(actor), s.issueJSON(is, s.newView([]string{"-comment", "-worklog"}, "*all", nil, nil))
+		o["user"], o["issue"] = s.userJSON(actor), s.issueJSON(is, s.newView([]string{"-comment", "-worklog"}, nil, nil))
 	} else if strings.HasPrefix(event, "comment_") && s.cloud {
-		o["issue"] = s.issueJSON(is, s.newView([]string{"summary", "issuetype", "project", "assignee", "priority", "status"}, "", nil, nil))
+		o["issue"] = s.issueJSON(is, s.newView([]string{"summary", "issuetype", "project", "assignee", "priority", "status"}, nil, nil))
 	}
 	if members != nil {
 		maps.Copy(o, members(s))
@@ -126,13 +126,13 @@ func createWebhook(c *call) (any, error) {
 		return nil, err
 	}
 	c.webhooks = append(c.webhooks, &hook)
-	return created(c.webhookJSON(&hook)), nil
+	return simkit.Created(c.webhookJSON(&hook)), nil
 }
 
 // onWebhook adapts a handler for the webhook that the path names.
 func onWebhook(h func(*call, *webhook) (any, error)) handler {
 	return asAdmin(func(c *call) (any, error) {
-		hook := find(c.webhooks, func(hook *webhook) bool { return strconv.Itoa(hook.id) == c.r.PathValue("id") })
+		hook := find(c.webhooks, func(hook *webhook) bool { return strconv.Itoa(hook.id) == c.PathValue("id") })
 		if hook == nil {
 			return nil, fail(404, "The webhook does not exist.")
 		}

@@ -1,7 +1,6 @@
 package servicedeskplussim
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -9,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // ListInfo is the parsed query of a listing.
@@ -46,26 +47,14 @@ func (c Criteria) idFloor() string {
 	return *c[0].Value
 }
 
-// UnmarshalJSON accepts an array or a single criterion.
-func (c *Criteria) UnmarshalJSON(b []byte) error {
-	if bytes.HasPrefix(b, []byte("{")) {
-		b = slices.Concat([]byte("["), b, []byte("]"))
-	}
-	return decodeStrictly(b, (*[]Criterion)(c))
-}
-
-func decodeStrictly(b []byte, out any) error {
-	decoder := json.NewDecoder(bytes.NewReader(b))
-	decoder.DisallowUnknownFields()
-	return decoder.Decode(out)
-}
-
 // ParseListInfo parses the input_data parameter of a listing, and applies the defaults.
 func ParseListInfo(inputData string) (ListInfo, error) {
 	var input struct {
 		Info ListInfo `json:"list_info"`
 	}
-	if inputData != "" && decodeStrictly([]byte(inputData), &input) != nil || input.Info.RowCount < 0 || input.Info.StartIndex < 0 {
+	decoder := json.NewDecoder(strings.NewReader(inputData))
+	decoder.DisallowUnknownFields()
+	if inputData != "" && decoder.Decode(&input) != nil || input.Info.RowCount < 0 || input.Info.StartIndex < 0 {
 		return ListInfo{}, invalid("list_info")
 	}
 	info := input.Info
@@ -80,8 +69,8 @@ func paginate[T any](info ListInfo, list []T) ([]T, object) {
 	return page, object{"has_more_rows": len(page) < len(list), "start_index": info.StartIndex, "row_count": len(page)}
 }
 
-func (c *call) listResponse(member string, rows []object) (object, error) {
-	info, err := ParseListInfo(c.request.FormValue("input_data"))
+func (c *call) listResponse(member string, rows []object) (any, error) {
+	info, err := ParseListInfo(c.FormValue("input_data"))
 	if err != nil {
 		return nil, err
 	}
@@ -89,8 +78,8 @@ func (c *call) listResponse(member string, rows []object) (object, error) {
 	return object{member: append([]object{}, page...), "list_info": listInfo}, nil
 }
 
-func (c *call) listRecords() (object, error) {
-	info, err := ParseListInfo(c.request.FormValue("input_data"))
+func (c *call) listRecords() (any, error) {
+	info, err := ParseListInfo(c.FormValue("input_data"))
 	if err != nil {
 		return nil, err
 	}
@@ -102,8 +91,7 @@ func (c *call) listRecords() (object, error) {
 	if err != nil {
 		return nil, err
 	}
-	sortKey := c.accessor(cmp.Or(info.SortField, "created_time"))
-	if sortKey == nil {
+	if info.SortField != "" && info.SortField != "id" { // only the order of creation is simulated
 		return nil, invalid("sort_field")
 	}
 	candidates, enough := c.module.records, len(c.module.records)
@@ -120,7 +108,6 @@ func (c *call) listRecords() (object, error) {
 			found = append(found, r)
 		}
 	}
-	slices.SortStableFunc(found, func(a, b *record) int { return compare(sortKey(a), sortKey(b)) })
 	if info.SortOrder != "asc" {
 		slices.Reverse(found)
 	}
@@ -198,7 +185,7 @@ var conditions = map[string]func(stored, given string) bool{
 	"lesser than":  func(s, g string) bool { return compare(s, g) < 0 },
 }
 
-type predicate func(*record) bool
+type predicate = func(*record) bool
 
 func (c *call) compile(criteria Criteria) (predicate, error) {
 	alternatives := [][]predicate{nil}
@@ -215,11 +202,7 @@ func (c *call) compile(criteria Criteria) (predicate, error) {
 		last := len(alternatives) - 1
 		alternatives[last] = append(alternatives[last], p)
 	}
-	return func(r *record) bool {
-		return slices.ContainsFunc(alternatives, func(all []predicate) bool {
-			return !slices.ContainsFunc(all, func(p predicate) bool { return !p(r) })
-		})
-	}, nil
+	return simkit.AnyOf(simkit.Map(alternatives, simkit.AllOf)), nil
 }
 
 func (c *call) compileOne(criterion Criterion) (predicate, error) {
