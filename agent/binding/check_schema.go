@@ -297,7 +297,7 @@ func (c *schemaCheck) checkTableOptions(r *mapping.Rule, i int, f connectors.Fie
 			c.checkOption(at, f, tuple[i])
 		}
 	}
-	if _, isSet := c.b.doc.Get(r.Path + "/unmapped"); isSet || r.Direction == mapping.Receive || f.Lookup != nil {
+	if c.b.doc.Has(r.Path+"/unmapped") || r.Direction == mapping.Receive || f.Lookup != nil {
 		return
 	}
 	for _, label := range f.Values {

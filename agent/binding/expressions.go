@@ -59,8 +59,7 @@ func (l *loader) expressions(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 		slices.Contains(l.pact.Key, field.Name) || slices.Contains(l.b.linkBy, field.Name):
 		n.Fail(code, "add read", "write requires read for a part, a person, a consent, a reference, and a field that identifies a record")
 	default:
-		source, _ := in.Write.Text()
-		r.Write = l.compiler.With(expr.Record, expr.Linked).Value(in.Write, "write", source)
+		r.Write = l.compiler.With(expr.Record, expr.Linked).Value(in.Write, "write", in.Write.AsText())
 		addNeeds(l, in.Write, r.Write, &r.Needs)
 	}
 }

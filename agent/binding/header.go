@@ -71,7 +71,7 @@ func LoadHeader(name string, src []byte, from Sources) (*Header, []Finding) {
 func readHeader(doc *yamlfile.Document, src []byte, in *file, connectors []string) Header {
 	h := Header{doc: doc, name: in.Metadata.Name, record: crdt.Type(in.Record), system: in.System, scope: readScope(in.System.Scope)}
 	h.keyOnly = in.Create != nil && !*in.Create && in.Fields.Shape() == yamlfile.Mapping && len(in.Fields.Entries()) == 1
-	match, _ := in.Match.Text()
+	match := in.Match.AsText()
 	h.passTo, h.matchSource = in.PassTo, strings.TrimSpace(match)
 	if h.role = model.Role(in.Role); in.Role != "" && !slices.Contains(roleValues, h.role) {
 		doc.Fail("binding.invalid", "/role", "use desk, provider, team, customer, upstream or tracker", "invalid value %q for role", in.Role)

@@ -12,7 +12,7 @@ import (
 // lint runs the checks that need all rules to be loaded.
 func (l *loader) lint() {
 	l.checkEmptyFields()
-	fields, _ := l.doc.Get("/fields")
+	fields := l.doc.Node("/fields")
 	for _, f := range l.pact.Key {
 		if _, isSet := fields.Get(string(f)); !isSet && fields.Shape() == yamlfile.Mapping {
 			l.doc.Fail("binding.required", "/fields", "map it; otherwise existing records would be duplicated",
@@ -47,7 +47,7 @@ func (l *loader) lint() {
 // checkComplete requires a table row for every pact value, unless the rule sets unmapped. A later version of the
 // pact may have added the value. That must not stop the system, which holds the value until it has a row.
 func (l *loader) checkComplete(r *mapping.Rule) {
-	if _, isSet := l.doc.Get(r.Path + "/unmapped"); isSet || r.Direction == mapping.Send {
+	if l.doc.Has(r.Path+"/unmapped") || r.Direction == mapping.Send {
 		return
 	}
 	var missing []string
@@ -133,7 +133,7 @@ func (b Checks) CheckReaders(site crdt.Site) []Finding {
 	for i := range b.pact.Fields {
 		f := &b.pact.Fields[i]
 		path := yamlfile.Join("/fields", string(f.Name))
-		_, used := b.doc.Get(path)
+		used := b.doc.Has(path)
 		if !used {
 			path, used = b.readAt[f.Name]
 		}

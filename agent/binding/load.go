@@ -203,7 +203,7 @@ func (l *loader) header(in *file) {
 	case !prefers:
 		l.doc.Fail("binding.invalid", "/on_initial_sync", "use newest, prefer SITE, or hold", "invalid value %q for on_initial_sync", in.OnInitialSync)
 	case !l.pact.IsMember(crdt.Site(site)):
-		n, _ := l.doc.Get("/on_initial_sync")
+		n := l.doc.Node("/on_initial_sync")
 		n.FailAt(n.InnerPosition(1, len(preferPrefix)), "binding.invalid", yamlfile.DidYouMean(site, lists.Strings(l.pact.Members)), "%q is not a member of the pact", site)
 	}
 }

@@ -101,7 +101,7 @@ func CommentMark(b *Binding) string { return b.commentMark }
 var validMark = regexp.MustCompile(`^[#!/]?[A-Za-z0-9-]{2,40}$`)
 
 func loadMark(l *loader, rule *mapping.CollectionRule, n yamlfile.Node) {
-	switch text, _ := n.Text(); {
+	switch text := n.AsText(); {
 	case !present(n):
 	case rule.Local != connectors.Comments || rule.Direction == mapping.Receive:
 		n.FailKey("binding.invalid", "remove the key", "mark applies only to comments that are sent")
@@ -119,7 +119,7 @@ func (l *loader) receiveAs(rule *mapping.CollectionRule, f *pact.Field, in *fiel
 	if !present(in.ReceiveAs) {
 		return
 	}
-	text, _ := in.ReceiveAs.Text()
+	text := in.ReceiveAs.AsText()
 	switch rule.ReceiveAs = mapping.Visibility(text); {
 	case rule.ReceiveAs != mapping.Internal && rule.ReceiveAs != mapping.Public:
 		in.ReceiveAs.Fail("binding.invalid", "use internal or public", "invalid value %q for receive_as", text)

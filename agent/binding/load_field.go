@@ -375,8 +375,7 @@ func (l *loader) debounce(r *mapping.Rule, in *fieldFile) {
 	if !present(in.Debounce) {
 		return
 	}
-	text, _ := in.Debounce.Text()
-	switch d, err := time.ParseDuration(text); {
+	switch d, err := time.ParseDuration(in.Debounce.AsText()); {
 	case r.Field.Type.IsSet() || r.Field.Type == pact.TypeCounter || r.Direction == mapping.Receive:
 		in.Debounce.FailKey("binding.invalid", "remove the key", "debounce does not apply to sets, counters or fields that are only received")
 	case err != nil || d < minDebounce || d > maxDebounce:
@@ -421,7 +420,7 @@ func (l *loader) timeZone(n yamlfile.Node, f *pact.Field, in *fieldFile) *time.L
 
 // via loads the via and workflow keys.
 func (l *loader) via(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
-	node, _ := n.Get("via")
+	node := n.Child("via")
 	switch {
 	case in.Via == "":
 		if workflow, ok := n.Get("workflow"); ok {

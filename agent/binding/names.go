@@ -23,7 +23,7 @@ func CreateMissing(b *Binding) []string { return b.createMissing }
 
 // createMissing loads the create_missing key of a rule.
 func (l *loader) createMissing(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
-	switch node, _ := n.Get("create_missing"); {
+	switch node := n.Child("create_missing"); {
 	case !in.CreateMissing:
 	case r.Direction == mapping.Send || len(r.Locals) != 1 || r.Parts != nil:
 		node.FailKey("binding.invalid", "remove the key", "create_missing applies only to a rule that writes one local field")

@@ -137,13 +137,13 @@ func (l *loader) onChange(list yamlfile.Node) {
 			continue
 		}
 		note := ChangeNote{Field: crdt.Field(in.Field), Template: strings.TrimSpace(in.Note), Public: in.Public}
-		at, _ := item.Get("field")
+		at := item.Child("field")
 		if f := l.shownField(at, note.Field); f != nil {
 			if note.To = changedTo(in.To, f); f.Type.IsSet() {
 				at.Fail("binding.invalid", "name a field with one value", "on_change cannot follow %s, which is a %s", f.Name, f.Type)
 			}
 		}
-		at, _ = item.Get("note")
+		at = item.Child("note")
 		if note.Template == "" || len(note.Template) > maxNoteBytes {
 			at.Fail("binding.invalid", "", "the note must have 1 to %d bytes", maxNoteBytes)
 		}
@@ -169,7 +169,7 @@ func (l *loader) shownField(n yamlfile.Node, name crdt.Field) *pact.Field {
 // changedTo loads the key to, which is one value of the enum f or a list of them.
 func changedTo(n yamlfile.Node, f *pact.Field) (values []string) {
 	for _, item := range oneOrMany(n) {
-		text, _ := item.Text()
+		text := item.AsText()
 		if len(f.Choices()) == 0 {
 			item.Fail("binding.invalid", "remove to", "to applies only to a field with fixed values, and %s is a %s", f.Name, f.Type)
 		} else if !slices.Contains(f.Choices(), text) {

@@ -105,11 +105,10 @@ func Bundle(name string, src []byte, read func(path string) ([]byte, error)) ([]
 }
 
 func bundle(doc *yamlfile.Document, src []byte, read func(path string) ([]byte, error)) ([]byte, []Finding) {
-	fields, _ := doc.Get("/fields")
-	for _, e := range slices.Backward(fields.Entries()) { // backward, so that earlier positions stay valid
-		n, ok := e.Value.Get("people")
-		path, isText := n.Text()
-		if !ok || !isText {
+	for _, e := range slices.Backward(doc.Node("/fields").Entries()) { // backward, so that earlier positions stay valid
+		n := e.Value.Child("people")
+		path, ok := n.Text()
+		if !ok {
 			continue
 		}
 		people := namedPeople(n, path, read)
@@ -150,9 +149,8 @@ func Unbundle(src, original []byte, read func(path string) ([]byte, error)) []by
 	if doc == nil {
 		return src
 	}
-	fields, _ := doc.Get("/fields")
-	for _, e := range fields.Entries() {
-		n, _ := e.Value.Get("people")
+	for _, e := range doc.Node("/fields").Entries() {
+		n := e.Value.Child("people")
 		if path, ok := n.Text(); ok {
 			if people := namedPeople(n, path, read); people != nil {
 				src = bytes.Replace(src, []byte("people: "+inlinePeople(people)), []byte("people: "+n.Raw()), 1)
@@ -170,7 +168,7 @@ func checkCommentPeople(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 			return
 		}
 	}
-	if node, _ := n.Get("as_author"); in.AsAuthor && !slices.Contains(f.Share, "email") {
+	if node := n.Child("as_author"); in.AsAuthor && !slices.Contains(f.Share, "email") {
 		node.FailKey("binding.people", "add share: [email] to "+string(f.Name)+" in the sync", "as_author needs the authors' email addresses, which the sync does not share")
 	}
 }

@@ -93,8 +93,7 @@ func (l *loader) entry(item yamlfile.Node, in *testCaseFile, c *testCase) {
 	c.collection = lists.FindBy(l.b.collections, mapping.CollectionRule.Field, e.Collection)
 	if c.collection.Name == "" {
 		known := lists.Strings(lists.Map(l.b.collections, mapping.CollectionRule.Field))
-		n, _ := item.Get("entry")
-		n.Fail("binding.pact", yamlfile.DidYouMean(string(e.Collection), known), "the binding maps no collection %q", e.Collection)
+		item.Child("entry").Fail("binding.pact", yamlfile.DidYouMean(string(e.Collection), known), "the binding maps no collection %q", e.Collection)
 		return
 	}
 	c.entry = connectors.Entry{
@@ -111,15 +110,15 @@ func (l *loader) pactValues(n yamlfile.Node) map[crdt.Field]value.Value {
 	out := map[crdt.Field]value.Value{}
 	for name, v := range l.values(n) {
 		f, ok := l.pact.Field(crdt.Field(name))
-		at, _ := n.Get(name)
+		at := n.Child(name)
 		if !ok {
 			at.FailKey("binding.pact", yamlfile.DidYouMean(name, FieldNames(l.pact)), "pact %s has no field %q", l.pact.Name, name)
 			continue
 		}
-		if _, isSet := l.doc.Get("/fields/" + name); l.b.fields[f.Name] == nil {
+		if l.b.fields[f.Name] == nil {
 			if l.b.readAt[f.Name] != "" {
 				out[f.Name], _ = mapping.CoerceField(f, v) // the expression then sees an empty field
-			} else if !isSet { // otherwise its rule already has a finding
+			} else if !l.doc.Has("/fields/" + name) { // otherwise its rule already has a finding
 				at.FailKey("binding.pact", "map it under fields, or remove it from the test case", "the binding does not map %s", name)
 			}
 			continue

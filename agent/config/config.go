@@ -71,6 +71,5 @@ func (r *reader) applyOptionsEnv(at string, spec connectors.Spec) yamlfile.Node 
 	if spec.Options != nil {
 		r.ApplyEnv(at+"/options", reflect.TypeOf(spec.Options))
 	}
-	n, _ := r.Doc.Get(at + "/options")
-	return n
+	return r.Doc.Node(at + "/options")
 }

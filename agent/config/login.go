@@ -21,7 +21,7 @@ func (f *AgentFiles) LoginScopes(spec connectors.Spec, env connectors.Env, objec
 		}
 	}
 	scopes := slices.Clone(env.Auth.OAuth.Scopes)
-	if _, set := f.Document.Get(yamlfile.Join("/connections", env.Name) + "/auth/scopes"); set || spec.ObjectScopes == nil {
+	if f.Document.Has(yamlfile.Join("/connections", env.Name)+"/auth/scopes") || spec.ObjectScopes == nil {
 		return scopes, nil
 	}
 	if len(objects) == 0 {

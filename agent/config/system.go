@@ -130,8 +130,7 @@ func OpenSystem(path string, part Part, rt Runtime) (*System, error) {
 
 // pathsAt resolves the paths in a list.
 func (r *reader) pathsAt(at string) (paths []string) {
-	list, _ := r.Doc.Get(at)
-	for _, item := range list.Items() {
+	for _, item := range r.Doc.Node(at).Items() {
 		if p, ok := item.Text(); ok {
 			paths = append(paths, r.Path(p))
 		}
@@ -199,7 +198,7 @@ func parseAgent(path string) (*reader, error) {
 // openNamedConnection decodes and opens one connection. It returns nil after
 // reporting findings.
 func (r *reader) openNamedConnection(name string, rt Runtime) *Connection {
-	all, _ := r.Doc.Get("/connections")
+	all := r.Doc.Node("/connections")
 	n, ok := all.Get(name)
 	if !ok {
 		var known []string

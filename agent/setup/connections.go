@@ -50,8 +50,7 @@ func (s *Service) ListConnections(context.Context, *adminv1.ListConnectionsReque
 		return nil, err
 	}
 	resp := &adminv1.ListConnectionsResponse{File: s.config.File, Revision: revisionOf(files.Source), ReadOnly: !s.isWritable(), HasStandby: s.config.HasStandby()}
-	all, _ := files.Document.Get("/connections")
-	for _, entry := range all.Entries() {
+	for _, entry := range files.Document.Node("/connections").Entries() {
 		if info, err := s.describeConnection(files, entry.Key); err == nil { // the agent's status reports an unknown connector
 			resp.Connections = append(resp.Connections, info)
 		}
@@ -223,8 +222,7 @@ func isInvisible(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.
 
 // hasConnection ignores case, as some file systems do for the connection's directory.
 func hasConnection(files *config.AgentFiles, name string) bool {
-	all, _ := files.Document.Get("/connections")
-	return slices.ContainsFunc(all.Entries(), func(e yamlfile.Entry) bool { return strings.EqualFold(e.Key, name) })
+	return slices.ContainsFunc(files.Document.Node("/connections").Entries(), func(e yamlfile.Entry) bool { return strings.EqualFold(e.Key, name) })
 }
 
 // planSettings adds the settings whose given text differs from the old one.

@@ -138,8 +138,7 @@ func (d *Source) applyTemplate(out *Draft, p *pact.Pact) error {
 	for _, h := range d.neighbors {
 		if h.Connection() == d.Name && h.Pact() != p.Name {
 			_, source := h.Source()
-			match, _ := bindingfile.Node(string(source), "match").Text()
-			e.otherSyncs = append(e.otherSyncs, match)
+			e.otherSyncs = append(e.otherSyncs, bindingfile.Node(string(source), "match").AsText())
 		}
 	}
 	e.terms, e.schema = p, d.subject.Schema
@@ -316,8 +315,7 @@ func (e *templateEditor) oneWay(direction mapping.Direction) {
 			one.remove(key)
 		}
 		for _, rule := range bindingfile.Node(one.text(), "fields").Entries() {
-			n, _ := rule.Value.Get("direction")
-			switch own, _ := n.Text(); mapping.Direction(own) {
+			switch mapping.Direction(rule.Value.Child("direction").AsText()) {
 			case "", direction:
 			case mapping.Both:
 				one.remove("fields", rule.Key, "direction")
@@ -363,10 +361,9 @@ func (e *templateEditor) shareByLabel(label string) string {
 func (e *templateEditor) local(field string) string {
 	n := bindingfile.Node(e.text(), "fields", field)
 	if n.Shape() == yamlfile.Mapping {
-		n, _ = n.Get("field")
+		n = n.Child("field")
 	}
-	local, _ := n.Text()
-	return local
+	return n.AsText()
 }
 
 // setInRule sets a key in the rule of a pact field, if the binding has that rule.

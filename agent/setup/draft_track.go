@@ -117,8 +117,7 @@ func (e *templateEditor) keepUnplannedFromDone() {
 // doneStatus returns the local status that is written for done, or "".
 func (e *templateEditor) doneStatus() string {
 	done := bindingfile.Node(e.text(), "fields", "status", "map", "done")
-	name, _ := append(done.Items(), done)[0].Text()
-	return name
+	return append(done.Items(), done)[0].AsText()
 }
 
 // canceledStatuses returns the local field of the status, and its values for canceled work as CEL strings.

@@ -55,8 +55,7 @@ func mergeSystems(text string, changes []keyChange) (merged []keyChange) {
 		}
 		settings[system][key] = key + ": " + value
 	}
-	section, _ := doc.Get("/systems")
-	for _, system := range section.Entries() {
+	for _, system := range doc.Node("/systems").Entries() {
 		for _, e := range system.Value.Entries() {
 			set(system.Key, e.Key, e.Value.Raw())
 		}

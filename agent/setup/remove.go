@@ -49,7 +49,7 @@ func (c *proposal) remove(ctx context.Context) (err error) {
 		}
 	}
 	var kept []string
-	list, _ := c.files.Document.Get("/bindings")
+	list := c.files.Document.Node("/bindings")
 	for _, n := range list.Items() {
 		if name := textOf(n); !slices.Contains(paths, c.path(name)) && !slices.Contains(paths, filepath.Clean(name)) {
 			kept = append(kept, name)

@@ -106,8 +106,7 @@ func (s *Settings) webhookSections(file *settingsFile) []*section {
 		roots: []string{"webhooks"},
 	}
 	all := []*section{listener}
-	connections, _ := file.doc.Get("/connections")
-	for _, entry := range connections.Entries() {
+	for _, entry := range file.doc.Node("/connections").Entries() {
 		root := "connections/" + entry.Key + "/webhook"
 		if file.get("webhooks/listen") == "" || file.get(root+"/relay") == "true" || !s.hasWebhooks(entry.Key) {
 			continue
@@ -203,7 +202,7 @@ func (sec *section) describe() *adminv1.SettingsSection {
 	}
 	out.Revision = revisionOf(state)
 	if len(sec.roots) > 0 {
-		_, out.Removable = sec.file.doc.Get("/" + sec.roots[0])
+		out.Removable = sec.file.doc.Has("/" + sec.roots[0])
 	}
 	return out
 }

@@ -161,7 +161,7 @@ func (c *sectionChange) planRemoval() {
 		c.set(root, nil)
 		// The key notifications is invalid without a destination.
 		top, _, _ := strings.Cut(root, "/")
-		parent, _ := c.file.doc.Get("/" + top)
+		parent := c.file.doc.Node("/" + top)
 		if !slices.ContainsFunc(parent.Entries(), func(e yamlfile.Entry) bool { return top+"/"+e.Key != root && e.Key != keyAllowPrivate }) {
 			c.set(top, nil)
 		}

@@ -25,7 +25,7 @@ func (c *proposal) revision() string {
 	files, all := c.files, append(c.terms.Encode(), c.agreement.OwnProposal().GetDocument()...)
 	for _, h := range c.bindingsOfPact() {
 		_, text := h.Source()
-		connection, _ := files.Document.Get(yamlfile.Join("/connections", h.Connection()))
+		connection := files.Document.Node(yamlfile.Join("/connections", h.Connection()))
 		login := auth.LoginID(connectors.Env{State: stateOf(files, h.Connection())})
 		all = appendNode(fmt.Appendf(all, "%q%q", text, login), connection)
 	}

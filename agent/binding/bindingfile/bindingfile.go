@@ -57,8 +57,7 @@ func Parse(path string, content []byte, system string) (*File, error) {
 		f.index = slices.IndexFunc(documents, func(d []byte) bool { return bytes.Equal(binding.SourceFor(d, system), document) })
 	}
 	for _, e := range Node(f.Source(), "fields").Entries() {
-		people, _ := e.Value.Get("people")
-		if name, ok := people.Text(); ok {
+		if name, ok := e.Value.Child("people").Text(); ok {
 			f.named = append(f.named, name)
 		}
 	}

@@ -98,10 +98,7 @@ func Node(text string, path ...string) (n yamlfile.Node) {
 	if doc, _ := yamlfile.Parse("", []byte(text)); doc != nil {
 		n = doc.Root()
 	}
-	for _, key := range path {
-		n, _ = n.Get(key)
-	}
-	return n
+	return n.Child(path...)
 }
 
 // keyPrefix matches a key with its colon, and with a comment that follows it.

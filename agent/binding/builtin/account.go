@@ -56,13 +56,13 @@ func fitToAccount(body string, account connectors.Schema) (string, error) {
 		return "", yamlfile.Err(findings)
 	}
 	f := fitter{body: body, account: account}
-	rules, _ := doc.Get("/fields")
+	rules := doc.Node("/fields")
 	for _, e := range rules.Entries() {
 		if !slices.Contains([]string{"title", "comments", "attachments"}, e.Key) {
 			f.fitRule(e.Key, e.Value)
 		}
 	}
-	if status, _ := rules.Get("status"); f.isGoverned(status) {
+	if f.isGoverned(rules.Child("status")) {
 		f.sendStatusOnly()
 	}
 	return f.body, f.err
@@ -139,8 +139,7 @@ func (f *fitter) fitRule(name string, rule yamlfile.Node) {
 			f.fitChoices(name, parseRows(table, 1), fields[0])
 		}
 	}
-	with, _ := rule.Get("with")
-	for _, e := range with.Entries() {
+	for _, e := range rule.Child("with").Entries() {
 		f.fitConstants(name, e)
 	}
 }
@@ -188,9 +187,8 @@ func (f *fitter) setRows(name string, rows []row, fields []connectors.FieldSchem
 func (f *fitter) fitConstants(name string, with yamlfile.Entry) {
 	for _, e := range with.Value.Entries() {
 		field, exists := f.account.Field(e.Key)
-		text, _ := e.Value.Text()
 		switch done := field.Categories[connectors.CategoryDone]; {
-		case exists && (len(field.Values) == 0 || slices.Contains(field.Values, text)):
+		case exists && (len(field.Values) == 0 || slices.Contains(field.Values, e.Value.AsText())):
 		case len(done) > 0:
 			f.replace(yamlfile.FormatText(done[0]), name, "with", with.Key, e.Key)
 		default:

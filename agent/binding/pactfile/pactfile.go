@@ -171,11 +171,11 @@ func loadKey(doc *yamlfile.Document, root string, natural, primary []crdt.Field)
 // key, which selects the hub's default.
 func (l limits) limits(doc *yamlfile.Document) pact.Limits {
 	out := pact.Limits(l)
-	switch _, isSet := doc.Get("/limits/history_days"); {
+	switch {
 	case l.HistoryDays < 0:
 		out.HistoryDays = 0
 		doc.Fail("pact.invalid", "/limits/history_days", "use 0 to disable history", "history_days is %d, but must not be negative", l.HistoryDays)
-	case isSet && l.HistoryDays == 0:
+	case doc.Has("/limits/history_days") && l.HistoryDays == 0:
 		out.HistoryDays = pact.HistoryNone
 	}
 	return out
@@ -191,7 +191,7 @@ func loadFields(doc *yamlfile.Document, root string, in map[string]field) (out [
 
 func (f field) field(doc *yamlfile.Document, path, name string) pact.Field {
 	writers := f.Writers
-	_, single := doc.Get(path + "/writer")
+	single := doc.Has(path + "/writer")
 	list, listed := doc.Get(path + "/writers")
 	switch {
 	case single && listed:

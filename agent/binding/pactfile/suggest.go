@@ -101,7 +101,7 @@ func missingKeySuggestion(part string) string {
 func reportKey(p *pact.Pact, n yamlfile.Node, message, word string) {
 	if field, _, ok := strings.Cut(message, " may be empty"); ok {
 		for _, item := range n.Items() {
-			if text, _ := item.Text(); text == field {
+			if item.AsText() == field {
 				n = item
 			}
 		}
@@ -174,11 +174,9 @@ func explainMisplacedFields(doc *yamlfile.Document, findings []yamlfile.Finding)
 	if doc == nil {
 		return findings
 	}
-	related, _ := doc.Get("/related")
-	for _, e := range related.Entries() {
+	for _, e := range doc.Node("/related").Entries() {
 		at := yamlfile.Join("/related", e.Key)
-		_, hasType := doc.Get(at + "/type")
-		if _, hasFields := doc.Get(at + "/fields"); hasFields || !hasType {
+		if doc.Has(at+"/fields") || !doc.Has(at+"/type") {
 			continue
 		}
 		findings = slices.DeleteFunc(findings, func(f yamlfile.Finding) bool { return strings.HasPrefix(f.Path+"/", at+"/") })

@@ -40,7 +40,7 @@ type column struct {
 
 // table converts the table at path. It returns nil if the file has none.
 func (t table) table(doc *yamlfile.Document, path string) *pact.Table {
-	if _, isSet := doc.Get(path); !isSet {
+	if !doc.Has(path) {
 		return nil
 	}
 	out := &pact.Table{Name: t.Name, Dialect: t.Dialect, Site: t.Site, Unique: t.Unique}
@@ -52,14 +52,14 @@ func (t table) table(doc *yamlfile.Document, path string) *pact.Table {
 
 // column converts the column at path. It returns nil if the file has none.
 func (c column) column(doc *yamlfile.Document, path, field string) *pact.Column {
-	if _, isSet := doc.Get(path); !isSet {
+	if !doc.Has(path) {
 		return nil
 	}
 	out := &pact.Column{
 		Name: cmp.Or(c.Name, field), Type: c.Type, TypeName: c.TypeName, Labels: c.Labels, Position: c.Position, NotNull: c.NotNull,
 		Generate: c.Generate, PartnerIDs: c.PartnerIDs,
 	}
-	if _, isSet := doc.Get(path + "/default"); isSet {
+	if doc.Has(path + "/default") {
 		out.Default = &c.Default
 	}
 	return out

@@ -67,11 +67,7 @@ func (d *draft) node(path ...string) yamlfile.Node {
 	if d.parsed != d.source {
 		d.parsed, d.root = d.source, bindingfile.Node(d.source)
 	}
-	n := d.root
-	for _, key := range path {
-		n, _ = n.Get(key)
-	}
-	return n
+	return d.root.Child(path...)
 }
 
 func (d *draft) has(path ...string) bool { return d.node(path...).Shape() != yamlfile.Absent }
@@ -178,8 +174,7 @@ func (d *draft) locals(field string) (names []string) {
 	nodes := append(d.node("fields", field, "fields").Items(), d.node("fields", field), d.node("fields", field, "field"))
 	if !d.has("fields", field, "field") {
 		for _, part := range d.node("fields", field, "parts").Entries() {
-			inner, _ := part.Value.Get("field")
-			nodes = append(nodes, part.Value, inner)
+			nodes = append(nodes, part.Value, part.Value.Child("field"))
 		}
 	}
 	for _, n := range nodes {

@@ -113,12 +113,9 @@ func formText(n yamlfile.Node) (string, bool) {
 func (d *draft) routes() (all []*adminv1.DraftRoute, complete bool) {
 	complete = true
 	for _, item := range d.node("routes").Items() {
-		when, _ := item.Get("when")
-		scopeNode, _ := item.Get("scope")
-		setNode, _ := item.Get("set")
-		scope, wholeScope := scalars(scopeNode)
-		set, wholeSet := scalars(setNode)
-		all = append(all, &adminv1.DraftRoute{When: parseTrigger(scalarText(when), d.shared), Scope: scope, Set: set})
+		scope, wholeScope := scalars(item.Child("scope"))
+		set, wholeSet := scalars(item.Child("set"))
+		all = append(all, &adminv1.DraftRoute{When: parseTrigger(scalarText(item.Child("when")), d.shared), Scope: scope, Set: set})
 		complete = complete && wholeScope && wholeSet
 	}
 	return all, complete
@@ -158,10 +155,8 @@ func (d *draft) setRoutes(routes []*adminv1.DraftRoute) error {
 
 func (d *draft) notes() (all []*adminv1.DraftNote) {
 	for _, item := range d.node("on_change").Items() {
-		field, _ := item.Get("field")
-		to, _ := item.Get("to")
-		text, _ := item.Get("note")
-		note := &adminv1.DraftNote{Field: scalarText(field), Text: scalarText(text)}
+		to := item.Child("to")
+		note := &adminv1.DraftNote{Field: scalarText(item.Child("field")), Text: scalarText(item.Child("note"))}
 		for _, n := range append(to.Items(), to) {
 			if n.Shape() == yamlfile.Scalar {
 				note.To = append(note.To, scalarText(n))

@@ -122,8 +122,7 @@ func WalkLeaves(doc *yamlfile.Document, t reflect.Type, path string, fn func(pat
 			}
 		}
 	case t.Kind() == reflect.Map:
-		n, _ := doc.Get(path) // an absent node has no entries
-		for _, e := range n.Entries() {
+		for _, e := range doc.Node(path).Entries() {
 			WalkLeaves(doc, t.Elem(), e.Value.Path, fn)
 		}
 	default:

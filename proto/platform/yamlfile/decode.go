@@ -97,7 +97,7 @@ func (n Node) Want(shape Shape) bool {
 		return true
 	}
 	suggestion := ""
-	raw := n.doc.raw(n.yaml)
+	raw := n.Raw()
 	switch {
 	case shape == Mapping && keyWithoutSpace.MatchString(raw):
 		suggestion = "add a space after the colon"
@@ -221,9 +221,6 @@ func (n Node) decodeScalar(v reflect.Value) {
 		return
 	}
 	got, ok := n.Scalar()
-	if text, isText := n.Text(); isText {
-		got, ok = text, true
-	}
 	if !ok {
 		n.Fail("yaml.value", "", "the number is out of range")
 		return
@@ -250,22 +247,16 @@ func (n Node) decodeNumber(v reflect.Value, got any) {
 	i, isInt := got.(int64)
 	f, isFloat := got.(float64)
 	switch {
-	case v.CanInt() && isInt:
-		if v.OverflowInt(i) {
-			n.Fail("yaml.value", "", "the number is out of range")
-		} else {
-			v.SetInt(i)
-		}
-	case v.CanUint() && isInt:
-		if i < 0 || v.OverflowUint(uint64(i)) {
-			n.Fail("yaml.value", "", "the number is out of range")
-		} else {
-			v.SetUint(uint64(i))
-		}
+	case v.CanInt() && isInt && !v.OverflowInt(i):
+		v.SetInt(i)
+	case v.CanUint() && isInt && i >= 0 && !v.OverflowUint(uint64(i)):
+		v.SetUint(uint64(i))
 	case v.CanFloat() && isFloat:
 		v.SetFloat(f)
 	case v.CanFloat() && isInt:
 		v.SetFloat(float64(i))
+	case (v.CanInt() || v.CanUint()) && isInt:
+		n.Fail("yaml.value", "", "the number is out of range")
 	case v.CanInt() || v.CanUint():
 		n.failNotNumber("a whole number")
 	case v.CanFloat():

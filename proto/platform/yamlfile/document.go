@@ -131,21 +131,24 @@ func (d *Document) Kind() string {
 // Root returns the outermost node.
 func (d *Document) Root() Node { return Node{doc: d, yaml: d.root} }
 
-// Get returns the node at path.
-func (d *Document) Get(path string) (Node, bool) {
+// Node returns the node at path. It is absent if there is none.
+func (d *Document) Node(path string) Node {
 	n := d.Root()
 	for _, part := range strings.Split(path, "/")[1:] {
-		next, ok := n.Get(unescapeKey(part))
 		if i, err := strconv.Atoi(part); err == nil && i >= 0 && i < len(n.Items()) {
-			next, ok = n.Items()[i], true
+			n = n.Items()[i]
+		} else {
+			n = n.Child(unescapeKey(part))
 		}
-		if !ok {
-			return Node{}, false
-		}
-		n = next
 	}
-	return n, true
+	return n
 }
+
+// Has reports whether there is a value at path.
+func (d *Document) Has(path string) bool { return d.Node(path).yaml != nil }
+
+// Get returns the results of Node and Has.
+func (d *Document) Get(path string) (Node, bool) { return d.Node(path), d.Has(path) }
 
 // Findings returns the findings so far, in file order.
 func (d *Document) Findings() []Finding { return Sort(slices.Clone(d.findings)) }
@@ -163,19 +166,20 @@ func (d *Document) At(path string) Position {
 
 // Fail adds an error at path (see At).
 func (d *Document) Fail(code, path, suggestion, format string, args ...any) {
-	if len(d.findings) >= maxFindings {
-		return
+	d.add(d.Finding(code, path, suggestion, format, args...))
+}
+
+func (d *Document) add(f Finding) {
+	if len(d.findings) < maxFindings {
+		d.findings = append(d.findings, f)
 	}
-	d.findings = append(d.findings, d.Finding(code, path, suggestion, format, args...))
 }
 
 // Warn adds a warning at path.
 func (d *Document) Warn(code, path, suggestion, format string, args ...any) {
-	before := len(d.findings)
-	d.Fail(code, path, suggestion, format, args...)
-	for i := before; i < len(d.findings); i++ {
-		d.findings[i].Warning = true
-	}
+	f := d.Finding(code, path, suggestion, format, args...)
+	f.Warning = true
+	d.add(f)
 }
 
 // Finding returns a finding at path (see At) without adding it to the document. It may be called

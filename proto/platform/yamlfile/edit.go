@@ -119,13 +119,15 @@ func locate(src string, path []string) (*location, error) {
 }
 
 func keyIndex(n *yaml.Node, key string) int {
-	for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
+	for i := 0; n != nil && n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
 		if n.Content[i].Value == key {
 			return i
 		}
 	}
 	return -1
 }
+
+func isQuoted(n *yaml.Node) bool { return n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 }
 
 func isFlow(n *yaml.Node) bool { return n.Style&yaml.FlowStyle != 0 }
 
@@ -159,7 +161,7 @@ func (e *location) end(n *yaml.Node, indent int) int {
 			}
 		}
 		return min(at, len(e.src))
-	case n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0:
+	case isQuoted(n):
 		return at + delimitedLength(e.src[at:])
 	case n.Style == 0 && strings.HasPrefix(e.src[at:], n.Value):
 		return at + len(n.Value)

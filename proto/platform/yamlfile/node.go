@@ -54,6 +54,12 @@ func (n Node) Text() (string, bool) {
 	return n.yaml.Value, true
 }
 
+// AsText is like Text, and returns "" for any other value.
+func (n Node) AsText() string {
+	text, _ := n.Text()
+	return text
+}
+
 // Scalar returns the value of a scalar as a string, int64, float64 or bool. ok is false for other
 // shapes and for numbers out of range.
 func (n Node) Scalar() (v any, ok bool) {
@@ -108,13 +114,20 @@ func (n Node) Entries() []Entry {
 
 // Get returns the value under key of a mapping.
 func (n Node) Get(key string) (Node, bool) {
-	if n.yaml == nil {
-		return Node{}, false
+	child := n.Child(key)
+	return child, child.yaml != nil
+}
+
+// Child returns the value under a series of keys of nested mappings. It is absent if there is none.
+func (n Node) Child(keys ...string) Node {
+	for _, key := range keys {
+		i := keyIndex(n.yaml, key)
+		if i < 0 {
+			return Node{}
+		}
+		n = Node{Path: Join(n.Path, key), doc: n.doc, yaml: n.yaml.Content[i+1]}
 	}
-	if i := keyIndex(n.yaml, key); i >= 0 {
-		return Node{Path: Join(n.Path, key), doc: n.doc, yaml: n.yaml.Content[i+1]}, true
-	}
-	return Node{}, false
+	return n
 }
 
 // Position returns the node's position; see Document.At.
@@ -133,7 +146,7 @@ func (n Node) InnerPosition(line, column int) Position {
 		return Position{at.Line + line, n.doc.indent(at.Line) + column + 1}
 	case block || line > 1 || n.yaml.Style&yaml.FoldedStyle != 0:
 		return at
-	case n.yaml.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0:
+	case isQuoted(n.yaml):
 		column++
 	}
 	return Position{at.Line, at.Column + column}
@@ -161,9 +174,7 @@ func (n Node) Warn(code, suggestion, format string, args ...any) {
 
 // FailAt is like Fail, with an explicit position.
 func (n Node) FailAt(at Position, code, suggestion, format string, args ...any) {
-	before := len(n.doc.findings)
-	n.doc.Fail(code, n.Path, suggestion, format, args...)
-	for i := before; i < len(n.doc.findings); i++ {
-		n.doc.findings[i].Line, n.doc.findings[i].Column = at.Line, at.Column
-	}
+	f := n.doc.Finding(code, n.Path, suggestion, format, args...)
+	f.Line, f.Column = at.Line, at.Column
+	n.doc.add(f)
 }

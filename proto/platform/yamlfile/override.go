@@ -61,7 +61,7 @@ func (d *Document) Origin(path string) (origin string, ok bool) {
 	if origin, ok := d.overrideOrigin(path); ok {
 		return origin, true
 	}
-	if _, ok := d.Get(path); !ok {
+	if !d.Has(path) {
 		return "", false
 	}
 	return d.File + ":" + strconv.Itoa(d.At(path).Line), true

@@ -12,23 +12,19 @@ func (n Node) Raw() string {
 	if n.yaml == nil {
 		return ""
 	}
-	return n.doc.raw(n.yaml)
-}
-
-// raw is like Node.Raw.
-func (d *Document) raw(n *yaml.Node) string {
-	i := n.Line - 1 - d.padding
+	d, y := n.doc, n.yaml
+	i := y.Line - 1 - d.padding
 	if i < 0 || i >= len(d.lines) {
 		return ""
 	}
-	from, ok := offset(d.lines[i], n.Column)
+	from, ok := offset(d.lines[i], y.Column)
 	rest := strings.TrimRight(d.lines[i][from:], "\r")
 	switch {
 	case !ok:
 		return ""
-	case n.Kind == yaml.ScalarNode && n.Style == 0 && strings.HasPrefix(rest, n.Value):
-		return n.Value
-	case n.Kind == yaml.ScalarNode && n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) == 0, n.Kind != yaml.ScalarNode && n.Style&yaml.FlowStyle == 0:
+	case y.Kind == yaml.ScalarNode && y.Style == 0 && strings.HasPrefix(rest, y.Value):
+		return y.Value
+	case !isQuoted(y) && !isFlow(y):
 		return ""
 	}
 	return rest[:delimitedLength(rest)]
