@@ -234,7 +234,7 @@ func (c *proposal) importRules(context.Context) error {
 }
 
 // importBinding returns the rules of from for the system of to.
-func (c *proposal) importBinding(side int, from, to *binding.Header) (_ string, err error) {
+func (c *proposal) importBinding(side int, from, to *binding.Header) (string, error) {
 	for _, key := range lists.SortedKeys(from.Scope()) {
 		if to.Scope()[key] == "" && key != tables.UnsharedTables && key != tables.UnsharedColumns { // it may limit the records
 			return "", fmt.Errorf("the setting %s of %s cannot be taken over; choose it for the new system, or copy the sync's files", key, from.System())
@@ -252,18 +252,15 @@ func (c *proposal) importBinding(side int, from, to *binding.Header) (_ string, 
 		keys = append(keys, "routes")
 		c.note(side, "the routes are left out, because they lead to other projects of the exported sync; add them again")
 	}
+	e := yamlfile.Editor{Text: text}
 	for _, key := range keys {
-		if value := bindingfile.Value(string(generated), key); value == "" {
-			text, err = yamlfile.Remove(text, key)
-		} else {
-			text, err = yamlfile.Set(text, value, key)
-		}
-		if err != nil {
-			return "", err
-		}
+		e.Set(bindingfile.Value(string(generated), key), key)
 	}
-	_, findings := binding.LoadHeader("", []byte(text), binding.Sources{}) // a replaced name may be a key that names a file
-	return text, yamlfile.Err(findings)
+	if e.Err != nil {
+		return "", e.Err
+	}
+	_, findings := binding.LoadHeader("", []byte(e.Text), binding.Sources{}) // a replaced name may be a key that names a file
+	return e.Text, yamlfile.Err(findings)
 }
 
 // findByLabel returns the side's name for a field of the exported system. Without a match, it returns a name that no

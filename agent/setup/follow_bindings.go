@@ -49,13 +49,11 @@ func joinDocuments(all []*document) (src []byte, err error) {
 
 // set sets a key, or removes it if value is "".
 func (doc *document) set(value string, path ...string) {
-	text, err := yamlfile.Remove(doc.text, path...)
-	if value != "" {
-		text, err = yamlfile.Set(doc.text, value, path...)
-	}
-	h, findings := binding.LoadHeader(doc.header.File(), []byte(text), binding.Sources{})
-	if doc.err = cmp.Or(doc.err, err, yamlfile.Err(findings)); doc.err == nil {
-		doc.header, doc.text = h, text
+	e := yamlfile.Editor{Text: doc.text}
+	e.Set(value, path...)
+	h, findings := binding.LoadHeader(doc.header.File(), []byte(e.Text), binding.Sources{})
+	if doc.err = cmp.Or(doc.err, e.Err, yamlfile.Err(findings)); doc.err == nil {
+		doc.header, doc.text = h, e.Text
 	}
 }
 

@@ -44,9 +44,8 @@ var mapComment = regexp.MustCompile(`(?m)^(    map: \{\}).*(\n     +#.*)*`)
 
 // fitter changes the body of a ready ticket binding from the product's defaults to one account.
 type fitter struct {
-	body    string
+	yamlfile.Editor
 	account connectors.Schema
-	err     error // of the first edit that failed
 }
 
 // fitToAccount returns body with the account's fields, statuses and priorities.
@@ -55,7 +54,7 @@ func fitToAccount(body string, account connectors.Schema) (string, error) {
 	if doc == nil {
 		return "", yamlfile.Err(findings)
 	}
-	f := fitter{body: body, account: account}
+	f := fitter{Editor: yamlfile.Editor{Text: body}, account: account}
 	rules := doc.Node("/fields")
 	for _, e := range rules.Entries() {
 		if !slices.Contains([]string{"title", "comments", "attachments"}, e.Key) {
@@ -65,7 +64,7 @@ func fitToAccount(body string, account connectors.Schema) (string, error) {
 	if f.isGoverned(rules.Child("status")) {
 		f.sendStatusOnly()
 	}
-	return f.body, f.err
+	return f.Text, f.Err
 }
 
 // localsOf returns the local fields of a rule.
@@ -86,31 +85,19 @@ func (f *fitter) isGoverned(rule yamlfile.Node) bool {
 // sendStatusOnly keeps other systems from changing the status and the resolution, and shows their status in a note.
 func (f *fitter) sendStatusOnly() {
 	for _, name := range []string{"status", "resolution"} {
-		if rulePattern(crdt.Field(name)).MatchString(f.body) {
-			f.set("send", name, "direction")
-			f.remove("fields", name, "with")
+		if rulePattern(crdt.Field(name)).MatchString(f.Text) {
+			f.Set("send", "fields", name, "direction")
+			f.Set("", "fields", name, "with")
 		}
 	}
-	f.remove("tests")
-	f.body += `on_change: [{field: status, note: "The status of the linked ticket is now {status}. Entente does not change the state here."}]` + "\n"
+	f.Set("", "tests")
+	f.Text += `on_change: [{field: status, note: "The status of the linked ticket is now {status}. Entente does not change the state here."}]` + "\n"
 }
 
-func (f *fitter) set(value string, path ...string) {
-	if f.err == nil {
-		f.body, f.err = yamlfile.Set(f.body, value, append([]string{"fields"}, path...)...)
-	}
-}
-
-// replace is like set for a change that the binding's test cases may depend on, and removes them.
+// replace sets a value under fields that the binding's test cases may depend on, and removes them.
 func (f *fitter) replace(value string, path ...string) {
-	f.set(value, path...)
-	f.remove("tests")
-}
-
-func (f *fitter) remove(path ...string) {
-	if f.err == nil {
-		f.body, f.err = yamlfile.Remove(f.body, path...)
-	}
+	f.Set(value, append([]string{"fields"}, path...)...)
+	f.Set("", "tests")
 }
 
 func (f *fitter) fitRule(name string, rule yamlfile.Node) {
@@ -127,7 +114,7 @@ func (f *fitter) fitRule(name string, rule yamlfile.Node) {
 	for i, local := range locals {
 		var ok bool
 		if fields[i], ok = f.account.Field(local); !ok || fields[i].ReadOnly && !fields[i].Governed {
-			f.body = replaceRule(f.body, crdt.Field(name), func(string) string { return "" })
+			f.Text = replaceRule(f.Text, crdt.Field(name), func(string) string { return "" })
 			return
 		}
 	}
@@ -168,19 +155,19 @@ func (f *fitter) fitTable(name string, stock []row, fields []connectors.FieldSch
 		rows = matrixRows(&fields[0], &fields[1])
 	}
 	if rows != nil {
-		f.remove("tests")
+		f.Set("", "tests")
 		f.setRows(name, rows, fields)
 	}
 	if len(fields) == 1 {
-		f.set("category", name, "unmapped")
+		f.Set("category", "fields", name, "unmapped")
 	}
 }
 
 // setRows replaces the map of a rule, and the comments of its rows, which would be wrong.
 func (f *fitter) setRows(name string, rows []row, fields []connectors.FieldSchema) {
-	f.set("{}", name, "map")
-	f.body = mapComment.ReplaceAllString(f.body, "$1")
-	f.set(formatRows(rows, fields), name, "map")
+	f.Set("{}", "fields", name, "map")
+	f.Text = mapComment.ReplaceAllString(f.Text, "$1")
+	f.Set(formatRows(rows, fields), "fields", name, "map")
 }
 
 // fitConstants fits the fields that are written together with one value of a rule, such as a resolution.
@@ -192,8 +179,8 @@ func (f *fitter) fitConstants(name string, with yamlfile.Entry) {
 		case len(done) > 0:
 			f.replace(yamlfile.FormatText(done[0]), name, "with", with.Key, e.Key)
 		default:
-			f.remove("fields", name, "with", with.Key, e.Key)
-			f.remove("tests")
+			f.Set("", "fields", name, "with", with.Key, e.Key)
+			f.Set("", "tests")
 		}
 	}
 }

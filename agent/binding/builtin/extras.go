@@ -148,9 +148,9 @@ func fitToExtras(body string, base *pact.Pact) (string, error) {
 			return name != waiting && slices.Contains(slices.Concat(cellsOf(waiting)...), cell[0])
 		})})
 	}
-	f := fitter{body: body}
+	f := fitter{Editor: yamlfile.Editor{Text: body}}
 	f.setRows("status", fillEmptyRows(rows), make([]connectors.FieldSchema, 1))
-	return f.body, f.err
+	return f.Text, f.Err
 }
 
 // fitChoices leaves only the account's values in the map of a type or a resolution. A row that has none left
@@ -164,7 +164,7 @@ func (f *fitter) fitChoices(name string, rows []row, field connectors.FieldSchem
 	}
 	first := slices.IndexFunc(rows, func(r row) bool { return len(r.cells) > 0 && !r.writeOnly })
 	if first < 0 {
-		f.body = rulePattern(crdt.Field(name)).ReplaceAllString(f.body, "")
+		f.Text = rulePattern(crdt.Field(name)).ReplaceAllString(f.Text, "")
 		return
 	}
 	for i := range rows {

@@ -102,15 +102,16 @@ func (d *draft) addPerson(e *adminv1.DraftEdit, outgoing bool) error {
 		} else { // a name that was written before has not worked
 			r.locals = append([]string{name}, r.without(name)...)
 		}
-		return in.set(t.format(r), append(path, r.value)...)
+		in.set(t.format(r), append(path, r.value)...)
+		return in.Err
 	}
 	file, inFile := d.node("fields", e.Field, "people").Text()
 	if !inFile {
 		return add(d, "fields", e.Field, "people")
 	}
 	return d.file.EditPeople(file, func(source string) (string, error) {
-		people := &draft{source: source}
+		people := draftOf(source)
 		err := add(people, "people")
-		return people.source, err
+		return people.Text, err
 	})
 }

@@ -63,30 +63,30 @@ func (d *draft) bind(f *pact.Field, local string) error {
 	field := string(f.Name)
 	switch {
 	case local == "":
-		return d.set("", "fields", field)
+		d.set("", "fields", field)
+		return nil
 	case slices.Contains(d.locals(field), local):
 		return nil
 	}
 	// A wrong choice in a list must lose no value table.
-	if rule := (&draft{source: d.file.Source()}).ruleFor(field, local); rule != "" {
-		return d.set(rule, "fields", field)
+	if rule := draftOf(d.file.Source()).ruleFor(field, local); rule != "" {
+		d.set(rule, "fields", field)
+		return nil
 	}
 	if rule := d.readyRule(f, local); rule != "" {
-		if err := d.set(rule, "fields", field); err != nil {
-			return err
-		}
-		if err := d.allowPartialTable(f); err != nil || len(f.Writers) == 0 {
-			return err
+		d.set(rule, "fields", field)
+		d.allowPartialTable(f)
+		if len(f.Writers) == 0 {
+			return nil
 		}
 		return d.setDirection(f, d.directions(f)[0])
 	}
 	if joinsNames(f, d.local(local)) {
 		const read = `'has(it.value) ? optional.of(it.value.join(", ")) : optional.none()'`
-		return d.set("{field: "+yamlfile.FormatText(local)+", direction: send, read: "+read+"}", "fields", field)
+		d.set("{field: "+yamlfile.FormatText(local)+", direction: send, read: "+read+"}", "fields", field)
+		return nil
 	}
-	if err := d.pair(f, d.local(local)); err != nil {
-		return err
-	}
+	d.pair(f, d.local(local))
 	if d.local(local).ReadOnly && f.MayWrite(d.site) {
 		if err := d.setDirection(f, string(mapping.Send)); err != nil {
 			return err
@@ -96,18 +96,17 @@ func (d *draft) bind(f *pact.Field, local string) error {
 }
 
 // pair writes a generated rule for f.
-func (d *draft) pair(f *pact.Field, local *connectors.FieldSchema) error {
+func (d *draft) pair(f *pact.Field, local *connectors.FieldSchema) {
 	field, m := string(f.Name), scaffold.Pair(f, local)
 	if d.node("fields", field).Shape() != yamlfile.Mapping || d.numbered(field) != "" {
-		return d.set(m.Rule(d.site), "fields", field)
+		d.set(m.Rule(d.site), "fields", field)
+		return
 	}
-	if err := d.setInRule(field, yamlfile.FormatText(local.Name), "field"); err != nil || d.has("fields", field, "read") {
-		return err
+	d.setInRule(field, yamlfile.FormatText(local.Name), "field")
+	if !d.has("fields", field, "read") {
+		d.setInRule(field, m.Table(), "map")
+		d.allowPartialTable(f)
 	}
-	if err := d.setInRule(field, m.Table(), "map"); err != nil {
-		return err
-	}
-	return d.allowPartialTable(f)
 }
 
 // mapByLabel adds the options that a system stores as codes to the table of an enum, if their labels are its values.
@@ -117,9 +116,7 @@ func (d *draft) mapByLabel(f *pact.Field) error {
 		return nil
 	}
 	if !d.has("fields", string(f.Name), "map") { // no option is like a value, so none may be written as it is
-		if err := d.setInRule(string(f.Name), "{}", "map"); err != nil {
-			return err
-		}
+		d.setInRule(string(f.Name), "{}", "map")
 	}
 	for _, option := range choices(t.local, t.local.Values) {
 		i := slices.IndexFunc(f.Values, func(v string) bool { return strings.EqualFold(strings.ReplaceAll(v, "_", " "), option.Label) })
@@ -129,7 +126,8 @@ func (d *draft) mapByLabel(f *pact.Field) error {
 			}
 		}
 	}
-	return d.allowPartialTable(f)
+	d.allowPartialTable(f)
+	return nil
 }
 
 // readyRule returns the ready binding's rule if f is an enum or an extra of the ticket pact, as ruleFor does.
@@ -152,7 +150,7 @@ func (d *draft) ruleFor(field, local string) string {
 	if !slices.Equal(d.locals(field), []string{local}) {
 		return ""
 	}
-	rule := bindingfile.Value(d.source, "fields", field)
+	rule := bindingfile.Value(d.Text, "fields", field)
 	if strings.Index(rule, "\n") > 0 { // neither one line nor a block
 		return ""
 	}

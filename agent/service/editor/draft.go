@@ -27,7 +27,7 @@ import (
 
 // draft is the text of a binding. It need not compile, so it is described from its YAML.
 type draft struct {
-	source    string
+	yamlfile.Editor
 	site      crdt.Site
 	system    System
 	pact      *pact.Pact // the view for the record type
@@ -40,10 +40,13 @@ type draft struct {
 	root   yamlfile.Node
 }
 
+// draftOf returns a draft that has only a text.
+func draftOf(text string) *draft { return &draft{Editor: yamlfile.Editor{Text: text}} }
+
 var errCustom = errors.New("this rule can be changed only in the YAML")
 
 func (d *draft) useSchema(c cachedSchema) {
-	d.schema, d.schemaErr, d.ready = c.schema, c.err, &draft{source: c.ready}
+	d.schema, d.schemaErr, d.ready = c.schema, c.err, draftOf(c.ready)
 }
 
 // useTerms makes the draft one for an encoded version of its pact, unless document is empty.
@@ -64,8 +67,8 @@ func (d *draft) useTerms(document []byte) error {
 
 // node returns the node under the keys of path. It is absent if the draft is malformed.
 func (d *draft) node(path ...string) yamlfile.Node {
-	if d.parsed != d.source {
-		d.parsed, d.root = d.source, bindingfile.Node(d.source)
+	if d.parsed != d.Text {
+		d.parsed, d.root = d.Text, bindingfile.Node(d.Text)
 	}
 	return d.root.Child(path...)
 }
@@ -75,28 +78,22 @@ func (d *draft) has(path ...string) bool { return d.node(path...).Shape() != yam
 // text returns the scalar under the keys of path, or "".
 func (d *draft) text(path ...string) string { return scalarText(d.node(path...)) }
 
-// set sets a value, or removes it if value is "".
-func (d *draft) set(value string, path ...string) (err error) {
-	switch {
-	case value == "":
-		d.source, err = yamlfile.Remove(d.source, path...)
-	case !d.has(path[0]): // keep match and on_create above the long list of fields
-		d.source, err = yamlfile.SetAfter(d.source, "system", value, path...)
-	default:
-		d.source, err = yamlfile.Set(d.source, value, path...)
+// set sets a value, or removes it if value is "". Like all edits of the text, it reports a failure in d.Err.
+func (d *draft) set(value string, path ...string) {
+	if value != "" && !d.has(path[0]) { // keep match and on_create above the long list of fields
+		d.Update(yamlfile.SetAfter(d.Text, "system", value, path...))
+	} else {
+		d.Set(value, path...)
 	}
-	return err
 }
 
 // setMatch sets the binding's match. A new one also removes on_out_of_scope, which ready bindings set to keep
 // for their own match. The form does not show that key, so records would stay shared unnoticed.
-func (d *draft) setMatch(expression string) error {
+func (d *draft) setMatch(expression string) {
 	if strings.TrimSpace(expression) != strings.TrimSpace(d.text("match")) && d.text("on_out_of_scope") == "keep" {
-		if err := d.set("", "on_out_of_scope"); err != nil {
-			return err
-		}
+		d.set("", "on_out_of_scope")
 	}
-	return d.set(formatExpression(expression), "match")
+	d.set(formatExpression(expression), "match")
 }
 
 // useWaiting gives the draft the changes that wait for a version of its pact, if there are any.
@@ -110,18 +107,18 @@ func (d *draft) useWaiting(changes bindingfile.Log, terms []byte) error {
 		return nil
 	}
 	if file, err := bindingfile.Parse(path, contents[path], d.system.Header.System()); err == nil { // or else the change removes the system
-		d.source = file.Source()
+		d.Text = file.Source()
 	}
 	return nil
 }
 
 // setInRule is like set for a key of a field's rule, which may have the short form.
-func (d *draft) setInRule(field, value string, path ...string) (err error) {
+func (d *draft) setInRule(field, value string, path ...string) {
 	if value == "" {
-		return d.set("", append([]string{"fields", field}, path...)...)
+		d.set("", append([]string{"fields", field}, path...)...)
+	} else {
+		d.Update(bindingfile.SetInRule(d.Text, field, value, path...))
 	}
-	d.source, err = bindingfile.SetInRule(d.source, field, value, path...)
-	return err
 }
 
 // fileDiffers reports whether the file has changes that the agent has not loaded.
@@ -269,20 +266,21 @@ func (d *draft) applyAll(ctx context.Context, edits []*adminv1.DraftEdit) (rejec
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		if edited+len(d.source)*(len(edits)-i) > maxEditedBytes {
-			return nil, adminrpc.Invalidf("%d edits at once are too many for rules of %d KiB; make fewer, or edit the YAML", len(edits), len(d.source)>>10)
+		if edited+len(d.Text)*(len(edits)-i) > maxEditedBytes {
+			return nil, adminrpc.Invalidf("%d edits at once are too many for rules of %d KiB; make fewer, or edit the YAML", len(edits), len(d.Text)>>10)
 		}
-		edited += len(d.source)
-		before := d.source
-		if err := d.apply(edit); err != nil {
-			d.source = before
+		edited += len(d.Text)
+		before := d.Editor
+		err := d.apply(edit)
+		if err = cmp.Or(d.Err, err); err != nil {
+			d.Editor = before
 			rejected = append(rejected, &adminv1.Problem{Code: codeEdit, Severity: problem.Critical, Path: pathOf(edit), Message: err.Error()})
 		}
 	}
 	return rejected, nil
 }
 
-// apply makes one edit. After an error, the source is undefined.
+// apply makes one edit. After an error, which may also be in d.Err, the text is undefined.
 func (d *draft) apply(e *adminv1.DraftEdit) error {
 	switch e.Kind {
 	case adminv1.DraftEdit_KIND_CONDITIONS:
@@ -290,11 +288,14 @@ func (d *draft) apply(e *adminv1.DraftEdit) error {
 		if err != nil {
 			return err
 		}
-		return d.setMatch(expression)
+		d.setMatch(expression)
+		return nil
 	case adminv1.DraftEdit_KIND_MATCH:
-		return d.setMatch(e.Value)
+		d.setMatch(e.Value)
+		return nil
 	case adminv1.DraftEdit_KIND_CREATE_VALUE:
-		return d.set(formatLocal(d.local(e.Key), e.Value), "on_create", e.Key)
+		d.set(formatLocal(d.local(e.Key), e.Value), "on_create", e.Key)
+		return nil
 	case adminv1.DraftEdit_KIND_ACCEPT:
 		return d.setAccept(e.Trigger)
 	case adminv1.DraftEdit_KIND_SWITCH:
@@ -308,9 +309,7 @@ func (d *draft) apply(e *adminv1.DraftEdit) error {
 			if e.Field != "" && e.Field != string(m.Field) {
 				continue
 			}
-			if err := d.set(m.Rule(d.site), "fields", string(m.Field)); err != nil {
-				return err
-			}
+			d.set(m.Rule(d.site), "fields", string(m.Field))
 		}
 		return nil
 	}
@@ -391,7 +390,7 @@ func scalarText(n yamlfile.Node) string {
 
 // describe sets the parts of resp that follow from the draft's text and the system's fields.
 func (d *draft) describe(resp *adminv1.EditDraftResponse) {
-	resp.Source, resp.Malformed = d.source, d.node().Shape() != yamlfile.Mapping
+	resp.Source, resp.Malformed = d.Text, d.node().Shape() != yamlfile.Mapping
 	if d.schemaErr != nil {
 		resp.SchemaError = strings.ToValidUTF8(d.schemaErr.Error(), "?")
 	}
@@ -428,7 +427,7 @@ func (d *draft) describeRule(f *pact.Field) *adminv1.FieldRule {
 	rule := &adminv1.FieldRule{
 		Field: field, Type: string(f.Type), Required: f.Required || slices.Contains(d.pact.Key, f.Name), Collection: f.Type.IsCollection(),
 		PactValues: d.pactValues(f), Directions: d.directions(f),
-		Source: yamlfile.Extract(d.source, "fields", field), Custom: d.isCustom(field), LocalFields: d.locals(field),
+		Source: yamlfile.Extract(d.Text, "fields", field), Custom: d.isCustom(field), LocalFields: d.locals(field),
 	}
 	t := d.table(f)
 	d.describeKeys(rule, f, t != nil)

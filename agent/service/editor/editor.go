@@ -165,7 +165,7 @@ func (s *Service) openFile(name string) (*draft, error) {
 	if d.file, err = bindingfile.Open(d.system.Header.File(), name); err != nil {
 		return nil, err
 	}
-	d.source = d.file.Source()
+	d.Text = d.file.Source()
 	return d, nil
 }
 
@@ -235,7 +235,7 @@ func (s *Service) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest) 
 	default:
 		d.useSchema(s.schema(ctx, d.system, cacheTime))
 	}
-	resp := &adminv1.EditDraftResponse{FileSource: d.source, FileHash: d.file.Hash(), FileDiffers: d.fileDiffers(), PeopleFiles: d.file.People}
+	resp := &adminv1.EditDraftResponse{FileSource: d.Text, FileHash: d.file.Hash(), FileDiffers: d.fileDiffers(), PeopleFiles: d.file.People}
 	if resp.Mapping, err = s.summarize(d.system); err != nil {
 		return nil, err
 	}
@@ -243,7 +243,7 @@ func (s *Service) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest) 
 		return nil, err
 	}
 	if req.Source != nil {
-		d.source = strings.ReplaceAll(*req.Source, "\r\n", "\n")
+		d.Text = strings.ReplaceAll(*req.Source, "\r\n", "\n")
 	} else if err := d.useWaiting(s.changes, req.Terms); err != nil {
 		return nil, err
 	}
@@ -266,7 +266,7 @@ func (s *Service) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest) 
 // or belongs to another system.
 func (s *Service) check(d *draft) (*binding.Binding, []binding.Finding) {
 	h := d.system.Header
-	b, findings := binding.LoadFrom(h.File(), binding.SourceFor([]byte(d.source), h.System()), binding.Sources{Pacts: []*pact.Pact{d.system.Pact}, Read: d.file.Read})
+	b, findings := binding.LoadFrom(h.File(), binding.SourceFor([]byte(d.Text), h.System()), binding.Sources{Pacts: []*pact.Pact{d.system.Pact}, Read: d.file.Read})
 	if b == nil {
 		return nil, findings
 	}

@@ -207,7 +207,7 @@ func TestConditionsSurviveARoundTrip(t *testing.T) {
 		}
 		d, _ := f.openFile("desk")
 		d.useSchema(f.Service.schema(t.Context(), d.system, cacheTime))
-		d.source = resp.Source
+		d.Text = resp.Source
 		b, _ := f.check(d)
 		if _, problem := b.InScope(record); problem != nil {
 			t.Errorf("%s fails for empty fields: %s", want.Expression, problem.Message)

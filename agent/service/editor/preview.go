@@ -47,7 +47,7 @@ func (s *Service) preview(ctx context.Context, d *draft, b *binding.Binding, que
 	var titleLocal string // stays empty for a viewer, who must not search the records that are not shared
 	if readOnly {
 		_, active := d.system.Header.Source()
-		d.source = string(active)
+		d.Text = string(active)
 		b, _ = s.check(d)
 	} else if locals := d.locals(string(service.TitleField(d.pact))); len(locals) == 1 {
 		titleLocal = locals[0]

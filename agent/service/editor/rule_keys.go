@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -46,15 +47,17 @@ func (d *draft) setKey(f *pact.Field, key, value string) error {
 	case key == keyNumbered:
 		return d.setNumbered(f, value == "true")
 	case key == keySkipTag && value == "":
-		return d.setInRule(field, "", "send")
+		d.setInRule(field, "", "send")
 	case key == keySkipTag:
-		return d.setInRule(field, formatExpression(skipPrefix+strconv.Quote(value)+skipSuffix), "send")
+		d.setInRule(field, formatExpression(skipPrefix+strconv.Quote(value)+skipSuffix), "send")
 	case slices.Contains(switchKeys, key):
-		return d.setInRule(field, formatScalar(value, true), key)
+		d.setInRule(field, formatScalar(value, true), key)
 	case slices.Contains(textKeys, key):
-		return d.setInRule(field, formatScalar(value, key == "default" && (f.Type == pact.TypeNumber || f.Type == pact.TypeBool)), key)
+		d.setInRule(field, formatScalar(value, key == "default" && (f.Type == pact.TypeNumber || f.Type == pact.TypeBool)), key)
+	default:
+		return errCustom
 	}
-	return errCustom
+	return nil
 }
 
 // direction returns the direction of f's rule.
@@ -72,14 +75,10 @@ func (d *draft) setDirection(f *pact.Field, value string) error {
 	if value == d.directions(f)[0] && len(f.Writers) == 0 {
 		value = ""
 	}
-	if err := d.setInRule(field, formatScalar(value, false), keyDirection); err != nil {
-		return err
-	}
-	now, saved := d.direction(f), &draft{source: d.file.Source()}
+	d.setInRule(field, formatScalar(value, false), keyDirection)
+	now, saved := d.direction(f), draftOf(d.file.Source())
 	for _, key := range excludedKeys[now] {
-		if err := d.setInRule(field, "", key); err != nil {
-			return err
-		}
+		d.setInRule(field, "", key)
 	}
 	for _, key := range excludedKeys[previous] {
 		for _, from := range []*draft{saved, d.ready} {
@@ -87,9 +86,7 @@ func (d *draft) setDirection(f *pact.Field, value string) error {
 			if now == previous || d.has("fields", field, key) || raw.Shape() != yamlfile.Scalar || !slices.Equal(from.locals(field), d.locals(field)) {
 				continue
 			}
-			if err := d.setInRule(field, raw.Raw(), key); err != nil {
-				return err
-			}
+			d.setInRule(field, raw.Raw(), key)
 		}
 	}
 	return nil
@@ -109,7 +106,6 @@ func (d *draft) numbered(field string) string {
 func (d *draft) setNumbered(f *pact.Field, on bool) error {
 	field := string(f.Name)
 	local := d.locals(field)[0]
-	changes := [][2]string{{"field", yamlfile.FormatText(local)}, {"fields", ""}, {"read", ""}}
 	switch {
 	case on == (d.numbered(field) != ""):
 		return nil
@@ -119,14 +115,13 @@ func (d *draft) setNumbered(f *pact.Field, on bool) error {
 		if err := d.setDirection(f, string(mapping.Send)); err != nil {
 			return err
 		}
-		changes = [][2]string{
-			{"fields", "[" + yamlfile.FormatText(localNumber) + ", " + yamlfile.FormatText(local) + "]"}, {"read", formatExpression(numberedExpression(local))}, {"field", ""},
-		}
-	}
-	for _, c := range changes {
-		if err := d.setInRule(field, c[1], c[0]); err != nil {
-			return err
-		}
+		d.setInRule(field, scaffold.FormatList([]string{localNumber, local}), "fields")
+		d.setInRule(field, formatExpression(numberedExpression(local)), "read")
+		d.setInRule(field, "", "field")
+	default:
+		d.setInRule(field, yamlfile.FormatText(local), "field")
+		d.setInRule(field, "", "fields")
+		d.setInRule(field, "", "read")
 	}
 	return nil
 }
@@ -145,14 +140,10 @@ func (d *draft) setConstant(field, when, local, value string) error {
 	if when == "" || local == "" {
 		return errors.New("a constant needs a value of the field, and the local field to set")
 	}
-	if err := d.setInRule(field, formatLocal(d.local(local), value), keyConstants, when, local); err != nil {
-		return err
-	}
+	d.setInRule(field, formatLocal(d.local(local), value), keyConstants, when, local)
 	for _, path := range [][]string{{"fields", field, keyConstants, when}, {"fields", field, keyConstants}} {
 		if len(d.node(path...).Entries()) == 0 {
-			if err := d.set("", path...); err != nil {
-				return err
-			}
+			d.set("", path...)
 		}
 	}
 	return nil

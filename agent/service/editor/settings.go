@@ -60,10 +60,12 @@ func (d *draft) setSwitch(key string, on bool) error {
 	if _, fits := d.switches()[key]; !fits {
 		return errors.New("this system has no such setting")
 	}
-	if !on {
-		return d.set("", strings.Split(key, "/")...)
+	value := ""
+	if on {
+		value = "true"
 	}
-	return d.set("true", strings.Split(key, "/")...)
+	d.set(value, strings.Split(key, "/")...)
+	return nil
 }
 
 // setAccept sets the shared records that the system creates.
@@ -76,10 +78,9 @@ func (d *draft) setAccept(t *adminv1.Trigger) error {
 	if t.GetNone() { // unlike accept, this also needs no values for required fields
 		expression, create = "", "false"
 	}
-	if err := d.set(formatExpression(expression), "accept"); err != nil {
-		return err
-	}
-	return d.set(create, "create")
+	d.set(formatExpression(expression), "accept")
+	d.set(create, "create")
+	return nil
 }
 
 // scalars returns the scalars and lists of a mapping as formatLocal takes them, and whether it has nothing else.
@@ -150,7 +151,8 @@ func (d *draft) setRoutes(routes []*adminv1.DraftRoute) error {
 		}
 		list.WriteString("\n- {" + strings.Join(keys, ", ") + "}")
 	}
-	return d.set(list.String(), "routes")
+	d.set(list.String(), "routes")
+	return nil
 }
 
 func (d *draft) notes() (all []*adminv1.DraftNote) {
@@ -181,7 +183,8 @@ func (d *draft) setNotes(notes []*adminv1.DraftNote) error {
 		}
 		list.WriteString(", note: " + yamlfile.FormatText(n.Text) + "}")
 	}
-	return d.set(list.String(), "on_change")
+	d.set(list.String(), "on_change")
+	return nil
 }
 
 // describeSettings sets the parts of resp that are about the keys of this file.

@@ -250,22 +250,21 @@ func (d *draft) mapValue(f *pact.Field, outgoing bool, from, to string) (err err
 		changed = append(slices.Clone(t.rows), changed...)
 	}
 	for _, r := range changed {
-		if err := d.setInRule(string(f.Name), t.format(r), "map", r.value); err != nil {
-			return err
-		}
+		d.setInRule(string(f.Name), t.format(r), "map", r.value)
 	}
 	if !outgoing && f.Name == "status" {
 		if err := d.addWaitingConstants(from, to); err != nil {
 			return err
 		}
 	}
-	return d.allowPartialTable(f)
+	d.allowPartialTable(f)
+	return nil
 }
 
 // addWaitingConstants gives a status of the pact the constants that the system requires if local is its status for
 // tickets on hold. A binding lacks them as long as it never writes that status.
 func (d *draft) addWaitingConstants(status, local string) error {
-	stock, waiting := &draft{source: builtin.StockTicketRules(d.system.Connector, d.system.Options)}, string(connectors.CategoryWaiting)
+	stock, waiting := draftOf(builtin.StockTicketRules(d.system.Connector, d.system.Options)), string(connectors.CategoryWaiting)
 	if stock.text("fields", "status", "map", waiting) != local || d.has("fields", "status", keyConstants, status) {
 		return nil
 	}
@@ -281,10 +280,9 @@ func (d *draft) addWaitingConstants(status, local string) error {
 }
 
 // allowPartialTable states the default action for unmapped values, without which a table must be complete.
-func (d *draft) allowPartialTable(f *pact.Field) error {
+func (d *draft) allowPartialTable(f *pact.Field) {
 	field := string(f.Name)
-	if f.Type == pact.TypePerson || d.has("fields", field, "unmapped") || !d.has("fields", field, "map") {
-		return nil
+	if f.Type != pact.TypePerson && !d.has("fields", field, "unmapped") && d.has("fields", field, "map") {
+		d.setInRule(field, "hold", "unmapped")
 	}
-	return d.setInRule(field, "hold", "unmapped")
 }

@@ -1,6 +1,7 @@
 package yamlfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -71,6 +72,29 @@ func Remove(src string, path ...string) (string, error) {
 		return e.splice(start, end, "")
 	}
 	return e.splice(e.end(entries[e.index-1], 0), end, "")
+}
+
+// Editor makes a series of edits to a document. It ignores those that follow a failed one.
+type Editor struct {
+	Text string
+	// Err is the error of the failed edit, which has left Text as it was.
+	Err error
+}
+
+// Set is like the function [Set], and removes the key if value is "".
+func (e *Editor) Set(value string, path ...string) {
+	if value == "" {
+		e.Update(Remove(e.Text, path...))
+	} else {
+		e.Update(Set(e.Text, value, path...))
+	}
+}
+
+// Update takes the result of any edit of Text.
+func (e *Editor) Update(text string, err error) {
+	if e.Err = cmp.Or(e.Err, err); e.Err == nil {
+		e.Text = text
+	}
 }
 
 // Extract returns the text of the last key of path and its value, without their indentation. It
