@@ -49,17 +49,18 @@ func PeopleSchema() *yamlfile.Schema {
 
 func (o SchemaOptions) shapes() yamlfile.Shapes {
 	text, anything := &yamlfile.Schema{Type: "string"}, &yamlfile.Schema{}
+	anyMap := yamlfile.MapOf(anything)
 	positive := &yamlfile.Schema{Type: "integer", Minimum: new(1)}
 	s := yamlfile.Shapes{
 		"pact":            text.WithTitle("NAME@VERSION"),
 		"connector":       text,
-		"scope":           yamlfile.MapOf(yamlfile.AnyOf(text, &yamlfile.Schema{Type: "boolean"}, yamlfile.ListOf(text), yamlfile.MapOf(anything))),
+		"scope":           yamlfile.MapOf(yamlfile.AnyOf(text, &yamlfile.Schema{Type: "boolean"}, yamlfile.ListOf(text), anyMap)),
 		"expression":      text.WithTitle("CEL expression"),
 		"local":           text.WithTitle("local field"),
-		"locals":          yamlfile.MapOf(anything).WithTitle("local fields"),
-		"record":          yamlfile.MapOf(anything).WithTitle("local fields"),
-		"shared":          yamlfile.MapOf(anything).WithTitle("pact fields"),
-		"tables":          yamlfile.MapOf(anything).WithTitle("name: table"),
+		"locals":          anyMap.WithTitle("local fields"),
+		"record":          anyMap.WithTitle("local fields"),
+		"shared":          anyMap.WithTitle("pact fields"),
+		"tables":          anyMap.WithTitle("name: table"),
 		"word":            text,
 		"scalar":          {Title: "value"},
 		"bool":            {Type: "boolean"},
@@ -83,14 +84,12 @@ func (o SchemaOptions) shapes() yamlfile.Shapes {
 		"map":             yamlfile.MapOf(rowSchema(anything)).WithTitle("table"),
 	}
 	s["currency"] = &yamlfile.Schema{Type: "string", Title: "ISO 4217 code", Pattern: "^[A-Z]{3}$"}
-	s["money"] = yamlfile.MapOf(anything).WithTitle("part: rule")
+	s["money"] = anyMap.WithTitle("part: rule")
 	s["parts"] = yamlfile.MapOf(yamlfile.AnyOf(text, s.Struct(partFile{}))).WithTitle("part: rule")
 	s["people"] = yamlfile.AnyOf(text, s["table"]).WithTitle("path or table")
-	s["brakes"] = &yamlfile.Schema{Type: "object", AdditionalProperties: yamlfile.Never()}
+	s["brakes"] = yamlfile.Object()
 	for _, kind := range brakeKinds {
-		limit := yamlfile.AnyOf(positive, yamlfile.Enum(noLimit)).WithTitle("number, or none")
-		limit.Description = brakeDoc(kind)
-		s["brakes"].Properties = append(s["brakes"].Properties, yamlfile.Property{Name: kind, Schema: limit})
+		s["brakes"].Add(kind, brakeDoc(kind), yamlfile.AnyOf(positive, yamlfile.Enum(noLimit)).WithTitle("number, or none"))
 	}
 	if len(o.Connectors) > 0 {
 		s["connector"] = yamlfile.Enum(o.Connectors...)
@@ -115,12 +114,9 @@ func (o SchemaOptions) fields(s yamlfile.Shapes) *yamlfile.Schema {
 	if o.Pact == nil || len(o.Pact.Related) > 0 { // the fields would depend on the key record
 		return yamlfile.MapOf(o.field(s, nil)).WithTitle("field: rule")
 	}
-	out := &yamlfile.Schema{Type: "object", Title: "field: rule", AdditionalProperties: yamlfile.Never()}
-	for i := range o.Pact.Fields {
-		f := &o.Pact.Fields[i]
-		one := o.field(s, f)
-		one.Description = describeField(f)
-		out.Properties = append(out.Properties, yamlfile.Property{Name: string(f.Name), Schema: one})
+	out := yamlfile.Object().WithTitle("field: rule")
+	for _, f := range o.Pact.Fields {
+		out.Add(string(f.Name), describeField(&f), o.field(s, &f))
 	}
 	out.Required = lists.Strings(o.Pact.Key)
 	return out
@@ -153,9 +149,7 @@ func (o SchemaOptions) field(s yamlfile.Shapes, f *pact.Field) *yamlfile.Schema 
 			parts = rule.Properties.Get("items")
 		}
 		for _, part := range partsOf(f) {
-			one := *parts.AdditionalProperties
-			one.Description = describeField(&part)
-			parts.Properties = append(parts.Properties, yamlfile.Property{Name: string(part.Name), Schema: &one})
+			parts.Add(string(part.Name), describeField(&part), parts.AdditionalProperties)
 		}
 		parts.AdditionalProperties = yamlfile.Never()
 	}
@@ -163,7 +157,7 @@ func (o SchemaOptions) field(s yamlfile.Shapes, f *pact.Field) *yamlfile.Schema 
 		for _, key := range []string{"map", "with"} {
 			table := rule.Properties.Get(key)
 			for _, v := range f.Choices() {
-				table.Properties = append(table.Properties, yamlfile.Property{Name: v, Schema: table.AdditionalProperties})
+				table.Add(v, "", table.AdditionalProperties)
 			}
 			table.AdditionalProperties = yamlfile.Never()
 		}
@@ -175,10 +169,9 @@ func (o SchemaOptions) field(s yamlfile.Shapes, f *pact.Field) *yamlfile.Schema 
 // rowSchema returns the schema of the local side of a table row.
 func rowSchema(cell *yamlfile.Schema) *yamlfile.Schema {
 	keyed := func(key, description string) *yamlfile.Schema {
-		return &yamlfile.Schema{
-			Type: "object", Required: []string{key}, AdditionalProperties: yamlfile.Never(),
-			Properties: yamlfile.Properties{{Name: key, Schema: &yamlfile.Schema{Description: description, AnyOf: []*yamlfile.Schema{cell}}}},
-		}
+		row := yamlfile.Object().Add(key, description, yamlfile.AnyOf(cell))
+		row.Required = []string{key}
+		return row
 	}
 	return yamlfile.AnyOf(cell, yamlfile.ListOf(cell),
 		keyed("write", "a local value that is written for this pact value, but read as another"),
@@ -212,11 +205,9 @@ func describeLocal(f connectors.FieldSchema) string {
 
 // localValues returns the schema of a mapping from the system's fields to values.
 func localValues(system *connectors.Schema) *yamlfile.Schema {
-	out := &yamlfile.Schema{Type: "object", AdditionalProperties: yamlfile.Never()}
+	out := yamlfile.Object()
 	for _, f := range system.Fields {
-		value := enumSchema(f)
-		value.Description = describeLocal(f)
-		out.Properties = append(out.Properties, yamlfile.Property{Name: f.Name, Schema: value})
+		out.Add(f.Name, describeLocal(f), enumSchema(f))
 	}
 	return out
 }
@@ -243,20 +234,11 @@ func enumSchema(f connectors.FieldSchema) *yamlfile.Schema {
 func enumConstraints(system *connectors.Schema) *yamlfile.Schema {
 	out := &yamlfile.Schema{}
 	for _, f := range system.Fields {
-		values := enumSchema(f)
-		if values.Enum == nil {
-			continue
+		if values := enumSchema(f); values.Enum != nil {
+			out.When("field", f.Name, "field").
+				Add("map", "", yamlfile.MapOf(rowSchema(values))).
+				Add("workflow", "", yamlfile.MapOf(yamlfile.ListOf(values)))
 		}
-		out.AllOf = append(out.AllOf, &yamlfile.Schema{
-			If: &yamlfile.Schema{
-				Required:   []string{"field"},
-				Properties: yamlfile.Properties{{Name: "field", Schema: &yamlfile.Schema{Const: f.Name}}},
-			},
-			Then: &yamlfile.Schema{Properties: yamlfile.Properties{
-				{Name: "map", Schema: yamlfile.MapOf(rowSchema(values))},
-				{Name: "workflow", Schema: yamlfile.MapOf(yamlfile.ListOf(values))},
-			}},
-		})
 	}
 	return out
 }

@@ -87,10 +87,7 @@ func AgentSchema(specs map[string]connectors.Spec) *yamlfile.Schema {
 	s := connectionShapes(specs).Describe(configfile.KindAgent, "the configuration of an agent, usually agent.yaml", agentFile{})
 	connection := s.Properties.Get("connections").AdditionalProperties
 	for _, name := range lists.SortedKeys(specs) {
-		connection.AllOf = append(connection.AllOf, &yamlfile.Schema{
-			If:   &yamlfile.Schema{Properties: yamlfile.Properties{{Name: "connector", Schema: &yamlfile.Schema{Const: name}}}},
-			Then: &yamlfile.Schema{Properties: yamlfile.Properties{{Name: "options", Schema: SettingsSchema(specs[name].Options)}}},
-		})
+		connection.When("connector", name).Add("options", "", SettingsSchema(specs[name].Options))
 	}
 	return s
 }

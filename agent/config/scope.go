@@ -44,16 +44,9 @@ func BindingSchema(opts binding.SchemaOptions, specs map[string]connectors.Spec)
 	}
 	system := s.Properties.Get("system")
 	for _, name := range lists.SortedKeys(specs) {
-		system.AllOf = append(system.AllOf, &yamlfile.Schema{
-			If: &yamlfile.Schema{
-				Required:   []string{"connector"},
-				Properties: yamlfile.Properties{{Name: "connector", Schema: &yamlfile.Schema{Const: name}}},
-			},
-			Then: &yamlfile.Schema{Properties: yamlfile.Properties{
-				{Name: "object", Schema: yamlfile.Enum(specs[name].Objects...)},
-				{Name: "scope", Schema: ScopeSchema(specs[name])},
-			}},
-		})
+		system.When("connector", name, "connector").
+			Add("object", "", yamlfile.Enum(specs[name].Objects...)).
+			Add("scope", "", ScopeSchema(specs[name]))
 	}
 	return s, nil
 }

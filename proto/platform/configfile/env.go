@@ -1,14 +1,12 @@
 package configfile
 
 import (
-	"encoding"
 	"maps"
 	"os"
 	"reflect"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -100,26 +98,19 @@ func EnvName(path string) string {
 	}, path[1:])
 }
 
-var (
-	durationType = reflect.TypeFor[time.Duration]()
-	textType     = reflect.TypeFor[encoding.TextUnmarshaler]()
-)
-
 // WalkLeaves calls fn for each key of t that holds a scalar or a list. In maps, it visits only the
 // entries that doc contains.
 func WalkLeaves(doc *yamlfile.Document, t reflect.Type, path string, fn func(path string, t reflect.Type)) {
 	switch {
 	case t.Kind() == reflect.Pointer:
 		WalkLeaves(doc, t.Elem(), path, fn)
-	case t == durationType || reflect.PointerTo(t).Implements(textType):
+	case yamlfile.IsParsed(t):
 		fn(path, t)
 	case t == reflect.TypeFor[yamlfile.Node](), t.Kind() == reflect.Interface:
 		// It has no type yet. The caller applies the overrides once it knows the type.
 	case t.Kind() == reflect.Struct:
-		for _, f := range reflect.VisibleFields(t) {
-			if name := yamlKey(f); name != "" {
-				WalkLeaves(doc, f.Type, yamlfile.Join(path, name), fn)
-			}
+		for _, key := range yamlfile.Keys(t) {
+			WalkLeaves(doc, key.Type, yamlfile.Join(path, key.Name), fn)
 		}
 	case t.Kind() == reflect.Map:
 		for _, e := range doc.Node(path).Entries() {
@@ -128,10 +119,4 @@ func WalkLeaves(doc *yamlfile.Document, t reflect.Type, path string, fn func(pat
 	default:
 		fn(path, t)
 	}
-}
-
-// yamlKey returns the YAML key of a struct field, or "".
-func yamlKey(f reflect.StructField) string {
-	name, _, _ := strings.Cut(f.Tag.Get("yaml"), ",")
-	return name
 }

@@ -1,6 +1,7 @@
 package configfile
 
 import (
+	"cmp"
 	"encoding"
 	"maps"
 	"net/url"
@@ -26,50 +27,49 @@ func (f *File) Settings() ([]Setting, error) {
 	if err := f.Err(); err != nil {
 		return nil, err
 	}
-	var out []Setting
-	flatten(f.Doc, reflect.ValueOf(f.value), "", &out)
-	return out, nil
+	l := settingList{doc: f.Doc}
+	l.addValue(reflect.ValueOf(f.value), "")
+	return l.all, nil
 }
 
-// flatten appends every setting in v to out, in field order.
-func flatten(doc *yamlfile.Document, v reflect.Value, path string, out *[]Setting) {
-	t := v.Type()
-	switch {
+// settingList collects the settings of a document.
+type settingList struct {
+	doc *yamlfile.Document
+	all []Setting
+}
+
+// addValue adds every setting in v, in field order.
+func (l *settingList) addValue(v reflect.Value, path string) {
+	switch t := v.Type(); {
 	case t.Kind() == reflect.Pointer && !v.IsNil():
-		flatten(doc, v.Elem(), path, out)
-		return
+		l.addValue(v.Elem(), path)
 	case t == reflect.TypeFor[yamlfile.Node]():
-		flattenNode(doc, v.Interface().(yamlfile.Node), path, out)
-		return
+		l.addNode(v.Interface().(yamlfile.Node), path)
 	case t == reflect.TypeFor[SecretFile]():
-		appendSetting(doc, path, "*** (in "+v.Interface().(SecretFile).File+")", out)
-		return
-	case t.Kind() == reflect.Struct && !reflect.PointerTo(t).Implements(textType):
-		for i := range t.NumField() {
-			if name := yamlKey(t.Field(i)); name != "" {
-				flatten(doc, v.Field(i), yamlfile.Join(path, name), out)
-			}
+		l.add(path, "*** (in "+v.Interface().(SecretFile).File+")")
+	case t.Kind() == reflect.Struct && !yamlfile.IsParsed(t):
+		for _, key := range yamlfile.Keys(t) {
+			l.addValue(v.FieldByIndex(key.Index), yamlfile.Join(path, key.Name))
 		}
-		return
 	case t.Kind() == reflect.Map && v.Len() > 0:
-		names := map[string]reflect.Value{}
-		for _, key := range v.MapKeys() {
-			names[key.String()] = v.MapIndex(key)
+		values := map[string]reflect.Value{}
+		for key, value := range v.Seq2() {
+			values[key.String()] = value
 		}
-		for _, name := range slices.Sorted(maps.Keys(names)) {
-			flatten(doc, names[name], yamlfile.Join(path, name), out)
+		for _, name := range slices.Sorted(maps.Keys(values)) {
+			l.addValue(values[name], yamlfile.Join(path, name))
 		}
-		return
+	default:
+		l.add(path, displayValue(v))
 	}
-	appendSetting(doc, path, displayValue(v), out)
 }
 
-// flattenNode is like flatten for a part of the file that has no Go type.
-func flattenNode(doc *yamlfile.Document, n yamlfile.Node, path string, out *[]Setting) {
+// addNode is like addValue for a part of the file that has no Go type.
+func (l *settingList) addNode(n yamlfile.Node, path string) {
 	switch n.Shape() {
 	case yamlfile.Mapping:
 		for _, e := range n.Entries() {
-			flattenNode(doc, e.Value, e.Value.Path, out)
+			l.addNode(e.Value, e.Value.Path)
 		}
 	case yamlfile.List:
 		var items []any
@@ -77,12 +77,10 @@ func flattenNode(doc *yamlfile.Document, n yamlfile.Node, path string, out *[]Se
 			v, _ := item.Scalar()
 			items = append(items, v)
 		}
-		appendSetting(doc, path, items, out)
-	case yamlfile.Scalar:
-		v, _ := n.Scalar()
-		appendSetting(doc, path, v, out)
+		l.add(path, items)
 	default:
-		appendSetting(doc, path, nil, out)
+		v, _ := n.Scalar() // nil if there is no value
+		l.add(path, v)
 	}
 }
 
@@ -128,10 +126,7 @@ func maskUserinfo(text string) string {
 	return scheme + "://***" + rest[at:]
 }
 
-func appendSetting(doc *yamlfile.Document, path string, value any, out *[]Setting) {
-	origin, ok := doc.Origin(path)
-	if !ok {
-		origin = "default"
-	}
-	*out = append(*out, Setting{Key: strings.ReplaceAll(path[1:], "/", "."), Value: value, Origin: origin})
+func (l *settingList) add(path string, value any) {
+	origin, _ := l.doc.Origin(path)
+	l.all = append(l.all, Setting{Key: strings.ReplaceAll(path[1:], "/", "."), Value: value, Origin: cmp.Or(origin, "default")})
 }

@@ -31,40 +31,28 @@ var (
 	anyType      = reflect.TypeFor[any]()
 	nodeType     = reflect.TypeFor[Node]()
 	durationType = reflect.TypeFor[time.Duration]()
-	textType     = reflect.TypeFor[encoding.TextUnmarshaler]()
 )
 
 func (n Node) decodeValue(v reflect.Value, skip []string) {
-	t := v.Type()
-	if t == nodeType {
+	switch t, kind := v.Type(), v.Kind(); {
+	case t == nodeType:
 		v.Set(reflect.ValueOf(n))
-		return
-	}
-	if t == anyType {
+	case t == anyType:
 		n.decodeAny(v)
-		return
-	}
-	if n.Shape() == Null {
+	case n.Shape() == Null:
 		n.Fail("yaml.value", "add a value or remove the key", "has no value")
-		return
-	}
-	switch {
 	case t == durationType:
 		n.decodeDuration(v)
-		return
-	case reflect.PointerTo(t).Implements(textType):
+	case IsParsed(t):
 		n.decodeText(v)
-		return
-	}
-	switch t.Kind() {
-	case reflect.Pointer:
+	case kind == reflect.Pointer:
 		v.Set(reflect.New(t.Elem()))
 		n.decodeValue(v.Elem(), nil)
-	case reflect.Struct:
+	case kind == reflect.Struct:
 		n.decodeStruct(v, skip)
-	case reflect.Slice:
+	case kind == reflect.Slice:
 		n.decodeSlice(v)
-	case reflect.Map:
+	case kind == reflect.Map:
 		n.decodeMap(v)
 	default:
 		n.decodeScalar(v)
@@ -123,17 +111,10 @@ func (n Node) decodeStruct(v reflect.Value, skip []string) {
 	if !n.Want(Mapping) {
 		return
 	}
-	index, required, names := map[string][]int{}, []string{}, slices.Clone(skip)
-	for _, f := range reflect.VisibleFields(v.Type()) {
-		name, option, _ := strings.Cut(f.Tag.Get("yaml"), ",")
-		if name == "" {
-			continue
-		}
-		index[name] = f.Index
-		names = append(names, name)
-		if option == "required" {
-			required = append(required, name)
-		}
+	keys := Keys(v.Type())
+	index, names := map[string][]int{}, slices.Clone(skip)
+	for _, key := range keys {
+		index[key.Name], names = key.Index, append(names, key.Name)
 	}
 	for _, e := range n.Entries() {
 		i, known := index[e.Key]
@@ -144,19 +125,38 @@ func (n Node) decodeStruct(v reflect.Value, skip []string) {
 			e.Value.UnknownKey(e.Key, names)
 		}
 	}
-	for _, name := range required {
-		if _, ok := n.Get(name); !ok {
-			n.Fail("yaml.missing_key", missingKeySuggestion(v.Type().FieldByIndex(index[name]), name), "missing key %q", name)
+	for _, key := range keys {
+		if _, ok := n.Get(key.Name); ok || !key.required {
+			continue
 		}
+		suggestion := ""
+		if doc := key.Tag.Get("doc"); doc != "" {
+			suggestion = "add " + key.Name + ": " + doc
+		}
+		n.Fail("yaml.missing_key", suggestion, "missing key %q", key.Name)
 	}
 }
 
-// missingKeySuggestion suggests adding a key, with the description from its doc tag.
-func missingKeySuggestion(f reflect.StructField, name string) string {
-	if doc := f.Tag.Get("doc"); doc != "" {
-		return fmt.Sprintf("add %s: %s", name, doc)
+// Key is a field of a struct that has a yaml tag. Its Name is that in the tag.
+type Key struct {
+	reflect.StructField
+	required bool
+}
+
+// Keys returns the keys of the struct type t, including those of embedded structs.
+func Keys(t reflect.Type) (keys []Key) {
+	for _, f := range reflect.VisibleFields(t) {
+		if name, option, _ := strings.Cut(f.Tag.Get("yaml"), ","); name != "" {
+			f.Name = name
+			keys = append(keys, Key{f, option == "required"})
+		}
 	}
-	return ""
+	return keys
+}
+
+// IsParsed reports whether the values of t are parsed from a text, as durations are.
+func IsParsed(t reflect.Type) bool {
+	return t == durationType || reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]())
 }
 
 // UnknownKey adds a finding that the node's key is not one of known.
@@ -196,9 +196,8 @@ func (n Node) decodeMap(v reflect.Value) {
 }
 
 func (n Node) decodeDuration(v reflect.Value) {
-	text, ok := n.Text()
-	d, err := time.ParseDuration(text)
-	if !ok || err != nil {
+	d, err := time.ParseDuration(n.AsText())
+	if err != nil {
 		n.Fail("yaml.value", `write it with a unit: "30s", "5m", "1h"`, "is not a duration")
 		return
 	}

@@ -43,7 +43,7 @@ type Document struct {
 // Parse parses src, which must contain one YAML document. The document is nil if there are
 // findings.
 func Parse(file string, src []byte) (*Document, []Finding) {
-	d := &Document{File: file, positions: map[string]Position{"": {1, 1}}, keys: map[string]Position{}}
+	d := &Document{File: file, positions: map[string]Position{"": {1, 1}}, keys: map[string]Position{}, origins: map[string]string{}}
 	if len(src) > MaxBytes {
 		d.Fail("yaml.syntax", "", "", "the file has %d bytes, limit %d", len(src), MaxBytes)
 		return nil, d.findings

@@ -31,9 +31,6 @@ func (d *Document) Override(path, origin string, t reflect.Type, text string) {
 	}
 	*at = *value
 	d.positions[path] = Position{}
-	if d.origins == nil {
-		d.origins = map[string]string{}
-	}
 	d.origins[path] = origin
 }
 
@@ -44,7 +41,7 @@ func parseOverride(t reflect.Type, text string) *yaml.Node {
 	}
 	n := &yaml.Node{Kind: yaml.ScalarNode, Value: text}
 	switch {
-	case t == durationType, t.Kind() == reflect.String, reflect.PointerTo(t).Implements(textType):
+	case t.Kind() == reflect.String, IsParsed(t):
 		n.Tag = "!!str"
 	case t.Kind() == reflect.Slice:
 		n = &yaml.Node{Kind: yaml.SequenceNode}

@@ -114,6 +114,25 @@ func ListOf(items *Schema) *Schema { return &Schema{Type: "array", Items: items}
 // MapOf returns the schema of a mapping with arbitrary keys.
 func MapOf(values *Schema) *Schema { return &Schema{Type: "object", AdditionalProperties: values} }
 
+// Object returns the schema of a mapping that has only the keys that are added to it.
+func Object() *Schema { return MapOf(Never()) }
+
+// Add adds a key, whose schema is a copy of value with a description, and returns s.
+func (s *Schema) Add(key, description string, value *Schema) *Schema {
+	described := *value
+	described.Description = description
+	s.Properties = append(s.Properties, Property{key, &described})
+	return s
+}
+
+// When adds a condition on the value of a key. It returns the empty schema that applies if the key has that value,
+// or if the key is missing and not among required.
+func (s *Schema) When(key, value string, required ...string) *Schema {
+	condition, then := &Schema{Required: required}, &Schema{}
+	s.AllOf = append(s.AllOf, &Schema{If: condition.Add(key, "", &Schema{Const: value}), Then: then})
+	return then
+}
+
 // WithTitle returns a copy of s with the given title.
 func (s *Schema) WithTitle(title string) *Schema {
 	out := *s
@@ -145,26 +164,23 @@ func (s Shapes) Describe(kind, doc string, root any) *Schema {
 func (s Shapes) Struct(v any) *Schema { return s.structure(reflect.TypeOf(v)) }
 
 func (s Shapes) structure(t reflect.Type) *Schema {
-	out := &Schema{Type: "object", AdditionalProperties: Never()}
-	for _, f := range reflect.VisibleFields(t) {
-		name, option, _ := strings.Cut(f.Tag.Get("yaml"), ",")
-		if name == "" || f.Tag.Get("as") == "-" {
+	out := Object()
+	for _, f := range Keys(t) {
+		if f.Tag.Get("as") == "-" {
 			continue
 		}
 		if f.Tag.Get("doc") == "" {
 			panic(fmt.Sprintf("yamlfile: %s.%s has no doc", t, f.Name)) // a bug in the caller
 		}
-		value := *s.field(t, f)
-		value.Description = f.Tag.Get("doc")
-		out.Properties = append(out.Properties, Property{name, &value})
-		if option == "required" {
-			out.Required = append(out.Required, name)
+		out.Add(f.Name, f.Tag.Get("doc"), s.field(t, f))
+		if f.required {
+			out.Required = append(out.Required, f.Name)
 		}
 	}
 	return out
 }
 
-func (s Shapes) field(t reflect.Type, f reflect.StructField) *Schema {
+func (s Shapes) field(t reflect.Type, f Key) *Schema {
 	if enum := f.Tag.Get("enum"); enum != "" && f.Type.Kind() == reflect.String {
 		return Enum(strings.Split(enum, ",")...)
 	}
@@ -189,7 +205,7 @@ func (s Shapes) forType(t reflect.Type) *Schema {
 		return &Schema{}
 	case t == durationType:
 		return &Schema{Type: "string", Title: "duration", Pattern: `^([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h))+$`}
-	case reflect.PointerTo(t).Implements(textType):
+	case IsParsed(t), t.Kind() == reflect.String:
 		return &Schema{Type: "string"}
 	}
 	switch t.Kind() {
@@ -201,8 +217,6 @@ func (s Shapes) forType(t reflect.Type) *Schema {
 		return ListOf(s.forType(t.Elem()))
 	case reflect.Map:
 		return MapOf(s.forType(t.Elem()))
-	case reflect.String:
-		return &Schema{Type: "string"}
 	case reflect.Bool:
 		return &Schema{Type: "boolean"}
 	case reflect.Float32, reflect.Float64:
