@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -200,19 +201,19 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	dialer := r.hubDialer("/hub", in.Hub.Addresses, in.Hub.Proxy, in.Hub.WebSocketCA)
 	r.CheckAddress("/metrics", in.Metrics)
 	if in.JournalDays < 0 || in.JournalDays > maxJournalDays {
-		r.Doc.Fail("yaml.value", "/journal_days", "", "is %d, want 1 to %d", in.JournalDays, maxJournalDays)
+		r.FailValue("/journal_days", "", "is %d, want 1 to %d", in.JournalDays, maxJournalDays)
 	}
 	if utf8.RuneCountInString(in.Metadata.DisplayName) > maxDisplayName {
-		r.Doc.Fail("yaml.value", "/metadata/display_name", "", "is longer than %d characters", maxDisplayName)
+		r.FailValue("/metadata/display_name", "", "is longer than %d characters", maxDisplayName)
 	}
 	if in.MemberStoredBytes < 0 {
-		r.Doc.Fail("yaml.value", "/member_stored_bytes", "", "is %d, want a positive number", in.MemberStoredBytes)
+		r.FailValue("/member_stored_bytes", "", "is %d, want a positive number", in.MemberStoredBytes)
 	}
 	if in.JournalBytes != 0 && in.JournalBytes < minJournalBytes {
-		r.Doc.Fail("yaml.value", "/journal_bytes", "", "is %d, want %d or more", in.JournalBytes, minJournalBytes)
+		r.FailValue("/journal_bytes", "", "is %d, want %d or more", in.JournalBytes, minJournalBytes)
 	}
 	if in.SpoolBytes != 0 && in.SpoolBytes < minSpoolBytes {
-		r.Doc.Fail("yaml.value", "/spool_bytes", "", "is %d, want %d or more", in.SpoolBytes, minSpoolBytes)
+		r.FailValue("/spool_bytes", "", "is %d, want %d or more", in.SpoolBytes, minSpoolBytes)
 	}
 	creds := r.credentials(in, rt.credentials)
 	furtherHubs := r.furtherHubs(in, creds, rt.furtherHubs)
@@ -237,24 +238,26 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	if err := r.Err(); err != nil {
 		return nil, err
 	}
-	out := &Agent{Metrics: in.Metrics, Envs: envs, Credentials: creds, Dialer: dialer, Notifications: notifications, ManualReload: in.ManualReload, Config: agent.Config{
-		Site: in.Metadata.Site, Name: in.Metadata.Name, Dir: r.Path(in.Dir),
-		Hub: in.Hub.Addresses, Dial: agentDialer(dialer, creds), Pacts: pacts, Systems: systems, Connections: connections,
-		AdminSocket: in.socket(r), JournalRetention: time.Duration(in.JournalDays) * 24 * time.Hour, JournalBytes: in.JournalBytes,
-		SpoolBytes: in.SpoolBytes, Software: rt.Software, Log: rt.Log, Metrics: rt.Metrics,
-		Recovery: creds.Recovery, CertificateExpiry: creds.Expiry, Webhooks: webhooks, File: file, MemberStoredBytes: in.MemberStoredBytes, Alone: in.Failover.Alone,
-	}}
-	out.Document, out.Failover, out.ChainWarnings = r.Doc, failoverConfig, setNeighbors(in, out.Config.Systems, rt)
-	out.Config.UnregisterWebhook = (&webhookRemover{*r, in.Dir, rt, opened}).unregister
-	out.Secrets, out.Config.AtRest = r.secrets(), r.key()
-	out.Console, out.FurtherHubs, out.DisplayName = console, furtherHubs, in.Metadata.DisplayName
+	out := &Agent{
+		Metrics: in.Metrics, Envs: envs, Credentials: creds, Dialer: dialer, Notifications: notifications, ManualReload: in.ManualReload,
+		Document: r.Doc, Failover: failoverConfig, ChainWarnings: setNeighbors(in, systems, rt), Secrets: r.secrets(),
+		Console: console, FurtherHubs: furtherHubs, DisplayName: in.Metadata.DisplayName,
+		Config: agent.Config{
+			Site: in.Metadata.Site, Name: in.Metadata.Name, Dir: r.Path(in.Dir),
+			Hub: in.Hub.Addresses, Dial: agentDialer(dialer, creds), Pacts: pacts, Systems: systems, Connections: connections,
+			AdminSocket: in.socket(r), JournalRetention: time.Duration(in.JournalDays) * 24 * time.Hour, JournalBytes: in.JournalBytes,
+			SpoolBytes: in.SpoolBytes, Software: rt.Software, Log: rt.Log, Metrics: rt.Metrics,
+			Recovery: creds.Recovery, CertificateExpiry: creds.Expiry, Webhooks: webhooks, File: file, MemberStoredBytes: in.MemberStoredBytes, Alone: in.Failover.Alone,
+			UnregisterWebhook: (&webhookRemover{*r, in.Dir, rt, opened}).unregister, AtRest: r.key(),
+		},
+	}
 	for _, h := range furtherHubs {
 		out.Config.FurtherHubs = append(out.Config.FurtherHubs, agent.Hub{
 			Name: h.Name, Addresses: h.Addresses, Dial: agentDialer(h.Dialer, h.Credentials), CertificateExpiry: h.Credentials.Expiry,
 		})
 	}
 	if err := out.Config.Validate(); err != nil {
-		r.Doc.Fail("config.invalid", "", "", "%v", err)
+		r.Fail("", "", "%v", err)
 	}
 	return out, r.Err()
 }
@@ -271,10 +274,7 @@ func AgentSocket(path string) (string, error) {
 }
 
 func (in *agentFile) socket(r *reader) string {
-	if in.Admin == "" {
-		return configfile.AdminSocket(r.Path(in.Dir))
-	}
-	return r.Path(in.Admin)
+	return cmp.Or(r.Path(in.Admin), configfile.AdminSocket(r.Path(in.Dir)))
 }
 
 // systems opens each connection, and an object of it for each of its bindings.
@@ -282,6 +282,9 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 	opened = map[string]*Connection{}
 	for _, name := range lists.SortedKeys(in.Connections) {
 		c := r.openConnection(name, in.Connections[name], in.Dir, rt)
+		if c == nil {
+			continue
+		}
 		for _, system := range lists.SortedKeys(bindings) {
 			b := bindings[system]
 			if b.Connection() != name {
@@ -296,12 +299,10 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 				systems = append(systems, s)
 			}
 		}
-		if c != nil {
-			opened[name] = c
-			connections = append(connections, agent.Connection{
-				Name: name, Connection: c.Connection, Address: c.file.address(), Secret: c.Env.Auth.Secret, LoginID: loginID(c.Env), Webhook: r.webhookSettings(c, in.Webhooks, systems),
-			})
-		}
+		opened[name] = c
+		connections = append(connections, agent.Connection{
+			Name: name, Connection: c.Connection, Address: c.file.address(), Secret: c.Env.Auth.Secret, LoginID: loginID(c.Env), Webhook: r.webhookSettings(c, in.Webhooks, systems),
+		})
 	}
 	for _, system := range lists.SortedKeys(bindings) {
 		b := bindings[system]
@@ -313,13 +314,11 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 	return systems, connections, opened
 }
 
-// system opens the object of one binding. c is nil if the connection is invalid.
+// system opens the object of one binding.
+
 func (r *reader) system(c *Connection, b bindingRef) (agent.System, bool) {
-	if c == nil {
-		return agent.System{}, false
-	}
 	if b.Connector() != "" && b.Connector() != c.Spec.Name {
-		r.Doc.Fail("config.invalid", yamlfile.Join("/connections", c.Env.Name)+"/connector", "", "is %s, but binding %s is for %s",
+		r.Fail(yamlfile.Join("/connections", c.Env.Name)+"/connector", "", "is %s, but binding %s is for %s",
 			c.Spec.Name, b.Name(), b.Connector())
 		return agent.System{}, false
 	}

@@ -28,7 +28,7 @@ func (in systemFile) apply(r *reader, s *agent.System) {
 	}
 	var err error
 	if s.BackfillBefore, err = time.Parse(time.RFC3339, in.Before); err != nil {
-		r.Doc.Fail("yaml.value", yamlfile.Join("/systems", s.Name)+"/backfill_before", "", "is %q, want a time such as 2026-01-31T09:00:00Z", in.Before)
+		r.FailValue(yamlfile.Join("/systems", s.Name)+"/backfill_before", "", "is %q, want a time such as 2026-01-31T09:00:00Z", in.Before)
 	}
 }
 
@@ -94,12 +94,9 @@ func (r *reader) decodeKeys() *agentFile {
 // would. The connections of the result are closed.
 func CheckAgent(path string, src []byte, rt Runtime) (*Agent, error) {
 	var in agentFile
-	r, err := parseText(path, src)
+	r, err := newReader(configfile.Load(path, src, configfile.KindAgent, &in))
 	if err != nil {
 		return nil, err
-	}
-	if findings := r.Doc.Decode(configfile.KindAgent, &in); len(findings) > 0 {
-		return nil, configfile.Invalid(findings)
 	}
 	loaded, err := r.agent(path, &in, nil, rt)
 	if err != nil {

@@ -33,12 +33,9 @@ type JoinSettings struct {
 // wrap configfile.ErrInvalid.
 func ParseJoinSettings(path string, src []byte, specs map[string]connectors.Spec) (*JoinSettings, error) {
 	var in agentFile
-	r, err := parseText(path, src)
+	r, err := newReader(configfile.Load(path, src, configfile.KindAgent, &in))
 	if err != nil {
 		return nil, err
-	}
-	if findings := r.Doc.Decode(configfile.KindAgent, &in); len(findings) > 0 {
-		return nil, configfile.Invalid(findings)
 	}
 	if err := r.checkFormat(); err != nil {
 		return nil, err
@@ -75,7 +72,7 @@ func (r *reader) checkWithoutSecret(name string, in connectionFile, spec connect
 	if err == nil {
 		_ = conn.Close() // it was never used
 	} else if path, message := invalidSetting(err); path != "/auth" && path != "/auth/secret_file" {
-		r.Doc.Fail("config.invalid", at+path, "", "%s", message)
+		r.Fail(at+path, "", "%s", message)
 	}
 }
 

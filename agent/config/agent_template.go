@@ -119,7 +119,6 @@ func (t *AgentTemplate) Text() []byte {
 	if t.Connection == nil {
 		w.WriteString("connections: {}\n" + exampleConnection)
 	} else {
-		w.line(0, "connections:", "")
 		t.Connection.write(&w)
 	}
 	w.WriteString("\n# A fixed address for the web console. To sign in, with or without it, run: entente agent console\n" +
@@ -146,12 +145,12 @@ func (c *ConnectionTemplate) AddTo(src []byte) ([]byte, error) {
 		return nil, errors.New(`there is no line "connections: {}" to replace; add the connection with an editor`)
 	}
 	var w yamlWriter
-	w.line(0, "connections:", "")
 	c.write(&w)
 	return slices.Concat(src[:at[0]], []byte(w.String()), src[at[1]:]), nil
 }
 
 func (c *ConnectionTemplate) write(w *yamlWriter) {
+	w.line(0, "connections:", "")
 	w.line(1, c.Spec.Name+":", "")
 	w.line(2, "connector: "+c.Spec.Name, "")
 	w.text(2, "url", c.URL, "")

@@ -29,13 +29,12 @@ type reader struct {
 	keyErr    error
 }
 
+// newReader takes the results of a function of package configfile. The reader is unusable after an error.
+func newReader(f *configfile.File, err error) (*reader, error) { return &reader{File: f}, err }
+
 // parseText parses src as the agent's file at path, with overrides from the environment.
 func parseText(path string, src []byte) (*reader, error) {
-	f, err := configfile.Parse(path, src, reflect.TypeFor[agentFile]())
-	if err != nil {
-		return nil, err
-	}
-	return &reader{File: f}, nil
+	return newReader(configfile.Parse(path, src, reflect.TypeFor[agentFile]()))
 }
 
 // readFile reads a file whose absence is an error in the configuration.
@@ -58,11 +57,7 @@ func (r *reader) decodeAt(targets map[string]any) {
 
 // open decodes the agent's file at path, with overrides from the environment.
 func open(path string, out *agentFile) (*reader, error) {
-	f, err := configfile.Open(path, configfile.KindAgent, out)
-	if err != nil {
-		return nil, err
-	}
-	return &reader{File: f}, nil
+	return newReader(configfile.Open(path, configfile.KindAgent, out))
 }
 
 // applyOptionsEnv overrides the options of the connection at a path, whose keys depend on its

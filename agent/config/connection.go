@@ -103,13 +103,13 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 	at := yamlfile.Join("/connections", name)
 	before := len(r.Doc.Findings())
 	if !connectionName.MatchString(name) {
-		r.Doc.Fail("config.invalid", at, "use letters, digits, '.', '_' and '-'", "%q is not a valid connection name", name)
+		r.Fail(at, "use letters, digits, '.', '_' and '-'", "%q is not a valid connection name", name)
 	}
 	in.checkRanges(r, at)
 	schedule := in.loadSchedule(r, at)
 	spec, ok := rt.Specs[in.Connector]
 	if !ok {
-		r.Doc.Fail("config.invalid", at+"/connector", yamlfile.DidYouMean(in.Connector, lists.SortedKeys(rt.Specs)), "unknown connector %q", in.Connector)
+		r.Fail(at+"/connector", yamlfile.DidYouMean(in.Connector, lists.SortedKeys(rt.Specs)), "unknown connector %q", in.Connector)
 		return nil
 	}
 	c := &Connection{file: in, Spec: spec, schedule: schedule, Env: connectors.Env{
@@ -124,7 +124,7 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 	var err error
 	if c.Connection, err = spec.Open(c.Env); err != nil {
 		path, message := invalidSetting(err)
-		r.Doc.Fail("config.invalid", at+path, "", "%s", message)
+		r.Fail(at+path, "", "%s", message)
 		return nil
 	}
 	return c
@@ -153,23 +153,23 @@ func invalidSetting(err error) (path, message string) {
 func (in *connectionFile) checkRanges(r *reader, at string) {
 	for key, d := range map[string]time.Duration{"/poll": in.Poll, "/timeout": in.Timeout, "/ambiguous_wait": in.AmbiguousWait} {
 		if d < 0 {
-			r.Doc.Fail("yaml.value", at+key, "", "is %s, want more than 0", d)
+			r.FailValue(at+key, "", "is %s, want more than 0", d)
 		}
 	}
 	if in.IdlePoll != 0 && in.IdlePoll < max(in.Poll, 0) || in.IdlePoll < 0 {
-		r.Doc.Fail("yaml.value", at+"/idle_poll", "", "is %s, want at least the value of poll", in.IdlePoll)
+		r.FailValue(at+"/idle_poll", "", "is %s, want at least the value of poll", in.IdlePoll)
 	}
 	if in.Sweep != 0 && in.Sweep < time.Minute {
-		r.Doc.Fail("yaml.value", at+"/sweep", "", "is %s, want 1m or more", in.Sweep)
+		r.FailValue(at+"/sweep", "", "is %s, want 1m or more", in.Sweep)
 	}
 	if in.Rate < 0 {
-		r.Doc.Fail("yaml.value", at+"/rate", "", "is %v calls a second, want more than 0", in.Rate)
+		r.FailValue(at+"/rate", "", "is %v calls a second, want more than 0", in.Rate)
 	}
 	if in.Concurrency < 0 || in.Concurrency > maxConcurrency {
-		r.Doc.Fail("yaml.value", at+"/concurrency", "", "is %d, want 1 to %d", in.Concurrency, maxConcurrency)
+		r.FailValue(at+"/concurrency", "", "is %d, want 1 to %d", in.Concurrency, maxConcurrency)
 	}
 	if in.Before != "" && in.backfillBefore().IsZero() {
-		r.Doc.Fail("yaml.value", at+"/backfill_before", "", "is %q, want a date such as 2026-01-31", in.Before)
+		r.FailValue(at+"/backfill_before", "", "is %q, want a date such as 2026-01-31", in.Before)
 	}
 }
 
@@ -192,7 +192,7 @@ func (r *reader) connectorOptions(at string, spec connectors.Spec) any {
 	v := reflect.New(reflect.TypeOf(spec.Options))
 	n.Decode(v.Interface())
 	for _, p := range options.CheckValues(v.Elem().Interface()) {
-		r.Doc.Fail("yaml.value", yamlfile.Join(n.Path, p.Key), yamlfile.DidYouMean(p.Got, p.Known), "%s", p.Message)
+		r.FailValue(yamlfile.Join(n.Path, p.Key), yamlfile.DidYouMean(p.Got, p.Known), "%s", p.Message)
 	}
 	return v.Elem().Interface()
 }
@@ -207,7 +207,7 @@ func (in *authFile) load(r *reader, at string, spec connectors.Spec) connectors.
 	methods := authMethods(spec)
 	if in == nil {
 		if len(spec.Auth) > 0 && !slices.Contains(spec.Auth, connectors.AuthNone) {
-			r.Doc.Fail("config.invalid", at, "add auth: {method: ..., secret_file: ...}; the methods are "+strings.Join(methods, ", "),
+			r.Fail(at, "add auth: {method: ..., secret_file: ...}; the methods are "+strings.Join(methods, ", "),
 				"connector %s needs credentials", spec.Name)
 		}
 		return connectors.Auth{}
@@ -223,7 +223,7 @@ func (in *authFile) load(r *reader, at string, spec connectors.Spec) connectors.
 		out.Method = connectors.AuthMethod(methods[0])
 	}
 	if !slices.Contains(methods, string(out.Method)) {
-		r.Doc.Fail("config.invalid", at+"/method", yamlfile.DidYouMean(string(out.Method), methods),
+		r.Fail(at+"/method", yamlfile.DidYouMean(string(out.Method), methods),
 			"connector %s does not support the method %q", spec.Name, out.Method)
 		return out
 	}
@@ -233,7 +233,7 @@ func (in *authFile) load(r *reader, at string, spec connectors.Spec) connectors.
 	}
 	for _, key := range requiredAuthKeys[out.Method] {
 		if given[key] == "" {
-			r.Doc.Fail("config.invalid", at, "", "the method %s needs the key %q", out.Method, key)
+			r.Fail(at, "", "the method %s needs the key %q", out.Method, key)
 		}
 	}
 	if in.SecretFile != "" {
@@ -269,7 +269,7 @@ func (in *connectionFile) network(r *reader, at string) connectors.Network {
 		proxy, err := url.Parse(in.Proxy)
 		if err != nil || proxy.Host == "" || !slices.Contains([]string{"http", "https", "socks5"}, proxy.Scheme) {
 			// The value is not quoted, because it may contain a password.
-			r.Doc.Fail("yaml.value", at+"/proxy", "write http://HOST:PORT", "is not the URL of a proxy")
+			r.FailValue(at+"/proxy", "write http://HOST:PORT", "is not the URL of a proxy")
 		}
 		out.Proxy = proxy
 	}

@@ -23,10 +23,10 @@ func (in failoverFile) load(r *reader) *failover.Config {
 	host, _ := os.Hostname() // the name is only displayed
 	c := &failover.Config{Copy: cmp.Or(in.Copy, host, "unnamed"), Timeout: cmp.Or(in.Timeout, failover.DefaultTimeout)}
 	if c.Timeout < wire.MinLockTimeout || c.Timeout > wire.MaxLockTimeout {
-		r.Doc.Fail("yaml.value", "/failover/timeout", "", "is %s, want %s to %s", c.Timeout, wire.MinLockTimeout, wire.MaxLockTimeout)
+		r.FailValue("/failover/timeout", "", "is %s, want %s to %s", c.Timeout, wire.MinLockTimeout, wire.MaxLockTimeout)
 	}
 	if len(c.Copy) > wire.MaxCopyNameBytes {
-		r.Doc.Fail("yaml.value", "/failover/copy", "", "has %d bytes, want at most %d", len(c.Copy), wire.MaxCopyNameBytes)
+		r.FailValue("/failover/copy", "", "has %d bytes, want at most %d", len(c.Copy), wire.MaxCopyNameBytes)
 	}
 	if !in.Enabled {
 		return nil

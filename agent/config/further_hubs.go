@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -48,8 +49,7 @@ func AddHub(path string, src []byte, name string, addresses []string) (edited []
 	if _, ok := settings.FurtherHubs[name]; ok {
 		return nil, settings, nil
 	}
-	items := lists.Map(addresses, yamlfile.FormatText)
-	list := "[" + strings.Join(items, ", ") + "]"
+	list := scaffold.FormatList(addresses)
 	text, err := yamlfile.Set(string(src), list, "hubs", name, "addresses")
 	if err != nil {
 		return nil, nil, adminrpc.Invalidf("%s: %v; set hubs.%s.addresses to %s, and try again", path, err, name, list)
@@ -61,7 +61,7 @@ func AddHub(path string, src []byte, name string, addresses []string) (edited []
 func (in furtherHubFile) load(r *reader, name string) credentials.Hub {
 	at := yamlfile.Join("/hubs", name)
 	if err := CheckHubName(name); err != nil {
-		r.Doc.Fail("config.invalid", at, "", "%v", err)
+		r.Fail(at, "", "%v", err)
 	}
 	return credentials.Hub{Addresses: in.Addresses, Dialer: r.hubDialer(at, in.Addresses, in.Proxy, in.WebSocketCA)}
 }

@@ -27,11 +27,11 @@ func (in *proxyFile) load(r *reader, at string) *hubdial.Proxy {
 	}
 	u, err := url.Parse(in.URL)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil {
-		r.Doc.Fail("yaml.value", at+"/proxy/url", "write http://HOST:PORT, and put credentials into username and password_file", "is not the URL of a proxy")
+		r.FailValue(at+"/proxy/url", "write http://HOST:PORT, and put credentials into username and password_file", "is not the URL of a proxy")
 	}
 	p := &hubdial.Proxy{URL: u, Username: in.Username}
 	if (in.Username == "") != (in.PasswordFile == "") {
-		r.Doc.Fail("config.invalid", at+"/proxy", "set both, or neither", "username and password_file belong together")
+		r.Fail(at+"/proxy", "set both, or neither", "username and password_file belong together")
 	} else if path := r.Path(in.PasswordFile); path != "" {
 		key := r.key()
 		p.Password = func() (string, error) { return configfile.ReadSecret(path, key.ReadFile) }
@@ -47,7 +47,7 @@ func (in *proxyFile) load(r *reader, at string) *hubdial.Proxy {
 func (r *reader) hubDialer(at string, addresses []string, proxy *proxyFile, caFile string) *hubdial.Dialer {
 	for i, address := range addresses {
 		if err := hubdial.CheckAddress(address); err != nil {
-			r.Doc.Fail("yaml.value", fmt.Sprintf("%s/addresses/%d", at, i), "write HOST:PORT or wss://HOST/entente", "%v", err)
+			r.FailValue(fmt.Sprintf("%s/addresses/%d", at, i), "write HOST:PORT or wss://HOST/entente", "%v", err)
 		}
 	}
 	d := &hubdial.Dialer{Proxy: proxy.load(r, at)}

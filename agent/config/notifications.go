@@ -75,7 +75,7 @@ func (in *agentFile) notifications(r *reader) notify.Config {
 		c.Socket = absolute
 	}
 	if n.Interval != 0 && n.Interval < time.Second {
-		r.Doc.Fail("yaml.value", notificationsPath+"/interval", "", "is %s, want 1s or more", n.Interval)
+		r.FailValue(notificationsPath+"/interval", "", "is %s, want 1s or more", n.Interval)
 	}
 	network := (&connectionFile{Proxy: n.Proxy, CA: n.CA, AllowPrivate: n.AllowPrivate}).network(r, notificationsPath)
 	if n.Slack != nil {
@@ -92,7 +92,7 @@ func (in *agentFile) notifications(r *reader) notify.Config {
 		c.Destinations["email"] = n.Email.load(r, roots)
 	}
 	if len(c.Destinations) == 0 {
-		r.Doc.Fail("config.invalid", notificationsPath, "add slack, webhook or email", "names no destination")
+		r.Fail(notificationsPath, "add slack, webhook or email", "names no destination")
 	}
 	return c
 }
@@ -101,7 +101,7 @@ func (in *slackNotificationsFile) load(r *reader, network connectors.Network) no
 	const at = notificationsPath + "/slack/url_file"
 	address := r.secret(at, in.URLFile)
 	if err := notify.CheckURL(address.Reveal()); err != nil && !address.IsZero() {
-		r.Doc.Fail("yaml.value", at, "save the URL that Slack shows under Incoming Webhooks", "%v", err)
+		r.FailValue(at, "save the URL that Slack shows under Incoming Webhooks", "%v", err)
 	}
 	return notify.Slack{URL: address, Network: network}
 }
@@ -109,11 +109,11 @@ func (in *slackNotificationsFile) load(r *reader, network connectors.Network) no
 func (in *webhookNotificationsFile) load(r *reader, network connectors.Network) notify.Sender {
 	const at = notificationsPath + "/webhook"
 	if err := notify.CheckURL(in.URL); err != nil {
-		r.Doc.Fail("yaml.value", at+"/url", "", "%v", err)
+		r.FailValue(at+"/url", "", "%v", err)
 	}
 	secret := r.secret(at+"/secret_file", in.SecretFile)
 	if _, err := signature.Standard(secret, "", time.Time{}, nil); err != nil && !secret.IsZero() {
-		r.Doc.Fail("config.invalid", at+"/secret_file", "", "%v", err)
+		r.Fail(at+"/secret_file", "", "%v", err)
 	}
 	return notify.Webhook{URL: in.URL, Secret: secret, Network: network}
 }
@@ -123,14 +123,14 @@ func (in *emailNotificationsFile) load(r *reader, roots *x509.CertPool) notify.S
 	host, portText, _ := net.SplitHostPort(in.Server) // both are empty after an error
 	port, err := strconv.ParseUint(portText, 10, 16)
 	if err != nil || port == 0 || host == "" {
-		r.Doc.Fail("yaml.value", at+"/server", "write HOST:PORT, such as smtp.example.com:587", "%q is not an address", in.Server)
+		r.FailValue(at+"/server", "write HOST:PORT, such as smtp.example.com:587", "%q is not an address", in.Server)
 	}
 	if modes := []string{notify.StartTLS, notify.ImplicitTLS, notify.NoTLS}; in.TLS != "" && !slices.Contains(modes, in.TLS) {
-		r.Doc.Fail("config.invalid", at+"/tls", yamlfile.DidYouMean(in.TLS, modes), "unknown value %q", in.TLS)
+		r.Fail(at+"/tls", yamlfile.DidYouMean(in.TLS, modes), "unknown value %q", in.TLS)
 	}
 	checkAddress := func(at, address string) {
 		if _, err := mail.ParseAddress(address); err != nil {
-			r.Doc.Fail("yaml.value", at, "write NAME@DOMAIN", "%q is not an e-mail address", address)
+			r.FailValue(at, "write NAME@DOMAIN", "%q is not an e-mail address", address)
 		}
 	}
 	checkAddress(at+"/from", in.From)
@@ -138,14 +138,14 @@ func (in *emailNotificationsFile) load(r *reader, roots *x509.CertPool) notify.S
 		checkAddress(fmt.Sprintf("%s/to/%d", at, i), address)
 	}
 	if len(in.To) == 0 {
-		r.Doc.Fail("config.invalid", at+"/to", "", "names no recipient")
+		r.Fail(at+"/to", "", "names no recipient")
 	}
 	out := notify.Email{Host: host, Port: int(port), TLS: in.TLS, Roots: roots, Username: in.Username, From: in.From, To: in.To}
 	switch {
 	case (in.Username == "") != (in.PasswordFile == ""):
-		r.Doc.Fail("config.invalid", at, "set both or neither", "username and password_file belong together")
+		r.Fail(at, "set both or neither", "username and password_file belong together")
 	case in.Username != "" && in.TLS == notify.NoTLS:
-		r.Doc.Fail("config.invalid", at+"/tls", "use starttls or implicit", "a password is not sent without TLS")
+		r.Fail(at+"/tls", "use starttls or implicit", "a password is not sent without TLS")
 	case in.Username != "":
 		out.Password = r.secret(at+"/password_file", in.PasswordFile)
 	}

@@ -15,18 +15,18 @@ import (
 func (in *connectionFile) loadSchedule(r *reader, at string) spec.Schedule {
 	if in.Schedule == "" {
 		if in.TimeZone != "" {
-			r.Doc.Fail("yaml.value", at+"/time_zone", "add a schedule, or remove it", "applies only to a schedule")
+			r.FailValue(at+"/time_zone", "add a schedule, or remove it", "applies only to a schedule")
 		}
 		return nil
 	}
 	zone, err := time.LoadLocation(in.TimeZone)
 	if err != nil {
-		r.Doc.Fail("yaml.value", at+"/time_zone", "", "is %q, want an IANA name such as Europe/Berlin", in.TimeZone)
+		r.FailValue(at+"/time_zone", "", "is %q, want an IANA name such as Europe/Berlin", in.TimeZone)
 		return nil
 	}
 	schedule, err := parseCron(in.Schedule, zone)
 	if err != nil {
-		r.Doc.Fail("yaml.value", at+"/schedule", `write minute, hour, day, month and weekday, such as "0 2 * * MON-FRI"`, "is %q: %v", in.Schedule, err)
+		r.FailValue(at+"/schedule", `write minute, hour, day, month and weekday, such as "0 2 * * MON-FRI"`, "is %q: %v", in.Schedule, err)
 		return nil
 	}
 	return schedule

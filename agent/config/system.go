@@ -160,7 +160,7 @@ func (r *reader) openPart(out *System, c *Connection, part Part) error {
 	keys := options.Describe(c.Spec.Scope)
 	if part.Name != "" {
 		if len(keys) == 0 {
-			r.Doc.Fail("config.invalid", at, "give only the connection's name", "connector %s has no scope, but %q was given", c.Spec.Name, part.Name)
+			r.Fail(at, "give only the connection's name", "connector %s has no scope, but %q was given", c.Spec.Name, part.Name)
 			return nil
 		}
 		out.Scope = map[string]string{}
@@ -189,7 +189,7 @@ func parseAgent(path string) (*reader, error) {
 		return nil, err
 	}
 	if kind := r.Doc.Kind(); kind != configfile.KindAgent {
-		r.Doc.Fail("yaml.value", "/kind", "use an agent's configuration file", "kind is %q", kind)
+		r.FailValue("/kind", "use an agent's configuration file", "kind is %q", kind)
 		return nil, r.Err()
 	}
 	return r, nil
@@ -205,7 +205,7 @@ func (r *reader) openNamedConnection(name string, rt Runtime) *Connection {
 		for _, e := range all.Entries() {
 			known = append(known, e.Key)
 		}
-		r.Doc.Fail("config.invalid", "/connections", yamlfile.DidYouMean(name, known), "the agent has no connection %q", name)
+		r.Fail("/connections", yamlfile.DidYouMean(name, known), "the agent has no connection %q", name)
 		return nil
 	}
 	var in connectionFile

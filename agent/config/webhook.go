@@ -49,22 +49,22 @@ func (r *reader) webhookSettings(c *Connection, server *webhooksFile, systems []
 	_, parses := c.Connection.(connectors.WebhookParser)
 	switch {
 	case !parses:
-		r.Doc.Fail("config.invalid", at, "remove this key; the agent polls the system", "connector %s does not support webhooks", c.Spec.Name)
+		r.Fail(at, "remove this key; the agent polls the system", "connector %s does not support webhooks", c.Spec.Name)
 	case !in.Relay && server == nil:
-		r.Doc.Fail("config.invalid", at, "add webhooks: {listen: HOST:PORT} at the top level, or set relay: true", "the agent has no webhook listener")
+		r.Fail(at, "add webhooks: {listen: HOST:PORT} at the top level, or set relay: true", "the agent has no webhook listener")
 	case in.SecretFile == "" && (in.Register || !in.Relay):
-		r.Doc.Fail("config.invalid", at, "create one with: openssl rand -hex 32", "needs the key \"secret_file\"")
+		r.Fail(at, "create one with: openssl rand -hex 32", "needs the key \"secret_file\"")
 	case in.Register && cannotRegister:
-		r.Doc.Fail("config.invalid", at+"/register", "create the webhook by hand", "connector %s cannot register webhooks", c.Spec.Name)
+		r.Fail(at+"/register", "create the webhook by hand", "connector %s cannot register webhooks", c.Spec.Name)
 	case in.Relay && !in.AllowContent && !connectors.CanOmitWebhookContent(c.Connection, !in.Register):
 		advice := "use the agent's listener or polling"
 		if connectors.CanOmitWebhookContent(c.Connection, false) {
 			advice = "set register: true, so that the agent creates them without content"
 		}
-		r.Doc.Fail("config.invalid", at+"/relay", advice+", or accept that with allow_content: true",
+		r.Fail(at+"/relay", advice+", or accept that with allow_content: true",
 			"the hub's operator could read the records in these %s webhooks, including unshared ones", c.Spec.Name)
 	case in.Register && !in.Relay && server.PublicURL == "":
-		r.Doc.Fail("config.invalid", at+"/register", "set webhooks.public_url", "the agent's public URL is not known")
+		r.Fail(at+"/register", "set webhooks.public_url", "the agent's public URL is not known")
 	}
 	out := &webhook.Settings{Register: in.Register, Relay: in.Relay, AllowContent: in.AllowContent}
 	if in.SecretFile != "" {

@@ -34,7 +34,7 @@ func (r *reader) encodeWebhookOwner(c *Connection, b bindingRef) string {
 	}
 	text, err := json.Marshal(owner)
 	if err != nil {
-		r.Doc.Fail("config.invalid", yamlfile.Join("/connections", c.Env.Name), "", "the settings cannot be stored: %v", err)
+		r.Fail(yamlfile.Join("/connections", c.Env.Name), "", "the settings cannot be stored: %v", err)
 	}
 	return string(text)
 }

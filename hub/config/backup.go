@@ -52,31 +52,31 @@ func (f *backupFile) load(r *configfile.File) *backup.Schedule {
 	const at = "/backup"
 	recipients, err := backup.ParseRecipients([]byte(strings.Join(f.Recipients, "\n")))
 	if err != nil {
-		r.Doc.Fail("config.invalid", at+"/recipients", "", "%v", err)
+		r.Fail(at+"/recipients", "", "%v", err)
 	}
 	if f.Plain && len(f.Recipients) > 0 {
-		r.Doc.Fail("config.invalid", at+"/plain", "remove one of the two", "plain and recipients are mutually exclusive")
+		r.Fail(at+"/plain", "remove one of the two", "plain and recipients are mutually exclusive")
 	}
 	if f.To == "" && f.Every == 0 {
 		if f.Keep.Count != 0 || f.Keep.Age != 0 || f.S3 != nil {
-			r.Doc.Fail("config.invalid", at, "add every and to", "keep and s3 need a schedule")
+			r.Fail(at, "add every and to", "keep and s3 need a schedule")
 		}
 		return nil
 	}
 	switch {
 	case f.To == "":
-		r.Doc.Fail("config.invalid", at, "add to: DIRECTORY or to: s3://BUCKET/PREFIX", "the schedule has no destination")
+		r.Fail(at, "add to: DIRECTORY or to: s3://BUCKET/PREFIX", "the schedule has no destination")
 	case f.Every == 0:
-		r.Doc.Fail("config.invalid", at, "add every: 24h", "the schedule has no interval")
+		r.Fail(at, "add every: 24h", "the schedule has no interval")
 	default:
 		checkRange(r, at+"/every", f.Every, minBackupInterval, maxBackupInterval)
 	}
 	checkRange(r, at+"/keep/count", f.Keep.Count, 0, maxKeptBackups)
 	if f.Keep.Age < 0 {
-		r.Doc.Fail("yaml.value", at+"/keep/age", "", "is %s, want 0 or more", f.Keep.Age)
+		r.FailValue(at+"/keep/age", "", "is %s, want 0 or more", f.Keep.Age)
 	}
 	if !f.Plain && len(f.Recipients) == 0 {
-		r.Doc.Fail("config.invalid", at, "add recipients: [age1...], or plain: true", "backups contain all of the hub's data, so choose whether to encrypt them")
+		r.Fail(at, "add recipients: [age1...], or plain: true", "backups contain all of the hub's data, so choose whether to encrypt them")
 	}
 	return &backup.Schedule{
 		Interval: f.Every, Retention: backup.Retention{Count: f.Keep.Count, Age: f.Keep.Age}, Recipients: recipients, Destination: f.destination(r, at),
@@ -87,15 +87,15 @@ func (f *backupFile) destination(r *configfile.File, at string) backup.Destinati
 	rest, isS3 := strings.CutPrefix(f.To, schemeS3)
 	switch {
 	case !isS3 && f.S3 != nil:
-		r.Doc.Fail("config.invalid", at+"/to", "write s3://BUCKET/PREFIX", "is a directory, but /backup/s3 describes a bucket")
+		r.Fail(at+"/to", "write s3://BUCKET/PREFIX", "is a directory, but /backup/s3 describes a bucket")
 	case !isS3:
 		return backup.Directory(r.Path(f.To))
 	case f.S3 == nil:
-		r.Doc.Fail("config.invalid", at, "add s3: {region: ..., access_key: {file: ...}, secret_key: {file: ...}}", "the S3 destination has no region and credentials")
+		r.Fail(at, "add s3: {region: ..., access_key: {file: ...}, secret_key: {file: ...}}", "the S3 destination has no region and credentials")
 	default:
 		name, prefix, _ := strings.Cut(rest, "/")
 		if name == "" {
-			r.Doc.Fail("config.invalid", at+"/to", "write s3://BUCKET/PREFIX", "the bucket name is missing")
+			r.Fail(at+"/to", "write s3://BUCKET/PREFIX", "the bucket name is missing")
 		}
 		return f.S3.load(r, at+"/s3", name, strings.Trim(prefix, "/"))
 	}
@@ -108,7 +108,7 @@ func (f *s3File) load(r *configfile.File, at, bucket, prefix string) backup.Dest
 	}
 	if f.Endpoint != "" {
 		if u, err := url.Parse(f.Endpoint); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
-			r.Doc.Fail("yaml.value", at+"/endpoint", "write https://HOST:PORT", "%q is not an HTTP or HTTPS URL", f.Endpoint)
+			r.FailValue(at+"/endpoint", "write https://HOST:PORT", "%q is not an HTTP or HTTPS URL", f.Endpoint)
 		}
 	}
 	f.AccessKey.Check(r, at+"/access_key")

@@ -36,14 +36,14 @@ func (f *clusterFile) load(r *configfile.File, hasNodePort bool, cfg *hub.Config
 	}
 	self, listed := f.Nodes[s.Name]
 	if !listed {
-		r.Doc.Fail("config.invalid", "/cluster/nodes", "set cluster.name or ENTENTE_CLUSTER_NAME to one of: "+strings.Join(lists.SortedKeys(f.Nodes), ", "),
+		r.Fail("/cluster/nodes", "set cluster.name or ENTENTE_CLUSTER_NAME to one of: "+strings.Join(lists.SortedKeys(f.Nodes), ", "),
 			"has no entry for this node, %q", s.Name)
 	}
 	cfg.Peers = f.loadPeers(r, hasNodePort)
 	s.Hosts = cluster.Hosts(self.Nodes, self.Agents)
 	for i, address := range f.Public {
 		if err := hubdial.CheckAddress(address); err != nil {
-			r.Doc.Fail("yaml.value", fmt.Sprintf("/cluster/public_addresses/%d", i), "", "%v", err)
+			r.FailValue(fmt.Sprintf("/cluster/public_addresses/%d", i), "", "%v", err)
 		} else if !strings.Contains(address, "://") {
 			s.Hosts = append(s.Hosts, cluster.Hosts(address)...)
 		}
@@ -72,18 +72,18 @@ func (f *clusterFile) loadPeers(r *configfile.File, hasNodePort bool) (peers []c
 	for _, name := range lists.SortedKeys(f.Nodes) {
 		p, at := f.Nodes[name], "/cluster/nodes/"+name
 		if err := cluster.CheckBaseName(name); err != nil {
-			r.Doc.Fail("config.invalid", at, "", "%v", err)
+			r.Fail(at, "", "%v", err)
 		}
 		r.CheckAddress(at+"/agents", p.Agents)
 		r.CheckAddress(at+"/nodes", p.Nodes)
 		if hasNodePort && p.Nodes == "" {
-			r.Doc.Fail("config.invalid", at, "add nodes: HOST:PORT", "has no address for other nodes")
+			r.Fail(at, "add nodes: HOST:PORT", "has no address for other nodes")
 		}
 		needsNodePort = needsNodePort || p.Nodes != ""
 		peers = append(peers, cluster.Peer{Name: name, NodeAddress: p.Nodes, AgentAddress: p.Agents})
 	}
 	if needsNodePort && !hasNodePort {
-		r.Doc.Fail("config.invalid", "/listen", "", "needs nodes, the address on which other nodes connect")
+		r.Fail("/listen", "", "needs nodes, the address on which other nodes connect")
 	}
 	return peers
 }
@@ -91,7 +91,7 @@ func (f *clusterFile) loadPeers(r *configfile.File, hasNodePort bool) (peers []c
 // selfIssue creates or renews the node's certificate, and loads it.
 func selfIssue(r *configfile.File, s cluster.SelfIssuer, root []byte, log *slog.Logger) (*tls.Config, error) {
 	if err := s.Ensure(); err != nil {
-		r.Doc.Fail("config.invalid", "/cluster", "dir must be writable and belong to this node, and cluster.ca to its hub",
+		r.Fail("/cluster", "dir must be writable and belong to this node, and cluster.ca to its hub",
 			"cannot prepare the node's certificate: %v", err)
 		return nil, r.Err()
 	}

@@ -5,11 +5,11 @@
 package config
 
 import (
+	"cmp"
 	"crypto/tls"
 	"log/slog"
 	"net"
 	"os"
-	"reflect"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -89,12 +89,9 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 // CheckHub validates src as the next content of the hub config file at path.
 func CheckHub(path string, src []byte) error {
 	var in hubFile
-	r, err := configfile.Parse(path, src, reflect.TypeOf(in))
+	r, err := configfile.Load(path, src, configfile.KindHub, &in)
 	if err != nil {
 		return err
-	}
-	if findings := r.Doc.Decode(configfile.KindHub, &in); len(findings) > 0 {
-		return configfile.Invalid(findings)
 	}
 	_, err = in.load(r, path, nil, nil)
 	return err
@@ -148,8 +145,5 @@ func HubSocket(path string) (string, error) {
 }
 
 func (in *hubFile) socket(r *configfile.File) string {
-	if in.Admin == "" {
-		return configfile.AdminSocket(r.Path(in.Dir))
-	}
-	return r.Path(in.Admin)
+	return cmp.Or(r.Path(in.Admin), configfile.AdminSocket(r.Path(in.Dir)))
 }

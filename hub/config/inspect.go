@@ -16,11 +16,6 @@ func Inspect(path string) (*configfile.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	in.setDefaults(r)
-	return r, nil
-}
-
-func (in *hubFile) setDefaults(r *configfile.File) {
 	in.Console.SetDefaults()
 	c := hub.Config{Limits: in.Limits, Timing: in.Timing, Sizes: in.Storage.load(r)}
 	if in.Listen.Nodes != "" {
@@ -35,4 +30,5 @@ func (in *hubFile) setDefaults(r *configfile.File) {
 		CheckpointBytes: s.Checkpoint, TrailingLogBytes: s.TrailingLog, SegmentBytes: s.Segment, MemTableBytes: s.MemTable,
 		ReserveBytes: s.Reserve, BallastBytes: &ballast,
 	}
+	return r, nil
 }

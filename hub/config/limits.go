@@ -22,6 +22,6 @@ const kib, mib, gib = 1 << 10, 1 << 20, 1 << 30
 // checkRange reports a setting that is outside its range. Zero, which selects the default, is always allowed.
 func checkRange[T ~int | ~int64](r *configfile.File, at string, got, least, most T) {
 	if got != 0 && (got < least || got > most) {
-		r.Doc.Fail("yaml.value", at, "", "is %v, want %v to %v", got, least, most)
+		r.FailValue(at, "", "is %v, want %v to %v", got, least, most)
 	}
 }

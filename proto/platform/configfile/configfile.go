@@ -55,6 +55,16 @@ func Parse(path string, src []byte, t reflect.Type) (*File, error) {
 	return f, nil
 }
 
+// Load is like Open for src, which is or will be the content of the file.
+func Load(path string, src []byte, kind string, out any) (*File, error) {
+	f, err := Parse(path, src, reflect.TypeOf(out).Elem())
+	if err != nil {
+		return nil, err
+	}
+	f.Doc.Decode(kind, out)
+	return f, f.Err()
+}
+
 // Open decodes the file at path into out, a pointer to a struct, with overrides from the environment.
 func Open(path, kind string, out any) (*File, error) {
 	src, err := os.ReadFile(path)
@@ -76,6 +86,16 @@ func Open(path, kind string, out any) (*File, error) {
 	}
 	f.value = out
 	return f, nil
+}
+
+// FailValue records a value that is malformed or out of range.
+func (f *File) FailValue(at, suggestion, format string, args ...any) {
+	f.Doc.Fail("yaml.value", at, suggestion, format, args...)
+}
+
+// Fail records a setting that cannot work, such as one that contradicts another.
+func (f *File) Fail(at, suggestion, format string, args ...any) {
+	f.Doc.Fail("config.invalid", at, suggestion, format, args...)
 }
 
 // Err returns all findings as one error, or nil.
@@ -126,14 +146,14 @@ func (f *File) CheckAddress(at, address string) {
 		return
 	}
 	if _, port, err := net.SplitHostPort(address); err != nil || port == "" {
-		f.Doc.Fail("yaml.value", at, "write HOST:PORT", "%q is not a valid address", address)
+		f.FailValue(at, "write HOST:PORT", "%q is not a valid address", address)
 	}
 }
 
 // CheckListen reports a required address that is empty or malformed.
 func (f *File) CheckListen(at, address string) {
 	if address == "" {
-		f.Doc.Fail("yaml.value", at, "write HOST:PORT", "is empty")
+		f.FailValue(at, "write HOST:PORT", "is empty")
 	}
 	f.CheckAddress(at, address)
 }
@@ -142,7 +162,7 @@ func (f *File) CheckListen(at, address string) {
 func (f *File) CheckPublicURL(at, text string) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		f.Doc.Fail("yaml.value", at, "write https://HOST, without credentials or a query", "is not a base URL")
+		f.FailValue(at, "write https://HOST, without credentials or a query", "is not a base URL")
 	}
 }
 

@@ -72,18 +72,18 @@ func (in *ConsoleSection) Load(f *File, read ReadFunc) Console {
 	}
 	if host, _, err := net.SplitHostPort(in.Listen); err == nil && !IsLoopback(host) {
 		if in.TLS == nil && !in.BehindProxy {
-			f.Doc.Fail("config.invalid", "/console/listen", "add tls, or behind_proxy: true if a proxy terminates TLS, or listen on 127.0.0.1",
+			f.Fail("/console/listen", "add tls, or behind_proxy: true if a proxy terminates TLS, or listen on 127.0.0.1",
 				"other machines could reach %s without encryption", in.Listen)
 		} else if in.URL == "" {
-			f.Doc.Fail("config.invalid", "/console", "add url: https://HOST", "the console's address in a browser is not known")
+			f.Fail("/console", "add url: https://HOST", "the console's address in a browser is not known")
 		}
 	}
 	if in.URL != "" {
 		switch u, ok := parseSecureURL(in.URL); {
 		case !ok || strings.TrimPrefix(u.Path, "/") != "":
-			f.Doc.Fail("yaml.value", "/console/url", "write https://HOST, without a path; http is only for loopback", "is not a secure base URL")
+			f.FailValue("/console/url", "write https://HOST, without a path; http is only for loopback", "is not a secure base URL")
 		case in.TLS != nil && u.Scheme != "https":
-			f.Doc.Fail("yaml.value", "/console/url", "write https://HOST", "uses http, but tls is set")
+			f.FailValue("/console/url", "write https://HOST", "uses http, but tls is set")
 		}
 	}
 	return Console{Address: in.Listen, URL: in.URL, TLS: in.TLS.Load(f, "/console/tls", read), OIDC: in.OIDC.load(f, read)}
@@ -95,13 +95,13 @@ func (in *oidcFile) load(f *File, read ReadFunc) *OIDC {
 	}
 	const at = "/console/oidc"
 	if _, ok := parseSecureURL(in.Issuer); !ok {
-		f.Doc.Fail("yaml.value", at+"/issuer", "write https://HOST/PATH; http is only for loopback", "is not a secure URL")
+		f.FailValue(at+"/issuer", "write https://HOST/PATH; http is only for loopback", "is not a secure URL")
 	}
 	if in.ClientID == "" {
-		f.Doc.Fail("config.invalid", at+"/client_id", "copy it from the identity provider", "is empty")
+		f.Fail(at+"/client_id", "copy it from the identity provider", "is empty")
 	}
 	if len(in.Admins)+len(in.Viewers) == 0 {
-		f.Doc.Fail("config.invalid", at, "add admins or viewers", "no user could sign in")
+		f.Fail(at, "add admins or viewers", "no user could sign in")
 	}
 	f.checkUsers(at+"/admins", in.Admins)
 	f.checkUsers(at+"/viewers", in.Viewers)
@@ -119,7 +119,7 @@ func (f *File) checkUsers(at string, entries []string) {
 		group, isGroup := strings.CutPrefix(entry, GroupPrefix)
 		local, domain, _ := strings.Cut(entry, "@")
 		if isGroup && group == "" || !isGroup && (local == "" || local == "*" || domain == "") {
-			f.Doc.Fail("config.invalid", fmt.Sprintf("%s/%d", at, i), "write NAME@DOMAIN or group:NAME", "%q is neither an e-mail address nor a group", entry)
+			f.Fail(fmt.Sprintf("%s/%d", at, i), "write NAME@DOMAIN or group:NAME", "%q is neither an e-mail address nor a group", entry)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func (f *File) ApplyEnv(at string, t reflect.Type) {
 		}
 		f.Doc.Override(path, "environment "+name, t, text)
 		if taken && other != path {
-			f.Doc.Fail("config.invalid", path, "set the key in the file, or rename one of the entries", "the variable also stands for %s", other)
+			f.Fail(path, "set the key in the file, or rename one of the entries", "the variable also stands for %s", other)
 		}
 	})
 }
