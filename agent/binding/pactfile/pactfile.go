@@ -38,7 +38,7 @@ type file struct {
 	Limits     limits           `yaml:"limits" doc:"limits for this pact; default: the hub's limits"`
 	Fields     map[string]field `yaml:"fields,required" doc:"definitions of the shared fields, by name"`
 
-	Table table `yaml:"table" doc:"SQL table from which the record type was generated, for entente binding prepare and entente binding init at the other sites"`
+	Table *table `yaml:"table" doc:"SQL table from which the record type was generated, for entente binding prepare and entente binding init at the other sites"`
 
 	Related map[string]recordType `yaml:"related" doc:"further record types, by name, such as the company of a contact"`
 
@@ -50,7 +50,7 @@ type recordType struct {
 	PrimaryKey []crdt.Field     `yaml:"primary_key" doc:"instead of key: the primary key of this record type"`
 	Fields     map[string]field `yaml:"fields,required" doc:"definitions of its fields, as under the top-level key fields"`
 
-	Table table `yaml:"table" doc:"SQL table from which the record type was generated, for entente binding prepare and entente binding init at the other sites"`
+	Table *table `yaml:"table" doc:"SQL table from which the record type was generated, for entente binding prepare and entente binding init at the other sites"`
 }
 
 type limits struct {
@@ -87,7 +87,7 @@ type field struct {
 	Key    []crdt.Field    `yaml:"key" doc:"for items: the fields that identify an item; items with equal keys are matched in order"`
 	Fields map[string]part `yaml:"fields" doc:"for items: the fields of each item, by name"`
 
-	Column column `yaml:"column" doc:"column from which the field was generated; needs the key table"`
+	Column *column `yaml:"column" doc:"column from which the field was generated; needs the key table"`
 
 	Visibility pact.Visibility `yaml:"visibility" as:"visibility" doc:"visibility of comments or attachments in the members' systems. public: internal entries are never sent, regardless of bindings. internal: every copy is written as internal, or else held. By default, each entry keeps its visibility. Every reader of the field gets all entries that are sent"`
 }
@@ -140,10 +140,10 @@ func Load(name string, src []byte) (*pact.Pact, []yamlfile.Finding) {
 		doc.Fail("pact.invalid", "/encryption", yamlfile.DidYouMean(in.Encryption, encryptionValues), "invalid value %q for encryption", in.Encryption)
 	}
 	p.Key, p.PrimaryKey = loadKey(doc, "", in.Key, in.PrimaryKey)
-	p.Fields, p.Table = loadFields(doc, "", in.Fields), in.Table.table(doc, "/table")
+	p.Fields, p.Table = loadFields(doc, "", in.Fields), in.Table.table()
 	for _, name := range lists.SortedKeys(in.Related) {
 		t, at := in.Related[name], yamlfile.Join("/related", name)
-		related := pact.RecordType{Name: crdt.Type(name), Fields: loadFields(doc, at, t.Fields), Table: t.Table.table(doc, at+"/table")}
+		related := pact.RecordType{Name: crdt.Type(name), Fields: loadFields(doc, at, t.Fields), Table: t.Table.table()}
 		related.Key, related.PrimaryKey = loadKey(doc, at, t.Key, t.PrimaryKey)
 		p.Related = append(p.Related, related)
 	}
@@ -208,10 +208,13 @@ func (f field) field(doc *yamlfile.Document, path, name string) pact.Field {
 		doc.Fail("pact.invalid", path, "add share: [email]",
 			"a person field needs share: [email], because people are identified by their email address")
 	}
+	if f.Column != nil {
+		f.Column.Name = cmp.Or(f.Column.Name, name)
+	}
 	return pact.Field{
 		Name: crdt.Field(name), Type: f.Type, To: f.To, Values: f.Values, Writers: writers, Readers: f.Readers, MaxLength: f.Max, Required: f.Required,
 		Default: f.Default, Pattern: f.Pattern, Conflict: cmp.Or(f.Conflict, f.Type.DefaultPolicy()), Share: f.Share, Withdraw: f.Withdraw, NonNegative: f.NonNegative,
 		Since: f.Since, Visibility: f.Visibility, Key: f.Key, Parts: parts(f.Fields), Identifies: f.Identifies, Exact: f.Exact, Zone: f.Zone,
-		Column: f.Column.column(doc, path+"/column", name),
+		Column: (*pact.Column)(f.Column),
 	}
 }

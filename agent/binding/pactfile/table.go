@@ -33,34 +33,19 @@ type column struct {
 	Labels     []string `yaml:"labels" doc:"values of an enum or set type"`
 	Position   int      `yaml:"position" as:"limit" doc:"place among the table's columns"`
 	NotNull    bool     `yaml:"not_null" doc:"whether the column is NOT NULL"`
-	Default    string   `yaml:"default" doc:"constant default, as a value and not as SQL"`
+	Default    *string  `yaml:"default" doc:"constant default, as a value and not as SQL"`
 	Generate   string   `yaml:"generate" as:"generator" doc:"value that the database fills in"`
 	PartnerIDs int64    `yaml:"partner_ids" as:"limit" doc:"lowest number that the sequences of the other sites generate; default: about half of the type's range"`
 }
 
-// table converts the table at path. It returns nil if the file has none.
-func (t table) table(doc *yamlfile.Document, path string) *pact.Table {
-	if !doc.Has(path) {
+// table converts t, which is nil if the file has none.
+func (t *table) table() *pact.Table {
+	if t == nil {
 		return nil
 	}
 	out := &pact.Table{Name: t.Name, Dialect: t.Dialect, Site: t.Site, Unique: t.Unique}
 	for _, key := range t.ForeignKeys {
 		out.ForeignKeys = append(out.ForeignKeys, pact.ForeignKey(key))
-	}
-	return out
-}
-
-// column converts the column at path. It returns nil if the file has none.
-func (c column) column(doc *yamlfile.Document, path, field string) *pact.Column {
-	if !doc.Has(path) {
-		return nil
-	}
-	out := &pact.Column{
-		Name: cmp.Or(c.Name, field), Type: c.Type, TypeName: c.TypeName, Labels: c.Labels, Position: c.Position, NotNull: c.NotNull,
-		Generate: c.Generate, PartnerIDs: c.PartnerIDs,
-	}
-	if doc.Has(path + "/default") {
-		out.Default = &c.Default
 	}
 	return out
 }
