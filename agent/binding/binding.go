@@ -37,15 +37,10 @@ type Finding = yamlfile.Finding
 type Binding struct {
 	Header
 	pact              *pact.Pact // the view for the binding's record type
-	onInitialSync     string
-	onExisting        model.Choice
-	linkBy            []crdt.Field
-	onAutomation      model.AutomationPolicy
 	match             *expr.Program
 	accept            *expr.Program
 	routeRules        []routeRule // the routes that have a condition
 	onChange          []ChangeNote
-	onOutOfScope      string
 	onDelete          model.DeletePolicy
 	onCreate          map[string]value.Value
 	brakes            map[string]int
@@ -57,21 +52,16 @@ type Binding struct {
 	modelCollections  []model.CollectionRule    // the same rules, as the interface that the core uses
 	tests             []testCase
 	selection         connectors.Selection
-	shareNumber       bool
 	writeOnly         bool
 	readOnly          bool
-	public            bool
 	muted             bool // see CheckAudience
-	manual            bool
 	linkOnly          bool
-	references        map[string]string // system names by record type
 	notes             Notes
 	usesNumberOrURL   bool                    // a rule reads the record's number or URL
 	readEntries       []connectors.Collection // by expressions
 	commentMark       string
 	readAt            map[crdt.Field]string // the path of an expression that reads a shared field
-	shareRestricted   bool
-	matchesRestricted bool // match reads the pseudo-field $restricted
+	matchesRestricted bool                  // match reads the pseudo-field $restricted
 	warnings          []Finding
 	view              filterView
 	createMissing     []string    // local fields
@@ -98,10 +88,10 @@ var (
 // "local", "pact" or "hold". "prefer SITE" means "local" at that site and "pact" at all others. For a
 // primary key the default is "".
 func (b *Binding) OnInitialSync(site crdt.Site) string {
-	if b.onInitialSync == "" && b.pact.PrimaryKey {
+	if b.keys.OnInitialSync == "" && b.pact.PrimaryKey {
 		return ""
 	}
-	switch b.onInitialSync {
+	switch b.keys.OnInitialSync {
 	case "", initialSyncNewest:
 		return initialSyncNewest
 	case initialSyncHold:
@@ -134,14 +124,18 @@ func (b *Binding) Receives(f crdt.Field) bool {
 	return r != nil && r.Direction != mapping.Send && !b.muted
 }
 
+// isMapped reports whether b has a rule for f, which may be a collection.
+func isMapped(b *Binding, f crdt.Field) bool {
+	return b.fields[f] != nil || lists.ContainsBy(b.collections, mapping.CollectionRule.Field, f)
+}
+
 // RulePosition returns the position of the rule for f as file:line:column, or "" if f is not
 // mapped.
 func (b *Binding) RulePosition(f crdt.Field) string {
-	path := "/fields/" + string(f)
-	if b.fields[f] == nil && !lists.ContainsBy(b.collections, mapping.CollectionRule.Field, f) {
+	if !isMapped(b, f) {
 		return ""
 	}
-	at := b.doc.At(path)
+	at := b.doc.At("/fields/" + string(f))
 	return fmt.Sprintf("%s:%d:%d", b.doc.File, at.Line, at.Column)
 }
 
@@ -180,10 +174,10 @@ func withRules(b *Binding, field func(*mapping.Rule) *mapping.Rule, collection f
 }
 
 // OnAutomation returns the policy for changes by the system's automations, or "" for the default.
-func (b *Binding) OnAutomation() model.AutomationPolicy { return b.onAutomation }
+func (b *Binding) OnAutomation() model.AutomationPolicy { return b.keys.OnAutomation }
 
 // KeepsOutOfScope reports whether records keep syncing after they stop satisfying the match.
-func (b *Binding) KeepsOutOfScope() bool { return b.onOutOfScope == outOfScopeKeep }
+func (b *Binding) KeepsOutOfScope() bool { return b.keys.OnOutOfScope == outOfScopeKeep }
 
 // Debounce returns how long a local value of f must stay unchanged before it is sent, or 0.
 func (b *Binding) Debounce(f crdt.Field) time.Duration {
@@ -191,10 +185,10 @@ func (b *Binding) Debounce(f crdt.Field) time.Duration {
 }
 
 // SharesNumber reports whether the other members may see each record's number and URL.
-func (b *Binding) SharesNumber() bool { return b.shareNumber }
+func (b *Binding) SharesNumber() bool { return b.keys.ShareNumber }
 
 // Manual reports whether a local record is shared only when an operator names it.
-func (b *Binding) Manual() bool { return b.manual }
+func (b *Binding) Manual() bool { return b.keys.Manual }
 
 // Record returns the record type of the pact that the binding syncs.
 func (b *Binding) Record() crdt.Type { return b.pact.Record }

@@ -81,9 +81,9 @@ type roundTripTest struct {
 	failures      []TestFailure
 }
 
-func (t *roundTripTest) fail(path, want, got, format string, args ...any) {
+func (t *roundTripTest) fail(path string, want, got any, format string, args ...any) {
 	f := t.b.doc.Finding("binding.expression", path, "", "%s: %s", t.r.Field.Name, fmt.Sprintf(format, args...))
-	t.failures = append(t.failures, TestFailure{Finding: f, Field: string(t.r.Field.Name), Want: want, Got: got})
+	t.failures = append(t.failures, TestFailure{Finding: f, Field: string(t.r.Field.Name), Want: fmt.Sprint(want), Got: fmt.Sprint(got)})
 }
 
 // checkRow checks that each local value of a row reads as the row's pact value and is not
@@ -103,11 +103,11 @@ func (t *roundTripTest) checkRow(row mapping.Row) {
 		t.valuesChecked++
 		v, p := t.r.Get(model.Pick(local, t.r.Locals))
 		if p != nil || !v.Equal(row.Value) {
-			t.fail(row.Path, row.Value.String(), v.String(), "%s reads as a different value", mapping.Labels(tuple...))
+			t.fail(row.Path, row.Value, v, "%s reads as a different value", mapping.Labels(tuple...))
 			continue
 		}
 		if writes, p := t.r.Put(v, local); p != nil || len(writes) > 0 {
-			t.fail(row.Path, "nothing", value.Map(writes.Map()).String(), "%s is written although the record already has it", mapping.Labels(tuple...))
+			t.fail(row.Path, "nothing", value.Map(writes.Map()), "%s is written although the record already has it", mapping.Labels(tuple...))
 		}
 	}
 }
@@ -124,16 +124,16 @@ func (t *roundTripTest) checkValue(v value.Value) {
 	}
 	writes, p := t.r.Put(v, record)
 	if p != nil {
-		t.fail(t.r.Path, v.String(), "", "%s", p.Message)
+		t.fail(t.r.Path, v, "", "%s", p.Message)
 		return
 	}
 	maps.Insert(record, writes.All())
 	if got, p := t.r.Get(model.Pick(record, t.r.Locals)); p != nil {
-		t.fail(t.r.Path, v.String(), "", "%s", p.Message)
+		t.fail(t.r.Path, v, "", "%s", p.Message)
 	} else if !got.Equal(mapping.Canonical(v)) && !t.r.IsWriteOnly(v) {
-		t.fail(t.r.Path, v.String(), got.String(), "%s reads back as %s", v, got)
+		t.fail(t.r.Path, v, got, "%s reads back as %s", v, got)
 	}
 	if again, p := t.r.Put(v, record); p != nil || len(again) > 0 {
-		t.fail(t.r.Path, "nothing", value.Map(again.Map()).String(), "%s is written twice", v)
+		t.fail(t.r.Path, "nothing", value.Map(again.Map()), "%s is written twice", v)
 	}
 }

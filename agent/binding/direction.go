@@ -75,7 +75,7 @@ func OnChange(b *Binding) []ChangeNote { return b.onChange }
 // CheckAudience returns a finding if b would write to a system that everybody can read, and lacks the key public.
 // [Binding.ForSystem] then makes it send only, because a project can become public at any time.
 func (b Checks) CheckAudience(schema connectors.Schema) []Finding {
-	if !schema.Public || b.public || b.SendsOnly() && !linksBack(b.Binding) {
+	if !schema.Public || b.keys.Public || b.SendsOnly() && !linksBack(b.Binding) {
 		return nil
 	}
 	return []Finding{b.doc.Finding(CodePublic, "/system", "allow writing to a public project, or only send",

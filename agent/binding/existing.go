@@ -15,18 +15,17 @@ func OnExisting(b *Binding) (choice model.Choice, linkBy []crdt.Field) {
 	if b.writeOnly {
 		return "", nil
 	}
-	return cmp.Or(b.onExisting, model.ChooseAsk), b.linkBy
+	return cmp.Or(b.keys.OnExisting, model.ChooseAsk), b.keys.LinkBy
 }
 
 func (l *loader) onExisting(in *file) {
-	l.b.onExisting, l.b.linkBy = model.Choice(in.OnExisting), in.LinkBy
-	switch links := l.b.onExisting == model.ChooseLink; {
-	case in.OnExisting != "" && !slices.Contains(existingValues, l.b.onExisting):
+	switch links := in.OnExisting == model.ChooseLink; {
+	case in.OnExisting != "" && !slices.Contains(existingValues, in.OnExisting):
 		l.doc.Fail("binding.invalid", "/on_existing", "use ask, copy or link", "invalid value %q for on_existing", in.OnExisting)
 	case len(in.LinkBy) > 0 && !links:
 		l.doc.Fail("binding.invalid", "/link_by", "add on_existing: link", "link_by has no effect")
 	case links && len(in.LinkBy) == 0: // the other site may be the one that compares the numbers
-		l.b.shareNumber = true
+		in.ShareNumber = true
 	}
 	for _, name := range in.LinkBy {
 		if f, ok := l.pact.Field(name); !ok || !model.IsLinkable(f) {

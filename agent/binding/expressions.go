@@ -56,7 +56,7 @@ func (l *loader) expressions(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 	case r.Direction != mapping.Receive:
 		n.Fail(code, "add read, or set direction: receive", "write requires read, unless the field is only received")
 	case !isWhole || !isTestable(field) || field.IsForeignKey() || field.Type == pact.TypePerson || field.Type == pact.TypeConsent ||
-		slices.Contains(l.pact.Key, field.Name) || slices.Contains(l.b.linkBy, field.Name):
+		slices.Contains(l.pact.Key, field.Name) || slices.Contains(l.b.keys.LinkBy, field.Name):
 		n.Fail(code, "add read", "write requires read for a part, a person, a consent, a reference, and a field that identifies a record")
 	default:
 		r.Write = l.compiler.With(expr.Record, expr.Linked).Value(in.Write, "write", in.Write.AsText())

@@ -13,23 +13,23 @@ type file struct {
 	Metadata struct {
 		Name string `yaml:"name,required" doc:"name of the binding, used in tests, traces and plans"`
 	} `yaml:"metadata,required" doc:"identifies the binding"`
-	Pact          string        `yaml:"pact,required" as:"pact" doc:"name of the pact, and optionally the version that the binding was written for; it also applies to later versions"`
-	Record        string        `yaml:"record" doc:"record type of the pact that this binding syncs; default: the pact's first"`
-	System        systemFile    `yaml:"system,required" doc:"system to sync"`
-	Match         yamlfile.Node `yaml:"match" as:"expression" doc:"selects the records to share; it.NAME is a local field; default: all records"`
-	OnOutOfScope  string        `yaml:"on_out_of_scope" as:"on_out_of_scope" doc:"action when a shared record no longer satisfies match: detach (default) stops syncing it and deletes nothing, keep continues to sync it"`
-	OnDelete      yamlfile.Node `yaml:"on_delete" as:"on_delete" doc:"action when a record is deleted in another system, if the pact syncs deletes: hold (default), ignore, delete, or a mapping with a comment to add and fields to set"`
-	OnCreate      yamlfile.Node `yaml:"on_create" as:"locals" doc:"extra local fields to set on every record that the agent creates"`
-	OnChange      yamlfile.Node `yaml:"on_change" as:"on_change" doc:"notes to add when another system changes a field; the first one that applies to the new value is added once, and is never sent"`
-	OnInitialSync string        `yaml:"on_initial_sync" as:"on_initial_sync" doc:"which value wins if a field differs when two existing records are first linked: newest (default), prefer SITE, or hold. With a primary key the default is hold, and the setting applies only to the rows that the table had at first"`
-	OnExisting    string        `yaml:"on_existing" as:"on_existing" doc:"action if the record type has no key, and this system and another both have records at first: ask (default) writes none of them and opens a hold, copy gives each side the other's, link treats them as copies of each other"`
-	LinkBy        []crdt.Field  `yaml:"link_by" doc:"with on_existing: link, the pact fields that must be equal; default: the primary key or number of the records"`
-	OnAutomation  string        `yaml:"on_automation" as:"on_automation" doc:"action when a rule or bot of the system changes a field: share (default) sends it as an edit, local keeps it in this system, revert writes the previous value back"`
-	ShareNumber   bool          `yaml:"share_number" doc:"let the other members see each record's number and URL in this system; entente record link --file needs them"`
-	Brakes        yamlfile.Node `yaml:"brakes" as:"brakes" doc:"hourly limits; changes beyond a limit are held for an operator. A table has other defaults: any number of new rows, as many edits as it has rows but at least 100,000, and the deletion of half its rows but at least 1,000"`
-	Fields        yamlfile.Node `yaml:"fields,required" as:"fields" doc:"one rule per pact field: the name of a local field, or a mapping with these keys"`
-	Tables        yamlfile.Node `yaml:"tables" as:"tables" doc:"lookup tables and lists, which every expression can read as tables.NAME"`
-	Tests         yamlfile.Node `yaml:"tests" as:"tests" doc:"test cases for entente binding test"`
+	Pact          string                 `yaml:"pact,required" as:"pact" doc:"name of the pact, and optionally the version that the binding was written for; it also applies to later versions"`
+	Record        string                 `yaml:"record" doc:"record type of the pact that this binding syncs; default: the pact's first"`
+	System        systemFile             `yaml:"system,required" doc:"system to sync"`
+	Match         yamlfile.Node          `yaml:"match" as:"expression" doc:"selects the records to share; it.NAME is a local field; default: all records"`
+	OnOutOfScope  string                 `yaml:"on_out_of_scope" as:"on_out_of_scope" doc:"action when a shared record no longer satisfies match: detach (default) stops syncing it and deletes nothing, keep continues to sync it"`
+	OnDelete      yamlfile.Node          `yaml:"on_delete" as:"on_delete" doc:"action when a record is deleted in another system, if the pact syncs deletes: hold (default), ignore, delete, or a mapping with a comment to add and fields to set"`
+	OnCreate      yamlfile.Node          `yaml:"on_create" as:"locals" doc:"extra local fields to set on every record that the agent creates"`
+	OnChange      yamlfile.Node          `yaml:"on_change" as:"on_change" doc:"notes to add when another system changes a field; the first one that applies to the new value is added once, and is never sent"`
+	OnInitialSync string                 `yaml:"on_initial_sync" as:"on_initial_sync" doc:"which value wins if a field differs when two existing records are first linked: newest (default), prefer SITE, or hold. With a primary key the default is hold, and the setting applies only to the rows that the table had at first"`
+	OnExisting    model.Choice           `yaml:"on_existing" as:"on_existing" doc:"action if the record type has no key, and this system and another both have records at first: ask (default) writes none of them and opens a hold, copy gives each side the other's, link treats them as copies of each other"`
+	LinkBy        []crdt.Field           `yaml:"link_by" doc:"with on_existing: link, the pact fields that must be equal; default: the primary key or number of the records"`
+	OnAutomation  model.AutomationPolicy `yaml:"on_automation" as:"on_automation" doc:"action when a rule or bot of the system changes a field: share (default) sends it as an edit, local keeps it in this system, revert writes the previous value back"`
+	ShareNumber   bool                   `yaml:"share_number" doc:"let the other members see each record's number and URL in this system; entente record link --file needs them"`
+	Brakes        yamlfile.Node          `yaml:"brakes" as:"brakes" doc:"hourly limits; changes beyond a limit are held for an operator. A table has other defaults: any number of new rows, as many edits as it has rows but at least 100,000, and the deletion of half its rows but at least 1,000"`
+	Fields        yamlfile.Node          `yaml:"fields,required" as:"fields" doc:"one rule per pact field: the name of a local field, or a mapping with these keys"`
+	Tables        yamlfile.Node          `yaml:"tables" as:"tables" doc:"lookup tables and lists, which every expression can read as tables.NAME"`
+	Tests         yamlfile.Node          `yaml:"tests" as:"tests" doc:"test cases for entente binding test"`
 
 	Create     *bool             `yaml:"create" doc:"false makes the binding link-only: it links records by their natural key, but never creates one in this system; default true"`
 	References map[string]string `yaml:"references" doc:"for each record type that this binding refers to, the name of the system that has those records; default: the one whose binding has the same pact and connection"`
@@ -40,7 +40,7 @@ type file struct {
 	SyncWith  []string          `yaml:"sync_with" doc:"systems of other bindings, for other projects of the same account, that exchange records with this one; by default a record is in only one such project"`
 
 	PassTo []crdt.Pact `yaml:"pass_to" doc:"other pacts of this system through which the records, values, comments and files that arrive through this one may leave, as in a chain of suppliers; by default they stay in this system"`
-	Role   string      `yaml:"role" as:"role" doc:"desk: the other side is the team to which this desk escalates. It gets what arrives through the system's other bindings, as if they had pass_to, and /escalate and /link mean it. provider: the other side is a customer, whose tickets no other customer gets. team, customer: the counterparts of these two. upstream, tracker: the sides of the template Track; default: none"`
+	Role   model.Role  `yaml:"role" as:"role" doc:"desk: the other side is the team to which this desk escalates. It gets what arrives through the system's other bindings, as if they had pass_to, and /escalate and /link mean it. provider: the other side is a customer, whose tickets no other customer gets. team, customer: the counterparts of these two. upstream, tracker: the sides of the template Track; default: none"`
 	Public bool        `yaml:"public" doc:"write to the system even if everybody can read its records without signing in, as in a public repository; default false"`
 
 	Manual bool  `yaml:"manual" doc:"share a local record only when entente record sync names it; from then on it stays in sync; default false"`
@@ -161,7 +161,7 @@ const (
 	outOfScopeKeep   = "keep"
 )
 
-var automationValues = []string{string(model.AutomationShare), string(model.AutomationLocal), string(model.AutomationRevert)}
+var automationValues = []model.AutomationPolicy{model.AutomationShare, model.AutomationLocal, model.AutomationRevert}
 
 var roleValues = []model.Role{model.RoleDesk, model.RoleProvider, model.RoleTeam, model.RoleCustomer, model.RoleUpstream, model.RoleTracker}
 

@@ -23,23 +23,20 @@ import (
 // [Header.Source] once the pact is known. It is immutable.
 type Header struct {
 	doc      *yamlfile.Document
+	keys     *file // as decoded from doc
 	source   []byte
-	name     string
 	revision uint32
 	pactName crdt.Pact
 	// minVersion is the version of the pact that the binding was written for, or 0.
 	minVersion  uint32
-	record      crdt.Type // "" for the pact's first type
 	system      systemFile
 	scope       map[string]string
 	keyOnly     bool
-	passTo      []crdt.Pact
 	role        model.Role
 	direction   mapping.Direction // of the rules that have none, or ""
 	matchSource string
 	ownSystem   string // the name under the key system, which differs from system.Name for a route
 	routes      []route
-	syncWith    []string
 	takesAll    bool // the binding creates records without a condition
 	// compileMatch compiles matchSource without the pact. A missing match is true.
 	compileMatch func() (*expr.Program, error)
@@ -52,28 +49,28 @@ func (h *Header) HasSameMatch(other *Header) bool {
 
 // LoadHeader is like [LoadFrom], but ignores from.Pacts and does not check the rules.
 func LoadHeader(name string, src []byte, from Sources) (*Header, []Finding) {
-	var in file
-	doc, findings := yamlfile.Load(name, src, Kind, &in)
+	h, findings := readHeader(name, src, from.Connectors)
 	if len(findings) > 0 {
-		return nil, findings
-	}
-	h := readHeader(doc, src, &in, from.Connectors)
-	if findings := doc.Findings(); len(findings) > 0 {
 		return nil, findings
 	}
 	if findings := h.setSource(src, from.Read); len(findings) > 0 {
 		return nil, findings
 	}
-	return &h, nil
+	return h, nil
 }
 
-// readHeader adds its findings to doc.
-func readHeader(doc *yamlfile.Document, src []byte, in *file, connectors []string) Header {
-	h := Header{doc: doc, name: in.Metadata.Name, record: crdt.Type(in.Record), system: in.System, scope: readScope(in.System.Scope)}
+// readHeader decodes a binding. It returns a header despite findings, unless they are about the file's structure.
+func readHeader(filename string, src []byte, connectors []string) (*Header, []Finding) {
+	var in file
+	doc, findings := yamlfile.Load(filename, src, Kind, &in)
+	if len(findings) > 0 {
+		return nil, findings
+	}
+	h := &Header{doc: doc, keys: &in, role: in.Role, system: in.System, scope: readScope(in.System.Scope)}
 	h.keyOnly = in.Create != nil && !*in.Create && in.Fields.Shape() == yamlfile.Mapping && len(in.Fields.Entries()) == 1
 	match := in.Match.AsText()
-	h.passTo, h.matchSource = in.PassTo, strings.TrimSpace(match)
-	if h.role = model.Role(in.Role); in.Role != "" && !slices.Contains(roleValues, h.role) {
+	h.matchSource = strings.TrimSpace(match)
+	if in.Role != "" && !slices.Contains(roleValues, h.role) {
 		doc.Fail("binding.invalid", "/role", "use desk, provider, team, customer, upstream or tracker", "invalid value %q for role", in.Role)
 	}
 	h.compileMatch = sync.OnceValues(func() (*expr.Program, error) { return expr.CompileCondition(cmp.Or(match, "true"), "match") })
@@ -86,7 +83,6 @@ func readHeader(doc *yamlfile.Document, src []byte, in *file, connectors []strin
 		doc.Fail("binding.invalid", "/system/name", "set name to lower-case letters, digits and inner hyphens, at most 63",
 			"%q is not a valid name for a system", h.system.Name)
 	}
-	h.syncWith = in.SyncWith
 	h.takesAll = !present(in.Accept) && (in.Create == nil || *in.Create) && !in.ReadOnly && in.Direction != mapping.Send
 	if h.direction = in.Direction; in.ReadOnly {
 		h.direction = mapping.Send
@@ -101,7 +97,7 @@ func readHeader(doc *yamlfile.Document, src []byte, in *file, connectors []strin
 	} else if hasVersion {
 		doc.Fail("binding.pact", "/pact", "write NAME or NAME@VERSION, such as tickets@1", "%q is not a version number", version)
 	}
-	return h
+	return h, doc.Findings()
 }
 
 // setSource sets the source and the revision.
@@ -130,7 +126,7 @@ func (h *Header) HasPact(pacts []*pact.Pact) bool {
 func (h *Header) PactVersion() uint32 { return h.minVersion }
 
 // Name returns the binding's metadata.name.
-func (h *Header) Name() string { return h.name }
+func (h *Header) Name() string { return h.keys.Metadata.Name }
 
 // File returns the name of the file that the binding was read from.
 func (h *Header) File() string { return h.doc.File }
@@ -147,7 +143,9 @@ func (h *Header) Source() (file string, text []byte) { return h.doc.File, h.sour
 func (h *Header) Pact() crdt.Pact { return h.pactName }
 
 // RecordIn returns the record type that the binding syncs, given its pact.
-func (h *Header) RecordIn(p *pact.Pact) crdt.Type { return cmp.Or(h.record, p.Whole().Record) }
+func (h *Header) RecordIn(p *pact.Pact) crdt.Type {
+	return cmp.Or(crdt.Type(h.keys.Record), p.Whole().Record)
+}
 
 // System returns the name of the system in the agent's configuration.
 func (h *Header) System() string { return h.system.Name }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/agent/binding/mapping"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -47,25 +46,25 @@ func Load(name string, src []byte, pacts ...*pact.Pact) (*Binding, []Finding) {
 // LoadFrom is like Load, but can read the files that the binding names, and also returns warnings.
 // The binding is nil if any finding is an error.
 func LoadFrom(name string, src []byte, from Sources) (*Binding, []Finding) {
-	var in file
-	doc, findings := yamlfile.Load(name, src, Kind, &in)
-	if len(findings) > 0 {
+	h, findings := readHeader(name, src, from.Connectors)
+	if h == nil {
 		return nil, findings
 	}
+	doc, in := h.doc, h.keys
 	c, err := expr.NewCompiler()
 	if err != nil {
 		doc.Fail("binding.expression", "", "", "%s", err)
 		return nil, doc.Findings()
 	}
 	l := &loader{doc: doc, compiler: c, read: from.Read, b: &Binding{
-		Header: readHeader(doc, src, &in, from.Connectors), onInitialSync: in.OnInitialSync, fields: map[crdt.Field]*mapping.Rule{},
+		Header: *h, fields: map[crdt.Field]*mapping.Rule{},
 		readAt: map[crdt.Field]string{},
 	}}
 	l.compiler.Tables = value.Map(l.values(in.Tables))
 	if l.choosePact(from.Pacts) {
-		l.header(&in)
+		l.header(in)
 		l.fields(in.Fields)
-		l.intake(&in)
+		l.intake(in)
 		l.onChange(in.OnChange)
 		l.notes(in.Notes)
 		l.b.tests = l.tests(in.Tests)
@@ -147,7 +146,7 @@ func (l *loader) choosePact(pacts []*pact.Pact) bool {
 		}
 		view, ok := p.View(l.b.RecordIn(p))
 		if !ok {
-			l.doc.Fail("binding.pact", "/record", yamlfile.DidYouMean(string(l.b.record), TypeNames(p)), "pact %s has no record type %q", name, l.b.record)
+			l.doc.Fail("binding.pact", "/record", yamlfile.DidYouMean(l.b.keys.Record, TypeNames(p)), "pact %s has no record type %q", name, l.b.keys.Record)
 			return false
 		}
 		l.pact, l.b.pact = view, view
@@ -171,16 +170,13 @@ func (l *loader) header(in *file) {
 		l.b.match = l.compiler.Condition(in.Match, "match")
 		l.b.matchesRestricted = strings.Contains(l.b.matchSource, localRestricted)
 	}
-	l.b.shareNumber = in.ShareNumber
-	l.b.manual, l.b.public = in.Manual, in.Public
-	l.b.linkOnly, l.b.references = in.Create != nil && !*in.Create, in.References
+	l.b.linkOnly = in.Create != nil && !*in.Create
 	for _, record := range lists.SortedKeys(in.References) {
 		if _, ok := l.pact.RecordType(crdt.Type(record)); !ok {
 			l.doc.Fail("binding.pact", yamlfile.Join("/references", record), yamlfile.DidYouMean(record, TypeNames(l.pact)),
 				"pact %s has no record type %q", l.pact.Name, record)
 		}
 	}
-	l.b.shareRestricted = in.ShareRestricted
 	l.b.writeOnly, l.b.readOnly = in.WriteOnly, in.ReadOnly
 	if in.WriteOnly && in.ReadOnly {
 		l.doc.Fail("binding.direction", "/read_only", "remove one of them", "read_only cannot be combined with write_only")
@@ -194,7 +190,7 @@ func (l *loader) header(in *file) {
 	l.b.onCreate = l.values(in.OnCreate)
 	l.onExisting(in)
 	l.brakes(in.Brakes)
-	if l.b.onAutomation = model.AutomationPolicy(in.OnAutomation); in.OnAutomation != "" && !slices.Contains(automationValues, in.OnAutomation) {
+	if in.OnAutomation != "" && !slices.Contains(automationValues, in.OnAutomation) {
 		l.doc.Fail("binding.invalid", "/on_automation", "use share, local or revert", "invalid value %q for on_automation", in.OnAutomation)
 	}
 	site, prefers := strings.CutPrefix(in.OnInitialSync, preferPrefix)
@@ -265,15 +261,14 @@ func FieldNames(p *pact.Pact) []string {
 
 func (l *loader) onOutOfScope(in *file) {
 	switch in.OnOutOfScope {
-	case "", outOfScopeDetach, outOfScopeKeep:
+	case "":
+	case outOfScopeDetach, outOfScopeKeep:
+		if !present(in.Match) {
+			l.doc.Warn("binding.invalid", "/on_out_of_scope", "remove the key, or add match", "on_out_of_scope has no effect without match")
+		}
 	default:
 		l.doc.Fail("binding.invalid", "/on_out_of_scope", "use detach to stop syncing the record, or keep to continue", "invalid value %q for on_out_of_scope", in.OnOutOfScope)
-		return
 	}
-	if in.OnOutOfScope != "" && !present(in.Match) {
-		l.doc.Warn("binding.invalid", "/on_out_of_scope", "remove the key, or add match", "on_out_of_scope has no effect without match")
-	}
-	l.b.onOutOfScope = in.OnOutOfScope
 }
 
 // onDelete loads the on_delete key.

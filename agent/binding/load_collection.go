@@ -43,15 +43,13 @@ func (l *loader) collection(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		return
 	}
 	text := &mapping.Rule{Field: f, Locals: []string{in.Field}}
-	rule := mapping.CollectionRule{Name: f.Name, Local: collection, Direction: in.Direction, MaxBytes: defaultMaxAttachmentBytes, Zone: l.timeZone(n, f, in)}
-	if l.format(n, text, in) {
-		rule.FormatOverride = text.FormatOverride
-	}
-	rule.AsAuthor, rule.LiveMentions = in.AsAuthor, in.LiveMentions
-	l.maxBytes(&rule, in)
+	rule := mapping.CollectionRule{Name: f.Name, Local: collection, Direction: in.Direction, MaxBytes: defaultMaxAttachmentBytes, Zone: timeZone(n, f, in)}
+	loadFormat(n, text, in)
+	rule.FormatOverride, rule.AsAuthor, rule.LiveMentions = text.FormatOverride, in.AsAuthor, in.LiveMentions
+	loadMaxBytes(&rule, in)
 	l.send(&rule, f, in)
 	loadMark(l, &rule, in.Mark)
-	l.receiveAs(&rule, f, in)
+	loadReceiveAs(&rule, f, in)
 	if present(in.Byline) {
 		rule.Byline = l.compiler.Text(in.Byline, "byline")
 		if rule.Byline.CheckMembers(in.Byline, "author", "site", "time") {
@@ -114,8 +112,8 @@ func loadMark(l *loader, rule *mapping.CollectionRule, n yamlfile.Node) {
 	}
 }
 
-// receiveAs loads the key receive_as.
-func (l *loader) receiveAs(rule *mapping.CollectionRule, f *pact.Field, in *fieldFile) {
+// loadReceiveAs loads the key receive_as.
+func loadReceiveAs(rule *mapping.CollectionRule, f *pact.Field, in *fieldFile) {
 	if !present(in.ReceiveAs) {
 		return
 	}
@@ -136,8 +134,8 @@ func sendMembers(collection connectors.Collection) []string {
 	return []string{"internal", "kind", "body", "author"}
 }
 
-// maxBytes loads the max key, which is a number of bytes, KiB, MiB or GiB.
-func (l *loader) maxBytes(rule *mapping.CollectionRule, in *fieldFile) {
+// loadMaxBytes loads the max key, which is a number of bytes, KiB, MiB or GiB.
+func loadMaxBytes(rule *mapping.CollectionRule, in *fieldFile) {
 	if !present(in.Max) {
 		return
 	}

@@ -36,9 +36,7 @@ func (l *loader) fields(n yamlfile.Node) {
 		} else if !e.Value.Decode(&in) {
 			continue
 		}
-		if l.checkCommon(e.Value, f, &in) {
-			l.field(e.Value, f, &in)
-		}
+		l.field(e.Value, f, &in)
 	}
 	l.b.names = lists.SortedKeys(l.b.fields)
 }
@@ -51,21 +49,6 @@ func DescribeRecord(view *pact.Pact) string {
 	return "record type " + string(view.Record) + " of sync " + string(view.Name)
 }
 
-// checkCommon validates the keys that fields of all types have.
-func (l *loader) checkCommon(n yamlfile.Node, f *pact.Field, in *fieldFile) bool {
-	if present(in.Transform) {
-		in.Transform.FailKey("binding.invalid", "use map, or read and write",
-			"transform scripts are not supported")
-	}
-	if !checkTypedKeys(n, f.Type) || !checkLocals(n, in) {
-		return false
-	}
-	l.direction(n, f, in)
-	l.checkUnmapped(n, f, in)
-	checkCommentPeople(n, f, in)
-	return true
-}
-
 // checkLocals reports whether a rule names its local fields.
 func checkLocals(n yamlfile.Node, in *fieldFile) bool {
 	if (in.Field == "") == (len(in.Fields) == 0) && (in.Field != "" || !present(in.Parts)) {
@@ -76,28 +59,29 @@ func checkLocals(n yamlfile.Node, in *fieldFile) bool {
 }
 
 // checkUnmapped validates the unmapped key.
-func (l *loader) checkUnmapped(n yamlfile.Node, f *pact.Field, in *fieldFile) {
+func checkUnmapped(n yamlfile.Node, f *pact.Field, in *fieldFile) {
+	at := n.Child("unmapped")
 	if in.Unmapped != "" && !slices.Contains(unmappedValues, in.Unmapped) {
-		l.doc.Fail("binding.invalid", n.Path+"/unmapped", yamlfile.DidYouMean(in.Unmapped, unmappedValues), "invalid value %q for unmapped", in.Unmapped)
+		at.Fail("binding.invalid", yamlfile.DidYouMean(in.Unmapped, unmappedValues), "invalid value %q for unmapped", in.Unmapped)
 	}
 	if in.Unmapped == unmappedCategory && (f.Type != pact.TypeEnum || len(in.Fields) > 1) {
-		l.doc.Fail("binding.invalid", n.Path+"/unmapped", "use hold or keep", "category applies only to an enum with one local field")
+		at.Fail("binding.invalid", "use hold or keep", "category applies only to an enum with one local field")
 	}
 	if in.Unmapped == unmappedClear && f.Required {
-		l.doc.Fail("binding.invalid", n.Path+"/unmapped", "use hold or keep", "the field is required by the sync and cannot be cleared")
+		at.Fail("binding.invalid", "use hold or keep", "the field is required by the sync and cannot be cleared")
 	}
 }
 
 // direction validates in.Direction and sets its default.
 func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
-	path := n.Path + "/direction"
+	at := n.Child("direction")
 	if l.b.writeOnly || l.b.readOnly {
 		only, key := mapping.Send, "read_only"
 		if l.b.writeOnly { // users cannot edit such a system, so it cannot diverge
 			only, key = mapping.Receive, "write_only"
 		}
 		if in.Direction != "" && in.Direction != only {
-			l.doc.Fail("binding.direction", path, "remove direction", "direction is %q, but the binding is %s", in.Direction, key)
+			at.Fail("binding.direction", "remove direction", "direction is %q, but the binding is %s", in.Direction, key)
 		}
 		in.Direction = only
 		return
@@ -115,20 +99,30 @@ func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		in.Direction = mapping.Both
 		return
 	default:
-		l.doc.Fail("binding.direction", path, yamlfile.DidYouMean(string(in.Direction), directions), "invalid direction %q", in.Direction)
+		at.Fail("binding.direction", yamlfile.DidYouMean(string(in.Direction), directions), "invalid direction %q", in.Direction)
 		return
 	}
 	const hint = "set writer in the pact, or use direction: both"
 	switch {
 	case len(f.Writers) > 0, in.Direction == mapping.Both:
 	case f.Type == pact.TypeConsent:
-		l.doc.Fail("binding.direction", path, hint, "a one-way consent would ignore the unsubscribes of one side")
+		at.Fail("binding.direction", hint, "a one-way consent would ignore the unsubscribes of one side")
 	case in.Direction == mapping.Send && l.b.direction != mapping.Send && slices.Contains(l.pact.Key, f.Name) && !l.b.linkOnly:
-		l.doc.Fail("binding.direction", path, hint, "the field identifies a record, so a copy cannot be created without it")
+		at.Fail("binding.direction", hint, "the field identifies a record, so a copy cannot be created without it")
 	}
 }
 
 func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
+	if present(in.Transform) {
+		in.Transform.FailKey("binding.invalid", "use map, or read and write",
+			"transform scripts are not supported")
+	}
+	if !checkTypedKeys(n, f.Type) || !checkLocals(n, in) {
+		return
+	}
+	l.direction(n, f, in)
+	checkUnmapped(n, f, in)
+	checkCommentPeople(n, f, in)
 	if f.Type.IsCollection() {
 		l.collection(n, f, in)
 		return
@@ -148,11 +142,11 @@ func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 			l.b.onDelete.IfEmpty = append(l.b.onDelete.IfEmpty, lists.SortedKeys(r.With[label])...)
 		}
 	}
-	l.fallback(n, r, in)
+	loadFallback(n, r, in)
 	l.createMissing(n, r, in)
 	l.via(n, r, in)
-	l.debounce(r, in)
-	l.safetyStock(n, r, in)
+	loadDebounce(r, in)
+	loadSafetyStock(n, r, in)
 	l.checkNumberOrURL(n, r)
 	l.b.fields[f.Name] = r
 }
@@ -165,7 +159,7 @@ func (l *loader) rule(n yamlfile.Node, f *pact.Field, in *fieldFile) *mapping.Ru
 		return nil
 	}
 	r := &mapping.Rule{
-		Field: f, Checker: check, Path: n.Path, Direction: in.Direction, Locals: in.Fields, Zone: l.timeZone(n, f, in),
+		Field: f, Checker: check, Path: n.Path, Direction: in.Direction, Locals: in.Fields, Zone: timeZone(n, f, in),
 		KeepUnmapped:  in.Unmapped == unmappedKeep || in.Unmapped == "" && f.Type == pact.TypePerson,
 		ClearUnmapped: in.Unmapped == unmappedClear, ByCategory: in.Unmapped == unmappedCategory,
 	}
@@ -186,7 +180,7 @@ func (l *loader) rule(n yamlfile.Node, f *pact.Field, in *fieldFile) *mapping.Ru
 		n.Fail("binding.invalid", "use match_by: email on person fields only", "match_by: email is required for a person field and not allowed for others")
 		return nil
 	}
-	if !l.people(r, in) || !l.defaultValue(n, r, in) || !l.format(n, r, in) || !l.checkType(n, r, in) {
+	if !l.people(r, in) || !l.defaultValue(r, in) || !loadFormat(n, r, in) || !l.checkType(n, r, in) {
 		return nil
 	}
 	mapped, computed := present(in.Map), hasExpressions(in)
@@ -214,11 +208,13 @@ func (l *loader) rule(n yamlfile.Node, f *pact.Field, in *fieldFile) *mapping.Ru
 
 // checkType validates the keys that depend on the field's type.
 func (l *loader) checkType(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
-	if r.Field.Type.IsRef() && !l.checkRef(n, in) {
+	if r.Field.Type.IsRef() && (present(in.Map) || present(in.Default) || present(in.Except) || in.Unmapped != "") {
+		n.Fail("binding.invalid", "use only field and direction, and read and write if the system does not return plain record keys",
+			"a ref field cannot have map, default, except or unmapped")
 		return false
 	}
 	if r.Field.Type.IsSet() {
-		return l.set(n, r, in)
+		return loadSet(n, r, in)
 	}
 	if present(in.Except) {
 		in.Except.FailKey("binding.invalid", "remove the key", "except applies only to sets")
@@ -248,8 +244,8 @@ func (l *loader) people(r *mapping.Rule, in *fieldFile) bool {
 	return r.People != nil
 }
 
-// fallback loads the fallback key of a person field.
-func (l *loader) fallback(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
+// loadFallback loads the fallback key of a person field.
+func loadFallback(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 	node, ok := n.Get("fallback")
 	if r.Fallback = strings.TrimSpace(in.Fallback); ok && (!r.KeepUnmapped || len(r.Locals) > 1 || r.Direction == mapping.Send) {
 		node.FailKey("binding.people", "remove the key", "fallback applies only to a person that is written to one local field, with unmapped: keep")
@@ -257,19 +253,18 @@ func (l *loader) fallback(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 }
 
 // defaultValue loads the default key, which is the pact value of an empty local field.
-func (l *loader) defaultValue(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
+func (l *loader) defaultValue(r *mapping.Rule, in *fieldFile) bool {
 	if !present(in.Default) {
 		return true
 	}
-	path := n.Path + "/default"
 	v, p := mapping.Coerce(r.Field.Type, l.value(in.Default))
 	switch {
 	case r.Direction == mapping.Receive && l.b.direction == mapping.Receive: // one line turns a ready binding into a copy
 		return true
 	case r.Direction == mapping.Receive:
-		l.doc.Fail("binding.invalid", path, "remove the key", "default has no effect on a field that is only received")
+		in.Default.Fail("binding.invalid", "remove the key", "default has no effect on a field that is only received")
 	case p != nil || v.IsNull() || r.Checker.Check(v) != nil:
-		l.doc.Fail("binding.invalid", path, valueHint(r.Field, in.Default), "invalid value for shared field %s", r.Field.Name)
+		in.Default.Fail("binding.invalid", valueHint(r.Field, in.Default), "invalid value for shared field %s", r.Field.Name)
 	default:
 		r.Default = v
 		return true
@@ -309,27 +304,17 @@ func withTextRefs(f *pact.Field) *pact.Field {
 	return &out
 }
 
-// checkRef rejects the keys that a reference field cannot have.
-func (l *loader) checkRef(n yamlfile.Node, in *fieldFile) bool {
-	if !present(in.Map) && !present(in.Default) && !present(in.Except) && in.Unmapped == "" {
-		return true
-	}
-	n.Fail("binding.invalid", "use only field and direction, and read and write if the system does not return plain record keys",
-		"a ref field cannot have map, default, except or unmapped")
-	return false
-}
-
-// set validates the rule of a set and loads its except key, which lists the elements that sync in
+// loadSet validates the rule of a set and loads its except key, which lists the elements that sync in
 // neither direction.
-func (l *loader) set(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
+func loadSet(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 	r.Except = map[string]bool{}
 	for _, item := range in.Except.Items() {
-		text, ok := item.Text()
-		if !ok || strings.TrimSpace(text) == "" {
+		text := strings.TrimSpace(item.AsText())
+		if text == "" {
 			item.Fail("binding.invalid", "", "must be a non-empty string")
 			continue
 		}
-		r.Except[strings.TrimSpace(text)] = true
+		r.Except[text] = true
 	}
 	wantOptional(in.Except, yamlfile.List)
 	if len(r.Locals) > 1 || in.Unmapped != "" || present(in.Default) || hasExpressions(in) {
@@ -343,20 +328,20 @@ func hasExpressions(in *fieldFile) bool {
 	return present(in.Read) || present(in.Write)
 }
 
-// format loads the format key, which overrides the format that the connector reports.
-func (l *loader) format(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
+// loadFormat loads the format key, which overrides the format that the connector reports.
+func loadFormat(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 	if in.Format == "" {
 		return true
 	}
-	path := n.Path + "/format"
+	at := n.Child("format")
 	known := lists.Strings(markup.Formats())
 	switch {
 	case r.Field.Type != pact.TypeRichText && r.Field.Type != pact.TypeComments:
-		l.doc.Fail("binding.invalid", path, "remove the key, or make the pact's field richtext", "format does not apply to a %s field", r.Field.Type)
+		at.Fail("binding.invalid", "remove the key, or make the pact's field richtext", "format does not apply to a %s field", r.Field.Type)
 	case !slices.Contains(known, in.Format):
-		l.doc.Fail("binding.invalid", path, yamlfile.DidYouMean(in.Format, known), "unknown format %q", in.Format)
+		at.Fail("binding.invalid", yamlfile.DidYouMean(in.Format, known), "unknown format %q", in.Format)
 	case present(in.Map) || present(in.Read) || len(r.Locals) != 1:
-		l.doc.Fail("binding.invalid", path, "remove one of them", "format cannot be combined with map, read or several local fields")
+		at.Fail("binding.invalid", "remove one of them", "format cannot be combined with map, read or several local fields")
 	default:
 		r.Format, r.FormatOverride = markup.Format(in.Format), markup.Format(in.Format)
 		return true
@@ -370,8 +355,8 @@ const (
 	maxDebounce = time.Hour
 )
 
-// debounce loads the debounce key.
-func (l *loader) debounce(r *mapping.Rule, in *fieldFile) {
+// loadDebounce loads the debounce key.
+func loadDebounce(r *mapping.Rule, in *fieldFile) {
 	if !present(in.Debounce) {
 		return
 	}
@@ -385,10 +370,10 @@ func (l *loader) debounce(r *mapping.Rule, in *fieldFile) {
 	}
 }
 
-// safetyStock loads the safety_stock key.
-func (l *loader) safetyStock(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
+// loadSafetyStock loads the safety_stock key.
+func loadSafetyStock(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 	if in.SafetyStock < 0 || in.SafetyStock > 0 && (r.Field.Type != pact.TypeCounter || r.Direction == mapping.Send) {
-		l.doc.Fail("binding.invalid", n.Path+"/safety_stock", "remove the key, or write a positive number",
+		n.Child("safety_stock").Fail("binding.invalid", "remove the key, or write a positive number",
 			"safety_stock must not be negative, and applies only to counters that the system receives")
 		return
 	}
@@ -404,14 +389,14 @@ func wallZone(f *pact.Field) (*time.Location, error) {
 }
 
 // timeZone reads the time_zone key of a field. The default is UTC.
-func (l *loader) timeZone(n yamlfile.Node, f *pact.Field, in *fieldFile) *time.Location {
-	path := n.Path + "/time_zone"
+func timeZone(n yamlfile.Node, f *pact.Field, in *fieldFile) *time.Location {
+	at := n.Child("time_zone")
 	zone, err := time.LoadLocation(in.TimeZone)
 	switch {
 	case in.TimeZone != "" && f.Type != pact.TypeDate && f.Type != pact.TypeComments:
-		l.doc.Fail("binding.invalid", path, "remove the key", "only comments and dates have a time zone")
+		at.Fail("binding.invalid", "remove the key", "only comments and dates have a time zone")
 	case err != nil || zone == time.Local:
-		l.doc.Fail("binding.invalid", path, "use an IANA name such as Europe/Berlin", "unknown time zone %q", in.TimeZone)
+		at.Fail("binding.invalid", "use an IANA name such as Europe/Berlin", "unknown time zone %q", in.TimeZone)
 	default:
 		return zone
 	}
@@ -423,11 +408,11 @@ func (l *loader) via(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 	node := n.Child("via")
 	switch {
 	case in.Via == "":
-		if workflow, ok := n.Get("workflow"); ok {
-			workflow.FailKey("binding.invalid", "add via: transition", "workflow has no effect without via")
+		if present(in.Workflow) {
+			in.Workflow.FailKey("binding.invalid", "add via: transition", "workflow has no effect without via")
 		}
 	case in.Via != viaTransition:
-		l.doc.Fail("binding.invalid", node.Path, yamlfile.DidYouMean(in.Via, []string{viaTransition}), "invalid value %q for via", in.Via)
+		node.Fail("binding.invalid", yamlfile.DidYouMean(in.Via, []string{viaTransition}), "invalid value %q for via", in.Via)
 	case r.Direction == mapping.Send && l.b.direction == mapping.Send: // one line turns a ready binding into a source
 	case r.Field.Type != pact.TypeEnum || len(r.Locals) != 1 || r.Direction == mapping.Send:
 		node.FailKey("binding.invalid", "remove the key", "via applies only to an enum that is written to one local field")

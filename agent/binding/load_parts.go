@@ -140,7 +140,7 @@ func (l *loader) part(n yamlfile.Node, f *pact.Field, direction mapping.Directio
 	if !checkTypedKeys(n, f.Type) || !checkLocals(n, in) {
 		return nil
 	}
-	l.checkUnmapped(n, f, in)
+	checkUnmapped(n, f, in)
 	r := l.rule(n, f, in)
 	if r != nil {
 		r.IsPart = true

@@ -29,7 +29,7 @@ func (l *loader) table(r *mapping.Rule, in *fieldFile) {
 	}
 	var rows []mapping.Row
 	for _, e := range in.Map.Entries() {
-		v, ok := l.rowKey(r.Field, e)
+		v, ok := rowKey(r.Field, e)
 		if !ok {
 			continue
 		}
@@ -71,7 +71,7 @@ func rowKind(f *pact.Field, keys []yamlfile.Entry) mapping.RowKind {
 }
 
 // rowKey parses the pact value of a table row according to the field's type.
-func (l *loader) rowKey(f *pact.Field, e yamlfile.Entry) (value.Value, bool) {
+func rowKey(f *pact.Field, e yamlfile.Entry) (value.Value, bool) {
 	v := value.Text(e.Key)
 	switch f.Type {
 	case pact.TypeNumber:

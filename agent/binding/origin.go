@@ -48,7 +48,7 @@ func (h *Header) Template() string {
 // needs pass_to, except that a desk's escalation takes what its customers have sent. A binding that has only a
 // record's key has nothing to pass on.
 func (h *Header) PassesTo(other *Header) bool {
-	return slices.Contains(h.passTo, other.Pact()) || other.role == model.RoleDesk && h.role != model.RoleDesk || h.keyOnly || other.keyOnly
+	return slices.Contains(h.keys.PassTo, other.Pact()) || other.role == model.RoleDesk && h.role != model.RoleDesk || h.keyOnly || other.keyOnly
 }
 
 // Withholds reports whether a user may miss in the pact of other what arrives through h. It is false where the
@@ -70,7 +70,7 @@ func WithoutSharingLabels(b *Binding, neighbors []Neighbor) *Binding {
 	tests := map[string][]expr.Test{} // by local field
 	for _, n := range neighbors {
 		p, err := n.compileMatch()
-		if err != nil || slices.Contains(b.passTo, n.Pact()) {
+		if err != nil || slices.Contains(b.keys.PassTo, n.Pact()) {
 			continue
 		}
 		for _, test := range p.Tests() {

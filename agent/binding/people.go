@@ -58,8 +58,8 @@ func readPeople(n yamlfile.Node) *mapping.People {
 		}
 		row.Value = address
 		for _, name := range oneOrMany(e.Value) {
-			text, ok := name.Text()
-			if text = strings.TrimSpace(text); !ok || text == "" {
+			text := strings.TrimSpace(name.AsText())
+			if text == "" {
 				name.Fail("yaml.value", "", "must be a user name or email address")
 				continue
 			}

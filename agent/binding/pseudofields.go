@@ -72,7 +72,7 @@ const localRestricted = "$restricted"
 // IsRestricted reports whether rec must stay at its site because it is restricted and the binding
 // does not set share_restricted. That takes precedence over match and on_out_of_scope.
 func (b *Binding) IsRestricted(rec *connectors.Record) bool {
-	return rec.Restricted && !b.shareRestricted
+	return rec.Restricted && !b.keys.ShareRestricted
 }
 
 // matchInput returns the fields that match sees. A record without $restricted, as in a test case,

@@ -33,12 +33,10 @@ func Select(name string, src []byte, system string) ([]byte, error) {
 	}
 	var names []string
 	for _, document := range documents {
-		var in file
-		doc, findings := yamlfile.Load(name, document, Kind, &in)
-		if len(findings) > 0 {
+		h, findings := readHeader(name, document, nil)
+		if h == nil {
 			return nil, yamlfile.Err(findings)
 		}
-		h := readHeader(doc, document, &in, nil)
 		if names = append(names, h.Systems()...); slices.Contains(h.Systems(), system) {
 			return SourceFor(document, system), nil
 		}
@@ -62,7 +60,7 @@ func (b *Binding) Targets(bindings []*Binding) (systems map[crdt.Type]string, fi
 				continue
 			}
 			seen = append(seen, target)
-			chosen, found := b.references[string(target)], candidates(b, target, bindings)
+			chosen, found := b.keys.References[string(target)], candidates(b, target, bindings)
 			fail := func(path, suggestion, format string, args ...any) {
 				findings = append(findings, b.doc.Finding("binding.reference", path, suggestion, format, args...))
 			}
@@ -104,7 +102,7 @@ func KeyTargets(b *Binding, bindings []*Binding) map[crdt.Type]string {
 
 // candidates returns the systems that could resolve b's references to a type.
 func candidates(b *Binding, target crdt.Type, bindings []*Binding) (systems []string) {
-	chosen := b.references[string(target)]
+	chosen := b.keys.References[string(target)]
 	for _, other := range bindings {
 		fits := other.System() == chosen || chosen == "" && other.Connection() == b.Connection()
 		if fits && other.pactName == b.pactName && other.Record() == target {

@@ -40,29 +40,16 @@ type route struct {
 // Split returns one source for each system of a file, which may have several documents.
 func Split(src []byte) (sources [][]byte) {
 	for _, document := range yamlfile.Split(src) {
-		sources = append(sources, expand(document)...)
-	}
-	return sources
-}
-
-// expand returns one source for each system of a document. The first is the document itself.
-func expand(document []byte) [][]byte {
-	document = Document(document)
-	sources := [][]byte{document}
-	var in file
-	if !bytes.Contains(document, []byte("routes")) {
-		return sources
-	}
-	doc, findings := yamlfile.Load("", document, Kind, &in)
-	if len(findings) > 0 {
-		return sources
-	}
-	h := readHeader(doc, document, &in, nil)
-	if len(doc.Findings()) > 0 {
-		return sources
-	}
-	for _, system := range h.Systems()[1:] {
-		sources = append(sources, SourceFor(document, system))
+		document = Document(document)
+		sources = append(sources, document)
+		if !bytes.Contains(document, []byte("routes")) {
+			continue
+		}
+		if h, findings := readHeader("", document, nil); len(findings) == 0 {
+			for _, system := range h.Systems()[1:] {
+				sources = append(sources, SourceFor(document, system))
+			}
+		}
 	}
 	return sources
 }
@@ -202,7 +189,7 @@ func (h *Header) IsPeer(other *Header) bool {
 		return false
 	case h.ownSystem == other.ownSystem:
 		return true
-	case slices.Contains(h.syncWith, other.ownSystem), slices.Contains(other.syncWith, h.ownSystem):
+	case slices.Contains(h.keys.SyncWith, other.ownSystem), slices.Contains(other.keys.SyncWith, h.ownSystem):
 		return false
 	case h.Object() != other.Object() && h.Object() != "" && other.Object() != "":
 		return false
@@ -217,7 +204,7 @@ func (h *Header) IsPeer(other *Header) bool {
 
 // CheckSyncWith reports the names under sync_with that are not among the agent's systems.
 func (h *Header) CheckSyncWith(systems []string) (findings []Finding) {
-	for _, name := range h.syncWith {
+	for _, name := range h.keys.SyncWith {
 		if !slices.Contains(systems, name) && h.System() == h.ownSystem {
 			findings = append(findings, h.doc.Finding("binding.invalid", "/sync_with", yamlfile.DidYouMean(name, systems), "there is no system %q", name))
 		}

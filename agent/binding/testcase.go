@@ -16,7 +16,6 @@ type testCase struct {
 	name       string
 	doc        *yamlfile.Document
 	path       string // in doc
-	line       int
 	local      map[string]value.Value
 	receive    map[crdt.Field]value.Value
 	sent       map[crdt.Field]value.Value // nil if not checked
@@ -66,7 +65,7 @@ func (l *loader) tests(n yamlfile.Node) []testCase {
 			continue
 		}
 		c := testCase{
-			name: in.Name, doc: l.doc, path: item.Path, line: item.Position().Line, local: l.values(in.Local), matches: in.Expect.Matches,
+			name: in.Name, doc: l.doc, path: item.Path, local: l.values(in.Local), matches: in.Expect.Matches,
 			receive: l.pactValues(in.Receive), sent: l.pactValues(in.Expect.Sent), steps: l.statuses(in.Expect.Steps),
 		}
 		if present(in.Expect.Writes) {

@@ -35,8 +35,8 @@ type TestFailure struct {
 
 // testRun runs one test case.
 type testRun struct {
-	b           *Binding
-	c           testCase
+	b *Binding
+	testCase
 	coveredRows map[string]bool // by path
 	failures    []TestFailure
 }
@@ -63,111 +63,109 @@ func runTests(b *Binding) ([]TestResult, map[string]bool) {
 	covered := map[string]bool{}
 	var out []TestResult
 	for _, c := range b.tests {
-		run := testRun{b: b, c: c, coveredRows: covered}
+		run := testRun{b: b, testCase: c, coveredRows: covered}
 		run.checkMatch()
 		run.checkSent()
 		run.checkWrites()
 		run.checkSteps()
 		run.checkEntrySent()
-		out = append(out, TestResult{Name: c.name, File: c.doc.File, Line: c.line, Failures: run.failures})
+		out = append(out, TestResult{Name: c.name, File: c.doc.File, Line: c.doc.At(c.path).Line, Failures: run.failures})
 	}
 	return out, covered
 }
 
-func (run *testRun) fail(part, field, want, got, format string, args ...any) {
-	f := run.c.doc.Finding("binding.test", run.c.path+part, "", "%s: %s", run.c.name, fmt.Sprintf(format, args...))
-	run.failures = append(run.failures, TestFailure{Finding: f, Field: field, Want: want, Got: got})
+func (run *testRun) fail(part, field string, want, got any, format string, args ...any) {
+	f := run.doc.Finding("binding.test", run.path+part, "", "%s: %s", run.name, fmt.Sprintf(format, args...))
+	run.failures = append(run.failures, TestFailure{Finding: f, Field: field, Want: fmt.Sprint(want), Got: fmt.Sprint(got)})
 }
 
 func (run *testRun) checkMatch() {
-	c := run.c
-	matches, p := run.b.InScope(run.b.Checks().CompleteExample(c.local))
+	matches, p := run.b.InScope(run.b.Checks().CompleteExample(run.local))
 	switch {
-	case p != nil && (c.matches != nil || len(c.sent) > 0):
+	case p != nil && (run.matches != nil || len(run.sent) > 0):
 		run.fail("/expect", "", "", "", "match: %s", p.Message)
-	case c.matches != nil && *c.matches != matches:
-		run.fail("/expect/matches", "match", fmt.Sprint(*c.matches), fmt.Sprint(matches), "got %t, want %t", matches, *c.matches)
-	case len(c.sent) > 0 && !matches:
+	case run.matches != nil && *run.matches != matches:
+		run.fail("/expect/matches", "match", *run.matches, matches, "got %t, want %t", matches, *run.matches)
+	case len(run.sent) > 0 && !matches:
 		run.fail("/expect/sent", "match", "true", "false", "nothing is sent: the record does not satisfy match")
 	}
 }
 
 func (run *testRun) checkSent() {
-	for _, f := range lists.SortedKeys(run.c.sent) {
-		want := run.c.sent[f]
-		got, p := run.b.Get(f, model.Pick(run.c.local, run.b.Locals(f)))
+	for _, f := range lists.SortedKeys(run.sent) {
+		want := run.sent[f]
+		got, p := run.b.Get(f, model.Pick(run.local, run.b.Locals(f)))
 		run.markCovered(f, got)
 		if path := yamlfile.Join("/expect/sent", string(f)); !run.b.Sends(f) {
-			run.fail(path, string(f), want.String(), "", "the field is not sent")
+			run.fail(path, string(f), want, "", "the field is not sent")
 		} else if p != nil && !p.UnknownPerson {
-			run.fail(path, string(f), want.String(), "", "%s", p.Message)
+			run.fail(path, string(f), want, "", "%s", p.Message)
 		} else if !got.Equal(want) {
-			run.fail(path, string(f), want.String(), got.String(), "got %s, want %s", got, want)
+			run.fail(path, string(f), want, got, "got %s, want %s", got, want)
 		}
 	}
 }
 
 func (run *testRun) checkWrites() {
-	c := run.c
-	if c.writes == nil {
+	if run.writes == nil {
 		return
 	}
 	writes := map[string]value.Value{}
-	for _, f := range lists.SortedKeys(c.receive) {
-		if run.markCovered(f, c.receive[f]); !run.b.Receives(f) { // an expression may read it
+	for _, f := range lists.SortedKeys(run.receive) {
+		if run.markCovered(f, run.receive[f]); !run.b.Receives(f) { // an expression may read it
 			continue
 		}
-		w, p := run.b.Derive(f, c.receive[f], model.Inputs{Record: c.receive}, c.local)
+		w, p := run.b.Derive(f, run.receive[f], model.Inputs{Record: run.receive}, run.local)
 		if p != nil && !p.UnknownPerson {
 			run.fail("/receive", string(f), "", "", "%s: %s", f, p.Message)
 		} else {
 			maps.Insert(writes, w.All())
 		}
 	}
-	for _, name := range lists.SortedKeys(c.writes) {
+	for _, name := range lists.SortedKeys(run.writes) {
 		got, ok := writes[name]
 		if path := yamlfile.Join("/expect/writes", name); !ok {
-			run.fail(path, name, c.writes[name].String(), "", "%s is not written, want %s", name, c.writes[name])
-		} else if !matchesExpected(got, c.writes[name]) {
-			run.fail(path, name, c.writes[name].String(), got.String(), "writes %s as %s, want %s", name, got, c.writes[name])
+			run.fail(path, name, run.writes[name], "", "%s is not written, want %s", name, run.writes[name])
+		} else if !matchesExpected(got, run.writes[name]) {
+			run.fail(path, name, run.writes[name], got, "writes %s as %s, want %s", name, got, run.writes[name])
 		}
 	}
 	for _, name := range lists.SortedKeys(writes) {
-		if _, ok := c.writes[name]; !ok {
-			run.fail("/expect/writes", name, "", writes[name].String(), "writes %s as %s, want nothing", name, writes[name])
+		if _, ok := run.writes[name]; !ok {
+			run.fail("/expect/writes", name, "", writes[name], "writes %s as %s, want nothing", name, writes[name])
 		}
 	}
 }
 
 // checkSteps checks the transition paths of statuses.
 func (run *testRun) checkSteps() {
-	for _, name := range lists.SortedKeys(run.c.steps) {
-		f, want, path := crdt.Field(name), run.c.steps[name], yamlfile.Join("/expect/steps", name)
-		v, received := run.c.receive[f]
+	for _, name := range lists.SortedKeys(run.steps) {
+		f, want, path := crdt.Field(name), run.steps[name], yamlfile.Join("/expect/steps", name)
+		v, received := run.receive[f]
 		if !received || !run.b.UsesTransitions(f) {
 			run.fail(path, name, "", "", "steps needs a value for %s under receive, and a rule with via: transition", name)
 			continue
 		}
 		run.markCovered(f, v)
 		if got, p := run.transitionPath(f, v); p != nil {
-			run.fail(path, name, fmt.Sprint(want), "", "%s", p.Message)
+			run.fail(path, name, want, "", "%s", p.Message)
 		} else if !slices.Equal(got, want) {
-			run.fail(path, name, fmt.Sprint(want), fmt.Sprint(got), "got %q, want %q", got, want)
+			run.fail(path, name, want, got, "got %q, want %q", got, want)
 		}
 	}
 }
 
 // checkEntrySent checks whether the case's collection entry is sent.
 func (run *testRun) checkEntrySent() {
-	if run.c.entrySent == nil {
+	if run.entrySent == nil {
 		return
 	}
-	field, want := string(run.c.collection.Name), *run.c.entrySent
-	got, why := run.c.collection.Try(run.c.entry)
-	if _, p := run.c.collection.Sends(run.c.entry); p != nil {
-		run.fail("/entry", field, fmt.Sprint(want), "", "%s", p.Message)
+	field, want := string(run.collection.Name), *run.entrySent
+	got, why := run.collection.Try(run.entry)
+	if _, p := run.collection.Sends(run.entry); p != nil {
+		run.fail("/entry", field, want, "", "%s", p.Message)
 	} else if got != want {
-		run.fail("/expect/entry_sent", field, fmt.Sprint(want), fmt.Sprint(got), "got %t, want %t: %s", got, want, cmp.Or(why, "no rule excludes it"))
+		run.fail("/expect/entry_sent", field, want, got, "got %t, want %t: %s", got, want, cmp.Or(why, "no rule excludes it"))
 	}
 }
 
@@ -210,12 +208,12 @@ func matchesExpected(got, want value.Value) bool {
 
 // transitionPath returns the statuses that are written, in order, when the case receives v.
 func (run *testRun) transitionPath(f crdt.Field, v value.Value) ([]string, *model.Problem) {
-	b, local := run.b, run.c.local
+	b, local := run.b, run.local
 	rec, name := &connectors.Record{Fields: maps.Clone(local)}, b.Locals(f)[0]
 	var out []string
 	var passed []value.Value
 	for {
-		writes, p := b.Derive(f, v, model.Inputs{Record: run.c.receive}, rec.Fields)
+		writes, p := b.Derive(f, v, model.Inputs{Record: run.receive}, rec.Fields)
 		if p != nil || len(writes) == 0 || slices.ContainsFunc(passed, rec.Fields[name].Equal) {
 			return out, p
 		}

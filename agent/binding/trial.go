@@ -9,7 +9,6 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -109,10 +108,9 @@ func (b Checks) problemFinding(r *mapping.Rule, p *model.Problem) *Finding {
 // UnmappedFields returns the pact's fields that the binding does not map, sorted.
 func (b *Binding) UnmappedFields() []crdt.Field {
 	var out []crdt.Field
-	for i := range b.pact.Fields {
-		f := b.pact.Fields[i].Name
-		if b.fields[f] == nil && !lists.ContainsBy(b.collections, mapping.CollectionRule.Field, f) {
-			out = append(out, f)
+	for _, f := range b.pact.Fields {
+		if !isMapped(b, f.Name) {
+			out = append(out, f.Name)
 		}
 	}
 	return out
