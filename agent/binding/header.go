@@ -139,6 +139,9 @@ func (h *Header) Revision() uint32 { return h.revision }
 // Compiling the text again gives the same binding. The caller must not modify it.
 func (h *Header) Source() (file string, text []byte) { return h.doc.File, h.source }
 
+// Compile is [Load] for h's source.
+func (h *Header) Compile(p *pact.Pact) (*Binding, []Finding) { return Load(h.File(), h.source, p) }
+
 // Pact returns the name of the pact.
 func (h *Header) Pact() crdt.Pact { return h.pactName }
 

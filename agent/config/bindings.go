@@ -90,8 +90,7 @@ func FindMisfits(path string, p *pact.Pact) (misfits []Misfit, err error) {
 		if !headers[system].HasPact([]*pact.Pact{p}) {
 			continue
 		}
-		file, source := headers[system].Source()
-		b, findings := binding.Load(file, source, p)
+		b, findings := headers[system].Compile(p)
 		if b != nil {
 			findings = b.Checks().CheckReaders(site)
 		}

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
@@ -22,9 +21,6 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
-
-// draftTimeout limits each call to a system.
-const draftTimeout = 30 * time.Second
 
 // DraftOptions selects the system to bind.
 type DraftOptions struct {
@@ -148,7 +144,7 @@ func OpenSystem(ctx context.Context, agentFile string, part config.Part, rt conf
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, draftTimeout)
+	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
 	if s.Object, err = connectors.Load(ctx, s.Object); err != nil {
 		_ = s.Close() // the first error explains more

@@ -41,13 +41,6 @@ func (d *Source) addChoices(b *scaffold.Binding, p *pact.Pact) error {
 	return nil
 }
 
-// WithKey returns the text of a binding file in which each binding has a top-level key. value is YAML on one line.
-func WithKey(text []byte, key, value string) []byte {
-	b := scaffold.Binding{Text: text}
-	setKey(&b, key, value)
-	return b.Text
-}
-
 // setKey sets a top-level key in each document of b, and moves the findings along with their lines.
 func setKey(b *scaffold.Binding, key, value string) {
 	var text []byte

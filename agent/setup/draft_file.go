@@ -36,7 +36,7 @@ func (d *Source) isFile() bool {
 // inspectFile sets the scope and the schema of subject from the file, and returns notes for the user. types and
 // key are what a pact needs, or nil.
 func (d *Source) inspectFile(ctx context.Context, subject *scaffold.System, types map[string]string, key []string) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, draftTimeout)
+	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
 	scope, schema, notes, err := d.Object.(scopeProposer).ProposeScope(ctx, types, key)
 	if err != nil {

@@ -199,7 +199,7 @@ func Discover(ctx context.Context, s *config.System) (connectors.Schema, error) 
 	if !ok {
 		return connectors.Schema{}, optionErrorf("", "%s cannot list its fields; ask the person who runs Entente to write its rules by hand", s.Spec.Name)
 	}
-	ctx, cancel := context.WithTimeout(ctx, draftTimeout)
+	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
 	schema, err := d.Discover(ctx)
 	if e, ok := errors.AsType[*connectors.Error](err); ok && e.Hint != "" {

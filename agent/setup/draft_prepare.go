@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/binding/tables"
@@ -113,8 +112,7 @@ func (d *Source) followBindings(p *pact.Pact, choices map[crdt.Type]tables.Choic
 			continue
 		}
 		choices[h.RecordIn(p)] = tables.Choice{Scope: h.Scope(), Direction: h.Direction()}
-		file, text := h.Source()
-		if b, _ := binding.Load(file, text, p); b != nil { // doctor reports the findings
+		if b, _ := h.Compile(p); b != nil { // doctor reports the findings
 			choices[h.RecordIn(p)] = tables.ChoiceOf(b)
 		}
 	}

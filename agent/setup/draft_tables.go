@@ -250,7 +250,7 @@ func (d *Source) describe(ctx context.Context, scope map[string]string) (*sqlkit
 	if err != nil {
 		return nil, connectors.Capabilities{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, draftTimeout)
+	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
 	layout, err := object.(sqlkit.Describer).Describe(ctx)
 	if err != nil {

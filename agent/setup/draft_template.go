@@ -128,12 +128,15 @@ func (d *Source) applyTemplate(out *Draft, p *pact.Pact) error {
 		return nil
 	}
 	b := &out.Binding
-	e := templateEditor{binding: b, namesStatus: hasStatusName(p), partner: partnerOf(p, d.Site), label: d.opts.Label, hasMatch: d.opts.Match != ""}
-	e.otherSide, e.target = "{$site}", cmp.Or(string(e.partner), string(p.Name))
+	e := templateEditor{
+		binding: b, partner: partnerOf(p, d.Site), label: d.opts.Label, hasMatch: d.opts.Match != "",
+		terms: p, schema: d.subject.Schema, caps: d.subject.Capabilities, audience: connectors.AudienceOf(d.subject.Capabilities, d.subject.Schema),
+		otherSide: "{$site}", target: string(p.Name),
+	}
 	if e.partner == OtherSite(d.Site) { // the other side is a system of this site
-		e.otherSide, e.target = "The other team", string(p.Name)
-	} else if e.partner == model.UnnamedSite {
-		e.target = string(p.Name)
+		e.otherSide = "The other team"
+	} else if e.partner != model.UnnamedSite {
+		e.target = cmp.Or(string(e.partner), e.target)
 	}
 	for _, h := range d.neighbors {
 		if h.Connection() == d.Name && h.Pact() != p.Name {
@@ -141,8 +144,6 @@ func (d *Source) applyTemplate(out *Draft, p *pact.Pact) error {
 			e.otherSyncs = append(e.otherSyncs, bindingfile.Node(string(source), "match").AsText())
 		}
 	}
-	e.terms, e.schema = p, d.subject.Schema
-	e.caps, e.audience = d.subject.Capabilities, connectors.AudienceOf(d.subject.Capabilities, d.subject.Schema)
 	switch t := d.template; {
 	case t.forTickets && builtin.Identify(p) != builtin.Ticket:
 		return optionErrorf("template", "%s works only for tickets", t.Name)
@@ -205,15 +206,14 @@ type templateEditor struct {
 	target     string
 	notes      []string
 	// otherSide names the other side in a note.
-	otherSide   string
-	terms       *pact.Pact
-	schema      connectors.Schema
-	caps        connectors.Capabilities
-	audience    connectors.Audience
-	label       string // replaces the template's
-	namesStatus bool   // the pact has model.StatusName
-	hasMatch    bool   // the user has selected the records to share
-	err         error  // of the first edit that failed
+	otherSide string
+	terms     *pact.Pact
+	schema    connectors.Schema
+	caps      connectors.Capabilities
+	audience  connectors.Audience
+	label     string // replaces the template's
+	hasMatch  bool   // the user has selected the records to share
+	err       error  // of the first edit that failed
 }
 
 func (e *templateEditor) set(key, value string) { setKey(e.binding, key, value) }
@@ -238,7 +238,7 @@ func (e *templateEditor) escalate() {
 	}
 	e.remove("fields", "status")
 	e.remove("fields", "resolution")
-	if e.namesStatus {
+	if hasStatusName(e.terms) {
 		e.set("on_change", `[{field: status_name, note: "`+e.otherSide+` has set its status to {status_name}."}]`)
 		return
 	}
@@ -305,13 +305,17 @@ func (e *templateEditor) shareWithPartner(role model.Role) {
 // oneWay makes each binding in the file only send or only receive, by removing all that would cross the other way.
 func (e *templateEditor) oneWay(direction mapping.Direction) {
 	const separator = "\n---\n"
+	opposite, unusedKeys := "read_only", []string{"share_number"}
+	if direction == mapping.Send {
+		opposite, unusedKeys = "write_only", []string{"on_delete", "on_change", "notes", "accept"}
+	}
 	var documents []string
 	for text := range strings.SplitSeq(e.text(), separator) {
 		one := templateEditor{binding: &scaffold.Binding{Text: []byte(strings.TrimSuffix(text, "\n") + "\n")}}
-		if one.has(map[mapping.Direction]string{mapping.Send: "write_only", mapping.Receive: "read_only"}[direction]) {
+		if one.has(opposite) {
 			continue // such as a store's payments, which cannot be created
 		}
-		for _, key := range map[mapping.Direction][]string{mapping.Send: {"on_delete", "on_change", "notes", "accept"}, mapping.Receive: {"share_number"}}[direction] {
+		for _, key := range unusedKeys {
 			one.remove(key)
 		}
 		for _, rule := range bindingfile.Node(one.text(), "fields").Entries() {

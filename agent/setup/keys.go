@@ -87,8 +87,6 @@ const fewChanges = 8
 
 func formatValue(value any) string {
 	switch v := value.(type) {
-	case block:
-		return string(v)
 	case string:
 		return yamlfile.FormatText(v)
 	case []string:

@@ -50,12 +50,12 @@ func (c *proposal) addPlans(ctx context.Context) error {
 // addSamples applies the waiting and the edited bindings to some records. A read-only caller gets no values, because
 // they may not be shared.
 func (c *proposal) addSamples(ctx context.Context) error {
-	s, files, p, resp := c.Service, c.files, c.terms, c.resp
+	files, p, resp := c.files, c.terms, c.resp
 	headers := slices.DeleteFunc(c.bindingsOfPact(), func(h *binding.Header) bool {
 		return !files.AwaitStart[h.System()] && (!c.drafts[h.System()].isEdited() || len(resp.Plans) > 0)
 	})
 	isSaved := len(c.texts) == 0 && len(headers) > 0
-	if recent := s.recentPreview(ctx, resp.Revision); isSaved && recent != nil && recent.PactActive == resp.PactActive {
+	if recent := c.recentPreview(ctx, resp.Revision); isSaved && recent != nil && recent.PactActive == resp.PactActive {
 		resp.Previews, resp.Warnings = recent.Previews, recent.Warnings
 		return nil
 	}
@@ -68,7 +68,7 @@ func (c *proposal) addSamples(ctx context.Context) error {
 	defer open.close()
 	for i, h := range headers {
 		reportStep(ctx, "reading sample %d of %d", i+1, len(headers))
-		spec := s.runtime().Specs[h.Connector()]
+		spec := c.runtime().Specs[h.Connector()]
 		resp.Warnings = append(resp.Warnings, config.ChainWarnings(spec, h, files.Bindings)...)
 		out := &adminv1.SetupPreview{System: h.System(), RecordType: string(h.RecordIn(p))}
 		resp.Previews = append(resp.Previews, out)
@@ -79,7 +79,7 @@ func (c *proposal) addSamples(ctx context.Context) error {
 		}
 		describeDirections(out, b, p.ViewFor(b.Record()), files.Site)
 		if mayHaveRecords {
-			if n, ok, err := s.config.CountCreates(ctx, h.System()); err != nil {
+			if n, ok, err := c.config.CountCreates(ctx, h.System()); err != nil {
 				return err
 			} else if ok {
 				out.Created = new(uint32(n))
@@ -87,7 +87,7 @@ func (c *proposal) addSamples(ctx context.Context) error {
 		}
 		err := timeouts[h.Connection()]
 		if err == nil {
-			err = s.sample(ctx, open, resp, out, b)
+			err = c.sample(ctx, open, resp, out, b)
 		}
 		if errors.Is(err, context.DeadlineExceeded) {
 			timeouts[h.Connection()] = err
@@ -102,12 +102,12 @@ func (c *proposal) addSamples(ctx context.Context) error {
 			if len(c.req.Fields) > 0 && c.drafts[h.System()].isEdited() {
 				sample.Fields = slices.DeleteFunc(sample.Fields, c.drafts[h.System()].keepsRule)
 			}
-			s.config.Audit.RecordRead(adminrpc.CallerFrom(ctx).String(), "setup preview", h.System(), sample.Record)
+			c.config.Audit.RecordRead(adminrpc.CallerFrom(ctx).String(), "setup preview", h.System(), sample.Record)
 		}
 	}
 	resp.Warnings = lists.SortedSet(resp.Warnings)
 	if isSaved && !slices.ContainsFunc(resp.Previews, func(p *adminv1.SetupPreview) bool { return p.ReadError != "" }) {
-		s.lastPreview.Store(&storedPreview{resp, adminrpc.CallerFrom(ctx), s.config.Now()})
+		c.lastPreview.Store(&storedPreview{resp, adminrpc.CallerFrom(ctx), c.config.Now()})
 	}
 	return nil
 }

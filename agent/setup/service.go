@@ -28,7 +28,7 @@ import (
 	"github.com/entente-sync/entente/proto/problem"
 )
 
-// systemTimeout limits the calls to a system that one request makes.
+// systemTimeout limits a call to a system, or the few that belong together.
 const systemTimeout = 30 * time.Second
 
 // Codes of the service's errors.
@@ -46,13 +46,7 @@ const (
 // Pacts is the part of pacts.Service that the service uses.
 type Pacts interface {
 	Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent)
-	GetPact(context.Context, *adminv1.GetPactRequest) (*adminv1.GetPactResponse, error)
-	CreatePact(context.Context, *adminv1.CreatePactRequest) (*adminv1.CreatePactResponse, error)
-	ProposePact(context.Context, *adminv1.ProposePactRequest) (*adminv1.ProposePactResponse, error)
-	AcceptProposal(context.Context, *adminv1.AcceptProposalRequest) (*adminv1.AcceptProposalResponse, error)
-	RejectProposal(context.Context, *adminv1.RejectProposalRequest) (*adminv1.RejectProposalResponse, error)
-	ErasePact(context.Context, *adminv1.ErasePactRequest) (*adminv1.ErasePactResponse, error)
-	LeavePact(context.Context, *adminv1.LeavePactRequest) (*adminv1.LeavePactResponse, error)
+	adminv1.PactServiceHandler
 }
 
 // Config configures a [Service]. All fields are required.
@@ -128,7 +122,7 @@ func (s *Service) checkWritable() error {
 	if s.isWritable() {
 		return nil
 	}
-	return adminrpc.Errorf(adminrpc.Refused, codeReadOnly, "Entente cannot write its configuration, so nothing was changed").
+	return refusedf(codeReadOnly, "Entente cannot write its configuration, so nothing was changed").
 		WithHint("ask the person who runs Entente to make this change in the file")
 }
 
@@ -141,7 +135,7 @@ func (s *Service) checkSetup() error {
 }
 
 func errStandby() error {
-	return adminrpc.Errorf(adminrpc.Refused, codeStandby, "Entente has a standby, which would not get the change, so nothing was changed").
+	return refusedf(codeStandby, "Entente has a standby, which would not get the change, so nothing was changed").
 		WithHint("ask the person who runs Entente to make the change on both copies")
 }
 
@@ -150,8 +144,12 @@ func (s *Service) isWritable() bool { return bindingfile.CheckWritable(s.config.
 func revisionOf(text []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(text)) }
 
 func invalidFiles(cause any) error {
-	return adminrpc.Errorf(adminrpc.Refused, codeInvalid, "nothing was changed, because Entente's files have an error: %v", cause).
+	return refusedf(codeInvalid, "nothing was changed, because Entente's files have an error: %v", cause).
 		WithHint("ask the person who runs Entente to correct the file")
+}
+
+func refusedf(code, format string, args ...any) *adminrpc.Error {
+	return adminrpc.Errorf(adminrpc.Refused, code, format, args...)
 }
 
 func notFoundf(format string, args ...any) *adminrpc.Error {
@@ -191,7 +189,7 @@ func writeError(err error) error {
 	if !errors.Is(err, fs.ErrPermission) {
 		code = codeInvalid
 	}
-	return adminrpc.Errorf(adminrpc.Refused, code, "Entente cannot write its files: %v", err).
+	return refusedf(code, "Entente cannot write its files: %v", err).
 		WithHint("ask the person who runs Entente to check the disk and the permissions")
 }
 

@@ -51,6 +51,7 @@ func must[T any](v T, err error) T {
 // fixture is a service with real files, and stands for the agent that loads them. Every built-in pact
 // is offered in an invitation.
 type fixture struct {
+	adminv1.UnimplementedPactServiceHandler
 	*Service
 	t      *testing.T
 	loaded [][]agent.System // at each reload

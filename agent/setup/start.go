@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
+	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
@@ -34,17 +35,14 @@ func (c *proposal) revision() string {
 
 // appendNode appends the paths and values of all scalars in n.
 func appendNode(out []byte, n yamlfile.Node) []byte {
-	switch n.Shape() {
-	case yamlfile.Scalar:
+	if n.Shape() == yamlfile.Scalar {
 		return fmt.Appendf(out, "%q%q", n.Path, textOf(n))
-	case yamlfile.List:
-		for _, item := range n.Items() {
-			out = appendNode(out, item)
-		}
-	default:
-		for _, entry := range n.Entries() {
-			out = appendNode(out, entry.Value)
-		}
+	}
+	for _, item := range n.Items() {
+		out = appendNode(out, item)
+	}
+	for _, entry := range n.Entries() {
+		out = appendNode(out, entry.Value)
 	}
 	return out
 }
@@ -73,8 +71,7 @@ func compile(files *config.AgentFiles, p *pact.Pact) map[*binding.Header]compile
 		if h.Pact() != p.Name {
 			continue
 		}
-		file, text := h.Source()
-		b, findings := binding.Load(file, text, p) // the source has its people inline
+		b, findings := h.Compile(p) // the source has its people inline
 		if results[h] = (compiled{b, yamlfile.Errors(findings)}); b != nil {
 			all = append(all, b)
 		}
@@ -103,7 +100,7 @@ func (c *proposal) start(ctx context.Context) error {
 	results := compile(c.files, c.terms)
 	for _, h := range headers {
 		if results[h].binding == nil {
-			return adminrpc.Errorf(adminrpc.Refused, codeInvalid, "the rules of %s have an error: %s", h.System(), describeFinding(results[h].findings[0])).
+			return refusedf(codeInvalid, "the rules of %s have an error: %s", h.System(), describeFinding(results[h].findings[0])).
 				WithHint("correct it, and start again")
 		}
 		var before string
@@ -140,7 +137,9 @@ func (c *proposal) copyExisting(headers []*binding.Header) error {
 			return invalidFiles(err)
 		}
 		if !bytes.Contains(text, []byte("\non_existing:")) {
-			c.texts[file] = WithKey(text, "on_existing", "copy")
+			b := scaffold.Binding{Text: text}
+			setKey(&b, "on_existing", "copy")
+			c.texts[file] = b.Text
 		}
 	}
 	return nil
@@ -153,7 +152,7 @@ func checkTimed(previews []*adminv1.SetupPreview) error {
 			return adminrpc.Errorf(adminrpc.Unavailable, codeSystem, "nothing was started, because %s", p.ReadError)
 		}
 		if p.Untimed {
-			return adminrpc.Errorf(adminrpc.Refused, codeUntimed, "%s does not report when a record was changed, so its existing records cannot be left out; nothing was started", p.System).
+			return refusedf(codeUntimed, "%s does not report when a record was changed, so its existing records cannot be left out; nothing was started", p.System).
 				WithHint("share the existing records too, or add a condition to the rules")
 		}
 	}
