@@ -256,9 +256,9 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 // syntaxFinding converts a parser error, which has a line number at best, to a finding.
 func (d *Document) syntaxFinding(err error, src []byte) Finding {
 	const code = "yaml.syntax"
-	if f, ok := diagnoseSyntax(src); ok {
+	if f := diagnoseSyntax(src); f != nil {
 		f.Code, f.File = code, d.File
-		return f
+		return *f
 	}
 	f := Finding{
 		Code: code, File: d.File, Line: 1, Column: 1, Message: strings.TrimPrefix(err.Error(), "yaml: "),

@@ -130,9 +130,6 @@ func (n Node) Child(keys ...string) Node {
 	return n
 }
 
-// Position returns the node's position; see Document.At.
-func (n Node) Position() Position { return n.doc.At(n.Path) }
-
 // InnerPosition converts a position within a string scalar to one in the file, for errors in
 // expressions. line counts from 1 and column from 0. For folded text it returns the scalar's
 // position.

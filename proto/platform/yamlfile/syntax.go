@@ -29,8 +29,8 @@ var (
 	blockText = regexp.MustCompile(`(^|[:-] +)[|>][-+0-9]*\s*(#.*)?$`)
 )
 
-// diagnoseSyntax returns a finding, without a code, for the first mistake that it recognizes.
-func diagnoseSyntax(src []byte) (Finding, bool) {
+// diagnoseSyntax returns a finding, without a code, for the first mistake that it recognizes, or nil.
+func diagnoseSyntax(src []byte) *Finding {
 	s := syntaxScanner{lines: strings.Split(string(src), "\n")}
 	for i := 0; i < len(s.lines); i++ {
 		line := strings.TrimRight(s.lines[i], "\r")
@@ -41,11 +41,11 @@ func diagnoseSyntax(src []byte) (Finding, bool) {
 			continue
 		}
 		if tab := strings.IndexByte(line[:indent], '\t'); tab >= 0 && s.quote.text == "" {
-			return s.finding(token{i, tab, "\t"}, "indent with spaces", "the indentation contains a tab"), true
+			return s.finding(token{i, tab, "\t"}, "indent with spaces", "the indentation contains a tab")
 		}
 		if key := keyLine.FindStringSubmatch(line); key != nil {
-			if f, ok := s.checkKey(i, key); ok {
-				return f, true
+			if f := s.checkKey(i, key); f != nil {
+				return f
 			}
 		}
 		if blockText.MatchString(line) {
@@ -54,8 +54,8 @@ func diagnoseSyntax(src []byte) (Finding, bool) {
 			}
 			continue
 		}
-		if f, ok := s.scan(i, indent); ok {
-			return f, true
+		if f := s.scan(i, indent); f != nil {
+			return f
 		}
 	}
 	return s.unclosed()
@@ -63,13 +63,13 @@ func diagnoseSyntax(src []byte) (Finding, bool) {
 
 // checkKey checks a line that starts with a key for unclosed quotes or brackets above it, wrong
 // indentation, and an unquoted colon in its value.
-func (s *syntaxScanner) checkKey(line int, key []string) (Finding, bool) {
+func (s *syntaxScanner) checkKey(line int, key []string) *Finding {
 	indent := len(key[1])
 	if at, ok := s.outermostOpen(); ok {
 		if above := s.lines[at.line]; indent <= len(above)-len(strings.TrimLeft(above, " ")) {
 			return s.unclosed()
 		}
-		return Finding{}, false
+		return nil
 	}
 	deeper := len(s.levels) > 0 && indent > s.levels[len(s.levels)-1]
 	for len(s.levels) > 0 && s.levels[len(s.levels)-1] > indent {
@@ -80,19 +80,19 @@ func (s *syntaxScanner) checkKey(line int, key []string) (Finding, bool) {
 		level = s.levels[len(s.levels)-1]
 	}
 	if deeper && s.hasInlineValue || !deeper && level != indent {
-		return s.finding(token{line: line, column: indent}, "align it with the other keys of its mapping", "the indentation does not match any line above"), true
+		return s.finding(token{line: line, column: indent}, "align it with the other keys of its mapping", "the indentation does not match any line above")
 	}
 	value, _, _ := strings.Cut(key[4], " #")
 	if value = strings.TrimRight(value, " "); value != "" && strings.IndexByte("\"'{[|>&*!#", value[0]) < 0 && strings.Contains(value, ": ") {
 		at := token{line, strings.LastIndex(s.lines[line], key[4]), value}
-		return s.finding(at, "quote the value", "a colon in an unquoted value starts another key"), true
+		return s.finding(at, "quote the value", "a colon in an unquoted value starts another key")
 	}
 	s.levels = append(s.levels, indent)
 	if key[2] != "" {
 		s.levels = append(s.levels, indent+len(key[2]))
 	}
 	s.hasInlineValue = key[4] != "" && key[4][0] != '#'
-	return Finding{}, false
+	return nil
 }
 
 // outermostOpen returns the first unclosed bracket or quote.
@@ -104,7 +104,7 @@ func (s *syntaxScanner) outermostOpen() (token, bool) {
 }
 
 // scan tracks the quotes and brackets of line n.
-func (s *syntaxScanner) scan(n, from int) (Finding, bool) {
+func (s *syntaxScanner) scan(n, from int) *Finding {
 	line := s.lines[n]
 	for i := from; i < len(line); i++ {
 		c := line[i]
@@ -117,11 +117,11 @@ func (s *syntaxScanner) scan(n, from int) (Finding, bool) {
 			s.quote = token{}
 			rest := strings.TrimSpace(line[i+1:])
 			if rest != "" && strings.IndexByte(",}]:#", rest[0]) < 0 && began.line == n && len(s.open) == 0 {
-				return s.finding(began, "quote the whole value", "unexpected text after the closing quote"), true
+				return s.finding(began, "quote the whole value", "unexpected text after the closing quote")
 			}
 		case s.quote.text != "":
 		case c == '#' && start:
-			return Finding{}, false
+			return nil
 		case (c == '"' || c == '\'') && start:
 			s.quote = token{n, i, string(c)}
 		case (c == '{' || c == '[') && (start || len(s.open) > 0):
@@ -130,11 +130,11 @@ func (s *syntaxScanner) scan(n, from int) (Finding, bool) {
 			s.open = s.open[:len(s.open)-1]
 		}
 	}
-	return Finding{}, false
+	return nil
 }
 
 // unclosed returns a finding for the unclosed quote or bracket, if there is one.
-func (s *syntaxScanner) unclosed() (Finding, bool) {
+func (s *syntaxScanner) unclosed() *Finding {
 	at, closing := s.quote, ""
 	for i := len(s.open) - 1; i >= 0; i-- {
 		if closing += map[string]string{"{": "}", "[": "]"}[s.open[i].text]; s.quote.text == "" {
@@ -142,16 +142,16 @@ func (s *syntaxScanner) unclosed() (Finding, bool) {
 		}
 	}
 	if at.text == "" {
-		return Finding{}, false
+		return nil
 	}
 	if s.quote.text != "" { // the closing brackets were scanned as quoted text
 		closing = s.quote.text
 	}
-	return s.finding(at, "close it with "+closing, "%s is never closed", at.text), true
+	return s.finding(at, "close it with "+closing, "%s is never closed", at.text)
 }
 
 // finding returns a finding at a token.
-func (s *syntaxScanner) finding(at token, suggestion, message string, args ...any) Finding {
+func (s *syntaxScanner) finding(at token, suggestion, message string, args ...any) *Finding {
 	column := utf8.RuneCountInString(s.lines[at.line][:at.column]) + 1
-	return Finding{Line: at.line + 1, Column: column, Message: fmt.Sprintf(message, args...), Suggestion: suggestion}
+	return &Finding{Line: at.line + 1, Column: column, Message: fmt.Sprintf(message, args...), Suggestion: suggestion}
 }
