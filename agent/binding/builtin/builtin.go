@@ -11,6 +11,7 @@ import (
 	"embed"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"regexp"
 	"slices"
@@ -47,11 +48,7 @@ var pactBodies embed.FS
 // Names returns the names of the built-in pacts, sorted.
 func Names() []string {
 	files, _ := pactBodies.ReadDir("pacts") // the directory is embedded
-	names := make([]string, len(files))
-	for i, f := range files {
-		names[i] = strings.TrimSuffix(f.Name(), ".yaml")
-	}
-	return names
+	return lists.Map(files, func(f fs.DirEntry) string { return strings.TrimSuffix(f.Name(), ".yaml") })
 }
 
 // Pact returns the file of the built-in pact builtinName, under the given name and

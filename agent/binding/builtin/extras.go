@@ -44,6 +44,11 @@ func Extras(builtinName string) []Extra {
 	}
 }
 
+// ExtraNames returns the names of [Extras].
+func ExtraNames(builtinName string) []string {
+	return lists.Map(Extras(builtinName), func(e Extra) string { return e.Name })
+}
+
 // ExtraFields returns the fields that the extras of the ticket pact add. The caller must not modify them.
 func ExtraFields() []pact.Field { return extraFields() }
 
@@ -59,9 +64,9 @@ var extraFields = sync.OnceValue(func() (fields []pact.Field) {
 
 // withExtras adds the named extras to the body of a built-in pact.
 func withExtras(builtinName, body string, names []string) (string, error) {
-	var known []string
+	known := ExtraNames(builtinName)
 	for _, e := range Extras(builtinName) {
-		switch known = append(known, e.Name); {
+		switch {
 		case !slices.Contains(names, e.Name):
 		case e.Name == waiting:
 			body = strings.Replace(body, "in_progress, done]", "in_progress, waiting, done]", 1)
@@ -80,10 +85,7 @@ func withExtras(builtinName, body string, names []string) (string, error) {
 // baseOf returns a built-in pact with the name, the members and the extras of p. A field that has only the name of
 // an extra is the members' own.
 func baseOf(builtinName string, p *pact.Pact) (*pact.Pact, error) {
-	var names []string
-	for _, e := range Extras(builtinName) {
-		names = append(names, e.Name)
-	}
+	names := ExtraNames(builtinName)
 	_, full, err := PactWith(builtinName, names, p.Name, p.Members...)
 	if err != nil || len(names) == 0 {
 		return full, err

@@ -19,7 +19,7 @@ const pactHeader = `# Proposed pact between %s and %s, with the fields that most
 apiVersion: entente/v1
 kind: Pact
 metadata: {name: %s, version: 1}
-members: [%s, %s]
+members: [%[1]s, %[2]s]
 record: ticket
 delete: {grant: []}   # deletes are not synced
 limits: {history_days: 30}   # for how long an edit can be undone
@@ -36,7 +36,7 @@ const maxListed = 30
 // be a valid pact name.
 func NewPact(name crdt.Pact, s *System, partner crdt.Site) []byte {
 	var b strings.Builder
-	fmt.Fprintf(&b, pactHeader, s.Site, partner, name, s.Site, partner)
+	fmt.Fprintf(&b, pactHeader, s.Site, partner, name)
 	proposed := proposedFields(s)
 	for _, f := range proposed {
 		prefix := "  "
@@ -108,8 +108,6 @@ func typeOf(f *connectors.FieldSchema) string {
 		return "type: person, share: [email]"
 	case connectors.FieldSet:
 		return "type: set<text>"
-	case connectors.FieldRef:
-		return "type: ref"
 	case connectors.FieldRefs:
 		return "type: set<ref>"
 	case connectors.FieldList:
@@ -121,7 +119,7 @@ func typeOf(f *connectors.FieldSchema) string {
 			return "type: text, required: true"
 		}
 	case connectors.FieldRichText, connectors.FieldNumber, connectors.FieldBool, connectors.FieldDate, connectors.FieldTime,
-		connectors.FieldMoney, connectors.FieldAddress:
+		connectors.FieldMoney, connectors.FieldAddress, connectors.FieldRef:
 		return "type: " + string(f.Kind)
 	}
 	return "type: text"

@@ -89,7 +89,7 @@ func NewFieldsPact(name crdt.Pact, s *System, source string, key []string, partn
 	record := singular(source)
 	text := fmt.Sprintf(fieldsPactHeader, s.Site, partner, name) + "record: " + quote(string(record)) + "\n"
 	if len(key) > 0 && len(keyNames) == len(key) && len(key) <= pact.KeyFieldsMax {
-		text += "key: [" + joinQuoted(keyNames) + "]\n"
+		text += "key: " + FormatList(keyNames) + "\n"
 	}
 	return []byte(text + "fields:\n" + strings.Join(fields, ""))
 }

@@ -44,17 +44,16 @@ func NewTablesPact(name crdt.Pact, s *sqlschema.Schema, all []Table, site, partn
 	for i := range all {
 		g.nameFields(&all[i], all[i].Layout, nil)
 	}
-	var text strings.Builder
+	header := copyPactHeader
 	if opts.Renumber {
-		fmt.Fprintf(&text, fieldsPactHeader, site, partner, name)
-	} else {
-		fmt.Fprintf(&text, copyPactHeader, site, partner, name)
+		header = fieldsPactHeader
 	}
+	text := fmt.Appendf(nil, header, site, partner, name)
 	for i := range all {
 		t := &all[i]
-		text.WriteString(formatRecordType(i, t.Record, g.structure(t, t.Layout, nil)))
+		text = append(text, formatRecordType(i, t.Record, g.structure(t, t.Layout, nil))...)
 	}
-	return []byte(text.String())
+	return text
 }
 
 // formatRecordType returns the part of a pact's file for its i-th record type, whose keys are lines.

@@ -50,11 +50,7 @@ func NewPactInit() *cobra.Command {
 	}
 	flags := c.Flags()
 	flags.StringSliceVar(&members, "members", nil, "sites that share the pact, separated by commas")
-	var offered []string
-	for _, e := range builtin.Extras(builtin.Ticket) {
-		offered = append(offered, e.Name)
-	}
-	flags.StringSliceVar(&extras, "with", nil, "what else the ticket pact shares: "+strings.Join(offered, ", "))
+	flags.StringSliceVar(&extras, "with", nil, "what else the ticket pact shares: "+strings.Join(builtin.ExtraNames(builtin.Ticket), ", "))
 	flags.StringVar(&name, "name", "", "name of the pact (default BUILTIN)")
 	flags.StringVarP(&file, "file", "f", "", "file to write; - prints the pact (default NAME.yaml)")
 	flags.BoolVar(&force, "force", false, "overwrite an existing file")
