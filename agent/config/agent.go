@@ -315,7 +315,6 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 }
 
 // system opens the object of one binding.
-
 func (r *reader) system(c *Connection, b bindingRef) (agent.System, bool) {
 	if b.Connector() != "" && b.Connector() != c.Spec.Name {
 		r.Fail(yamlfile.Join("/connections", c.Env.Name)+"/connector", "", "is %s, but binding %s is for %s",

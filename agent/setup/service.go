@@ -43,7 +43,7 @@ const (
 	codeUntimed  = "setup.untimed"
 )
 
-// Pacts is the part of pacts.Service that the service uses.
+// Pacts is implemented by pacts.Service.
 type Pacts interface {
 	Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent)
 	adminv1.PactServiceHandler

@@ -55,7 +55,7 @@ func Parse(path string, src []byte, t reflect.Type) (*File, error) {
 	return f, nil
 }
 
-// Load is like Open for src, which is or will be the content of the file.
+// Load decodes src, which is or will be the content of the file at path, into out, with overrides from the environment.
 func Load(path string, src []byte, kind string, out any) (*File, error) {
 	f, err := Parse(path, src, reflect.TypeOf(out).Elem())
 	if err != nil {
