@@ -43,15 +43,13 @@ func (l *loader) collection(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		return
 	}
 	text := &mapping.Rule{Field: f, Locals: []string{in.Field}}
-	rule := mapping.CollectionRule{Name: f.Name, Local: collection, Direction: in.Direction, MaxBytes: defaultMaxAttachmentBytes, Zone: l.timeZone(n, f, in)}
-	if l.format(n, text, in) {
-		rule.FormatOverride = text.FormatOverride
-	}
-	rule.AsAuthor, rule.LiveMentions = in.AsAuthor, in.LiveMentions
-	l.maxBytes(&rule, in)
+	rule := mapping.CollectionRule{Name: f.Name, Local: collection, Direction: in.Direction, MaxBytes: defaultMaxAttachmentBytes, Zone: timeZone(n, f, in)}
+	loadFormat(n, text, in)
+	rule.FormatOverride, rule.AsAuthor, rule.LiveMentions = text.FormatOverride, in.AsAuthor, in.LiveMentions
+	loadMaxBytes(&rule, in)
 	l.send(&rule, f, in)
 	loadMark(l, &rule, in.Mark)
-	l.receiveAs(&rule, f, in)
+	loadReceiveAs(&rule, f, in)
 	if present(in.Byline) {
 		rule.Byline = l.compiler.Text(in.Byline, "byline")
 		if rule.Byline.CheckMembers(in.Byline, "author", "site", "time") {
@@ -101,7 +99,7 @@ func CommentMark(b *Binding) string { return b.commentMark }
 var validMark = regexp.MustCompile(`^[#!/]?[A-Za-z0-9-]{2,40}$`)
 
 func loadMark(l *loader, rule *mapping.CollectionRule, n yamlfile.Node) {
-	switch text, _ := n.Text(); {
+	switch text := n.AsText(); {
 	case !present(n):
 	case rule.Local != connectors.Comments || rule.Direction == mapping.Receive:
 		n.FailKey("binding.invalid", "remove the key", "mark applies only to comments that are sent")
@@ -114,12 +112,12 @@ func loadMark(l *loader, rule *mapping.CollectionRule, n yamlfile.Node) {
 	}
 }
 
-// receiveAs loads the key receive_as.
-func (l *loader) receiveAs(rule *mapping.CollectionRule, f *pact.Field, in *fieldFile) {
+// loadReceiveAs loads the key receive_as.
+func loadReceiveAs(rule *mapping.CollectionRule, f *pact.Field, in *fieldFile) {
 	if !present(in.ReceiveAs) {
 		return
 	}
-	text, _ := in.ReceiveAs.Text()
+	text := in.ReceiveAs.AsText()
 	switch rule.ReceiveAs = mapping.Visibility(text); {
 	case rule.ReceiveAs != mapping.Internal && rule.ReceiveAs != mapping.Public:
 		in.ReceiveAs.Fail("binding.invalid", "use internal or public", "invalid value %q for receive_as", text)
@@ -136,8 +134,8 @@ func sendMembers(collection connectors.Collection) []string {
 	return []string{"internal", "kind", "body", "author"}
 }
 
-// maxBytes loads the max key, which is a number of bytes, KiB, MiB or GiB.
-func (l *loader) maxBytes(rule *mapping.CollectionRule, in *fieldFile) {
+// loadMaxBytes loads the max key, which is a number of bytes, KiB, MiB or GiB.
+func loadMaxBytes(rule *mapping.CollectionRule, in *fieldFile) {
 	if !present(in.Max) {
 		return
 	}

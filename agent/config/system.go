@@ -130,8 +130,7 @@ func OpenSystem(path string, part Part, rt Runtime) (*System, error) {
 
 // pathsAt resolves the paths in a list.
 func (r *reader) pathsAt(at string) (paths []string) {
-	list, _ := r.Doc.Get(at)
-	for _, item := range list.Items() {
+	for _, item := range r.Doc.Node(at).Items() {
 		if p, ok := item.Text(); ok {
 			paths = append(paths, r.Path(p))
 		}
@@ -161,7 +160,7 @@ func (r *reader) openPart(out *System, c *Connection, part Part) error {
 	keys := options.Describe(c.Spec.Scope)
 	if part.Name != "" {
 		if len(keys) == 0 {
-			r.Doc.Fail("config.invalid", at, "give only the connection's name", "connector %s has no scope, but %q was given", c.Spec.Name, part.Name)
+			r.Fail(at, "give only the connection's name", "connector %s has no scope, but %q was given", c.Spec.Name, part.Name)
 			return nil
 		}
 		out.Scope = map[string]string{}
@@ -190,7 +189,7 @@ func parseAgent(path string) (*reader, error) {
 		return nil, err
 	}
 	if kind := r.Doc.Kind(); kind != configfile.KindAgent {
-		r.Doc.Fail("yaml.value", "/kind", "use an agent's configuration file", "kind is %q", kind)
+		r.FailValue("/kind", "use an agent's configuration file", "kind is %q", kind)
 		return nil, r.Err()
 	}
 	return r, nil
@@ -199,14 +198,14 @@ func parseAgent(path string) (*reader, error) {
 // openNamedConnection decodes and opens one connection. It returns nil after
 // reporting findings.
 func (r *reader) openNamedConnection(name string, rt Runtime) *Connection {
-	all, _ := r.Doc.Get("/connections")
+	all := r.Doc.Node("/connections")
 	n, ok := all.Get(name)
 	if !ok {
 		var known []string
 		for _, e := range all.Entries() {
 			known = append(known, e.Key)
 		}
-		r.Doc.Fail("config.invalid", "/connections", yamlfile.DidYouMean(name, known), "the agent has no connection %q", name)
+		r.Fail("/connections", yamlfile.DidYouMean(name, known), "the agent has no connection %q", name)
 		return nil
 	}
 	var in connectionFile

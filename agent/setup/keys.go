@@ -55,8 +55,7 @@ func mergeSystems(text string, changes []keyChange) (merged []keyChange) {
 		}
 		settings[system][key] = key + ": " + value
 	}
-	section, _ := doc.Get("/systems")
-	for _, system := range section.Entries() {
+	for _, system := range doc.Node("/systems").Entries() {
 		for _, e := range system.Value.Entries() {
 			set(system.Key, e.Key, e.Value.Raw())
 		}
@@ -88,8 +87,6 @@ const fewChanges = 8
 
 func formatValue(value any) string {
 	switch v := value.(type) {
-	case block:
-		return string(v)
 	case string:
 		return yamlfile.FormatText(v)
 	case []string:

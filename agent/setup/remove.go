@@ -44,12 +44,12 @@ func (c *proposal) remove(ctx context.Context) (err error) {
 			c.texts[h.File()] = nil
 			c.setKey(nil, "systems", h.System())
 		} else if slices.Contains(paths, filepath.Clean(h.File())) {
-			return adminrpc.Errorf(adminrpc.Refused, codeInUse, "%s also has the rules of %s, so nothing was removed", h.File(), h.System()).
+			return refusedf(codeInUse, "%s also has the rules of %s, so nothing was removed", h.File(), h.System()).
 				WithHint("ask the person who runs Entente to move them to a file of their own")
 		}
 	}
 	var kept []string
-	list, _ := c.files.Document.Get("/bindings")
+	list := c.files.Document.Node("/bindings")
 	for _, n := range list.Items() {
 		if name := textOf(n); !slices.Contains(paths, c.path(name)) && !slices.Contains(paths, filepath.Clean(name)) {
 			kept = append(kept, name)

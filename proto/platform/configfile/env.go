@@ -1,14 +1,12 @@
 package configfile
 
 import (
-	"encoding"
 	"maps"
 	"os"
 	"reflect"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -64,7 +62,7 @@ func (f *File) ApplyEnv(at string, t reflect.Type) {
 		}
 		f.Doc.Override(path, "environment "+name, t, text)
 		if taken && other != path {
-			f.Doc.Fail("config.invalid", path, "set the key in the file, or rename one of the entries", "the variable also stands for %s", other)
+			f.Fail(path, "set the key in the file, or rename one of the entries", "the variable also stands for %s", other)
 		}
 	})
 }
@@ -100,39 +98,25 @@ func EnvName(path string) string {
 	}, path[1:])
 }
 
-var (
-	durationType = reflect.TypeFor[time.Duration]()
-	textType     = reflect.TypeFor[encoding.TextUnmarshaler]()
-)
-
 // WalkLeaves calls fn for each key of t that holds a scalar or a list. In maps, it visits only the
 // entries that doc contains.
 func WalkLeaves(doc *yamlfile.Document, t reflect.Type, path string, fn func(path string, t reflect.Type)) {
 	switch {
 	case t.Kind() == reflect.Pointer:
 		WalkLeaves(doc, t.Elem(), path, fn)
-	case t == durationType || reflect.PointerTo(t).Implements(textType):
+	case yamlfile.IsParsed(t):
 		fn(path, t)
 	case t == reflect.TypeFor[yamlfile.Node](), t.Kind() == reflect.Interface:
 		// It has no type yet. The caller applies the overrides once it knows the type.
 	case t.Kind() == reflect.Struct:
-		for _, f := range reflect.VisibleFields(t) {
-			if name := yamlKey(f); name != "" {
-				WalkLeaves(doc, f.Type, yamlfile.Join(path, name), fn)
-			}
+		for _, key := range yamlfile.Keys(t) {
+			WalkLeaves(doc, key.Type, yamlfile.Join(path, key.Name), fn)
 		}
 	case t.Kind() == reflect.Map:
-		n, _ := doc.Get(path) // an absent node has no entries
-		for _, e := range n.Entries() {
+		for _, e := range doc.Node(path).Entries() {
 			WalkLeaves(doc, t.Elem(), e.Value.Path, fn)
 		}
 	default:
 		fn(path, t)
 	}
-}
-
-// yamlKey returns the YAML key of a struct field, or "".
-func yamlKey(f reflect.StructField) string {
-	name, _, _ := strings.Cut(f.Tag.Get("yaml"), ",")
-	return name
 }

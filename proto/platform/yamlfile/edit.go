@@ -1,6 +1,7 @@
 package yamlfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -73,6 +74,29 @@ func Remove(src string, path ...string) (string, error) {
 	return e.splice(e.end(entries[e.index-1], 0), end, "")
 }
 
+// Editor makes a series of edits to a document. It ignores those that follow a failed one.
+type Editor struct {
+	Text string
+	// Err is the error of the failed edit, which has left Text as it was.
+	Err error
+}
+
+// Set is like the function [Set], and removes the key if value is "".
+func (e *Editor) Set(value string, path ...string) {
+	if value == "" {
+		e.Update(Remove(e.Text, path...))
+	} else {
+		e.Update(Set(e.Text, value, path...))
+	}
+}
+
+// Update takes the result of any edit of Text.
+func (e *Editor) Update(text string, err error) {
+	if e.Err = cmp.Or(e.Err, err); e.Err == nil {
+		e.Text = text
+	}
+}
+
 // Extract returns the text of the last key of path and its value, without their indentation. It
 // returns "" if src has no such key.
 func Extract(src string, path ...string) string {
@@ -119,13 +143,15 @@ func locate(src string, path []string) (*location, error) {
 }
 
 func keyIndex(n *yaml.Node, key string) int {
-	for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
+	for i := 0; n != nil && n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
 		if n.Content[i].Value == key {
 			return i
 		}
 	}
 	return -1
 }
+
+func isQuoted(n *yaml.Node) bool { return n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 }
 
 func isFlow(n *yaml.Node) bool { return n.Style&yaml.FlowStyle != 0 }
 
@@ -159,7 +185,7 @@ func (e *location) end(n *yaml.Node, indent int) int {
 			}
 		}
 		return min(at, len(e.src))
-	case n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0:
+	case isQuoted(n):
 		return at + delimitedLength(e.src[at:])
 	case n.Style == 0 && strings.HasPrefix(e.src[at:], n.Value):
 		return at + len(n.Value)
