@@ -2,6 +2,8 @@ package schema
 
 import (
 	"cmp"
+	"crypto/rand"
+	"encoding/hex"
 	"errors"
 	"strconv"
 	"strings"
@@ -73,3 +75,10 @@ func CompareIDs(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cm
 
 // IsCorrelation reports whether s has the form of Write.Correlation: 32 hex digits in lower case.
 func IsCorrelation(s string) bool { return len(s) == 32 && strings.Trim(s, "0123456789abcdef") == "" }
+
+// NewCorrelation returns a random correlation key.
+func NewCorrelation() string {
+	var b [16]byte
+	_, _ = rand.Read(b[:]) // never fails
+	return hex.EncodeToString(b[:])
+}
