@@ -42,7 +42,7 @@ func (o *object) openBase64(ctx context.Context, call *call, size int64) (io.Rea
 	if err != nil {
 		return nil, err
 	}
-	p := picker{document: resp.document}
+	p := resp.picker()
 	content, err := base64.StdEncoding.DecodeString(p.text(o.files.content))
 	if err != nil || len(content) == 0 && size > 0 {
 		p.keep(mismatch(o.files.content.setting, "want the file's content in base64"))

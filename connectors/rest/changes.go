@@ -205,7 +205,7 @@ func (o *object) observe(ctx context.Context, r row, p *progress) (key connector
 	if key, err = o.keyOf(ctx, r); key == "" || err != nil {
 		return "", false, err
 	}
-	pick := picker{document: r.document}
+	pick := r.picker()
 	var updated time.Time
 	if !r.isBare() && !isSet(pick.optional(o.deleted)) {
 		updated = pick.time(o.updated, o.conn.times)
@@ -249,7 +249,7 @@ func (o *object) nextPass(p progress, last page) (progress, error) {
 	case o.changes == nil:
 		next.Instance, next.Serial = o.digests.instance, o.digests.endPass()
 	case o.token != nil:
-		pick := picker{document: last.document}
+		pick := last.picker()
 		if next.Token = pick.id(o.token); isURL(next.Token) {
 			next.Token = o.conn.resolve("", next.Token)
 		}
@@ -261,7 +261,7 @@ func (o *object) nextPass(p progress, last page) (progress, error) {
 // item returns the item of a row, with its record if that costs no request.
 func (o *object) item(ctx context.Context, key connectors.Key, r row, l *listing, q connectors.Query) connectors.Item {
 	item := connectors.Item{Key: key}
-	p := picker{document: r.document}
+	p := r.picker()
 	complete := l.complete || o.read == nil && l == o.list
 	switch {
 	case isSet(p.optional(o.deleted)):

@@ -3,7 +3,6 @@ package rest
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"maps"
 	"net/http"
@@ -14,21 +13,21 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // comments is a compiled Comments.
 type comments struct {
+	*Comments
 	list                *listing
 	add, update, delete *request
 	format              connectors.TextFormat
-	marker              bool
-	maxLength           int
 
 	// changes lists the recent comments of all records, and changedRecord selects the key of one's record.
 	changes       *listing
 	changedRecord *selector
 	since         timeFormat
-	touchesRecord bool
 
 	addedKey, key, text, created, author, authorName, authorEmail, internal, inbound, filter, mergedFrom *selector
 }
@@ -39,14 +38,14 @@ func (c *compiler) comments(at string, in *Comments) *comments {
 	}
 	pick := func(key, text string) *selector { return c.selector(at+"."+key, text) }
 	out := &comments{
-		list: c.entries(at+".list", in.List), marker: in.Marker, maxLength: in.MaxLength,
+		Comments: in, list: c.entries(at+".list", in.List),
 		format: connectors.TextFormat(c.oneOf(at+".format", in.Format, textFormats...)),
 		key:    pick("key", cmp.Or(in.Key, "id")), text: pick("text", cmp.Or(in.Text, "body")), created: pick("created", in.Created),
 		author: pick("author", in.Author), authorName: pick("author_name", in.AuthorName), authorEmail: pick("author_email", in.AuthorEmail),
 		internal: pick("internal", in.Internal), inbound: pick("inbound", in.Inbound), filter: pick("filter", in.Filter),
 		mergedFrom: c.selector(at+".merged_from", in.MergedFrom, "record", "late"),
 	}
-	if out.touchesRecord = in.TouchesRecord; in.Changes != nil {
+	if in.Changes != nil {
 		out.changes, out.changedRecord = c.listing(at+".changes", in.Changes.Listing, "since"), pick("changes.record", in.Changes.Record)
 		out.since = c.timeFormat(at+".changes.time_format", in.Changes.TimeFormat)
 		if c.mustUse(out.changes.request, "since"); out.changedRecord == nil {
@@ -81,11 +80,11 @@ func (c *compiler) comments(at string, in *Comments) *comments {
 
 func (c *comments) capabilities(keepsVersions bool) connectors.CollectionCapabilities {
 	caps := connectors.CollectionCapabilities{
-		Add: c.add != nil, Update: c.update != nil, Delete: c.delete != nil, Complete: c.list.complete, Format: c.format, MaxLength: c.maxLength,
+		Add: c.add != nil, Update: c.update != nil, Delete: c.delete != nil, Complete: c.list.complete, Format: c.format, MaxLength: c.MaxLength,
 		Internal: c.internal != nil && (c.add == nil || c.add.uses("internal")), ReadsInternal: c.internal != nil, KeepsVersions: keepsVersions && c.update != nil,
 	}
-	if c.marker && c.maxLength > 0 {
-		caps.MaxLength = max(1, c.maxLength-markerLength)
+	if c.Marker && c.MaxLength > 0 {
+		caps.MaxLength = max(1, c.MaxLength-markerLength)
 	}
 	return caps
 }
@@ -93,7 +92,7 @@ func (c *comments) capabilities(keepsVersions bool) connectors.CollectionCapabil
 // missesComments reports whether Changes may not list a record that gets a comment.
 func (r *resource) missesComments() bool {
 	c := r.comments
-	if c == nil || c.changes != nil || c.touchesRecord || r.reread {
+	if c == nil || c.changes != nil || c.TouchesRecord || r.reread {
 		return false
 	}
 	listed := c.list.isZero() && r.changes == nil && (r.read == nil || r.list.complete) // they are part of the digest
@@ -104,14 +103,13 @@ func (r *resource) missesComments() bool {
 func (o *object) commentedRecords(ctx context.Context, since time.Time) (keys []connectors.Key, err error) {
 	c := o.comments
 	err = o.conn.walk(ctx, o.op("list new comments of", ""), c.changes, o.vars.With("since", c.since.format(since)), func(r row) (bool, error) {
-		p := picker{document: r.document}
+		p := r.picker()
 		if key := p.text(c.changedRecord); key != "" {
 			keys = append(keys, connectors.Key(key))
 		}
 		return true, p.err
 	})
-	slices.Sort(keys)
-	return slices.Compact(keys), err
+	return lists.SortedSet(keys), err
 }
 
 // comment is a comment with its text still protected, and its JSON.
@@ -184,7 +182,7 @@ func compareEntries(a, b connectors.Entry) int {
 
 // comment converts one row. The entry has no key if the filter rejects the row.
 func (o *object) comment(ctx context.Context, r row) (e connectors.Entry, err error) {
-	c, p := o.comments, picker{document: r.document}
+	c, p := o.comments, r.picker()
 	if c.filter != nil && !isSet(p.value(c.filter)) {
 		return e, p.err
 	}
@@ -193,8 +191,7 @@ func (o *object) comment(ctx context.Context, r row) (e connectors.Entry, err er
 		e.Key = p.id(c.key)
 	}
 	if tree, ok := p.value(c.text).(map[string]any); ok && c.format == connectors.FormatADF {
-		b, _ := json.Marshal(tree) // decoded JSON can be encoded
-		e.Body = string(b)
+		e.Body = jsonText(tree)
 	} else {
 		e.Body = strings.ReplaceAll(p.text(c.text), "\r\n", "\n")
 	}
@@ -204,7 +201,7 @@ func (o *object) comment(ctx context.Context, r row) (e connectors.Entry, err er
 	e.Author.Name = cmp.Or(p.optionalText(c.authorName), e.Author.Name)
 	e.Author.Email = cmp.Or(strings.ToLower(p.optionalText(c.authorEmail)), e.Author.Email)
 	e.Inbound = e.Internal && isSet(p.value(c.inbound))
-	if c.marker && (e.Author.Self || c.author == nil) {
+	if c.Marker && (e.Author.Self || c.author == nil) {
 		e.Body, e.Correlation = cutMarker(e.Body)
 		e.Author.Self = e.Author.Self || e.Correlation != ""
 	}
@@ -235,19 +232,19 @@ func (o sink) writeComment(ctx context.Context, op string, w connectors.Write) (
 	}
 	w.Entry.Body = o.protectComment(w.Entry.Body)
 	var text any = w.Entry.Body
-	if c.marker {
+	if c.Marker {
 		text = withMarker(w.Entry.Body, w.Correlation)
 	} else if c.format == connectors.FormatADF && r != c.delete {
 		if err := httpx.DecodeJSON([]byte(w.Entry.Body), &text); err != nil {
 			return "", o.conn.fail(op, connectors.ClassInvalid, err)
 		}
 	}
-	vars["text"], vars["internal"], vars["comment"], vars["correlation"] = text, w.Entry.Internal, w.Entry.Key, cmp.Or(w.Correlation, randomCorrelation())
+	vars["text"], vars["internal"], vars["comment"], vars["correlation"] = text, w.Entry.Internal, w.Entry.Key, cmp.Or(w.Correlation, schema.NewCorrelation())
 	resp, err := o.conn.do(ctx, op, r, vars)
 	if err != nil || r != c.add {
 		return "", o.blame(err, nil)
 	}
-	p := picker{document: resp.document}
+	p := resp.picker()
 	if c.addedKey == nil {
 		return "", nil // the response may describe the record, so the agent finds the comment by reading
 	}

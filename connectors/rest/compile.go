@@ -128,20 +128,13 @@ func (s *selector) get(d document) (v any, err error) {
 	return v, nil
 }
 
-// optional is like get, but a missing member is nil.
-func (s *selector) optional(d document) (any, error) {
-	v, err := s.get(d)
-	if errors.Is(err, jsonpath.ErrMissing) {
-		return nil, nil
-	}
-	return v, err
-}
-
 // picker reads several values of a document and keeps the first error.
 type picker struct {
 	document
 	err error
 }
+
+func (d document) picker() picker { return picker{document: d} }
 
 func (p *picker) keep(err error) {
 	if p.err == nil {
@@ -162,9 +155,12 @@ func (p *picker) load(ctx context.Context, s *selector) {
 	}
 }
 
+// optional is like value, but a missing member is nil.
 func (p *picker) optional(s *selector) any {
-	v, err := s.optional(p.document)
-	p.keep(err)
+	v, err := s.get(p.document)
+	if !errors.Is(err, jsonpath.ErrMissing) {
+		p.keep(err)
+	}
 	return v
 }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/connectors/rest/jsonpath"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // put writes v into doc at the field's path, and returns the new document.
@@ -32,14 +31,14 @@ func (o *object) putParts(ctx context.Context, f *field, doc any, v value.Value)
 	if !v.IsNull() && v.Kind() != value.KindMap {
 		return nil, fmt.Errorf("the value is %s, want %s", v.Kind(), f.kind)
 	}
-	for _, name := range lists.SortedKeys(f.parts) {
-		part, _ := v.Get(name)
+	for _, p := range f.parts {
+		part, _ := v.Get(p.name)
 		// Items are written whole, so an empty part needs no clearing, and a new item has no ID.
-		if f.parts[name].ReadOnly || part.IsNull() && f.isList() {
+		if p.ReadOnly || part.IsNull() && f.isList() {
 			continue
 		}
-		if doc, err = o.put(ctx, f.parts[name], doc, part); err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
+		if doc, err = o.put(ctx, p, doc, part); err != nil {
+			return nil, fmt.Errorf("%s: %w", p.name, err)
 		}
 	}
 	return doc, nil

@@ -30,7 +30,7 @@ func (c *compiler) errorRule(setting string, in ErrorRule) errorRule {
 // for a rule that has none, and may be "".
 func (c *connection) matchError(d document, class connectors.Class, reason string) *connectors.Error {
 	for _, rule := range c.errorRules {
-		p := picker{document: d}
+		p := d.picker()
 		if isSet(p.value(rule.when)) {
 			message := cmp.Or(messageText(p.value(rule.message)), reason, "the system refused the request, and gave no reason")
 			return &connectors.Error{Class: cmp.Or(rule.class, class), Message: message, Field: p.text(rule.field)}

@@ -31,15 +31,18 @@ type field struct {
 	times               timeFormat
 	ids                 table
 	lookup              *lookup
-	parts               map[string]*field
+	parts               []*field // sorted by name
 	update, add, remove *request
 }
+
+// fieldValues has the values of fields, or of the parts of one, by name.
+type fieldValues = map[string]value.Value
 
 var textFormats = []string{"markdown", "plain", "html", "textile", "wiki", "adf"}
 
 func (c *compiler) field(at, name string, in Field, r *resource) *field {
 	f := &field{
-		Field: in, name: name, setting: at, lookup: r.lookups[in.Lookup], parts: map[string]*field{},
+		Field: in, name: name, setting: at, lookup: r.lookups[in.Lookup],
 		read:   cmp.Or(c.selector(at+".path", in.Path), &selector{setting: at + ".path", path: jsonpath.Member(name)}),
 		encode: c.template(at+".encode", in.Encode, "it", "scope"), empty: c.template(at+".empty", in.Empty, "scope"),
 		kind: connectors.FieldKind(c.oneOf(at+".type", in.Type, "text", "richtext", "enum", "number", "bool", "date", "datetime",
@@ -87,7 +90,7 @@ func (c *compiler) field(at, name string, in Field, r *resource) *field {
 	for _, name := range lists.SortedKeys(f.Parts) {
 		part := f.Parts[name]
 		part.ReadOnly = part.ReadOnly || f.ReadOnly
-		f.parts[name] = c.field(at+".parts."+name, name, Field{Part: part}, &resource{lookups: r.lookups, update: &request{}})
+		f.parts = append(f.parts, c.field(at+".parts."+name, name, Field{Part: part}, &resource{lookups: r.lookups, update: &request{}}))
 	}
 	switch {
 	case f.hasParts() != (len(f.parts) > 0):
@@ -216,14 +219,14 @@ func (o *object) decodeOne(ctx context.Context, f *field, d document) (value.Val
 }
 
 func (o *object) decodeParts(ctx context.Context, f *field, d document) (value.Value, error) {
-	parts := map[string]value.Value{}
-	for _, name := range lists.SortedKeys(f.parts) {
-		v, err := o.decode(ctx, f.parts[name], d)
+	parts := fieldValues{}
+	for _, p := range f.parts {
+		v, err := o.decode(ctx, p, d)
 		if err != nil {
 			return v, err
 		}
 		if !v.IsNull() {
-			parts[name] = v
+			parts[p.name] = v
 		}
 	}
 	amount, hasAmount := parts["amount"]
@@ -283,8 +286,8 @@ func (o *object) describe(ctx context.Context, f *field) (connectors.FieldSchema
 		}
 		s.Categories = category.Statuses(statuses)
 	case connectors.FieldItems:
-		for _, name := range lists.SortedKeys(f.parts) {
-			part, err := o.describe(ctx, f.parts[name])
+		for _, p := range f.parts {
+			part, err := o.describe(ctx, p)
 			if err != nil {
 				return s, err
 			}

@@ -232,7 +232,7 @@ func unescapePath(text string) string {
 // readFiles returns the files of the record d, oldest first. Those of comments are collected first, because the
 // record's list may have them too, without their visibility.
 func (o *object) readFiles(ctx context.Context, key connectors.Key, d document, comments []comment) ([]file, error) {
-	f, l, p := o.files, fileList{o: o, vars: o.recordVars(key, d)}, picker{document: d}
+	f, l, p := o.files, fileList{o: o, vars: o.recordVars(key, d)}, d.picker()
 	record := comment{Entry: connectors.Entry{At: p.time(o.created, o.conn.times), Format: connectors.FormatMarkdown}}
 	if f.ofComment != nil {
 		for _, c := range comments {
@@ -243,8 +243,8 @@ func (o *object) readFiles(ctx context.Context, key connectors.Key, d document, 
 	}
 	if f.links.Address != nil {
 		var texts []comment
-		for _, name := range lists.SortedKeys(o.fields) {
-			if field := o.fields[name]; field.Format == string(connectors.FormatMarkdown) {
+		for _, field := range o.sortedFields {
+			if field.Format == string(connectors.FormatMarkdown) {
 				record.Body = o.absolute(p.optionalText(field.read), d)
 				texts = append(texts, record)
 			}

@@ -123,6 +123,12 @@ type page struct {
 	next *position // nil on the last page
 }
 
+// jsonText encodes decoded JSON, which cannot fail.
+func jsonText(v any) string {
+	b, _ := json.Marshal(v)
+	return string(b)
+}
+
 // digest returns a short hash of JSON.
 func digest(v any) string {
 	b, _ := json.Marshal(v) // decoded JSON can be encoded
@@ -219,7 +225,7 @@ func (c *connection) nextPosition(l *listing, call *call, p page, at position) (
 	if len(p.rows) > 0 && next.Sum == at.Sum {
 		return nil, mismatch(l.setting+".paging", "the API returned the same page twice; check the names of the parameters, or set more or total")
 	}
-	pick := picker{document: p.document}
+	pick := p.picker()
 	last := l.Paging.By == "" || l.more != nil && !isSet(pick.value(l.more))
 	if l.total != nil && len(p.rows) > 0 {
 		total, err := strconv.Atoi(pick.text(l.total))
@@ -243,8 +249,7 @@ func (c *connection) nextPosition(l *listing, call *call, p page, at position) (
 		next.Next = c.resolve(call.Path, pick.optionalText(l.next))
 	case byCursor:
 		if v := pick.optional(l.next); isSet(v) {
-			b, _ := json.Marshal(v) // decoded JSON can be encoded
-			next.Next = string(b)
+			next.Next = jsonText(v)
 		}
 	}
 	switch {

@@ -54,7 +54,7 @@ func (o *object) table(ctx context.Context, f *field, maxAge time.Duration) (tab
 
 func (c *connection) loadTable(ctx context.Context, op string, l *lookup, vars template.Vars) (t table, err error) {
 	err = c.walk(ctx, op, l.listing, vars, func(r row) (bool, error) {
-		p := picker{document: r.document}
+		p := r.picker()
 		person := connectors.Person{ID: p.text(l.name), Name: p.optionalText(l.title), Email: strings.ToLower(p.optionalText(l.email))}
 		e := tableEntry{name: person.Ref(), id: r.name, person: person}
 		if r.name == "" {

@@ -1,11 +1,6 @@
 package rest
 
-import (
-	"regexp"
-
-	"github.com/entente-sync/entente/connectors/kit/schema"
-	"github.com/entente-sync/entente/crdt/value"
-)
+import "regexp"
 
 // A marker is an HTML comment with a correlation key at the end of a text. Anybody can write one, so
 // it counts only in a text by the connection's account. Only the last one counts, so that a partner
@@ -35,9 +30,4 @@ func cutMarker(text string) (rest, correlation string) {
 		correlation = text[last[2]:last[3]]
 	}
 	return text[:last[0]] + text[last[1]:], correlation
-}
-
-func withoutMarker(text string) value.Value {
-	text, _ = cutMarker(text)
-	return schema.Text(text)
 }

@@ -174,7 +174,7 @@ func (o *object) Warnings(ctx context.Context) ([]string, error) {
 // warnOfEmptyPaths names the paths that may be misspelled, because none of the first records has a value there.
 func (o *object) warnOfEmptyPaths(ctx context.Context) (warnings []string, err error) {
 	const sample = 50
-	empty := slices.DeleteFunc(lists.SortedKeys(o.fields), func(name string) bool { return !o.fields[name].mayBeAbsent() })
+	empty := lists.Filter(o.sortedFields, (*field).mayBeAbsent)
 	read, op := 0, o.op("list", "")
 	if len(empty) == 0 {
 		return nil, nil
@@ -194,8 +194,8 @@ func (o *object) warnOfEmptyPaths(ctx context.Context) (warnings []string, err e
 			return true, nil
 		}
 		read++
-		empty = slices.DeleteFunc(empty, func(name string) bool {
-			v, _ := o.fields[name].read.get(r.document) // nil if it is missing
+		empty = slices.DeleteFunc(empty, func(f *field) bool {
+			v, _ := f.read.get(r.document) // nil if it is missing
 			return v != nil
 		})
 		return len(empty) > 0 && read < sample, err
@@ -203,8 +203,7 @@ func (o *object) warnOfEmptyPaths(ctx context.Context) (warnings []string, err e
 	if err != nil || read == 0 {
 		return nil, err
 	}
-	for _, name := range empty {
-		f := o.fields[name]
+	for _, f := range empty {
 		warnings = append(warnings, fmt.Sprintf("%s: no value in any record that was read (%d); check the spelling of %s", f.read.setting, read, f.pathText()))
 	}
 	return warnings, nil

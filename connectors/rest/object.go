@@ -19,7 +19,6 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/connectors/rest/jsonpath"
 	"github.com/entente-sync/entente/connectors/rest/template"
-	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -96,12 +95,12 @@ func (o *object) Capabilities() connectors.Capabilities {
 	if o.read == nil {
 		caps.ReadBatch = listedReadBatch
 	}
-	for _, name := range lists.SortedKeys(o.fields) {
-		if f := o.fields[name]; f.hasDeltas() && !f.ReadOnly {
-			caps.Deltas = append(caps.Deltas, name)
+	for _, f := range o.sortedFields {
+		if f.hasDeltas() && !f.ReadOnly {
+			caps.Deltas = append(caps.Deltas, f.name)
 		}
-		if o.fields[name].isText() { // an unknown system may trim them
-			caps.Normalizes = append(caps.Normalizes, name)
+		if f.isText() { // an unknown system may trim them
+			caps.Normalizes = append(caps.Normalizes, f.name)
 		}
 	}
 	if o.comments != nil || o.files != nil {
@@ -135,12 +134,12 @@ func (o *object) Discover(ctx context.Context) (s connectors.Schema, err error) 
 			return s, err
 		}
 	}
-	for _, name := range lists.SortedKeys(o.fields) {
-		f, err := o.describe(ctx, o.fields[name])
+	for _, f := range o.sortedFields {
+		described, err := o.describe(ctx, f)
 		if err != nil {
 			return s, err
 		}
-		s.Fields = append(s.Fields, f)
+		s.Fields = append(s.Fields, described)
 	}
 	return s, nil
 }
@@ -216,7 +215,7 @@ func (o *object) keyOf(ctx context.Context, r row) (connectors.Key, error) {
 		text, _ := jsonpath.Text(r.json)
 		return connectors.Key(text), nil
 	}
-	p := picker{document: r.document}
+	p := r.picker()
 	p.load(ctx, o.filter)
 	if r.name == "" {
 		r.name = p.id(o.key)
@@ -333,7 +332,7 @@ func (o *object) withIncludes(ctx context.Context, key connectors.Key, d documen
 		}
 		d.json = jsonpath.Merge(d.json, map[string]any{name: jsonOf(rows)})
 	}
-	p := picker{document: d}
+	p := d.picker()
 	p.load(ctx, mergedInto)
 	if into := p.text(mergedInto); isSet(into) && into != string(key) {
 		e := o.notFound(o.op("read", key), errors.New("the record was merged into "+into))
@@ -345,7 +344,7 @@ func (o *object) withIncludes(ctx context.Context, key connectors.Key, d documen
 
 // origin returns the author and the correlation key of a record.
 func (o *object) origin(ctx context.Context, d document) (author connectors.Actor, correlation string, err error) {
-	p := picker{document: d}
+	p := d.picker()
 	if author, err = o.actor(ctx, p.text(o.author)); err != nil {
 		return author, "", err
 	}
@@ -389,8 +388,8 @@ func (o *object) record(ctx context.Context, key connectors.Key, d document, sel
 
 // decodeRecord converts the JSON of a record, and requests the selected parts that it lacks.
 func (o *object) decodeRecord(ctx context.Context, key connectors.Key, d document, sel connectors.Selection) (connectors.Record, error) {
-	p := picker{document: d}
-	rec := connectors.Record{Key: key, Fields: map[string]value.Value{}, Deleted: isSet(p.optional(o.deleted))}
+	p := d.picker()
+	rec := connectors.Record{Key: key, Fields: fieldValues{}, Deleted: isSet(p.optional(o.deleted))}
 	if rec.Deleted {
 		return rec, nil
 	}
@@ -413,9 +412,9 @@ func (o *object) decodeRecord(ctx context.Context, key connectors.Key, d documen
 	if p.err == nil {
 		d, p.err = o.withIncludes(ctx, key, d, sel)
 	}
-	for _, name := range lists.SortedKeys(o.fields) {
-		if p.err == nil && sel.HasField(name) {
-			p.keep(o.readField(ctx, &rec, o.fields[name], d))
+	for _, f := range o.sortedFields {
+		if p.err == nil && sel.HasField(f.name) {
+			p.keep(o.readField(ctx, &rec, f, d))
 		}
 	}
 	if p.err == nil {
@@ -470,7 +469,8 @@ func (o *object) readField(ctx context.Context, rec *connectors.Record, f *field
 		e.Field = f.name
 		return &e
 	case f == o.marker && (rec.CreatedBy.Self || o.author == nil):
-		v = withoutMarker(text)
+		text, _ = cutMarker(text)
+		v = schema.Text(text)
 	case f.kind == connectors.FieldPerson && text != "":
 		if rec.People == nil {
 			rec.People = map[string]connectors.Person{}
@@ -521,14 +521,14 @@ func (o *object) Find(ctx context.Context, correlation string) (keys []connector
 	return keys, err
 }
 
-// resolver is the part of an object whose resource has the setting resolve.
-type resolver struct{ of *object }
+// resolver is an object whose resource has the setting resolve.
+type resolver struct{ *object }
 
 // Resolve implements connectors.Resolver.
-func (r resolver) Resolve(ctx context.Context, number string) (key connectors.Key, err error) {
-	o, op, number := r.of, r.of.op("find", ""), strings.TrimPrefix(number, "#")
+func (o resolver) Resolve(ctx context.Context, number string) (key connectors.Key, err error) {
+	op, number := o.op("find", ""), strings.TrimPrefix(number, "#")
 	err = o.conn.walk(ctx, op, o.resolve, o.vars.With("number", number), func(candidate row) (bool, error) {
-		p := picker{document: candidate.document}
+		p := candidate.picker()
 		if strings.EqualFold(p.text(o.number), number) {
 			key, p.err = o.keyOf(ctx, candidate)
 		}

@@ -17,7 +17,6 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/rest/jsonpath"
 	"github.com/entente-sync/entente/connectors/rest/template"
-	"github.com/entente-sync/entente/crdt/value"
 )
 
 // request is a compiled Request.
@@ -101,7 +100,7 @@ type call struct {
 	source *request
 	vars   template.Vars
 	form   url.Values
-	values map[string]value.Value // the fields that an update writes
+	values fieldValues // the fields that an update writes
 }
 
 // lazy is the value of a variable that is requested only if a template uses it.

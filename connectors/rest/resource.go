@@ -47,12 +47,13 @@ type resource struct {
 
 	key, number, url, created, updated, author, version, filter, deleted, mergedInto, restricted *selector
 
-	fields   map[string]*field
-	lookups  map[string]*lookup
-	comments *comments
-	files    *files
-	people   *lookup
-	commands *regexp.Regexp
+	fields       map[string]*field
+	sortedFields []*field
+	lookups      map[string]*lookup
+	comments     *comments
+	files        *files
+	people       *lookup
+	commands     *regexp.Regexp
 
 	project, public *request
 	projectRecord   *selector
@@ -128,6 +129,7 @@ func (c *compiler) resource(name string, options Options) *resource {
 	c.writes(at, r, in)
 	for _, name := range lists.SortedKeys(in.Fields) {
 		r.fields[name] = c.field(at+".fields."+name, name, in.Fields[name], r)
+		r.sortedFields = append(r.sortedFields, r.fields[name])
 	}
 	c.correlation(at+".correlation", r, in)
 	r.comments = c.comments(at+".comments", in.Comments)
@@ -207,7 +209,7 @@ func (r *resource) isConditional() bool {
 }
 
 func (r *resource) hasFieldUpdates() bool {
-	return slices.ContainsFunc(lists.SortedKeys(r.fields), func(name string) bool { return r.fields[name].update != nil || r.fields[name].add != nil })
+	return slices.ContainsFunc(r.sortedFields, func(f *field) bool { return f.update != nil || f.add != nil })
 }
 
 func (r *resource) isWritable() bool {

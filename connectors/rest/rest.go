@@ -182,7 +182,7 @@ func (c *connection) login(compiler *compiler, in *Login) func(context.Context) 
 		if err != nil {
 			return "", time.Time{}, err
 		}
-		p := picker{document: resp.document}
+		p := resp.picker()
 		text := p.id(token)
 		if p.err != nil {
 			return "", time.Time{}, c.fail(call.Op, connectors.ClassUnauthenticated, p.err)
@@ -202,7 +202,7 @@ func (c *connection) self(ctx context.Context) (string, error) {
 		if err != nil {
 			return "", c.notARecord(op, err)
 		}
-		p := picker{document: resp.document}
+		p := resp.picker()
 		id := p.id(c.accountID)
 		if p.err != nil {
 			return "", c.fail(op, connectors.ClassMalformed, p.err)
@@ -248,16 +248,14 @@ func (c *connection) object(objectName, text string) (connectors.Object, error) 
 	switch {
 	case r.isWritable() && r.resolve != nil:
 		return struct {
+			*object
 			sink
 			resolver
-		}{sink{o}, resolver{o}}, nil
+		}{o, sink{o}, resolver{o}}, nil
 	case r.isWritable():
 		return sink{o}, nil
 	case r.resolve != nil:
-		return struct {
-			*object
-			resolver
-		}{o, resolver{o}}, nil
+		return resolver{o}, nil
 	}
 	return o, nil
 }

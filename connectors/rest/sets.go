@@ -27,7 +27,7 @@ func (o sink) planSets(ctx context.Context, op string, w *connectors.Write, vars
 	if current, err = o.withIncludes(ctx, w.Key, current, connectors.Selection{Fields: names, Collections: []connectors.Collection{}}); err != nil {
 		return nil, connectors.NotWritten(err)
 	}
-	whole := map[string]value.Value{}
+	whole := fieldValues{}
 	maps.Copy(whole, w.Fields)
 	for _, name := range names {
 		f := o.fields[name]
@@ -65,7 +65,7 @@ func (o sink) planSets(ctx context.Context, op string, w *connectors.Write, vars
 				if err != nil {
 					return nil, o.reject(op, name, err)
 				}
-				call.values, calls = map[string]value.Value{name: want}, append(calls, call)
+				call.values, calls = fieldValues{name: want}, append(calls, call)
 			}
 		}
 	}

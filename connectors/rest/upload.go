@@ -123,7 +123,7 @@ func (o sink) uploadFile(ctx context.Context, op string, w connectors.Write) (ke
 		if err == nil {
 			resp, err = o.conn.send(ctx, call)
 		}
-		p := picker{document: resp.document}
+		p := resp.picker()
 		if err == nil {
 			address, comment, key = cmp.Or(p.text(step.link), address), cmp.Or(p.text(step.comment), comment), cmp.Or(p.text(step.key), key)
 		}
@@ -164,8 +164,8 @@ func (s uploadStep) setContent(call *call, e connectors.EntryInput, placeholder 
 		}
 		call.Request = call.WithFile(f)
 	case s.uses("content"):
-		body, _ := json.Marshal(call.Body) // the result of a template can be encoded
-		parts := strings.Split(string(body), placeholder)
+		body := jsonText(call.Body)
+		parts := strings.Split(body, placeholder)
 		if len(parts) != 2 {
 			return mismatch(s.setting, "insert ${content} once, and unchanged")
 		}

@@ -23,7 +23,7 @@ var (
 )
 
 // valuesOf returns the fields of the record d that are named in fields.
-func (o *object) valuesOf(ctx context.Context, key connectors.Key, d document, fields map[string]value.Value) (map[string]value.Value, error) {
+func (o *object) valuesOf(ctx context.Context, key connectors.Key, d document, fields fieldValues) (fieldValues, error) {
 	rec, err := o.decodeRecord(ctx, key, d, connectors.Selection{
 		Fields: slices.AppendSeq([]string{}, maps.Keys(fields)), Collections: []connectors.Collection{},
 	})
@@ -46,8 +46,8 @@ func (f *field) isStoredAs(written, got value.Value) bool {
 
 // verifyUpdate returns the record after an update, if it can be read. It fails if a written field
 // still has the value that it had in before. after is zero unless the response has the record.
-func (o sink) verifyUpdate(ctx context.Context, op string, w connectors.Write, before map[string]value.Value, after document) (*connectors.Record, error) {
-	var got map[string]value.Value
+func (o sink) verifyUpdate(ctx context.Context, op string, w connectors.Write, before fieldValues, after document) (*connectors.Record, error) {
+	var got fieldValues
 	var err error
 	if after.json != nil {
 		got, err = o.valuesOf(ctx, w.Key, after, w.Fields)
@@ -76,13 +76,13 @@ func (o sink) verifyUpdate(ctx context.Context, op string, w connectors.Write, b
 
 // verifyCreate writes the fields again that are empty in a new record. A create cannot fail once the
 // record exists, so reads of the record fail instead while such a field stays empty.
-func (o sink) verifyCreate(ctx context.Context, op string, key connectors.Key, written map[string]value.Value) error {
+func (o sink) verifyCreate(ctx context.Context, op string, key connectors.Key, written fieldValues) error {
 	d, err := o.fetch(ctx, op, key)
-	var got map[string]value.Value
+	var got fieldValues
 	if err == nil {
 		got, err = o.valuesOf(ctx, key, d, written)
 	}
-	dropped := map[string]value.Value{}
+	dropped := fieldValues{}
 	for name, v := range got {
 		if v.IsNull() && !o.fields[name].isStoredAs(written[name], v) {
 			dropped[name] = written[name]

@@ -3,8 +3,6 @@ package rest
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/connectors/rest/jsonpath"
 	"github.com/entente-sync/entente/connectors/rest/template"
 	"github.com/entente-sync/entente/crdt/value"
@@ -50,11 +49,7 @@ func (o sink) Write(ctx context.Context, ws []connectors.Write) []connectors.Wri
 
 // reject returns the error for a value of a field that cannot be read or written.
 func (o *object) reject(op, field string, err error) error {
-	e := *o.conn.fail(op, connectors.ClassInvalid, err)
-	if e.Class == connectors.ClassInvalid || e.Class == connectors.ClassDenied {
-		e.Field = field
-	}
-	return &e
+	return httpx.StepFailed(o.conn.fail(op, connectors.ClassInvalid, err), field, false)
 }
 
 func (o sink) unsupported(op, request string) error {
@@ -81,7 +76,7 @@ func (o sink) validate(op string, w connectors.Write) error {
 }
 
 // putAll writes the values into doc.
-func (o sink) putAll(ctx context.Context, op string, doc any, values map[string]value.Value) (_ any, err error) {
+func (o sink) putAll(ctx context.Context, op string, doc any, values fieldValues) (_ any, err error) {
 	for _, name := range lists.SortedKeys(values) {
 		if doc, err = o.put(ctx, o.fields[name], doc, values[name]); err != nil {
 			return nil, o.reject(op, name, err)
@@ -91,7 +86,7 @@ func (o sink) putAll(ctx context.Context, op string, doc any, values map[string]
 }
 
 // blame replaces the member that the API rejected with the name of its field.
-func (o sink) blame(err error, values map[string]value.Value) error {
+func (o sink) blame(err error, values fieldValues) error {
 	e, ok := errors.AsType[*connectors.Error](err)
 	if !ok || e.Class != connectors.ClassInvalid && e.Class != connectors.ClassDenied {
 		return err
@@ -106,17 +101,11 @@ func (o sink) blame(err error, values map[string]value.Value) error {
 	return &blamed
 }
 
-func randomCorrelation() string {
-	b := make([]byte, 16)
-	_, _ = rand.Read(b) // never fails
-	return hex.EncodeToString(b)
-}
-
 func (o sink) createRecord(ctx context.Context, op string, w connectors.Write) (connectors.Key, error) {
 	if o.create == nil {
 		return "", o.unsupported(op, "create")
 	}
-	now, later := map[string]value.Value{}, map[string]value.Value{}
+	now, later := fieldValues{}, fieldValues{}
 	for name, v := range w.Fields {
 		switch {
 		case v.IsNull():
@@ -141,7 +130,7 @@ func (o sink) createRecord(ctx context.Context, op string, w connectors.Write) (
 	if o.correlationWrite != nil && w.Correlation != "" {
 		doc = o.correlationWrite.Set(doc, w.Correlation)
 	}
-	correlation := cmp.Or(w.Correlation, randomCorrelation())
+	correlation := cmp.Or(w.Correlation, schema.NewCorrelation())
 	call, err := o.conn.build(ctx, op, o.create, o.vars.With("fields", doc).With("correlation", correlation))
 	if err != nil {
 		return "", err
@@ -168,7 +157,7 @@ func (o sink) createRecord(ctx context.Context, op string, w connectors.Write) (
 }
 
 func (o sink) newKey(d document) (connectors.Key, error) {
-	p := picker{document: d}
+	p := d.picker()
 	if o.createdKey != nil {
 		if p.value(o.createdKey) == false {
 			return "", mismatch(o.createdKey.setting, "want a key, got false; describe this response in options.errors")
@@ -188,8 +177,7 @@ func (o sink) newKey(d document) (connectors.Key, error) {
 // encodeVersion returns a record's version as JSON, so that it is sent back in the same type.
 func encodeVersion(p *picker, version *selector) string {
 	p.id(version)
-	b, _ := json.Marshal(p.value(version)) // decoded JSON can be encoded
-	return string(b)
+	return jsonText(p.value(version))
 }
 
 // prepare returns the variables of requests about an existing record. It reads the record if force is
@@ -228,7 +216,7 @@ func (o sink) updateRecord(ctx context.Context, op string, w connectors.Write) (
 
 // sendUpdate sends the requests of an update, and replaces w.Fields with all values that they write. It
 // returns the previous values, and the updated record if the response has it.
-func (o sink) sendUpdate(ctx context.Context, op string, w *connectors.Write) (before map[string]value.Value, after document, err error) {
+func (o sink) sendUpdate(ctx context.Context, op string, w *connectors.Write) (before fieldValues, after document, err error) {
 	vars, current, err := o.prepare(ctx, op, *w, true)
 	if err != nil {
 		return nil, after, err
@@ -242,7 +230,7 @@ func (o sink) sendUpdate(ctx context.Context, op string, w *connectors.Write) (b
 		return nil, after, err
 	}
 	calls = append(calls, elementCalls...)
-	written := map[string]value.Value{}
+	written := fieldValues{}
 	maps.Copy(written, w.Fields)
 	for _, call := range elementCalls {
 		maps.Copy(written, call.values)
@@ -271,26 +259,27 @@ func (o sink) sendUpdate(ctx context.Context, op string, w *connectors.Write) (b
 
 // planFields returns the calls that write w.Fields to the record current.
 func (o sink) planFields(ctx context.Context, op string, w connectors.Write, vars template.Vars, current document) ([]*call, error) {
-	values, separate := map[string]value.Value{}, map[string]value.Value{}
-	marked := false
+	values, separate := fieldValues{}, fieldValues{}
 	for name, v := range w.Fields {
 		f := o.fields[name]
 		v = o.protectField(f, v, current)
-		marked = marked || f == o.marker
+		if f == o.marker { // the new text keeps the record's marker
+			author, correlation, err := o.origin(ctx, current)
+			if err != nil {
+				return nil, connectors.NotWritten(o.malformed(op, err))
+			}
+			if text := withMarker(v.AsText(), correlation); text != "" && (author.Self || o.author == nil) {
+				v = value.Text(text)
+			}
+		}
 		if f.update != nil {
 			separate[name] = v
 		} else {
 			values[name] = v
 		}
 	}
-	if marked {
-		if err := o.keepMarker(ctx, current, values, separate); err != nil {
-			return nil, connectors.NotWritten(o.malformed(op, err))
-		}
-	}
-
 	var calls []*call
-	add := func(r *request, vars template.Vars, base any, values map[string]value.Value) error {
+	add := func(r *request, vars template.Vars, base any, values fieldValues) error {
 		doc, err := o.putAll(ctx, op, base, values)
 		if err != nil {
 			return err
@@ -314,7 +303,7 @@ func (o sink) planFields(ctx context.Context, op string, w connectors.Write, var
 	for _, name := range lists.SortedKeys(separate) {
 		it, err := o.encode(ctx, o.fields[name], separate[name])
 		if err == nil {
-			err = add(o.fields[name].update, vars.With("it", it), map[string]any{}, map[string]value.Value{name: separate[name]})
+			err = add(o.fields[name].update, vars.With("it", it), map[string]any{}, fieldValues{name: separate[name]})
 		}
 		if err != nil {
 			return nil, o.reject(op, name, err)
@@ -323,21 +312,8 @@ func (o sink) planFields(ctx context.Context, op string, w connectors.Write, var
 	return calls, nil
 }
 
-// keepMarker appends the record's marker to the new text of its field, in whichever map has that.
-func (o sink) keepMarker(ctx context.Context, current document, writes ...map[string]value.Value) error {
-	author, correlation, err := o.origin(ctx, current)
-	for _, values := range writes {
-		if v, ok := values[o.marker.name]; ok && (author.Self || o.author == nil) {
-			if text := withMarker(v.AsText(), correlation); text != "" {
-				values[o.marker.name] = value.Text(text)
-			}
-		}
-	}
-	return err
-}
-
 // unchanged returns what an update sends besides the changed values.
-func (o sink) unchanged(ctx context.Context, op string, key connectors.Key, current document, changed map[string]value.Value) (any, error) {
+func (o sink) unchanged(ctx context.Context, op string, key connectors.Key, current document, changed fieldValues) (any, error) {
 	var doc any = map[string]any{}
 	switch o.send {
 	case sendRecord:
@@ -355,7 +331,7 @@ func (o sink) unchanged(ctx context.Context, op string, key connectors.Key, curr
 		if err != nil {
 			return nil, err
 		}
-		values := map[string]value.Value{}
+		values := fieldValues{}
 		for name, f := range o.fields {
 			if _, ok := changed[name]; ok || f.ReadOnly || f.update != nil || f.add != nil {
 				continue

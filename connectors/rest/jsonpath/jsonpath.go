@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -204,9 +205,7 @@ func Merge(base, over any) any {
 		return over
 	}
 	out := make(map[string]any, len(a)+len(b))
-	for name, v := range a {
-		out[name] = v
-	}
+	maps.Copy(out, a)
 	for name, v := range b {
 		out[name] = Merge(a[name], v)
 	}
