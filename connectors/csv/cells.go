@@ -51,7 +51,7 @@ func (v *version) learnNotations(old *baseline) {
 }
 
 // isRedelimited reports whether the file has another delimiter than the scope, and so comes from another locale.
-func (v *version) isRedelimited() bool { return v.sheet.Delimiter() != v.Delimiter }
+func (v *version) isRedelimited() bool { return v.sheet.Delimiter != v.Delimiter }
 
 // readCells sets the meaning of each well-formed row. A cell that was only reformatted keeps its meaning.
 func (v *version) readCells(old *baseline) {

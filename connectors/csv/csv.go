@@ -119,11 +119,14 @@ func Spec() connectors.Spec {
 	}
 }
 
-// connection is one directory.
-type connection struct {
+// directory is what a connection shares with its tables.
+type directory struct {
 	env    connectors.Env
 	volume *volume.Volume
 }
+
+// connection is one directory.
+type connection struct{ *directory }
 
 func open(env connectors.Env) (connectors.Connection, error) {
 	env = env.WithDefaults()
@@ -131,7 +134,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &connection{env, v}, nil
+	return &connection{&directory{env, v}}, nil
 }
 
 // Close implements connectors.Connection.
@@ -149,7 +152,7 @@ func (c *connection) Check(ctx context.Context) error {
 // Object implements connectors.Connection.
 func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, error) {
 	if cfg.Type != "" && cfg.Type != objectType {
-		return nil, connectors.BadSetting(c.env.Name, "object", "unknown object %q; use row", cfg.Type)
+		return nil, c.env.BadSetting("object", "unknown object %q; use row", cfg.Type)
 	}
 	f, err := parseScope(c.env.Name, connectors.Settings[Scope](cfg.Scope))
 	if err != nil {
@@ -158,15 +161,9 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	t := newTable(c, f, cfg.Name)
 	switch f.Access {
 	case ReadOnly:
-		return struct {
-			*table
-			source
-		}{t, source{t}}, nil
+		return source{t}, nil
 	case WriteOnly:
-		return struct {
-			*table
-			sink
-		}{t, sink{t}}, nil
+		return sink{t}, nil
 	}
 	return struct {
 		*table
@@ -177,7 +174,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 
 // classify returns err as a *connectors.Error, or nil. A missing file or permission is
 // ClassUnavailable, because no row is at fault.
-func (c *connection) classify(op string, err error) error {
+func (d *directory) classify(op string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -196,7 +193,7 @@ func (c *connection) classify(op string, err error) error {
 	case errors.Is(err, fs.ErrNotExist):
 		e.Hint = "check the directory in the connection's url"
 	}
-	e.System, e.Op = c.env.Name, op
+	e.System, e.Op = d.env.Name, op
 	return &e
 }
 

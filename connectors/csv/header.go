@@ -35,7 +35,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 func (t *table) ReadHeader(ctx context.Context) (columns []connectors.FieldSchema, key []string, err error) {
 	s, err := t.peek(ctx)
 	if err != nil {
-		return nil, nil, t.conn.classify("read "+t.File, err)
+		return nil, nil, t.classify("read "+t.File, err)
 	}
 	for _, name := range uniqueNames(s.Columns) {
 		columns = append(columns, connectors.FieldSchema{Name: name, Kind: t.codec(name).kind})
@@ -62,18 +62,17 @@ func (t *table) peek(ctx context.Context) (*sheet.Sheet, error) {
 	if err := t.loadState(); err != nil {
 		return nil, err
 	}
-	system := t.conn.env.Name
 	info, err := t.locate(ctx)
 	if errors.Is(err, fs.ErrNotExist) {
 		if t.Access != ReadOnly && len(t.Columns) > 0 { // the agent creates the file
 			return sheet.Parse(t.dialect.Blank(), t.dialect)
 		}
-		return nil, connectors.BadSetting(system, "scope.file", "the connection's directory has no file %s; to have it created, list its columns in scope.columns", t.File)
+		return nil, t.env.BadSetting("scope.file", "the connection's directory has no file %s; to have it created, list its columns in scope.columns", t.File)
 	}
 	if err != nil {
 		return nil, err
 	}
-	content, err := t.conn.volume.Read(ctx, info)
+	content, err := t.volume.Read(ctx, info)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +82,7 @@ func (t *table) peek(ctx context.Context) (*sheet.Sheet, error) {
 	}
 	parsed, err := sheet.Parse(content, dialect)
 	if err != nil {
-		return nil, connectors.BadSetting(system, "scope.file", "%s %v", info.Name, err)
+		return nil, t.env.BadSetting("scope.file", "%s %v", info.Name, err)
 	}
 	return parsed, nil
 }

@@ -34,7 +34,7 @@ const (
 // table is the state of one object.
 type table struct {
 	*format
-	conn     *connection
+	*directory
 	stateKey string
 	// run identifies this table in cursors, whose serials mean nothing to another.
 	run string
@@ -64,7 +64,7 @@ type table struct {
 
 func newTable(c *connection, f *format, name string) *table {
 	return &table{
-		format: f, conn: c, run: rand.Text(), busy: make(chan struct{}, 1), deleted: map[connectors.Key]int{},
+		format: f, directory: c.directory, run: rand.Text(), busy: make(chan struct{}, 1), deleted: map[connectors.Key]int{},
 		// The keys of another file, or of other key columns, are no evidence of deletions.
 		stateKey: "csv-" + sqlkit.Digest(append([]string{name, c.env.URL, f.File}, f.Key...)...),
 	}
@@ -93,7 +93,7 @@ func (t *table) view(ctx context.Context, f func(*version)) error {
 			f(t.current)
 		}
 	}
-	return t.conn.classify("read "+t.File, err)
+	return t.classify("read "+t.File, err)
 }
 
 // waiting returns the error for a file that is missing or incomplete.
@@ -144,15 +144,15 @@ func (t *table) load(ctx context.Context) error {
 }
 
 func (t *table) comparison(old *baseline, info volume.Info) comparison {
-	return comparison{old: old, now: t.conn.env.Now(), confirmed: info == t.marked}
+	return comparison{old: old, now: t.env.Now(), confirmed: info == t.marked}
 }
 
 // locate describes the file, or the newest one that matches the pattern.
 func (t *table) locate(ctx context.Context) (volume.Info, error) {
 	if !t.isPattern() {
-		return t.conn.volume.Stat(ctx, t.File)
+		return t.volume.Stat(ctx, t.File)
 	}
-	infos, err := t.conn.volume.List(ctx)
+	infos, err := t.volume.List(ctx)
 	if err != nil {
 		return volume.Info{}, err
 	}
@@ -180,7 +180,7 @@ func (t *table) loadMissing(ctx context.Context) error {
 	if t.Access == ReadOnly || len(t.Columns) == 0 || len(t.saved.Keys) > 0 {
 		return waiting(t.File, "does not exist")
 	}
-	if _, err := t.conn.volume.List(ctx); err != nil { // the directory must exist
+	if _, err := t.volume.List(ctx); err != nil { // the directory must exist
 		return err
 	}
 	v, err := t.parseVersion(volume.Info{Name: t.File}, nil, comparison{old: t.saved})
@@ -202,7 +202,7 @@ func (t *table) read(ctx context.Context, info volume.Info) error {
 		}
 	}
 	verified := time.Since(t.seenAt) >= timeResolution
-	content, err := t.conn.volume.Read(ctx, info)
+	content, err := t.volume.Read(ctx, info)
 	if err != nil {
 		return err
 	}
@@ -230,7 +230,7 @@ func (t *table) read(ctx context.Context, info volume.Info) error {
 // baselineFor returns the saved baseline. It includes the last write if content is its result, but was not
 // accepted because of a crash or a lost response.
 func (t *table) baselineFor(content []byte) (*baseline, error) {
-	encoded, err := t.conn.env.State.Get(t.writtenKey())
+	encoded, err := t.env.State.Get(t.writtenKey())
 	if err != nil {
 		return nil, err
 	}
@@ -261,7 +261,7 @@ func (t *table) checkComplete(v *version, c comparison) error {
 // version that was copied with an old time.
 func (t *table) readMarker(ctx context.Context, name string) error {
 	t.marked = volume.Info{}
-	marker, err := t.conn.volume.Stat(ctx, name+markerSuffix)
+	marker, err := t.volume.Stat(ctx, name+markerSuffix)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -269,7 +269,7 @@ func (t *table) readMarker(ctx context.Context, name string) error {
 		return err
 	}
 	key := t.stateKey + "-marker"
-	encoded, err := t.conn.env.State.Get(key)
+	encoded, err := t.env.State.Get(key)
 	if err != nil {
 		return err
 	}
@@ -280,13 +280,13 @@ func (t *table) readMarker(ctx context.Context, name string) error {
 	if json.Unmarshal(encoded, &pair) != nil || pair.Marker != marker {
 		pair.Marker = marker
 		// The file and then its marker may have been written since the caller saw the file.
-		if pair.File, err = t.conn.volume.Stat(ctx, name); err != nil {
+		if pair.File, err = t.volume.Stat(ctx, name); err != nil {
 			return err
 		}
 		if encoded, err = json.Marshal(pair); err != nil {
 			return err
 		}
-		if err := t.conn.env.State.Set(key, encoded); err != nil {
+		if err := t.env.State.Set(key, encoded); err != nil {
 			return fmt.Errorf("store the marker: %w", err)
 		}
 	}
@@ -338,13 +338,13 @@ func (t *table) loadState() error {
 	if t.saved != nil {
 		return nil
 	}
-	encoded, err := t.conn.env.State.Get(t.stateKey)
+	encoded, err := t.env.State.Get(t.stateKey)
 	if err != nil {
 		return err
 	}
 	t.saved = &baseline{}
 	if encoded != nil && gob.NewDecoder(bytes.NewReader(encoded)).Decode(t.saved) != nil {
-		t.conn.env.Log.Warn("the stored copy of a file's rows is damaged; rows that were removed meanwhile are held instead of deleted", "file", t.File)
+		t.env.Log.Warn("the stored copy of a file's rows is damaged; rows that were removed meanwhile are held instead of deleted", "file", t.File)
 		t.saved = &baseline{}
 	}
 	for _, key := range t.saved.Deleted {
@@ -363,7 +363,7 @@ func (t *table) saveState(s *baseline, deleted map[connectors.Key]int) error {
 		if err := gob.NewEncoder(&encoded).Encode(s); err != nil {
 			return err
 		}
-		if err := t.conn.env.State.Set(t.stateKey, encoded.Bytes()); err != nil {
+		if err := t.env.State.Set(t.stateKey, encoded.Bytes()); err != nil {
 			return fmt.Errorf("store the copy of the rows: %w", err)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/csv/reformat"
 	"github.com/entente-sync/entente/connectors/csv/sheet"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 var (
@@ -37,19 +38,19 @@ func (t *table) ProposeScope(ctx context.Context, types map[string]string, key [
 ) {
 	s, err := t.peek(ctx)
 	if err != nil {
-		return nil, schema, nil, t.conn.classify("read "+t.File, err)
+		return nil, schema, nil, t.classify("read "+t.File, err)
 	}
 	p := newProposal(s)
 	p.proposeDialect(t.given)
 	completed := t.given
 	if len(completed.Key) == 0 {
-		if completed.Key, err = p.proposeKey(t.conn.env.Name, key, t.GenerateKey); err != nil {
+		if completed.Key, err = p.proposeKey(t.env.Name, key, t.GenerateKey); err != nil {
 			return nil, schema, nil, err
 		}
 	}
 	for _, name := range completed.Key {
 		if !slices.Contains(p.names, name) {
-			return nil, schema, nil, connectors.BadSetting(t.conn.env.Name, "scope.key", "%s has no column %q, but %.60q", t.File, name, p.names)
+			return nil, schema, nil, t.env.BadSetting("scope.key", "%s has no column %q, but %.60q", t.File, name, p.names)
 		}
 	}
 	completed.Types = cloned(completed.Types)
@@ -68,7 +69,7 @@ func (t *table) ProposeScope(ctx context.Context, types map[string]string, key [
 	if t.TimeZone == "" && slices.ContainsFunc(slices.Collect(maps.Values(p.scope)), func(s string) bool { return strings.HasPrefix(s, "datetime ") }) {
 		p.note("times without an offset count as UTC; if they are local, set time_zone, as in --scope time_zone=Europe/Berlin")
 	}
-	f, err := parseScope(t.conn.env.Name, completed)
+	f, err := parseScope(t.env.Name, completed)
 	if err != nil {
 		return nil, schema, nil, err
 	}
@@ -122,7 +123,7 @@ func newProposal(s *sheet.Sheet) *proposal {
 // file has evidence of one: most cells of a column have the same two or more places, or most cells of several
 // columns have a comma. Locales with a decimal comma rarely use that delimiter, so "2,4" is more likely a list.
 func (p *proposal) possibleLists() (names []string) {
-	if p.sheet.Delimiter() != "," {
+	if p.sheet.Delimiter != "," {
 		return nil
 	}
 	fractional := 0 // columns
@@ -175,13 +176,13 @@ func (p *proposal) note(format string, args ...any) {
 func delimiterName(delimiter string) string { return strings.Replace(delimiter, "\t", "tab", 1) }
 
 func (p *proposal) proposeDialect(given Scope) {
-	if name := delimiterName(p.sheet.Delimiter()); given.Delimiter == "" {
+	if name := delimiterName(p.sheet.Delimiter); given.Delimiter == "" {
 		p.scope["delimiter"] = name
 		if p.sheet.Rival != "" {
 			p.note("the delimiter may be %q instead of %q; if so, add --scope delimiter='%[1]s'", delimiterName(p.sheet.Rival), name)
 		}
 	}
-	if charset := p.sheet.Charset(); given.Encoding == "" {
+	if charset := p.sheet.Charset; given.Encoding == "" {
 		p.scope["encoding"] = charset.Name()
 		if !charset.IsUnicode() {
 			p.note("the file is not in Unicode, and is read as %s (Western European); if its letters are others, "+
@@ -192,10 +193,10 @@ func (p *proposal) proposeDialect(given Scope) {
 
 // proposeKey returns the key columns. wanted has those of a pact's key, or is empty.
 func (p *proposal) proposeKey(system string, wanted []string, generated bool) (key []string, err error) {
-	unique := slices.DeleteFunc(slices.Clone(p.names), func(name string) bool {
+	unique := lists.Without(p.names, func(name string) bool {
 		return len(p.cells[name]) < p.rows || hasDuplicates(p.cells[name]) || strings.Contains(name, ",")
 	})
-	named := slices.DeleteFunc(slices.Clone(unique), func(name string) bool { return !keyName.MatchString(name) })
+	named := lists.Filter(unique, keyName.MatchString)
 	switch {
 	case slices.Contains(p.names, "id") && (generated || len(wanted) == 0):
 		key = []string{"id"}
@@ -300,7 +301,7 @@ func (p *proposal) numberType(name, wanted string, american, european bool) stri
 			"add --scope 'types/%[1]s=decimal 0.' or 'types/%[1]s=decimal 0,'", name)
 		return ""
 	default:
-		european = p.sheet.Delimiter() == ";" // only for what the agent writes
+		european = p.sheet.Delimiter == ";" // only for what the agent writes
 	}
 	point := "."
 	if european {
@@ -321,23 +322,20 @@ func (p *proposal) numberType(name, wanted string, american, european bool) stri
 }
 
 func (p *proposal) dateType(name, wanted string, american, european bool) string {
-	var moments []reformat.Moment
+	var moments []*reformat.Moment
 	for _, cell := range p.cells[name] {
 		m, _ := reformat.ParseMoment(cell)
-		moments = append(moments, m)
-	}
-	has := func(f func(*reformat.Moment) bool) bool {
-		return slices.ContainsFunc(moments, func(m reformat.Moment) bool { return f(&m) })
+		moments = append(moments, &m)
 	}
 	kind := cmp.Or(wanted, "date")
-	if has(func(m *reformat.Moment) bool { return m.HasClock }) {
+	if slices.ContainsFunc(moments, func(m *reformat.Moment) bool { return m.HasClock }) {
 		kind = "datetime"
 	}
-	if len(moments) == 0 || has((*reformat.Moment).HasOffset) {
+	if len(moments) == 0 || slices.ContainsFunc(moments, (*reformat.Moment).HasOffset) {
 		return kind
 	}
 	day, month, separator := "DD", "MM", moments[0].Separator
-	if has(func(m *reformat.Moment) bool { return !m.IsPadded() }) {
+	if slices.ContainsFunc(moments, func(m *reformat.Moment) bool { return !m.IsPadded() }) {
 		day, month = "D", "M"
 	}
 	clock := ""

@@ -46,8 +46,8 @@ func (f *format) schema(columns []string) (schema connectors.Schema) {
 	return schema
 }
 
-// source is the part of an object that reads.
-type source struct{ t *table }
+// source is an object that reads.
+type source struct{ *table }
 
 // position is a cursor. A listing is a pass over the keys in ascending order.
 type position struct {
@@ -60,12 +60,12 @@ type position struct {
 }
 
 // Scan implements connectors.Source.
-func (s source) Scan(ctx context.Context, q connectors.Query) (page connectors.Page, err error) {
-	at, err := cursor.Decode[position](s.t.conn.env.Name, cursorVersion, q.Cursor)
+func (t source) Scan(ctx context.Context, q connectors.Query) (page connectors.Page, err error) {
+	at, err := cursor.Decode[position](t.env.Name, cursorVersion, q.Cursor)
 	if err != nil {
 		return page, err
 	}
-	err = s.t.view(ctx, func(v *version) {
+	err = t.view(ctx, func(v *version) {
 		page = v.list(v.sortedKeys(), q, &at)
 		page.Next = cursor.Encode(cursorVersion, at)
 	})
@@ -73,9 +73,8 @@ func (s source) Scan(ctx context.Context, q connectors.Query) (page connectors.P
 }
 
 // Changes implements connectors.Source. After a restart it lists every row again.
-func (s source) Changes(ctx context.Context, q connectors.Query) (page connectors.Page, err error) {
-	t := s.t
-	at, err := cursor.Decode[position](t.conn.env.Name, cursorVersion, q.Cursor)
+func (t source) Changes(ctx context.Context, q connectors.Query) (page connectors.Page, err error) {
+	at, err := cursor.Decode[position](t.env.Name, cursorVersion, q.Cursor)
 	if err != nil {
 		return page, err
 	}
@@ -87,7 +86,7 @@ func (s source) Changes(ctx context.Context, q connectors.Query) (page connector
 		t.unlock()
 	}
 	if err != nil {
-		return page, t.conn.classify("read "+t.File, err)
+		return page, t.classify("read "+t.File, err)
 	}
 	err = t.view(ctx, func(*version) {
 		t.restoreLostRows(ctx)
@@ -146,9 +145,8 @@ func (v *version) list(keys []connectors.Key, q connectors.Query, at *position) 
 }
 
 // Ack implements connectors.Acker. It forgets the deletions that the agent has stored.
-func (s source) Ack(ctx context.Context, c connectors.Cursor) error {
-	t := s.t
-	at, err := cursor.Decode[position](t.conn.env.Name, cursorVersion, c)
+func (t source) Ack(ctx context.Context, c connectors.Cursor) error {
+	at, err := cursor.Decode[position](t.env.Name, cursorVersion, c)
 	if err != nil {
 		return err
 	}
@@ -156,21 +154,21 @@ func (s source) Ack(ctx context.Context, c connectors.Cursor) error {
 		return nil
 	}
 	if err := t.lock(ctx); err != nil {
-		return t.conn.classify("acknowledge", err)
+		return t.classify("acknowledge", err)
 	}
 	defer t.unlock()
 	deleted, saved := maps.Clone(t.deleted), *t.saved
 	maps.DeleteFunc(deleted, func(_ connectors.Key, serial int) bool { return serial <= at.Listed })
-	return t.conn.classify("acknowledge", t.saveState(&saved, deleted))
+	return t.classify("acknowledge", t.saveState(&saved, deleted))
 }
 
 // Read implements connectors.Source. A malformed or duplicate row is ClassInvalid.
-func (s source) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
+func (t source) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
 	results := make([]connectors.ReadResult, len(keys))
-	err := s.t.view(ctx, func(v *version) {
+	err := t.view(ctx, func(v *version) {
 		for i, key := range keys {
 			if rec, err := v.record(key, sel); err != nil {
-				results[i].Err = s.t.conn.classify("read a row", err)
+				results[i].Err = t.classify("read a row", err)
 			} else {
 				results[i].Record = *rec
 			}

@@ -80,7 +80,7 @@ func (v *version) parties(lines []line, old *baseline) (rows, candidates []*part
 			}
 		}
 	}
-	if !missing || slices.ContainsFunc(v.Key, func(name string) bool { return v.layout[v.columns[name]].old < 0 }) {
+	if !missing || slices.ContainsFunc(v.Key, func(name string) bool { return v.column(name).old < 0 }) {
 		return nil, nil
 	}
 	for i := range lines {
@@ -113,7 +113,7 @@ func (v *version) newParty(p *party, cell func(int) string) *party {
 func (p *party) signature() string { return strings.Join(p.prints, "\x00") }
 
 func (v *version) hasIrregularKey(row *knownRow) bool {
-	return slices.ContainsFunc(v.Key, func(name string) bool { return reformat.IsIrregular(row.Cells[v.layout[v.columns[name]].old]) })
+	return slices.ContainsFunc(v.Key, func(name string) bool { return reformat.IsIrregular(row.Cells[v.column(name).old]) })
 }
 
 // fits reports whether a spreadsheet may have made the key of a row from that of a candidate.

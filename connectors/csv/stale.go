@@ -38,7 +38,7 @@ func (v *version) findStale(c comparison) loading {
 			v.entries[key] = e
 		}
 		for name, earlier := range e.known.Replaced {
-			switch text, column := e.known.Cells[v.columns[name]], &v.layout[v.columns[name]]; {
+			switch text, column := e.known.Cells[v.columns[name]], v.column(name); {
 			case text == was.Cells[column.old]:
 			case hasCell(earlier, text):
 				e.known.markStale(name)

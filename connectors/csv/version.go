@@ -93,7 +93,7 @@ func (f *format) parseVersion(info volume.Info, content []byte, c comparison) (*
 	}
 	v.indexRows(c.old)
 	v.next = &baseline{
-		File: info, Sum: v.sum, Charset: v.sheet.Charset().Name(), Columns: v.names,
+		File: info, Sum: v.sum, Charset: v.sheet.Charset.Name(), Columns: v.names,
 		Rows: make(map[connectors.Key]*knownRow, len(v.keys)), Pending: map[connectors.Key]pending{},
 	}
 	v.readCells(c.old)
@@ -126,10 +126,13 @@ func (v *version) nameColumns(old *baseline) {
 	v.header = sqlkit.Digest(named...)
 }
 
+// column returns the column with a name that is in v.columns.
+func (v *version) column(name string) *column { return &v.layout[v.columns[name]] }
+
 // lackedCharacters returns a predicate for the characters that the program which saved the file may have been
 // unable to encode. A file in ASCII does not show its encoding.
 func (v *version) lackedCharacters() func(rune) bool {
-	charset := v.sheet.Charset()
+	charset := v.sheet.Charset
 	if charset.IsUnicode() && sheet.IsASCII(v.content) {
 		charset, _ = sheet.LookupCharset("windows-1252")
 	}
@@ -142,7 +145,7 @@ func (v *version) indexRows(old *baseline) {
 	for i := range lines {
 		row := &v.sheet.Rows[i]
 		l := line{row: row, cells: v.sheet.Cells(row)}
-		if old.Sum != "" && v.sheet.Charset().Name() == "utf-8" { // Excel keeps the bytes that it has misread, and adds its own
+		if old.Sum != "" && v.sheet.Charset.Name() == "utf-8" { // Excel keeps the bytes that it has misread, and adds its own
 			for i, cell := range l.cells {
 				l.cells[i] = sheet.FromWindows1252(cell)
 			}

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,12 +15,13 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/csv/sheet"
 	"github.com/entente-sync/entente/connectors/csv/volume"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// sink is the part of an object that writes.
-type sink struct{ t *table }
+// sink is an object that writes.
+type sink struct{ *table }
 
 // request is one call of Write that waits for a rewrite of the file.
 type request struct {
@@ -32,8 +31,8 @@ type request struct {
 
 // Write implements connectors.Sink. The call that gets the lock also performs the calls that have been
 // waiting for it, so that they share one rewrite.
-func (s sink) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
-	t, r := s.t, &request{ws, make(chan []connectors.WriteResult, 1)}
+func (t sink) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
+	r := &request{ws, make(chan []connectors.WriteResult, 1)}
 	if err := ctx.Err(); err != nil || len(ws) == 0 {
 		return t.failAll(len(ws), err)
 	}
@@ -59,18 +58,13 @@ func (s sink) Write(ctx context.Context, ws []connectors.Write) []connectors.Wri
 func (t *table) dequeue(match func(*request) bool) (removed []*request) {
 	t.queueMu.Lock()
 	defer t.queueMu.Unlock()
-	t.queue = slices.DeleteFunc(t.queue, func(r *request) bool {
-		if match(r) {
-			removed = append(removed, r)
-			return true
-		}
-		return false
-	})
+	removed = lists.Filter(t.queue, match)
+	t.queue = slices.DeleteFunc(t.queue, match)
 	return removed
 }
 
 func (t *table) failAll(n int, err error) []connectors.WriteResult {
-	return slices.Repeat([]connectors.WriteResult{{Err: t.conn.classify("write "+t.File, err)}}, n)
+	return slices.Repeat([]connectors.WriteResult{{Err: t.classify("write "+t.File, err)}}, n)
 }
 
 func (t *table) writeQueue(ctx context.Context) {
@@ -102,7 +96,7 @@ func (t *table) rewrite(ctx context.Context, ws []connectors.Write, results []co
 			err = &connectors.Error{Class: connectors.ClassUnavailable, Message: "another write has the same key"}
 		}
 		if err != nil {
-			results[i].Err = t.conn.classify(ws[i].Kind.String()+" a row", err)
+			results[i].Err = t.classify(ws[i].Kind.String()+" a row", err)
 			continue
 		}
 		results[i].Key, planned[key], edits = key, true, append(edits, edit)
@@ -115,7 +109,7 @@ func (t *table) rewrite(ctx context.Context, ws []connectors.Write, results []co
 		switch r := &results[i]; {
 		case r.Err != nil:
 		case err != nil:
-			*r = connectors.WriteResult{Err: t.conn.classify("write "+t.File, err)}
+			*r = connectors.WriteResult{Err: t.classify("write "+t.File, err)}
 		case t.Access != WriteOnly && ws[i].Kind != connectors.WriteDelete:
 			if r.Record, _ = t.current.record(r.Key, ws[i].Select); r.Record != nil { // otherwise Read reports why
 				r.Revision = r.Record.Revision
@@ -129,7 +123,7 @@ func (t *table) rewrite(ctx context.Context, ws []connectors.Write, results []co
 func (t *table) restoreLostRows(ctx context.Context) {
 	var edits []rowEdit
 	for _, key := range t.saved.Keys {
-		if p := t.saved.Pending[key]; p.Kind == pendingLost && p.isDue(t.conn.env.Now()) {
+		if p := t.saved.Pending[key]; p.Kind == pendingLost && p.isDue(t.env.Now()) {
 			cells := map[string]string{}
 			for name, i := range t.current.columns {
 				cells[name] = t.saved.Rows[key].Cells[i]
@@ -141,7 +135,7 @@ func (t *table) restoreLostRows(ctx context.Context) {
 		return
 	}
 	err := t.commit(ctx, edits)
-	t.conn.env.Log.Warn("a file was saved without rows that the agent had added, so it adds them again", "file", t.File, "rows", len(edits), "error", err)
+	t.env.Log.Warn("a file was saved without rows that the agent had added, so it adds them again", "file", t.File, "rows", len(edits), "error", err)
 }
 
 // render returns the content with the edits, and sets their Shown. It also puts back what a spreadsheet has
@@ -152,7 +146,7 @@ func (v *version) render(edits []rowEdit) ([]byte, []rowEdit, error) {
 		e := &edits[i]
 		position[e.Key], e.Shown = i, map[string]string{}
 		for name, cell := range e.Cells {
-			e.Shown[name] = v.layout[v.columns[name]].display(cell)
+			e.Shown[name] = v.column(name).display(cell)
 		}
 	}
 	for _, key := range v.keys {
@@ -176,7 +170,7 @@ func (v *version) render(edits []rowEdit) ([]byte, []rowEdit, error) {
 		changes[i].Cells = map[int]string{}
 		for name, cell := range e.Shown {
 			changes[i].Cells[v.columns[name]] = cell
-			if target.Charset().CanEncode(cell) {
+			if target.Charset.CanEncode(cell) {
 				continue
 			}
 			var ok bool
@@ -195,7 +189,7 @@ func (v *version) repairs(e entry) (cells map[string]string) {
 	}
 	cells = map[string]string{}
 	for name, shown := range e.known.Shown {
-		c, cell := &v.layout[v.columns[name]], e.known.Cells[v.columns[name]]
+		c, cell := v.column(name), e.known.Cells[v.columns[name]]
 		if c.hasLost(cell, shown) && v.canEncode(cell) {
 			cells[name] = c.display(cell)
 		}
@@ -206,7 +200,7 @@ func (v *version) repairs(e entry) (cells map[string]string) {
 // canEncode reports whether a cell can be written. If the scope names a Unicode encoding, a file that was saved
 // in another is converted back once that is necessary.
 func (v *version) canEncode(cell string) bool {
-	return v.sheet.Charset().CanEncode(cell) || v.dialect.Charset.IsUnicode() && v.dialect.Charset.CanEncode(cell)
+	return v.sheet.Charset.CanEncode(cell) || v.dialect.Charset.IsUnicode() && v.dialect.Charset.CanEncode(cell)
 }
 
 // commit replaces the file with an edited one, and makes that the current version.
@@ -223,11 +217,11 @@ func (t *table) commit(ctx context.Context, edits []rowEdit) error {
 	if err != nil {
 		return err
 	}
-	write := &ownWrite{Sum: checksum(content), At: max(t.conn.env.Now().UnixNano(), t.saved.LastWrite+1)}
+	write := &ownWrite{Sum: checksum(content), At: max(t.env.Now().UnixNano(), t.saved.LastWrite+1)}
 	if t.Access != WriteOnly {
 		write.Edits = edits
 	}
-	v, err := t.parseVersion(old.info, content, comparison{old: t.saved.with(write), now: t.conn.env.Now()})
+	v, err := t.parseVersion(old.info, content, comparison{old: t.saved.with(write), now: t.env.Now()})
 	if err != nil || len(v.sheet.Rows) != rows { // a new quote has closed a stray one
 		return waiting(t.File, "has a malformed row that would swallow others after this write")
 	}
@@ -243,11 +237,11 @@ func (t *table) commit(ctx context.Context, edits []rowEdit) error {
 	if err != nil {
 		return err
 	}
-	if err := t.conn.env.State.Set(t.writtenKey(), encoded); err != nil {
+	if err := t.env.State.Set(t.writtenKey(), encoded); err != nil {
 		return err
 	}
 	t.verified = false
-	v.info, err = t.conn.volume.Replace(ctx, old.info, old.content, content)
+	v.info, err = t.volume.Replace(ctx, old.info, old.content, content)
 	if errors.Is(err, volume.ErrChanged) {
 		return &connectors.Error{Class: connectors.ClassConflict, Err: err}
 	}
@@ -258,7 +252,7 @@ func (t *table) commit(ctx context.Context, edits []rowEdit) error {
 	if err := t.accept(v); err != nil {
 		return &connectors.Error{Class: connectors.ClassAmbiguous, Err: err}
 	}
-	_ = t.conn.env.State.Set(t.writtenKey(), nil) // the next write replaces it otherwise
+	_ = t.env.State.Set(t.writtenKey(), nil) // the next write replaces it otherwise
 	return nil
 }
 
@@ -313,9 +307,7 @@ func (v *version) planCreate(fields map[string]value.Value, correlation string) 
 	}
 	generated := v.GenerateKey && cells[v.Key[0]] == ""
 	if generated {
-		random := make([]byte, 16)
-		_, _ = rand.Read(random) // never fails
-		cells[v.Key[0]] = cmp.Or(correlation, hex.EncodeToString(random))
+		cells[v.Key[0]] = cmp.Or(correlation, schema.NewCorrelation())
 	}
 	parts := make([]string, len(v.Key))
 	for i, name := range v.Key {

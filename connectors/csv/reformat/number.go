@@ -2,7 +2,6 @@ package reformat
 
 import (
 	"regexp"
-	"strconv"
 	"strings"
 	"unicode"
 )
@@ -74,8 +73,7 @@ func ParseNumber(text string, comma bool) (n Number, ok bool) {
 	}
 	n.digits, n.exponent = strings.TrimRight(significant, "0"), len(significant)-len(m[2])
 	if m[3] != "" {
-		power, _ := strconv.Atoi(m[3]) // the pattern limits it
-		n.exponent, n.mantissa = n.exponent+power, len(significant)
+		n.exponent, n.mantissa = n.exponent+atoi(m[3]), len(significant)
 	}
 	return n, true
 }

@@ -17,8 +17,8 @@ const (
 
 // parser reads the rows of a file.
 type parser struct {
-	dialect       Dialect
-	text, newline string
+	Dialect
+	text string
 	// textAt and rawAt have the offset of each line, and of the end, in text and in the content.
 	textAt, rawAt []int
 	next          int // index of the next line
@@ -26,8 +26,8 @@ type parser struct {
 }
 
 func newParser(content []byte, d Dialect) *parser {
-	p := &parser{dialect: d, newline: d.newline()}
-	newline, _ := d.Charset.encode(p.newline) // every Charset has it
+	p := &parser{Dialect: d}
+	newline, _ := d.Charset.encode(d.newline()) // every Charset has it
 	var text strings.Builder
 	text.Grow(len(content))
 	for at := len(d.Charset.mark); ; {
@@ -50,17 +50,17 @@ var separatorLine = regexp.MustCompile(`^"?(?i:sep)=([^"\r\n])"?[,;\t]*[\r\n]`)
 // it, or else the one that splits the first rows most evenly. It returns another that does equally well, or "".
 func (p *parser) chooseDelimiter() (rival string) {
 	if m := separatorLine.FindStringSubmatch(p.text); m != nil {
-		p.dialect.Delimiter, p.next = m[1], 1
+		p.Delimiter, p.next = m[1], 1
 	}
-	best := p.rate(p.dialect.Delimiter)
+	best := p.rate(p.Delimiter)
 	if best[0] > 0 {
 		return ""
 	}
 	for _, other := range []string{",", ";", "\t", "|"} {
 		switch rating := p.rate(other); {
-		case other == p.dialect.Delimiter:
+		case other == p.Delimiter:
 		case slices.Compare(rating, best) > 0:
-			p.dialect.Delimiter, best, rival = other, rating, ""
+			p.Delimiter, best, rival = other, rating, ""
 		case slices.Equal(rating, best) && rating[1] > 0:
 			rival = other
 		}
@@ -72,7 +72,7 @@ func (p *parser) chooseDelimiter() (rival string) {
 // expected columns, the number of the first rows that have as many cells as it, and that number of cells.
 func (p parser) rate(delimiter string) []int {
 	const samples = 20
-	p.dialect.Delimiter, p.cells = delimiter, nil
+	p.Delimiter, p.cells = delimiter, nil
 	fits, even, width := 0, 0, 0
 	for end := min(p.next+samples, p.lines()); p.next < end; {
 		_, cells, state := p.row()
@@ -81,7 +81,7 @@ func (p parser) rate(delimiter string) []int {
 		}
 		if width == 0 {
 			width = len(cells)
-			if p.dialect.expects(cells) {
+			if p.expects(cells) {
 				fits = 1
 			}
 		}
@@ -130,13 +130,13 @@ func (p *parser) lines() int { return len(p.textAt) - 1 }
 // quotes is taken to be one line, so that it does not swallow the rows after it.
 func (p *parser) row() (Row, []string, syntax) {
 	first := p.next
-	cells, length, state := p.dialect.scan(p.text[p.textAt[first]:], p.cells[:0])
+	cells, length, state := p.scan(p.text[p.textAt[first]:], p.cells[:0])
 	p.cells = cells
 	for p.next++; state == wellFormed && p.textAt[p.next] < p.textAt[first]+length; {
 		p.next++
 	}
 	text := p.text[p.textAt[first]:p.textAt[p.next]]
-	row := Row{Line: first + 1, Text: p.dialect.trimEnding(text), start: p.rawAt[first], end: p.rawAt[p.next]}
+	row := Row{Line: first + 1, Text: p.trimEnding(text), start: p.rawAt[first], end: p.rawAt[p.next]}
 	row.ending = text[len(row.Text):]
 	if state != wellFormed {
 		row.Problem = "a quoted field is not closed, or has a quote that is not doubled"

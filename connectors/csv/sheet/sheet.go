@@ -43,7 +43,9 @@ type Sheet struct {
 	// Rival is a delimiter that would fit as well as the one that Parse chose, or "".
 	Rival string
 
-	dialect Dialect
+	// Dialect has the encoding, the delimiter and the line ending that the file turned out to have.
+	Dialect
+
 	content []byte
 	quoted  []bool // by column: new cells are quoted even if they need not be
 }
@@ -86,7 +88,7 @@ func Parse(content []byte, d Dialect) (*Sheet, error) {
 	d.LineEnding = d.lineEndingOf(content)
 	p := newParser(content, d)
 	rival := p.chooseDelimiter()
-	s := &Sheet{dialect: p.dialect, content: content, Rival: rival, Unfinished: p.text != "" && !strings.HasSuffix(p.text, p.newline)}
+	s := &Sheet{Dialect: p.Dialect, content: content, Rival: rival, Unfinished: p.text != "" && !strings.HasSuffix(p.text, d.newline())}
 	if d.NoHeader {
 		s.Columns = d.Columns
 	}
@@ -129,7 +131,7 @@ func Parse(content []byte, d Dialect) (*Sheet, error) {
 	if unclosed != 0 && s.Rows[len(s.Rows)-1].Line == unclosed {
 		return nil, fmt.Errorf("ends inside the quoted field that starts on line %d", unclosed)
 	}
-	s.dialect.LineEnding = cmp.Or(d.LineEnding, first.ending, "\r\n")
+	s.LineEnding = cmp.Or(d.LineEnding, first.ending, "\r\n")
 	s.learnQuoting(first)
 	return s, nil
 }
@@ -144,29 +146,23 @@ func (s *Sheet) learnQuoting(header Row) {
 			continue
 		}
 		for i, cell := range s.split(&row) {
-			if cell != "" && !s.dialect.needsQuotes(unquote(cell)) {
+			if cell != "" && !s.needsQuotes(unquote(cell)) {
 				s.quoted[i] = cell[0] == '"'
 			}
 		}
 	}
 }
 
-// Charset returns the encoding of the file.
-func (s *Sheet) Charset() Charset { return s.dialect.Charset }
-
-// Delimiter returns the delimiter of the file.
-func (s *Sheet) Delimiter() string { return s.dialect.Delimiter }
-
 // Recode returns the same sheet in UTF-8 with a byte order mark. It reports false if a row has bytes that
 // are not valid in the present encoding.
 func (s *Sheet) Recode() (*Sheet, bool) {
-	text := s.dialect.Charset.decode(s.content[len(s.dialect.Charset.mark):])
-	recoded, err := Parse([]byte(MarkedUTF8.mark+text), s.dialect)
+	text := s.Charset.decode(s.content[len(s.Charset.mark):])
+	recoded, err := Parse([]byte(MarkedUTF8.mark+text), s.Dialect)
 	return recoded, err == nil && len(recoded.Rows) == len(s.Rows) && !strings.ContainsRune(text, utf8.RuneError)
 }
 
 func (s *Sheet) split(r *Row) []string {
-	cells, _, _ := s.dialect.scan(r.Text, nil)
+	cells, _, _ := s.scan(r.Text, nil)
 	return cells
 }
 
@@ -186,7 +182,7 @@ func (s *Sheet) IsDecoded(r *Row, cell string) bool {
 
 // CanEdit reports whether an edit would preserve the bytes of the row's other cells.
 func (s *Sheet) CanEdit(r *Row) bool {
-	raw, ok := s.dialect.Charset.encode(r.Text + r.ending)
+	raw, ok := s.Charset.encode(r.Text + r.ending)
 	return ok && bytes.Equal(raw, s.content[r.start:r.end])
 }
 
@@ -209,7 +205,7 @@ func (s *Sheet) Apply(edits []Edit) []byte {
 	slices.SortFunc(existing, func(a, b Edit) int { return a.Row.start - b.Row.start })
 	out, copied, unfinished := make([]byte, 0, len(s.content)+256*len(edits)), 0, s.Unfinished
 	add := func(text string) {
-		raw, _ := s.dialect.Charset.encode(text) // see Edit
+		raw, _ := s.Charset.encode(text) // see Edit
 		out = append(out, raw...)
 	}
 	for _, e := range existing {
@@ -221,16 +217,16 @@ func (s *Sheet) Apply(edits []Edit) []byte {
 		}
 	}
 	out = append(out, s.content[copied:]...)
-	empty := s.dialect.quote("", !slices.Contains(s.quoted, false))
+	empty := s.quote("", !slices.Contains(s.quoted, false))
 	for _, e := range edits {
 		if e.Row != nil {
 			continue
 		}
 		if unfinished {
-			add(s.dialect.LineEnding)
+			add(s.LineEnding)
 			unfinished = false
 		}
-		add(s.format(slices.Repeat([]string{empty}, len(s.Columns)), e.Cells) + s.dialect.LineEnding)
+		add(s.format(slices.Repeat([]string{empty}, len(s.Columns)), e.Cells) + s.LineEnding)
 	}
 	return out
 }
@@ -244,10 +240,10 @@ func (s *Sheet) format(cells []string, changed map[int]string) string {
 			continue
 		}
 		quoted := s.quoted[i]
-		if cells[i] != "" && !s.dialect.needsQuotes(old) {
+		if cells[i] != "" && !s.needsQuotes(old) {
 			quoted = cells[i][0] == '"'
 		}
-		cells[i] = s.dialect.quote(text, quoted)
+		cells[i] = s.quote(text, quoted)
 	}
-	return strings.Join(cells, s.dialect.Delimiter)
+	return strings.Join(cells, s.Delimiter)
 }

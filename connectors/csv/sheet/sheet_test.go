@@ -17,9 +17,9 @@ func FuzzAppend(f *testing.F) {
 		if err != nil {
 			return
 		}
-		d.Delimiter, d.Key = s.Delimiter(), s.Columns
+		d.Delimiter, d.Key = s.Delimiter, s.Columns
 		text = "k" + text
-		if !s.Charset().CanEncode(text) || slices.ContainsFunc(s.Rows, func(r Row) bool { return s.Cells(&r) == nil || r.Problem != "" }) {
+		if !s.Charset.CanEncode(text) || slices.ContainsFunc(s.Rows, func(r Row) bool { return s.Cells(&r) == nil || r.Problem != "" }) {
 			return
 		}
 		after, err := Parse(s.Apply([]Edit{{Cells: map[int]string{0: text}}}), d)

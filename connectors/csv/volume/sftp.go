@@ -52,17 +52,17 @@ func newRemote(env connectors.Env, u *url.URL, hostKeys []string) (*remote, erro
 	for i, line := range hostKeys {
 		key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(line))
 		if err != nil {
-			return nil, connectors.BadSetting(env.Name, "options.host_keys", "entry %d is not a public key such as \"ssh-ed25519 AAAA...\"", i+1)
+			return nil, env.BadSetting("options.host_keys", "entry %d is not a public key such as \"ssh-ed25519 AAAA...\"", i+1)
 		}
 		r.hostKeys = append(r.hostKeys, key)
 	}
 	switch {
 	case len(r.hostKeys) == 0:
-		return nil, connectors.BadSetting(env.Name, "options.host_keys", "SFTP needs the server's public key; ask its administrator, or verify the output of ssh-keyscan")
+		return nil, env.BadSetting("options.host_keys", "SFTP needs the server's public key; ask its administrator, or verify the output of ssh-keyscan")
 	case env.Auth.Method != connectors.AuthBasic || env.Auth.Username == "":
-		return nil, connectors.BadSetting(env.Name, "auth", "SFTP needs the method basic, with a username and a secret_file that has the password or a private key")
+		return nil, env.BadSetting("auth", "SFTP needs the method basic, with a username and a secret_file that has the password or a private key")
 	case env.Network.Proxy != nil:
-		return nil, connectors.BadSetting(env.Name, "proxy", "SFTP cannot use a proxy")
+		return nil, env.BadSetting("proxy", "SFTP cannot use a proxy")
 	}
 	return r, nil
 }

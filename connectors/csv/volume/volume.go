@@ -5,6 +5,7 @@ package volume
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -72,7 +73,7 @@ func Open(env connectors.Env, hostKeys []string) (*Volume, error) {
 		}
 		return v, nil
 	}
-	return nil, connectors.BadSetting(env.Name, "url", "write file:///DIRECTORY or sftp://HOST[:PORT]/DIRECTORY, without a user name")
+	return nil, env.BadSetting("url", "write file:///DIRECTORY or sftp://HOST[:PORT]/DIRECTORY, without a user name")
 }
 
 // Close waits for the running operation and closes the connection, if there is one.
@@ -229,10 +230,7 @@ func checkUnchanged(dir fileSystem, old Info, before []byte) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		if err != nil {
-			return err
-		}
-		return ErrChanged
+		return cmp.Or(err, ErrChanged)
 	}
 	current, err := read(dir, old)
 	if err != nil {
