@@ -123,9 +123,8 @@ func (c *calendar) refreshSnapshot(ctx context.Context, path string) error {
 		return err
 	}
 	if next.Epoch != e.snapshot.Epoch || !maps.Equal(next.Members, e.snapshot.Members) {
-		encoded, _ := json.Marshal(next) // it has only plain values
-		if err := c.env.State.Set(key, encoded); err != nil {
-			return c.stateError(err)
+		if err := c.store(key, next); err != nil {
+			return err
 		}
 		e.snapshot = next
 	}

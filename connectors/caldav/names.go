@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/caldav/event"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
 // The agent puts a new event under a name that has its correlation key. A server may list it under another:
@@ -50,8 +51,9 @@ func (c *calendar) loadCreation(key string) (created creation, err error) {
 	return created, nil
 }
 
-func (c *calendar) storeCreation(key string, created creation) error {
-	encoded, _ := json.Marshal(created) // it has only texts
+// store puts a creation or a snapshot into Env.State.
+func (c *calendar) store(key string, v any) error {
+	encoded, _ := json.Marshal(v) // it has only plain values
 	if err := c.env.State.Set(key, encoded); err != nil {
 		return c.stateError(err)
 	}
@@ -83,7 +85,7 @@ func (c *calendar) beginCreate(ctx context.Context, created creation) (connector
 			return cmp.Or(keys...), err
 		}
 	}
-	return "", c.storeCreation(c.attemptKey(created.Correlation), created)
+	return "", c.store(c.attemptKey(created.Correlation), created)
 }
 
 // nameCreated gives the successful creates among results the keys under which the server lists them. If that
@@ -119,10 +121,10 @@ func (c *calendar) noteName(created creation, key connectors.Key) error {
 		return nil
 	}
 	created.Key = key
-	if err := c.storeCreation(c.nameKey(key), created); err != nil {
+	if err := c.store(c.nameKey(key), created); err != nil {
 		return err
 	}
-	return c.storeCreation(c.attemptKey(created.Correlation), created)
+	return c.store(c.attemptKey(created.Correlation), created)
 }
 
 // listedName returns the name under which the calendar lists a created event, or "". all caches its listing.
@@ -201,8 +203,7 @@ func (c *calendar) withUID(ctx context.Context, path string, keys []connectors.K
 
 // Find looks for the event that was created with a correlation key.
 func (c *calendar) Find(ctx context.Context, correlation string) ([]connectors.Key, error) {
-	key := keyFor(correlation)
-	if !ownName.MatchString(string(key)) {
+	if !schema.IsCorrelation(correlation) {
 		return nil, nil
 	}
 	created, err := c.loadCreation(c.attemptKey(correlation))
@@ -219,7 +220,7 @@ func (c *calendar) Find(ctx context.Context, correlation string) ([]connectors.K
 			}
 		}
 	}
-	key = cmp.Or(created.Key, key)
+	key := cmp.Or(created.Key, keyFor(correlation))
 	switch err := c.fetchOne(ctx, key).err; connectors.ClassOf(err) {
 	case "":
 		return []connectors.Key{key}, nil

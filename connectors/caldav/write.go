@@ -3,8 +3,6 @@ package caldav
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"encoding/xml"
 	"errors"
 	"net/http"
@@ -15,15 +13,14 @@ import (
 	"github.com/entente-sync/entente/connectors/caldav/event"
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
 func (c *calendar) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
 	ws = slices.Clone(ws)
 	for i := range ws {
 		if w := &ws[i]; w.Kind == connectors.WriteCreate && w.Correlation == "" {
-			var random [16]byte
-			_, _ = rand.Read(random[:]) // never fails
-			w.Correlation = hex.EncodeToString(random[:])
+			w.Correlation = schema.NewCorrelation()
 		}
 	}
 	results := c.apply(ctx, ws)
@@ -89,7 +86,7 @@ func (c *calendar) apply(ctx context.Context, ws []connectors.Write) []connector
 // create puts an event under a name that contains the correlation key, so repeating it has no effect.
 func (c *calendar) create(ctx context.Context, op string, w connectors.Write) (connectors.Receipt, error) {
 	key := keyFor(w.Correlation)
-	if !ownName.MatchString(string(key)) {
+	if !schema.IsCorrelation(w.Correlation) {
 		return connectors.Receipt{}, c.Rejected(op, "", "the correlation key is not 32 hex digits")
 	}
 	if earlier, err := c.beginCreate(ctx, creationOf(w)); err != nil || earlier != "" {

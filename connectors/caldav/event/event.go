@@ -17,6 +17,7 @@ import (
 
 	"github.com/emersion/go-ical"
 
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -172,6 +173,7 @@ func (e *Event) Set(fields map[string]value.Value, now time.Time) error {
 }
 
 func (e *Event) setField(name string, v value.Value) error {
+	items, _ := connectors.ItemsOf(v) // checkValue has checked them
 	switch name {
 	case UID:
 		return errors.New("the UID of an event cannot change")
@@ -180,15 +182,15 @@ func (e *Event) setField(name string, v value.Value) error {
 	case Organizer:
 		return e.setOrganizer(v)
 	case Attendees:
-		return e.setAttendees(v)
+		return e.setAttendees(items)
 	case TimeZones:
-		return e.setTimeZones(v)
+		return e.setTimeZones(items)
 	case Schedule:
 		return e.setSchedule(e.series, v)
 	case Exceptions:
-		return e.setExceptions(v)
+		return e.setExceptions(items)
 	case Other:
-		return e.setOther(v)
+		return e.setOther(items)
 	default:
 		setRawValue(e.series, textProps[name], textEscaper.Replace(v.AsText()))
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/emersion/go-ical"
 
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -103,8 +102,7 @@ func (e *Event) overrideItem(c *ical.Component) (parts, error) {
 	return item, err
 }
 
-func (e *Event) setExceptions(v value.Value) error {
-	items, _ := connectors.ItemsOf(v)
+func (e *Event) setExceptions(items []parts) error {
 	canceled, overrides := map[string]bool{}, map[string]*ical.Component{}
 	existing := map[string]*ical.Component{}
 	for id, c := range e.overrides {

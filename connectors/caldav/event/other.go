@@ -8,7 +8,6 @@ import (
 
 	"github.com/emersion/go-ical"
 
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -148,8 +147,7 @@ func (e *Event) other() value.Value {
 	return sortedItems(items)
 }
 
-func (e *Event) setOther(v value.Value) error {
-	items, _ := connectors.ItemsOf(v)
+func (e *Event) setOther(items []parts) error {
 	inside, outside := remainder{}, remainder{}
 	for _, item := range items {
 		if name, ok := strings.CutPrefix(item["name"].AsText(), calendarPrefix); ok {

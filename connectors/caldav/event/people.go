@@ -9,7 +9,6 @@ import (
 
 	"github.com/emersion/go-ical"
 
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -113,8 +112,7 @@ func attendeeProp(item parts) (ical.Prop, error) {
 	return p, nil
 }
 
-func (e *Event) setAttendees(v value.Value) error {
-	items, _ := connectors.ItemsOf(v)
+func (e *Event) setAttendees(items []parts) error {
 	current, rest := splitAttendees(e.series)
 	var props []ical.Prop
 	for _, item := range items {

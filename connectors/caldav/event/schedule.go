@@ -11,7 +11,6 @@ import (
 
 	"github.com/emersion/go-ical"
 
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -248,8 +247,7 @@ func (e *Event) timeZones() value.Value {
 	return sortedItems(items)
 }
 
-func (e *Event) setTimeZones(v value.Value) error {
-	items, _ := connectors.ItemsOf(v)
+func (e *Event) setTimeZones(items []parts) error {
 	e.root.Children = slices.DeleteFunc(e.root.Children, func(c *ical.Component) bool { return ianaName.MatchString(zoneID(c)) })
 	for _, item := range items {
 		parsed, err := decodeLines(item["definition"].AsText())
