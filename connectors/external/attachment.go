@@ -15,10 +15,10 @@ import (
 const uploadChunkBytes = 256 << 10
 
 func (s sink) upload(ctx context.Context, w *connectors.Write) connectors.WriteResult {
-	if !s.o.caps.Collections[connectors.Attachments].Add {
-		return connectors.WriteResult{Err: s.o.undeclared("upload", "that it adds attachments")}
+	if !s.caps.Collections[connectors.Attachments].Add {
+		return connectors.WriteResult{Err: s.undeclared("upload", "that it adds attachments")}
 	}
-	k, err := s.begin(ctx, "upload")
+	k, err := s.beginWrite(ctx, "upload")
 	if err != nil {
 		return connectors.WriteResult{Err: err}
 	}
@@ -34,7 +34,7 @@ func (s sink) upload(ctx context.Context, w *connectors.Write) connectors.WriteR
 	send := func(request *connectorv1.UploadRequest) bool {
 		return k.await(func() error { return stream.Send(request) }) == nil
 	}
-	sending := send(&connectorv1.UploadRequest{Scope: s.o.scope, Write: s.encodeWrite(w)})
+	sending := send(&connectorv1.UploadRequest{Scope: s.scope, Write: s.encodeWrite(w)})
 	for left := w.Entry.Bytes; sending && left > 0; left -= uploadChunkBytes {
 		data := make([]byte, min(left, uploadChunkBytes))
 		if _, err := io.ReadFull(w.Entry.Content, data); err != nil { // the program discards an incomplete file

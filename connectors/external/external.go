@@ -71,27 +71,27 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	env = env.WithDefaults()
 	o := connectors.Settings[Options](env.Options)
 	if u, err := url.Parse(env.URL); err != nil || u.Scheme == "" || u.User != nil {
-		return nil, connectors.BadSetting(env.Name, "url", "want a URL without credentials, such as https://erp.example.com or file:tickets.db")
+		return nil, env.BadSetting("url", "want a URL without credentials, such as https://erp.example.com or file:tickets.db")
 	}
 	switch {
 	case o.Command == "":
-		return nil, connectors.BadSetting(env.Name, "options.command", "name the program to run")
+		return nil, env.BadSetting("options.command", "name the program to run")
 	case !slices.Contains([]string{"", "staff", "customer", "public"}, o.Audience):
-		return nil, connectors.BadSetting(env.Name, "options.audience", "want staff, customer or public, got %q", o.Audience)
+		return nil, env.BadSetting("options.audience", "want staff, customer or public, got %q", o.Audience)
 	case env.Network.Proxy != nil:
-		return nil, connectors.BadSetting(env.Name, "proxy", "has no effect on another program; set HTTPS_PROXY in options.env")
+		return nil, env.BadSetting("proxy", "has no effect on another program; set HTTPS_PROXY in options.env")
 	case env.Network.TLS != nil:
-		return nil, connectors.BadSetting(env.Name, "ca", "certificates have no effect on another program; pass their paths in options.settings")
+		return nil, env.BadSetting("ca", "certificates have no effect on another program; pass their paths in options.settings")
 	}
 	for name := range o.Env {
 		if name == "" || strings.Contains(name, "=") {
-			return nil, connectors.BadSetting(env.Name, "options.env", "%q is not the name of a variable", name)
+			return nil, env.BadSetting("options.env", "%q is not the name of a variable", name)
 		}
 	}
 	if filepath.Base(o.Command) != o.Command && !filepath.IsAbs(o.Command) {
 		var err error
 		if o.Command, err = filepath.Abs(filepath.Join(env.Dir, o.Command)); err != nil {
-			return nil, connectors.BadSetting(env.Name, "options.command", "%v", err)
+			return nil, env.BadSetting("options.command", "%v", err)
 		}
 	}
 	c := &connection{env: env, options: o, limiter: rate.NewLimiter(rate.Inf, 1)}
@@ -104,7 +104,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 // Object implements connectors.Connection. It does not start the program.
 func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, error) {
 	if cfg.Type != "" && cfg.Type != objectType {
-		return nil, connectors.BadSetting(c.env.Name, "object", "unknown object type %q; select the records with scope.name", cfg.Type)
+		return nil, c.env.BadSetting("object", "unknown object type %q; select the records with scope.name", cfg.Type)
 	}
 	s, scope := connectors.Settings[Scope](cfg.Scope), map[string]string{}
 	maps.Copy(scope, s.Other)
@@ -153,7 +153,7 @@ func (c *connection) current() *program {
 	case p == nil:
 	case p.secret != secret:
 		p.stop()
-	case !p.hasExited():
+	case !isClosed(p.exited):
 		return p
 	default:
 		if c.notBefore.IsZero() {

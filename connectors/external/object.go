@@ -48,15 +48,9 @@ func (d *deferred) Load(ctx context.Context) (connectors.Object, error) {
 			watcher
 		}{o, sink{o}, watcher{o}}
 	case !o.readOnly:
-		loaded = struct {
-			*object
-			sink
-		}{o, sink{o}}
+		loaded = sink{o}
 	case o.watch:
-		loaded = struct {
-			*object
-			watcher
-		}{o, watcher{o}}
+		loaded = watcher{o}
 	}
 	d.loaded.CompareAndSwap(nil, &loaded)
 	return *d.loaded.Load(), nil
@@ -295,17 +289,17 @@ func (o *object) undeclared(op, capability string) error {
 	return o.conn.fail(connectors.ClassInvalid, op, "the connector's program does not declare "+capability)
 }
 
-// watcher is the part of an object that declares watch.
-type watcher struct{ o *object }
+// watcher is an object that declares watch.
+type watcher struct{ *object }
 
 // Watch implements connectors.Watcher. It has no timeout, because the program may stay silent.
 func (w watcher) Watch(ctx context.Context, notify func()) error {
-	k, err := w.o.begin(ctx, "watch")
+	k, err := w.begin(ctx, "watch")
 	if err != nil {
 		return err
 	}
 	defer k.end()
-	stream, err := k.program.client.Watch(k.ctx, &connectorv1.WatchRequest{Scope: w.o.scope})
+	stream, err := k.program.client.Watch(k.ctx, &connectorv1.WatchRequest{Scope: w.scope})
 	for err == nil {
 		if _, err = stream.Recv(); err == nil {
 			notify()

@@ -185,8 +185,6 @@ func (p *program) stop() {
 	<-p.exited
 }
 
-func (p *program) hasExited() bool { return isClosed(p.exited) }
-
 func isClosed(c <-chan struct{}) bool {
 	select {
 	case <-c:

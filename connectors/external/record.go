@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	connectorv1 "github.com/entente-sync/entente/proto/entente/connector/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Limits of the protocol; see connector.proto.
@@ -23,11 +24,9 @@ var errKey = errors.New("a key is missing, too long, or not the requested one")
 func isKey(key string) bool { return key != "" && len(key) <= maxKeyBytes }
 
 func encodeSelection(sel connectors.Selection) *connectorv1.Selection {
-	out := &connectorv1.Selection{AllFields: sel.Fields == nil, Fields: sel.Fields, AllCollections: sel.Collections == nil}
-	for _, name := range sel.Collections {
-		out.Collections = append(out.Collections, string(name))
+	return &connectorv1.Selection{
+		AllFields: sel.Fields == nil, Fields: sel.Fields, AllCollections: sel.Collections == nil, Collections: lists.Strings(sel.Collections),
 	}
-	return out
 }
 
 func decodeTime(millis int64) time.Time {

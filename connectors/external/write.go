@@ -9,8 +9,8 @@ import (
 	connectorv1 "github.com/entente-sync/entente/proto/entente/connector/v1"
 )
 
-// sink is the part of an object that is not read-only.
-type sink struct{ o *object }
+// sink is an object that is not read-only.
+type sink struct{ *object }
 
 // Write implements connectors.Sink. It sends batches, and each new attachment by itself.
 func (s sink) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
@@ -23,8 +23,8 @@ func (s sink) Write(ctx context.Context, ws []connectors.Write) []connectors.Wri
 			batched = append(batched, i)
 		}
 	}
-	for chunk := range slices.Chunk(batched, max(s.o.caps.WriteBatch, 1)) {
-		request := &connectorv1.WriteRequest{Scope: s.o.scope}
+	for chunk := range slices.Chunk(batched, max(s.caps.WriteBatch, 1)) {
+		request := &connectorv1.WriteRequest{Scope: s.scope}
 		for _, i := range chunk {
 			request.Writes = append(request.Writes, s.encodeWrite(&ws[i]))
 		}
@@ -39,9 +39,9 @@ func (s sink) Write(ctx context.Context, ws []connectors.Write) []connectors.Wri
 	return results
 }
 
-// begin prepares a call that writes. Its own errors mean that nothing was sent.
-func (s sink) begin(ctx context.Context, op string) (*call, error) {
-	k, err := s.o.begin(ctx, op)
+// beginWrite prepares a call that writes. Its own errors mean that nothing was sent.
+func (s sink) beginWrite(ctx context.Context, op string) (*call, error) {
+	k, err := s.begin(ctx, op)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func (s sink) begin(ctx context.Context, op string) (*call, error) {
 }
 
 func (s sink) send(ctx context.Context, request *connectorv1.WriteRequest) ([]connectors.WriteResult, error) {
-	k, err := s.begin(ctx, "write")
+	k, err := s.beginWrite(ctx, "write")
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +85,7 @@ func (s sink) result(k *call, key string, in *connectorv1.WriteResult) connector
 		return connectors.WriteResult{Err: k.malformed(errKey)}
 	}
 	receipt := connectors.Receipt{Key: connectors.Key(in.GetKey()), Revision: in.GetRevision(), Entry: in.GetEntry()}
-	return connectors.WriteResult{Receipt: receipt, Record: s.o.optionalRecord(in.GetRecord(), receipt.Key)}
+	return connectors.WriteResult{Receipt: receipt, Record: s.optionalRecord(in.GetRecord(), receipt.Key)}
 }
 
 var writeKinds = map[connectors.WriteKind]connectorv1.WriteKind{
@@ -102,7 +102,7 @@ func (s sink) encodeWrite(w *connectors.Write) *connectorv1.Write {
 		Kind: writeKinds[w.Kind], Key: validText(string(w.Key)), Fields: encodeValues(w.Fields), Correlation: w.Correlation,
 		Deltas: map[string]*connectorv1.Delta{}, Collection: string(w.Collection), Quiet: w.Quiet, Selection: encodeSelection(w.Select),
 	}
-	if s.o.caps.Conditional {
+	if s.caps.Conditional {
 		out.IfRevision = w.IfRevision
 	}
 	for name, d := range w.Deltas {
