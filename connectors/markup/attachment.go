@@ -120,7 +120,7 @@ func (files Attachments) toNames(markdown string) (string, error) {
 	if !files.replaceURLs(blocks) {
 		return markdown, nil
 	}
-	return commonmark.RenderWithin(tree.Normalize(blocks), tree.NewBudget(len(markdown)))
+	return commonmark.RenderWithin(tree.Normalize(blocks), len(markdown))
 }
 
 // toURLs gives the images of attachments the references that they have in current. If add is set,
@@ -161,7 +161,7 @@ func (files Attachments) toURLs(f Format, markdown, current string, add bool) (s
 	if size > MaxBytes {
 		return markdown, nil
 	}
-	return commonmark.RenderWithin(blocks, tree.NewBudget(size))
+	return commonmark.RenderWithin(blocks, size)
 }
 
 // AttachmentScheme starts the URL of an image that shows an attachment of its record. In

@@ -107,7 +107,7 @@ func Read(f Format, text string) (_ string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return commonmark.RenderWithin(blocks, tree.NewBudget(len(text)))
+	return commonmark.RenderWithin(blocks, len(text))
 }
 
 // Write converts CommonMark to a system's format. current is the system's current text, or "". The

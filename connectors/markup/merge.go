@@ -30,12 +30,12 @@ func MergeEdit(f Format, markdown, before, after string) (_ string, err error) {
 	if richErr == nil && oldErr == nil && !tree.Equal(rich, oldNodes) {
 		// The result must show exactly the words that the user left. That also fails if
 		// before has words that markdown lacks.
-		merged, err := commonmark.RenderWithin(tree.Normalize(rebase(&align.Matcher{}, rich, oldNodes, newNodes)), tree.NewBudget(len(markdown)+len(after)))
+		merged, err := commonmark.RenderWithin(tree.Normalize(rebase(&align.Matcher{}, rich, oldNodes, newNodes)), len(markdown)+len(after))
 		if err == nil && rendersAs(f, merged, newNodes) {
 			return merged, nil
 		}
 	}
-	return commonmark.RenderWithin(newNodes, tree.NewBudget(len(after)))
+	return commonmark.RenderWithin(newNodes, len(after))
 }
 
 // rendersAs reports whether markdown, written in a format, has the words of blocks.

@@ -30,7 +30,7 @@ func Merge(markdown, before, after string) (_ string, err error) {
 	case rendered != trimLines(before):
 		return Read(Plain, after) // not an edit of this text
 	case rendered == m.after:
-		return commonmark.RenderWithin(blocks, tree.NewBudget(len(markdown)))
+		return commonmark.RenderWithin(blocks, len(markdown))
 	}
 	if blocks, err = m.merge(blocks); err != nil {
 		return "", err
@@ -39,7 +39,7 @@ func Merge(markdown, before, after string) (_ string, err error) {
 	if err := tree.CheckTree(blocks, size); err != nil {
 		return "", err
 	}
-	return commonmark.RenderWithin(tree.Normalize(blocks), tree.NewBudget(size))
+	return commonmark.RenderWithin(tree.Normalize(blocks), size)
 }
 
 // trimLines undoes the changes that systems make to the ends of lines.

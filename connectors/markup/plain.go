@@ -21,7 +21,7 @@ func InertPlain(text, current string) string {
 }
 
 // StripInert removes the invisible characters that InertPlain inserts.
-func StripInert(text string) string { return strings.ReplaceAll(text, string(scan.Joiner), "") }
+func StripInert(text string) string { return strings.ReplaceAll(text, scan.JoinerText, "") }
 
 // readPlain treats every line as literal text, even if it looks like markup.
 func readPlain(source string, _ *tree.SourceInfo) ([]tree.Node, error) {

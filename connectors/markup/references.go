@@ -94,7 +94,7 @@ func replaceWords(markdown string, words map[string]string, accept func(word str
 	if !changed {
 		return markdown
 	}
-	text, err := commonmark.RenderWithin(tree.Normalize(blocks), tree.NewBudget(len(markdown)+added))
+	text, err := commonmark.RenderWithin(tree.Normalize(blocks), len(markdown)+added)
 	if err != nil {
 		return markdown
 	}

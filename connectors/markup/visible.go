@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors/markup/scan"
 	"github.com/entente-sync/entente/connectors/markup/tree"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // invisible normalizes the characters that editors insert and readers cannot see.
@@ -21,11 +22,7 @@ func VisibleText(f Format, text string) (_ string, err error) {
 		if err != nil {
 			return "", err
 		}
-		var leaves []string
-		for _, leaf := range tree.AppendLeaves(nil, blocks) {
-			leaves = append(leaves, tree.PlainBlock(leaf))
-		}
-		text = strings.Join(leaves, "\n")
+		text = strings.Join(lists.Map(tree.AppendLeaves(nil, blocks), tree.PlainBlock), "\n")
 	}
 	var lines []string
 	for line := range strings.Lines(invisible.Replace(scan.LineEndings.Replace(text))) {

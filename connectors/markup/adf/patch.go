@@ -13,7 +13,7 @@ import (
 
 // Patch writes newNodes as an edit of the previous document, which was parsed as oldNodes.
 func Patch(oldNodes, newNodes []tree.Node, previous *tree.SourceInfo) string {
-	doc := elementsOf(previous.Root)[0]
+	doc := elementOf(previous.Root)
 	parts, atoms := patch.Plan(patch.Options{Accepts: accepts}, previous.Root, oldNodes, newNodes)
 	p := patcher{previous: previous, atoms: atoms, ids: map[string]bool{}}
 	p.collectIDs(doc)
@@ -25,7 +25,7 @@ func Patch(oldNodes, newNodes []tree.Node, previous *tree.SourceInfo) string {
 // accepts reports whether a node can hold the children of b. Tasks and decisions hold
 // only inline content.
 func accepts(o *tree.Origin, b *tree.Node) bool {
-	switch elementsOf(o)[0].Type {
+	switch elementOf(o).Type {
 	case "taskList":
 		return areTasks(b.Children)
 	case "taskItem":
@@ -87,7 +87,7 @@ func (p *patcher) children(parts []patch.Part, in *element) []*element {
 		case c.Blocks == nil:
 			out = append(out, elementsOf(c.Origin)...)
 		default:
-			out = p.restore(out, []*element{elementsOf(c.Origin)[0].with(p.inlines(c.Blocks[0].Children)...)}, in.Type)
+			out = p.restore(out, []*element{elementOf(c.Origin).with(p.inlines(c.Blocks[0].Children)...)}, in.Type)
 		}
 		out = p.flushDisplaced(out, in.Type)
 	}
@@ -105,7 +105,7 @@ func withRequiredParagraph(content []*element, in string) []*element {
 
 // rebuild returns the node of o with other children, and the nested task lists that follow it.
 func (p *patcher) rebuild(o *tree.Origin, children []patch.Part) []*element {
-	e := elementsOf(o)[0]
+	e := elementOf(o)
 	content := p.children(children, e)
 	if title := attr(e.Attrs, "title"); title != "" && o.Role == tree.RoleWrapper {
 		title = ""
@@ -230,10 +230,10 @@ func (p *patcher) restoreInlines(out []*element, e *element, in string) []*eleme
 					flush()
 					out = p.flushDisplaced(out, in)
 				}
-			case elementsOf(atom)[0].Type == "text":
-				content = append(content, &element{Type: "text", Text: elementsOf(atom)[0].Text, Marks: slices.Concat(c.Marks, elementsOf(atom)[0].Marks)})
+			case elementOf(atom).Type == "text":
+				content = append(content, &element{Type: "text", Text: elementOf(atom).Text, Marks: slices.Concat(c.Marks, elementOf(atom).Marks)})
 			default:
-				content = append(content, elementsOf(atom)[0])
+				content = append(content, elementOf(atom))
 			}
 		}
 	}
@@ -246,10 +246,10 @@ func (p *patcher) flushDisplaced(out []*element, in string) []*element {
 	for len(p.displaced) > 0 {
 		atom := p.displaced[0]
 		holdsMedia := slices.Contains([]string{"listItem", "blockquote", "panel", "tableCell", "tableHeader", "expand", "nestedExpand", "layoutColumn"}, in)
-		if in != "doc" && in != atom.ADFParent && (elementsOf(atom)[0].Type != "mediaSingle" || !holdsMedia) {
+		if in != "doc" && in != atom.ADFParent && (elementOf(atom).Type != "mediaSingle" || !holdsMedia) {
 			break
 		}
-		out, p.displaced = append(out, elementsOf(atom)[0]), p.displaced[1:]
+		out, p.displaced = append(out, elementOf(atom)), p.displaced[1:]
 	}
 	return out
 }

@@ -114,6 +114,9 @@ func elementsOf(o *tree.Origin) []*element {
 	return elements
 }
 
+// elementOf returns the first ADF node that an origin was parsed from.
+func elementOf(o *tree.Origin) *element { return elementsOf(o)[0] }
+
 func record(parent *tree.Origin, e *element, role tree.Role, k tree.Kind) *tree.Origin {
 	if parent == nil {
 		return nil
@@ -236,7 +239,7 @@ func (r *reader) inline(out []tree.Node, e *element) []tree.Node {
 	case e.Type == "text":
 		return r.text(out, e)
 	case e.Type == "hardBreak":
-		return append(out, tree.Node{Kind: tree.KindBreak})
+		return append(out, tree.Break())
 	case len(e.Content) > 0:
 		return append(r.inlines(append(out, tree.Text(" ")), e.Content), tree.Text(" "))
 	}

@@ -160,7 +160,7 @@ func (w *writer) inlines(children []tree.Node, around []mark) []*element {
 	var out []*element
 	for i := range children {
 		k := &children[i]
-		with := func(m mark) []*element { return w.inlines(k.Children, append(slices.Clone(around), m)) }
+		enclose := func(m mark) { out = append(out, w.inlines(k.Children, append(slices.Clone(around), m))...) }
 		switch k.Kind {
 		case tree.KindText:
 			out = append(out, w.text(k.Text, around))
@@ -172,13 +172,13 @@ func (w *writer) inlines(children []tree.Node, around []mark) []*element {
 		case tree.KindImage:
 			out = append(out, imageLink(k, around))
 		case tree.KindStrong:
-			out = append(out, with(mark{Type: "strong"})...)
+			enclose(mark{Type: "strong"})
 		case tree.KindEmph:
-			out = append(out, with(mark{Type: "em"})...)
+			enclose(mark{Type: "em"})
 		case tree.KindStrike:
-			out = append(out, with(mark{Type: "strike"})...)
+			enclose(mark{Type: "strike"})
 		case tree.KindLink:
-			out = append(out, with(mark{Type: "link", Attrs: map[string]any{"href": k.Target}})...)
+			enclose(mark{Type: "link", Attrs: map[string]any{"href": k.Target}})
 		}
 	}
 	return out
@@ -201,7 +201,7 @@ func imageLink(image *tree.Node, around []mark) *element {
 // text writes text in which new references are inert.
 func (w *writer) text(text string, marks []mark) *element {
 	if w.escapeCheckbox && tree.CheckboxPattern.MatchString(text) {
-		text = string(scan.Joiner) + text
+		text = scan.JoinerText + text
 	}
 	w.escapeCheckbox = false
 	return &element{Type: "text", Text: references.Neutralize(text, w.previous), Marks: marks}

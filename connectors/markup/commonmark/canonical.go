@@ -38,12 +38,15 @@ type writer struct {
 
 // blocks writes each block with the least escaping that preserves its meaning. It
 // drops a mark that CommonMark cannot express in that place.
-func (s *writer) blocks(blocks []tree.Node) string {
+func (s *writer) blocks(blocks []tree.Node) string { return joinBlocks(blocks, s.writeVerified) }
+
+// joinBlocks writes blocks with empty lines between them.
+func joinBlocks(blocks []tree.Node, write func(b *tree.Node, altMarker bool) string) string {
 	parts := make([]string, len(blocks))
 	altMarker := false
 	for i := range blocks {
 		altMarker = i > 0 && !altMarker && blocks[i].Kind == blocks[i-1].Kind // otherwise two adjacent lists would merge
-		parts[i] = s.writeVerified(&blocks[i], altMarker)
+		parts[i] = write(&blocks[i], altMarker)
 	}
 	return strings.Join(parts, "\n\n")
 }
@@ -105,33 +108,19 @@ func (s *writer) block(b *tree.Node, altMarker bool) string {
 	case tree.KindRule:
 		return "___"
 	case tree.KindQuote:
-		return scan.Indent(s.inner(b.Children), "> ", "> ")
+		return scan.Indent(joinBlocks(b.Children, s.block), "> ", "> ")
 	case tree.KindPanel:
 		between := "\n"
 		if b.Children[0].Kind != tree.KindParagraph {
 			between = "\n\n"
 		}
-		return scan.Indent("[!"+b.Text+"]"+between+s.inner(b.Children), "> ", "> ")
+		return scan.Indent("[!"+b.Text+"]"+between+joinBlocks(b.Children, s.block), "> ", "> ")
 	case tree.KindBulletList, tree.KindOrderedList:
 		return s.list(b, altMarker)
 	case tree.KindTable:
 		return s.table(b)
 	}
 	return s.inlines(b.Children)
-}
-
-// inner writes the blocks that are nested in another block.
-func (s *writer) inner(blocks []tree.Node) string {
-	var b strings.Builder
-	altMarker := false
-	for i := range blocks {
-		if i > 0 {
-			altMarker = !altMarker && blocks[i].Kind == blocks[i-1].Kind
-			b.WriteString("\n\n")
-		}
-		b.WriteString(s.block(&blocks[i], altMarker))
-	}
-	return b.String()
 }
 
 // backticks returns more backticks than text has in a row, and at least n.
@@ -144,14 +133,6 @@ func backticks(text string, n int) string {
 		n = max(n, run+1)
 	}
 	return strings.Repeat("`", n)
-}
-
-func fencedCode(b *tree.Node) string {
-	marks := backticks(b.Text, 3)
-	if b.Text == "" {
-		return marks + b.Target + "\n" + marks
-	}
-	return marks + b.Target + "\n" + b.Text + "\n" + marks
 }
 
 func (s *writer) list(b *tree.Node, altMarker bool) string {
@@ -167,7 +148,7 @@ func (s *writer) list(b *tree.Node, altMarker bool) string {
 		if len(item.Children) == 2 && item.Children[0].Kind == tree.KindParagraph && item.Children[1].Kind == tree.KindBulletList {
 			body = s.inlines(item.Children[0].Children) + "\n" + s.block(&item.Children[1], false)
 		} else {
-			body = s.inner(item.Children)
+			body = joinBlocks(item.Children, s.block)
 			if len(item.Children) > 1 {
 				between = "\n\n"
 			}
@@ -337,8 +318,9 @@ func isProse(n *tree.Node) bool {
 	return true
 }
 
-// RenderWithin is Render with a limit on its work.
-func RenderWithin(blocks []tree.Node, b *tree.Budget) (string, error) {
+// RenderWithin is Render with a limit on its work: the budget for a text that was read from size bytes.
+func RenderWithin(blocks []tree.Node, size int) (string, error) {
+	b := tree.NewBudget(size)
 	text := (&writer{budget: b}).blocks(blocks)
 	if err := b.Err(); err != nil {
 		return "", err

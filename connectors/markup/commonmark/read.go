@@ -139,10 +139,7 @@ func checkboxState(item ast.Node) int {
 func (r *reader) table(t *extast.Table) tree.Node {
 	out := tree.Node{Kind: tree.KindTable}
 	for _, a := range t.Alignments {
-		out.Text += map[extast.Alignment]string{extast.AlignLeft: "l", extast.AlignCenter: "c", extast.AlignRight: "r"}[a]
-		if a == extast.AlignNone {
-			out.Text += "-"
-		}
+		out.Text += map[extast.Alignment]string{extast.AlignLeft: "l", extast.AlignCenter: "c", extast.AlignRight: "r", extast.AlignNone: "-"}[a]
 	}
 	for row := t.FirstChild(); row != nil; row = row.NextSibling() {
 		cells := tree.Node{Kind: tree.KindRow, Children: make([]tree.Node, 0, row.ChildCount())}
@@ -163,7 +160,7 @@ var htmlFiltered = scan.Set("iframe noembed noframes plaintext script style text
 // tagName returns the name of the HTML element whose tag starts s, or "".
 func tagName(s string) string {
 	name := strings.TrimLeft(s, "</")
-	name = strings.ToLower(name[:scan.PrefixLen(name, scan.IsAlphanumeric)])
+	name = strings.ToLower(name[:scan.PrefixLen(name, util.IsAlphaNumeric)])
 	if atom.Lookup([]byte(name)) == 0 || htmlFiltered[name] {
 		return ""
 	}
@@ -218,7 +215,7 @@ func (r *reader) appendText(out []tree.Node, n *ast.Text) []tree.Node {
 		out = append(out, tree.Text(words))
 	}
 	if n.SoftLineBreak() || n.HardLineBreak() {
-		out = append(out, tree.Node{Kind: tree.KindBreak})
+		out = append(out, tree.Break())
 	}
 	return out
 }

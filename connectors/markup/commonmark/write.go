@@ -115,11 +115,15 @@ func countFences(blocks []tree.Node, inQuote bool) (n int, quoted bool) {
 // codeBlock writes a code block. Its content is changed only if Redmine may not
 // recognize it as code.
 func (s *writer) codeBlock(b *tree.Node) string {
-	fenced := *b
+	text := b.Text
 	if s.codeTrigger != nil {
-		fenced.Text = inert.JoinAfter(b.Text, s.codeTrigger)
+		text = inert.JoinAfter(text, s.codeTrigger)
 	}
-	return fencedCode(&fenced)
+	marks := backticks(text, 3)
+	if text == "" {
+		return marks + b.Target + "\n" + marks
+	}
+	return marks + b.Target + "\n" + text + "\n" + marks
 }
 
 func (s *writer) codeSpan(text string) string {
@@ -143,14 +147,13 @@ func (s *writer) text(text string, atLineStart bool) string {
 	if s.inLabel {
 		return s.escape(references.Neutralize(text, nil), atLineStart)
 	}
-	var b strings.Builder
-	s.writeInert(&b, text, atLineStart)
-	return b.String()
+	return s.inertText(text, atLineStart)
 }
 
-// writeInert writes text with inert references. A URL that cannot stay bare becomes an
+// inertText writes text with inert references. A URL that cannot stay bare becomes an
 // explicit link; see tree.ExplicitLink.
-func (s *writer) writeInert(b *strings.Builder, text string, atLineStart bool) {
+func (s *writer) inertText(text string, atLineStart bool) string {
+	var b strings.Builder
 	classes := references.Classify(text, s.previous)
 	from := 0
 	flush := func(to int) {
@@ -165,13 +168,14 @@ func (s *writer) writeInert(b *strings.Builder, text string, atLineStart bool) {
 			inert.Fill(classes[i:end], inert.ClassRiskyURL)
 			if to := urls.Implied(text[i:end]); to != "" {
 				flush(i)
-				b.WriteString("[" + string(scan.Joiner) + s.escape(inert.JoinAfter(text[i:end], inert.IsTrackerTrigger), false) + "](" + s.destination(to) + ")")
+				b.WriteString("[" + scan.JoinerText + s.escape(inert.JoinAfter(text[i:end], inert.IsTrackerTrigger), false) + "](" + s.destination(to) + ")")
 				from = end
 			}
 		}
 		i = end
 	}
 	flush(len(text))
+	return b.String()
 }
 
 // endsBareURL reports whether GitHub ends a bare URL before the rest of the text.

@@ -81,6 +81,11 @@ func (r *reader) record(parent *tree.Origin, e *element, role tree.Role, k tree.
 	return parent.Add(tree.Origin{Role: role, Kind: k, Source: r.sourceOf(e), Open: r.source[e.start:e.inner], Close: "</" + e.name + ">"})
 }
 
+// container returns the block that an element is parsed as, without its content, and records its origin.
+func (r *reader) container(parent *tree.Origin, e *element, k tree.Kind) tree.Node {
+	return tree.Node{Kind: k, Origin: r.record(parent, e, tree.RoleContainer, k)}
+}
+
 // blocks appends the blocks of adjacent elements. Inline elements between blocks form a
 // paragraph.
 func (r *reader) blocks(out []tree.Node, elements []*element, parent *tree.Origin) []tree.Node {
@@ -150,7 +155,7 @@ func (r *reader) block(out []tree.Node, e *element, parent *tree.Origin) []tree.
 	}
 	switch e.name {
 	case "p":
-		return r.paragraph(out, tree.Node{Kind: tree.KindParagraph, Origin: r.record(parent, e, tree.RoleContainer, tree.KindParagraph)}, e.children)
+		return r.paragraph(out, r.container(parent, e, tree.KindParagraph), e.children)
 	case "h1", "h2", "h3", "h4", "h5", "h6":
 		return r.paragraph(out, tree.Node{Kind: tree.KindHeading, Level: int(e.name[1] - '0'), Origin: r.record(parent, e, tree.RoleContainer, tree.KindHeading)}, e.children)
 	case "blockquote":
@@ -204,7 +209,8 @@ func (r *reader) list(e *element, parent *tree.Origin) tree.Node {
 		case c.isEmpty():
 			r.record(out.Origin, c, tree.RoleOpaque, 0)
 		case c.name == "li":
-			item := tree.Node{Kind: tree.KindItem, Level: checkboxState(c), Origin: r.record(out.Origin, c, tree.RoleContainer, tree.KindItem)}
+			item := r.container(out.Origin, c, tree.KindItem)
+			item.Level = checkboxState(c)
 			item.Children = r.blocks(nil, c.children, item.Origin)
 			out.Children = append(out.Children, item)
 		default: // such as a list directly inside a list; it belongs to the previous item
@@ -259,13 +265,13 @@ func (r *reader) inline(out []tree.Node, e *element) []tree.Node {
 	case e.isHidden():
 		return out
 	case blockTags[e.name] || e.name == "option": // inside a heading
-		return append(r.inlines(append(out, tree.Node{Kind: tree.KindBreak}), e.children), tree.Node{Kind: tree.KindBreak})
+		return append(r.inlines(append(out, tree.Break()), e.children), tree.Break())
 	case e.name == "span" && len(e.attrs) == 0 && len(e.children) == 1 && e.children[0].text == "\u00a0":
 		return append(out, tree.Node{Kind: tree.KindText, Text: " ", Level: keptSpace})
 	}
 	switch e.name {
 	case "br":
-		return append(out, tree.Node{Kind: tree.KindBreak})
+		return append(out, tree.Break())
 	case "img":
 		return r.image(out, e)
 	case "code", "tt", "kbd", "samp":
@@ -375,18 +381,12 @@ func collapse(s string) string {
 	var b strings.Builder
 	space := false
 	for _, c := range s {
-		if c == ' ' || c == '\n' || c == '\r' || c == '\t' || c == '\f' {
-			space = true
-			continue
-		}
-		if space {
+		wasSpace := space
+		if space = c == ' ' || c == '\n' || c == '\r' || c == '\t' || c == '\f'; !space {
+			b.WriteRune(c)
+		} else if !wasSpace {
 			b.WriteByte(' ')
-			space = false
 		}
-		b.WriteRune(c)
-	}
-	if space {
-		b.WriteByte(' ')
 	}
 	return b.String()
 }

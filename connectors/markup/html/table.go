@@ -73,7 +73,7 @@ func (e *element) contains(match func(name string) bool) bool {
 
 // table appends the caption and the rows of a data table.
 func (r *reader) table(out []tree.Node, e *element, parent *tree.Origin) []tree.Node {
-	table := tree.Node{Kind: tree.KindTable, Origin: r.record(parent, e, tree.RoleContainer, tree.KindTable)}
+	table := r.container(parent, e, tree.KindTable)
 	var spans tree.SpanGrid
 	var section func(e *element, parent *tree.Origin)
 	section = func(e *element, parent *tree.Origin) {
@@ -95,13 +95,14 @@ func (r *reader) table(out []tree.Node, e *element, parent *tree.Origin) []tree.
 }
 
 func (r *reader) row(e *element, parent *tree.Origin, spans *tree.SpanGrid) tree.Node {
-	row := tree.Node{Kind: tree.KindRow, Origin: r.record(parent, e, tree.RoleContainer, tree.KindRow), Children: make([]tree.Node, 0, len(e.children))}
+	row := r.container(parent, e, tree.KindRow)
+	row.Children = make([]tree.Node, 0, len(e.children))
 	for _, c := range e.children {
 		if c.isEmpty() {
 			r.record(row.Origin, c, tree.RoleOpaque, 0)
 			continue
 		}
-		cell := tree.Node{Kind: tree.KindCell, Origin: r.record(row.Origin, c, tree.RoleContainer, tree.KindCell)}
+		cell := r.container(row.Origin, c, tree.KindCell)
 		if cell.Children = r.blocks(nil, c.children, cell.Origin); cell.Origin != nil {
 			cell.Origin.Cell = cell.Children
 		}

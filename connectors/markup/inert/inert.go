@@ -17,6 +17,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/yuin/goldmark/util"
+
 	"github.com/entente-sync/entente/connectors/markup/scan"
 	"github.com/entente-sync/entente/connectors/markup/tree"
 	"github.com/entente-sync/entente/connectors/markup/urls"
@@ -206,13 +208,13 @@ func IsTrackerTrigger(text string, i int) bool {
 		}
 		name := after[:scan.PrefixLen(after, func(c byte) bool { return c != '@' && IsLoginByte(c) })]
 		isEmail := strings.Contains(strings.TrimRight(name, "."), ".")
-		return name != "" && !isEmail && (endsWithRedminePrefix(before) || scan.PrefixLen(name, scan.IsHexDigit) >= 7) // user@ada, org/repo@a1b2c3d
+		return name != "" && !isEmail && (endsWithRedminePrefix(before) || scan.PrefixLen(name, util.IsHexDecimal) >= 7) // user@ada, org/repo@a1b2c3d
 	case '#':
-		return scan.PrefixLen(after, scan.IsDigit) > 0 || strings.HasPrefix(after, "note")
+		return scan.PrefixLen(after, util.IsNumeric) > 0 || strings.HasPrefix(after, "note")
 	case '-':
-		return i >= 2 && strings.EqualFold(before[i-2:], "gh") && !scan.EndsAlphanumeric(before[:i-2]) && scan.PrefixLen(after, scan.IsDigit) > 0
+		return i >= 2 && strings.EqualFold(before[i-2:], "gh") && !scan.EndsAlphanumeric(before[:i-2]) && scan.PrefixLen(after, util.IsNumeric) > 0
 	case 'r':
-		if n := scan.PrefixLen(after, scan.IsDigit); !scan.EndsAlphanumeric(before) && n > 0 && (n == len(after) || !scan.IsAlphanumeric(after[n])) {
+		if n := scan.PrefixLen(after, util.IsNumeric); !scan.EndsAlphanumeric(before) && n > 0 && (n == len(after) || !util.IsAlphaNumeric(after[n])) {
 			return true
 		}
 	case '[':
@@ -225,7 +227,7 @@ func IsTrackerTrigger(text string, i int) bool {
 }
 
 func isMacroStart(text string, i int) bool {
-	return strings.HasPrefix(text[i:], "{{") && i+2 < len(text) && (scan.IsAlphanumeric(text[i+2]) || strings.IndexByte("_<>", text[i+2]) >= 0)
+	return strings.HasPrefix(text[i:], "{{") && i+2 < len(text) && (util.IsAlphaNumeric(text[i+2]) || strings.IndexByte("_<>", text[i+2]) >= 0)
 }
 
 func endsWithRedminePrefix(s string) bool {
@@ -253,7 +255,7 @@ func IsRedmineMention(text string, i int) bool {
 		if size == 0 || unicode.IsSpace(next) || strings.ContainsRune(",]<", next) {
 			return true
 		}
-		if rest := text[end+size:]; scan.IsPunct(next) && (rest == "" || !scan.IsAlphanumeric(rest[0]) && rest[0] != '_' && rest[0] != '/') {
+		if rest := text[end+size:]; scan.IsPunct(next) && (rest == "" || !util.IsAlphaNumeric(rest[0]) && rest[0] != '_' && rest[0] != '/') {
 			return true
 		}
 	}
@@ -267,15 +269,15 @@ func IsCodeTrigger(text string, i int) bool {
 
 // IsIssueKeyDash reports whether text[i] is the dash of a Jira key such as OPS-12.
 func IsIssueKeyDash(text string, i int) bool {
-	if text[i] != '-' || scan.PrefixLen(text[i+1:], scan.IsDigit) == 0 {
+	if text[i] != '-' || scan.PrefixLen(text[i+1:], util.IsNumeric) == 0 {
 		return false
 	}
 	from := i
-	for from > 0 && (scan.IsUpper(text[from-1]) || scan.IsDigit(text[from-1]) || text[from-1] == '_') {
+	for from > 0 && (scan.IsUpper(text[from-1]) || util.IsNumeric(text[from-1]) || text[from-1] == '_') {
 		from--
 	}
 	return strings.ContainsFunc(text[from:max(from, i-1)], unicode.IsUpper)
 }
 
 // IsLoginByte reports whether c may be part of a Redmine login.
-func IsLoginByte(c byte) bool { return scan.IsAlphanumeric(c) || strings.IndexByte("_-@.", c) >= 0 }
+func IsLoginByte(c byte) bool { return util.IsAlphaNumeric(c) || strings.IndexByte("_-@.", c) >= 0 }

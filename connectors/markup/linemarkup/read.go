@@ -66,27 +66,12 @@ func (p *Parser) Token(source string, nodes ...tree.Node) string {
 func (d *Dialect) Read(source string, info *tree.SourceInfo) ([]tree.Node, error) {
 	p := &Parser{Dialect: d, Info: info}
 	lines := strings.Split(d.Extract(p, withoutTokens.Replace(source)), "\n")
-	if info.Root != nil {
-		return p.segments(lines), nil
-	}
-	return p.Blocks(lines, 0), nil
+	return p.segments(lines, 0, info.Root != nil), nil
 }
 
 // Blocks parses lines. depth is the number of enclosing blocks.
 func (p *Parser) Blocks(lines []string, depth int) []tree.Node {
-	var out []tree.Node
-	from := 0 // the first line of the current paragraph
-	for i := 0; i < len(lines); {
-		found, consumed := p.nextBlock(lines[i:], depth)
-		if consumed == 0 {
-			i++
-			continue
-		}
-		out = append(append(out, p.Paragraphs(lines[from:i])...), found...)
-		i += consumed
-		from = i
-	}
-	return append(out, p.Paragraphs(lines[from:])...)
+	return p.segments(lines, depth, false)
 }
 
 // Paragraphs parses lines of inline content. A token of a block ends a paragraph.
@@ -106,7 +91,7 @@ func (p *Parser) Paragraphs(lines []string) []tree.Node {
 				children = append(children, n)
 			}
 		}
-		children = append(children, tree.Node{Kind: tree.KindBreak})
+		children = append(children, tree.Break())
 	}
 	if len(children) > 0 {
 		out = append(out, tree.Paragraph(children...))
@@ -294,21 +279,21 @@ func (p *Parser) cells(row string) (cells []tree.Node, align []byte) {
 	return cells, align
 }
 
-// segments is like blocks at the top level, and records the source of each block with the
+// segments implements Blocks. If tracking is set, it records the source of each block with the
 // empty lines after it.
-func (p *Parser) segments(lines []string) []tree.Node {
+func (p *Parser) segments(lines []string, depth int, tracking bool) []tree.Node {
 	var out []tree.Node
 	record := func(lines []string, blocks []tree.Node) {
-		if len(lines) > 0 {
+		if tracking && len(lines) > 0 {
 			var b strings.Builder
 			p.expand(&b, strings.Join(lines, "\n")+"\n")
 			p.Info.RecordSegment(b.String(), blocks)
-			out = append(out, blocks...)
 		}
+		out = append(out, blocks...)
 	}
 	from := 0 // the first line of the current paragraph
 	for i := 0; i < len(lines); {
-		found, consumed := p.nextBlock(lines[i:], 0)
+		found, consumed := p.nextBlock(lines[i:], depth)
 		if consumed == 0 {
 			i++
 			continue

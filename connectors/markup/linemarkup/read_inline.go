@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yuin/goldmark/util"
+
 	"github.com/entente-sync/entente/connectors/markup/scan"
 	"github.com/entente-sync/entente/connectors/markup/tree"
 )
@@ -96,7 +98,7 @@ func (line *InlineParser) next(i int) ([]tree.Node, int) {
 	s := line.Text[i:]
 	switch s[0] {
 	case TokenStart[0]:
-		digits := scan.PrefixLen(s[1:], scan.IsDigit)
+		digits := scan.PrefixLen(s[1:], util.IsNumeric)
 		if n, err := strconv.Atoi(s[1 : 1+digits]); err == nil && n < len(line.extracted) {
 			return line.extracted[n], min(digits+2, len(s))
 		}
@@ -110,7 +112,7 @@ func (line *InlineParser) next(i int) ([]tree.Node, int) {
 
 // EscapedText returns the node for text that was escaped, and so is not part of a live
 // reference.
-func EscapedText(s string) tree.Node { return tree.Text(string(scan.Joiner) + s + string(scan.Joiner)) }
+func EscapedText(s string) tree.Node { return tree.Text(scan.JoinerText + s + scan.JoinerText) }
 
 // MaxAtomBytes limits the search for the end of a macro or of an image's attributes.
 const MaxAtomBytes = 1024

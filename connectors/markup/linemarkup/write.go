@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/yuin/goldmark/util"
+
 	"github.com/entente-sync/entente/connectors/markup/inert"
 	"github.com/entente-sync/entente/connectors/markup/scan"
 	"github.com/entente-sync/entente/connectors/markup/tree"
@@ -92,7 +94,7 @@ type ItemWriter struct {
 
 func (w *ItemWriter) add(text string, isText bool) {
 	if isText && w.afterText {
-		w.Lines = append(w.Lines, string(scan.Joiner))
+		w.Lines = append(w.Lines, scan.JoinerText)
 	}
 	w.Lines = append(w.Lines, w.Marker+text)
 	w.Marker, w.afterText = "", isText
@@ -103,7 +105,7 @@ func (w *ItemWriter) indented(blocks []tree.Node) {
 		return
 	}
 	if w.Marker != "" {
-		w.add(string(scan.Joiner), false)
+		w.add(scan.JoinerText, false)
 	}
 	w.Lines = append(w.Lines, "", scan.Indent(Write(w.Syntax, blocks, tree.KindItem), "  ", "  "))
 }
@@ -123,7 +125,7 @@ func (w *ItemWriter) Blocks(blocks []tree.Node) {
 			w.add(w.Syntax.CodeBlock(b), false)
 		case tree.KindBulletList, tree.KindOrderedList:
 			if w.Marker != "" {
-				w.add(string(scan.Joiner), false)
+				w.add(scan.JoinerText, false)
 			}
 			w.Lines, w.afterText = appendList(w.Lines, w.Syntax, b, w.markers), true
 		case tree.KindQuote, tree.KindPanel:
@@ -185,7 +187,7 @@ func mayDelimit(text string, i int) bool {
 
 // OpensAfterURL reports whether text[i] could open a mark because markup ends the URL before it.
 func OpensAfterURL(text string, i int, classes []inert.Class) bool {
-	return i > 0 && classes[i-1] >= inert.ClassURL && classes[i] < inert.ClassURL && strings.IndexByte(CommonDelimiters, text[i]) >= 0 && scan.PrefixLen(text[i+1:], scan.IsAlphanumeric) > 0
+	return i > 0 && classes[i-1] >= inert.ClassURL && classes[i] < inert.ClassURL && strings.IndexByte(CommonDelimiters, text[i]) >= 0 && scan.PrefixLen(text[i+1:], util.IsAlphaNumeric) > 0
 }
 
 // MarkDelimiters is the inverse of lineMarks.

@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value/align"
 )
 
-// maxDirectEdits limits how many parts of a text retype is tried on, because it parses each.
+// maxDirectEdits limits how many parts of a text editSource is tried on, because it parses each.
 const maxDirectEdits = 32
 
 // editSource applies an edit of ordinary words directly to the source of some blocks, and so keeps all

@@ -82,19 +82,14 @@ func pairInOrder(out []Pair, oldNodes, newNodes []tree.Node) []Pair {
 
 // wordsByBlock returns the words of blocks, and for each word the index of its block.
 func wordsByBlock(blocks []tree.Node) (all []string, owner []int) {
-	var walk func(n *tree.Node, block int)
-	walk = func(n *tree.Node, block int) {
-		if !n.IsBlock() || n.Kind == tree.KindCodeBlock {
-			for w := range strings.FieldsFuncSeq(n.Text, func(c rune) bool { return !scan.IsWordRune(c) }) {
-				all, owner = append(all, w), append(owner, block)
-			}
-		}
-		for i := range n.Children {
-			walk(&n.Children[i], block)
-		}
-	}
 	for i := range blocks {
-		walk(&blocks[i], i)
+		tree.Walk(blocks[i:i+1], func(n *tree.Node) {
+			if !n.IsBlock() || n.Kind == tree.KindCodeBlock {
+				for w := range strings.FieldsFuncSeq(n.Text, scan.SeparatesWords) {
+					all, owner = append(all, w), append(owner, i)
+				}
+			}
+		})
 	}
 	return all, owner
 }
@@ -179,7 +174,7 @@ func AllTerms(blocks []tree.Node) []string {
 	var out []string
 	for _, leaf := range tree.AppendLeaves(nil, blocks) {
 		text := newPassage(tree.FlatRuns([]tree.Node{*leaf}), func(image *tree.Run) string { return " " + imageText(image) + " " }).text
-		out = slices.AppendSeq(out, strings.FieldsFuncSeq(text, func(c rune) bool { return !scan.IsWordRune(c) }))
+		out = slices.AppendSeq(out, strings.FieldsFuncSeq(text, scan.SeparatesWords))
 	}
 	return out
 }

@@ -44,6 +44,9 @@ func isUnsupported(r rune) bool {
 // see package inert.
 const Joiner = '\u2060'
 
+// JoinerText is Joiner as a string.
+const JoinerText = string(Joiner)
+
 // Indent prefixes the first line with first and the others with rest. Empty lines get
 // no trailing spaces.
 func Indent(text, first, rest string) string {
@@ -81,6 +84,9 @@ func Neighbors(text string, from, to int, edge rune) (before, after rune) {
 // IsWordRune reports whether c is a letter or a digit.
 func IsWordRune(c rune) bool { return unicode.IsLetter(c) || unicode.IsDigit(c) }
 
+// SeparatesWords is the negation of IsWordRune.
+func SeparatesWords(c rune) bool { return !IsWordRune(c) }
+
 // LastRune returns the last character of s, or a space at the start of a line.
 func LastRune(s string) rune {
 	c, size := utf8.DecodeLastRuneInString(s)
@@ -94,7 +100,7 @@ func LastRune(s string) rune {
 func Tokens(s string) []string {
 	var out []string
 	for s != "" {
-		end := strings.IndexFunc(s, func(c rune) bool { return !IsWordRune(c) })
+		end := strings.IndexFunc(s, SeparatesWords)
 		if end < 0 {
 			end = len(s)
 		}
@@ -116,10 +122,7 @@ func Set(names string) map[string]bool {
 }
 
 // EndsAlphanumeric reports whether s ends with an ASCII letter or digit.
-func EndsAlphanumeric(s string) bool { return s != "" && IsAlphanumeric(s[len(s)-1]) }
-
-// IsDigit reports whether c is an ASCII digit.
-func IsDigit(c byte) bool { return c >= '0' && c <= '9' }
+func EndsAlphanumeric(s string) bool { return s != "" && util.IsAlphaNumeric(s[len(s)-1]) }
 
 // IsUpper reports whether c is an uppercase ASCII letter.
 func IsUpper(c byte) bool { return c >= 'A' && c <= 'Z' }
@@ -140,7 +143,7 @@ func CharacterReference(s string) (decoded string, size int) {
 	if s == "" || s[0] != '&' {
 		return "", 0
 	}
-	end := 1 + PrefixLen(s[1:min(len(s), longest)], func(c byte) bool { return IsAlphanumeric(c) || c == '#' })
+	end := 1 + PrefixLen(s[1:min(len(s), longest)], func(c byte) bool { return util.IsAlphaNumeric(c) || c == '#' })
 	if end == len(s) || s[end] != ';' {
 		return "", 0
 	}
@@ -149,7 +152,7 @@ func CharacterReference(s string) (decoded string, size int) {
 		return string(entity.Characters), end + 1
 	}
 	if n := len(name); n > 1 && name[0] == '#' &&
-		(n <= 8 && PrefixLen(name[1:], IsDigit) == n-1 || n > 2 && n <= 8 && name[1]|0x20 == 'x' && PrefixLen(name[2:], IsHexDigit) == n-2) {
+		(n <= 8 && PrefixLen(name[1:], util.IsNumeric) == n-1 || n > 2 && n <= 8 && name[1]|0x20 == 'x' && PrefixLen(name[2:], util.IsHexDecimal) == n-2) {
 		return html.UnescapeString(s[:end+1]), end + 1
 	}
 	return "", 0
@@ -163,11 +166,6 @@ func IsCharacterReference(s string) bool {
 
 // LineEndings converts CommonMark's three line endings to LF.
 var LineEndings = strings.NewReplacer("\r\n", "\n", "\r", "\n")
-
-// IsAlphanumeric reports whether c is an ASCII letter or digit.
-func IsAlphanumeric(c byte) bool {
-	return c >= '0' && c <= '9' || c >= 'A' && c <= 'Z' || c >= 'a' && c <= 'z'
-}
 
 // Terms splits a text into names and single other characters, and returns the offset of
 // each, followed by len(s). A name is a word with any @ before it and any -, _ or . inside
@@ -198,11 +196,6 @@ func IsPunct(c rune) bool { return unicode.IsPunct(c) || unicode.IsSymbol(c) }
 
 // IsLetterLike reports whether c is neither punctuation, a symbol nor a space.
 func IsLetterLike(c rune) bool { return !IsPunct(c) && !unicode.IsSpace(c) }
-
-// IsHexDigit reports whether c is a hexadecimal digit.
-func IsHexDigit(c byte) bool {
-	return c >= '0' && c <= '9' || c >= 'A' && c <= 'F' || c >= 'a' && c <= 'f'
-}
 
 // HasBalancedParens reports whether the parentheses in s are balanced.
 func HasBalancedParens(s string) bool {

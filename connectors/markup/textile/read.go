@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/yuin/goldmark/util"
+
 	"github.com/entente-sync/entente/connectors/markup/linemarkup"
 	"github.com/entente-sync/entente/connectors/markup/scan"
 	"github.com/entente-sync/entente/connectors/markup/tree"
@@ -168,7 +170,7 @@ func parseCode(line *linemarkup.InlineParser, i int) ([]tree.Node, int) {
 }
 
 func isASCIIWord(c rune) bool {
-	return c <= unicode.MaxASCII && (scan.IsAlphanumeric(byte(c)) || c == '_')
+	return c <= unicode.MaxASCII && (util.IsAlphaNumeric(byte(c)) || c == '_')
 }
 
 // parseLink parses "label":URL.
@@ -189,7 +191,7 @@ func parseLink(line *linemarkup.InlineParser, s string) ([]tree.Node, int) {
 // parseTarget returns the URL after the colon at the start of s, or "".
 func parseTarget(s string) string {
 	s, ok := strings.CutPrefix(s, ":")
-	isPath := len(s) > 1 && s[0] == '/' && scan.IsAlphanumeric(s[1])
+	isPath := len(s) > 1 && s[0] == '/' && util.IsAlphaNumeric(s[1])
 	if !ok || !isPath && !strings.HasPrefix(s, "mailto:") && !urls.HasHostScheme(s) {
 		return ""
 	}

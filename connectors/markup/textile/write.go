@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/yuin/goldmark/util"
+
 	"github.com/entente-sync/entente/connectors/markup/inert"
 	"github.com/entente-sync/entente/connectors/markup/linemarkup"
 	"github.com/entente-sync/entente/connectors/markup/patch"
@@ -51,7 +53,7 @@ func isEntity(s string) bool {
 	if s[0] != '&' {
 		return false
 	}
-	n := 1 + scan.PrefixLen(s[1:], func(c byte) bool { return scan.IsAlphanumeric(c) || c == '#' })
+	n := 1 + scan.PrefixLen(s[1:], func(c byte) bool { return util.IsAlphaNumeric(c) || c == '#' })
 	return n > 1 && strings.HasPrefix(s[n:], ";")
 }
 
@@ -72,7 +74,7 @@ func isCodeTag(text string, i int) bool {
 		return strings.HasPrefix(text[i:], "x%x%") // Redmine's placeholder for &
 	}
 	name := strings.TrimPrefix(text[i+1:], "/")
-	name = strings.ToLower(name[:scan.PrefixLen(name, scan.IsAlphanumeric)])
+	name = strings.ToLower(name[:scan.PrefixLen(name, util.IsAlphaNumeric)])
 	return slices.Contains([]string{"pre", "code", "kbd", "notextile", "redpre"}, name)
 }
 
@@ -257,10 +259,10 @@ func encodeURL(to, notLast string) string {
 	to = urls.PercentEncode(to, func(s string, i int) bool {
 		c := rune(s[i])
 		return i == len(s)-1 && (!canEndURL(c) || strings.ContainsRune(notLast, c)) ||
-			(c == '(' || c == ')') && !isBalanced || isMarkInURL(s, i) || inert.IsRedmineMention(s+string(scan.Joiner), i)
+			(c == '(' || c == ')') && !isBalanced || isMarkInURL(s, i) || inert.IsRedmineMention(s+scan.JoinerText, i)
 	})
 	if inert.JoinAfter(to, inert.IsRedmineMention) != to {
-		return to + string(scan.Joiner) // Redmine leaves it out of the URL, and no longer sees a mention
+		return to + scan.JoinerText // Redmine leaves it out of the URL, and no longer sees a mention
 	}
 	return to
 }
@@ -319,13 +321,13 @@ func (w *inlineWriter) isSafeURLTail(s string, end int, next rune) bool {
 func (w *inlineWriter) verbatim(s string, class inert.Class) bool {
 	closesMark := false
 	for i := 1; i < len(s) && class != inert.ClassLive; i++ {
-		closesMark = closesMark || strings.IndexByte(w.marks, s[i-1]) >= 0 && !scan.IsAlphanumeric(s[i])
+		closesMark = closesMark || strings.IndexByte(w.marks, s[i-1]) >= 0 && !util.IsAlphaNumeric(s[i])
 	}
 	if class != inert.ClassRiskyURL && !closesMark {
 		w.WriteString(s)
 		return false
 	}
-	w.WriteString(`"` + string(scan.Joiner))
+	w.WriteString(`"` + scan.JoinerText)
 	w.inLink = true
 	w.text(s, '"')
 	w.inLink = false
@@ -365,11 +367,11 @@ func (w *inlineWriter) isSpecial(s string, i int, next rune) bool {
 	case '|':
 		return w.inCell || i+1 == len(s)
 	case '(': // an acronym with its title
-		return i > 1 && (scan.IsUpper(s[i-1]) || scan.IsDigit(s[i-1])) && (scan.IsUpper(s[i-2]) || scan.IsDigit(s[i-2]))
+		return i > 1 && (scan.IsUpper(s[i-1]) || util.IsNumeric(s[i-1])) && (scan.IsUpper(s[i-2]) || util.IsNumeric(s[i-2]))
 	case ')': // a link's title
 		return w.inLink && i+1 == len(s)
 	case '[': // a footnote
-		return scan.IsWordRune(before) && after < utf8.RuneSelf && scan.IsDigit(byte(after))
+		return scan.IsWordRune(before) && after < utf8.RuneSelf && util.IsNumeric(byte(after))
 	case ':': // a link in a link
 		return w.inLink && after == '/' && (w.marks != "" || len(written)-w.opened > len("https"))
 	case '%':

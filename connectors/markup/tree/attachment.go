@@ -4,6 +4,8 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/yuin/goldmark/util"
+
 	"github.com/entente-sync/entente/connectors/markup/scan"
 )
 
@@ -17,7 +19,7 @@ const maxNameBytes = 255
 func IsFileName(name string) bool {
 	dot := strings.LastIndexByte(name, '.')
 	ext := name[dot+1:]
-	return dot > 0 && len(ext) >= 2 && len(ext) <= 5 && !scan.IsDigit(ext[0]) && scan.PrefixLen(ext, scan.IsAlphanumeric) == len(ext) && !strings.ContainsAny(name, `/\:`)
+	return dot > 0 && len(ext) >= 2 && len(ext) <= 5 && !util.IsNumeric(ext[0]) && scan.PrefixLen(ext, util.IsAlphaNumeric) == len(ext) && !strings.ContainsAny(name, `/\:`)
 }
 
 // AttachmentName returns the name of the attachment that an image's URL refers to, or "".
@@ -94,11 +96,9 @@ func LocalizeAttachments(style ImageStyle, nodes []Node) []Node {
 
 // EachAttachment calls visit for each image of an attachment in a tree.
 func EachAttachment(nodes []Node, visit func(image *Node, name string)) {
-	for i := range nodes {
-		if n := &nodes[i]; n.Kind == KindImage && strings.HasPrefix(n.Target, AttachmentScheme) {
-			visit(n, AttachmentName(n.Target))
-		} else {
-			EachAttachment(n.Children, visit)
+	EachImage(nodes, func(image *Node) {
+		if strings.HasPrefix(image.Target, AttachmentScheme) {
+			visit(image, AttachmentName(image.Target))
 		}
-	}
+	})
 }

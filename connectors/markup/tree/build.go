@@ -35,7 +35,7 @@ func ScriptText(prefix, text string) string {
 	switch {
 	case !strings.ContainsFunc(text, scan.IsWordRune):
 		return text
-	case strings.ContainsFunc(strings.TrimPrefix(text, "-"), func(c rune) bool { return !scan.IsWordRune(c) }):
+	case strings.ContainsFunc(strings.TrimPrefix(text, "-"), scan.SeparatesWords):
 		return prefix + "(" + text + ")"
 	}
 	return prefix + text
@@ -72,7 +72,7 @@ func (g *SpanGrid) EndRow() { g.row, g.columns = g.row+1, 0 }
 // bare address that was written as a link, and is text.
 func ExplicitLink(to string, label []Node) Node {
 	text := InlineText(label)
-	if rest, ok := strings.CutPrefix(text, string(scan.Joiner)); ok && urls.Implied(scan.Clean(rest)) != "" {
+	if rest, ok := strings.CutPrefix(text, scan.JoinerText); ok && urls.Implied(scan.Clean(rest)) != "" {
 		return Text(text)
 	}
 	return Node{Kind: KindLink, Target: to, Children: label}

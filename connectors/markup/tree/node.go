@@ -78,6 +78,9 @@ type Node struct {
 // Text returns a text node.
 func Text(s string) Node { return Node{Kind: KindText, Text: s} }
 
+// Break returns a line break node.
+func Break() Node { return Node{Kind: KindBreak} }
+
 // Paragraph returns a paragraph node.
 func Paragraph(children ...Node) Node { return Node{Kind: KindParagraph, Children: children} }
 

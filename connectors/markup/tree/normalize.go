@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yuin/goldmark/util"
+
 	"github.com/entente-sync/entente/connectors/markup/scan"
 )
 
@@ -224,8 +226,8 @@ func normalizeCode(s string, inside bool) string {
 // language returns the first word of a fence's info string.
 func language(s string) string {
 	s, _, _ = strings.Cut(strings.TrimSpace(s), " ")
-	for i := 0; i < len(s); i++ {
-		if c := s[i]; !scan.IsAlphanumeric(c) && strings.IndexByte("+-_.#", c) < 0 {
+	for _, c := range []byte(s) {
+		if !util.IsAlphaNumeric(c) && strings.IndexByte("+-_.#", c) < 0 {
 			return ""
 		}
 	}

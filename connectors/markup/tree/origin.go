@@ -63,10 +63,9 @@ const (
 
 // Add appends a child and returns it.
 func (o *Origin) Add(child Origin) *Origin {
-	added := new(Origin)
-	*added = child
-	added.parent, added.Index, o.Children = o, len(o.Children), append(o.Children, added)
-	return added
+	child.parent, child.Index = o, len(o.Children)
+	o.Children = append(o.Children, &child)
+	return &child
 }
 
 // RecordSegment records the source of top-level blocks of a text format.
@@ -109,8 +108,8 @@ const Reserved = string(AtomStart) + string(AtomEnd) + string(LeafStart) + strin
 // dropReserved replaces the reserved characters in a tree, in place.
 func dropReserved(nodes []Node) {
 	isReserved := func(c rune) bool { return c >= AtomStart && strings.ContainsRune(Reserved, c) }
-	for i := range nodes {
-		if n := &nodes[i]; strings.ContainsFunc(n.Text, isReserved) {
+	Walk(nodes, func(n *Node) {
+		if strings.ContainsFunc(n.Text, isReserved) {
 			n.Text = strings.Map(func(c rune) rune {
 				if isReserved(c) {
 					return unicode.ReplacementChar
@@ -118,8 +117,7 @@ func dropReserved(nodes []Node) {
 				return c
 			}, n.Text)
 		}
-		dropReserved(nodes[i].Children)
-	}
+	})
 }
 
 // While new content is written, a marker takes the place of each atom that is restored:

@@ -70,10 +70,7 @@ func AppendRuns(out []Run, children []Node, m Marks, link string) []Run {
 		case KindStrike:
 			out = AppendRuns(out, k.Children, m|MarkStrike, link)
 		case KindLink:
-			to := urls.Normalize(k.Target)
-			if link != "" {
-				to = link // a nested link takes the URL of the outer one
-			}
+			to := cmp.Or(link, urls.Normalize(k.Target)) // a nested link takes the URL of the outer one
 			if IsBlank(k.Children) {
 				if to != "" {
 					out = append(out, Run{Kind: KindText, Marks: m, Link: to, Text: to})

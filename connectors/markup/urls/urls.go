@@ -12,6 +12,8 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/yuin/goldmark/util"
+
 	"github.com/entente-sync/entente/connectors/markup/scan"
 )
 
@@ -43,11 +45,11 @@ func Normalize(s string) string {
 	s = scheme + ":" + PercentEncode(rest, func(s string, i int) bool {
 		switch c := s[i]; c {
 		case '%':
-			return i+2 >= len(s) || !scan.IsHexDigit(s[i+1]) || !scan.IsHexDigit(s[i+2])
+			return i+2 >= len(s) || !util.IsHexDecimal(s[i+1]) || !util.IsHexDecimal(s[i+2])
 		case '[', ']':
 			return hostEnd <= 0 || i != 2 && i != hostEnd
 		default:
-			return !scan.IsAlphanumeric(c) && strings.IndexByte("-._~:/?#@!$&'()*+,;=", c) < 0
+			return !util.IsAlphaNumeric(c) && strings.IndexByte("-._~:/?#@!$&'()*+,;=", c) < 0
 		}
 	})
 	if u, err := url.Parse(s); err != nil || u.Host == "" && u.Opaque == "" || len(s) > MaxBytes {
@@ -82,9 +84,9 @@ func HasWebScheme(s string) bool {
 
 // HasHostScheme reports whether s starts with an allowed scheme, "://" and a host name.
 func HasHostScheme(s string) bool {
-	n := scan.PrefixLen(s, scan.IsAlphanumeric)
+	n := scan.PrefixLen(s, util.IsAlphaNumeric)
 	rest, ok := strings.CutPrefix(s[n:], "://")
-	return ok && slices.Contains(schemes, s[:n]) && scan.PrefixLen(rest, scan.IsAlphanumeric) > 0
+	return ok && slices.Contains(schemes, s[:n]) && scan.PrefixLen(rest, util.IsAlphaNumeric) > 0
 }
 
 // BareEnd returns the end of the URL that starts at text[i], or i if none does. The
@@ -114,16 +116,16 @@ func AddressEnd(text string, i int) int {
 		return i
 	}
 	s := text[i:]
-	if strings.HasPrefix(s, "www.") && scan.PrefixLen(s[len("www."):], scan.IsAlphanumeric) > 0 {
-		return i + len(trimTrailing(s[:scan.PrefixLen(s, func(c byte) bool { return scan.IsAlphanumeric(c) || strings.IndexByte("-._~:/?#&=%+(),", c) >= 0 })]))
+	if strings.HasPrefix(s, "www.") && scan.PrefixLen(s[len("www."):], util.IsAlphaNumeric) > 0 {
+		return i + len(trimTrailing(s[:scan.PrefixLen(s, func(c byte) bool { return util.IsAlphaNumeric(c) || strings.IndexByte("-._~:/?#&=%+(),", c) >= 0 })]))
 	}
-	inName := func(c byte) bool { return scan.IsAlphanumeric(c) || c == '.' || c == '-' || c == '_' }
+	inName := func(c byte) bool { return util.IsAlphaNumeric(c) || c == '.' || c == '-' || c == '_' }
 	at := scan.PrefixLen(s, func(c byte) bool { return inName(c) || c == '+' })
 	if at == 0 || !strings.HasPrefix(s[at:], "@") {
 		return i
 	}
 	host := strings.TrimRight(s[at+1:][:scan.PrefixLen(s[at+1:], inName)], ".")
-	if !strings.Contains(host, ".") || !scan.IsAlphanumeric(host[0]) || !scan.EndsAlphanumeric(host) {
+	if !strings.Contains(host, ".") || !util.IsAlphaNumeric(host[0]) || !scan.EndsAlphanumeric(host) {
 		return i
 	}
 	return i + at + 1 + len(host)
@@ -180,7 +182,7 @@ func JiraEnd(text string, i int) int {
 		return i
 	}
 	n := 1
-	for n < len(s) && !strings.HasPrefix(s[n:], "&#") && (scan.IsAlphanumeric(s[n]) || strings.IndexByte("_?~^/#$%&'()*+,-.:;=@", s[n]) >= 0 || s[n] == '!' && s[n-1] == '#') {
+	for n < len(s) && !strings.HasPrefix(s[n:], "&#") && (util.IsAlphaNumeric(s[n]) || strings.IndexByte("_?~^/#$%&'()*+,-.:;=@", s[n]) >= 0 || s[n] == '!' && s[n-1] == '#') {
 		n++
 	}
 	return i + len(trimTrailing(s[:n]))

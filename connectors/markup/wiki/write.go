@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/yuin/goldmark/util"
+
 	"github.com/entente-sync/entente/connectors/markup/inert"
 	"github.com/entente-sync/entente/connectors/markup/linemarkup"
 	"github.com/entente-sync/entente/connectors/markup/patch"
@@ -41,7 +43,7 @@ func isEmoticon(text string, i int) bool {
 		return false
 	}
 	for _, emoticon := range emoticons {
-		if rest, ok := strings.CutPrefix(text[i:], emoticon); ok && (!scan.EndsAlphanumeric(emoticon) || scan.PrefixLen(rest, scan.IsAlphanumeric) == 0) {
+		if rest, ok := strings.CutPrefix(text[i:], emoticon); ok && (!scan.EndsAlphanumeric(emoticon) || scan.PrefixLen(rest, util.IsAlphaNumeric) == 0) {
 			return true
 		}
 	}
@@ -77,7 +79,7 @@ func (w *writer) CodeBlock(b *tree.Node) string {
 		return isTag(text, i, name) || w.inQuote && isTag(text, i, "quote") || w.inPanel && isTag(text, i, "panel")
 	})
 	if scan.Indentation(text) > 0 { // the converter trims the code
-		text = string(scan.Joiner) + text
+		text = scan.JoinerText + text
 	}
 	return "{" + name + options + "}\n" + text + "\n{" + name + "}"
 }
@@ -184,7 +186,7 @@ func (w inlineWriter) nodes(children []tree.Node, end rune) string {
 
 // touchesMark reports whether a delimiter next to c needs braces.
 func touchesMark(c rune) bool {
-	return c != '\u00a0' && (c >= utf8.RuneSelf || scan.IsAlphanumeric(byte(c)))
+	return c != '\u00a0' && (c >= utf8.RuneSelf || util.IsAlphaNumeric(byte(c)))
 }
 
 // mayStartWithJoiner reports whether the first node may be written with a joiner first.
@@ -203,10 +205,10 @@ func (w inlineWriter) code(text string, touches bool) string {
 	w.inCode = true
 	text = w.text(text, false)
 	if text[0] == ' ' {
-		text = string(scan.Joiner) + text
+		text = scan.JoinerText + text
 	}
 	if strings.HasSuffix(text, " ") {
-		text += string(scan.Joiner)
+		text += scan.JoinerText
 	}
 	if touches {
 		text = "{}" + text + "{}"
@@ -248,7 +250,7 @@ func (w inlineWriter) link(k *tree.Node) string {
 	w.inLink = true
 	label := w.nodes(k.Children, ' ')
 	if strings.HasPrefix(label, "mailto:") || label[0] == '~' || label[0] == '^' {
-		label = string(scan.Joiner) + label
+		label = scan.JoinerText + label
 	}
 	return "[" + label + "|" + to + "]"
 }
@@ -269,7 +271,7 @@ func (w inlineWriter) text(s string, atLineStart bool) string {
 			if to := urls.Implied(bare); to != "" { // see tree.ExplicitLink
 				label := w
 				label.inLink = true
-				b.WriteString("[" + string(scan.Joiner) + label.text(bare, false) + "|" + encodeURL(to, "") + "]")
+				b.WriteString("[" + scan.JoinerText + label.text(bare, false) + "|" + encodeURL(to, "") + "]")
 				i += len(bare) - 1
 				continue
 			}
@@ -289,15 +291,15 @@ func (w inlineWriter) text(s string, atLineStart bool) string {
 				b.WriteRune(scan.Joiner)
 			}
 			b.WriteByte(c)
-			if scan.PrefixLen(s[i+1:], scan.IsAlphanumeric) == 0 {
+			if scan.PrefixLen(s[i+1:], util.IsAlphaNumeric) == 0 {
 				b.WriteRune(scan.Joiner)
 			}
-		case c == '&' && scan.IsCharacterReference(s[i:]), c != '(' && isEmoticon(s, i) && classes[i] != inert.ClassLive && !w.inCode, startsBlock && scan.IsAlphanumeric(c):
-			b.WriteString(s[i:i+1] + string(scan.Joiner))
+		case c == '&' && scan.IsCharacterReference(s[i:]), c != '(' && isEmoticon(s, i) && classes[i] != inert.ClassLive && !w.inCode, startsBlock && util.IsAlphaNumeric(c):
+			b.WriteString(s[i:i+1] + scan.JoinerText)
 		case !startsBlock && !w.isSpecial(s, i) && !linemarkup.OpensAfterURL(s, i, classes):
 			b.WriteByte(c)
 		case w.inMark || afterURL || c == '!' && w.inCell:
-			b.WriteString(string(scan.Joiner) + `\` + s[i:i+1] + string(scan.Joiner))
+			b.WriteString(scan.JoinerText + `\` + s[i:i+1] + scan.JoinerText)
 		default:
 			b.WriteString(`\` + s[i:i+1])
 			if isTag(s, i, "adf", "anchor", "code", "color", "loremipsum", "noformat", "panel", "quote", "info", "tip", "note", "warning") {
@@ -319,7 +321,7 @@ func (w inlineWriter) isSpecial(s string, i int) bool {
 	case '(':
 		return isEmoticon(s, i)
 	case '!':
-		return (before >= utf8.RuneSelf || !scan.IsAlphanumeric(byte(before))) && after != ' '
+		return (before >= utf8.RuneSelf || !util.IsAlphaNumeric(byte(before))) && after != ' '
 	case '-':
 		if inert.IsIssueKeyDash(s, i) || before == '-' && !scan.IsWordRune(after) || after == '-' && !scan.IsWordRune(scan.LastRune(s[:min(i+3, len(s))])) { // a key, or an en dash
 			return true
