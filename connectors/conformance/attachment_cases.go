@@ -11,24 +11,6 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-func attachmentCases() []testCase {
-	attaches := func(more ...need) []need {
-		return append(writing(adds(connectors.Attachments), is[connectors.Downloader]()), more...)
-	}
-	return []testCase{
-		{"attachment-add", testAttachmentAdd, attaches(), "each file must be synced exactly once, complete and with its name"},
-		{"attachment-sizes", testAttachmentSizes, attaches(), "a large file must not be truncated"},
-		{"attachment-empty", testAttachmentEmpty, attaches(), "users attach empty files too"},
-		{"attachment-names", testAttachmentNames, attaches(), "a file name must never end a header or act as a path"},
-		{"attachment-urls", testAttachmentURLs, attaches(), "an inline image must show its own file"},
-		{"attachment-authors", testAttachmentAuthors, attaches(twoAccounts, user("Attach")), "the connector's own files must not be synced back as new ones"},
-		{"attachment-internal", testAttachmentInternal, attaches(), "an internal file that reaches a partner cannot be recalled"},
-		{"attachment-incomplete", testAttachmentIncomplete, attaches(), "a truncated file would be mistaken for a complete one"},
-		{"attachment-lost-response", testAttachmentLostResponse, attaches(isHTTP), "a file that was attached but reported as failed is attached twice"},
-		{"attachment-streamed", testAttachmentStreamed, attaches(isHTTP), "a file may be larger than the agent's memory"},
-	}
-}
-
 // wantContent fails the case unless the attachment has exactly this content.
 func (c *check) wantContent(key connectors.Key, a connectors.Entry, want []byte) {
 	r, err := c.object.(connectors.Downloader).Download(c.ctx, key, a.Key)
@@ -109,7 +91,7 @@ func testAttachmentInternal(c *check) {
 	w := attachWrite(key, "internal.txt", []byte(canary))
 	w.Entry.Internal = true
 	if !c.caps.Collections[connectors.Attachments].Internal {
-		c.wantClass("attaching an internal file, although Internal is not declared", c.tryWrite(w), connectors.ClassInvalid)
+		c.wantWriteError("attaching an internal file, although Internal is not declared", w, connectors.ClassInvalid)
 		c.entries(key, connectors.Attachments, 0)
 		return
 	}
@@ -118,7 +100,7 @@ func testAttachmentInternal(c *check) {
 	if got := c.entries(key, connectors.Attachments, 2); !got[0].Internal || got[1].Internal {
 		c.fatalf("an internal and a public file have Internal %t and %t", got[0].Internal, got[1].Internal)
 	}
-	if c.scope.Users.Attach == nil {
+	if c.Users.Attach == nil {
 		return
 	}
 	c.userAttach(key, "secret.txt", "secret", true)
@@ -158,7 +140,7 @@ func testAttachmentLostResponse(c *check) {
 			if n != step {
 				return resp, nil
 			}
-			return dropResponse(resp)
+			return dropResponse(n, resp)
 		})
 		err := c.writeAll(in.sink, attachWrite(key, "lost.txt", []byte("lost")))[0].Err
 		switch n := len(c.read(key).Children[connectors.Attachments]); {

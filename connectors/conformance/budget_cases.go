@@ -7,21 +7,13 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-func budgetCases() []testCase {
-	const why = "API quotas limit how many records and edits can be synced"
-	return []testCase{
-		{"budget-edit", testBudgetEdit, needs(isSource, isSink, hook("Calls")), why},
-		{"budget-initial-load", testBudgetInitialLoad, reading(hook("Calls")), why},
-	}
-}
-
 // testBudgetEdit applies an edit as the agent does: read, update and read back.
 func testBudgetEdit(c *check) {
 	const maxCalls = 3
 	key, sel := c.createRich(), c.narrowSelection()
 	edit := func() int {
 		calls := c.countCalls()
-		w := updateWrite(key, c.newText())
+		w := c.textUpdate(key)
 		w.IfRevision, w.Select = c.readSelected(key, sel).Revision, sel
 		if c.write(w).Record == nil {
 			c.readSelected(key, sel)
@@ -48,7 +40,7 @@ func testBudgetInitialLoad(c *check) {
 	c.awaitScan(c.source, connectors.Query{KeysOnly: true}, keys...)
 
 	// Worklogs and attachments are left out: some APIs have no bulk read for them.
-	sel := connectors.Selection{Fields: c.fields.Names(), Collections: []connectors.Collection{connectors.Comments}}
+	sel := connectors.Selection{Fields: c.Fields.Names(), Collections: []connectors.Collection{connectors.Comments}}
 	calls, requests := c.countCalls(), 0
 	found, _ := c.pages("Scan", func(ctx context.Context, q connectors.Query) (connectors.Page, error) {
 		requests++

@@ -55,7 +55,7 @@ func (s *session) executeWithRetry(ctx context.Context, f func(*check)) *check {
 		if c.retryAfter == 0 || c.retryAfter > maxWait || attempt == attempts {
 			return c
 		}
-		s.scope.Env.Log.Info("waiting for the rate limit", "duration", c.retryAfter)
+		s.Env.Log.Info("waiting for the rate limit", "duration", c.retryAfter)
 		select {
 		case <-time.After(c.retryAfter):
 		case <-ctx.Done():
@@ -95,7 +95,7 @@ func (c *check) must(op string, err error) {
 }
 
 // listingTimeout is how long a change may take to be listed.
-func (s *session) listingTimeout() time.Duration { return s.caps.MaxStaleness + s.driver.ListingDelay }
+func (s *session) listingTimeout() time.Duration { return s.caps.MaxStaleness + s.ListingDelay }
 
 // eventually polls cond until it holds, and reports whether it did in time.
 func (c *check) eventually(limit time.Duration, cond func() bool) bool {
@@ -146,7 +146,7 @@ func (c *check) validateError(err error) *connectors.Error {
 	}
 	// Short test passwords, such as "sync", occur in messages by coincidence.
 	const minSecret = 8
-	if secret := c.scope.Env.Auth.Secret.Reveal(); len(secret) >= minSecret && strings.Contains(err.Error(), secret) {
+	if secret := c.Env.Auth.Secret.Reveal(); len(secret) >= minSecret && strings.Contains(err.Error(), secret) {
 		c.fatalf("an error contains the credential")
 	}
 	if typed.Op == "" {
@@ -160,7 +160,7 @@ func (c *check) validateError(err error) *connectors.Error {
 
 // connect opens another instance for the rest of the case.
 func (c *check) connect(env connectors.Env) instance {
-	in, err := open(c.ctx, c.driver.Spec, env, c.scope.Object)
+	in, err := open(c.ctx, c.Spec, env, c.Scope.Object)
 	c.must("opening another instance", err)
 	c.cleanups = append(c.cleanups, in.close)
 	return in
@@ -173,7 +173,7 @@ func (c *check) restart(between func(context.Context) error) {
 	if between != nil {
 		betweenErr = between(c.ctx)
 	}
-	in, err := open(c.ctx, c.driver.Spec, c.scope.Env, c.scope.Object)
+	in, err := open(c.ctx, c.Spec, c.Env, c.Scope.Object)
 	c.must("reopening the connection", err)
 	c.instance = in
 	c.must("Close", closeErr)

@@ -8,21 +8,6 @@ import (
 	"github.com/entente-sync/entente/connectors/markup"
 )
 
-func commentCases() []testCase {
-	const comments, worklogs = connectors.Comments, connectors.Worklogs
-	internal := need{"comments cannot be internal", func(s *session) bool { return s.caps.Collections[comments].Internal }}
-	return []testCase{
-		{"comment-add", testCommentAdd, writing(adds(comments)), "each comment must be synced exactly once"},
-		{"comment-order", testCommentOrder, writing(adds(comments)), "comments of the same second must keep their order at the partner"},
-		{"comment-authors", testCommentAuthors, writing(adds(comments), twoAccounts, user("Comment")), "the connector's own comments must not be synced back as new ones"},
-		{"comment-internal", testCommentInternal, writing(adds(comments), internal), "an internal note that reaches a partner cannot be recalled"},
-		{"undeclared-comment-internal", testUndeclaredInternal, writing(adds(comments), not(internal, "comments can be internal")), "an internal note would become public"},
-		{"worklog-add", testWorklogAdd, writing(adds(worklogs)), "time that is logged twice is billed twice"},
-		{"worklog-day", testWorklogDay, writing(adds(worklogs)), "work is billed by the day on which it was done"},
-		{"worklog-authors", testWorklogAuthors, writing(adds(worklogs), twoAccounts, user("AddWorklog")), "the connector's own worklogs must not be synced back as new ones"},
-	}
-}
-
 func (c *check) comment(key connectors.Key, text string, internal bool) {
 	w := c.entryWrite(key, connectors.Comments, text)
 	w.Entry.Internal = internal
@@ -30,7 +15,7 @@ func (c *check) comment(key connectors.Key, text string, internal bool) {
 }
 
 func (c *check) userComment(key connectors.Key, text string, internal bool) {
-	c.must("Users.Comment", c.scope.Users.Comment(c.ctx, key, c.body(connectors.Comments, text), internal))
+	c.must("Users.Comment", c.Users.Comment(c.ctx, key, c.body(connectors.Comments, text), internal))
 }
 
 func testCommentAdd(c *check) {
@@ -77,7 +62,7 @@ func testCommentInternal(c *check) {
 	if got := c.entries(key, connectors.Comments, 2); !got[0].Internal || got[1].Internal {
 		c.fatalf("an internal and a public comment have Internal %t and %t", got[0].Internal, got[1].Internal)
 	}
-	if c.scope.Users.Comment == nil {
+	if c.Users.Comment == nil {
 		return
 	}
 	c.userComment(key, "a note", true)
@@ -90,7 +75,7 @@ func testUndeclaredInternal(c *check) {
 	key := c.create(nil)
 	w := c.entryWrite(key, connectors.Comments, canary)
 	w.Entry.Internal = true
-	c.wantClass("adding an internal comment, although Internal is not declared", c.tryWrite(w), connectors.ClassInvalid)
+	c.wantWriteError("adding an internal comment, although Internal is not declared", w, connectors.ClassInvalid)
 	c.entries(key, connectors.Comments, 0)
 }
 
@@ -118,7 +103,7 @@ func testWorklogDay(c *check) {
 func testWorklogAuthors(c *check) {
 	key := c.create(nil)
 	c.addEntries(key, connectors.Worklogs, "ours")
-	c.must("Users.AddWorklog", c.scope.Users.AddWorklog(c.ctx, key, 2*workSeconds, c.body(connectors.Worklogs, "theirs")))
+	c.must("Users.AddWorklog", c.Users.AddWorklog(c.ctx, key, 2*workSeconds, c.body(connectors.Worklogs, "theirs")))
 	got := c.entries(key, connectors.Worklogs, 2)
 	own, user := got[0], got[1]
 	if own.Seconds != workSeconds { // entries of one day may be in any order

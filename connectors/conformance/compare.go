@@ -61,14 +61,14 @@ func sameEntry(a, b connectors.Entry) bool {
 // the object and the driver allow.
 func (c *check) createRich() connectors.Key {
 	key := c.userCreate()
-	if comments := c.caps.Collections[connectors.Comments]; comments.Add {
+	if c.commentCaps.Add {
 		c.comment(key, "a comment", false)
-	} else if c.caps.Has(connectors.Comments) && c.scope.Users.Comment != nil {
+	} else if c.caps.Has(connectors.Comments) && c.Users.Comment != nil {
 		c.userComment(key, "a comment", false)
 	}
 	fields := c.newText()
-	if c.fields.Long != "" {
-		fields[c.fields.Long] = c.longText("a long text")
+	if c.Fields.Long != "" {
+		fields[c.Fields.Long] = c.longText("a long text")
 	}
 	c.userEdit(key, fields)
 	return key

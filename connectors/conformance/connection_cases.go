@@ -18,24 +18,10 @@ import (
 	"github.com/entente-sync/entente/connectors/markup"
 )
 
-func connectionCases() []testCase {
-	return []testCase{
-		{"spec-valid", testSpec, nil, "the agent plans its work from the spec and the capabilities"},
-		{"open-offline", testOpenOffline, nil, "an agent must start while its system is down"},
-		{"open-misconfigured", testOpenMisconfigured, nil, "a configuration error must be reported at startup and name the setting"},
-		{"check", testCheck, needs(is[connectors.Checker]()), "users verify a connection before they sync"},
-		{"bad-credentials", testBadCredentials, needs(hook("BadAuth")), "an expired token must pause the connection, not open a hold for every record"},
-		{"discover-stable", testDiscover, needs(is[connectors.Discoverer]()), "bindings are validated against the schema, and break if names change"},
-		{"formats-declared", testFormatsDeclared, nil, "text in an unknown format cannot be converted for another system"},
-		{"cancellation", testCancellation, nil, "a call that ignores cancellation delays the shutdown of the agent"},
-		{"goroutine-leak", testGoroutineLeak, nil, "leaked goroutines accumulate in an agent that runs for months"},
-	}
-}
-
 var specName = regexp.MustCompile(`^[a-z][a-z0-9]{1,30}$`)
 
 func testSpec(c *check) {
-	spec, caps := c.driver.Spec, c.caps
+	spec, caps := c.Spec, c.caps
 	for _, rule := range []struct {
 		broken  bool
 		message string
@@ -78,7 +64,7 @@ func (c *check) openOffline(env connectors.Env, cfg connectors.ObjectConfig) err
 		return nil, errRefused
 	})
 	calls := c.countCalls()
-	conn, err := c.driver.Spec.Open(env)
+	conn, err := c.Spec.Open(env)
 	if err == nil {
 		defer conn.Close()
 		var object connectors.Object
@@ -95,15 +81,15 @@ func (c *check) openOffline(env connectors.Env, cfg connectors.ObjectConfig) err
 // countCalls returns a function that reports the API calls made since. It
 // reports zero if the driver cannot count.
 func (c *check) countCalls() func() int {
-	if c.scope.Calls == nil {
+	if c.Scope.Calls == nil {
 		return func() int { return 0 }
 	}
-	start := c.scope.Calls()
-	return func() int { return c.scope.Calls() - start }
+	start := c.Scope.Calls()
+	return func() int { return c.Scope.Calls() - start }
 }
 
 func testOpenOffline(c *check) {
-	c.must("opening while the system is down", c.openOffline(c.scope.Env, c.scope.Object))
+	c.must("opening while the system is down", c.openOffline(c.Env, c.Scope.Object))
 }
 
 func testOpenMisconfigured(c *check) {
@@ -112,17 +98,17 @@ func testOpenMisconfigured(c *check) {
 			c.errorf("opening with %s: Error.Field does not name the setting", what)
 		}
 	}
-	if env := c.scope.Env; env.URL != "" {
+	if env := c.Env; env.URL != "" {
 		env.URL = "not a URL"
-		wantInvalid("a malformed URL", env, c.scope.Object)
+		wantInvalid("a malformed URL", env, c.Scope.Object)
 	}
-	cfg := c.scope.Object
+	cfg := c.Scope.Object
 	cfg.Type = "no_such_type"
-	wantInvalid("an unknown object type", c.scope.Env, cfg)
-	if hasRequiredSetting(c.driver.Spec.Scope) {
-		cfg = c.scope.Object
-		cfg.Scope = c.driver.Spec.Scope
-		wantInvalid("an empty scope", c.scope.Env, cfg)
+	wantInvalid("an unknown object type", c.Env, cfg)
+	if hasRequiredSetting(c.Spec.Scope) {
+		cfg = c.Scope.Object
+		cfg.Scope = c.Spec.Scope
+		wantInvalid("an empty scope", c.Env, cfg)
 	}
 }
 
@@ -152,7 +138,7 @@ func (c *check) callAll(ctx context.Context, in instance) []call {
 	if in.source != nil {
 		_, scanErr := in.source.Scan(ctx, connectors.Query{Limit: 1})
 		_, changesErr := in.source.Changes(ctx, connectors.Query{Cursor: c.cursor, Limit: 1})
-		_, readErr := connectors.ReadOne(ctx, in.source, c.scope.UnknownKey, connectors.Selection{})
+		_, readErr := in.readWhole(ctx, c.UnknownKey)
 		calls = []call{{"Scan", scanErr}, {"Changes", changesErr}, {"Read", readErr}}
 	}
 	if in.sink != nil {
@@ -162,10 +148,10 @@ func (c *check) callAll(ctx context.Context, in instance) []call {
 }
 
 func testBadCredentials(c *check) {
-	env := c.scope.Env
-	env.Auth, env.State = *c.scope.BadAuth, &connectors.MemoryState{} // without stored tokens
-	in, err := open(c.ctx, c.driver.Spec, env, c.scope.Object)
-	if c.driver.Spec.OutOfProcess && connectors.ClassOf(err) == connectors.ClassUnauthenticated {
+	env := c.Env
+	env.Auth, env.State = *c.BadAuth, &connectors.MemoryState{} // without stored tokens
+	in, err := open(c.ctx, c.Spec, env, c.Scope.Object)
+	if c.Spec.OutOfProcess && connectors.ClassOf(err) == connectors.ClassUnauthenticated {
 		return // the program needs the credentials to describe the object
 	}
 	c.must("opening with bad credentials", err)
@@ -196,14 +182,14 @@ func testDiscover(c *check) {
 			c.errorf("Schema.Fields must be sorted by name without duplicates, but %q precedes %q", a, b)
 		}
 	}
-	for _, name := range c.fields.Names() {
+	for _, name := range c.Fields.Names() {
 		if _, ok := c.schema[name]; !ok {
 			c.errorf("the schema lacks the field %q", name)
 		}
 	}
-	for _, v := range c.fields.EnumValues {
-		if c.fields.Enum != "" && !slices.Contains(c.schema[c.fields.Enum].Values, v) {
-			c.errorf("the schema of %q lacks the value %q", c.fields.Enum, v)
+	for _, v := range c.Fields.EnumValues {
+		if c.Fields.Enum != "" && !slices.Contains(c.schema[c.Fields.Enum].Values, v) {
+			c.errorf("the schema of %q lacks the value %q", c.Fields.Enum, v)
 		}
 	}
 }
@@ -214,7 +200,7 @@ func testFormatsDeclared(c *check) {
 			c.errorf("the rich text field %q has the format %q, want one of %v", name, f.Format, markup.Formats())
 		}
 	}
-	if comments := c.caps.Collections[connectors.Comments]; comments.Add && !markup.Supports(markup.Format(comments.Format)) {
+	if comments := c.commentCaps; comments.Add && !markup.Supports(markup.Format(comments.Format)) {
 		c.errorf("comments have the format %q, want one of %v", comments.Format, markup.Formats())
 	}
 }

@@ -2,18 +2,6 @@ package conformance
 
 import "github.com/entente-sync/entente/connectors"
 
-func deleteCases() []testCase {
-	deletable := need{"neither the object nor the driver can delete records", func(s *session) bool {
-		return s.scope.Users.Delete != nil || s.sink != nil && s.caps.Deletes
-	}}
-	return []testCase{
-		{"delete", testDelete, writing(declares("Deletes")), "the agent repeats a delete if the record can still be read"},
-		{"undeclared-delete", testUndeclaredDelete, writing(lacks("Deletes")), whyUndeclared},
-		{"delete-evidence", testDeleteEvidence, reading(declares("DeleteEvidence"), deletable), "a deletion is synced only on positive evidence"},
-		{"undeclared-delete-evidence", testUndeclaredDeleteEvidence, reading(lacks("DeleteEvidence"), deletable), "a missing record is not proof of a deletion"},
-	}
-}
-
 // readDeleted reads a deleted record and reports whether Record.Deleted is set.
 func (c *check) readDeleted(key connectors.Key) bool {
 	rec, err := c.tryRead(key)
@@ -29,12 +17,12 @@ func testDelete(c *check) {
 	key := c.create(nil)
 	c.write(deleteWrite(key))
 	c.readDeleted(key)
-	c.wantClass("the second delete of a record", c.tryWrite(deleteWrite(key)), connectors.ClassNotFound)
+	c.wantWriteError("the second delete of a record", deleteWrite(key), connectors.ClassNotFound)
 }
 
 func testUndeclaredDelete(c *check) {
 	key := c.create(nil)
-	c.wantClass("delete, although Deletes is not declared", c.tryWrite(deleteWrite(key)), connectors.ClassInvalid)
+	c.wantWriteError("delete, although Deletes is not declared", deleteWrite(key), connectors.ClassInvalid)
 	c.read(key)
 }
 
@@ -65,7 +53,7 @@ func testUndeclaredDeleteEvidence(c *check) {
 		c.fatalf("the system gave the deleted record's key to a new record; the agent notices that only by the creation time " +
 			"or the key space (in the rest connector, the settings created and correlation)")
 	}
-	found := c.await(connectors.Query{Cursor: c.cursor}, created)
+	found := c.awaitAfter(c.cursor, created)
 	if c.readDeleted(keys[0]) || found[keys[0]].Deleted != nil {
 		c.errorf("a deletion is reported, but DeleteEvidence is not declared")
 	}

@@ -24,8 +24,8 @@ import (
 
 // Driver connects the suite to one system.
 type Driver struct {
-	Spec  connectors.Spec
-	Scope Scope
+	Spec connectors.Spec
+	Scope
 	// Fields names the fields that the cases write. If Fields.Text is empty, the
 	// suite chooses them from the object's schema with [PickFields].
 	Fields Fields
@@ -129,9 +129,8 @@ type Users struct {
 func UsersOf(o connectors.Object) Users {
 	var u Users
 	if source, ok := o.(connectors.Source); ok {
-		u.Read = func(ctx context.Context, key connectors.Key) (connectors.Record, error) {
-			return connectors.ReadOne(ctx, source, key, connectors.Selection{})
-		}
+		reader := instance{source: source}
+		u.Read = reader.readWhole
 	}
 	sink, ok := o.(connectors.Sink)
 	if !ok {

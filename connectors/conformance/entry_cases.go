@@ -8,24 +8,6 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// entryCases apply the same rules to every collection.
-func entryCases() []testCase {
-	some := func(unmet string, has collectionFilter) need {
-		return need{unmet, func(s *session) bool { return len(s.collections(has)) > 0 }}
-	}
-	return []testCase{
-		{"entry-fields", testEntryFields, writing(field("Entries")), "the entries of a connector's own collection are synced by their fields"},
-		{"entry-listed", testEntryListed, reading(isSink, some("the object cannot add entries", canAdd), listsNewEntries), "a new entry is synced only if its record is listed"},
-		{"entry-update", testEntryUpdate, writing(some("the object cannot update entries", canUpdate)), "an edit must reach the copy of the edited entry and no other"},
-		{"entry-delete", testEntryDelete, writing(some("the object cannot delete entries", canDelete)), "a deletion must remove the copy of the deleted entry and no other"},
-		{"entry-change-listed", testEntryChangeListed, reading(isSink, some("the object cannot change entries", canChange)), "an edited or deleted entry is synced only if its record is listed"},
-		{"collection-complete", testCollectionComplete, writing(some("no collection is Complete", isComplete), user("DeleteEntry")), "an entry that is missing from a complete collection is deleted everywhere"},
-		{"undeclared-entry-add", testUndeclaredAdd, writing(), whyUndeclared},
-		{"undeclared-entry-update", testUndeclaredUpdate, writing(some("no collection lacks Update", cannotUpdate)), whyUndeclared},
-		{"undeclared-entry-delete", testUndeclaredEntryDelete, writing(some("no collection lacks Delete", cannotDelete)), whyUndeclared},
-	}
-}
-
 var listsNewEntries = need{
 	unmet: "the object declares UnlistedNewEntries, so the agent rereads records in turn",
 	met:   func(s *session) bool { return !s.caps.UnlistedNewEntries },
@@ -46,7 +28,7 @@ func isComplete(c connectors.CollectionCapabilities) bool   { return c.Complete 
 func (s *session) collections(filter collectionFilter) []connectors.Collection {
 	return slices.DeleteFunc(lists.SortedKeys(s.caps.Collections), func(name connectors.Collection) bool {
 		caps := s.caps.Collections[name]
-		return !caps.Add || !filter(caps) || !isStandard(name) && s.fields.Entries[name] == nil
+		return !caps.Add || !filter(caps) || !isStandard(name) && s.Fields.Entries[name] == nil
 	})
 }
 
@@ -71,9 +53,9 @@ func (s *session) entryWrite(key connectors.Key, name connectors.Collection, tex
 	case connectors.Comments:
 		w = addWrite(key, name, connectors.EntryInput{Body: s.body(name, text)})
 	case connectors.Worklogs:
-		w = addWrite(key, name, connectors.EntryInput{Body: s.body(name, text), Seconds: workSeconds, At: s.scope.Env.Now()})
+		w = addWrite(key, name, connectors.EntryInput{Body: s.body(name, text), Seconds: workSeconds, At: s.Env.Now()})
 	default:
-		w = addWrite(key, name, connectors.EntryInput{Fields: s.fields.Entries[name]})
+		w = addWrite(key, name, connectors.EntryInput{Fields: s.Fields.Entries[name]})
 	}
 	w.Correlation = s.newCorrelation()
 	return w
@@ -146,7 +128,7 @@ func (c *check) addTwice(name connectors.Collection, entry func(connectors.Key) 
 }
 
 func testEntryFields(c *check) {
-	for name, fields := range c.fields.Entries {
+	for name, fields := range c.Fields.Entries {
 		first, _ := c.addTwice(name, func(key connectors.Key) connectors.Write { return c.entryWrite(key, name, "") })
 		for field, want := range fields {
 			if got := first.Fields[field]; !got.Equal(want) {
@@ -159,21 +141,21 @@ func testEntryFields(c *check) {
 // ownWritesListed probes whether Changes lists the object's own updates, which the port does not
 // require. Only cases that cannot make a change as a user call it.
 func (c *check) ownWritesListed() bool {
-	if c.scope.Users.Create == nil {
+	if c.Users.Create == nil {
 		return true // a requirement; see Users
 	}
 	_, keys := c.createListed(1)
 	cursor := c.cursor
 	c.update(keys[0], c.newText())
-	return c.await(connectors.Query{Cursor: cursor}, c.userCreate()).missing(keys...) == nil
+	return c.awaitAfter(cursor, c.userCreate()).missing(keys...) == nil
 }
 
 func testEntryListed(c *check) {
-	users := c.scope.Users
+	users := c.Users
 	for _, name := range c.collections(canAdd) {
 		_, keys := c.createListed(1)
 		key, before, cursor := keys[0], c.read(keys[0]), c.cursor
-		if c.driver.WaitOutOverlap {
+		if c.WaitOutOverlap {
 			cursor = c.awaitUnlisted(cursor, key)
 		}
 		switch {
@@ -271,7 +253,7 @@ func testEntryChangeListed(c *check) {
 // overlap by minutes, so it gives up after a few seconds.
 func (c *check) quiesce(key connectors.Key) connectors.Cursor {
 	c.catchUp()
-	c.eventually(min(c.driver.ListingDelay, defaultListingDelay), func() bool {
+	c.eventually(min(c.ListingDelay, defaultListingDelay), func() bool {
 		item, listed := c.changes(connectors.Query{Cursor: c.cursor, KeysOnly: true})[key]
 		return !listed || item.Revision != "" && !item.Provisional
 	})
@@ -282,7 +264,7 @@ func testCollectionComplete(c *check) {
 	for _, name := range c.collections(isComplete) {
 		key := c.create(nil)
 		before := c.addEntries(key, name, "one", "two", "three")
-		c.must("Users.DeleteEntry", c.scope.Users.DeleteEntry(c.ctx, key, name, before[1].Key))
+		c.must("Users.DeleteEntry", c.Users.DeleteEntry(c.ctx, key, name, before[1].Key))
 		if slices.Contains(c.read(key).Partial, name) {
 			c.errorf("%s is in Record.Partial, although the account sees every entry", name)
 		}
@@ -296,7 +278,7 @@ func testUndeclaredAdd(c *check) {
 	key := c.create(nil)
 	for _, name := range append(connectors.StandardCollections(), "no_such_collection") {
 		if !c.caps.Collections[name].Add {
-			c.wantClass("adding to "+string(name)+", although Add is not declared", c.tryWrite(c.entryWrite(key, name, "entry")), connectors.ClassInvalid)
+			c.wantWriteError("adding to "+string(name)+", although Add is not declared", c.entryWrite(key, name, "entry"), connectors.ClassInvalid)
 		}
 	}
 	for name, entries := range c.read(key).Children {
@@ -306,25 +288,24 @@ func testUndeclaredAdd(c *check) {
 	}
 }
 
-// wantRejected checks that a change of an existing entry fails and has no effect.
-func (c *check) wantRejected(name connectors.Collection, write entryChange) {
-	key := c.create(nil)
-	before := c.addEntries(key, name, "unchanged")[0]
-	w := write(key, name, before)
-	c.wantClass(w.Kind.String()+" in "+string(name)+", which is not declared", c.tryWrite(w), connectors.ClassInvalid)
-	if !sameEntry(before, c.entries(key, name, 1)[0]) {
-		c.errorf("%s: a rejected write changed the entry", name)
+// wantRejected checks that a change of an existing entry fails and has no effect, in each collection that passes
+// the filter.
+func (c *check) wantRejected(filter collectionFilter, write entryChange) {
+	for _, name := range c.collections(filter) {
+		key := c.create(nil)
+		before := c.addEntries(key, name, "unchanged")[0]
+		w := write(key, name, before)
+		c.wantWriteError(w.Kind.String()+" in "+string(name)+", which is not declared", w, connectors.ClassInvalid)
+		if !sameEntry(before, c.entries(key, name, 1)[0]) {
+			c.errorf("%s: a rejected write changed the entry", name)
+		}
 	}
 }
 
 func testUndeclaredUpdate(c *check) {
-	for _, name := range c.collections(cannotUpdate) {
-		c.wantRejected(name, c.entryEditWrite)
-	}
+	c.wantRejected(cannotUpdate, c.entryEditWrite)
 }
 
 func testUndeclaredEntryDelete(c *check) {
-	for _, name := range c.collections(cannotDelete) {
-		c.wantRejected(name, entryDeleteWrite)
-	}
+	c.wantRejected(cannotDelete, entryDeleteWrite)
 }

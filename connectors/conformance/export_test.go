@@ -7,7 +7,7 @@ import (
 
 // CaseNames returns the names of all cases.
 func CaseNames() (names []string) {
-	for _, tc := range allCases() {
+	for _, tc := range allCases {
 		names = append(names, tc.name)
 	}
 	return names
@@ -20,7 +20,7 @@ func RunCase(ctx context.Context, d Driver, name string) (Result, error) {
 		return Result{}, err
 	}
 	defer s.close()
-	for _, tc := range allCases() {
+	for _, tc := range allCases {
 		if tc.name != name {
 			continue
 		}

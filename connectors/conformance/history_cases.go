@@ -8,23 +8,12 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-func historyCases() []testCase {
-	hasHistory := need{"the object declares no history for Fields.Text", func(s *session) bool {
-		return s.caps.History && (s.caps.HistoryFields == nil || slices.Contains(s.caps.HistoryFields, s.fields.Text))
-	}}
-	return []testCase{
-		{"history-complete", testHistory, reading(hasHistory), "the history provides edit times, and proves which value a write replaced"},
-		{"history-actors", testHistoryActors, reading(isSink, hasHistory, twoAccounts, user("Edit")), "the actor distinguishes the connector's writes from users' edits"},
-		{"undeclared-history", testUndeclaredHistory, reading(lacks("History")), whyUndeclared},
-	}
-}
-
 func changesOf(rec connectors.Record, field string) []connectors.Change {
 	return lists.Without(rec.History, func(c connectors.Change) bool { return c.Field != field })
 }
 
 func testHistory(c *check) {
-	text := c.fields.Text
+	text := c.Fields.Text
 	key := c.create(nil)
 	chain := []value.Value{c.read(key).Fields[text]}
 	for range 2 {
@@ -66,9 +55,9 @@ func testHistoryActors(c *check) {
 	key := c.create(nil)
 	c.update(key, c.newText())
 	c.userEdit(key, c.newText())
-	changes := changesOf(c.read(key), c.fields.Text)
+	changes := changesOf(c.read(key), c.Fields.Text)
 	if len(changes) < 2 {
-		c.fatalf("Record.History has %d changes of %q, want 2", len(changes), c.fields.Text)
+		c.fatalf("Record.History has %d changes of %q, want 2", len(changes), c.Fields.Text)
 	}
 	c.wantAuthors("edit", changes[len(changes)-2].Actor, changes[len(changes)-1].Actor)
 }

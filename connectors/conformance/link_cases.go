@@ -9,16 +9,6 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
-func linkCases() []testCase {
-	linker := is[connectors.Linker]()
-	return []testCase{
-		{"link-no-side-effects", testLinkNoSideEffects, writing(linker), "a link that changes a field or adds a comment would be synced as an edit"},
-		{"link-replaced", testLinkReplaced, writing(linker, hook("Links")), "the agent repeats SetLink after errors and restarts"},
-		{"link-hostile-text", testLinkHostileText, writing(linker, hook("Links")), "the number and the URL of a link come from another company"},
-		{"link-scope-enforced", testLinkScopeEnforced, writing(linker, hasOutside), "a partner must never reach the records of another customer"},
-	}
-}
-
 func sampleLink(site, number string) connectors.Link {
 	return connectors.Link{ID: site + "/jira", Label: site + " (jira)", Number: number, URL: "https://" + site + ".example/browse/" + number}
 }
@@ -44,7 +34,7 @@ func (c *check) setFirstLink(key connectors.Key, link connectors.Link) {
 
 // wantLinks checks that the record shows exactly these links, in any order.
 func (c *check) wantLinks(key connectors.Key, after string, want ...connectors.Link) {
-	shown := c.scope.Links(key)
+	shown := c.Scope.Links(key)
 	if len(shown) != len(want) {
 		c.fatalf("after %s the record shows %d links, want %d: %q", after, len(shown), len(want), shown)
 	}
@@ -110,7 +100,7 @@ func testLinkHostileText(c *check) {
 func testLinkScopeEnforced(c *check) {
 	link := sampleLink("globex", "OPS-12")
 	c.setFirstLink(c.create(nil), link)
-	for _, key := range []connectors.Key{c.createOutside(), c.scope.UnknownKey} {
+	for _, key := range []connectors.Key{c.createOutside(), c.UnknownKey} {
 		err := c.object.(connectors.Linker).SetLink(c.ctx, key, link)
 		c.wantClass("SetLink on a record outside the scope", err, connectors.ClassNotFound)
 	}

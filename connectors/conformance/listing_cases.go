@@ -11,24 +11,6 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-func listingCases() []testCase {
-	return []testCase{
-		{"changes-initial", testChangesInitial, reading(), "the initial sync must see the records that already exist"},
-		{"changes-complete", testChangesComplete, reading(), "a change that no page lists is lost until the next sweep"},
-		{"changes-during-edits", testChangesDuringEdits, reading(), "records move within a listing while it is being read"},
-		{"changes-after-restart", testChangesAfterRestart, reading(), "an agent may restart between any two pages"},
-		{"scan-complete", testScanComplete, reading(), "a sweep treats a record that a scan omits as possibly deleted"},
-		{"scan-during-edits", testScanDuringEdits, reading(), "users keep working during a sweep"},
-		{"scan-no-side-effects", testScanNoSideEffects, reading(), "a sweep must not consume the changes that the agent has not read yet"},
-		{"item-record", testItemRecord, reading(), "the agent uses an item's record instead of reading it"},
-		{"item-summary", testItemSummary, reading(), "the agent does not read a record whose summary fails the match"},
-		{"time-ranges", testTimeRanges, reading(declares("TimeRanges")), "a record that neither the past nor the changes list is not shared"},
-		{"ack", testAck, reading(is[connectors.Acker]()), "the system may discard only the changes that the agent has stored"},
-		{"cursor-malformed", testCursorMalformed, needs(isSource), "a malformed cursor must cause a rescan, not a silent gap"},
-		{"cursor-expired", testCursorExpired, reading(hook("ExpireCursors")), "an expired cursor must cause a rescan, not a silent gap"},
-	}
-}
-
 // createListed adds n records as a user and waits until Changes lists them. It
 // returns a cursor that precedes them.
 func (c *check) createListed(n int) (connectors.Cursor, []connectors.Key) {
@@ -37,7 +19,7 @@ func (c *check) createListed(n int) (connectors.Cursor, []connectors.Key) {
 	for i := range keys {
 		keys[i] = c.userCreate()
 	}
-	c.await(connectors.Query{Cursor: cursor}, keys...)
+	c.awaitAfter(cursor, keys...)
 	return cursor, keys
 }
 
@@ -80,7 +62,7 @@ func testChangesAfterRestart(c *check) {
 	c.restart(nil)
 	c.await(connectors.Query{Cursor: start, Limit: 2}, first[0], second[0])
 	c.restart(nil)
-	c.await(connectors.Query{Cursor: middle}, second[0])
+	c.awaitAfter(middle, second[0])
 }
 
 func testScanComplete(c *check) {
@@ -128,7 +110,7 @@ func testScanNoSideEffects(c *check) {
 	cursor := c.catchUp()
 	key := c.userCreate()
 	c.awaitScan(c.source, connectors.Query{KeysOnly: true}, key)
-	c.await(connectors.Query{Cursor: cursor}, key)
+	c.awaitAfter(cursor, key)
 }
 
 func testItemRecord(c *check) {
@@ -158,10 +140,10 @@ func testItemRecord(c *check) {
 // testItemSummary uses records that were never edited, so that a lagging index cannot make a summary differ.
 func testItemSummary(c *check) {
 	cursor, filled := c.catchUp(), values{}
-	if c.fields.Enum != "" {
-		filled[c.fields.Enum] = value.Text(c.fields.EnumValues[0])
+	if c.Fields.Enum != "" {
+		filled[c.Fields.Enum] = value.Text(c.Fields.EnumValues[0])
 	}
-	if slices.Contains(c.caps.Deltas, c.fields.Set) {
+	if slices.Contains(c.caps.Deltas, c.Fields.Set) {
 		maps.Copy(filled, c.setOf("summarized"))
 	}
 	users, written := c.userCreate(), c.create(filled)
@@ -239,7 +221,7 @@ func testAck(c *check) {
 	ack(acked)
 	ack(acked) // calls may be repeated
 	c.restart(nil)
-	c.await(connectors.Query{Cursor: acked}, unacked...)
+	c.awaitAfter(acked, unacked...)
 	ack(c.cursor)
 	c.createListed(1)
 }
@@ -257,7 +239,7 @@ func testCursorExpired(c *check) {
 	cursor := c.catchUp()
 	key := c.userCreate()
 	c.cursor = nil
-	c.restart(c.scope.ExpireCursors)
+	c.restart(c.Scope.ExpireCursors)
 	_, err := c.source.Changes(c.ctx, connectors.Query{Cursor: cursor})
 	c.wantClass("Changes with an expired cursor", err, connectors.ClassCursorExpired)
 	c.await(connectors.Query{}, key)

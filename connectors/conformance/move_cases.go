@@ -7,26 +7,17 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-func moveCases() []testCase {
-	return []testCase{
-		{"moved-out", testMovedOut, reading(user("MoveOut")), "partners must be notified when their edits no longer reach a record"},
-		{"moved-back", testMovedBack, reading(user("MoveOut"), user("MoveBack")), "a record that is back in the scope syncs with the next poll"},
-		{"merged", testMerged, reading(user("Merge"), user("Comment")), "the comments of a merged record must not be shared twice"},
-	}
-}
-
 func testMovedOut(c *check) {
 	key := c.userCreate()
-	c.must("Users.MoveOut", c.scope.Users.MoveOut(c.ctx, key))
-	_, err := c.tryRead(key)
-	if e := c.wantError("Read of a moved record", err, connectors.ClassNotFound); e.MergedInto != "" {
+	c.must("Users.MoveOut", c.Users.MoveOut(c.ctx, key))
+	if into := c.wantMissing("Read of a moved record", key); into != "" {
 		c.errorf("Error.MergedInto is set for a record that was only moved")
 	}
 	if checker, ok := c.object.(connectors.ScopeChecker); ok {
 		checkInScope(c, checker, key)
 	}
 	if c.sink != nil {
-		c.wantClass("update of a moved record", c.tryWrite(updateWrite(key, c.newText())), connectors.ClassNotFound)
+		c.wantWriteError("update of a moved record", c.textUpdate(key), connectors.ClassNotFound)
 	}
 }
 
@@ -45,17 +36,17 @@ func checkInScope(c *check, checker connectors.ScopeChecker, moved connectors.Ke
 
 func testMovedBack(c *check) {
 	_, keys := c.createListed(1)
-	c.must("Users.MoveOut", c.scope.Users.MoveOut(c.ctx, keys[0]))
+	c.must("Users.MoveOut", c.Users.MoveOut(c.ctx, keys[0]))
 	cursor := c.catchUp()
-	c.must("Users.MoveBack", c.scope.Users.MoveBack(c.ctx, keys[0]))
-	c.await(connectors.Query{Cursor: cursor}, keys[0])
+	c.must("Users.MoveBack", c.Users.MoveBack(c.ctx, keys[0]))
+	c.awaitAfter(cursor, keys[0])
 	c.read(keys[0])
 }
 
 func testMerged(c *check) {
 	_, keys := c.createListed(2)
 	survivor, merged := keys[0], keys[1]
-	users := c.scope.Users
+	users := c.Users
 	c.userEdit(merged, c.newText())
 	for _, key := range keys {
 		c.must("Users.Comment", users.Comment(c.ctx, key, "before the merge", false))
@@ -67,9 +58,8 @@ func testMerged(c *check) {
 	before := map[connectors.Key]connectors.Record{"": c.read(survivor), merged: c.read(merged)} // by Entry.MergedFrom
 	c.must("Users.Merge", users.Merge(c.ctx, merged, survivor))
 
-	_, err := c.tryRead(merged)
-	if e := c.wantError("Read of a merged record", err, connectors.ClassNotFound); e.MergedInto != survivor {
-		c.errorf("Error.MergedInto is %q, want the survivor %q", e.MergedInto, survivor)
+	if into := c.wantMissing("Read of a merged record", merged); into != survivor {
+		c.errorf("Error.MergedInto is %q, want the survivor %q", into, survivor)
 	}
 	if _, ok := c.poll(connectors.Query{Cursor: cursor}, func(l listing) bool { return l[survivor].Key != "" || l[merged].Key != "" }); !ok {
 		c.errorf("within %s, Changes listed neither record of a merge", c.listingTimeout())
@@ -83,11 +73,11 @@ func testMerged(c *check) {
 		}
 	}
 	for _, change := range after.History {
-		if change.Field == c.fields.Text && !slices.ContainsFunc(before[""].History, func(old connectors.Change) bool { return old.ID == change.ID }) {
+		if change.Field == c.Fields.Text && !slices.ContainsFunc(before[""].History, func(old connectors.Change) bool { return old.ID == change.ID }) {
 			c.errorf("the survivor's history includes an edit of the merged record")
 		}
 	}
-	if !after.Fields[c.fields.Text].Equal(before[""].Fields[c.fields.Text]) {
+	if !after.Fields[c.Fields.Text].Equal(before[""].Fields[c.Fields.Text]) {
 		c.errorf("the survivor has the text of the merged record")
 	}
 }

@@ -21,14 +21,14 @@ var (
 	isSource = need{"the object is not a Source", func(s *session) bool { return s.source != nil }}
 	isSink   = need{"the object is not a Sink", func(s *session) bool { return s.sink != nil }}
 	canWrite = need{"the object is not a Sink, and the driver lacks Users.Create or Users.Edit", func(s *session) bool {
-		return s.sink != nil || s.scope.Users.Create != nil && s.scope.Users.Edit != nil
+		return s.sink != nil || s.Users.Create != nil && s.Users.Edit != nil
 	}}
 	canRead = need{"the object is not a Source, and the driver lacks Users.Read", func(s *session) bool {
-		return s.source != nil || s.scope.Users.Read != nil
+		return s.source != nil || s.Users.Read != nil
 	}}
-	twoAccounts = need{"it needs a second account", func(s *session) bool { return !s.scope.Users.SameAccount }}
+	twoAccounts = need{"it needs a second account", func(s *session) bool { return !s.Users.SameAccount }}
 	isHTTP      = need{"this process does not reach the system over HTTP", func(s *session) bool {
-		return strings.HasPrefix(s.scope.Env.URL, "http") && !s.driver.Spec.OutOfProcess
+		return strings.HasPrefix(s.Env.URL, "http") && !s.Spec.OutOfProcess
 	}}
 )
 
@@ -60,17 +60,17 @@ func not(n need, unmet string) need {
 
 // field requires that the named member of Fields is set.
 func field(name string) need {
-	return need{"no field was chosen for Fields." + name, func(s *session) bool { return isSet(s.fields, name) }}
+	return need{"no field was chosen for Fields." + name, func(s *session) bool { return isSet(s.Fields, name) }}
 }
 
 // hook requires that the named member of Scope is set.
 func hook(name string) need {
-	return need{"only a test can provide Scope." + name, func(s *session) bool { return isSet(s.scope, name) }}
+	return need{"only a test can provide Scope." + name, func(s *session) bool { return isSet(s.Scope, name) }}
 }
 
 // user requires that the named member of Users is set.
 func user(name string) need {
-	return need{"the driver has no Users." + name, func(s *session) bool { return isSet(s.scope.Users, name) }}
+	return need{"the driver has no Users." + name, func(s *session) bool { return isSet(s.Users, name) }}
 }
 
 func isSet(v any, member string) bool { return !reflect.ValueOf(v).FieldByName(member).IsZero() }
@@ -80,3 +80,31 @@ func adds(name connectors.Collection) need {
 }
 
 func (s *session) normalizes(name string) bool { return slices.Contains(s.caps.Normalizes, name) }
+
+// Preconditions on single features.
+var (
+	hasHistory = need{"the object declares no history for Fields.Text", func(s *session) bool {
+		return s.caps.History && (s.caps.HistoryFields == nil || slices.Contains(s.caps.HistoryFields, s.Fields.Text))
+	}}
+	setDeltas        = need{"Deltas does not list Fields.Set", func(s *session) bool { return slices.Contains(s.caps.Deltas, s.Fields.Set) }}
+	idempotentDeltas = need{"no IdempotentDeltas", func(s *session) bool { return s.caps.IdempotentDeltas }}
+	numberDeltas     = need{"Deltas does not list Fields.Number", func(s *session) bool { return slices.Contains(s.caps.Deltas, s.Fields.Number) }}
+	deletable        = need{"neither the object nor the driver can delete records", func(s *session) bool {
+		return s.Users.Delete != nil || s.sink != nil && s.caps.Deletes
+	}}
+	isLinker         = is[connectors.Linker]()
+	parsesWebhooks   = need{"the connection does not implement WebhookParser", func(s *session) bool { return implements[connectors.WebhookParser](s.conn) }}
+	addsComments     = adds(connectors.Comments)
+	addsWorklogs     = adds(connectors.Worklogs)
+	internalComments = need{"comments cannot be internal", func(s *session) bool { return s.commentCaps.Internal }}
+)
+
+// attaches returns the preconditions of a case that attaches and downloads files.
+func attaches(more ...need) []need {
+	return append(writing(adds(connectors.Attachments), is[connectors.Downloader]()), more...)
+}
+
+// someCollection requires a collection that passes the filter and to which the suite can add entries.
+func someCollection(unmet string, has collectionFilter) need {
+	return need{unmet, func(s *session) bool { return len(s.collections(has)) > 0 }}
+}

@@ -69,10 +69,13 @@ func rpcMethod(body []byte) string {
 	return call.Method
 }
 
+// responseFault may replace the response to write request number n.
+type responseFault func(n int32, resp *http.Response) (*http.Response, error)
+
 // afterWrite lets all requests through, and passes the responses to write
 // requests to f, numbered from 1. It returns the number of those so far. A repetition with the
 // same Idempotency-Key keeps its number.
-func (n *faultyNetwork) afterWrite(f func(n int32, resp *http.Response) (*http.Response, error)) *atomic.Int32 {
+func (n *faultyNetwork) afterWrite(f responseFault) *atomic.Int32 {
 	var writes atomic.Int32
 	var keys sync.Map
 	n.set(func(r *http.Request) (*http.Response, error) {
@@ -95,7 +98,7 @@ func (n *faultyNetwork) afterWrite(f func(n int32, resp *http.Response) (*http.R
 // It makes each kind of read once, so that the instance has its tokens and
 // metadata and the network learns which requests are reads.
 func (c *check) connectFaulty() (instance, *faultyNetwork) {
-	env := c.scope.Env
+	env := c.Env
 	network := &faultyNetwork{next: env.Transport}
 	if network.next == nil {
 		transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: env.Network.TLS.Clone()}
@@ -124,14 +127,14 @@ func (c *check) connectFaulty() (instance, *faultyNetwork) {
 	if in.source != nil {
 		_, err := in.source.Scan(c.ctx, connectors.Query{Limit: 1})
 		c.must("Scan", err)
-		_, _ = connectors.ReadOne(c.ctx, in.source, c.scope.UnknownKey, connectors.Selection{}) // only its requests matter
+		_, _ = in.readWhole(c.ctx, c.UnknownKey) // only its requests matter
 	}
 	network.set(network.next.RoundTrip)
 	return in, network
 }
 
 // dropResponse simulates a connection that breaks after the system did its work.
-func dropResponse(resp *http.Response) (*http.Response, error) {
+func dropResponse(_ int32, resp *http.Response) (*http.Response, error) {
 	discard(resp)
 	return nil, io.ErrUnexpectedEOF
 }

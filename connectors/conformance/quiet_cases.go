@@ -2,13 +2,6 @@ package conformance
 
 import "github.com/entente-sync/entente/connectors"
 
-func quietCases() []testCase {
-	return []testCase{
-		{"quiet-write", testQuietWrite, writing(), "a backfill sets Write.Quiet for every system but a table"},
-		{"quiet-no-notifications", testQuietNoNotifications, writing(hook("Notifications")), "the plan of a backfill warns only of writes that are not declared Quiet"},
-	}
-}
-
 func quietly(w connectors.Write) connectors.Write {
 	w.Quiet = true
 	return w
@@ -30,15 +23,15 @@ func testQuietWrite(c *check) {
 
 func testQuietNoNotifications(c *check) {
 	write := func(w connectors.Write, declared bool) connectors.Key {
-		before := c.scope.Notifications()
+		before := c.Scope.Notifications()
 		key := c.write(quietly(w)).Key
-		if n := c.scope.Notifications() - before; declared && n > 0 {
+		if n := c.Scope.Notifications() - before; declared && n > 0 {
 			c.errorf("a quiet %s %s sent %d notifications, although Quiet is declared", w.Kind, w.Collection, n)
 		}
 		return key
 	}
 	key := write(createWrite(c.newRecord(nil)), c.caps.Quiet)
-	write(updateWrite(key, c.newText()), c.caps.Quiet)
+	write(c.textUpdate(key), c.caps.Quiet)
 	for _, name := range c.collections(canAdd) {
 		write(c.entryWrite(key, name, "quiet"), c.caps.Collections[name].Quiet)
 	}

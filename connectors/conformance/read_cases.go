@@ -8,38 +8,21 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-const whyUndeclared = "the agent does not use a feature that is not declared"
-
-func readCases() []testCase {
-	return []testCase{
-		{"unknown-key", testUnknownKey, nil, "a missing record must be distinguishable from an outage"},
-		{"record-complete", testRecordComplete, reading(), "a missing field counts as unknown and is never synced"},
-		{"read-batch", testReadBatch, reading(), "the agent matches results to keys by position"},
-		{"selection", testSelection, reading(), "data that was left out must not look empty or deleted"},
-		{"restricted", testRestricted, reading(user("Restrict")), "a confidential record must not leave the company by default"},
-		{"revision-stable", testRevision, reading(declares("Revisions")), "the agent skips records whose revision is unchanged"},
-		{"undeclared-revisions", testUndeclaredRevisions, reading(lacks("Revisions")), whyUndeclared},
-		{"clock", testClock, reading(is[connectors.Clocked]()), "edit times from different systems are compared"},
-	}
-}
-
 func testUnknownKey(c *check) {
-	key := c.scope.UnknownKey
+	key := c.UnknownKey
 	if c.source != nil {
-		_, err := c.tryRead(key)
-		c.wantClass("Read of an unknown key", err, connectors.ClassNotFound)
+		c.wantMissing("Read of an unknown key", key)
 	}
 	if c.sink != nil {
-		err := c.tryWrite(updateWrite(key, values{c.fields.Text: value.Text(canary)}))
-		c.wantClass("update of an unknown key", err, connectors.ClassNotFound)
+		c.wantWriteError("update of an unknown key", updateWrite(key, textValue(c.Fields.Text, canary)), connectors.ClassNotFound)
 	}
 }
 
 func testRecordComplete(c *check) {
-	f := c.fields
+	f := c.Fields
 	key := c.create(nil)
 	rec, again := c.read(key), c.read(key)
-	for _, name := range c.fields.Names() {
+	for _, name := range c.Fields.Names() {
 		if _, ok := rec.Fields[name]; !ok {
 			c.errorf("Record.Fields lacks %q; an empty field must be present and null", name)
 		}
@@ -73,7 +56,7 @@ func testRecordComplete(c *check) {
 
 func testReadBatch(c *check) {
 	a, b := c.create(nil), c.create(nil)
-	keys := []connectors.Key{b, c.scope.UnknownKey, a, b}
+	keys := []connectors.Key{b, c.UnknownKey, a, b}
 	for len(keys) <= min(c.caps.ReadBatch, 200) { // more than one batch
 		keys = append(keys, a)
 	}
@@ -83,7 +66,7 @@ func testReadBatch(c *check) {
 		c.fatalf("Read returned %d results for %d keys, some of them duplicates", len(results), len(keys))
 	}
 	for i, result := range results {
-		if keys[i] == c.scope.UnknownKey {
+		if keys[i] == c.UnknownKey {
 			c.wantClass("Read of an unknown key in a batch", result.Err, connectors.ClassNotFound)
 			continue
 		}
@@ -99,13 +82,13 @@ func testReadBatch(c *check) {
 
 // narrowSelection selects one field and no collection.
 func (s *session) narrowSelection() connectors.Selection {
-	return connectors.Selection{Fields: []string{s.fields.Text}, Collections: []connectors.Collection{}}
+	return connectors.Selection{Fields: []string{s.Fields.Text}, Collections: []connectors.Collection{}}
 }
 
 func testSelection(c *check) {
 	key := c.createRich()
 	full := c.read(key)
-	selections := []connectors.Selection{c.narrowSelection(), {Fields: c.fields.Names()}}
+	selections := []connectors.Selection{c.narrowSelection(), {Fields: c.Fields.Names()}}
 	if c.caps.Has(connectors.Comments) {
 		selections = append(selections, connectors.Selection{Fields: []string{}, Collections: []connectors.Collection{connectors.Comments}})
 	}
@@ -125,7 +108,7 @@ func testSelection(c *check) {
 func testRestricted(c *check) {
 	key := c.create(nil)
 	before, cursor := c.read(key), c.catchUp()
-	c.must("Users.Restrict", c.scope.Users.Restrict(c.ctx, key))
+	c.must("Users.Restrict", c.Users.Restrict(c.ctx, key))
 	c.awaitChange(cursor, "a restriction", before)
 	for _, sel := range []connectors.Selection{{}, c.narrowSelection()} {
 		rec := c.readSelected(key, sel)
@@ -138,7 +121,7 @@ func testRestricted(c *check) {
 			"Scan":    c.awaitScan(c.source, connectors.Query{Select: sel}, key)[key].Record,
 		}
 		if c.sink != nil {
-			w := updateWrite(key, c.newText())
+			w := c.textUpdate(key)
 			w.Select = sel
 			embedded["Write"] = c.write(w).Record
 		}
@@ -173,9 +156,9 @@ func testUndeclaredRevisions(c *check) {
 // testClock checks that a new record has the current time after correction.
 func testClock(c *check) {
 	const tolerance = 3 * time.Second // coarse clocks, and the resolution of a Date header
-	before := c.scope.Env.Now()
+	before := c.Env.Now()
 	rec := c.read(c.create(nil))
-	after := c.scope.Env.Now()
+	after := c.Env.Now()
 	offset, ok := c.object.(connectors.Clocked).ClockOffset()
 	if !ok {
 		c.fatalf("ClockOffset is still unknown after a Read")

@@ -14,6 +14,8 @@ import (
 
 type values = map[string]value.Value
 
+func textValue(field, text string) values { return values{field: value.Text(text)} }
+
 func createWrite(fields values) connectors.Write {
 	return connectors.Write{Kind: connectors.WriteCreate, Fields: fields}
 }
@@ -39,7 +41,12 @@ func attachWrite(key connectors.Key, name string, content []byte) connectors.Wri
 // newText returns a value for Fields.Text that no other record has.
 func (s *session) newText() values {
 	s.serial++
-	return values{s.fields.Text: value.Text(fmt.Sprintf("conformance %s %d", s.id, s.serial))}
+	return values{s.Fields.Text: value.Text(fmt.Sprintf("conformance %s %d", s.id, s.serial))}
+}
+
+// textUpdate returns a write that gives a record a new text.
+func (s *session) textUpdate(key connectors.Key) connectors.Write {
+	return updateWrite(key, s.newText())
 }
 
 // newCorrelation returns an unused correlation key of 32 hex digits.
@@ -52,9 +59,9 @@ func (s *session) newCorrelation() string {
 // newRecord returns the fields that a create needs, overridden by extra.
 func (s *session) newRecord(extra values) values {
 	fields := s.newText()
-	maps.Copy(fields, s.fields.OnCreate)
-	if s.fields.PerCreate != nil {
-		maps.Copy(fields, s.fields.PerCreate())
+	maps.Copy(fields, s.Fields.OnCreate)
+	if s.Fields.PerCreate != nil {
+		maps.Copy(fields, s.Fields.PerCreate())
 	}
 	maps.Copy(fields, extra)
 	return fields
@@ -82,6 +89,11 @@ func (c *check) writeAll(sink connectors.Sink, ws ...connectors.Write) []connect
 
 func (c *check) tryWrite(w connectors.Write) error { return c.writeAll(c.sink, w)[0].Err }
 
+// wantWriteError ends the case unless the write fails with the class.
+func (c *check) wantWriteError(op string, w connectors.Write, class connectors.Class) {
+	c.wantClass(op, c.tryWrite(w), class)
+}
+
 func (c *check) write(w connectors.Write) connectors.WriteResult {
 	result := c.writeAll(c.sink, w)[0]
 	c.must(w.Kind.String(), result.Err)
@@ -107,10 +119,10 @@ func (c *check) update(key connectors.Key, fields values) {
 
 // userCreate adds a record as a user, or through the object if there is no user.
 func (c *check) userCreate() connectors.Key {
-	if c.scope.Users.Create == nil {
+	if c.Users.Create == nil {
 		return c.write(createWrite(c.newRecord(nil))).Key
 	}
-	key, err := c.scope.Users.Create(c.ctx, c.newRecord(nil))
+	key, err := c.Users.Create(c.ctx, c.newRecord(nil))
 	c.must("Users.Create", err)
 	c.created[key] = true
 	return key
@@ -118,29 +130,29 @@ func (c *check) userCreate() connectors.Key {
 
 // userEdit changes a record as a user, or through the object if there is no user.
 func (c *check) userEdit(key connectors.Key, fields values) {
-	if c.scope.Users.Edit == nil {
+	if c.Users.Edit == nil {
 		c.write(updateWrite(key, fields))
 		return
 	}
-	c.must("Users.Edit", c.scope.Users.Edit(c.ctx, key, fields))
+	c.must("Users.Edit", c.Users.Edit(c.ctx, key, fields))
 }
 
 // userDelete deletes a record as a user, or through the object if there is no user.
 func (c *check) userDelete(key connectors.Key) {
-	if c.scope.Users.Delete == nil {
+	if c.Users.Delete == nil {
 		c.write(deleteWrite(key))
 		return
 	}
-	c.must("Users.Delete", c.scope.Users.Delete(c.ctx, key))
+	c.must("Users.Delete", c.Users.Delete(c.ctx, key))
 	c.created[key] = false
 }
 
 // tryRead reads a record through the object, or as a user if it is not a Source.
 func (c *check) tryRead(key connectors.Key) (connectors.Record, error) {
 	if c.source == nil {
-		return c.scope.Users.Read(c.ctx, key)
+		return c.Users.Read(c.ctx, key)
 	}
-	return connectors.ReadOne(c.ctx, c.source, key, connectors.Selection{})
+	return c.readWhole(c.ctx, key)
 }
 
 func (c *check) read(key connectors.Key) connectors.Record {
@@ -152,6 +164,12 @@ func (c *check) read(key connectors.Key) connectors.Record {
 	return rec
 }
 
+// wantMissing ends the case unless a read of the record is ClassNotFound. It returns Error.MergedInto.
+func (c *check) wantMissing(op string, key connectors.Key) connectors.Key {
+	_, err := c.tryRead(key)
+	return c.wantError(op, err, connectors.ClassNotFound).MergedInto
+}
+
 // expectedUnder returns a full record with the revision that it must have under a selection.
 func (c *check) expectedUnder(full connectors.Record, sel connectors.Selection) connectors.Record {
 	if c.caps.SelectionRevisions && c.source != nil {
@@ -161,7 +179,7 @@ func (c *check) expectedUnder(full connectors.Record, sel connectors.Selection) 
 }
 
 // sameText reports whether Fields.Text has the same value in a and b.
-func (s *session) sameText(a, b values) bool { return a[s.fields.Text].Equal(b[s.fields.Text]) }
+func (s *session) sameText(a, b values) bool { return a[s.Fields.Text].Equal(b[s.Fields.Text]) }
 
 // listing holds the last item of each key in a listing.
 type listing map[connectors.Key]connectors.Item
@@ -240,6 +258,11 @@ func (c *check) await(q connectors.Query, keys ...connectors.Key) listing {
 	return found
 }
 
+// awaitAfter is like await for a query that has only a cursor.
+func (c *check) awaitAfter(cursor connectors.Cursor, keys ...connectors.Key) listing {
+	return c.await(connectors.Query{Cursor: cursor}, keys...)
+}
+
 // awaitChange continues Changes until it lists a record in a way that makes the
 // agent read it. Being listed is not enough, because a connector whose listings
 // overlap repeats recent records whether they changed or not.
@@ -272,5 +295,5 @@ func (s *session) correlatedCreate() connectors.Write {
 }
 
 func (c *check) userAttach(key connectors.Key, name, content string, internal bool) {
-	c.must("Users.Attach", c.scope.Users.Attach(c.ctx, key, name, []byte(content), internal))
+	c.must("Users.Attach", c.Users.Attach(c.ctx, key, name, []byte(content), internal))
 }

@@ -80,7 +80,7 @@ func Run[Test interface {
 	}
 	defer s.close()
 	var report Report
-	for _, tc := range allCases() {
+	for _, tc := range allCases {
 		if result, skip := s.skipResult(tc); skip {
 			t.Logf("%s skipped: %s", tc.name, result.Reason)
 			report.Results = append(report.Results, result)
@@ -113,7 +113,7 @@ func Certify(ctx context.Context, d Driver, progress func(Result)) (Report, erro
 	}
 	defer s.close()
 	var report Report
-	for _, tc := range allCases() {
+	for _, tc := range allCases {
 		result, skip := s.skipResult(tc)
 		if !skip {
 			result = s.run(ctx, tc)
@@ -138,20 +138,11 @@ type testCase struct {
 	why   string // see Result.Why
 }
 
-// allCases returns the cases in running order.
-func allCases() []testCase {
-	return slices.Concat(
-		connectionCases(), listingCases(), readCases(), writeCases(), scopeCases(), historyCases(), textCases(), valueCases(),
-		deleteCases(), moveCases(), quietCases(), linkCases(),
-		commentCases(), entryCases(), attachmentCases(), transportCases(), budgetCases(), webhookCases(),
-	)
-}
-
 func (s *session) skipResult(tc testCase) (Result, bool) {
-	if reason, ok := s.driver.Skip[tc.name]; ok {
+	if reason, ok := s.Skip[tc.name]; ok {
 		return Result{Name: tc.name, Why: tc.why, Status: Skipped, Reason: reason}, true
 	}
-	if s.driver.Only != nil && !slices.Contains(s.driver.Only, tc.name) {
+	if s.Only != nil && !slices.Contains(s.Only, tc.name) {
 		return Result{Name: tc.name, Why: tc.why, Status: Skipped, Reason: "not in Driver.Only"}, true
 	}
 	for _, n := range tc.needs {
@@ -165,7 +156,7 @@ func (s *session) skipResult(tc testCase) (Result, bool) {
 func (s *session) run(ctx context.Context, tc testCase) Result {
 	c := s.executeWithRetry(ctx, tc.run)
 	result := Result{Name: tc.name, Why: tc.why, Status: Passed, Failures: c.failures}
-	reason, excepted := s.driver.Except[tc.name]
+	reason, excepted := s.Except[tc.name]
 	switch failed := len(c.failures) > 0; {
 	case failed && excepted:
 		result.Status, result.Reason = Excepted, reason

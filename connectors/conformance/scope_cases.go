@@ -3,21 +3,14 @@ package conformance
 import "github.com/entente-sync/entente/connectors"
 
 var hasOutside = need{"only a test can provide Scope.Outside or Scope.Other", func(s *session) bool {
-	return s.scope.Outside != nil || s.scope.Other != nil && s.sink != nil
+	return s.Scope.Outside != nil || s.Scope.Other != nil && s.sink != nil
 }}
-
-func scopeCases() []testCase {
-	return []testCase{
-		{"scope-enforced", testScopeEnforced, needs(hasOutside, canWrite), "a partner must never reach the records of another customer"},
-		{"several-objects", testSeveralObjects, needs(isSource, isSink, hook("Other")), "one connection serves many bindings"},
-	}
-}
 
 // openOther opens Scope.Other on the connection under test.
 func (c *check) openOther() instance {
-	cfg := *c.scope.Other
+	cfg := *c.Scope.Other
 	if cfg.Name == "" {
-		cfg.Name = c.scope.Object.Name + "-other"
+		cfg.Name = c.Scope.Object.Name + "-other"
 	}
 	other, err := openObject(c.ctx, c.conn, cfg)
 	c.must("opening a second object on the connection", err)
@@ -32,11 +25,11 @@ func (c *check) createIn(other instance, fields values) connectors.Key {
 }
 
 func (c *check) createOutside() (key connectors.Key) {
-	if c.scope.Outside == nil {
+	if c.Scope.Outside == nil {
 		key = c.createIn(c.openOther(), nil)
 	} else {
 		var err error
-		key, err = c.scope.Outside(c.ctx)
+		key, err = c.Scope.Outside(c.ctx)
 		c.must("Scope.Outside", err)
 	}
 	if _, ok := c.created[key]; ok {
@@ -52,20 +45,19 @@ func testScopeEnforced(c *check) {
 	inside, key := c.userCreate(), c.createOutside()
 	if c.source != nil {
 		for method, found := range map[string]listing{
-			"Changes": c.await(connectors.Query{Cursor: c.cursor}, inside),
+			"Changes": c.awaitAfter(c.cursor, inside),
 			"Scan":    c.awaitScan(c.source, connectors.Query{KeysOnly: true}, inside),
 		} {
 			if _, ok := found[key]; ok {
 				c.errorf("%s lists a record outside the scope", method)
 			}
 		}
-		_, err := c.tryRead(key)
-		c.wantClass("Read of a record outside the scope", err, connectors.ClassNotFound)
+		c.wantMissing("Read of a record outside the scope", key)
 	}
 	if c.sink == nil {
 		return
 	}
-	ws := []connectors.Write{updateWrite(key, c.newText())}
+	ws := []connectors.Write{c.textUpdate(key)}
 	for _, name := range c.collections(canAdd) {
 		ws = append(ws, c.entryWrite(key, name, "outside"))
 	}
@@ -73,7 +65,7 @@ func testScopeEnforced(c *check) {
 		ws = append(ws, deleteWrite(key))
 	}
 	for _, w := range ws {
-		c.wantClass(w.Kind.String()+" of a record outside the scope", c.tryWrite(w), connectors.ClassNotFound)
+		c.wantWriteError(w.Kind.String()+" of a record outside the scope", w, connectors.ClassNotFound)
 	}
 }
 
@@ -82,17 +74,17 @@ func testSeveralObjects(c *check) {
 	myText, otherText := c.newText(), c.newText()
 	mine, theirs := c.create(myText), c.createIn(other, otherText)
 	c.wantText(mine, myText, "opening a second object")
-	rec, err := connectors.ReadOne(c.ctx, other.source, theirs, connectors.Selection{})
+	rec, err := other.readWhole(c.ctx, theirs)
 	c.must("Read in Scope.Other", err)
 	if !c.sameText(rec.Fields, otherText) {
 		c.errorf("the second object reads a different text than it wrote")
 	}
 	c.awaitScan(other.source, connectors.Query{KeysOnly: true}, theirs)
-	if rec, err := connectors.ReadOne(c.ctx, other.source, mine, connectors.Selection{}); err == nil && c.sameText(rec.Fields, myText) {
+	if rec, err := other.readWhole(c.ctx, mine); err == nil && c.sameText(rec.Fields, myText) {
 		c.errorf("the second object reads a record of the first")
 	}
 	// Listing the changes of one object must not consume those of the other.
 	changed := c.userCreate()
 	c.pages("Changes of the second object", other.source.Changes, connectors.Query{})
-	c.await(connectors.Query{Cursor: cursor}, changed)
+	c.awaitAfter(cursor, changed)
 }

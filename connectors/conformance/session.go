@@ -6,13 +6,13 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/recording"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const (
@@ -23,11 +23,10 @@ const (
 
 // session is the state that the cases of one run share.
 type session struct {
-	driver Driver
-	scope  Scope
-	fields Fields
-	caps   connectors.Capabilities
-	schema map[string]connectors.FieldSchema // empty unless the object is a Discoverer
+	Driver      // with its defaults, and with Fields chosen
+	caps        connectors.Capabilities
+	commentCaps connectors.CollectionCapabilities
+	schema      map[string]connectors.FieldSchema // empty unless the object is a Discoverer
 	instance
 
 	// id appears in the records of this run, to distinguish them from those of earlier runs.
@@ -83,6 +82,11 @@ func openObject(ctx context.Context, conn connectors.Connection, cfg connectors.
 	return in, nil
 }
 
+// readWhole reads all of one record from the source.
+func (in *instance) readWhole(ctx context.Context, key connectors.Key) (connectors.Record, error) {
+	return connectors.ReadOne(ctx, in.source, key, connectors.Selection{})
+}
+
 // close ignores the error of Close, which the case goroutine-leak checks.
 func (in *instance) close() { _ = in.conn.Close() }
 
@@ -90,25 +94,26 @@ func newSession(ctx context.Context, d Driver) (*session, error) {
 	if d.Spec.Open == nil {
 		return nil, errors.New("the driver has no Spec.Open")
 	}
-	for _, name := range slices.AppendSeq(slices.Collect(maps.Keys(d.Except)), maps.Keys(d.Skip)) {
-		if !slices.ContainsFunc(allCases(), func(tc testCase) bool { return tc.name == name }) {
+	for _, name := range append(lists.SortedKeys(d.Except), lists.SortedKeys(d.Skip)...) {
+		if !slices.ContainsFunc(allCases, func(tc testCase) bool { return tc.name == name }) {
 			return nil, fmt.Errorf("the driver names the unknown case %q", name)
 		}
 	}
 	d.ListingDelay = cmp.Or(d.ListingDelay, defaultListingDelay)
 	s := &session{
-		driver: d, scope: d.Scope, fields: d.Fields, id: strings.ToLower(rand.Text()[:8]),
+		Driver: d, id: strings.ToLower(rand.Text()[:8]),
 		schema: map[string]connectors.FieldSchema{}, created: map[connectors.Key]bool{},
 	}
-	s.scope.Env = s.scope.Env.WithDefaults()
-	s.scope.Env.Name = cmp.Or(s.scope.Env.Name, d.Spec.Name)
-	s.scope.Object.Name = cmp.Or(s.scope.Object.Name, "conformance")
-	s.scope.UnknownKey = cmp.Or(s.scope.UnknownKey, "999999999")
+	s.Env = s.Env.WithDefaults()
+	s.Env.Name = cmp.Or(s.Env.Name, d.Spec.Name)
+	s.Scope.Object.Name = cmp.Or(s.Scope.Object.Name, "conformance")
+	s.UnknownKey = cmp.Or(s.UnknownKey, "999999999")
 	var err error
-	if s.instance, err = open(ctx, d.Spec, s.scope.Env, s.scope.Object); err != nil {
+	if s.instance, err = open(ctx, d.Spec, s.Env, s.Scope.Object); err != nil {
 		return nil, err
 	}
 	s.caps = s.object.Capabilities()
+	s.commentCaps = s.caps.Collections[connectors.Comments]
 	if err := s.loadSchema(ctx); err != nil {
 		s.close()
 		return nil, err
@@ -120,7 +125,7 @@ func newSession(ctx context.Context, d Driver) (*session, error) {
 func (s *session) loadSchema(ctx context.Context) error {
 	discoverer, ok := s.object.(connectors.Discoverer)
 	if !ok {
-		if s.fields.Text == "" {
+		if s.Fields.Text == "" {
 			return errors.New("the driver must set Fields.Text, because the object is not a Discoverer")
 		}
 		return nil
@@ -132,8 +137,8 @@ func (s *session) loadSchema(ctx context.Context) error {
 	for _, f := range schema.Fields {
 		s.schema[f.Name] = f
 	}
-	if s.fields.Text == "" {
-		s.fields, err = PickFields(schema)
+	if s.Fields.Text == "" {
+		s.Fields, err = PickFields(schema)
 	}
 	return err
 }
@@ -141,11 +146,11 @@ func (s *session) loadSchema(ctx context.Context) error {
 // finish deletes the records of this run if the driver asks for it, and counts
 // the remaining ones.
 func (s *session) finish(ctx context.Context, report *Report) {
-	if s.driver.Cleanup {
+	if s.Cleanup {
 		s.execute(ctx, (*check).findUntracked) // best effort
 	}
 	for key, exists := range s.created {
-		if exists && s.driver.Cleanup && s.sink != nil && s.caps.Deletes {
+		if exists && s.Cleanup && s.sink != nil && s.caps.Deletes {
 			exists = len(s.executeWithRetry(ctx, func(c *check) {
 				if err := c.tryWrite(deleteWrite(key)); connectors.ClassOf(err) != connectors.ClassNotFound {
 					c.must("delete", err)
@@ -169,7 +174,7 @@ func (c *check) findUntracked() {
 		if _, tracked := c.created[key]; tracked {
 			continue
 		}
-		if rec, err := c.tryRead(key); err == nil && !rec.Deleted && strings.Contains(rec.Fields[c.fields.Text].AsText(), c.id) {
+		if rec, err := c.tryRead(key); err == nil && !rec.Deleted && strings.Contains(rec.Fields[c.Fields.Text].AsText(), c.id) {
 			c.created[key] = true
 		}
 	}

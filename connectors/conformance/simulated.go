@@ -80,8 +80,8 @@ func Simulated(t T, spec connectors.Spec, def simkit.Definition, cfg simkit.Conf
 		})
 		return links
 	}
-	if in := connect(s.Env); implements[connectors.WebhookRegistrar](in.object) {
-		s.Webhook = captureWebhook(t, in.object.(connectors.WebhookRegistrar), sim)
+	if registrar, ok := connect(s.Env).object.(connectors.WebhookRegistrar); ok {
+		s.Webhook = captureWebhook(t, registrar, sim)
 	}
 	return Driver{Spec: spec, Scope: s}, sim
 }

@@ -10,19 +10,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-func textCases() []testCase {
-	return []testCase{
-		{"text-unicode", testTextUnicode, writing(), "a text that changes in a round trip looks like an edit"},
-		{"text-large", testTextLarge, writing(field("Long")), "a truncated text would be synced back to its origin"},
-		{"text-markup", testTextMarkup, writing(field("Long")), "a system's rewriting of white space and markup must be declared or undone"},
-		{"text-limits", testTextLimits, writing(), "the agent shortens texts to the declared limits, which must therefore be accepted"},
-		{"text-limits-multibyte", testTextLimitsMultibyte, writing(), "a limit in bytes that is declared in characters would reject or truncate non-ASCII text"},
-	}
-}
-
 // longText returns Markdown as a value for Fields.Long.
 func (s *session) longText(markdown string) value.Value {
-	return value.Text(encode(s.schema[s.fields.Long].Format, markdown))
+	return value.Text(encode(s.schema[s.Fields.Long].Format, markdown))
 }
 
 // roundTrip writes a text to a field and returns the text that is read back. If the system rewrites
@@ -30,7 +20,7 @@ func (s *session) longText(markdown string) value.Value {
 func (c *check) roundTrip(key connectors.Key, field, text string) string {
 	format := c.schema[field].Format
 	store := func(text string) string {
-		c.update(key, values{field: value.Text(text)})
+		c.update(key, textValue(field, text))
 		return c.read(key).Fields[field].AsText()
 	}
 	got := store(text)
@@ -70,12 +60,12 @@ func testTextUnicode(c *check) {
 		}
 	}
 	key := c.create(nil)
-	for _, name := range []string{c.fields.Text, c.fields.Long} {
+	for _, name := range []string{c.Fields.Text, c.Fields.Long} {
 		if format := c.schema[name].Format; name != "" {
 			wantAstral("the field "+name, format, c.roundTrip(key, name, literal(format)))
 		}
 	}
-	if comments := c.caps.Collections[connectors.Comments]; comments.Add {
+	if comments := c.commentCaps; comments.Add {
 		body := literal(comments.Format)
 		c.write(addWrite(key, connectors.Comments, connectors.EntryInput{Body: body}))
 		got := c.entries(key, connectors.Comments, 1)[0]
@@ -88,18 +78,18 @@ func testTextUnicode(c *check) {
 
 func testTextLarge(c *check) {
 	const line = "0123456789 abcde "
-	field := c.schema[c.fields.Long]
-	size := min(cmp.Or(c.fields.MaxLongBytes, 32<<10), cmp.Or(field.MaxLength, 32<<10))
+	field := c.schema[c.Fields.Long]
+	size := min(cmp.Or(c.Fields.MaxLongBytes, 32<<10), cmp.Or(field.MaxLength, 32<<10))
 	size -= len(encode(field.Format, "end")) // a limit may include the markup
 	text := encode(field.Format, strings.Repeat(line, max(size, 0)/len(line))+"end")
-	if got := c.roundTrip(c.create(nil), c.fields.Long, text); !strings.HasSuffix(c.decode(field.Format, got), "end") {
-		c.errorf("%q truncates a text of %d bytes without an error", c.fields.Long, len(text))
+	if got := c.roundTrip(c.create(nil), c.Fields.Long, text); !strings.HasSuffix(c.decode(field.Format, got), "end") {
+		c.errorf("%q truncates a text of %d bytes without an error", c.Fields.Long, len(text))
 	}
 }
 
 func testTextMarkup(c *check) {
 	const text = "one\r\ntwo\nthree\n\n  indented\ttab\n* item\n**bold** _em_ `code`\n| a | b |\n"
-	c.roundTrip(c.create(nil), c.fields.Long, c.longText(text).AsText())
+	c.roundTrip(c.create(nil), c.Fields.Long, c.longText(text).AsText())
 }
 
 // testTextLimits writes texts of exactly the declared length, including markup.
@@ -114,15 +104,15 @@ func testTextLimits(c *check) {
 		}
 	}
 	key, limited := c.create(nil), false
-	for _, name := range []string{c.fields.Text, c.fields.Long} {
+	for _, name := range []string{c.Fields.Text, c.Fields.Long} {
 		if f := c.schema[name]; f.MaxLength > 0 {
 			limited = true
 			text := ofLength(f.Format, f.MaxLength)
-			c.must("writing the declared MaxLength to "+name, c.tryWrite(updateWrite(key, values{name: value.Text(text)})))
+			c.must("writing the declared MaxLength to "+name, c.tryWrite(updateWrite(key, textValue(name, text))))
 			wantComplete("the field "+name, text, c.read(key).Fields[name].AsText())
 		}
 	}
-	if comments := c.caps.Collections[connectors.Comments]; comments.Add && comments.MaxLength > 0 {
+	if comments := c.commentCaps; comments.Add && comments.MaxLength > 0 {
 		limited = true
 		body := ofLength(comments.Format, comments.MaxLength)
 		c.must("adding a comment of the declared MaxLength", c.tryWrite(addWrite(key, connectors.Comments, connectors.EntryInput{Body: body})))
@@ -141,7 +131,7 @@ func testTextLimitsMultibyte(c *check) {
 		n := min(cmp.Or(maxLength, longest)-markup, (cmp.Or(maxBytes, longest*len(character))-markup)/len(character), longest)
 		return strings.Repeat(character, max(1, n))
 	}
-	f, comments := c.schema[c.fields.Text], c.caps.Collections[connectors.Comments]
+	f, comments := c.schema[c.Fields.Text], c.commentCaps
 	fieldLimited, commentLimited := f.MaxLength > 0 || f.MaxBytes > 0, comments.Add && (comments.MaxLength > 0 || comments.MaxBytes > 0)
 	if !fieldLimited && !commentLimited {
 		c.skip("the object declares no limit for Fields.Text or for comments")
@@ -150,7 +140,7 @@ func testTextLimitsMultibyte(c *check) {
 	if fieldLimited {
 		text := fill(f.MaxLength, f.MaxBytes, 0)
 		c.must("writing a text within the declared limits; declare MaxBytes if the system counts bytes",
-			c.tryWrite(updateWrite(key, values{f.Name: value.Text(text)})))
+			c.tryWrite(updateWrite(key, textValue(f.Name, text))))
 		if c.read(key).Fields[f.Name].AsText() != text {
 			c.errorf("the field %q truncates a text within its declared limits; declare MaxBytes if the system counts bytes", f.Name)
 		}

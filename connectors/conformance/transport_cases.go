@@ -7,19 +7,9 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-func transportCases() []testCase {
-	return []testCase{
-		{"lost-response", testLostResponse, needs(isHTTP, isSink), "a write that took effect but is reported as failed is made twice"},
-		{"unreachable", testUnreachable, needs(isHTTP), "if an outage looks ambiguous, every write has to be verified"},
-		{"throttled", testThrottled, needs(isHTTP), "systems lock accounts that ignore their rate limits"},
-		{"malformed-read", testMalformedRead, reading(isHTTP), "a proxy's error page must not look like an empty system or a missing record"},
-		{"malformed-write", testMalformedWrite, needs(isHTTP, isSink), "a write may have taken effect even if its response is unreadable"},
-	}
-}
-
 func testLostResponse(c *check) {
-	for what, lose := range map[string]func(int32, *http.Response) (*http.Response, error){
-		"the connection breaks": func(_ int32, resp *http.Response) (*http.Response, error) { return dropResponse(resp) },
+	for what, lose := range map[string]responseFault{
+		"the connection breaks": dropResponse,
 		"a proxy returns 502": func(_ int32, resp *http.Response) (*http.Response, error) {
 			discard(resp)
 			return newResponse(resp.Request, http.StatusBadGateway, "<html>Bad Gateway</html>"), nil
@@ -86,7 +76,7 @@ func testMalformedRead(c *check) {
 		want("Scan", err)
 		_, err = in.source.Changes(c.ctx, connectors.Query{Cursor: cursor, Limit: 1})
 		want("Changes", err)
-		_, err = connectors.ReadOne(c.ctx, in.source, key, connectors.Selection{})
+		_, err = in.readWhole(c.ctx, key)
 		want("Read", err)
 		if c.caps.Correlation {
 			_, err = in.object.(connectors.Finder).Find(c.ctx, c.newCorrelation())
@@ -95,7 +85,7 @@ func testMalformedRead(c *check) {
 
 		// A new instance fails earlier, while it fetches a token or metadata. The
 		// class depends on that step, but the listing must not succeed.
-		env := c.scope.Env
+		env := c.Env
 		env.Transport = respond
 		_, err = c.connect(env).source.Scan(c.ctx, connectors.Query{Limit: 1})
 		if err == nil {
@@ -113,7 +103,7 @@ func testMalformedWrite(c *check) {
 		return newResponse(resp.Request, resp.StatusCode, `{"id":`), nil
 	})
 	// Success is correct too if the connector needs nothing from the body.
-	for _, w := range []connectors.Write{createWrite(c.newRecord(nil)), updateWrite(key, c.newText())} {
+	for _, w := range []connectors.Write{createWrite(c.newRecord(nil)), c.textUpdate(key)} {
 		if err := c.writeAll(in.sink, w)[0].Err; err != nil {
 			c.wantClass(w.Kind.String()+" with a malformed response", err, connectors.ClassAmbiguous)
 		}

@@ -9,30 +9,16 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-func valueCases() []testCase {
-	setDeltas := need{"Deltas does not list Fields.Set", func(s *session) bool { return slices.Contains(s.caps.Deltas, s.fields.Set) }}
-	idempotentDeltas := need{"no IdempotentDeltas", func(s *session) bool { return s.caps.IdempotentDeltas }}
-	numberDeltas := need{"Deltas does not list Fields.Number", func(s *session) bool { return slices.Contains(s.caps.Deltas, s.fields.Number) }}
-	return []testCase{
-		{"set-replace", testSetReplace, writing(field("Set")), "an element that is missing from the read-back looks as if a user removed it"},
-		{"delta-set", testDeltaSet, writing(field("Set"), setDeltas), "a label that a user adds during the connector's write must be kept"},
-		{"delta-number", testDeltaNumber, writing(field("Number"), numberDeltas), "a quantity that a user subtracts during the connector's write must not be restored"},
-		{"delta-repeated", testRepeatedDelta, writing(field("Number"), numberDeltas, idempotentDeltas), "a delta that is repeated after a lost response must count once"},
-		{"undeclared-delta", testUndeclaredDelta, needs(isSink, field("Set"), not(setDeltas, "Deltas lists Fields.Set")), "a delta that is silently dropped is a lost edit"},
-		{"person", testPerson, writing(field("Person")), "people are mapped between systems by the text in a person field"},
-	}
-}
-
 // wantSet fails the case unless Fields.Set has exactly these sorted elements.
 func (c *check) wantSet(key connectors.Key, want ...string) {
-	got := connectors.Elements(c.read(key).Fields[c.fields.Set])
+	got := connectors.Elements(c.read(key).Fields[c.Fields.Set])
 	if slices.Sort(got); !slices.Equal(got, want) {
-		c.errorf("%q is %q, want %q", c.fields.Set, got, want)
+		c.errorf("%q is %q, want %q", c.Fields.Set, got, want)
 	}
 }
 
 func (s *session) setOf(elements ...string) values {
-	return values{s.fields.Set: connectors.SetOf(elements)}
+	return values{s.Fields.Set: connectors.SetOf(elements)}
 }
 
 func testSetReplace(c *check) {
@@ -41,7 +27,7 @@ func testSetReplace(c *check) {
 	c.update(key, c.setOf("three"))
 	c.wantSet(key, "three")
 	c.update(key, c.setOf())
-	if v, ok := c.read(key).Fields[c.fields.Set]; !ok || !v.IsNull() {
+	if v, ok := c.read(key).Fields[c.Fields.Set]; !ok || !v.IsNull() {
 		c.errorf("an empty set must be present and null, but is %s", v)
 	}
 }
@@ -55,13 +41,13 @@ func testDeltaSet(c *check) {
 	c.userEdit(key, c.setOf("kept", "old", "theirs"))
 	change := connectors.Delta{Add: []string{"new"}, Remove: []string{"old"}}
 	for _, d := range []connectors.Delta{change, change, {}} { // repeated and empty deltas change nothing
-		c.write(deltaWrite(key, c.fields.Set, d))
+		c.write(deltaWrite(key, c.Fields.Set, d))
 		c.wantSet(key, "kept", "new", "theirs")
 	}
 }
 
 func testDeltaNumber(c *check) {
-	number := c.fields.Number
+	number := c.Fields.Number
 	key := c.create(values{number: value.Int(10)})
 	for _, by := range []int64{5, -8} {
 		c.write(deltaWrite(key, number, connectors.Delta{By: by}))
@@ -72,7 +58,7 @@ func testDeltaNumber(c *check) {
 }
 
 func testRepeatedDelta(c *check) {
-	number := c.fields.Number
+	number := c.Fields.Number
 	key := c.create(values{number: value.Int(10)})
 	first, second := deltaWrite(key, number, connectors.Delta{By: 5}), deltaWrite(key, number, connectors.Delta{By: 5})
 	first.Correlation, second.Correlation = c.newCorrelation(), c.newCorrelation()
@@ -85,14 +71,13 @@ func testRepeatedDelta(c *check) {
 }
 
 func testUndeclaredDelta(c *check) {
-	err := c.tryWrite(deltaWrite(c.create(nil), c.fields.Set, connectors.Delta{Add: []string{"new"}}))
-	c.wantClass("a delta for a field that Deltas does not list", err, connectors.ClassInvalid)
+	c.wantWriteError("a delta for a field that Deltas does not list", deltaWrite(c.create(nil), c.Fields.Set, connectors.Delta{Add: []string{"new"}}), connectors.ClassInvalid)
 }
 
 func testPerson(c *check) {
-	name := c.fields.Person
+	name := c.Fields.Person
 	key := c.create(nil)
-	ref := cmp.Or(c.fields.PersonRef, c.read(key).CreatedBy.Ref())
+	ref := cmp.Or(c.Fields.PersonRef, c.read(key).CreatedBy.Ref())
 	if ref == "" {
 		c.skip("Fields.PersonRef is empty, and the account has no ID or e-mail address")
 	}

@@ -8,14 +8,6 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-func webhookCases() []testCase {
-	parses := need{"the connection does not implement WebhookParser", func(s *session) bool { return implements[connectors.WebhookParser](s.conn) }}
-	return []testCase{
-		{"webhook-unsigned", testWebhookUnsigned, needs(parses), "anyone on the internet can call the agent's webhook listener"},
-		{"webhook-signed", testWebhookSigned, needs(parses, canWrite, hook("Webhook")), "a genuine webhook must reach its object, and a forged one must not use up the API quota"},
-	}
-}
-
 const webhookSecret = "conformance-webhook-secret"
 
 func (c *check) wantForged(what string, d Delivery, secret string) {
@@ -34,7 +26,7 @@ func testWebhookUnsigned(c *check) {
 
 func testWebhookSigned(c *check) {
 	key, secret := c.userCreate(), connectors.NewSecret(webhookSecret)
-	d, err := c.scope.Webhook(c.ctx, key, secret)
+	d, err := c.Scope.Webhook(c.ctx, key, secret)
 	c.must("Scope.Webhook", err)
 	calls := c.countCalls()
 	hints, err := c.conn.(connectors.WebhookParser).ParseWebhook(d.Header, d.Body, secret)

@@ -8,33 +8,11 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-func writeCases() []testCase {
-	return []testCase{
-		{"read-own-write", testReadOwnWrite, writing(), "the agent recognizes echoes by reading back its writes"},
-		{"only-named-fields", testOnlyNamedFields, writing(field("Enum")), "a write of one field must not undo an edit of another"},
-		{"update-idempotent", testUpdateIdempotent, writing(), "an update may be repeated after a crash"},
-		{"write-batch", testWriteBatch, writing(), "the agent matches results to writes by position, and one bad record must not block the rest"},
-		{"write-record", testWriteRecord, needs(isSink, isSource), "the agent uses a write's record instead of reading it back"},
-		{"dry-run", testDryRun, writing(isSource, is[connectors.DryRunner]()), "a dry run must predict rejections without writing anything"},
-		{"write-revision", testWriteRevision, writing(declares("WriteRevision")), "the receipt proves that a read-back shows only the connector's write"},
-		{"undeclared-write-revision", testUndeclaredWriteRevision, needs(isSink, lacks("WriteRevision")), whyUndeclared},
-		{"conditional-conflict", testConditional, writing(declares("Conditional")), "only the system can detect an edit between the agent's read and its write"},
-		{"undeclared-conditional", testUndeclaredConditional, writing(declares("Revisions"), lacks("Conditional")), whyUndeclared},
-		{"find-created", testFindCreated, writing(declares("Correlation")), "after an ambiguous create, the agent looks for the record instead of creating a duplicate"},
-		{"find-exact", testFindExact, needs(isSink, declares("Correlation")), "a record that is mistaken for another is overwritten"},
-		{"idempotent-create", testIdempotentCreate, writing(declares("IdempotentCreate")), "the agent repeats an ambiguous create without waiting for it"},
-		{"undeclared-correlation", testUndeclaredCorrelation, needs(isSink, is[connectors.Finder](), lacks("Correlation")), whyUndeclared},
-		{"unknown-enum-value", testUnknownEnumValue, writing(field("Enum")), "if the error does not name the field, the agent opens a hold for the whole record"},
-		{"create-in-any-status", testCreateInAnyStatus, writing(field("Enum")), "the agent retries a rejected create without its status only if the error names that field"},
-		{"unknown-field", testUnknownField, needs(isSink), "a write that is silently dropped looks applied"},
-	}
-}
-
 // wantText fails the case unless the record has the Text that was written.
 func (c *check) wantText(key connectors.Key, written values, what string) {
-	got, want := c.read(key).Fields[c.fields.Text], written[c.fields.Text]
-	if !got.Equal(want) && (!c.normalizes(c.fields.Text) || !strings.EqualFold(strings.TrimSpace(got.AsText()), want.AsText())) {
-		c.errorf("after %s, %q is %s, want %s", what, c.fields.Text, got, want)
+	got, want := c.read(key).Fields[c.Fields.Text], written[c.Fields.Text]
+	if !got.Equal(want) && (!c.normalizes(c.Fields.Text) || !strings.EqualFold(strings.TrimSpace(got.AsText()), want.AsText())) {
+		c.errorf("after %s, %q is %s, want %s", what, c.Fields.Text, got, want)
 	}
 }
 
@@ -49,7 +27,7 @@ func testReadOwnWrite(c *check) {
 }
 
 func testOnlyNamedFields(c *check) {
-	f := c.fields
+	f := c.Fields
 	text := c.newText()
 	key := c.create(values{f.Text: text[f.Text], f.Enum: value.Text(f.EnumValues[0])})
 	wantEnum := func(want, what string) {
@@ -58,7 +36,7 @@ func testOnlyNamedFields(c *check) {
 		}
 	}
 	wantEnum(f.EnumValues[0], "a create")
-	c.update(key, values{f.Enum: value.Text(f.EnumValues[1])})
+	c.update(key, textValue(f.Enum, f.EnumValues[1]))
 	c.wantText(key, text, "an update of "+f.Enum)
 	c.update(key, c.newText())
 	wantEnum(f.EnumValues[1], "an update of each field")
@@ -81,8 +59,8 @@ func testUpdateIdempotent(c *check) {
 func testWriteBatch(c *check) {
 	ws := []connectors.Write{
 		createWrite(c.newRecord(nil)),
-		updateWrite(c.scope.UnknownKey, c.newText()),
-		updateWrite(c.create(nil), c.newText()),
+		c.textUpdate(c.UnknownKey),
+		c.textUpdate(c.create(nil)),
 		updateWrite(c.create(nil), c.invalidFields()),
 		createWrite(c.newRecord(nil)),
 	}
@@ -101,19 +79,19 @@ func testWriteBatch(c *check) {
 // invalidFields returns values that the system must reject. An unknown enum value
 // is preferred, because the connector may have to send it to find out.
 func (s *session) invalidFields() values {
-	if s.fields.Enum != "" {
-		return values{s.fields.Enum: value.Text(canary)}
+	if s.Fields.Enum != "" {
+		return textValue(s.Fields.Enum, canary)
 	}
-	return values{unknownField: value.Text(canary)}
+	return textValue(unknownField, canary)
 }
 
 func testWriteRecord(c *check) {
 	key := c.createRich()
-	narrow := updateWrite(key, c.newText())
+	narrow := c.textUpdate(key)
 	narrow.Select = c.narrowSelection()
 	create := c.correlatedCreate()
-	ws := []connectors.Write{create, updateWrite(key, c.newText()), narrow}
-	if c.caps.Collections[connectors.Comments].Add {
+	ws := []connectors.Write{create, c.textUpdate(key), narrow}
+	if c.commentCaps.Add {
 		ws = append(ws, c.entryWrite(key, connectors.Comments, "another comment"))
 	}
 	returned := false
@@ -134,14 +112,14 @@ func testWriteRecord(c *check) {
 
 func testWriteRevision(c *check) {
 	key := c.create(nil)
-	result := c.write(updateWrite(key, c.newText()))
+	result := c.write(c.textUpdate(key))
 	if want := c.read(key).Revision; result.Revision == "" || result.Revision != want {
 		c.errorf("Receipt.Revision is %q, but the next Read has the revision %q", result.Revision, want)
 	}
 }
 
 func testUndeclaredWriteRevision(c *check) {
-	if result := c.write(updateWrite(c.create(nil), c.newText())); result.Revision != "" {
+	if result := c.write(c.textUpdate(c.create(nil))); result.Revision != "" {
 		c.errorf("Receipt.Revision is %q; declare WriteRevision if the response proves it, or leave it empty", result.Revision)
 	}
 }
@@ -150,7 +128,7 @@ func testUndeclaredWriteRevision(c *check) {
 // record after that edit.
 func (c *check) staleUpdate() (connectors.Write, connectors.Record) {
 	key := c.create(nil)
-	w := updateWrite(key, c.newText())
+	w := c.textUpdate(key)
 	w.IfRevision = c.read(key).Revision
 	c.userEdit(key, c.newText())
 	return w, c.read(key)
@@ -158,7 +136,7 @@ func (c *check) staleUpdate() (connectors.Write, connectors.Record) {
 
 func testConditional(c *check) {
 	w, current := c.staleUpdate()
-	c.wantClass("update with a stale IfRevision", c.tryWrite(w), connectors.ClassConflict)
+	c.wantWriteError("update with a stale IfRevision", w, connectors.ClassConflict)
 	c.wantText(w.Key, current.Fields, "a conflict")
 	w.IfRevision = current.Revision
 	c.must("update with the current IfRevision", c.tryWrite(w))
@@ -231,16 +209,16 @@ func testUndeclaredCorrelation(c *check) {
 // "status". A system may refuse or ignore some values, but a refusal must name the field.
 func testCreateInAnyStatus(c *check) {
 	const maxValues = 8
-	for _, name := range slices.Compact([]string{c.fields.Enum, "status"}) {
+	for _, name := range slices.Compact([]string{c.Fields.Enum, "status"}) {
 		choices := c.schema[name].Values
 		if c.schema[name].ReadOnly {
 			continue
 		}
-		if len(choices) == 0 && name == c.fields.Enum {
-			choices = c.fields.EnumValues[:]
+		if len(choices) == 0 && name == c.Fields.Enum {
+			choices = c.Fields.EnumValues[:]
 		}
 		for _, choice := range choices[max(0, len(choices)-maxValues):] { // closed statuses come last
-			w := createWrite(c.newRecord(values{name: value.Text(choice)}))
+			w := createWrite(c.newRecord(textValue(name, choice)))
 			err := c.tryWrite(w)
 			if err == nil || connectors.ClassOf(err) == connectors.ClassAmbiguous && c.caps.Correlation {
 				continue // the record exists, or the agent looks it up
@@ -253,7 +231,7 @@ func testCreateInAnyStatus(c *check) {
 }
 
 func testUnknownEnumValue(c *check) {
-	f := c.fields
+	f := c.Fields
 	key := c.create(nil)
 	before, text := c.read(key), c.newText()
 	err := c.tryWrite(updateWrite(key, values{f.Enum: value.Text(canary), f.Text: text[f.Text]}))
@@ -270,7 +248,7 @@ func testUnknownEnumValue(c *check) {
 const unknownField = "no_such_field_4711"
 
 func testUnknownField(c *check) {
-	err := c.tryWrite(updateWrite(c.create(nil), values{unknownField: value.Text(canary)}))
+	err := c.tryWrite(updateWrite(c.create(nil), textValue(unknownField, canary)))
 	if got := c.wantError("update of an unknown field", err, connectors.ClassInvalid).Field; got != unknownField {
 		c.errorf("Error.Field is %q, want %q", got, unknownField)
 	}
@@ -289,7 +267,7 @@ func testDryRun(c *check) {
 		c.errorf("dry run of an invalid update: Error.Field is %q, which is not the invalid field", err.Field)
 	}
 	c.wantText(key, before.Fields, "a dry run")
-	for key := range c.await(connectors.Query{Cursor: cursor}, c.userCreate()) {
+	for key := range c.awaitAfter(cursor, c.userCreate()) {
 		if _, known := c.created[key]; known {
 			continue
 		}
