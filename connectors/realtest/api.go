@@ -14,13 +14,16 @@ import (
 // connectors under test.
 type api struct {
 	root   string
-	header string // of the credential
+	header string // of the credential, if there is one
 	prefix string // before the token
 }
 
-// call sends body as JSON and decodes the response into out. Either may be nil, and
-// a *[]byte receives the raw response. A status of 400 or more is an error.
-func (a api) call(ctx context.Context, account Account, method, path string, body, out any) error {
+// object is a JSON object.
+type object = map[string]any
+
+// Call sends body as JSON to a path below the root of the API, and decodes the response into out. Either may be
+// nil, and a *[]byte receives the raw response. A status of 400 or more is an error.
+func (a api) Call(ctx context.Context, account Account, method, path string, body, out any) error {
 	var encoded []byte
 	if body != nil {
 		var err error
@@ -28,26 +31,27 @@ func (a api) call(ctx context.Context, account Account, method, path string, bod
 			return err
 		}
 	}
-	return a.send(ctx, account, method, path, nil, "application/json", encoded, out)
+	return a.send(ctx, account, method, path, "application/json", encoded, out)
 }
 
-// get is like call for a GET request. query may be nil.
+// get is like Call for a GET request. query may be nil.
 func (a api) get(ctx context.Context, account Account, path string, query url.Values, out any) error {
-	return a.send(ctx, account, http.MethodGet, path, query, "application/json", nil, out)
+	if len(query) > 0 {
+		path += "?" + query.Encode()
+	}
+	return a.Call(ctx, account, http.MethodGet, path, nil, out)
 }
 
-// send is like call, but takes an encoded body.
-func (a api) send(ctx context.Context, account Account, method, path string, query url.Values, contentType string, body []byte, out any) error {
-	target := a.root + path
-	if len(query) > 0 {
-		target += "?" + query.Encode()
-	}
-	req, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(body))
+// send is like Call, but takes an encoded body.
+func (a api) send(ctx context.Context, account Account, method, path, contentType string, body []byte, out any) error {
+	req, err := http.NewRequestWithContext(ctx, method, a.root+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
 	req.Header.Set("Content-Type", contentType)
-	req.Header.Set(a.header, a.prefix+account.Token)
+	if a.header != "" {
+		req.Header.Set(a.header, a.prefix+account.Token)
+	}
 	res, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return err

@@ -21,7 +21,7 @@ type GiteaServer struct {
 	Human   Account // for a user's edits; a collaborator
 
 	*instance
-	api api
+	api
 }
 
 // Gitea starts the Gitea that ".ci/setup-servers gitea" installs, for the duration of the test. It
@@ -62,10 +62,7 @@ LEVEL = Warn
 func startGitea(ctx context.Context) (*GiteaServer, error) {
 	bin := filepath.Join(cmp.Or(os.Getenv("ENTENTE_TOOLS"), filepath.Join(os.Getenv("HOME"), ".cache", "entente-tools")), "servers", "gitea", "bin")
 	program := filepath.Join(bin, "gitea")
-	if err := requireFiles("gitea (.ci/setup-servers gitea)", program); err != nil {
-		return nil, err
-	}
-	in, err := newInstance("gitea")
+	in, err := newInstance("gitea", "gitea (.ci/setup-servers gitea)", program)
 	if err != nil {
 		return nil, err
 	}
@@ -74,8 +71,8 @@ func startGitea(ctx context.Context) (*GiteaServer, error) {
 	in.env = append(in.env, "USER=root", "PATH="+bin+":/usr/bin:/bin")
 	s := &GiteaServer{
 		instance: in,
-		Service:  Account{Login: "entente", Email: "entente@globex.example", Password: randomHex(16)},
-		Human:    Account{Login: "grace", Email: "grace@globex.example", Password: randomHex(16)},
+		Service:  globexAccount("entente", ""),
+		Human:    globexAccount("grace", ""),
 	}
 	server := func(port int) (*exec.Cmd, error) {
 		// Gitea binds the port itself. Given a listener, it would take this process for its predecessor and stop it.
@@ -102,8 +99,8 @@ func startGitea(ctx context.Context) (*GiteaServer, error) {
 var giteaToken = regexp.MustCompile(`\b[0-9a-f]{40}\b`)
 
 func (s *GiteaServer) addAccount(ctx context.Context, program string, a *Account) error {
-	out, err := s.runScript(ctx, program, "-c", s.path("app.ini"), "admin", "user", "create", "--username", a.Login, "--email", a.Email,
-		"--password", a.Password, "--must-change-password=false", "--access-token", "--access-token-name", "test", "--access-token-scopes", "all")
+	out, err := runScript(ctx, s.command(program, "-c", s.path("app.ini"), "admin", "user", "create", "--username", a.Login, "--email", a.Email,
+		"--password", a.Password, "--must-change-password=false", "--access-token", "--access-token-name", "test", "--access-token-scopes", "all"))
 	if a.Token = giteaToken.FindString(string(out)); err == nil && a.Token == "" {
 		return fmt.Errorf("no token in %q", out)
 	}
@@ -112,16 +109,11 @@ func (s *GiteaServer) addAccount(ctx context.Context, program string, a *Account
 
 // NewRepository creates an empty private repository of Service, to which Human can write.
 func (s *GiteaServer) NewRepository(ctx context.Context, name string) error {
-	if err := s.Call(ctx, s.Service, http.MethodPost, "user/repos", map[string]any{"name": name, "private": true}, nil); err != nil {
+	if err := s.Call(ctx, s.Service, http.MethodPost, "user/repos", object{"name": name, "private": true}, nil); err != nil {
 		return err
 	}
 	path := "repos/" + s.Service.Login + "/" + name + "/collaborators/" + s.Human.Login
-	return s.Call(ctx, s.Service, http.MethodPut, path, map[string]any{"permission": "write"}, nil)
-}
-
-// Call sends body as JSON to a path below /api/v1/ and decodes the response into out. Either may be nil.
-func (s *GiteaServer) Call(ctx context.Context, account Account, method, path string, body, out any) error {
-	return s.api.call(ctx, account, method, path, body, out)
+	return s.Call(ctx, s.Service, http.MethodPut, path, object{"permission": "write"}, nil)
 }
 
 // Attach uploads a file to the issue or comment at a path below /api/v1/.
@@ -131,7 +123,7 @@ func (s *GiteaServer) Attach(ctx context.Context, account Account, path, name st
 	part, _ := form.CreateFormFile("attachment", name)
 	_, _ = part.Write(content)
 	_ = form.Close()
-	return s.api.send(ctx, account, http.MethodPost, path+"/assets", nil, form.FormDataContentType(), body.Bytes(), nil)
+	return s.send(ctx, account, http.MethodPost, path+"/assets", form.FormDataContentType(), body.Bytes(), nil)
 }
 
 // Download returns the content of an attachment.

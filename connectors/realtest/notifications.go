@@ -11,7 +11,7 @@ import (
 
 // Watch makes the account an AdminCc of the queue, who gets mail about every ticket.
 func (s *RTServer) Watch(ctx context.Context, account Account) error {
-	return s.api.call(ctx, s.Admin, http.MethodPut, "/queue/"+s.Queue, map[string]any{"AdminCc": []string{account.Login}}, nil)
+	return s.Call(ctx, s.Admin, http.MethodPut, "/queue/"+s.Queue, object{"AdminCc": []string{account.Login}}, nil)
 }
 
 // MailsSent returns the number of e-mails that RT has sent about a ticket.
@@ -29,11 +29,11 @@ func (s *RTServer) MailsSent(ctx context.Context, ticket string) (int, error) {
 // Watch subscribes the account to mail about every issue of its projects.
 func (s *RedmineServer) Watch(ctx context.Context, account Account) error {
 	var me struct{ User struct{ ID int } }
-	if err := s.api.get(ctx, account, "/users/current.json", nil, &me); err != nil {
+	if err := s.get(ctx, account, "/users/current.json", nil, &me); err != nil {
 		return err
 	}
-	user := map[string]any{"user": map[string]any{"mail_notification": "all"}}
-	return s.api.call(ctx, s.Admin, http.MethodPut, "/users/"+strconv.Itoa(me.User.ID)+".json", user, nil)
+	user := object{"user": object{"mail_notification": "all"}}
+	return s.Call(ctx, s.Admin, http.MethodPut, "/users/"+strconv.Itoa(me.User.ID)+".json", user, nil)
 }
 
 // MailsSent returns the number of e-mails that Redmine has queued since it started.

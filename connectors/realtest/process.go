@@ -37,8 +37,11 @@ type instance struct {
 	watchdogPipe io.Closer // closing it makes the watchdog kill the server and clean up
 }
 
-// newInstance makes an empty directory that belongs to www-data.
-func newInstance(name string) (*instance, error) {
+// newInstance makes an empty directory that belongs to www-data. It needs the files that a package installs.
+func newInstance(name, pkg string, files ...string) (*instance, error) {
+	if err := requireFiles(pkg, files...); err != nil {
+		return nil, err
+	}
 	owner, err := webUser()
 	if err != nil {
 		return nil, err
@@ -248,20 +251,16 @@ func (in *instance) Close() error {
 
 // waitReady polls url until it responds with 200, the server exits, or ctx ends.
 func (in *instance) waitReady(ctx context.Context, url string) error {
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		if isReady(ctx, url) {
-			return nil
-		}
+	for !isReady(ctx, url) {
 		select {
 		case <-in.exit:
 			return fmt.Errorf("%s exited before it responded on %s", filepath.Base(in.cmd.Path), url)
 		case <-ctx.Done():
 			return fmt.Errorf("%s does not respond on %s: %w", filepath.Base(in.cmd.Path), url, ctx.Err())
-		case <-tick.C:
+		case <-time.After(50 * time.Millisecond):
 		}
 	}
+	return nil
 }
 
 // isReady makes one request. It needs a timeout, because the listener accepts
@@ -282,9 +281,8 @@ func isReady(ctx context.Context, url string) bool {
 	return res.StatusCode == http.StatusOK
 }
 
-// runScript runs a command of the instance to completion and returns its standard output.
-func (in *instance) runScript(ctx context.Context, name string, args ...string) ([]byte, error) {
-	cmd := in.command(name, args...)
+// runScript runs a command of an instance to completion and returns its standard output.
+func runScript(ctx context.Context, cmd *exec.Cmd) ([]byte, error) {
 	var out, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &stderr
 	if err := cmd.Start(); err != nil {
@@ -293,7 +291,7 @@ func (in *instance) runScript(ctx context.Context, name string, args ...string) 
 	stop := context.AfterFunc(ctx, func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) })
 	defer stop()
 	if err := cmd.Wait(); err != nil {
-		return nil, fmt.Errorf("%s: %w\n%s", name, err, stderr.Bytes())
+		return nil, fmt.Errorf("%s: %w\n%s", cmd.Path, err, stderr.Bytes())
 	}
 	return out.Bytes(), nil
 }

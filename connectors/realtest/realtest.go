@@ -78,3 +78,8 @@ func randomHex(n int) string {
 	_, _ = rand.Read(b) // never fails
 	return hex.EncodeToString(b)
 }
+
+// globexAccount returns an account with a random password and no token.
+func globexAccount(login, name string) Account {
+	return Account{Login: login, Name: name, Email: login + "@globex.example", Password: randomHex(16)}
+}

@@ -32,7 +32,7 @@ type RedmineServer struct {
 	Human     Account // for a user's edits: also a member
 	Colleague Account // a second member, for assignments
 	Admin     Account // for administrative changes
-	api       api
+	api
 }
 
 // StartRedmine starts a Redmine with a project, a custom text field for the
@@ -40,10 +40,7 @@ type RedmineServer struct {
 // one, two, two words, three, four), the activity "Development", and four accounts.
 // ctx limits only the start. It returns ErrUnavailable if Redmine is not available.
 func StartRedmine(ctx context.Context) (*RedmineServer, error) {
-	if err := requireFiles("redmine", redmineRoot, redmineDatabase, "/usr/bin/puma"); err != nil {
-		return nil, err
-	}
-	in, err := newInstance("redmine")
+	in, err := newInstance("redmine", "redmine", redmineRoot, redmineDatabase, "/usr/bin/puma")
 	if err != nil {
 		return nil, err
 	}
@@ -67,15 +64,15 @@ func StartRedmine(ctx context.Context) (*RedmineServer, error) {
 }
 
 func (s *RedmineServer) prepare() error {
-	var people []map[string]any
+	var people []object
 	for _, a := range []Account{s.Service, s.Human, s.Admin, s.Colleague} {
 		first, last, _ := strings.Cut(a.Name, " ")
-		people = append(people, map[string]any{
+		people = append(people, object{
 			"login": a.Login, "first": first, "last": last, "email": a.Email, "token": a.Token, "password": a.Password,
 			"admin": a == s.Admin, "in_tokyo": a == s.Service,
 		})
 	}
-	plan, err := json.Marshal(map[string]any{"project": s.Project, "key_field": s.KeyField, "people": people})
+	plan, err := json.Marshal(object{"project": s.Project, "key_field": s.KeyField, "people": people})
 	if err != nil {
 		return err
 	}
@@ -112,28 +109,34 @@ func (s *RedmineServer) server(port int) (*exec.Cmd, error) {
 	return cmd, nil
 }
 
+// memberships is the list of a project's members.
+type memberships struct {
+	Memberships []struct {
+		User struct {
+			ID   int
+			Name string
+		}
+		Roles []struct{ ID int }
+	}
+}
+
 // NewProject creates another project with the same members and key field, for a
 // test that needs an empty one.
 func (s *RedmineServer) NewProject(ctx context.Context, identifier string) error {
-	err := s.api.call(ctx, s.Admin, http.MethodPost, "/projects.json", map[string]any{"project": map[string]any{
+	err := s.Call(ctx, s.Admin, http.MethodPost, "/projects.json", object{"project": object{
 		"name": identifier, "identifier": identifier, "is_public": false, "tracker_ids": []int{1, 2, 3},
 		"issue_custom_field_ids": []int{1}, // the key field is the first
 	}}, nil)
 	if err != nil {
 		return err
 	}
-	var old struct {
-		Memberships []struct {
-			User  struct{ ID int }
-			Roles []struct{ ID int }
-		}
-	}
-	if err := s.api.get(ctx, s.Admin, "/projects/"+s.Project+"/memberships.json", nil, &old); err != nil {
+	var old memberships
+	if err := s.get(ctx, s.Admin, "/projects/"+s.Project+"/memberships.json", nil, &old); err != nil {
 		return err
 	}
 	for _, m := range old.Memberships {
-		member := map[string]any{"user_id": m.User.ID, "role_ids": []int{m.Roles[0].ID}}
-		err := s.api.call(ctx, s.Admin, http.MethodPost, "/projects/"+identifier+"/memberships.json", map[string]any{"membership": member}, nil)
+		member := object{"user_id": m.User.ID, "role_ids": []int{m.Roles[0].ID}}
+		err := s.Call(ctx, s.Admin, http.MethodPost, "/projects/"+identifier+"/memberships.json", object{"membership": member}, nil)
 		if err != nil {
 			return err
 		}
@@ -143,15 +146,8 @@ func (s *RedmineServer) NewProject(ctx context.Context, identifier string) error
 
 // Members returns the user IDs of the project's members, by display name.
 func (s *RedmineServer) Members(ctx context.Context) (map[string]int, error) {
-	var out struct {
-		Memberships []struct {
-			User struct {
-				ID   int
-				Name string
-			}
-		}
-	}
-	err := s.api.get(ctx, s.Admin, "/projects/"+s.Project+"/memberships.json", nil, &out)
+	var out memberships
+	err := s.get(ctx, s.Admin, "/projects/"+s.Project+"/memberships.json", nil, &out)
 	ids := map[string]int{}
 	for _, m := range out.Memberships {
 		ids[m.User.Name] = m.User.ID
@@ -162,21 +158,21 @@ func (s *RedmineServer) Members(ctx context.Context) (map[string]int, error) {
 // Create creates an issue in the project as the account; fields uses the API's names
 // ("subject", "status_id"). It returns the issue's id.
 func (s *RedmineServer) Create(ctx context.Context, account Account, fields map[string]any) (string, error) {
-	all := map[string]any{"project_id": s.Project, "tracker_id": 1}
+	all := object{"project_id": s.Project, "tracker_id": 1}
 	maps.Copy(all, fields)
 	var created struct{ Issue struct{ ID int } }
-	err := s.api.call(ctx, account, http.MethodPost, "/issues.json", map[string]any{"issue": all}, &created)
+	err := s.Call(ctx, account, http.MethodPost, "/issues.json", object{"issue": all}, &created)
 	return strconv.Itoa(created.Issue.ID), err
 }
 
 // Edit changes fields of an issue as the account.
 func (s *RedmineServer) Edit(ctx context.Context, account Account, issue string, fields map[string]any) error {
-	return s.api.call(ctx, account, http.MethodPut, "/issues/"+issue+".json", map[string]any{"issue": fields}, nil)
+	return s.Call(ctx, account, http.MethodPut, "/issues/"+issue+".json", object{"issue": fields}, nil)
 }
 
 // Comment appends a note to an issue as the account.
 func (s *RedmineServer) Comment(ctx context.Context, account Account, issue, body string, internal bool) error {
-	return s.Edit(ctx, account, issue, map[string]any{"notes": body, "private_notes": internal})
+	return s.Edit(ctx, account, issue, object{"notes": body, "private_notes": internal})
 }
 
 // Attach attaches a file to an issue as the account.
@@ -187,16 +183,15 @@ func (s *RedmineServer) Attach(ctx context.Context, account Account, issue, name
 // AttachWithNote is like Attach, and adds a note in the same update unless that is empty.
 func (s *RedmineServer) AttachWithNote(ctx context.Context, account Account, issue, name string, content []byte, note string, private bool) error {
 	var created struct{ Upload struct{ Token string } }
-	query := url.Values{"filename": {name}}
-	if err := s.api.send(ctx, account, http.MethodPost, "/uploads.json", query, "application/octet-stream", content, &created); err != nil {
+	if err := s.send(ctx, account, http.MethodPost, "/uploads.json?filename="+url.QueryEscape(name), "application/octet-stream", content, &created); err != nil {
 		return err
 	}
-	return s.Edit(ctx, account, issue, map[string]any{"notes": note, "private_notes": private, "uploads": []map[string]any{{"token": created.Upload.Token}}})
+	return s.Edit(ctx, account, issue, object{"notes": note, "private_notes": private, "uploads": []object{{"token": created.Upload.Token}}})
 }
 
 // AddWorklog logs time on an issue as the account.
 func (s *RedmineServer) AddWorklog(ctx context.Context, account Account, issue string, seconds int64, comment string) error {
-	return s.api.call(ctx, account, http.MethodPost, "/time_entries.json", map[string]any{"time_entry": map[string]any{
+	return s.Call(ctx, account, http.MethodPost, "/time_entries.json", object{"time_entry": object{
 		"issue_id": issue, "hours": float64(seconds) / 3600, "comments": comment, "activity_id": 9, // Development, of Redmine's default data
 	}}, nil)
 }
@@ -211,13 +206,13 @@ func (s *RedmineServer) Files(ctx context.Context, account Account, issue string
 			}
 		}
 	}
-	if err := s.api.get(ctx, account, "/issues/"+issue+".json", url.Values{"include": {"attachments"}}, &out); err != nil {
+	if err := s.get(ctx, account, "/issues/"+issue+".json", url.Values{"include": {"attachments"}}, &out); err != nil {
 		return nil, err
 	}
 	files := map[string][][]byte{}
 	for _, a := range out.Issue.Attachments {
 		var content []byte
-		if err := s.api.get(ctx, account, "/attachments/download/"+strconv.Itoa(a.ID), nil, &content); err != nil {
+		if err := s.get(ctx, account, "/attachments/download/"+strconv.Itoa(a.ID), nil, &content); err != nil {
 			return nil, err
 		}
 		files[a.Name] = append(files[a.Name], content)
@@ -229,30 +224,30 @@ func (s *RedmineServer) Files(ctx context.Context, account Account, issue string
 // entry ("time_entries") or a file ("attachments").
 func (s *RedmineServer) DeleteEntry(ctx context.Context, resource, id string) error {
 	if resource == "journals" {
-		return s.api.call(ctx, s.Admin, http.MethodPut, "/journals/"+id+".json", map[string]any{"journal": map[string]any{"notes": ""}}, nil)
+		return s.Call(ctx, s.Admin, http.MethodPut, "/journals/"+id+".json", object{"journal": object{"notes": ""}}, nil)
 	}
-	return s.api.call(ctx, s.Admin, http.MethodDelete, "/"+resource+"/"+id+".json", nil, nil)
+	return s.Call(ctx, s.Admin, http.MethodDelete, "/"+resource+"/"+id+".json", nil, nil)
 }
 
 // Issue returns an issue with its journals, as the API returns it to the account.
 func (s *RedmineServer) Issue(ctx context.Context, account Account, issue string) (map[string]any, error) {
-	var out struct{ Issue map[string]any }
-	err := s.api.get(ctx, account, "/issues/"+issue+".json", url.Values{"include": {"journals"}}, &out)
+	var out struct{ Issue object }
+	err := s.get(ctx, account, "/issues/"+issue+".json", url.Values{"include": {"journals"}}, &out)
 	return out.Issue, err
 }
 
 // Issues returns all issues of the project, open and closed, oldest first.
 func (s *RedmineServer) Issues(ctx context.Context, account Account) ([]map[string]any, error) {
-	var all []map[string]any
+	var all []object
 	for {
 		var page struct {
-			Issues     []map[string]any
+			Issues     []object
 			TotalCount int `json:"total_count"`
 		}
 		query := url.Values{
 			"project_id": {s.Project}, "status_id": {"*"}, "sort": {"id"}, "limit": {"100"}, "offset": {strconv.Itoa(len(all))},
 		}
-		if err := s.api.get(ctx, account, "/issues.json", query, &page); err != nil {
+		if err := s.get(ctx, account, "/issues.json", query, &page); err != nil {
 			return nil, err
 		}
 		all = append(all, page.Issues...)
@@ -264,7 +259,7 @@ func (s *RedmineServer) Issues(ctx context.Context, account Account) ([]map[stri
 
 // Delete deletes an issue as the administrator.
 func (s *RedmineServer) Delete(ctx context.Context, issue string) error {
-	return s.api.call(ctx, s.Admin, http.MethodDelete, "/issues/"+issue+".json", nil, nil)
+	return s.Call(ctx, s.Admin, http.MethodDelete, "/issues/"+issue+".json", nil, nil)
 }
 
 // RunScript runs Ruby code with the application loaded and the server's database, as
@@ -272,13 +267,8 @@ func (s *RedmineServer) Delete(ctx context.Context, issue string) error {
 func (s *RedmineServer) RunScript(script string, input []byte) ([]byte, error) {
 	cmd := s.command("/usr/bin/ruby", "-E", "UTF-8", "-r", redmineRoot+"/config/environment", "-e", script)
 	cmd.Dir = redmineRoot
-	var stderr bytes.Buffer
-	cmd.Stdin, cmd.Stderr = bytes.NewReader(input), &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		return nil, fmt.Errorf("run a script in redmine: %w: %s", err, &stderr)
-	}
-	return out, nil
+	cmd.Stdin = bytes.NewReader(input)
+	return runScript(context.Background(), cmd)
 }
 
 // DatabaseFile is the application's SQLite database.

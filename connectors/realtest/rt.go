@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"mime/multipart"
 	"net/http"
@@ -35,7 +34,7 @@ type RTServer struct {
 	Human     Account // for a user's edits: the same rights
 	Colleague Account // a second user with those rights, for assignments
 	Admin     Account // for administrative changes
-	api       api
+	api
 }
 
 // StartRT starts a Request Tracker with a queue, custom fields for the
@@ -43,19 +42,16 @@ type RTServer struct {
 // (several texts), and four accounts. ctx limits only the start. It returns
 // ErrUnavailable if RT is not available.
 func StartRT(ctx context.Context) (*RTServer, error) {
-	if err := requireFiles("request-tracker5", rtProgram, rtDatabase); err != nil {
-		return nil, err
-	}
-	in, err := newInstance("rt")
+	in, err := newInstance("rt", "request-tracker5", rtProgram, rtDatabase)
 	if err != nil {
 		return nil, err
 	}
 	s := &RTServer{
 		instance: in, Queue: "sync", KeyField: "EntenteKey",
-		Service:   Account{Login: "entente", Name: "Entente Sync", Email: "entente@globex.example", Password: randomHex(16)},
-		Human:     Account{Login: "hana", Name: "Hana Globex", Email: "hana@globex.example", Password: randomHex(16)},
-		Colleague: Account{Login: "gus", Name: "Gus Globex", Email: "gus@globex.example", Password: randomHex(16)},
-		Admin:     Account{Login: "rita", Name: "Rita Root", Email: "rita@globex.example", Password: randomHex(16)},
+		Service:   globexAccount("entente", "Entente Sync"),
+		Human:     globexAccount("hana", "Hana Globex"),
+		Colleague: globexAccount("gus", "Gus Globex"),
+		Admin:     globexAccount("rita", "Rita Root"),
 	}
 	if err = s.prepare(ctx); err == nil {
 		err = in.start(ctx, s.server, "/NoAuth/Helpers/CSSVars")
@@ -70,17 +66,17 @@ func StartRT(ctx context.Context) (*RTServer, error) {
 }
 
 func (s *RTServer) prepare(ctx context.Context) error {
-	people := make([]map[string]any, 0, 4)
+	var people []object
 	for _, a := range []Account{s.Service, s.Human, s.Admin, s.Colleague} {
 		zone := "UTC"
 		if a == s.Human {
 			zone = "Asia/Tokyo"
 		}
-		people = append(people, map[string]any{
+		people = append(people, object{
 			"login": a.Login, "name": a.Name, "email": a.Email, "password": a.Password, "timezone": zone, "admin": a == s.Admin,
 		})
 	}
-	plan, err := json.Marshal(map[string]any{"queue": s.Queue, "key_field": s.KeyField, "people": people})
+	plan, err := json.Marshal(object{"queue": s.Queue, "key_field": s.KeyField, "people": people})
 	if err != nil {
 		return err
 	}
@@ -96,7 +92,7 @@ func (s *RTServer) prepare(ctx context.Context) error {
 			return err
 		}
 	}
-	out, err := s.runScript(ctx, "/usr/bin/perl", s.path("setup.pl"), s.path("plan.json"))
+	out, err := runScript(ctx, s.command("/usr/bin/perl", s.path("setup.pl"), s.path("plan.json")))
 	if err != nil {
 		return err
 	}
@@ -156,33 +152,36 @@ func (s *RTServer) server(port int) (*exec.Cmd, error) {
 // NewQueue creates another queue with the same rights and custom fields, for a
 // test that needs an empty one. A queue named repairs gets the custom lifecycle of that name.
 func (s *RTServer) NewQueue(ctx context.Context, name string) error {
-	_, err := s.runScript(ctx, "/usr/bin/perl", s.path("setup.pl"), s.path("plan.json"), name)
+	_, err := runScript(ctx, s.command("/usr/bin/perl", s.path("setup.pl"), s.path("plan.json"), name))
 	return err
 }
 
 // Create creates a ticket in the queue as the account; fields uses the API's names. It
 // returns the ticket's id.
 func (s *RTServer) Create(ctx context.Context, account Account, fields map[string]any) (string, error) {
-	all := map[string]any{"Queue": s.Queue}
+	all := object{"Queue": s.Queue}
 	maps.Copy(all, fields)
 	var created struct{ ID json.Number }
-	err := s.api.call(ctx, account, http.MethodPost, "/ticket", all, &created)
+	err := s.Call(ctx, account, http.MethodPost, "/ticket", all, &created)
 	return created.ID.String(), err
 }
 
 // Edit changes fields of a ticket as the account ("Status", "CustomFields").
 func (s *RTServer) Edit(ctx context.Context, account Account, ticket string, fields map[string]any) error {
-	return s.api.call(ctx, account, http.MethodPut, "/ticket/"+ticket, fields, nil)
+	return s.Call(ctx, account, http.MethodPut, "/ticket/"+ticket, fields, nil)
+}
+
+// messagePath returns the path to which an internal comment or public correspondence is posted.
+func messagePath(ticket string, internal bool) string {
+	if internal {
+		return "/ticket/" + ticket + "/comment"
+	}
+	return "/ticket/" + ticket + "/correspond"
 }
 
 // Comment appends an internal comment, or public correspondence, as the account.
 func (s *RTServer) Comment(ctx context.Context, account Account, ticket, body string, internal bool) error {
-	verb := "correspond"
-	if internal {
-		verb = "comment"
-	}
-	return s.api.call(ctx, account, http.MethodPost, "/ticket/"+ticket+"/"+verb,
-		map[string]any{"Content": body, "ContentType": "text/plain"}, nil)
+	return s.Call(ctx, account, http.MethodPost, messagePath(ticket, internal), object{"Content": body, "ContentType": "text/plain"}, nil)
 }
 
 // Mail delivers an RFC 5322 message to the queue through RT's mail gateway, as a new ticket
@@ -193,29 +192,20 @@ func (s *RTServer) Mail(ctx context.Context, ticket, message string) (string, er
 	if ticket != "" {
 		form.Set("ticket", ticket)
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.URL+"/REST/1.0/NoAuth/mail-gateway", strings.NewReader(form.Encode()))
-	if err != nil {
-		return "", err
-	}
-	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	res, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return "", err
-	}
-	defer res.Body.Close()
-	response, err := io.ReadAll(res.Body)
-	if err != nil {
+	var response []byte
+	gateway := api{root: s.URL + "/REST/1.0/NoAuth"}
+	if err := gateway.send(ctx, Account{}, http.MethodPost, "/mail-gateway", "application/x-www-form-urlencoded", []byte(form.Encode()), &response); err != nil {
 		return "", err
 	}
 	if !bytes.HasPrefix(response, []byte("ok")) {
-		return "", fmt.Errorf("mail gateway: HTTP %d: %s", res.StatusCode, response)
+		return "", fmt.Errorf("mail gateway: %s", response)
 	}
 	if ticket != "" {
 		return ticket, nil
 	}
-	var newest struct{ Items []struct{ ID json.Number } }
+	var newest struct{ Items []rtItem }
 	query := url.Values{"query": {"Queue = '" + s.Queue + "'"}, "orderby": {"id"}, "order": {"DESC"}, "per_page": {"1"}}
-	if err := s.api.get(ctx, s.Admin, "/tickets", query, &newest); err != nil {
+	if err := s.get(ctx, s.Admin, "/tickets", query, &newest); err != nil {
 		return "", err
 	}
 	if len(newest.Items) == 0 {
@@ -235,33 +225,41 @@ func (s *RTServer) Attach(ctx context.Context, account Account, ticket, name str
 	if err := errors.Join(err, w.WriteField("JSON", "{}"), w.Close()); err != nil {
 		return err
 	}
-	verb := "correspond"
-	if internal {
-		verb = "comment"
-	}
-	return s.api.send(ctx, account, http.MethodPost, "/ticket/"+ticket+"/"+verb, nil, w.FormDataContentType(), form.Bytes(), nil)
+	return s.send(ctx, account, http.MethodPost, messagePath(ticket, internal), w.FormDataContentType(), form.Bytes(), nil)
 }
 
 // AddWorklog logs time on a ticket as the account, in an internal comment.
 func (s *RTServer) AddWorklog(ctx context.Context, account Account, ticket string, seconds int64, comment string) error {
-	return s.api.call(ctx, account, http.MethodPost, "/ticket/"+ticket+"/comment",
-		map[string]any{"Content": comment, "ContentType": "text/plain", "TimeTaken": seconds / 60}, nil)
+	return s.Call(ctx, account, http.MethodPost, "/ticket/"+ticket+"/comment",
+		object{"Content": comment, "ContentType": "text/plain", "TimeTaken": seconds / 60}, nil)
+}
+
+// rtItem has the members of tickets and attachments that listings are asked for.
+type rtItem struct {
+	ID, TransactionID              json.Number
+	Filename, ContentType, Content string
+}
+
+// attachments lists the first 100 attachments of a ticket, with one further query parameter.
+func (s *RTServer) attachments(ctx context.Context, account Account, ticket, parameter, value string) ([]rtItem, error) {
+	var out struct{ Items []rtItem }
+	err := s.get(ctx, account, "/ticket/"+ticket+"/attachments", url.Values{"per_page": {"100"}, parameter: {value}}, &out)
+	return out.Items, err
 }
 
 // Files returns the content of a ticket's files by name.
 func (s *RTServer) Files(ctx context.Context, account Account, ticket string) (map[string][][]byte, error) {
-	var out struct{ Items []struct{ ID json.Number } }
-	query := url.Values{"per_page": {"100"}, "query": {`[{"field":"Filename","operator":"IS NOT","value":"NULL"}]`}}
-	if err := s.api.get(ctx, account, "/ticket/"+ticket+"/attachments", query, &out); err != nil {
+	items, err := s.attachments(ctx, account, ticket, "query", `[{"field":"Filename","operator":"IS NOT","value":"NULL"}]`)
+	if err != nil {
 		return nil, err
 	}
 	files := map[string][][]byte{}
-	for _, a := range out.Items {
+	for _, a := range items {
 		var one struct {
 			Filename string
 			Content  []byte
 		}
-		if err := s.api.get(ctx, account, "/attachment/"+a.ID.String(), nil, &one); err != nil {
+		if err := s.get(ctx, account, "/attachment/"+a.ID.String(), nil, &one); err != nil {
 			return nil, err
 		}
 		files[one.Filename] = append(files[one.Filename], one.Content)
@@ -271,16 +269,9 @@ func (s *RTServer) Files(ctx context.Context, account Account, ticket string) (m
 
 // FileTransactions returns the ID of the transaction that has added each of a ticket's files, by the file's name.
 func (s *RTServer) FileTransactions(ctx context.Context, account Account, ticket string) (map[string]string, error) {
-	var out struct {
-		Items []struct {
-			Filename      string
-			TransactionID json.Number
-		}
-	}
-	query := url.Values{"per_page": {"100"}, "fields": {"Filename,TransactionId"}}
-	err := s.api.get(ctx, account, "/ticket/"+ticket+"/attachments", query, &out)
+	items, err := s.attachments(ctx, account, ticket, "fields", "Filename,TransactionId")
 	ids := map[string]string{}
-	for _, a := range out.Items {
+	for _, a := range items {
 		ids[a.Filename] = a.TransactionID.String()
 	}
 	return ids, err
@@ -288,32 +279,25 @@ func (s *RTServer) FileTransactions(ctx context.Context, account Account, ticket
 
 // Ticket returns a ticket as the API returns it to the account.
 func (s *RTServer) Ticket(ctx context.Context, account Account, ticket string) (map[string]any, error) {
-	var out map[string]any
-	err := s.api.get(ctx, account, "/ticket/"+ticket, nil, &out)
+	var out object
+	err := s.get(ctx, account, "/ticket/"+ticket, nil, &out)
 	return out, err
 }
 
 // History returns a ticket's transactions with the given fields, oldest first,
 // at most 100 of them.
 func (s *RTServer) History(ctx context.Context, account Account, ticket, fields string) ([]map[string]any, error) {
-	var out struct{ Items []map[string]any }
-	err := s.api.get(ctx, account, "/ticket/"+ticket+"/history", url.Values{"fields": {fields}, "per_page": {"100"}}, &out)
+	var out struct{ Items []object }
+	err := s.get(ctx, account, "/ticket/"+ticket+"/history", url.Values{"fields": {fields}, "per_page": {"100"}}, &out)
 	return out.Items, err
 }
 
 // Messages returns the plain-text bodies of a ticket's transactions, by transaction ID. It considers the
 // first 100 attachments.
 func (s *RTServer) Messages(ctx context.Context, account Account, ticket string) (map[string]string, error) {
-	var out struct {
-		Items []struct {
-			TransactionID        json.Number
-			ContentType, Content string
-		}
-	}
-	query := url.Values{"fields": {"TransactionId,ContentType,Content"}, "per_page": {"100"}}
-	err := s.api.get(ctx, account, "/ticket/"+ticket+"/attachments", query, &out)
+	items, err := s.attachments(ctx, account, ticket, "fields", "TransactionId,ContentType,Content")
 	bodies := map[string]string{}
-	for _, item := range out.Items {
+	for _, item := range items {
 		if strings.HasPrefix(item.ContentType, "text/plain") {
 			bodies[item.TransactionID.String()] = item.Content
 		}
@@ -324,13 +308,13 @@ func (s *RTServer) Messages(ctx context.Context, account Account, ticket string)
 // Tickets returns all tickets of the queue with Subject, Status and custom
 // fields, oldest first.
 func (s *RTServer) Tickets(ctx context.Context, account Account) ([]map[string]any, error) {
-	var all []map[string]any
+	var all []object
 	for page := 1; ; page++ {
 		var out struct {
-			Items []map[string]any
+			Items []object
 			Pages float64 // RT writes 0.0 for an empty queue
 		}
-		err := s.api.get(ctx, account, "/tickets", url.Values{
+		err := s.get(ctx, account, "/tickets", url.Values{
 			"query": {"Queue = '" + s.Queue + "'"}, "orderby": {"id"}, "order": {"ASC"}, "per_page": {"100"}, "page": {strconv.Itoa(page)},
 			"fields": {"Subject,Status,Priority,LastUpdated,CustomFields"},
 		}, &out)
