@@ -16,7 +16,7 @@ import (
 // It does nothing if there is no log yet, because the agent may be unable to write a file that this user
 // has created. A failed write is reported on standard error.
 func (s *System) AuditRead(via, system, record string) error {
-	r, err := parseAgent(s.agentFile)
+	r, err := parseAgent(s.AgentFile)
 	if err != nil {
 		return err
 	}

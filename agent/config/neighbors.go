@@ -30,12 +30,12 @@ type Neighbors struct {
 // Neighbors reads the neighbors of a new binding for a pact. It ignores invalid bindings, and takes
 // an agent without usable credentials to have no pacts.
 func (s *System) Neighbors(name crdt.Pact) (Neighbors, error) {
-	files, err := ReadAgentFiles(s.agentFile)
+	files, err := ReadAgentFiles(s.AgentFile)
 	if err != nil {
 		return Neighbors{}, err
 	}
 	out := Neighbors{Agent: files.Agent, Bindings: files.Bindings}
-	service, err := openPacts(s.agentFile)
+	service, err := openPacts(s.AgentFile)
 	if service != nil {
 		_, out.PactAgents = service.Terms(name)
 	}

@@ -79,9 +79,10 @@ type System struct {
 	Object connectors.Object
 	// Bindings are the paths of the files and directories that the agent's file lists.
 	Bindings []string
+	// AgentFile is the path of the agent's file. Pact needs no other field.
+	AgentFile string
 
-	agentFile string
-	conn      *Connection
+	conn *Connection
 }
 
 // Close closes the system's connection.
@@ -116,7 +117,7 @@ func OpenSystem(path string, part Part, rt Runtime) (*System, error) {
 			site.Fail("config.invalid", "", "%v", err)
 		}
 	}
-	out.agentFile, out.Bindings = path, r.pathsAt("/bindings")
+	out.AgentFile, out.Bindings = path, r.pathsAt("/bindings")
 	c := r.openNamedConnection(part.Connection, rt)
 	if c == nil {
 		return nil, r.Err()
@@ -229,7 +230,7 @@ func (s *System) Pact(name string) (*pact.Pact, error) {
 		}
 		return p, nil
 	}
-	service, err := openPacts(s.agentFile)
+	service, err := openPacts(s.AgentFile)
 	if err != nil {
 		return nil, err
 	}

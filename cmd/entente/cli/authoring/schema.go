@@ -117,11 +117,12 @@ func loadBindingContext(ctx context.Context, configFile, from, pactName string) 
 		return binding.SchemaOptions{}, err
 	}
 	out := binding.SchemaOptions{Connectors: lists.SortedKeys(specs)}
-	s := &config.System{}
+	s := &config.System{AgentFile: configFile}
 	if from != "" {
 		if s, err = openSystem(configFile, config.ParsePart(from)); err != nil {
 			return out, err
 		}
+		defer s.Close()
 		schema, err := discoverFields(ctx, s)
 		if err != nil {
 			return out, err
