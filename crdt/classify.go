@@ -1,5 +1,7 @@
 package crdt
 
+import "slices"
+
 // Verdict is the outcome of applying an op to the current version of its register.
 type Verdict uint8
 
@@ -54,13 +56,8 @@ func Classify(cur, op *Register, lineage Lineage, loserPreds []OpID) Verdict {
 		return VerdictDuplicate
 	}
 	id := op.Op.ID()
-	if cur.Op.Base.Pred == id && !id.IsZero() {
+	if cur.Op.Base.Pred == id && !id.IsZero() || slices.Contains(loserPreds, id) {
 		return VerdictSuperseded
-	}
-	for _, pred := range loserPreds {
-		if pred == id {
-			return VerdictSuperseded
-		}
 	}
 	if HasSeen(&op.Op, cur, lineage) {
 		if op.Op.Stamp <= cur.Op.Stamp {

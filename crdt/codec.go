@@ -24,13 +24,13 @@ func (o *Op) AppendCanonical(b []byte) []byte { return append(o.appendHeader(b),
 // appendHeader appends the part of the canonical encoding that precedes the bytes of the value.
 func (o *Op) appendHeader(b []byte) []byte {
 	b = append(b, OpFormat)
-	b = appendString(b, string(o.Key.Pact))
-	b = appendString(b, string(o.Key.Type))
+	b = appendString(b, o.Key.Pact)
+	b = appendString(b, o.Key.Type)
 	b = append(b, o.Key.Record[:]...)
-	b = appendString(b, string(o.Key.Field))
+	b = appendString(b, o.Key.Field)
 	b = binary.BigEndian.AppendUint64(b, uint64(o.Stamp))
-	b = appendID(b, o.ID())
-	b = appendID(b, o.Base.Pred)
+	b = AppendOpID(b, o.ID())
+	b = AppendOpID(b, o.Base.Pred)
 	b = binary.BigEndian.AppendUint64(b, uint64(o.Base.Origin.Epoch))
 	b = binary.AppendUvarint(b, uint64(o.Base.Origin.Offset))
 	b = binary.AppendUvarint(b, uint64(o.PactVersion))
@@ -40,17 +40,13 @@ func (o *Op) appendHeader(b []byte) []byte {
 	return binary.AppendUvarint(b, uint64(len(o.Value)))
 }
 
-func appendString(b []byte, s string) []byte {
+func appendString[S ~string](b []byte, s S) []byte {
 	b = binary.AppendUvarint(b, uint64(len(s)))
 	return append(b, s...)
 }
 
-func appendAuthor(b []byte, a Author) []byte {
-	b = appendString(b, string(a.Site))
-	b = appendString(b, string(a.Agent))
-	return binary.AppendUvarint(b, a.Incarnation)
-}
-
-func appendID(b []byte, id OpID) []byte {
-	return binary.AppendUvarint(appendAuthor(b, id.Author), uint64(id.Seq))
+// AppendOpID appends the canonical encoding of id to b.
+func AppendOpID(b []byte, id OpID) []byte {
+	b = appendString(appendString(b, id.Author.Site), id.Author.Agent)
+	return binary.AppendUvarint(binary.AppendUvarint(b, id.Author.Incarnation), uint64(id.Seq))
 }

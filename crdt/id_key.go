@@ -38,8 +38,8 @@ func (k IDKey) NewHasher() *IDHasher { return &IDHasher{mac: hmac.New(sha256.New
 // NaturalID is [IDKey.NaturalID].
 func (h *IDHasher) NaturalID(pact Pact, typ Type, values []value.Value) RecordID {
 	b := append(h.buffer[:0], "entente natural key 1\x00"...)
-	b = appendString(b, string(pact))
-	b = appendString(b, string(typ))
+	b = appendString(b, pact)
+	b = appendString(b, typ)
 	for _, v := range values {
 		if v.Kind() == value.KindText {
 			v = value.Text(strings.TrimSpace(v.AsText()))
@@ -52,9 +52,9 @@ func (h *IDHasher) NaturalID(pact Pact, typ Type, values []value.Value) RecordID
 // ElementField returns the name of the register of a set element.
 func (k IDKey) ElementField(pact Pact, typ Type, set Field, element string) Field {
 	b := append(make([]byte, 0, 256), "entente set element 1\x00"...)
-	b = appendString(b, string(pact))
-	b = appendString(b, string(typ))
-	b = appendString(b, string(set))
+	b = appendString(b, pact)
+	b = appendString(b, typ)
+	b = appendString(b, set)
 	b = appendString(b, element)
 	sum := k.NewHasher().sum(b)
 	return set + "/" + Field(hex.EncodeToString(sum[:elementHexDigits/2]))

@@ -28,7 +28,7 @@ var (
 func (p *Pact) Encode() []byte {
 	p = p.Whole()
 	b := []byte{Format}
-	b = appendString(b, string(p.Name))
+	b = appendString(b, p.Name)
 	b = binary.AppendUvarint(b, uint64(p.Version))
 	b = appendStrings(b, sorted(p.Members))
 	b = appendStrings(b, sorted(p.Former))
@@ -51,7 +51,7 @@ func (p *Pact) Encode() []byte {
 const primaryKeyMark crdt.Field = ""
 
 func (t RecordType) append(b []byte, definitions map[string]uint64) []byte {
-	b = appendString(b, string(t.Name))
+	b = appendString(b, t.Name)
 	if t.PrimaryKey {
 		t.Key = append([]crdt.Field{primaryKeyMark}, t.Key...)
 	}
@@ -103,9 +103,9 @@ func (f *Field) flags() (flags uint64) {
 }
 
 func (f *Field) append(b []byte) []byte {
-	b = appendString(b, string(f.Name))
-	b = appendString(b, string(f.Type))
-	b = appendString(b, string(f.To))
+	b = appendString(b, f.Name)
+	b = appendString(b, f.Type)
+	b = appendString(b, f.To)
 	b = appendStrings(b, f.Values)
 	b = appendStrings(b, sorted(f.Writers))
 	b = appendStrings(b, sorted(f.Readers))
@@ -114,10 +114,10 @@ func (f *Field) append(b []byte) []byte {
 	b = binary.AppendUvarint(b, f.flags())
 	b = appendString(b, f.Default)
 	b = appendString(b, f.Pattern)
-	b = appendString(b, string(f.Policy()))
+	b = appendString(b, f.Policy())
 	b = appendStrings(b, sorted(f.Share))
 	b = appendBool(b, f.Withdraw)
-	b = appendString(b, string(f.Visibility))
+	b = appendString(b, f.Visibility)
 	if b = binary.AppendUvarint(b, uint64(f.Since)); f.Exact {
 		b = appendString(b, f.Zone)
 	}
@@ -249,9 +249,7 @@ func (d *decoder) field() Field {
 }
 
 func sorted[S ~string](names []S) []S {
-	names = slices.Clone(names)
-	slices.Sort(names)
-	return names
+	return slices.Sorted(slices.Values(names))
 }
 
 func appendBool(b []byte, v bool) []byte {
@@ -261,14 +259,14 @@ func appendBool(b []byte, v bool) []byte {
 	return append(b, 0)
 }
 
-func appendString(b []byte, s string) []byte {
+func appendString[S ~string](b []byte, s S) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
 }
 
 func appendStrings[S ~string](b []byte, list []S) []byte {
 	b = binary.AppendUvarint(b, uint64(len(list)))
 	for _, s := range list {
-		b = appendString(b, string(s))
+		b = appendString(b, s)
 	}
 	return b
 }

@@ -1,6 +1,7 @@
 package pact
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math"
 	"slices"
@@ -183,7 +184,7 @@ func (t RecordType) appendDescribed(b []byte, definitions map[string]uint64) []b
 	b = t.Table.append(b)
 	b = binary.AppendUvarint(b, uint64(len(t.Fields)))
 	for _, f := range t.Fields {
-		b = appendString(b, string(f.Name))
+		b = appendString(b, f.Name)
 		name, definition := string(f.Name), f.appendDefinition(nil)
 		number := definitions[string(definition)]
 		if b = binary.AppendUvarint(b, number); number == 0 {
@@ -220,14 +221,14 @@ func (f Field) appendDefinition(b []byte) []byte {
 }
 
 func (t *Table) append(b []byte) []byte {
-	b = appendString(appendString(appendString(b, t.Name), t.Dialect), string(t.Site))
+	b = appendString(appendString(appendString(b, t.Name), t.Dialect), t.Site)
 	b = binary.AppendUvarint(b, uint64(len(t.Unique)))
 	for _, fields := range t.Unique {
 		b = appendStrings(b, fields)
 	}
 	b = binary.AppendUvarint(b, uint64(len(t.ForeignKeys)))
 	for _, key := range t.ForeignKeys {
-		b = appendStrings(appendString(appendStrings(b, key.Fields), string(key.To)), key.Targets)
+		b = appendStrings(appendString(appendStrings(b, key.Fields), key.To), key.Targets)
 		b = appendBool(appendString(appendString(b, key.OnDelete), key.OnUpdate), key.Deferred)
 	}
 	return b
@@ -242,9 +243,7 @@ func (d *decoder) described() (*Table, []Field) {
 		if f.Name = crdt.Field(name); f.Column != nil {
 			f.Column = new(*f.Column)
 			f.Column.Position = int(d.uvarint(math.MaxInt32))
-			if f.Column.Name = d.string(); f.Column.Name == "" {
-				f.Column.Name = name
-			}
+			f.Column.Name = cmp.Or(d.string(), name)
 		}
 		fields = append(fields, f)
 	}

@@ -295,9 +295,7 @@ func (c *collector) policy(p *Pact, path string, f *Field) {
 		return
 	}
 	if site, ok := f.Conflict.Preferred(); ok {
-		if !p.WasMember(site) {
-			c.add(path, "%q is not a member", clip(string(site)))
-		}
+		c.sites(p, path, []crdt.Site{site})
 		return
 	}
 	switch f.Conflict {
@@ -361,15 +359,7 @@ func isText(t FieldType) bool {
 
 // isIdentifier reports whether s consists of 1 to 63 bytes from [a-z0-9_-].
 func isIdentifier(s string) bool {
-	if s == "" || len(s) > crdt.PlainFieldBytesMax {
-		return false
-	}
-	for i := 0; i < len(s); i++ {
-		if c := s[i]; (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '_' && c != '-' {
-			return false
-		}
-	}
-	return true
+	return s != "" && len(s) <= crdt.PlainFieldBytesMax && strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789_-") == ""
 }
 
 func isHubID(s string) bool { return len(s) == 32 && strings.Trim(s, "0123456789abcdef") == "" }

@@ -61,24 +61,22 @@ func CheckValue(f *Field, v value.Value) error {
 // CheckRegister is like CheckValue for one register of f: a set element, a counter's share or
 // baseline, or the value itself. It cannot check the name of an element; see crdt.IDKey.
 func CheckRegister(f *Field, key crdt.Key, v value.Value) error {
-	refuse := func(err error) error {
-		if err != nil {
-			return &ValueError{Field: f.Name, Message: err.Error()}
-		}
-		return nil
-	}
 	switch f.Type {
 	case TypeTextSet, TypeRefSet:
 		if v.IsNull() {
 			return nil
 		}
 	case TypeCounter:
+		var err error
 		if _, ok := key.Field.BaselineOf(); ok {
-			_, err := crdt.DecodeBaseline(v)
-			return refuse(err)
+			_, err = crdt.DecodeBaseline(v)
+		} else {
+			_, err = crdt.ShareValue(v)
 		}
-		_, err := crdt.ShareValue(v)
-		return refuse(err)
+		if err != nil {
+			return &ValueError{Field: f.Name, Message: err.Error()}
+		}
+		return nil
 	}
 	return CheckValue(f, v)
 }

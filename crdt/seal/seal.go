@@ -120,17 +120,6 @@ func (c *Cipher) Open(op *crdt.Op) (value.Value, error) { return decode(c.OpenEn
 
 // OpenEncoded is like Open, but returns the value's encoding without checking it.
 func (c *Cipher) OpenEncoded(op *crdt.Op) ([]byte, error) {
-	body, err := c.bodyOf(op)
-	if err != nil {
-		return nil, err
-	}
-	s := c.scratch.Get().(*scratch)
-	defer c.scratch.Put(s)
-	return s.open(c.valueKey(body[:NonceBytes]), op, c.id, body)
-}
-
-// bodyOf returns the nonce and ciphertext of an envelope that names c's key.
-func (c *Cipher) bodyOf(op *crdt.Op) ([]byte, error) {
 	id, body, err := crdt.SplitEnvelope(op.Value)
 	switch {
 	case err != nil:
@@ -140,7 +129,9 @@ func (c *Cipher) bodyOf(op *crdt.Op) ([]byte, error) {
 	case len(body) < NonceBytes:
 		return nil, fmt.Errorf("%w: body of %d bytes", ErrInvalid, len(body))
 	}
-	return body, nil
+	s := c.scratch.Get().(*scratch)
+	defer c.scratch.Put(s)
+	return s.open(c.valueKey(body[:NonceBytes]), op, c.id, body)
 }
 
 func (s *scratch) open(key ValueKey, op *crdt.Op, id, body []byte) (_ []byte, err error) {

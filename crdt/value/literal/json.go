@@ -5,7 +5,6 @@ import (
 	"math/big"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -104,10 +103,8 @@ func toJSON(v value.Value) any {
 	case value.KindBytes:
 		text, _ := Format(v)
 		return text
-	case value.KindTime:
-		return v.AsTime().Format(time.RFC3339Nano)
-	case value.KindDate:
-		return v.AsTime().Format(time.DateOnly)
+	case value.KindTime, value.KindDate:
+		return v.String()
 	case value.KindList:
 		list := make([]any, 0, v.Len())
 		for i := range v.Len() {

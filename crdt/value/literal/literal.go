@@ -11,9 +11,7 @@ package literal
 import (
 	"encoding/hex"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/crdt/value"
@@ -133,12 +131,8 @@ func Format(v value.Value) (text string, ok bool) {
 	switch v.Kind() {
 	case value.KindText:
 		return v.AsText(), true
-	case value.KindBool:
-		return strconv.FormatBool(v.AsBool()), true
-	case value.KindInt, value.KindDecimal:
+	case value.KindBool, value.KindInt, value.KindDecimal, value.KindDate:
 		return v.String(), true
-	case value.KindDate:
-		return v.AsTime().Format(time.DateOnly), true
 	case value.KindTime:
 		return v.AsTime().Format(InstantLayout), true
 	case value.KindBytes:
