@@ -85,7 +85,7 @@ func (n Node) String() string { return n.URI().String() }
 
 // Validate returns an error for the first malformed part.
 func (n Node) Validate() error {
-	if !isHubID(n.Hub) {
+	if len(n.Hub) != 32 || strings.Trim(n.Hub, "0123456789abcdef") != "" {
 		return fmt.Errorf("%w: hub id of %d bytes, want 32 lower-case hexadecimal digits", ErrMalformed, len(n.Hub))
 	}
 	if _, err := crdt.ParseAgentName(n.Name); err != nil {
@@ -161,11 +161,4 @@ func as[T Identity](c *x509.Certificate, role string) (T, error) {
 
 func uri(role, a, b string) *url.URL {
 	return &url.URL{Scheme: Scheme, Host: role, Path: "/" + a + "/" + b}
-}
-
-func isHubID(s string) bool {
-	if len(s) != 32 {
-		return false
-	}
-	return strings.Trim(s, "0123456789abcdef") == ""
 }

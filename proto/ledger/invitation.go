@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	pactv1 "github.com/entente-sync/entente/proto/entente/pact/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Errors about invitation codes. The text of each is its error code.
@@ -118,10 +119,7 @@ func (l *Ledger) Invite(id *Identity, code Code, d Draft, site crdt.Site, nowMil
 
 // Invitation returns the open invitation with the given ID, or nil.
 func (l *Ledger) Invitation(id InvitationID) *Invitation {
-	if i := slices.IndexFunc(l.Invitations, func(inv *Invitation) bool { return inv.ID == id }); i >= 0 {
-		return l.Invitations[i]
-	}
-	return nil
+	return lists.Find(l.Invitations, func(inv *Invitation) bool { return inv.ID == id })
 }
 
 // InvitationFor returns the invitation of a code. It returns ErrStale if that is not open, and

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	pactv1 "github.com/entente-sync/entente/proto/entente/pact/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Each agent encrypts with keys that it has created itself, one for each scope. Rotation therefore
@@ -337,13 +338,8 @@ func (l *Ledger) applyKey(s Statement, version Hash, m *pactv1.Key, isNew bool) 
 // checkGrant returns an error unless the signer and all recipients of k's only grant are readers of
 // its scope under v.
 func checkGrant(v *Version, k *Key) error {
-	readers, known := v.Readers(k.Scope), 0
-	for _, r := range readers {
-		if k.IsGrantedTo(r) {
-			known++
-		}
-	}
-	if !slices.Contains(readers, k.Creator()) || known != len(k.Grants[0].wraps) {
+	readers := v.Readers(k.Scope)
+	if !slices.Contains(readers, k.Creator()) || len(lists.Filter(readers, k.IsGrantedTo)) != len(k.Grants[0].wraps) {
 		return fmt.Errorf("%w: key %s is from or for an agent that may not read it", ErrSignature, k.ID)
 	}
 	return nil

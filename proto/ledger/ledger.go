@@ -11,7 +11,7 @@
 //
 // The package uses no clock or I/O. Callers provide the secrets; only HPKE draws random bytes.
 //
-// Within proto, it may import entente/...
+// Within proto, it may import entente/... and platform/lists.
 package ledger
 
 import (
@@ -26,6 +26,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	pactv1 "github.com/entente-sync/entente/proto/entente/pact/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Limits of a ledger.
@@ -76,10 +77,7 @@ func Explain(err error) (code, message string) {
 
 // ErrorOf returns the error of Apply that has the given code, or nil.
 func ErrorOf(code string) error {
-	if i := slices.IndexFunc(allErrors, func(e error) bool { return e.Error() == code }); i >= 0 {
-		return allErrors[i]
-	}
-	return nil
+	return lists.FindBy(allErrors, error.Error, code)
 }
 
 // Entry is an encoded entente.pact.v1.Entry.

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	pactv1 "github.com/entente-sync/entente/proto/entente/pact/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Version is a version of a pact that is proposed or has taken effect.
@@ -56,10 +57,7 @@ func (v *Version) AgentsOf(site crdt.Site) []PublicKey {
 
 // Entry returns the version with all its signatures.
 func (v *Version) Entry() Entry {
-	m := &pactv1.Entry{Body: &pactv1.Entry_Version{Version: v.body}, ReplyMac: v.replyMAC}
-	for _, s := range v.Signatures {
-		m.Signatures = append(m.Signatures, s.message())
-	}
+	m := &pactv1.Entry{Body: &pactv1.Entry_Version{Version: v.body}, ReplyMac: v.replyMAC, Signatures: lists.Map(v.Signatures, Signature.message)}
 	return marshal(m)
 }
 
@@ -156,10 +154,7 @@ func Found(terms *pact.Pact, idKey [32]byte, nowMillis int64, agents ...*Identit
 	if len(agents) == 0 {
 		return nil, fmt.Errorf("%w: no agents", ErrMalformed)
 	}
-	d, l := Draft{Pact: terms}, New(terms.Name)
-	for _, id := range agents {
-		d.Agents = append(d.Agents, id.public)
-	}
+	d, l := Draft{Pact: terms, Agents: lists.Map(agents, (*Identity).Public)}, New(terms.Name)
 	m := l.versionMessage(agents[0], d, nowMillis)
 	recipients := d.Agents
 	if idKey == [32]byte{} {
@@ -192,11 +187,8 @@ func unsignedVersion(m *pactv1.Version) *Version {
 	return &Version{Hash: hashOf("version", body), body: body}
 }
 
-func agentMessages(agents []PublicKey) (out []*pactv1.AgentKey) {
-	for _, k := range slices.SortedFunc(slices.Values(agents), compareNames) {
-		out = append(out, k.message())
-	}
-	return out
+func agentMessages(agents []PublicKey) []*pactv1.AgentKey {
+	return lists.Map(slices.SortedFunc(slices.Values(agents), compareNames), PublicKey.message)
 }
 
 func decodeAgents(messages []*pactv1.AgentKey) (agents []PublicKey, err error) {
@@ -429,8 +421,7 @@ func missing(prev, v *Version) (sites []crdt.Site) {
 	if prev != nil {
 		sites = append(sites, without(consenting(prev, v), func(site crdt.Site) bool { return siteSigned(prev, v, site) })...)
 	}
-	slices.Sort(sites)
-	return slices.Compact(sites)
+	return lists.SortedSet(sites)
 }
 
 // consenting returns the members of prev whose consent v needs.
@@ -470,8 +461,7 @@ func siteSigned(prev, v *Version, site crdt.Site) bool {
 // that join or leave.
 func changedSites(a, b *Version) []crdt.Site {
 	sites := slices.Concat(a.Pact.Members, b.Pact.Members)
-	slices.Sort(sites)
-	return without(slices.Compact(sites), func(site crdt.Site) bool { return slices.Equal(a.AgentsOf(site), b.AgentsOf(site)) })
+	return without(lists.SortedSet(sites), func(site crdt.Site) bool { return slices.Equal(a.AgentsOf(site), b.AgentsOf(site)) })
 }
 
 // sameTerms reports whether two pacts differ at most in their version numbers and members.

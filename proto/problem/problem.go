@@ -4,7 +4,7 @@
 // Each process decides its list in one pure function. Everything else only renders the list, and has no
 // thresholds of its own.
 //
-// Within proto, it may import entente/... and platform/yamlfile.
+// Within proto, it may import entente/..., platform/lists and platform/yamlfile.
 package problem
 
 import (
@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -76,7 +77,7 @@ func NeedsAction(list []*adminv1.Problem) bool { return Worst(list) >= Warning }
 
 // Blocking returns the problems that make /readyz fail.
 func Blocking(list []*adminv1.Problem) []*adminv1.Problem {
-	return slices.DeleteFunc(slices.Clone(list), func(p *adminv1.Problem) bool { return !p.Blocking })
+	return lists.Filter(list, (*adminv1.Problem).GetBlocking)
 }
 
 // Has reports whether a list has a problem with one of the codes.

@@ -3,12 +3,12 @@ package problem
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 	"unicode"
 
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Line returns p on one line, without its remedy, as in
@@ -80,7 +80,7 @@ func WriteNagios(w io.Writer, ok string, reports ...Report) (exitCode int, err e
 	Sort(all)
 	exitCode = int(min(Worst(all), Critical) - Info)
 	summary := ok
-	if open := slices.DeleteFunc(slices.Clone(all), func(p *adminv1.Problem) bool { return p.Severity < Warning }); len(open) > 0 {
+	if open := lists.Without(all, func(p *adminv1.Problem) bool { return p.Severity < Warning }); len(open) > 0 {
 		summary = printable(open[0].Message + " (" + open[0].Code + ")")
 		if len(open) > 1 {
 			summary += fmt.Sprintf(", and %d more", len(open)-1)

@@ -7,31 +7,28 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 func encodeHandshakeRequest(req HandshakeRequest) *syncv1.HandshakeRequest {
-	m := &syncv1.HandshakeRequest{
+	return &syncv1.HandshakeRequest{
 		Protocol: cmp.Or(req.Protocol, Protocol), Software: req.Software, Incarnation: req.Incarnation,
-		Pacts: make([]string, len(req.Pacts)),
+		Pacts: lists.Strings(req.Pacts),
 	}
-	for i, p := range req.Pacts {
-		m.Pacts[i] = string(p)
-	}
-	return m
 }
 
 func decodeHandshakeRequest(m *syncv1.HandshakeRequest) (HandshakeRequest, error) {
-	if err := checkProtocol(m.GetProtocol()); err != nil {
+	if err := checkProtocol(m.Protocol); err != nil {
 		return HandshakeRequest{}, err
 	}
-	if n := len(m.GetSoftware()); n > maxSoftwareBytes {
+	if n := len(m.Software); n > maxSoftwareBytes {
 		return HandshakeRequest{}, Errorf(ReasonMalformed, "software version has %d bytes, limit %d", n, maxSoftwareBytes)
 	}
-	if n := len(m.GetPacts()); n > MaxPacts {
+	if n := len(m.Pacts); n > MaxPacts {
 		return HandshakeRequest{}, Errorf(ReasonMalformed, "%d pacts, limit %d", n, MaxPacts)
 	}
-	req := HandshakeRequest{Protocol: m.GetProtocol(), Software: m.GetSoftware(), Incarnation: m.GetIncarnation()}
-	for _, p := range m.GetPacts() {
+	req := HandshakeRequest{Protocol: m.Protocol, Software: m.Software, Incarnation: m.Incarnation}
+	for _, p := range m.Pacts {
 		pact, err := decodePact(p)
 		if err != nil {
 			return HandshakeRequest{}, err
@@ -42,35 +39,31 @@ func decodeHandshakeRequest(m *syncv1.HandshakeRequest) (HandshakeRequest, error
 }
 
 func encodeHandshakeResponse(resp HandshakeResponse) *syncv1.HandshakeResponse {
-	m := &syncv1.HandshakeResponse{
+	return &syncv1.HandshakeResponse{
 		Protocol: cmp.Or(resp.Protocol, Protocol), Hub: resp.Hub, Epoch: uint64(resp.Epoch),
 		TimeMs: resp.TimeMillis, MaxDriftMs: resp.MaxDrift.Milliseconds(),
-		Pacts: make([]*syncv1.PactState, len(resp.Pacts)),
+		Pacts: lists.Map(resp.Pacts, encodePactState),
 	}
-	for i := range resp.Pacts {
-		m.Pacts[i] = encodePactState(&resp.Pacts[i])
-	}
-	return m
 }
 
 func decodeHandshakeResponse(m *syncv1.HandshakeResponse) (HandshakeResponse, error) {
-	if err := checkProtocol(m.GetProtocol()); err != nil {
+	if err := checkProtocol(m.Protocol); err != nil {
 		return HandshakeResponse{}, err
 	}
-	if raw, err := hex.DecodeString(m.GetHub()); err != nil || len(raw) != 16 {
-		return HandshakeResponse{}, Errorf(ReasonMalformed, "hub id has %d bytes, want 32 hexadecimal digits", len(m.GetHub()))
+	if raw, err := hex.DecodeString(m.Hub); err != nil || len(raw) != 16 {
+		return HandshakeResponse{}, Errorf(ReasonMalformed, "hub id has %d bytes, want 32 hexadecimal digits", len(m.Hub))
 	}
-	if n := len(m.GetPacts()); n > MaxPacts {
+	if n := len(m.Pacts); n > MaxPacts {
 		return HandshakeResponse{}, Errorf(ReasonMalformed, "%d pacts, limit %d", n, MaxPacts)
 	}
-	if ms := m.GetMaxDriftMs(); ms < 0 || ms > maxDriftMillis {
+	if ms := m.MaxDriftMs; ms < 0 || ms > maxDriftMillis {
 		return HandshakeResponse{}, Errorf(ReasonMalformed, "invalid maximum drift of %d ms", ms)
 	}
 	resp := HandshakeResponse{
-		Protocol: m.GetProtocol(), Hub: m.GetHub(), Epoch: crdt.Epoch(m.GetEpoch()),
-		TimeMillis: m.GetTimeMs(), MaxDrift: time.Duration(m.GetMaxDriftMs()) * time.Millisecond,
+		Protocol: m.Protocol, Hub: m.Hub, Epoch: crdt.Epoch(m.Epoch),
+		TimeMillis: m.TimeMs, MaxDrift: time.Duration(m.MaxDriftMs) * time.Millisecond,
 	}
-	for _, p := range m.GetPacts() {
+	for _, p := range m.Pacts {
 		state, err := decodePactState(p)
 		if err != nil {
 			return HandshakeResponse{}, err
@@ -80,7 +73,7 @@ func decodeHandshakeResponse(m *syncv1.HandshakeResponse) (HandshakeResponse, er
 	return resp, nil
 }
 
-func encodePactState(p *PactState) *syncv1.PactState {
+func encodePactState(p PactState) *syncv1.PactState {
 	m := &syncv1.PactState{
 		Pact: string(p.Pact), Refused: string(p.Refused),
 		Document: p.Document, Version: p.Version, Head: uint64(p.Head),
@@ -95,27 +88,27 @@ func encodePactState(p *PactState) *syncv1.PactState {
 }
 
 func decodePactState(m *syncv1.PactState) (PactState, error) {
-	pact, err := decodePact(m.GetPact())
+	pact, err := decodePact(m.Pact)
 	if err != nil {
 		return PactState{}, err
 	}
-	if len(m.GetDocument()) > maxDocumentBytes || len(m.GetLineage()) > MaxLineage ||
-		len(m.GetAuthors()) > MaxReportedAuthors || len(m.GetRefused()) > maxReasonBytes {
+	if len(m.Document) > maxDocumentBytes || len(m.Lineage) > MaxLineage ||
+		len(m.Authors) > MaxReportedAuthors || len(m.Refused) > maxReasonBytes {
 		return PactState{}, Errorf(ReasonMalformed, "state of pact %s: document of %d bytes, %d forks, %d authors",
-			pact, len(m.GetDocument()), len(m.GetLineage()), len(m.GetAuthors()))
+			pact, len(m.Document), len(m.Lineage), len(m.Authors))
 	}
 	p := PactState{
-		Pact: pact, Refused: Reason(m.GetRefused()),
-		Document: m.GetDocument(), Version: m.GetVersion(), Head: crdt.Offset(m.GetHead()),
+		Pact: pact, Refused: Reason(m.Refused),
+		Document: m.Document, Version: m.Version, Head: crdt.Offset(m.Head),
 	}
-	p.Lineage = decodeLineage(m.GetLineage())
-	for _, a := range m.GetAuthors() {
-		author, err := decodeAuthor(a.GetAuthor())
+	p.Lineage = decodeLineage(m.Lineage)
+	for _, a := range m.Authors {
+		author, err := decodeAuthor(a.Author)
 		if err != nil {
 			return PactState{}, err
 		}
 		p.Authors = append(p.Authors, AuthorState{
-			Author: author, Seen: crdt.Seq(a.GetSeen()), Applied: crdt.Seq(a.GetApplied()), Reseeded: crdt.Seq(a.GetReseeded()),
+			Author: author, Seen: crdt.Seq(a.Seen), Applied: crdt.Seq(a.Applied), Reseeded: crdt.Seq(a.Reseeded),
 		})
 	}
 	return p, nil
@@ -133,8 +126,8 @@ func encodeLineage(l crdt.Lineage) (out []*syncv1.Fork) {
 func decodeLineage(m []*syncv1.Fork) (out crdt.Lineage) {
 	for _, f := range m {
 		out = append(out, crdt.Fork{
-			Child: crdt.Epoch(f.GetChild()), Parent: crdt.Epoch(f.GetParent()),
-			At: crdt.Offset(f.GetAt()), From: crdt.Offset(f.GetFrom()),
+			Child: crdt.Epoch(f.Child), Parent: crdt.Epoch(f.Parent),
+			At: crdt.Offset(f.At), From: crdt.Offset(f.From),
 		})
 	}
 	return out

@@ -3,6 +3,7 @@ package wire
 import (
 	"github.com/entente-sync/entente/crdt"
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 func encodeReseed(b ReseedBatch) (*syncv1.ReseedRequest, error) {
@@ -24,33 +25,33 @@ func encodeReseed(b ReseedBatch) (*syncv1.ReseedRequest, error) {
 }
 
 func decodeReseed(m *syncv1.ReseedRequest) (ReseedBatch, error) {
-	if n := len(m.GetRegisters()); n > MaxBatchOps {
+	if n := len(m.Registers); n > MaxBatchOps {
 		return ReseedBatch{}, Errorf(ReasonBatchOversize, "%d registers, limit %d", n, MaxBatchOps)
 	}
-	if n := len(m.GetLineage()); n > MaxLineage {
+	if n := len(m.Lineage); n > MaxLineage {
 		return ReseedBatch{}, Errorf(ReasonMalformed, "%d forks, limit %d", n, MaxLineage)
 	}
-	pact, err := decodePact(m.GetPact())
+	pact, err := decodePact(m.Pact)
 	if err != nil {
 		return ReseedBatch{}, err
 	}
 	b := ReseedBatch{
-		ID: m.GetBatch(), Pact: pact, Epoch: crdt.Epoch(m.GetEpoch()),
-		Registers: make([]ReseedRegister, len(m.GetRegisters())), Lineage: decodeLineage(m.GetLineage()),
+		ID: m.Batch, Pact: pact, Epoch: crdt.Epoch(m.Epoch),
+		Registers: make([]ReseedRegister, len(m.Registers)), Lineage: decodeLineage(m.Lineage),
 	}
-	ops, err := decodeOps(pact, m.GetChanges(), MaxBatchOps)
+	ops, err := decodeOps(pact, m.Changes, MaxBatchOps)
 	if err != nil {
 		return ReseedBatch{}, Errorf(ReasonOf(err), "reseed batch %d: %w", b.ID, err)
 	}
 	if len(ops) != len(b.Registers) {
 		return ReseedBatch{}, Errorf(ReasonMalformed, "reseed batch %d has %d ops and %d origins", b.ID, len(ops), len(b.Registers))
 	}
-	for i, r := range m.GetRegisters() {
+	for i, r := range m.Registers {
 		b.Registers[i] = ReseedRegister{
 			Op: ops[i], Origin: decodePosition(r.GetOrigin()), ReadAt: decodePosition(r.GetReadAt()),
 		}
 	}
-	if b.End, err = decodeReseedEnd(m.GetEnd()); err != nil {
+	if b.End, err = decodeReseedEnd(m.End); err != nil {
 		return ReseedBatch{}, err
 	}
 	return b, checkReseed(&b)
@@ -103,18 +104,14 @@ func decodeReseedEnd(m *syncv1.ReseedEnd) (*ReseedEnd, error) {
 	if m == nil {
 		return nil, nil
 	}
-	if n := len(m.GetCursors()); n > MaxReseedCursors {
+	if n := len(m.Cursors); n > MaxReseedCursors {
 		return nil, Errorf(ReasonMalformed, "reseed end has %d cursors, limit %d", n, MaxReseedCursors)
 	}
-	after, err := decodeID(m.GetAfter())
+	after, err := decodeID(m.After)
 	if err != nil {
 		return nil, err
 	}
-	e := &ReseedEnd{After: after}
-	for _, p := range m.GetCursors() {
-		e.Cursors = append(e.Cursors, decodePosition(p))
-	}
-	return e, nil
+	return &ReseedEnd{After: after, Cursors: lists.Map(m.Cursors, decodePosition)}, nil
 }
 
 func encodeReseedResult(r BatchResult) (*syncv1.ReseedResponse, error) {
@@ -123,14 +120,14 @@ func encodeReseedResult(r BatchResult) (*syncv1.ReseedResponse, error) {
 		return nil, err
 	}
 	return &syncv1.ReseedResponse{
-		Batch: m.GetBatch(), Results: m.GetResults(), TimeMs: m.GetTimeMs(),
-		RetryAfterMs: m.GetRetryAfterMs(), Leader: m.GetLeader(),
+		Batch: m.Batch, Results: m.Results, TimeMs: m.TimeMs,
+		RetryAfterMs: m.RetryAfterMs, Leader: m.Leader,
 	}, nil
 }
 
 func decodeReseedResult(m *syncv1.ReseedResponse) (BatchResult, error) {
 	return decodeResult(&syncv1.PublishResponse{
-		Batch: m.GetBatch(), Results: m.GetResults(), TimeMs: m.GetTimeMs(),
-		RetryAfterMs: m.GetRetryAfterMs(), Leader: m.GetLeader(),
+		Batch: m.Batch, Results: m.Results, TimeMs: m.TimeMs,
+		RetryAfterMs: m.RetryAfterMs, Leader: m.Leader,
 	})
 }
