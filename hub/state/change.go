@@ -126,16 +126,16 @@ func (c *change) find(offset crdt.Offset) (int, error) {
 	return i, nil
 }
 
-// version returns a version that must be in the row.
-func (c *change) version(offset crdt.Offset) (FeedVersion, error) {
+// version returns a version that must be in the row, without its digest.
+func (c *change) version(offset crdt.Offset) (v crdt.Register, err error) {
 	i, err := c.find(offset)
 	if err != nil {
-		return FeedVersion{}, err
+		return v, err
 	}
 	if err := c.decodeOps(); err != nil {
-		return FeedVersion{}, err
+		return v, err
 	}
-	return FeedVersion{Op: c.ops[i], Offset: offset, Origin: c.versions[i].origin}, nil
+	return crdt.Register{Op: c.ops[i], Origin: c.versions[i].origin}, nil
 }
 
 // remove removes the version with index i.

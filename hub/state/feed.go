@@ -5,24 +5,11 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/quota"
+	"github.com/entente-sync/entente/proto/wire"
 )
 
-// FeedVersion is the current version of a register. It is immutable.
-type FeedVersion struct {
-	Op     crdt.Op
-	Offset crdt.Offset
-	Origin crdt.Position
-}
-
-// StoredRegister is like FeedVersion, but has the op's digest.
-type StoredRegister struct {
-	Register crdt.Register
-	Offset   crdt.Offset
-}
-
-func (v *FeedVersion) register() *StoredRegister {
-	return &StoredRegister{crdt.NewRegister(v.Op, v.Origin), v.Offset}
-}
+// StoredRegister is a version of a register, with its offset. It is immutable.
+type StoredRegister = wire.Entry
 
 // FeedBatch is one part of a feed.
 type FeedBatch struct {
@@ -35,7 +22,7 @@ type FeedBatch struct {
 	Full        []quota.Full // immutable
 }
 
-// FeedEntry is the part of a FeedVersion that the hub has added to its op.
+// FeedEntry is the part of a version that the hub has added to its op.
 type FeedEntry struct {
 	Offset crdt.Offset
 	Origin crdt.Position
@@ -49,7 +36,7 @@ func (b *FeedBatch) Registers() []*StoredRegister {
 	}
 	out := make([]*StoredRegister, len(ops))
 	for i, e := range b.Entries {
-		out[i] = &StoredRegister{crdt.NewRegister(ops[i], e.Origin), e.Offset}
+		out[i] = &StoredRegister{Register: crdt.NewRegister(ops[i], e.Origin), Offset: e.Offset}
 	}
 	return out
 }
@@ -118,7 +105,7 @@ func (b *FeedBatch) addRow(r *feedReader, refs []versionRef, maxEntries, maxByte
 		if bytes += quota.Size(&v.Op); len(b.Entries) > 0 && (len(b.Entries) >= maxEntries || bytes > int64(maxBytes)) {
 			break
 		}
-		ops, b.Entries = append(ops, v.Op), append(b.Entries, FeedEntry{v.Offset, v.Origin})
+		ops, b.Entries = append(ops, v.Op), append(b.Entries, FeedEntry{ref.offset, v.Origin})
 	}
 	b.Changes = crdt.AppendChanges(b.Changes, ops)
 	return len(ops), nil
@@ -223,12 +210,16 @@ func (r *reader) change(first crdt.Offset) (c *change, err error) {
 	return r.last, err
 }
 
-func (r *reader) version(ref versionRef) (FeedVersion, error) {
+func (r *reader) version(ref versionRef) (*StoredRegister, error) {
 	c, err := r.change(ref.change)
 	if err != nil {
-		return FeedVersion{}, err
+		return nil, err
 	}
-	return c.version(ref.offset)
+	v, err := c.version(ref.offset)
+	if err != nil {
+		return nil, err
+	}
+	return &StoredRegister{Register: crdt.NewRegister(v.Op, v.Origin), Offset: ref.offset}, nil
 }
 
 func (r *reader) current(key *crdt.Key) (*StoredRegister, error) {
@@ -240,9 +231,5 @@ func (r *reader) current(key *crdt.Key) (*StoredRegister, error) {
 	if reg == nil {
 		return nil, err
 	}
-	v, err := r.version(reg.at)
-	if err != nil {
-		return nil, err
-	}
-	return v.register(), nil
+	return r.version(reg.at)
 }

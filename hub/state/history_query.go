@@ -229,7 +229,7 @@ func (t *timeline) readUntimed(ref versionRef) (wire.Version, error) {
 	if err != nil {
 		return wire.Version{}, err
 	}
-	return wire.Version{Entry: wire.Entry{Offset: v.Offset, Register: crdt.NewRegister(v.Op, v.Origin)}}, nil
+	return wire.Version{Entry: *v}, nil
 }
 
 func (t *timeline) readTimed(ref versionRef) (wire.Version, error) {

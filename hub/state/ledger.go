@@ -138,7 +138,7 @@ func (s *LedgerState) encode(entries []ledger.Entry) []byte {
 func decodeLedger(name crdt.Pact, b []byte) (*LedgerState, error) {
 	r := command.NewReader(b)
 	s := &LedgerState{
-		Erased: r.Uvarint(1) == 1, creator: crdt.Site(r.String(crdt.NameBytesMax)), invitedIn: crdt.Epoch(r.Fixed64()),
+		Erased: r.Bool(), creator: crdt.Site(r.String(crdt.NameBytesMax)), invitedIn: crdt.Epoch(r.Fixed64()),
 		charges: map[crdt.Site]int{},
 	}
 	for range r.Uvarint(uint64(r.Len())) {

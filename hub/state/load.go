@@ -7,6 +7,7 @@ import (
 	"math/bits"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Summary describes a verified state.
@@ -225,8 +226,7 @@ func (l *loader) check() error {
 	if len(l.ledgers) != len(l.meta.Pacts) {
 		return fmt.Errorf("%w: found %d pacts, want %d", ErrDamaged, len(l.ledgers), len(l.meta.Pacts))
 	}
-	ledgers := newLedgers(l.ledgers)
-	for i, name := range ledgers.Names() {
+	for i, name := range lists.SortedKeys(l.ledgers) {
 		var state *pactState
 		if p := l.pacts[name]; p != nil {
 			if err := p.check(l.meta.ClockMillis); err != nil {
@@ -234,7 +234,7 @@ func (l *loader) check() error {
 			}
 			state = p.pactState
 		}
-		if digestOf(name, state, ledgers) != l.meta.Pacts[i] {
+		if digestOf(l.ledgers[name], state) != l.meta.Pacts[i] {
 			return fmt.Errorf("%w: pact %s does not match its recorded digest", ErrDamaged, name)
 		}
 	}

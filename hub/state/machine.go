@@ -73,7 +73,9 @@ func New() *Machine {
 	return m
 }
 
-func (m *Machine) setStore(store Store) { m.store, m.merger = store, merger{batch: newBatch(store)} }
+func (m *Machine) setStore(store Store) {
+	m.store, m.merger = store, merger{batch: newBatch(store), Machine: m}
+}
 
 // OnDamage sets a function that is called when a read method finds damaged rows. It must be set before
 // the Machine is shared.
@@ -134,7 +136,7 @@ func (m *Machine) Pact(name crdt.Pact) (PactInfo, error) {
 	}
 	return PactInfo{
 		Pact: p.pact, Document: p.ledger.Active().Document, Head: p.head, Epoch: m.epoch,
-		Lineage: slices.Clip(p.lineage), Digest: digestOf(name, p, m.ledgers), Ledger: p.ledger,
+		Lineage: slices.Clip(p.lineage), Digest: digestOf(m.ledgers.Get(name), p), Ledger: p.ledger,
 	}, nil
 }
 
@@ -174,19 +176,17 @@ func (m *Machine) LastAudit() (index uint64, pacts []command.PactDigest) {
 func (m *Machine) digests() []command.PactDigest {
 	out := make([]command.PactDigest, 0, len(m.pacts))
 	for _, name := range m.ledgers.Names() {
-		out = append(out, digestOf(name, m.pacts[name], m.ledgers))
+		out = append(out, digestOf(m.ledgers.Get(name), m.pacts[name]))
 	}
 	return out
 }
 
-// digestOf returns the digest of a pact and its ledger. Either may be missing.
-func digestOf(name crdt.Pact, p *pactState, ledgers *Ledgers) command.PactDigest {
-	d := command.PactDigest{Pact: name}
+// digestOf returns the digest of a pact and its ledger. p is nil if the pact has no version or is erased.
+func digestOf(s *LedgerState, p *pactState) command.PactDigest {
+	d := command.PactDigest{Pact: s.Name, Ledger: s.digest}
 	if p != nil {
-		d = p.digest()
-	}
-	if s := ledgers.Get(name); s != nil {
-		d.Ledger = s.digest
+		d.Version, d.Head, d.Registers = p.pact.Version, p.head, p.registers
+		d.Authors = command.AuthorSum{Count: uint64(len(p.authors)), Seen: p.sumSeen, Refused: p.sumRefused}
 	}
 	return d
 }

@@ -63,16 +63,13 @@ func (ms *Membership) find(name string) (int, bool) {
 	return slices.BinarySearchFunc(ms.Nodes, name, func(n NodeState, name string) int { return cmp.Compare(n.Name, name) })
 }
 
-func (ms *Membership) isEmpty() bool { return len(ms.Nodes)+len(ms.Agents) == 0 }
-
 // sum returns the digest that verifies a loaded membership, or zero if it is empty.
 func (ms *Membership) sum() (sum [sha256.Size]byte) {
-	if ms.isEmpty() {
+	if len(ms.Nodes)+len(ms.Agents) == 0 {
 		return sum
 	}
 	var b []byte
-	for i := range ms.Nodes {
-		n := &ms.Nodes[i]
+	for _, n := range ms.Nodes {
 		for _, s := range []string{n.Name, n.NodeAddress, n.AgentAddress, n.Software, n.RemovalReason} {
 			b = command.AppendBytes(b, s)
 		}
@@ -95,8 +92,8 @@ func boolByte(b bool) byte {
 
 // valid reports whether the names are well formed and the lists are sorted and unique.
 func (ms *Membership) valid() bool {
-	for i := range ms.Nodes {
-		if !validNode(ms.Nodes[i].Name) || i > 0 && ms.Nodes[i-1].Name >= ms.Nodes[i].Name {
+	for i, n := range ms.Nodes {
+		if !validNode(n.Name) || i > 0 && ms.Nodes[i-1].Name >= n.Name {
 			return false
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/hub/state/command"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -46,12 +47,12 @@ func (ms *Membership) remove(c *command.Node, nowMillis int64) wire.Reason {
 	}
 	*n = NodeState{Name: n.Name, Software: n.Software, Removed: true, RemovalReason: c.RemovalReason, UpdatedMillis: nowMillis}
 	oldest, removed := -1, 0
-	for i := range ms.Nodes {
-		if !ms.Nodes[i].Removed {
+	for i, other := range ms.Nodes {
+		if !other.Removed {
 			continue
 		}
 		removed++
-		if oldest < 0 || ms.Nodes[i].UpdatedMillis < ms.Nodes[oldest].UpdatedMillis {
+		if oldest < 0 || other.UpdatedMillis < ms.Nodes[oldest].UpdatedMillis {
 			oldest = i
 		}
 	}
@@ -68,13 +69,7 @@ func (ms *Membership) findOrAdd(name string) (*NodeState, wire.Reason) {
 	if ok {
 		return &ms.Nodes[i], ""
 	}
-	live := 0
-	for j := range ms.Nodes {
-		if !ms.Nodes[j].Removed {
-			live++
-		}
-	}
-	if live >= MaxNodes {
+	if len(lists.Without(ms.Nodes, func(n NodeState) bool { return n.Removed })) >= MaxNodes {
 		return nil, wire.ReasonQuotaNodes
 	}
 	ms.Nodes = slices.Insert(ms.Nodes, i, NodeState{Name: name})

@@ -10,20 +10,15 @@ import (
 // merger applies published and reseeded ops to a pact. It is used only by Apply.
 type merger struct {
 	*batch
-	epoch   crdt.Epoch
-	clock   int64 // log time, for history
-	dirty   *dirty
-	pacts   map[crdt.Pact]*pactState
-	ledgers *Ledgers
-	budget  budget // of the site whose op is being merged
+	*Machine        // its lock is held
+	budget   budget // of the site whose op is being merged
 
 	needsPurge bool // the current entry counts for Meta.Erasures
 }
 
-// beginMerge returns the merger, updated for the command being applied.
+// beginMerge returns the merger, reset for the command being applied.
 func (m *Machine) beginMerge() *merger {
-	m.merger.epoch, m.merger.clock, m.merger.dirty = m.epoch, m.clock, &m.dirty
-	m.merger.pacts, m.merger.ledgers, m.merger.budget = m.pacts, m.ledgers, budget{}
+	m.merger.budget = budget{}
 	m.merger.endChange()
 	return &m.merger
 }

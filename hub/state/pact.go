@@ -3,7 +3,6 @@ package state
 import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/proto/ledger"
 )
 
@@ -41,13 +40,6 @@ func newPactState() *pactState {
 		unsavedMaps: map[crdt.Offset]*feedMap{}, authors: map[crdt.Author]*author{},
 		activeBySite: map[crdt.Site]int{}, newestActive: map[crdt.Author]*author{},
 		storage: storage{sites: map[crdt.Site]*usage{}},
-	}
-}
-
-func (p *pactState) digest() command.PactDigest {
-	return command.PactDigest{
-		Pact: p.pact.Name, Version: p.pact.Version, Head: p.head, Registers: p.registers,
-		Authors: command.AuthorSum{Count: uint64(len(p.authors)), Seen: p.sumSeen, Refused: p.sumRefused},
 	}
 }
 

@@ -15,7 +15,7 @@ func (m *Machine) publish(c *command.Publish, e *command.Entry, res *Result) Com
 	}
 	head, prev := p.head, c.After
 	mg := m.beginMerge()
-	mg.budget = newBudget(m.pacts, m.ledgers, p, c.Site, e)
+	mg.budget = m.newBudget(p, c.Site, e)
 	code := mg.budget.usage.Code
 	mg.preload(p, c.Ops)
 	for i := range c.Ops {

@@ -117,7 +117,7 @@ func (r *record) append(b []byte) []byte {
 	}
 	for _, c := range r.conflicts {
 		b = command.AppendBytes(b, c.name)
-		b = appendOpID(appendOpID(b, c.loser), c.pred)
+		b = crdt.AppendOpID(crdt.AppendOpID(b, c.loser), c.pred)
 	}
 	return b
 }
@@ -178,11 +178,6 @@ func appendPosition(b []byte, p crdt.Position) []byte {
 
 func readPosition(in *command.Reader) crdt.Position {
 	return crdt.Position{Epoch: crdt.Epoch(in.Fixed64()), Offset: crdt.Offset(in.Uvarint(math.MaxUint64))}
-}
-
-func appendOpID(b []byte, id crdt.OpID) []byte {
-	b = command.AppendBytes(command.AppendBytes(b, id.Author.Site), id.Author.Agent)
-	return binary.AppendUvarint(binary.AppendUvarint(b, id.Author.Incarnation), uint64(id.Seq))
 }
 
 func readOpID(in *command.Reader) (id crdt.OpID) {

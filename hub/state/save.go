@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state/command"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Meta summarizes a state. All other rows are verified against it.
@@ -71,8 +72,7 @@ func (m *Machine) save() error {
 	if m.dirty.membership {
 		b.rows = append(b.rows, membershipRow(m.membership))
 	}
-	slices.Sort(m.dirty.ledgers)
-	for _, name := range slices.Compact(m.dirty.ledgers) {
+	for _, name := range lists.SortedSet(m.dirty.ledgers) {
 		b.writeLedger(name, m.ledgers.Get(name))
 	}
 	for name := range m.dirty.pacts { // the order of rows has no effect

@@ -1,9 +1,8 @@
 package state
 
 import (
-	"slices"
-
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Sites returns the members of all active pacts, sorted.
@@ -14,6 +13,5 @@ func (m *Machine) Sites() []crdt.Site {
 	for _, p := range m.pacts {
 		sites = append(sites, p.pact.Members...)
 	}
-	slices.Sort(sites)
-	return slices.Compact(sites)
+	return lists.SortedSet(sites)
 }

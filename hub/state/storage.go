@@ -116,12 +116,12 @@ type budget struct {
 	elsewhere           int64 // the site's bytes in other pacts
 }
 
-// newBudget returns the budget of a site in p, which is one of pacts.
-func newBudget(pacts map[crdt.Pact]*pactState, ledgers *Ledgers, p *pactState, site crdt.Site, e *command.Entry) budget {
+// newBudget returns the budget of a site in p.
+func (m *Machine) newBudget(p *pactState, site crdt.Site, e *command.Entry) budget {
 	b := budget{storage: &p.storage, usage: p.storage.site(site), limit: e.SiteStoredBytes}
 	b.pact, b.member = p.pact.StorageLimits()
-	for _, name := range ledgers.NamesOf(site) {
-		if other := pacts[name]; other != nil && other != p && other.storage.sites[site] != nil {
+	for _, name := range m.ledgers.NamesOf(site) {
+		if other := m.pacts[name]; other != nil && other != p && other.storage.sites[site] != nil {
 			b.elsewhere += other.storage.sites[site].bytes()
 		}
 	}
@@ -203,7 +203,7 @@ func isDelete(rec *record, op *crdt.Op) bool {
 func (mg *merger) checkReseedStorage(rec *record, r *reseeded, e *command.Entry) wire.Reason {
 	site := r.authored.Author.Site
 	if mg.budget.usage == nil || mg.budget.usage.Site != site {
-		mg.budget = newBudget(mg.pacts, mg.ledgers, rec.pact, site, e)
+		mg.budget = mg.newBudget(rec.pact, site, e)
 	}
 	code := mg.budget.exceeded(quota.Size(&r.Op), false, quota.Merged)
 	if code == "" || mg.isCurrent(rec, &r.Op) {
@@ -221,7 +221,7 @@ func releaseFullSites(m *Machine, e *command.Entry, res *Result) {
 			continue
 		}
 		for _, f := range p.storage.full {
-			b := newBudget(m.pacts, m.ledgers, p, f.Site, e)
+			b := m.newBudget(p, f.Site, e)
 			if !p.pact.IsMember(f.Site) || b.exceeded(b.usage.Needed, f.Code == quota.CodeOrphans, lessMargin) == "" {
 				p.storage.setFull(b.usage, "", 0)
 				m.advance(name, res)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // appendMessage appends a part of an entry. Protobuf merges consecutive parts into one message.
@@ -62,10 +63,7 @@ func (c *Reseed) message() *storagev1.Command {
 	m.Changes = crdt.AppendChanges(nil, ops)
 	m.Lineage = EncodeLineage(c.Lineage)
 	if c.End != nil {
-		m.End = &storagev1.ReseedCommand_End{After: encodeOpID(c.End.After)}
-		for _, cursor := range c.End.Cursors {
-			m.End.Cursors = append(m.End.Cursors, encodePosition(cursor))
-		}
+		m.End = &storagev1.ReseedCommand_End{After: encodeOpID(c.End.After), Cursors: lists.Map(c.End.Cursors, encodePosition)}
 	}
 	return &storagev1.Command{Command: &storagev1.Command_Reseed{Reseed: m}}
 }
