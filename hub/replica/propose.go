@@ -57,10 +57,13 @@ func (r *Replica) Propose(ctx context.Context, c command.Command) (state.Command
 	return wait(ctx)
 }
 
+// WaitFunc returns the result of a queued command, and may be called once. If its context ends
+// first, the command proceeds and the error is ErrOutcomeUnknown.
+type WaitFunc = func(context.Context) (state.CommandResult, error)
+
 // ProposeAsync queues c and returns at once. Commands of the same site and pact keep their order;
-// see fairQueue. It does not retain c. wait returns the result and may be called once. If its
-// context ends first, the command proceeds and wait returns ErrOutcomeUnknown.
-func (r *Replica) ProposeAsync(c command.Command) (wait func(context.Context) (state.CommandResult, error), err error) {
+// see fairQueue. It does not retain c.
+func (r *Replica) ProposeAsync(c command.Command) (WaitFunc, error) {
 	if err := r.latch.Err(); err != nil {
 		return nil, err
 	}
@@ -88,7 +91,7 @@ func (r *Replica) ProposeMembership(ctx context.Context, c command.Command) (sta
 
 // enqueue is ProposeAsync without the checks for a dispute and for disk.LevelLow. If exempt is
 // true, as for membership and audit commands, the result is returned even during a dispute.
-func (r *Replica) enqueue(c command.Command, exempt bool) (wait func(context.Context) (state.CommandResult, error), err error) {
+func (r *Replica) enqueue(c command.Command, exempt bool) (WaitFunc, error) {
 	if !r.leading.Load() {
 		return nil, ErrNotLeader
 	}

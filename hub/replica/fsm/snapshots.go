@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
@@ -167,11 +166,7 @@ func (s *SnapshotStore) spool() (*os.File, int64, error) {
 		return nil, 0, err
 	}
 	os.Remove(file.Name())
-	out := bufio.NewWriterSize(file, 1<<20)
-	err = s.store.Stream(out)
-	if err == nil {
-		err = out.Flush()
-	}
+	err = s.store.Stream(file)
 	var size int64
 	if err == nil {
 		size, err = file.Seek(0, io.SeekCurrent)

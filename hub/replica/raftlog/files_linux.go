@@ -17,15 +17,14 @@ func prepareFiles(string) types.VFS { return linuxFS{fs.New()} }
 type linuxFS struct{ *fs.FS }
 
 func (l linuxFS) Create(dir, name string, size uint64) (types.WritableFile, error) {
-	f, err := l.FS.Create(dir, name, size)
-	if err != nil {
-		return nil, err
-	}
-	return &segmentFile{WritableFile: f, conn: f.(syscall.Conn)}, nil
+	return asSegment(l.FS.Create(dir, name, size))
 }
 
 func (l linuxFS) OpenWriter(dir, name string) (types.WritableFile, error) {
-	f, err := l.FS.OpenWriter(dir, name)
+	return asSegment(l.FS.OpenWriter(dir, name))
+}
+
+func asSegment(f types.WritableFile, err error) (types.WritableFile, error) {
 	if err != nil {
 		return nil, err
 	}

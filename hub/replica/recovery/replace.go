@@ -104,11 +104,6 @@ func swapDir(replacement, current, archive string) error {
 	return os.Rename(replacement, current)
 }
 
-// checkNotReplacing returns ErrRecoveryIncomplete if dir contains replaceMarker.
-func checkNotReplacing(dir string) error {
-	return checkMarker(dir, replaceMarker, ErrRecoveryIncomplete)
-}
-
 // checkMarker returns an error that wraps incomplete if dir has the marker file.
 func checkMarker(dir, marker string, incomplete error) error {
 	_, err := os.Lstat(filepath.Join(dir, marker))

@@ -85,9 +85,6 @@ func (o *SeedOptions) createMarker() error {
 	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
 		return err
 	}
-	if err := checkNotReplacing(o.Dir); err != nil {
-		return err
-	}
 	if err := CheckComplete(o.Dir); errors.Is(err, ErrRestoreIncomplete) {
 		return nil // left by an interrupted Seed
 	} else if err != nil {
@@ -154,7 +151,7 @@ func (o *SeedOptions) removeMarker() error {
 // CheckComplete returns ErrRestoreIncomplete or ErrRecoveryIncomplete if a Seed or a Replace was
 // interrupted in dir.
 func CheckComplete(dir string) error {
-	if err := checkNotReplacing(dir); err != nil {
+	if err := checkMarker(dir, replaceMarker, ErrRecoveryIncomplete); err != nil {
 		return err
 	}
 	return checkMarker(dir, seedMarker, ErrRestoreIncomplete)
