@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -30,7 +31,7 @@ const (
 type AdmissionLog interface {
 	// ProposeAsync queues c and returns immediately. Commands of one flow are applied in the order
 	// in which they were queued. Errors are those of package replica.
-	ProposeAsync(c command.Command) (wait func(context.Context) (state.CommandResult, error), err error)
+	ProposeAsync(c command.Command) (replica.WaitFunc, error)
 	// Leader returns the name of the leader, or "" if it is unknown.
 	Leader() string
 }
@@ -95,7 +96,7 @@ type Pending struct {
 // part is a range of the batch's ops that was proposed as one command.
 type part struct {
 	from int
-	wait func(context.Context) (state.CommandResult, error)
+	wait replica.WaitFunc
 }
 
 // Admit proposes a batch or rejects it, and returns immediately. A stream's batches must be admitted
@@ -165,37 +166,22 @@ func (p *Pending) refuseForged(agent identity.Agent, ops []crdt.Op) bool {
 	return found
 }
 
-// takeQuota checks membership and takes quota for a batch. If that fails, it returns the reason and
+// takeQuota checks the epoch and membership, and takes quota for a batch. If that fails, it returns the reason and
 // the delay before a retry.
 func (a *Admission) takeQuota(agent identity.Agent, pact crdt.Pact, requested crdt.Epoch, ops, bytes int) (wire.Reason, time.Duration) {
-	info, reason := a.lookupPact(agent, pact, requested)
-	if reason != "" {
-		return reason, retryEpoch
-	}
-	site := a.cfg.SiteRate
-	if n := info.Pact.Limits.OpsPerSecond; n > 0 {
-		site.Ops = n
-	}
-	if n := info.Pact.Limits.BytesPerSecond; n > 0 {
-		site.Bytes = n
-	}
-	return a.quotas.take(a.cfg.Now(), quotaKey{pact, agent.Site}, site, a.cfg.PactRate, ops, bytes)
-}
-
-// lookupPact returns the pact if the epoch is current and the caller may publish.
-func (a *Admission) lookupPact(agent identity.Agent, pact crdt.Pact, requested crdt.Epoch) (state.PactInfo, wire.Reason) {
-	_, epoch := a.cfg.State.Hub()
-	if requested != epoch {
-		return state.PactInfo{}, wire.ReasonEpochChanged
+	if _, epoch := a.cfg.State.Hub(); requested != epoch {
+		return wire.ReasonEpochChanged, retryEpoch
 	}
 	info, refused := state.Authorize(a.cfg.State, pact, agent.Site, agent.Name)
 	switch {
 	case refused != nil:
-		return info, refused.Reason
+		return refused.Reason, retryEpoch
 	case info.Pact.Ended():
-		return info, wire.ReasonPactEnded
+		return wire.ReasonPactEnded, retryEpoch
 	}
-	return info, ""
+	limits := &info.Pact.Limits
+	site := Rate{cmp.Or(limits.OpsPerSecond, a.cfg.SiteRate.Ops), cmp.Or(limits.BytesPerSecond, a.cfg.SiteRate.Bytes)}
+	return a.quotas.take(a.cfg.Now(), quotaKey{pact, agent.Site}, site, a.cfg.PactRate, ops, bytes)
 }
 
 // reject sets the results starting at index from to OutcomeRetry.

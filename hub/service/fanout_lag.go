@@ -96,18 +96,11 @@ func (sub *subscriber) setSent(cursor crdt.Offset) {
 	}
 }
 
-// startWaiting records that the subscriber is waiting at the head.
-func (sub *subscriber) startWaiting() {
+// setSince records that the subscriber was up to date until a time, or with zero that it waits at the head.
+func (sub *subscriber) setSince(at time.Time) {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
-	sub.since = time.Time{}
-}
-
-// stopWaiting records that the subscriber was up to date until now.
-func (sub *subscriber) stopWaiting() {
-	sub.mu.Lock()
-	defer sub.mu.Unlock()
-	sub.since = time.Now()
+	sub.since = at
 }
 
 func (sub *subscriber) lag(now time.Time) Lag {

@@ -24,16 +24,9 @@ const (
 	ledgerShare   = 64
 )
 
-// LedgerLog is the part of a replica that the service uses.
-type LedgerLog interface {
-	Propose(ctx context.Context, c command.Command) (state.CommandResult, error)
-	// ReadBarrier reports whether this node is the leader and its state is up to date.
-	ReadBarrier() bool
-}
-
 // LedgerConfig configures a Service. All fields are required.
 type LedgerConfig struct {
-	Log      LedgerLog
+	Log      *replica.Replica
 	Registry func() state.Registry
 	// Ready returns the reason why this node cannot serve agents, or nil. CheckLeader returns nil on
 	// the leader and a redirect on other nodes.
@@ -121,7 +114,10 @@ func (s *LedgerService) admit(site crdt.Site, cost int) error {
 	if err := s.cfg.CheckLeader(); err != nil {
 		return err
 	}
-	if wait := s.take(site, min(cost, costBurst)); wait > 0 {
+	now := time.Now() // the real clock, because the caller really waits
+	reservation := s.limiters.get(site).ReserveN(now, min(cost, costBurst))
+	if wait := reservation.DelayFrom(now); wait > 0 {
+		reservation.CancelAt(now)
 		err := wire.Errorf(wire.ReasonHubBusy, "site %s has exceeded its rate limit for ledgers", site)
 		err.RetryAfter = wait
 		return err
@@ -130,18 +126,6 @@ func (s *LedgerService) admit(site crdt.Site, cost int) error {
 		return s.proposalError(replica.ErrNotLeader)
 	}
 	return nil
-}
-
-// take takes cost from a site's limit, or returns how long the site must wait. It uses the real clock,
-// because the caller really waits.
-func (s *LedgerService) take(site crdt.Site, cost int) time.Duration {
-	now := time.Now()
-	reservation := s.limiters.get(site).ReserveN(now, cost)
-	wait := reservation.DelayFrom(now)
-	if wait > 0 {
-		reservation.CancelAt(now)
-	}
-	return wait
 }
 
 // proposalError converts an error of the log.

@@ -82,9 +82,6 @@ func (s *Server) Handshake(ctx context.Context, h wire.HandshakeRequest) (wire.H
 	if err != nil {
 		return wire.HandshakeResponse{}, err
 	}
-	if h.Protocol > wire.Protocol {
-		return wire.HandshakeResponse{}, wire.Errorf(wire.ReasonVersionNewer, "the agent uses protocol %d, but this hub supports only %d; upgrade the hub", h.Protocol, wire.Protocol)
-	}
 	hub, epoch := s.cfg.State.Hub()
 	response := wire.HandshakeResponse{
 		Protocol: wire.Protocol, Hub: hub.String(), Epoch: epoch,
