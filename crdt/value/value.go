@@ -7,6 +7,7 @@ package value
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -288,6 +289,9 @@ func ParseDecimal(s string) (Value, bool) {
 
 // Float returns the decimal nearest to f, or false for NaN and infinities.
 func Float(f float64) (Value, bool) {
+	if math.IsNaN(f) || math.IsInf(f, 0) {
+		return Value{}, false
+	}
 	return ParseDecimal(strconv.FormatFloat(f, 'f', -1, 64))
 }
 

@@ -114,11 +114,11 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, curs
 		}
 		sub.setMark(&batch, readAt)
 		if len(batch.Entries) > 0 || sendEmpty || !slices.Equal(sentFull, batch.Full) {
-			out := packBatch(&batch)
+			var lineage crdt.Lineage
 			if !slices.Equal(sentLineage, batch.Lineage) {
-				sentLineage, out.Lineage = batch.Lineage, batch.Lineage
+				sentLineage, lineage = batch.Lineage, batch.Lineage
 			}
-			if err := send(out); err != nil {
+			if err := sendBatch(&batch, lineage, send); err != nil {
 				return err
 			}
 			sub.progressMillis.Store(time.Now().UnixMilli())
@@ -135,7 +135,7 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, curs
 			continue
 		default:
 		}
-		sub.setSince(time.Time{})
+		sub.startWaiting()
 		select {
 		case <-changed:
 		case <-heartbeat.C:
@@ -143,7 +143,7 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, curs
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		sub.setSince(time.Now())
+		sub.stopWaiting()
 	}
 }
 

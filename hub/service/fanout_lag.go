@@ -96,11 +96,18 @@ func (sub *subscriber) setSent(cursor crdt.Offset) {
 	}
 }
 
-// setSince records that the subscriber was up to date until a time, or with zero that it waits at the head.
-func (sub *subscriber) setSince(at time.Time) {
+// startWaiting records that the subscriber is waiting at the head.
+func (sub *subscriber) startWaiting() {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
-	sub.since = at
+	sub.since = time.Time{}
+}
+
+// stopWaiting records that the subscriber was up to date until now.
+func (sub *subscriber) stopWaiting() {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	sub.since = time.Now()
 }
 
 func (sub *subscriber) lag(now time.Time) Lag {

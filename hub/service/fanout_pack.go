@@ -1,15 +1,16 @@
 package service
 
 import (
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// packBatch converts a batch for sending, except for its lineage.
-func packBatch(s *state.FeedBatch) wire.FeedBatch {
+// sendBatch sends one batch. lineage is nil unless it changed.
+func sendBatch(s *state.FeedBatch, lineage crdt.Lineage, send func(wire.FeedBatch) error) error {
 	encoded := &wire.EncodedEntries{Changes: s.Changes}
 	for _, e := range s.Entries {
 		encoded.Add(e.Offset, e.Origin)
 	}
-	return wire.FeedBatch{Encoded: encoded, Cursor: s.Cursor, Head: s.Head, PactVersion: s.PactVersion, Full: s.Full}
+	return send(wire.FeedBatch{Encoded: encoded, Cursor: s.Cursor, Head: s.Head, PactVersion: s.PactVersion, Lineage: lineage, Full: s.Full})
 }

@@ -62,16 +62,16 @@ func decodeMeta(key, value []byte) (Meta, error) {
 		return Meta{}, err
 	}
 	m := Meta{
-		Index: in.Index, Epoch: crdt.Epoch(in.Epoch), AuditIndex: in.AuditIndex,
-		ClockMillis: in.ClockMs, Erasures: in.Erasures,
+		Index: in.GetIndex(), Epoch: crdt.Epoch(in.GetEpoch()), AuditIndex: in.GetAuditIndex(),
+		ClockMillis: in.GetClockMs(), Erasures: in.GetErasures(),
 	}
-	if m.ClockMillis < 0 || !fill(m.Hub[:], in.Hub) || !fill(m.MembershipDigest[:], in.MembershipDigest) {
+	if m.ClockMillis < 0 || !fill(m.Hub[:], in.GetHub()) || !fill(m.MembershipDigest[:], in.GetMembershipDigest()) {
 		return Meta{}, malformedRow("meta")
 	}
-	if m.Pacts, err = decodeDigests(in.Pacts); err != nil {
+	if m.Pacts, err = decodeDigests(in.GetPacts()); err != nil {
 		return Meta{}, err
 	}
-	m.AuditPacts, err = decodeDigests(in.AuditPacts)
+	m.AuditPacts, err = decodeDigests(in.GetAuditPacts())
 	return m, err
 }
 
@@ -89,11 +89,11 @@ func encodeDigests(digests []command.PactDigest) (out []*storagev1.PactDigest) {
 func decodeDigests(messages []*storagev1.PactDigest) (out []command.PactDigest, err error) {
 	for _, in := range messages {
 		d := command.PactDigest{
-			Pact: crdt.Pact(in.Pact), Version: in.Version, Head: crdt.Offset(in.Head),
-			Authors: command.AuthorSum{Count: in.Authors, Seen: in.AuthorsSeen, Refused: in.AuthorsRefused},
+			Pact: crdt.Pact(in.GetPact()), Version: in.GetVersion(), Head: crdt.Offset(in.GetHead()),
+			Authors: command.AuthorSum{Count: in.GetAuthors(), Seen: in.GetAuthorsSeen(), Refused: in.GetAuthorsRefused()},
 		}
 		var registers [crdt.MultisetBytes]byte
-		if !fill(registers[:], in.Registers) || !fill(d.Ledger[:], in.Ledger) {
+		if !fill(registers[:], in.GetRegisters()) || !fill(d.Ledger[:], in.GetLedger()) {
 			return nil, malformedRow("meta")
 		}
 		d.Registers = crdt.MultisetFrom(registers)
@@ -134,23 +134,23 @@ func decodePact(s *LedgerState, content []byte) (*pactState, error) {
 	}
 	p := newPactState()
 	p.pact, p.ledger, p.required = s.Active().Pact, s.Ledger, requiredFields(s.Active().Pact)
-	p.records, p.rows = int(in.Records), rowSum(in.RowSum)
-	p.pruning = pruning{crdt.Offset(in.Pruned), crdt.Offset(in.LastLink), in.PruneAfterMs}
-	if since := in.HistorySinceMs; since > 0 {
-		p.history = &history{since: since, head: crdt.Offset(in.HistoryHead), days: int64(p.pact.Limits.HistoryDays)}
+	p.records, p.rows = int(in.GetRecords()), rowSum(in.GetRowSum())
+	p.pruning = pruning{crdt.Offset(in.GetPruned()), crdt.Offset(in.GetLastLink()), in.GetPruneAfterMs()}
+	if since := in.GetHistorySinceMs(); since > 0 {
+		p.history = &history{since: since, head: crdt.Offset(in.GetHistoryHead()), days: int64(p.pact.Limits.HistoryDays)}
 	}
-	p.lineage = command.DecodeLineage(in.Lineage)
-	for _, a := range in.Accounts {
-		site := crdt.Site(a.Site)
-		if p.storage.sites[site] != nil || a.Code != "" && !quota.IsLimit(a.Code) {
+	p.lineage = command.DecodeLineage(in.GetLineage())
+	for _, a := range in.GetAccounts() {
+		site := crdt.Site(a.GetSite())
+		if p.storage.sites[site] != nil || a.GetCode() != "" && !quota.IsLimit(a.GetCode()) {
 			return nil, malformedRow("pact")
 		}
 		u := p.storage.site(site)
-		u.current, u.orphans = a.Current, a.Orphans
+		u.current, u.orphans = a.GetCurrent(), a.GetOrphans()
 		p.storage.bytes += u.current
-		p.storage.setFull(u, a.Code, a.Needed)
-		for _, d := range a.History {
-			p.storage.addReplaced(u, d.Day, d.Bytes)
+		p.storage.setFull(u, a.GetCode(), a.GetNeeded())
+		for _, d := range a.GetHistory() {
+			p.storage.addReplaced(u, d.GetDay(), d.GetBytes())
 		}
 	}
 	return p, nil
@@ -173,18 +173,18 @@ func (p *pactState) loadAuthor(number uint64, content []byte) error {
 	if err := unmarshalRow(content, &in); err != nil {
 		return err
 	}
-	name := crdt.Author{Site: crdt.Site(in.Site), Agent: crdt.AgentName(in.Agent), Incarnation: in.Incarnation}
+	name := crdt.Author{Site: crdt.Site(in.GetSite()), Agent: crdt.AgentName(in.GetAgent()), Incarnation: in.GetIncarnation()}
 	if number != uint64(len(p.authorList)) || p.authors[name] != nil {
 		return fmt.Errorf("%w: an author of pact %s is missing or a duplicate", ErrDamaged, p.pact.Name)
 	}
 	a := p.addAuthor(name)
-	if in.Seen > 0 {
+	if in.GetSeen() > 0 {
 		p.activate(a)
 	}
-	a.seen, a.applied, a.reseeded = crdt.Seq(in.Seen), crdt.Seq(in.Applied), crdt.Seq(in.Reseeded)
+	a.seen, a.applied, a.reseeded = crdt.Seq(in.GetSeen()), crdt.Seq(in.GetApplied()), crdt.Seq(in.GetReseeded())
 	var last crdt.Seq
-	for _, r := range in.Refused {
-		refused := refusedRange{From: crdt.Seq(r.From), To: crdt.Seq(r.To), Reason: wire.Reason(r.Reason)}
+	for _, r := range in.GetRefused() {
+		refused := refusedRange{From: crdt.Seq(r.GetFrom()), To: crdt.Seq(r.GetTo()), Reason: wire.Reason(r.GetReason())}
 		if refused.From <= last || refused.To < refused.From || refused.To > a.seen {
 			return malformedRow("author")
 		}
@@ -220,22 +220,22 @@ func decodeMembership(content []byte) (*Membership, error) {
 		return nil, err
 	}
 	ms := &Membership{}
-	for _, n := range in.Nodes {
-		if n.FeatureVersion > math.MaxUint8 {
+	for _, n := range in.GetNodes() {
+		if n.GetFeatureVersion() > math.MaxUint8 {
 			return nil, malformedRow("membership")
 		}
 		ms.Nodes = append(ms.Nodes, NodeState{
-			Name: n.Name, NodeAddress: n.NodeAddress, AgentAddress: n.AgentAddress, Software: n.Software,
-			FeatureVersion: command.FeatureVersion(n.FeatureVersion), ExpiresMillis: n.ExpiresMs,
-			Removed: n.Removed, RemovalReason: n.RemovalReason, UpdatedMillis: n.UpdatedMs,
+			Name: n.GetName(), NodeAddress: n.GetNodeAddress(), AgentAddress: n.GetAgentAddress(), Software: n.GetSoftware(),
+			FeatureVersion: command.FeatureVersion(n.GetFeatureVersion()), ExpiresMillis: n.GetExpiresMs(),
+			Removed: n.GetRemoved(), RemovalReason: n.GetRemovalReason(), UpdatedMillis: n.GetUpdatedMs(),
 		})
 	}
-	for _, m := range in.Agents {
+	for _, m := range in.GetAgents() {
 		a := AgentState{
-			Site: crdt.Site(m.Site), Name: crdt.AgentName(m.Name), EnrolledMillis: m.EnrolledMs, Guest: m.Guest,
-			RevokedMillis: m.RevokedMs, RevokeReason: m.RevokeReason, TokenExpiresMillis: m.TokenExpiresMs, TokenUsed: m.TokenUsed,
+			Site: crdt.Site(m.GetSite()), Name: crdt.AgentName(m.GetName()), EnrolledMillis: m.GetEnrolledMs(), Guest: m.GetGuest(),
+			RevokedMillis: m.GetRevokedMs(), RevokeReason: m.GetRevokeReason(), TokenExpiresMillis: m.GetTokenExpiresMs(), TokenUsed: m.GetTokenUsed(),
 		}
-		if !fill(a.KeyHash[:], m.KeyHash) || !fill(a.Fingerprint[:], m.Fingerprint) || !fill(a.TokenHash[:], m.TokenHash) {
+		if !fill(a.KeyHash[:], m.GetKeyHash()) || !fill(a.Fingerprint[:], m.GetFingerprint()) || !fill(a.TokenHash[:], m.GetTokenHash()) {
 			return nil, malformedRow("membership")
 		}
 		ms.Agents = append(ms.Agents, a)

@@ -72,7 +72,7 @@ func (a *blobAdapter) Put(stream syncv1.BlobService_PutServer) error {
 		return toStreamStatus(fromStatus(err))
 	}
 	pending := first // also contains the first chunk
-	err = a.server.Put(stream.Context(), first.RequestId, func() ([]byte, error) {
+	err = a.server.Put(stream.Context(), first.GetRequestId(), func() ([]byte, error) {
 		m := pending
 		if pending = nil; m == nil {
 			var err error // do not share the outer err: Put may have returned
@@ -80,10 +80,10 @@ func (a *blobAdapter) Put(stream syncv1.BlobService_PutServer) error {
 				return nil, fromStatus(err)
 			}
 		}
-		if reason := Reason(m.Refused); reason != "" {
+		if reason := Reason(m.GetRefused()); reason != "" {
 			return nil, Errorf(reason, "the source agent refused the request")
 		}
-		return m.Chunk, checkChunk(m.Chunk)
+		return m.GetChunk(), checkChunk(m.GetChunk())
 	})
 	if err != nil {
 		return toStatus(err)
@@ -156,9 +156,9 @@ func (c *BlobClient) WatchRequests(ctx context.Context, serve func(BlobRequest))
 		if err != nil {
 			return fromStatus(err)
 		}
-		req := BlobRequest{ID: m.Id, Site: crdt.Site(m.Site)}
+		req := BlobRequest{ID: m.GetId(), Site: crdt.Site(m.GetSite())}
 		if req.ID != 0 {
-			if req.Blob, req.From, err = decodeBlobRef(m.Blob); err != nil {
+			if req.Blob, req.From, err = decodeBlobRef(m.GetBlob()); err != nil {
 				return err
 			}
 		}
@@ -238,10 +238,10 @@ func (c *BlobClient) Get(ctx context.Context, ref BlobRef, from int64, to io.Wri
 		if err != nil {
 			return fromStatus(err)
 		}
-		if err := checkChunk(m.Chunk); err != nil {
+		if err := checkChunk(m.GetChunk()); err != nil {
 			return err
 		}
-		if _, err := to.Write(m.Chunk); err != nil {
+		if _, err := to.Write(m.GetChunk()); err != nil {
 			return err
 		}
 	}

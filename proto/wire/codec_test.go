@@ -234,7 +234,7 @@ func TestPactStateIsBounded(t *testing.T) {
 		for i := range c.authors {
 			p.Authors = append(p.Authors, AuthorState{Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: uint64(i + 1)}})
 		}
-		if _, err := decodePactState(encodePactState(*p)); (err == nil) != c.ok {
+		if _, err := decodePactState(encodePactState(p)); (err == nil) != c.ok {
 			t.Errorf("%d forks, %d authors: %v", c.forks, c.authors, err)
 		}
 	}

@@ -11,5 +11,5 @@
 // site may write an op is decided by the hub's state machine and by each receiving agent, because
 // such a refusal consumes the op's sequence number (seq) and must be in the log.
 //
-// Within proto, it may import entente/..., ledger/..., platform/lists, platform/retry and hubdial.
+// Within proto, it may import entente/..., ledger/... and hubdial.
 package wire

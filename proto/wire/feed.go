@@ -78,18 +78,18 @@ func (b *FeedBatch) Release() {
 
 // decodeFeedBatch computes the digest of each op itself. For isOwn, see FeedClient.IsOwn.
 func decodeFeedBatch(pact crdt.Pact, m *syncv1.SubscribeResponse, isOwn func(first *crdt.Op) bool) (_ FeedBatch, err error) {
-	if n := len(m.Lineage); n > MaxLineage {
+	if n := len(m.GetLineage()); n > MaxLineage {
 		return FeedBatch{}, Errorf(ReasonMalformed, "%d forks, limit %d", n, MaxLineage)
 	}
 	out := FeedBatch{
-		Lineage: decodeLineage(m.Lineage),
-		Cursor:  decodePosition(m.Cursor), Head: crdt.Offset(m.Head), PactVersion: m.PactVersion,
+		Lineage: decodeLineage(m.GetLineage()),
+		Cursor:  decodePosition(m.GetCursor()), Head: crdt.Offset(m.GetHead()), PactVersion: m.GetPactVersion(),
 	}
-	if out.Full, err = decodeFull(m.Full); err != nil {
+	if out.Full, err = decodeFull(m.GetFull()); err != nil {
 		return FeedBatch{}, err
 	}
 	buffer := opBuffers.Get().(*[MaxFeedEntries]crdt.Op)
-	ops, err := appendOps(buffer[:0], pact, m.Changes, MaxFeedEntries)
+	ops, err := appendOps(buffer[:0], pact, m.GetChanges(), MaxFeedEntries)
 	if err != nil {
 		return FeedBatch{}, err
 	}
@@ -99,12 +99,12 @@ func decodeFeedBatch(pact crdt.Pact, m *syncv1.SubscribeResponse, isOwn func(fir
 	last := crdt.Offset(0)
 	var batch *crdt.Batch
 	own := false
-	for _, run := range m.Runs {
-		if uint64(run.Following) >= uint64(len(ops)) {
+	for _, run := range m.GetRuns() {
+		if uint64(run.GetFollowing()) >= uint64(len(ops)) {
 			return FeedBatch{}, Errorf(ReasonMalformed, "feed batch has more offsets than ops")
 		}
-		offset, origin := crdt.Offset(run.Offset), decodePosition(run.Origin)
-		for range 1 + run.Following {
+		offset, origin := crdt.Offset(run.GetOffset()), decodePosition(run.GetOrigin())
+		for range 1 + run.GetFollowing() {
 			if offset <= last {
 				return FeedBatch{}, Errorf(ReasonMalformed, "entry %d: offset %d after %d", len(out.Entries), offset, last)
 			}
@@ -135,18 +135,18 @@ func decodeFull(members []*syncv1.FullMember) (out []quota.Full, err error) {
 		return nil, Errorf(ReasonMalformed, "%d full members, limit %d", len(members), pact.MembersMax)
 	}
 	for _, m := range members {
-		site, err := crdt.ParseSite(m.Site)
-		if err != nil || !quota.IsLimit(m.Code) {
+		site, err := crdt.ParseSite(m.GetSite())
+		if err != nil || !quota.IsLimit(m.GetCode()) {
 			return nil, Errorf(ReasonMalformed, "a full member has an invalid site or code")
 		}
-		out = append(out, quota.Full{Site: site, Code: m.Code})
+		out = append(out, quota.Full{Site: site, Code: m.GetCode()})
 	}
 	return out, nil
 }
 
 func decodeCredits(m *syncv1.SubscribeRequest) (int, error) {
-	if n := m.Credits; n == 0 || n > MaxCredits {
+	if n := m.GetCredits(); n == 0 || n > MaxCredits {
 		return 0, Errorf(ReasonCreditExcess, "grant of %d credits, want 1 to %d", n, MaxCredits)
 	}
-	return int(m.Credits), nil
+	return int(m.GetCredits()), nil
 }

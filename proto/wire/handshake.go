@@ -7,28 +7,31 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 func encodeHandshakeRequest(req HandshakeRequest) *syncv1.HandshakeRequest {
-	return &syncv1.HandshakeRequest{
+	m := &syncv1.HandshakeRequest{
 		Protocol: cmp.Or(req.Protocol, Protocol), Software: req.Software, Incarnation: req.Incarnation,
-		Pacts: lists.Strings(req.Pacts),
+		Pacts: make([]string, len(req.Pacts)),
 	}
+	for i, p := range req.Pacts {
+		m.Pacts[i] = string(p)
+	}
+	return m
 }
 
 func decodeHandshakeRequest(m *syncv1.HandshakeRequest) (HandshakeRequest, error) {
-	if err := checkProtocol(m.Protocol); err != nil {
+	if err := checkProtocol(m.GetProtocol()); err != nil {
 		return HandshakeRequest{}, err
 	}
-	if n := len(m.Software); n > maxSoftwareBytes {
+	if n := len(m.GetSoftware()); n > maxSoftwareBytes {
 		return HandshakeRequest{}, Errorf(ReasonMalformed, "software version has %d bytes, limit %d", n, maxSoftwareBytes)
 	}
-	if n := len(m.Pacts); n > MaxPacts {
+	if n := len(m.GetPacts()); n > MaxPacts {
 		return HandshakeRequest{}, Errorf(ReasonMalformed, "%d pacts, limit %d", n, MaxPacts)
 	}
-	req := HandshakeRequest{Protocol: m.Protocol, Software: m.Software, Incarnation: m.Incarnation}
-	for _, p := range m.Pacts {
+	req := HandshakeRequest{Protocol: m.GetProtocol(), Software: m.GetSoftware(), Incarnation: m.GetIncarnation()}
+	for _, p := range m.GetPacts() {
 		pact, err := decodePact(p)
 		if err != nil {
 			return HandshakeRequest{}, err
@@ -39,31 +42,35 @@ func decodeHandshakeRequest(m *syncv1.HandshakeRequest) (HandshakeRequest, error
 }
 
 func encodeHandshakeResponse(resp HandshakeResponse) *syncv1.HandshakeResponse {
-	return &syncv1.HandshakeResponse{
+	m := &syncv1.HandshakeResponse{
 		Protocol: cmp.Or(resp.Protocol, Protocol), Hub: resp.Hub, Epoch: uint64(resp.Epoch),
 		TimeMs: resp.TimeMillis, MaxDriftMs: resp.MaxDrift.Milliseconds(),
-		Pacts: lists.Map(resp.Pacts, encodePactState),
+		Pacts: make([]*syncv1.PactState, len(resp.Pacts)),
 	}
+	for i := range resp.Pacts {
+		m.Pacts[i] = encodePactState(&resp.Pacts[i])
+	}
+	return m
 }
 
 func decodeHandshakeResponse(m *syncv1.HandshakeResponse) (HandshakeResponse, error) {
-	if err := checkProtocol(m.Protocol); err != nil {
+	if err := checkProtocol(m.GetProtocol()); err != nil {
 		return HandshakeResponse{}, err
 	}
-	if raw, err := hex.DecodeString(m.Hub); err != nil || len(raw) != 16 {
-		return HandshakeResponse{}, Errorf(ReasonMalformed, "hub id has %d bytes, want 32 hexadecimal digits", len(m.Hub))
+	if raw, err := hex.DecodeString(m.GetHub()); err != nil || len(raw) != 16 {
+		return HandshakeResponse{}, Errorf(ReasonMalformed, "hub id has %d bytes, want 32 hexadecimal digits", len(m.GetHub()))
 	}
-	if n := len(m.Pacts); n > MaxPacts {
+	if n := len(m.GetPacts()); n > MaxPacts {
 		return HandshakeResponse{}, Errorf(ReasonMalformed, "%d pacts, limit %d", n, MaxPacts)
 	}
-	if ms := m.MaxDriftMs; ms < 0 || ms > maxDriftMillis {
+	if ms := m.GetMaxDriftMs(); ms < 0 || ms > maxDriftMillis {
 		return HandshakeResponse{}, Errorf(ReasonMalformed, "invalid maximum drift of %d ms", ms)
 	}
 	resp := HandshakeResponse{
-		Protocol: m.Protocol, Hub: m.Hub, Epoch: crdt.Epoch(m.Epoch),
-		TimeMillis: m.TimeMs, MaxDrift: time.Duration(m.MaxDriftMs) * time.Millisecond,
+		Protocol: m.GetProtocol(), Hub: m.GetHub(), Epoch: crdt.Epoch(m.GetEpoch()),
+		TimeMillis: m.GetTimeMs(), MaxDrift: time.Duration(m.GetMaxDriftMs()) * time.Millisecond,
 	}
-	for _, p := range m.Pacts {
+	for _, p := range m.GetPacts() {
 		state, err := decodePactState(p)
 		if err != nil {
 			return HandshakeResponse{}, err
@@ -73,7 +80,7 @@ func decodeHandshakeResponse(m *syncv1.HandshakeResponse) (HandshakeResponse, er
 	return resp, nil
 }
 
-func encodePactState(p PactState) *syncv1.PactState {
+func encodePactState(p *PactState) *syncv1.PactState {
 	m := &syncv1.PactState{
 		Pact: string(p.Pact), Refused: string(p.Refused),
 		Document: p.Document, Version: p.Version, Head: uint64(p.Head),
@@ -88,27 +95,27 @@ func encodePactState(p PactState) *syncv1.PactState {
 }
 
 func decodePactState(m *syncv1.PactState) (PactState, error) {
-	pact, err := decodePact(m.Pact)
+	pact, err := decodePact(m.GetPact())
 	if err != nil {
 		return PactState{}, err
 	}
-	if len(m.Document) > maxDocumentBytes || len(m.Lineage) > MaxLineage ||
-		len(m.Authors) > MaxReportedAuthors || len(m.Refused) > maxReasonBytes {
+	if len(m.GetDocument()) > maxDocumentBytes || len(m.GetLineage()) > MaxLineage ||
+		len(m.GetAuthors()) > MaxReportedAuthors || len(m.GetRefused()) > maxReasonBytes {
 		return PactState{}, Errorf(ReasonMalformed, "state of pact %s: document of %d bytes, %d forks, %d authors",
-			pact, len(m.Document), len(m.Lineage), len(m.Authors))
+			pact, len(m.GetDocument()), len(m.GetLineage()), len(m.GetAuthors()))
 	}
 	p := PactState{
-		Pact: pact, Refused: Reason(m.Refused),
-		Document: m.Document, Version: m.Version, Head: crdt.Offset(m.Head),
+		Pact: pact, Refused: Reason(m.GetRefused()),
+		Document: m.GetDocument(), Version: m.GetVersion(), Head: crdt.Offset(m.GetHead()),
 	}
-	p.Lineage = decodeLineage(m.Lineage)
-	for _, a := range m.Authors {
-		author, err := decodeAuthor(a.Author)
+	p.Lineage = decodeLineage(m.GetLineage())
+	for _, a := range m.GetAuthors() {
+		author, err := decodeAuthor(a.GetAuthor())
 		if err != nil {
 			return PactState{}, err
 		}
 		p.Authors = append(p.Authors, AuthorState{
-			Author: author, Seen: crdt.Seq(a.Seen), Applied: crdt.Seq(a.Applied), Reseeded: crdt.Seq(a.Reseeded),
+			Author: author, Seen: crdt.Seq(a.GetSeen()), Applied: crdt.Seq(a.GetApplied()), Reseeded: crdt.Seq(a.GetReseeded()),
 		})
 	}
 	return p, nil
@@ -126,8 +133,8 @@ func encodeLineage(l crdt.Lineage) (out []*syncv1.Fork) {
 func decodeLineage(m []*syncv1.Fork) (out crdt.Lineage) {
 	for _, f := range m {
 		out = append(out, crdt.Fork{
-			Child: crdt.Epoch(f.Child), Parent: crdt.Epoch(f.Parent),
-			At: crdt.Offset(f.At), From: crdt.Offset(f.From),
+			Child: crdt.Epoch(f.GetChild()), Parent: crdt.Epoch(f.GetParent()),
+			At: crdt.Offset(f.GetAt()), From: crdt.Offset(f.GetFrom()),
 		})
 	}
 	return out

@@ -5,7 +5,6 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // HistoryQuery selects versions of one register; see HistoryRequest in sync.proto.
@@ -57,15 +56,15 @@ func encodeHistoryQuery(query *HistoryQuery) *syncv1.HistoryRequest {
 }
 
 func decodeHistoryQuery(m *syncv1.HistoryRequest) (HistoryQuery, error) {
-	key, err := decodeKey(m.Pact, m.Type, m.Record, m.Field)
+	key, err := decodeKey(m.GetPact(), m.GetType(), m.GetRecord(), m.GetField())
 	if err != nil {
 		return HistoryQuery{}, err
 	}
-	query := HistoryQuery{Key: key, FromMillis: m.FromMs, ToMillis: m.ToMs, After: crdt.Offset(m.After)}
+	query := HistoryQuery{Key: key, FromMillis: m.GetFromMs(), ToMillis: m.GetToMs(), After: crdt.Offset(m.GetAfter())}
 	if query.FromMillis < 0 || query.ToMillis < 0 || query.ToMillis != 0 && query.ToMillis < query.FromMillis {
 		return HistoryQuery{}, Errorf(ReasonMalformed, "invalid time range %d to %d", query.FromMillis, query.ToMillis)
 	}
-	query.Limit, err = decodeLimit(m.Limit)
+	query.Limit, err = decodeLimit(m.GetLimit())
 	return query, err
 }
 
@@ -77,27 +76,30 @@ func encodeAsOfQuery(query *AsOfQuery) *syncv1.AsOfRequest {
 }
 
 func decodeAsOfQuery(m *syncv1.AsOfRequest) (AsOfQuery, error) {
-	field := cmp.Or(m.Field, string(crdt.FieldLifecycle)) // any valid field, so that the rest of the key can be validated
-	key, err := decodeKey(m.Pact, m.Type, m.Record, field)
+	field := cmp.Or(m.GetField(), string(crdt.FieldLifecycle)) // any valid field, so that the rest of the key can be validated
+	key, err := decodeKey(m.GetPact(), m.GetType(), m.GetRecord(), field)
 	if err != nil {
 		return AsOfQuery{}, err
 	}
-	key.Field = crdt.Field(m.Field)
-	if n := len(m.After); n > crdt.FieldBytesMax {
+	key.Field = crdt.Field(m.GetField())
+	if n := len(m.GetAfter()); n > crdt.FieldBytesMax {
 		return AsOfQuery{}, Errorf(ReasonMalformed, "cursor is too long: %d bytes", n)
 	}
-	if m.AtMs < 0 {
-		return AsOfQuery{}, Errorf(ReasonMalformed, "invalid time %d ms", m.AtMs)
+	if m.GetAtMs() < 0 {
+		return AsOfQuery{}, Errorf(ReasonMalformed, "invalid time %d ms", m.GetAtMs())
 	}
-	limit, err := decodeLimit(m.Limit)
-	return AsOfQuery{Key: key, Millis: m.AtMs, After: crdt.Field(m.After), Limit: limit}, err
+	limit, err := decodeLimit(m.GetLimit())
+	return AsOfQuery{Key: key, Millis: m.GetAtMs(), After: crdt.Field(m.GetAfter()), Limit: limit}, err
 }
 
 func decodeLimit(n uint32) (int, error) {
 	if n > MaxFeedEntries {
 		return 0, Errorf(ReasonMalformed, "page size %d, limit %d", n, MaxFeedEntries)
 	}
-	return cmp.Or(int(n), MaxFeedEntries), nil
+	if n == 0 {
+		n = MaxFeedEntries
+	}
+	return int(n), nil
 }
 
 func decodeKey(pact, typ string, record []byte, field string) (k crdt.Key, err error) {
@@ -111,13 +113,18 @@ func decodeKey(pact, typ string, record []byte, field string) (k crdt.Key, err e
 	return k, nil
 }
 
-func encodeVersion(v Version) *syncv1.Version {
-	return &syncv1.Version{
-		Entry: &syncv1.Entry{
-			Offset: uint64(v.Offset), Origin: encodePosition(v.Register.Origin), Changes: crdt.EncodeOp(&v.Register.Op),
-		},
-		AtMs: v.Millis, Replaced: uint64(v.Replaced),
+func encodeVersions(in []Version) []*syncv1.Version {
+	out := make([]*syncv1.Version, len(in))
+	for i := range in {
+		v := &in[i]
+		out[i] = &syncv1.Version{
+			Entry: &syncv1.Entry{
+				Offset: uint64(v.Offset), Origin: encodePosition(v.Register.Origin), Changes: crdt.EncodeOp(&v.Register.Op),
+			},
+			AtMs: v.Millis, Replaced: uint64(v.Replaced),
+		}
 	}
+	return out
 }
 
 // decodeVersions decodes and hashes versions, and checks that they belong to key. If key has no
@@ -128,7 +135,7 @@ func decodeVersions(key crdt.Key, in []*syncv1.Version) ([]Version, error) {
 	}
 	out := make([]Version, len(in))
 	for i, m := range in {
-		e := m.Entry
+		e := m.GetEntry()
 		ops, err := decodeOps(key.Pact, e.GetChanges(), 1)
 		if err != nil {
 			return nil, Errorf(ReasonOf(err), "version %d at offset %d: %w", i, e.GetOffset(), err)
@@ -137,24 +144,27 @@ func decodeVersions(key crdt.Key, in []*syncv1.Version) ([]Version, error) {
 			return nil, Errorf(ReasonOpMalformed, "version %d at offset %d has no op", i, e.GetOffset())
 		}
 		op := ops[0]
-		want := key.Sibling(cmp.Or(key.Field, op.Key.Field))
-		if op.Key != want || e.GetOffset() == 0 || m.AtMs < 0 || m.Replaced >= e.GetOffset() {
+		want := key
+		if want.Field == "" {
+			want.Field = op.Key.Field
+		}
+		if op.Key != want || e.GetOffset() == 0 || m.GetAtMs() < 0 || m.GetReplaced() >= e.GetOffset() {
 			return nil, Errorf(ReasonMalformed, "version %d at offset %d of %s does not match the query", i, e.GetOffset(), op.Key)
 		}
 		out[i] = Version{
 			Entry:  Entry{Offset: crdt.Offset(e.GetOffset()), Register: crdt.NewRegister(op, decodePosition(e.GetOrigin()))},
-			Millis: m.AtMs, Replaced: crdt.Offset(m.Replaced),
+			Millis: m.GetAtMs(), Replaced: crdt.Offset(m.GetReplaced()),
 		}
 	}
 	return out, nil
 }
 
 func encodeHistoryPage(page *HistoryPage) *syncv1.HistoryResponse {
-	return &syncv1.HistoryResponse{Versions: lists.Map(page.Versions, encodeVersion), Next: uint64(page.Next), Bounds: page.Bounds}
+	return &syncv1.HistoryResponse{Versions: encodeVersions(page.Versions), Next: uint64(page.Next), Bounds: page.Bounds}
 }
 
 func decodeHistoryPage(key crdt.Key, m *syncv1.HistoryResponse) (page HistoryPage, err error) {
-	if page.Versions, err = decodeVersions(key, m.Versions); err != nil {
+	if page.Versions, err = decodeVersions(key, m.GetVersions()); err != nil {
 		return HistoryPage{}, err
 	}
 	for i := 1; i < len(page.Versions); i++ {
@@ -162,29 +172,33 @@ func decodeHistoryPage(key crdt.Key, m *syncv1.HistoryResponse) (page HistoryPag
 			return HistoryPage{}, Errorf(ReasonMalformed, "version %d: offset %d after %d", i, page.Versions[i].Offset, page.Versions[i-1].Offset)
 		}
 	}
-	page.Next, page.Bounds = crdt.Offset(m.Next), m.Bounds
+	page.Next, page.Bounds = crdt.Offset(m.GetNext()), m.GetBounds()
 	return page, nil
 }
 
 func encodeAsOfPage(p *AsOfPage) *syncv1.AsOfResponse {
-	return &syncv1.AsOfResponse{Versions: lists.Map(p.Versions, encodeVersion), Next: string(p.Next), Bounds: p.Bounds, Unknown: lists.Strings(p.Unknown)}
+	m := &syncv1.AsOfResponse{Versions: encodeVersions(p.Versions), Next: string(p.Next), Bounds: p.Bounds}
+	for _, f := range p.Unknown {
+		m.Unknown = append(m.Unknown, string(f))
+	}
+	return m
 }
 
 func decodeAsOfPage(key crdt.Key, m *syncv1.AsOfResponse) (p AsOfPage, err error) {
-	if p.Versions, err = decodeVersions(key, m.Versions); err != nil {
+	if p.Versions, err = decodeVersions(key, m.GetVersions()); err != nil {
 		return AsOfPage{}, err
 	}
-	if n := len(m.Unknown); n > MaxFeedEntries {
+	if n := len(m.GetUnknown()); n > MaxFeedEntries {
 		return AsOfPage{}, Errorf(ReasonMalformed, "%d fields, limit %d", n, MaxFeedEntries)
 	}
-	for _, name := range append(m.Unknown, m.Next) {
+	for _, name := range append(m.GetUnknown(), m.GetNext()) {
 		if len(name) > crdt.FieldBytesMax {
 			return AsOfPage{}, Errorf(ReasonMalformed, "field name is too long: %d bytes", len(name))
 		}
 	}
-	for _, name := range m.Unknown {
+	for _, name := range m.GetUnknown() {
 		p.Unknown = append(p.Unknown, crdt.Field(name))
 	}
-	p.Next, p.Bounds = crdt.Field(m.Next), m.Bounds
+	p.Next, p.Bounds = crdt.Field(m.GetNext()), m.GetBounds()
 	return p, nil
 }

@@ -4,14 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
+	"time"
 
 	"google.golang.org/grpc"
 
 	"github.com/entente-sync/entente/crdt"
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 	"github.com/entente-sync/entente/proto/ledger"
-	"github.com/entente-sync/entente/proto/platform/lists"
-	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // Limits of the pact service.
@@ -92,7 +93,7 @@ func (a *pactAdapter) Watch(_ *syncv1.WatchRequest, stream syncv1.PactService_Wa
 }
 
 func (a *pactAdapter) Append(ctx context.Context, m *syncv1.AppendRequest) (*syncv1.AppendResponse, error) {
-	name, entries := crdt.Pact(m.Pact), convertEntries[ledger.Entry](m.Entries)
+	name, entries := crdt.Pact(m.GetPact()), convertEntries[ledger.Entry](m.GetEntries())
 	if err := CheckAppend(name, entries); err != nil {
 		return nil, toStatus(err)
 	}
@@ -100,10 +101,10 @@ func (a *pactAdapter) Append(ctx context.Context, m *syncv1.AppendRequest) (*syn
 }
 
 func (a *pactAdapter) FindInvitation(ctx context.Context, m *syncv1.FindInvitationRequest) (*syncv1.FindInvitationResponse, error) {
-	if len(m.Id) != len(ledger.InvitationID{}) {
-		return nil, toStatus(Errorf(ReasonMalformed, "an invitation ID of %d bytes, want %d", len(m.Id), len(ledger.InvitationID{})))
+	if len(m.GetId()) != len(ledger.InvitationID{}) {
+		return nil, toStatus(Errorf(ReasonMalformed, "an invitation ID of %d bytes, want %d", len(m.GetId()), len(ledger.InvitationID{})))
 	}
-	name, err := a.server.FindInvitation(ctx, ledger.InvitationID(m.Id))
+	name, err := a.server.FindInvitation(ctx, ledger.InvitationID(m.GetId()))
 	return &syncv1.FindInvitationResponse{Pact: string(name)}, toStatus(err)
 }
 
@@ -140,16 +141,23 @@ func splitEntries(entries []ledger.Entry, maxCount, maxBytes int) (groups [][]le
 }
 
 func convertEntries[To, From ~[]byte](entries []From) []To {
-	return lists.Map(entries, func(e From) To { return To(e) })
+	out := make([]To, len(entries))
+	for i, e := range entries {
+		out[i] = To(e)
+	}
+	return out
 }
 
 func encodeLedgerUpdate(u LedgerUpdate) (out []*syncv1.WatchResponse) {
-	for _, name := range lists.SortedKeys(u.Views) {
+	for _, name := range slices.Sorted(maps.Keys(u.Views)) {
 		for _, group := range splitEntries(u.Views[name], watchResponseEntries, watchResponseBytes) {
 			out = append(out, &syncv1.WatchResponse{Pact: string(name), Entries: convertEntries[[]byte](group)})
 		}
 	}
-	end := &syncv1.WatchEnd{Hub: u.Hub, Epoch: uint64(u.Epoch), TimeMs: u.TimeMillis, Removed: lists.Strings(u.Removed)}
+	end := &syncv1.WatchEnd{Hub: u.Hub, Epoch: uint64(u.Epoch), TimeMs: u.TimeMillis}
+	for _, name := range u.Removed {
+		end.Removed = append(end.Removed, string(name))
+	}
 	for _, r := range u.Revoked {
 		m := &syncv1.Revocation{Site: string(r.Site), Agent: string(r.Agent)}
 		if r.Fingerprint != (ledger.Fingerprint{}) {
@@ -188,7 +196,12 @@ func (c *PactClient) Append(ctx context.Context, name crdt.Pact, entries ...ledg
 			return err
 		}
 		e.cause = cmp.Or(ledger.ErrorOf(string(e.Reason)), e.cause)
-		if e.Reason != ReasonHubBusy || e.RetryAfter == 0 || !retry.Sleep(ctx, e.RetryAfter) {
+		if e.Reason != ReasonHubBusy || e.RetryAfter == 0 {
+			return e
+		}
+		select {
+		case <-time.After(e.RetryAfter):
+		case <-ctx.Done():
 			return e
 		}
 	}
@@ -202,7 +215,7 @@ func (c *PactClient) FindInvitation(ctx context.Context, id ledger.InvitationID)
 	if err != nil {
 		return "", fromStatus(err)
 	}
-	return decodePact(m.Pact)
+	return decodePact(m.GetPact())
 }
 
 // Watch opens the stream of the site's ledgers. To end it, cancel ctx. Errors from the hub are
@@ -229,16 +242,16 @@ func (s *LedgerStream) Recv() (LedgerUpdate, error) {
 		if err != nil {
 			return LedgerUpdate{}, fromStatus(err)
 		}
-		if m.End != nil {
-			return decodeWatchEnd(views, m.End)
+		if m.GetEnd() != nil {
+			return decodeWatchEnd(views, m.GetEnd())
 		}
-		name, err := decodePact(m.Pact)
+		name, err := decodePact(m.GetPact())
 		if err != nil {
 			return LedgerUpdate{}, err
 		}
 		const overhead = 128 // of a map or slice element, so that empty ones count too
 		size += overhead
-		for _, e := range m.Entries {
+		for _, e := range m.GetEntries() {
 			views[name], size = append(views[name], e), size+len(e)+overhead
 		}
 		if size > MaxUpdateBytes {
@@ -248,20 +261,20 @@ func (s *LedgerStream) Recv() (LedgerUpdate, error) {
 }
 
 func decodeWatchEnd(views map[crdt.Pact][]ledger.Entry, m *syncv1.WatchEnd) (LedgerUpdate, error) {
-	u := LedgerUpdate{Views: views, Hub: m.Hub, Epoch: crdt.Epoch(m.Epoch), TimeMillis: m.TimeMs}
-	for _, text := range m.Removed {
+	u := LedgerUpdate{Views: views, Hub: m.GetHub(), Epoch: crdt.Epoch(m.GetEpoch()), TimeMillis: m.GetTimeMs()}
+	for _, text := range m.GetRemoved() {
 		name, err := decodePact(text)
 		if err != nil {
 			return LedgerUpdate{}, err
 		}
 		u.Removed = append(u.Removed, name)
 	}
-	for _, r := range m.Revoked {
-		revoked := Revocation{Site: crdt.Site(r.Site), Agent: crdt.AgentName(r.Agent)}
-		if n := len(r.Fingerprint); n != 0 && n != len(revoked.Fingerprint) {
+	for _, r := range m.GetRevoked() {
+		revoked := Revocation{Site: crdt.Site(r.GetSite()), Agent: crdt.AgentName(r.GetAgent())}
+		if n := len(r.GetFingerprint()); n != 0 && n != len(revoked.Fingerprint) {
 			return LedgerUpdate{}, Errorf(ReasonMalformed, "a revoked fingerprint of %d bytes, want %d", n, len(revoked.Fingerprint))
 		}
-		copy(revoked.Fingerprint[:], r.Fingerprint)
+		copy(revoked.Fingerprint[:], r.GetFingerprint())
 		u.Revoked = append(u.Revoked, revoked)
 	}
 	return u, nil

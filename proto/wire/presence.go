@@ -35,11 +35,11 @@ type presenceAdapter struct {
 }
 
 func (a *presenceAdapter) Report(ctx context.Context, m *syncv1.ReportRequest) (*syncv1.ReportResponse, error) {
-	if n := len(m.Syncing); n > MaxPacts {
+	if n := len(m.GetSyncing()); n > MaxPacts {
 		return nil, toStatus(Errorf(ReasonMalformed, "%d pacts, limit %d", n, MaxPacts))
 	}
 	syncing := map[crdt.Pact]bool{}
-	for text, ok := range m.Syncing {
+	for text, ok := range m.GetSyncing() {
 		name, err := decodePact(text)
 		if err != nil {
 			return nil, toStatus(err)

@@ -19,14 +19,14 @@ func encodeBatch(b Batch) (*syncv1.PublishRequest, error) {
 }
 
 func decodeBatch(m *syncv1.PublishRequest) (b Batch, err error) {
-	b = Batch{ID: m.Batch, Epoch: crdt.Epoch(m.Epoch)}
-	if b.Pact, err = decodePact(m.Pact); err != nil {
+	b = Batch{ID: m.GetBatch(), Epoch: crdt.Epoch(m.GetEpoch())}
+	if b.Pact, err = decodePact(m.GetPact()); err != nil {
 		return Batch{}, err
 	}
-	if b.After, err = decodeID(m.After); err != nil {
+	if b.After, err = decodeID(m.GetAfter()); err != nil {
 		return Batch{}, err
 	}
-	if b.Ops, err = decodeOps(b.Pact, m.Changes, MaxBatchOps); err != nil {
+	if b.Ops, err = decodeOps(b.Pact, m.GetChanges(), MaxBatchOps); err != nil {
 		return Batch{}, Errorf(ReasonOf(err), "batch %d: %w", b.ID, err)
 	}
 	return b, checkBatch(b.Ops)
@@ -80,30 +80,30 @@ func (r OpResult) next() OpResult {
 
 func decodeResult(m *syncv1.PublishResponse) (BatchResult, error) {
 	var count uint64
-	for _, o := range m.Results {
-		count += 1 + uint64(o.Following)
+	for _, o := range m.GetResults() {
+		count += 1 + uint64(o.GetFollowing())
 	}
 	if count > MaxBatchOps+1 { // a reseed has one more, for its end
 		return BatchResult{}, Errorf(ReasonMalformed, "%d results, limit %d", count, MaxBatchOps+1)
 	}
-	if n := len(m.Leader); n > maxHostPortBytes {
+	if n := len(m.GetLeader()); n > maxHostPortBytes {
 		return BatchResult{}, Errorf(ReasonMalformed, "leader address has %d bytes, limit %d", n, maxHostPortBytes)
 	}
 	r := BatchResult{
-		Batch: m.Batch, TimeMillis: m.TimeMs, Leader: m.Leader,
-		RetryAfter: time.Duration(m.RetryAfterMs) * time.Millisecond,
+		Batch: m.GetBatch(), TimeMillis: m.GetTimeMs(), Leader: m.GetLeader(),
+		RetryAfter: time.Duration(m.GetRetryAfterMs()) * time.Millisecond,
 		Results:    make([]OpResult, 0, count),
 	}
-	for i, o := range m.Results {
-		outcome, reason := o.Outcome, Reason(o.Reason)
+	for i, o := range m.GetResults() {
+		outcome, reason := o.GetOutcome(), Reason(o.GetReason())
 		if outcome < syncv1.Outcome_OUTCOME_APPLIED || outcome > syncv1.Outcome_OUTCOME_GAP {
 			return BatchResult{}, Errorf(ReasonMalformed, "result %d: unknown outcome %d", i, outcome)
 		}
 		if len(reason) > maxReasonBytes {
 			return BatchResult{}, Errorf(ReasonMalformed, "result %d: reason is too long: %d bytes", i, len(reason))
 		}
-		result := OpResult{Outcome: Outcome(outcome), Reason: reason, Offset: crdt.Offset(o.Offset)}
-		for range 1 + o.Following {
+		result := OpResult{Outcome: Outcome(outcome), Reason: reason, Offset: crdt.Offset(o.GetOffset())}
+		for range 1 + o.GetFollowing() {
 			r.Results, result = append(r.Results, result), result.next()
 		}
 	}

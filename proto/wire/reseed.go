@@ -3,7 +3,6 @@ package wire
 import (
 	"github.com/entente-sync/entente/crdt"
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 func encodeReseed(b ReseedBatch) (*syncv1.ReseedRequest, error) {
@@ -25,33 +24,33 @@ func encodeReseed(b ReseedBatch) (*syncv1.ReseedRequest, error) {
 }
 
 func decodeReseed(m *syncv1.ReseedRequest) (ReseedBatch, error) {
-	if n := len(m.Registers); n > MaxBatchOps {
+	if n := len(m.GetRegisters()); n > MaxBatchOps {
 		return ReseedBatch{}, Errorf(ReasonBatchOversize, "%d registers, limit %d", n, MaxBatchOps)
 	}
-	if n := len(m.Lineage); n > MaxLineage {
+	if n := len(m.GetLineage()); n > MaxLineage {
 		return ReseedBatch{}, Errorf(ReasonMalformed, "%d forks, limit %d", n, MaxLineage)
 	}
-	pact, err := decodePact(m.Pact)
+	pact, err := decodePact(m.GetPact())
 	if err != nil {
 		return ReseedBatch{}, err
 	}
 	b := ReseedBatch{
-		ID: m.Batch, Pact: pact, Epoch: crdt.Epoch(m.Epoch),
-		Registers: make([]ReseedRegister, len(m.Registers)), Lineage: decodeLineage(m.Lineage),
+		ID: m.GetBatch(), Pact: pact, Epoch: crdt.Epoch(m.GetEpoch()),
+		Registers: make([]ReseedRegister, len(m.GetRegisters())), Lineage: decodeLineage(m.GetLineage()),
 	}
-	ops, err := decodeOps(pact, m.Changes, MaxBatchOps)
+	ops, err := decodeOps(pact, m.GetChanges(), MaxBatchOps)
 	if err != nil {
 		return ReseedBatch{}, Errorf(ReasonOf(err), "reseed batch %d: %w", b.ID, err)
 	}
 	if len(ops) != len(b.Registers) {
 		return ReseedBatch{}, Errorf(ReasonMalformed, "reseed batch %d has %d ops and %d origins", b.ID, len(ops), len(b.Registers))
 	}
-	for i, r := range m.Registers {
+	for i, r := range m.GetRegisters() {
 		b.Registers[i] = ReseedRegister{
 			Op: ops[i], Origin: decodePosition(r.GetOrigin()), ReadAt: decodePosition(r.GetReadAt()),
 		}
 	}
-	if b.End, err = decodeReseedEnd(m.End); err != nil {
+	if b.End, err = decodeReseedEnd(m.GetEnd()); err != nil {
 		return ReseedBatch{}, err
 	}
 	return b, checkReseed(&b)
@@ -104,14 +103,18 @@ func decodeReseedEnd(m *syncv1.ReseedEnd) (*ReseedEnd, error) {
 	if m == nil {
 		return nil, nil
 	}
-	if n := len(m.Cursors); n > MaxReseedCursors {
+	if n := len(m.GetCursors()); n > MaxReseedCursors {
 		return nil, Errorf(ReasonMalformed, "reseed end has %d cursors, limit %d", n, MaxReseedCursors)
 	}
-	after, err := decodeID(m.After)
+	after, err := decodeID(m.GetAfter())
 	if err != nil {
 		return nil, err
 	}
-	return &ReseedEnd{After: after, Cursors: lists.Map(m.Cursors, decodePosition)}, nil
+	e := &ReseedEnd{After: after}
+	for _, p := range m.GetCursors() {
+		e.Cursors = append(e.Cursors, decodePosition(p))
+	}
+	return e, nil
 }
 
 func encodeReseedResult(r BatchResult) (*syncv1.ReseedResponse, error) {
@@ -120,14 +123,14 @@ func encodeReseedResult(r BatchResult) (*syncv1.ReseedResponse, error) {
 		return nil, err
 	}
 	return &syncv1.ReseedResponse{
-		Batch: m.Batch, Results: m.Results, TimeMs: m.TimeMs,
-		RetryAfterMs: m.RetryAfterMs, Leader: m.Leader,
+		Batch: m.GetBatch(), Results: m.GetResults(), TimeMs: m.GetTimeMs(),
+		RetryAfterMs: m.GetRetryAfterMs(), Leader: m.GetLeader(),
 	}, nil
 }
 
 func decodeReseedResult(m *syncv1.ReseedResponse) (BatchResult, error) {
 	return decodeResult(&syncv1.PublishResponse{
-		Batch: m.Batch, Results: m.Results, TimeMs: m.TimeMs,
-		RetryAfterMs: m.RetryAfterMs, Leader: m.Leader,
+		Batch: m.GetBatch(), Results: m.GetResults(), TimeMs: m.GetTimeMs(),
+		RetryAfterMs: m.GetRetryAfterMs(), Leader: m.GetLeader(),
 	})
 }

@@ -154,7 +154,7 @@ func (a *adapter) Subscribe(stream syncv1.SyncService_SubscribeServer) error {
 	if err != nil {
 		return toStreamStatus(fromStatus(err))
 	}
-	pact, err := decodePact(first.Pact)
+	pact, err := decodePact(first.GetPact())
 	if err != nil {
 		return toStatus(err)
 	}
@@ -167,7 +167,7 @@ func (a *adapter) Subscribe(stream syncv1.SyncService_SubscribeServer) error {
 	s := &feedStream{ctx: ctx, stream: stream, credits: make(credits, MaxCredits)}
 	s.credits.grant(n)
 	go s.receiveGrants(cancel)
-	err = a.server.Subscribe(ctx, pact, decodePosition(first.Cursor), s)
+	err = a.server.Subscribe(ctx, pact, decodePosition(first.GetCursor()), s)
 	if cause := context.Cause(ctx); err != nil && cause != nil {
 		err = cause
 	}

@@ -51,11 +51,11 @@ type relayAdapter struct {
 }
 
 func (a *relayAdapter) Listen(m *syncv1.ListenRequest, stream syncv1.WebhookRelayService_ListenServer) error {
-	if n := len(m.Secrets); n == 0 || n > MaxRelaySecrets {
+	if n := len(m.GetSecrets()); n == 0 || n > MaxRelaySecrets {
 		return toStatus(Errorf(ReasonMalformed, "%d relay secrets, want 1 to %d", n, MaxRelaySecrets))
 	}
 	var secrets []RelaySecret
-	for _, secret := range m.Secrets {
+	for _, secret := range m.GetSecrets() {
 		if len(secret) != len(RelaySecret{}) {
 			return toStatus(Errorf(ReasonMalformed, "a relay secret of %d bytes, want %d", len(secret), len(RelaySecret{})))
 		}
@@ -101,10 +101,10 @@ func ListenWebhooks(ctx context.Context, c grpc.ClientConnInterface, secrets []R
 	if err != nil {
 		return fromStatus(err)
 	}
-	if err := checkRelayURLs(first.Urls, len(secrets)); err != nil {
+	if err := checkRelayURLs(first.GetUrls(), len(secrets)); err != nil {
 		return err
 	}
-	if err := r.URLs(first.Urls); err != nil {
+	if err := r.URLs(first.GetUrls()); err != nil {
 		return err
 	}
 	for {
@@ -112,7 +112,7 @@ func ListenWebhooks(ctx context.Context, c grpc.ClientConnInterface, secrets []R
 		if err != nil {
 			return fromStatus(err)
 		}
-		indexes, err := decodePosted(m.Posted, len(secrets))
+		indexes, err := decodePosted(m.GetPosted(), len(secrets))
 		if err != nil {
 			return err
 		}

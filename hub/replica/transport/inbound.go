@@ -50,9 +50,7 @@ func (t *Transport) acceptLoop() {
 // connection a request came, so each connection has a NetworkTransport of its own as its decoder.
 func (t *Transport) serve(from peerConn) {
 	conn := &inboundConn{peerConn: from, transport: t, closed: make(chan struct{})}
-	queue := NewConnQueue(nodeAddr(t.cfg.Node))
-	decoder := t.newNetworkTransport(queue)
-	queue.Push(conn)
+	decoder := t.newNetworkTransport(conn)
 	defer decoder.Close()
 	defer conn.Close()
 	for {

@@ -105,17 +105,28 @@ type peerConn struct {
 
 func (c peerConn) Read(b []byte) (int, error) { return c.in.Read(b) }
 
-// raftLayer is the raft.StreamLayer of one NetworkTransport. It accepts only the connections that are pushed.
+// raftLayer is the raft.StreamLayer of one NetworkTransport, which closes it once. It dials through
+// the streamLayer, but accepts only the connections in conns.
 type raftLayer struct {
-	*ConnQueue
-	dialer
+	*streamLayer
+	conns chan net.Conn
 }
 
-type dialer interface {
-	Dial(raft.ServerAddress, time.Duration) (net.Conn, error)
+func (s *raftLayer) Accept() (net.Conn, error) {
+	if conn, ok := <-s.conns; ok {
+		return conn, nil
+	}
+	return nil, net.ErrClosed
 }
 
-// nodeAddr is a node's name, which Raft advertises as its address.
+func (s *raftLayer) Close() error {
+	close(s.conns)
+	return nil
+}
+
+// Addr returns the node's name, which Raft advertises as its address.
+func (s *raftLayer) Addr() net.Addr { return nodeAddr(s.cfg.Node) }
+
 type nodeAddr string
 
 func (nodeAddr) Network() string  { return "raft" }

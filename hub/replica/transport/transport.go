@@ -90,15 +90,19 @@ func New(cfg Config) *Transport {
 		cfg: &cfg, stream: newStreamLayer(&cfg), requests: make(chan raft.RPC), followers: map[string]Follower{},
 		refusals: map[string]uint64{refusedSize: 0, refusedSender: 0, refusedSlow: 0, refusedRemoved: 0},
 	}
-	t.NetworkTransport = t.newNetworkTransport(NewConnQueue(nodeAddr(cfg.Node)))
+	t.NetworkTransport = t.newNetworkTransport()
 	go t.acceptLoop()
 	return t
 }
 
-// newNetworkTransport returns a transport of the library that serves only the connections of a queue.
-func (t *Transport) newNetworkTransport(conns *ConnQueue) *raft.NetworkTransport {
+// newNetworkTransport returns a transport of the library that serves only the given connections.
+func (t *Transport) newNetworkTransport(conns ...net.Conn) *raft.NetworkTransport {
+	layer := &raftLayer{t.stream, make(chan net.Conn, len(conns))}
+	for _, conn := range conns {
+		layer.conns <- conn
+	}
 	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream:                  raftLayer{conns, t.stream},
+		Stream:                  layer,
 		MaxPool:                 3,
 		MaxRPCsInFlight:         1, // pipelining wedges a follower after a disk stall (raft#612)
 		Timeout:                 t.cfg.RPCTimeout,

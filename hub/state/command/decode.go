@@ -9,7 +9,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 	"github.com/entente-sync/entente/proto/ledger"
-	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -21,11 +20,11 @@ func (d *Decoder) decodeMessage(b []byte) (Entry, error) {
 	} else if err != nil {
 		return Entry{}, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
-	if m.SiteStoredBytes < 0 {
+	if m.GetSiteStoredBytes() < 0 {
 		return Entry{}, fmt.Errorf("%w: negative storage limit", ErrMalformed)
 	}
-	e := Entry{TimeMillis: m.TimeMs, MaxDriftMillis: m.MaxDriftMs, SiteStoredBytes: m.SiteStoredBytes}
-	for _, in := range m.Commands {
+	e := Entry{TimeMillis: m.GetTimeMs(), MaxDriftMillis: m.GetMaxDriftMs(), SiteStoredBytes: m.GetSiteStoredBytes()}
+	for _, in := range m.GetCommands() {
 		var f fields
 		c := d.decodeCommand(in, &f)
 		if c == nil {
@@ -43,22 +42,22 @@ func (d *Decoder) decodeMessage(b []byte) (Entry, error) {
 func (d *Decoder) decodeCommand(in *storagev1.Command, f *fields) Command {
 	switch in := in.GetCommand().(type) {
 	case *storagev1.Command_Bootstrap:
-		c := &Bootstrap{Epoch: crdt.Epoch(in.Bootstrap.Epoch)}
-		f.fill(c.Hub[:], in.Bootstrap.Hub)
+		c := &Bootstrap{Epoch: crdt.Epoch(in.Bootstrap.GetEpoch())}
+		f.fill(c.Hub[:], in.Bootstrap.GetHub())
 		return c
 	case *storagev1.Command_Fork:
-		return &Fork{Parent: crdt.Epoch(in.Fork.Parent), Child: crdt.Epoch(in.Fork.Child)}
+		return &Fork{Parent: crdt.Epoch(in.Fork.GetParent()), Child: crdt.Epoch(in.Fork.GetChild())}
 	case *storagev1.Command_ErasePact:
-		return &ErasePact{Pact: f.pact(in.ErasePact.Pact)}
+		return &ErasePact{Pact: f.pact(in.ErasePact.GetPact())}
 	case *storagev1.Command_Publish:
 		m := in.Publish
-		c := &Publish{Epoch: crdt.Epoch(m.Epoch), After: f.opID(m.After), Ops: d.decodeOps(m.Changes, f)}
-		c.Site, c.Agent, c.Pact = f.caller(m.Caller)
+		c := &Publish{Epoch: crdt.Epoch(m.GetEpoch()), After: f.opID(m.GetAfter()), Ops: d.decodeOps(m.GetChanges(), f)}
+		c.Site, c.Agent, c.Pact = f.caller(m.GetCaller())
 		return c
 	case *storagev1.Command_Audit:
 		return &Audit{}
 	case *storagev1.Command_Reseed:
-		return f.reseed(in.Reseed, d.decodeOps(in.Reseed.Changes, f))
+		return f.reseed(in.Reseed, d.decodeOps(in.Reseed.GetChanges(), f))
 	case *storagev1.Command_AppendLedger:
 		return f.appendLedger(in.AppendLedger)
 	case *storagev1.Command_Node:
@@ -129,30 +128,33 @@ func decodePosition(m *storagev1.Position) crdt.Position {
 }
 
 func (f *fields) reseed(m *storagev1.ReseedCommand, ops []crdt.Op) *Reseed {
-	c := &Reseed{Epoch: crdt.Epoch(m.Epoch), Registers: make([]wire.ReseedRegister, len(ops))}
-	c.Site, c.Agent, c.Pact = f.caller(m.Caller)
+	c := &Reseed{Epoch: crdt.Epoch(m.GetEpoch()), Registers: make([]wire.ReseedRegister, len(ops))}
+	c.Site, c.Agent, c.Pact = f.caller(m.GetCaller())
 	if f.err != nil {
 		return c
 	}
-	if len(ops) != len(m.Registers) {
-		f.err = fmt.Errorf("%d ops for %d registers", len(ops), len(m.Registers))
+	if len(ops) != len(m.GetRegisters()) {
+		f.err = fmt.Errorf("%d ops for %d registers", len(ops), len(m.GetRegisters()))
 		return c
 	}
-	for i, r := range m.Registers {
-		c.Registers[i] = wire.ReseedRegister{Op: ops[i], Origin: decodePosition(r.Origin), ReadAt: decodePosition(r.ReadAt)}
+	for i, r := range m.GetRegisters() {
+		c.Registers[i] = wire.ReseedRegister{Op: ops[i], Origin: decodePosition(r.GetOrigin()), ReadAt: decodePosition(r.GetReadAt())}
 	}
-	c.Lineage = DecodeLineage(m.Lineage)
-	if end := m.End; end != nil {
-		c.End = &wire.ReseedEnd{After: f.opID(end.After), Cursors: lists.Map(end.Cursors, decodePosition)}
+	c.Lineage = DecodeLineage(m.GetLineage())
+	if end := m.GetEnd(); end != nil {
+		c.End = &wire.ReseedEnd{After: f.opID(end.GetAfter())}
+		for _, cursor := range end.GetCursors() {
+			c.End.Cursors = append(c.End.Cursors, decodePosition(cursor))
+		}
 	}
 	return c
 }
 
 func (f *fields) appendLedger(m *storagev1.AppendLedgerCommand) *AppendLedger {
 	c := &AppendLedger{}
-	c.Site, c.Agent, c.Pact = f.caller(m.Caller)
-	f.limit(len(m.Entries), MaxLedgerEntries)
-	for _, e := range m.Entries {
+	c.Site, c.Agent, c.Pact = f.caller(m.GetCaller())
+	f.limit(len(m.GetEntries()), MaxLedgerEntries)
+	for _, e := range m.GetEntries() {
 		f.limit(len(e), ledger.MaxEntryBytes)
 		c.Entries = append(c.Entries, e)
 	}
@@ -161,10 +163,10 @@ func (f *fields) appendLedger(m *storagev1.AppendLedgerCommand) *AppendLedger {
 
 func (f *fields) node(m *storagev1.NodeCommand) *Node {
 	return &Node{
-		Action: NodeAction(f.uint8(m.Action)), Name: f.text(m.Name, crdt.NameBytesMax),
-		NodeAddress: f.text(m.NodeAddress, maxAddressBytes), AgentAddress: f.text(m.AgentAddress, maxAddressBytes),
-		Software: f.text(m.Software, MaxSoftwareBytes), FeatureVersion: FeatureVersion(f.uint8(m.FeatureVersion)),
-		ExpiresMillis: m.ExpiresMs, RemovalReason: f.text(m.RemovalReason, MaxRemovalReasonBytes),
+		Action: NodeAction(f.uint8(m.GetAction())), Name: f.text(m.GetName(), crdt.NameBytesMax),
+		NodeAddress: f.text(m.GetNodeAddress(), maxAddressBytes), AgentAddress: f.text(m.GetAgentAddress(), maxAddressBytes),
+		Software: f.text(m.GetSoftware(), MaxSoftwareBytes), FeatureVersion: FeatureVersion(f.uint8(m.GetFeatureVersion())),
+		ExpiresMillis: m.GetExpiresMs(), RemovalReason: f.text(m.GetRemovalReason(), MaxRemovalReasonBytes),
 	}
 }
 
@@ -172,21 +174,21 @@ func (f *fields) node(m *storagev1.NodeCommand) *Node {
 const maxNodeNameBytes = 255
 
 func (f *fields) tally(m *storagev1.TallyCommand) *Tally {
-	c := &Tally{Index: m.Index}
-	for _, in := range m.Votes {
-		v := Vote{Node: f.text(in.Node, maxNodeNameBytes), Voter: in.Voter, Answered: in.Answered}
-		f.fill(v.Digest[:], in.Digest)
+	c := &Tally{Index: m.GetIndex()}
+	for _, in := range m.GetVotes() {
+		v := Vote{Node: f.text(in.GetNode(), maxNodeNameBytes), Voter: in.GetVoter(), Answered: in.GetAnswered()}
+		f.fill(v.Digest[:], in.GetDigest())
 		c.Votes = append(c.Votes, v)
 	}
 	return c
 }
 
 func (f *fields) agent(m *storagev1.AgentCommand) *Agent {
-	c := &Agent{Action: AgentAction(f.uint8(m.Action)), Millis: m.TimeMs, Reason: f.text(m.Reason, MaxRemovalReasonBytes), Guest: m.Guest}
-	c.Site, c.Name = f.names(m.Site, m.Name)
-	f.fill(c.SecretHash[:], m.SecretHash)
-	f.fill(c.KeyHash[:], m.KeyHash)
-	f.fill(c.Fingerprint[:], m.Fingerprint)
+	c := &Agent{Action: AgentAction(f.uint8(m.GetAction())), Millis: m.GetTimeMs(), Reason: f.text(m.GetReason(), MaxRemovalReasonBytes), Guest: m.GetGuest()}
+	c.Site, c.Name = f.names(m.GetSite(), m.GetName())
+	f.fill(c.SecretHash[:], m.GetSecretHash())
+	f.fill(c.KeyHash[:], m.GetKeyHash())
+	f.fill(c.Fingerprint[:], m.GetFingerprint())
 	return c
 }
 
