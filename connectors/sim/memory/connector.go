@@ -13,7 +13,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-const automation = "automation" // the actor of Automation faults
+const (
+	syncAccount = "sync"       // the system's account
+	automation  = "automation" // the actor of Automation faults
+)
 
 // Connector is an object of a System. It is a Source and a Sink, and implements
 // Finder, Downloader, Discoverer, Checker, DryRunner and Clocked. A feature that
@@ -27,7 +30,7 @@ type Connector struct {
 }
 
 // Connector returns a connector that writes as the system's account.
-func (s *System) Connector() *Connector { return s.ConnectorOf(s.account) }
+func (s *System) Connector() *Connector { return s.ConnectorOf(syncAccount) }
 
 // ConnectorOf returns a connector that writes as another account.
 func (s *System) ConnectorOf(account string) *Connector { return &Connector{s: s, account: account} }
@@ -67,7 +70,7 @@ func (c *Connector) begin(ctx context.Context, call Call, key connectors.Key) er
 		}
 		return &connectors.Error{Class: class, System: c.s.name, Op: string(call), RetryAfter: f.Duration, Message: "fault before the call"}
 	}
-	if f := c.s.fire(Denied, call, key, ""); f != nil {
+	if c.s.fire(Denied, call, key, "") != nil {
 		return c.fail(connectors.ClassDenied, call, "", "no permission")
 	}
 	if key != "" && c.s.fire(Hidden, call, key, "") != nil {
@@ -135,7 +138,7 @@ func (c *Connector) read(ctx context.Context, key connectors.Key, sel connectors
 	}
 	rec := c.visibleRecord(r, sel)
 	rec.Revision = c.s.reportedRevision(r)
-	if f := c.s.fire(Touch, CallRead, key, ""); f != nil {
+	if c.s.fire(Touch, CallRead, key, "") != nil {
 		c.s.touchAny(key)
 	}
 	return *rec, nil
@@ -188,7 +191,7 @@ func (c *Connector) Find(ctx context.Context, correlation string) ([]connectors.
 		return nil, err
 	}
 	if !c.s.caps.Correlation {
-		return nil, c.fail(connectors.ClassInvalid, CallFind, "", "correlation keys are not supported")
+		return nil, c.reject(CallFind, "correlation keys are not supported")
 	}
 	var keys []connectors.Key
 	for _, key := range c.s.sortedKeys() {
@@ -208,12 +211,12 @@ func (c *Connector) Discover(ctx context.Context) (connectors.Schema, error) {
 		return connectors.Schema{}, err
 	}
 	var schema connectors.Schema
-	for _, f := range c.s.schema {
+	for _, name := range lists.SortedKeys(c.s.schema) {
+		f := c.s.schema[name]
 		f.ReadOnly = f.ReadOnly || c.s.active(ReadOnly, f.Name) != nil
 		f.Values = slices.Clone(f.Values)
 		schema.Fields = append(schema.Fields, f)
 	}
-	slices.SortFunc(schema.Fields, func(a, b connectors.FieldSchema) int { return cmp.Compare(a.Name, b.Name) })
 	return schema, nil
 }
 

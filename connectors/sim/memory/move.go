@@ -26,18 +26,15 @@ func (s *System) Merge(key, into connectors.Key) error {
 	if err != nil {
 		return err
 	}
+	byTime := func(a, b entry) int { return a.At.Compare(b.At) }
 	for name, entries := range merged.collections {
 		for _, e := range entries {
 			e.MergedFrom = cmp.Or(e.MergedFrom, key)
 			survivor.collections[name] = append(survivor.collections[name], e)
 		}
-		slices.SortStableFunc(survivor.collections[name], func(a, b connectors.Entry) int { return a.At.Compare(b.At) })
+		slices.SortStableFunc(survivor.collections[name], byTime)
 	}
-	for _, f := range merged.files {
-		f.MergedFrom = cmp.Or(f.MergedFrom, key)
-		survivor.files = append(survivor.files, f)
-	}
-	slices.SortStableFunc(survivor.files, func(a, b file) int { return a.At.Compare(b.At) })
+	slices.SortStableFunc(survivor.collections[connectors.Attachments], byTime)
 	delete(s.records, key)
 	for earlier, to := range s.merged {
 		if to == key {

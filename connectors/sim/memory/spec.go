@@ -29,7 +29,7 @@ func (s *System) Spec() connectors.Spec {
 		Name: "memory", Title: "Memory", Objects: []string{objectType}, Scope: Scope{},
 		Auth: []connectors.AuthMethod{connectors.AuthNone, connectors.AuthToken, connectors.AuthBasic},
 		Open: func(env connectors.Env) (connectors.Connection, error) {
-			return connection{&Connector{s: s, account: cmp.Or(env.Auth.Username, s.account), secret: &env.Auth.Secret}}, nil
+			return connection{&Connector{s: s, account: cmp.Or(env.Auth.Username, syncAccount), secret: &env.Auth.Secret}}, nil
 		},
 	}
 }

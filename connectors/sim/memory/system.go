@@ -21,6 +21,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Config configures a System. The zero Config has all capabilities, and reads
@@ -103,12 +104,11 @@ func Tickets() []connectors.FieldSchema {
 
 // System is one ticket system. It is safe for concurrent use.
 type System struct {
-	cfg     Config
-	name    string
-	account string
-	caps    connectors.Capabilities
-	schema  map[string]connectors.FieldSchema
-	now     func() time.Time
+	cfg    Config
+	name   string
+	caps   connectors.Capabilities
+	schema map[string]connectors.FieldSchema
+	now    func() time.Time
 
 	mu      sync.Mutex
 	random  *rand.Rand
@@ -144,8 +144,7 @@ type record struct {
 	findableAt  time.Time // when Find starts to return the record
 	deleted     bool
 	restricted  bool
-	collections collections // all except attachments
-	files       []file
+	collections collections
 	history     []connectors.Change
 	links       []connectors.Link // replaced, never modified
 	// appliedDeltas holds the correlation keys of updates with deltas. It is replaced, never modified.
@@ -155,7 +154,7 @@ type record struct {
 // New returns a system with no records.
 func New(cfg Config) *System {
 	s := &System{
-		cfg: cfg, name: cmp.Or(cfg.Name, "memory"), account: "sync", caps: All(), now: cfg.Now,
+		cfg: cfg, name: cmp.Or(cfg.Name, "memory"), caps: All(), now: cfg.Now,
 		schema:  map[string]connectors.FieldSchema{},
 		random:  rand.New(rand.NewPCG(cfg.Seed, 1)),
 		records: map[connectors.Key]*record{},
@@ -308,18 +307,11 @@ func (s *System) view(r *record, account string) connectors.Record {
 		CreatedBy: person(actorNamed(r.createdBy)),
 		History:   slices.Clone(r.history),
 	}
-	children := r.collections.clone()
-	for _, f := range r.files {
-		if s.cfg.AttachmentURL != "" {
-			f.URL = s.cfg.AttachmentURL + f.Key
-		}
-		children[connectors.Attachments] = append(children[connectors.Attachments], f.Entry)
-	}
-	for name, entries := range children {
-		for i := range entries {
-			entries[i].Author = person(entries[i].Author)
-		}
-		rec.SetEntries(name, entries)
+	for name, entries := range r.collections {
+		rec.SetEntries(name, lists.Map(entries, func(e entry) connectors.Entry {
+			e.Author, e.Fields = person(e.Author), maps.Clone(e.Fields)
+			return e.Entry
+		}))
 	}
 	for i := range rec.History {
 		rec.History[i].Actor = person(rec.History[i].Actor)

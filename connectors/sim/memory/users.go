@@ -67,13 +67,13 @@ func (s *System) SetRestricted(key connectors.Key, restricted bool) error {
 
 // UpdateEntry replaces the content of the entry d.Key, regardless of its author.
 func (s *System) UpdateEntry(key connectors.Key, name connectors.Collection, input connectors.EntryInput) error {
-	return s.withEntry(key, name, input.Key, func(r *record, i int) { s.updateEntry(r, name, i, input, s.clock()) })
+	return s.withEntry(key, name, input.Key, func(r *record, i int) { s.updateEntry(r, name, i, input) })
 }
 
 // DeleteEntry deletes an entry, regardless of its author. For attachments, use
 // DeleteAttachment.
 func (s *System) DeleteEntry(key connectors.Key, name connectors.Collection, entry string) error {
-	return s.withEntry(key, name, entry, func(r *record, i int) { s.removeEntry(r, name, i, s.clock()) })
+	return s.withEntry(key, name, entry, func(r *record, i int) { s.removeEntry(r, name, i) })
 }
 
 func (s *System) withEntry(key connectors.Key, name connectors.Collection, entry string, do func(*record, int)) error {
@@ -161,7 +161,7 @@ func (s *System) Get(key connectors.Key) (connectors.Record, bool) {
 	if r == nil {
 		return connectors.Record{}, false
 	}
-	return s.view(r, s.account), true
+	return s.view(r, syncAccount), true
 }
 
 // Keys lists the records that are not deleted, oldest first.
@@ -227,7 +227,9 @@ func copyAll(records map[connectors.Key]*record) map[connectors.Key]*record {
 
 func (r *record) clone() *record {
 	c := *r
-	c.fields, c.collections, c.history = maps.Clone(r.fields), r.collections.clone(), slices.Clone(r.history)
-	c.files = slices.Clone(r.files)
+	c.fields, c.collections, c.history = maps.Clone(r.fields), collections{}, slices.Clone(r.history)
+	for name, entries := range r.collections {
+		c.collections[name] = slices.Clone(entries)
+	}
 	return &c
 }

@@ -26,10 +26,9 @@ type automationRun struct {
 
 // lateWrite is a write that a Late fault has delayed.
 type lateWrite struct {
-	at      time.Time
-	by      *Connector
-	write   connectors.Write
-	content []byte
+	at    time.Time
+	by    *Connector
+	write connectors.Write
 }
 
 // Write implements connectors.Sink.
@@ -49,20 +48,19 @@ func (c *Connector) WriteOne(ctx context.Context, w connectors.Write) (connector
 
 func (c *Connector) write(ctx context.Context, w connectors.Write) connectors.WriteResult {
 	call := Call(w.Kind.String())
-	content, err := c.readContent(&w)
-	if err != nil {
+	if err := c.bufferContent(&w); err != nil {
 		return connectors.WriteResult{Err: err}
 	}
-	err = c.begin(ctx, call, w.Key)
+	err := c.begin(ctx, call, w.Key)
 	defer c.s.mu.Unlock()
 	if err != nil {
 		return connectors.WriteResult{Err: err}
 	}
 	if f := c.s.fire(Late, call, w.Key, ""); f != nil {
-		c.s.late = append(c.s.late, lateWrite{c.s.exactTime().Add(f.Duration), c, w, content})
+		c.s.late = append(c.s.late, lateWrite{c.s.exactTime().Add(f.Duration), c, w})
 		return connectors.WriteResult{Err: c.fail(connectors.ClassAmbiguous, call, "", "the gateway timed out")}
 	}
-	receipt, half, err := c.apply(call, w, content)
+	receipt, half, err := c.apply(call, w)
 	if err != nil {
 		return connectors.WriteResult{Err: err}
 	}
@@ -80,19 +78,19 @@ func (c *Connector) write(ctx context.Context, w connectors.Write) connectors.Wr
 	return result
 }
 
-// apply validates, performs and counts a write.
-// content is that of a new attachment. half reports a HalfWrite fault.
-func (c *Connector) apply(call Call, w connectors.Write, content []byte) (receipt connectors.Receipt, half bool, err error) {
+// apply validates, performs and counts a write. half reports a HalfWrite fault.
+func (c *Connector) apply(call Call, w connectors.Write) (receipt connectors.Receipt, half bool, err error) {
 	s := c.s
 	var r *record
 	if w.Kind != connectors.WriteCreate {
 		if r, err = c.find(call, w.Key); err != nil {
 			return receipt, false, err
 		}
-		if w.IfRevision != "" && s.capabilities().Conditional && baseRevision(w.IfRevision) != s.revision(r) {
+		expected, _, _ := strings.Cut(w.IfRevision, "~") // without the suffix that RevisionFlaky adds
+		if w.IfRevision != "" && s.capabilities().Conditional && expected != s.revision(r) {
 			return receipt, false, c.fail(connectors.ClassConflict, call, "", "the record has another revision")
 		}
-		if s.cfg.OmitOwnWrites && c.account == s.account {
+		if s.cfg.OmitOwnWrites && c.account == syncAccount {
 			defer func(r *record, seq uint64) { r.seq = seq }(r, r.seq)
 		}
 	}
@@ -100,11 +98,7 @@ func (c *Connector) apply(call Call, w connectors.Write, content []byte) (receip
 	case connectors.WriteCreate, connectors.WriteUpdate:
 		r, half, err = c.writeFields(call, r, w)
 	case connectors.WriteAddEntry, connectors.WriteUpdateEntry, connectors.WriteDeleteEntry:
-		if w.Collection == connectors.Attachments {
-			receipt.Entry, err = c.writeAttachment(call, r, w, content)
-		} else {
-			receipt.Entry, err = c.writeEntry(call, r, w)
-		}
+		receipt.Entry, err = c.writeEntry(call, r, w)
 	case connectors.WriteDelete:
 		if !s.caps.Deletes {
 			return receipt, false, c.reject(call, "deletes are not supported")
@@ -117,7 +111,7 @@ func (c *Connector) apply(call Call, w connectors.Write, content []byte) (receip
 	if err != nil {
 		return receipt, false, err
 	}
-	if c.account == s.account {
+	if c.account == syncAccount {
 		s.counts.Kinds[w.Kind]++
 		if f := s.fire(Trigger, call, r.key, ""); f != nil {
 			s.due = append(s.due, automationRun{s.exactTime().Add(f.Duration), r.key, f.Target, f})
@@ -140,12 +134,6 @@ func (s *System) isQuiet(w connectors.Write) bool {
 		return w.Quiet && s.caps.Collections[w.Collection].Quiet
 	}
 	return w.Quiet && s.caps.Quiet
-}
-
-// baseRevision removes the suffix that RevisionFlaky adds.
-func baseRevision(revision string) string {
-	text, _, _ := strings.Cut(revision, "~")
-	return text
 }
 
 // DryRun implements connectors.DryRunner. Faults and counts treat it as a read.
@@ -219,7 +207,7 @@ func (c *Connector) writeFields(call Call, r *record, w connectors.Write) (*reco
 		s.setAll(r, c.account, kept, at)
 	}
 	for _, name := range lists.SortedKeys(kept) { // the order of random draws must be stable
-		if c.account != s.account {
+		if c.account != syncAccount {
 			continue
 		}
 		s.counts.addField(r.key, name)
@@ -239,10 +227,7 @@ func (c *Connector) resolveDeltas(call Call, r *record, w *connectors.Write) err
 	if len(w.Deltas) == 0 {
 		return nil
 	}
-	w.Fields = maps.Clone(w.Fields)
-	if w.Fields == nil {
-		w.Fields = map[string]value.Value{}
-	}
+	w.Fields = maps.Collect(maps.All(w.Fields))
 	for _, name := range lists.SortedKeys(w.Deltas) {
 		if r == nil || !slices.Contains(c.s.caps.Deltas, name) {
 			return c.fail(connectors.ClassInvalid, call, name, "the field does not support deltas")
@@ -286,7 +271,7 @@ func (c *Connector) validate(call Call, name string, v value.Value) error {
 		return reject("too long, or malformed for its format")
 	}
 	for _, key := range referencedKeys(field.Kind, v) {
-		if r := c.s.records[key]; r == nil || r.deleted {
+		if r := c.s.records[connectors.Key(key)]; r == nil || r.deleted {
 			return reject("refers to a record that does not exist")
 		}
 	}
@@ -318,18 +303,14 @@ func (c *Connector) validateRequired(call Call, w connectors.Write) error {
 }
 
 // referencedKeys returns the keys in the value of a reference field.
-func referencedKeys(kind connectors.FieldKind, v value.Value) (keys []connectors.Key) {
-	switch kind {
-	case connectors.FieldRef:
-		if !v.IsNull() {
-			keys = append(keys, connectors.Key(v.AsText()))
-		}
-	case connectors.FieldRefs:
-		for i := range v.Len() {
-			keys = append(keys, connectors.Key(v.At(i).AsText()))
-		}
+func referencedKeys(kind connectors.FieldKind, v value.Value) []string {
+	switch {
+	case kind == connectors.FieldRef && !v.IsNull():
+		return []string{v.AsText()}
+	case kind == connectors.FieldRefs:
+		return connectors.Elements(v)
 	}
-	return keys
+	return nil
 }
 
 func fitsKind(kind connectors.FieldKind, v value.Value) bool {
@@ -368,7 +349,7 @@ func (s *System) runAutomations() {
 		if l.at.After(now) {
 			return false
 		}
-		_, _, _ = l.by.apply(Call(l.write.Kind.String()), l.write, l.content) // the caller has already received an error
+		_, _, _ = l.by.apply(Call(l.write.Kind.String()), l.write) // the caller has already received an error
 		return true
 	})
 	for len(s.due) > 0 && !s.due[0].at.After(now) {
