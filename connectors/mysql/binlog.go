@@ -66,8 +66,8 @@ func (t *binlogTable) Check(ctx context.Context) error {
 	}
 	end, err := t.checkedLogEnd(ctx, l)
 	if err == nil {
-		_, err = sqlkit.Memoize(ctx, t.conn.Env.Name, "probe", []position{end}, func() (any, error) {
-			return nil, t.conn.binlog.probe(ctx, newDecoder(l, &cascades{}), end)
+		_, err = sqlkit.Memoize(ctx, t.Env.Name, "probe", []position{end}, func() (bool, error) {
+			return t.conn.binlog.hasDrop(ctx, l, end, end) // an empty search verifies that the user may read the log
 		})
 	}
 	return t.Fail("check", sqlkit.JoinProblems(t.conn.Classify, []error{t.Table.Check(ctx), err}))
@@ -148,7 +148,7 @@ func errNoReplicationGrant() error {
 
 // Changes implements connectors.Source.
 func (t *binlogTable) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	at, err := cursor.Decode[binlogCursor](t.conn.Env.Name, sqlkit.CursorVersion, q.Cursor)
+	at, err := cursor.Decode[binlogCursor](t.Env.Name, sqlkit.CursorVersion, q.Cursor)
 	if err != nil {
 		return connectors.Page{}, err
 	}
@@ -171,7 +171,7 @@ func (t *binlogTable) Changes(ctx context.Context, q connectors.Query) (connecto
 func (t *binlogTable) Idle(c connectors.Cursor) (next connectors.Cursor, age time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	at, err := cursor.Decode[binlogCursor](t.conn.Env.Name, sqlkit.CursorVersion, c)
+	at, err := cursor.Decode[binlogCursor](t.Env.Name, sqlkit.CursorVersion, c)
 	if err != nil || at.Scanning || at.Searching|at.Pending != 0 {
 		return nil, 0
 	}
@@ -252,7 +252,7 @@ func (t *binlogTable) subscribe(ctx context.Context, l *sqltable.Layout, at posi
 		return err
 	}
 	d := newDecoder(l, t.cascades)
-	d.owner = t.Owner()
+	d.owner = t.Owner
 	t.subscription = t.conn.binlog.feed.Subscribe(d, at, t.notify)
 	return nil
 }

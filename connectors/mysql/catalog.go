@@ -103,7 +103,9 @@ func (dl dialect) Describe(ctx context.Context, s sqltable.Session, table string
 	}
 	for _, r := range rows {
 		t := columnType(r)
-		zone, err := dl.zone.For(t, func() (sqlkit.ServerZone, error) { return detectZone(ctx, s) })
+		zone, err := dl.zone.For(t, func() (sqlkit.ServerZone, error) {
+			return sqlkit.ServerZoneOf(s.Query(ctx, zoneSQL, sqlkit.ProbeJanuary, sqlkit.ProbeJanuary, sqlkit.ProbeJuly, sqlkit.ProbeJuly))
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -142,14 +144,6 @@ func readZeroDatesAsNull(d *sqltable.Definition) {
 // zoneSQL returns the server's default zone and its offsets at two times. The zone may be SYSTEM.
 const zoneSQL = `SELECT @@global.time_zone, TIMESTAMPDIFF(SECOND, ?, CONVERT_TZ(?, '+00:00', @@global.time_zone)),
 	TIMESTAMPDIFF(SECOND, ?, CONVERT_TZ(?, '+00:00', @@global.time_zone))`
-
-func detectZone(ctx context.Context, s sqltable.Session) (sqlkit.ServerZone, error) {
-	rows, err := s.Query(ctx, zoneSQL, sqlkit.ProbeJanuary, sqlkit.ProbeJanuary, sqlkit.ProbeJuly, sqlkit.ProbeJuly)
-	if err != nil {
-		return sqlkit.ServerZone{}, err
-	}
-	return sqlkit.ServerZone{Name: rows[0].Text(0), January: rows[0].Int(1), July: rows[0].Int(2)}, nil
-}
 
 // columnType returns the type in a row of columnsSQL.
 func columnType(r sqltable.Row) sqlkit.ColumnType {
@@ -282,7 +276,7 @@ func (dl dialect) KeySpace(ctx context.Context, s sqltable.Session, d *sqltable.
 	if f := dl.Classify(err); f != nil && f.Err.Class == connectors.ClassDenied || err == nil && len(rows) == 0 {
 		return "", sqlkit.Misconfigured("cannot tell whether table %s was truncated; run GRANT PROCESS ON *.* for the user, or turn on the setting Stable keys", d.Table)
 	}
-	return sqlkit.Digest(columnOf(rows, 0)...), err
+	return sqlkit.Digest(sqlkit.Texts[string](rows, 0)...), err
 }
 
 // recentTableID returns the ID that a table had a few seconds ago, if it has its own tablespace and TRUNCATE has not replaced

@@ -141,16 +141,9 @@ func groupByName(rows []sqltable.Row, t *sqlschema.Table) (groups [][]sqltable.R
 	return groups
 }
 
-func columnOf(rows []sqltable.Row, i int) (texts []string) {
-	for _, r := range rows {
-		texts = append(texts, r.Text(i))
-	}
-	return texts
-}
-
 func addIndexes(t *sqlschema.Table, indexes [][]sqltable.Row) {
 	for _, rows := range indexes {
-		if columns := columnOf(rows, 2); rows[0].Text(1) == primaryIndex {
+		if columns := sqlkit.Texts[string](rows, 2); rows[0].Text(1) == primaryIndex {
 			t.PrimaryKey = columns
 		} else if !slices.Contains(columns, "") { // an expression or a prefix
 			t.Unique = append(t.Unique, columns)
@@ -185,7 +178,7 @@ func (c *connection) readDefinition(ctx context.Context, t *sqlschema.Table, for
 		_, line, _ := strings.Cut(create, "CONSTRAINT "+sqltable.Quote(key[0].Text(1))+" FOREIGN KEY")
 		line, _, _ = strings.Cut(line, "\n")
 		t.ForeignKeys = append(t.ForeignKeys, sqlschema.ForeignKey{
-			Columns: columnOf(key, 2), Table: key[0].Text(3), Targets: columnOf(key, 4),
+			Columns: sqlkit.Texts[string](key, 2), Table: key[0].Text(3), Targets: sqlkit.Texts[string](key, 4),
 			OnDelete: sqlschema.Action(onDelete.FindStringSubmatch(line)[1]), OnUpdate: sqlschema.Action(onUpdate.FindStringSubmatch(line)[1]),
 		})
 	}

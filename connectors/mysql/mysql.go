@@ -99,11 +99,11 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	o.Mode, o.MaxConnections = cmp.Or(o.Mode, ModeBinlog), cmp.Or(o.MaxConnections, 4)
 	switch {
 	case o.Mode != ModeBinlog && o.Mode != ModePoll:
-		return nil, connectors.BadSetting(env.Name, "options.mode", "unknown mode %q; use binlog or poll", o.Mode)
+		return nil, env.BadSetting("options.mode", "unknown mode %q; use binlog or poll", o.Mode)
 	case o.ZeroDates != "" && o.ZeroDates != zeroDatesKeep && o.ZeroDates != zeroDatesAsNull:
-		return nil, connectors.BadSetting(env.Name, "options.zero_dates", "unknown value %q; use keep or as_null", o.ZeroDates)
+		return nil, env.BadSetting("options.zero_dates", "unknown value %q; use keep or as_null", o.ZeroDates)
 	case o.MaxConnections < 2 || o.MaxConnections > 1000:
-		return nil, connectors.BadSetting(env.Name, "options.max_connections", "must be between 2 and 1000")
+		return nil, env.BadSetting("options.max_connections", "must be between 2 and 1000")
 	}
 	zone, err := sqlkit.NewZone(env.Name, o.TimeZone)
 	if err != nil {
@@ -113,7 +113,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	c.binlog.conn, c.binlog.feed = c, sqlkit.NewFeed(env.Timeout, &c.binlog)
 	connector, err := c.connector(env)
 	if err != nil {
-		return nil, connectors.BadSetting(env.Name, "url", "%v", err)
+		return nil, env.BadSetting("url", "%v", err)
 	}
 	pool := sql.OpenDB(connector)
 	pool.SetMaxOpenConns(o.MaxConnections)

@@ -26,7 +26,7 @@ func (t *binlogTable) Unchanged(ctx context.Context, since connectors.Cursor, ro
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.reader == nil || !bytes.Equal(r.since, since) {
-		at, err := cursor.Decode[binlogCursor](t.conn.Env.Name, sqlkit.CursorVersion, since)
+		at, err := cursor.Decode[binlogCursor](t.Env.Name, sqlkit.CursorVersion, since)
 		if err != nil {
 			return nil, err
 		}

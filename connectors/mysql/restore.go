@@ -117,7 +117,7 @@ func (t *binlogTable) searchDrop(ctx context.Context, l *sqltable.Layout) error 
 		return err
 	}
 	if s.through.Before(end) {
-		dropped, err := t.conn.binlog.hasDrop(ctx, newDecoder(l, &cascades{}), s.through, end)
+		dropped, err := t.conn.binlog.hasDrop(ctx, l, s.through, end)
 		if err != nil && connectors.ClassOf(err) != connectors.ClassCursorExpired { // a purged log cannot be searched
 			return err
 		}
@@ -129,8 +129,10 @@ func (t *binlogTable) searchDrop(ctx context.Context, l *sqltable.Layout) error 
 	return nil
 }
 
-// hasDrop reports whether one of the tables of d is dropped between two positions. It shares the connection of probe.
-func (b *binlog) hasDrop(ctx context.Context, d *decoder, from, to position) (bool, error) {
+// hasDrop reports whether a table or one of its child tables is dropped between two positions. It opens one more connection,
+// however many tables call it.
+func (b *binlog) hasDrop(ctx context.Context, l *sqltable.Layout, from, to position) (bool, error) {
+	d := newDecoder(l, &cascades{})
 	b.probing.Lock()
 	defer b.probing.Unlock()
 	s, err := b.conn.openStream(ctx, []*decoder{d}, from)

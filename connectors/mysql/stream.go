@@ -104,7 +104,7 @@ func (b *binlog) Check(ctx context.Context, tables []*decoder) (end position, st
 	if err != nil {
 		return end, nil, err
 	}
-	created, marks := textsByName(rows), map[string]string{}
+	created, marks := sqlkit.TextsByName[string](rows), map[string]string{}
 	if created[sqltable.CorrelationsTable] != "" {
 		args := []any{sqlkit.LastTransactionKey}
 		for _, d := range tables {
@@ -114,7 +114,7 @@ func (b *binlog) Check(ctx context.Context, tables []*decoder) (end position, st
 		if rows, err = b.conn.Query(ctx, query+strings.Repeat(", ?", len(tables)-1)+")", args...); err != nil {
 			return end, nil, err
 		}
-		marks = textsByName(rows)
+		marks = sqlkit.TextsByName[string](rows)
 	}
 	for _, d := range tables {
 		state := marks[d.owner]
@@ -126,31 +126,11 @@ func (b *binlog) Check(ctx context.Context, tables []*decoder) (end position, st
 	return end, states, nil
 }
 
-func textsByName(rows []sqltable.Row) map[string]string {
-	texts := make(map[string]string, len(rows))
-	for _, r := range rows {
-		texts[r.Text(0)] = r.Text(1)
-	}
-	return texts
-}
-
 // origin returns the position.Origin of a file, or "" if the stream has not reached it.
 func (b *binlog) origin(file string) string {
 	v, _ := b.origins.Load(file)
 	origin, _ := v.(string)
 	return origin
-}
-
-// probe verifies that the user may read the log. It opens one more connection, however many tables call it.
-func (b *binlog) probe(ctx context.Context, d *decoder, at position) error {
-	b.probing.Lock()
-	defer b.probing.Unlock()
-	s, err := b.conn.openStream(ctx, []*decoder{d}, at)
-	if err != nil {
-		return err
-	}
-	s.syncer.Close()
-	return nil
 }
 
 // openStream starts to read the changes of tables at the Offset of from.

@@ -31,12 +31,12 @@ func (t *table) Absent(ctx context.Context, keys []connectors.Key) ([]connectors
 	if err != nil {
 		return nil, t.Fail(op, err)
 	}
-	if rows[0].bool(0) {
+	if rows[0].Bool(0) {
 		return nil, nil
 	}
 	present := make(map[connectors.Key]bool, len(rows))
 	for _, r := range rows {
-		present[r.key(1, len(l.Key))] = r[1] != nil
+		present[keyIn(r, 1, len(l.Key))] = r[1] != nil
 	}
 	return lists.Without(keys, func(key connectors.Key) bool { return present[key] }), nil
 }

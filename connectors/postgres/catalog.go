@@ -95,7 +95,7 @@ FROM pg_constraint WHERE conrelid = $1 AND contype IN ('c', 'f') OR contype = 'f
 
 // loadLayout reads the table's definition and the server's clock.
 func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
-	sent := t.conn.env.Now()
+	sent := t.Env.Now()
 	rows, err := s.query(ctx, tableSQL, t.schema, t.name, t.conn.options.Schema)
 	if err != nil {
 		return nil, err
@@ -104,15 +104,15 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 		return nil, sqlkit.Misconfigured("table %s does not exist; names are case-sensitive", t.scope.Table)
 	}
 	r := rows[0]
-	offset := parseTimestamp(r[5]).Sub(sent) - t.conn.env.Now().Sub(sent)/2
+	offset := parseTimestamp(r[5]).Sub(sent) - t.Env.Now().Sub(sent)/2
 	t.conn.offset.Store(&offset)
 
 	l := &layout{
-		oid: uint32(parseUint(r[0])), serverVersion: parseInt(r[2]), commitTimes: r.bool(3), //nolint:gosec // an OID has 32 bits
-		numbers: map[string]int{}, baseTypes: map[string]string{}, Layout: sqlkit.NewLayout(t.scope.Table), from: t.quoted, lastNumber: r.text(10),
+		oid: uint32(parseUint(r[0])), serverVersion: r.Int(2), commitTimes: r.Bool(3), //nolint:gosec // an OID has 32 bits
+		numbers: map[string]int{}, baseTypes: map[string]string{}, Layout: sqlkit.NewLayout(t.scope.Table), from: t.quoted, lastNumber: r.Text(10),
 	}
-	l.HasCorrelations = r.bool(4)
-	switch kind := r.text(1); {
+	l.HasCorrelations = r.Bool(4)
+	switch kind := r.Text(1); {
 	case l.serverVersion < 150000:
 		return nil, sqlkit.Misconfigured("the server must be PostgreSQL 15 or later")
 	case kind == "r":
@@ -121,7 +121,7 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 		return nil, sqlkit.Misconfigured("%s is not a table; views and foreign tables are not supported", t.scope.Table)
 	}
 
-	if rows, err = s.query(ctx, columnsSQL, r.text(0)); err != nil {
+	if rows, err = s.query(ctx, columnsSQL, r.Text(0)); err != nil {
 		return nil, err
 	}
 	for _, r := range rows {
@@ -130,7 +130,7 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 			return nil, err
 		}
 		l.Add(c)
-		l.numbers[r.text(0)], l.baseTypes[r.text(0)] = parseInt(r[9]), r.text(10)
+		l.numbers[r.Text(0)], l.baseTypes[r.Text(0)] = r.Int(9), r.Text(10)
 	}
 	if err := t.loadConstraints(ctx, s, l); err != nil {
 		return nil, err
@@ -144,26 +144,26 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 	if l.timeline, err = readTimeline(ctx, s); err != nil {
 		return nil, err
 	}
-	definition := []string{r.text(0), l.timeline}
+	definition := []string{r.Text(0), l.timeline}
 	for i, c := range l.Columns {
-		definition = append(definition, c.Name, c.Type, string(c.FieldKind()), rows[i].text(8), rows[i].text(9))
+		definition = append(definition, c.Name, c.Type, string(c.FieldKind()), rows[i].Text(8), rows[i].Text(9))
 	}
 	l.version = sqlkit.Digest(definition...)[:6]
 
-	l.identity = identity{OID: l.oid, File: r.text(6), KeySpace: r.text(6), Horizon: parseUint(r[7])}
+	l.identity = identity{OID: l.oid, File: r.Text(6), KeySpace: r.Text(6), Horizon: parseUint(r[7])}
 	for _, c := range l.Key {
 		l.identity.Key, l.identity.KeyNumbers = append(l.identity.Key, c.Name), append(l.identity.KeyNumbers, l.numbers[c.Name])
 	}
 	if err := t.continueIdentity(ctx, s, l); err != nil {
 		return nil, err
 	}
-	files := r.text(9)
+	files := r.Text(9)
 	if !l.partitioned() {
 		files = l.identity.KeySpace // unlike the file number, this survives VACUUM FULL
 	}
-	contents := []string{r.text(0), l.KeyList(), t.scope.Filter, r.text(8), files, strconv.FormatBool(t.scope.StableKeys)}
+	contents := []string{r.Text(0), l.KeyList(), t.scope.Filter, r.Text(8), files, strconv.FormatBool(t.scope.StableKeys)}
 	for _, column := range rows {
-		if labels := column.text(8); labels != "{}" { // renaming an enum's label changes rows without writing them
+		if labels := column.Text(8); labels != "{}" { // renaming an enum's label changes rows without writing them
 			contents = append(contents, labels)
 		}
 	}
@@ -176,7 +176,7 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 func readTimeline(ctx context.Context, s session) (string, error) {
 	rows, err := s.query(ctx, "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)")
 	if err == nil {
-		return rows[0].text(0), nil
+		return rows[0].Text(0), nil
 	}
 	if serverError(err).Code == codeWrongState || classify(err).Class != connectors.ClassUnavailable {
 		return "", nil
@@ -187,17 +187,17 @@ func readTimeline(ctx context.Context, s session) (string, error) {
 // newColumn converts a row of columnsSQL.
 func newColumn(ctx context.Context, s session, r row, connectionZone *sqlkit.Zone) (*sqlkit.Column, error) {
 	c := &sqlkit.Column{
-		Name: r.text(0), Quoted: quoteIdent(r.text(0)),
-		Type:    r.text(1), // without a length, so that a cast never truncates
-		NotNull: r.bool(5), HasDefault: r.bool(6), ReadOnly: r.bool(7), Identity: r.bool(11),
+		Name: r.Text(0), Quoted: quoteIdent(r.Text(0)),
+		Type:    r.Text(1), // without a length, so that a cast never truncates
+		NotNull: r.Bool(5), HasDefault: r.Bool(6), ReadOnly: r.Bool(7), Identity: r.Bool(11),
 	}
-	t := sqlkit.ColumnType{Dialect: sqlkit.Postgres, Name: r.text(12), Labels: parseTextArray(r[8]), Collation: r.text(13)}
+	t := sqlkit.ColumnType{Dialect: sqlkit.Postgres, Name: r.Text(12), Labels: parseTextArray(r[8]), Collation: r.Text(13)}
 	if len(t.Labels) > 0 {
 		t.Name = "enum"
 	} else {
 		t.Labels = nil
 	}
-	isMoney, isArray := t.Name == "money", r.bool(4)
+	isMoney, isArray := t.Name == "money", r.Bool(4)
 	if isArray {
 		t.Name += "[]"
 	} else if element, ok := strings.CutSuffix(t.Name, "[]"); ok {
@@ -205,7 +205,9 @@ func newColumn(ctx context.Context, s session, r row, connectionZone *sqlkit.Zon
 		dot := strings.LastIndexByte(element, '.') + 1
 		t.Name = element[:dot] + "_" + element[dot:]
 	}
-	zone, err := connectionZone.For(t, func() (sqlkit.ServerZone, error) { return detectZone(ctx, s) })
+	zone, err := connectionZone.For(t, func() (sqlkit.ServerZone, error) {
+		return sqlkit.ServerZoneOf(s.query(ctx, zoneSQL, sqlkit.ProbeJanuary, sqlkit.ProbeJuly))
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -225,14 +227,6 @@ SELECT reset_val, extract(epoch FROM timezone(reset_val, $1::timestamp::timestam
 	extract(epoch FROM timezone(reset_val, $2::timestamp::timestamptz) - $2::timestamp)::int
 FROM pg_settings WHERE name = 'TimeZone'`
 
-func detectZone(ctx context.Context, s session) (sqlkit.ServerZone, error) {
-	rows, err := s.query(ctx, zoneSQL, sqlkit.ProbeJanuary, sqlkit.ProbeJuly)
-	if err != nil {
-		return sqlkit.ServerZone{}, err
-	}
-	return sqlkit.ServerZone{Name: rows[0].text(0), January: parseInt(rows[0][1]), July: parseInt(rows[0][2])}, nil
-}
-
 // loadConstraints sets the constraints, the references and the key of l.
 func (t *table) loadConstraints(ctx context.Context, s session, l *layout) error {
 	rows, err := s.query(ctx, constraintsSQL, l.oidText())
@@ -242,12 +236,12 @@ func (t *table) loadConstraints(ctx context.Context, s session, l *layout) error
 	var indexes []sqlkit.Index
 	for _, r := range rows {
 		columns := parseTextArray(r[1])
-		l.Constraints[r.text(0)] = columns
-		if r.bool(2) || r.bool(3) {
-			indexes = append(indexes, sqlkit.Index{Columns: columns, Primary: r.bool(2)})
+		l.Constraints[r.Text(0)] = columns
+		if r.Bool(2) || r.Bool(3) {
+			indexes = append(indexes, sqlkit.Index{Columns: columns, Primary: r.Bool(2)})
 		}
 		if r[4] != nil && len(columns) == 1 && l.ByName[columns[0]] != nil {
-			l.ByName[columns[0]].References = r.text(4)
+			l.ByName[columns[0]].References = r.Text(4)
 		}
 	}
 	return l.SetKey(t.scope.Key, indexes)
@@ -267,13 +261,8 @@ func (l *layout) partitioned() bool { return l.identity.File == partitionedFile 
 // space that ends it.
 func (l *layout) revisionPrefix(xmin string) string { return xmin + "." + l.version + "." }
 
-// parseUint and parseInt convert numbers that the server formatted. NULL is 0.
+// parseUint converts a number that the server formatted. NULL is 0.
 func parseUint(raw []byte) uint64 {
 	n, _ := strconv.ParseUint(string(raw), 10, 64)
-	return n
-}
-
-func parseInt(raw []byte) int {
-	n, _ := strconv.Atoi(string(raw))
 	return n
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Check implements connectors.Checker. It reports all problems that it finds, each
@@ -56,12 +57,12 @@ func (t *table) checkReplication(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case !rows[0].bool(0):
+	case !rows[0].Bool(0):
 		return sqlkit.Misconfigured(adviceWALLevel)
-	case rows[0].bool(1):
+	case rows[0].Bool(1):
 		return sqlkit.Misconfigured("the server is a standby; connect to the primary")
-	case !rows[0].bool(2):
-		return sqlkit.Misconfigured("the role cannot use replication; run %s, or change the setting Mode to poll", t.conn.setup.allowReplication(rows[0].bool(3)))
+	case !rows[0].Bool(2):
+		return sqlkit.Misconfigured("the role cannot use replication; run %s, or change the setting Mode to poll", t.conn.setup.allowReplication(rows[0].Bool(3)))
 	}
 	return nil
 }
@@ -71,7 +72,7 @@ func (t *table) checkWALLimit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if rows[0].bool(0) {
+	if rows[0].Bool(0) {
 		return sqlkit.Misconfigured("max_slot_wal_keep_size is unlimited, so the slot can fill the server's disk while Entente is down; "+
 			"run: %s", strings.Join(t.conn.setup.limitWAL(), "; "))
 	}
@@ -126,11 +127,11 @@ func (t *table) checkPublished(ctx context.Context, l *layout, key []*sqlkit.Col
 		return "", err
 	case len(rows) == 0:
 		return "", sqlkit.Misconfigured("the publication does not exist; run as the table's owner: %s", s.createPublication(t.quoted))
-	case rows[0].bool(2):
+	case rows[0].Bool(2):
 		return "", sqlkit.Misconfigured("the table is partitioned; run: %s", s.publishViaRoot())
-	case !rows[0].bool(0):
+	case !rows[0].Bool(0):
 		return "", sqlkit.Misconfigured("the table is not published; run: %s", s.publish(t.quoted))
-	case !rows[0].bool(1):
+	case !rows[0].Bool(1):
 		return "", sqlkit.Misconfigured("publication %s must publish insert, update, delete and truncate, without a row filter; use the setting Filter instead", s.publication)
 	}
 	published := parseTextArray(rows[0][3])
@@ -139,7 +140,7 @@ func (t *table) checkPublished(ctx context.Context, l *layout, key []*sqlkit.Col
 			return "", sqlkit.Misconfigured("key column %s is generated, or is missing from the table's column list in publication %s", c.Name, s.publication)
 		}
 	}
-	return rows[0].text(4), nil
+	return rows[0].Text(4), nil
 }
 
 // identitySQL lists those of a table and its partitions whose replica identity lacks one of the columns.
@@ -154,17 +155,12 @@ ORDER BY 1`
 // checkIdentity verifies that the WAL has the columns key for a deleted row. A partition does not inherit the replica
 // identity of its table.
 func (t *table) checkIdentity(ctx context.Context, l *layout, key []*sqlkit.Column) error {
-	var names, fixes []string
-	for _, c := range key {
-		names = append(names, c.Name)
-	}
+	names := lists.Map(key, func(c *sqlkit.Column) string { return c.Name })
 	rows, err := t.conn.query(ctx, identitySQL, l.oidText(), textArray(names))
 	if len(rows) == 0 {
 		return err
 	}
-	for _, r := range rows {
-		fixes = append(fixes, fullIdentity(r.text(0)))
-	}
+	fixes := lists.Map(sqlkit.Texts[string](rows, 0), fullIdentity)
 	return sqlkit.Misconfigured("the WAL does not have (%s) for a deleted row; run: %s", strings.Join(names, ", "), strings.Join(fixes, "; "))
 }
 

@@ -45,7 +45,7 @@ func (tx *transaction) SelectChildren(ctx context.Context, child int, parents []
 	}
 	// After TRUNCATE there may be no row that reveals the new file.
 	file, err := tx.query(ctx, "SELECT coalesce(pg_relation_filenode($1::oid), 0)", l.oidText())
-	if err == nil && file[0].text(0) != l.identity.File {
+	if err == nil && file[0].Text(0) != l.identity.File {
 		err = errStaleLayout
 	}
 	return rows, l.identity.KeySpace, err

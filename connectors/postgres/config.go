@@ -18,7 +18,7 @@ func poolConfig(env connectors.Env) (*pgxpool.Config, error) {
 	}
 	config, err := pgxpool.ParseConfig("host=localhost user=entente sslmode=disable target_session_attrs=any")
 	if err != nil {
-		return nil, connectors.BadSetting(env.Name, "url", "a PG* environment variable is invalid: %v", err)
+		return nil, env.BadSetting("url", "a PG* environment variable is invalid: %v", err)
 	}
 	c := config.ConnConfig
 	c.Host, c.Port, c.Database = server.Host, server.Port, server.Database

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // sessionSettings fix the text format of values, whatever the defaults of the
@@ -47,11 +47,6 @@ type connection struct {
 
 	// guardInterval is the time between two checks of Options.MaxWALMB.
 	guardInterval time.Duration
-
-	mu         sync.Mutex // orders spawn and Close
-	closed     context.Context
-	cancel     context.CancelFunc
-	goroutines sync.WaitGroup
 }
 
 func open(env connectors.Env) (connectors.Connection, error) {
@@ -80,7 +75,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	}
 	pool, err := pgxpool.NewWithConfig(context.Background(), config)
 	if err != nil {
-		return nil, connectors.BadSetting(env.Name, "url", "%v", err)
+		return nil, env.BadSetting("url", "%v", err)
 	}
 	c := &connection{
 		env: env, options: options, config: config.ConnConfig.Config.Copy(), pool: pool, zone: zone,
@@ -91,7 +86,6 @@ func open(env connectors.Env) (connectors.Connection, error) {
 		c.limiter.SetLimit(rate.Limit(env.RatePerSecond))
 	}
 	c.slot = newSlot(c)
-	c.closed, c.cancel = context.WithCancel(context.Background())
 	return c, nil
 }
 
@@ -112,22 +106,9 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 
 // Close implements connectors.Connection. The replication slot stays on the server.
 func (c *connection) Close() error {
-	c.mu.Lock()
-	c.cancel()
-	c.mu.Unlock()
 	c.slot.feed.Close()
-	c.goroutines.Wait()
 	c.pool.Close()
 	return nil
-}
-
-// spawn runs f in a goroutine that Close waits for, unless the connection is already closed.
-func (c *connection) spawn(f func(closed context.Context)) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.closed.Err() == nil {
-		c.goroutines.Go(func() { f(c.closed) })
-	}
 }
 
 // session calls f with a pooled session and a context limited by Env.Timeout.
@@ -172,13 +153,10 @@ type session struct {
 }
 
 // row holds column values in text format. A nil element is NULL.
-type row [][]byte
+type row = sqlkit.Row
 
-func (r row) text(i int) string { return string(r[i]) }
-func (r row) bool(i int) bool   { return r.text(i) == "t" }
-
-// key returns the key in the n columns that start at first.
-func (r row) key(first, n int) connectors.Key {
+// keyIn returns the key in the n columns that start at first.
+func keyIn(r row, first, n int) connectors.Key {
 	parts := make([]string, 0, 4)
 	for _, v := range r[first : first+n] {
 		parts = append(parts, string(v))
@@ -200,11 +178,7 @@ func (s session) run(ctx context.Context, sql string, args ...string) ([]row, er
 	if result.Err != nil {
 		return nil, result.Err
 	}
-	rows := make([]row, len(result.Rows))
-	for i, r := range result.Rows {
-		rows[i] = r
-	}
-	return rows, nil
+	return lists.Map(result.Rows, func(r [][]byte) row { return r }), nil
 }
 
 // forEach is like query, but passes each row to f, which must not keep it.

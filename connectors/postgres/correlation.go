@@ -42,7 +42,7 @@ func (t *table) errNoSchema(schemaExists bool) error {
 // lockSQL returns the statement that takes the advisory lock which every write transaction of this
 // object holds.
 func (t *table) lockSQL() string {
-	return "SELECT pg_advisory_xact_lock(hashtextextended('" + t.owner + "', 0))"
+	return "SELECT pg_advisory_xact_lock(hashtextextended('" + t.Owner + "', 0))"
 }
 
 // Correlated uses OFFSET 0 to keep the planner from merging the subquery into a join, so that each
@@ -50,11 +50,7 @@ func (t *table) lockSQL() string {
 func (tx *transaction) Correlated(ctx context.Context, owner string, correlations []string) ([]connectors.Key, error) {
 	rows, err := tx.query(ctx, "SELECT row_key FROM unnest($2::text[]) c, LATERAL (SELECT row_key, owner FROM "+tx.table.correlations+
 		" WHERE correlation = c OFFSET 0) m WHERE owner = $1", owner, textArray(correlations))
-	keys := make([]connectors.Key, len(rows))
-	for i, r := range rows {
-		keys[i] = connectors.Key(r[0])
-	}
-	return keys, err
+	return sqlkit.Texts[connectors.Key](rows, 0), err
 }
 
 func (tx *transaction) Entries(ctx context.Context, owner string, keys []connectors.Key) (sqlkit.Entries, error) {
@@ -79,7 +75,7 @@ func (tx *transaction) queryEntries(ctx context.Context, sql string, params ...s
 	entries := sqlkit.Entries{}
 	err := tx.forEach(ctx, sql, params, func(r row) error {
 		if r[1] != nil {
-			entries[connectors.Key(r[0])] = r.text(1)
+			entries[connectors.Key(r[0])] = r.Text(1)
 		}
 		return nil
 	})

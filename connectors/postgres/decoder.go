@@ -35,7 +35,7 @@ type change struct {
 // decodedTable is a synced table, as the decoder needs it.
 type decodedTable struct {
 	layout *layout
-	owner  string // see table.owner
+	owner  string // see sqlkit.TableConfig.Owner
 	// redefined is called when the table's columns may have changed.
 	redefined func()
 	times     *commitTimes

@@ -45,7 +45,7 @@ func (t *table) checkWritable(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !rows[0].bool(0) {
+	if !rows[0].Bool(0) {
 		return nil
 	}
 	e := sqlkit.Misconfigured("the server is a standby, or the role's transactions are read-only")
@@ -73,7 +73,7 @@ func (t *table) checkGrants(ctx context.Context, l *layout, fields []string, del
 		problems = append(problems, sqlkit.Problem(connectors.ClassDenied, "", "the role cannot fill in a column's default; run: %s",
 			t.conn.setup.grant(useSequence, sequences...)))
 	}
-	if t.field == "" && !rows[0].bool(2) {
+	if t.field == "" && !rows[0].Bool(2) {
 		problems = append(problems, t.errNoSchema(rows[0][2] != nil))
 	}
 	return sqlkit.JoinProblems(classify, problems)

@@ -78,7 +78,7 @@ func (g group) accept(rows *pgconn.ResultReader, returned *returnedRows) bool {
 	for ; rows.NextRow(); n++ {
 		r, i := rows.Values(), n
 		if !inOrder {
-			i = parseInt(r[len(r)-1]) - 1
+			i = row(r).Int(len(r)-1) - 1
 		}
 		if i < 0 || i >= len(g) || g[i].accept(r) != nil || returned != nil && returned.add(g[i].Key, r) != nil {
 			return false
@@ -154,7 +154,7 @@ func (tx *transaction) sendGroups(ctx context.Context, statements []*statement, 
 		if i >= 0 && i < len(groups) {
 			accepted = accepted && groups[i].accept(rows, returned)
 		} else if rows.NextRow() {
-			counts = append(counts, parseInt(rows.Values()[0]))
+			counts = append(counts, row(rows.Values()).Int(0))
 		}
 		_, _ = rows.Close() // results.Close returns the error
 	}

@@ -104,7 +104,7 @@ func (t *table) SaveKey(ctx context.Context) error {
 }
 
 func (t *table) storeIdentity(l *layout) error {
-	id, now := l.identity, t.conn.env.Now()
+	id, now := l.identity, t.Env.Now()
 	if old := t.saved.Load(); old != nil && old.OID == id.OID && old.File == id.File && slices.Equal(old.Key, id.Key) &&
 		(old.Horizon == id.Horizon || now.Sub(old.at) < horizonSaveInterval) {
 		return nil

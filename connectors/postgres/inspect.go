@@ -3,12 +3,12 @@ package postgres
 import (
 	"context"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // The following queries need no privileges. userRelations has the relations of the applications, without
@@ -89,31 +89,30 @@ func (c *connection) Inspect(ctx context.Context) (*sqlschema.Schema, error) {
 	s := &sqlschema.Schema{Dialect: sqlkit.Postgres, Reserved: []string{"information_schema", c.options.Schema}, Types: map[string][]string{}}
 	byOID := map[string]*sqlschema.Table{}
 	for _, r := range results[0] {
-		t := &sqlschema.Table{Name: sqlschema.JoinName(r.text(1), r.text(2)), NeverDropped: r.bool(5)}
-		switch kind := r.text(3); {
+		t := &sqlschema.Table{Name: sqlschema.JoinName(r.Text(1), r.Text(2)), NeverDropped: r.Bool(5)}
+		switch kind := r.Text(3); {
 		case kind != "r" && kind != "p":
 			s.Views = append(s.Views, t.Name)
 			continue
-		case strings.Contains(r.text(1), ".") || strings.Contains(t.Name, `"`):
+		case strings.Contains(r.Text(1), ".") || strings.Contains(t.Name, `"`):
 			t.Unsupported = "has a double quote in its name, or a dot in that of its schema; rename it"
-		case r.text(4) == "u" && c.options.Mode == ModeLogical:
-			t.Unsupported = "is unlogged; run: ALTER TABLE " + quoteIdent(r.text(1), r.text(2)) + " SET LOGGED"
+		case r.Text(4) == "u" && c.options.Mode == ModeLogical:
+			t.Unsupported = "is unlogged; run: ALTER TABLE " + quoteIdent(r.Text(1), r.Text(2)) + " SET LOGGED"
 		}
-		s.Tables, byOID[r.text(0)] = append(s.Tables, t), t
+		s.Tables, byOID[r.Text(0)] = append(s.Tables, t), t
 	}
 	for _, r := range results[1] {
-		if t := byOID[r.text(0)]; t != nil {
+		if t := byOID[r.Text(0)]; t != nil {
 			t.Columns = append(t.Columns, inspectColumn(r))
 		}
 	}
 	for _, r := range results[5] {
-		s.Unlisted = append(s.Unlisted, sqlschema.JoinName(r.text(0), r.text(1)))
+		s.Unlisted = append(s.Unlisted, sqlschema.JoinName(r.Text(0), r.Text(1)))
 	}
 	addConstraints(byOID, results[2], results[3])
 	for _, r := range results[4] {
-		if s.Types[sqlschema.JoinName(r.text(0), r.text(1))] = parseTextArray(r[2]); !slices.Contains(s.Namespaces, r.text(0)) {
-			s.Namespaces = append(s.Namespaces, r.text(0))
-		}
+		s.Types[sqlschema.JoinName(r.Text(0), r.Text(1))] = parseTextArray(r[2])
+		s.Namespaces = lists.Add(s.Namespaces, r.Text(0))
 	}
 	for _, t := range s.Tables {
 		for _, column := range t.Columns {
@@ -127,45 +126,40 @@ var numberType = regexp.MustCompile(`^(smallint|integer|bigint|numeric)`)
 
 // inspectColumn converts a row of allColumnsSQL.
 func inspectColumn(r row) *sqlschema.Column {
-	c := &sqlschema.Column{Name: r.text(1), Type: r.text(2), NotNull: r.bool(3)}
+	c := &sqlschema.Column{Name: r.Text(1), Type: r.Text(2), NotNull: r.Bool(3)}
 	switch {
-	case r.bool(5):
+	case r.Bool(5):
 		c.Generate = sqlschema.GenerateComputed
-	case r.bool(6):
+	case r.Bool(6):
 		c.Generate = sqlschema.GenerateSequence
 	default:
-		c.SetDefault(r.text(4))
+		c.SetDefault(r.Text(4))
 	}
 	if c.Generate == sqlschema.GenerateSequence && !numberType.MatchString(c.Type) {
 		c.Generate = sqlschema.GenerateOther
 	}
 	if r[7] != nil {
-		c.Sequence = &sqlschema.Sequence{Name: quoteIdent(r.text(7), r.text(8)), Min: parseInt64(r[9]), Max: parseInt64(r[10]), Next: parseInt64(r[11])}
+		c.Sequence = &sqlschema.Sequence{Name: quoteIdent(r.Text(7), r.Text(8)), Min: r.Int64(9), Max: r.Int64(10), Next: r.Int64(11)}
 	}
 	return c
-}
-
-func parseInt64(raw []byte) int64 {
-	n, _ := strconv.ParseInt(string(raw), 10, 64)
-	return n
 }
 
 // addConstraints adds the rows of allIndexesSQL and allForeignKeysSQL.
 func addConstraints(byOID map[string]*sqlschema.Table, indexes, foreignKeys []row) {
 	for _, r := range indexes {
-		switch t := byOID[r.text(0)]; {
+		switch t := byOID[r.Text(0)]; {
 		case t == nil:
-		case r.bool(2):
+		case r.Bool(2):
 			t.PrimaryKey = parseTextArray(r[1])
 		default:
 			t.Unique = append(t.Unique, parseTextArray(r[1]))
 		}
 	}
 	for _, r := range foreignKeys {
-		if t, target := byOID[r.text(0)], byOID[r.text(2)]; t != nil && target != nil {
+		if t, target := byOID[r.Text(0)], byOID[r.Text(2)]; t != nil && target != nil {
 			t.ForeignKeys = append(t.ForeignKeys, sqlschema.ForeignKey{
 				Columns: parseTextArray(r[1]), Table: target.Name, Targets: parseTextArray(r[3]),
-				OnDelete: actions[r.text(4)], OnUpdate: actions[r.text(5)], Deferred: r.bool(6), Partial: r.bool(7),
+				OnDelete: actions[r.Text(4)], OnUpdate: actions[r.Text(5)], Deferred: r.Bool(6), Partial: r.Bool(7),
 			})
 		}
 	}
@@ -182,7 +176,7 @@ func (c *connection) Highest(ctx context.Context, t *sqlschema.Table, column *sq
 	case err != nil:
 		return 0, false, c.failSetup("read "+t.Name, err)
 	}
-	return parseInt64(rows[0][0]), rows[0][0] != nil, nil
+	return rows[0].Int64(0), rows[0][0] != nil, nil
 }
 
 // Next implements sqlschema.Prober. Unlike pg_sequence_last_value, it sees a position that was set and not used yet.
@@ -195,7 +189,7 @@ func (c *connection) Next(ctx context.Context, q *sqlschema.Sequence) (int64, er
 	case err != nil:
 		return 0, c.failSetup("read sequence "+q.Name, err)
 	}
-	return parseInt64(rows[0][0]), nil
+	return rows[0].Int64(0), nil
 }
 
 // failSetup returns err as the error of an operation on the whole database.

@@ -18,7 +18,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 	}
 	tables := map[string]string{}
 	for _, r := range rows {
-		tables[strings.TrimPrefix(r.text(0)+"."+r.text(1), "public.")] = ""
+		tables[strings.TrimPrefix(r.Text(0)+"."+r.Text(1), "public.")] = ""
 	}
 	return tables, nil
 }

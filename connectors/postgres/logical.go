@@ -120,7 +120,7 @@ func (t *logicalTable) Changes(ctx context.Context, q connectors.Query) (connect
 	t.conn.slot.startGuard()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	at, err := cursor.Decode[logicalPosition](t.conn.env.Name, sqlkit.CursorVersion, q.Cursor)
+	at, err := cursor.Decode[logicalPosition](t.Env.Name, sqlkit.CursorVersion, q.Cursor)
 	if err != nil {
 		return connectors.Page{}, err
 	}
@@ -155,7 +155,7 @@ func (t *logicalTable) Changes(ctx context.Context, q connectors.Query) (connect
 func (t *logicalTable) Idle(c connectors.Cursor) (next connectors.Cursor, age time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	at, err := cursor.Decode[logicalPosition](t.conn.env.Name, sqlkit.CursorVersion, c)
+	at, err := cursor.Decode[logicalPosition](t.Env.Name, sqlkit.CursorVersion, c)
 	if err != nil || at.Scanning {
 		return nil, 0
 	}
@@ -230,7 +230,7 @@ func (t *logicalTable) follow(ctx context.Context, q connectors.Query, at *logic
 // Changes lists the deletes that the slot has.
 func (t *logicalTable) Unchanged(ctx context.Context, since connectors.Cursor, rows []connectors.Item) ([]bool, error) {
 	const op = "compare the transactions of"
-	at, err := cursor.Decode[logicalPosition](t.conn.env.Name, sqlkit.CursorVersion, since)
+	at, err := cursor.Decode[logicalPosition](t.Env.Name, sqlkit.CursorVersion, since)
 	if err != nil {
 		return nil, err
 	}
@@ -292,7 +292,7 @@ func (t *logicalTable) subscribe(ctx context.Context, at *logicalPosition, sel c
 	if err := slot.checkPosition(state, at.position); err != nil {
 		return err
 	}
-	t.subscription = slot.feed.Subscribe(decodedTable{l, t.owner, t.Layouts.Invalidate, &t.times, at.position}, at.position, t.notify)
+	t.subscription = slot.feed.Subscribe(decodedTable{l, t.Owner, t.Layouts.Invalidate, &t.times, at.position}, at.position, t.notify)
 	return nil
 }
 
@@ -330,7 +330,7 @@ func (s *snapshot) hides(c loggedChange) bool {
 // or by the wait for a synchronous standby. A read in between would return the
 // old row, and the edit would be lost. last is any earlier snapshot.
 func (t *logicalTable) awaitVisible(ctx context.Context, changes []loggedChange, last snapshot) (err error) {
-	deadline := time.Now().Add(t.conn.env.Timeout)
+	deadline := time.Now().Add(t.Env.Timeout)
 	for delay := time.Duration(0); slices.ContainsFunc(changes, last.hides); delay = min(2*delay+time.Millisecond, 200*time.Millisecond) {
 		if time.Now().After(deadline) {
 			return sqlkit.Problem(connectors.ClassUnavailable, "", "a committed transaction is not visible yet; it may be waiting for a synchronous standby")
@@ -363,7 +363,7 @@ func (t *logicalTable) items(ctx context.Context, q connectors.Query, changes []
 
 // Ack implements connectors.Acker. It is the only call that advances the slot.
 func (t *logicalTable) Ack(_ context.Context, c connectors.Cursor) error {
-	at, err := cursor.Decode[logicalPosition](t.conn.env.Name, sqlkit.CursorVersion, c)
+	at, err := cursor.Decode[logicalPosition](t.Env.Name, sqlkit.CursorVersion, c)
 	if err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ func (t *polledTable) Changes(ctx context.Context, q connectors.Query) (connecto
 	if len(t.children) > 0 { // a deleted child row leaves no xmin behind
 		return t.table.Changes(ctx, q)
 	}
-	at, err := cursor.Decode[pollPosition](t.conn.env.Name, sqlkit.CursorVersion, q.Cursor)
+	at, err := cursor.Decode[pollPosition](t.Env.Name, sqlkit.CursorVersion, q.Cursor)
 	if err != nil {
 		return connectors.Page{}, err
 	}

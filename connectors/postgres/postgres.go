@@ -128,15 +128,15 @@ func parseOptions(env connectors.Env) (Options, error) {
 	o.MaxConnections = cmp.Or(o.MaxConnections, 4)
 	switch {
 	case o.Mode != ModeLogical && o.Mode != ModePoll:
-		return o, connectors.BadSetting(env.Name, "options.mode", "unknown mode %q; use logical or poll", o.Mode)
+		return o, env.BadSetting("options.mode", "unknown mode %q; use logical or poll", o.Mode)
 	case o.SkipOrigins != SkipOwn && o.SkipOrigins != SkipAll:
-		return o, connectors.BadSetting(env.Name, "options.skip_origins", "unknown value %q; use own or all", o.SkipOrigins)
+		return o, env.BadSetting("options.skip_origins", "unknown value %q; use own or all", o.SkipOrigins)
 	case o.Slot != "" && !validSlot.MatchString(o.Slot):
-		return o, connectors.BadSetting(env.Name, "options.slot", "use at most 63 lower-case letters, digits and underscores")
+		return o, env.BadSetting("options.slot", "use at most 63 lower-case letters, digits and underscores")
 	case o.MaxWALMB < 0:
-		return o, connectors.BadSetting(env.Name, "options.max_wal_mb", "must be positive")
+		return o, env.BadSetting("options.max_wal_mb", "must be positive")
 	case o.MaxConnections < 2 || o.MaxConnections > 1000:
-		return o, connectors.BadSetting(env.Name, "options.max_connections", "must be between 2 and 1000")
+		return o, env.BadSetting("options.max_connections", "must be between 2 and 1000")
 	}
 	return o, nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // serverAccessSQL describes the role, the connector's schema, the publication and the server.
@@ -58,26 +59,26 @@ func (c *connection) Access(ctx context.Context, uses []sqlschema.Use) (out sqls
 	add := func(statements ...string) { out.Statements = append(out.Statements, statements...) }
 	add(s.grantStatements(uses, tables)...)
 	for i, u := range uses {
-		if tables[i].bool(7) {
+		if tables[i].Bool(7) {
 			out.Remarks = append(out.Remarks, s.adviceRowSecurity(u.Table.Name))
 		}
 	}
-	if slices.ContainsFunc(uses, sqlschema.Use.Changes) && !server.bool(3) {
+	if slices.ContainsFunc(uses, sqlschema.Use.Changes) && !server.Bool(3) {
 		add(s.provideSchema(server[3] != nil))
 	}
 	if c.options.Mode == ModeLogical {
 		add(s.publicationStatements(uses, tables, server)...)
-		if !server.bool(0) {
-			add(s.allowReplication(server.bool(1)))
+		if !server.Bool(0) {
+			add(s.allowReplication(server.Bool(1)))
 		}
-		if !server.bool(7) {
+		if !server.Bool(7) {
 			out.Remarks = append(out.Remarks, adviceWALLevel)
 		}
-		if server.bool(8) {
+		if server.Bool(8) {
 			add(s.limitWAL()...)
 		}
 	}
-	if !server.bool(2) && slices.ContainsFunc(uses, func(u sqlschema.Use) bool { return u.SkipsTriggers }) {
+	if !server.Bool(2) && slices.ContainsFunc(uses, func(u sqlschema.Use) bool { return u.SkipsTriggers }) {
 		add(s.allowSkippingTriggers())
 	}
 	return out, nil
@@ -90,17 +91,12 @@ func (s setup) grantStatements(uses []sqlschema.Use, rows []row) (statements []s
 	objects := map[string][]string{}
 	need := func(kind string, names ...string) {
 		for _, name := range names {
-			if objects[kind] == nil {
-				kinds = append(kinds, kind)
-			}
-			if !slices.Contains(objects[kind], name) {
-				objects[kind] = append(objects[kind], name)
-			}
+			kinds, objects[kind] = lists.Add(kinds, kind), lists.Add(objects[kind], name)
 		}
 	}
 	for i, u := range uses {
 		namespace, name := sqlschema.SplitName(u.Table.Name)
-		if !rows[i].bool(0) {
+		if !rows[i].Bool(0) {
 			need(useSchema, quoteIdent(namespace))
 		}
 		held := parseTextArray(rows[i][1])
@@ -143,14 +139,14 @@ func (s setup) publicationStatements(uses []sqlschema.Use, rows []row, server ro
 				statements = append(statements, fullIdentity(name))
 			}
 		}
-		if partitioned = partitioned || rows[i].bool(4); !rows[i].bool(3) && !server.bool(6) && !slices.Contains(missing, table) {
-			missing = append(missing, table)
+		if partitioned = partitioned || rows[i].Bool(4); !rows[i].Bool(3) && !server.Bool(6) {
+			missing = lists.Add(missing, table)
 		}
 	}
-	if !server.bool(4) {
+	if !server.Bool(4) {
 		return append(statements, s.createPublication(missing...))
 	}
-	if partitioned && !server.bool(5) {
+	if partitioned && !server.Bool(5) {
 		statements = append(statements, s.publishViaRoot())
 	}
 	if len(missing) > 0 {

@@ -103,7 +103,7 @@ func (t *table) selectRows(ctx context.Context, s session, l *layout, sel connec
 		if err := builder.setVersion(r[0], r[2], r[1]); err != nil {
 			return err
 		}
-		list = append(list, builder.build(r.key(4, len(l.Key)), r[4+len(l.Key):]))
+		list = append(list, builder.build(keyIn(r, 4, len(l.Key)), r[4+len(l.Key):]))
 		return nil
 	})
 	if err == nil && len(list) == 0 {

@@ -22,7 +22,7 @@ func (t *table) checkVisible(ctx context.Context, s session, l *layout) error {
 	if err != nil {
 		return err
 	}
-	if !rows[0].bool(0) {
+	if !rows[0].Bool(0) {
 		return nil
 	}
 	setup := t.conn.setup
@@ -37,7 +37,7 @@ func (t *table) Warnings(ctx context.Context) (warnings []string, _ error) {
 		if err != nil {
 			return nil, t.Fail("check", err)
 		}
-		if rows[0].bool(0) {
+		if rows[0].Bool(0) {
 			warnings = append(warnings, t.conn.setup.adviceRowSecurity(member.scope.Table))
 		}
 	}

@@ -132,10 +132,10 @@ func (s *slot) state(ctx context.Context) (slotState, error) {
 		return slotState{}, nil
 	}
 	r := rows[0]
-	if !r.bool(0) {
+	if !r.Bool(0) {
 		return slotState{}, sqlkit.Misconfigured("replication slot %s belongs to another database or program; change the setting Slot", s.name)
 	}
-	return slotState{exists: true, lost: r.bool(1), confirmed: parseLSN(r[2]), pid: r.text(3), retained: parseInt(r[4]), walEnd: parseLSN(r[5])}, nil
+	return slotState{exists: true, lost: r.Bool(1), confirmed: parseLSN(r[2]), pid: r.Text(3), retained: r.Int(4), walEnd: parseLSN(r[5])}, nil
 }
 
 // checkPosition returns ClassCursorExpired unless the slot has all changes after at.
@@ -232,7 +232,7 @@ func (s *slot) ensure(ctx context.Context) (lsn pglogrepl.LSN, err error) {
 
 // startGuard enforces Options.MaxWALMB until the connection is closed.
 func (s *slot) startGuard() {
-	s.guard.Do(func() { s.conn.spawn(s.limitWAL) })
+	s.guard.Do(func() { s.feed.Go(s.limitWAL) })
 }
 
 func (s *slot) limitWAL(ctx context.Context) {

@@ -151,10 +151,10 @@ func (executor) Explain(_ context.Context, _ *layout, st *sqlkit.Statement, err 
 
 // accept checks the row that st returned, and sets st.Key.
 func (st *statement) accept(r row) error {
-	if i, err := strconv.Atoi(r.text(0)); err == nil { // see verdictSQL
+	if i, err := strconv.Atoi(r.Text(0)); err == nil { // see verdictSQL
 		return &pgconn.PgError{Code: codeForeignKeyViolation, ConstraintName: st.layout.relations[i].name}
 	}
-	if !r.bool(0) {
+	if !r.Bool(0) {
 		return sqlkit.Problem(connectors.ClassInvalid, "", "the written row would not match the setting Filter")
 	}
 	for i, part := range st.key {
@@ -162,6 +162,6 @@ func (st *statement) accept(r row) error {
 			return sqlkit.ErrNoRow() // another spelling of the key, such as 007 for 7
 		}
 	}
-	st.Key = r.key(1, len(st.layout.Key))
+	st.Key = keyIn(r, 1, len(st.layout.Key))
 	return nil
 }

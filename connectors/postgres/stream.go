@@ -88,7 +88,7 @@ func (s *slot) Check(ctx context.Context, tables []decodedTable) (end position, 
 	if err != nil {
 		return end, nil, err
 	}
-	if end.LSN = parseLSN(rows[0][2]); rows[0].bool(3) {
+	if end.LSN = parseLSN(rows[0][2]); rows[0].Bool(3) {
 		marks, err := s.conn.query(ctx, "SELECT owner, correlation FROM "+quoteIdent(s.conn.options.Schema, "correlations")+
 			" WHERE owner = ANY ($1) AND row_key = $2", textArray(owners), sqlkit.LastTransactionKey)
 		if err != nil {
@@ -96,10 +96,7 @@ func (s *slot) Check(ctx context.Context, tables []decodedTable) (end position, 
 		}
 		rows = append(rows, marks...)
 	}
-	byName := map[string]string{}
-	for _, r := range rows {
-		byName[r.text(0)] = r.text(1)
-	}
+	byName := sqlkit.TextsByName[string](rows)
 	for _, t := range tables {
 		state := byName[t.owner] + " " + byName[t.layout.oidText()]
 		for _, child := range t.layout.children {

@@ -20,7 +20,6 @@ type table struct {
 	quoted       string // schema.name for SQL
 	filter       string // Scope.Filter for SQL, or true
 	correlations string // name of the correlations table for SQL
-	owner        string // of its entries in the correlations table
 
 	// children are the tables of Scope.Children, sorted by field. They only build statements.
 	children []*table
@@ -32,7 +31,6 @@ type table struct {
 func newTable(c *connection, name string, scope Scope) *table {
 	t := &table{
 		conn: c, scope: scope, filter: "true", correlations: quoteIdent(c.options.Schema, "correlations"),
-		owner: uniqueName(name, c.config.Database, qualify(cmp.Or(scope.FirstName, scope.Table))),
 	}
 	t.schema, t.name, _ = strings.Cut(scope.Table, ".")
 	t.quoted = quoteIdent(t.schema, t.name)
@@ -40,7 +38,8 @@ func newTable(c *connection, name string, scope Scope) *table {
 		t.filter = "(" + scope.Filter + "\n)" // the line break ends a trailing comment
 	}
 	t.Table = sqlkit.NewTable(sqlkit.TableConfig{
-		Env: c.env, Name: scope.Table, Owner: t.owner, StateKey: "table_" + sqlkit.Digest(name), Counters: scope.Counters, ComparesRevisions: true,
+		Env: c.env, Name: scope.Table, Owner: uniqueName(name, c.config.Database, qualify(cmp.Or(scope.FirstName, scope.Table))),
+		StateKey: "table_" + sqlkit.Digest(name), Counters: scope.Counters, ComparesRevisions: true,
 	}, executor{t})
 	for _, field := range lists.SortedKeys(scope.Children) {
 		child := newTable(c, name+"/"+field, Scope{

@@ -70,7 +70,7 @@ func (tx *transaction) begin(ctx context.Context, id string) error {
 	}
 	sql := "BEGIN; " + t.lockSQL()
 	if id != "" {
-		sql += "; " + t.upsertSQL(fmt.Sprintf("VALUES ('%s', '%s', '%s')", t.owner, sqlkit.LastTransactionKey, id))
+		sql += "; " + t.upsertSQL(fmt.Sprintf("VALUES ('%s', '%s', '%s')", t.Owner, sqlkit.LastTransactionKey, id))
 	}
 	return tx.Exec(ctx, sql+"; SET LOCAL lock_timeout = '"+rowLockTimeout+"'").Close()
 }
@@ -165,7 +165,7 @@ func (tx *transaction) commit(ctx context.Context) error {
 	if tx.mode != sqlkit.Commit || len(tx.table.children) > 0 || len(tx.returned) == 0 {
 		return nil
 	}
-	xid := row(results[0].Rows[0]).text(0)
+	xid := row(results[0].Rows[0]).Text(0)
 	at, prefix := tx.commitTime(ctx, xid), tx.layout.revisionPrefix(xid)
 	for _, r := range tx.returned {
 		if strings.HasPrefix(r.Revision, prefix) {

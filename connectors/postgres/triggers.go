@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // A write that has a trigger to skip runs with session_replication_role = replica. That also turns off the
@@ -68,19 +69,19 @@ func (t *table) loadTriggers(ctx context.Context, s session, l *layout) error {
 	}
 	var guards []string
 	for _, r := range rows {
-		trigger := sqlkit.Trigger{Name: r.text(0), Effect: sqlkit.TriggerSkipped}
+		trigger := sqlkit.Trigger{Name: r.Text(0), Effect: sqlkit.TriggerSkipped}
 		for i, kind := range []connectors.WriteKind{connectors.WriteCreate, connectors.WriteDelete, connectors.WriteUpdate} {
-			if parseInt(r[1])&(4<<i) != 0 { // as in catalog/pg_trigger.h
+			if r.Int(1)&(4<<i) != 0 { // as in catalog/pg_trigger.h
 				trigger.Events = append(trigger.Events, kind)
 			}
 		}
 		switch {
-		case r.bool(4) || strings.Contains(r.text(3), agentSetting):
+		case r.Bool(4) || strings.Contains(r.Text(3), agentSetting):
 			trigger.Effect = sqlkit.TriggerGuarded
-		case r.bool(2) || t.scope.Triggers == sqlkit.TriggersRun:
+		case r.Bool(2) || t.scope.Triggers == sqlkit.TriggersRun:
 			trigger.Effect = sqlkit.TriggerRuns
 		default:
-			guards = append(guards, guardTrigger(r.text(0), r.text(5), r.text(3)))
+			guards = append(guards, guardTrigger(r.Text(0), r.Text(5), r.Text(3)))
 		}
 		l.Triggers.List = append(l.Triggers.List, trigger)
 	}
@@ -91,7 +92,7 @@ func (t *table) loadTriggers(ctx context.Context, s session, l *layout) error {
 	if err != nil {
 		return err
 	}
-	if !rows[0].bool(6) {
+	if !rows[0].Bool(6) {
 		grants = append(grants, t.conn.setup.allowSkippingTriggers())
 	}
 	remedy := "to turn them off for Entente, run: " + strings.Join(grants, "; ")
@@ -115,11 +116,11 @@ func (t *table) loadRelations(ctx context.Context, s session, l *layout) (grants
 	setsValues := updates || l.Triggers.Skips(connectors.WriteCreate)
 	for _, r := range rows {
 		rel := relation{
-			name: r.text(0), outgoing: r.bool(2), partition: r.text(3), other: r.text(4), partitioned: r.bool(5), self: r.bool(6),
-			columns: parseTextArray(r[7]), otherColumns: parseTextArray(r[8]), lockable: r.bool(11),
+			name: r.Text(0), outgoing: r.Bool(2), partition: r.Text(3), other: r.Text(4), partitioned: r.Bool(5), self: r.Bool(6),
+			columns: parseTextArray(r[7]), otherColumns: parseTextArray(r[8]), lockable: r.Bool(11),
 		}
 		mayChange := slices.ContainsFunc(rel.columns, func(name string) bool { return !slices.Contains(l.Key, l.ByName[name]) })
-		switch isForeignKey, hasAction, hidesRows := r.bool(1), r.bool(9), r.bool(10); {
+		switch isForeignKey, hasAction, hidesRows := r.Bool(1), r.Bool(9), r.Bool(10); {
 		case !rel.outgoing && (updates && mayChange || deletes && hasAction):
 			obstacle = "constraint " + rel.name
 		case rel.outgoing && !setsValues || !rel.outgoing && !deletes:
@@ -128,8 +129,8 @@ func (t *table) loadRelations(ctx context.Context, s session, l *layout) (grants
 		default:
 			l.relations = append(l.relations, rel)
 			grant := t.conn.setup.grant(onTable("SELECT ("+qualified("", rel.otherColumns)+")"), rel.other)
-			if !r.bool(12) && !slices.Contains(grants, grant) {
-				grants = append(grants, grant)
+			if !r.Bool(12) {
+				grants = lists.Add(grants, grant)
 			}
 		}
 	}

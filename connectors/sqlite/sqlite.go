@@ -60,14 +60,14 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	env = env.WithDefaults()
 	u, err := url.Parse(env.URL)
 	if err != nil || u.Scheme != "file" || u.Host != "" || len(u.Path) < 2 || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return nil, connectors.BadSetting(env.Name, "url", "want file:///ABSOLUTE/PATH")
+		return nil, env.BadSetting("url", "want file:///ABSOLUTE/PATH")
 	}
 	if env.Auth.Method != connectors.AuthNone {
-		return nil, connectors.BadSetting(env.Name, "auth.method", "an SQLite file has no users; remove auth")
+		return nil, env.BadSetting("auth.method", "an SQLite file has no users; remove auth")
 	}
 	zone, err := literal.ParseZone(cmp.Or(connectors.Settings[Options](env.Options).TimeZone, "UTC"))
 	if err != nil {
-		return nil, connectors.BadSetting(env.Name, "options.time_zone", "%v", err)
+		return nil, env.BadSetting("options.time_zone", "%v", err)
 	}
 	// With mode=rw a missing file is an error, and not a new, empty database. See https://sqlite.org/uri.html.
 	// Outside WAL mode, only EXTRA keeps a power cut from rolling back the last commit, which would look like a user's edit.

@@ -127,14 +127,14 @@ func (tx transaction) loadApplied(ctx context.Context, statements []*Statement) 
 		}
 	}
 	if len(keys) > 0 {
-		if a.deltas, err = tx.Entries(ctx, DeltaOwner(tx.config.Owner), keys); err != nil {
+		if a.deltas, err = tx.Entries(ctx, DeltaOwner(tx.Owner), keys); err != nil {
 			return a, err
 		}
 	}
 	if len(correlations) == 0 {
 		return a, nil
 	}
-	if keys, err = tx.Correlated(ctx, tx.config.Owner, correlations); err != nil {
+	if keys, err = tx.Correlated(ctx, tx.Owner, correlations); err != nil {
 		return a, err
 	}
 	rows, err := tx.existing(ctx, keys)
@@ -206,17 +206,17 @@ func (tx transaction) storeEntries(ctx context.Context, e newEntries) error {
 		return err
 	}
 	if len(e.deleted) > 0 && hasRowEntries {
-		if err := tx.DeleteEntries(ctx, tx.config.Owner, e.deleted); err != nil {
+		if err := tx.DeleteEntries(ctx, tx.Owner, e.deleted); err != nil {
 			return err
 		}
 	}
 	if len(e.deltas) > 0 {
-		if err := tx.PutEntries(ctx, DeltaOwner(tx.config.Owner), e.deltas, false); err != nil {
+		if err := tx.PutEntries(ctx, DeltaOwner(tx.Owner), e.deltas, false); err != nil {
 			return err
 		}
 	}
 	if len(e.created) == 0 {
 		return nil
 	}
-	return tx.PutEntries(ctx, tx.config.Owner, e.created, true)
+	return tx.PutEntries(ctx, tx.Owner, e.created, true)
 }

@@ -46,11 +46,6 @@ func JoinProblems(classify func(error) *connectors.Error, problems []error) erro
 // ErrNoRow returns the error for a key that no row in scope has.
 func ErrNoRow() error { return Problem(connectors.ClassNotFound, "", "no such row") }
 
-// ErrConflict returns the error for a write whose IfRevision is outdated.
-func ErrConflict() error {
-	return Problem(connectors.ClassConflict, "", "the row changed since it was read")
-}
-
 // ErrExpired returns the error that makes the agent list the table again.
 func ErrExpired(reason string) error { return Problem(connectors.ClassCursorExpired, "", "%s", reason) }
 

@@ -81,6 +81,15 @@ func (f *Feed[P, T, C]) Close() {
 	f.running.Wait()
 }
 
+// Go runs task in a goroutine that Close cancels and waits for, unless the feed is already closed.
+func (f *Feed[P, T, C]) Go(task func(context.Context)) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.closed.Err() == nil {
+		f.running.Go(func() { task(f.closed) })
+	}
+}
+
 // Subscribe starts to buffer a table's changes after from. notify is called when there are new ones, or the
 // subscription has ended. It must not block.
 func (f *Feed[P, T, C]) Subscribe(table T, from P, notify func()) *Subscription[P, T, C] {

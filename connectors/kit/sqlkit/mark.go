@@ -31,7 +31,7 @@ type marks struct {
 	dropped        bool // see NoteDropped
 }
 
-func (t *Table[L]) markKey() string { return t.config.StateKey + "_mark" }
+func (t *Table[L]) markKey() string { return t.StateKey + "_mark" }
 
 // highestMark returns the highest mark that the database is known to have had, or 0.
 func (t *Table[L]) highestMark() (int64, error) {
@@ -39,7 +39,7 @@ func (t *Table[L]) highestMark() (int64, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.loaded {
-		stored, err := t.config.Env.State.Get(t.markKey())
+		stored, err := t.Env.State.Get(t.markKey())
 		if err != nil {
 			return 0, Misconfigured("cannot read the table's state from Entente's directory: %v", err)
 		}
@@ -62,7 +62,7 @@ func (t *Table[L]) saveMark() error {
 	if m.highest == m.saved {
 		return nil
 	}
-	if err := t.config.Env.State.Set(t.markKey(), strconv.AppendInt(nil, m.highest, 10)); err != nil {
+	if err := t.Env.State.Set(t.markKey(), strconv.AppendInt(nil, m.highest, 10)); err != nil {
 		return Misconfigured("cannot store the table's state in Entente's directory: %v", err)
 	}
 	m.saved = m.highest
@@ -78,7 +78,7 @@ func (t *Table[L]) lacksMark(ctx context.Context) (bool, error) {
 	var last Entries
 	err = t.withLayout(ctx, ReadOnly, NoFields(), func(ctx context.Context, tx transaction) (err error) {
 		if tx.layout.HasCorrelations {
-			last, err = tx.Entries(ctx, t.config.Owner, []connectors.Key{LastTransactionKey})
+			last, err = tx.Entries(ctx, t.Owner, []connectors.Key{LastTransactionKey})
 		}
 		return err
 	})
@@ -95,7 +95,7 @@ func (t *Table[L]) newTransactionID(ctx context.Context) (string, error) {
 	}
 	highest, err := t.highestMark()
 	// With the time, a mark that follows a restore is also higher than those of all other dumps.
-	return strconv.FormatInt(max(highest+1, t.config.Env.Now().UnixMilli()), 10) + "." + rand.Text(), err
+	return strconv.FormatInt(max(highest+1, t.Env.Now().UnixMilli()), 10) + "." + rand.Text(), err
 }
 
 // noteCommit remembers the mark of a transaction that has committed.
@@ -133,14 +133,14 @@ func (t *Table[L]) AcceptRestore() error {
 	m := &t.marks
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.highest, m.dropped, m.due, m.pausedUntil = 0, false, true, t.config.Env.Now().Add(markPauseAfterRestore)
+	m.highest, m.dropped, m.due, m.pausedUntil = 0, false, true, t.Env.Now().Add(markPauseAfterRestore)
 	return t.Fail("accept the restore of", t.saveMark())
 }
 
 // MarkSynced raises the mark if the agent has seen changes: now, or before a call that could not write. A failure
 // only keeps a restore from being detected, so it is logged and does not stop the sync.
 func (t *Table[L]) MarkSynced(ctx context.Context, changed bool) {
-	m, now := &t.marks, t.config.Env.Now()
+	m, now := &t.marks, t.Env.Now()
 	m.mu.Lock()
 	due, paused := m.due || changed, now.Before(m.pausedUntil)
 	m.due = due && paused
@@ -158,7 +158,7 @@ func (t *Table[L]) MarkSynced(ctx context.Context, changed bool) {
 	if f := t.exec.Classify(err); !f.Locked {
 		m.pausedUntil = now.Add(markPauseAfterFailure)
 		t.logOnce(t.markKey()).Warn("cannot write to the correlations table; until that works, a restore from a dump is not detected",
-			"table", t.config.Name, "reason", f.Err.Message)
+			"table", t.Name, "reason", f.Err.Message)
 	}
 }
 

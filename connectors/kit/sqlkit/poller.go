@@ -44,7 +44,7 @@ type pollPosition struct {
 func (t *Table[L]) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
 	const op = "poll"
 	p := &t.poller
-	at, err := cursor.Decode[pollPosition](t.config.Env.Name, CursorVersion, q.Cursor)
+	at, err := cursor.Decode[pollPosition](t.Env.Name, CursorVersion, q.Cursor)
 	if err != nil {
 		return connectors.Page{}, t.Fail(op, err)
 	}

@@ -52,7 +52,7 @@ func (r *recent) forget() {
 
 // withRecent calls f with the loaded cache. locked means that tx has waited for the object's other transactions.
 func (tx transaction) withRecent(ctx context.Context, locked bool, f func(*recent)) error {
-	r, owner := tx.recent, tx.config.Owner
+	r, owner := tx.recent, tx.Owner
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.loaded || locked && !r.final {
@@ -107,7 +107,7 @@ func (tx transaction) storeRecent(ctx context.Context, e newEntries, positioned 
 	if len(e.implied) == 0 && (!positioned || len(text) == 0) {
 		return nil
 	}
-	return tx.PutEntries(ctx, recentOwner(tx.config.Owner), Entries{connectors.Key(recentKey(tx.config.Env.Now()) + rand.Text()): string(text)}, false)
+	return tx.PutEntries(ctx, recentOwner(tx.Owner), Entries{connectors.Key(recentKey(tx.Env.Now()) + rand.Text()): string(text)}, false)
 }
 
 // LoadPosition returns the last position that was passed to SavePosition, or nil.
@@ -117,7 +117,7 @@ func (t *Table[L]) LoadPosition(ctx context.Context) (position []byte, err error
 		if !tx.layout.HasCorrelations {
 			return nil
 		}
-		entries, err := tx.Entries(ctx, positionOwner(t.config.Owner), []connectors.Key{positionKey})
+		entries, err := tx.Entries(ctx, positionOwner(t.Owner), []connectors.Key{positionKey})
 		position, _ = base64.StdEncoding.DecodeString(entries[positionKey]) // the agent ignores an invalid position
 		return err
 	})
@@ -129,7 +129,7 @@ func (t *Table[L]) LoadPosition(ctx context.Context) (position []byte, err error
 func (t *Table[L]) SavePosition(ctx context.Context, position []byte) (again time.Duration, err error) {
 	const op = "store the position of"
 	t.marks.mu.Lock()
-	paused := t.marks.pausedUntil.Sub(t.config.Env.Now())
+	paused := t.marks.pausedUntil.Sub(t.Env.Now())
 	t.marks.mu.Unlock()
 	if paused > 0 {
 		return paused, nil
@@ -146,14 +146,14 @@ func (t *Table[L]) SavePosition(ctx context.Context, position []byte) (again tim
 		return 0, t.Fail(op, err)
 	}
 	var left Entries
-	owner := t.config.Owner
+	owner := t.Owner
 	err = t.withLayout(ctx, Locked, NoFields(), func(ctx context.Context, tx transaction) (err error) {
 		if position != nil {
 			if err := tx.PutEntries(ctx, positionOwner(owner), Entries{positionKey: base64.StdEncoding.EncodeToString(position)}, false); err != nil {
 				return err
 			}
 		}
-		if err := tx.ExpireEntries(ctx, recentOwner(owner), recentKey(t.config.Env.Now().Add(-keptRecent))); err != nil {
+		if err := tx.ExpireEntries(ctx, recentOwner(owner), recentKey(t.Env.Now().Add(-keptRecent))); err != nil {
 			return err
 		}
 		left, err = tx.ListEntries(ctx, recentOwner(owner), 1)

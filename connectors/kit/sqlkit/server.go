@@ -25,7 +25,7 @@ type Server struct {
 // SCHEME://HOST:PORT/DATABASE?sslmode=MODE, with one of schemes.
 func ParseServer(env connectors.Env, defaultPort string, schemes ...string) (Server, error) {
 	bad := func(key, format string, args ...any) (Server, error) {
-		return Server{}, connectors.BadSetting(env.Name, key, format, args...)
+		return Server{}, env.BadSetting(key, format, args...)
 	}
 	u, err := url.Parse(env.URL)
 	if err != nil || !slices.Contains(schemes, u.Scheme) || u.Hostname() == "" || len(u.Path) < 2 {

@@ -35,10 +35,10 @@ type TableConfig struct {
 // Table implements the part of an object that is the same in all databases: all but its log and the checks.
 // It is safe for concurrent use.
 type Table[L Loaded] struct {
+	TableConfig
 	// Layouts caches the table's definition.
 	Layouts cache.Value[L]
 
-	config  TableConfig
 	exec    Executor[L]
 	writing chan struct{} // admits one write transaction at a time
 	poller  poller        // observes all revisions that the table returns
@@ -49,7 +49,7 @@ type Table[L Loaded] struct {
 
 // NewTable returns a table. It does no I/O.
 func NewTable[L Loaded](config TableConfig, exec Executor[L]) *Table[L] {
-	t := &Table[L]{config: config, exec: exec, writing: make(chan struct{}, 1)}
+	t := &Table[L]{TableConfig: config, exec: exec, writing: make(chan struct{}, 1)}
 	t.Layouts.TTL = LayoutTTL
 	return t
 }
@@ -58,12 +58,9 @@ func NewTable[L Loaded](config TableConfig, exec Executor[L]) *Table[L] {
 func (t *Table[L]) Capabilities() connectors.Capabilities {
 	return connectors.Capabilities{
 		Revisions: true, Conditional: true, WriteRevision: true, Correlation: true, IdempotentCreate: true, Deletes: true, Quiet: true, Table: true,
-		Deltas: slices.Clone(t.config.Counters), IdempotentDeltas: len(t.config.Counters) > 0, ReadBatch: BatchSize, WriteBatch: BatchSize,
+		Deltas: slices.Clone(t.Counters), IdempotentDeltas: len(t.Counters) > 0, ReadBatch: BatchSize, WriteBatch: BatchSize,
 	}
 }
-
-// Owner returns TableConfig.Owner.
-func (t *Table[L]) Owner() string { return t.config.Owner }
 
 // Fail returns err as the error of an operation that had no effect, or nil.
 func (t *Table[L]) Fail(op string, err error) error {
@@ -71,7 +68,7 @@ func (t *Table[L]) Fail(op string, err error) error {
 		return nil
 	}
 	e := t.exec.Classify(err).Err
-	e.System, e.Op = t.config.Env.Name, op+" "+t.config.Name
+	e.System, e.Op = t.Env.Name, op+" "+t.Name
 	return e
 }
 
@@ -80,12 +77,12 @@ func (t *Table[L]) logOnce(subject string) *slog.Logger {
 	if _, warned := t.warned.LoadOrStore(subject, true); warned {
 		return slog.New(slog.DiscardHandler)
 	}
-	return t.config.Env.Log
+	return t.Env.Log
 }
 
 // LoadKey decodes what StoreKey has stored into key, and reports whether there is anything.
 func (t *Table[L]) LoadKey(key any) (bool, error) {
-	stored, err := t.config.Env.State.Get(t.config.StateKey)
+	stored, err := t.Env.State.Get(t.StateKey)
 	if err == nil && stored != nil {
 		err = json.Unmarshal(stored, key)
 	}
@@ -99,7 +96,7 @@ func (t *Table[L]) LoadKey(key any) (bool, error) {
 func (t *Table[L]) StoreKey(key any) error {
 	encoded, err := json.Marshal(key)
 	if err == nil {
-		err = t.config.Env.State.Set(t.config.StateKey, encoded)
+		err = t.Env.State.Set(t.StateKey, encoded)
 	}
 	if err != nil {
 		return Misconfigured("cannot store the table's key in Entente's directory: %v", err)
@@ -155,14 +152,14 @@ func (t *Table[L]) Layout(ctx context.Context, fields []string) (L, error) {
 // transaction is a Tx with the definition for which it was begun.
 type transaction struct {
 	Tx
+	*TableConfig
 	layout *Layout
-	config *TableConfig
 	recent *recent
 }
 
 func (t *Table[L]) transact(ctx context.Context, l L, m Mode, id string, f func(context.Context, transaction) error) error {
 	return t.exec.Transact(ctx, l, m, id, func(ctx context.Context, tx Tx) error {
-		return f(ctx, transaction{tx, l.Base(), &t.config, &t.recent})
+		return f(ctx, transaction{tx, &t.TableConfig, l.Base(), &t.recent})
 	})
 }
 
@@ -192,7 +189,7 @@ func (t *Table[L]) withLayout(ctx context.Context, m Mode, sel connectors.Select
 
 // Read implements connectors.Source.
 func (t *Table[L]) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
-	return batch.ReadChunks(ctx, t.config.Env.Name, keys, BatchSize, func(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
+	return batch.ReadChunks(ctx, t.Env.Name, keys, BatchSize, func(ctx context.Context, keys []connectors.Key) (batch.Records, error) {
 		found, err := t.readKeys(ctx, keys, sel)
 		t.poller.ObserveRead(keys, found)
 		results := make(batch.Records, len(found))
@@ -220,7 +217,7 @@ func (t *Table[L]) readKeys(ctx context.Context, keys []connectors.Key, sel conn
 
 // Scan implements connectors.Source.
 func (t *Table[L]) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	at, err := cursor.Decode[ScanPosition](t.config.Env.Name, CursorVersion, q.Cursor)
+	at, err := cursor.Decode[ScanPosition](t.Env.Name, CursorVersion, q.Cursor)
 	if err != nil {
 		return connectors.Page{}, err
 	}
@@ -294,14 +291,14 @@ func (tx transaction) markCreated(ctx context.Context, list []*connectors.Record
 	}
 	lookUp := false
 	err := tx.withRecent(ctx, false, func(r *recent) {
-		r.created.mark(list, tx.config.Env.Auth.Username)
+		r.created.mark(list, tx.Env.Auth.Username)
 		lookUp = r.mayHaveRowEntries()
 	})
 	if err != nil || !lookUp {
 		return err
 	}
-	entries, err := tx.Entries(ctx, tx.config.Owner, Keys(list))
-	entries.mark(list, tx.config.Env.Auth.Username)
+	entries, err := tx.Entries(ctx, tx.Owner, Keys(list))
+	entries.mark(list, tx.Env.Auth.Username)
 	return err
 }
 
@@ -340,13 +337,13 @@ func (t *Table[L]) Find(ctx context.Context, correlation string) (keys []connect
 		if err != nil {
 			return err
 		}
-		for _, owner := range []string{t.config.Owner, deletedOwner(t.config.Owner)} {
+		for _, owner := range []string{t.Owner, deletedOwner(t.Owner)} {
 			rowKeys, err := tx.Correlated(ctx, owner, []string{correlation})
 			if err != nil {
 				return err
 			}
 			for _, rowKey := range rowKeys {
-				all.add(string(rowKey), owner != t.config.Owner)
+				all.add(string(rowKey), owner != t.Owner)
 			}
 		}
 		existing, err := tx.existing(ctx, slices.Collect(maps.Keys(all)))
@@ -377,7 +374,7 @@ func (t *Table[L]) prune(ctx context.Context, keys []connectors.Key) error {
 		lookUp := false
 		err := tx.withRecent(ctx, false, func(r *recent) { lookUp = r.mayHaveRowEntries() })
 		if err == nil && lookUp {
-			last, err = tx.Entries(ctx, t.config.Owner, []connectors.Key{LastTransactionKey})
+			last, err = tx.Entries(ctx, t.Owner, []connectors.Key{LastTransactionKey})
 		}
 		return err
 	})
@@ -404,7 +401,7 @@ func (tx transaction) prune(ctx context.Context, keys []connectors.Key) error {
 	if len(gone) == 0 {
 		return nil
 	}
-	owner, now := tx.config.Owner, tx.config.Env.Now()
+	owner, now := tx.Owner, tx.Env.Now()
 	entries, err := tx.Entries(ctx, owner, gone)
 	if err != nil {
 		return err

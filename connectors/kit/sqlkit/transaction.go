@@ -60,7 +60,7 @@ func (l *Layout) assignsKey(st *Statement, key connectors.Key) bool {
 func (tx transaction) statements(ws []connectors.Write, results []connectors.WriteResult) []*Statement {
 	list := make([]*Statement, 0, len(ws))
 	for i := range ws {
-		st, err := tx.layout.newStatement(&ws[i], tx.config.Counters)
+		st, err := tx.layout.newStatement(&ws[i], tx.Counters)
 		if results[i].Err = err; err != nil {
 			if ws[i].Kind != connectors.WriteUpdate || ws[i].IfRevision == "" || connectors.ClassOf(err) != connectors.ClassInvalid {
 				continue
@@ -87,7 +87,7 @@ func (tx transaction) write(ctx context.Context, statements []*Statement, result
 	})
 	var written Records
 	sel := joinSelections(statements)
-	if tx.config.ComparesRevisions && len(tx.layout.Children) == 0 {
+	if tx.ComparesRevisions && len(tx.layout.Children) == 0 {
 		for _, st := range statements {
 			if st.Write.Kind != connectors.WriteCreate {
 				st.Revision = st.Write.IfRevision
@@ -112,8 +112,8 @@ func (tx transaction) write(ctx context.Context, statements []*Statement, result
 		}
 	}
 	list := written.List()
-	entries.created.mark(list, tx.config.Env.Auth.Username)
-	entries.implied.mark(list, tx.config.Env.Auth.Username)
+	entries.created.mark(list, tx.Env.Auth.Username)
+	entries.implied.mark(list, tx.Env.Auth.Username)
 	if err := tx.markCreated(ctx, slices.DeleteFunc(list, func(r *connectors.Record) bool { return r.CreatedBy.Self })); err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func checkRevision(w *connectors.Write, current *connectors.Record) error {
 	case current == nil:
 		return ErrNoRow()
 	case w.IfRevision != "" && w.IfRevision != current.Revision:
-		return ErrConflict()
+		return Problem(connectors.ClassConflict, "", "the row changed since it was read")
 	}
 	return nil
 }

@@ -215,7 +215,7 @@ func (b *writer[L]) run(ctx context.Context, ws []connectors.Write, results []co
 	}
 	b.noteCommit(id)
 	if log := connectors.CallLogOf(ctx); log != nil {
-		log.Add(fmt.Sprintf("%d writes to %s", len(ws), b.config.Name), "COMMIT")
+		log.Add(fmt.Sprintf("%d writes to %s", len(ws), b.Name), "COMMIT")
 	}
 	return l, sent, nil
 }
@@ -223,12 +223,12 @@ func (b *writer[L]) run(ctx context.Context, ws []connectors.Write, results []co
 // resolveCommit determines the outcome of a transaction whose COMMIT got no response. It returns nil if
 // the transaction committed, ClassUnavailable if it was rolled back, and ambiguous if Env.Timeout passes first.
 func (t *Table[L]) resolveCommit(ctx context.Context, l L, id string, ambiguous error) error {
-	ctx, cancel := context.WithTimeout(ctx, t.config.Env.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, t.Env.Timeout)
 	defer cancel()
 	for {
 		var last Entries
 		err := t.transact(ctx, l, Locked, "", func(ctx context.Context, tx transaction) (err error) {
-			last, err = tx.Entries(ctx, t.config.Owner, []connectors.Key{LastTransactionKey})
+			last, err = tx.Entries(ctx, t.Owner, []connectors.Key{LastTransactionKey})
 			return err
 		})
 		switch {

@@ -41,6 +41,14 @@ type ServerZone struct {
 	January, July int
 }
 
+// ServerZoneOf converts the result of a query whose only row has the fields of a ServerZone.
+func ServerZoneOf(rows []Row, err error) (ServerZone, error) {
+	if err != nil {
+		return ServerZone{}, err
+	}
+	return ServerZone{rows[0].Text(0), rows[0].Int(1), rows[0].Int(2)}, nil
+}
+
 // For returns the zone for [Column.SetType]. It calls detect if t needs the zone, and that is not known yet.
 func (z *Zone) For(t ColumnType, detect func() (ServerZone, error)) (*time.Location, error) {
 	if s := t.shape(); !s.isWall() {

@@ -39,11 +39,7 @@ func entryList[S ~string](owner string, texts []S) (list string, args []any) {
 func (tx *transaction) Correlated(ctx context.Context, owner string, correlations []string) ([]connectors.Key, error) {
 	list, args := entryList(owner, correlations)
 	rows, err := tx.Query(ctx, "SELECT row_key FROM "+CorrelationsTable+" WHERE owner = ? AND correlation IN "+list, args...)
-	keys := make([]connectors.Key, len(rows))
-	for i, r := range rows {
-		keys[i] = connectors.Key(r[0])
-	}
-	return keys, err
+	return sqlkit.Texts[connectors.Key](rows, 0), err
 }
 
 func (tx *transaction) Entries(ctx context.Context, owner string, keys []connectors.Key) (sqlkit.Entries, error) {
@@ -54,11 +50,7 @@ func (tx *transaction) Entries(ctx context.Context, owner string, keys []connect
 // queryEntries returns entries of the owner args[0]. rest ends the query.
 func (tx *transaction) queryEntries(ctx context.Context, rest string, args ...any) (sqlkit.Entries, error) {
 	rows, err := tx.Query(ctx, "SELECT row_key, correlation FROM "+CorrelationsTable+" WHERE owner = ? "+rest, args...)
-	entries := make(sqlkit.Entries, len(rows))
-	for _, r := range rows {
-		entries[connectors.Key(r[0])] = r.Text(1)
-	}
-	return entries, err
+	return sqlkit.TextsByName[connectors.Key](rows), err
 }
 
 func (tx *transaction) ListEntries(ctx context.Context, owner string, limit int) (sqlkit.Entries, error) {

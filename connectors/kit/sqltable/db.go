@@ -13,7 +13,6 @@ import (
 	"database/sql"
 	"errors"
 	"slices"
-	"strconv"
 	"strings"
 
 	"golang.org/x/time/rate"
@@ -222,16 +221,7 @@ type Session struct {
 }
 
 // Row holds the texts of a result's columns. A nil element is NULL.
-type Row [][]byte
-
-// Text returns a column as a string. NULL is "".
-func (r Row) Text(i int) string { return string(r[i]) }
-
-// Int returns a column that the database formatted as an integer. NULL is 0.
-func (r Row) Int(i int) int {
-	n, _ := strconv.Atoi(r.Text(i))
-	return n
-}
+type Row = sqlkit.Row
 
 // Query returns all rows of a statement.
 func (s Session) Query(ctx context.Context, query string, args ...any) ([]Row, error) {

@@ -125,11 +125,7 @@ type keyColumn struct {
 }
 
 func (l *Layout) keyColumns() []keyColumn {
-	columns := make([]keyColumn, len(l.Key))
-	for i, c := range l.Key {
-		columns[i] = keyColumn{c.Name, l.Details[c.Name].Ordinal}
-	}
-	return columns
+	return lists.Map(l.Key, func(c *sqlkit.Column) keyColumn { return keyColumn{c.Name, l.Details[c.Name].Ordinal} })
 }
 
 // checkKey fails if l has other key columns than the stored ones. A column may be renamed.
@@ -142,13 +138,8 @@ func (t *Table) checkKey(l *Layout) error {
 	if old == nil || slices.EqualFunc(old, current, func(a, b keyColumn) bool { return a.Name == b.Name || a.Ordinal == b.Ordinal && !l.Has(a.Name) }) {
 		return nil
 	}
-	names := func(columns []keyColumn) (names []string) {
-		for _, c := range columns {
-			names = append(names, c.Name)
-		}
-		return names
-	}
-	return sqlkit.ErrKeyChanged(names(old), names(current))
+	name := func(c keyColumn) string { return c.Name }
+	return sqlkit.ErrKeyChanged(lists.Map(old, name), lists.Map(current, name))
 }
 
 // SaveKey stores the key columns in Env.State. Changes and Write call it before they return a key. Calls

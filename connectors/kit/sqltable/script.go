@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql/driver"
 	"fmt"
-	"strconv"
 
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 )
@@ -34,8 +33,7 @@ func (db *DB) Highest(ctx context.Context, t *sqlschema.Table, c *sqlschema.Colu
 	if err != nil {
 		return 0, false, db.FailSetup("read "+t.Name, err)
 	}
-	id, _ := strconv.ParseInt(rows[0].Text(0), 10, 64) // NULL is 0
-	return id, rows[0][0] != nil, nil
+	return rows[0].Int64(0), rows[0][0] != nil, nil
 }
 
 // FailSetup returns err as the error of an operation on the whole database, or nil.

@@ -47,7 +47,7 @@ func (db *DB) Table(cfg connectors.ObjectConfig) (*Table, error) {
 		return nil, err
 	}
 	if scope.Table == "" || strings.ContainsAny(scope.Table, "`\x00") {
-		return nil, connectors.BadSetting(db.Env.Name, "scope.table", "name a table, without quotes")
+		return nil, db.Env.BadSetting("scope.table", "name a table, without quotes")
 	}
 	t := &Table{db: db, scope: scope}
 	t.Table = sqlkit.NewTable(sqlkit.TableConfig{
@@ -96,7 +96,7 @@ func (t *Table) CheckWrites(ctx context.Context, needs connectors.Needs) connect
 	}
 	problems := []error{l.CheckTriggers()}
 	for _, statement := range statements {
-		refusal, err := sqlkit.Memoize(ctx, t.db.Env.Name, statement, []string{}, func() (error, error) {
+		refusal, err := sqlkit.Memoize(ctx, t.Env.Name, statement, []string{}, func() (error, error) {
 			return t.db.transact(ctx, sqlkit.DryRun, func(ctx context.Context, s Session) error { return s.exec(ctx, statement) }), nil
 		})
 		err = cmp.Or(err, refusal)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // executor implements sqlkit.Executor.
@@ -25,9 +26,9 @@ func (e executor) Transact(ctx context.Context, l *Layout, m sqlkit.Mode, id str
 		// The entry LastTransactionKey is the object's lock.
 		tx := &transaction{Session: s, table: e.Table, layout: l}
 		if id != "" {
-			err = tx.PutEntries(ctx, e.Owner(), sqlkit.Entries{sqlkit.LastTransactionKey: id}, false)
+			err = tx.PutEntries(ctx, e.Owner, sqlkit.Entries{sqlkit.LastTransactionKey: id}, false)
 		} else if m == sqlkit.Locked || m == sqlkit.Commit {
-			_, err = s.Query(ctx, "SELECT 1 FROM "+CorrelationsTable+" WHERE owner = ? AND row_key = ?"+e.db.syntax.Lock, e.Owner(), sqlkit.LastTransactionKey)
+			_, err = s.Query(ctx, "SELECT 1 FROM "+CorrelationsTable+" WHERE owner = ? AND row_key = ?"+e.db.syntax.Lock, e.Owner, sqlkit.LastTransactionKey)
 		}
 		if err != nil {
 			return err
@@ -121,8 +122,8 @@ func (e executor) Explain(ctx context.Context, l *Layout, st *sqlkit.Statement, 
 func (e executor) InCycle(ctx context.Context, l *Layout, f *Failure) (found bool) {
 	var tables []string
 	follow := func(c *sqlkit.Column) {
-		if c != nil && c.NotNull && c.References != "" && !slices.Contains(tables, c.References) {
-			tables = append(tables, c.References)
+		if c != nil && c.NotNull && c.References != "" {
+			tables = lists.Add(tables, c.References)
 		}
 	}
 	for _, name := range slices.Concat(l.Constraints[f.Constraint], f.Columns) {
