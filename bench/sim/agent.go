@@ -15,7 +15,6 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/bench/sim/tornstore"
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 )
@@ -95,7 +94,7 @@ func (a *agent) open() {
 }
 
 func (a *agent) crash(where string) {
-	a.w.trace.Logf(a.w.nowMillis, "%s crashes %s", a.site(), where)
+	a.w.tracef("%s crashes %s", a.site(), where)
 	a.crashes++
 	a.open()
 }
@@ -120,12 +119,12 @@ func (a *agent) step(ev event.Event) bool {
 		a.w.fail("core", nil, "%s: %v", a.site(), err)
 	}
 	if t.Keep {
-		t.Logf(a.w.nowMillis, "%s <- %s", a.site(), a.w.describe(a, ev))
+		a.w.tracef("%s <- %s", a.site(), a.w.describe(a, ev))
 	}
 	for _, e := range effects {
 		t.AddEffect(e)
 		if t.Keep {
-			t.Logf(a.w.nowMillis, "%s    -> %s", a.site(), a.w.describe(a, e))
+			a.w.tracef("%s    -> %s", a.site(), a.w.describe(a, e))
 		}
 		if a.w.faultOccurs(a.w.plan.Crashes, 400) {
 			a.crash("before an effect")
@@ -175,8 +174,7 @@ func (a *agent) runTask() bool {
 	}
 	i := a.w.rng.IntN(n)
 	if i < len(a.results) {
-		res := a.results[i]
-		a.results = slices.Delete(a.results, i, i+1)
+		res := removeAt(&a.results, i)
 		if a.step(res.event(a.clock())) && res.after != nil {
 			res.after()
 		}
@@ -188,15 +186,14 @@ func (a *agent) runTask() bool {
 		a.tasks[i] = next
 		return true
 	}
-	a.tasks = slices.Delete(a.tasks, i, i+1)
+	removeAt(&a.tasks, i)
 	a.results = append(a.results, *done)
 	return true
 }
 
 // poll passes one page of a system's changes to the core.
 func (a *agent) poll(sys *system, limit int) {
-	var cursor connectors.Cursor
-	a.view(func(tx store.Tx) (err error) { cursor, err = core.SourceCursor(tx, sys.name); return err })
+	cursor := load(a, core.SourceCursor, sys.name)
 	page, err := sys.conn.List(context.Background(), cursor, limit)
 	if err == nil {
 		a.step(event.Listed{NowMillis: a.clock(), System: sys.name, Items: page.Items, Next: page.Next, More: page.More})
@@ -209,15 +206,10 @@ func (a *agent) view(fn func(store.Tx) error) {
 	}
 }
 
-// hasUnackedOps reports whether the outbox has ops that the hub has not acknowledged.
-func (a *agent) hasUnackedOps() bool {
-	busy := false
-	a.view(func(tx store.Tx) error {
-		n, err := a.peekUnacked(tx)
-		busy = n > 0
-		return err
-	})
-	return busy
+// load returns what read finds in the agent's store for a pact or a system.
+func load[K, V any](a *agent, read func(store.Tx, K) (V, error), name K) (v V) {
+	a.view(func(tx store.Tx) (err error) { v, err = read(tx, name); return err })
+	return v
 }
 
 // desired returns the agent's current version of a register, or the zero value.
@@ -231,14 +223,14 @@ func (a *agent) desired(id crdt.RecordID, field crdt.Field) (r crdt.Register) {
 
 // loseStore restarts the agent with an empty store and its recovery key.
 func (a *agent) loseStore() {
-	a.w.trace.Logf(a.w.nowMillis, "%s loses its store", a.site())
+	a.w.tracef("%s loses its store", a.site())
 	a.view(func(tx store.Tx) (err error) { a.recoveryKey, _, err = txn.RecoveryKey(tx); return err })
 	a.replaceStore(store.NewMemory())
 }
 
 // restoreStore restarts the agent on an earlier copy of its store.
 func (a *agent) restoreStore(to *store.Memory) {
-	a.w.trace.Logf(a.w.nowMillis, "%s is restored from an old store", a.site())
+	a.w.tracef("%s is restored from an old store", a.site())
 	a.replaceStore(to)
 }
 

@@ -11,7 +11,7 @@ import (
 // assign assigns a record to a user who has an account in its system.
 func (w *world) assign(p place) {
 	missing := p.system.plan.Profile
-	w.setRandomValue(p, scenario.AssigneeField, slices.Delete(scenario.Accounts(), missing, missing+1))
+	w.set(p, scenario.AssigneeField, oneOf(w, slices.Delete(scenario.Accounts(), missing, missing+1)))
 }
 
 // isUnassignable reports whether want is an assignee who has no account in sys, which then keeps its own.

@@ -45,9 +45,8 @@ func (w *world) addComment(p place) {
 	c := &comment{place: p}
 	text, internal := w.nextCommentText(c)
 	w.truth.comments = append(w.truth.comments, c)
-	if _, err := p.system.mem.AddComment(userName, p.key, text, internal, time.Time{}); err != nil {
-		w.fail("simulator", nil, "comment: %v", err)
-	}
+	_, err := p.system.mem.AddComment(userName, p.key, text, internal, time.Time{})
+	w.must("comment", err)
 	w.logf(p, "user adds comment %s (internal: %v)", c.wantAtOrigin, internal)
 }
 
@@ -59,7 +58,7 @@ func (w *world) editComment(p place, rec *connectors.Record) {
 		w.addComment(p)
 		return
 	}
-	e := own[w.rng.IntN(len(own))]
+	e := oneOf(w, own)
 	c := w.truth.comments[slices.IndexFunc(w.truth.comments, func(c *comment) bool { return c.markerIn(e.Body) != "" })]
 	var err error
 	if w.rng.IntN(3) == 0 {
@@ -70,9 +69,7 @@ func (w *world) editComment(p place, rec *connectors.Record) {
 		text, internal := w.nextCommentText(c)
 		err = p.system.mem.UpdateEntry(p.key, connectors.Comments, connectors.EntryInput{Key: e.Key, Body: text, Internal: internal})
 	}
-	if err != nil {
-		w.fail("simulator", nil, "edit comment: %v", err)
-	}
+	w.must("edit comment", err)
 	w.logf(p, "user changes comment %s to %q", c.markerIn(e.Body), c.wantAtOrigin)
 }
 

@@ -39,7 +39,7 @@ func (f *followUp) run() {
 	}
 }
 
-func (w *world) randomSystem() *system { return w.systems[w.rng.IntN(len(w.systems))] }
+func (w *world) randomSystem() *system { return oneOf(w, w.systems) }
 
 // runFaults enables all faults for 80 actions and leaves work in progress. Users edit the records
 // in f.focus in all systems except idle, which may be nil.
@@ -49,14 +49,14 @@ func (f *followUp) runFaults(idle *system) {
 		sys.mem.SetFaults(slices.Concat(sys.plan.Quirks, sys.plan.Faults)...)
 	}
 	for range 80 {
-		a := f.agents[f.rng.IntN(len(f.agents))]
+		a := oneOf(f.world, f.agents)
 		if a.session == nil {
 			a.connect()
 		}
 		if roll := f.rng.IntN(100); roll >= userActionPercent {
 			f.runAction(a, roll)
 		} else if sys := f.randomSystem(); sys != idle && len(f.focus) > 0 {
-			f.changeRecord(place{sys, f.links[sys][f.focus[f.rng.IntN(len(f.focus))]]})
+			f.changeRecord(place{sys, f.links[sys][oneOf(f.world, f.focus)]})
 		}
 		if f.deliverWebhook(); f.rng.IntN(40) == 0 {
 			f.catchUp()

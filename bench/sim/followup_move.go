@@ -27,9 +27,7 @@ func (f *followUp) runMove(sys *system, id crdt.RecordID) {
 	} else {
 		moved.key, err = sys.mem.Move(old.key)
 	}
-	if err != nil {
-		f.fail("simulator", nil, "move: %v", err)
-	}
+	f.must("move", err)
 	f.logf(moved, "replaces %s (recreated: %v)", sys.recordName(old.key), recreated)
 	f.links[sys][id] = moved.key
 	f.truth.moveRecord(old, moved)

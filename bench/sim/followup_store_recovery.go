@@ -62,7 +62,7 @@ func (f *followUp) receiveOnly(a *agent) {
 	f.heal()
 	for range 12 {
 		if sys := f.randomSystem(); sys.agent != a {
-			f.changeRecord(place{sys, f.links[sys][f.focus[f.rng.IntN(len(f.focus))]]})
+			f.changeRecord(place{sys, f.links[sys][oneOf(f.world, f.focus)]})
 		}
 	}
 	f.drain()
@@ -72,12 +72,12 @@ func (f *followUp) receiveOnly(a *agent) {
 // were when the store was copied.
 func (f *followUp) stopAgent(a *agent, old map[place]connectors.Record) *outage {
 	o := &outage{before: f.checkInvariants(), editors: map[sharedField][]*system{}}
-	f.trace.Logf(f.nowMillis, "%s stops", a.site())
+	f.tracef("%s stops", a.site())
 	a.disconnect()
 	all := f.agents
 	f.agents = slices.DeleteFunc(slices.Clone(all), func(other *agent) bool { return other == a })
 	for i := range 8 {
-		sys, id := f.randomSystem(), f.focus[f.rng.IntN(len(f.focus))]
+		sys, id := f.randomSystem(), oneOf(f.world, f.focus)
 		p := place{sys, f.links[sys][id]}
 		was, _ := sys.mem.Get(p.key)
 		if f.advance(1000); f.rng.IntN(3) == 0 {
@@ -109,14 +109,14 @@ func (w *world) revert(p place, now, old map[string]value.Value) {
 	if len(names) == 0 {
 		return
 	}
-	name := names[w.rng.IntN(len(names))]
+	name := oneOf(w, names)
 	for _, id := range markers(now[name]) {
 		w.truth.seen[id] = true
 	}
 	for _, id := range markers(old[name]) {
 		w.truth.reemitted[emission{p.system.agent, id}] = true
 	}
-	w.save(p, map[string]value.Value{name: old[name]})
+	w.set(p, name, old[name])
 }
 
 // sameLocals reports whether two states of a record agree in the local fields that make up a pact

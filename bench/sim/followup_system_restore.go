@@ -17,7 +17,7 @@ func (f *followUp) runSystemRestore(sys *system) {
 	backup := sys.mem.Snapshot()
 	f.runFaultsAndDrain(nil)
 	before, truth, shared := sys.records(), f.truth.snapshot(), f.readFinalState()
-	f.trace.Logf(f.nowMillis, "%s is restored from a backup", sys)
+	f.tracef("%s is restored from a backup", sys)
 	sys.mem.Restore(backup)
 	for i, now := range sys.records() {
 		p := place{sys, now.Key}
@@ -30,7 +30,7 @@ func (f *followUp) runSystemRestore(sys *system) {
 	f.runNextDay(sys)
 	f.runFaultsAndDrain(nil)
 	discard := f.rng.IntN(2) == 0
-	f.trace.Logf(f.nowMillis, "operator resolves the restore brake of %s (discard: %v)", sys, discard)
+	f.tracef("operator resolves the restore brake of %s (discard: %v)", sys, discard)
 	for i, now := range sys.records() {
 		p := place{sys, now.Key}
 		held := sys.hasHold(f.ids[p], model.BrakeRestored.Code())

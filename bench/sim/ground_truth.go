@@ -98,12 +98,7 @@ func markers(v value.Value) (out []string) {
 			return out
 		}
 		out = append(out, m)
-		for i := range text { // continue after the marker
-			if len(text)-i >= len(m) && text[i:i+len(m)] == m {
-				text = text[i+len(m):]
-				break
-			}
-		}
+		_, text, _ = strings.Cut(text, m)
 	}
 }
 

@@ -137,7 +137,7 @@ func (h *hub) checkStamps(p *command.Publish, results []wire.OpResult) {
 		op := &p.Ops[i]
 		if h.w.trace.Keep {
 			v, _ := h.w.open(*op) // null for a link
-			h.w.trace.Logf(h.w.nowMillis, "hub %v %s %s/%s = %s: %s at %d on %s", results[i].Outcome, results[i].Reason,
+			h.w.tracef("hub %v %s %s/%s = %s: %s at %d on %s", results[i].Outcome, results[i].Reason,
 				shortID(op.Key.Record), op.Key.Field, v, op.ID(), op.Stamp.Millis()-startMillis, op.Base.Pred)
 		}
 		if results[i].Outcome != wire.OutcomeApplied {

@@ -42,7 +42,7 @@ func (a *agent) exchangeKeys() {
 	switch {
 	case w.faultOccurs(w.plan.KeyDelay > 0 && w.rotations < maxRotations, 120):
 		w.rotations++
-		w.trace.Logf(w.nowMillis, "%s creates key %d", a.site(), w.rotations)
+		w.tracef("%s creates key %d", a.site(), w.rotations)
 		a.receiveKeys()
 	case w.faultOccurs(a.rotations < w.rotations, w.plan.KeyDelay):
 		a.receiveKeys()
@@ -54,7 +54,7 @@ func (a *agent) receiveKeys() {
 	if a.rotations == a.w.rotations {
 		return
 	}
-	a.w.trace.Logf(a.w.nowMillis, "%s has the keys up to %d", a.site(), a.w.rotations)
+	a.w.tracef("%s has the keys up to %d", a.site(), a.w.rotations)
 	a.setKeys(a.w.rotations)
 	a.step(event.Woken{NowMillis: a.clock()})
 }

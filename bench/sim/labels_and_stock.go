@@ -46,7 +46,7 @@ func (w *world) changeLabels(p place, rec *connectors.Record) {
 		w.truth.labels = append(w.truth.labels, t)
 		now = append(now, value.Text([]string{"", "Label ", " "}[w.rng.IntN(3)]+t.marker))
 	}
-	w.save(p, map[string]value.Value{name: value.List(now...)})
+	w.set(p, name, value.List(now...))
 }
 
 // initialStock is the value of the counter field in a new record.
@@ -60,7 +60,7 @@ func (w *world) changeStock(p place, rec *connectors.Record) {
 	}
 	delta := int64(w.rng.IntN(9) - 4)
 	w.truth.stockDeltas[p] += delta
-	w.save(p, map[string]value.Value{p.system.profile.Stock: value.Int(observed.AsInt() + delta)})
+	w.set(p, p.system.profile.Stock, value.Int(observed.AsInt()+delta))
 }
 
 // canWriteSafely reports whether an agent can write a set or counter field without overwriting

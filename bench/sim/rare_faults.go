@@ -2,14 +2,12 @@ package sim
 
 import (
 	"context"
-	"slices"
+	"maps"
 
-	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
-	"github.com/entente-sync/entente/crdt/value"
 )
 
 // massDeleteLimit is the limit of the delete brake in runs with a mass delete.
@@ -22,10 +20,10 @@ func (w *world) injectRareFaults(i int) {
 	first := w.agents[0]
 	switch {
 	case rare.OneWayCut && afterEighths(2):
-		a := w.agents[w.rng.IntN(len(w.agents))]
-		a.inboundCut, a.outboundCut = w.rng.IntN(2) == 0, false
+		a := oneOf(w, w.agents)
+		a.inboundCut = w.rng.IntN(2) == 0
 		a.outboundCut = !a.inboundCut
-		w.trace.Logf(w.nowMillis, "%s is cut off in one direction (inbound: %v, outbound: %v)", a.site(), a.inboundCut, a.outboundCut)
+		w.tracef("%s is cut off in one direction (inbound: %v, outbound: %v)", a.site(), a.inboundCut, a.outboundCut)
 	case rare.OneWayCut && afterEighths(4):
 		w.healOneWayCuts()
 	case rare.StaleStore && afterEighths(3):
@@ -59,7 +57,7 @@ func (w *world) healOneWayCuts() {
 func (w *world) rereadRenamedFields() {
 	for _, sys := range w.systems {
 		if sys.plan.RenamedField != "" {
-			sys.agent.step(event.Hinted{NowMillis: sys.agent.clock(), System: sys.name, Keys: sys.mem.Keys()})
+			sys.hint(sys.mem.Keys()...)
 		}
 	}
 }
@@ -107,13 +105,8 @@ func (c renamedFieldClient) WriteOne(ctx context.Context, w connectors.Write) (c
 	if w.Kind != connectors.WriteCreate {
 		return connectors.Receipt{}, &connectors.Error{Class: connectors.ClassInvalid, System: "desk", Op: "write", Field: c.field}
 	}
-	kept := map[string]value.Value{} // a create ignores unknown fields
-	for name, v := range w.Fields {
-		if name != c.field {
-			kept[name] = v
-		}
-	}
-	w.Fields = kept
+	w.Fields = maps.Clone(w.Fields)
+	delete(w.Fields, c.field) // a create ignores unknown fields
 	return c.Connector.WriteOne(ctx, w)
 }
 
@@ -132,8 +125,6 @@ func (w *world) deliverWebhook() {
 	if !w.faultOccurs(len(w.webhooks) > 0, 8) {
 		return
 	}
-	i := w.rng.IntN(len(w.webhooks))
-	p := w.webhooks[i]
-	w.webhooks = slices.Delete(w.webhooks, i, i+1)
-	p.system.agent.step(event.Hinted{NowMillis: p.system.agent.clock(), System: p.system.name, Keys: []connectors.Key{p.key}})
+	p := removeAt(&w.webhooks, w.rng.IntN(len(w.webhooks)))
+	p.system.hint(p.key)
 }

@@ -22,7 +22,7 @@ func (w *world) pickParent(sys *system) connectors.Key {
 	if !w.plan.Policies.References || len(keys) == 0 || w.rng.IntN(3) == 0 {
 		return ""
 	}
-	return keys[w.rng.IntN(len(keys))]
+	return oneOf(w, keys)
 }
 
 // setParent sets the parent of a record to any record, including itself, or clears it.
@@ -30,7 +30,7 @@ func (w *world) setParent(p place, rec *connectors.Record) {
 	name := p.system.profile.Parent
 	next := parentEdit{place: p}
 	if keys := p.system.editableKeys(); w.rng.IntN(5) > 0 {
-		next.parent = keys[w.rng.IntN(len(keys))]
+		next.parent = oneOf(w, keys)
 	}
 	if rec.Fields[name].AsText() == string(next.parent) {
 		return // not an observable change
@@ -40,7 +40,7 @@ func (w *world) setParent(p place, rec *connectors.Record) {
 	if next.parent == "" {
 		v = value.Null()
 	}
-	w.save(p, map[string]value.Value{name: v})
+	w.set(p, name, v)
 }
 
 // parentOf returns the parent of a record in the pact, or zero.

@@ -33,9 +33,7 @@ func (w *world) toggleScope(p place, rec *connectors.Record) {
 	if rec.Fields[scenario.AudienceField].Equal(v) {
 		v = value.Null()
 	}
-	if err := p.system.mem.Edit(userName, p.key, map[string]value.Value{scenario.AudienceField: v}, time.Time{}); err != nil {
-		w.fail("simulator", nil, "edit: %v", err)
-	}
+	w.must("edit", p.system.mem.Edit(userName, p.key, map[string]value.Value{scenario.AudienceField: v}, time.Time{}))
 	w.logf(p, "user sets the audience to %s", v)
 }
 

@@ -45,11 +45,7 @@ func parseList(text string) (ns []int, err error) {
 
 // includes reports whether action i runs.
 func (s Script) includes(i int) bool {
-	if s.Only == nil {
-		return true
-	}
-	_, ok := slices.BinarySearch(s.Only, i)
-	return ok
+	return s.Only == nil || slices.Contains(s.Only, i)
 }
 
 // Shrink searches for a smaller script that violates the same invariant as a failed run, using at
@@ -68,11 +64,9 @@ func (s *Simulator) Shrink(failed Result, maxRuns int) Script {
 			best = script
 		}
 	}
-	all := make([]int, failed.actions)
-	for i := range all {
-		all[i] = i
+	for i := range failed.actions {
+		best.Only = append(best.Only, i)
 	}
-	best.Only = all
 	for size := (len(best.Only) + 1) / 2; size > 0 && maxRuns > 0; size /= 2 {
 		for at := 0; at < len(best.Only); {
 			less := slices.Delete(slices.Clone(best.Only), at, min(at+size, len(best.Only)))

@@ -63,9 +63,7 @@ func (a *agent) connect() {
 	if !a.step(e) {
 		return
 	}
-	s := &session{epoch: info.Epoch}
-	a.view(func(tx store.Tx) (err error) { s.cursor, err = txn.Cursor(tx, scenario.PactName); return err })
-	a.session = s
+	a.session = &session{epoch: info.Epoch, cursor: load(a, txn.Cursor, scenario.PactName)}
 }
 
 // disconnect ends the session. Batches in flight may still reach the hub.
@@ -77,9 +75,13 @@ func (a *agent) disconnect() {
 }
 
 // peekUnacked returns 1 if the outbox has an unacknowledged op, and 0 otherwise.
-func (a *agent) peekUnacked(tx store.Tx) (int, error) {
-	entries, err := outbox.Unacked(tx, scenario.PactName, 0, 1)
-	return len(entries), err
+func (a *agent) peekUnacked() (n int) {
+	a.view(func(tx store.Tx) error {
+		entries, err := outbox.Unacked(tx, scenario.PactName, 0, 1)
+		n = len(entries)
+		return err
+	})
+	return n
 }
 
 // publish sends the next ops of the outbox. It returns false if there is nothing to send.
@@ -105,11 +107,7 @@ func (a *agent) publish() bool {
 	if len(b.Ops) == 0 {
 		return false
 	}
-	copies := 1
-	if a.w.faultOccurs(a.w.plan.NetworkFaults, 10) {
-		copies = a.w.rng.IntN(3) // lost or duplicated
-	}
-	for range copies {
+	for range a.w.copies() {
 		s.batches = append(s.batches, sentBatch{a.site(), b, s.generation})
 	}
 	return true
@@ -131,8 +129,8 @@ func (a *agent) reseed() bool {
 		return false
 	}
 	batch := wire.ReseedBatch{Pact: scenario.PactName, Epoch: a.session.epoch, Lineage: part.OldLineage}
-	for i := range part.Registers {
-		batch.Registers = append(batch.Registers, wire.ReseedRegister{Op: part.Registers[i].Op, Origin: part.Registers[i].Origin})
+	for _, r := range part.Registers {
+		batch.Registers = append(batch.Registers, wire.ReseedRegister{Op: r.Op, Origin: r.Origin})
 	}
 	if part.End {
 		batch.End = &wire.ReseedEnd{After: part.After, Cursors: part.Covered}
@@ -167,19 +165,29 @@ func (a *agent) reseed() bool {
 }
 
 // isReseeding reports whether a reseed must finish before the agent publishes or reads the feed.
-func (a *agent) isReseeding() (reseeding bool) {
-	a.view(func(tx store.Tx) (err error) { reseeding, err = feed.ReseedOpen(tx, scenario.PactName); return err })
-	return reseeding
+func (a *agent) isReseeding() bool { return load(a, feed.ReseedOpen, scenario.PactName) }
+
+// copies returns how often a message arrives. Network faults may lose or duplicate it.
+func (w *world) copies() int {
+	if w.faultOccurs(w.plan.NetworkFaults, 10) {
+		return w.rng.IntN(3)
+	}
+	return 1
 }
 
 // pick removes the first message from a queue, or a random one during network faults.
-func pick[M any](w *world, queue []M) (M, []M) {
+func pick[M any](w *world, queue *[]M) M {
 	i := 0
 	if w.faultOccurs(w.plan.NetworkFaults, 1) {
-		i = w.rng.IntN(len(queue))
+		i = w.rng.IntN(len(*queue))
 	}
-	m := queue[i]
-	return m, slices.Delete(queue, i, i+1)
+	return removeAt(queue, i)
+}
+
+func removeAt[M any](queue *[]M, i int) M {
+	m := (*queue)[i]
+	*queue = slices.Delete(*queue, i, i+1)
+	return m
 }
 
 // deliverBatch delivers one batch to the hub. It returns false if none can be delivered.
@@ -188,14 +196,9 @@ func (a *agent) deliverBatch() bool {
 	if s == nil || len(s.batches) == 0 || a.outboundCut {
 		return false
 	}
-	var m sentBatch
-	m, s.batches = pick(a.w, s.batches)
+	m := pick(a.w, &s.batches)
 	r := ack{m, a.w.hub.publish(m.site, m.batch)}
-	copies := 1
-	if a.w.faultOccurs(a.w.plan.NetworkFaults, 10) {
-		copies = a.w.rng.IntN(3)
-	}
-	for range copies {
+	for range a.w.copies() {
 		s.acks = append(s.acks, r)
 	}
 	return true
@@ -208,8 +211,7 @@ func (a *agent) deliverAck() bool {
 	if s == nil || len(s.acks) == 0 || a.inboundCut {
 		return false
 	}
-	var r ack
-	r, s.acks = pick(a.w, s.acks)
+	r := pick(a.w, &s.acks)
 	ev := event.Acked{NowMillis: a.clock(), HubMillis: r.result.TimeMillis, Pact: scenario.PactName, Epoch: s.epoch}
 	for i, res := range r.result.Results {
 		retry := res.Outcome == wire.OutcomeRetry || res.Outcome == wire.OutcomeGap
@@ -241,8 +243,7 @@ func (a *agent) queueFeed() bool {
 		a.disconnect()
 		return true
 	}
-	var f inbox.Feed
-	a.view(func(tx store.Tx) (err error) { f, err = inbox.GetFeed(tx, scenario.PactName); return err })
+	f := load(a, inbox.GetFeed, scenario.PactName)
 	if batch.Cursor == s.cursor && (f.CaughtUp || len(s.feed) > 0) {
 		return false
 	}
@@ -266,9 +267,8 @@ func (a *agent) deliverFeed() bool {
 		return false
 	}
 	ev := s.feed[0]
-	s.feed = s.feed[1:]
-	if a.w.faultOccurs(a.w.plan.NetworkFaults, 10) {
-		s.feed = append([]event.FeedBatch{ev}, s.feed...)
+	if !a.w.faultOccurs(a.w.plan.NetworkFaults, 10) {
+		s.feed = s.feed[1:]
 	}
 	ev.NowMillis = a.clock()
 	a.step(ev)

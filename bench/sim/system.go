@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -12,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -51,9 +51,9 @@ func newSystem(w *world, p *scenario.System, name string, seed uint64) *system {
 		binding: w.config.Bindings[p.Profile], lastRead: map[localField][]string{},
 	}
 	sys.mem = memory.New(memory.Config{
-		Name: name, Capabilities: &p.Caps, Schema: sys.profile.Schema, Seed: seed, EntryCorrelation: p.EntryCorrelation,
+		Name: name, Capabilities: &p.Caps, Schema: sys.profile.Schema(), Seed: seed, EntryCorrelation: p.EntryCorrelation,
 		Tombstones: p.Caps.DeleteEvidence && w.seed%5 == 1,
-		Faults:     append(append([]memory.Fault{}, p.Quirks...), p.Faults...),
+		Faults:     slices.Concat(p.Quirks, p.Faults),
 		Now:        func() time.Time { return time.UnixMilli(w.nowMillis).Add(p.Skew).UTC() },
 	})
 	sys.conn = sys.mem.Connector()
@@ -71,7 +71,10 @@ func (sys *system) clockAhead() time.Duration {
 	return sys.plan.Skew - time.Duration(sys.agent.clock()-sys.w.nowMillis)*time.Millisecond
 }
 
-func (sys *system) heal() { sys.mem.SetFaults(sys.plan.Quirks...) }
+// hint makes the agent read records, as a webhook does.
+func (sys *system) hint(keys ...connectors.Key) {
+	sys.agent.step(event.Hinted{NowMillis: sys.agent.clock(), System: sys.name, Keys: keys})
+}
 
 func (sys *system) read(key connectors.Key) task {
 	return func() (task, *taskResult) {
@@ -117,7 +120,7 @@ func (sys *system) write(e effect.Write) task {
 		sys.recordUnavoidableLosses(&e.Write, &before)
 		fault := model.FaultOf(err)
 		if sys.w.trace.Keep {
-			sys.w.trace.Logf(sys.w.nowMillis, "%s write %d: %+v, fault %+v", sys.recordName(e.Write.Key), e.Intent.ID, receipt, fault)
+			sys.w.tracef("%s write %d: %+v, fault %+v", sys.recordName(e.Write.Key), e.Intent.ID, receipt, fault)
 		}
 		ahead := sys.clockAhead()
 		var readBack *connectors.Record
@@ -133,10 +136,7 @@ func (sys *system) write(e effect.Write) task {
 				sys.refusedWrites++
 			}
 		}
-		key := e.Write.Key
-		if key == "" {
-			key = receipt.Key
-		}
+		key := cmp.Or(e.Write.Key, receipt.Key)
 		sys.w.sendWebhook(place{sys, key})
 		rejected := fault != nil && fault.Class != connectors.ClassAmbiguous && fault.Class != connectors.ClassConflict
 		if key == "" || rejected || sys.w.faultOccurs(true, 8) { // the last case skips the read-back at random
@@ -181,15 +181,8 @@ func (sys *system) alwaysHasRevision() bool {
 
 // hasHistory reports whether the system's history records every change of a field.
 func (sys *system) hasHistory(field string) bool {
-	if !sys.plan.Caps.History {
-		return false
-	}
-	for _, f := range sys.plan.Caps.HistoryFields {
-		if f == field {
-			return true
-		}
-	}
-	return sys.plan.Caps.HistoryFields == nil
+	c := &sys.plan.Caps
+	return c.History && (c.HistoryFields == nil || slices.Contains(c.HistoryFields, field))
 }
 
 // listPage returns a task that lists one page for a sweep.
@@ -220,7 +213,7 @@ func (sys *system) normalize(field string, v value.Value, withAutomation bool) v
 		}
 	}
 	v = sys.applyUndeclared(map[string]value.Value{field: v})[field]
-	s := memory.New(memory.Config{Schema: sys.profile.Schema, Faults: faults})
+	s := memory.New(memory.Config{Schema: sys.profile.Schema(), Faults: faults})
 	rec, _ := s.Get(s.Create(userName, map[string]value.Value{field: v}, time.Time{}))
 	return rec.Fields[field]
 }
@@ -252,11 +245,6 @@ func (sys *system) records() (all []connectors.Record) {
 }
 
 // hasHold reports whether a record has a hold with the given code.
-func (sys *system) hasHold(id crdt.RecordID, code string) (held bool) {
-	sys.agent.view(func(tx store.Tx) error {
-		all, err := waits.ListHolds(tx, sys.name)
-		held = slices.ContainsFunc(all, func(h model.Hold) bool { return h.Record == id && h.Code == code })
-		return err
-	})
-	return held
+func (sys *system) hasHold(id crdt.RecordID, code string) bool {
+	return slices.ContainsFunc(load(sys.agent, waits.ListHolds, sys.name), func(h model.Hold) bool { return h.Record == id && h.Code == code })
 }

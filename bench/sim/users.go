@@ -50,9 +50,9 @@ func (w *world) changeRecord(p place) {
 	case 0, 1:
 		w.addComment(p)
 	case 2:
-		w.setRandomValue(p, sys.profile.Status, sys.profile.Statuses)
+		w.set(p, sys.profile.Status, oneOf(w, sys.profile.Statuses))
 	case 3:
-		w.setRandomValue(p, sys.profile.Priority, sys.profile.Priorities)
+		w.set(p, sys.profile.Priority, oneOf(w, sys.profile.Priorities))
 	case 4:
 		w.rareChange(p, &rec)
 	case 5:
@@ -67,7 +67,7 @@ func (w *world) changeRecord(p place) {
 // decorate surrounds a marker with text that normalizers change.
 func (w *world) decorate(id string) string {
 	t := []string{id, "About " + id, "  " + id + " \n", "**" + id + "** is bold", "One\n* " + id + "\n", "\r\nTwo\r\n" + id}
-	return t[w.rng.IntN(len(t))]
+	return oneOf(w, t)
 }
 
 func (w *world) create(sys *system) {
@@ -130,28 +130,27 @@ func (w *world) editTexts(p place, rec *connectors.Record, names ...string) {
 
 func (w *world) save(p place, writes map[string]value.Value) {
 	w.truth.changes += len(writes)
-	if err := p.system.mem.Edit(userName, p.key, p.system.applyUndeclared(writes), time.Time{}); err != nil {
-		w.fail("simulator", nil, "edit: %v", err)
-	}
+	w.must("edit", p.system.mem.Edit(userName, p.key, p.system.applyUndeclared(writes), time.Time{}))
 	w.logf(p, "user saves %v", writes)
 }
 
-func (w *world) setRandomValue(p place, name string, values []value.Value) {
-	w.save(p, map[string]value.Value{name: values[w.rng.IntN(len(values))]})
-}
+func (w *world) set(p place, name string, v value.Value) { w.save(p, map[string]value.Value{name: v}) }
+
+// oneOf returns a random element.
+func oneOf[T any](w *world, list []T) T { return list[w.rng.IntN(len(list))] }
 
 // rareChange sets the due date, an unmapped priority or the unbound field, or deletes the record.
 func (w *world) rareChange(p place, rec *connectors.Record) {
 	switch w.rng.IntN(4) {
 	case 0:
 		day := time.Date(2026, 3, 1+w.rng.IntN(28), 0, 0, 0, 0, time.UTC)
-		w.save(p, map[string]value.Value{p.system.profile.Due: value.Date(day)})
+		w.set(p, p.system.profile.Due, value.Date(day))
 	case 1:
-		w.save(p, map[string]value.Value{p.system.profile.Priority: p.system.profile.UnmappedPriority})
+		w.set(p, p.system.profile.Priority, p.system.profile.UnmappedPriority)
 	case 2:
 		s := w.truth.newSecret()
 		w.truth.unboundValues[p] = s
-		w.save(p, map[string]value.Value{p.system.profile.Unbound: value.Text(s)})
+		w.set(p, p.system.profile.Unbound, value.Text(s))
 	default:
 		if !w.inFollowUp {
 			w.remove(p, rec)
@@ -166,9 +165,7 @@ func (w *world) remove(p place, rec *connectors.Record) {
 		}
 	}
 	w.truth.deleted[p] = true
-	if err := p.system.mem.Delete(p.key); err != nil {
-		w.fail("simulator", nil, "delete: %v", err)
-	}
+	w.must("delete", p.system.mem.Delete(p.key))
 	w.logf(p, "user deletes the record")
 }
 

@@ -8,11 +8,9 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/keys/keyring"
-	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/bench/sim/tornstore"
 	"github.com/entente-sync/entente/bench/sim/trace"
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -58,9 +56,18 @@ func (w *world) faultOccurs(enabled bool, oneIn int) bool {
 	return w.faultsActive && enabled && w.rng.IntN(oneIn) == 0
 }
 
+// must ends the run if an action of the simulator itself has failed.
+func (w *world) must(action string, err error) {
+	if err != nil {
+		w.fail("simulator", nil, "%s: %v", action, err)
+	}
+}
+
+func (w *world) tracef(format string, args ...any) { w.trace.Logf(w.nowMillis, format, args...) }
+
 func (w *world) logf(p place, format string, args ...any) {
 	if w.trace.Keep {
-		w.trace.Logf(w.nowMillis, "%s %s", p.system.recordName(p.key), fmt.Sprintf(format, args...))
+		w.tracef("%s %s", p.system.recordName(p.key), fmt.Sprintf(format, args...))
 	}
 }
 
@@ -68,20 +75,16 @@ func (w *world) build(seed uint64, onDisk bool) {
 	w.keys = w.newKeyring(w.config.Pact.Members[0], maxRotations)
 	w.hub = newHub(w)
 	sites := []crdt.Site{"acme", "globex", "initech"}
-	var first []*system
 	for i := range w.plan.Systems {
 		p := &w.plan.Systems[i]
 		sys := newSystem(w, p, fmt.Sprintf("system%d", i), seed<<8|uint64(i))
 		w.systems = append(w.systems, sys)
 		if w.plan.SharedAgent && i == len(w.plan.Systems)-1 {
-			first = append(first, sys)
+			a := w.agents[0]
+			w.agents[0] = newAgent(w, a.site(), append(a.systems, sys), a.skew)
 			break
 		}
 		w.agents = append(w.agents, newAgent(w, sites[i], []*system{sys}, p.AgentSkew))
-	}
-	if len(first) > 0 {
-		a := w.agents[0]
-		w.agents[0] = newAgent(w, a.site(), append(a.systems, first...), a.skew)
 	}
 	w.agents[len(w.agents)-1].skew += w.plan.ClockLeap
 	for _, a := range w.agents {
@@ -107,13 +110,15 @@ func (w *world) runActions() {
 		switch {
 		case i == backup:
 			w.hub.backup = len(w.hub.log)
-		case w.plan.ClockLeap > 0 && (i == w.plan.Actions/3 || i == w.plan.Actions/2):
-			w.setClockBack(i == w.plan.Actions/3)
+		case w.plan.ClockLeap > 0 && i == w.plan.Actions/3:
+			w.setClockBack(w.plan.ClockLeap)
+		case w.plan.ClockLeap > 0 && i == w.plan.Actions/2:
+			w.setClockBack(clockLag)
 		case i == restore && w.plan.HubRestore:
 			w.restoreHub()
 		}
 		w.injectRareFaults(i)
-		a := w.agents[w.rng.IntN(len(w.agents))]
+		a := oneOf(w, w.agents)
 		if a.session == nil && w.rng.IntN(3) == 0 {
 			a.connect()
 		}
@@ -130,15 +135,11 @@ func (w *world) runActions() {
 // ClockLeap.
 const clockLag = 3 * time.Minute
 
-// setClockBack sets the last agent's clock back: first to the true time, then clockLag behind it.
-func (w *world) setClockBack(first bool) {
+// setClockBack sets the last agent's clock back.
+func (w *world) setClockBack(by time.Duration) {
 	a := w.agents[len(w.agents)-1]
-	by := w.plan.ClockLeap
-	if !first {
-		by = clockLag
-	}
 	a.skew -= by
-	w.trace.Logf(w.nowMillis, "%s clock is set back by %s", a.site(), by)
+	w.tracef("%s clock is set back by %s", a.site(), by)
 }
 
 // catchUp lets all agents process their pending work, so that users see each other's edits.
@@ -159,7 +160,7 @@ const userActionPercent = 8
 // runAction runs the action that roll, a random number below 100, selects for a.
 func (w *world) runAction(a *agent, roll int) {
 	a.exchangeKeys()
-	sys := a.systems[w.rng.IntN(len(a.systems))]
+	sys := oneOf(w, a.systems)
 	switch {
 	case roll < userActionPercent:
 		w.userAction(sys)
@@ -180,13 +181,12 @@ func (w *world) runAction(a *agent, roll int) {
 	case roll < 87:
 		a.deliverFeed()
 	case roll < 88 && w.plan.NetworkFaults:
-		w.trace.Logf(w.nowMillis, "%s connection breaks", a.site())
+		w.tracef("%s connection breaks", a.site())
 		a.disconnect()
 	case roll < 89 && w.plan.Crashes:
 		a.crash("between events")
 	case roll < 90 && len(w.orphanBatches) > 0:
-		var m sentBatch
-		m, w.orphanBatches = pick(w, w.orphanBatches)
+		m := pick(w, &w.orphanBatches)
 		w.hub.publish(m.site, m.batch)
 	case roll < 91 && w.plan.HubRestarts:
 		w.restartHub()
@@ -206,7 +206,7 @@ func (w *world) restartHub() {
 		w.hub.checkpoint()
 		return
 	}
-	w.trace.Logf(w.nowMillis, "hub restarts")
+	w.tracef("hub restarts")
 	w.hub.restart()
 	for _, a := range w.agents {
 		a.disconnect()
@@ -217,7 +217,7 @@ func (w *world) restoreHub() {
 	if w.hub.backup == 0 {
 		return
 	}
-	w.trace.Logf(w.nowMillis, "hub is restored to entry %d of %d", w.hub.backup, len(w.hub.log))
+	w.tracef("hub is restored to entry %d of %d", w.hub.backup, len(w.hub.log))
 	w.hub.restore()
 	for _, a := range w.agents {
 		a.disconnect()
@@ -226,9 +226,9 @@ func (w *world) restoreHub() {
 
 // heal ends all temporary faults. The systems' quirks, such as normalization, remain.
 func (w *world) heal() {
-	w.trace.Logf(w.nowMillis, "all faults end")
+	w.tracef("all faults end")
 	for _, sys := range w.systems {
-		sys.heal()
+		sys.mem.SetFaults(sys.plan.Quirks...)
 	}
 	w.healOneWayCuts()
 	w.rereadRenamedFields()
@@ -277,7 +277,7 @@ func (w *world) drain() {
 		waiting := w.writesPending()
 		for _, a := range w.agents {
 			a.step(event.Woken{NowMillis: a.clock()})
-			waiting = waiting || a.hasUnackedOps()
+			waiting = waiting || a.peekUnacked() > 0
 		}
 		if quiet++; waiting || w.activity() != before {
 			quiet = 0
@@ -300,18 +300,11 @@ func (w *world) activity() int {
 func (w *world) describeBacklog() string {
 	out := fmt.Sprintf("hub log %d;", len(w.hub.log))
 	for _, a := range w.agents {
-		a.view(func(tx store.Tx) error {
-			for _, sys := range a.systems {
-				st, err := core.StatusOf(tx, sys.name)
-				if err != nil {
-					return err
-				}
-				out += fmt.Sprintf(" %s %+v, %d writes;", sys, st, sys.writes)
-			}
-			n, err := a.peekUnacked(tx)
-			out += fmt.Sprintf(" %d unacked ops at %s (%v);", n, a.site(), a.hasUnackedOps())
-			return err
-		})
+		for _, sys := range a.systems {
+			out += fmt.Sprintf(" %s %+v, %d writes;", sys, load(a, core.StatusOf, sys.name), sys.writes)
+		}
+		n := a.peekUnacked()
+		out += fmt.Sprintf(" %d unacked ops at %s (%v);", n, a.site(), n > 0)
 	}
 	return out
 }
@@ -329,7 +322,7 @@ func (w *world) checkRereadIsNoOp() {
 	before := changes()
 	for _, sys := range w.systems {
 		for _, key := range sys.mem.Keys() {
-			sys.agent.step(event.Hinted{NowMillis: sys.agent.clock(), System: sys.name, Keys: []connectors.Key{key}})
+			sys.hint(key)
 		}
 	}
 	w.drain()
@@ -341,9 +334,7 @@ func (w *world) checkRereadIsNoOp() {
 // useTornStore replaces the agent's store by a real one.
 func (w *world) useTornStore(a *agent) {
 	s, err := tornstore.New(scenario.Rand(w.seed, 1<<40))
-	if err != nil {
-		w.fail("simulator", nil, "open store: %v", err)
-	}
+	w.must("open store", err)
 	a.store, w.tornStores = s, append(w.tornStores, s)
 }
 

@@ -1,8 +1,11 @@
 package scenario
 
 import (
+	"slices"
+
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Profile is a kind of system: the local names of its fields, and the values that users choose
@@ -14,9 +17,9 @@ type Profile struct {
 	Statuses                                  []value.Value
 	Priorities                                []value.Value
 	Labels, Stock, Parent                     string
-	HasLocalLabel                             bool        // the binding does not share the label "vip"
-	UnmappedPriority                          value.Value // a priority that the binding does not map
-	Schema                                    []connectors.FieldSchema
+	HasLocalLabel                             bool                     // the binding does not share the label "vip"
+	UnmappedPriority                          value.Value              // a priority that the binding does not map
+	extra                                     []connectors.FieldSchema // fields that only this kind has
 }
 
 // KeyField is the natural key in runs with RecordMove.
@@ -41,58 +44,43 @@ func Profiles() []*Profile {
 			file: "tracker.yaml", Title: "title", Description: "description", Status: "status", Priority: "priority",
 			Due: "due", Unbound: "notes", Labels: "labels", Stock: "stock", Parent: "parent", Statuses: texts("new", "open", "waiting", "done"),
 			Priorities: texts("low", "normal", "high"), UnmappedPriority: value.Text("urgent"),
-			Schema: []connectors.FieldSchema{
-				{Name: "title", Kind: connectors.FieldText, Required: true},
-				field("description", connectors.FieldRichText),
-				enum("status", "new", "open", "waiting", "done"), enum("priority", "low", "normal", "high", "urgent"),
-				field("due", connectors.FieldDate), field("notes", connectors.FieldText), field(KeyField, connectors.FieldText),
-				field(AssigneeField, connectors.FieldPerson),
-				field("labels", connectors.FieldSet), field("stock", connectors.FieldNumber),
-				field("parent", connectors.FieldRef), field(AudienceField, connectors.FieldText),
-			},
 		},
 		{
 			file: "desk.yaml", Title: "subject", Description: "details", Status: "state", Priority: "level",
 			Due: "deadline", Unbound: "memo", Labels: "tags", Stock: "quantity", Parent: "belongs_to", HasLocalLabel: true,
 			Statuses:   texts("Open", "Pending", "On hold", "Solved"),
 			Priorities: []value.Value{value.Int(1), value.Int(2), value.Int(3), value.Int(4)}, UnmappedPriority: value.Int(9),
-			Schema: []connectors.FieldSchema{
-				{Name: "subject", Kind: connectors.FieldText, Required: true},
-				field("details", connectors.FieldRichText),
-				enum("state", "Open", "Pending", "On hold", "Solved"), field("level", connectors.FieldNumber),
-				field("deadline", connectors.FieldDate), field("memo", connectors.FieldText),
-				field(KeyField, connectors.FieldText), field(AssigneeField, connectors.FieldPerson),
-				field("tags", connectors.FieldSet), field("quantity", connectors.FieldNumber),
-				field("belongs_to", connectors.FieldRef), field(AudienceField, connectors.FieldText),
-			},
 		},
 		{
 			file: "board.yaml", Title: "name", Description: "text", Status: "column", Priority: "flag",
 			Due: "until", Unbound: "scratch", Labels: "marks", Stock: "amount", Parent: "within",
 			Statuses:   texts("Inbox", "Triage", "Doing", "Parked", "Done"),
 			Priorities: texts("red", "none", "blue"), UnmappedPriority: value.Text("pink"),
-			Schema: []connectors.FieldSchema{
-				{Name: "name", Kind: connectors.FieldText, Required: true},
-				field("text", connectors.FieldRichText),
-				enum("column", "Inbox", "Triage", "Doing", "Parked", "Done"), enum("flag", "red", "none", "blue", "pink"),
-				field("until", connectors.FieldDate), field("scratch", connectors.FieldText),
-				field(KeyField, connectors.FieldText), field(AssigneeField, connectors.FieldPerson),
-				field("marks", connectors.FieldSet), field("amount", connectors.FieldNumber),
-				field("within", connectors.FieldRef), field(AudienceField, connectors.FieldText), field("lane", connectors.FieldText),
-			},
+			extra: []connectors.FieldSchema{field("lane", connectors.FieldText)},
 		},
 	}
 }
 
-func texts(all ...string) (out []value.Value) {
-	for _, s := range all {
-		out = append(out, value.Text(s))
+// Schema returns the fields of a system.
+func (p *Profile) Schema() []connectors.FieldSchema {
+	priority := field(p.Priority, connectors.FieldNumber)
+	if p.UnmappedPriority.Kind() == value.KindText {
+		priority = enum(p.Priority, append(slices.Clip(p.Priorities), p.UnmappedPriority))
 	}
-	return out
+	return append([]connectors.FieldSchema{
+		{Name: p.Title, Kind: connectors.FieldText, Required: true},
+		field(p.Description, connectors.FieldRichText), enum(p.Status, p.Statuses), priority,
+		field(p.Due, connectors.FieldDate), field(p.Unbound, connectors.FieldText),
+		field(KeyField, connectors.FieldText), field(AssigneeField, connectors.FieldPerson),
+		field(p.Labels, connectors.FieldSet), field(p.Stock, connectors.FieldNumber),
+		field(p.Parent, connectors.FieldRef), field(AudienceField, connectors.FieldText),
+	}, p.extra...)
 }
 
-func enum(name string, values ...string) connectors.FieldSchema {
-	return connectors.FieldSchema{Name: name, Kind: connectors.FieldEnum, Values: values}
+func texts(all ...string) []value.Value { return lists.Map(all, value.Text) }
+
+func enum(name string, values []value.Value) connectors.FieldSchema {
+	return connectors.FieldSchema{Name: name, Kind: connectors.FieldEnum, Values: lists.Map(values, value.Value.AsText)}
 }
 
 func field(name string, kind connectors.FieldKind) connectors.FieldSchema {

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash"
+	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/store"
@@ -51,13 +52,7 @@ func (t *Trace) Logf(atMillis int64, format string, args ...any) {
 func (t *Trace) Filter(names []string, maxLines int) []string {
 	var out []string
 	for _, line := range t.lines {
-		for _, name := range names {
-			if strings.Contains(line, name) {
-				out = append(out, line)
-				break
-			}
-		}
-		if len(names) == 0 {
+		if len(names) == 0 || slices.ContainsFunc(names, func(name string) bool { return strings.Contains(line, name) }) {
 			out = append(out, line)
 		}
 	}
