@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/entente-sync/entente/bench/chaos/disk"
 	"github.com/entente-sync/entente/bench/chaos/load"
@@ -18,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // settings are those of each node, for the directory of its disk. The election timeout is short, so that a round of
@@ -91,12 +91,7 @@ func (c *cluster) tlsFor(who identity.Agent) *tls.Config {
 }
 
 // peers returns the nodes' addresses for agents.
-func (c *cluster) peers() (all []load.Peer) {
-	for _, n := range c.nodes {
-		all = append(all, n.peer())
-	}
-	return all
-}
+func (c *cluster) peers() []load.Peer { return lists.Map(c.nodes, (*node).peer) }
 
 // leader returns nil if no node reports that it leads.
 func (c *cluster) leader(ctx context.Context) *node {
@@ -165,28 +160,6 @@ func (n *node) proxies() []*tcpproxy.Proxy {
 		all = append(all, p, other.proxyTo[n])
 	}
 	return all
-}
-
-// isolate blocks all traffic between the node and other nodes or agents.
-func (n *node) isolate() {
-	for _, p := range n.proxies() {
-		p.Cut()
-	}
-}
-
-// slow delays the node's traffic and limits it to rate bytes per second; 0 means no limit.
-func (n *node) slow(delay time.Duration, rate int) {
-	for _, p := range n.proxies() {
-		p.Slow(delay, rate)
-	}
-}
-
-// halfOpen makes all connections of the node half-open and returns their number.
-func (n *node) halfOpen() (count int) {
-	for _, p := range n.proxies() {
-		count += p.HalfOpen()
-	}
-	return count
 }
 
 func (n *node) healNetwork() {

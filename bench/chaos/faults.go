@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/bench/chaos/disk"
 	"github.com/entente-sync/entente/bench/chaos/ledger"
 	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // runFaults injects the faults of a round at their planned times.
@@ -39,14 +40,8 @@ func (r *run) victims(ctx context.Context, f Fault) []*node {
 	if leader == nil {
 		return nil
 	}
-	rank := func(n *node) int {
-		if (n == leader) == (f.Role == LeaderNode) {
-			return 0
-		}
-		return 1
-	}
-	slices.SortStableFunc(nodes, func(a, b *node) int { return rank(a) - rank(b) })
-	return nodes
+	hasRole := func(n *node) bool { return (n == leader) == (f.Role == LeaderNode) }
+	return append(lists.Filter(nodes, hasRole), lists.Without(nodes, hasRole)...)
 }
 
 // inject begins a fault, and counts it if it had an effect.
@@ -136,11 +131,19 @@ func breakNetwork(f Fault, n *node, others []*node) bool {
 			n.cut(other)
 		}
 	case Isolation:
-		n.isolate()
+		for _, p := range n.proxies() {
+			p.Cut()
+		}
 	case Delay, RateLimit:
-		n.slow(f.Delay, f.Rate)
+		for _, p := range n.proxies() {
+			p.Slow(f.Delay, f.Rate)
+		}
 	case HalfOpen:
-		return n.halfOpen() > 0
+		connections := 0
+		for _, p := range n.proxies() {
+			connections += p.HalfOpen()
+		}
+		return connections > 0
 	}
 	return true
 }
@@ -185,7 +188,7 @@ func (r *run) flipBit(ctx context.Context, f Fault, n *node) (flipped bool) {
 		return false
 	}
 	rng := rand.New(rand.NewPCG(f.Seed, 1))
-	file := files[rng.IntN(len(files))]
+	file := oneOf(rng, files)
 	at, flipped := n.disk.FlipBit(file, rng)
 	n.start()
 	if flipped {

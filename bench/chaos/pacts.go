@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/bench/chaos/load"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // pactSpec is a pact and its workload.
@@ -41,13 +42,9 @@ func member(pact crdt.Pact) crdt.Site {
 // text returns the content of the pact's file.
 func (p pactSpec) text() string {
 	var b strings.Builder
-	var sites []string
-	for _, s := range p.workload.Sites {
-		sites = append(sites, string(s))
-	}
 	fmt.Fprintf(&b, "apiVersion: entente/v1\nkind: Pact\nmetadata: {name: %s, version: 1}\n", p.name)
 	fmt.Fprintf(&b, "limits: {member_stored_bytes: %d}\n", int64(pact.StoredBytesMax)) // the workload creates no lifecycle registers
-	fmt.Fprintf(&b, "members: [%s]\nrecord: %s\ndelete: {grant: []}\nfields:\n", strings.Join(sites, ", "), p.workload.Type)
+	fmt.Fprintf(&b, "members: [%s]\nrecord: %s\ndelete: {grant: []}\nfields:\n", strings.Join(lists.Strings(p.workload.Sites), ", "), p.workload.Type)
 	for _, f := range p.workload.Fields {
 		fmt.Fprintf(&b, "  %s: {type: text, max: 1000}\n", f)
 	}

@@ -100,7 +100,7 @@ func Plan(seed uint64, round int) []Fault {
 	faults := []Fault{fault(first, rng)}
 	if !isExclusive(first) {
 		for rng.IntN(2) == 0 && len(faults) < 3 {
-			faults = append(faults, fault(combinable()[rng.IntN(len(combinable()))], rng))
+			faults = append(faults, fault(oneOf(rng, combinable()), rng))
 		}
 	}
 	return faults

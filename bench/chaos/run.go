@@ -47,7 +47,7 @@ type run struct {
 	cfg         Config
 	cluster     *cluster
 	publishers  []*load.Publisher
-	subscribers map[crdt.Pact][]*subscription
+	subscribers map[crdt.Pact][]*load.Subscriber
 	state       ledger.State // at the end of the last round
 	saved       []savedCursor
 
@@ -57,12 +57,6 @@ type run struct {
 	down     map[*node]bool
 	failing  *node // its disk will fail a sync
 	catchUp  *node // to be killed while it catches up
-}
-
-// subscription is a subscriber with the node that it connects to.
-type subscription struct {
-	*load.Subscriber
-	name string
 }
 
 // savedCursor is a replica from which a later round resumes the feed.
@@ -78,7 +72,7 @@ func Run(ctx context.Context, t *testing.T, cfg Config) *Report {
 	}
 	r := &run{
 		Report: Report{Faults: map[Class]int{}, Ledger: ledger.New()},
-		t:      t, cfg: cfg, cluster: startCluster(t, 3), subscribers: map[crdt.Pact][]*subscription{}, state: ledger.State{},
+		t:      t, cfg: cfg, cluster: startCluster(t, 3), subscribers: map[crdt.Pact][]*load.Subscriber{}, state: ledger.State{},
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var loops sync.WaitGroup
@@ -127,8 +121,8 @@ func (r *run) begin(ctx context.Context, loops *sync.WaitGroup) {
 		for i, site := range p.workload.Sites {
 			who := identity.Agent{Site: site, Name: "main"}
 			tlsConfig := r.cluster.tlsFor(who)
-			subscribe := func(name string, peers []load.Peer) *subscription {
-				s := &subscription{load.NewSubscriber(r.Ledger, name, tlsConfig, p.name, peers), name}
+			subscribe := func(name string, peers []load.Peer) *load.Subscriber {
+				s := load.NewSubscriber(r.Ledger, name, tlsConfig, p.name, peers)
 				r.subscribers[p.name] = append(r.subscribers[p.name], s)
 				n++
 				rng := draws(n)
@@ -139,7 +133,7 @@ func (r *run) begin(ctx context.Context, loops *sync.WaitGroup) {
 			subscribe(fmt.Sprintf("%s at %s", who.Site, at.Name), []load.Peer{at.peer()})
 			view := subscribe(fmt.Sprintf("%s anywhere", who.Site), r.cluster.peers())
 			n++
-			publisher := load.NewPublisher(r.Ledger, who, tlsConfig, p.name, r.cluster.peers(), view.Subscriber, p.workload, draws(n))
+			publisher := load.NewPublisher(who, view, p.workload, draws(n))
 			r.publishers = append(r.publishers, publisher)
 			loops.Go(func() { publisher.Run(ctx) })
 		}
@@ -234,8 +228,8 @@ func (r *run) converge(ctx context.Context, rng *rand.Rand) bool {
 
 // reconnectSubscriber makes a random subscriber reconnect.
 func (r *run) reconnectSubscriber(rng *rand.Rand) {
-	all := r.subscribers[pacts()[rng.IntN(len(pacts()))].name]
-	all[rng.IntN(len(all))].Reconnect()
+	all := r.subscribers[oneOf(rng, pacts()).name]
+	oneOf(rng, all).Reconnect()
 }
 
 // restartStopped starts the nodes that are down. It records a violation for each that exited
@@ -266,7 +260,7 @@ func (r *run) pendingWork(ctx context.Context) string {
 		cursor := all[0].Cursor()
 		for _, s := range all {
 			if at := s.Cursor(); at != cursor || at < acked[pact] {
-				return fmt.Sprintf("%s: subscriber %s is at %d, another at %d, acked is %d", pact, s.name, at, cursor, acked[pact])
+				return fmt.Sprintf("%s: subscriber %s is at %d, another at %d, acked is %d", pact, s.Name, at, cursor, acked[pact])
 			}
 		}
 	}
@@ -287,12 +281,12 @@ func (r *run) check(ctx context.Context, rng *rand.Rand) {
 			if i == 0 {
 				now[p.name] = replica
 			} else if d := replica.Difference(now[p.name]); d != "" {
-				r.Ledger.Violate(ledger.Diverged, "%s: %s and %s differ: %s", p.name, s.name, r.subscribers[p.name][0].name, d)
+				r.Ledger.Violate(ledger.Diverged, "%s: %s and %s differ: %s", p.name, s.Name, r.subscribers[p.name][0].Name, d)
 			}
 		}
 	}
 	for _, p := range r.publishers {
-		if err := p.CheckAuthors(ctx, r.randomNode(rng).peer()); err != nil {
+		if err := p.CheckAuthors(ctx, oneOf(rng, r.cluster.nodes).peer()); err != nil {
 			r.Ledger.Violate(ledger.Diverged, "%v", err)
 		}
 	}
@@ -304,22 +298,18 @@ func (r *run) check(ctx context.Context, rng *rand.Rand) {
 
 // checkResume reads one feed from the start and one from an earlier round's cursor.
 func (r *run) checkResume(ctx context.Context, rng *rand.Rand, now ledger.State) {
-	pact := pacts()[rng.IntN(len(pacts()))].name
-	r.checkRead(ctx, pact, r.randomNode(rng), ledger.NewReplica(), now[pact])
+	pact := oneOf(rng, pacts()).name
+	r.checkRead(ctx, pact, oneOf(rng, r.cluster.nodes), ledger.NewReplica(), now[pact])
 	if len(r.saved) > 0 {
 		i := rng.IntN(len(r.saved))
 		s := r.saved[i]
 		r.saved = slices.Delete(r.saved, i, i+1)
-		r.checkRead(ctx, s.pact, r.randomNode(rng), s.replica, now[s.pact])
+		r.checkRead(ctx, s.pact, oneOf(rng, r.cluster.nodes), s.replica, now[s.pact])
 	}
 	if len(r.saved) < 8 {
-		pact = pacts()[rng.IntN(len(pacts()))].name
+		pact = oneOf(rng, pacts()).name
 		r.saved = append(r.saved, savedCursor{pact, now[pact]})
 	}
-}
-
-func (r *run) randomNode(rng *rand.Rand) *node {
-	return r.cluster.nodes[rng.IntN(len(r.cluster.nodes))]
 }
 
 // checkRead checks that reading the feed on top of from yields want.

@@ -15,6 +15,9 @@ func Draw[C any](classes []C, seed uint64, round int) (C, *rand.Rand) {
 	return classes[round%len(classes)], rand.New(rand.NewPCG(seed, 1<<32+uint64(round)))
 }
 
+// oneOf returns a random element.
+func oneOf[T any](rng *rand.Rand, list []T) T { return list[rng.IntN(len(list))] }
+
 // Schedule has the actions of a round. The zero value has none.
 type Schedule struct{ steps []step }
 

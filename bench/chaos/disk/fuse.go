@@ -1,12 +1,12 @@
 package disk
 
 import (
-	"maps"
-	"slices"
 	"syscall"
 	"time"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
+
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // blocks is the free space that statfs reports for a disk without a limit.
@@ -259,7 +259,7 @@ func (r *raw) ReadDir(_ <-chan struct{}, in *fuse.ReadIn, out *fuse.DirEntryList
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	entries := r.inodes[in.NodeId].entries
-	for i, name := range slices.Sorted(maps.Keys(entries)) {
+	for i, name := range lists.SortedKeys(entries) {
 		if uint64(i) < in.Offset {
 			continue
 		}

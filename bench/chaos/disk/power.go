@@ -1,9 +1,9 @@
 package disk
 
 import (
-	"maps"
 	"math/rand/v2"
-	"slices"
+
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // change is a directory operation that is not yet durable. It removes an entry, adds one, or both.
@@ -75,7 +75,7 @@ func (f *FS) PowerOff(tear Tear, rng *rand.Rand) {
 		for i := range f.journal[:n] {
 			f.apply(&f.journal[i])
 		}
-		for _, id := range slices.Sorted(maps.Keys(f.inodes)) {
+		for _, id := range lists.SortedKeys(f.inodes) {
 			f.inodes[id].tear(rng)
 		}
 	}
@@ -88,7 +88,7 @@ func (f *FS) PowerOff(tear Tear, rng *rand.Rand) {
 
 // tear makes some unsynced sectors durable.
 func (n *inode) tear(rng *rand.Rand) {
-	for _, i := range slices.Sorted(maps.Keys(n.dirty)) {
+	for _, i := range lists.SortedKeys(n.dirty) {
 		written := n.pages[i] // nil if the page was truncated, which writes no sector
 		if rng.IntN(2) == 0 || written == nil {
 			continue

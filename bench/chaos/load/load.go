@@ -12,7 +12,6 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/hubtest"
-	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -20,6 +19,13 @@ import (
 type Peer struct {
 	Name    string
 	Address string
+}
+
+// client is what an agent needs to reach a pact.
+type client struct {
+	tls   *tls.Config
+	pact  crdt.Pact
+	peers []Peer // the nodes that it may connect to
 }
 
 // idleTimeout is the time without a response or heartbeat after which a connection counts as dead.
@@ -45,18 +51,13 @@ func temporary(err error) bool {
 }
 
 // handshake asks a node for the state of a pact and of the agent's authors.
-func handshake(ctx context.Context, tlsConfig *tls.Config, address string, pact crdt.Pact) (wire.HandshakeResponse, error) {
-	conn, err := hubtest.Connect(address, tlsConfig)
+func (c client) handshake(ctx context.Context, peer Peer) (wire.HandshakeResponse, error) {
+	conn, err := hubtest.Connect(peer.Address, c.tls)
 	if err != nil {
 		return wire.HandshakeResponse{}, err
 	}
 	defer conn.Close()
 	ctx, cancel := context.WithTimeout(ctx, idleTimeout)
 	defer cancel()
-	return wire.NewClient(conn).Handshake(ctx, wire.HandshakeRequest{Software: "crash", Incarnation: 1, Pacts: []crdt.Pact{pact}})
-}
-
-// author returns the author for an agent's incarnation.
-func author(who identity.Agent, incarnation uint64) crdt.Author {
-	return crdt.Author{Site: who.Site, Agent: who.Name, Incarnation: incarnation}
+	return wire.NewClient(conn).Handshake(ctx, wire.HandshakeRequest{Software: "crash", Incarnation: 1, Pacts: []crdt.Pact{c.pact}})
 }

@@ -2,7 +2,6 @@ package load
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -19,26 +18,23 @@ import (
 // Publisher writes to one pact as one agent. It resends each op unchanged until it has a final
 // result. It is safe for concurrent use.
 type Publisher struct {
-	who      identity.Agent
-	tls      *tls.Config
-	pact     crdt.Pact
-	peers    []Peer
+	client
 	outbox   *ledger.Outbox
 	view     *Subscriber
 	workload Workload
 
 	inFlight atomic.Int64 // batches
 
-	mu          sync.Mutex
-	rng         *rand.Rand
-	incarnation uint64
-	seq         crdt.Seq
-	ops         []*item // position i is ops[i-1]
-	newest      crdt.Offset
-	acked       int // all positions up to this one have a final result
-	pending     map[crdt.Key]*item
-	writing     bool
-	leader      string // address, or ""
+	mu      sync.Mutex
+	rng     *rand.Rand
+	author  crdt.Author
+	seq     crdt.Seq
+	ops     []*item // position i is ops[i-1]
+	newest  crdt.Offset
+	acked   int // all positions up to this one have a final result
+	pending map[crdt.Key]*item
+	writing bool
+	leader  string // address, or ""
 }
 
 // item is one op of the outbox.
@@ -48,14 +44,13 @@ type item struct {
 	done   bool
 }
 
-// NewPublisher returns a publisher whose ops are based on the versions that view has received. Call
-// Run to start it.
-func NewPublisher(l *ledger.Ledger, who identity.Agent, tlsConfig *tls.Config, pact crdt.Pact, peers []Peer,
-	view *Subscriber, workload Workload, rng *rand.Rand,
-) *Publisher {
+// NewPublisher returns a publisher whose ops are based on the versions that view has received. It connects as
+// view does. Call Run to start it.
+func NewPublisher(who identity.Agent, view *Subscriber, workload Workload, rng *rand.Rand) *Publisher {
 	return &Publisher{
-		who: who, tls: tlsConfig, pact: pact, peers: peers, view: view, workload: workload, rng: rng,
-		outbox: l.NewOutbox(fmt.Sprintf("%s/%s in %s", who.Site, who.Name, pact)), incarnation: 1,
+		client: view.client, view: view, workload: workload, rng: rng,
+		outbox:  view.ledger.NewOutbox(fmt.Sprintf("%s/%s in %s", who.Site, who.Name, view.pact)),
+		author:  crdt.Author{Site: who.Site, Agent: who.Name, Incarnation: 1},
 		pending: map[crdt.Key]*item{},
 	}
 }
@@ -102,7 +97,7 @@ func (p *Publisher) SetWriting(on bool) {
 func (p *Publisher) Restart() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.incarnation++
+	p.author.Incarnation++
 	p.seq = 0
 }
 
@@ -117,7 +112,7 @@ func (p *Publisher) Idle() bool {
 func (p *Publisher) Progress() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return fmt.Sprintf("%s/%s in %s: %d of %d acked, %d in flight", p.who.Site, p.who.Name, p.pact, p.acked, len(p.ops), p.inFlight.Load())
+	return fmt.Sprintf("%s/%s in %s: %d of %d acked, %d in flight", p.author.Site, p.author.Agent, p.pact, p.acked, len(p.ops), p.inFlight.Load())
 }
 
 // next returns the node to dial: the leader if a node has named it, otherwise any node.
@@ -137,7 +132,7 @@ func (p *Publisher) next(turn int) Peer {
 
 // write generates one op. The caller holds mu.
 func (p *Publisher) write() {
-	w := p.workload.next(p.rng, p.who.Site)
+	w := p.workload.next(p.rng, p.author.Site)
 	key := crdt.Key{Pact: p.pact, Type: p.workload.Type, Record: w.record, Field: w.field}
 	base, above := p.base(key)
 	if p.rng.IntN(12) == 0 {
@@ -152,7 +147,7 @@ func (p *Publisher) write() {
 	}
 	p.seq++
 	op := crdt.Op{
-		Key: key, Stamp: stamp, Author: author(p.who, p.incarnation), Seq: p.seq, Base: base,
+		Key: key, Stamp: stamp, Author: p.author, Seq: p.seq, Base: base,
 		PactVersion: 1, Binding: 1, Evidence: crdt.Evidence{Class: crdt.EvidencePoll}, Value: w.value,
 	}
 	it := &item{op: op}
@@ -251,14 +246,14 @@ func (p *Publisher) Newest() crdt.Offset {
 // CheckAuthors checks that a node reports the publisher's last sequence number. The publisher must
 // be idle.
 func (p *Publisher) CheckAuthors(ctx context.Context, peer Peer) error {
-	resp, err := handshake(ctx, p.tls, peer.Address, p.pact)
+	resp, err := p.handshake(ctx, peer)
 	for range maxAttempts {
 		// A follower whose feed is at the head may briefly lack refused ops, which have no offset.
 		if behind := err == nil && p.checkSeen(peer, resp) != nil; !behind && !temporary(err) || ctx.Err() != nil {
 			break
 		}
 		retry.Sleep(ctx, 50*time.Millisecond)
-		resp, err = handshake(ctx, p.tls, peer.Address, p.pact)
+		resp, err = p.handshake(ctx, peer)
 	}
 	if err != nil {
 		return fmt.Errorf("handshake with node %s: %w", peer.Name, err)
@@ -269,7 +264,7 @@ func (p *Publisher) CheckAuthors(ctx context.Context, peer Peer) error {
 func (p *Publisher) checkSeen(peer Peer, resp wire.HandshakeResponse) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	want := author(p.who, p.incarnation)
+	want := p.author
 	for _, a := range resp.Pacts[0].Authors {
 		if a.Author == want && a.Seen != p.seq {
 			return fmt.Errorf("node %s has %s up to seq %d, but %d was acked", peer.Name, want, a.Seen, p.seq)

@@ -40,7 +40,7 @@ var errNotLeader = errors.New("the node is not the leader")
 
 func (s *session) run(ctx context.Context) {
 	p := s.publisher
-	resp, err := handshake(ctx, p.tls, s.peer.Address, p.pact)
+	resp, err := p.handshake(ctx, s.peer)
 	if err != nil || resp.Pacts[0].Refused != "" {
 		return
 	}

@@ -19,11 +19,9 @@ import (
 
 // Subscriber follows a pact's feed and keeps a replica of it. It is safe for concurrent use.
 type Subscriber struct {
+	Name string // for reports
+	client
 	ledger *ledger.Ledger
-	name   string
-	tls    *tls.Config
-	pact   crdt.Pact
-	peers  []Peer      // the nodes that it may connect to
 	served atomic.Bool // a batch arrived since Run last checked
 
 	mu      sync.Mutex
@@ -33,7 +31,7 @@ type Subscriber struct {
 
 // NewSubscriber returns a subscriber. Call Run to start it.
 func NewSubscriber(l *ledger.Ledger, name string, tlsConfig *tls.Config, pact crdt.Pact, peers []Peer) *Subscriber {
-	return &Subscriber{ledger: l, name: name, tls: tlsConfig, pact: pact, peers: peers, replica: ledger.NewReplica()}
+	return &Subscriber{ledger: l, Name: name, client: client{tlsConfig, pact, peers}, replica: ledger.NewReplica()}
 }
 
 // Run follows the feed until ctx ends.
@@ -115,7 +113,7 @@ func (s *Subscriber) apply(peer Peer, batch *wire.FeedBatch, first bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, problem := range s.replica.Apply(batch, first) {
-		s.ledger.Violate(ledger.Order, "feed of %s at node %s (%s): %s", s.pact, peer.Name, s.name, problem)
+		s.ledger.Violate(ledger.Order, "feed of %s at node %s (%s): %s", s.pact, peer.Name, s.Name, problem)
 	}
 }
 
@@ -125,7 +123,7 @@ func (s *Subscriber) checkError(peer Peer, err error) {
 	case wire.ReasonCursorOutOfRange, wire.ReasonEpochChanged, wire.ReasonPactUnknown, wire.ReasonPactNotMember,
 		wire.ReasonMalformed, wire.ReasonOpMalformed:
 		if s.Cursor() > 0 {
-			s.ledger.Violate(ledger.Lost, "feed of %s at node %s (%s) from %d: %v", s.pact, peer.Name, s.name, s.Cursor(), err)
+			s.ledger.Violate(ledger.Lost, "feed of %s at node %s (%s) from %d: %v", s.pact, peer.Name, s.Name, s.Cursor(), err)
 		}
 	}
 }
