@@ -30,50 +30,46 @@ func serveAsana(s *Store) {
 		return simkit.Map(users, a.showUser)
 	})
 	a.one("GET /projects/{id}", func(c *call) object {
-		return object{"gid": a.projectOf(c.PathValue("id")), "workspace": object{"gid": asanaWorkspace}}
+		return object{"gid": a.knownProject(c.PathValue("id")), "workspace": object{"gid": asanaWorkspace}}
 	})
 	a.many("GET /workspaces/"+asanaWorkspace+"/tags", func(*call) []object { return simkit.Map(s.labels, a.showTag) })
 	a.one("POST /workspaces/"+asanaWorkspace+"/tags", func(c *call) object { return a.showTag(text(member(c.body, "data", "name"))) })
 	a.many("GET /tasks", func(c *call) []object {
-		return simkit.Map(s.changed(a.projectOf(c.Param("project")), c.Param("modified_since")), a.show)
+		return simkit.Map(s.changed(a.knownProject(c.Param("project")), c.Param("modified_since")), a.show)
 	})
 	a.one("POST /tasks", func(c *call) object { return a.write(c, ticket{author: c.user}) })
-	a.one("GET /tasks/{id}", func(c *call) object { return a.show(a.task(c.PathValue("id"))) })
+	a.one("GET /tasks/{id}", func(c *call) object { return a.show(a.liveTicket(c.PathValue("id"))) })
 	a.one("PUT /tasks/{id}", func(c *call) object {
 		only(objectAt(c.body, "data"), "name", "notes", "completed", "assignee", "due_on")
-		t := a.task(c.PathValue("id"))
+		t := a.liveTicket(c.PathValue("id"))
 		s.addNote(t, note{author: c.user, body: "changed the task", event: true})
 		return a.write(c, *t)
 	})
 	a.one("DELETE /tasks/{id}", func(c *call) object {
-		a.task(c.PathValue("id")).deleted = true
+		a.liveTicket(c.PathValue("id")).deleted = true
 		return object{}
 	})
 	for _, action := range []string{"addTag", "removeTag"} {
 		a.one("POST /tasks/{id}/"+action, func(c *call) object {
-			t, tag := *a.task(c.PathValue("id")), s.label(member(c.body, "data", "tag"))
-			if t.labels = simkit.Except(t.labels, tag); action == "addTag" {
-				t.labels = append(t.labels, tag)
-			}
-			s.save(t)
+			s.setLabel(a.liveTicket(c.PathValue("id")), s.label(text(member(c.body, "data", "tag"))), action == "addTag")
 			c.status = http.StatusOK
 			return object{}
 		})
 	}
-	a.many("GET /tasks/{id}/stories", func(c *call) []object { return simkit.Map(a.task(c.PathValue("id")).notes, a.showStory) })
+	a.many("GET /tasks/{id}/stories", func(c *call) []object { return simkit.Map(a.liveTicket(c.PathValue("id")).notes, a.showStory) })
 	a.one("POST /tasks/{id}/stories", func(c *call) object {
-		return a.showStory(s.addNote(a.task(c.PathValue("id")), note{author: c.user, body: text(member(c.body, "data", "text"))}))
+		return a.showStory(s.addNote(a.liveTicket(c.PathValue("id")), note{author: c.user, body: text(member(c.body, "data", "text"))}))
 	})
 	a.one("PUT /stories/{id}", func(c *call) object {
-		return a.showStory(s.editNote(found(s.note(c.PathValue("id"))), text(member(c.body, "data", "text"))))
+		return a.showStory(s.editNote(s.note(c.PathValue("id")), text(member(c.body, "data", "text"))))
 	})
 	a.one("DELETE /stories/{id}", func(c *call) object {
-		s.deleteNote(found(s.note(c.PathValue("id"))))
+		s.deleteNote(s.note(c.PathValue("id")))
 		return object{}
 	})
-	a.many("GET /attachments", func(c *call) []object { return simkit.Map(a.task(c.Param("parent")).files, a.showFile) })
+	a.many("GET /attachments", func(c *call) []object { return simkit.Map(a.liveTicket(c.Param("parent")).files, a.showFile) })
 	a.one("POST /attachments", func(c *call) object {
-		t, f := a.task(c.body["parent"]), s.upload(c, "file")
+		t, f := a.liveTicket(c.body["parent"]), s.upload(c, "file")
 		name, _ := url.PathUnescape(f.name)
 		f.name, c.status = cmp.Or(name, f.name), http.StatusOK
 		s.attach(t, f, c.user)
@@ -126,17 +122,6 @@ func optFields(v any, paths []string) any {
 	return v
 }
 
-func (a asana) projectOf(id string) string {
-	requireFound(id == a.project || id == OtherProject)
-	return id
-}
-
-func (a asana) task(id any) *ticket {
-	t := found(a.ticket(id))
-	requireFound(!t.deleted)
-	return t
-}
-
 func (a asana) write(c *call, t ticket) object {
 	for name, v := range objectAt(c.body, "data") {
 		switch name {
@@ -153,9 +138,9 @@ func (a asana) write(c *call, t ticket) object {
 		case "due_on":
 			t.due = v
 		case "projects":
-			t.project = a.projectOf(strings.Join(texts(v), ","))
+			t.project = a.knownProject(strings.Join(texts(v), ","))
 		case "tags":
-			t.labels = simkit.Map(texts(v), func(id string) string { return a.label(id) })
+			t.labels = simkit.Map(texts(v), a.label)
 		}
 	}
 	require(t.project != "", "workspace", "Missing input")

@@ -81,10 +81,10 @@ func (f freshworks) serve() {
 	})
 	handle("PUT conversations/{id}", "conversation", func(c *call) any {
 		only(c.body, "body")
-		return f.showNote(f.editNote(found(f.note(c.PathValue("id"))), f.sanitize(c.body, "body")))
+		return f.showNote(f.editNote(f.note(c.PathValue("id")), f.sanitize(c.body, "body")))
 	})
 	handle("DELETE conversations/{id}", "", func(c *call) any {
-		f.deleteNote(found(f.note(c.PathValue("id"))))
+		f.deleteNote(f.note(c.PathValue("id")))
 		return nil
 	})
 }

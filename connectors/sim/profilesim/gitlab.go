@@ -60,10 +60,10 @@ func serveGitLab(s *Store) {
 		return g.showNote(s.addNote(t, note{author: c.user, body: g.runQuickActions(t, c.body["body"]), internal: c.body["internal"] == true}))
 	})
 	s.handle("PUT "+issue+"/notes/{note}", func(c *call) any {
-		return g.showNote(s.editNote(found(s.note(c.PathValue("note"))), g.runQuickActions(g.issue(c), c.body["body"])))
+		return g.showNote(s.editNote(s.note(c.PathValue("note")), g.runQuickActions(g.issue(c), c.body["body"])))
 	})
 	s.handle("DELETE "+issue+"/notes/{note}", func(c *call) any {
-		s.deleteNote(found(s.note(c.PathValue("note"))))
+		s.deleteNote(s.note(c.PathValue("note")))
 		return nil
 	})
 	s.handle("POST "+project+"/uploads", func(c *call) any {
@@ -78,15 +78,11 @@ func serveGitLab(s *Store) {
 	})
 }
 
-func (g gitLab) projectOf(c *call) string {
-	name := c.PathValue("project")
-	requireFound(name == g.project || name == OtherProject)
-	return name
-}
+func (g gitLab) projectOf(c *call) string { return g.knownProject(c.PathValue("project")) }
 
 func (g gitLab) issue(c *call) *ticket {
-	t := found(g.ticket(c.PathValue("issue")))
-	requireFound(!t.deleted && t.project == g.projectOf(c))
+	t := g.liveTicket(c.PathValue("issue"))
+	requireFound(t.project == g.projectOf(c))
 	return t
 }
 

@@ -141,6 +141,19 @@ func (s *Store) signedURL(host string, f *file) string {
 	return s.originOf(host) + "/signed/" + text(f.id) + "?signature=" + text(s.server.Now().UnixNano())
 }
 
+// knownProject rejects the request unless a project exists.
+func (s *Store) knownProject(name string) string {
+	requireFound(name == s.project || name == OtherProject)
+	return name
+}
+
+// liveTicket rejects the request if a ticket is missing or deleted.
+func (s *Store) liveTicket(id any) *ticket {
+	t := found(s.ticket(id))
+	requireFound(!t.deleted)
+	return t
+}
+
 // pathTicket returns the ticket that the path names, even a deleted one.
 func (s *Store) pathTicket(c *call) *ticket { return found(s.ticket(c.PathValue("id"))) }
 

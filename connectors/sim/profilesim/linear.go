@@ -149,19 +149,15 @@ func (l linear) mutate(c *call, name string, args object) object {
 	case "issueDelete":
 		l.issue(args["id"]).deleted = true
 	case "issueAddLabel", "issueRemoveLabel":
-		t, label := *l.issue(args["id"]), l.label(args["labelId"])
-		if t.labels = simkit.Except(t.labels, label); name == "issueAddLabel" {
-			t.labels = append(t.labels, label)
-		}
-		l.save(t)
+		l.setLabel(l.issue(args["id"]), l.label(text(args["labelId"])), name == "issueAddLabel")
 	case "issueLabelCreate":
 		l.labelID(text(input["name"]))
 	case "commentCreate":
 		result["comment"] = l.showComment(l.addNote(l.issue(input["issueId"]), note{author: c.user, body: strings.TrimSpace(text(input["body"]))}))
 	case "commentUpdate":
-		l.editNote(found(l.note(args["id"])), strings.TrimSpace(text(input["body"])))
+		l.editNote(l.note(args["id"]), strings.TrimSpace(text(input["body"])))
 	case "commentDelete":
-		l.deleteNote(found(l.note(args["id"])))
+		l.deleteNote(l.note(args["id"]))
 	case "fileUpload":
 		f := l.addFile(text(args["filename"]), nil)
 		result["uploadFile"] = object{
@@ -202,7 +198,7 @@ func (l linear) write(input object, t ticket) object {
 			t.assignee = findUser(v)
 			valid = t.assignee != nil || v == nil
 		case "labelIds":
-			t.labels = simkit.Map(texts(v), func(id string) string { return l.label(id) })
+			t.labels = simkit.Map(texts(v), l.label)
 		default:
 			valid = false
 		}

@@ -145,8 +145,9 @@ func (s *Store) notes() (all []*note) {
 	return all
 }
 
+// note rejects the request if there is no such note.
 func (s *Store) note(id any) *note {
-	return lists.Find(s.notes(), func(n *note) bool { return n.id == number(id) })
+	return found(lists.Find(s.notes(), func(n *note) bool { return n.id == number(id) }))
 }
 
 // changed returns the existing tickets of a project, or of all for "", that were updated at or after a time, which may be "".
@@ -204,26 +205,31 @@ func (s *Store) attach(t *ticket, f *file, author *user) {
 	s.addNote(t, note{author: author, event: true, attached: f})
 }
 
+// setLabel adds a label to a ticket, or removes it.
+func (s *Store) setLabel(t *ticket, name string, present bool) {
+	if t.labels = simkit.Except(t.labels, name); present {
+		t.labels = append(t.labels, name)
+	}
+	s.save(*t)
+}
+
 func (s *Store) labelID(name string) int {
 	s.labels = lists.Add(s.labels, name)
 	return slices.Index(s.labels, name)
 }
 
 // label returns the name of a label, and rejects the request if there is none.
-func (s *Store) label(id any) string {
+func (s *Store) label(id string) string {
 	require(number(id) >= 0 && number(id) < len(s.labels), "label", "no such label")
 	return s.labels[number(id)]
 }
 
-var (
-	htmlTag     = regexp.MustCompile(`<[^>]*>`)
-	htmlComment = regexp.MustCompile(`(?s)<!--.*?-->`)
-)
+var htmlComment = regexp.MustCompile(`(?s)<!--.*?-->`)
 
 // words returns a stored text as a person reads it.
 func (s *Store) words(body string) string {
 	if s.isHTML {
-		body = html.UnescapeString(htmlTag.ReplaceAllString(body, " "))
+		body = simkit.StripTags(body, " ")
 	}
 	return strings.TrimSpace(htmlComment.ReplaceAllString(body, ""))
 }
@@ -372,12 +378,7 @@ func (s *Store) Files(key connectors.Key) (all []simkit.File) {
 	return all
 }
 
-func text(v any) string {
-	if v == nil {
-		return ""
-	}
-	return fmt.Sprint(v)
-}
+var text = simkit.Text
 
 // texts returns the elements of an array, or of a text with commas.
 func texts(v any) []string {

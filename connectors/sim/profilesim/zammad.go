@@ -75,7 +75,7 @@ func serveZammad(s *Store) {
 		return z.showArticle(s.addNote(found(s.ticket(c.body["ticket_id"])), z.article(c, c.body)))
 	})
 	s.handle("GET /api/v1/ticket_attachment/{id}/{article}/{file}", func(c *call) any {
-		n, f := found(s.note(c.PathValue("article"))), s.files[number(c.PathValue("file"))]
+		n, f := s.note(c.PathValue("article")), s.files[number(c.PathValue("file"))]
 		requireFound(n.ticket == s.ticket(c.PathValue("id")) && slices.Contains(n.files, f))
 		return f
 	})
@@ -85,11 +85,7 @@ func serveZammad(s *Store) {
 	})
 	tag := func(c *call) any {
 		requireFound(c.body["object"] == "Ticket")
-		t, item := *found(s.ticket(c.body["o_id"])), text(c.body["item"])
-		if t.labels = simkit.Except(t.labels, item); c.Method == http.MethodPost {
-			t.labels = append(t.labels, item)
-		}
-		s.save(t)
+		s.setLabel(found(s.ticket(c.body["o_id"])), text(c.body["item"]), c.Method == http.MethodPost)
 		return true
 	}
 	s.handle("POST /api/v1/tags/add", tag)

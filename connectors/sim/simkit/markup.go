@@ -1,6 +1,8 @@
 package simkit
 
 import (
+	"html"
+	"regexp"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors/markup"
@@ -22,4 +24,11 @@ func PlainText(format markup.Format, source string) string {
 		return source
 	}
 	return strings.TrimSpace(plain)
+}
+
+var htmlTag = regexp.MustCompile(`<[^>]*>`)
+
+// StripTags replaces each tag of an HTML text with gap, and decodes the entities.
+func StripTags(source, gap string) string {
+	return html.UnescapeString(htmlTag.ReplaceAllString(source, gap))
 }
