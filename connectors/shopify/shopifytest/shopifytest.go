@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -88,9 +87,7 @@ func Wrap(t testing.TB, h http.Handler) http.Handler {
 				t.Errorf("response of Shopify: %v", err)
 			}
 		}
-		maps.Copy(w.Header(), response.Header())
-		w.WriteHeader(response.Code)
-		_, _ = response.Body.WriteTo(w) // the client may be gone
+		simkit.Forward(w, response)
 	})
 }
 

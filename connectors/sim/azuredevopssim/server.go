@@ -85,7 +85,7 @@ func (o *Organization) registerRoutes() {
 	}.Register(o.route)
 	o.registerClientRoutes()
 	if o.isServices() {
-		o.server.Handle("POST /tenant/oauth2/v2.0/token", simkit.KindRead, issueToken)
+		o.server.Route("POST /tenant/oauth2/v2.0/token", simkit.KindRead, issueToken)
 	}
 }
 
@@ -148,15 +148,15 @@ func (c *call) refuse() simkit.Reply {
 }
 
 // issueToken is the client credentials grant of Microsoft Entra ID.
-func issueToken(w http.ResponseWriter, r *http.Request) {
+func issueToken(r *simkit.Call) (any, error) {
 	id, secret := simkit.ClientCredentials(r)
 	switch {
 	case r.PostFormValue("grant_type") != "client_credentials" || id != syncUser.name || secret != syncUser.token():
-		simkit.WriteJSON(w, http.StatusUnauthorized, object{"error": "invalid_client"})
+		return nil, simkit.OAuthError(http.StatusUnauthorized, "invalid_client")
 	case r.PostFormValue("scope") != "499b84ac-1321-427f-aa17-267ca6975798/.default":
-		simkit.WriteJSON(w, http.StatusBadRequest, object{"error": "invalid_scope"})
+		return nil, simkit.OAuthError(http.StatusBadRequest, "invalid_scope")
 	default:
-		simkit.WriteJSON(w, http.StatusOK, object{"token_type": "Bearer", "expires_in": 3599, "access_token": accessToken})
+		return object{"token_type": "Bearer", "expires_in": 3599, "access_token": accessToken}, nil
 	}
 }
 

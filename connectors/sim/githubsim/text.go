@@ -2,18 +2,17 @@ package githubsim
 
 import (
 	"bytes"
-	"html"
 	"regexp"
 	"strings"
 
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/extension"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 var (
 	markdown = goldmark.New(goldmark.WithExtensions(extension.GFM))
-	// The renderer escapes every other angle bracket and omits raw HTML.
-	htmlTag = regexp.MustCompile(`<[^>]*>`)
 	// hiddenSuffix matches an HTML comment that is the last paragraph.
 	hiddenSuffix = regexp.MustCompile(`(?:^|\n\n)<!--[^>]*-->$`)
 )
@@ -24,5 +23,6 @@ func visibleText(source string) string {
 	if err := markdown.Convert([]byte(source), &b); err != nil {
 		return source
 	}
-	return strings.TrimSpace(html.UnescapeString(htmlTag.ReplaceAllString(b.String(), "")))
+	// The renderer omits raw HTML, and escapes each angle bracket that is not part of a tag.
+	return strings.TrimSpace(simkit.StripTags(b.String(), ""))
 }

@@ -57,11 +57,11 @@ func (v view) shows(r *record) bool {
 
 // addressParts returns the parts of an address by property. Contacts have no second line.
 func (v view) addressParts(a *connectors.Address) map[string]*string {
-	parts := map[string]*string{"address": &a.Line1, "city": &a.City, "state": &a.Region, "zip": &a.PostalCode, "country": &a.Country}
+	members := simkit.AddressMembers{"address", "", "city", "state", "zip", "country"}
 	if v.objectType == Companies {
-		parts["address2"] = &a.Line2
+		members[1] = "address2"
 	}
-	return parts
+	return members.Parts(a)
 }
 
 func recordTypes() (types []simkit.RecordType) {

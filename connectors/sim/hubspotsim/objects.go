@@ -39,6 +39,8 @@ func (a *Account) list(c *call) (any, error) {
 
 type filter struct{ PropertyName, Operator, Value string }
 
+var operators = map[string]string{"EQ": "=", "GT": ">", "GTE": ">=", "LT": "<"}
+
 // matches compares numbers and times by value, and anything else as text.
 func (f filter) matches(stored string) bool {
 	order := strings.Compare(stored, f.Value)
@@ -49,13 +51,10 @@ func (f filter) matches(stored string) bool {
 	} else if at, err := time.Parse(time.RFC3339, stored); err == nil {
 		order = cmp.Compare(at.UnixMilli(), number(f.Value))
 	}
-	if f.Operator == "LT" {
-		return stored != "" && order < 0
-	}
-	return stored != "" && (order == 0 && f.Operator != "GT" || order > 0 && f.Operator != "EQ")
+	return stored != "" && simkit.Holds(operators[f.Operator], order)
 }
 
-// search supports one filter group with EQ, GT and GTE, and the order of ids.
+// search supports one filter group with EQ, GT, GTE and LT, and the order of ids.
 func (a *Account) search(c *call) (any, error) {
 	var in struct {
 		FilterGroups []struct{ Filters []filter }
@@ -76,9 +75,13 @@ func (a *Account) search(c *call) (any, error) {
 	for _, g := range in.FilterGroups {
 		filters = g.Filters
 	}
+	floor := int64(0) // checked first, because that is fast
 	for _, f := range filters {
+		if f.PropertyName == "hs_object_id" && f.Operator == "GT" {
+			floor = number(f.Value)
+		}
 		_, known := c.typ.property(f.PropertyName)
-		unsupported = unsupported || !known || !slices.Contains([]string{"EQ", "GT", "GTE", "LT"}, f.Operator)
+		unsupported = unsupported || !known || operators[f.Operator] == ""
 	}
 	if unsupported {
 		return nil, invalid("There was a problem with the request.")
@@ -86,12 +89,6 @@ func (a *Account) search(c *call) (any, error) {
 	indexed := a.lastChange
 	if a.server.SearchLag > 0 {
 		indexed = a.server.Now().Add(-a.server.SearchLag)
-	}
-	floor := int64(0) // checked first, because that is fast
-	for _, f := range filters {
-		if f.PropertyName == "hs_object_id" && f.Operator == "GT" {
-			floor = number(f.Value)
-		}
 	}
 	results, total := []object{}, 0
 	for _, r := range c.typ.records {
@@ -140,15 +137,13 @@ func missing(t *objectType, id string) object {
 	return batchError("OBJECT_NOT_FOUND", "Could not get some "+strings.ToUpper(t.singular)+" objects, they may be deleted or not exist. Check that ids are valid.", "ids", id)
 }
 
-func (a *Account) batchRead(c *call) (any, error) {
-	var in struct {
-		Inputs                            []input
-		IDProperty                        string
-		Properties, PropertiesWithHistory []string
-	}
-	if err := c.decode(&in); err != nil {
-		return nil, err
-	}
+type readInput struct {
+	Inputs                            []input
+	IDProperty                        string
+	Properties, PropertiesWithHistory []string
+}
+
+func (a *Account) batchRead(c *call, in readInput) (any, error) {
 	limit := 100
 	if len(in.PropertiesWithHistory) > 0 {
 		limit = 50

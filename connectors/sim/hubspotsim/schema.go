@@ -208,14 +208,12 @@ func listProperties(c *call) (any, error) {
 	return object{"results": simkit.Map(c.typ.properties, property.render)}, nil
 }
 
-func createProperty(c *call) (any, error) {
-	var in struct {
-		Name, Type, FieldType string
-		HasUniqueValue        bool
-	}
-	if err := c.decode(&in); err != nil {
-		return nil, err
-	}
+type propertyInput struct {
+	Name, Type, FieldType string
+	HasUniqueValue        bool
+}
+
+func createProperty(c *call, in propertyInput) (any, error) {
 	if _, ok := c.typ.property(in.Name); ok {
 		return nil, failure(http.StatusConflict, "OBJECT_ALREADY_EXISTS", "A property named '"+in.Name+"' already exists.")
 	}

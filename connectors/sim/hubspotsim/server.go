@@ -83,7 +83,7 @@ func (a *Account) routes() {
 			"POST " + objects + "/search": a.search,
 		},
 		simkit.KindRead: {
-			"POST " + objects + "/batch/read":                   a.batchRead,
+			"POST " + objects + "/batch/read":                   withBody(a.batchRead),
 			"POST " + associations + "/read":                    withBody(a.readLinks),
 			"GET /crm/properties/2026-09/{type}":                listProperties,
 			"GET /crm/pipelines/2026-09/{type}":                 listPipelines,
@@ -101,13 +101,13 @@ func (a *Account) routes() {
 			"DELETE " + objects + "/{id}":                 a.deleteOne,
 			"POST " + associations + "/create":            withBody(a.createLinks),
 			"POST " + associations + "/archive":           withBody(a.archiveLinks),
-			"POST /crm/properties/2026-09/{type}":         createProperty,
-			"POST " + preferences + "/statuses/{address}": a.writeStatus,
+			"POST /crm/properties/2026-09/{type}":         withBody(createProperty),
+			"POST " + preferences + "/statuses/{address}": withBody(a.writeStatus),
 		},
 	}.Register(func(pattern string, kind simkit.Kind, h handler) {
 		a.server.Route(pattern, kind, func(r *simkit.Call) (any, error) { return a.serve(r, h) })
 	})
-	a.server.Handle("POST /oauth/2026-09/token", simkit.KindRead, grantToken)
+	a.server.Route("POST /oauth/2026-09/token", simkit.KindRead, grantToken)
 }
 
 var apps = map[string]int64{syncToken: SyncApp, accessToken: SyncApp, otherToken: otherApp}
@@ -136,15 +136,15 @@ func describeToken(c *call) (any, error) {
 }
 
 // grantToken accepts any authorization code, and the client's credentials only in the body.
-func grantToken(w http.ResponseWriter, r *http.Request) {
+func grantToken(r *simkit.Call) (any, error) {
 	form := r.PostFormValue
 	switch {
 	case form("client_id") != ClientID || form("client_secret") != ClientSecret:
-		simkit.WriteJSON(w, http.StatusBadRequest, object{"error": "invalid_client", "status": "BAD_CLIENT_ID"})
+		return simkit.Status(http.StatusBadRequest, object{"error": "invalid_client", "status": "BAD_CLIENT_ID"}), nil
 	case form("grant_type") == "authorization_code" && form("code") != "", form("grant_type") == "refresh_token" && form("refresh_token") == refreshToken:
-		simkit.WriteJSON(w, http.StatusOK, object{"token_type": "bearer", "access_token": accessToken, "refresh_token": refreshToken, "expires_in": 1800})
+		return object{"token_type": "bearer", "access_token": accessToken, "refresh_token": refreshToken, "expires_in": 1800}, nil
 	default:
-		simkit.WriteJSON(w, http.StatusBadRequest, object{"error": "invalid_grant", "status": "BAD_REFRESH_TOKEN"})
+		return simkit.Status(http.StatusBadRequest, object{"error": "invalid_grant", "status": "BAD_REFRESH_TOKEN"}), nil
 	}
 }
 

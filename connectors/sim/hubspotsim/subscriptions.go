@@ -104,16 +104,14 @@ func (a *Account) batchReadStatuses(c *call) (any, error) {
 	return a.batchResult(http.StatusOK, results, nil)
 }
 
+type statusInput struct {
+	SubscriptionID       int64
+	Channel, StatusState string
+}
+
 // writeStatus can undo an unsubscribe from one type, but not one from all e-mail.
-func (a *Account) writeStatus(c *call) (any, error) {
-	var in struct {
-		SubscriptionID       int64
-		Channel, StatusState string
-	}
+func (a *Account) writeStatus(c *call, in statusInput) (any, error) {
 	address := c.PathValue("address")
-	if err := c.decode(&in); err != nil {
-		return nil, err
-	}
 	switch err := checkSubscriber(address, in.Channel); {
 	case err != nil:
 		return nil, err

@@ -3,7 +3,6 @@ package hubspotsim
 import (
 	"fmt"
 	"html"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -45,8 +44,6 @@ func (a *Account) Choices() map[string][]string {
 	return all
 }
 
-var htmlTag = regexp.MustCompile(`<[^>]*>`)
-
 // Tickets implements simkit.Tracker. The comments are the notes, and Alice's are internal.
 func (a *Account) Tickets() (tickets []simkit.Ticket) {
 	for _, r := range a.types[Tickets].records {
@@ -67,7 +64,7 @@ func (a *Account) Tickets() (tickets []simkit.Ticket) {
 			if byPerson {
 				author = a.server.People().User().Name
 			}
-			words := strings.Fields(html.UnescapeString(htmlTag.ReplaceAllString(n.get("hs_note_body"), " ")))
+			words := strings.Fields(simkit.StripTags(n.get("hs_note_body"), " "))
 			t.Comments = append(t.Comments, simkit.Comment{Author: author, Text: strings.Join(words, " "), Internal: byPerson})
 		}
 		tickets = append(tickets, t)

@@ -22,6 +22,7 @@ const (
 )
 
 var (
+	addressMembers   = simkit.AddressMembers{"addr1", "addr2", "city", "state", "zip", "country"}
 	mergeTags        = map[string]string{"first_name": "FNAME", "last_name": "LNAME", "phone": "PHONE"}
 	campaignStatuses = map[string]string{"planned": "save", "active": "sending", "completed": "sent"}
 	activityStatuses = map[string][]string{"sent": nil, "opened": {"open"}, "clicked": {"open", "click"}, "bounced": {"bounce"}}
@@ -81,17 +82,10 @@ func (m *member) row() values {
 		fields["consent"] = value.Text(m.status)
 	}
 	for name, tag := range mergeTags {
-		text, _ := m.merges[tag].(string)
-		fields[name] = schema.Text(text)
+		fields[name] = schema.Text(simkit.Text(m.merges[tag]))
 	}
 	parts, _ := m.merges["ADDRESS"].(object)
-	part := func(name string) string {
-		text, _ := parts[name].(string)
-		return text
-	}
-	fields["address"] = connectors.Address{
-		Line1: part("addr1"), Line2: part("addr2"), City: part("city"), Region: part("state"), PostalCode: part("zip"), Country: part("country"),
-	}.Value()
+	fields["address"] = addressMembers.Read(parts).Value()
 	fields["tags"] = connectors.SetOf(lists.Without(m.tags, isLeadTag))
 	return fields
 }
@@ -179,7 +173,7 @@ func (a *Account) editRow(key connectors.Key, fields values) error {
 }
 
 func inputOf(fields values) input {
-	in := input{Merges: object{}, byPerson: true}
+	in := input{Merges: simkit.Texts(fields, mergeTags), byPerson: true}
 	for name, v := range fields {
 		switch address, _ := connectors.AddressOf(v); {
 		case name == "email":
@@ -191,11 +185,7 @@ func inputOf(fields values) input {
 		case name == "address" && v.IsNull():
 			in.Merges["ADDRESS"] = ""
 		case name == "address":
-			in.Merges["ADDRESS"] = object{
-				"addr1": address.Line1, "addr2": address.Line2, "city": address.City, "state": address.Region, "zip": address.PostalCode, "country": address.Country,
-			}
-		case mergeTags[name] != "":
-			in.Merges[mergeTags[name]] = v.AsText()
+			in.Merges["ADDRESS"] = addressMembers.Write(object{}, address)
 		}
 	}
 	return in
@@ -246,12 +236,11 @@ func (a *Account) Clean(key connectors.Key) error {
 
 // DeletePermanently erases a member of the default audience. Only the person can add the address again.
 func (a *Account) DeletePermanently(key connectors.Key) error {
-	list := a.audiences[DefaultAudience]
-	m := list.find(string(key))
+	m := a.audiences[DefaultAudience].find(string(key))
 	if m == nil {
 		return notFound()
 	}
-	list.forget(m)
+	m.audience.forget(m)
 	return nil
 }
 

@@ -136,7 +136,7 @@ func (f mergeField) convert(raw any) (v any, ok bool) {
 	case f.kind == "address":
 		parts, ok := raw.(object)
 		stored := object{}
-		for _, name := range []string{"addr1", "addr2", "city", "state", "zip", "country"} {
+		for _, name := range addressMembers {
 			stored[name], _ = parts[name].(string)
 		}
 		if stored["country"] == "" {

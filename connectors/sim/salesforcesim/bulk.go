@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // bulkJob is a Bulk API 2.0 query. Its result is fixed when it is created, and is
@@ -24,16 +26,12 @@ func csvLine(cells []string) string {
 
 func csvCell(v any) string {
 	switch v := v.(type) {
-	case string:
-		return v
-	case bool:
-		return strconv.FormatBool(v)
 	case float64:
 		return strconv.FormatFloat(v, 'f', -1, 64)
 	case time.Time:
 		return v.Format("2006-01-02T15:04:05.000Z")
 	}
-	return ""
+	return simkit.Text(v)
 }
 
 func (c *call) createJob() (any, *apiError) {

@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -96,9 +97,7 @@ func (tx *transaction) apply(t *table, current, input object) (object, *apiError
 // derive sets the fields that Salesforce computes.
 func derive(t *table, values object) {
 	if t.column("LastName") != nil {
-		first, _ := values["FirstName"].(string)
-		last, _ := values["LastName"].(string)
-		values["Name"] = strings.TrimSpace(first + " " + last)
+		values["Name"] = strings.TrimSpace(simkit.Text(values["FirstName"]) + " " + simkit.Text(values["LastName"]))
 	}
 	if t.name == "Case" {
 		values["IsClosed"] = values["Status"] == "Closed"

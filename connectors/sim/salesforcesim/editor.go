@@ -81,13 +81,14 @@ func (o *Org) listRows(typ simkit.RecordType, add simkit.AddRow) {
 	}
 }
 
+func addressColumns(prefix string) simkit.AddressMembers {
+	return simkit.AddressMembers{prefix + "Street", "", prefix + "City", prefix + "State", prefix + "PostalCode", prefix + "Country"}
+}
+
 func (t recordType) read(r *row, name string) value.Value {
 	switch column := t.columns[name]; {
 	case name == "address":
-		return connectors.Address{
-			Line1: r.text(column + "Street"), City: r.text(column + "City"), Region: r.text(column + "State"),
-			PostalCode: r.text(column + "PostalCode"), Country: r.text(column + "Country"),
-		}.Value()
+		return addressColumns(column).Read(r.values).Value()
 	case column == optOut && r.values[column] == true:
 		return value.Text("unsubscribed")
 	case name == "status":
@@ -109,9 +110,7 @@ func (t recordType) input(fields simkit.Values) (object, error) {
 		switch column := t.columns[name]; {
 		case name == "address":
 			a, _ := connectors.AddressOf(v)
-			for part, text := range map[string]string{"Street": a.Line1, "City": a.City, "State": a.Region, "PostalCode": a.PostalCode, "Country": a.Country} {
-				input[column+part] = text
-			}
+			addressColumns(column).Write(input, a)
 		case column == optOut:
 			input[column] = v.AsText() == "unsubscribed"
 		case name == "status" && !v.IsNull():

@@ -23,22 +23,21 @@ func (o *Org) ExpireSessions() {
 
 // issueToken serves the client credentials and JWT bearer flows. Like Salesforce, it
 // does not state when a token expires.
-func (o *Org) issueToken(w http.ResponseWriter, r *http.Request) {
+func (o *Org) issueToken(r *simkit.Call) (any, error) {
 	user, code := o.authenticateGrant(r)
 	if user == nil {
-		simkit.WriteJSON(w, http.StatusBadRequest, object{"error": code, "error_description": "authentication failure"})
-		return
+		return simkit.Status(http.StatusBadRequest, object{"error": code, "error_description": "authentication failure"}), nil
 	}
 	token := orgID[:15] + "!" + o.newID("AQE")
 	o.sessions[token] = user
-	simkit.WriteJSON(w, http.StatusOK, object{
-		"access_token": token, "token_type": "Bearer", "instance_url": simkit.BaseURL(r), "scope": "api",
-		"id": simkit.BaseURL(r) + "/id/" + orgID + "/" + user.id(), "issued_at": fmt.Sprint(o.now().UnixMilli()),
-	})
+	return object{
+		"access_token": token, "token_type": "Bearer", "instance_url": r.Base, "scope": "api",
+		"id": r.Base + "/id/" + orgID + "/" + user.id(), "issued_at": fmt.Sprint(o.now().UnixMilli()),
+	}, nil
 }
 
 // authenticateGrant returns the user of a token request, or nil and an error code.
-func (o *Org) authenticateGrant(r *http.Request) (*row, string) {
+func (o *Org) authenticateGrant(r *simkit.Call) (*row, string) {
 	switch r.FormValue("grant_type") {
 	case "client_credentials":
 		id, secret := simkit.ClientCredentials(r)

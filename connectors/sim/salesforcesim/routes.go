@@ -26,6 +26,9 @@ type call struct {
 	transaction
 	*simkit.Call
 	base string // "/services/data/v62.0"
+	// sobject and record are those that a path below sobjects/{type} names.
+	sobject *table
+	record  *row
 }
 
 // handler returns what a simkit.Endpoint does.
@@ -34,7 +37,7 @@ type handler func(*call) (any, *apiError)
 var versionSyntax = regexp.MustCompile(`^v\d\d\.0$`)
 
 func (o *Org) registerRoutes() {
-	o.server.Handle("POST /services/oauth2/token", simkit.KindRead, o.issueToken)
+	o.server.Route("POST /services/oauth2/token", simkit.KindRead, o.issueToken)
 	o.server.Handle("GET /services/oauth2/userinfo", simkit.KindRead, o.userInfo)
 	simkit.Routes[handler]{
 		simkit.KindList: {
@@ -75,7 +78,7 @@ func (o *Org) route(pattern string, kind simkit.Kind, h handler) {
 		}}
 		c.stopsAtAlert = !strings.Contains(r.Header.Get("Sforce-Duplicate-Rule-Header"), "allowSave=true")
 		var body any
-		err := c.admit()
+		err := cmp.Or(c.admit(), c.resolvePath())
 		if err == nil {
 			body, err = h(c)
 		}
@@ -84,6 +87,19 @@ func (o *Org) route(pattern string, kind simkit.Kind, h handler) {
 		}
 		return body, nil
 	})
+}
+
+// resolvePath finds the object and the record of a path below sobjects/{type}.
+func (c *call) resolvePath() *apiError {
+	if !strings.Contains(c.Pattern, "{version}/sobjects/{type}") {
+		return nil
+	}
+	id := c.PathValue("id")
+	c.sobject, c.record = c.table(c.PathValue("type")), c.byID[id]
+	if c.sobject == nil || id != "" && (c.record == nil || c.record.deleted() || c.record.table != c.sobject) {
+		return notFound()
+	}
+	return nil
 }
 
 func (e *apiError) body() []object {
@@ -137,19 +153,11 @@ func (c *call) describeGlobal() (any, *apiError) {
 }
 
 func (c *call) describe() (any, *apiError) {
-	t := c.table(c.PathValue("type"))
-	if t == nil {
-		return nil, notFound()
-	}
-	return t.describe(), nil
+	return c.sobject.describe(), nil
 }
 
 // getDeleted reads the delete log, which has whole minutes and covers 15 days.
 func (c *call) getDeleted() (any, *apiError) {
-	t := c.table(c.PathValue("type"))
-	if t == nil {
-		return nil, notFound()
-	}
 	start, startErr := time.Parse(time.RFC3339, c.FormValue("start"))
 	end, endErr := time.Parse(time.RFC3339, c.FormValue("end"))
 	start, end = start.Truncate(time.Minute), end.Truncate(time.Minute)
@@ -158,7 +166,7 @@ func (c *call) getDeleted() (any, *apiError) {
 		return nil, badRequest("INVALID_REPLICATION_DATE", "startDate must be before endDate, and not before the earliest date available")
 	}
 	records := []object{}
-	for _, r := range t.rows {
+	for _, r := range c.sobject.rows {
 		if at := r.values["SystemModstamp"].(time.Time); r.deleted() && !at.Before(start) && at.Before(end) {
 			records = append(records, object{"id": r.id(), "deletedDate": at.Format(timeLayout)})
 		}

@@ -63,7 +63,7 @@ const tokenPath = "/oauth/v2/token"
 
 func (d *Desk) registerRoutes() {
 	if d.cloud {
-		d.server.Handle("POST "+tokenPath, simkit.KindRead, d.issueToken)
+		d.server.Route("POST "+tokenPath, simkit.KindRead, d.issueToken)
 	}
 	for _, m := range d.modules {
 		route := func(method, path string, h handler) {
@@ -199,27 +199,24 @@ func (c *call) authenticate() error {
 }
 
 // issueToken is Zoho's token endpoint, which reports bad credentials with status 200.
-func (d *Desk) issueToken(w http.ResponseWriter, r *http.Request) {
+func (d *Desk) issueToken(r *simkit.Call) (any, error) {
 	name, ok := strings.CutSuffix(r.FormValue("client_id"), "-client")
 	u := d.logins[name]
 	t := token{user: u, expires: d.server.Now().Add(time.Hour)}
 	switch grant := r.FormValue("grant_type"); {
 	case !ok || u == nil || r.FormValue("client_secret") != name+"-secret":
-		simkit.WriteJSON(w, http.StatusOK, object{"error": "invalid_client"})
-		return
+		return nil, simkit.OAuthError(http.StatusOK, "invalid_client")
 	case grant == "client_credentials":
 		t.scopes = strings.Split(r.FormValue("scope"), ",")
 	case grant != "refresh_token" || r.FormValue("refresh_token") != name+"-refresh":
-		simkit.WriteJSON(w, http.StatusOK, object{"error": "invalid_code"})
-		return
+		return nil, simkit.OAuthError(http.StatusOK, "invalid_code")
 	}
 	if d.exceedsLimit(u, tokenPath, 10*time.Minute, 10) {
-		simkit.WriteJSON(w, http.StatusBadRequest, object{"error": "Access Denied"})
-		return
+		return nil, simkit.OAuthError(http.StatusBadRequest, "Access Denied")
 	}
 	text := "1000." + rand.Text()
 	d.tokens[text] = t
-	simkit.WriteJSON(w, http.StatusOK, object{"access_token": text, "token_type": "Bearer", "expires_in": 3600})
+	return object{"access_token": text, "token_type": "Bearer", "expires_in": 3600}, nil
 }
 
 // exceedsLimit counts a call and reports whether it is one too many for its window.

@@ -56,7 +56,7 @@ func (in *Instance) route() {
 			"DELETE /api/now/attachment/{id}":    in.serveDetach,
 		},
 	}.Register(handle)
-	in.server.Handle("POST /oauth_token.do", simkit.KindRead, in.serveToken)
+	in.server.Route("POST /oauth_token.do", simkit.KindRead, in.serveToken)
 }
 
 func result(v any) any { return map[string]any{"result": v} }
@@ -75,15 +75,14 @@ func (in *Instance) authenticate(r *simkit.Call) (string, error) {
 	return "", failure(http.StatusUnauthorized, "User is not authenticated", "Required to provide Auth information")
 }
 
-func (in *Instance) serveToken(w http.ResponseWriter, r *http.Request) {
+func (in *Instance) serveToken(r *simkit.Call) (any, error) {
 	id, secret := simkit.ClientCredentials(r)
 	if id != ClientID || secret != ClientSecret || r.PostFormValue("grant_type") != "client_credentials" {
-		simkit.WriteJSON(w, http.StatusUnauthorized, row{"error": "server_error", "error_description": "access_denied"})
-		return
+		return simkit.Status(http.StatusUnauthorized, row{"error": "server_error", "error_description": "access_denied"}), nil
 	}
 	token := in.newID()
 	in.tokens[token] = in.server.Now().Add(tokenLifetime)
-	simkit.WriteJSON(w, http.StatusOK, map[string]any{"access_token": token, "token_type": "Bearer", "expires_in": tokenLifetime.Seconds() - 1})
+	return map[string]any{"access_token": token, "token_type": "Bearer", "expires_in": tokenLifetime.Seconds() - 1}, nil
 }
 
 // limitRate applies a rate limit rule. An instance has none by default.

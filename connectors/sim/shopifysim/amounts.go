@@ -126,7 +126,10 @@ func (s *Shop) createRefund(in args) (object, *userError) {
 		if l == nil || n <= 0 || n > l.due() || !o.canceled.IsZero() {
 			return nil, reject("Quantity cannot refund more items than were purchased", "refundLineItems")
 		}
-		apply = append(apply, func() { s.refundUnits(l, n, item["restockType"] == "CANCEL") })
+		apply = append(apply, func() {
+			l.refunded += n
+			s.releaseUnits(l, n, item["restockType"] == "CANCEL")
+		})
 	}
 	rest := sale.Sub(o.sum("SALE"), o.sum("REFUND"))
 	for _, t := range children(in, "transactions") {
@@ -147,11 +150,12 @@ func (s *Shop) createRefund(in args) (object, *userError) {
 	}
 	s.mailIf(in["notify"])
 	s.orderChanged(o)
-	return object{"id": globalID("Refund", string(o.key()))}, nil
+	return object{"id": globalID("Refund", o.id)}, nil
 }
 
-func (s *Shop) refundUnits(l *line, n int64, restock bool) {
-	if l.refunded += n; l.claimed == nil {
+// releaseUnits ends the claim of a line on n units, if it has one.
+func (s *Shop) releaseUnits(l *line, n int64, restock bool) {
+	if l.claimed == nil {
 		return
 	}
 	if l.claimed.committed -= n; restock {

@@ -22,7 +22,7 @@ type option struct {
 
 func (s *Shop) newOptions(inputs []args) (options []*option) {
 	for _, in := range inputs {
-		o := &option{id: globalID("ProductOption", fmt.Sprint(s.newID())), name: str(in, "name")}
+		o := &option{id: globalID("ProductOption", s.newID()), name: str(in, "name")}
 		for _, v := range children(in, "values") {
 			o.values = append(o.values, str(v, "name"))
 		}
@@ -162,7 +162,7 @@ func (s *Shop) reorderMedia(p *product, a args) (object, *userError) {
 		}
 	}
 	s.productChanged(p)
-	return object{"id": globalID("Job", fmt.Sprint(s.newID())), "done": false}, nil
+	return object{"id": globalID("Job", s.newID()), "done": false}, nil
 }
 
 // collection is a manual collection.
@@ -243,10 +243,8 @@ func (s *Shop) Offers() (offers []Offer) {
 
 // ProductStatus returns the status of a product as the API has it, such as "UNLISTED", or "" if there is none.
 func (s *Shop) ProductStatus(key connectors.Key) string {
-	for _, p := range s.products {
-		if p.key() == key {
-			return p.status
-		}
+	if p := lists.FindBy(s.products, (*product).key, key); p != nil {
+		return p.status
 	}
 	return ""
 }

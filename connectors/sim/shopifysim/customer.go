@@ -23,7 +23,7 @@ type customer struct {
 }
 
 func (c *customer) addressID() string {
-	return globalID("MailingAddress", string(c.key())) + "?model_name=CustomerAddress"
+	return globalID("MailingAddress", c.id) + "?model_name=CustomerAddress"
 }
 
 func (c *customer) render(*Shop) object {

@@ -50,12 +50,7 @@ func (s *Shop) saveRow(t simkit.RecordType, key connectors.Key, fields values) (
 
 // inputOf converts tags, and the text fields that names maps to members of an input.
 func inputOf(fields values, names map[string]string) args {
-	in := args{}
-	for name, v := range fields {
-		if member, ok := names[name]; ok {
-			in[member] = v.AsText()
-		}
-	}
+	in := simkit.Texts(fields, names)
 	if tags, ok := fields["tags"]; ok {
 		in["tags"] = []any{strings.Join(connectors.Elements(tags), ",")}
 	}
@@ -64,24 +59,19 @@ func inputOf(fields values, names map[string]string) args {
 
 func upper(v value.Value) string { return strings.ToUpper(v.AsText()) }
 
-func keyOf[E entity](saved E, e *userError) (connectors.Key, *userError) {
+func (s *Shop) saveProduct(key connectors.Key, fields values) (connectors.Key, *userError) {
+	in := inputOf(fields, map[string]string{"handle": "handle", "title": "title", "description": "descriptionHtml"})
+	in["id"], in["status"] = globalID("Product", key), upper(fields["status"])
+	if key != "" {
+		_, e := s.updateProduct(in)
+		return key, e
+	}
+	p, e := s.createProduct(args{"product": in})
 	if e != nil {
 		return "", e
 	}
-	return saved.meta().key(), nil
-}
-
-func (s *Shop) saveProduct(key connectors.Key, fields values) (connectors.Key, *userError) {
-	in := inputOf(fields, map[string]string{"handle": "handle", "title": "title", "description": "descriptionHtml"})
-	in["id"], in["status"] = globalID("Product", string(key)), upper(fields["status"])
-	if key == "" {
-		p, e := s.createProduct(args{"product": in})
-		if e == nil {
-			p.published = true // as the admin does
-		}
-		return keyOf(p, e)
-	}
-	return keyOf(s.updateProduct(in))
+	p.published = true // as the admin does
+	return p.key(), nil
 }
 
 func (s *Shop) saveVariant(key connectors.Key, fields values) (connectors.Key, *userError) {
@@ -94,23 +84,22 @@ func (s *Shop) saveVariant(key connectors.Key, fields values) (connectors.Key, *
 		}
 	}
 	title, hasTitle := fields["title"]
-	productKey := fields["product"].AsText()
+	productKey, id := fields["product"].AsText(), globalID("ProductVariant", key)
+	productID := globalID("Product", productKey)
+	if v := lookup[*variant](s, id); v != nil && productKey == "" {
+		productID = v.product.globalID()
+	}
+	p := lookup[*product](s, productID)
 	if hasTitle || key == "" {
-		p, name := lookup[*product](s, globalID("Product", productKey)), defaultOption
-		if v := lookup[*variant](s, globalID("ProductVariant", string(key))); v != nil {
-			p = v.product
-		}
+		name := defaultOption
 		if p != nil {
 			name = p.options[0].name
 		}
 		in["optionValues"] = []any{args{"optionName": name, "name": cmp.Or(title.AsText(), defaultTitle)}}
 	}
-	a := args{"productId": globalID("Product", productKey), "variants": []any{in}}
+	a := args{"productId": productID, "variants": []any{in}}
 	if key != "" {
-		if v := lookup[*variant](s, globalID("ProductVariant", string(key))); v != nil && productKey == "" {
-			a["productId"] = v.product.globalID()
-		}
-		in["id"] = globalID("ProductVariant", string(key))
+		in["id"] = id
 		_, e := s.updateVariants(a)
 		return key, e
 	}
@@ -122,7 +111,7 @@ func (s *Shop) saveVariant(key connectors.Key, fields values) (connectors.Key, *
 		p.published = true
 		return p.variants[0].key(), nil
 	}
-	if p := lookup[*product](s, str(a, "productId")); p != nil && p.variants[0].item.sku != "" {
+	if p != nil && p.variants[0].item.sku != "" {
 		a["strategy"] = "PRESERVE_STANDALONE_VARIANT"
 	}
 	if _, e := s.createVariants(a); e != nil {
@@ -188,15 +177,12 @@ func addressInput(v value.Value) args {
 		return nil
 	}
 	firstName, lastName, _ := strings.Cut(a.Name, " ")
-	return args{
-		"firstName": firstName, "lastName": lastName, "company": a.Company, "phone": a.Phone, "address1": a.Line1, "address2": a.Line2,
-		"city": a.City, "provinceCode": a.Region, "zip": a.PostalCode, "countryCode": a.Country,
-	}
+	return addressMembers.Write(args{"firstName": firstName, "lastName": lastName, "company": a.Company, "phone": a.Phone}, a)
 }
 
 func (s *Shop) saveCustomer(key connectors.Key, fields values) (connectors.Key, *userError) {
 	in := inputOf(fields, map[string]string{"email": "email", "first_name": "firstName", "last_name": "lastName", "phone": "phone"})
-	in["id"] = globalID("Customer", string(key))
+	in["id"] = globalID("Customer", key)
 	save := s.updateCustomer
 	if key == "" {
 		save = s.createCustomer

@@ -25,12 +25,7 @@ type resolver func(args) any
 // args is an input object.
 type args = map[string]any
 
-func str(a args, key string) string {
-	if a[key] == nil {
-		return ""
-	}
-	return fmt.Sprint(a[key])
-}
+func str(a args, key string) string { return simkit.Text(a[key]) }
 
 func integer(a args, key string) int64 {
 	n, _ := strconv.ParseInt(str(a, key), 10, 64) // an omitted number is zero

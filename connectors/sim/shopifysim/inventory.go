@@ -37,7 +37,11 @@ type item struct {
 	levels  []*level
 }
 
-func (i *item) editShipping(in args) {
+func (i *item) apply(in args) {
+	set(&i.sku, in, "sku")
+	if tracked, ok := in["tracked"].(bool); ok {
+		i.tracked = tracked
+	}
 	if ships, ok := in["requiresShipping"].(bool); ok {
 		i.virtual = !ships
 	}
@@ -51,13 +55,10 @@ func (i *item) render(s *Shop) object {
 	maps.Copy(weight, i.weight)
 	return i.object(object{
 		"sku": simkit.OrNull(i.sku), "tracked": i.tracked, "requiresShipping": !i.virtual, "measurement": object{"weight": weight},
-		"variants":        resolver(func(a args) any { return search(s, []*variant{i.variant}, a) }),
+		"variants":        connection(s, &[]*variant{i.variant}),
 		"inventoryLevels": connection(s, &i.levels),
 		"inventoryLevel": resolver(func(a args) any {
-			if l := i.levelAt(lookup[*location](s, str(a, "locationId"))); l != nil {
-				return l
-			}
-			return nil
+			return simkit.OrNull(i.levelAt(lookup[*location](s, str(a, "locationId"))))
 		}),
 	})
 }
@@ -111,11 +112,7 @@ func (s *Shop) editItem(i *item, in args) {
 		return
 	}
 	old := i.sku
-	i.editShipping(in)
-	set(&i.sku, in, "sku")
-	if tracked, ok := in["tracked"].(bool); ok {
-		i.tracked = tracked
-	}
+	i.apply(in)
 	if i.sku != old {
 		s.touch(&i.variant.record)
 	}
@@ -169,7 +166,7 @@ func (s *Shop) changeQuantities(list, inputType string) idempotent {
 		for i, l := range levels {
 			s.adjust(l, deltas[i])
 		}
-		return payload(member, object{"id": globalID("InventoryAdjustmentGroup", strconv.FormatInt(s.newID(), 10)), "reason": in["reason"]}, nil)
+		return payload(member, object{"id": globalID("InventoryAdjustmentGroup", s.newID()), "reason": in["reason"]}, nil)
 	}
 }
 

@@ -72,22 +72,19 @@ func (l *line) render(s *Shop) object {
 }
 
 func (o *order) render(s *Shop) object {
-	status := "OPEN"
+	status, addressID := "OPEN", globalID("MailingAddress", o.id)
 	if o.fulfillment == fulfilled || !o.canceled.IsZero() {
 		status = "CLOSED"
 	}
 	out := o.object(object{
 		"name": o.name, "note": simkit.OrNull(o.note), "tags": o.tags, "processedAt": timestamp(o.processed), "cancelledAt": timestamp(o.canceled),
 		"displayFinancialStatus": o.financial, "displayFulfillmentStatus": o.fulfillment, "email": simkit.OrNull(o.email), "phone": nil,
-		"billingAddress": renderAddress(globalID("MailingAddress", string(o.key())), o.billing), "customAttributes": append([]any{}, o.attributes...),
-		"shippingAddress": renderAddress(globalID("MailingAddress", string(o.key())), o.address), "customer": nil,
+		"billingAddress": renderAddress(addressID, o.billing), "customAttributes": append([]any{}, o.attributes...),
+		"shippingAddress": renderAddress(addressID, o.address), "customer": simkit.OrNull(o.customer),
 		"lineItems":         connection(s, &o.lines),
-		"fulfillmentOrders": object{"nodes": []any{object{"id": globalID("FulfillmentOrder", string(o.key())), "status": status}}},
+		"fulfillmentOrders": object{"nodes": []any{object{"id": globalID("FulfillmentOrder", o.id), "status": status}}},
 	})
 	o.renderAmounts(out)
-	if o.customer != nil {
-		out["customer"] = o.customer
-	}
 	return out
 }
 
@@ -214,12 +211,7 @@ func (s *Shop) ship(o *order) {
 // release ends the claims of an order's lines, and optionally makes their quantities available again.
 func (s *Shop) release(o *order, restock bool) {
 	for _, l := range o.lines {
-		if l.claimed == nil {
-			continue
-		}
-		if l.claimed.committed -= l.due(); restock {
-			s.adjust(l.claimed, l.due())
-		}
+		s.releaseUnits(l, l.due(), restock)
 		l.claimed = nil
 	}
 }
@@ -287,7 +279,7 @@ func (s *Shop) startCancel(a args) (object, *userError) {
 	}
 	o.cancellation = a
 	time.AfterFunc(time.Second, func() { s.server.Edit(func(simkit.Editor) { s.finishCancel(o) }) })
-	return object{"id": globalID("Job", string(o.key())), "done": false}, nil
+	return object{"id": globalID("Job", o.id), "done": false}, nil
 }
 
 func (s *Shop) finishCancel(o *order) {

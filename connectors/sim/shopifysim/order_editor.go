@@ -186,7 +186,7 @@ func (s *Shop) refundForm(o *order, fields values) *userError {
 
 func (s *Shop) editOrder(key connectors.Key, fields values) (*order, *userError) {
 	in := inputOf(fields, map[string]string{"note": "note", "email": "email"})
-	in["id"] = globalID("Order", string(key))
+	in["id"] = globalID("Order", key)
 	if o := lookup[*order](s, str(in, "id")); o != nil {
 		fixed := strings.Fields("number placed_at total discount shipping tax tax_included shipping_method cash_on_delivery billing_address")
 		if !o.canceled.IsZero() {

@@ -249,8 +249,8 @@ func checkUnique(v, replaced *variant) *userError {
 // addVariant stores a new variant, which is stocked at the primary location. Its SKU need not be unique.
 func (s *Shop) addVariant(v *variant, in args) {
 	s.add(v, "ProductVariant")
-	v.item = &item{variant: v, sku: str(child(in, "inventoryItem"), "sku"), tracked: child(in, "inventoryItem")["tracked"] == true}
-	v.item.editShipping(child(in, "inventoryItem"))
+	v.item = &item{variant: v}
+	v.item.apply(child(in, "inventoryItem"))
 	v.listValues()
 	s.add(v.item, "InventoryItem")
 	s.variants, v.product.variants = append(s.variants, v), append(v.product.variants, v)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -68,7 +67,6 @@ func (s *Shop) searchVariants(a args) any {
 		return failure("BAD_REQUEST", "The search query is not simulated.")
 	}
 	matches := lists.Filter(s.variants, func(v *variant) bool { return strings.HasPrefix(v.item.sku, sku) })
-	a = maps.Clone(a)
 	delete(a, "query")
 	return search(s, matches, a)
 }

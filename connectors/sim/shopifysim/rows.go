@@ -118,10 +118,10 @@ func (c *customer) row() values {
 	return row
 }
 
+var addressMembers = simkit.AddressMembers{"address1", "address2", "city", "provinceCode", "zip", "countryCode"}
+
 func addressValue(in args) value.Value {
-	return connectors.Address{
-		Name: strings.TrimSpace(str(in, "firstName") + " " + str(in, "lastName")), Company: str(in, "company"), Phone: str(in, "phone"),
-		Line1: str(in, "address1"), Line2: str(in, "address2"), City: str(in, "city"),
-		Region: str(in, "provinceCode"), PostalCode: str(in, "zip"), Country: str(in, "countryCode"),
-	}.Value()
+	a := addressMembers.Read(in)
+	a.Name, a.Company, a.Phone = strings.TrimSpace(str(in, "firstName")+" "+str(in, "lastName")), str(in, "company"), str(in, "phone")
+	return a.Value()
 }

@@ -10,8 +10,8 @@
 package shopifysim
 
 import (
+	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -64,7 +64,7 @@ func Definition() simkit.Definition {
 				s.locations = append(s.locations, l)
 			}
 			s.query, s.mutation = s.queryRoot(), s.mutationRoot()
-			server.Handle("POST "+tokenPath, simkit.KindRead, s.issueToken)
+			server.Route("POST "+tokenPath, simkit.KindRead, s.issueToken)
 			server.HandleByBody("POST /admin/api/"+apiVersion+"/graphql.json", kindOf, s.serveGraphQL)
 			s.Records = simkit.Records{Schema: recordTypes(), List: s.listRows, Save: s.saveRow}
 			server.SetEditor(s)
@@ -128,9 +128,12 @@ func (r *record) meta() *record { return r }
 
 func (r *record) key() connectors.Key { return connectors.Key(strconv.FormatInt(r.id, 10)) }
 
-func (r *record) globalID() string { return globalID(r.typeName, string(r.key())) }
+func (r *record) globalID() string { return globalID(r.typeName, r.id) }
 
-func globalID(typeName, key string) string { return "gid://shopify/" + typeName + "/" + key }
+// globalID takes a number, or its text.
+func globalID(typeName string, id any) string {
+	return fmt.Sprintf("gid://shopify/%s/%v", typeName, id)
+}
 
 // object returns fields together with those of all entities.
 func (r *record) object(fields object) object {
@@ -177,7 +180,7 @@ func remove[E interface {
 	for name, value := range r.metafields {
 		delete(s.owners, strings.ToUpper(r.typeName)+" "+name+" "+value)
 	}
-	return slices.DeleteFunc(list, func(other E) bool { return other == e })
+	return simkit.Except(list, e)
 }
 
 // lookup returns the entity with a global id, or nil if it has another type.
@@ -188,12 +191,11 @@ func lookup[E entity](s *Shop, id string) E {
 
 // issueToken implements the client credentials grant, which takes the credentials in the body.
 // https://shopify.dev/docs/apps/build/authentication-authorization/access-tokens/client-credentials-grant
-func (s *Shop) issueToken(w http.ResponseWriter, r *http.Request) {
+func (s *Shop) issueToken(r *simkit.Call) (any, error) {
 	if r.PostFormValue("grant_type") != "client_credentials" || r.PostFormValue("client_id") != ClientID || r.PostFormValue("client_secret") != ClientSecret {
-		simkit.WriteJSON(w, http.StatusBadRequest, args{"error": "invalid_client"})
-		return
+		return nil, simkit.OAuthError(http.StatusBadRequest, "invalid_client")
 	}
 	token := "simulated-token-" + strconv.FormatInt(s.newID(), 10)
 	s.tokens[token] = s.now().Add(tokenLifetime)
-	simkit.WriteJSON(w, http.StatusOK, args{"access_token": token, "scope": "write_products", "expires_in": int(tokenLifetime.Seconds())})
+	return args{"access_token": token, "scope": "write_products", "expires_in": int(tokenLifetime.Seconds())}, nil
 }

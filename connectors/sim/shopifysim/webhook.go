@@ -29,7 +29,7 @@ func (s *Shop) unsubscribe(a args) (string, *userError) {
 
 func (s *Shop) subscribe(a args) (object, *userError) {
 	input := child(a, "webhookSubscription")
-	hook := subscription{"gid://shopify/WebhookSubscription/" + strconv.FormatInt(s.newID(), 10), str(a, "topic"), str(input, "uri"), texts(input, "includeFields")}
+	hook := subscription{globalID("WebhookSubscription", s.newID()), str(a, "topic"), str(input, "uri"), texts(input, "includeFields")}
 	if slices.ContainsFunc(s.webhooks, func(old subscription) bool { return old.topic == hook.topic && old.uri == hook.uri }) {
 		return nil, reject("Address for this topic has already been taken", "webhookSubscription", "uri")
 	}

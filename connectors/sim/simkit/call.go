@@ -15,7 +15,7 @@ type Call struct {
 	*http.Request
 	// Params is the parsed query of the URL.
 	Params url.Values
-	// Base is the result of [BaseURL].
+	// Base is the scheme and host under which the request reached the simulator.
 	Base string
 
 	response http.Header

@@ -1,14 +1,12 @@
 package simkit
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -74,7 +72,7 @@ func (s *Server) showEditorPage(w http.ResponseWriter, r *http.Request, e Editor
 	data := editorPageData{Name: s.Definition.Name, Types: e.Types(), Type: t, Rows: textRows(e, t), Examples: map[string]string{}}
 	slices.Reverse(data.Rows)
 	data.Selected = lists.Find(data.Rows, func(row textRow) bool { return string(row.Key) == r.FormValue("key") })
-	data.Rows = data.Rows[:min(len(data.Rows), maxPageTickets)]
+	data.Rows = Window(data.Rows, 0, maxPageTickets)
 	for _, name := range t.Fields {
 		data.Examples[name] = syntaxOf(name).example
 	}
@@ -85,15 +83,13 @@ func (s *Server) showEditorPage(w http.ResponseWriter, r *http.Request, e Editor
 // submitRow creates a record, or edits the one named by "key". As in FormFields, a field that equals
 // "was.FIELD" is left alone.
 func submitRow(w http.ResponseWriter, r *http.Request, e Editor, t RecordType) {
-	key, fields := connectors.Key(r.PostFormValue("key")), map[string]value.Value{}
+	key, fields := connectors.Key(r.PostFormValue("key")), Values{}
+	changed := changedFields(r, t.Fields...)
 	var err error
 	for _, name := range t.Fields {
-		text := r.PostForm.Get(name)
-		if !r.PostForm.Has(name) || r.PostForm.Has("was."+name) && r.PostForm.Get("was."+name) == text {
-			continue
+		if text, ok := changed[name]; ok && err == nil {
+			fields[name], err = ParseField(name, text)
 		}
-		v, invalid := ParseField(name, text)
-		fields[name], err = v, cmp.Or(err, invalid)
 	}
 	switch {
 	case err != nil:

@@ -54,7 +54,7 @@ func (p Reply) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 
 // ServeHTTP implements http.Handler.
 func (e Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	result, err := e(&Call{r, r.URL.Query(), BaseURL(r), w.Header()})
+	result, err := e(&Call{r, r.URL.Query(), baseURL(r), w.Header()})
 	reply, isReply := result.(http.Handler)
 	switch rejection, rejected := errors.AsType[*Rejection](err); {
 	case rejected:

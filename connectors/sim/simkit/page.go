@@ -76,7 +76,7 @@ func (s *Server) showPage(w http.ResponseWriter, r *http.Request) {
 			}
 		}
 	}
-	data.Tickets = data.Tickets[:min(len(data.Tickets), maxPageTickets)]
+	data.Tickets = Window(data.Tickets, 0, maxPageTickets)
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	_ = templates.ExecuteTemplate(w, "page.html", data) // the client may be gone
 }
@@ -116,8 +116,12 @@ func formFile(r *http.Request) (*File, error) {
 // FormFields returns the fields for Tracker.Edit in a posted form. It omits a field that equals
 // "was.FIELD", the value that the form was loaded with, so that a stale form does not undo a synced edit.
 func FormFields(r *http.Request) map[string]string {
+	return changedFields(r, "title", "description", "labels", "status", "priority", "assignee", "group")
+}
+
+func changedFields(r *http.Request, names ...string) map[string]string {
 	fields := map[string]string{}
-	for _, name := range []string{"title", "description", "labels", "status", "priority", "assignee", "group"} {
+	for _, name := range names {
 		text := r.PostFormValue(name)
 		unchanged := r.PostForm.Has("was."+name) && r.PostForm.Get("was."+name) == text
 		if r.PostForm.Has(name) && !unchanged {

@@ -343,8 +343,8 @@ func WriteJSON(w http.ResponseWriter, status int, body any) {
 	_ = json.NewEncoder(w).Encode(body) // the client may be gone
 }
 
-// BaseURL returns the scheme and host under which r reached the simulator.
-func BaseURL(r *http.Request) string {
+// baseURL returns the scheme and host under which r reached the simulator.
+func baseURL(r *http.Request) string {
 	if r.TLS != nil {
 		return "https://" + r.Host
 	}

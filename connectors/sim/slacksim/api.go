@@ -39,16 +39,15 @@ func (w *Workspace) register() {
 }
 
 func (w *Workspace) handle(pattern string, kind simkit.Kind, perMinute float64, h handler) {
-	w.server.Handle(pattern, kind, func(rw http.ResponseWriter, r *http.Request) {
+	w.server.Route(pattern, kind, func(r *simkit.Call) (any, error) {
 		c, code := w.authorize(r)
 		if wait := w.throttle(pattern+c.app.bot, perMinute); wait > 0 {
-			rw.Header().Set("Retry-After", strconv.Itoa(wait))
-			simkit.WriteJSON(rw, http.StatusTooManyRequests, object{"ok": false, "error": "ratelimited"})
-			return
+			r.SetHeader("Retry-After", wait)
+			return simkit.Status(http.StatusTooManyRequests, object{"ok": false, "error": "ratelimited"}), nil
 		}
 		result := object{}
 		if code == "" {
-			rw.Header().Set("X-OAuth-Scopes", strings.Join(w.Scopes, ","))
+			r.SetHeader("X-OAuth-Scopes", strings.Join(w.Scopes, ","))
 			var members object
 			members, code = h(c)
 			maps.Copy(result, members)
@@ -57,11 +56,11 @@ func (w *Workspace) handle(pattern string, kind simkit.Kind, perMinute float64, 
 			result["error"] = code
 		}
 		result["ok"] = code == ""
-		simkit.WriteJSON(rw, http.StatusOK, result)
+		return result, nil
 	})
 }
 
-func (w *Workspace) authorize(r *http.Request) (c call, code string) {
+func (w *Workspace) authorize(r *simkit.Call) (c call, code string) {
 	if r.ParseForm() != nil {
 		return c, "invalid_form_data"
 	}

@@ -44,7 +44,8 @@ func (a *Account) listRows(t simkit.RecordType, add simkit.AddRow) {
 
 // show returns the fields of an object in the terms of the pacts.
 func (a *Account) show(o Object) values {
-	metadata, address := child(o, "metadata"), child(o, "address")
+	metadata := child(o, "metadata")
+	address := simkit.AddressMembers{"line1", "line2", "city", "state", "postal_code", "country"}.Read(child(o, "address"))
 	created, _ := o["created"].(int64)
 	first, last := "", text(o, "name")
 	if i := strings.LastIndex(last, " "); i >= 0 {
@@ -60,10 +61,7 @@ func (a *Account) show(o Object) values {
 	return values{
 		"sku": schema.Text(text(metadata, "sku")), "title": schema.Text(text(o, "name")), "price": money(text(price, "unit_amount_decimal"), text(price, "currency")),
 		"email": schema.Text(text(o, "email")), "phone": schema.Text(text(o, "phone")), "first_name": schema.Text(first), "last_name": schema.Text(last),
-		"address": connectors.Address{
-			Line1: text(address, "line1"), Line2: text(address, "line2"), City: text(address, "city"),
-			Region: text(address, "state"), PostalCode: text(address, "postal_code"), Country: text(address, "country"),
-		}.Value(),
+		"address":  address.Value(),
 		"customer": schema.Text(text(o, "customer")), "payment": schema.Text(text(o, "payment_intent")), "order_number": schema.Text(text(metadata, "order_id")),
 		"amount": money(fmt.Sprint(o["amount"]), text(o, "currency")), "status": schema.Text(status), "created_at": value.Time(time.Unix(created, 0)),
 	}

@@ -17,12 +17,9 @@ import (
 // Post creates a customer, a product or a price with the parameters of the API, or updates the one
 // with the given id. It returns the object as the API shows it.
 func (a *Account) Post(collection, id string, params url.Values) (Object, error) {
-	var current Object
-	if id != "" {
-		var err error
-		if current, err = a.find(collection, id, "id"); err != nil {
-			return nil, err
-		}
+	current, err := a.find(collection, id, "id")
+	if err != nil && id != "" {
+		return nil, err
 	}
 	save := map[string]func(Object, url.Values) (Object, error){customers: a.saveCustomer, products: a.saveProduct, prices: a.savePrice}[collection]
 	if save == nil {

@@ -54,8 +54,8 @@ func (s *Store) amountRoutes() {
 	})
 	write("POST orders/{id}/refunds", s.createRefund)
 	s.route("GET orders/{id}/refunds", simkit.KindRead, func(r *simkit.Call) (any, error) {
-		e := s.byID[number(r.PathValue("id"))]
-		if e == nil || e.kind != orders {
+		e := s.find(orders, r.PathValue("id"))
+		if e == nil {
 			return nil, errNoOrder()
 		}
 		offset := r.Number("offset", 0)
@@ -181,8 +181,8 @@ func (e *entity) refundedUnits(l *line) (n int64) {
 
 // createRefund fails unless api_refund is false, because the store has no gateway that could pay it.
 func (s *Store) createRefund(request *simkit.Call, body document) (any, error) {
-	e := s.byID[number(request.PathValue("id"))]
-	if e == nil || e.kind != orders {
+	e := s.find(orders, request.PathValue("id"))
+	if e == nil {
 		return nil, errNoOrder()
 	}
 	if body["api_refund"] != false {

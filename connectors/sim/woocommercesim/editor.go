@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"html"
-	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -100,17 +98,6 @@ func (s *Store) lookup(key connectors.Key) *entity {
 	return s.byID[number(key[strings.IndexByte(string(key), '-')+1:])]
 }
 
-// form returns the texts of the given fields under the names of their members.
-func form(fields values, members map[string]string) document {
-	body := document{}
-	for field, member := range members {
-		if v, ok := fields[field]; ok {
-			body[member] = v.AsText()
-		}
-	}
-	return body
-}
-
 func textValue(v any) value.Value { return schema.Text(text(v)) }
 
 func money(amount, currency string) value.Value {
@@ -118,10 +105,8 @@ func money(amount, currency string) value.Value {
 	return v
 }
 
-var htmlTag = regexp.MustCompile(`<[^>]*>`)
-
 func productRow(e *entity) values {
-	words := strings.Fields(html.UnescapeString(htmlTag.ReplaceAllString(e.text("description"), " ")))
+	words := strings.Fields(simkit.StripTags(e.text("description"), " "))
 	return values{
 		"handle": textValue(e.text("slug")), "title": textValue(html.UnescapeString(e.text("name"))), "description": textValue(strings.Join(words, " ")),
 		"status": value.Text(cmp.Or(map[string]string{"publish": "active", "private": "archived"}[e.text("status")], "draft")),
@@ -129,7 +114,7 @@ func productRow(e *entity) values {
 }
 
 func (s *Store) editProduct(e *entity, fields values) (*entity, error) {
-	body := form(fields, map[string]string{"handle": "slug", "title": "name", "description": "description"})
+	body := simkit.Texts(fields, map[string]string{"handle": "slug", "title": "name", "description": "description"})
 	if description := text(body["description"]); description != "" {
 		body["description"] = "<p>" + html.EscapeString(description) + "</p>"
 	}
@@ -172,7 +157,7 @@ func variantRow(e *entity) values {
 }
 
 func (s *Store) editVariant(e *entity, fields values) (*entity, error) {
-	body := form(fields, map[string]string{"sku": "sku", "barcode": "global_unique_id"})
+	body := simkit.Texts(fields, map[string]string{"sku": "sku", "barcode": "global_unique_id"})
 	if price, ok := fields["price"]; ok {
 		amount, currency, _ := connectors.SplitMoney(price)
 		if !price.IsNull() && currency != storeCurrency {
@@ -201,10 +186,10 @@ func (s *Store) editVariant(e *entity, fields values) (*entity, error) {
 		body["meta_data"] = []any{document{"key": metaVariant, "value": string(encoded)}}
 	default:
 		product := s.byID[e.parent]
-		if len(documents(product.members["attributes"])) == 0 {
+		if len(product.attributes()) == 0 {
 			product.members["attributes"] = []any{document{"id": 0, "name": "Option", "variation": true}}
 		}
-		offered := documents(product.members["attributes"])[0]
+		offered := product.attributes()[0]
 		if options, _ := offered["options"].([]any); !slices.Contains(options, any(title.AsText())) {
 			offered["options"] = append(options, title.AsText())
 			s.commit(product)
@@ -220,7 +205,7 @@ func stockRow(e *entity) values {
 
 func (s *Store) editStock(e *entity, fields values) (*entity, error) {
 	if e == nil {
-		e = cmp.Or(s.lookup(connectors.Key(fields["variant"].AsText())), s.holder(nil, form(fields, map[string]string{"sku": "sku"}), "sku"))
+		e = s.findVariant(fields["variant"], fields["sku"])
 	}
 	if e == nil || !e.isVariant() || cmp.Or(fields["location"].AsText(), "default") != "default" {
 		return nil, errors.New("stock needs an existing variant and the location default")
@@ -232,31 +217,22 @@ func (s *Store) editStock(e *entity, fields values) (*entity, error) {
 	return e, s.save(e, body)
 }
 
-func postalAddress(doc document) connectors.Address {
-	return connectors.Address{
-		Line1: text(doc["address_1"]), Line2: text(doc["address_2"]), City: text(doc["city"]), Region: text(doc["state"]),
-		PostalCode: text(doc["postcode"]), Country: text(doc["country"]),
-	}
-}
-
-func postalForm(a connectors.Address) document {
-	return document{"address_1": a.Line1, "address_2": a.Line2, "city": a.City, "state": a.Region, "postcode": a.PostalCode, "country": a.Country}
-}
+var addressMembers = simkit.AddressMembers{"address_1", "address_2", "city", "state", "postcode", "country"}
 
 func customerRow(e *entity) values {
 	return values{
 		"email": textValue(e.text("email")), "first_name": textValue(html.UnescapeString(e.text("first_name"))),
 		"last_name": textValue(html.UnescapeString(e.text("last_name"))),
-		"phone":     textValue(e.object("billing")["phone"]), "address": postalAddress(e.object("billing")).Value(),
+		"phone":     textValue(e.object("billing")["phone"]), "address": addressMembers.Read(e.object("billing")).Value(),
 	}
 }
 
 func (s *Store) editCustomer(e *entity, fields values) (*entity, error) {
-	body := form(fields, map[string]string{"email": "email", "first_name": "first_name", "last_name": "last_name"})
-	billing := form(fields, map[string]string{"phone": "phone"})
+	body := simkit.Texts(fields, map[string]string{"email": "email", "first_name": "first_name", "last_name": "last_name"})
+	billing := simkit.Texts(fields, map[string]string{"phone": "phone"})
 	if v, ok := fields["address"]; ok {
 		a, _ := connectors.AddressOf(v)
-		maps.Copy(billing, postalForm(a))
+		addressMembers.Write(billing, a)
 	}
 	body["billing"] = billing
 	e = cmp.Or(e, newEntity(customers, 0))

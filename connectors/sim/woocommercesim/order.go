@@ -58,7 +58,7 @@ func (s *Store) named(item document) *entity {
 }
 
 func (s *Store) validateOrder(e *entity, body document) error {
-	if id := number(body["customer_id"]); id != 0 && (s.byID[id] == nil || s.byID[id].kind != customers) {
+	if id := number(body["customer_id"]); id != 0 && s.find(customers, id) == nil {
 		return reject("woocommerce_rest_invalid_customer_id", "Customer ID is invalid.")
 	}
 	for _, item := range documents(body["line_items"]) {
@@ -143,7 +143,7 @@ func (s *Store) saveLine(e *entity, item document) {
 		l.product, l.variation, l.name = variant.id, 0, variant.text("name")
 		if variant.kind == variations {
 			l.product, l.variation, l.name = variant.parent, variant.id, s.byID[variant.parent].text("name")+" - "+variant.title(", ")
-			for _, a := range documents(variant.members["attributes"]) {
+			for _, a := range variant.attributes() {
 				s.setMeta(&l.meta, attributeKey(a), a["option"])
 			}
 		}
@@ -243,7 +243,7 @@ func (s *Store) lineMeta(l *line) metadata {
 		entry = maps.Clone(entry)
 		entry["display_key"], entry["display_value"] = entry["key"], html.EscapeString(html.UnescapeString(text(entry["value"])))
 		if product := s.byID[l.product]; product != nil {
-			for _, a := range documents(product.members["attributes"]) {
+			for _, a := range product.attributes() {
 				if attributeKey(a) == entry["key"] {
 					entry["display_key"] = a["name"]
 				}

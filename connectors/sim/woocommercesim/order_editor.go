@@ -13,6 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sale"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -23,7 +24,7 @@ func orderFields() []string {
 }
 
 func recipient(doc document) value.Value {
-	a := postalAddress(doc)
+	a := addressMembers.Read(doc)
 	a.Name = strings.TrimSpace(text(doc["first_name"]) + " " + text(doc["last_name"]))
 	a.Company, a.Phone = text(doc["company"]), text(doc["phone"])
 	return a.Value()
@@ -31,9 +32,8 @@ func recipient(doc document) value.Value {
 
 func recipientForm(v value.Value) document {
 	a, _ := connectors.AddressOf(v)
-	doc := postalForm(a)
+	doc := addressMembers.Write(document{"company": a.Company, "phone": a.Phone}, a)
 	doc["first_name"], doc["last_name"], _ = strings.Cut(a.Name, " ")
-	doc["company"], doc["phone"] = a.Company, a.Phone
 	return doc
 }
 
@@ -105,7 +105,7 @@ func (s *Store) orderRow(e *entity) values {
 
 func (s *Store) editOrder(e *entity, fields values) (*entity, error) {
 	e = cmp.Or(e, newEntity(orders, 0))
-	body := form(fields, map[string]string{"note": "customer_note", "customer": "customer_id"})
+	body := simkit.Texts(fields, map[string]string{"note": "customer_note", "customer": "customer_id"})
 	for field, member := range map[string]string{"shipping_address": "shipping", "billing_address": "billing"} {
 		if v, ok := fields[field]; ok {
 			body[member] = recipientForm(v)
@@ -202,15 +202,16 @@ func (s *Store) Refund(order connectors.Key, units int64) error {
 	return s.addRefund(e, &refund{amount: times(l.total, units, l.quantity), units: map[int64]int64{l.id: units}}, true)
 }
 
-func (s *Store) itemVariant(item values) *entity {
-	return cmp.Or(s.lookup(connectors.Key(item["product"].AsText())), s.holder(nil, form(item, map[string]string{"sku": "sku"}), "sku"))
+// findVariant returns the entity that a reference names, or else the one with a SKU, or nil.
+func (s *Store) findVariant(ref, sku value.Value) *entity {
+	return cmp.Or(s.lookup(connectors.Key(ref.AsText())), s.holder(nil, document{"sku": sku.AsText()}, "sku"))
 }
 
 // matchLines returns the line that each item continues, or nil.
 func (s *Store) matchLines(e *entity, items []values) []*line {
 	matches, rest := make([]*line, len(items)), slices.Clone(e.lines)
 	for i, item := range items {
-		if j := slices.IndexFunc(rest, func(l *line) bool { return s.variant(l) == s.itemVariant(item) }); j >= 0 {
+		if j := slices.IndexFunc(rest, func(l *line) bool { return s.variant(l) == s.findVariant(item["product"], item["sku"]) }); j >= 0 {
 			matches[i] = rest[j]
 			rest = slices.Delete(rest, j, j+1)
 		}
@@ -224,9 +225,10 @@ func (s *Store) lineForms(e *entity, lines value.Value) (forms []any) {
 	matches := s.matchLines(e, items)
 	for i, item := range items {
 		quantity, old := max(1, item["quantity"].AsInt()), matches[i]
-		doc := form(item, map[string]string{"sku": "sku", "title": "name"})
+		doc := simkit.Texts(item, map[string]string{"sku": "sku", "title": "name"})
 		doc["quantity"] = quantity
-		switch variant := s.itemVariant(item); {
+		variant := s.findVariant(item["product"], item["sku"])
+		switch {
 		case old != nil:
 			doc["id"], doc["sku"] = old.id, nil
 		case variant != nil:
@@ -236,7 +238,7 @@ func (s *Store) lineForms(e *entity, lines value.Value) (forms []any) {
 		}
 		var entries []any
 		for _, option := range sale.SplitOptions(item["options"].AsText()) {
-			entries = append(entries, document{"key": s.optionKey(s.itemVariant(item), option.Name), "value": option.Choice})
+			entries = append(entries, document{"key": s.optionKey(variant, option.Name), "value": option.Choice})
 		}
 		doc["meta_data"] = entries
 		if price := item["price"]; !price.IsNull() {
@@ -259,7 +261,7 @@ func (s *Store) lineForms(e *entity, lines value.Value) (forms []any) {
 // optionKey returns the metadata key of a line's option.
 func (s *Store) optionKey(variant *entity, name string) string {
 	if variant != nil && variant.kind == variations {
-		for _, a := range documents(s.byID[variant.parent].members["attributes"]) {
+		for _, a := range s.byID[variant.parent].attributes() {
 			if a["name"] == name {
 				return attributeKey(a)
 			}

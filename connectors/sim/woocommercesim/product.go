@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
@@ -98,7 +97,7 @@ func (s *Store) saveProduct(e *entity, body document) {
 	if body["categories"] != nil {
 		e.categories = nil
 		for _, c := range documents(body["categories"]) {
-			if category := s.byID[number(c["id"])]; category != nil && category.kind == categories {
+			if category := s.find(categories, c["id"]); category != nil {
 				e.categories = append(e.categories, category)
 			}
 		}
@@ -182,7 +181,7 @@ func (s *Store) stockStatus(e *entity) string {
 func (s *Store) attributesOf(e *entity, written []document) []any {
 	attributes := []any{}
 	for _, a := range written {
-		if global := s.byID[number(a["id"])]; global != nil && global.kind == globalAttributes {
+		if global := s.find(globalAttributes, a["id"]); global != nil {
 			a["name"] = global.text("name")
 			if options, ok := a["options"].([]any); ok {
 				slices.SortFunc(options, func(a, b any) int { return strings.Compare(text(a), text(b)) })
@@ -195,7 +194,7 @@ func (s *Store) attributesOf(e *entity, written []document) []any {
 	if e.kind == products {
 		return attributes
 	}
-	for _, offered := range documents(s.byID[e.parent].members["attributes"]) {
+	for _, offered := range s.byID[e.parent].attributes() {
 		i := slices.IndexFunc(written, func(a document) bool { return a["name"] == offered["name"] && text(a["option"]) != "" })
 		if i >= 0 && offered["variation"] == true {
 			attributes = append(attributes, written[i])
@@ -207,7 +206,7 @@ func (s *Store) attributesOf(e *entity, written []document) []any {
 // title returns the options of a variation.
 func (e *entity) title(separator string) string {
 	var options []string
-	for _, a := range documents(e.members["attributes"]) {
+	for _, a := range e.attributes() {
 		options = append(options, text(a["option"]))
 	}
 	return strings.Join(options, separator)
@@ -245,7 +244,6 @@ func (s *Store) renderProduct(e *entity, doc document) {
 
 // Offer is something that a buyer can put into the cart.
 type Offer struct {
-	Variant connectors.Key
 	// Name is that of the product, followed by the buyer's choices: "Sock, Size: M".
 	Name  string
 	Price string
@@ -260,13 +258,13 @@ func (s *Store) Offers() (offers []Offer) {
 			continue
 		}
 		names := []string{html.UnescapeString(product.text("name"))}
-		for _, offered := range documents(product.members["attributes"]) {
+		for _, offered := range product.attributes() {
 			if offered["variation"] == true && e != product {
 				names = e.withChoices(names, offered)
 			}
 		}
 		for _, name := range names {
-			offers = append(offers, Offer{e.key(), name, e.price(s.now())})
+			offers = append(offers, Offer{name, e.price(s.now())})
 		}
 	}
 	return offers
@@ -275,7 +273,7 @@ func (s *Store) Offers() (offers []Offer) {
 // withChoices appends to each name each value of an attribute that selects the variation.
 func (e *entity) withChoices(names []string, offered document) (longer []string) {
 	chosen := ""
-	for _, a := range documents(e.members["attributes"]) {
+	for _, a := range e.attributes() {
 		if a["name"] == offered["name"] {
 			chosen = text(a["option"])
 		}

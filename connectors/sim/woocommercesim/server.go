@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors/kit/signature"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const timeLayout = "2006-01-02T15:04:05"
@@ -79,11 +80,11 @@ func authenticate(r *simkit.Call) error {
 // serve handles a request for one entity.
 func (s *Store) serve(kind string, r *simkit.Call) (any, error) {
 	parent := number(r.PathValue("parent"))
-	e := s.byID[number(r.PathValue("id"))]
+	e := s.find(kind, r.PathValue("id"))
 	if r.Method == http.MethodPost {
 		e = newEntity(kind, parent)
 	}
-	if e == nil || e.kind != kind || e.parent != parent || kind == variations && (s.byID[parent] == nil || s.byID[parent].kind != products) {
+	if e == nil || e.parent != parent || kind == variations && s.find(products, parent) == nil {
 		status := http.StatusNotFound
 		if r.Method == http.MethodPut {
 			status = http.StatusBadRequest
@@ -95,20 +96,19 @@ func (s *Store) serve(kind string, r *simkit.Call) (any, error) {
 		if kind == webhooks && r.Param("force") != "true" {
 			return nil, failure(http.StatusNotImplemented, "woocommerce_rest_trash_not_supported", "Webhooks have no trash.", nil)
 		}
+		inFamily := func(other *entity) bool { return other == e || other.parent == e.id }
 		if r.Param("force") == "true" {
 			doc := s.render(e, r.Params)
-			s.entities = slices.DeleteFunc(s.entities, func(other *entity) bool { return other == e || other.parent == e.id })
-			maps.DeleteFunc(s.byID, func(_ int64, other *entity) bool { return other == e || other.parent == e.id })
+			s.entities = slices.DeleteFunc(s.entities, inFamily)
+			maps.DeleteFunc(s.byID, func(_ int64, other *entity) bool { return inFamily(other) })
 			return doc, nil
 		}
 		if e.text("status") == "trash" {
 			return nil, failure(http.StatusGone, "woocommerce_rest_already_trashed", "It has already been deleted.", nil)
 		}
-		for _, other := range s.entities {
-			if other == e || other.parent == e.id {
-				other.members["status"] = "trash"
-				s.commit(other)
-			}
+		for _, other := range lists.Filter(s.entities, inFamily) {
+			other.members["status"] = "trash"
+			s.commit(other)
 		}
 	case http.MethodPost, http.MethodPut:
 		var body document
@@ -139,12 +139,7 @@ func (s *Store) list(kind string, c *simkit.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	var found []*entity
-	for _, e := range s.entities {
-		if e.kind == kind && filter(e) {
-			found = append(found, e)
-		}
-	}
+	found := lists.Filter(s.entities, func(e *entity) bool { return e.kind == kind && filter(e) })
 	if q.Get("order") != "asc" {
 		slices.Reverse(found)
 	}

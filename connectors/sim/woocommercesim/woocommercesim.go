@@ -105,7 +105,17 @@ func (e *entity) object(member string) document {
 	return doc
 }
 
+func (e *entity) attributes() []document { return documents(e.members["attributes"]) }
+
 func (e *entity) isVariant() bool { return e.kind == variations || e.text("type") == "simple" }
+
+// find returns the entity of a kind that has an id, or nil.
+func (s *Store) find(kind string, id any) *entity {
+	if e := s.byID[number(id)]; e != nil && e.kind == kind {
+		return e
+	}
+	return nil
+}
 
 func (s *Store) now() time.Time { return s.server.Now().UTC().Truncate(time.Second) }
 
@@ -162,12 +172,7 @@ func invalidParameter(name string) error {
 	return failure(http.StatusBadRequest, "rest_invalid_param", "Invalid parameter(s): "+name, document{"params": document{name: name + " is not valid."}})
 }
 
-func text(v any) string {
-	if v == nil {
-		return ""
-	}
-	return fmt.Sprint(v)
-}
+var text = simkit.Text
 
 // number returns zero if v is not a whole number.
 func number(v any) (n int64) {

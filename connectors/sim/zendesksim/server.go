@@ -74,7 +74,7 @@ func (a *Account) routes() {
 		},
 	}.Register(a.route)
 	a.server.Handle("GET /attachments/token/{token}/", simkit.KindRead, a.download)
-	a.server.Handle("POST /oauth/tokens", simkit.KindRead, grantToken)
+	a.server.Route("POST /oauth/tokens", simkit.KindRead, grantToken)
 }
 
 func (a *Account) route(pattern string, kind simkit.Kind, h handler) {
@@ -118,13 +118,12 @@ func (a *Account) authenticate(r *http.Request) user {
 	return lists.Find(a.users, func(u user) bool { return name == u.Email+"/token" && token == APIToken && u.Role != "end-user" })
 }
 
-func grantToken(w http.ResponseWriter, r *http.Request) {
+func grantToken(r *simkit.Call) (any, error) {
 	id, secret := simkit.ClientCredentials(r)
 	if r.PostFormValue("grant_type") != "client_credentials" || id != ClientID || secret != ClientSecret {
-		simkit.WriteJSON(w, http.StatusUnauthorized, object{"error": "invalid_client"})
-		return
+		return nil, simkit.OAuthError(http.StatusUnauthorized, "invalid_client")
 	}
-	simkit.WriteJSON(w, http.StatusOK, object{"access_token": accessToken, "token_type": "bearer", "scope": r.PostFormValue("scope"), "expires_in": 1800})
+	return object{"access_token": accessToken, "token_type": "bearer", "scope": r.PostFormValue("scope"), "expires_in": 1800}, nil
 }
 
 func badRequest(description string) error {

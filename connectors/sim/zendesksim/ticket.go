@@ -3,7 +3,6 @@ package zendesksim
 import (
 	"cmp"
 	"fmt"
-	"html"
 	"maps"
 	"net/http"
 	"regexp"
@@ -116,13 +115,12 @@ func joinTags(tags ...string) string {
 }
 
 var (
-	htmlTag     = regexp.MustCompile(`<[^>]*>`)
 	blockEnd    = regexp.MustCompile(`</(p|div|li|h\d|pre|tr|blockquote)>|<br\s*/?>`)
 	placeholder = regexp.MustCompile(`(?s)\{\{.*?\}\}|\{%.*?%\}`)
 )
 
 func plainText(markup string) string {
-	return strings.Join(strings.Fields(html.UnescapeString(htmlTag.ReplaceAllString(blockEnd.ReplaceAllString(markup, " "), ""))), " ")
+	return strings.Join(strings.Fields(simkit.StripTags(blockEnd.ReplaceAllString(markup, " "), "")), " ")
 }
 
 // expand replaces the Liquid placeholders in a text. Unknown ones yield nothing.
