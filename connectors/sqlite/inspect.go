@@ -75,8 +75,8 @@ func (c connection) inspectTable(ctx context.Context, name string) (*sqlschema.T
 		}
 		t.Columns = append(t.Columns, column)
 	}
-	slices.SortStableFunc(results[0], func(a, b sqltable.Row) int { return a.Int(5) - b.Int(5) })
-	for _, r := range results[0] {
+	inKeyOrder := slices.SortedFunc(slices.Values(results[0]), func(a, b sqltable.Row) int { return a.Int(5) - b.Int(5) })
+	for _, r := range inKeyOrder {
 		if r.Int(5) > 0 {
 			t.PrimaryKey = append(t.PrimaryKey, r.Text(0))
 		}
