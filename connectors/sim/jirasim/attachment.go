@@ -116,7 +116,8 @@ func deleteAttachment(c *call, a *attachment) (any, error) {
 
 func downloadAttachment(c *call, a *attachment) (any, error) {
 	if c.cloud && c.Param("redirect") != "false" {
-		return nil, fail(400, "The redirect to the media service is not simulated.")
+		c.SetHeader("Location", c.URL.Path+"?redirect=false") // Cloud redirects to its media service
+		return simkit.Status(303, nil), nil
 	}
 	return a, nil
 }

@@ -158,7 +158,7 @@ func TestAttachments(t *testing.T) {
 	if got := string(c.get("attachment/content/" + id + "?redirect=false").body); got != "hello" {
 		t.Errorf("content = %q", got)
 	}
-	c.do(400, "GET attachment/content/"+id, "")
+	c.do(200, "GET attachment/content/"+id, "")
 	c.do(204, "DELETE attachment/"+id, "")
 	c.do(404, "GET attachment/content/"+id, "")
 	c.get("issue/OPS-1?expand=changelog").want("fields.attachment=[]", "changelog.histories.*.items.0.to=[<nil> "+id+"]")
