@@ -280,7 +280,8 @@ func (s *Badger) Close() error {
 		if err := badgerdir.CheckSpace(s.space, s.dir, badgerdir.NeededBytes(s.dir)); err != nil {
 			return err // closing writes a data file
 		}
-		return s.syncer.close(s.db)
+		defer s.syncer.release()
+		return s.db.Close() // flushes the last table and syncs the directory
 	})
 	if err != nil {
 		return fmt.Errorf("agent store: close: %w", err)

@@ -51,7 +51,7 @@ func (f *dirSyncer) sync(db *badger.DB) error {
 	if f.logs = logNumbers(names); len(f.logs) == 0 {
 		return errors.New("the write-ahead log is missing")
 	}
-	if !slices.ContainsFunc(names, f.isUnsynced) {
+	if !slices.ContainsFunc(names, func(name string) bool { return !f.durable[name] }) {
 		return nil
 	}
 	f.durable = make(map[string]bool, len(names))
@@ -60,8 +60,6 @@ func (f *dirSyncer) sync(db *badger.DB) error {
 	}
 	return atomicfile.SyncDir(f.dir)
 }
-
-func (f *dirSyncer) isUnsynced(name string) bool { return !f.durable[name] }
 
 // isCurrent reports whether the last listing had only one log, and Badger is still writing it. Then
 // there is nothing to sync, because compactions sync the directory themselves. A large database has
@@ -96,11 +94,4 @@ func logNumbers(names []string) (numbers []int) {
 	}
 	slices.Sort(numbers)
 	return numbers
-}
-
-// close closes the database, which flushes its last table and syncs the directory. A second call
-// does nothing.
-func (f *dirSyncer) close(db *badger.DB) error {
-	defer f.release()
-	return db.Close()
 }

@@ -33,7 +33,9 @@ func (s *Memory) Update(fn func(Tx) error) error {
 	done := false
 	defer func() {
 		if !done {
-			tx.rollback()
+			for _, u := range slices.Backward(tx.undo) {
+				s.put(u.key, u.value)
+			}
 		}
 	}()
 	err := fn(tx)
@@ -72,13 +74,7 @@ func (s *Memory) Clone() *Memory {
 type memoryTx struct {
 	s        *Memory
 	writable bool
-	undo     []undo
-}
-
-// undo holds the previous state of one key. A nil value means that the key did not exist.
-type undo struct {
-	key   string
-	value []byte
+	undo     []row // the previous values, which are nil for keys that did not exist
 }
 
 func (tx *memoryTx) Get(key []byte) ([]byte, bool, error) {
@@ -87,12 +83,7 @@ func (tx *memoryTx) Get(key []byte) ([]byte, bool, error) {
 }
 
 func (tx *memoryTx) Set(key, value []byte) error {
-	if !tx.writable {
-		return ErrReadOnly
-	}
-	tx.saveUndo(string(key))
-	tx.s.put(string(key), append([]byte{}, value...))
-	return nil
+	return tx.write(key, append([]byte{}, value...))
 }
 
 func (tx *memoryTx) CommitRow(key, value []byte) error {
@@ -103,12 +94,15 @@ func (tx *memoryTx) CommitRow(key, value []byte) error {
 	return nil
 }
 
-func (tx *memoryTx) Delete(key []byte) error {
+func (tx *memoryTx) Delete(key []byte) error { return tx.write(key, nil) }
+
+func (tx *memoryTx) write(key, value []byte) error {
 	if !tx.writable {
 		return ErrReadOnly
 	}
-	tx.saveUndo(string(key))
-	tx.s.remove(string(key))
+	k := string(key)
+	tx.undo = append(tx.undo, row{k, tx.s.m[k]})
+	tx.s.put(k, value)
 	return nil
 }
 
@@ -127,34 +121,19 @@ func (tx *memoryTx) Scan(prefix, from []byte, fn func(key, value []byte) error) 
 	}
 }
 
-func (tx *memoryTx) saveUndo(key string) {
-	tx.undo = append(tx.undo, undo{key, tx.s.m[key]})
-}
-
-func (tx *memoryTx) rollback() {
-	for _, u := range slices.Backward(tx.undo) {
-		if u.value != nil {
-			tx.s.put(u.key, u.value)
+// put sets a key, or deletes it if value is nil.
+func (s *Memory) put(key string, value []byte) {
+	if _, exists := s.m[key]; exists != (value != nil) {
+		i, _ := slices.BinarySearch(s.keys, key)
+		if exists {
+			s.keys = slices.Delete(s.keys, i, i+1)
 		} else {
-			tx.s.remove(u.key)
+			s.keys = slices.Insert(s.keys, i, key)
 		}
 	}
-}
-
-func (s *Memory) put(key string, value []byte) {
-	if _, ok := s.m[key]; !ok {
-		i, _ := slices.BinarySearch(s.keys, key)
-		s.keys = slices.Insert(s.keys, i, key)
-	}
-	s.m[key] = value
-}
-
-func (s *Memory) remove(key string) {
-	if _, ok := s.m[key]; !ok {
-		return
-	}
-	delete(s.m, key)
-	if i, ok := slices.BinarySearch(s.keys, key); ok {
-		s.keys = slices.Delete(s.keys, i, i+1)
+	if value == nil {
+		delete(s.m, key)
+	} else {
+		s.m[key] = value
 	}
 }

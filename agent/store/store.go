@@ -62,3 +62,36 @@ type Store interface {
 	View(fn func(Tx) error) error
 	Close() error
 }
+
+// Read returns the result of query on a snapshot of s.
+func Read[T any](s Store, query func(Tx) (T, error)) (result T, err error) {
+	err = s.View(func(tx Tx) error {
+		result, err = query(tx)
+		return err
+	})
+	return result, err
+}
+
+// Collect returns a callback for a scan. It appends each item to list, and stops once that has limit items.
+func Collect[T any](list *[]T, limit int) func(T) error {
+	return func(item T) error {
+		if *list = append(*list, item); len(*list) == limit {
+			return ErrStop
+		}
+		return nil
+	}
+}
+
+// Select returns the items that match, or nil if there are none or match fails.
+func Select[T any](items []T, match func(T) (bool, error)) (selected []T, err error) {
+	for _, item := range items {
+		ok, err := match(item)
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			selected = append(selected, item)
+		}
+	}
+	return selected, nil
+}

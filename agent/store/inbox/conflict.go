@@ -11,7 +11,7 @@ import (
 // field, until fn returns store.ErrStop.
 func ScanConflicts(tx store.Tx, pact crdt.Pact, fn func(crdt.Register) error) error {
 	return table.OpenConflicts.Range(string(pact)).Keys(tx, func(k table.Key) error {
-		r, err := Register(tx, crdt.Key{Pact: pact, Type: crdt.Type(k.Text(1)), Record: k.ID(2), Field: crdt.Field(k.Text(3))})
+		r, err := Register(tx, k.Register())
 		if err != nil {
 			return err
 		}
@@ -31,7 +31,7 @@ type OpenConflict struct {
 // the index, and so is much faster than [ScanConflicts].
 func ListConflicts(tx store.Tx, pact crdt.Pact) (all []OpenConflict, err error) {
 	err = table.OpenConflicts.Range(string(pact)).Scan(tx, func(k table.Key, row *agentv1.OpenConflict) error {
-		key := crdt.Key{Pact: pact, Type: crdt.Type(k.Text(1)), Record: k.ID(2), Field: crdt.Field(k.Text(3))}
+		key := k.Register()
 		if field, ok := key.Field.ConflictOf(); ok && row.LosingSite != "" {
 			all = append(all, OpenConflict{key, key.Sibling(field), crdt.Site(row.LosingSite), row.SinceMillis})
 		}
@@ -46,9 +46,8 @@ func ConflictsOf(tx store.Tx, key crdt.Key) ([]crdt.Register, error) {
 		return nil, nil
 	}
 	var out []crdt.Register
-	record := key
 	err := table.OpenConflicts.Range(keyParts(key)[:3]...).Keys(tx, func(k table.Key) error {
-		r, err := Register(tx, record.Sibling(crdt.Field(k.Text(3))))
+		r, err := Register(tx, k.Register())
 		out = append(out, r)
 		return err
 	})

@@ -64,14 +64,7 @@ func keyWaitRow(register crdt.Key, keyID string) table.Row[*agentv1.Wait] {
 // AddKeyWait stores w, unless its register waits for that key already.
 func AddKeyWait(tx store.Tx, w KeyWait) error {
 	row := keyWaitRow(w.Register, w.KeyID)
-	exists, err := row.Exists(tx)
-	if err != nil {
-		return err
-	}
-	if exists {
-		return nil
-	}
-	if err := row.Put(tx, &agentv1.Wait{SinceMillis: w.SinceMillis, Kind: uint32(w.Kind)}); err != nil {
+	if added, err := row.Add(tx, &agentv1.Wait{SinceMillis: w.SinceMillis, Kind: uint32(w.Kind)}); err != nil || !added {
 		return err
 	}
 	return countKeyWait(tx, w, 1)
@@ -79,15 +72,8 @@ func AddKeyWait(tx store.Tx, w KeyWait) error {
 
 // DeleteKeyWait deletes the wait of a register for a key, if there is one.
 func DeleteKeyWait(tx store.Tx, register crdt.Key, keyID string) error {
-	row := keyWaitRow(register, keyID)
-	m, ok, err := row.Get(tx)
-	if err != nil {
-		return err
-	}
+	m, ok, err := keyWaitRow(register, keyID).Take(tx)
 	if !ok {
-		return nil
-	}
-	if err := row.Delete(tx); err != nil {
 		return err
 	}
 	return countKeyWait(tx, KeyWait{Register: register, Kind: WaitKind(m.Kind)}, -1)

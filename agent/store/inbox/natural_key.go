@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // naturalKeys has the first record of each natural key. Most have only one, and a row is much cheaper to read than a range.
@@ -48,7 +49,7 @@ func SetKeyFields(tx store.Tx, pact crdt.Pact, fields []crdt.Field) (changed boo
 	if err != nil {
 		return false, err
 	}
-	names := table.Map(fields, func(f crdt.Field) string { return string(f) })
+	names := lists.Strings(fields)
 	if slices.Equal(old.Fields, names) {
 		return false, nil
 	}

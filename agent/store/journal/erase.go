@@ -20,7 +20,15 @@ func Erase(tx store.Tx, pact crdt.Pact, record crdt.RecordID) error {
 		if !ok {
 			continue // pruned
 		}
-		if p, err = p.without(record); err != nil {
+		var rest pageBuilder // it also lacks the templates that only the record has used
+		err = p.scan(func(id crdt.RecordID) bool { return id != record }, func(id crdt.RecordID, l Line) error {
+			rest.add(id, &l)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		if p, err = rest.finish(p.atMillis); err != nil {
 			return err
 		}
 		if err := row.Put(tx, p); err != nil {
@@ -28,17 +36,4 @@ func Erase(tx store.Tx, pact crdt.Pact, record crdt.RecordID) error {
 		}
 	}
 	return nil
-}
-
-// without returns a page that has neither the lines of a record nor the templates that only they use.
-func (p *page) without(record crdt.RecordID) (*page, error) {
-	var b pageBuilder
-	err := p.scan(func(id crdt.RecordID) bool { return id != record }, func(id crdt.RecordID, l Line) error {
-		b.add(id, &l)
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	return b.finish(p.atMillis)
 }

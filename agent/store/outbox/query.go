@@ -44,11 +44,7 @@ func PendingOf(tx store.Tx, key crdt.Key) (out []Entry, err error) {
 
 // Unacked returns at most limit unacknowledged entries, starting at position from (0 for the first).
 func Unacked(tx store.Tx, pact crdt.Pact, from uint64, limit int) ([]Entry, error) {
-	o, err := Open(tx, pact)
-	if err != nil {
-		return nil, err
-	}
-	return o.list(max(from, o.state.firstUnacked), limit, isUnacked)
+	return list(tx, pact, from, limit, true)
 }
 
 // Run is a sequence of ops, each of which is the next one's Entry.After.
@@ -98,11 +94,11 @@ func UnackedRun(tx store.Tx, pact crdt.Pact, from uint64, limit, bytesMax int, s
 }
 
 // List returns all entries in order.
-func List(tx store.Tx, pact crdt.Pact) ([]Entry, error) { return listFirst(tx, pact, math.MaxInt) }
+func List(tx store.Tx, pact crdt.Pact) ([]Entry, error) { return list(tx, pact, 0, math.MaxInt, false) }
 
 // First returns the oldest entry, or the zero Entry if the outbox is empty.
 func First(tx store.Tx, pact crdt.Pact) (Entry, error) {
-	all, err := listFirst(tx, pact, 1)
+	all, err := list(tx, pact, 0, 1, false)
 	if len(all) == 0 {
 		return Entry{}, err
 	}
@@ -120,22 +116,21 @@ func Predecessor(tx store.Tx, pact crdt.Pact) (crdt.OpID, error) {
 	return first.After, err
 }
 
-func listFirst(tx store.Tx, pact crdt.Pact, limit int) ([]Entry, error) {
+// list returns the first entries from a position on.
+func list(tx store.Tx, pact crdt.Pact, from uint64, limit int, onlyUnacked bool) (out []Entry, err error) {
 	o, err := Open(tx, pact)
 	if err != nil {
 		return nil, err
 	}
-	return o.list(0, limit, func(byte) bool { return true })
-}
-
-// list returns the first entries that match, from a position on.
-func (o *Outbox) list(from uint64, limit int, match func(flags byte) bool) (out []Entry, err error) {
+	if onlyUnacked {
+		from = max(from, o.state.firstUnacked)
+	}
 	if o.state.Len == 0 || from >= o.state.Next {
 		return nil, nil
 	}
 	out = make([]Entry, 0, min(uint64(limit), o.state.Len, o.state.Next-from))
 	err = o.walk(from, o.state.Next, func(at *Entry) error {
-		if !match(flagsOf(at)) {
+		if onlyUnacked && at.Acked {
 			return nil
 		}
 		if out = append(out, *at); len(out) < limit {

@@ -17,18 +17,21 @@ import (
 // site is the agent's, which must not be running.
 func Retire(db store.Store, site crdt.Site, nowMillis int64, isOver func(crdt.Pact) bool) error {
 	var due []*retirement
+	systemsOf := map[uint32][]string{} // the systems that have had each revision of a binding
 	err := db.View(func(tx store.Tx) error {
 		return table.BoundSystems.Range().Scan(tx, func(key table.Key, bound *agentv1.BoundSystem) error {
-			if l := shadow.Lineage(bound.Lineage); l != "" && !l.IsAlone() && isOver(crdt.Pact(bound.Pact)) {
-				due = append(due, &retirement{site: site, system: key.Text(0), pact: crdt.Pact(bound.Pact), lineage: l, nowMillis: nowMillis})
+			r := &retirement{site: site, system: key.Text(0), pact: crdt.Pact(bound.Pact), lineage: shadow.Lineage(bound.Lineage), nowMillis: nowMillis}
+			if r.lineage == "" || r.lineage.IsAlone() || !isOver(r.pact) {
+				return nil
 			}
-			return nil
+			due = append(due, r)
+			versions, err := journal.ListBindings(tx, r.system)
+			for _, v := range versions {
+				systemsOf[v.Revision] = append(systemsOf[v.Revision], r.system)
+			}
+			return err
 		})
 	})
-	if err != nil {
-		return err
-	}
-	systemsOf, err := systemsByRevision(db, due)
 	for i := 0; err == nil && i < len(due); i++ {
 		err = due[i].run(db, systemsOf)
 	}
@@ -42,23 +45,6 @@ type retirement struct {
 	pact      crdt.Pact
 	lineage   shadow.Lineage
 	nowMillis int64
-}
-
-// systemsByRevision returns the systems that have had each revision of a binding.
-func systemsByRevision(db store.Store, all []*retirement) (map[uint32][]string, error) {
-	systems := map[uint32][]string{}
-	return systems, db.View(func(tx store.Tx) error {
-		for _, r := range all {
-			versions, err := journal.ListBindings(tx, r.system)
-			if err != nil {
-				return err
-			}
-			for _, v := range versions {
-				systems[v.Revision] = append(systems[v.Revision], r.system)
-			}
-		}
-		return nil
-	})
 }
 
 // run keeps the unlinked records first, because their shared records may have been linked to others since.

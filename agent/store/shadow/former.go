@@ -58,12 +58,8 @@ func (l Lineage) Put(tx store.Tx, key connectors.Key, f Former) error {
 }
 
 // HasLinks reports whether the lineage has any former link.
-func (l Lineage) HasLinks(tx store.Tx) (found bool, err error) {
-	err = formerLinks.Range(string(l)).Keys(tx, func(table.Key) error {
-		found = true
-		return store.ErrStop
-	})
-	return found, err
+func (l Lineage) HasLinks(tx store.Tx) (bool, error) {
+	return formerLinks.Range(string(l)).Any(tx, func(table.Key) (bool, error) { return true, nil })
 }
 
 // Former is a link that a local record had before this sync, or this store, knew it.

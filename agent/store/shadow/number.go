@@ -24,11 +24,8 @@ func indexNumber(tx store.Tx, system string, r *Record) error {
 	if number == string(r.Key) || len(number) > NumberBytesMax {
 		return nil
 	}
-	row := table.LocalNumbers.At(system, number, table.ID(r.ID))
-	if exists, err := row.Exists(tx); err != nil || exists {
-		return err
-	}
-	return row.Put(tx, nil)
+	_, err := table.LocalNumbers.At(system, number, table.ID(r.ID)).Add(tx, nil)
+	return err
 }
 
 // ByNumber returns the records that have or once had a number in a system, ordered by ID. It leaves

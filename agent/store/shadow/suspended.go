@@ -17,10 +17,5 @@ func Suspend(tx store.Tx, system string, r *Record) error {
 // PopSuspended removes and returns the shadow that Suspend kept, if any. It does not restore the
 // link.
 func PopSuspended(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {
-	row := suspended.At(system, table.ID(id))
-	r, ok, err := row.Get(tx)
-	if err != nil || !ok {
-		return nil, false, err
-	}
-	return r, true, row.Delete(tx)
+	return suspended.At(system, table.ID(id)).Take(tx)
 }

@@ -42,11 +42,7 @@ func PutUnlinked(tx store.Tx, system string, natural crdt.RecordID, s Unlinked) 
 // DropUnlinked removes a local record from the index after it was linked, was deleted or lost its
 // natural key. It returns the record's natural ID; ok is false if the record was not indexed.
 func DropUnlinked(tx store.Tx, system string, key connectors.Key) (natural crdt.RecordID, ok bool, err error) {
-	row := table.NaturalIDs.At(system, string(key))
-	if natural, ok, err = row.Get(tx); err != nil || !ok {
-		return natural, false, err
-	}
-	if err := row.Delete(tx); err != nil {
+	if natural, ok, err = table.NaturalIDs.At(system, string(key)).Take(tx); !ok {
 		return natural, false, err
 	}
 	return natural, true, table.UnlinkedRecords.At(system, table.ID(natural), string(key)).Delete(tx)

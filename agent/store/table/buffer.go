@@ -123,8 +123,13 @@ func (b *Buffer) Scan(prefix, from []byte, fn func(key, value []byte) error) err
 		return nil
 	}
 	if len(table.cells) > 0 {
-		if err := b.flushTable(prefix[0]); err != nil {
-			return err
+		for _, c := range b.dirty {
+			if c.state().key[0] != prefix[0] {
+				continue
+			}
+			if err := c.flush(); err != nil {
+				return err
+			}
 		}
 	}
 	if table.content == contentSome {
@@ -139,18 +144,6 @@ func (b *Buffer) Scan(prefix, from []byte, fn func(key, value []byte) error) err
 		return err
 	}
 	return b.countRead(prefix[0], found)
-}
-
-func (b *Buffer) flushTable(prefix byte) error {
-	for _, c := range b.dirty {
-		if c.state().key[0] != prefix {
-			continue
-		}
-		if err := c.flush(); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // countRead records whether a read of a table found a row. After missesMax reads that did not, it checks whether the table

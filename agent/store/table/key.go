@@ -76,6 +76,11 @@ func (k Key) ID(i int) crdt.RecordID { return crdt.RecordID(k.part(i)) }
 // Number returns part i, which must be a number.
 func (k Key) Number(i int) uint64 { return binary.BigEndian.Uint64(k.part(i)) }
 
+// Register returns the register of a key whose parts are a pact, a type, a record and, optionally, a field.
+func (k Key) Register() crdt.Key {
+	return crdt.Key{Pact: crdt.Pact(k.Text(0)), Type: crdt.Type(k.Text(1)), Record: k.ID(2), Field: crdt.Field(k.Text(3))}
+}
+
 // part returns part i, or nil if there is none.
 func (k Key) part(i int) []byte {
 	for rest := k[min(1, len(k)):]; ; i-- {

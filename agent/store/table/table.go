@@ -145,6 +145,14 @@ func (r Row[R]) Put(tx store.Tx, row R) error {
 	return err
 }
 
+// Add writes the row unless it exists, and reports whether it did.
+func (r Row[R]) Add(tx store.Tx, row R) (bool, error) {
+	if exists, err := r.Exists(tx); err != nil || exists {
+		return false, err
+	}
+	return true, r.Put(tx, row)
+}
+
 // Write is like Put, but encodes the row at once and returns its size in bytes.
 func (r Row[R]) Write(tx store.Tx, row R) (size int, err error) {
 	buf, err := r.table.marshal(row)
@@ -186,6 +194,14 @@ func (r Row[R]) Remove(tx store.Tx) (existed bool, err error) {
 		return false, err
 	}
 	return true, r.Delete(tx)
+}
+
+// Take is like Get, and also deletes the row.
+func (r Row[R]) Take(tx store.Tx) (row R, ok bool, err error) {
+	if row, ok, err = r.Get(tx); ok {
+		err = r.Delete(tx)
+	}
+	return row, ok && err == nil, err
 }
 
 // Range is a sequence of rows in key order. Its scans stop at the callback's first error and return
@@ -240,6 +256,17 @@ func (r Range[R]) Keys(tx store.Tx, fn func(Key) error) error {
 		}
 		return fn(key)
 	})
+}
+
+// Any reports whether the key of some row matches. It stops at the first.
+func (r Range[R]) Any(tx store.Tx, match func(Key) (bool, error)) (found bool, err error) {
+	err = r.Keys(tx, func(key Key) (err error) {
+		if found, err = match(key); found && err == nil {
+			return store.ErrStop
+		}
+		return err
+	})
+	return found, err
 }
 
 // List returns all rows.
