@@ -75,7 +75,12 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 			return err
 		}
 	}
-	if err := retryAfterListing(t, &e); err != nil {
+	if e.Recovered {
+		err = retryEverything(t, e.System)
+	} else if e.Probe {
+		err = waits.EndBackoffs(t, e.System, 1)
+	}
+	if err != nil {
 		return err
 	}
 	switch {

@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -33,17 +32,6 @@ func retryAfterChanges(t *txn.Txn) error {
 		if err := waits.HintRefusals(t, n.System, false, string((&model.Hold{Field: n.Field}).PactField())); err != nil {
 			return err
 		}
-	}
-	return nil
-}
-
-// retryAfterListing repeats the calls that a poll shows to be worth it.
-func retryAfterListing(t *txn.Txn, e *event.Listed) error {
-	switch {
-	case e.Recovered:
-		return retryEverything(t, e.System)
-	case e.Probe:
-		return waits.EndBackoffs(t, e.System, 1)
 	}
 	return nil
 }

@@ -20,14 +20,20 @@ import (
 )
 
 // schedule starts the due work of the systems that ev concerns, and of those whose queues the step
-// has changed.
+// has changed, unless they are paused.
 func schedule(t *txn.Txn, ev event.Event) error {
 	requestScheduling(t, ev)
 	again, err := t.RunScheduling(func(system string) error {
-		if _, configured := t.Config.Systems[system]; !configured {
+		if _, configured := t.Config.Systems[system]; !configured || t.Config.Draining {
 			return nil
 		}
-		return scheduleSystem(t, system)
+		if paused, err := scan.RefreshPause(t, system); err != nil || paused {
+			return err
+		}
+		if err := scheduleWork(t, system); err != nil {
+			return err
+		}
+		return transfers.ScheduleTransfers(t, system)
 	})
 	if again {
 		t.WakeAt(t.Now)
@@ -82,20 +88,6 @@ func requestScheduling(t *txn.Txn, ev event.Event) {
 	}
 }
 
-// scheduleSystem starts the due work and transfers of a system, unless it is paused.
-func scheduleSystem(t *txn.Txn, system string) error {
-	if t.Config.Draining {
-		return nil
-	}
-	if paused, err := scan.RefreshPause(t, system); err != nil || paused {
-		return err
-	}
-	if err := scheduleWork(t, system); err != nil {
-		return err
-	}
-	return transfers.ScheduleTransfers(t, system)
-}
-
 // isReady reports whether a system has what syncing a record requires: its pact, schema and keys, and
 // the feed.
 func isReady(t *txn.Txn, system string) (bool, error) {
@@ -118,8 +110,14 @@ func scheduleWork(t *txn.Txn, system string) error {
 	if err := links.AdvanceExisting(t, system, func() (bool, error) { return scan.IsBackfilling(t, system) }); err != nil {
 		return err
 	}
-	if err := seekOriginals(t, system); err != nil {
+	seeking, err := links.EndSeeking(t, system)
+	if err != nil {
 		return err
+	}
+	for _, name := range seeking {
+		if err := scan.StartSweep(t, name); err != nil {
+			return err
+		}
 	}
 	if ready, err := links.MayRead(t, system); err != nil || !ready {
 		return err
@@ -136,16 +134,7 @@ func scheduleWork(t *txn.Txn, system string) error {
 	if err := scan.AdvanceJob(t, system); err != nil {
 		return err
 	}
-	_, err := startDueItems(t, system)
-	return err
-}
-
-// seekOriginals starts the sweeps that [plan.SeekOriginals] has asked for, if they are due.
-func seekOriginals(t *txn.Txn, system string) error {
-	due, err := links.EndSeeking(t, system)
-	for i := 0; err == nil && i < len(due); i++ {
-		err = scan.StartSweep(t, due[i])
-	}
+	_, err = startDueItems(t, system)
 	return err
 }
 

@@ -40,28 +40,16 @@ func SourceCursor(tx store.Tx, system string) (connectors.Cursor, error) {
 }
 
 // SyncedKeys returns those of keys whose records are linked, sync, and are not held as a whole.
-func SyncedKeys(tx store.Tx, system string, keys []connectors.Key) (synced []connectors.Key, err error) {
-	for _, key := range keys {
-		id, linked, err := shadow.ByKey(tx, system, key)
-		if err != nil {
-			return nil, err
+func SyncedKeys(tx store.Tx, system string, keys []connectors.Key) ([]connectors.Key, error) {
+	t := txn.New(tx, nil, 0)
+	return store.Select(keys, func(key connectors.Key) (bool, error) {
+		sh, err := t.ShadowByKey(system, key)
+		if sh == nil {
+			return false, err
 		}
-		if !linked {
-			continue
-		}
-		sh, ok, err := inbox.Shadow(tx, system, id)
-		if err != nil {
-			return nil, err
-		}
-		_, held, err := waits.GetHold(tx, system, id, "")
-		if err != nil {
-			return nil, err
-		}
-		if ok && sh.State() == shadow.Synced && !held {
-			synced = append(synced, key)
-		}
-	}
-	return synced, nil
+		_, held, err := waits.GetHold(tx, system, sh.ID, "")
+		return sh.State() == shadow.Synced && !held, err
+	})
 }
 
 // PastQuery returns the cursor and the times of the next page of the records that a system's change stream
@@ -168,7 +156,14 @@ func recordOfItem(t *txn.Txn, system string, it model.Item) (name string, id crd
 // queue instead. Its cost does not depend on the number of records in the store.
 func WaitingRecords(tx store.Tx, system string, ids []crdt.RecordID, nowMillis int64) ([]crdt.RecordID, error) {
 	tx = table.BufferOf(tx) // each record needs the same rows
-	waiting, err := filterWaiting(tx, system, ids, nowMillis)
+	isWaiting := func(id crdt.RecordID) (bool, error) {
+		if pending, err := hasPendingWork(tx, system, id, nowMillis); err != nil || !pending {
+			return false, err
+		}
+		held, err := waits.HoldsOfRecord(tx, system, id)
+		return len(held) == 0, err
+	}
+	waiting, err := store.Select(ids, isWaiting)
 	if err != nil || len(waiting) > 0 {
 		return waiting, err
 	}
@@ -190,27 +185,7 @@ func WaitingRecords(tx store.Tx, system string, ids []crdt.RecordID, nowMillis i
 			queued = append(queued, id)
 		}
 	}
-	return filterWaiting(tx, system, queued, nowMillis)
-}
-
-func filterWaiting(tx store.Tx, system string, ids []crdt.RecordID, nowMillis int64) (waiting []crdt.RecordID, err error) {
-	for _, id := range ids {
-		pending, err := hasPendingWork(tx, system, id, nowMillis)
-		if err != nil {
-			return nil, err
-		}
-		if !pending {
-			continue
-		}
-		held, err := waits.HoldsOfRecord(tx, system, id)
-		if err != nil {
-			return nil, err
-		}
-		if len(held) == 0 {
-			waiting = append(waiting, id)
-		}
-	}
-	return waiting, nil
+	return store.Select(queued, isWaiting)
 }
 
 func hasPendingWork(tx store.Tx, system string, id crdt.RecordID, nowMillis int64) (bool, error) {

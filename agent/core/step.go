@@ -179,7 +179,7 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 	case event.ResolveBrakeCommand:
 		return operator.HandleResolveBrake(t, e)
 	case event.RestoreCommand:
-		return operator.HandleRestore(t, e)
+		return answer(t, e, operator.HandleRestore)
 	case event.UndoCommand:
 		return answer(t, e, operator.HandleUndo)
 	case event.LinkCommand:

@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -70,17 +69,13 @@ func handleRestoreChecked(t *txn.Txn, e event.RestoreChecked) error {
 // CompareSample compares the results of reading the keys of inbox.SampleKeys with their shadows.
 func CompareSample(tx store.Tx, config *model.Config, system string, keys []connectors.Key, results []connectors.ReadResult) (model.Sample, error) {
 	s := model.Sample{Size: len(keys), Moved: map[string]model.MovedCount{}}
-	b := config.Systems[system].Binding
+	t, b := txn.New(tx, config, 0), config.Systems[system].Binding
 	for i, key := range keys {
-		id, _, err := shadow.ByKey(tx, system, key)
+		sh, err := t.ShadowByKey(system, key)
 		if err != nil {
 			return s, err
 		}
-		sh, linked, err := inbox.Shadow(tx, system, id)
-		if err != nil {
-			return s, err
-		}
-		if !linked || sh.State() != shadow.Synced {
+		if sh == nil || sh.State() != shadow.Synced {
 			continue
 		}
 		rec, found := &results[i].Record, results[i].Err == nil

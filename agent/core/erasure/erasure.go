@@ -31,6 +31,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // erasure is the state of one erased record or entry during a step.
@@ -43,11 +44,6 @@ type erasure struct {
 
 func keyParts(key crdt.Key) []string {
 	return []string{string(key.Pact), string(key.Type), table.ID(key.Record)}
-}
-
-// keyOf is the inverse of keyParts.
-func keyOf(k table.Key) crdt.Key {
-	return crdt.Key{Pact: crdt.Pact(k.Text(0)), Type: crdt.Type(k.Text(1)), Record: k.ID(2)}
 }
 
 func isEntry(key crdt.Key) bool { return strings.Contains(string(key.Type), ".") }
@@ -172,8 +168,8 @@ func entryTypes(p *pact.Pact, typ crdt.Type) (types []crdt.Type) {
 	for ; p != nil; p = p.Previous {
 		view, ok := p.View(typ)
 		for i := 0; ok && i < len(view.Fields); i++ {
-			if f := &view.Fields[i]; f.Type.IsCollection() && !slices.Contains(types, view.EntriesType(f.Name)) {
-				types = append(types, view.EntriesType(f.Name))
+			if f := &view.Fields[i]; f.Type.IsCollection() {
+				types = lists.Add(types, view.EntriesType(f.Name))
 			}
 		}
 	}

@@ -62,10 +62,10 @@ type Status struct {
 func List(tx store.Tx, cfg *model.Config, name crdt.Pact) (all []Status, err error) {
 	t := txn.New(tx, cfg, 0)
 	err = table.Erasures.Range(string(name)).Keys(tx, func(k table.Key) error {
-		if isEntry(keyOf(k)) {
+		if isEntry(k.Register()) {
 			return nil
 		}
-		e, err := load(tx, keyOf(k))
+		e, err := load(tx, k.Register())
 		if err != nil {
 			return err
 		}

@@ -96,11 +96,8 @@ func AdvanceDisclosure(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
 	if len(due) == 0 {
 		return continueScan(t, p, scan)
 	}
-	return discloseDue(t, table.Map(due, func(w wait.Wait) crdt.Key { return w.Register(name) }))
-}
-
-func discloseDue(t *txn.Txn, due []crdt.Key) error {
-	for _, key := range due {
+	for _, w := range due {
+		key := w.Register(name)
 		done, err := discloseRecord(t, key)
 		if err != nil {
 			return err

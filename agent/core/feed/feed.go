@@ -266,7 +266,8 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 			return err
 		}
 	}
-	if _, owned := key.Field.Owner(); a.changed && (!owned || key.Field.IsUnshared()) {
+	_, owned := key.Field.Owner()
+	if a.changed && (!owned || key.Field.IsUnshared()) {
 		if err := refs.WakeReaders(t, key); err != nil {
 			return err
 		}
@@ -279,7 +280,7 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 	if _, _, held := key.Field.HeldOf(); held {
 		return reports.ReceiveKept(t, p, r)
 	}
-	if _, owned := key.Field.Owner(); owned {
+	if owned {
 		return processOwnedRegister(t, r, a)
 	}
 	if key.Field == crdt.FieldMergedInto {

@@ -44,7 +44,8 @@ func HandleHandshake(t *txn.Txn, e event.Handshake) error {
 	if err != nil {
 		return err
 	}
-	if stale && isSupersededBy(t, known, &f) {
+	// At a pact's first handshake after a start, unknown ops mean a stale store, even if this copy holds the lease of another pact.
+	if stale && t.Self.Leased != 0 && f.HeadKnown() && known >= t.Self.Incarnation {
 		return markSuperseded(t, known)
 	}
 	if stale && t.Config.Failover && f.Epoch == e.Epoch { // a restored hub needs the store for its reseed

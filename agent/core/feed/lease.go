@@ -77,13 +77,6 @@ func receiveLease(t *txn.Txn, r *crdt.Register) error {
 	return t.RenewIncarnation(author.Incarnation) // the store is stale, or an earlier run had a faster clock
 }
 
-// isSupersededBy reports whether unknown ops of this agent, the newest from the incarnation known,
-// mean that another copy has taken over. At a pact's first handshake after a start they mean a
-// stale store instead, even if this copy holds the lease of another pact.
-func isSupersededBy(t *txn.Txn, known uint64, f *inbox.Feed) bool {
-	return t.Self.Leased != 0 && f.HeadKnown() && known >= t.Self.Incarnation
-}
-
 // hasClonedOps reports whether a batch has an op of this incarnation that its outbox never
 // numbered: the machine was cloned while running, or two copies drew the same nonce. Neither copy
 // is newer, so both may stop.

@@ -155,23 +155,24 @@ func HandleWoken(t *txn.Txn) error {
 // op is rebased. Otherwise the value is reissued with a corrected stamp, or held for an operator.
 func handleRefusedOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64) error {
 	const superseded = "author.superseded"
+	key, id := e.Op.Key, e.Op.ID()
 	if reason == superseded && e.Op.Author == t.Author() {
 		return markSuperseded(t, t.Self.Incarnation+1)
 	}
-	if e.Op.Key.IsHead() {
+	if key.IsHead() {
 		return dropRefusedHead(t, e, reason, hubMillis)
 	}
-	if e.Op.Key.Record == crdt.LeaseRecord() {
+	if key.Record == crdt.LeaseRecord() {
 		return dropRefusedLease(t, e, reason)
 	}
 	if quota.IsLimit(reason) {
 		return nil // it waits in the outbox, and the uplink sends it again when the site has room
 	}
 	if reason != quota.CodeFreed {
-		t.AddEffect(effect.Notice{Kind: effect.NoticeRefused, Pact: e.Op.Key.Pact, Record: e.Op.Key.Record, Field: e.Op.Key.Field, Code: reason})
+		t.AddEffect(effect.Notice{Kind: effect.NoticeRefused, Pact: key.Pact, Record: key.Record, Field: key.Field, Code: reason})
 	}
-	t.AddJournalLine(e.Op.Key.Pact, e.Op.Key.Record, journal.Line{Kind: journal.Refused, Field: e.Op.Key.Field, Op: e.Op.ID(), Stamp: e.Op.Stamp, Code: reason})
-	pending, err := outbox.Pending(t.Tx, e.Op.Key)
+	t.AddJournalLine(key.Pact, key.Record, journal.Line{Kind: journal.Refused, Field: key.Field, Op: id, Stamp: e.Op.Stamp, Code: reason})
+	pending, err := outbox.Pending(t.Tx, key)
 	if err != nil {
 		return err
 	}
@@ -180,31 +181,31 @@ func handleRefusedOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64)
 	}
 	base := e.Base()
 	onBase := shadow.Version{ID: base.Pred, Origin: base.Origin}
-	if cur, err := t.DesiredRegister(e.Op.Key); err != nil {
+	if cur, err := t.DesiredRegister(key); err != nil {
 		return err
 	} else if cur.Op.ID() == base.Pred {
 		onBase.Stamp = cur.Op.Stamp
 	}
 	for _, later := range pending {
-		if later.Base().Pred == e.Op.ID() {
-			o, err := t.Outbox(e.Op.Key.Pact)
+		if later.Base().Pred == id {
+			o, err := t.Outbox(key.Pact)
 			if err != nil {
 				return err
 			}
 			if err := o.Rebase(later.Position, base); err != nil {
 				return err
 			}
-			return fields.ReplaceVersion(t, e.Op.Key, e.Op.ID(), onBase)
+			return fields.ReplaceVersion(t, key, id, onBase)
 		}
 	}
-	keyReplaced := reason == pact.ReasonVersion && e.Op.PactVersion < t.Config.Keyring.ListedSince(e.Op.Key.Pact, e.Op.Author)
+	keyReplaced := reason == pact.ReasonVersion && e.Op.PactVersion < t.Config.Keyring.ListedSince(key.Pact, e.Op.Author)
 	if reason == "stamp.future" || reason == "stamp.base" || reason == "seq.reused" || reason == superseded || keyReplaced || reason == quota.CodeFreed {
 		reissued, ok, err := restampOp(t, e, reason, hubMillis)
 		if err != nil {
 			return err
 		}
 		if ok {
-			return fields.ReplaceVersion(t, e.Op.Key, e.Op.ID(), reissued)
+			return fields.ReplaceVersion(t, key, id, reissued)
 		}
 	}
 	return holdDroppedOp(t, &e.Op, onBase, reason, "the hub refused this change")

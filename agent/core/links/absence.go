@@ -80,23 +80,6 @@ func OpenAbsenceHolds(t *txn.Txn, system string, id crdt.RecordID) error {
 	return nil
 }
 
-// closeAbsenceHolds closes the holds of a record that stops syncing with a system.
-func closeAbsenceHolds(t *txn.Txn, system string, id crdt.RecordID) error {
-	all, err := waits.HoldsOfRecord(t.Tx, system, id)
-	if err != nil {
-		return err
-	}
-	for _, h := range all {
-		if !IsAbsence(h.Field) {
-			continue
-		}
-		if err := waits.CloseHold(t, system, id, h.Field); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // IsAbsence reports whether f is an absence register. The hold for it has the same field name.
 func IsAbsence(f crdt.Field) bool {
 	_, _, ok := f.AbsenceOf()

@@ -1,6 +1,7 @@
 package links
 
 import (
+	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/intents"
@@ -136,11 +137,7 @@ func release(t *txn.Txn, system string, k model.ExistingKind, subject string) er
 
 // list adds a record to those of a kind.
 func list(t *txn.Txn, system string, k model.ExistingKind, it model.Item) error {
-	row := untilDecided(system, k).At(0, it.String())
-	if known, err := row.Exists(t.Tx); err != nil || known {
-		return err
-	}
-	if err := row.Put(t.Tx, nil); err != nil {
+	if added, err := untilDecided(system, k).At(0, it.String()).Add(t.Tx, nil); err != nil || !added {
 		return err
 	}
 	return update(t, system, func(st *state) { st.Listed++ })
@@ -201,7 +198,7 @@ func isListed(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 
 // AwaitDecision applies a [plan.AwaitDecision].
 func AwaitDecision(t *txn.Txn, system string, k model.ExistingKind, it model.Item) error {
-	if err := list(t, system, k, it); err != nil || k != model.ExistingWaiting && k != model.ExistingIndexed && k != model.ExistingIncoming {
+	if err := list(t, system, k, it); err != nil || !slices.Contains(parkedKinds, k) {
 		return err
 	}
 	return update(t, system, func(st *state) { st.Parked = true }) // AdvanceExisting queues it later

@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const (
@@ -111,10 +112,7 @@ func emitAnnouncement(t *txn.Txn, system string, loading bool) error {
 	if t.PactOf(system).PrimaryKey {
 		choice = string(sys.OnInitialSync)
 	}
-	var linkBy []value.Value
-	for _, f := range sys.LinkBy {
-		linkBy = append(linkBy, value.Text(string(f)))
-	}
+	linkBy := lists.Map(lists.Strings(sys.LinkBy), value.Text)
 	v := value.Map(map[string]value.Value{"loading": value.Bool(loading), "choice": value.Text(choice), "link_by": value.List(linkBy...)})
 	return record.EmitAfter(t, system, plan.PolledOp(loadKey(t, system), v))
 }

@@ -38,14 +38,10 @@ func NoteUnread(t *txn.Txn, system string, item connectors.Item) error {
 	if st, err := loadExisting(t, system); err != nil || !phaseOf(st).IsUndecided() {
 		return err
 	}
-	return notePassive(t, system, model.KeyItem(item.Key))
-}
-
-func notePassive(t *txn.Txn, system string, it model.Item) error {
 	if times, err := intents.LoadBackfillTimes(t, system); err != nil || times.ConnectedMillis == 0 {
 		return err // the lost store had the decision
 	}
-	return list(t, system, model.ExistingPassive, it)
+	return list(t, system, model.ExistingPassive, model.KeyItem(item.Key))
 }
 
 // hasNone reports whether a system's first listing has been read, and left no existing record unlinked.
@@ -68,7 +64,7 @@ func AdvanceExisting(t *txn.Txn, system string, isBackfilling func() (bool, erro
 		return advanceKeyless(t, system, isBackfilling)
 	}
 	if st.GetParked() { // the pact has a key by now
-		if err := wakeAll(t, system, model.ExistingWaiting, model.ExistingIndexed, model.ExistingIncoming); err != nil {
+		if err := wakeAll(t, system, parkedKinds...); err != nil {
 			return err
 		}
 	}
@@ -97,7 +93,7 @@ func advanceKeyless(t *txn.Txn, system string, isBackfilling func() (bool, error
 	case model.PhaseFirst, model.PhaseCopy, model.PhaseLinked:
 	}
 	if st.Parked {
-		return wakeAll(t, system, model.ExistingWaiting, model.ExistingIndexed, model.ExistingIncoming)
+		return wakeAll(t, system, parkedKinds...)
 	}
 	if busy, err := isBackfilling(); err != nil || busy {
 		return err
@@ -105,6 +101,9 @@ func advanceKeyless(t *txn.Txn, system string, isBackfilling func() (bool, error
 	_, err = finishIfShared(t, system)
 	return err
 }
+
+// parkedKinds are the kinds of records that AdvanceExisting queues after the decision.
+var parkedKinds = []model.ExistingKind{model.ExistingWaiting, model.ExistingIndexed, model.ExistingIncoming}
 
 // wakeAll enqueues the parked records of the given kinds, and closes the system's hold.
 func wakeAll(t *txn.Txn, system string, kinds ...model.ExistingKind) error {

@@ -130,15 +130,11 @@ func UnlinkIfDetached(t *txn.Txn, system string, id crdt.RecordID) error {
 // it. That happens when a system reuses keys, as after it was restored from a backup. The record is
 // enqueued, so that lifecycle.CheckEarlierLink holds it.
 func unlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.RecordID) error {
-	other, taken, err := t.RecordByKey(system, key)
-	if err != nil || !taken || other == id {
+	sh, err := t.ShadowByKey(system, key)
+	if err != nil || sh == nil || sh.ID == id {
 		return err
 	}
-	sh, err := t.LoadShadow(system, other)
-	if err != nil || sh == nil {
-		return err
-	}
-	in, err := intents.Load(t, system, other)
+	in, err := intents.Load(t, system, sh.ID)
 	if err != nil {
 		return err
 	}
@@ -155,7 +151,7 @@ func unlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.Reco
 	if err := UnlinkKeepingEntries(t, system, sh); err != nil {
 		return err
 	}
-	return waits.EnqueueRecord(t, system, other)
+	return waits.EnqueueRecord(t, system, sh.ID)
 }
 
 // unlinkRecord deletes a record's link and shadow, and closes its holds.

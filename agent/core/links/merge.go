@@ -50,7 +50,13 @@ func SyncMergeState(t *txn.Txn, p *pact.Pact, source crdt.RecordID, firstSeen bo
 		return err
 	}
 	if target.IsZero() {
-		return unmergeRecord(t, p, source)
+		// The merge was undone, so the source gets its own local record in every system again.
+		for _, system := range t.SystemsFor(p.Name, p.Record) {
+			if err := restoreUnmergedLink(t, p, system, source); err != nil {
+				return err
+			}
+		}
+		return startRefRewrite(t, p, source)
 	}
 	if err := CopyToMergeTarget(t, p, source, target, false); err != nil {
 		return err
@@ -273,16 +279,6 @@ func RevisitLinked(t *txn.Txn, system string, sh *shadow.Record) error {
 	return relinkToMergeTarget(t, system, sh.ID, target)
 }
 
-// unmergeRecord gives a former merge source its own local record in every system again.
-func unmergeRecord(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
-	for _, system := range t.SystemsFor(p.Name, p.Record) {
-		if err := restoreUnmergedLink(t, p, system, id); err != nil {
-			return err
-		}
-	}
-	return startRefRewrite(t, p, id)
-}
-
 // restoreUnmergedLink links an unmerged record to its previous local record, or enqueues its create. Any
 // member can undo a merge, so only a link that a merge has ended is restored.
 func restoreUnmergedLink(t *txn.Txn, p *pact.Pact, system string, id crdt.RecordID) error {
@@ -311,11 +307,11 @@ func restoreUnmergedLink(t *txn.Txn, p *pact.Pact, system string, id crdt.Record
 // the create of a new one for the target. It returns the state of the record's last link, or nil if an
 // operator has unlinked the record since the merge.
 func reclaimFromMerge(t *txn.Txn, p *pact.Pact, system string, key connectors.Key) (*shadow.Record, error) {
-	target, taken, err := t.RecordByKey(system, key)
+	sh, err := t.ShadowByKey(system, key)
 	if err != nil {
 		return nil, err
 	}
-	if !taken {
+	if sh == nil {
 		last, marked, err := shadow.UnlinkedFrom(t.Tx, system, key)
 		if err != nil {
 			return nil, err
@@ -326,10 +322,7 @@ func reclaimFromMerge(t *txn.Txn, p *pact.Pact, system string, key connectors.Ke
 		}
 		return &shadow.Record{Exempt: link.Exempt}, err
 	}
-	sh, err := t.LoadShadow(system, target)
-	if err != nil {
-		return nil, err
-	}
+	target := sh.ID
 	if err := unlinkRecord(t, system, sh); err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -112,20 +113,13 @@ func otherRecordsWithKey(t *txn.Txn, p *pact.Pact, natural, except crdt.RecordID
 		known = append(known, natural) // the index omits that ID
 	}
 	slices.SortFunc(known, model.CompareIDs)
-	var out []crdt.RecordID
-	for _, id := range slices.Compact(known) {
+	return store.Select(slices.Compact(known), func(id crdt.RecordID) (bool, error) {
 		if id == except {
-			continue
+			return false, nil
 		}
 		has, ok, err := sharedNaturalKey(t, p, id)
-		if err != nil {
-			return nil, err
-		}
-		if ok && has == natural {
-			out = append(out, id)
-		}
-	}
-	return out, nil
+		return ok && has == natural, err
+	})
 }
 
 // MatchByKey returns the shared record that has a local record's natural key, and whether there is
@@ -215,20 +209,16 @@ func IndexUnlinked(t *txn.Txn, rc *plan.Context, outOfScope bool) error {
 	if !had || ok && was == natural {
 		return nil
 	}
-	return enqueueUnlinkedWithKey(t, rc.System, rc.Pact, was)
+	return enqueueUnlinkedWithKey(t, rc.System, was)
 }
 
 // enqueueUnlinkedWithKey enqueues the shared records that have a natural key and no local record.
-func enqueueUnlinkedWithKey(t *txn.Txn, system string, p *pact.Pact, natural crdt.RecordID) error {
+func enqueueUnlinkedWithKey(t *txn.Txn, system string, natural crdt.RecordID) error {
 	if err := wakeReferrersOfKey(t, system, natural); err != nil {
 		return err
 	}
-	all, err := recordsWithKey(t, p, natural)
+	all, err := unlinkedWithKey(t, system, natural)
 	for i := 0; err == nil && i < len(all); i++ {
-		var sh *shadow.Record
-		if sh, err = t.LoadShadow(system, all[i]); err != nil || sh != nil {
-			continue
-		}
 		if err = waits.ResetBackoff(t, system, model.RecordItem(all[i])); err == nil { // the key was its reason
 			err = waits.EnqueueRecord(t, system, all[i])
 		}
@@ -256,7 +246,7 @@ func ForgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {
 	if err != nil || !had {
 		return err
 	}
-	return enqueueUnlinkedWithKey(t, system, t.PactOf(system), natural)
+	return enqueueUnlinkedWithKey(t, system, natural)
 }
 
 // FindByKey returns the shared records of type p.Record whose natural key has the given values, in the
@@ -296,12 +286,17 @@ func BlockedByKey(t *txn.Txn, rc *plan.Context) (blocked []crdt.RecordID, err er
 	if key := rc.Rec.Key; err != nil || len(unlinked) > 0 && cmp.Or(cmp.Compare(len(unlinked[0].Key), len(key)), cmp.Compare(unlinked[0].Key, key)) < 0 {
 		return nil, err
 	}
-	all, err := recordsWithKey(t, rc.Pact, natural)
-	for i := 0; err == nil && i < len(all); i++ {
-		var sh *shadow.Record
-		if sh, err = t.LoadShadow(rc.System, all[i]); err == nil && sh == nil {
-			blocked = append(blocked, all[i])
-		}
+	return unlinkedWithKey(t, rc.System, natural)
+}
+
+// unlinkedWithKey returns the shared records that have a natural key and no local record.
+func unlinkedWithKey(t *txn.Txn, system string, natural crdt.RecordID) ([]crdt.RecordID, error) {
+	all, err := recordsWithKey(t, t.PactOf(system), natural)
+	if err != nil {
+		return nil, err
 	}
-	return blocked, err
+	return store.Select(all, func(id crdt.RecordID) (bool, error) {
+		sh, err := t.LoadShadow(system, id)
+		return sh == nil, err
+	})
 }

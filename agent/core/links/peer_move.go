@@ -25,8 +25,16 @@ func TakeLink(t *txn.Txn, rc *plan.Context, peer string, old *shadow.Record) err
 	if err := Follow(t, rc.System, sh, old.Follows); err != nil {
 		return err
 	}
-	if err := copyEntryLinks(t, peer, rc.System, sh.ID); err != nil {
-		return err
+	for _, collection := range connectors.StandardCollections() {
+		all, err := shadow.EntryLinks(t.Tx, peer, sh.ID, collection)
+		if err != nil {
+			return err
+		}
+		for _, key := range lists.SortedKeys(all) {
+			if err := shadow.PutEntryLink(t.Tx, rc.System, sh.ID, new(all[key])); err != nil {
+				return err
+			}
+		}
 	}
 	if err := moveIntent(t, peer, rc.System, sh.ID); err != nil {
 		return err
@@ -41,21 +49,6 @@ func TakeLink(t *txn.Txn, rc *plan.Context, peer string, old *shadow.Record) err
 		return err
 	}
 	return Emit(t, rc.System, sh)
-}
-
-func copyEntryLinks(t *txn.Txn, from, to string, id crdt.RecordID) error {
-	for _, collection := range connectors.StandardCollections() {
-		all, err := shadow.EntryLinks(t.Tx, from, id, collection)
-		if err != nil {
-			return err
-		}
-		for _, key := range lists.SortedKeys(all) {
-			if err := shadow.PutEntryLink(t.Tx, to, id, new(all[key])); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 func moveIntent(t *txn.Txn, from, to string, id crdt.RecordID) error {
@@ -110,17 +103,14 @@ func IsCopyInOtherPact(t *txn.Txn, rc *plan.Context) (bool, error) {
 // Moves describes the links that the unlinked record in rc has in the system's peers.
 func Moves(t *txn.Txn, rc *plan.Context) (moves []plan.Move, err error) {
 	for _, peer := range rc.Sys.Peers {
-		id, linked, err := t.RecordByKey(peer, rc.Rec.Key)
+		sh, err := t.ShadowByKey(peer, rc.Rec.Key)
 		if err != nil {
 			return nil, err
 		}
-		if !linked || t.PactOf(peer) == nil {
+		if sh == nil || t.PactOf(peer) == nil {
 			continue
 		}
-		m := plan.Move{Peer: peer}
-		if m.Shadow, err = t.LoadShadow(peer, id); err != nil {
-			return nil, err
-		}
+		m := plan.Move{Peer: peer, Shadow: sh}
 		if err := describeMove(t, rc, &m); err != nil {
 			return nil, err
 		}

@@ -54,7 +54,21 @@ func AdvanceRefRewrite(t *txn.Txn) error {
 
 func rewriteRefs(t *txn.Txn, p *pact.Pact, w wait.Wait) error {
 	t.WakeAt(t.Now)
-	found, next, err := nextRefsTo(t, p, w.Register(p.Name).Record, w.Cursor)
+	var found []crdt.Op
+	var next []byte // where to continue; nil at the end
+	id, reads := w.Register(p.Name).Record, 0
+	err := inbox.Scan(t.Tx, p.Name, w.Cursor, func(key []byte, r crdt.Register) error {
+		if reads++; reads > maxRefRewriteReads || len(found) == maxRefRewrites {
+			next = bytes.Clone(key)
+			return store.ErrStop
+		}
+		if f, ok := p.FieldForKey(r.Op.Key); ok && len(f.Refs()) > 0 {
+			if v, ok := txn.ReadableValue(t, p, &r); ok && refs.Contains(f, v, id) {
+				found = append(found, r.Op)
+			}
+		}
+		return nil
+	})
 	if err != nil {
 		return err
 	}
@@ -71,23 +85,4 @@ func rewriteRefs(t *txn.Txn, p *pact.Pact, w wait.Wait) error {
 		return row.Delete(t.Tx)
 	}
 	return row.Put(t.Tx, &agentv1.Wait{Cursor: next})
-}
-
-// nextRefsTo returns the next references to a record from a key on, and the key at which to continue, or nil at its
-// end.
-func nextRefsTo(t *txn.Txn, p *pact.Pact, id crdt.RecordID, from []byte) (found []crdt.Op, next []byte, err error) {
-	reads := 0
-	err = inbox.Scan(t.Tx, p.Name, from, func(key []byte, r crdt.Register) error {
-		if reads++; reads > maxRefRewriteReads || len(found) == maxRefRewrites {
-			next = bytes.Clone(key)
-			return store.ErrStop
-		}
-		if f, ok := p.FieldForKey(r.Op.Key); ok && len(f.Refs()) > 0 {
-			if v, ok := txn.ReadableValue(t, p, &r); ok && refs.Contains(f, v, id) {
-				found = append(found, r.Op)
-			}
-		}
-		return nil
-	})
-	return found, next, err
 }

@@ -94,8 +94,17 @@ func rereadMergedInto(t *txn.Txn, system string, survivor crdt.RecordID) error {
 // StopSyncing ends the absence holds and the merges of a record that is deleted, unlinked or out of
 // scope.
 func StopSyncing(t *txn.Txn, system string, id crdt.RecordID) error {
-	if err := closeAbsenceHolds(t, system, id); err != nil {
+	held, err := waits.HoldsOfRecord(t.Tx, system, id)
+	if err != nil {
 		return err
+	}
+	for _, h := range held {
+		if !IsAbsence(h.Field) {
+			continue
+		}
+		if err := waits.CloseHold(t, system, id, h.Field); err != nil {
+			return err
+		}
 	}
 	if err := ForgetMerge(t, system, id); err != nil {
 		return err

@@ -18,14 +18,12 @@ const resolveBrakeBatch = 64
 // resets the brake. An unsubscribe is always released.
 func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 	var held []model.Hold
+	collect := store.Collect(&held, resolveBrakeBatch)
 	err := waits.EachHold(t.Tx, e.System, e.After, func(h model.Hold) error {
 		if h.Code != e.Kind.Code() || e.BeforeMillis != 0 && h.SinceMillis >= e.BeforeMillis {
 			return nil
 		}
-		if held = append(held, h); len(held) == resolveBrakeBatch {
-			return store.ErrStop
-		}
-		return nil
+		return collect(h)
 	})
 	if err != nil {
 		return err

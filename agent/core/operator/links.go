@@ -290,7 +290,7 @@ func HandleExclude(t *txn.Txn, e event.ExcludeCommand) error {
 		return err
 	}
 	if e.Record.IsZero() || sh != nil || in != nil {
-		return links.EmitUnlink(t, e.System, links.UnlinkMarkerID(t, e.System, e.Key), e.Key)
+		e.Record = links.UnlinkMarkerID(t, e.System, e.Key)
 	}
 	return links.EmitUnlink(t, e.System, e.Record, e.Key)
 }

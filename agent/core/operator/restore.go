@@ -15,27 +15,14 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// HandleRestore emits the losing value of a conflict as a new edit, or keeps the current one. It
-// reports the result to the operator.
-func HandleRestore(t *txn.Txn, e event.RestoreCommand) error {
-	result, err := restoreLosingEdit(t, e)
-	if err != nil {
-		return err
-	}
-	t.AddEffect(result)
-	return nil
-}
-
-func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult, error) {
-	refuse := func(code, message string) (effect.CommandResult, error) {
-		return effect.CommandResult{Refusal: effect.Refusal{Code: code, Message: message, Temporary: code == effect.RefusedBusy}}, nil
-	}
+// HandleRestore emits the losing value of a conflict as a new edit, or keeps the current one.
+func HandleRestore(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult, error) {
 	p := t.Config.View(e.Pact, e.Type)
 	systems := t.SystemsFor(e.Pact, e.Type)
 	if p == nil || len(systems) == 0 {
-		return refuse(effect.RefusedNoConflict, "Entente does not sync this type of record")
+		return effect.Refuse(effect.RefusedNoConflict, "Entente does not sync this type of record"), nil
 	}
-	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
+	key := plan.RegisterKey(p, e.Record, e.Field)
 	if fields.IsOverwrittenID(t, e.Op) {
 		return fields.ResolveOverwritten(t, p, key, e)
 	}
@@ -44,18 +31,18 @@ func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult
 	case err != nil:
 		return effect.CommandResult{}, err
 	case !found:
-		return refuse(effect.RefusedNoConflict, "this field has no conflict that the given op lost")
+		return effect.Refuse(effect.RefusedNoConflict, "this field has no conflict that the given op lost"), nil
 	case c.State == crdt.ConflictResolved && !e.Keep && c.Current.Op.ID() == c.Resolver.ID && haveEqualValues(t, &c.Current.Op, &c.Loser):
 		return effect.CommandResult{AlreadyDone: true, Op: c.Resolver.ID}, nil
 	case c.State == crdt.ConflictResolved:
-		return refuse(effect.RefusedResolved, "the conflict is already resolved by a later edit: "+c.Resolver.ID.String())
+		return effect.Refuse(effect.RefusedResolved, "the conflict is already resolved by a later edit: "+c.Resolver.ID.String()), nil
 	}
 	shown, err := c.ShownOp(t.Tx)
 	switch {
 	case err != nil:
 		return effect.CommandResult{}, err
 	case !e.Current.IsZero() && e.Current != shown.ID() && !c.Restoring:
-		return refuse(effect.RefusedChanged, "the field has been edited since its values were shown")
+		return effect.Refuse(effect.RefusedChanged, "the field has been edited since its values were shown"), nil
 	case e.Keep:
 		return keepCurrent(t, p, &c)
 	}
@@ -73,7 +60,7 @@ func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult
 	// The op names the loser as its predecessor, so it can cover the current version only by its
 	// origin. A version has an origin only once it has appeared in the feed.
 	if !feed.CaughtUp || c.Current.IsZero() || c.Current.Origin.IsZero() {
-		return refuse(effect.RefusedBusy, unsyncedMessage)
+		return effect.RefuseForNow(effect.RefusedBusy, unsyncedMessage), nil
 	}
 	op, ok, err := record.EmitOp(t, systems[0], &plan.Op{
 		Key: key, Value: val, When: plan.EditTime{Class: crdt.EvidenceCommit}, Code: "conflict.restored",
@@ -83,7 +70,7 @@ func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult
 		return effect.CommandResult{}, err
 	}
 	if !ok {
-		return refuse("stamp.exhausted", "the field's current version has the highest possible stamp")
+		return effect.Refuse("stamp.exhausted", "the field's current version has the highest possible stamp"), nil
 	}
 	t.AddEffect(effect.Notice{Kind: effect.NoticeRestored, Pact: e.Pact, Record: e.Record, Field: e.Field})
 	return effect.CommandResult{Op: op.ID}, waits.EnqueueInOtherSystems(t, "", p, e.Record)
@@ -134,37 +121,37 @@ func keepCurrent(t *txn.Txn, p *pact.Pact, c *fields.Conflict) (effect.CommandRe
 	case !readable:
 		return effect.Refuse(effect.RefusedUnreadable, "Entente cannot read the current value"), nil
 	}
-	rc, err := systemForKeep(t, p, c)
+	system, err := systemForKeep(t, c)
 	if err != nil {
 		return effect.CommandResult{}, err
 	}
-	if rc == nil {
+	if system == "" {
 		return effect.Refuse(effect.RefusedNotLinked, "the record has no local copy on this side"), nil
 	}
-	return effect.CommandResult{}, pipeline.Run(t, rc.System, rc.Shadow.ID, func(p *plan.Planner) { plan.KeepWinner(p, c.Conflict) })
+	return effect.CommandResult{}, pipeline.Run(t, system, key.Record, func(p *plan.Planner) { plan.KeepWinner(p, c.Conflict) })
 }
 
 // systemForKeep returns the linked system that defends one of the conflict's two edits, or else any
-// linked system, or nil.
-func systemForKeep(t *txn.Txn, p *pact.Pact, c *fields.Conflict) (rc *plan.Context, err error) {
+// linked system, or "".
+func systemForKeep(t *txn.Txn, c *fields.Conflict) (found string, err error) {
 	key := c.Loser.Key
 	for _, system := range t.SystemsFor(key.Pact, key.Type) {
 		sh, err := t.LoadShadow(system, key.Record)
 		if err != nil {
-			return nil, err
+			return "", err
 		}
 		if sh == nil {
 			continue
 		}
 		edit, err := fields.LoadDefended(t, system, key.Record, key.Field)
 		if err != nil {
-			return nil, err
+			return "", err
 		}
-		if rc == nil || edit.Op == c.Loser.ID() || edit.Op == c.Current.Op.ID() {
-			rc = &plan.Context{System: system, Sys: t.Config.Systems[system], Pact: p, Shadow: sh}
+		if found == "" || edit.Op == c.Loser.ID() || edit.Op == c.Current.Op.ID() {
+			found = system
 		}
 	}
-	return rc, nil
+	return found, nil
 }
 
 // haveEqualValues reports whether both ops can be opened and have the same value.

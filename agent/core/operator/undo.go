@@ -23,7 +23,7 @@ func HandleUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 	if p == nil || len(systems) == 0 {
 		return effect.Refuse(effect.RefusedNoConflict, "Entente does not sync this type of record"), nil
 	}
-	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
+	key := plan.RegisterKey(p, e.Record, e.Field)
 	counter, _, share := e.Field.ShareOf()
 	if share {
 		if refusal, err := checkDeltaUndo(t, key, e.Op); err != nil || refusal.Code != "" {

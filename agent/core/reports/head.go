@@ -4,11 +4,11 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"math"
-	"slices"
 
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // head is an agent's statement of what it has received in one pact. See docs/develop/formats.md.
@@ -115,7 +115,7 @@ func decodeHead(v value.Value) (h head, ok bool) {
 
 // addEpoch adds e to otherEpochs, unless it is known or the list is full.
 func (h *head) addEpoch(e crdt.Epoch) {
-	if e != h.position.Epoch && len(h.otherEpochs) < maxOtherEpochs && !slices.Contains(h.otherEpochs, e) {
-		h.otherEpochs = append(h.otherEpochs, e)
+	if e != h.position.Epoch && len(h.otherEpochs) < maxOtherEpochs {
+		h.otherEpochs = lists.Add(h.otherEpochs, e)
 	}
 }

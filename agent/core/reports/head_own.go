@@ -72,16 +72,6 @@ var lostOps = table.Convert(table.LostOps,
 	},
 	func(d *table.Decoder, m *agentv1.LostOp) lostOp { return lostOp{d.OpID(m.Op), crdt.Stamp(m.Stamp)} })
 
-func lostKey(name crdt.Pact, k table.Key) crdt.Key {
-	return crdt.Key{Pact: name, Type: crdt.Type(k.Text(1)), Record: k.ID(2), Field: crdt.Field(k.Text(3))}
-}
-
-// isMissing reports whether the inbox has neither the op on key nor a greater version.
-func (l lostOp) isMissing(tx store.Tx, key crdt.Key) (bool, error) {
-	r, err := inbox.Register(tx, key)
-	return txn.IsOlderThan(&r, l.stamp, l.id.Author), err
-}
-
 // CheckCovered raises an alarm unless received, the version in the inbox, is op or a greater one. The hub
 // must have acknowledged op, and the feed must be complete up to its offset.
 func CheckCovered(t *txn.Txn, op *crdt.Op, received *crdt.Register) error {
@@ -92,17 +82,12 @@ func CheckCovered(t *txn.Txn, op *crdt.Op, received *crdt.Register) error {
 	if void, err := txn.IsVoid(t, op.Key); err != nil || void {
 		return err
 	}
-	return recordLostOp(t, op, index)
-}
-
-// recordLostOp raises the alarm for op, unless this agent has dropped ops of its bucket.
-func recordLostOp(t *txn.Txn, op *crdt.Op, bucket int) error {
 	key := op.Key
 	st, err := stateRow(key.Pact).Load(t.Tx)
 	if err != nil {
 		return err
 	}
-	if st.Dropped&(1<<bucket) != 0 {
+	if st.Dropped&(1<<index) != 0 { // this agent has dropped ops of its bucket
 		return nil
 	}
 	row := lostOps.At(string(key.Pact), string(key.Type), table.ID(key.Record), string(key.Field))
@@ -127,11 +112,11 @@ func clearLostOps(t *txn.Txn, name crdt.Pact, st *state) error {
 	}
 	cleared, left := 0, false
 	err := lostOps.Range(string(name)).Scan(t.Tx, func(k table.Key, l lostOp) error {
-		missing, err := l.isMissing(t.Tx, lostKey(name, k))
+		r, err := inbox.Register(t.Tx, k.Register())
 		if err != nil {
 			return err
 		}
-		if left = missing || cleared == maxClearedOps; left {
+		if left = txn.IsOlderThan(&r, l.stamp, l.id.Author) || cleared == maxClearedOps; left {
 			return store.ErrStop
 		}
 		cleared++

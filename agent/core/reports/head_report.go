@@ -74,11 +74,7 @@ func PublishHead(t *txn.Txn, name crdt.Pact, s *Summary) error {
 	if p == nil || !f.Complete() {
 		return nil
 	}
-	st, err := stateRow(name).Load(t.Tx)
-	if err != nil {
-		return err
-	}
-	own, err := loadView(t.Tx, t.Config, p, &f, st)
+	own, st, err := readView(t.Tx, t.Config, p)
 	if err != nil {
 		return err
 	}

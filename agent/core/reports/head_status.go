@@ -58,14 +58,33 @@ func HeadStatusOf(tx store.Tx, cfg *model.Config, p *pact.Pact) (HeadStatus, err
 		return HeadStatus{}, err
 	}
 	out := HeadStatus{Digest: formatDigest(own.digest())}
-	if err := out.addPartners(tx, cfg, p); err != nil {
+	heard := []crdt.Site{cfg.Site}
+	err = table.PartnerHeads.Range(string(p.Name)).Scan(tx, func(k table.Key, m *agentv1.PartnerHead) error {
+		site, agent := crdt.Site(k.Text(1)), crdt.AgentName(k.Text(2))
+		if !isPartner(cfg, p, site, agent) {
+			return nil
+		}
+		name := partnerName(site, agent)
+		heard = append(heard, site)
+		out.Partners = append(out.Partners, Partner{Name: name, MatchedMillis: m.MatchedMillis, Digest: formatDigest(m.MatchedDigest)})
+		if m.Alarm != "" {
+			out.Alarms = append(out.Alarms, Alarm{Code: m.Alarm, Partner: name, SinceMillis: m.SinceMillis})
+		}
+		return nil
+	})
+	if err != nil {
 		return HeadStatus{}, err
+	}
+	for _, site := range p.Members {
+		if !slices.Contains(heard, site) {
+			out.Partners = append(out.Partners, Partner{Name: string(site)})
+		}
 	}
 	if st.Truncated {
 		out.Alarms = append(out.Alarms, Alarm{Code: CodeTruncated, SinceMillis: st.ShortSinceMillis})
 	}
 	err = lostOps.Range(string(p.Name)).Keys(tx, func(k table.Key) error {
-		out.Alarms = append(out.Alarms, Alarm{Code: CodeOpLost, Key: lostKey(p.Name, k), SinceMillis: st.LostSinceMillis})
+		out.Alarms = append(out.Alarms, Alarm{Code: CodeOpLost, Key: k.Register(), SinceMillis: st.LostSinceMillis})
 		return store.ErrStop
 	})
 	return out, err
@@ -83,29 +102,6 @@ func readView(tx store.Tx, cfg *model.Config, p *pact.Pact) (*view, *state, erro
 	}
 	own, err := loadView(tx, cfg, p, &f, st)
 	return own, st, err
-}
-
-func (s *HeadStatus) addPartners(tx store.Tx, cfg *model.Config, p *pact.Pact) error {
-	heard := []crdt.Site{cfg.Site}
-	err := table.PartnerHeads.Range(string(p.Name)).Scan(tx, func(k table.Key, m *agentv1.PartnerHead) error {
-		site, agent := crdt.Site(k.Text(1)), crdt.AgentName(k.Text(2))
-		if !isPartner(cfg, p, site, agent) {
-			return nil
-		}
-		name := partnerName(site, agent)
-		heard = append(heard, site)
-		s.Partners = append(s.Partners, Partner{Name: name, MatchedMillis: m.MatchedMillis, Digest: formatDigest(m.MatchedDigest)})
-		if m.Alarm != "" {
-			s.Alarms = append(s.Alarms, Alarm{Code: m.Alarm, Partner: name, SinceMillis: m.SinceMillis})
-		}
-		return nil
-	})
-	for _, site := range p.Members {
-		if !slices.Contains(heard, site) {
-			s.Partners = append(s.Partners, Partner{Name: string(site)})
-		}
-	}
-	return err
 }
 
 func partnerName(site crdt.Site, agent crdt.AgentName) string {

@@ -97,17 +97,10 @@ func ByNumber(tx store.Tx, keys *keyring.Keyring, pactName crdt.Pact, number str
 	if err != nil {
 		return nil, err
 	}
-	var found []crdt.Key
-	for _, key := range indexed {
+	return store.Select(indexed, func(key crdt.Key) (bool, error) {
 		current, err := NumbersOf(tx, keys, key)
-		if err != nil {
-			return nil, err
-		}
-		if slices.ContainsFunc(current, func(n Number) bool { return shadow.NormalizeNumber(n.Number) == number }) {
-			found = append(found, key)
-		}
-	}
-	return found, nil
+		return slices.ContainsFunc(current, func(n Number) bool { return shadow.NormalizeNumber(n.Number) == number }), err
+	})
 }
 
 func numberIn(keys *keyring.Keyring, r *crdt.Register) (Number, bool) {

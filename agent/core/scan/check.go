@@ -147,7 +147,7 @@ func (c check) selectListed(item connectors.Item, sh *shadow.Record) (bool, erro
 		}
 		return !skip, err
 	}
-	if first, err := c.markListed(item.Key); err != nil || !first || !old {
+	if first, err := c.item(stageListed, item.Key).Add(c.t.Tx, nil); err != nil || !first || !old {
 		return first, err
 	}
 	return ChangedSince(c.t, c.system, sh.Shared(), c.SinceMillis)

@@ -12,7 +12,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/verified"
@@ -167,18 +166,17 @@ func (c check) repair(s verified.Subject, found *verified.Finding) error {
 	if s.Key == "" {
 		return waits.EnqueueRecord(t, c.system, s.ID)
 	}
-	rc := record.NewContext(t, c.system)
-	var err error
-	if rc.Shadow, err = c.shadowOf(s.Key); err != nil {
+	sh, err := c.shadowOf(s.Key)
+	if err != nil {
 		return err
 	}
 	for _, d := range found.Differences {
 		switch {
-		case d.Reason != verified.Drifted || rc.Shadow == nil:
+		case d.Reason != verified.Drifted || sh == nil:
 		case d.Kind == verified.KindEntry:
-			err = pipeline.RunWithEntries(c.t, rc.System, rc.Shadow.ID, func(p *plan.Planner) { entries.Distrust(p, d.Field, d.Entry) })
+			err = pipeline.RunWithEntries(t, c.system, sh.ID, func(p *plan.Planner) { entries.Distrust(p, d.Field, d.Entry) })
 		default:
-			err = pipeline.Run(c.t, rc.System, rc.Shadow.ID, func(p *plan.Planner) { plan.Distrust(p, d.Field, d.Outgoing) })
+			err = pipeline.Run(t, c.system, sh.ID, func(p *plan.Planner) { plan.Distrust(p, d.Field, d.Outgoing) })
 		}
 		if err != nil {
 			return err

@@ -103,6 +103,7 @@ func actionsOfWrite(t *txn.Txn, w *effect.Write, in *plan.Intent) (out []Planned
 		}
 		return []PlannedAction{action}
 	}
+	p := t.PactOf(w.System)
 	for f, field := range in.Fields.All() {
 		v := value.Map(field.Writes.Map())
 		if f.IsPart() {
@@ -110,7 +111,7 @@ func actionsOfWrite(t *txn.Txn, w *effect.Write, in *plan.Intent) (out []Planned
 		} else if in.AppliesDelete() {
 			v = value.Map(w.Write.Fields)
 		}
-		out = append(out, PlannedAction{Kind: journal.Writing, Field: t.PactOf(w.System).FieldOf(crdt.Key{Type: t.PactOf(w.System).Record, Field: f}), Register: f, Value: &v})
+		out = append(out, PlannedAction{Kind: journal.Writing, Field: p.FieldOf(crdt.Key{Type: p.Record, Field: f}), Register: f, Value: &v})
 	}
 	return out
 }

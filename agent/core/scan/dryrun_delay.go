@@ -47,26 +47,18 @@ func VerifyUncreated(t *txn.Txn, system string, id crdt.RecordID) (v Verdict, er
 		return v, err
 	}
 	if d.Reason == verified.Unwritten {
-		if d, err = explainByKeyMatch(t, system, id, d); err != nil {
+		var facts plan.SharedFacts // an unlinked local record with its key may have a hold
+		err := links.LoadKeyMatches(t.ForkDryRun(), record.NewContext(t, system), id, &facts)
+		if err == nil && len(facts.Unlinked) > 0 {
+			d, _, err = explainByHold(t, system, t.RecordID(system, facts.Unlinked[0].Key), d)
+		}
+		if err != nil {
 			return v, err
 		}
 	}
 	v = Verdict{Record: id, Differences: []verified.Difference{d}}
 	err = explainDelay(t, system, verified.Subject{ID: id}, &v, func(trial *txn.Txn) error { return pipeline.RunCreate(trial, system, id, 0, stages.Create) })
 	return v, err
-}
-
-// explainByKeyMatch is explainByHold for the unlinked local record that has the key of the shared record id, if there is one.
-func explainByKeyMatch(t *txn.Txn, system string, id crdt.RecordID, d verified.Difference) (verified.Difference, error) {
-	var facts plan.SharedFacts
-	if err := links.LoadKeyMatches(t.ForkDryRun(), record.NewContext(t, system), id, &facts); err != nil {
-		return d, err
-	}
-	if len(facts.Unlinked) == 0 {
-		return d, nil
-	}
-	d, _, err := explainByHold(t, system, t.RecordID(system, facts.Unlinked[0].Key), d)
-	return d, err
 }
 
 func whyUncreated(t *txn.Txn, system string, id crdt.RecordID) (verified.Reason, error) {

@@ -98,7 +98,11 @@ func VerifyUnread(t *txn.Txn, system string, sh *shadow.Record) (v Verdict, need
 		return v, false, err
 	}
 	v = Verdict{Record: sh.ID, Number: sh.Number}
-	if reason := pauseReason(sh.State()); reason != "" {
+	if sh.State().IsPaused() {
+		reason := verified.OutOfScope
+		if sh.State().IsDeletedElsewhere() {
+			reason = verified.DeletedKept
+		}
 		v.add(verified.KindRecord, reason)
 		return v, false, nil
 	}
@@ -140,17 +144,6 @@ func recordOf(t *txn.Txn, system string, sh *shadow.Record) *connectors.Record {
 func isDeleted(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
 	life, err := t.Life(t.PactOf(system), id)
 	return !life.IsZero() && plan.IsDeleted(&life), err
-}
-
-// pauseReason returns why a record in the given state is meant to differ, or "".
-func pauseReason(state shadow.State) verified.Reason {
-	switch {
-	case state.IsDeletedElsewhere():
-		return verified.DeletedKept
-	case state.IsPaused():
-		return verified.OutOfScope
-	}
-	return ""
 }
 
 // verifyGone judges a linked record that the system no longer has.

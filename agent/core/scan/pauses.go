@@ -36,14 +36,8 @@ func AllPauses(tx store.Tx) (map[string]*Pause, error) {
 // ReplacePauses replaces all pauses with the result of [AllPauses] for another store. It must be called before
 // event.Opened.
 func ReplacePauses(tx store.Tx, next map[string]*Pause) error {
-	old, err := AllPauses(tx)
-	if err != nil {
+	if err := table.Pauses.Range().Keys(tx, func(key table.Key) error { return tx.Delete(key) }); err != nil {
 		return err
-	}
-	for _, system := range lists.SortedKeys(old) {
-		if err := table.Pauses.At(system).Delete(tx); err != nil {
-			return err
-		}
 	}
 	for _, system := range lists.SortedKeys(next) {
 		if err := table.Pauses.At(system).Put(tx, next[system]); err != nil {

@@ -141,7 +141,7 @@ func HandlePlanned(t *txn.Txn, e event.Planned) error {
 		return err
 	}
 	for _, key := range done {
-		if _, err := r.dropPending(key); err != nil {
+		if err := r.dropPending(key); err != nil {
 			return err
 		}
 	}

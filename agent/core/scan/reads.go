@@ -50,13 +50,13 @@ func (r *run) want(key connectors.Key) error {
 	return r.item(stagePending, key).Put(r.t.Tx, nil)
 }
 
-// dropPending removes a record from the pending ones, and reports whether it was among them.
-func (r *run) dropPending(key connectors.Key) (bool, error) {
+// dropPending removes a record from the pending ones, if it is among them.
+func (r *run) dropPending(key connectors.Key) error {
 	pending, err := r.item(stagePending, key).Remove(r.t.Tx)
 	if pending {
 		r.Pending--
 	}
-	return pending, err
+	return err
 }
 
 // isReadOnly reports whether the scan reads beside the work queue.
@@ -132,7 +132,7 @@ func (r *run) room(inFlight int) int {
 // enqueue hands pending records to the work queue.
 func (r *run) enqueue(keys []connectors.Key) error {
 	for _, key := range keys {
-		if _, err := r.dropPending(key); err != nil {
+		if err := r.dropPending(key); err != nil {
 			return err
 		}
 		if r.slot == model.SweepSlot {
@@ -370,6 +370,5 @@ func (r *run) judgeInspected(result event.Event) (fault *model.Fault, err error)
 	if err != nil {
 		return nil, err
 	}
-	_, err = r.dropPending(key)
-	return fault, err
+	return fault, r.dropPending(key)
 }

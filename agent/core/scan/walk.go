@@ -251,15 +251,6 @@ func (r *run) handleFailedPage(f *model.Fault) error {
 	return nil
 }
 
-// markListed notes that the phase Unlisted has to pass over a linked record. It reports whether that is new.
-func (r *run) markListed(key connectors.Key) (bool, error) {
-	row := r.item(stageListed, key)
-	if seen, err := row.Exists(r.t.Tx); err != nil || seen {
-		return false, err
-	}
-	return true, row.Put(r.t.Tx, nil)
-}
-
 // visitUnlisted calls visit for the next linked records that are not marked as listed. On the way, the sweep
 // expires the tombstones of unlinked keys.
 func (r *run) visitUnlisted(visit func(*shadow.Record) error) error {
@@ -292,18 +283,10 @@ func (r *run) visitUnlisted(visit func(*shadow.Record) error) error {
 
 // nextKeys returns up to maxRows keys after the given one that are linked or, in the sweep, have a tombstone.
 func (r *run) nextKeys(after connectors.Key) (keys []connectors.Key, err error) {
-	limit := maxRows
-	add := func(key connectors.Key) error {
-		if keys = append(keys, key); len(keys) >= limit {
-			return store.ErrStop
-		}
-		return nil
-	}
-	if err := shadow.Keys(r.t.Tx, r.system, &after, add); err != nil || r.slot != model.SweepSlot {
+	if err := shadow.Keys(r.t.Tx, r.system, &after, store.Collect(&keys, maxRows)); err != nil || r.slot != model.SweepSlot {
 		return keys, err
 	}
-	limit = len(keys) + maxRows
-	if err := waits.TombstoneKeys(r.t, r.system, after, add); err != nil {
+	if err := waits.TombstoneKeys(r.t, r.system, after, store.Collect(&keys, len(keys)+maxRows)); err != nil {
 		return nil, err
 	}
 	slices.SortFunc(keys, func(a, b connectors.Key) int {

@@ -66,12 +66,7 @@ func recheckLinked(t *txn.Txn, system string, after connectors.Key, n int) (stri
 		return string(after), err
 	}
 	var keys []connectors.Key
-	if err := shadow.Keys(t.Tx, system, &after, func(key connectors.Key) error {
-		if keys = append(keys, key); len(keys) == maxRecheckSkips {
-			return store.ErrStop
-		}
-		return nil
-	}); err != nil {
+	if err := shadow.Keys(t.Tx, system, &after, store.Collect(&keys, maxRecheckSkips)); err != nil {
 		return "", err
 	}
 	for i, key := range keys {
@@ -92,16 +87,14 @@ func recheckLinked(t *txn.Txn, system string, after connectors.Key, n int) (stri
 // recheckRecord queues a read of a record that came from this system, has a shared original, or has content
 // that a user should remove, or of any linked record that may have an unlisted entry. It reports whether it did.
 func recheckRecord(t *txn.Txn, system string, key connectors.Key) (bool, error) {
-	if _, queued, err := waits.LoadWork(t, system, model.KeyItem(key)); err != nil || queued {
+	if queued, err := waits.ReadPending(t.Tx, system, key); err != nil || queued {
 		return false, err
 	}
-	id, _, err := t.RecordByKey(system, key)
-	if err != nil {
+	sh, err := t.ShadowByKey(system, key)
+	if err != nil || sh == nil || sh.State().IsDetached() {
 		return false, err
 	}
-	if sh, err := t.LoadShadow(system, id); err != nil || sh == nil || sh.State().IsDetached() {
-		return false, err
-	}
+	id := sh.ID
 	_, keepsText, err := waits.LoadHold(t, system, id, crdt.HeldField(t.Config.Site, system))
 	if err != nil {
 		return false, err

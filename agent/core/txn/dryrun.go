@@ -2,7 +2,6 @@ package txn
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"strings"
 
@@ -110,8 +109,5 @@ func (o *overlayTx) Scan(prefix, from []byte, fn func(key, value []byte) error) 
 	for i := 0; i < len(added) && scanErr == nil; i++ {
 		visit(added[i], nil)
 	}
-	if errors.Is(err, store.ErrStop) {
-		return nil
-	}
-	return cmp.Or(scanErr, err)
+	return cmp.Or(scanErr, store.IgnoreStop(err))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // registerCache holds the registers of the records that a step has used. The rules ask for them many
@@ -209,10 +210,9 @@ func ForgetRegisters(t *Txn) {
 // EmittedPacts returns the pacts in which the step has emitted ops, sorted.
 func EmittedPacts(t *Txn) (names []crdt.Pact) {
 	for _, c := range t.registers.appended {
-		if i, found := slices.BinarySearch(names, c.key.Pact); !found {
-			names = slices.Insert(names, i, c.key.Pact)
-		}
+		names = lists.Add(names, c.key.Pact)
 	}
+	slices.Sort(names)
 	return names
 }
 

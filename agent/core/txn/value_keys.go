@@ -35,12 +35,8 @@ func ForgetValueKeys(t *Txn) { t.disclosed.record = crdt.Key{} }
 
 // StoredKeys is like [Keys] outside a step. The result is safe for concurrent use.
 func StoredKeys(s store.Store, keys *keyring.Keyring) *keyring.Keyring {
-	return keys.WithValueKeys(func(record crdt.Key) (ops []crdt.Op, err error) {
-		err = s.View(func(tx store.Tx) error {
-			ops, err = valueKeysOf(tx, record)
-			return err
-		})
-		return ops, err
+	return keys.WithValueKeys(func(record crdt.Key) ([]crdt.Op, error) {
+		return store.Read(s, func(tx store.Tx) ([]crdt.Op, error) { return valueKeysOf(tx, record) })
 	})
 }
 

@@ -124,16 +124,14 @@ func EngagedBrakes(tx store.Tx) (map[string]map[model.BrakeKind]int64, error) {
 // ReplaceEngaged engages exactly the brakes that [EngagedBrakes] returned for another store. Their holds are
 // opened as the changes are found again.
 func ReplaceEngaged(tx store.Tx, next map[string]map[model.BrakeKind]int64) error {
-	old, err := EngagedBrakes(tx)
+	err := table.Brakes.Range().Scan(tx, func(key table.Key, st *agentv1.Brake) error {
+		if !st.Engaged {
+			return nil
+		}
+		return tx.Delete(key)
+	})
 	if err != nil {
 		return err
-	}
-	for _, system := range lists.SortedKeys(old) {
-		for _, kind := range lists.SortedKeys(old[system]) {
-			if err := brakeRow(system, kind).Delete(tx); err != nil {
-				return err
-			}
-		}
 	}
 	for _, system := range lists.SortedKeys(next) {
 		for _, kind := range lists.SortedKeys(next[system]) {

@@ -8,9 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
-	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -21,12 +19,7 @@ const maxList = 1000
 
 // ListHolds returns up to maxList holds of a system, or of all systems if system is "".
 func ListHolds(tx store.Tx, system string) (out []model.Hold, err error) {
-	err = EachHold(tx, system, nil, func(h model.Hold) error {
-		if out = append(out, h); len(out) >= maxList {
-			return store.ErrStop
-		}
-		return nil
-	})
+	err = EachHold(tx, system, nil, store.Collect(&out, maxList))
 	return out, err
 }
 
@@ -179,18 +172,11 @@ func journalHold(t *txn.Txn, kind journal.Kind, h *model.Hold) {
 // LocalNumber returns the number that users see ("OPS-12") of the local record of h, as
 // last read. It returns "" if that record has no number or was never read.
 func LocalNumber(tx store.Tx, h *model.Hold) (string, error) {
-	id, linked, err := shadow.ByKey(tx, h.System, h.Key) // h.Record may be a comment or a file
+	sh, err := txn.New(tx, nil, 0).ShadowByKey(h.System, h.Key) // h.Record may be a comment or a file
 	if err != nil {
 		return "", err
 	}
-	if !linked {
-		return h.Number, nil
-	}
-	sh, ok, err := inbox.Shadow(tx, h.System, id)
-	if err != nil {
-		return "", err
-	}
-	if !ok {
+	if sh == nil {
 		return h.Number, nil
 	}
 	return cmp.Or(sh.Number, h.Number), nil

@@ -56,12 +56,8 @@ func countAlertingBy[N int | uint32](tx store.Tx, part int) (map[string]N, error
 }
 
 // HasEverAlerted reports whether any system has had an alerting hold whose code starts with prefix.
-func HasEverAlerted(tx store.Tx, prefix string) (found bool, err error) {
-	err = table.AlertCounts.Range().Keys(tx, func(key table.Key) error {
-		found = found || strings.HasPrefix(key.Text(1), prefix)
-		return nil
-	})
-	return found, err
+func HasEverAlerted(tx store.Tx, prefix string) (bool, error) {
+	return table.AlertCounts.Range().Any(tx, func(key table.Key) (bool, error) { return strings.HasPrefix(key.Text(1), prefix), nil })
 }
 
 // HoldGroup summarizes the holds that have one cause.
@@ -84,20 +80,6 @@ type HoldGroup struct {
 	OldestPending model.Hold
 }
 
-func sortGroups(all []HoldGroup) {
-	slices.SortFunc(all, func(a, b HoldGroup) int {
-		outgoing := 0
-		switch {
-		case a.Outgoing && !b.Outgoing:
-			outgoing = 1
-		case b.Outgoing && !a.Outgoing:
-			outgoing = -1
-		}
-		return cmp.Or(strings.Compare(a.System, b.System), strings.Compare(string(a.Field), string(b.Field)),
-			strings.Compare(a.Code, b.Code), outgoing, strings.Compare(a.Cause, b.Cause))
-	})
-}
-
 // HoldGroups reads all holds and returns their groups, sorted by system, field, code, direction and cause.
 func HoldGroups(tx store.Tx) ([]HoldGroup, error) {
 	index := map[string]int{}
@@ -113,7 +95,17 @@ func HoldGroups(tx store.Tx) ([]HoldGroup, error) {
 		out[i].add(&h, d)
 		return nil
 	})
-	sortGroups(out)
+	slices.SortFunc(out, func(a, b HoldGroup) int {
+		outgoing := 0
+		switch {
+		case a.Outgoing && !b.Outgoing:
+			outgoing = 1
+		case b.Outgoing && !a.Outgoing:
+			outgoing = -1
+		}
+		return cmp.Or(strings.Compare(a.System, b.System), cmp.Compare(a.Field, b.Field),
+			strings.Compare(a.Code, b.Code), outgoing, strings.Compare(a.Cause, b.Cause))
+	})
 	return out, err
 }
 

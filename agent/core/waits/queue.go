@@ -76,7 +76,7 @@ func AddInFlight(t *txn.Txn, system string, kind model.CallKind, n int) error {
 
 // LoadWork returns the state of an item, and whether it is queued.
 func LoadWork(t *txn.Txn, system string, it model.Item) (WorkState, bool, error) {
-	return work.At(system, it.String()).Get(t.Tx)
+	return workRow(system, it).Get(t.Tx)
 }
 
 // Lane is one of a system's two lists of waiting items. Each is ordered by due time.
@@ -118,7 +118,7 @@ func put(t *txn.Txn, system string, it model.Item, old, state *WorkState) error 
 		}
 	}
 	if state == nil {
-		return work.At(system, it.String()).Delete(t.Tx)
+		return workRow(system, it).Delete(t.Tx)
 	}
 	if !state.Issued {
 		var err error
@@ -134,7 +134,7 @@ func put(t *txn.Txn, system string, it model.Item, old, state *WorkState) error 
 			return err
 		}
 	}
-	return work.At(system, it.String()).Put(t.Tx, *state)
+	return workRow(system, it).Put(t.Tx, *state)
 }
 
 // RemoveWork deletes a queued item, whose current state is old.
@@ -170,14 +170,14 @@ func FinishRead(t *txn.Txn, system string, it model.Item) (WorkState, error) {
 	if err := AddInFlight(t, system, model.CallRead, -1); err != nil {
 		return state, err
 	}
-	old := state
+	var next *WorkState
 	switch {
 	case state.Stale:
-		return state, put(t, system, it, &old, &WorkState{DueMillis: t.Now})
+		next = &WorkState{DueMillis: t.Now}
 	case state.Requeue:
-		return state, put(t, system, it, &old, &WorkState{DueMillis: t.Now, Revision: state.Revision, Cause: state.Cause.Next()})
+		next = &WorkState{DueMillis: t.Now, Revision: state.Revision, Cause: state.Cause.Next()}
 	}
-	return state, put(t, system, it, &old, nil)
+	return state, put(t, system, it, &state, next)
 }
 
 // InvalidateRead marks a record's Read in flight as stale, because newer data was ingested.
@@ -260,28 +260,24 @@ func RequeueIssued(t *txn.Txn, system string) error {
 
 // ReadPending reports whether a read of a local record is queued or in progress.
 func ReadPending(tx store.Tx, system string, key connectors.Key) (bool, error) {
-	return work.At(system, model.KeyItem(key).String()).Exists(tx)
+	return workRow(system, model.KeyItem(key)).Exists(tx)
 }
 
 // ReadPendingBy is like [ReadPending], but leaves out a first attempt that is scheduled after atMillis.
 func ReadPendingBy(tx store.Tx, system string, key connectors.Key, atMillis int64) (bool, error) {
-	state, pending, err := work.At(system, model.KeyItem(key).String()).Get(tx)
+	state, pending, err := workRow(system, model.KeyItem(key)).Get(tx)
 	return pending && (state.Attempts > 0 || state.DueMillis <= atMillis), err
 }
 
 // Unqueued returns those of keys for which no read is pending.
-func Unqueued(tx store.Tx, system string, keys []connectors.Key) (unqueued []connectors.Key, err error) {
+func Unqueued(tx store.Tx, system string, keys []connectors.Key) ([]connectors.Key, error) {
 	if st, err := LoadSystemState(tx, system); err != nil || st.Items == 0 {
 		return keys, err
 	}
-	for _, key := range keys {
-		if pending, err := ReadPending(tx, system, key); err != nil {
-			return nil, err
-		} else if !pending {
-			unqueued = append(unqueued, key)
-		}
-	}
-	return unqueued, nil
+	return store.Select(keys, func(key connectors.Key) (bool, error) {
+		pending, err := ReadPending(tx, system, key)
+		return !pending, err
+	})
 }
 
 // SharedRecords returns the shared records, linked or not, among the first limit items of a system, except for
@@ -316,58 +312,44 @@ func HasUnreadUnlinked(t *txn.Txn, system string) (found bool, err error) {
 	if st, err := LoadSystemState(t.Tx, system); err != nil || st.Past != nil {
 		return err == nil, err
 	}
-	err = forEachKeyItem(t, system, func(key connectors.Key) error {
-		if _, known, err := t.RecordByKey(system, key); err != nil || known {
-			return err
-		}
-		found = true
-		return store.ErrStop
+	return hasKeyItem(t, system, func(key connectors.Key) (bool, error) {
+		_, linked, err := t.RecordByKey(system, key)
+		return !linked, err
 	})
-	return found, err
 }
 
 // HasUnreadLinked reports whether a linked record awaits a read for a local change. A record that is only retried, or
 // is queued for a change of another site, does not count.
 func HasUnreadLinked(t *txn.Txn, system string) (found bool, err error) {
-	err = forEachKeyItem(t, system, func(key connectors.Key) error {
+	return hasKeyItem(t, system, func(key connectors.Key) (bool, error) {
 		if _, linked, err := t.RecordByKey(system, key); err != nil || !linked {
-			return err
+			return false, err
 		}
 		state, _, err := LoadWork(t, system, model.KeyItem(key))
-		if err != nil {
-			return err
-		}
-		if found = state.Cause == model.CauseListing || state.Attempts == 0 && state.Cause != model.CauseFeed; found {
-			return store.ErrStop
-		}
-		return nil
+		return state.Cause == model.CauseListing || state.Attempts == 0 && state.Cause != model.CauseFeed, err
 	})
-	return found, err
 }
 
-// forEachKeyItem calls f for the queued local records of a system, until f returns store.ErrStop. Items are sorted by
+// hasKeyItem reports whether any queued local record of a system matches. Items are sorted by
 // length, so those of shared records lie between short and long keys. It skips them, because each of them may call
 // this while it waits for a first listing.
-func forEachKeyItem(t *txn.Txn, system string, f func(connectors.Key) error) error {
+func hasKeyItem(t *txn.Txn, system string, match func(connectors.Key) (bool, error)) (bool, error) {
 	atRecords := false
-	visit := func(key table.Key) error {
-		switch it, err := model.ParseItem(key.Text(1)); {
-		case err != nil:
-			return err
-		case it.Kind == model.ItemRecord:
-			atRecords = true
-			return store.ErrStop
-		case it.Kind == model.ItemKey:
-			return f(it.Key())
+	visit := func(key table.Key) (bool, error) {
+		it, err := model.ParseItem(key.Text(1))
+		if atRecords = it.Kind == model.ItemRecord; err != nil || it.Kind != model.ItemKey {
+			return atRecords, err
 		}
-		return nil
+		return match(it.Key())
 	}
-	if err := work.Range(system).Keys(t.Tx, visit); err != nil || !atRecords {
-		return err
+	if found, err := work.Range(system).Any(t.Tx, visit); err != nil || !atRecords {
+		return found, err
 	}
 	last := model.RecordItem(crdt.RecordID(bytes.Repeat([]byte{0xff}, len(crdt.RecordID{}))))
-	return work.Range(system).After(work.At(system, last.String()).Key()).Keys(t.Tx, visit)
+	return work.Range(system).After(workRow(system, last).Key()).Any(t.Tx, visit)
 }
+
+func workRow(system string, it model.Item) table.Row[WorkState] { return work.At(system, it.String()) }
 
 var work = table.Convert(table.Work, encodeWork, decodeWork)
 
@@ -388,7 +370,7 @@ func decodeWork(_ *table.Decoder, m *agentv1.WorkState) WorkState {
 // IsWaiting reports whether an item is in progress, due, or backing off after a failure of the
 // system. An item that is only scheduled for later is not waiting.
 func IsWaiting(tx store.Tx, system string, it model.Item, nowMillis int64) (bool, error) {
-	state, ok, err := work.At(system, it.String()).Get(tx)
+	state, ok, err := workRow(system, it).Get(tx)
 	return ok && !state.Missing && state.Cause != model.CauseSweep && (state.Issued || state.Attempts > 0 || state.DueMillis <= nowMillis), err
 }
 

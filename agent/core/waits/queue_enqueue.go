@@ -64,7 +64,7 @@ func EnqueueItem(t *txn.Txn, system string, it model.Item, dueMillis int64, fres
 		if state.Revision = ""; mixed {
 			state.Cause = model.CauseOther
 		}
-		if err := work.At(system, it.String()).Put(t.Tx, state); err != nil {
+		if err := workRow(system, it).Put(t.Tx, state); err != nil {
 			return err
 		}
 	}
@@ -107,7 +107,7 @@ func EnqueueRevision(t *txn.Txn, system string, key connectors.Key, revision str
 		return err
 	}
 	state.Revision = revision
-	return work.At(system, it.String()).Put(t.Tx, state)
+	return workRow(system, it).Put(t.Tx, state)
 }
 
 // EnqueueNamed enqueues a read of a key that a webhook or an operator named.
@@ -179,5 +179,5 @@ func Wait(t *txn.Txn, w plan.Wait) (err error) {
 		state.Attempts = w.Attempts
 		return put(t, w.System, w.Item, &old, &state)
 	}
-	return work.At(w.System, w.Item.String()).Put(t.Tx, state)
+	return workRow(w.System, w.Item).Put(t.Tx, state)
 }

@@ -39,7 +39,7 @@ func PollListingProcessed(t *txn.Txn, system string, sinceMillis int64) (bool, e
 
 // HasUntriedRecord reports whether a shared record is queued in a system, and no attempt to create it has failed.
 func HasUntriedRecord(t *txn.Txn, system string) (found bool, err error) {
-	first := work.At(system, model.Item{Kind: model.ItemRecord}.String()).Key()
+	first := workRow(system, model.Item{Kind: model.ItemRecord}).Key()
 	err = work.Range(system).From(first).Scan(t.Tx, func(key table.Key, state WorkState) error {
 		if found = key.Text(1)[0] == model.ItemRecord && state.Attempts == 0; found {
 			return store.ErrStop

@@ -43,17 +43,11 @@ func HasTombstone(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 }
 
 // WithoutTombstone returns those of keys that have no tombstone.
-func WithoutTombstone(tx store.Tx, system string, keys []connectors.Key) (rest []connectors.Key, err error) {
-	for _, key := range keys {
+func WithoutTombstone(tx store.Tx, system string, keys []connectors.Key) ([]connectors.Key, error) {
+	return store.Select(keys, func(key connectors.Key) (bool, error) {
 		deleted, err := table.Tombstones.At(system, string(key)).Exists(tx)
-		if err != nil {
-			return nil, err
-		}
-		if !deleted {
-			rest = append(rest, key)
-		}
-	}
-	return rest, nil
+		return !deleted, err
+	})
 }
 
 // TombstoneKeys calls fn for each key after the given one that has a tombstone, in the order of the store.
@@ -68,7 +62,7 @@ func ExpireTombstone(t *txn.Txn, system string, key connectors.Key) error {
 	if err != nil || !ok || t.Now-tombstone.AtMillis < unlinkedTombstoneTTL.Milliseconds() {
 		return err
 	}
-	if _, queued, err := LoadWork(t, system, model.KeyItem(key)); err != nil || queued {
+	if queued, err := ReadPending(t.Tx, system, key); err != nil || queued {
 		return err
 	}
 	return DropTombstone(t, system, key)
