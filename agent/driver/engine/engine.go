@@ -82,8 +82,7 @@ func New(c Config) *Engine {
 // sends the effects to the sink. An error leaves the store unchanged and stops the engine
 // permanently, because the same event would fail again.
 func (e *Engine) Step(build func(nowMillis int64) event.Event) error {
-	_, err := e.StepWithEffects(build)
-	return err
+	return e.step(build).err
 }
 
 // StepWithEffects is like Step but also returns the effects, which the sink has already received.

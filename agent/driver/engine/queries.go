@@ -24,22 +24,13 @@ var _ = [1]struct{}{}[event.MaxHandshakeAuthors-wire.MaxReportedAuthors]
 type Queries struct{ DB store.Store }
 
 // Incarnation implements uplink.Store.
-func (r Queries) Incarnation() (n uint64, err error) {
-	err = r.DB.View(func(tx store.Tx) error {
-		n, err = txn.Incarnation(tx)
-		return err
-	})
-	return n, err
+func (r Queries) Incarnation() (uint64, error) {
+	return store.Read(r.DB, txn.Incarnation)
 }
 
 // FeedCursor implements uplink.Store.
-func (r Queries) FeedCursor(pact crdt.Pact) (at crdt.Position, err error) {
-	err = r.DB.View(func(tx store.Tx) error {
-		feed, err := inbox.GetFeed(tx, pact)
-		at = feed.Cursor()
-		return err
-	})
-	return at, err
+func (r Queries) FeedCursor(pact crdt.Pact) (crdt.Position, error) {
+	return store.Read(r.DB, func(tx store.Tx) (crdt.Position, error) { return txn.Cursor(tx, pact) })
 }
 
 // Pending implements uplink.Store.
@@ -75,12 +66,8 @@ func (r Queries) NextReseed(pact crdt.Pact) (part feed.ReseedPart, open bool, er
 }
 
 // Cursor implements systemio.Cursors.
-func (r Queries) Cursor(system string) (c connectors.Cursor, err error) {
-	err = r.DB.View(func(tx store.Tx) error {
-		c, err = core.SourceCursor(tx, system)
-		return err
-	})
-	return c, err
+func (r Queries) Cursor(system string) (connectors.Cursor, error) {
+	return store.Read(r.DB, func(tx store.Tx) (connectors.Cursor, error) { return core.SourceCursor(tx, system) })
 }
 
 // LastListing implements systemio.Cursors.
@@ -96,32 +83,19 @@ func (r Queries) LastListing(system string) (last model.Listing, err error) {
 // LinkedKeys implements systemio.Links.
 func (r Queries) LinkedKeys(system string, after connectors.Key, limit int) (keys []connectors.Key, err error) {
 	err = r.DB.View(func(tx store.Tx) error {
-		return shadow.Keys(tx, system, &after, func(key connectors.Key) error {
-			if keys = append(keys, key); len(keys) == limit {
-				return store.ErrStop
-			}
-			return nil
-		})
+		return shadow.Keys(tx, system, &after, store.Collect(&keys, limit))
 	})
 	return keys, err
 }
 
 // Synced implements systemio.Links.
-func (r Queries) Synced(system string, keys []connectors.Key) (synced []connectors.Key, err error) {
-	err = r.DB.View(func(tx store.Tx) error {
-		synced, err = core.SyncedKeys(tx, system, keys)
-		return err
-	})
-	return synced, err
+func (r Queries) Synced(system string, keys []connectors.Key) ([]connectors.Key, error) {
+	return store.Read(r.DB, func(tx store.Tx) ([]connectors.Key, error) { return core.SyncedKeys(tx, system, keys) })
 }
 
 // Unqueued implements systemio.Cursors.
-func (r Queries) Unqueued(system string, keys []connectors.Key) (unqueued []connectors.Key, err error) {
-	err = r.DB.View(func(tx store.Tx) error {
-		unqueued, err = waits.Unqueued(tx, system, keys)
-		return err
-	})
-	return unqueued, err
+func (r Queries) Unqueued(system string, keys []connectors.Key) ([]connectors.Key, error) {
+	return store.Read(r.DB, func(tx store.Tx) ([]connectors.Key, error) { return waits.Unqueued(tx, system, keys) })
 }
 
 // Shadows implements systemio.Shadows for one system.
@@ -133,12 +107,7 @@ type Shadows struct {
 // ActiveKeys implements systemio.Shadows.
 func (r Shadows) ActiveKeys(after connectors.Key, limit int) (keys []connectors.Key, err error) {
 	err = r.Engine.View(func(tx store.Tx) error {
-		return shadow.ActiveKeys(tx, r.System, after, func(key connectors.Key) error {
-			if keys = append(keys, key); len(keys) == limit {
-				return store.ErrStop
-			}
-			return nil
-		})
+		return shadow.ActiveKeys(tx, r.System, after, store.Collect(&keys, limit))
 	})
 	return keys, err
 }
@@ -171,21 +140,17 @@ func (r Shadows) Compare(keys []connectors.Key, results []connectors.ReadResult)
 }
 
 // Recovery implements systemio.Shadows.
-func (r Shadows) Recovery() (out model.Recovery, err error) {
-	err = r.Engine.View(func(tx store.Tx) (err error) {
-		out, err = core.Query(tx, r.Engine.Core(), r.System, links.RecoveryOf)
-		return err
+func (r Shadows) Recovery() (model.Recovery, error) {
+	return store.Read(r.Engine.config.Store, func(tx store.Tx) (model.Recovery, error) {
+		return core.Query(tx, r.Engine.Core(), r.System, links.RecoveryOf)
 	})
-	return out, err
 }
 
 // Position implements systemio.Shadows.
-func (r Shadows) Position() (out model.Position, err error) {
-	err = r.Engine.View(func(tx store.Tx) (err error) {
-		out, err = core.Query(tx, r.Engine.Core(), r.System, links.CurrentPosition)
-		return err
+func (r Shadows) Position() (model.Position, error) {
+	return store.Read(r.Engine.config.Store, func(tx store.Tx) (model.Position, error) {
+		return core.Query(tx, r.Engine.Core(), r.System, links.CurrentPosition)
 	})
-	return out, err
 }
 
 // IsCheckingRestore implements systemio.Shadows.

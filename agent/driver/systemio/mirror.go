@@ -65,11 +65,8 @@ func (o *Mirror) Read(_ context.Context, keys []connectors.Key, _ connectors.Sel
 	return results
 }
 
-func (o *Mirror) read(key connectors.Key) (rec connectors.Record, err error) {
-	err = o.store.View(func(tx store.Tx) (err error) {
-		rec, err = o.load(tx, key)
-		return err
-	})
+func (o *Mirror) read(key connectors.Key) (connectors.Record, error) {
+	rec, err := store.Read(o.store, func(tx store.Tx) (connectors.Record, error) { return o.load(tx, key) })
 	if err != nil {
 		return rec, o.fail(connectors.ClassUnavailable, err)
 	}

@@ -56,18 +56,20 @@ var pendingWrites = table.Convert(table.MirrorWrites,
 // and the difference follows as an update.
 func (o *Mirror) writeFields(ctx context.Context, w connectors.Write) connectors.WriteResult {
 	row := new(pendingWrites.At(o.system, cmp.Or(string(w.Key), w.Correlation)))
-	earlier, err := o.loadPending(row, w)
+	earlier, err := store.Read(o.store, row.Load)
 	if err != nil {
 		return connectors.WriteResult{Err: o.fail(connectors.ClassUnavailable, err)}
 	}
-	if earlier == nil {
+	if earlier.Correlation == "" { // storeAndSend stores none without one
 		return o.storeAndSend(ctx, w, row)
 	}
 	before, err := o.read(w.Key)
 	if err != nil {
 		return connectors.WriteResult{Err: err}
 	}
-	result := o.send(ctx, *earlier, row)
+	repeated := w
+	repeated.Correlation, repeated.Fields = earlier.Correlation, earlier.Fields
+	result := o.send(ctx, repeated, row)
 	if isRejection(result.Err) && !maps.EqualFunc(earlier.Fields, w.Fields, value.Value.Equal) {
 		return o.storeAndSend(ctx, w, row)
 	}
@@ -100,19 +102,6 @@ func (o *Mirror) storeAndSend(ctx context.Context, w connectors.Write, row *tabl
 		return connectors.WriteResult{Err: o.fail(connectors.ClassUnavailable, err)}
 	}
 	return o.send(ctx, w, row)
-}
-
-// loadPending returns w with the content stored in row, or nil if there is none.
-func (o *Mirror) loadPending(row *table.Row[connectors.Write], w connectors.Write) (pending *connectors.Write, err error) {
-	err = o.store.View(func(tx store.Tx) error {
-		stored, ok, err := row.Get(tx)
-		if ok {
-			w.Correlation, w.Fields = stored.Correlation, stored.Fields
-			pending = &w
-		}
-		return err
-	})
-	return pending, err
 }
 
 // send passes w to the system and updates the copy. Once the outcome is final, it

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/recording"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -131,6 +132,7 @@ func NewPoller(c PollerConfig) *Poller {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
+	c.Log = c.Log.With("system", c.System)
 	if c.Listed == nil {
 		c.Listed = &ListedRecords{}
 	}
@@ -218,7 +220,7 @@ func (l *Poller) Run(ctx context.Context) error {
 			return err
 		case failure.Class == connectors.ClassCursorExpired && !p.fullListing:
 			l.config.Failures.Record(err)
-			l.config.Log.Warn("the cursor expired; listing all records again", "system", l.config.System, "error", err)
+			l.config.Log.Warn("the cursor expired; listing all records again", "error", err)
 			p.rescan = true
 		default:
 			p.rescan = p.rescan || failure.Class == connectors.ClassCursorExpired
@@ -251,10 +253,10 @@ func (l *Poller) backOff(ctx context.Context, failure *connectors.Error, wait ti
 	l.config.Failures.Record(failure)
 	if failure.Class == connectors.ClassUnauthenticated && l.config.Gate != nil {
 		l.config.Log.Warn("authentication failed; the connection is paused until the credentials work",
-			"system", l.config.System, "error", failure)
+			"error", failure)
 		return // the gate spaces the attempts
 	}
-	l.config.Log.Warn("polling failed; trying again, nothing is lost", "system", l.config.System,
+	l.config.Log.Warn("polling failed; trying again, nothing is lost",
 		"class", failure.Class, "error", failure, "wait", max(wait, failure.RetryAfter))
 	retry.Sleep(ctx, failure.RetryAfter) // PollNow must not shorten the wait that the system asked for
 	l.pause(ctx, wait-failure.RetryAfter)
@@ -297,7 +299,7 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 	q := connectors.Query{Cursor: cursor, Select: l.config.Select(), Summarize: l.config.Summarize()}
 	page, err := l.poll(ctx, &q)
 	if err != nil {
-		return asConnectorError(l.config.System, err)
+		return l.asConnectorError(err)
 	}
 	base := event.Listed{Rescan: p.rescan, Since: q.Since}
 	if len(cursor) > 0 && l.config.Past != nil {
@@ -364,7 +366,7 @@ func (l *Poller) skipIdle(ctx context.Context, p *progress, cursor connectors.Cu
 
 func (l *Poller) ack(ctx context.Context, cursor connectors.Cursor) error {
 	if acker, ok := l.config.Connector.(connectors.Acker); ok {
-		return asConnectorError(l.config.System, acker.Ack(ctx, cursor))
+		return l.asConnectorError(acker.Ack(ctx, cursor))
 	}
 	return nil
 }
@@ -380,10 +382,10 @@ func (l *Poller) restartIfSetBack(ctx context.Context, q connectors.Query, page 
 	if back == 0 {
 		return false, nil
 	}
-	l.config.Log.Warn("the system's clock was set back; listing the recent changes again", "system", l.config.System, "by", back.Round(time.Second))
+	l.config.Log.Warn("the system's clock was set back; listing the recent changes again", "by", back.Round(time.Second))
 	q.Cursor = nil
 	if *page, err = l.poll(ctx, &q); err != nil {
-		return false, asConnectorError(l.config.System, err)
+		return false, l.asConnectorError(err)
 	}
 	if l.config.Now().Sub(last.At) > recentTime/2 {
 		base.Since = q.Since // the correction may be older than the new stream, so the past is listed again too
@@ -487,24 +489,15 @@ func (l *Poller) commitParts(parts []*event.Listed, began time.Time, current boo
 		if !e.Current {
 			continue
 		}
-		if err := l.forgetSynced(e.Items); err != nil {
+		synced, err := l.config.Cursors.Unqueued(l.config.System, lists.Map(e.Items, func(item connectors.Item) connectors.Key { return item.Key }))
+		if err != nil {
 			return err
+		}
+		for _, key := range synced { // the core will not ask for these
+			l.config.Listed.take(key)
 		}
 	}
 	return nil
-}
-
-// forgetSynced removes the records from the cache that the core will not ask for.
-func (l *Poller) forgetSynced(items []connectors.Item) error {
-	keys := make([]connectors.Key, len(items))
-	for i, item := range items {
-		keys[i] = item.Key
-	}
-	synced, err := l.config.Cursors.Unqueued(l.config.System, keys)
-	for _, key := range synced {
-		l.config.Listed.take(key)
-	}
-	return err
 }
 
 // waitForRoom delays the next page while the core works through a full cache. If
@@ -538,7 +531,7 @@ func (l *Poller) Watch(ctx context.Context) {
 		if l.config.Now().Sub(began) > time.Minute {
 			backoff.Reset()
 		}
-		l.config.Log.Debug("watching for changes stopped; polling continues", "system", l.config.System, "error", err)
+		l.config.Log.Debug("watching for changes stopped; polling continues", "error", err)
 		retry.Sleep(ctx, backoff.Next())
 	}
 }
@@ -582,9 +575,9 @@ func ClockOffset(object any) time.Duration {
 }
 
 // asConnectorError wraps other errors, so that a failing connector never stops the agent. It returns nil for nil.
-func asConnectorError(system string, err error) error {
+func (l *Poller) asConnectorError(err error) error {
 	if _, ok := errors.AsType[*connectors.Error](err); ok || err == nil {
 		return err
 	}
-	return &connectors.Error{Class: connectors.ClassUnavailable, System: system, Op: "list", Err: err}
+	return &connectors.Error{Class: connectors.ClassUnavailable, System: l.config.System, Op: "list", Err: err}
 }

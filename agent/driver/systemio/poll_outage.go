@@ -191,9 +191,9 @@ func isolateFailures(keys []connectors.Key, results []connectors.ReadResult, bud
 			return
 		}
 		*budget--
-		part := results[half[0]:half[1]]
-		copy(part, read(keys[half[0]:half[1]]))
-		isolateFailures(keys[half[0]:half[1]], part, budget, read)
+		keys, part := keys[half[0]:half[1]], results[half[0]:half[1]]
+		copy(part, read(keys))
+		isolateFailures(keys, part, budget, read)
 	}
 }
 

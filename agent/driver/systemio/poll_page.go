@@ -29,7 +29,7 @@ func (l *Poller) fetchPage(ctx context.Context, list listFunc, q connectors.Quer
 		page, err := list(ctx, q)
 		l.config.Gate.Report(err)
 		if ctx.Err() == nil && limit.Report(size, usual, err) {
-			l.config.Log.Info("a page may be too large for the system; halving it", "system", l.config.System, "size", size/2, "error", err)
+			l.config.Log.Info("a page may be too large for the system; halving it", "size", size/2, "error", err)
 			if err = Retryable(err); halvings < maxHalvings {
 				continue
 			}

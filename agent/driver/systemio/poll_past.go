@@ -75,7 +75,7 @@ func (l *Poller) listPast(ctx context.Context) error {
 			expired = expired || failure.Class == connectors.ClassCursorExpired
 			wait := max(failure.RetryAfter, backoff.Next())
 			l.config.Failures.Record(failure)
-			l.config.Log.Warn("listing older records failed; trying again, nothing is lost", "system", l.config.System,
+			l.config.Log.Warn("listing older records failed; trying again, nothing is lost",
 				"class", failure.Class, "error", failure, "wait", wait)
 			retry.Sleep(ctx, wait)
 		}
@@ -95,7 +95,7 @@ func (l *Poller) listPastPage(ctx context.Context, q connectors.Query) error {
 	began := l.config.Now()
 	page, err := l.changes(ctx, q, &l.bulkLimit)
 	if err != nil {
-		return asConnectorError(l.config.System, err)
+		return l.asConnectorError(err)
 	}
 	slices.SortStableFunc(page.Items, func(a, b connectors.Item) int { return model.UpdateTime(b).Compare(model.UpdateTime(a)) })
 	return l.commit(event.Listed{Until: q.Until}, q.Cursor, &page, began)

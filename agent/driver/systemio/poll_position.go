@@ -64,7 +64,7 @@ func (l *Poller) followRecovery(ctx context.Context) error {
 	if !r.Loaded {
 		position, err := keeper.LoadPosition(ctx)
 		if err != nil {
-			return asConnectorError(l.config.System, err)
+			return l.asConnectorError(err)
 		}
 		l.positions.since.Store(new(model.CursorOf(position))) // first, because the step starts reads
 		l.config.Listed.clear()                                // its records lack Unchanged
@@ -86,7 +86,7 @@ func (l *Poller) unchanged(ctx context.Context, rows []connectors.Item) []bool {
 	}
 	unchanged, err := log.Unchanged(ctx, *since, rows)
 	if err != nil {
-		l.config.Log.Debug("cannot tell which rows have changed since the position", "system", l.config.System, "error", err)
+		l.config.Log.Debug("cannot tell which rows have changed since the position", "error", err)
 	}
 	return unchanged
 }
@@ -137,7 +137,7 @@ func (l *Poller) savePosition(ctx context.Context, more bool) error {
 	var again time.Duration
 	if position.Resolved {
 		if again, err = keeper.SavePosition(ctx, position.Encoded); err != nil {
-			l.config.Log.Debug("cannot store the position; trying again", "system", l.config.System, "error", err)
+			l.config.Log.Debug("cannot store the position; trying again", "error", err)
 		}
 	}
 	switch p.delay = min(2*p.delay, maxPositionDelay); {

@@ -38,11 +38,7 @@ func (l *Poller) Read(ctx context.Context, r effect.Read) (run func() error) {
 
 func (l *Poller) reportCached(records []*connectors.Record) error {
 	l.noteMissingFields(records[len(records)-1], l.config.Select())
-	events := make([]func(int64) event.Event, len(records))
-	for i, record := range records {
-		events[i] = l.observed(record)
-	}
-	return Report(l.config.Engine, events)
+	return Report(l.config.Engine, lists.Map(records, l.observed))
 }
 
 func (l *Poller) readBatch(ctx context.Context, batch []effect.Read) error {
@@ -184,7 +180,7 @@ func (l *Poller) readFailed(r effect.Read, err error, outage *connectors.Error) 
 	ahead, fault := ClockOffset(l.config.Connector), model.FaultOf(err)
 	if fault.Class != connectors.ClassNotFound { // not found is normal after a delete; in other cases the core opens a hold
 		l.config.Failures.Record(err)
-		l.config.Log.Debug("reading a record failed", "system", l.config.System, "key", r.Key, "error", err)
+		l.config.Log.Debug("reading a record failed", "key", r.Key, "error", err)
 	}
 	ExcuseByOutage(fault, outage)
 	return func(now int64) event.Event {

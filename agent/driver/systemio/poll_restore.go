@@ -31,11 +31,11 @@ func (l *Poller) detectRestore(ctx context.Context) error {
 		return nil
 	}
 	if restored, err := detector.IsRestored(ctx); err != nil {
-		return asConnectorError(l.config.System, err)
+		return l.asConnectorError(err)
 	} else if !restored {
 		return nil
 	}
-	l.config.Log.Info("the database may have been restored; comparing all rows with what was synced", "system", l.config.System)
+	l.config.Log.Info("the database may have been restored; comparing all rows with what was synced")
 	l.relist.Store(true)
 	err := l.config.Engine.StepAll(func(now int64) event.Event { return event.Restored{NowMillis: now, System: l.config.System} })
 	if err != nil {
@@ -43,7 +43,7 @@ func (l *Poller) detectRestore(ctx context.Context) error {
 	}
 	l.PollNow()
 	signal(l.checkNow)
-	return asConnectorError(l.config.System, detector.AcceptRestore())
+	return l.asConnectorError(detector.AcceptRestore())
 }
 
 // notePage remembers a page, and reports whether it has changes that the last mark may not cover. Rows with one revision and

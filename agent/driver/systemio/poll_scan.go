@@ -37,7 +37,7 @@ func (l *Poller) List(ctx context.Context, e effect.List) error {
 			return result
 		})
 	}
-	result.Fault = model.FaultOf(asConnectorError(e.System, err))
+	result.Fault = model.FaultOf(l.asConnectorError(err))
 	if e.Records {
 		for _, item := range page.Items {
 			l.inspect(ctx, item.Record)

@@ -113,7 +113,7 @@ func (l *Poller) checkScope(ctx context.Context, checker connectors.ScopeChecker
 	for chunk := range slices.Chunk(keys, connectors.ScopeBatch) {
 		found, err := checker.InScope(connectors.WithPriority(ctx, connectors.PriorityBackfill), chunk)
 		if err != nil {
-			l.config.Log.Debug("checking the scope failed; trying again later", "system", l.config.System, "error", err)
+			l.config.Log.Debug("checking the scope failed; trying again later", "error", err)
 			return after, false, nil
 		}
 		left := lists.Without(chunk, func(key connectors.Key) bool { return slices.Contains(found, key) })

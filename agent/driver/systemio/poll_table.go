@@ -62,7 +62,7 @@ func (l *Poller) sample(ctx context.Context) (model.Sample, error) {
 	results := ReadAll(ctx, l.config.Connector, keys, l.config.Select())
 	for _, r := range results {
 		if class := connectors.ClassOf(r.Err); class != "" && class != connectors.ClassNotFound && class != connectors.ClassInvalid {
-			return model.Sample{}, asConnectorError(l.config.System, r.Err)
+			return model.Sample{}, l.asConnectorError(r.Err)
 		}
 	}
 	return l.config.Shadows.Compare(keys, results)
@@ -187,7 +187,7 @@ func (l *Poller) WatchDeletes(ctx context.Context) error {
 			err = l.endRestoreCheck(ctx, began.UnixMilli())
 		}
 		if _, failed := errors.AsType[*connectors.Error](err); failed {
-			l.config.Log.Debug("looking for deleted rows failed; trying again", "system", l.config.System, "error", err)
+			l.config.Log.Debug("looking for deleted rows failed; trying again", "error", err)
 			pause = l.config.Poll
 			l.restored.CompareAndSwap(false, restored)
 			l.rewritten.CompareAndSwap(false, rewritten)
@@ -225,7 +225,7 @@ func (l *Poller) absent(ctx context.Context, checker connectors.AbsenceChecker, 
 		l.config.Gate.Wait(ctx)
 		absent, err := checker.Absent(connectors.WithPriority(ctx, connectors.PriorityBackfill), chunk)
 		if err != nil {
-			return nil, asConnectorError(l.config.System, err)
+			return nil, l.asConnectorError(err)
 		}
 		all = append(all, absent...)
 	}

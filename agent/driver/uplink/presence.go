@@ -181,7 +181,7 @@ func (l *Presence) record(answer []*wire.Presence) {
 				continue
 			}
 			a := l.activity[member{pact, site}]
-			if !l.isCurrent(a, now) {
+			if !a.isCurrent(now) {
 				a.observed = ago(p.ObservedMs)
 			}
 			a.answered = now
@@ -192,7 +192,7 @@ func (l *Presence) record(answer []*wire.Presence) {
 	}
 }
 
-func (l *Presence) isCurrent(a activity, now time.Time) bool {
+func (a activity) isCurrent(now time.Time) bool {
 	return now.Sub(a.answered) <= keptIntervals*interval
 }
 
@@ -203,7 +203,7 @@ func (l *Presence) Partners(pact crdt.Pact) (partners []Partner) {
 	now := l.config.Now()
 	for _, site := range l.config.Partners[pact] {
 		a := l.activity[member{pact, site}]
-		if !l.isCurrent(a, now) {
+		if !a.isCurrent(now) {
 			continue
 		}
 		limit := a.answered.Add(-missedReports * interval)

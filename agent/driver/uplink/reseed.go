@@ -43,12 +43,12 @@ func (l *Loop) reseed(ctx context.Context, client *wire.Client, epoch crdt.Epoch
 			return fmt.Errorf("reseed %s: %w", pact, streamError(ctx, err))
 		}
 		l.recordContact()
-		done, wait, err := l.handleReseedResult(pact, epoch, &part, &result)
+		done, err := l.handleReseedResult(pact, epoch, &part, &result)
 		if err != nil {
 			return err
 		}
 		if !done {
-			retry.Sleep(ctx, max(backoff.Next(), min(wait, retryAfterMax)))
+			retry.Sleep(ctx, max(backoff.Next(), min(result.RetryAfter, retryAfterMax)))
 			continue
 		}
 		backoff.Reset()
@@ -96,9 +96,9 @@ func newReseedBatch(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *feed.Rese
 	return o
 }
 
-// handleReseedResult passes the result of a part to the core. It returns false and a delay if the
+// handleReseedResult passes the result of a part to the core. It returns false if the
 // part must be sent again.
-func (l *Loop) handleReseedResult(pact crdt.Pact, epoch crdt.Epoch, part *feed.ReseedPart, result *wire.BatchResult) (bool, time.Duration, error) {
+func (l *Loop) handleReseedResult(pact crdt.Pact, epoch crdt.Epoch, part *feed.ReseedPart, result *wire.BatchResult) (bool, error) {
 	ev := event.ReseedAcked{Pact: pact, Epoch: epoch, Next: part.Next}
 	for i, r := range result.Results {
 		end := i == len(part.Registers)
@@ -108,23 +108,23 @@ func (l *Loop) handleReseedResult(pact crdt.Pact, epoch crdt.Epoch, part *feed.R
 		case r.Outcome == wire.OutcomeApplied:
 			ev.Accepted++
 		case r.Outcome == wire.OutcomeRefused && end:
-			return false, 0, fmt.Errorf("reseed %s: the hub refused the end marker: %w", pact, wire.Errorf(r.Reason, ""))
+			return false, fmt.Errorf("reseed %s: the hub refused the end marker: %w", pact, wire.Errorf(r.Reason, ""))
 		case r.Outcome == wire.OutcomeRefused:
 			ev.Refused++
 			l.config.Log.Error("the hub refused a register during the reseed", "pact", pact, "reason", r.Reason,
 				"record", part.Registers[i].Op.Key.Record.String(), "field", part.Registers[i].Op.Key.Field)
 		case r.Reason == wire.ReasonLeaderMoved:
 			l.nodes.Leader = result.Leader
-			return false, 0, errLeaderMoved
+			return false, errLeaderMoved
 		case r.Reason == wire.ReasonEpochChanged:
-			return false, 0, errRestart
+			return false, errRestart
 		default:
 			l.updatePact(pact, func(at *PactStatus) { at.Delayed = r.Reason })
-			return false, result.RetryAfter, nil
+			return false, nil
 		}
 	}
 	l.updatePact(pact, func(at *PactStatus) { at.Delayed = "" })
-	return true, 0, asLocalError(l.config.Engine.Step(func(now int64) event.Event {
+	return true, asLocalError(l.config.Engine.Step(func(now int64) event.Event {
 		ev.NowMillis = now
 		return ev
 	}))
