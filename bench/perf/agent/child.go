@@ -94,9 +94,6 @@ func runChild() error {
 	if err := requests.Decode(&cfg); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
-		return err
-	}
 	s := &worker{stub: &stub{bulk: cfg.Bulk, writes: make(chan writeEvent, 1<<14)}, counters: prometheus.NewRegistry()}
 	stubFile := filepath.Join(cfg.Dir, "stub.json")
 	if err := s.stub.load(stubFile); err != nil {

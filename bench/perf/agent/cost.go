@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/bench/perf/report"
@@ -29,66 +27,50 @@ type sample struct {
 // costWorkloads run in this order; each continues with the records of the previous one.
 var costWorkloads = []struct {
 	name string
-	run  func(context.Context, *testbed) (sample, error)
+	run  func(*testbed) sample
 }{
-	{"capture of new records", func(ctx context.Context, b *testbed) (sample, error) { return sampleCapture(ctx, b, "fill") }},
+	{"capture of new records", func(b *testbed) sample { return sampleCapture(b, "fill") }},
 	{"apply of new records", sampleApply},
-	{"capture of updates", func(ctx context.Context, b *testbed) (sample, error) { return sampleCapture(ctx, b, "edit") }},
+	{"capture of updates", func(b *testbed) sample { return sampleCapture(b, "edit") }},
 	{"apply of updates", sampleApply},
 	{"single edits", sampleSingles},
 }
 
 // runCost measures the cost of encryption and signatures. At settings.Limit, it discards the
 // unfinished round.
-func runCost(ctx context.Context, s *settings, r *report.Run, dir string) error {
-	if s.Records > costRecordsMax {
-		return fmt.Errorf("-cost needs -records of at most %d", costRecordsMax)
-	}
-	ctx, cancel := context.WithTimeout(ctx, s.Limit)
+func (s *settings) runCost(t *report.Step) {
+	ctx, cancel := context.WithTimeout(t, s.Limit)
 	defer cancel()
 	for i := range s.Rounds {
 		fmt.Fprintf(os.Stderr, "round %d of %d\n", i+1, s.Rounds)
-		figures, roundDir := new(report.Run), filepath.Join(dir, "round")
-		err := errors.Join(costRound(ctx, s, figures, roundDir, i), os.RemoveAll(roundDir))
-		switch timedOut := errors.Is(ctx.Err(), context.DeadlineExceeded); {
+		switch err := t.Try(ctx, func(t *report.Step) { s.costRound(t, i) }); {
 		case err == nil:
-			r.Merge(figures)
-		case !timedOut:
-			return fmt.Errorf("round %d: %w", i+1, err)
+		case !errors.Is(ctx.Err(), context.DeadlineExceeded):
+			t.Must(fmt.Errorf("round %d: %w", i+1, err))
 		case i == 0:
-			return fmt.Errorf("no round finished within %s; raise -limit or lower -records", s.Limit)
+			t.Must(fmt.Errorf("no round finished within %s; raise -limit or lower -records", s.Limit))
 		default:
-			return nil
+			return
 		}
 	}
-	return nil
 }
 
 // costRound runs each workload on a plain and on a secured testbed, one right after the other, so that
 // both meet the same load on the machine. Their order alternates between rounds.
-func costRound(ctx context.Context, s *settings, r *report.Run, dir string, round int) error {
+func (s *settings) costRound(t *report.Step, round int) {
 	const plain, secured = 0, 1
-	var beds [2]*testbed
-	for i, name := range []string{plain: "plain", secured: "secured"} {
-		beds[i] = &testbed{s: s}
-		defer beds[i].close()
-		if err := beds[i].open(ctx, filepath.Join(dir, name), i == plain); err != nil {
-			return err
-		}
-	}
+	beds := [2]*testbed{plain: newTestbed(t, s, true), secured: newTestbed(t, s, false)}
 	for _, w := range costWorkloads {
+		t.Phase = w.name
 		var samples [2]sample
 		for _, i := range []int{round % 2, 1 - round%2} {
-			var err error
-			if samples[i], err = w.run(ctx, beds[i]); err != nil {
-				return fmt.Errorf("%s: %w", w.name, err)
-			}
+			samples[i] = w.run(beds[i])
 		}
 		add := func(metric, unit string, of func(sample) float64) {
 			name, without, with := w.name+": "+metric, of(samples[plain]), of(samples[secured])
-			r.Add(name+suffixPlain, unit, without)
-			r.Add(name+suffixSecured, unit, with)
-			r.Add(name+suffixRatio, "", with/without)
+			t.Add(name+suffixPlain, unit, without)
+			t.Add(name+suffixSecured, unit, with)
+			t.Add(name+suffixRatio, "", with/without)
 		}
 		add("throughput", "records/s", func(s sample) float64 { return s.records / s.seconds })
 		add("CPU time per record", "µs", func(s sample) float64 { return 1e6 * s.cpuSeconds / s.records })
@@ -96,84 +78,54 @@ func costRound(ctx context.Context, s *settings, r *report.Run, dir string, roun
 			add("bytes per op at the hub", "B", func(s sample) float64 { return s.bytesPerOp })
 		}
 	}
-	return nil
 }
 
 // bytesPerOp returns the growth of the hub's Raft log during send, for each op of the source.
-func (b *testbed) bytesPerOp(ctx context.Context, send func() error) (float64, error) {
-	totals := func() (bytes float64, ops int64, err error) {
-		idle, err := b.source.call("idle", 1)
-		if err != nil {
-			return 0, 0, err
-		}
-		metrics, err := b.hub.Leading.Scrape(ctx)
-		return metrics["entente_hub_raft_log_bytes"], idle.Ops, err
+func (b *testbed) bytesPerOp(send func()) float64 {
+	totals := func() (bytes float64, ops int64) {
+		idle := b.source.call("idle", 1)
+		metrics, err := b.hub.Leading.Scrape(b)
+		b.Must(err)
+		return metrics["entente_hub_raft_log_bytes"], idle.Ops
 	}
-	bytesBefore, opsBefore, err := totals()
-	if err != nil {
-		return 0, err
-	}
-	if err := send(); err != nil {
-		return 0, err
-	}
-	bytes, ops, err := totals()
-	return (bytes - bytesBefore) / float64(ops-opsBefore), err
+	bytesBefore, opsBefore := totals()
+	send()
+	bytes, ops := totals()
+	return (bytes - bytesBefore) / float64(ops-opsBefore)
 }
 
 // sampleCapture measures the source until the hub has acked all records. The target is stopped.
-func sampleCapture(ctx context.Context, b *testbed, action string) (sample, error) {
+func sampleCapture(b *testbed, action string) sample {
 	if b.target != nil {
-		if err := b.target.stop(); err != nil {
-			return sample{}, err
-		}
+		b.target.stop()
 	}
 	var a response
-	size, err := b.bytesPerOp(ctx, func() (err error) {
-		a, err = b.source.call(action, b.s.Records)
-		return err
-	})
-	return sample{float64(b.s.Records), a.Acked, a.CPU, size}, err
+	size := b.bytesPerOp(func() { a = b.source.call(action, b.s.Records) })
+	return sample{float64(b.s.Records), a.Acked, a.CPU, size}
 }
 
 // sampleApply starts the target and measures it until its last write. That includes reading and
 // verifying the feed.
-func sampleApply(ctx context.Context, b *testbed) (_ sample, err error) {
-	if b.target, err = start(ctx, b.configs[1]); err != nil {
-		return sample{}, err
-	}
-	a, err := b.target.call("apply", b.s.Records)
-	return sample{records: float64(b.s.Records), seconds: a.SinceStart, cpuSeconds: a.CPUSinceStart}, err
+func sampleApply(b *testbed) sample {
+	b.target = start(b.Step, b.configs[1])
+	a := b.target.call("apply", b.s.Records)
+	return sample{records: float64(b.s.Records), seconds: a.SinceStart, cpuSeconds: a.CPUSinceStart}
 }
 
 // sampleSingles measures edits that each get a signature of their own. The time is the median from an
 // edit to the other system's write, and the CPU time is that of both agents.
-func sampleSingles(ctx context.Context, b *testbed) (sample, error) {
-	s := sample{records: float64(b.s.Singles)}
+func sampleSingles(b *testbed) sample {
 	var latencies []float64
-	var cpu [2][]float64 // of each agent since its start, after each edit
-	size, err := b.bytesPerOp(ctx, func() error {
+	var cpu []float64 // of both agents since their start, after each edit
+	size := b.bytesPerOp(func() {
 		for range b.s.Singles + 1 { // the first edit marks the beginning
-			ack, err := b.source.call("edit-one", 1)
-			if err != nil {
-				return err
-			}
-			write, err := b.target.call("time-write", 1)
-			if err != nil {
-				return err
-			}
-			latencies, cpu[0], cpu[1] = append(latencies, write.Latency), append(cpu[0], ack.CPUSinceStart), append(cpu[1], write.CPUSinceStart)
+			ack := b.source.call("edit-one", 1)
+			write := b.target.call("time-write", 1)
+			latencies, cpu = append(latencies, write.Latency), append(cpu, ack.CPUSinceStart+write.CPUSinceStart)
 		}
-		return nil
 	})
-	if err != nil {
-		return s, err
-	}
-	for _, each := range cpu {
-		s.cpuSeconds += each[len(each)-1] - each[0]
-	}
-	slices.Sort(latencies)
-	s.seconds, s.bytesPerOp = s.records*latencies[len(latencies)/2], size
-	return s, nil
+	records := float64(b.s.Singles)
+	return sample{records, records * report.Median(latencies), cpu[b.s.Singles] - cpu[0], size}
 }
 
 func costTable(s *settings, r *report.Run) string {

@@ -10,8 +10,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/entente-sync/entente/bench/perf/nodes"
@@ -55,6 +53,9 @@ func parse(args []string) (*settings, error) {
 	if s.Records < minRecords || s.Singles < 1 {
 		return nil, errors.New("-singles must be positive, and -records at least 100")
 	}
+	if s.Cost && s.Records > costRecordsMax {
+		return nil, fmt.Errorf("-cost needs -records of at most %d", costRecordsMax)
+	}
 	if !s.Cost {
 		s.Rounds = 1
 	}
@@ -67,21 +68,14 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return err
 	}
 	r := &report.Run{Benchmark: "bench/perf/agent", Settings: s, Durability: "fsync of the agent's store before each effect, and of the hub's before each ack"}
-	dir, err := s.Begin(r)
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
+	measure, format := s.scale, table
 	if s.Cost {
-		if err := runCost(ctx, s, r, dir); err != nil {
-			return err
-		}
-		return s.Write(out, r, costTable(s, r))
+		measure, format = s.runCost, costTable
 	}
-	if err := scale(ctx, s, r, filepath.Join(dir, "scale")); err != nil {
+	if err := s.Measure(ctx, r, measure); err != nil {
 		return err
 	}
-	return s.Write(out, r, table(s, r))
+	return s.Write(out, r, format(s, r))
 }
 
 func table(s *settings, r *report.Run) string {

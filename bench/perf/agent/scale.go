@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"sync/atomic"
@@ -19,70 +18,51 @@ const scalePasses = 5
 // scale grows one agent's store to a tenth of settings.Records, to settings.Records and to
 // settings.Large. It makes the same number of changes at each size, spread over all records, and
 // measures their rate until the hub has acked them. It also measures memory and disk space.
-func scale(ctx context.Context, s *settings, r *report.Run, dir string) error {
-	b := &testbed{s: s, r: r, bulk: true}
-	defer b.close()
-	if err := b.open(ctx, dir, false); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+func (s *settings) scale(t *report.Step) {
+	b := newTestbed(t, s, false)
 	var peak atomic.Int64
-	go watchMemory(ctx, b.source, &peak)
+	go watchMemory(t, b.source, &peak)
 	tenth, linked, first := s.Records/10, 0, 0.0
 	for _, size := range []int{tenth, s.Records, s.Large} {
 		if size <= linked {
 			continue
 		}
 		at := fmt.Sprintf(" at %s linked records", report.Short(float64(size)))
-		loaded, _, err := b.rate("fill", size-linked, s.Records)
-		if err != nil {
-			return err
-		}
-		changed, cpu, err := b.rate("edit", scalePasses*tenth, tenth)
-		if err != nil {
-			return err
-		}
-		r.Add("scale: new records, ending"+at, "records/s", loaded)
-		r.Add("scale: changes"+at, "records/s", changed)
-		r.Add("scale: CPU time per change"+at, "µs", 1e6*cpu)
+		loaded, _ := b.rate("fill", size-linked, s.Records)
+		changed, cpu := b.rate("edit", scalePasses*tenth, tenth)
+		t.Add("scale: new records, ending"+at, "records/s", loaded)
+		t.Add("scale: changes"+at, "records/s", changed)
+		t.Add("scale: CPU time per change"+at, "µs", 1e6*cpu)
 		if linked = size; size == tenth {
 			first = changed
 			continue
 		}
-		r.Add("scale: changes"+at+", ratio to "+report.Short(float64(tenth)), "", changed/first)
-		r.Add("scale: peak memory"+at, "MB", float64(peak.Load())/1e6)
-		if err := b.footprint(ctx, size, at); err != nil {
-			return err
-		}
+		t.Add("scale: changes"+at+", ratio to "+report.Short(float64(tenth)), "", changed/first)
+		t.Add("scale: peak memory"+at, "MB", float64(peak.Load())/1e6)
+		b.footprint(size, at)
 	}
-	return nil
 }
 
 // rate creates or edits n records, at most step in each request. It returns the records per second,
 // and the agent's seconds of CPU time per record.
-func (b *testbed) rate(action string, n, step int) (perSecond, cpu float64, err error) {
+func (b *testbed) rate(action string, n, step int) (perSecond, cpu float64) {
 	seconds := 0.0
 	for done := 0; done < n; done += step {
-		a, err := b.source.call(action, min(step, n-done))
-		if err != nil {
-			return 0, 0, err
-		}
+		a := b.source.call(action, min(step, n-done))
 		seconds, cpu = seconds+a.Acked, cpu+a.CPU
 	}
-	return float64(n) / seconds, cpu / float64(n), nil
+	return float64(n) / seconds, cpu / float64(n)
 }
 
 // footprint lets the source agent rest, and then records its memory and the size of its store.
-func (b *testbed) footprint(ctx context.Context, linked int, at string) error {
-	if err := rig.Sleep(ctx, b.s.Window); err != nil {
-		return err
-	}
-	memory, errMemory := rig.AnonymousRSS(b.source.cmd.Process.Pid)
-	disk, errDisk := rig.DiskBytes(filepath.Join(b.configs[0].Dir, "store"))
-	b.r.Add("scale: memory at rest"+at, "MB", float64(memory)/1e6)
-	b.r.Add("scale: disk per record"+at, "B", float64(disk)/float64(linked))
-	return errors.Join(errMemory, errDisk)
+func (b *testbed) footprint(linked int, at string) {
+	b.Must(rig.Sleep(b, b.s.Window))
+	memory, err := rig.AnonymousRSS(b.source.cmd.Process.Pid)
+	b.Must(err)
+	disk, err := rig.DiskBytes(filepath.Join(b.configs[0].Dir, "store"))
+	b.Must(err)
+	b.Add("scale: memory at rest"+at, "MB", float64(memory)/1e6)
+	b.Add("scale: disk per record"+at, "B", float64(disk)/float64(linked))
 }
 
 // watchMemory keeps in peak the highest sample of a process's resident memory without mapped files, until ctx ends.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
@@ -37,62 +38,48 @@ func measure(ctx context.Context, d simkit.Definition, s settings) (r result, er
 	if b.unedited, err = b.source.seed(s.Tickets); err != nil {
 		return r, fmt.Errorf("create tickets: %w", err)
 	}
-	err = b.run(ctx, [2]rig.System{b.source.config(), b.target.config()}, func(ctx context.Context) error {
-		r, err = b.measure(ctx)
-		return err
-	})
+	err = b.run(ctx, [2]rig.System{b.source.config(), b.target.config()}, func() { r = b.measureAll() })
 	return r, err
 }
 
-func (b *bench) measure(ctx context.Context) (r result, err error) {
+func (b *bench) measureAll() (r result) {
 	r.Connector = b.source.Definition.Name
-	if r.FirstLoad, err = b.measureFirstLoad(ctx); err != nil {
-		return r, fmt.Errorf("first load: %w", err)
-	}
+	r.FirstLoad = b.measureFirstLoad()
 	// The first edits after a first load also pay for reading some of its records again.
+	b.Phase = "warm-up edits"
 	for range b.Edits {
-		if _, err := b.edit(ctx, editKinds()[0], false); err != nil {
-			return r, fmt.Errorf("warm-up edits: %w", err)
-		}
+		b.edit(editKinds()[0], false)
 	}
-	if r.Polling, _, err = b.measureEdits(ctx, false); err != nil {
-		return r, fmt.Errorf("edits with polling: %w", err)
+	r.Polling, _ = b.measureEdits("edits with polling", false)
+	if b.registerWebhooks() {
+		r.Webhooks, r.Latency = b.measureEdits("edits with webhooks", true)
 	}
-	switch err := b.registerWebhooks(ctx); {
-	case errors.Is(err, errors.ErrUnsupported):
-	case err != nil:
-		return r, err
-	default:
-		if r.Webhooks, r.Latency, err = b.measureEdits(ctx, true); err != nil {
-			return r, fmt.Errorf("edits with webhooks: %w", err)
-		}
-	}
-	if r.Links, err = b.measureLinks(ctx); err != nil {
-		return r, fmt.Errorf("partner links: %w", err)
-	}
+	r.Links = b.measureLinks()
 	if b.IdleScale > 0 {
-		if r.Idle, err = b.measureIdle(ctx); err != nil {
-			return r, fmt.Errorf("idle calls: %w", err)
-		}
+		r.Idle = b.measureIdle()
 	}
-	return r, b.compare()
+	b.Phase = ""
+	b.Must(b.compare())
+	return r
 }
 
-func (b *bench) registerWebhooks(ctx context.Context) error {
+func (b *bench) registerWebhooks() (supported bool) {
+	b.Phase = "register a webhook"
 	for i, s := range b.sides() {
 		a := b.rig.Agents[i]
-		err := a.RegisterWebhook(ctx)
+		err := a.RegisterWebhook(b)
 		s.Use(func(t simkit.Tracker) {
 			if admin, ok := t.(simkit.WebhookAdmin); ok && (errors.Is(err, errors.ErrUnsupported) || connectors.ClassOf(err) == connectors.ClassDenied) {
 				admin.SetUpWebhook(a.Webhook())
 				err = nil
 			}
 		})
-		if err != nil {
-			return fmt.Errorf("register a webhook: %w", err)
+		if errors.Is(err, errors.ErrUnsupported) {
+			return false
 		}
+		b.Must(err)
 	}
-	return nil
+	return true
 }
 
 // compare verifies that the counted calls did the whole job.
@@ -111,8 +98,9 @@ func (b *bench) compare() error {
 
 // measureFirstLoad counts all calls, listings too, until the target has every ticket
 // and its agent has polled them.
-func (b *bench) measureFirstLoad(ctx context.Context) (usage, error) {
-	err := rig.Await(ctx, func() error {
+func (b *bench) measureFirstLoad() usage {
+	b.Phase = "first load"
+	b.await(func() error {
 		status, err := b.rig.Agents[1].Status()
 		if err != nil {
 			return err
@@ -122,36 +110,27 @@ func (b *bench) measureFirstLoad(ctx context.Context) (usage, error) {
 		}
 		return b.rig.CheckIdle()
 	})
-	if err != nil {
-		return usage{}, err
-	}
-	if err := b.pollUntilQuiet(ctx); err != nil {
-		return usage{}, err
-	}
+	b.pollUntilQuiet()
 	source, _ := b.source.calls()
 	target, _ := b.target.calls()
-	return b.usage("first load", source, target, b.Tickets), b.compare()
+	b.Must(b.compare())
+	return b.usage("first load", source, target, b.Tickets)
 }
 
 // measureLinks turns on the source's partner links, which the ready bindings write after
 // a first load, and counts their calls. That includes one comparison of all records
 // under the changed binding.
-func (b *bench) measureLinks(ctx context.Context) (usage, error) {
+func (b *bench) measureLinks() usage {
+	b.Phase = "partner links"
 	b.source.ResetCounts()
 	b.target.ResetCounts()
 	a := b.rig.Agents[0]
 	a.EditBinding = nil
-	if err := a.Restart(); err != nil {
-		return usage{}, err
-	}
-	if err := b.awaitQuiet(ctx); err != nil {
-		return usage{}, err
-	}
-	if err := b.pollUntilQuiet(ctx); err != nil {
-		return usage{}, err
-	}
+	b.Must(a.Restart())
+	b.awaitQuiet()
+	b.pollUntilQuiet()
 	source, _ := b.source.calls()
-	return b.usage("partner links", source, 0, b.Tickets), nil
+	return b.usage("partner links", source, 0, b.Tickets)
 }
 
 func (b *bench) usage(name string, source, target, n int) usage {
@@ -162,96 +141,76 @@ func (b *bench) usage(name string, source, target, n int) usage {
 }
 
 // measureEdits makes one edit at a time, so that no two edits share a batch.
-func (b *bench) measureEdits(ctx context.Context, webhooks bool) ([]usage, *latency, error) {
+func (b *bench) measureEdits(phase string, webhooks bool) ([]usage, *latency) {
 	var usages []usage
 	var times []time.Duration
 	for _, kind := range editKinds() {
 		if !b.rig.Agents[0].Binds(kind.field) || slices.Contains(b.source.Definition.Immutable, kind.field) {
 			continue
 		}
+		b.Phase = phase + ": " + kind.name
 		b.source.ResetCounts()
 		b.target.ResetCounts()
 		var source, target int // without listings
 		var perSource, perTarget []int
 		for range b.Edits {
-			took, err := b.edit(ctx, kind, webhooks)
-			if err != nil {
-				return nil, nil, fmt.Errorf("%s: %w", kind.name, err)
-			}
-			times = append(times, took)
+			times = append(times, b.edit(kind, webhooks))
 			all, listings := b.source.calls()
 			perSource, source = append(perSource, all-listings-source), all-listings
 			all, listings = b.target.calls()
 			perTarget, target = append(perTarget, all-listings-target), all-listings
 		}
 		u := b.usage(kind.name, source, target, b.Edits)
-		u.sourceMedian, u.targetMedian = median(perSource), median(perTarget)
+		u.sourceMedian, u.targetMedian = report.Median(perSource), report.Median(perTarget)
 		usages = append(usages, u)
 	}
 	slices.Sort(times)
 	percentile := func(p int) float64 { return times[(len(times)*p+99)/100-1].Seconds() * 1000 }
-	return usages, &latency{Edits: len(times), P50Millis: percentile(50), P95Millis: percentile(95)}, nil
+	return usages, &latency{Edits: len(times), P50Millis: percentile(50), P95Millis: percentile(95)}
 }
-
-// median returns the middle one of counts, or the higher of two.
-func median(counts []int) int { return slices.Sorted(slices.Values(counts))[len(counts)/2] }
 
 // edit returns the time from an edit to the first write at the target. It returns
 // after all calls that the edit causes.
-func (b *bench) edit(ctx context.Context, kind editKind, webhooks bool) (took time.Duration, err error) {
+func (b *bench) edit(kind editKind, webhooks bool) time.Duration {
 	key := b.unedited[0]
 	b.unedited = b.unedited[1:]
 	writes := b.target.Counts().ByKind[simkit.KindWrite]
 	began := time.Now()
-	if b.source.Use(func(t simkit.Tracker) { err = kind.apply(t, key) }); err != nil {
-		return 0, err
-	}
+	b.source.Use(func(t simkit.Tracker) { b.Must(kind.apply(t, key)) })
 	if !webhooks {
-		if err := b.rig.Agents[0].PollNow(); err != nil {
-			return 0, err
-		}
+		b.Must(b.rig.Agents[0].PollNow())
 	}
-	if err := rig.Await(ctx, func() error {
+	b.await(func() error {
 		if b.target.Counts().ByKind[simkit.KindWrite] == writes {
 			return errors.New("the edit was not written")
 		}
 		return nil
-	}); err != nil {
-		return 0, err
-	}
-	took = time.Since(began)
+	})
+	took := time.Since(began)
 	// The work for a webhook ends before the next poll, which is seconds away.
-	if err := b.awaitQuiet(ctx); err != nil {
-		return 0, err
-	}
-	return took, b.pollUntilQuiet(ctx)
+	b.awaitQuiet()
+	b.pollUntilQuiet()
+	return took
 }
 
 // pollUntilQuiet makes both agents poll until a poll causes no calls other than listings.
-func (b *bench) pollUntilQuiet(ctx context.Context) error {
+func (b *bench) pollUntilQuiet() {
 	for again := true; again; {
 		all, listings := b.calls()
 		for i, s := range b.sides() {
 			_, before := s.calls()
-			if err := b.rig.Agents[i].PollNow(); err != nil {
-				return err
-			}
-			if err := rig.Await(ctx, func() error {
+			b.Must(b.rig.Agents[i].PollNow())
+			b.await(func() error {
 				if _, n := s.calls(); n == before {
 					return errors.New("an agent did not poll")
 				}
 				return nil
-			}); err != nil {
-				return err
-			}
+			})
 		}
-		if err := b.awaitQuiet(ctx); err != nil {
-			return err
-		}
+		b.awaitQuiet()
 		allAfter, listingsAfter := b.calls()
 		again = allAfter-listingsAfter > all-listings
 	}
-	return nil
 }
 
 // calls is system.calls for both systems together.
@@ -262,8 +221,8 @@ func (b *bench) calls() (all, listings int) {
 }
 
 // awaitQuiet waits until the agents have no work and make no calls.
-func (b *bench) awaitQuiet(ctx context.Context) error {
-	return rig.Await(ctx, func() error {
+func (b *bench) awaitQuiet() {
+	b.await(func() error {
 		before, _ := b.calls()
 		time.Sleep(quietTime)
 		if err := b.rig.CheckIdle(); err != nil {
@@ -278,21 +237,19 @@ func (b *bench) awaitQuiet(ctx context.Context) error {
 
 // measureIdle counts the source's calls while its agent polls IdleScale times as
 // often as by default.
-func (b *bench) measureIdle(ctx context.Context) (*idle, error) {
+func (b *bench) measureIdle() *idle {
+	b.Phase = "idle calls"
 	scale := time.Duration(b.IdleScale)
 	b.source.offset.Store(int64(idleRamp)) // the last edit ages as it would in real time
 	a := b.rig.Agents[0]
 	a.Poll = spec.DefaultPoll / scale
-	if err := a.Restart(); err != nil {
-		return nil, err
-	}
+	b.Must(a.Restart())
 	for _, d := range []time.Duration{idleRamp, idleWindow} {
 		b.source.ResetCounts()
-		if err := rig.Sleep(ctx, d/scale); err != nil {
-			return nil, err
-		}
+		b.Must(rig.Sleep(b, d/scale))
 	}
 	all, _ := b.source.calls()
 	const perHour = int(time.Hour / idleWindow)
-	return &idle{Calls: all * perHour, QuotaCalls: max(0, all-b.source.Counts().NotModified) * perHour}, b.rig.CheckIdle()
+	b.Must(b.rig.CheckIdle())
+	return &idle{Calls: all * perHour, QuotaCalls: max(0, all-b.source.Counts().NotModified) * perHour}
 }

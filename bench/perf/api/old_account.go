@@ -188,10 +188,7 @@ func measureOldAccount(ctx context.Context, d simkit.Definition, s oldAccountSet
 	for i := range systems {
 		b.logs[i].title, systems[i].Wrap = b.tagging.title, b.logs[i].wrap
 	}
-	err = b.run(ctx, systems, func(ctx context.Context) error {
-		r, err = b.measure(ctx)
-		return err
-	})
+	err = b.run(ctx, systems, func() { r = b.measureAll() })
 	return r, err
 }
 
@@ -208,60 +205,52 @@ func (b *oldBench) chooseTickets(t simkit.Tracker) {
 	}
 }
 
-func (b *oldBench) measure(ctx context.Context) (oldAccount, error) {
+func (b *oldBench) measureAll() oldAccount {
 	r := oldAccount{Connector: b.source.Definition.Name, LimitSeconds: twoPolls(b.source.Definition.Connector).Seconds(), Matching: len(b.matching)}
-	took, err := b.tagAndWait(ctx)
-	if err != nil {
-		return r, err
-	}
-	if r.Seconds = took.Seconds(); !b.unlimited {
+	if r.Seconds = b.tagAndWait().Seconds(); !b.unlimited {
 		fmt.Fprintf(os.Stderr, "%s: the tagged ticket arrived after %.1f s; listing the rest\n", r.Connector, r.Seconds)
 	}
 	// At the vendor's rate, listing the rest takes up to half an hour. The restart also interrupts that listing.
 	b.source.Use(func(simkit.Tracker) { b.source.Quota = -1 })
 	b.rig.Agents[0].Defaults = false
-	if err := b.rig.Agents[0].Restart(); err != nil {
-		return r, err
-	}
-	if err := rig.Await(ctx, b.checkComplete); err != nil {
-		return r, fmt.Errorf("list the old tickets: %w", err)
-	}
+	b.Must(b.rig.Agents[0].Restart())
+	b.Phase = "list the old tickets"
+	b.await(b.checkComplete)
 	r.Calls, _ = b.source.calls()
 	for key := range b.logs[0].read.Range {
 		if b.matching[key.(connectors.Key)] == "" {
 			r.NeedlessReads++
 		}
 	}
-	return r, b.compare()
+	b.Must(b.compare())
+	return r
 }
 
 // tagAndWait tags a ticket just after the first poll, and returns the time until the target has its copy.
-func (b *oldBench) tagAndWait(ctx context.Context) (time.Duration, error) {
-	err := rig.Await(ctx, func() error {
+func (b *oldBench) tagAndWait() time.Duration {
+	b.await(func() error {
 		status, err := b.rig.Agents[0].Status()
 		if err == nil && status.Systems[0].LastPoll == nil {
 			return errors.New("the first poll has not finished")
 		}
 		return err
 	})
-	if err != nil {
-		return 0, err
-	}
 	var title string
-	if b.source.Use(func(t simkit.Tracker) { title, err = b.tagging.apply(t, b.tagged) }); err != nil {
-		return 0, fmt.Errorf("tag a ticket: %w", err)
-	}
+	var err error
+	b.Phase = "tag a ticket"
+	b.source.Use(func(t simkit.Tracker) { title, err = b.tagging.apply(t, b.tagged) })
+	b.Must(err)
 	b.matching[b.tagged.Key] = title
 	began := time.Now()
 	var arrived time.Time
-	err = rig.Await(ctx, func() error {
+	b.await(func() error {
 		at, _ := b.logs[1].created.Load(title)
 		if arrived, _ = at.(time.Time); arrived.IsZero() {
 			return errors.Join(errors.New("the tagged ticket has not arrived"), b.rig.CheckIdle())
 		}
 		return nil
 	})
-	return arrived.Sub(began), err
+	return arrived.Sub(began)
 }
 
 func (b *oldBench) checkComplete() error {

@@ -116,34 +116,26 @@ func measureRecoveries(ctx context.Context, d simkit.Definition) (results []reco
 			maps.Copy(systems[i].Scope, d.Scope)
 		}
 	}
-	err = b.run(ctx, systems, func(ctx context.Context) error {
-		if err := b.shareTickets(ctx, ticketsPerOutage*len(outages)); err != nil {
-			return fmt.Errorf("first tickets: %w", err)
-		}
+	err = b.run(ctx, systems, func() {
+		b.Phase = "first tickets"
+		b.shareTickets(ticketsPerOutage * len(outages))
 		for n, o := range outages {
-			r, err := b.interrupt(ctx, n, &o)
-			if err != nil {
-				return fmt.Errorf("%s: %w", o.name, err)
-			}
-			r.Connector = d.Name
-			results = append(results, r)
+			b.Phase = o.name
+			results = append(results, b.interrupt(n, &o))
 		}
-		return nil
 	})
 	return results, err
 }
 
 // shareTickets creates tickets, and waits for their copies.
-func (b *outageBench) shareTickets(ctx context.Context, tickets int) (err error) {
-	for i := 0; i < tickets && err == nil; i++ {
+func (b *outageBench) shareTickets(tickets int) {
+	for i := range tickets {
 		b.source.Use(func(t simkit.Tracker) {
-			_, err = t.Create(map[string]string{"title": fmt.Sprint("Ticket ", i), "description": "The export times out."})
+			_, err := t.Create(map[string]string{"title": fmt.Sprint("Ticket ", i), "description": "The export times out."})
+			b.Must(err)
 		})
 	}
-	if err != nil {
-		return err
-	}
-	return rig.Await(ctx, func() error {
+	b.await(func() error {
 		for side, s := range b.sides() {
 			b.keys[side] = nil
 			for i := range tickets {
@@ -159,11 +151,11 @@ func (b *outageBench) shareTickets(ctx context.Context, tickets int) (err error)
 }
 
 // interrupt makes changes in both systems during the nth outage, and waits until they have arrived.
-func (b *outageBench) interrupt(ctx context.Context, n int, o *outage) (r recovery, err error) {
+func (b *outageBench) interrupt(n int, o *outage) recovery {
 	b.checks = nil
 	for side := range b.sides() { // before the outage, which would stop the upload too
 		if err := b.attach(side, ticketsPerOutage*n+side, fmt.Sprintf("outage-%d-side-%d.txt", n, side)); err != nil {
-			return r, fmt.Errorf("attach a file: %w", err)
+			b.Must(fmt.Errorf("attach a file: %w", err))
 		}
 	}
 	var alert error
@@ -171,34 +163,29 @@ func (b *outageBench) interrupt(ctx context.Context, n int, o *outage) (r recove
 		began := time.Now()
 		for round, until := range []time.Duration{secondRound, outageDuration} {
 			for side := range b.sides() {
-				if err := b.change(side, ticketsPerOutage*n+2*round+side, fmt.Sprintf("outage %d round %d side %d", n, round, side)); err != nil {
-					return err
-				}
+				b.Must(b.change(side, ticketsPerOutage*n+2*round+side, fmt.Sprintf("outage %d round %d side %d", n, round, side)))
 			}
 			time.Sleep(time.Until(began.Add(until)))
 		}
 		if o.status != 0 {
-			alert = b.checkAlerts(ctx)
+			alert = b.checkAlerts()
 		}
 		return nil
 	}
 	if o.status == 0 {
-		err = b.rig.Agents[1].Interrupt(users)
+		b.Must(b.rig.Agents[1].Interrupt(users))
 	} else {
 		b.target.SetFaults(simkit.Fault{Type: simkit.FaultCustom, Kind: o.kind, Status: o.status, Body: o.body})
-		err = users()
+		b.Must(users())
 		b.target.SetFaults()
 	}
-	if err != nil {
-		return r, err
-	}
 	ended := time.Now()
-	wait, cancel := context.WithTimeout(ctx, 2*recoveryLimit(b.source.Definition.Name))
+	wait, cancel := context.WithTimeout(b, 2*recoveryLimit(b.source.Definition.Name))
 	defer cancel()
 	problem := rig.Await(wait, b.checkArrived)
-	r = recovery{Outage: o.name, Seconds: time.Since(ended).Seconds()}
+	r := recovery{Connector: b.source.Definition.Name, Outage: o.name, Seconds: time.Since(ended).Seconds()}
 	if problem == nil {
-		problem = rig.Await(ctx, b.rig.CheckIdle) // partner links may follow later
+		problem = rig.Await(b, b.rig.CheckIdle) // partner links may follow later
 	}
 	if problem == nil {
 		problem = b.checkArrived() // for duplicates
@@ -206,7 +193,8 @@ func (b *outageBench) interrupt(ctx context.Context, n int, o *outage) (r recove
 	if problem = errors.Join(alert, problem); problem != nil {
 		r.Problem = problem.Error()
 	}
-	return r, ctx.Err()
+	b.Must(b.Err())
+	return r
 }
 
 // checkArrived fails unless each change of the current outage has arrived once.
@@ -220,9 +208,9 @@ func (b *outageBench) checkArrived() error {
 }
 
 // checkAlerts fails if an agent has a hold that waits for a person.
-func (b *outageBench) checkAlerts(ctx context.Context) error {
+func (b *outageBench) checkAlerts() error {
 	for _, a := range b.rig.Agents {
-		all, err := a.Admin().Holds(ctx, nil)
+		all, err := a.Admin().Holds(b, nil)
 		if err != nil {
 			return err
 		}

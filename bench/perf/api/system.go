@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net/http/httptest"
@@ -12,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
@@ -19,6 +19,7 @@ import (
 
 // pair is two simulators of one vendor, and the hub and the agents that sync them.
 type pair struct {
+	*report.Step   // set by run
 	source, target *system
 	rig            *rig.Rig // set by run
 }
@@ -26,21 +27,21 @@ type pair struct {
 func (p *pair) sides() [2]*system { return [2]*system{p.source, p.target} }
 
 // run calls measure while the agents run with the given settings.
-func (p *pair) run(ctx context.Context, systems [2]rig.System, measure func(context.Context) error) error {
+func (p *pair) run(ctx context.Context, systems [2]rig.System, measure func()) error {
 	ctx, cancel := context.WithTimeout(ctx, maxRunTime)
 	defer cancel()
-	dir, err := os.MkdirTemp("", "bench-api-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
 	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
-	if p.rig, err = rig.Start(ctx, dir, log, systems); err != nil {
-		return err
-	}
-	err = measure(ctx)
-	return errors.Join(err, p.rig.Close())
+	return new(report.Run).Try(ctx, func(t *report.Step) {
+		running, err := rig.Start(ctx, t.TempDir(), log, systems)
+		t.Must(err)
+		t.Cleanup(running.Close)
+		p.Step, p.rig = t, running
+		measure()
+	})
 }
+
+// await calls check until it succeeds, and fails the step when its time is up.
+func (p *pair) await(check func() error) { p.Must(rig.Await(p, check)) }
 
 func (p *pair) close() {
 	for _, s := range p.sides() {

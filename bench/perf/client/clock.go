@@ -2,11 +2,13 @@ package client
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
@@ -69,6 +71,12 @@ func (l *Latencies) Quantile(q float64) time.Duration {
 	return l.samples[min(len(l.samples)-1, int(q*float64(len(l.samples))))]
 }
 
+// AddTo adds the figures "p50 NAME" and "p99 NAME" to a step.
+func (l *Latencies) AddTo(t *report.Step, name string) {
+	t.Add("p50 "+name, "ms", l.Quantile(0.50).Seconds()*1e3)
+	t.Add("p99 "+name, "ms", l.Quantile(0.99).Seconds()*1e3)
+}
+
 // RecordLatencies passes record a destination for samples, and nil after window. It extends the window until there
 // is a sample, because at a low rate a short one can fall between two batches.
 func RecordLatencies(ctx context.Context, window time.Duration, record func(*Latencies)) (*Latencies, error) {
@@ -85,5 +93,5 @@ func AwaitWindow(ctx context.Context, window time.Duration, arrived func() bool)
 			return nil
 		}
 	}
-	return context.Cause(ctx)
+	return fmt.Errorf("no op arrived: %w", context.Cause(ctx))
 }

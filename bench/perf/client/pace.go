@@ -4,44 +4,33 @@ import (
 	"context"
 	"time"
 
-	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
-// Pace is the batch size and schedule of a writer.
-type Pace struct {
-	Batch int           // ops per batch
-	Every time.Duration // interval between batches; 0 sends as fast as the server responds
-}
+// LatencyRate is the number of single ops per second, from all writers together, at which latency is measured.
+const LatencyRate = 1_000
 
-// FullSpeed returns the pace of full batches without pauses.
-func FullSpeed() Pace { return Pace{Batch: workload.Batch} }
-
-// PaceFor returns the pace at which the given number of writers together send rate ops per second.
-func PaceFor(rate float64, batch, writers int) Pace {
-	return Pace{Batch: batch, Every: time.Duration(float64(batch*writers) / rate * float64(time.Second))}
-}
-
-// Schedule holds the time at which a writer's next batch is due.
+// Schedule holds the time at which a writer's next batch is due. The zero value has no pauses.
 type Schedule struct {
-	Pace
-	due time.Time
+	every time.Duration
+	due   time.Time
 }
 
-// Schedule starts the schedule of one of several writers. Their batches are staggered evenly.
-func (p Pace) Schedule(writer, writers int) *Schedule {
-	return &Schedule{p, time.Now().Add(p.Every * time.Duration(writer) / time.Duration(writers))}
+// NewSchedule starts the schedule of one of several writers at LatencyRate. Their ops are staggered evenly.
+func NewSchedule(writer, writers int) *Schedule {
+	const interval = time.Second / LatencyRate
+	return &Schedule{interval * time.Duration(writers), time.Now().Add(interval * time.Duration(writer))}
 }
 
 // Wait waits until the next batch is due, and returns the time from which its latency counts. That is
 // normally the wake-up time, because timer delay is not the server's fault. If earlier batches have
 // already delayed this one, it is the due time.
 func (s *Schedule) Wait(ctx context.Context) (time.Time, error) {
-	if s.Every == 0 {
+	if s.every == 0 {
 		return time.Now(), nil
 	}
 	due := s.due
-	s.due = due.Add(s.Every)
+	s.due = due.Add(s.every)
 	wait := time.Until(due)
 	if wait <= 0 {
 		return due, nil

@@ -79,12 +79,12 @@ func NewPublisher(ctx context.Context, c *wire.Client, sealer *workload.Sealer, 
 	return p, nil
 }
 
-// send sends batches while more returns true, and then waits for their results. It uses the prepared
+// send sends batches of size ops while more returns true, and then waits for their results. It uses the prepared
 // batches first.
-func (p *Publisher) send(ctx context.Context, schedule *Schedule, more func() bool) error {
-	for more() {
+func (p *Publisher) send(ctx context.Context, size int, schedule *Schedule, more func(*Publisher) bool) error {
+	for more(p) {
 		if len(p.prepared) == 0 {
-			if err := p.prepare(1, schedule.Batch); err != nil {
+			if err := p.prepare(1, size); err != nil {
 				return err
 			}
 		}

@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -13,29 +14,31 @@ import (
 // called while they send.
 type Publishers []*Publisher
 
-// Send makes each publisher send batches while more returns true, and returns a function
-// that waits for their results.
-func (ps Publishers) Send(ctx context.Context, pace Pace, more func(*Publisher) bool) (wait func() error) {
+// Send makes each publisher send full batches without pauses while more returns true, and waits for their results.
+func (ps Publishers) Send(ctx context.Context, more func(*Publisher) bool) error {
 	group, ctx := errgroup.WithContext(ctx)
-	for i, p := range ps {
-		group.Go(func() error { return p.send(ctx, pace.Schedule(i, len(ps)), func() bool { return more(p) }) })
+	for _, p := range ps {
+		group.Go(func() error { return p.send(ctx, workload.Batch, &Schedule{}, more) })
 	}
-	return group.Wait
+	return group.Wait()
 }
 
 // Fill writes every register once, at full speed.
 func (ps Publishers) Fill(ctx context.Context) error {
-	return ps.Send(ctx, FullSpeed(), func(p *Publisher) bool { return !p.Writer.Filled() })()
+	return ps.Send(ctx, func(p *Publisher) bool { return !p.Writer.Filled() })
 }
 
-// Start sends until stop is called, which waits for the results. The context sending
-// is canceled when the publishers end, so that callers do not wait for failed ones.
-func (ps Publishers) Start(ctx context.Context, pace Pace) (sending context.Context, stop func() error) {
+// Start sends single ops at LatencyRate until stop is called, which waits for the results. The context sending
+// is canceled when a publisher fails, so that callers do not wait for its ops.
+func (ps Publishers) Start(ctx context.Context) (sending context.Context, stop func() error) {
 	var stopped atomic.Bool
-	wait := ps.Send(ctx, pace, func(*Publisher) bool { return !stopped.Load() })
-	sending, cancel := context.WithCancelCause(ctx)
-	go func() { cancel(wait()) }()
-	return sending, func() error { stopped.Store(true); return wait() }
+	group, sending := errgroup.WithContext(ctx)
+	for i, p := range ps {
+		group.Go(func() error {
+			return p.send(sending, 1, NewSchedule(i, len(ps)), func(*Publisher) bool { return !stopped.Load() })
+		})
+	}
+	return sending, func() error { stopped.Store(true); return group.Wait() }
 }
 
 // Acked returns the total number of applied ops.

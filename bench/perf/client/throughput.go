@@ -1,13 +1,12 @@
 package client
 
 import (
-	"context"
-	"errors"
 	"runtime"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/bench/perf/workload"
 )
 
@@ -33,29 +32,25 @@ func (w Window) Rate() float64 { return float64(w.Ops) / w.Took.Seconds() }
 // Throughput prepares the ops for warmUp and window at NominalRate, and sends them at full speed. The
 // result covers the time from the ack of the warm-up until the subscriber has received the last op.
 // onBegin, which may be nil, is called when that time begins.
-func (ps Publishers) Throughput(ctx context.Context, s *Subscriber, warmUp, window time.Duration, onBegin func()) (Window, error) {
+func (ps Publishers) Throughput(t *report.Step, s *Subscriber, warmUp, window time.Duration, onBegin func()) Window {
 	batches := func(d time.Duration) int { return 1 + int(d.Seconds()*NominalRate)/len(ps)/workload.Batch }
 	var preparing errgroup.Group
 	for _, p := range ps {
 		preparing.Go(func() error { return p.prepare(batches(warmUp)+batches(window), workload.Batch) })
 	}
-	if err := preparing.Wait(); err != nil {
-		return Window{}, err
-	}
+	t.Must(preparing.Wait())
 	runtime.GC() // otherwise the garbage of the preparation is collected during the window
 
 	// The warm-up is complete before the window begins, so that no work of the window precedes it.
-	sendUntil := func(left int) error {
-		err := ps.Send(ctx, FullSpeed(), func(p *Publisher) bool { return len(p.prepared) > left })()
-		return errors.Join(err, s.WaitFor(ctx, ps.Head()))
+	sendUntil := func(left int) {
+		t.Must(ps.Send(t, func(p *Publisher) bool { return len(p.prepared) > left }))
+		t.Must(s.WaitFor(t, ps.Head()))
 	}
-	if err := sendUntil(batches(window)); err != nil {
-		return Window{}, err
-	}
+	sendUntil(batches(window))
 	if onBegin != nil {
 		onBegin()
 	}
 	before, began := ps.Acked(), time.Now()
-	err := sendUntil(0)
-	return Window{ps.Acked() - before, time.Since(began)}, err
+	sendUntil(0)
+	return Window{ps.Acked() - before, time.Since(began)}
 }

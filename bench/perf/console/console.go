@@ -118,11 +118,11 @@ func formatResults(r *report.Run, s settings, st state, pages []*page) string {
 		if p.note != "" {
 			name += " " + p.note
 		}
-		rest := []string{millis(p.firstWall), millis(median(p.cpu)), millis(p.firstCPU)}
+		rest := []string{millis(p.firstWall), millis(report.Median(p.cpu)), millis(p.firstCPU)}
 		if p.export {
-			exports = append(exports, append([]string{name, fmt.Sprintf("%d kB", p.bytes/1000), millis(median(p.wall))}, rest...))
+			exports = append(exports, append([]string{name, fmt.Sprintf("%d kB", p.bytes/1000), millis(report.Median(p.wall))}, rest...))
 		} else {
-			rows = append(rows, append([]string{name, millis(median(p.wall)), millis(slices.Max(p.wall))}, rest...))
+			rows = append(rows, append([]string{name, millis(report.Median(p.wall)), millis(slices.Max(p.wall))}, rest...))
 		}
 	}
 	restarts := "a restart of the agent for each page"
@@ -138,7 +138,7 @@ func formatResults(r *report.Run, s settings, st state, pages []*page) string {
 func checkLimit(pages []*page, limit time.Duration) error {
 	var missed []string
 	for _, p := range pages {
-		if m := median(p.wall); !p.export && m > limit {
+		if m := report.Median(p.wall); !p.export && m > limit {
 			missed = append(missed, fmt.Sprintf("%s: %s ms", strings.TrimSpace(p.name+" "+p.note), millis(m)))
 		}
 	}
@@ -146,10 +146,6 @@ func checkLimit(pages []*page, limit time.Duration) error {
 		return fmt.Errorf("slower than %s:\n  %s", limit, strings.Join(missed, "\n  "))
 	}
 	return nil
-}
-
-func median(times []time.Duration) time.Duration {
-	return slices.Sorted(slices.Values(times))[len(times)/2]
 }
 
 func millis(d time.Duration) string { return fmt.Sprintf("%.1f", d.Seconds()*1000) }

@@ -11,8 +11,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/entente-sync/entente/bench/perf/client"
@@ -26,24 +24,22 @@ func main() {
 	report.Main("hub", run)
 }
 
-// settings are the flags of one run.
+// settings are the flags and the fixed sizes of one run.
 type settings struct {
 	report.Flags
+	Nodes     int           `json:"nodes"`
 	Registers int           `json:"registers"`
-	Window    time.Duration `json:"window_ns"` // duration of each throughput and latency measurement
+	Writers   int           `json:"publishers"`
+	Window    time.Duration `json:"window_ns"`        // duration of each throughput and latency measurement
+	Contested int           `json:"contested_one_in"` // the share of concurrent changes in measureContested
+	Seed      uint64        `json:"seed"`
 
 	sites                    string
 	checkpoint, warmUp, idle time.Duration
 }
 
-const (
-	nodeCount = 3
-	// contestedOneIn is the share of the changes that are concurrent with another in measureContested.
-	contestedOneIn = 100
-)
-
 func parse(args []string) (*settings, error) {
-	s := &settings{}
+	s := &settings{Nodes: 3, Writers: 4, Contested: 100, Seed: 1}
 	f := flag.NewFlagSet("hub", flag.ContinueOnError)
 	f.IntVar(&s.Registers, "registers", 1_000_000, "number of registers, a multiple of 8")
 	f.DurationVar(&s.Window, "window", 5*time.Second, "duration of each measurement")
@@ -61,7 +57,7 @@ func parse(args []string) (*settings, error) {
 }
 
 func (s *settings) shape() workload.Shape {
-	return workload.Shape{Registers: s.Registers, Writers: workload.MaxWriters, Seed: 1}
+	return workload.Shape{Registers: s.Registers, Writers: s.Writers, Seed: s.Seed}
 }
 
 func run(ctx context.Context, args []string, out io.Writer) error {
@@ -73,17 +69,9 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		Benchmark: "bench/perf/hub", Settings: s,
 		Durability: "fsync on a majority of 3 nodes before each ack",
 	}
-	dir, err := s.Begin(r)
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
 	r.Note("%s", client.SealingNote)
-	for i := range s.Rounds {
-		fmt.Fprintf(os.Stderr, "round %d of %d\n", i+1, s.Rounds)
-		if err := roundWithRetry(ctx, s, r, filepath.Join(dir, "round")); err != nil {
-			return fmt.Errorf("round %d: %w", i+1, err)
-		}
+	if err := s.Measure(ctx, r, s.measureRounds); err != nil {
+		return err
 	}
 	return s.Write(out, r, table(s, r))
 }
@@ -91,5 +79,5 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 // table formats the figures as Markdown.
 func table(s *settings, r *report.Run) string {
 	return fmt.Sprintf("%s.\n%d nodes, %d publishers, %s registers, %d rounds, windows of %s. Durability: %s.\n\n%s",
-		r.Machine, nodeCount, workload.MaxWriters, report.Short(float64(s.Registers)), s.Rounds, s.Window, r.Durability, r.Table())
+		r.Machine, s.Nodes, s.Writers, report.Short(float64(s.Registers)), s.Rounds, s.Window, r.Durability, r.Table())
 }

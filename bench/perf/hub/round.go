@@ -1,10 +1,11 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/bench/perf/client"
@@ -20,57 +21,48 @@ const setupTimeout = 5 * time.Minute
 // maxAttempts limits the attempts at a disturbed round.
 const maxAttempts = 4
 
-// roundWithRetry measures one round. If the round is disturbed, it discards the figures, adds a
-// note and starts over.
-func roundWithRetry(ctx context.Context, s *settings, r *report.Run, dir string) error {
-	for attempt := 1; ; attempt++ {
-		scratch := &report.Run{}
-		err := errors.Join(round(ctx, s, scratch, dir), os.RemoveAll(dir))
-		if err == nil {
-			r.Merge(scratch)
-			return nil
+// measureRounds measures all rounds. If one is disturbed, it discards its figures, adds a note and repeats it.
+func (s *settings) measureRounds(t *report.Step) {
+	for i := range s.Rounds {
+		t.Phase = fmt.Sprint("round ", i+1)
+		fmt.Fprintln(os.Stderr, t.Phase, "of", s.Rounds)
+		err := t.Try(t, s.measureRound)
+		for attempt := 1; errors.Is(err, client.ErrDisturbed) && attempt < maxAttempts && t.Err() == nil; attempt++ {
+			fmt.Fprintf(os.Stderr, "repeating the round: %v\n", err)
+			t.Note("A round was discarded and repeated: %v", err)
+			err = t.Try(t, s.measureRound)
 		}
-		if !errors.Is(err, client.ErrDisturbed) || attempt == maxAttempts || ctx.Err() != nil {
-			return err
-		}
-		fmt.Fprintf(os.Stderr, "repeating the round: %v\n", err)
-		r.Note("A round was discarded and repeated: %v", err)
+		t.Must(err)
 	}
 }
 
-// round measures every part once. Each hub starts with an empty directory.
-func round(ctx context.Context, s *settings, r *report.Run, dir string) error {
-	if err := measureFilled(ctx, s, r, dir); err != nil {
-		return err
+// measureRound measures a filled hub, and then a new one for each number in -sites.
+func (s *settings) measureRound(t *report.Step) {
+	t.Must(t.Try(t, s.measureFilled))
+	for text := range strings.SplitSeq(s.sites, ",") {
+		t.Phase = text + " sites"
+		n, err := strconv.Atoi(text)
+		if err != nil || n < 2 || n%2 != 0 {
+			t.Must(fmt.Errorf("-sites: %q is not a positive even number", text))
+		}
+		t.Within(3*s.idle+2*s.Window+setupTimeout, func(t *report.Step) { s.measurePairs(t, n) })
 	}
-	return measureSites(ctx, s, r, dir)
 }
 
 // measureFilled fills a hub and measures it.
-func measureFilled(ctx context.Context, s *settings, r *report.Run, dir string) (err error) {
+func (s *settings) measureFilled(t *report.Step) {
 	config := nodes.NoLimits
 	if s.checkpoint > 0 {
 		config += fmt.Sprintf("timing: {checkpoint_interval: %s}\n", s.checkpoint)
 	}
-	c, err := nodes.Start(ctx, dir, nodeCount, config)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, c.Kill(), os.RemoveAll(dir)) }()
-	ctx, disconnect := context.WithCancel(ctx)
-	defer disconnect()
-	b := &testbed{s: s, r: r, cluster: c, follower: lists.Find(c.Nodes, func(n *rig.Node) bool { return n != c.Leading })}
-	if b.Load, err = c.ConnectLoad(ctx, s.shape()); err != nil {
-		return err
-	}
-	if b.emptyRSS, err = b.memory(); err != nil {
-		return err
-	}
+	c := nodes.Start(t, s.Nodes, config)
+	b := &testbed{Load: c.ConnectLoad(t, s.shape()), s: s, cluster: c, follower: lists.Find(c.Nodes, func(n *rig.Node) bool { return n != c.Leading })}
+	b.emptyRSS = b.memory(t)
 	const perRegister = 50 * time.Microsecond
 	limit := setupTimeout + 3*s.Window + s.idle + perRegister*time.Duration(s.Registers)
 	for _, part := range []struct {
 		name    string
-		measure func(context.Context) error
+		measure func(*report.Step)
 	}{
 		{"fill", b.measureFill},
 		{"throughput", b.measureThroughput},
@@ -80,12 +72,7 @@ func measureFilled(ctx context.Context, s *settings, r *report.Run, dir string) 
 		{"restart", b.measureRestart},
 		{"idle", b.measureIdle},
 	} {
-		ctx, cancel := context.WithTimeout(ctx, limit)
-		err := part.measure(ctx)
-		cancel()
-		if err != nil {
-			return fmt.Errorf("%s: %w", part.name, err)
-		}
+		t.Phase = part.name
+		t.Within(limit, part.measure)
 	}
-	return nil
 }

@@ -6,7 +6,6 @@ package nodes
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/bench/perf/client"
+	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt"
@@ -46,50 +46,35 @@ var NoLimits = fmt.Sprintf("limits: {ops_per_second: %[1]d, bytes_per_second: %[
 // startTimeout limits Start.
 const startTimeout = 5 * time.Minute
 
-// Start runs a hub with size nodes below dir, waits until they are ready, and founds the pact. settings has further
-// keys of hub.yaml. The caller must kill the nodes.
-func Start(ctx context.Context, dir string, size int, settings string) (*Cluster, error) {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+// Start runs a hub with size nodes until the step ends, waits until they are ready, and founds the pact. settings has
+// further keys of hub.yaml.
+func Start(t *report.Step, size int, settings string) *Cluster {
+	ctx, cancel := context.WithTimeout(t, startTimeout)
 	defer cancel()
 	self, err := os.Executable()
-	if err != nil {
-		return nil, err
-	}
+	t.Must(err)
 	c := &Cluster{}
-	if c.Cluster, err = rig.NewCluster(dir, self, size); err != nil {
-		return nil, err
-	}
-	if err := c.start(ctx, settings); err != nil {
-		return nil, errors.Join(err, c.Kill())
-	}
-	return c, nil
-}
-
-func (c *Cluster) start(ctx context.Context, settings string) (err error) {
+	c.Cluster, err = rig.NewCluster(t.TempDir(), self, size)
+	t.Must(err)
+	t.Cleanup(c.Kill)
 	agents := []crdt.AgentName{"main", Reader} // each member also has one that is named like each node
 	for _, n := range c.Nodes {
 		agents = append(agents, crdt.AgentName(n.Name))
 		n.Env = []string{envNode + "=1"}
-		if err := c.Configure(n, "dir: .\n"+settings, nil); err != nil {
-			return err
-		}
-		if err := n.Start(); err != nil {
-			return err
-		}
+		t.Must(c.Configure(n, "dir: .\n"+settings, nil))
+		t.Must(n.Start())
 	}
 	for _, n := range c.Nodes {
-		if err := n.WaitReady(ctx); err != nil {
-			return err
-		}
+		t.Must(n.WaitReady(ctx))
 	}
-	if c.ledger, err = NewLedger(workload.Pact, workload.Sites(), workload.Fields(), agents...); err != nil {
-		return err
-	}
+	c.ledger, err = NewLedger(workload.Pact, workload.Sites(), workload.Fields(), agents...)
+	t.Must(err)
 	if err := c.Found(ctx, c.ledger); err != nil {
-		return fmt.Errorf("found pact %s: %w", workload.Pact, err)
+		t.Must(fmt.Errorf("found pact %s: %w", workload.Pact, err))
 	}
 	c.Leading, err = c.Leader(ctx)
-	return err
+	t.Must(err)
+	return c
 }
 
 func pactText(name string, members, fields []string) string {
@@ -133,47 +118,27 @@ type Load struct {
 	Clock      *client.Clock
 }
 
-// ConnectLoad connects each writer of the shape and a subscriber to the leader, until ctx ends.
-func (c *Cluster) ConnectLoad(ctx context.Context, shape workload.Shape) (*Load, error) {
+// ConnectLoad connects each writer of the shape and a subscriber to the leader, until the step ends.
+func (c *Cluster) ConnectLoad(t *report.Step, shape workload.Shape) *Load {
 	l := &Load{Publishers: make(client.Publishers, shape.Writers), Clock: client.NewClock()}
 	for i := range l.Publishers {
 		author := workload.Author(i)
-		conn, err := c.Dial(ctx, c.Leading, author.Site, author.Agent)
-		if err != nil {
-			return nil, err
-		}
+		conn, err := c.Dial(t, c.Leading, author.Site, author.Agent)
+		t.Must(err)
 		sealer, err := workload.NewSealer(c.ledger, author)
-		if err != nil {
-			return nil, err
-		}
-		if l.Publishers[i], err = client.NewPublisher(ctx, wire.NewClient(conn), sealer, shape, i, l.Clock); err != nil {
-			return nil, err
-		}
+		t.Must(err)
+		l.Publishers[i], err = client.NewPublisher(t, wire.NewClient(conn), sealer, shape, i, l.Clock)
+		t.Must(err)
 	}
-	reader, err := c.Client(ctx, c.Leading, Reader)
-	if err != nil {
-		return nil, err
-	}
-	l.Subscriber, err = client.Subscribe(ctx, reader, workload.Pact, crdt.Position{}, l.Clock)
-	return l, err
+	var err error
+	l.Subscriber, err = client.Subscribe(t, c.Client(t, c.Leading, Reader), workload.Pact, crdt.Position{}, l.Clock)
+	t.Must(err)
+	return l
 }
 
 // Client is like Dial for an agent of the workload's first site.
-func (c *Cluster) Client(ctx context.Context, n *rig.Node, name crdt.AgentName) (*wire.Client, error) {
-	conn, err := c.Dial(ctx, n, workload.Author(0).Site, name)
-	if err != nil {
-		return nil, err
-	}
-	return wire.NewClient(conn), nil
-}
-
-// WaitCheckpoint waits until a node has checkpointed every applied entry. No load may be running.
-func WaitCheckpoint(ctx context.Context, n *rig.Node) error {
-	return n.WaitFor(ctx, func() error {
-		m, err := n.Scrape(ctx)
-		if applied := m["entente_hub_raft_applied_index"]; err == nil && (applied == 0 || applied != m["entente_hub_checkpoint_index"]) {
-			return fmt.Errorf("node %s did not checkpoint", n.Name)
-		}
-		return err
-	})
+func (c *Cluster) Client(t *report.Step, n *rig.Node, name crdt.AgentName) *wire.Client {
+	conn, err := c.Dial(t, n, workload.Author(0).Site, name)
+	t.Must(err)
+	return wire.NewClient(conn)
 }

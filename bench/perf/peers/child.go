@@ -43,22 +43,15 @@ func runIfChild() {
 }
 
 // startThree starts three nodes, each in its own process, and returns their client ports.
-func startThree(p *processes, kind string, syncAlways bool) (clients []int, err error) {
-	ports, err := freePorts(6)
-	if err != nil {
-		return nil, err
-	}
+func (t *trial) startThree(kind string, syncAlways bool) (clients []int) {
+	ports := t.freePorts(6)
 	self, err := os.Executable()
-	if err != nil {
-		return nil, err
-	}
+	t.Must(err)
 	n := node{Kind: kind, Clients: ports[:3], Peers: ports[3:], SyncAlways: syncAlways}
 	for i := range 3 {
 		n.Number = i
 		text, _ := json.Marshal(n) // it has only texts and numbers
-		if err := p.start(n.name(), envChild+"="+string(text), self); err != nil {
-			return nil, err
-		}
+		t.start(n.name(), envChild+"="+string(text), self)
 	}
-	return ports[:3], nil
+	return ports[:3]
 }

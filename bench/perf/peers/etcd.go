@@ -18,9 +18,7 @@ func etcdSystems() []system {
 	row := func(name string, with func(*etcd) store, l load) system {
 		return system{
 			name: "etcd, " + name, nodes: 3, durability: majority, short: true,
-			measure: func(ctx context.Context, s *settings, p *processes) (result, error) {
-				return measureEtcd(ctx, s, p, with, l)
-			},
+			measure: func(t *trial) result { return measureEtcd(t, with, l) },
 		}
 	}
 	return []system{
@@ -59,34 +57,23 @@ type etcd struct {
 	client *clientv3.Client
 }
 
-func measureEtcd(ctx context.Context, s *settings, p *processes, with func(*etcd) store, l load) (result, error) {
-	ports, err := startThree(p, "etcd", true)
-	if err != nil {
-		return result{}, err
-	}
+func measureEtcd(t *trial, with func(*etcd) store, l load) result {
 	var endpoints []string
-	for _, port := range ports {
+	for _, port := range t.startThree("etcd", true) {
 		endpoints = append(endpoints, fmt.Sprintf("http://127.0.0.1:%d", port))
 	}
-	c, err := clientv3.New(clientv3.Config{Endpoints: endpoints, DialTimeout: 10 * time.Second, Context: ctx})
-	if err != nil {
-		return result{}, err
-	}
+	c, err := clientv3.New(clientv3.Config{Endpoints: endpoints, DialTimeout: 10 * time.Second, Context: t})
+	t.Must(err)
 	defer c.Close()
 	var leader string
-	err = p.await(ctx, func(ctx context.Context) (err error) {
+	t.await(func(ctx context.Context) (err error) {
 		leader, err = etcdLeader(ctx, c)
 		return err
 	})
-	if err != nil {
-		return result{}, err
-	}
-	direct, err := clientv3.New(clientv3.Config{Endpoints: []string{leader}, DialTimeout: 10 * time.Second, Context: ctx})
-	if err != nil {
-		return result{}, err
-	}
+	direct, err := clientv3.New(clientv3.Config{Endpoints: []string{leader}, DialTimeout: 10 * time.Second, Context: t})
+	t.Must(err)
 	defer direct.Close()
-	return drive(ctx, s, with(&etcd{s.shape(), direct}), l)
+	return t.drive(with(&etcd{t.s.shape(), direct}), l)
 }
 
 // etcdLeader returns the leader's endpoint. The hub's clients use the leader too, which saves a hop.

@@ -14,9 +14,6 @@ import (
 	"github.com/entente-sync/entente/bench/rig"
 )
 
-// latencyRate is the number of single ops per second at which latency is measured.
-const latencyRate = 1_000
-
 const latencyNote = "Latency is from sending a single op until a subscriber has it, at 1,000 ops/s from four writers. All are connected " +
 	"to the leader. Its window begins one second after the burst, which is the system's throughput window"
 
@@ -54,7 +51,7 @@ func measureLatency(ctx context.Context, s *settings, writers []*writer, to watc
 	var stopped atomic.Bool
 	group, sending := errgroup.WithContext(ctx)
 	for i, w := range writers {
-		schedule := client.PaceFor(latencyRate, 1, len(writers)).Schedule(i, len(writers))
+		schedule := client.NewSchedule(i, len(writers))
 		group.Go(func() error {
 			for !stopped.Load() && sending.Err() == nil {
 				ops := w.next(make([]workload.Op, 1))

@@ -22,7 +22,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -88,7 +87,7 @@ type system struct {
 	// missing, if set, returns an error if the system is not installed.
 	missing func() error
 	// measure runs the system in an empty directory.
-	measure func(ctx context.Context, s *settings, p *processes) (result, error)
+	measure func(*trial) result
 }
 
 // result holds the figures of one system in one round.
@@ -97,23 +96,8 @@ type result struct {
 	latencies *client.Latencies // nil if they were not measured
 }
 
-// latencyName returns the name of the figure for a percentile of a system's latency.
-func latencyName(percentile int, system string) string {
-	return fmt.Sprintf("p%d at 1 k ops/s: %s", percentile, system)
-}
-
-// percentiles are the reported percentiles of latency.
-var percentiles = []int{50, 99}
-
-func (got result) addTo(r *report.Run, system string) {
-	r.Add(system, "fields/s", got.rate)
-	if got.latencies == nil {
-		return
-	}
-	for _, p := range percentiles {
-		r.Add(latencyName(p, system), "ms", got.latencies.Quantile(float64(p)/100).Seconds()*1e3)
-	}
-}
+// latencyPrefix precedes the name of a system in the figures of its latency.
+const latencyPrefix = "at 1 k ops/s: "
 
 // setupTimeout is the time allowed for one system in one round, in addition to the window.
 const setupTimeout = 3 * time.Minute
@@ -124,29 +108,29 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return err
 	}
 	r := &report.Run{Benchmark: "bench/perf/peers", Settings: s, Durability: "stated per system"}
-	dir, err := s.Begin(r)
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	if err := os.Chmod(dir, 0o755); err != nil { // PostgreSQL runs as another user
-		return err
-	}
 	all := selectSystems(s, r)
 	if len(all) == 0 {
 		return fmt.Errorf("no installed system matches %q", s.Only)
 	}
 	r.Note("%s", client.SealingNote)
 	r.Note("%s", latencyNote)
-	for i := range s.Rounds {
-		for _, system := range all {
-			fmt.Fprintf(os.Stderr, "round %d of %d: %s\n", i+1, s.Rounds, system.name)
-			got, err := measureOnce(ctx, s, system, filepath.Join(dir, "round"))
-			if err != nil {
-				return fmt.Errorf("%s: %w", system.name, err)
+	err = s.Measure(ctx, r, func(t *report.Step) {
+		for i := range s.Rounds {
+			for _, system := range all {
+				fmt.Fprintf(os.Stderr, "round %d of %d: %s\n", i+1, s.Rounds, system.name)
+				t.Phase = system.name
+				t.Within(2*s.Window+setupTimeout, func(t *report.Step) {
+					got := system.measure(&trial{Step: t, s: s, dir: t.TempDir()})
+					t.Add(system.name, "fields/s", got.rate)
+					if got.latencies != nil {
+						got.latencies.AddTo(t, latencyPrefix+system.name)
+					}
+				})
 			}
-			got.addTo(r, system.name)
 		}
+	})
+	if err != nil {
+		return err
 	}
 	return s.Write(out, r, table(s, r, all))
 }
@@ -174,17 +158,6 @@ func systems() []system {
 	return slices.Concat(hubSystems(), etcdSystems(), natsSystems(), redisSystems(), postgresSystems())
 }
 
-func measureOnce(ctx context.Context, s *settings, system system, dir string) (got result, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*s.Window+setupTimeout)
-	defer cancel()
-	if err := os.Mkdir(dir, 0o755); err != nil {
-		return result{}, err
-	}
-	p := &processes{dir: dir}
-	defer func() { err = errors.Join(err, p.remove()) }()
-	return system.measure(ctx, s, p)
-}
-
 // table compares each system with the hub's result in the same rounds.
 func table(s *settings, r *report.Run, all []system) string {
 	var b strings.Builder
@@ -198,8 +171,8 @@ func table(s *settings, r *report.Run, all []system) string {
 			ratio = fmt.Sprintf("%.2f", hub.Median/f.Median)
 		}
 		row := []string{system.name, fmt.Sprint(system.nodes), system.durability, report.Short(f.Median), f.FormatSpread(), ratio}
-		for _, p := range percentiles {
-			if f := r.Figure(latencyName(p, system.name)); f != nil {
+		for _, p := range []string{"p50 ", "p99 "} {
+			if f := r.Figure(p + latencyPrefix + system.name); f != nil {
 				row = append(row, f.String()+" "+f.FormatSpread())
 			}
 		}

@@ -24,10 +24,8 @@ func natsSystems() []system {
 		}
 		return system{
 			name: "NATS JetStream, " + name + suffix, nodes: 3, durability: durability,
-			short: syncAlways && kind != natsStream,
-			measure: func(ctx context.Context, s *settings, p *processes) (result, error) {
-				return measureNATS(ctx, s, p, kind, syncAlways)
-			},
+			short:   syncAlways && kind != natsStream,
+			measure: func(t *trial) result { return measureNATS(t, kind, syncAlways) },
 		}
 	}
 	return []system{
@@ -75,15 +73,9 @@ type natsStore struct {
 	batch atomic.Uint64
 }
 
-func measureNATS(ctx context.Context, s *settings, p *processes, kind natsKind, syncAlways bool) (result, error) {
-	ports, err := startThree(p, "nats", syncAlways)
-	if err != nil {
-		return result{}, err
-	}
-	first, err := connectNATS(ports[0])
-	if err != nil {
-		return result{}, err
-	}
+func measureNATS(t *trial, kind natsKind, syncAlways bool) result {
+	ports := t.startThree("nats", syncAlways)
+	first := connectNATS(t, ports[0])
 	defer first.conn.Close()
 	cfg := jetstream.StreamConfig{
 		Name: "KV_bench", Subjects: []string{natsSubject + ">"}, Replicas: 3, Storage: jetstream.FileStorage,
@@ -93,46 +85,42 @@ func measureNATS(ctx context.Context, s *settings, p *processes, kind natsKind, 
 		cfg.MaxMsgsPerSubject, cfg.AllowDirect, cfg.AllowRollup = 1, true, true
 	}
 	var stream jetstream.Stream
-	err = p.await(ctx, func(ctx context.Context) (err error) { // until the cluster has formed
+	t.await(func(ctx context.Context) (err error) { // until the cluster has formed
 		stream, err = first.js.CreateStream(ctx, cfg)
 		return err
 	})
-	if err != nil {
-		return result{}, err
-	}
 	var leader int
 	if _, err := fmt.Sscanf(stream.CachedInfo().Cluster.Leader, "n%d", &leader); err != nil {
-		return result{}, fmt.Errorf("find the stream's leader: %w", err)
+		t.Must(fmt.Errorf("find the stream's leader: %w", err))
 	}
-	n, err := connectNATS(ports[leader-1])
-	if err != nil {
-		return result{}, err
-	}
+	n := connectNATS(t, ports[leader-1])
 	defer n.conn.Close()
-	n.shape, n.kind = s.shape(), kind
+	n.shape, n.kind = t.s.shape(), kind
 	var to store = n
 	if kind == natsKV && syncAlways {
 		to = natsWatched{n}
 	}
-	got, err := drive(ctx, s, to, load{clients: 16, batch: workload.Batch})
-	if err != nil || kind == natsStream {
-		return got, err
+	got := t.drive(to, load{clients: 16, batch: workload.Batch})
+	if kind != natsStream { // a bucket has one message for each key
+		bucket, err := n.js.Stream(t, cfg.Name)
+		t.Must(err)
+		if keys := bucket.CachedInfo().State.Msgs; keys != uint64(t.s.Registers) {
+			t.Must(fmt.Errorf("the bucket has %d keys, want %d", keys, t.s.Registers))
+		}
 	}
-	return got, verifyKeyCount(ctx, n.js, uint64(s.Registers))
+	return got
 }
 
-func connectNATS(port int) (*natsStore, error) {
+func connectNATS(t *trial, port int) *natsStore {
 	conn, err := nats.Connect(fmt.Sprintf("nats://127.0.0.1:%d", port), nats.RetryOnFailedConnect(true),
 		nats.MaxReconnects(-1), nats.ReconnectWait(100*time.Millisecond))
-	if err != nil {
-		return nil, err
-	}
+	t.Must(err)
 	js, err := jetstream.New(conn, jetstream.WithPublishAsyncMaxPending(8192))
 	if err != nil {
 		conn.Close()
-		return nil, err
+		t.Must(err)
 	}
-	return &natsStore{js: js, conn: conn}, nil
+	return &natsStore{js: js, conn: conn}
 }
 
 // natsWatched is a bucket with a watcher of all keys. NATS chooses the node that serves the watcher.
@@ -154,18 +142,6 @@ func (n natsWatched) Watch(ctx context.Context, seen func(value []byte)) error {
 			}
 		}
 	}()
-	return nil
-}
-
-// verifyKeyCount checks that the bucket has one message for each key.
-func verifyKeyCount(ctx context.Context, js jetstream.JetStream, keys uint64) error {
-	stream, err := js.Stream(ctx, "KV_bench")
-	if err != nil {
-		return err
-	}
-	if got := stream.CachedInfo().State.Msgs; got != keys {
-		return fmt.Errorf("the bucket has %d keys, want %d", got, keys)
-	}
 	return nil
 }
 

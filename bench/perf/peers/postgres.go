@@ -24,9 +24,7 @@ func postgresSystems() []system {
 		return system{
 			name: "PostgreSQL, upsert where newer, 256 rows per transaction, " + name, nodes: size, durability: durability,
 			missing: postgresMissing,
-			measure: func(ctx context.Context, s *settings, p *processes) (result, error) {
-				return measurePostgres(ctx, s, p, size == 2)
-			},
+			measure: func(t *trial) result { return measurePostgres(t, size == 2) },
 		}
 	}
 	return []system{row("one node", 1, "fsync on one disk"), row("synchronous standby", 2, "fsync on both")}
@@ -49,94 +47,69 @@ func postgresMissing() error {
 // postgres is one or two servers. PostgreSQL refuses to run as root, so root starts them as the
 // user postgres.
 type postgres struct {
-	*processes
+	*trial
 	bin    string
 	asUser []string // goes before each command
 }
 
-func newPostgres(servers *processes) (*postgres, error) {
+func newPostgres(t *trial) *postgres {
 	bin, err := postgresBin()
-	if err != nil {
-		return nil, err
+	t.Must(err)
+	p := &postgres{trial: t, bin: bin}
+	if os.Getuid() == 0 {
+		p.asUser = []string{"setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "--pdeathsig=keep"}
+		t.Must(os.Chmod(filepath.Dir(p.dir), 0o755))
+		t.Must(exec.Command("chown", "postgres:", p.dir).Run())
 	}
-	p := &postgres{processes: servers, bin: bin}
-	if os.Getuid() != 0 {
-		return p, nil
-	}
-	p.asUser = []string{"setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "--pdeathsig=keep"}
-	return p, exec.Command("chown", "postgres:", p.dir).Run()
+	return p
 }
 
 func (p *postgres) command(program string, args ...string) []string {
 	return slices.Concat(p.asUser, []string{filepath.Join(p.bin, program)}, args)
 }
 
-func (p *postgres) run(ctx context.Context, program string, args ...string) error {
+func (p *postgres) run(program string, args ...string) {
 	process := rig.Process{Dir: p.dir, Command: p.command(program, args...), Env: []string{"LC_ALL=C"}}
-	_, err := process.Exec(ctx)
-	return err
+	_, err := process.Exec(p)
+	p.Must(err)
 }
 
-func (p *postgres) serve(name string, port int) error {
+func (p *postgres) serve(name string, port int) {
 	args := []string{"-D", name, "-p", strconv.Itoa(port), "-k", p.dir}
 	for _, s := range []string{
 		"listen_addresses=127.0.0.1", "fsync=on", "synchronous_commit=on", "shared_buffers=256MB", "max_wal_size=4GB", "max_connections=50",
 	} {
 		args = append(args, "-c", s)
 	}
-	return p.start(name, "LC_ALL=C", p.command("postgres", args...)...)
+	p.start(name, "LC_ALL=C", p.command("postgres", args...)...)
 }
 
-func measurePostgres(ctx context.Context, s *settings, servers *processes, standby bool) (result, error) {
-	p, err := newPostgres(servers)
-	if err != nil {
-		return result{}, err
-	}
-	ports, err := freePorts(2)
-	if err != nil {
-		return result{}, err
-	}
-	if err := p.run(ctx, "initdb", "-D", "one", "-U", "postgres", "-A", "trust", "-E", "UTF8"); err != nil {
-		return result{}, err
-	}
-	if err := p.serve("one", ports[0]); err != nil {
-		return result{}, err
-	}
-	pool, err := pgxpool.New(ctx, fmt.Sprintf("postgres://postgres@127.0.0.1:%d/postgres?sslmode=disable&pool_max_conns=12", ports[0]))
-	if err != nil {
-		return result{}, err
-	}
+func measurePostgres(t *trial, standby bool) result {
+	p := newPostgres(t)
+	ports := t.freePorts(2)
+	p.run("initdb", "-D", "one", "-U", "postgres", "-A", "trust", "-E", "UTF8")
+	p.serve("one", ports[0])
+	pool, err := pgxpool.New(t, fmt.Sprintf("postgres://postgres@127.0.0.1:%d/postgres?sslmode=disable&pool_max_conns=12", ports[0]))
+	t.Must(err)
 	defer pool.Close()
-	if err := p.await(ctx, pool.Ping); err != nil {
-		return result{}, err
-	}
+	p.await(pool.Ping)
 	if standby {
-		if err := p.addStandby(ctx, pool, ports); err != nil {
-			return result{}, err
-		}
+		p.addStandby(pool, ports)
 	}
-	_, err = pool.Exec(ctx, `CREATE TABLE registers (key text PRIMARY KEY, stamp bigint NOT NULL, author smallint NOT NULL, value bytea NOT NULL)`)
-	if err != nil {
-		return result{}, err
-	}
-	return drive(ctx, s, &postgresStore{s.shape(), pool}, load{clients: 8, batch: workload.Batch})
+	_, err = pool.Exec(t, `CREATE TABLE registers (key text PRIMARY KEY, stamp bigint NOT NULL, author smallint NOT NULL, value bytea NOT NULL)`)
+	t.Must(err)
+	return t.drive(&postgresStore{t.s.shape(), pool}, load{clients: 8, batch: workload.Batch})
 }
 
-func (p *postgres) addStandby(ctx context.Context, pool *pgxpool.Pool, ports []int) error {
-	err := p.run(ctx, "pg_basebackup", "-D", "two", "-R", "-X", "stream", "-c", "fast",
+func (p *postgres) addStandby(pool *pgxpool.Pool, ports []int) {
+	p.run("pg_basebackup", "-D", "two", "-R", "-X", "stream", "-c", "fast",
 		"-h", "127.0.0.1", "-p", strconv.Itoa(ports[0]), "-U", "postgres")
-	if err != nil {
-		return err
-	}
-	if err := p.serve("two", ports[1]); err != nil {
-		return err
-	}
+	p.serve("two", ports[1])
 	for _, statement := range []string{`ALTER SYSTEM SET synchronous_standby_names = '*'`, `SELECT pg_reload_conf()`} {
-		if _, err := pool.Exec(ctx, statement); err != nil {
-			return err
-		}
+		_, err := pool.Exec(p, statement)
+		p.Must(err)
 	}
-	return p.await(ctx, func(ctx context.Context) error {
+	p.await(func(ctx context.Context) error {
 		var pid int
 		return pool.QueryRow(ctx, `SELECT pid FROM pg_stat_replication WHERE sync_state = 'sync'`).Scan(&pid)
 	})

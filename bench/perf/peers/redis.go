@@ -15,9 +15,7 @@ func redisSystems() []system {
 		return system{
 			name: "Redis, Lua last writer wins, pipelines of 256, " + policy, nodes: 1, durability: durability,
 			missing: onPath("redis-server"),
-			measure: func(ctx context.Context, s *settings, p *processes) (result, error) {
-				return measureRedis(ctx, s, p, policy)
-			},
+			measure: func(t *trial) result { return measureRedis(t, policy) },
 		}
 	}
 	return []system{row("always", "fsync on one disk"), row("everysec", "none: fsync once a second")}
@@ -37,23 +35,15 @@ type redisStore struct {
 	client *redis.Client
 }
 
-func measureRedis(ctx context.Context, s *settings, p *processes, policy string) (result, error) {
-	ports, err := freePorts(1)
-	if err != nil {
-		return result{}, err
-	}
+func measureRedis(t *trial, policy string) result {
+	ports := t.freePorts(1)
 	// Lua's string comparison depends on the locale.
-	err = p.start("redis", "LC_ALL=C", "redis-server", "--port", strconv.Itoa(ports[0]), "--bind", "127.0.0.1",
+	t.start("redis", "LC_ALL=C", "redis-server", "--port", strconv.Itoa(ports[0]), "--bind", "127.0.0.1",
 		"--appendonly", "yes", "--appendfsync", policy, "--save", "")
-	if err != nil {
-		return result{}, err
-	}
 	c := redis.NewClient(&redis.Options{Addr: fmt.Sprintf("127.0.0.1:%d", ports[0]), MaxRetries: -1})
 	defer c.Close()
-	if err := p.await(ctx, func(ctx context.Context) error { return redisMerge.Load(ctx, c).Err() }); err != nil {
-		return result{}, err
-	}
-	return drive(ctx, s, &redisStore{s.shape(), c}, load{clients: 8, batch: workload.Batch})
+	t.await(func(ctx context.Context) error { return redisMerge.Load(ctx, c).Err() })
+	return t.drive(&redisStore{t.s.shape(), c}, load{clients: 8, batch: workload.Batch})
 }
 
 func (r *redisStore) Apply(ctx context.Context, ops []workload.Op) error {

@@ -58,7 +58,18 @@ func (f *Flags) Begin(r *Run) (dir string, err error) {
 	if !r.Machine.onDisk() {
 		r.Durability = "NONE: the directories are on " + r.Machine.FileSystem
 	}
+	r.dir = dir
 	return dir, nil
+}
+
+// Measure calls Begin, runs measure as a step of r, and removes the data directory.
+func (f *Flags) Measure(ctx context.Context, r *Run, measure func(*Step)) error {
+	dir, err := f.Begin(r)
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	return r.Try(ctx, measure)
 }
 
 // Write prints text and the notes of r to out, and writes the file that -json names.

@@ -3,6 +3,7 @@
 package report
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -30,6 +31,8 @@ type Run struct {
 	Figures    []*Figure `json:"figures"`
 	// Notes explain skipped or repeated measurements.
 	Notes []string `json:"notes,omitempty"`
+
+	dir string // the parent of Step.TempDir, or "" for the system's
 }
 
 // Add appends one round's value of a figure.
@@ -176,3 +179,6 @@ func (r *Run) Table() string {
 	}
 	return Table(rows)
 }
+
+// Median returns the middle one of values, or the higher of two.
+func Median[T cmp.Ordered](values []T) T { return slices.Sorted(slices.Values(values))[len(values)/2] }
