@@ -35,7 +35,7 @@ type company struct {
 	Product string `json:"product"`
 	// Page is the URL of the simulator's own web page.
 	Page string `json:"page"`
-	// Console is the URL that redirects to a login link. New sets it.
+	// Console is the URL that redirects to a login link. newTour sets it.
 	Console string `json:"console"`
 	// Socket and File are the paths of the agent's admin socket and of its agent.yaml.
 	Socket     string         `json:"socket"`
