@@ -67,6 +67,14 @@ func Fetch(ctx context.Context, url string) (string, error) {
 	return string(body), err
 }
 
+// ReadFile returns the content of the file whose path has the given elements.
+func ReadFile(tb testing.TB, elem ...string) string {
+	tb.Helper()
+	text, err := os.ReadFile(filepath.Join(elem...))
+	must(tb, err)
+	return string(text)
+}
+
 // WriteFile writes a file that only its owner can read, and creates its directory.
 func WriteFile(tb testing.TB, path, text string) {
 	tb.Helper()
@@ -150,9 +158,7 @@ func (s *Server) API() *admin.API { return admin.NewClient(filepath.Join(s.Dir, 
 // Read returns a file of the server's directory.
 func (s *Server) Read(name string) string {
 	s.tb.Helper()
-	text, err := os.ReadFile(filepath.Join(s.Dir, name))
-	must(s.tb, err)
-	return string(text)
+	return ReadFile(s.tb, s.Dir, name)
 }
 
 // Write is WriteFile for a file of the server's directory.

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -63,9 +62,7 @@ func New(tb testing.TB, name string) *Page {
 // placeholders of the previous ones.
 func (p *Page) Next(name string) {
 	p.tb.Helper()
-	text, err := os.ReadFile(filepath.Join(p.Root, name))
-	p.must(err)
-	p.name, p.text = name, string(text)
+	p.name, p.text = name, rig.ReadFile(p.tb, p.Root, name)
 	for _, m := range loopbackPort.FindAllStringSubmatch(p.text, -1) {
 		if p.ports[m[1]] == "" {
 			p.ports[m[1]] = rig.FreePort(p.tb)

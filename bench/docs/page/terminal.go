@@ -51,9 +51,7 @@ func (p *Page) Terminal(name string) *Terminal {
 // Read returns the content of a file in Dir.
 func (t *Terminal) Read(name string) string {
 	t.page.tb.Helper()
-	text, err := os.ReadFile(filepath.Join(t.Dir, name))
-	t.page.must(err)
-	return string(text)
+	return rig.ReadFile(t.page.tb, t.Dir, name)
 }
 
 // Write replaces a file in Dir atomically, because a running agent may be watching it.
@@ -240,11 +238,7 @@ func (t *Terminal) speedUpConnections() {
 }
 
 // Output returns what the process has printed in all its runs.
-func (p *Process) Output() string {
-	text, err := os.ReadFile(p.log)
-	p.terminal.page.must(err)
-	return string(text)
-}
+func (p *Process) Output() string { return rig.ReadFile(p.terminal.page.tb, p.log) }
 
 // Running reports whether the process has not exited.
 func (p *Process) Running() bool {

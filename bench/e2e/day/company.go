@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -97,7 +96,7 @@ func (c *Company) Join(t *testing.T, hub *rig.Server, site string) {
 func (c *Company) ReviewBindings(t *testing.T) {
 	t.Helper()
 	for _, path := range c.bindingFiles() {
-		rig.WriteFile(t, path, readFile(t, path)+"# reviewed\n")
+		rig.WriteFile(t, path, rig.ReadFile(t, path)+"# reviewed\n")
 	}
 	c.Agent.Entente("agent", "reload")
 }
@@ -114,16 +113,7 @@ func (c *Company) Binding(t *testing.T) (path, text string) {
 	if len(files) != 1 {
 		t.Fatalf("%s has the bindings %v, want one", c.Name, files)
 	}
-	return files[0], readFile(t, files[0])
-}
-
-func readFile(t *testing.T, path string) string {
-	t.Helper()
-	content, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(content)
+	return files[0], rig.ReadFile(t, files[0])
 }
 
 // prepareSite sets the site's Reload and, if people can edit comments there, its Author. It returns c.

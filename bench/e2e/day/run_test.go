@@ -202,7 +202,7 @@ func (r *run) report(actions int, took time.Duration) {
 	for _, c := range r.withAgents() {
 		r.keepFile(c.Name+".log", c.Agent.Log())
 		for _, path := range c.bindingFiles() {
-			r.keepFile(filepath.Base(path), readFile(r.T, path))
+			r.keepFile(filepath.Base(path), rig.ReadFile(r.T, path))
 		}
 	}
 	r.Logf("%s with %s: %d actions in %s: %d undone, %d lost, %d doubled, %d leaked; %d for a person\nactions: %v\nquiet holds: %v",

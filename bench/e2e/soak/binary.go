@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"testing"
@@ -55,9 +54,7 @@ func shortenedSources(t *testing.T) map[string]string {
 	sources := map[string]string{}
 	for _, s := range shortenings() {
 		path := rig.Root(t, s.file)
-		text, err := os.ReadFile(path)
-		must(t, err)
-		source := cmp.Or(sources[path], string(text))
+		source := cmp.Or(sources[path], rig.ReadFile(t, path))
 		declaration := regexp.MustCompile(`(?m)(\b` + regexp.QuoteMeta(s.name) + ` += )` + regexp.QuoteMeta(s.old) + `( +//.*)?$`)
 		if n := len(declaration.FindAllString(source, -1)); n != 1 {
 			t.Fatalf("%s has %d declarations %s = %s, want 1; update the list of shortenings", s.file, n, s.name, s.old)
