@@ -26,7 +26,11 @@ func (t *Table) withCategories(f *connectors.FieldSchema) *Table {
 		for _, i := range t.rowsOf(f, c) {
 			for _, text := range f.Categories[c] {
 				if !t.HasLabel(0, text) {
-					rows[i].Tuples = append(slices.Clip(rows[i].Tuples), []value.Value{localValue(f, text)})
+					local, isNumber := value.ParseDecimal(text)
+					if !isNumber || f.Kind != connectors.FieldNumber {
+						local = value.Text(text)
+					}
+					rows[i].Tuples = append(slices.Clip(rows[i].Tuples), []value.Value{local})
 				}
 			}
 		}
@@ -81,13 +85,6 @@ func (t *Table) listing(label string) (found []int) {
 
 // indexOf returns the index of the row that reads a local value, or -1.
 func (t *Table) indexOf(label string) int { return append(t.listing(label), -1)[0] }
-
-func localValue(f *connectors.FieldSchema, text string) value.Value {
-	if v, ok := value.ParseDecimal(text); ok && f.Kind == connectors.FieldNumber {
-		return v
-	}
-	return value.Text(text)
-}
 
 // Detour chooses one of the statuses in next, when no known transitions lead from one status to
 // another. It returns "" if none is suitable, or if the rule does not map by category.

@@ -86,7 +86,7 @@ func (r CollectionRule) Sends(entry connectors.Entry) (bool, *model.Problem) {
 	body := ""
 	if r.Filter.Reads("body") {
 		var p *model.Problem
-		if body, p = VisibleText(cmp.Or(r.FormatOverride, markup.Format(entry.Format), r.format), entry.Body); p != nil {
+		if body, p = VisibleText(r.formatOf(entry.Format), entry.Body); p != nil {
 			return false, p
 		}
 	}
@@ -141,7 +141,7 @@ func (r CollectionRule) isConvertible(entry connectors.Entry) (bool, *model.Prob
 }
 
 func (r CollectionRule) read(body string, format connectors.TextFormat) (value.Value, *model.Problem) {
-	text := Rule{Field: &pact.Field{Type: pact.TypeRichText}, Format: cmp.Or(r.FormatOverride, markup.Format(format), r.format), files: r.files, mentions: r.mentions}
+	text := Rule{Field: &pact.Field{Type: pact.TypeRichText}, Format: r.formatOf(format), files: r.files, mentions: r.mentions}
 	return text.fromMarkup(Canonical(value.Text(body)))
 }
 
@@ -153,7 +153,7 @@ func (r CollectionRule) Text(body string, format connectors.TextFormat) string {
 	if r.isLongPlain(body, format) {
 		body = cutAtBreak(body, sharedBeginningBytes) + markParagraph
 	}
-	if r.FormatOverride != "" || format != "" || r.format != "" {
+	if r.formatOf(format) != "" {
 		v, p := r.read(body, format)
 		if p != nil {
 			return body
@@ -186,7 +186,7 @@ func (r CollectionRule) kindOf(entry connectors.Entry) string {
 // in which the author's name is escaped. at is zero if the time is unknown. Body returns ""
 // if the text exceeds the limits of package markup.
 func (r CollectionRule) Body(author string, site crdt.Site, at time.Time, body string) string {
-	format := cmp.Or(r.FormatOverride, r.format)
+	format := r.formatOf("")
 	if format != "" {
 		author = markup.Literal(author)
 	}
@@ -292,7 +292,7 @@ func (r CollectionRule) ForRecord(files markup.Attachments, mentions markup.Ment
 // ImageNames returns the names of the attachments that the CommonMark text of an entry
 // displays, if the system's format needs a URL for an image.
 func (r CollectionRule) ImageNames(text string) []string {
-	if r.Local != connectors.Comments || !markup.NeedsImageURL(cmp.Or(r.FormatOverride, r.format)) {
+	if r.Local != connectors.Comments || !markup.NeedsImageURL(r.formatOf("")) {
 		return nil
 	}
 	return markup.ImageNames(text)
@@ -301,5 +301,10 @@ func (r CollectionRule) ImageNames(text string) []string {
 // DiffersOnlyInURLs reports whether two bodies in the system's format differ, but only in
 // the URLs of the attachments that they display.
 func (r CollectionRule) DiffersOnlyInURLs(a, b string) bool {
-	return r.files.DiffersOnlyInURLs(cmp.Or(r.FormatOverride, r.format), a, b)
+	return r.files.DiffersOnlyInURLs(r.formatOf(""), a, b)
+}
+
+// formatOf returns the format of an entry that declares the given one, which may be "".
+func (r CollectionRule) formatOf(declared connectors.TextFormat) markup.Format {
+	return cmp.Or(r.FormatOverride, markup.Format(declared), r.format)
 }

@@ -1,7 +1,6 @@
 package mapping
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -35,7 +34,7 @@ func EntriesInput(r CollectionRule, entries []connectors.Entry) value.Value {
 		if r.Local == connectors.Worklogs {
 			members["seconds"] = value.Int(e.Seconds)
 		} else {
-			text, _ := VisibleText(cmp.Or(r.FormatOverride, markup.Format(e.Format), r.format), e.Body) // Sends has converted it
+			text, _ := VisibleText(r.formatOf(e.Format), e.Body) // Sends has converted it
 			members["body"] = value.Text(strings.ToValidUTF8(text[:min(len(text), maxInputCommentBytes)], ""))
 		}
 		if all = append(all, value.Map(members)); r.Local == connectors.Comments && len(all) == maxInputComments {

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/crdt/value/literal"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // An exact field has the values of an SQL column. They pass unchanged between equal columns. For another
@@ -284,11 +285,8 @@ func (r exactRule) localText(v value.Value) value.Value {
 		}
 	case !isText || v.Kind() != value.KindText:
 	case r.localKind == connectors.FieldSet: // the text of a SET in MySQL
-		var list []value.Value
-		for _, element := range strings.FieldsFunc(v.AsText(), func(c rune) bool { return c == ',' }) {
-			list = append(list, value.Text(element))
-		}
-		return value.List(list...)
+		elements := strings.FieldsFunc(v.AsText(), func(c rune) bool { return c == ',' })
+		return value.List(lists.Map(elements, value.Text)...)
 	case r.localKind == connectors.FieldBytes:
 		return value.Bytes([]byte(v.AsText()))
 	case r.localKind == connectors.FieldJSON && r.column() != nil:

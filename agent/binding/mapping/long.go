@@ -116,7 +116,7 @@ func (r *Rule) MayOverflow(local map[string]value.Value) bool {
 // isLongPlain reports whether a comment is plain text whose beginning can be taken before it is converted. Such
 // a text, often a log, may exceed the limits of package markup.
 func (r CollectionRule) isLongPlain(body string, format connectors.TextFormat) bool {
-	return r.Local == connectors.Comments && len(body) > maxSharedBytes && cmp.Or(r.FormatOverride, markup.Format(format), r.format) == markup.Plain
+	return r.Local == connectors.Comments && len(body) > maxSharedBytes && r.formatOf(format) == markup.Plain
 }
 
 // FullText returns the body of a local comment without markup, if Text returns only its beginning.

@@ -29,16 +29,11 @@ func (r *Rule) fromMarkup(v value.Value) (value.Value, *model.Problem) {
 
 // textProblem converts an error of package markup to a problem.
 func textProblem(prefix string, err error) *model.Problem {
+	code, suggestion := CodeInvalid, "correct the text; if the system uses another markup, choose that as its text format"
 	if errors.Is(err, markup.ErrComplex) || errors.Is(err, markup.ErrSize) {
-		return &model.Problem{
-			Code: CodeTooComplex, Message: prefix + ": " + err.Error(),
-			Suggestion: "shorten or simplify the text where it was written, or attach it as a file",
-		}
+		code, suggestion = CodeTooComplex, "shorten or simplify the text where it was written, or attach it as a file"
 	}
-	return &model.Problem{
-		Code: CodeInvalid, Message: prefix + ": " + err.Error(),
-		Suggestion: "correct the text; if the system uses another markup, choose that as its text format",
-	}
+	return &model.Problem{Code: code, Message: prefix + ": " + err.Error(), Suggestion: suggestion}
 }
 
 // canonicalMarkdown returns rich text in the form that fromMarkup produces.

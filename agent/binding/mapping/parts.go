@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/crdt/value/literal"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // A rule with Parts converts a structured value with one nested rule for each part. The nested
@@ -22,31 +23,24 @@ func (r *Rule) decodeParts(current []value.Value) (value.Value, *model.Problem) 
 	if r.Field.Type == pact.TypeItems {
 		return r.decodeItems(current[0])
 	}
-	local, p := r.partFields(current)
-	if p != nil {
-		return value.Null(), p
+	var local map[string]value.Value
+	if r.Nested {
+		v := Canonical(current[0])
+		if v.Kind() != value.KindMap && !v.IsNull() {
+			return value.Null(), typeProblem(v, r.Field.Type)
+		}
+		local = model.PartsOf(v)
+	} else {
+		local = make(map[string]value.Value, len(current))
+		for i, name := range r.Locals {
+			local[name] = current[i]
+		}
 	}
 	v, p := r.decodeMap(local)
 	if p != nil {
 		return value.Null(), p
 	}
 	return Coerce(r.Field.Type, v)
-}
-
-// partFields returns the values that the nested rules of an address or money rule see.
-func (r *Rule) partFields(current []value.Value) (map[string]value.Value, *model.Problem) {
-	if r.Nested {
-		v := Canonical(current[0])
-		if v.Kind() != value.KindMap && !v.IsNull() {
-			return nil, typeProblem(v, r.Field.Type)
-		}
-		return entries(v), nil
-	}
-	local := make(map[string]value.Value, len(current))
-	for i, name := range r.Locals {
-		local[name] = current[i]
-	}
-	return local, nil
 }
 
 // decodeMap returns the parts that are not empty. With a problem, it still returns those that it
@@ -87,14 +81,11 @@ func (r *Rule) putParts(v value.Value, local map[string]value.Value) (model.Tupl
 		return r.putMap(v, local)
 	}
 	name := r.Locals[0]
-	var next value.Value
-	var changed bool
-	var p *model.Problem
+	put := r.putInto
 	if r.Field.Type == pact.TypeItems {
-		next, changed, p = r.putItems(v, literal.Plain(local[name]))
-	} else {
-		next, changed, p = r.putInto(v, literal.Plain(local[name]))
+		put = r.putItems
 	}
+	next, changed, p := put(v, literal.Plain(local[name]))
 	if p != nil {
 		return nil, p
 	}
@@ -126,7 +117,7 @@ func (r *Rule) putMap(v value.Value, local map[string]value.Value) (model.Tuple,
 
 // putInto returns the local map or item old with the parts of v.
 func (r *Rule) putInto(v, old value.Value) (next value.Value, changed bool, p *model.Problem) {
-	parts := entries(old)
+	parts := model.PartsOf(old)
 	local := maps.Clone(parts)
 	for _, part := range r.Parts {
 		for _, name := range part.Locals {
@@ -151,7 +142,7 @@ func (r *Rule) putItems(v, old value.Value) (next value.Value, changed bool, p *
 	local, want := plan.MergeElements(old), plan.MergeElements(v)
 	decoded := make([]value.Value, len(local))
 	for i := range local {
-		decoded[i], _ = r.decodeMap(entries(local[i])) // an invalid part is overwritten
+		decoded[i], _ = r.decodeMap(model.PartsOf(local[i])) // an invalid part is overwritten
 	}
 	sources := plan.PairItems(r.Field.Key, decoded, want)
 	for j := range want {
@@ -169,7 +160,7 @@ func (r *Rule) putItems(v, old value.Value) (next value.Value, changed bool, p *
 		if p != nil {
 			return next, false, within(fmt.Sprint("item ", j+1), p)
 		}
-		parts := entries(item)
+		parts := model.PartsOf(item)
 		for _, part := range r.Parts {
 			if name := part.Locals[0]; local[i].IsNull() && parts[name].IsNull() && (exactRule{part}).defaultsNull() {
 				parts[name] = literal.New(literal.Null, "") // a new row gets the default for a part that is left out
@@ -182,11 +173,7 @@ func (r *Rule) putItems(v, old value.Value) (next value.Value, changed bool, p *
 
 // MappedParts returns the names of the parts that the rule maps, or nil if it has no nested rules.
 func (r *Rule) MappedParts() []string {
-	var names []string
-	for _, part := range r.Parts {
-		names = append(names, string(part.Field.Name))
-	}
-	return names
+	return lists.Map(r.Parts, func(part *Rule) string { return string(part.Field.Name) })
 }
 
 // withoutUnmappedRefs returns v without the references in its items that the rule does not map. The
@@ -241,15 +228,6 @@ func within(name string, p *model.Problem) *model.Problem {
 	out := *p
 	out.Message = name + ": " + p.Message
 	return &out
-}
-
-// entries returns the entries of a map, or none for another value.
-func entries(v value.Value) map[string]value.Value {
-	out := make(map[string]value.Value, v.Len())
-	for _, name := range v.Keys() {
-		out[name], _ = v.Get(name)
-	}
-	return out
 }
 
 func valuesOf(local map[string]value.Value, names []string) []value.Value {

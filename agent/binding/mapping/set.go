@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/crdt/value/literal"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // decodeElement converts a local element to the pact's. ok is false if the element does not sync.
@@ -117,9 +118,5 @@ func Texts(v value.Value) []string {
 func SetOf(all []string) value.Value {
 	all = slices.Clone(all)
 	slices.Sort(all)
-	var out []value.Value
-	for _, text := range slices.Compact(all) {
-		out = append(out, value.Text(text))
-	}
-	return value.List(out...)
+	return value.List(lists.Map(slices.Compact(all), value.Text)...)
 }

@@ -70,41 +70,18 @@ func ParseLink(v value.Value) Link {
 // LinkValue returns the value of a link register that holds l and c.
 func (c *Checkpoint) LinkValue(l Link) value.Value {
 	m := &agentv1.Checkpoint{HistoryId: c.HistoryID, Copies: c.Copies, Format: checkpointVersion}
-	m.Hashes, m.Stamps = encodeFields(c.fields)
+	m.Hashes, m.Stamps = make([]uint64, 0, 3*c.Len()), make([]int64, 0, c.Len())
+	var previous crdt.Stamp
+	for _, f := range c.fields {
+		m.Hashes = append(m.Hashes, f.name, f.observed, f.version)
+		m.Stamps, previous = append(m.Stamps, int64(f.Stamp-previous)), f.Stamp
+	}
 	for _, r := range c.Respelled {
 		m.Respelled = append(m.Respelled, &agentv1.Checkpoint_Respelling{Local: r.Local, Text: r.Text})
 	}
+	encoded, _ := proto.Marshal(m) // cannot fail without required fields and UTF-8 validation
 	bare := l.Value()
-	return value.List(bare.At(0), bare.At(1), value.Bytes(marshal(m)))
-}
-
-func marshal(m proto.Message) []byte {
-	b, _ := proto.Marshal(m) // cannot fail without required fields and UTF-8 validation
-	return b
-}
-
-func encodeFields(fields []CheckpointField) (hashes []uint64, stamps []int64) {
-	hashes, stamps = make([]uint64, 0, 3*len(fields)), make([]int64, 0, len(fields))
-	var previous crdt.Stamp
-	for _, f := range fields {
-		hashes = append(hashes, f.name, f.observed, f.version)
-		stamps, previous = append(stamps, int64(f.Stamp-previous)), f.Stamp
-	}
-	return hashes, stamps
-}
-
-// decodeFields reverses encodeFields. It returns nil only if the lengths do not match.
-func decodeFields(hashes []uint64, stamps []int64) []CheckpointField {
-	if len(hashes) != 3*len(stamps) {
-		return nil
-	}
-	fields := make([]CheckpointField, len(stamps))
-	var stamp crdt.Stamp
-	for i := range fields {
-		stamp += crdt.Stamp(stamps[i])
-		fields[i] = CheckpointField{name: hashes[3*i], observed: hashes[3*i+1], version: hashes[3*i+2], Stamp: stamp}
-	}
-	return fields
+	return value.List(bare.At(0), bare.At(1), value.Bytes(encoded))
 }
 
 // DecodeCheckpoint returns the checkpoint in the value of a link register. It is empty if
@@ -114,12 +91,14 @@ func DecodeCheckpoint(link value.Value) *Checkpoint {
 		return &Checkpoint{}
 	}
 	var m agentv1.Checkpoint
-	if proto.Unmarshal(link.At(2).AsBytes(), &m) != nil || m.Format != checkpointVersion {
+	if proto.Unmarshal(link.At(2).AsBytes(), &m) != nil || m.Format != checkpointVersion || len(m.Hashes) != 3*len(m.Stamps) {
 		return &Checkpoint{}
 	}
-	c := &Checkpoint{HistoryID: m.HistoryId, fields: decodeFields(m.Hashes, m.Stamps), Copies: m.Copies}
-	if c.IsMissing() {
-		return &Checkpoint{}
+	c := &Checkpoint{HistoryID: m.HistoryId, fields: make([]CheckpointField, len(m.Stamps)), Copies: m.Copies}
+	var stamp crdt.Stamp
+	for i, delta := range m.Stamps {
+		stamp += crdt.Stamp(delta)
+		c.fields[i] = CheckpointField{name: m.Hashes[3*i], observed: m.Hashes[3*i+1], version: m.Hashes[3*i+2], Stamp: stamp}
 	}
 	for _, r := range m.Respelled {
 		c.Respelled = append(c.Respelled, Respelling{Local: r.Local, Text: r.Text})

@@ -57,3 +57,12 @@ func CompareIDs(a, b crdt.RecordID) int { return slices.Compare(a[:], b[:]) }
 func IndexOfEntry(entries []connectors.Entry, key string) int {
 	return slices.IndexFunc(entries, func(e connectors.Entry) bool { return e.Key == key })
 }
+
+// PartsOf returns the entries of the map value v in a new map, which is empty for any other value.
+func PartsOf(v value.Value) map[string]value.Value {
+	parts := make(map[string]value.Value, v.Len())
+	for _, name := range v.Keys() {
+		parts[name], _ = v.Get(name)
+	}
+	return parts
+}
