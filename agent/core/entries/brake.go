@@ -12,15 +12,16 @@ import (
 
 // isAfterLink reports whether atMillis, on the agent's clock, is after the record was linked.
 func isAfterLink(p *plan.Planner, atMillis int64) bool {
-	link := p.LinkRegister(p.Shadow.ID)
-	return atMillis-p.Self.AheadMillis > link.Op.Stamp.Millis()
+	return atMillis-p.Self.AheadMillis > p.LinkRegister(p.Shadow.ID).Op.Stamp.Millis()
 }
 
 // brakeNewEntry applies the brake to a local entry that is not shared yet, and reports whether the
 // entry is held. A held entry stays held when the record is linked again.
 func brakeNewEntry(p *plan.Planner, rule model.CollectionRule, c *connectors.Entry, child crdt.RecordID) bool {
 	if isFromUnsharedRecord(p, c) {
-		return holdCarriedEntry(p, rule, c, child)
+		// Only a person knows whether that record was the partner's duplicate or another customer's.
+		return p.HoldUnlessApproved(outgoingHold(p, rule, child, model.CodeEntryFromUnshared,
+			"entry "+c.Key+" is not sent, because it came with the merge of "+string(c.MergedFrom)+", which is not shared in this sync"))
 	}
 	if isAfterLink(p, agentMillis(p, c.At)) {
 		return brakeOutgoingEntry(p, rule, child)
@@ -35,19 +36,13 @@ func brakeOutgoingEntry(p *plan.Planner, rule model.CollectionRule, child crdt.R
 	if h, _ := p.Hold(child, rule.Field()); h.Code == model.BrakeChangeOut.Code() {
 		return true // already held; use no budget, so that later entries are reached
 	}
-	return p.ApplyBrake(model.BrakeChangeOut, model.Hold{
-		Record: child, Field: rule.Field(), Key: p.Shadow.Key, Outgoing: true,
-		Message: "the entry is not sent, because local changes exceeded the hourly limit",
-	})
+	return p.ApplyBrake(model.BrakeChangeOut, outgoingHold(p, rule, child, "", "the entry is not sent, because local changes exceeded the hourly limit"))
 }
 
 // brakeIncomingEntry applies the brake to the write of a remote entry, and reports whether the
 // write is held.
 func brakeIncomingEntry(p *plan.Planner, e *entry, kind connectors.WriteKind) bool {
-	if e.deleted {
-		return false
-	}
-	if kind == connectors.WriteAddEntry && !e.correction && !isAfterLink(p, e.atMillis) {
+	if e.deleted || kind == connectors.WriteAddEntry && !e.correction && !isAfterLink(p, e.atMillis) {
 		return false
 	}
 	return p.ApplyBrake(model.BrakeChangeIn, model.Hold{

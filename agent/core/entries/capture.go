@@ -151,10 +151,7 @@ func captureEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connect
 		p.WaitUntil(due, "a new file may belong to an internal comment that is not saved yet")
 		return
 	}
-	if problem == nil && requestFileSum(p, l.rule, c) {
-		return
-	}
-	if holdPossibleCopy(p, l, in, c) {
+	if problem == nil && requestFileSum(p, l.rule, c) || holdPossibleCopy(p, l, in, c) {
 		return
 	}
 	emitNewEntry(p, l, c, problem)
@@ -230,13 +227,10 @@ func candidateEntries(p *plan.Planner, l *collectionCtx) []entry {
 	for i := range l.observed {
 		unlinked[l.observed[i].Key] = l.isUnlinked(&l.observed[i])
 	}
-	candidates := known[:0]
-	for i := range known {
-		if link, _ := p.Entries.Links.Of(known[i].child); link.Key == "" || unlinked[link.Key] {
-			candidates = append(candidates, known[i])
-		}
-	}
-	return candidates
+	return slices.DeleteFunc(known, func(e entry) bool {
+		link, _ := p.Entries.Links.Of(e.child)
+		return link.Key != "" && !unlinked[link.Key]
+	})
 }
 
 // linkEntry links a local entry to a child record. sourceDigest is the digest of the shared content
@@ -262,8 +256,7 @@ func emitNewEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry, proble
 	key := p.ChildKey(rule.Field(), child, pact.FieldEntry)
 	existing := p.Desired(key)
 	content := sharedEntryContent(rule, c)
-	created := entryTime(p, l, c)
-	val := entryValue(p, field, c, content, created)
+	val := entryValue(p, field, c, content, entryTime(p, l, c))
 	invalid := pact.CheckValue(field, val)
 	if existing.IsZero() && problem == nil && invalid == nil && brakeNewEntry(p, rule, c, child) {
 		return
@@ -318,10 +311,14 @@ func entryValue(p *plan.Planner, field *pact.Field, c *connectors.Entry, content
 
 // holdEntry holds one local entry. Other entries keep syncing.
 func holdEntry(p *plan.Planner, rule model.CollectionRule, child crdt.RecordID, code, message string, quiet bool) {
-	p.OpenHold(model.Hold{
-		Record: child, Field: rule.Field(), Key: p.Shadow.Key,
-		Code: code, Message: message, Outgoing: true, Quiet: quiet,
-	})
+	h := outgoingHold(p, rule, child, code, message)
+	h.Quiet = quiet
+	p.OpenHold(h)
+}
+
+// outgoingHold returns a hold on a local entry.
+func outgoingHold(p *plan.Planner, rule model.CollectionRule, child crdt.RecordID, code, message string) model.Hold {
+	return model.Hold{Record: child, Field: rule.Field(), Key: p.Shadow.Key, Code: code, Message: message, Outgoing: true}
 }
 
 // entryTime returns the time that the pact stores for the new local entry c. Other sites
@@ -342,8 +339,8 @@ func entryTime(p *plan.Planner, l *collectionCtx, c *connectors.Entry) time.Time
 			break
 		}
 		child := childIDOf(p, l, before)
-		if link, linked := l.entryLinks[before.Key]; linked && !entryKeyReused(&link, before) {
-			child = link.Child
+		if !l.isUnlinked(before) {
+			child = l.entryLinks[before.Key].Child
 		}
 		e, sent := loadEntry(p, l.rule, child)
 		if sent && e.site == p.Config.Site {

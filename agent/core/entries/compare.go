@@ -28,7 +28,9 @@ func Compare(p *plan.Planner) (out []verified.Difference) {
 		superseded := supersededCopies(p, rule.Collection())
 		for i := range shared {
 			c.compareShared(&shared[i])
-			c.compareSuperseded(&shared[i], superseded[shared[i].child])
+			for _, exposed := range exposingCopies(p, rule, &shared[i], superseded[shared[i].child]) {
+				c.add(shared[i].child, verified.Difference{Kind: verified.KindExtraEntry, Entry: exposed.link.Key, Reason: verified.Unwritten})
+			}
 		}
 		for i := range l.observed {
 			if local := c.unpaired[l.observed[i].Key]; local != nil {
@@ -92,14 +94,6 @@ func (c *comparison) compareShared(e *entry) {
 	c.compareCopy(e, &link, local)
 }
 
-// compareSuperseded adds the copies that corrections have followed, if they show withdrawn content.
-func (c *comparison) compareSuperseded(e *entry, copies []localCopy) {
-	p := c.p
-	for _, exposed := range exposingCopies(p, c.l.rule, e, copies) {
-		c.add(e.child, verified.Difference{Kind: verified.KindExtraEntry, Entry: exposed.link.Key, Reason: verified.Unwritten})
-	}
-}
-
 // addUncopied adds an entry that the system never had.
 func (c *comparison) addUncopied(e *entry) {
 	p := c.p
@@ -110,7 +104,7 @@ func (c *comparison) addUncopied(e *entry) {
 	d := verified.Difference{Kind: verified.KindMissingEntry, Reason: verified.Unwritten}
 	if !rule.Receives() {
 		d.Reason = verified.OneWay
-	} else if !p.Sys.Capabilities.Collections[rule.Collection()].Add {
+	} else if !capabilitiesOf(p, rule.Collection()).Add {
 		d.Reason = verified.Unsupported
 	} else if isTransferring(p, model.FetchFileItem(p.Shadow.ID, e.child)) {
 		d.Reason = verified.Writing
@@ -128,7 +122,7 @@ func (c *comparison) addAbsent(e *entry, link *shadow.EntryLink) {
 	switch {
 	case link.Gone && original: // the pact does not let this site withdraw it
 		d.Reason = verified.OneWay
-	case !link.Gone && (hidden || link.Key == "" || !p.Sys.Capabilities.Collections[collection].Complete):
+	case !link.Gone && (hidden || link.Key == "" || !capabilitiesOf(p, collection).Complete):
 		d.Reason, d.Message = verified.Unread, hiddenEntries
 	case !original:
 		d.Reason, d.Code, d.Message = verified.Held, model.CodeEntryCopyChanged, "a user deleted the copy of an entry from another system; the delete is not synced"
@@ -160,8 +154,7 @@ func (c *comparison) compareOriginal(e *entry, link *shadow.EntryLink, local *co
 }
 
 func (c *comparison) addProblem(child crdt.RecordID, d verified.Difference, problem *model.Problem) {
-	p := c.p
-	d = p.Explain(d, &model.Hold{
+	d = c.p.Explain(d, &model.Hold{
 		Record: child, Field: c.l.field, Code: problem.Code, Message: problem.Message, Outgoing: true, Quiet: problem.Keep,
 	})
 	c.add(child, d)
@@ -174,9 +167,8 @@ func (c *comparison) compareCopy(e *entry, link *shadow.EntryLink, local *connec
 	input, exposes := entryInputOf(c.l.rule, e.shownBy(local)), exposesWithdrawn(p, c.l.rule, e, link, local)
 	public := *local
 	public.Internal = false // a user may hide a copy
-	unchanged := link.ObservedDigest == "" || slices.ContainsFunc([]*connectors.Entry{local, &public}, func(form *connectors.Entry) bool {
-		return link.ObservedDigest == localDigest(link.Collection, form)
-	})
+	unchanged := link.ObservedDigest == "" || link.ObservedDigest == localDigest(link.Collection, local) ||
+		link.ObservedDigest == localDigest(link.Collection, &public)
 	switch {
 	case e.deleted && exposes:
 		d.Kind = verified.KindExtraEntry
@@ -243,8 +235,7 @@ func Distrust(p *plan.Planner, field crdt.Field, key string) {
 		if rule.Field() != field {
 			continue
 		}
-		all := p.Entries.Links.In(rule.Collection())
-		if link, linked := all[key]; linked {
+		if link, linked := p.Entries.Links.In(rule.Collection())[key]; linked {
 			link.ObservedDigest = model.Digest(nil) // no entry has it
 			putEntryLink(p, &link)
 			return

@@ -45,7 +45,7 @@ func (e *entry) copyText() string {
 func mayUpdateCopy(p *plan.Planner, collection connectors.Collection, e *entry) bool {
 	h, _ := p.Hold(e.child, "")
 	refused := collection == connectors.Comments && h.IsRefusal() && h.Code != model.CodeFailed && h.Version == e.version
-	return p.Sys.Capabilities.Collections[collection].Update && !refused
+	return capabilitiesOf(p, collection).Update && !refused
 }
 
 // localCopy is a copy of an entry in the system.

@@ -216,7 +216,7 @@ const (
 func captureMissingEntries(p *plan.Planner, l *collectionCtx, in *plan.Intent) {
 	collection := l.collection
 	publicOnly := slices.Contains(p.Rec.PublicOnly, collection)
-	if len(l.entryLinks) == 0 || !p.Sys.Capabilities.Collections[collection].Complete || slices.Contains(p.Rec.Partial, collection) && !publicOnly {
+	if len(l.entryLinks) == 0 || !capabilitiesOf(p, collection).Complete || slices.Contains(p.Rec.Partial, collection) && !publicOnly {
 		return
 	}
 	present := make(map[string]bool, len(l.observed))

@@ -27,6 +27,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // helpDeskPrefix precedes the name of a help desk in the author of an entry. Only an unnamed site sends that name.
@@ -126,8 +127,7 @@ func entryMatches(p *plan.Planner, collection connectors.Collection, c *connecto
 func loadEntries(p *plan.Planner, rule model.CollectionRule) []entry {
 	children := p.Entries.Children[p.Shadow.Shared()]
 	out := mergedEntries(p, rule)
-	overflows := overflowEntries(p, rule)
-	out = slices.Grow(append(out, overflows...), len(children))
+	out = slices.Grow(append(out, overflowEntries(p, rule)...), len(children))
 	for _, child := range children {
 		e, ok := loadEntry(p, rule, p.AliasOf(child))
 		if ok {
@@ -148,7 +148,8 @@ func loadEntry(p *plan.Planner, rule model.CollectionRule, child crdt.RecordID) 
 		return e, false
 	}
 	if isOverflow(child) {
-		return loadOverflow(p, rule, child)
+		e = lists.Find(overflowEntries(p, rule), func(e entry) bool { return e.child == child })
+		return e, e.child == child
 	}
 	at := p.ChildKey(rule.Field(), child, pact.FieldEntry)
 	r := p.Desired(at)
@@ -172,7 +173,7 @@ func loadEntry(p *plan.Planner, rule model.CollectionRule, child crdt.RecordID) 
 			return entry{}, false
 		}
 		// Developers may quote or address another customer.
-		e.forceInternal = e.forceInternal || p.Sys.Capabilities.Collections[rule.Collection()].Internal
+		e.forceInternal = e.forceInternal || capabilitiesOf(p, rule.Collection()).Internal
 	}
 	switch {
 	case e.isBlank(): // the two ops of a withdrawal may arrive apart
@@ -230,9 +231,8 @@ func CutoffValue(p *plan.Planner, e event.PairCommand) value.Value {
 		for _, c := range e.Entries[rule.Collection()] {
 			add(p.EntryID(e.Key, rule.Collection(), c.Key), model.Millis(c.At)-e.ClockAhead.Milliseconds())
 		}
-		shared := loadEntries(p, rule)
-		for i := range shared {
-			add(shared[i].child, shared[i].atMillis)
+		for _, shared := range loadEntries(p, rule) {
+			add(shared.child, shared.atMillis)
 		}
 	}
 	return value.List(list...)
@@ -298,7 +298,7 @@ func isFormerCopy(p *plan.Planner, c *connectors.Entry) bool {
 
 // loadCutoff returns the value of a record's cutoff register, if it has a valid one.
 func loadCutoff(p *plan.Planner, id crdt.RecordID) (list value.Value, ok bool) {
-	r := p.Desired(plan.RegisterKey(p.Pact, id, crdt.CutoffField(p.Config.Site, p.System)))
+	r := p.Desired(p.KeyOf(id, crdt.CutoffField(p.Config.Site, p.System)))
 	if r.IsZero() {
 		return list, false
 	}
@@ -322,12 +322,7 @@ func beforeCutoff(p *plan.Planner, parent, child crdt.RecordID, atMillis int64) 
 
 // RuleOf returns a binding's rule for a collection, or nil.
 func RuleOf(b model.Binding, collection connectors.Collection) model.CollectionRule {
-	for _, rule := range b.Collections() {
-		if rule.Collection() == collection {
-			return rule
-		}
-	}
-	return nil
+	return lists.Find(b.Collections(), func(rule model.CollectionRule) bool { return rule.Collection() == collection })
 }
 
 // EntryParent returns the parent of an entry register. It reports false if the register is unwritten, cannot be opened or
@@ -351,4 +346,8 @@ func ContentDigest(r *crdt.Register, v value.Value) string {
 // ownsEntry reports whether an entry with the given parent belongs in the record's collections.
 func ownsEntry(p *plan.Planner, parent []byte) bool {
 	return len(parent) == len(p.Shadow.ID) && (crdt.RecordID(parent) == p.Shadow.Shared() || slices.Contains(p.Entries.Merged, crdt.RecordID(parent)))
+}
+
+func capabilitiesOf(p *plan.Planner, collection connectors.Collection) connectors.CollectionCapabilities {
+	return p.Sys.Capabilities.Collections[collection]
 }

@@ -155,8 +155,7 @@ func isSourceUnread(p *plan.Planner, name string) bool {
 // the text from being sent, such as a filter, a brake or a debounce time, thus keeps its file too.
 func isBeginningShared(p *plan.Planner, full *fullText) bool {
 	if c := full.comment; c != nil {
-		links := p.Entries.Links.In(connectors.Comments)
-		link, linked := links[c.Key]
+		link, linked := p.Entries.Links.In(connectors.Comments)[c.Key]
 		if !linked || !isLocalOriginal(p, &link) || link.ObservedDigest != localDigest(connectors.Comments, c) {
 			return false
 		}

@@ -25,7 +25,7 @@ func differsOnlyInURLs(rule model.CollectionRule, a, b string) bool {
 // held, or after a failed attempt.
 func writeImagesFirst(p *plan.Planner, comments model.CollectionRule, comment *entry) (wait bool) {
 	names, rule := imageNames(comments, comment), RuleOf(p.Sys.Binding, connectors.Attachments)
-	if len(names) == 0 || rule == nil || !rule.Receives() || !p.Sys.Capabilities.Collections[connectors.Attachments].Add {
+	if len(names) == 0 || rule == nil || !rule.Receives() || !capabilitiesOf(p, connectors.Attachments).Add {
 		return false
 	}
 	if p.Attempts > 0 || p.EntryFailed || p.Preview { // a dry run downloads nothing
@@ -49,7 +49,7 @@ func writeImagesFirst(p *plan.Planner, comments model.CollectionRule, comment *e
 // markCommentsMissingImages runs after a write has added an attachment. It schedules an update of
 // the copied comments that display the attachment but were written before it.
 func markCommentsMissingImages(p *plan.Planner, in *plan.Intent) {
-	if in.Collection != connectors.Attachments || !p.Sys.Capabilities.Collections[connectors.Comments].Update {
+	if in.Collection != connectors.Attachments || !capabilitiesOf(p, connectors.Comments).Update {
 		return
 	}
 	rule := RuleOf(p.Sys.Binding, connectors.Comments)

@@ -104,7 +104,7 @@ func RemoveDuplicateEntry(p *plan.Planner) (opened bool) {
 		if held {
 			continue
 		}
-		if !p.Sys.Capabilities.Collections[link.Collection].Delete {
+		if !capabilitiesOf(p, link.Collection).Delete {
 			holdDuplicateEntry(p, p.Shadow.Key, link, "Entente cannot delete it")
 			continue
 		}

@@ -44,7 +44,7 @@ func overflowEntry(p *plan.Planner, source, text string, from entry) entry {
 // overflowEntries returns the entries of the files that a record should have for its shortened texts, and
 // deleted entries for those that it has but should not.
 func overflowEntries(p *plan.Planner, rule model.CollectionRule) []entry {
-	caps := p.Sys.Capabilities.Collections[connectors.Attachments]
+	caps := capabilitiesOf(p, connectors.Attachments)
 	field, bound := p.Pact.Field(rule.Field())
 	if rule.Collection() != connectors.Attachments || !caps.Add || !bound || p.Rec == nil {
 		return nil
@@ -52,8 +52,7 @@ func overflowEntries(p *plan.Planner, rule model.CollectionRule) []entry {
 	written := writtenOverflows(p)
 	wanted := commentOverflows(p, written)
 	if caps.Delete { // otherwise each edit of the field would leave a file behind
-		more := fieldOverflows(p)
-		wanted = append(wanted, more...)
+		wanted = append(wanted, fieldOverflows(p)...)
 	}
 	for i := range wanted {
 		wanted[i].forceInternal = wanted[i].forceInternal || field.Visibility == pact.VisibilityInternal || rule.Hides()
@@ -139,13 +138,4 @@ func fieldOverflows(p *plan.Planner) (out []entry) {
 		}
 	}
 	return out
-}
-
-// loadOverflow is loadEntry for an entry of overflowEntries.
-func loadOverflow(p *plan.Planner, rule model.CollectionRule, child crdt.RecordID) (entry, bool) {
-	all := overflowEntries(p, rule)
-	if i := slices.IndexFunc(all, func(e entry) bool { return e.child == child }); i >= 0 {
-		return all[i], true
-	}
-	return entry{}, false
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -101,11 +100,10 @@ func RelinkEntries(p *plan.Planner, discard bool) (more bool) {
 		}
 		setEntryLink(p, link)
 	})
-	if !more {
-		return false
+	if more {
+		p.Requeue()
 	}
-	p.Requeue()
-	return true
+	return more
 }
 
 // MoveCollections calls RelinkEntries for a record under a new key, and then moves its file hashes
@@ -130,9 +128,8 @@ func relinkByContent(p *plan.Planner, l *collectionCtx, link shadow.EntryLink) {
 		old.AtMillis = -1 // any later entry with this key is a different one
 	}
 	unlinkEntry(p, &old)
-	for _, f := range []crdt.Field{"", l.field} {
-		p.CloseHold(link.Child, f)
-	}
+	p.CloseHold(link.Child, "")
+	p.CloseHold(link.Child, l.field)
 	if link.Collection == connectors.Attachments { // a later file with this key is a different one
 		setFileSum(p, p.Shadow.Key, link.Key, nil)
 	}
@@ -159,7 +156,7 @@ func relinkByContent(p *plan.Planner, l *collectionCtx, link shadow.EntryLink) {
 func UnlinkMissingCopies(p *plan.Planner) {
 	for _, rule := range p.Sys.Binding.Collections() {
 		collection := rule.Collection()
-		if !p.Sys.Capabilities.Collections[collection].Complete || slices.Contains(p.Rec.Partial, collection) {
+		if !capabilitiesOf(p, collection).Complete || slices.Contains(p.Rec.Partial, collection) {
 			continue
 		}
 		entryLinks := p.Entries.Links.In(collection)

@@ -64,7 +64,7 @@ func editOf(rule model.CollectionRule, e *entry, c *connectors.Entry) plan.TextE
 // removals returns the writes that can take withdrawn content out of the copy c, best first. The copy of
 // a live entry is added again after its delete.
 func removals(p *plan.Planner, rule model.CollectionRule, e *entry, c *connectors.Entry) (writes []connectors.Write) {
-	caps := p.Sys.Capabilities.Collections[rule.Collection()]
+	caps := capabilitiesOf(p, rule.Collection())
 	w := connectors.Write{Key: p.Rec.Key, Collection: rule.Collection(), Entry: entryInputOf(rule, e.shownBy(c))}
 	w.Entry.Key, w.Entry.Internal = c.Key, c.Internal || e.internal() && !e.deleted
 	edit := editOf(rule, e, c)

@@ -90,7 +90,7 @@ func formerOriginals(p *plan.Planner, l *collectionCtx) map[string]int64 {
 // The other systems match it with their copies by its time; see isOutdatedFormerCopy.
 func withdrawFormerOriginals(p *plan.Planner, l *collectionCtx) {
 	originals := formerOriginals(p, l)
-	isComplete := p.Sys.Capabilities.Collections[connectors.Comments].Complete && !slices.Contains(p.Rec.Partial, connectors.Comments)
+	isComplete := capabilitiesOf(p, connectors.Comments).Complete && !slices.Contains(p.Rec.Partial, connectors.Comments)
 	why := causeManyMissing
 	if len(l.observed) == 0 && len(originals) > maxEmptiedByUser {
 		why = causeAllMissing

@@ -21,7 +21,7 @@ func Reconcile(p *plan.Planner) {
 		return
 	}
 	for _, rule := range p.Sys.Binding.Collections() {
-		if !p.Sys.Capabilities.Collections[rule.Collection()].Add {
+		if !capabilitiesOf(p, rule.Collection()).Add {
 			continue
 		}
 		known := loadEntries(p, rule)
@@ -76,22 +76,14 @@ func reconcileEntry(p *plan.Planner, rule model.CollectionRule, e *entry, copies
 	if c != nil {
 		return updateCopy(p, rule, e, localCopy{link, c})
 	}
-	return addCopy(p, rule, e)
+	if relinkFullText(p, e) || !needsCopy(p, rule, e) {
+		return false
+	}
+	return copyEntry(p, rule, e, connectors.WriteAddEntry, entryInputOf(rule, e))
 }
 
 func mayWriteEntries(p *plan.Planner, rule model.CollectionRule) bool {
 	return rule.Receives() && !p.Shadow.State().IsPaused()
-}
-
-// addCopy adds the first copy of e. last is as for reconcileEntry.
-func addCopy(p *plan.Planner, rule model.CollectionRule, e *entry) (last bool) {
-	if relinkFullText(p, e) {
-		return false
-	}
-	if !needsCopy(p, rule, e) {
-		return false
-	}
-	return copyEntry(p, rule, e, connectors.WriteAddEntry, entryInputOf(rule, e))
 }
 
 // needsCopy reports whether an entry without a link is to be copied: it is after the cutoff, and its author still shares it.
@@ -118,7 +110,7 @@ func updateCopy(p *plan.Planner, rule model.CollectionRule, e *entry, c localCop
 		e = e.asCorrection()
 		kind, input = connectors.WriteAddEntry, entryInputOf(rule, e)
 		input.At = time.UnixMilli(p.Now).UTC() // so that it is no part of a backfill
-	case p.Sys.Capabilities.Collections[rule.Collection()].Delete: // a second worklog would count its time twice
+	case capabilitiesOf(p, rule.Collection()).Delete: // a second worklog would count its time twice
 		kind, input.Body = connectors.WriteDeleteEntry, "" // it is then added again
 	}
 	input.Internal = input.Internal || c.entry.Internal // a copy that a user made internal stays internal
@@ -139,10 +131,7 @@ func copyEntry(p *plan.Planner, rule model.CollectionRule, e *entry, kind connec
 		return false
 	}
 	if kind == connectors.WriteAddEntry {
-		if retryEarlierComments(p, rule, e) {
-			return false
-		}
-		if !ensureFileFetched(p, rule, e) {
+		if retryEarlierComments(p, rule, e) || !ensureFileFetched(p, rule, e) {
 			return false
 		}
 		if writeImagesFirst(p, rule, e) {
@@ -178,7 +167,7 @@ func holdUnwritableEntry(p *plan.Planner, e *entry, w *connectors.Write) bool {
 		return h.Blocks(e.version, p.IsSkipped(&h))
 	}
 	h := model.Hold{Record: e.child, Key: p.Shadow.Key, Version: e.version}
-	c := p.Sys.Capabilities.Collections[w.Collection]
+	c := capabilitiesOf(p, w.Collection)
 	switch {
 	case w.Kind == connectors.WriteUpdateEntry && !c.Update:
 		h.Code, h.Message = model.CodeEntryUpdateUnsupported, "the original of entry "+w.Entry.Key+" in "+string(w.Collection)+
@@ -205,8 +194,7 @@ func linkOfWrite(p *plan.Planner, in *plan.Intent) (link shadow.EntryLink, linke
 	if in.Entry.Key == "" || in.Entry.Key == link.Key {
 		return link, linked
 	}
-	all := p.Entries.Links.In(in.Collection)
-	if superseded := all[in.Entry.Key]; superseded.Superseded {
+	if superseded := p.Entries.Links.In(in.Collection)[in.Entry.Key]; superseded.Superseded {
 		return superseded, true
 	}
 	return link, linked
@@ -404,11 +392,9 @@ func WriteEntriesFirst(p *plan.Planner, reverting bool) (opened bool) {
 	}
 	pending := reverting
 	for _, f := range p.Sys.Binding.Fields() {
-		if field, ok := p.Pact.Field(f); pending || !ok || field.Type != pact.TypeEnum {
-			continue
+		if !pending && p.PactField(f).Type == pact.TypeEnum {
+			pending = p.DesiredID(p.Key(f)) != p.Shadow.Field(f).Version.ID
 		}
-		r := p.Desired(p.Key(f))
-		pending = r.Op.ID() != p.Shadow.Field(f).Version.ID
 	}
 	if !pending {
 		return false

@@ -17,7 +17,6 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/crdt/value"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
@@ -35,15 +34,9 @@ const (
 type Overwritten struct {
 	System   string
 	Record   crdt.RecordID
-	Field    crdt.Field
 	Number   uint64 // unique in the store
-	Reason   shadow.Unshared
 	AtMillis int64  // when it was replaced, on the agent's clock
-	User     string // who had set it; "" if unknown
-	// Locals holds the values of the local fields. If Converted is set, Value is their value in the pact.
-	Locals    model.Tuple
-	Value     value.Value
-	Converted bool
+	plan.KeepOverwritten
 }
 
 // ID returns the name of o in an [event.RestoreCommand]. No op has that ID.
@@ -71,11 +64,11 @@ func encodeOverwritten(o Overwritten) *agentv1.OverwrittenValue {
 }
 
 func decodeOverwritten(d *table.Decoder, m *agentv1.OverwrittenValue) Overwritten {
-	o := Overwritten{Reason: shadow.Unshared(m.Reason), AtMillis: m.AtMillis, User: m.User, Locals: shadow.TupleFrom(d.Values(m.Locals)), Converted: len(m.Value) > 0}
+	o := plan.KeepOverwritten{Reason: shadow.Unshared(m.Reason), User: m.User, Locals: shadow.TupleFrom(d.Values(m.Locals)), Converted: len(m.Value) > 0}
 	if o.Converted {
 		o.Value = d.Value(m.Value)
 	}
-	return o
+	return Overwritten{AtMillis: m.AtMillis, KeepOverwritten: o}
 }
 
 // ScanOverwritten calls fn for the overwritten values of a record, or of all records if id is zero,
@@ -162,10 +155,10 @@ func ResolveOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, e event.RestoreC
 
 // restoreOverwritten emits o as a new edit, if the field is sent. Otherwise it restores o only in its
 // system. seen is as event.RestoreCommand.Current.
-func restoreOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, o *Overwritten, seen crdt.OpID) (effect.CommandResult, error) {
+func restoreOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, o *Overwritten, seen crdt.OpID) (none effect.CommandResult, err error) {
 	current, err := t.DesiredRegister(key)
 	if err != nil {
-		return effect.CommandResult{}, err
+		return none, err
 	}
 	if !seen.IsZero() && seen != current.Op.ID() {
 		return effect.Refuse(effect.RefusedChanged, "the field has been edited since its values were shown"), nil
@@ -180,14 +173,14 @@ func restoreOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, o *Overwritten, 
 	}
 	version, err := t.ShadowVersionOf(&current)
 	if err != nil {
-		return effect.CommandResult{}, err
+		return none, err
 	}
 	op, ok, err := record.EmitOp(t, o.System, &plan.Op{
 		Key: key, Value: val, When: plan.EditTime{Class: crdt.EvidenceCommit}, Code: "conflict.restored",
 		Base: version.Base(), Above: current.Op.Stamp,
 	})
 	if err != nil {
-		return effect.CommandResult{}, err
+		return none, err
 	}
 	if !ok {
 		return effect.Refuse("stamp.exhausted", "the field's current version has the highest possible stamp"), nil
@@ -197,17 +190,17 @@ func restoreOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, o *Overwritten, 
 
 // restoreLocally puts o into the shadow as a revert, which the next read writes to the system. The
 // value then stays until the pact has a newer version than current.
-func restoreLocally(t *txn.Txn, o *Overwritten, current *crdt.Register) (effect.CommandResult, error) {
+func restoreLocally(t *txn.Txn, o *Overwritten, current *crdt.Register) (none effect.CommandResult, err error) {
 	sh, err := t.LoadShadow(o.System, o.Record)
 	if err != nil {
-		return effect.CommandResult{}, err
+		return none, err
 	}
 	if sh == nil || sh.State() != shadow.Synced {
 		return effect.Refuse(effect.RefusedNotLinked, "the record is not synced with your side's system; enter the value there"), nil
 	}
 	writing, err := intents.WriteOpen(t.Tx, o.System, o.Record)
 	if err != nil {
-		return effect.CommandResult{}, err
+		return none, err
 	}
 	f := sh.Fields.Get(o.Field)
 	switch {
@@ -224,5 +217,5 @@ func restoreLocally(t *txn.Txn, o *Overwritten, current *crdt.Register) (effect.
 	}
 	sh.Fields.Set(o.Field, next)
 	t.MarkShadowDirty(o.System, sh)
-	return effect.CommandResult{}, waits.EnqueueKey(t, o.System, sh.Key)
+	return none, waits.EnqueueKey(t, o.System, sh.Key)
 }

@@ -48,16 +48,11 @@ func createIfReady(p *plan.Planner, absent *plan.Intent) {
 		cancelCreate(p)
 		return
 	}
-	if p.Pact.PrimaryKey { // even this system may have given the record up for another with its key
-		if p.SharingEnd(life.Op.Key, "") != nil {
-			cancelCreate(p)
-			return
-		}
-	}
-	if checkEarlierLink(p, p.ID, &life) {
+	if p.Pact.PrimaryKey && p.SharingEnd(life.Op.Key, "") != nil { // even this system may have given the record up for another with its key
+		cancelCreate(p)
 		return
 	}
-	if awaitAdoption(p) || awaitKeyMatch(p, life.Op.ID()) {
+	if checkEarlierLink(p, p.ID, &life) || awaitAdoption(p) || awaitKeyMatch(p, life.Op.ID()) {
 		return
 	}
 	if p.CloseHoldWithCode(p.ID, model.CodeKeyOutOfScope); p.Sys.LinkOnly {
@@ -80,7 +75,10 @@ func createIfReady(p *plan.Planner, absent *plan.Intent) {
 	if awaitDecision(p, &life) {
 		return
 	}
-	if awaitForeignKey(p, life.Op.ID()) {
+	if d := p.Shared.ForeignKey; d != nil {
+		p.AwaitDependency(model.Hold{
+			Record: p.ID, Code: model.CodeRefWaiting, Version: life.Op.ID(), Message: "not created yet: field " + string(d.Field) + " refers to ",
+		}, d)
 		return
 	}
 	if awaitReference(p, life.Op.ID()) {
@@ -90,7 +88,7 @@ func createIfReady(p *plan.Planner, absent *plan.Intent) {
 	if in == nil {
 		return
 	}
-	if awaitRetry(p) {
+	if h, _ := p.Hold(p.ID, ""); h.Code == model.CodeLinkUncertain || h.IsRefusal() && !h.Refusal.Due { // it waits for a retry
 		return
 	}
 	if absent == nil || !absent.MayExist { // otherwise it passed the brake before the lookup
@@ -101,7 +99,9 @@ func createIfReady(p *plan.Planner, absent *plan.Intent) {
 			return
 		}
 	}
-	closeUnlessRefused(p)
+	if h, _ := p.Hold(p.ID, ""); !h.IsRefusal() { // a refusal stays open until the record is linked
+		p.CloseHold(p.ID, "")
+	}
 
 	if absent != nil {
 		startCreate(p, in)
@@ -185,25 +185,10 @@ func startCreate(p *plan.Planner, in *plan.Intent) {
 	p.StartWrite(in, w)
 }
 
-// awaitRetry reports whether a record's create was refused or is uncertain, and must not be repeated yet.
-func awaitRetry(p *plan.Planner) (waiting bool) {
-	h, _ := p.Hold(p.ID, "")
-	return h.Code == model.CodeLinkUncertain || h.IsRefusal() && !h.Refusal.Due
-}
-
-// closeUnlessRefused closes the hold of a record whose create starts. That of a refusal stays until the
-// record is linked.
-func closeUnlessRefused(p *plan.Planner) {
-	if h, held := p.Hold(p.ID, ""); !held || h.IsRefusal() {
-		return
-	}
-	p.CloseHold(p.ID, "")
-}
-
 // planCreate returns the intent for a create, or nil if the create has to wait. It opens holds for
 // the fields that cannot be written.
 func planCreate(p *plan.Planner) *plan.Intent {
-	plan.ExpandSets(p, p.ID)
+	plan.ExpandSets(p)
 	planned := plan.Create(p)
 	if planned.Len() == 0 {
 		return nil

@@ -30,10 +30,7 @@ func HandleKnownDuplicate(p *plan.Planner) bool {
 // destroy a user's work.
 func removeDuplicate(p *plan.Planner, d *plan.Duplicate) {
 	id := p.LocalID()
-	if in := p.Record(id).Write; in != nil {
-		return
-	}
-	if _, held := p.Hold(id, ""); held {
+	if _, held := p.Hold(id, ""); held || p.Record(id).Write != nil {
 		return
 	}
 	sh := p.Record(d.Create.Record).Shadow
@@ -85,8 +82,7 @@ func HoldPossibleDuplicate(p *plan.Planner, id crdt.RecordID) (held bool) {
 	}
 	suspect := slices.ContainsFunc(p.Local.LateCreates, func(in *plan.Intent) bool { return !plan.IsExpired(p, in) })
 	if !p.Sys.Capabilities.Correlation {
-		open := p.Local.Creates
-		suspect = suspect || slices.ContainsFunc(open, func(in *plan.Intent) bool { return in.Kind == connectors.WriteCreate && in.Ambiguous() })
+		suspect = suspect || slices.ContainsFunc(p.Local.Creates, (*plan.Intent).Ambiguous)
 	} else if named, ok := p.CorrelatedID(p.Pact, p.Rec.Correlation); ok {
 		sh := p.Record(named).Shadow
 		suspect = sh != nil && sh.Created != model.Millis(p.Rec.Created) // a moved record keeps its time

@@ -4,6 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // FindOwnCreate returns the open create that made an unlinked record, or nil. done reports that the
@@ -16,7 +17,12 @@ func FindOwnCreate(p *plan.Planner) (own *plan.Intent, done bool) {
 		return nil, true
 	}
 	unconfirmed := p.Local.LateCreates
-	possible := calledInTime(p, append([]*plan.Intent{open}, unconfirmed...)) // before matchLateCreate reopens one of them
+	possible := map[crdt.RecordID]bool{}                              // the records whose creates were called in time
+	for _, in := range append([]*plan.Intent{open}, unconfirmed...) { // before matchLateCreate reopens one of them
+		if in != nil && !predates(p, in, usualClockError) {
+			possible[in.Record] = true
+		}
+	}
 	own, done = matchLateCreate(p, open, unconfirmed)
 	if own != nil && isUncertain(p, own, possible[own.Record]) {
 		holdUncertain(p, own, "the system stores no correlation key")
@@ -28,10 +34,9 @@ func FindOwnCreate(p *plan.Planner) (own *plan.Intent, done bool) {
 // matchOpenCreate returns the open create that may have made an unlinked record. waits is true while
 // the result of that create is outstanding.
 func matchOpenCreate(p *plan.Planner) (own *plan.Intent, waits bool) {
-	open := p.Local.Creates
 	var candidates []*plan.Intent
-	for _, in := range open {
-		if in.Kind != connectors.WriteCreate || in.Key != "" {
+	for _, in := range p.Local.Creates {
+		if in.Key != "" {
 			continue
 		}
 		if !p.Sys.Capabilities.Correlation && in.MayExist && !matchesCreate(p, in) {

@@ -19,22 +19,19 @@ const (
 	UnsubscribeRejected = "; an unsubscribe is waiting, because the system rejected it: "
 )
 
-// HoldOutOfScope holds the shared records that cannot be created because p.Rec, which is unlinked
-// and was refused by the gate with a, has their natural key.
+// HoldOutOfScope holds the shared record id, which cannot be created because p.Rec, which is unlinked
+// and was refused by the gate with a, has its natural key.
 //
 // If a sibling binding syncs p.Rec, as when a lead is a contact here, an unsubscribe of such a
 // record is written to it. Other members can write to it through that binding anyway. The hold's
 // Version then names the unsubscribe, so that it is written once and a later opt-in stays.
-func HoldOutOfScope(p *plan.Planner, a plan.Admission) {
-	for _, id := range p.Local.Blocked {
-		holdOutOfScope(p, id, a)
-	}
-}
-
-func holdOutOfScope(p *plan.Planner, id crdt.RecordID, a plan.Admission) {
-	life, ok := awaitsCreate(p, id)
-	if !ok {
+func HoldOutOfScope(p *plan.Planner, id crdt.RecordID, a plan.Admission) {
+	if p.IsMerged(id) || p.Record(id).Write != nil {
 		return
+	}
+	life := p.Life(id)
+	if life.IsZero() || p.Pact.CheckFeedOp(&life.Op) != "" || plan.IsDeleted(&life) || checkEarlierLink(p, id, &life) {
+		return // it does not wait for a create
 	}
 	old, _ := p.Hold(id, "")
 	sibling := siblingOf(p)
@@ -61,23 +58,6 @@ func holdOutOfScope(p *plan.Planner, id crdt.RecordID, a plan.Admission) {
 		return
 	}
 	startUnsubscribe(p, &unsubscribe, writes)
-}
-
-// awaitsCreate reports whether a shared record without a shadow is live, and has no open write or
-// earlier link. life is its lifecycle register.
-func awaitsCreate(p *plan.Planner, id crdt.RecordID) (life crdt.Register, ok bool) {
-	if p.IsMerged(id) {
-		return life, false
-	}
-	if p.Record(id).Write != nil {
-		return life, false
-	}
-	life = p.Life(id)
-	if life.IsZero() || p.Pact.CheckFeedOp(&life.Op) != "" || plan.IsDeleted(&life) {
-		return life, false
-	}
-	linked := checkEarlierLink(p, id, &life)
-	return life, !linked
 }
 
 // siblingOf returns the sibling system whose binding syncs p.Rec, or "".
@@ -116,7 +96,7 @@ func outOfScopeHold(p *plan.Planner, id crdt.RecordID, sibling string, a plan.Ad
 // all its systems, or its values would move p.Rec out of this binding too, as those of a converted
 // lead do.
 func isRetired(p *plan.Planner, id crdt.RecordID, sibling string) bool {
-	registers := p.Registers(plan.RegisterKey(p.Pact, id, ""))
+	registers := p.Registers(p.KeyOf(id, ""))
 	all := registers.Fields(func(f crdt.Field) bool { _, _, isLink := f.LinkOf(); return isLink })
 	var left, linked bool
 	for _, f := range all {
@@ -130,7 +110,7 @@ func isRetired(p *plan.Planner, id crdt.RecordID, sibling string) bool {
 	b := p.Sys.Binding
 	local := model.OverlayFields(p.Rec.Fields, shadow.TupleFrom(b.OnCreate()))
 	for _, f := range b.Fields() {
-		r := p.Desired(plan.RegisterKey(p.Pact, id, f))
+		r := p.Desired(p.KeyOf(id, f))
 		if val, ok := p.Readable(&r); ok && !val.IsNull() && b.Receives(f) {
 			writes, _ := b.Put(f, val, local) // a value that does not convert would not be written
 			maps.Insert(local, writes.All())
@@ -145,7 +125,7 @@ func isRetired(p *plan.Planner, id crdt.RecordID, sibling string) bool {
 func planUnsubscribe(p *plan.Planner, id crdt.RecordID) (newest crdt.Register, writes map[string]value.Value) {
 	b, writes := p.Sys.Binding, map[string]value.Value{}
 	for _, f := range b.Fields() {
-		r := p.Desired(plan.RegisterKey(p.Pact, id, f))
+		r := p.Desired(p.KeyOf(id, f))
 		if !b.Receives(f) || !plan.Prevails(p, &r) {
 			continue
 		}

@@ -42,16 +42,11 @@ func deferOrDecline(p *plan.Planner, life *crdt.Register) bool {
 			Kind: journal.LeftScope, Code: CodeDeclined, Note: "the record is not created here until it meets the condition for receiving",
 		})
 	}
-	closeFieldHolds(p)
-	cancelCreate(p)
-	return true
-}
-
-// closeFieldHolds closes the holds that an earlier attempt to create a record has left on its fields.
-func closeFieldHolds(p *plan.Planner) {
-	for _, h := range p.Record(p.ID).Holds.Open {
+	for _, h := range p.Record(id).Holds.Open { // an earlier attempt may have left some
 		if h.Field != "" {
-			p.CloseHold(p.ID, h.Field)
+			p.CloseHold(id, h.Field)
 		}
 	}
+	cancelCreate(p)
+	return true
 }

@@ -194,15 +194,6 @@ func awaitDecision(p *plan.Planner, life *crdt.Register) bool {
 	return true
 }
 
-// awaitForeignKey reports whether the target of a foreign key is shared, but not linked here.
-func awaitForeignKey(p *plan.Planner, life crdt.OpID) bool {
-	d := p.Shared.ForeignKey
-	if d != nil {
-		p.AwaitDependency(model.Hold{Record: p.ID, Code: model.CodeRefWaiting, Version: life, Message: "not created yet: field " + string(d.Field) + " refers to "}, d)
-	}
-	return d != nil
-}
-
 // valueGrace is how long a required reference may lack a value before its hold alerts. The site that shared the record sends the
 // value once it has shared the target.
 const valueGrace = 30 * time.Second

@@ -15,7 +15,9 @@ import (
 // CaptureDelete handles a record that the system reports as deleted. It emits the delete if the
 // pact and the binding permit that, and opens a hold otherwise.
 func CaptureDelete(p *plan.Planner) {
-	adoptCreatedValues(p)
+	if in := p.OpenWrite(); in != nil && in.Kind == connectors.WriteCreate && !in.MayExist { // deleted before it was read back
+		plan.AdoptCreated(p, in) // the user saw the versions that the create wrote
+	}
 	cleanUpAfterDelete(p)
 	if p.Shadow.State() != shadow.Synced {
 		return
@@ -81,16 +83,6 @@ func emitDelete(p *plan.Planner, life *crdt.Register) {
 	})
 }
 
-// adoptCreatedValues fills the shadow of a record that was deleted before the agent's create was read
-// back. The user who deleted it saw the versions that the create wrote.
-func adoptCreatedValues(p *plan.Planner) {
-	in := p.OpenWrite()
-	if in == nil || in.Kind != connectors.WriteCreate || in.MayExist {
-		return
-	}
-	plan.AdoptCreated(p, in)
-}
-
 // cleanUpAfterDelete closes the intent of a deleted record, which cannot be read back, and the
 // holds that the delete makes obsolete.
 func cleanUpAfterDelete(p *plan.Planner) {
@@ -154,7 +146,7 @@ func SkipLocalDelete(p *plan.Planner, h *model.Hold) {
 	p.CloseHold(h.Record, h.Field)
 	switch {
 	case p.Shadow == nil:
-	case p.Sys.Capabilities.Table && !p.Sys.LinkOnly && slices.ContainsFunc(p.Sys.Binding.Fields(), p.Sys.Binding.Receives):
+	case p.Sys.Capabilities.Table && p.Sys.Creates():
 		recreateRow(p)
 	default:
 		p.Transition(shadow.OnDeleteSkipped)
@@ -185,7 +177,8 @@ func MarkPresent(p *plan.Planner) (stale bool) {
 	detached, updated := p.Shadow.State().IsDetached(), model.Millis(p.Rec.Updated)
 	stale = detached && updated != 0 && updated < p.Shadow.Updated
 	if !stale {
-		reportPresent(p)
+		p.Do(plan.ForgetMerge)
+		p.SetRegister(p.Key(crdt.AbsenceField(p.Config.Site, p.System)), value.Null())
 	}
 	h, held := p.Hold(p.Shadow.ID, "")
 	if !held && !detached {
@@ -198,12 +191,6 @@ func MarkPresent(p *plan.Planner) (stale bool) {
 		p.BackOff(0, p.Sys.Capabilities.MaxStaleness, "the read that showed the deleted record may have been stale")
 	}
 	return stale
-}
-
-// reportPresent withdraws the report that the system lacks the record, if there is one.
-func reportPresent(p *plan.Planner) {
-	p.Do(plan.ForgetMerge)
-	p.SetRegister(p.Key(crdt.AbsenceField(p.Config.Site, p.System)), value.Null())
 }
 
 // closeReferenceHolds closes the holds that a deleted record has because of its references.

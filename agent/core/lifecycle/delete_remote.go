@@ -148,8 +148,8 @@ func changedSinceDelete(p *plan.Planner, life *crdt.Register) bool {
 // ChangedSince reports whether p.Rec was changed after a stamp, and after the agent's last comment and its
 // last write of a field, which was at own on the system's clock.
 func ChangedSince(p *plan.Planner, own int64, stamp crdt.Stamp) bool {
-	for i := range p.Rec.Comments() {
-		if c := &p.Rec.Comments()[i]; c.Author.Self {
+	for _, c := range p.Rec.Comments() {
+		if c.Author.Self {
 			own = max(own, model.Millis(c.At))
 		}
 	}
@@ -297,8 +297,7 @@ func ConfirmOwnDelete(p *plan.Planner) bool {
 	if in == nil || in.Kind != connectors.WriteDelete {
 		return false
 	}
-	sh := p.Record(p.ID).Shadow
-	if sh == nil || in.AwaitsDriver() {
+	if p.Record(p.ID).Shadow == nil || in.AwaitsDriver() {
 		return true
 	}
 	p.Transition(shadow.OnLocalDelete)

@@ -49,7 +49,11 @@ func DetectRestore(p *plan.Planner) RestoreResult {
 		return RestoreNone
 	}
 	if !differsFromSynced(p) {
-		clearRestoreState(p, held)
+		if held {
+			p.CloseHold(p.ID, "")
+		} else if isRestoreApproved(p) {
+			p.DropApproval(p.ID, "")
+		}
 		if checking {
 			excuseRestoreTime(p)
 		}
@@ -163,23 +167,11 @@ func isRestoreApproved(p *plan.Planner) bool {
 	return p.Record(p.ID).Holds.Approval("").Approves(&model.Hold{Code: model.BrakeRestored.Code()})
 }
 
-// clearRestoreState closes the hold, or drops the approval, of a restored record that matches its shadow.
-func clearRestoreState(p *plan.Planner, held bool) {
-	if held {
-		p.CloseHold(p.ID, "")
-	} else if isRestoreApproved(p) {
-		p.DropApproval(p.ID, "")
-	}
-}
-
 // discardRestoredState resets the shadow of a restored record so that the pact's values overwrite
 // the local ones. more reports that this takes another read, because a write is in flight or
 // entries.RelinkEntries needs another batch.
 func discardRestoredState(p *plan.Planner) (more bool) {
-	if forgetWrites(p) {
-		return true
-	}
-	if entries.RelinkEntries(p, true) {
+	if forgetWrites(p) || entries.RelinkEntries(p, true) {
 		return true
 	}
 	if p.Sys.Capabilities.Table && p.Shadow.State().IsDetached() { // the pact's delete then applies again
@@ -235,8 +227,7 @@ func HoldReusedKey(p *plan.Planner) bool {
 // lostItems reports whether a field of the record has fewer items than its shadow.
 func lostItems(p *plan.Planner) bool {
 	return slices.ContainsFunc(p.Sys.Binding.Fields(), func(f crdt.Field) bool {
-		field, ok := p.Pact.Field(f)
-		return ok && field.Type == pact.TypeItems && slices.ContainsFunc(p.Locals(f), func(local string) bool {
+		return p.PactField(f).Type == pact.TypeItems && slices.ContainsFunc(p.Locals(f), func(local string) bool {
 			items, read := p.Rec.Fields[local]
 			return read && items.Len() < p.Shadow.Field(f).Observed.Get(local).Len()
 		})

@@ -44,7 +44,9 @@ func ApplyRestriction(p *plan.Planner) (restricted bool) {
 		}
 		return !p.Rec.Deleted
 	case !p.IsRestricted() && !p.Rec.Deleted:
-		resumeRestricted(p)
+		p.Transition(shadow.OnUnrestricted)
+		p.ResumeWrite()
+		p.CloseHoldWithCode(p.Shadow.ID, model.CodeRestricted)
 		return false
 	}
 	pauseRestricted(p)
@@ -70,10 +72,4 @@ func pauseRestricted(p *plan.Planner) {
 	// unnoticed.
 	p.OpenHold(p.OutgoingHold(model.CodeRestricted, "the record is restricted in its system; nothing is sent or received "+
 		"until the restriction is lifted or the rules share restricted records too"))
-}
-
-func resumeRestricted(p *plan.Planner) {
-	p.Transition(shadow.OnUnrestricted)
-	p.ResumeWrite()
-	p.CloseHoldWithCode(p.Shadow.ID, model.CodeRestricted)
 }

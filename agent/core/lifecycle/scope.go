@@ -52,7 +52,9 @@ func UpdateScope(p *plan.Planner, a plan.Admission, in *plan.Intent) ScopeResult
 	case admitted && !out:
 		return Included
 	case admitted:
-		enterScope(p)
+		p.CloseHoldWithCode(p.Shadow.ID, model.CodeMatchFailed, model.CodeOtherPact)
+		resume(p, shadow.OnEnteredScope)
+		p.Do(plan.PublishPlainLink)
 		return Reentered
 	case out:
 		plan.SaveRevisionOnly(p)
@@ -67,12 +69,6 @@ func UpdateScope(p *plan.Planner, a plan.Admission, in *plan.Intent) ScopeResult
 	}
 	leaveScope(p, a)
 	return Excluded
-}
-
-func enterScope(p *plan.Planner) {
-	p.CloseHoldWithCode(p.Shadow.ID, model.CodeMatchFailed, model.CodeOtherPact)
-	resume(p, shadow.OnEnteredScope)
-	p.Do(plan.PublishPlainLink)
 }
 
 func leaveScope(p *plan.Planner, a plan.Admission) {

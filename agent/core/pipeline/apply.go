@@ -76,9 +76,7 @@ func applyAction(r *run, action plan.Action) error {
 		if r.Shadow.IsFollower() {
 			a.Reason = shadow.UnsharedFollower
 		}
-		return fields.KeepOverwritten(t, r.Context, &fields.Overwritten{
-			Field: a.Field, Reason: a.Reason, User: a.User, Locals: a.Locals, Value: a.Value, Converted: a.Converted,
-		})
+		return fields.KeepOverwritten(t, r.Context, &fields.Overwritten{KeepOverwritten: a})
 
 	case plan.OpenHold:
 		return waits.OpenHold(t, a.Hold)
@@ -109,7 +107,7 @@ func applyAction(r *run, action plan.Action) error {
 	case plan.RequestTarget:
 		return refs.Request(t, a.Target, a.Referrer)
 	case plan.AwaitHub:
-		return fields.AwaitHub(t, plan.RegisterKey(r.Pact, id, ""), a.Op)
+		return fields.AwaitHub(t, r.KeyOf(id, ""), a.Op)
 	case plan.AwaitDecision:
 		return links.AwaitDecision(t, system, a.Kind, a.Item)
 
@@ -290,7 +288,7 @@ func applyTask(r *run, task plan.Task) error {
 	case plan.SettleExisting:
 		return links.SettleExisting(t, system, id)
 	case plan.EraseAgain:
-		_, err := erasure.Resume(t, plan.RegisterKey(r.Pact, id, ""))
+		_, err := erasure.Resume(t, r.KeyOf(id, ""))
 		return err
 	case plan.AddErasedCopy:
 		return erasure.AddCopy(t, r.Context, r.Local.Erased)

@@ -69,7 +69,7 @@ func loadWrite(r *run, in *plan.Intent, fault *model.Fault) {
 			loadEntry(r, in.Child)
 		}
 	case in.Kind == connectors.WriteCreate:
-		r.Call.Relinks = !get(txn.DesiredID(r.t, plan.RegisterKey(r.Pact, r.ID, crdt.LinkField(r.Config.Site, r.System))))(r).IsZero()
+		r.Call.Relinks = !get(txn.DesiredID(r.t, r.KeyOf(r.ID, crdt.LinkField(r.Config.Site, r.System))))(r).IsZero()
 	}
 	r.Call.Write = in
 }
@@ -85,10 +85,7 @@ func Found(t *txn.Txn, e *event.Found, in *plan.Intent) error {
 		}
 		loadRefusal(r, in, e.Fault)
 		for _, key := range e.Keys {
-			id, linked, err := t.RecordByKey(r.System, key)
-			if r.check(err); linked {
-				loadRecord(r, id)
-			}
+			id, _ := loadByKey(r, key)
 			r.Call.Found = append(r.Call.Found, plan.FoundRecord{
 				Key: key, Linked: id, Excluded: get(shadow.IsMarkedUnlinked(t.Tx, r.System, key))(r), Tombstone: get(waits.HasTombstone(t, r.System, key))(r),
 			})
@@ -112,13 +109,8 @@ func loadCall(r *run, fault *model.Fault, work waits.WorkState) {
 		Tombstone: get(waits.HasTombstone(t, r.System, key))(r), IsTarget: refs.IsTarget(t, r.System),
 	}
 	r.Local.Duplicate = get(intents.DuplicateRow(r.System, key).Load(t.Tx))(r)
-	if fault == nil || fault.MergedInto == "" {
-		return
-	}
-	id, linked, err := t.RecordByKey(r.System, fault.MergedInto)
-	if r.check(err); linked {
-		r.Call.MergedInto = id
-		loadRecord(r, id)
+	if fault != nil && fault.MergedInto != "" {
+		r.Call.MergedInto, _ = loadByKey(r, fault.MergedInto)
 	}
 }
 

@@ -74,7 +74,7 @@ func clone(in *plan.Intent) *plan.Intent {
 // loadRecord is loadHolds for all facts about a shared record of the system's type.
 func loadRecord(r *run, id crdt.RecordID) *plan.Record {
 	known := loadHolds(r, id)
-	if loadRegisters(r, known, plan.RegisterKey(r.Pact, id, "")) {
+	if loadRegisters(r, known, r.KeyOf(id, "")) {
 		known.Shadow, known.Unconfirmed = get(r.t.LoadShadow(r.System, id))(r), get(intents.UnconfirmedWrites(r.t, r.System, id))(r)
 	}
 	return known
@@ -112,10 +112,7 @@ func reload(r *run, id crdt.RecordID) {
 // loadErasedAs loads what the IDs that follow from a local key depend on.
 func loadErasedAs(r *run, key connectors.Key) {
 	if erased := get(txn.ErasedRecordOf(r.t, r.System, key))(r); !erased.IsZero() {
-		if r.ErasedAs == nil {
-			r.ErasedAs = map[connectors.Key]crdt.RecordID{}
-		}
-		r.ErasedAs[key] = erased
+		plan.SetInMap(&r.ErasedAs, key, erased)
 	}
 }
 
@@ -138,7 +135,7 @@ func loadLink(r *run) {
 }
 
 func loadConflicts(r *run) {
-	key := plan.RegisterKey(r.Pact, r.ID, "")
+	key := r.KeyOf(r.ID, "")
 	if r.Conflicts, r.Lost = nil, nil; r.Registers(key).Received.Fields(crdt.Field.IsConflict) != nil {
 		r.Conflicts, r.Lost = get(inbox.ConflictsOf(r.t.Tx, key))(r), get(fields.LoadLost(r.t, r.Pact, key))(r)
 	}
@@ -146,13 +143,15 @@ func loadConflicts(r *run) {
 
 // loadLinked loads the facts for the Confirm stage of a linked record that was read.
 func loadLinked(r *run) {
-	t := r.t
 	if loadLink(r); r.Shadow == nil {
 		r.check(fmt.Errorf("%w: record %s has a link but no shadow", table.ErrCorrupt, r.ID))
 		return
 	}
 	r.SetShadow(r.Shadow)
-	r.HasSibling = get(hasSibling(t, r.Context))(r)
+	r.HasSibling = slices.ContainsFunc(slices.Concat(r.Sys.Siblings, r.Sys.NeighborNames()), func(system string) bool {
+		sh := get(r.t.ShadowByKey(system, r.Rec.Key))(r)
+		return sh != nil && !sh.State().IsPaused()
+	})
 	if in := r.OpenWrite(); r.Shadow.Exempt && in != nil && in.Kind == connectors.WriteCreate && r.Rec.Created.UnixMilli() < in.CalledMillis+r.ClockAhead.Milliseconds() && !r.Rec.Created.IsZero() {
 		loadOwnership(r) // the system may have answered the create with an older record
 	}
@@ -240,20 +239,6 @@ func loadForeignKeys(r *run) {
 	}
 }
 
-// hasSibling returns Facts.HasSibling.
-func hasSibling(t *txn.Txn, rc *plan.Context) (bool, error) {
-	for _, system := range slices.Concat(rc.Sys.Siblings, rc.Sys.NeighborNames()) {
-		sh, err := t.ShadowByKey(system, rc.Rec.Key)
-		if err != nil {
-			return false, err
-		}
-		if sh != nil && !sh.State().IsPaused() {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
 func loadCounterparts(r *run) {
 	if r.Sys.Capabilities.Table || len(r.Pact.Members) > 1 {
 		return
@@ -264,4 +249,13 @@ func loadCounterparts(r *run) {
 			r.Counterparts[system] = sh
 		}
 	}
+}
+
+// loadByKey loads the record that key is linked to. The results are zero if there is none.
+func loadByKey(r *run, key connectors.Key) (id crdt.RecordID, sh *shadow.Record) {
+	id, linked, err := r.t.RecordByKey(r.System, key)
+	if r.check(err); linked {
+		sh = loadRecord(r, id).Shadow
+	}
+	return id, sh
 }

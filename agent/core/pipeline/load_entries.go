@@ -138,15 +138,12 @@ func loadLocalEntry(r *run, collection connectors.Collection, c *connectors.Entr
 // loadCarrier loads the record from which a merge has moved the entry c.
 func loadCarrier(r *run, collection connectors.Collection, c *connectors.Entry) {
 	loadErasedAs(r, c.MergedFrom)
-	id, linked, err := r.t.RecordByKey(r.System, c.MergedFrom)
-	if r.check(err); !linked || loadRecord(r, id).Shadow == nil {
+	id, sh := loadByKey(r, c.MergedFrom)
+	if sh == nil {
 		return
 	}
-	if r.Entries.Carried == nil {
-		r.Entries.Carried = map[connectors.Key]plan.Carrier{}
-	}
 	if _, known := r.Entries.Carried[c.MergedFrom]; !known {
-		r.Entries.Carried[c.MergedFrom] = plan.Carrier{Shadow: r.Records[id].Shadow, Linked: map[plan.EntryKey]bool{}}
+		plan.SetInMap(&r.Entries.Carried, c.MergedFrom, plan.Carrier{Shadow: sh, Linked: map[plan.EntryKey]bool{}})
 	}
 	r.Entries.Carried[c.MergedFrom].Linked[plan.EntryKey{Collection: collection, Key: c.Key}] = get(shadow.HasEntryLink(r.t.Tx, r.System, id, collection, c.Key))(r)
 }
@@ -160,9 +157,10 @@ func loadFiles(r *run) {
 	facts.Sums, facts.Fetched, facts.Transfers = map[plan.FileKey]plan.FileSum{}, map[crdt.RecordID]bool{}, map[model.Item]uint64{}
 	for _, c := range r.read.Attachments() {
 		for _, key := range slices.Compact([]connectors.Key{r.Shadow.Key, r.Rec.Key}) {
-			sum, known, err := FileSumRow(r.System, plan.FileKey{Record: key, Attachment: c.Key}).Get(r.t.Tx)
+			file := plan.FileKey{Record: key, Attachment: c.Key}
+			sum, known, err := FileSumRow(r.System, file).Get(r.t.Tx)
 			if r.check(err); known {
-				facts.Sums[plan.FileKey{Record: key, Attachment: c.Key}] = sum
+				facts.Sums[file] = sum
 			}
 		}
 		loadTransfer(r, model.ReadFileItem(r.Shadow.Key, c.Key))

@@ -32,7 +32,7 @@ type automated struct {
 // nil. ok is false if there are no such changes, or they only normalized a text.
 func undoAutomations(p *Planner, f crdt.Field, observed, stop model.Tuple, from int) (a automated, ok bool) {
 	locals := p.Locals(f)
-	if !Covers(&p.Sys.Capabilities, locals) {
+	if !p.HasHistory(locals) {
 		return a, false
 	}
 	before, undone := slices.Clone(observed), []int{}
@@ -124,16 +124,16 @@ func isPromptReadBack(p *Planner, in *Intent) bool {
 
 // isStatus reports whether f is the field that says how far the work on a record is.
 func isStatus(p *Planner, f crdt.Field) bool {
-	field, ok := p.Pact.Field(f)
-	return ok && (field.Type == pact.TypeEnum || field.Type == pact.TypeText) && (f == "status" || f == "state" && field.Type == pact.TypeEnum || p.Sys.Binding.UsesTransitions(f))
+	field := p.PactField(f)
+	return (field.Type == pact.TypeEnum || field.Type == pact.TypeText) && (f == "status" || f == "state" && field.Type == pact.TypeEnum || p.Sys.Binding.UsesTransitions(f))
 }
 
 // statusStep returns 0 if local is the status of a new record, 1 if it is the one that the pact lists
 // next, and otherwise -1.
 func statusStep(p *Planner, f crdt.Field, local model.Tuple) int {
-	field, ok := p.Pact.Field(f)
+	field := p.PactField(f)
 	val, problem := p.Sys.Binding.Get(f, local)
-	if !ok || problem != nil || !isStatus(p, f) {
+	if problem != nil || !isStatus(p, f) {
 		return -1
 	}
 	if listed, paired := pairOf(p, f, local); paired {
@@ -257,7 +257,7 @@ func inspectAutomated(p *Planner, f crdt.Field, a automated, before, observed mo
 		Unsubscribe: prevails(p, f, observed), Refused: refusesWrite(p, f, a),
 	}
 	facts.OptIn = isRanked(p, f) && !facts.Unsubscribe
-	at := time.UnixMilli(p.SystemNow(p.ClockAhead))
+	at := time.UnixMilli(systemNow(p))
 	if a.newest >= 0 {
 		if at = p.Rec.History[a.newest].At; !FollowsOwnWrite(p.Rec, a.newest, maxReactionDelay) {
 			return facts
@@ -282,10 +282,7 @@ func inspectAutomated(p *Planner, f crdt.Field, a automated, before, observed mo
 	}
 	// The reaction is dated at its cause, so that it loses to an edit that a user made along with that.
 	caused := time.UnixMilli(c.millis + p.Self.AheadMillis).Add(p.ClockAhead - sameAction)
-	if p.backdated == nil {
-		p.backdated = map[crdt.Field]time.Time{}
-	}
-	p.backdated[f] = at.Add(-min(max(at.Sub(caused), 0), maxReactionDelay))
+	SetInMap(&p.backdated, f, at.Add(-min(max(at.Sub(caused), 0), maxReactionDelay)))
 	return facts
 }
 
@@ -303,8 +300,7 @@ func refusesWrite(p *Planner, f crdt.Field, a automated) bool {
 // isChosenStatus reports whether local is a status other than that of a new record, or the value of
 // another enum that has been edited. want is the pact's version of f.
 func isChosenStatus(p *Planner, f crdt.Field, local model.Tuple, want *Register) bool {
-	field, ok := p.Pact.Field(f)
-	return ok && field.Type == pact.TypeEnum && !want.Op.Base.Pred.IsZero() || isStatus(p, f) && statusStep(p, f, local) != 0
+	return p.PactField(f).Type == pact.TypeEnum && !want.Op.Base.Pred.IsZero() || isStatus(p, f) && statusStep(p, f, local) != 0
 }
 
 // statusDeadline returns the time, on the hub's clock, up to which a comment is not a response to the
@@ -437,8 +433,8 @@ func storedValue(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple) m
 // replacedOnWrite reports whether the system stored another choice than the one that was
 // written. Texts, numbers and times are left out, because systems normalize them.
 func replacedOnWrite(p *Planner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
-	field, ok := p.Pact.Field(f)
-	choice := ok && (len(field.Choices()) > 0 || field.Type == pact.TypePerson || field.Type == pact.TypeBool)
+	field := p.PactField(f)
+	choice := len(field.Choices()) > 0 || field.Type == pact.TypePerson || field.Type == pact.TypeBool
 	return choice && valueIgnored(p, f, stored, model.Overlay(stored, w.Writes))
 }
 

@@ -77,7 +77,7 @@ func captureValue(p *Planner, f crdt.Field, observed model.Tuple) {
 		return
 	}
 	if sh.Debounce == nil && atIntermediateStatus(p, f, observed) && !changedByUser(p, b.Locals(f)) { // a transition by the agent that took effect late
-		recordIntermediateStatus(p, f, observed, p.SystemNow(p.ClockAhead))
+		recordIntermediateStatus(p, f, observed, systemNow(p))
 		continueRevert(p, f, observed)
 		return
 	}
@@ -124,7 +124,8 @@ func captureChange(p *Planner, f crdt.Field, observed model.Tuple) {
 	case CaptureKeepPerson:
 		captureOwnPerson(p, f, observed)
 	case CaptureLateWrite:
-		confirmLateValue(p, f, observed, c.late)
+		recordReadBack(p, f, c.late.Fields.Get(f), observed, systemNow(p))
+		removeLateField(p, c.late, f)
 	case CaptureHoldLateWrite:
 		holdLateValue(p, f, c.late)
 	case CaptureHoldUnmapped:
@@ -270,10 +271,7 @@ func checkAndEmitEdit(p *Planner, f crdt.Field, observed model.Tuple, c *change)
 		holdProblem(p, f, problem)
 		return
 	}
-	if detectLoop(p, f, observed, when) {
-		return
-	}
-	if applyOutgoingBrake(p, f) {
+	if detectLoop(p, f, observed, when) || applyOutgoingBrake(p, f) {
 		return
 	}
 	if at, ok := p.backdated[f]; ok {
@@ -330,7 +328,7 @@ func emitFieldOp(p *Planner, f crdt.Field, val value.Value, base editBase, when 
 	}
 	want := desiredRegister(p, f)
 	val = withUnmappedParts(p, f, val, want)
-	if err := pact.CheckRegister(field, fieldKey(p, f), val); err != nil {
+	if err := pact.CheckRegister(field, p.KeyOf(p.Shadow.ID, f), val); err != nil {
 		holdLocalEdit(p, f, pact.ReasonValue, err.Error(), false)
 		return shadow.Version{}, false
 	}
@@ -343,7 +341,7 @@ func emitFieldOp(p *Planner, f crdt.Field, val value.Value, base editBase, when 
 		version = p.VersionOf(&onto.Register)
 	}
 	op := alloc(&p.edits)
-	*op = Op{Key: fieldKey(p, f), Value: val, Base: version.Base(), Above: max(version.Stamp, base.above), When: when, Ahead: p.ClockAhead}
+	*op = Op{Key: p.KeyOf(p.Shadow.ID, f), Value: val, Base: version.Base(), Above: max(version.Stamp, base.above), When: when, Ahead: p.ClockAhead}
 	if field.Type == pact.TypePerson && val.IsNull() && hasUnmappedPerson(p, f, model.Pick(p.Rec.Fields, p.Locals(f))) {
 		op.Code = codeUnidentified
 	}
@@ -392,5 +390,5 @@ func editTimeOf(p *Planner, f crdt.Field, observed model.Tuple) EditTime {
 		then.Updated = time.UnixMilli(d.UpdatedMillis)
 		rec, before = &then, d.BeforeMillis
 	}
-	return EstimateEditTime(&p.Sys.Capabilities, rec, p.Locals(f), observed, before)
+	return EstimateEditTime(p, rec, f, observed, before)
 }

@@ -79,7 +79,7 @@ func (p *Planner) Checkpoint() *model.Checkpoint {
 
 // LinkRegister returns a record's link register for the system.
 func (p *Planner) LinkRegister(id crdt.RecordID) crdt.Register {
-	return p.Desired(RegisterKey(p.Pact, id, crdt.LinkField(p.Config.Site, p.System)))
+	return p.Desired(p.KeyOf(id, crdt.LinkField(p.Config.Site, p.System)))
 }
 
 // OpenLink returns the content of a link register. readable is false if the register is unwritten or null, or

@@ -52,7 +52,7 @@ func followRename(p *Planner, f crdt.Field) bool {
 	field, known := p.Pact.Field(f)
 	sh, locals := p.Shadow.Fields.Get(f), p.Locals(f)
 	before := sh.Observed.Tuple()
-	observed, complete := model.TupleOf(p.Rec.Fields, locals)
+	observed, complete := p.Observed(f)
 	if !known || !complete || !field.Exact && !p.Pact.PrimaryKey || !KindOf(p.Pact, f).Versioned() || f.IsPart() ||
 		len(before) != 1 || len(locals) != 1 || !p.Sys.Binding.Sends(f) {
 		return false

@@ -133,7 +133,7 @@ func hasFirstDefault(p *Planner, f crdt.Field) bool {
 	sh := p.Shadow.Fields.Get(f)
 	locals := p.Locals(f)
 	_, changed := LastChange(p.Rec.History, locals)
-	if observed, _ := model.TupleOf(p.Rec.Fields, locals); changed && isStatus(p, f) { // replies switch between waiting statuses
+	if observed, _ := p.Observed(f); changed && isStatus(p, f) { // replies switch between waiting statuses
 		val, problem := p.Sys.Binding.Get(f, observed)
 		changed = problem != nil || !keepsMeaning(p, f, InitialValues(p.Rec.History, locals, observed), observed, val)
 	}

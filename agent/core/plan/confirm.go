@@ -30,13 +30,13 @@ func (scalar) confirm(p *Planner, f crdt.Field, in *Intent) {
 		return
 	}
 	want := writtenValues(w, observed)
-	trace := TraceWrite(&p.Sys.Capabilities, p.Rec.History, in.Mark, locals, w.Before)
+	trace := TraceWrite(p, p.Rec.History, in.Mark, locals, w.Before)
 	facts := inspectReadBack(p, f, in, &trace, observed, want)
 	if facts.Create && !facts.History && !facts.SameRevision && !isRanked(p, f) && isPromptReadBack(p, in) && replacedOnWrite(p, f, w, observed) {
 		facts.SameRevision = backfilledUntil(p) > 0 // no user edits the records of a backfill so quickly
 	}
 	action := facts.Decide()
-	at := p.SystemNow(p.ClockAhead)
+	at := systemNow(p)
 	if facts.SameRevision { // ClockAhead is an estimate, which may put now before the write itself
 		at = max(at, model.Millis(p.Rec.Updated))
 	}
@@ -271,15 +271,12 @@ func captureOverwritten(p *Planner, f crdt.Field, trace WriteTrace) {
 	old := p.Shadow.Fields.Get(f)
 	if problem != nil || !b.Sends(f) {
 		keepOverwritten(p, f, trace.Overwritten, shadow.UnsharedUnsendable)
-	}
-	if problem != nil && problem.Code == model.CodeRefUnresolved && b.Sends(f) {
-		openFieldHold(p, model.Hold{
-			Field: f, Code: model.CodeRefOverwritten,
-			Message: "a change from another side overwrote a local reference to a record that is not shared; set the reference again to keep it",
-		})
-		return
-	}
-	if problem != nil || !b.Sends(f) {
+		if problem != nil && problem.Code == model.CodeRefUnresolved && b.Sends(f) {
+			openFieldHold(p, model.Hold{
+				Field: f, Code: model.CodeRefOverwritten,
+				Message: "a change from another side overwrote a local reference to a record that is not shared; set the reference again to keep it",
+			})
+		}
 		return
 	}
 	if old.Observed != "" && keepsMeaning(p, f, old.Observed.Tuple(), trace.Overwritten, val) {
@@ -306,7 +303,7 @@ func captureAmbiguousEdit(p *Planner, f crdt.Field, w FieldWrite, observed model
 		return
 	}
 	old := p.Shadow.Field(f).Version
-	when := editTimeSince(p, f, observed, p.Shadow.Updated)
+	when := EstimateEditTime(p, p.Rec, f, observed, p.Shadow.Updated)
 	emitEdit(p, f, observed, val, editBase{version: old, inDoubt: true, above: w.Version.Stamp}, when)
 }
 
@@ -314,7 +311,7 @@ func captureAmbiguousEdit(p *Planner, f crdt.Field, w FieldWrite, observed model
 // whether normalization or a user caused that. Capture treats it as an edit of the written version.
 // The pair of values is stored, so that its next occurrence counts as an echo.
 func confirmUnexplained(p *Planner, f crdt.Field, w FieldWrite, observed, want model.Tuple) {
-	recordReadBack(p, f, w, want, p.SystemNow(p.ClockAhead))
+	recordReadBack(p, f, w, want, systemNow(p))
 	sh := editField(p, f)
 	sh.EchoWritten, sh.EchoObserved = want.Digest(), observed.Digest()
 }
@@ -324,10 +321,7 @@ func confirmUnexplained(p *Planner, f crdt.Field, w FieldWrite, observed, want m
 // only to free text, because a user may well pick the same enum value twice.
 func keepEchoPair(p *Planner, f crdt.Field, next shadow.Field) shadow.Field {
 	was := p.Shadow.Fields.Get(f)
-	if was.EchoObserved == "" || was.EchoObserved != next.Observed.Tuple().Digest() {
-		return next
-	}
-	if isFreeText(p, f) {
+	if was.EchoObserved != "" && was.EchoObserved == next.Observed.Tuple().Digest() && isFreeText(p, f) {
 		next.EchoWritten, next.EchoObserved = was.EchoWritten, was.EchoObserved
 	}
 	return next
@@ -342,7 +336,7 @@ func ConfirmMayEmit(p *Planner, in *Intent) bool {
 		if !ok || !KindOf(p.Pact, f).Versioned() {
 			continue
 		}
-		trace := TraceWrite(&p.Sys.Capabilities, p.Rec.History, in.Mark, locals, w.Before)
+		trace := TraceWrite(p, p.Rec.History, in.Mark, locals, w.Before)
 		facts := inspectReadBack(p, f, in, &trace, observed, writtenValues(w, observed))
 		if trace.Overwritten != nil || facts.Decide() == ConfirmAmbiguousEdit {
 			return true

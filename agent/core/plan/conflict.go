@@ -126,25 +126,14 @@ func resolveKeptPerson(p *Planner, c *Conflict, defended *DefendedEdit, mine, th
 // holdConflict holds a field whose local edit lost, so that it is not overwritten until the
 // conflict is resolved.
 func holdConflict(p *Planner, c *Conflict, code, message string) {
-	openFieldHold(p, conflictHold(p, c, code, message))
+	openFieldHold(p, conflictHold(c, code, message))
 }
 
-func conflictHold(p *Planner, c *Conflict, code, message string) model.Hold {
+func conflictHold(c *Conflict, code, message string) model.Hold {
 	return model.Hold{
 		Field: c.Loser.Key.Field, Code: code, Message: message,
 		Outgoing: true, Version: c.Loser.ID(),
 	}
-}
-
-// holdUnknownAncestor holds a field that cannot be merged for lack of a common ancestor. While the feed
-// has more to deliver, the hold is quiet and the merge is tried again, because the conflict record that
-// shows the ancestor of another site's merge follows that merge.
-func holdUnknownAncestor(p *Planner, c *Conflict, message string) {
-	h := conflictHold(p, c, model.CodeConflictMerge, message)
-	if h.Quiet = !p.IsCaughtUp(); h.Quiet {
-		p.WaitLonger("the feed may still deliver the base of a merge")
-	}
-	openFieldHold(p, h)
 }
 
 // emitPreferred emits the preferred site's edit again with a stamp above the winner's. Unless seen
@@ -180,7 +169,12 @@ func mergeEdits(p *Planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 	// Items that one side set without having seen any version were all added by it.
 	ok = ok || field.Type == pact.TypeItems && (len(defended.Ancestors) == 0 && c.Loser.Base == crdt.Base{} || cur.Op.Base == crdt.Base{})
 	if !ok {
-		holdUnknownAncestor(p, c, "both sides changed the "+noun+", and their common base version is unknown")
+		// The conflict record that shows the ancestor of another site's merge follows that merge in the feed.
+		h := conflictHold(c, model.CodeConflictMerge, "both sides changed the "+noun+", and their common base version is unknown")
+		if h.Quiet = !p.IsCaughtUp(); h.Quiet {
+			p.WaitLonger("the feed may still deliver the base of a merge")
+		}
+		openFieldHold(p, h)
 		return
 	}
 	val, clash := mergeValues(field, base, c.Value, cur.Value)
@@ -288,12 +282,6 @@ func conflictLostBy(p *Planner, f crdt.Field, op crdt.OpID) *Conflict {
 		return &all[i]
 	}
 	return nil
-}
-
-// isConcurrent reports whether op, which is no longer the version of f, lost a conflict or is
-// still in the outbox. Otherwise the author of the next version had seen it.
-func isConcurrent(p *Planner, f crdt.Field, op crdt.OpID) bool {
-	return pendingEntry(p, op) != nil || conflictLostBy(p, f, op) != nil
 }
 
 // When two sites concurrently share records with the same natural key, the hub keeps the newer

@@ -108,10 +108,7 @@ func isUnsentUnsubscribe(p *Planner, f crdt.Field, observed model.Tuple) bool {
 // emitSkippedUnsubscribe emits a local unsubscribe whose hold an operator has skipped, and reports
 // whether there was one. Giving it up would subscribe the person again.
 func emitSkippedUnsubscribe(p *Planner, f crdt.Field, observed model.Tuple) bool {
-	if !isUnsentUnsubscribe(p, f, observed) {
-		return false
-	}
-	if !isFieldSkipped(p, f) {
+	if !isUnsentUnsubscribe(p, f, observed) || !isFieldSkipped(p, f) {
 		return false
 	}
 	emitEdit(p, f, observed, value.Text(pact.Unsubscribed), editBase{version: p.Shadow.Field(f).Version}, editTimeOf(p, f, observed))

@@ -244,3 +244,17 @@ func Admit(rc *Context, c Claim) Admission {
 	a.Linkable = a.Verdict == Admitted || c.Linked || c.Exempt
 	return a
 }
+
+// PactField returns the pact's field f, or a zero field if there is none, as for an element of a set.
+// The result must not be modified.
+func (rc *Context) PactField(f crdt.Field) *pact.Field {
+	if field, ok := rc.Pact.Field(f); ok {
+		return field
+	}
+	return &noField
+}
+
+var noField pact.Field
+
+// KeyOf returns the key of the register f of any record of the system's type.
+func (rc *Context) KeyOf(id crdt.RecordID, f crdt.Field) crdt.Key { return RegisterKey(rc.Pact, id, f) }

@@ -54,8 +54,8 @@ func explainValue(p *Planner, f crdt.Field, observed model.Tuple, r *Register) v
 
 // isColumn reports whether f carries the values of a database to a table.
 func isColumn(p *Planner, f crdt.Field) bool {
-	field, ok := p.Pact.Field(f)
-	return ok && p.Sys.Capabilities.Table && (field.Exact || slices.ContainsFunc(field.Parts, func(part pact.Field) bool { return part.Exact }))
+	field := p.PactField(f)
+	return p.Sys.Capabilities.Table && (field.Exact || slices.ContainsFunc(field.Parts, func(part pact.Field) bool { return part.Exact }))
 }
 
 // isShortened reports whether observed is the text full as far as it fits into the system. A user may have edited it
@@ -101,7 +101,7 @@ func matches(p *Planner, f crdt.Field, written, stored value.Value) bool {
 	if isColumn(p, f) {
 		return isSameDatum(written, stored)
 	}
-	if field, ok := p.Pact.Field(f); ok && field.Type == pact.TypeText && strings.ContainsFunc(written.AsText(), unicode.IsLetter) {
+	if p.PactField(f).Type == pact.TypeText && strings.ContainsFunc(written.AsText(), unicode.IsLetter) {
 		withoutSpaces := func(v value.Value) string { return strings.Join(strings.Fields(v.AsText()), "") }
 		return strings.EqualFold(withoutSpaces(written), withoutSpaces(stored))
 	}

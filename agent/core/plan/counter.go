@@ -90,7 +90,7 @@ func (c counter) capture(p *Planner, f crdt.Field) {
 		emitCounterDelta(p, f, observed, delta)
 		return
 	case CounterAmbiguous:
-		holdAmbiguous(p, f, crdt.OpID{})
+		HoldAmbiguousCounter(p, f, crdt.OpID{})
 		return
 	}
 	if !sh.Observed.Equal(observed) {
@@ -152,7 +152,7 @@ func emitCounterRegister(p *Planner, f, register crdt.Field, val value.Value, ob
 		return
 	}
 	version := p.VersionOf(&base.Register)
-	when := editTimeSince(p, f, observed, p.Shadow.Updated)
+	when := EstimateEditTime(p, p.Rec, f, observed, p.Shadow.Updated)
 	emitted, ok := emitFieldOp(p, register, val, editBase{version: version}, when)
 	if !ok {
 		return
@@ -185,7 +185,7 @@ func (counter) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val v
 		emitCounterRegister(p, f, crdt.BaselineField(f), c.NewBaseline(val.AsInt()).Value(), observed, c.BaselineRegister)
 		return
 	case InitialHold:
-		holdAmbiguous(p, f, c.Newest.Op.ID())
+		HoldAmbiguousCounter(p, f, c.Newest.Op.ID())
 		return
 	}
 	setSynced(p, f, observed, p.VersionOf(&c.Newest.Register))
@@ -202,7 +202,7 @@ func (counter) update(p *Planner, f crdt.Field) (w FieldWrite, ok bool) {
 	}
 	h, held := fieldHold(p, f)
 	newest := c.Newest.Op.ID()
-	keepsEdits := caps.Conditional || slices.Contains(caps.Deltas, locals[0]) || Covers(caps, locals)
+	keepsEdits := caps.Conditional || slices.Contains(caps.Deltas, locals[0]) || p.HasHistory(locals)
 	pending := Pending{Receives: b.Receives(f) && keepsEdits, Observed: complete, Held: held && blocksVersion(p, &h, newest)}
 	if !c.Newest.IsZero() {
 		pending.Version = VersionNewer // the shadow's version does not identify a sum
@@ -245,7 +245,7 @@ func (counter) confirm(p *Planner, f crdt.Field, in *Intent) {
 	case CounterNothing:
 		return
 	case CounterAmbiguous:
-		holdAmbiguous(p, f, w.Version.ID)
+		HoldAmbiguousCounter(p, f, w.Version.ID)
 		return
 	case CounterFromWritten:
 		setSynced(p, f, writtenValues(w, observed), w.Version)
@@ -267,10 +267,9 @@ func (counter) create(p *Planner, f crdt.Field) (wait bool) {
 		return false // Update reports the problem once the record exists
 	}
 	writes, problem := p.Sys.Binding.Put(f, value.Int(c.Sum), nil)
-	if problem != nil || len(writes) == 0 {
-		return false
+	if problem == nil && len(writes) > 0 {
+		addToCreate(p, f, writes, c.Newest)
 	}
-	addToCreate(p, f, writes, c.Newest)
 	return false
 }
 
@@ -307,7 +306,7 @@ func lags(p *Planner, f crdt.Field, c *CounterSum, observed model.Tuple) bool {
 	if !changed {
 		return false
 	}
-	if !Covers(&p.Sys.Capabilities, locals) {
+	if !p.HasHistory(locals) {
 		was, known := p.Checkpoint().Field(f)
 		return known && !was.HasValues(shadow.ValuesOf(observed))
 	}
@@ -331,16 +330,10 @@ func showsSum(p *Planner, f crdt.Field, sum int64, local model.Tuple) bool {
 	return needsNoWrite(p, f, value.Int(sum), local)
 }
 
-// HoldAmbiguousCounter holds a number until an operator confirms or discards it.
-func HoldAmbiguousCounter(p *Planner, f crdt.Field) {
-	beginFields(p)
-	holdAmbiguous(p, f, crdt.OpID{})
-}
-
-func holdAmbiguous(p *Planner, f crdt.Field, version crdt.OpID) {
-	sh := p.Shadow.Fields.Get(f)
+// HoldAmbiguousCounter holds a number until an operator confirms or discards it. Its shadow gets version, unless it has one.
+func HoldAmbiguousCounter(p *Planner, f crdt.Field, version crdt.OpID) {
+	sh := editField(p, f)
 	sh.Version.ID = cmp.Or(sh.Version.ID, version)
-	setShadow(p, f, sh)
 	holdLocalEdit(p, f, model.CodeCounterAmbiguous, AmbiguousCounter, false)
 }
 

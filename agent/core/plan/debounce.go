@@ -45,7 +45,7 @@ func DebounceDeadline(p *Planner, fields []crdt.Field) (dueMillis int64) {
 		if debounce == 0 {
 			continue
 		}
-		at := editTimeSince(p, f, model.Pick(p.Rec.Fields, b.Locals(f)), 0).At
+		at := EstimateEditTime(p, p.Rec, f, model.Pick(p.Rec.Fields, b.Locals(f)), 0).At
 		if since := at.Add(-p.ClockAhead).UnixMilli(); !at.IsZero() && since <= p.Now+debounce {
 			dueMillis = max(dueMillis, since+debounce)
 		}

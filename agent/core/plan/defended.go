@@ -45,10 +45,7 @@ func defendedEdit(p *Planner, f crdt.Field) *DefendedEdit {
 }
 
 func setDefendedEdit(p *Planner, f crdt.Field, edit *DefendedEdit) {
-	if p.Defended == nil {
-		p.Defended = map[crdt.Field]*DefendedEdit{}
-	}
-	p.Defended[f] = edit
+	SetInMap(&p.Defended, f, edit)
 	p.Do(SetDefended{f, edit})
 }
 
@@ -64,8 +61,7 @@ func recordDefendedEdit(p *Planner, field *pact.Field, op crdt.OpID, base shadow
 		if old.Op == base.ID {
 			next.Ancestors = old.Ancestors
 		}
-		ancestor := ancestorOf(p, field.Name, base.ID)
-		next.addAncestor(ancestor)
+		next.addAncestor(ancestorOf(p, field.Name, base.ID))
 	}
 	setDefendedEdit(p, field.Name, next)
 }
@@ -111,19 +107,22 @@ func ancestorOf(p *Planner, f crdt.Field, id crdt.OpID) Ancestor {
 // of a conflict's loser. That cannot be the case if r and loser, the op of c, both continue the
 // ancestor, and neither author has seen a later version in the feed.
 func findCommonAncestor(p *Planner, c *DefendedEdit, loser *crdt.Op, r *Register) (val value.Value, ok bool) {
-	feed := p.Feed
 	preds := predecessorsOf(p, r)
 	for _, ancestor := range slices.Backward(c.Ancestors) {
 		if slices.Contains(preds, ancestor.ID) {
 			return ancestor.Value, true
 		}
-		if !feed.Lineage.Covers(r.Op.Base.Origin, ancestor.Origin) {
+		if !p.Feed.Lineage.Covers(r.Op.Base.Origin, ancestor.Origin) {
 			continue
 		}
 		if r.Op.Base.Origin == ancestor.Origin && loser.Base.Origin == ancestor.Origin && !r.Op.Base.Pred.IsZero() && !p.IsOwnAuthor(r.Op.Author) {
 			return ancestor.Value, true
 		}
-		conflicted := hasConflictSince(p, &ancestor, r)
+		// A version may have lost a conflict between ancestor and r.
+		conflicted := slices.ContainsFunc(conflictsOf(p, r.Op.Key.Field), func(other Conflict) bool {
+			isLater := other.Origin.Epoch != ancestor.Origin.Epoch || other.Origin.Offset > ancestor.Origin.Offset
+			return isLater && other.Winner.ID != r.Op.ID() && other.Winner.ID != ancestor.ID
+		})
 		// A merge adds the other site's changes as they are, so an earlier ancestor serves too.
 		if !conflicted || c.Merges == 0 {
 			return ancestor.Value, !conflicted
@@ -145,22 +144,6 @@ func predecessorsOf(p *Planner, r *Register) []crdt.OpID {
 		preds = append(preds, all[i].Loser.Base.Pred)
 	}
 	return preds
-}
-
-// hasConflictSince reports whether a version of r's register may have lost a conflict between
-// ancestor and r.
-func hasConflictSince(p *Planner, ancestor *Ancestor, r *Register) bool {
-	all := conflictsOf(p, r.Op.Key.Field)
-	for i := range all {
-		c := &all[i]
-		if c.Winner.ID == r.Op.ID() || c.Winner.ID == ancestor.ID {
-			continue
-		}
-		if c.Origin.Epoch != ancestor.Origin.Epoch || c.Origin.Offset > ancestor.Origin.Offset {
-			return true
-		}
-	}
-	return false
 }
 
 // seenByWinner reports whether cur, the op that won the conflict, was based on the version in c.Restates.

@@ -28,7 +28,7 @@ func (e Echo) Decide(window time.Duration) bool {
 // automation normalized the agent's write.
 func isEchoOfOwnWrite(p *Planner, f crdt.Field, sh shadow.Field, observed model.Tuple) bool {
 	locals := p.Locals(f)
-	if !Covers(&p.Sys.Capabilities, locals) || sh.Observed == "" && sh.Version.ID.IsZero() {
+	if !p.HasHistory(locals) || sh.Observed == "" && sh.Version.ID.IsZero() {
 		return false
 	}
 	if sh.Debounce != nil || p.Released || slices.Contains(p.replaced, f) {
@@ -105,8 +105,5 @@ func isStale(p *Planner, f crdt.Field) bool {
 	if len(p.Rec.Stale) == 0 || !b.Receives(f) {
 		return false
 	}
-	if set, element := f.ElementOf(); element {
-		f = set
-	}
-	return slices.ContainsFunc(b.Locals(f), func(name string) bool { return slices.Contains(p.Rec.Stale, name) })
+	return slices.ContainsFunc(b.Locals(ruleOf(f)), func(name string) bool { return slices.Contains(p.Rec.Stale, name) })
 }

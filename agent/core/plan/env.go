@@ -190,9 +190,6 @@ func (e *Env) Referenced(system string) Referenced {
 	return e.referenced
 }
 
-// SystemNow returns the current time on the system's clock, in Unix milliseconds.
-func (e *Env) SystemNow(ahead time.Duration) int64 { return e.Now + ahead.Milliseconds() }
-
 // KeepsPosition reports whether a system recovers from a position in its database, and so publishes no checkpoints. A position
 // says nothing about sets, counters and entries, nor about what another sync has written to the same rows.
 func (e *Env) KeepsPosition(system string) bool {

@@ -312,9 +312,3 @@ type Set struct {
 
 // MaxSetElements limits the elements of one set in one record. A larger set is held.
 const MaxSetElements = 1000
-
-// Element describes an element of a set.
-type Element struct {
-	BothFilled bool // the set has elements both locally and in the pact
-	SetSynced  bool // the set was synced before, so a new item is an edit
-}

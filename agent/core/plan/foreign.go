@@ -15,7 +15,7 @@ func foreignFields(rc *Context) (foreign []crdt.Field) {
 		return nil
 	}
 	for _, f := range rc.Sys.Binding.Fields() {
-		if field, ok := rc.Pact.Field(f); ok && field.Type == pact.TypeConsent {
+		if rc.PactField(f).Type == pact.TypeConsent {
 			continue
 		}
 		readsEntries := slices.ContainsFunc(rc.Locals(f), func(name string) bool { return slices.Contains(rc.Origin.Entries, name) })

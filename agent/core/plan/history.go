@@ -37,8 +37,9 @@ type WriteTrace struct {
 	EditedAfter   bool // a user edited the field after the write
 }
 
-// Covers reports whether the system's history records every change of locals.
-func Covers(c *connectors.Capabilities, locals []string) bool {
+// HasHistory reports whether the system's history records every change of locals.
+func (rc *Context) HasHistory(locals []string) bool {
+	c := &rc.Sys.Capabilities
 	if !c.History {
 		return false
 	}
@@ -95,9 +96,9 @@ func Continues(rec *connectors.Record, mark string) bool {
 
 // TraceWrite examines the history after the entry mark. before holds the local values at that
 // point.
-func TraceWrite(c *connectors.Capabilities, changes []connectors.Change, mark string, locals []string, before model.Tuple) WriteTrace {
+func TraceWrite(p *Planner, changes []connectors.Change, mark string, locals []string, before model.Tuple) WriteTrace {
 	start := indexOfMark(changes, mark) + 1
-	t := WriteTrace{Complete: Covers(c, locals) && (mark == "" || start > 0)}
+	t := WriteTrace{Complete: p.HasHistory(locals) && (mark == "" || start > 0)}
 	if !t.Complete {
 		return t
 	}
@@ -149,10 +150,10 @@ func InitialValues(changes []connectors.Change, locals []string, observed model.
 // actorName returns the name of an actor for the journal.
 func actorName(a connectors.Actor) string { return cmp.Or(a.Email, a.Name) }
 
-// EstimateEditTime returns the best available estimate of when the observed values of locals were
+// EstimateEditTime returns the best available estimate of when the observed values of f in r were
 // set.
-func EstimateEditTime(c *connectors.Capabilities, r *connectors.Record, locals []string, observed model.Tuple, lastUpdated int64) EditTime {
-	if Covers(c, locals) {
+func EstimateEditTime(p *Planner, r *connectors.Record, f crdt.Field, observed model.Tuple, lastUpdated int64) EditTime {
+	if locals := p.Locals(f); p.HasHistory(locals) {
 		last, ok := LastChange(r.History, locals)
 		if ok && last.New.Equal(observed.Get(last.Field)) && !last.At.IsZero() {
 			return EditTime{At: last.At, Class: crdt.EvidenceHistory, By: actorName(last.Actor)}
@@ -171,7 +172,5 @@ func EstimateEditTime(c *connectors.Capabilities, r *connectors.Record, locals [
 	return EditTime{Class: crdt.EvidencePoll}
 }
 
-// editTimeSince is [EstimateEditTime] for a field of the read.
-func editTimeSince(p *Planner, f crdt.Field, observed model.Tuple, lastUpdated int64) EditTime {
-	return EstimateEditTime(&p.Sys.Capabilities, p.Rec, p.Locals(f), observed, lastUpdated)
-}
+// systemNow returns the event's time on the system's clock, in Unix milliseconds.
+func systemNow(p *Planner) int64 { return p.Now + p.ClockAhead.Milliseconds() }

@@ -84,6 +84,6 @@ func SeparateNotes(rec *connectors.Record, addressees []string) *connectors.Reco
 		}
 	}
 	out.SetEntries(connectors.Comments, comments)
-	out.SetEntries(userNotes, lists.Filter(all, func(c connectors.Entry) bool { return isNote(c) }))
+	out.SetEntries(userNotes, lists.Filter(all, isNote))
 	return &out
 }

@@ -102,14 +102,14 @@ func awaitsKey(p *model.Problem) bool { return p != nil && p.Code == model.CodeK
 
 // applyOutgoingBrake counts a local edit, and holds it if the brake stops it.
 func applyOutgoingBrake(p *Planner, f crdt.Field) (stopped bool) {
-	h := model.Hold{Field: f, Key: p.Shadow.Key, Outgoing: true, Message: "local edits exceeded the hourly limit, or changed most rows of a table at once"}
-	h.Record = p.Shadow.ID
-	return p.ApplyBrake(model.BrakeChangeOut, h)
+	return p.ApplyBrake(model.BrakeChangeOut, model.Hold{
+		Record: p.Shadow.ID, Field: f, Key: p.Shadow.Key, Outgoing: true, Message: "local edits exceeded the hourly limit, or changed most rows of a table at once",
+	})
 }
 
 // applyIncomingBrake counts the write of a version of f, and holds it if the brake stops it.
 func applyIncomingBrake(p *Planner, f crdt.Field, version crdt.OpID) (stopped bool) {
-	h := model.Hold{Field: f, Key: p.Shadow.Key, Version: version, Message: "incoming edits exceeded the hourly limit"}
-	h.Record = p.Shadow.ID
-	return p.ApplyBrake(model.BrakeChangeIn, h)
+	return p.ApplyBrake(model.BrakeChangeIn, model.Hold{
+		Record: p.Shadow.ID, Field: f, Key: p.Shadow.Key, Version: version, Message: "incoming edits exceeded the hourly limit",
+	})
 }

@@ -15,14 +15,11 @@ const codeInitialMismatch = "initial_sync.mismatch"
 func (scalar) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val value.Value) {
 	want := desiredRegister(p, f)
 	when := editTimeOf(p, f, observed)
-	if recoverField(p, f, observed, val, want, when) {
-		return
-	}
-	if syncNewColumn(p, f, observed, val, want) {
+	if recoverField(p, f, observed, val, want, when) || syncNewColumn(p, f, observed, val, want) {
 		return
 	}
 	if isStatus(p, f) { // a status that nobody has changed is as old as its record, whatever notes that has got since
-		when = editTimeSince(p, f, observed, 0)
+		when = EstimateEditTime(p, p.Rec, f, observed, 0)
 	}
 	facts := InitialScalar{
 		Policy: p.Sys.OnInitialSync, Pact: pactValueOf(want), Local: !val.IsNull(),
@@ -57,8 +54,7 @@ func (scalar) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val va
 // for this one too, as a desk's "open" does for "in progress". An imported link has no time of creation.
 func wasSentBefore(p *Planner, f crdt.Field, when EditTime) bool {
 	former := &p.Local.Adoption
-	field, ok := p.Pact.Field(f)
-	return ok && field.Type == pact.TypeEnum && former.State == shadow.FormerSynced && former.Created != 0 && model.Millis(when.At.Add(-p.ClockAhead)) < former.EndedMillis
+	return p.PactField(f).Type == pact.TypeEnum && former.State == shadow.FormerSynced && former.Created != 0 && model.Millis(when.At.Add(-p.ClockAhead)) < former.EndedMillis
 }
 
 func holdMismatch(p *Planner, f crdt.Field) {
@@ -79,17 +75,21 @@ func (element) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val v
 	if recoverField(p, f, observed, val, want, when) {
 		return
 	}
-	set := describeElement(p.Sys.Binding, f)
-	if !set.BothFilled { // a mismatch stays held if a set has become empty since, as by this agent's write
+	var bothFilled, synced bool
+	if b, ok := p.Sys.Binding.(*expandedBinding); ok && b.elements[f] != nil {
+		set := b.elements[f].set
+		bothFilled, synced = set.present && len(set.items) > 0, set.synced
+	}
+	if !bothFilled { // a mismatch stays held if a set has become empty since, as by this agent's write
 		h, _ := fieldHold(p, f)
-		set.BothFilled = h.Code == codeInitialMismatch
+		bothFilled = h.Code == codeInitialMismatch
 	}
 	hasShadow := p.Shadow.Fields.Has(f)
 	last, changed := lastChangeOf(p, f)
 	facts := InitialElement{
 		Policy: p.Sys.OnInitialSync, Local: !val.IsNull(), Registered: !want.IsZero(),
 		Newer:      changed && !last.Actor.Self && last.New.Equal(observed.Get(last.Field)) && isAfter(p, last.At, want),
-		BothFilled: set.BothFilled, SetSynced: set.SetSynced && !hasShadow, Rebuilt: p.IsRebuilding(),
+		BothFilled: bothFilled, SetSynced: synced && !hasShadow, Rebuilt: p.IsRebuilding(),
 	}
 	switch facts.Decide() {
 	case InitialUseLocal:
@@ -153,7 +153,7 @@ func writtenByAgent(p *Planner, f crdt.Field) bool {
 	if changed {
 		return last.Actor.Self
 	}
-	return p.Rec.CreatedBy.Self && Covers(&p.Sys.Capabilities, p.Locals(f))
+	return p.Rec.CreatedBy.Self && p.HasHistory(p.Locals(f))
 }
 
 // InitialAction is the decision about a field that has no shadow. Initial sync creates no conflict

@@ -6,6 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // An update is idempotent, so an ambiguous one is retried at once. If the first attempt takes
@@ -32,10 +33,7 @@ func writerOf(p *Planner, f crdt.Field, observed model.Tuple, writes ...*Intent)
 
 // unconfirmedUpdate returns the oldest unconfirmed update of f, or nil.
 func unconfirmedUpdate(p *Planner, f crdt.Field) *Intent {
-	if i := slices.IndexFunc(p.Unconfirmed(), func(in *Intent) bool { return in.Updates(f) }); i >= 0 {
-		return p.Unconfirmed()[i]
-	}
-	return nil
+	return lists.Find(p.Unconfirmed(), func(in *Intent) bool { return in.Updates(f) })
 }
 
 // newChanges returns the history since the record was last captured. ok is false if the
@@ -48,7 +46,7 @@ func newChanges(p *Planner, locals []string) (changes []connectors.Change, ok bo
 // mark is empty.
 func changesAfter(p *Planner, mark string, locals []string) (changes []connectors.Change, ok bool) {
 	at := indexOfMark(p.Rec.History, mark)
-	return p.Rec.History[at+1:], Covers(&p.Sys.Capabilities, locals) && (at >= 0 || mark == "")
+	return p.Rec.History[at+1:], p.HasHistory(locals) && (at >= 0 || mark == "")
 }
 
 // saveUnconfirmedUpdate keeps the fields of an ambiguous update whose new values are not
@@ -61,7 +59,7 @@ func saveUnconfirmedUpdate(p *Planner, in *Intent, except []crdt.Field) {
 		if slices.Contains(except, f) {
 			return false
 		}
-		if trace := TraceWrite(&p.Sys.Capabilities, p.Rec.History, in.Mark, locals, w.Before); trace.Complete {
+		if trace := TraceWrite(p, p.Rec.History, in.Mark, locals, w.Before); trace.Complete {
 			return trace.Wrote
 		}
 		observed, complete := model.TupleOf(p.Rec.Fields, locals)
@@ -152,7 +150,7 @@ func captureLateByHistory(p *Planner, in *Intent, f crdt.Field) bool {
 	}
 	late := unconfirmedUpdate(p, f)
 	for _, run := range runs {
-		trace := TraceWrite(&p.Sys.Capabilities, run, "", locals, observed)
+		trace := TraceWrite(p, run, "", locals, observed)
 		captureOverwritten(p, f, trace)
 		observed = afterChanges(observed, run)
 		var w FieldWrite // without a version, Update writes the register again
@@ -182,7 +180,7 @@ func captureLateByValue(p *Planner, in *Intent, f crdt.Field) bool {
 	if in.State != IntentDone {
 		return !model.EqualTuple(observed, w.Before)
 	}
-	recordReadBack(p, f, w, model.Overlay(w.Before, w.Writes), p.SystemNow(p.ClockAhead))
+	recordReadBack(p, f, w, model.Overlay(w.Before, w.Writes), systemNow(p))
 	return true
 }
 
@@ -193,12 +191,6 @@ func lateWriterOf(p *Planner, f crdt.Field, observed model.Tuple) *Intent {
 		return nil // Observed is empty after the hold was released
 	}
 	return writerOf(p, f, observed, p.Unconfirmed()...)
-}
-
-// confirmLateValue records that the unconfirmed update late set f to observed.
-func confirmLateValue(p *Planner, f crdt.Field, observed model.Tuple, late *Intent) {
-	recordReadBack(p, f, late.Fields.Get(f), observed, p.SystemNow(p.ClockAhead))
-	removeLateField(p, late, f)
 }
 
 // holdLateValue holds a value that either a user or the unconfirmed update late has set.

@@ -39,7 +39,7 @@ func (scalar) share(p *Planner, f crdt.Field, observed model.Tuple) {
 	val, problem := outgoingValue(p, f, observed)
 	existing := desiredRegister(p, f)
 	when := func() EditTime {
-		return editTimeSince(p, f, observed, 0)
+		return EstimateEditTime(p, p.Rec, f, observed, 0)
 	}
 	isUnpublished := func() bool {
 		published, _ := existing.readable()
@@ -55,7 +55,7 @@ func (scalar) share(p *Planner, f crdt.Field, observed model.Tuple) {
 		}
 		holdProblem(p, f, problem)
 		return
-	case isExact(p, f): // its null is sent, so that a column that cannot store it holds the row
+	case p.PactField(f).Exact: // its null is sent, so that a column that cannot store it holds the row
 	case val.IsNull() && !hasUnmappedPerson(p, f, observed): // else a partner's default assignee would replace that person
 		setSynced(p, f, observed, shadow.Version{})
 		return
@@ -67,8 +67,7 @@ func (scalar) share(p *Planner, f crdt.Field, observed model.Tuple) {
 // on top of their last versions. Counters go through initial sync instead.
 func EmitRevived(p *Planner) {
 	beginFields(p)
-	b := p.Sys.Binding
-	for _, f := range b.Fields() {
+	for _, f := range p.Sys.Binding.Fields() {
 		observed, ok := p.Observed(f)
 		if !ok || !sendsField(p, f) || !KindOf(p.Pact, f).Versioned() {
 			continue
@@ -102,7 +101,7 @@ func emitInitialValue(p *Planner, f crdt.Field, observed model.Tuple, val value.
 		setFirstValue(p, f, observed, shadow.UnsharedDefault) // not an edit, so it needs no hold
 		return
 	}
-	when := editTimeSince(p, f, observed, 0)
+	when := EstimateEditTime(p, p.Rec, f, observed, 0)
 	version, ok := emitFieldOp(p, f, val, base, when)
 	if !ok {
 		return
@@ -135,7 +134,8 @@ func (scalar) create(p *Planner, f crdt.Field) (wait bool) {
 	}
 	required := field.Required && !field.Type.IsRef() // refs.DeferCreate waits for references
 	if r.IsZero() {
-		if required || isOnlyWriter(p, field) || field.Type.IsSet() {
+		onlyWriter := len(field.Writers) == 1 && field.Writers[0] == p.Config.Site
+		if required || onlyWriter || field.Type.IsSet() {
 			return required
 		}
 		if writes := nullWrites(p, f); len(writes) > 0 {
@@ -168,11 +168,6 @@ func (scalar) create(p *Planner, f crdt.Field) (wait bool) {
 	}
 	addToCreate(p, f, writes, r)
 	return false
-}
-
-// isOnlyWriter reports whether no other site may write a field.
-func isOnlyWriter(p *Planner, field *pact.Field) bool {
-	return len(field.Writers) == 1 && field.Writers[0] == p.Config.Site
 }
 
 // nullWrites returns the nulls that a create must write for an empty field, because its columns would
@@ -210,7 +205,7 @@ func confirmUnsetFields(p *Planner, in *Intent) {
 		if !ok || p.Shadow.Field(f).Observed != "" {
 			continue
 		}
-		trace := TraceWrite(&p.Sys.Capabilities, p.Rec.History, "", locals, nil)
+		trace := TraceWrite(p, p.Rec.History, "", locals, nil)
 		h, _ := fieldHold(p, f)
 		switch confirmed := hasWrittenRevision(p, in) || past > 0 && isPromptReadBack(p, in); {
 		case trace.Complete && (trace.EditedBefore || trace.EditedAfter):
@@ -229,7 +224,7 @@ func confirmUnsetFields(p *Planner, in *Intent) {
 			if problem == nil && !val.IsNull() && sendsField(p, f) && !isOptIn {
 				// This may be a user's edit or the system's default. Send it, so that no edit is
 				// lost, unless a default would then count as a person's consent.
-				when := editTimeSince(p, f, observed, 0)
+				when := EstimateEditTime(p, p.Rec, f, observed, 0)
 				emitEdit(p, f, observed, val, baseOfUnsetField(p, f), when)
 				continue
 			}
@@ -300,8 +295,7 @@ func addUnwrittenNulls(p *Planner, seen map[crdt.Field]crdt.Base) {
 }
 
 func (scalar) addSeen(p *Planner, f crdt.Field, seen map[crdt.Field]crdt.Base) {
-	version := sharedRegisters(p).WithOrigin(f, p.Shadow.Field(f).Version)
-	seen[f] = version.Base()
+	seen[f] = sharedRegisters(p).WithOrigin(f, p.Shadow.Field(f).Version).Base()
 }
 
 // recoverSeen adds to seen the versions that a deleted record had according to its checkpoint.

@@ -35,7 +35,7 @@ func detectLoop(p *Planner, f crdt.Field, observed model.Tuple, when EditTime) (
 	s, digest := p.Loops[f], observed.Digest()
 	_, hasHold := fieldHold(p, f)
 	// An unexplained read-back is a reaction even if a debounce delayed its capture.
-	reaction := cmp.Or(model.Millis(when.At), p.SystemNow(p.ClockAhead))-sh.WroteMillis <= maxLoopDelay.Milliseconds() || digest == sh.EchoObserved
+	reaction := cmp.Or(model.Millis(when.At), systemNow(p))-sh.WroteMillis <= maxLoopDelay.Milliseconds() || digest == sh.EchoObserved
 	switch {
 	case s != nil && crdt.Stamp(s.Written) == sh.Version.Stamp && (hasHold || reaction): // already counted
 	case reaction:
@@ -68,9 +68,6 @@ func nextRound(prev *Loop, written crdt.Stamp, digest string) *Loop {
 }
 
 func setLoop(p *Planner, f crdt.Field, l *Loop) {
-	if p.Loops == nil {
-		p.Loops = map[crdt.Field]*Loop{}
-	}
-	p.Loops[f] = l
+	SetInMap(&p.Loops, f, l)
 	p.Do(SetLoop{f, l})
 }

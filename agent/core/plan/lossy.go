@@ -23,7 +23,7 @@ func mergeLossyEdit(p *Planner, f crdt.Field, observed model.Tuple, c *change) (
 	if !c.readable || hasUnmappedPerson(p, f, observed) || sh.Observed == "" || c.want.Op.ID() != sh.Version.ID {
 		return val, nil
 	}
-	if field, ok := p.Pact.Field(f); ok && field.Type.HasParts() {
+	if field := p.PactField(f); field.Type.HasParts() {
 		if before, problem := p.Sys.Binding.Get(f, sh.Observed.Tuple()); problem == nil {
 			val, _ = mergeParts(field, before, val, had) // parts that the user did not change stay as in the pact
 		}
@@ -38,7 +38,8 @@ func mergeLossyEdit(p *Planner, f crdt.Field, observed model.Tuple, c *change) (
 // mergerOf returns the binding if it merges edits of f. References are never merged.
 func mergerOf(p *Planner, f crdt.Field) (model.Merger, bool) {
 	m, ok := p.Sys.Binding.(model.Merger)
-	return m, ok && !hasReferences(p, f)
+	field, known := p.Pact.FieldForRegister(f)
+	return m, ok && (!known || len(field.Refs()) == 0)
 }
 
 // MinTruncatedBytes is the length below which the start of a written text counts as a user's edit,
@@ -117,7 +118,7 @@ func restoreTruncatedEnd(p *Planner, f crdt.Field, observed model.Tuple, val val
 // can create the record. The field itself stays held.
 func emitClipped(p *Planner, f crdt.Field, observed model.Tuple, when EditTime) {
 	truncater, ok := truncaterOf(p)
-	if field, known := p.Pact.Field(f); !ok || !known || !field.Required || slices.Contains(p.Pact.Key, f) {
+	if !ok || !p.PactField(f).Required || slices.Contains(p.Pact.Key, f) {
 		return
 	}
 	val, ok := truncater.Clipped(f, observed)

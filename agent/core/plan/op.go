@@ -61,16 +61,14 @@ func (op *Op) SetStamp(e *Env, p *pact.Pact) *model.Problem {
 	return nil
 }
 
-// CheckSize returns a Problem if v is too large for an op.
-func CheckSize(v value.Value) *model.Problem {
-	if keyring.CheckSize(v) == nil {
+// CheckSeal returns a Problem if v cannot be sealed for a register. See Op.Private.
+func (e *Env) CheckSeal(key crdt.Key, v value.Value, private bool) *model.Problem {
+	if keyring.CheckSize(v) != nil {
+		return &model.Problem{Code: "op.oversize", Message: fmt.Sprintf("the value has %d bytes, limit %d; shorten it", len(v.Canonical()), keyring.ValueBytesMax)}
+	}
+	if private {
 		return nil
 	}
-	return &model.Problem{Code: "op.oversize", Message: fmt.Sprintf("the value has %d bytes, limit %d; shorten it", len(v.Canonical()), keyring.ValueBytesMax)}
-}
-
-// CheckKey returns a Problem if the agent lacks the pact's current encryption key for a register.
-func (e *Env) CheckKey(key crdt.Key) *model.Problem {
 	switch err := e.Config.Keyring.CheckSeal(key); {
 	case err == nil:
 		return nil
@@ -78,14 +76,6 @@ func (e *Env) CheckKey(key crdt.Key) *model.Problem {
 		return &model.Problem{Code: pact.ReasonWriter, Message: "the sync does not let your side write the field"}
 	}
 	return &model.Problem{Code: model.CodeKeyMissing, Message: "the edit is not sent, because Entente has no current encryption key"}
-}
-
-// CheckSeal returns a Problem if v cannot be sealed for a register. See Op.Private.
-func (e *Env) CheckSeal(key crdt.Key, v value.Value, private bool) *model.Problem {
-	if problem := CheckSize(v); problem != nil || private {
-		return problem
-	}
-	return e.CheckKey(key)
 }
 
 // NewOp stamps an edit that concerns a system, which may be "", and returns its op without a sequence number and a value.

@@ -25,8 +25,7 @@ import (
 const codeUnidentified = "person.unidentified"
 
 func isPerson(p *Planner, f crdt.Field) bool {
-	field, ok := p.Pact.Field(f)
-	return ok && field.Type == pact.TypePerson
+	return p.PactField(f).Type == pact.TypePerson
 }
 
 // isUnidentified reports whether local has a person whom the binding cannot map, and keeps to this site.
@@ -186,7 +185,8 @@ func seenByAuthor(p *Planner, r *Register, version crdt.OpID) bool {
 	if version.IsZero() || version == base.Pred {
 		return !base.Pred.IsZero()
 	}
-	concurrent := isConcurrent(p, r.Op.Key.Field, version)
+	// Unless version has lost a conflict or is still in the outbox, the author of the next one had seen it.
+	concurrent := pendingEntry(p, version) != nil || conflictLostBy(p, r.Op.Key.Field, version) != nil
 	return !concurrent && !base.Origin.IsZero()
 }
 
@@ -261,15 +261,6 @@ func keepDefaultPeople(p *Planner) {
 	}
 }
 
-// retryUnknownPerson makes Update write the pact's person again, whom a new rule may find. It does not if
-// the site has assigned its own.
-func retryUnknownPerson(p *Planner, f crdt.Field, observed model.Tuple) {
-	if sh := p.Shadow.Fields.Get(f); sh.Person == shadow.PersonFallback || isEmpty(observed) {
-		sh.Version = shadow.Version{}
-		setShadow(p, f, sh)
-	}
-}
-
 // personWasDropped reports whether a write set a person field, but the field is now empty or
 // unchanged. Some systems do that instead of rejecting an unknown account.
 func personWasDropped(p *Planner, f crdt.Field, w FieldWrite, observed, want model.Tuple) bool {
@@ -320,7 +311,7 @@ func hasUnmappedPerson(p *Planner, f crdt.Field, local model.Tuple) bool {
 // system has stopped showing: the value differs, but the history has no new change.
 func addressHidden(p *Planner, f crdt.Field, observed model.Tuple) bool {
 	sh, locals := p.Shadow.Fields.Get(f), p.Locals(f)
-	if sh.Observed == "" || sh.Debounce != nil || p.Released || !Covers(&p.Sys.Capabilities, locals) || !hasUnmappedPerson(p, f, observed) {
+	if sh.Observed == "" || sh.Debounce != nil || p.Released || !p.HasHistory(locals) || !hasUnmappedPerson(p, f, observed) {
 		return false
 	}
 	marked := p.Shadow.HistoryID == ""

@@ -117,17 +117,17 @@ func (p *Planner) Do(a Action) { p.actions = append(p.actions, a) }
 
 // Life returns the lifecycle register of a shared record.
 func (p *Planner) Life(id crdt.RecordID) crdt.Register {
-	return p.Desired(RegisterKey(p.Pact, id, crdt.FieldLifecycle))
+	return p.Desired(p.KeyOf(id, crdt.FieldLifecycle))
 }
 
 // IsShared reports whether id is a record of the system's type, live or deleted.
 func (p *Planner) IsShared(id crdt.RecordID) bool {
-	return !p.DesiredID(RegisterKey(p.Pact, id, crdt.FieldLifecycle)).IsZero()
+	return !p.DesiredID(p.KeyOf(id, crdt.FieldLifecycle)).IsZero()
 }
 
 // IsMerged reports whether a shared record is merged into another.
 func (p *Planner) IsMerged(id crdt.RecordID) bool {
-	target, _ := p.Registers(RegisterKey(p.Pact, id, "")).MergeTarget(p.Keys(), p.Pact)
+	target, _ := p.Registers(p.KeyOf(id, "")).MergeTarget(p.Keys(), p.Pact)
 	return !target.IsZero()
 }
 
@@ -166,7 +166,7 @@ func Prevails(p *Planner, r *crdt.Register) bool {
 
 // LacksKeys reports whether the encryption key is missing for a register of a record that [Env.AffectsSync].
 func (p *Planner) LacksKeys(id crdt.RecordID) bool {
-	r := p.Registers(RegisterKey(p.Pact, id, ""))
+	r := p.Registers(p.KeyOf(id, ""))
 	return p.KeyWaits.GetAll() > 0 && slices.ContainsFunc(r.Received.Fields(p.AffectsSync), func(f crdt.Field) bool {
 		return p.Keys().LacksKey(new(r.Delivered(f).Op))
 	})
@@ -252,15 +252,13 @@ func notifyField(p *Planner, kind effect.NoticeKind, f crdt.Field) {
 	p.Notify(effect.Notice{Kind: kind, Record: p.Shadow.ID, Field: f})
 }
 
-func fieldKey(p *Planner, f crdt.Field) crdt.Key { return RegisterKey(p.Pact, p.Shadow.ID, f) }
-
 // sharedRegisters returns the registers from which the record takes its values. For a follower, they are another record's.
 func sharedRegisters(p *Planner) *Registers {
-	return p.Registers(RegisterKey(p.Pact, p.Shadow.Shared(), ""))
+	return p.Registers(p.KeyOf(p.Shadow.Shared(), ""))
 }
 
 // ownRegisters returns the registers under the record's own ID. For a follower, they are not the shared ones.
-func ownRegisters(p *Planner) *Registers { return p.Registers(fieldKey(p, "")) }
+func ownRegisters(p *Planner) *Registers { return p.Registers(p.KeyOf(p.Shadow.ID, "")) }
 
 // pendingOps returns the record's ops in the outbox, oldest first.
 func pendingOps(p *Planner) []*outbox.Entry { return ownRegisters(p).Pending }
@@ -338,12 +336,6 @@ func covers(p *Planner, base crdt.Base, r *Register) bool {
 	return !r.IsZero() && base.HasSeen(&r.Register, p.Feed.Lineage)
 }
 
-// hasReferences reports whether the values of f refer to other records.
-func hasReferences(p *Planner, f crdt.Field) bool {
-	field, ok := p.Pact.FieldForRegister(f)
-	return ok && len(field.Refs()) > 0
-}
-
 func setShadow(p *Planner, f crdt.Field, sh shadow.Field) { *editField(p, f) = sh }
 
 // editField returns the shadow of f for a change. It is valid until another field is added.
@@ -394,4 +386,12 @@ func adoptRegister(p *Planner, f crdt.Field, observed model.Tuple, r *Register) 
 	if p.Shadow.Field(f).Person != shadow.PersonShared {
 		setPersonState(p, f, shadow.PersonShared, false)
 	}
+}
+
+// SetInMap sets an entry of *m, and first makes the map if it is nil.
+func SetInMap[K comparable, V any](m *map[K]V, key K, v V) {
+	if *m == nil {
+		*m = map[K]V{}
+	}
+	(*m)[key] = v
 }

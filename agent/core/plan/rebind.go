@@ -98,7 +98,9 @@ func remapField(p *Planner, f crdt.Field, newRule bool) {
 	}
 	val, problem := p.Sys.Binding.Get(f, observed)
 	if newRule && sh.PartnerHasOwn && sh.Person != shadow.PersonShared {
-		retryUnknownPerson(p, f, observed)
+		if sh.Person == shadow.PersonFallback || isEmpty(observed) { // the new rule may find the pact's person, so Update writes it again
+			editField(p, f).Version = shadow.Version{}
+		}
 		return
 	}
 	if problem != nil && problem.UnknownPerson || sh.Person != shadow.PersonShared && (problem != nil || val.IsNull()) {
@@ -134,7 +136,7 @@ func remapField(p *Planner, f crdt.Field, newRule bool) {
 // the agent created.
 func isSystemDefault(p *Planner, f crdt.Field) bool {
 	locals := p.Locals(f)
-	return p.Rec.CreatedBy.Self && !p.Sys.Binding.UsesNumberOrURL(f) && Covers(&p.Sys.Capabilities, locals) &&
+	return p.Rec.CreatedBy.Self && !p.Sys.Binding.UsesNumberOrURL(f) && p.HasHistory(locals) &&
 		!slices.ContainsFunc(p.Rec.History, func(c connectors.Change) bool {
 			return slices.Contains(locals, c.Field) && !c.Actor.Self && !c.Actor.Automation
 		})

@@ -25,7 +25,7 @@ func recoverField(p *Planner, f crdt.Field, observed model.Tuple, val value.Valu
 	}
 	edited := known && !was.HasValues(shadow.ValuesOf(observed))
 	sawWant := known && was.HasVersion(&want.Op)
-	if locals := p.Locals(f); Covers(&p.Sys.Capabilities, locals) {
+	if locals := p.Locals(f); p.HasHistory(locals) {
 		mark := ""
 		if known {
 			mark = saved.HistoryID
@@ -50,18 +50,16 @@ func recoverField(p *Planner, f crdt.Field, observed model.Tuple, val value.Valu
 		setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedOwnAccount)
 		return true
 	}
-	if !known {
+	switch {
+	case !known:
 		return false
-	}
-	if !edited {
+	case !edited:
 		restoreShadowField(p, f, observed, was, want)
-		return true
-	}
-	if sawWant && !want.IsZero() {
+	case sawWant && !want.IsZero():
 		emitEditOver(p, f, observed, val, want, when)
-		return true
+	default:
+		emitEdit(p, f, observed, val, editBase{}, when)
 	}
-	emitEdit(p, f, observed, val, editBase{}, when)
 	return true
 }
 
@@ -146,7 +144,7 @@ func ReplayForgottenWrites(p *Planner, open *Intent) {
 	for _, f := range p.Sys.Binding.Fields() {
 		locals, sh := p.Locals(f), p.Shadow.Fields.Get(f)
 		observed, complete := model.TupleOf(p.Rec.Fields, locals)
-		if sh.Observed == "" || !complete || isWriting(open, f) || !KindOf(p.Pact, f).Versioned() || !Covers(&p.Sys.Capabilities, locals) {
+		if sh.Observed == "" || !complete || isWriting(open, f) || !KindOf(p.Pact, f).Versioned() || !p.HasHistory(locals) {
 			continue
 		}
 		h := historySince(p, locals, p.Shadow.HistoryID)

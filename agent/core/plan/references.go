@@ -226,13 +226,13 @@ type missingTarget struct {
 	Target
 }
 
-// wrapRefs wraps the binding in a refBinding if it maps references. id is the ID that the record has or will have.
-func wrapRefs(p *Planner, id crdt.RecordID) {
+// wrapRefs wraps the binding in a refBinding if it maps references.
+func wrapRefs(p *Planner) {
 	if _, wrapped := p.Sys.Binding.(*refBinding); wrapped {
 		return
 	}
 	if refs := MappedRefs(p.Env, p.Pact, p.System); len(refs) > 0 {
-		p.Sys.Binding = &refBinding{Binding: p.Sys.Binding, planner: p, pact: p.Pact, refs: refs, referrer: SharedPlace(p.System, id)}
+		p.Sys.Binding = &refBinding{Binding: p.Sys.Binding, planner: p, pact: p.Pact, refs: refs, referrer: SharedPlace(p.System, p.ID)}
 	}
 }
 

@@ -16,10 +16,7 @@ const maxReverts = 3
 // startRevert makes Update write the shadow's values of f over observed.
 func startRevert(p *Planner, f crdt.Field, observed model.Tuple) {
 	editField(p, f).Reverting = observed.Digest()
-	if p.unsettled.Reverts == nil {
-		p.unsettled.Reverts = map[crdt.Field]model.Tuple{}
-	}
-	p.unsettled.Reverts[f] = p.Shadow.Field(f).Observed.Tuple()
+	SetInMap(&p.unsettled.Reverts, f, p.Shadow.Field(f).Observed.Tuple())
 }
 
 // restoreOverwritten makes [Capture] start a revert of f from the agent's own write, observed, to a user's values.
@@ -86,20 +83,15 @@ func isRevert(p *Planner, f crdt.Field, w FieldWrite) bool {
 // countWrite counts a completed write of f toward maxReverts.
 func countWrite(p *Planner, f crdt.Field, w FieldWrite) {
 	if !isRevert(p, f, w) {
-		resetReverts(p)
+		ResetReverts(p)
 		return
 	}
 	sh := editField(p, f)
 	sh.Reverts, sh.Transition = sh.Reverts+1, nil
 }
 
-// ResetReverts restarts the count toward maxReverts, after the write of an entry, which may trigger rules of its own.
+// ResetReverts restarts the count toward maxReverts, after the write of a new version or an entry, which may trigger rules of its own.
 func ResetReverts(p *Planner) {
-	beginFields(p)
-	resetReverts(p)
-}
-
-func resetReverts(p *Planner) {
 	for f, sh := range p.Shadow.Fields.All() {
 		if sh.Reverts != 0 {
 			editField(p, f).Reverts = 0
@@ -113,8 +105,7 @@ func closeRevertHold(p *Planner, h *model.Hold) {
 	if h.Outgoing || h.Version.IsZero() || h.Version != sh.Version.ID || p.unsettled.Reverts[h.Field] != nil {
 		return
 	}
-	sh.Transition = nil
-	setShadow(p, h.Field, sh)
+	editField(p, h.Field).Transition = nil
 	closeFieldHold(p, h.Field)
 }
 

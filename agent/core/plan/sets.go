@@ -19,20 +19,22 @@ import (
 // one register. An element's field is null if the element is absent, and otherwise its shared text.
 // If the local items differ from that text, the field is a list of the text followed by the items.
 
-// ExpandSets gives rc a field for each set element of the record id, if the binding has sets. It may
+// ExpandSets gives p a field for each set element of the record, if the binding has sets. It may
 // be called again after the shadow has changed.
-func ExpandSets(p *Planner, id crdt.RecordID) {
+func ExpandSets(p *Planner) {
 	if b, expanded := p.Sys.Binding.(*expandedBinding); expanded {
 		p.Sys, p.Rec = b.sys, b.rec
 	}
-	wrapRefs(p, id)
+	wrapRefs(p)
 	if !p.Pact.HasType(pact.FieldType.IsSet) {
 		return
 	}
+	// This is always false in a system without update times and revisions.
+	syncedBefore := p.Shadow != nil && p.Shadow.Binding == p.Sys.Binding.Revision() && (p.Shadow.Updated != 0 || p.Shadow.Revision != "")
 	b := &expandedBinding{Binding: p.Sys.Binding, sys: p.Sys, rec: p.Rec, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
 	for _, f := range p.Sys.Binding.Fields() {
-		field, ok := p.Pact.Field(f)
-		if !ok || !field.Type.IsSet() {
+		field := p.PactField(f)
+		if !field.Type.IsSet() {
 			b.fields = append(b.fields, f)
 			continue
 		}
@@ -41,14 +43,14 @@ func ExpandSets(p *Planner, id crdt.RecordID) {
 		b.sets[f] = &boundSet{
 			name: f, local: local, items: model.TextsOf(observed), observed: complete, refs: field.Type.IsRef(), owner: map[string]crdt.Field{},
 			writable: p.Sys.Capabilities.Conditional || slices.Contains(p.Sys.Capabilities.Deltas, local),
-			synced:   syncedBefore(p.Context),
+			synced:   syncedBefore,
 		}
 	}
 	if len(b.sets) == 0 {
 		return
 	}
-	addSharedElements(p, b, id)
-	addIntentElements(p, b, id)
+	addSharedElements(p, b)
+	addIntentElements(p, b)
 	recoverRespellings(p, b)
 	b.addShadowElements(p.Context)
 	b.addObservedElements(p)
@@ -58,15 +60,9 @@ func ExpandSets(p *Planner, id crdt.RecordID) {
 	p.Rec, p.Sys = b.expandRecord(p.Sys.Capabilities)
 }
 
-// syncedBefore reports whether the record was synced under this binding before. It is always false
-// in a system without update times and revisions.
-func syncedBefore(rc *Context) bool {
-	return rc.Shadow != nil && rc.Shadow.Binding == rc.Sys.Binding.Revision() && (rc.Shadow.Updated != 0 || rc.Shadow.Revision != "")
-}
-
 // addSharedElements adds the elements that have a register, including removed ones.
-func addSharedElements(p *Planner, b *expandedBinding, id crdt.RecordID) {
-	parts := p.Registers(RegisterKey(p.Pact, id, "")).Parts()
+func addSharedElements(p *Planner, b *expandedBinding) {
+	parts := p.Registers(p.KeyOf(p.ID, "")).Parts()
 	for i := range parts {
 		e := b.ensureElement(parts[i].Op.Key.Field)
 		if e == nil {
@@ -80,15 +76,15 @@ func addSharedElements(p *Planner, b *expandedBinding, id crdt.RecordID) {
 }
 
 // addIntentElements adds the elements of the open intent, and the spellings of those that a late update may still add.
-func addIntentElements(p *Planner, b *expandedBinding, id crdt.RecordID) {
-	for _, late := range p.Record(id).Unconfirmed {
+func addIntentElements(p *Planner, b *expandedBinding) {
+	for _, late := range p.Record(p.ID).Unconfirmed {
 		for f, w := range late.Fields.All() {
 			if e := b.elements[f]; e != nil {
 				e.adoptSpelling(w.Writes.Get(string(f)))
 			}
 		}
 	}
-	in := p.Record(id).Write
+	in := p.Record(p.ID).Write
 	if in == nil {
 		return
 	}
@@ -146,10 +142,7 @@ func CollapseSets(rc *Context, w *connectors.Write) (replaces bool) {
 	for _, local := range lists.SortedKeys(changed) {
 		d := changed[local]
 		if w.Kind == connectors.WriteUpdate && slices.Contains(b.sys.Capabilities.Deltas, local) {
-			if w.Deltas == nil {
-				w.Deltas = map[string]connectors.Delta{}
-			}
-			w.Deltas[local] = *d
+			SetInMap(&w.Deltas, local, *d)
 			continue
 		}
 		w.Fields[local], replaces = d.Apply(b.rec.Fields[local]), true
@@ -187,14 +180,4 @@ func describeSets(binding model.Binding) (sets []Set) {
 		sets = append(sets, Set{Name: name, TooLarge: len(model.TextsOf(b.rec.Fields[b.sets[name].local])) > MaxSetElements})
 	}
 	return sets
-}
-
-// describeElement returns the state of an element that [ExpandSets] has added to a binding.
-func describeElement(binding model.Binding, f crdt.Field) Element {
-	b, ok := binding.(*expandedBinding)
-	if !ok || b.elements[f] == nil {
-		return Element{}
-	}
-	set := b.elements[f].set
-	return Element{BothFilled: set.present && len(set.items) > 0, SetSynced: set.synced}
 }

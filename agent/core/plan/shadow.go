@@ -22,17 +22,17 @@ func SaveNumber(p *Planner) {
 
 // SaveRevisionOnly stores the revision of a record that is read but not synced, such as one that is
 // out of scope, so that the next listing does not cause another read.
-func SaveRevisionOnly(p *Planner) { p.EditShadow().Revision = ReliableRevision(p.Env, p.Context) }
+func SaveRevisionOnly(p *Planner) { p.EditShadow().Revision = ReliableRevision(p) }
 
 // ReliableRevision returns the record's revision, or "" if a later change could have the same one.
 // That is the case for a recent timestamp with coarse resolution.
-func ReliableRevision(e *Env, rc *Context) string {
-	c := &rc.Sys.Capabilities
+func ReliableRevision(p *Planner) string {
+	c := &p.Sys.Capabilities
 	exact := c.ExactRevisions || c.Conditional || c.WriteRevision
-	if age := e.SystemNow(rc.ClockAhead) - model.Millis(rc.Rec.Updated); !exact && age < maxRevisionGranularity.Milliseconds() {
+	if age := systemNow(p) - model.Millis(p.Rec.Updated); !exact && age < maxRevisionGranularity.Milliseconds() {
 		return ""
 	}
-	return rc.Rec.Revision
+	return p.Rec.Revision
 }
 
 // IsReplacedRecord reports whether a record's creation time differs from that in its shadow, in a system

@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // MergeParts merges two edits of a map, such as an address or one item, entry by entry. Null is the same
@@ -13,7 +14,7 @@ import (
 // lists its name.
 func MergeParts(base, a, b value.Value) (merged value.Value, clashes []string) {
 	out := map[string]value.Value{}
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Keys(), b.Keys())))) {
+	for _, name := range lists.SortedSet(slices.Concat(a.Keys(), b.Keys())) {
 		old, _ := base.Get(name)
 		inA, _ := a.Get(name)
 		inB, _ := b.Get(name)

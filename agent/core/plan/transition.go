@@ -62,14 +62,13 @@ func statusValue(p *Planner, f crdt.Field, local model.Tuple) value.Value {
 // recordIntermediateStatus stores observed in the shadow as an intermediate status, written at
 // atMillis on the system's clock.
 func recordIntermediateStatus(p *Planner, f crdt.Field, observed model.Tuple, atMillis int64) {
-	sh := p.Shadow.Fields.Get(f)
+	sh := editField(p, f)
 	if sh.Transition.Target != sh.Version.ID { // the shadow of a revert keeps its goal
 		sh.Observed, sh.Unshared, sh.Reverting = shadow.ValuesOf(observed), "", ""
 	} else {
 		sh.Reverting = observed.Digest()
 	}
 	sh.WroteMillis = atMillis
-	setShadow(p, f, sh)
 	p.Note(f, journal.Echo, sh.Transition.Target, "echo.transition")
 }
 
@@ -82,10 +81,9 @@ func isVisitedStatus(p *Planner, f crdt.Field, observed model.Tuple) bool {
 // holdStuckTransition holds a field whose transition was reverted. It clears the visited statuses,
 // so that a retry may take the same path.
 func holdStuckTransition(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple) {
-	recordIntermediateStatus(p, f, observed, p.SystemNow(p.ClockAhead))
-	sh := p.Shadow.Fields.Get(f)
+	recordIntermediateStatus(p, f, observed, systemNow(p))
+	sh := editField(p, f)
 	sh.Transition = &shadow.Transition{Target: sh.Transition.Target, Via: sh.Transition.Via}
-	setShadow(p, f, sh)
 	openFieldHold(p, model.Hold{
 		Field: f, Code: model.CodeStuck, Version: w.Version.ID,
 		Message: "the system accepted a transition but returned to an earlier status; check its workflow rules",

@@ -37,13 +37,10 @@ func ConvertToDeltas(rc *Context, w *connectors.Write) (replaces bool) {
 		switch {
 		case !written:
 		case slices.Contains(rc.Sys.Capabilities.Deltas, local):
-			if w.Deltas == nil {
-				w.Deltas = map[string]connectors.Delta{}
-			}
-			w.Deltas[local] = connectors.Delta{By: total.AsInt() - observed.AsInt()}
+			SetInMap(&w.Deltas, local, connectors.Delta{By: total.AsInt() - observed.AsInt()})
 			delete(w.Fields, local)
 		default:
-			replaces = replaces || !Covers(&rc.Sys.Capabilities, []string{local})
+			replaces = replaces || !rc.HasHistory([]string{local})
 		}
 	}
 	return replaces

@@ -80,11 +80,7 @@ func isCurrent(p *Planner, f crdt.Field) bool {
 	if isOutdated(p, f) || p.unsettled.Reverts[f] != nil {
 		return false
 	}
-	if len(p.Rec.Attachments()) == 0 {
-		return true
-	}
-	field, known := p.Pact.Field(f)
-	return !known || field.Type != pact.TypeRichText
+	return len(p.Rec.Attachments()) == 0 || p.PactField(f).Type != pact.TypeRichText
 }
 
 // Pending describes a field that may need a write. It leaves out the values, because converting a
@@ -255,8 +251,7 @@ func admitWrite(p *Planner, f crdt.Field, observed, changed model.Tuple, r *Regi
 // attempts if the system rejects or ignores it.
 func planImageLinks(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
 	sh := p.Shadow.Fields.Get(f)
-	field, known := p.Pact.Field(f)
-	if !known || field.Type != pact.TypeRichText || sh.Reverts >= maxReverts || !sh.Observed.Equal(observed) {
+	if p.PactField(f).Type != pact.TypeRichText || sh.Reverts >= maxReverts || !sh.Observed.Equal(observed) {
 		return w, false
 	}
 	images, ok := model.ForRecord(p.BindingOf(p.System), p.Rec).(model.ImageBinding)
@@ -271,7 +266,6 @@ func planImageLinks(p *Planner, f crdt.Field, observed model.Tuple, r *Register)
 	if _, held := fieldHold(p, f); held {
 		return w, false
 	}
-	sh.Reverts++
-	setShadow(p, f, sh)
+	editField(p, f).Reverts++
 	return FieldWrite{Before: observed, Writes: writes, Version: sh.Version}, true
 }

@@ -126,20 +126,13 @@ func keepsMeaning(p *Planner, f crdt.Field, before, after model.Tuple, val value
 
 // isFreeText reports whether f is a text or rich text that is not exact.
 func isFreeText(p *Planner, f crdt.Field) bool {
-	field, ok := p.Pact.Field(f)
-	return ok && !field.Exact && (field.Type == pact.TypeText || field.Type == pact.TypeRichText)
-}
-
-// isExact reports whether f is an exact field.
-func isExact(p *Planner, f crdt.Field) bool {
-	field, ok := p.Pact.Field(f)
-	return ok && field.Exact
+	field := p.PactField(f)
+	return !field.Exact && (field.Type == pact.TypeText || field.Type == pact.TypeRichText)
 }
 
 // hasParts reports whether f is an address or a list of items.
 func hasParts(p *Planner, f crdt.Field) bool {
-	field, ok := p.Pact.Field(f)
-	return ok && field.Type.HasParts()
+	return p.PactField(f).Type.HasParts()
 }
 
 // differsOnlyInForm reports whether two local values of f differ at most in case, spacing or markup.
@@ -196,8 +189,8 @@ func valueIgnored(p *Planner, f crdt.Field, observed, want model.Tuple) bool {
 // differsInSubstance reports whether two local values of f are texts with other letters or digits, or other dates. No
 // normalization explains such a difference.
 func differsInSubstance(p *Planner, f crdt.Field, a, b model.Tuple) bool {
-	field, ok := p.Pact.Field(f)
-	if !ok || !isFreeText(p, f) && field.Type != pact.TypeDate {
+	field := p.PactField(f)
+	if !isFreeText(p, f) && field.Type != pact.TypeDate {
 		return false
 	}
 	first, problem := p.Sys.Binding.Get(f, a)

@@ -16,10 +16,7 @@ import (
 // WaitsBeforeRetry reports whether in is an ambiguous write that makes a duplicate if it
 // takes effect twice.
 func WaitsBeforeRetry(in *Intent, c *connectors.Capabilities) bool {
-	if !in.Ambiguous() {
-		return false
-	}
-	return in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteCreate && !c.IdempotentCreate
+	return in.Ambiguous() && (in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteCreate && !c.IdempotentCreate)
 }
 
 // WorkItem returns the work item that determines the outcome of a write.
@@ -236,7 +233,7 @@ func ExpireUnconfirmed(p *Planner) {
 // (0 if it did not), and just before the system was first connected.
 func backfillBounds(p *Planner, id crdt.RecordID) (created, marked, connected int64) {
 	life := p.Life(id)
-	mark := p.Desired(RegisterKey(p.Pact, id, crdt.BackfillField(life.Op.Author.Site, life.Op.Author.Agent)))
+	mark := p.Desired(p.KeyOf(id, crdt.BackfillField(life.Op.Author.Site, life.Op.Author.Agent)))
 	return life.Op.Stamp.Millis(), mark.Op.Stamp.Millis(), p.Times.GetConnectedMillis() - p.Self.AheadMillis - 1
 }
 

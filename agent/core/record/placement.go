@@ -108,10 +108,7 @@ func SharedValue(t *txn.Txn, key crdt.Key) (_ value.Value, _ *model.Problem, err
 			elements[v.AsText()] = true
 		}
 	}
-	var list []value.Value
-	for _, text := range lists.SortedKeys(elements) {
-		list = append(list, value.Text(text))
-	}
+	list := lists.Map(lists.SortedKeys(elements), value.Text)
 	if len(list) == 0 {
 		return value.Null(), nil, nil
 	}

@@ -51,10 +51,14 @@ func orderedTargets(t *txn.Txn, system string, r plan.MappedRef, local map[strin
 // early, and must be called again in a later step.
 func FindReferrer(t *txn.Txn, rc *plan.Context) (description string, more bool, err error) {
 	description, more, err = findReferrerOf(t, plan.LocalPlace(rc.System, rc.Rec.Key))
-	if row, ok := keyPlace(t, rc); ok && err == nil && description == "" && !more {
-		return findReferrerOf(t, row)
+	if err != nil || description != "" || more || !IsKeyTarget(t, rc.System) {
+		return description, more, err
 	}
-	return description, more, err
+	key := plan.ForeignKey{Field: rc.PactField(rc.Pact.Key[0]), System: rc.System}
+	if natural, ok := key.LocalTarget(&t.Env, rc.System, rc.Rec.Fields); ok { // foreign keys name the row by its natural ID
+		return findReferrerOf(t, plan.SharedPlace(rc.System, natural))
+	}
+	return "", false, nil
 }
 
 func findReferrerOf(t *txn.Txn, target plan.Place) (description string, more bool, err error) {

@@ -17,6 +17,8 @@
 package refs
 
 import (
+	"cmp"
+
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
@@ -36,9 +38,7 @@ func localKeyOf(t *txn.Txn, system string, id crdt.RecordID) (crdt.RecordID, con
 	if err != nil {
 		return id, "", err
 	}
-	if !mergeTarget.IsZero() {
-		id = mergeTarget
-	}
+	id = cmp.Or(mergeTarget, id)
 	if rival, err := rivalOf(t, system, id); err != nil || rival != "" {
 		return id, "", err
 	}

@@ -32,11 +32,9 @@ func LoadTargets(t *txn.Txn, p *plan.Planner, rec *connectors.Record) error {
 			if err != nil {
 				return err
 			}
-			if p.Targets == nil {
-				p.Targets = map[plan.Place]plan.Target{}
-			}
+			plan.SetInMap(&p.Targets, todo[i], target)
 			// A rule may convert a value back, to see whether the system would store it in the same way.
-			p.Targets[todo[i]], todo = target, append(todo, plan.SharedPlace(system, target.ID))
+			todo = append(todo, plan.SharedPlace(system, target.ID))
 			if target.Key != "" {
 				todo = append(todo, plan.LocalPlace(system, target.Key))
 			}
@@ -87,7 +85,7 @@ func sharedValues(p *plan.Planner, r plan.MappedRef) (ids []crdt.RecordID) {
 			add(value.Text(text))
 		}
 	}
-	registers := p.Registers(plan.RegisterKey(p.Pact, p.ID, ""))
+	registers := p.Registers(p.KeyOf(p.ID, ""))
 	for _, f := range registers.Fields(func(f crdt.Field) bool { return p.Pact.FieldOf(registers.Key.Sibling(f)) == r.Field.Name }) {
 		for _, version := range []crdt.Register{registers.Desired(f), registers.Delivered(f)} {
 			v, _ := p.Readable(&version)

@@ -29,7 +29,7 @@ func captureEdits(p *plan.Planner) {
 	plan.ExpireUnconfirmed(p)
 
 	sh := p.EditLink()
-	sh.Revision, sh.HistoryID = plan.ReliableRevision(p.Env, p.Context), plan.LastMark(p.Rec.History)
+	sh.Revision, sh.HistoryID = plan.ReliableRevision(p), plan.LastMark(p.Rec.History)
 	sh.Created, sh.Updated = model.Millis(p.Rec.Created), model.Millis(p.Rec.Updated)
 	sh.Generation, sh.Partial = p.Self.Generation, plan.LacksSyncedField(p.Context)
 }

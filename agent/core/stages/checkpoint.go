@@ -65,7 +65,10 @@ func saveCheckpoint(p *plan.Planner) {
 		return
 	}
 	if p.KeepsPosition(p.System) {
-		updateLink(p, before, force)
+		changed := func(was plan.FieldState) bool { return p.DesiredID(p.Key(was.Field)) != was.Version }
+		if force || !p.Checkpointed && slices.ContainsFunc(before, changed) { // only the key and the exemption concern its link
+			p.Do(plan.PublishPlainLink)
+		}
 		return
 	}
 	published := p.Published()
@@ -92,8 +95,7 @@ func saveCheckpoint(p *plan.Planner) {
 		if fresh, ok := current.Field(f); !ok || fresh == old || !changed && !saved.IsMissing() {
 			continue
 		}
-		explained := historyExplains(p, f, changed)
-		needed = !explained
+		needed = !historyExplains(p, f, changed)
 	}
 	if !needed {
 		return
@@ -106,15 +108,6 @@ func saveCheckpoint(p *plan.Planner) {
 		Key: link.Op.Key, Value: current.LinkValue(model.LinkOf(p.Shadow)), Private: true,
 		When: plan.EditTime{At: time.UnixMilli(link.Op.Stamp.Millis()), Class: crdt.EvidenceCheckpoint},
 	})
-}
-
-// updateLink is saveCheckpoint for a table that keeps a position. Only a change of the key or of the exemption concerns its link.
-func updateLink(p *plan.Planner, before []plan.FieldState, force bool) {
-	changed := func(was plan.FieldState) bool { return p.DesiredID(p.Key(was.Field)) != was.Version }
-	if !force && (p.Checkpointed || !slices.ContainsFunc(before, changed)) {
-		return
-	}
-	p.Do(plan.PublishPlainLink)
 }
 
 // listRespellings returns the value of [model.Checkpoint.Respelled].
@@ -171,7 +164,7 @@ func needsCheckpoint(p *plan.Planner, in *plan.Intent) bool {
 // system's history alone: the value is the agent's own write, and reads back as it was written.
 func historyExplains(p *plan.Planner, f crdt.Field, changed bool) bool {
 	locals, sh := p.Locals(f), p.Shadow.Fields.Get(f)
-	if !plan.Covers(&p.Sys.Capabilities, locals) {
+	if !p.HasHistory(locals) {
 		return false
 	}
 	if !plan.KindOf(p.Pact, f).Versioned() {
@@ -183,9 +176,5 @@ func historyExplains(p *plan.Planner, f crdt.Field, changed bool) bool {
 	if !changed {
 		return true // it was checked when it changed
 	}
-	want := p.Desired(p.Key(f))
-	if want.Op.ID() != sh.Version.ID {
-		return true
-	}
-	return plan.MapsTo(p, f, sh.Observed.Tuple())
+	return p.DesiredID(p.Key(f)) != sh.Version.ID || plan.MapsTo(p, f, sh.Observed.Tuple())
 }

@@ -21,7 +21,7 @@ func unfollowIfGone(p *plan.Planner) bool {
 		p.Do(plan.Unfollow{Reason: "it was deleted"})
 		return true
 	}
-	if !p.IsErased(plan.RegisterKey(p.Pact, p.Shadow.Follows.Record, "")) {
+	if !p.IsErased(p.KeyOf(p.Shadow.Follows.Record, "")) {
 		return false
 	}
 	p.Do(plan.Unfollow{Reason: "the shared record was erased"})
@@ -43,15 +43,15 @@ func discardStaleShadow(p *plan.Planner) {
 		p.CloseWrite(in)
 	}
 	entries.UnlinkMissingCopies(p)
-	plan.ExpandSets(p, p.Shadow.ID)
+	plan.ExpandSets(p)
 }
 
 // resetRecreatedShadow drops the parts of an inherited shadow that do not apply to a recreated
 // record. An empty field clears nothing at other sites, a different counter value is held instead
 // of sent as a delta, and any System.OnInitialSync other than newest applies.
-func resetRecreatedShadow(p *plan.Planner, revived bool) {
+func resetRecreatedShadow(p *plan.Planner) {
 	in := p.OpenWrite()
-	plan.ExpandSets(p, p.Shadow.ID)
+	plan.ExpandSets(p)
 	b := p.Sys.Binding
 	for _, f := range b.Fields() {
 		observed, complete := p.Observed(f)
@@ -60,7 +60,7 @@ func resetRecreatedShadow(p *plan.Planner, revived bool) {
 			continue
 		}
 		switch val, problem := b.Get(f, observed); {
-		case revived && !model.IsCounter(p.Pact, f): // revive emits it
+		case p.Revived && !model.IsCounter(p.Pact, f): // revive emits it
 		case problem == nil && val.IsNull(), p.Sys.OnInitialSync != "" && p.Sys.OnInitialSync != model.InitialSyncNewest:
 			p.EditShadow().Fields.Delete(f)
 			if written {
@@ -68,7 +68,7 @@ func resetRecreatedShadow(p *plan.Planner, revived bool) {
 				p.SaveWrite(in)
 			}
 		case model.IsCounter(p.Pact, f):
-			plan.HoldAmbiguousCounter(p, f)
+			plan.HoldAmbiguousCounter(p, f, crdt.OpID{})
 		}
 	}
 }
@@ -100,7 +100,7 @@ func screen(p *plan.Planner) plan.Mode {
 // adopt finishes what [Identify] has decided for a record with the natural key of one that was deleted or is missing.
 func adopt(p *plan.Planner) {
 	if p.Recreated {
-		resetRecreatedShadow(p, p.Revived)
+		resetRecreatedShadow(p)
 	}
 	switch {
 	case p.Revived && p.Inherited && !p.Recreated: // it has only moved
@@ -114,7 +114,7 @@ func adopt(p *plan.Planner) {
 // on top of the known versions, so that no value of the deleted record survives.
 func revive(p *plan.Planner) {
 	lifecycle.EmitCreated(p, new(p.Life(p.ID))) // first, because the hub treats an edit of a deleted record as a conflict
-	plan.ExpandSets(p, p.ID)
+	plan.ExpandSets(p)
 	if in := p.OpenWrite(); in != nil {
 		confirmWrite(p, in)
 	}
@@ -137,11 +137,11 @@ func isComparable(p *plan.Planner) bool {
 	if plan.SaveNumber(p); lifecycle.ApplyRestriction(p) {
 		return false
 	}
-	if plan.ExpandSets(p, p.ID); lifecycle.HoldReusedKey(p) {
+	if plan.ExpandSets(p); lifecycle.HoldReusedKey(p) {
 		return false
 	}
 	if plan.ForgetRecreatedFields(p) {
-		plan.ExpandSets(p, p.ID)
+		plan.ExpandSets(p)
 	}
 	restore := lifecycle.DetectRestore(p)
 	p.Released = restore == lifecycle.RestoreAccepted
@@ -280,7 +280,7 @@ func publishDueLink(p *plan.Planner) {
 
 // CompareFields returns the result of [plan.Compare] for a read of a linked record. Its actions must be discarded.
 func CompareFields(p *plan.Planner) []plan.Difference {
-	plan.ExpandSets(p, p.ID)
+	plan.ExpandSets(p)
 	plan.Attribute(p) // an unknown author changes a reason, but hides no difference
 	return plan.Compare(p, p.OpenWrite())
 }

@@ -61,7 +61,7 @@ func deleteCopyOrAsk(p *plan.Planner, c *plan.ErasedCopy) {
 	case reason != "":
 		openCopyTask(p, c, reason)
 	case p.Deletion.MoreReferrers:
-		p.Enqueue(p.Item())
+		p.Requeue()
 	case p.Deletion.Referrer != "":
 		openCopyTask(p, c, p.Deletion.Referrer+" refers to it")
 	case !c.Requested && !c.Deleting &&

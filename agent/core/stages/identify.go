@@ -98,7 +98,7 @@ func Candidate(p *plan.Planner) (id crdt.RecordID, keyMatch bool) {
 	named, ok := p.CorrelatedID(p.Pact, p.Rec.Correlation)
 	switch f := &p.Local.Adoption; {
 	case isAdopting(p) && f.Follows != "":
-		return followerID(p, f.Record), false
+		return p.DeriveID("follower", p.System, p.Rec.Key, f.Record.String(), p.ErasedAs[p.Rec.Key]), false
 	case isAdopting(p):
 		return f.Record, false
 	case !ok || !p.Rec.CreatedBy.Self:
@@ -210,7 +210,9 @@ func refuse(p *plan.Planner, a plan.Admission, keyMatch bool) {
 	p.Do(plan.ForgetUnlinked)
 	p.Do(plan.IndexUnlinked{OutOfScope: true})
 	if keyMatch {
-		lifecycle.HoldOutOfScope(p, a)
+		for _, id := range p.Local.Blocked {
+			lifecycle.HoldOutOfScope(p, id, a)
+		}
 	}
 	if a.Verdict == plan.Restricted && !sendsNoFields(p) {
 		lifecycle.HoldRestrictedUnlinked(p)

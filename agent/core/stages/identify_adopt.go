@@ -9,7 +9,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/crdt"
 )
 
 // A former link only names the candidate for [admit], and stands for the request that has once shared the record. The original is
@@ -41,8 +40,9 @@ func admitFormer(p *plan.Planner) (linked bool) {
 	case !isAdopting(p):
 		return admit(p)
 	case f.Copy && !p.IsShared(f.Record) && !p.Local.Selected:
-	case f.Follows != "":
-		linked = refollow(p)
+	case f.Follows != "": // Confirm passes the follower through the gate, as after a command
+		linked = link(p, p.Self.Generation)
+		p.EditLink().Follows = shadow.Followed{Record: f.Record, System: f.Follows}
 	default:
 		p.Existing = false // it needs no decision between copying and linking
 		linked = admit(p)
@@ -92,16 +92,4 @@ func repeatUnlink(p *plan.Planner) bool {
 	p.Do(plan.MarkUnshared{Record: p.ID})
 	p.Do(plan.Unfollow{Reason: "a note shows an unlink that is newer than the backup"})
 	return true
-}
-
-// refollow makes the record a follower again. Confirm passes it through the gate, as after a command.
-func refollow(p *plan.Planner) (linked bool) {
-	link(p, p.Self.Generation)
-	p.EditLink().Follows = shadow.Followed{Record: p.Local.Adoption.Record, System: p.Local.Adoption.Follows}
-	return true
-}
-
-// followerID returns the ID of the placeholder with which the local record follows the record id.
-func followerID(p *plan.Planner, id crdt.RecordID) crdt.RecordID {
-	return p.DeriveID("follower", p.System, p.Rec.Key, id.String(), p.ErasedAs[p.Rec.Key])
 }

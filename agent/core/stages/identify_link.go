@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // link links the record to p.ID, and publishes that. See [plan.Planner.Link] for generation.
@@ -90,10 +91,10 @@ func replace(p *plan.Planner, old *shadow.Record) (linked bool) {
 // policy for existing rows chooses a side.
 func linkRow(p *plan.Planner) (linked bool) {
 	h := p.LocalHold(p.LocalID(), model.CodeKeyCollision, "")
-	h.Version = p.DesiredID(plan.RegisterKey(p.Pact, p.ID, crdt.FieldLifecycle))
+	h.Version = p.DesiredID(p.KeyOf(p.ID, crdt.FieldLifecycle))
 	var differing []crdt.Field
 	var choice model.Choice
-	plan.ExpandSets(p, p.ID)
+	plan.ExpandSets(p)
 	p.Unlinked(func() {
 		if differing = plan.Differing(p, h.Version.Author.Site); len(differing) > 0 {
 			choice = chooseSide(p, &h, differing)
@@ -112,7 +113,7 @@ func linkRow(p *plan.Planner) (linked bool) {
 	}
 	p.DropApproval(h.Record, "")
 	p.Link(p.Rec.Key, p.Self.Generation)
-	plan.ExpandSets(p, p.ID)
+	plan.ExpandSets(p)
 	plan.TakeSide(p, differing, choice == model.ChooseMine)
 	p.Do(plan.PublishPlainLink)
 	return true
@@ -132,10 +133,7 @@ func chooseSide(p *plan.Planner, h *model.Hold, differing []crdt.Field) model.Ch
 }
 
 func holdCollision(p *plan.Planner, h model.Hold, differing []crdt.Field) {
-	var names []string
-	for _, f := range differing[:min(len(differing), maxNamedFields)] {
-		names = append(names, string(f))
-	}
+	names := lists.Strings(differing[:min(len(differing), maxNamedFields)])
 	if more := len(differing) - len(names); more > 0 {
 		names = append(names, fmt.Sprintf("%d more", more))
 	}

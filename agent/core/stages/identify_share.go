@@ -77,7 +77,7 @@ func awaitReference(p *plan.Planner) bool {
 func share(p *plan.Planner) {
 	p.Do(plan.UnindexUnlinked)
 	p.Link(p.Rec.Key, p.Self.Generation)
-	plan.ExpandSets(p, p.ID)
+	plan.ExpandSets(p)
 	plan.Share(p)
 	p.Do(plan.IndexShared)
 	emitFirstCheckpoint(p)

@@ -29,10 +29,7 @@ func ReportedKept(report value.Value, f crdt.Field) crdt.OpID {
 	if part.AsText() == "" {
 		return crdt.OpID{}
 	}
-	version, invalid := crdt.ParseOpID(part.AsText())
-	if invalid != nil {
-		return crdt.OpID{}
-	}
+	version, _ := crdt.ParseOpID(part.AsText()) // zero if it is invalid
 	return version
 }
 
@@ -51,7 +48,7 @@ func updateKept(p *plan.Planner) {
 	register := crdt.HeldField(p.Config.Site, p.System)
 	r := p.Desired(p.Key(register))
 	old, _ := p.Open(&r.Op) // an unreadable report is replaced
-	report := partsOf(old)
+	report := model.PartsOf(old)
 	h := model.Hold{Record: p.Shadow.ID, Field: register, Key: p.Shadow.Key}
 	for _, f := range texts {
 		version := keptVersion(p, f, ReportedKept(old, f))
@@ -67,7 +64,7 @@ func updateKept(p *plan.Planner) {
 				"ask the other sides to remove it, or erase the record", f)
 		}
 	}
-	if !maps.EqualFunc(report, partsOf(old), value.Value.Equal) {
+	if !maps.EqualFunc(report, model.PartsOf(old), value.Value.Equal) {
 		p.SetRegister(p.Key(register), value.Map(report))
 	}
 	if h.Code == "" {
@@ -119,7 +116,7 @@ func blockedRedaction(p *plan.Planner, f crdt.Field, observed model.Tuple) crdt.
 // historyShowsMore reports whether an earlier value of f in the record's history has text that observed lacks.
 func historyShowsMore(p *plan.Planner, f crdt.Field, observed model.Tuple) bool {
 	locals := p.Locals(f)
-	return plan.Covers(&p.Sys.Capabilities, locals) && slices.ContainsFunc(p.Rec.History, func(c connectors.Change) bool {
+	return p.HasHistory(locals) && slices.ContainsFunc(p.Rec.History, func(c connectors.Change) bool {
 		return slices.Contains(locals, c.Field) && lossOf(p, f, model.Overlay(observed, model.Tuple{{Name: c.Field, Value: c.Old}}), observed) >= plan.TextCut
 	})
 }
@@ -156,12 +153,4 @@ func lossOf(p *plan.Planner, f crdt.Field, before, after model.Tuple) plan.TextL
 		return plan.TextCorrected
 	}
 	return plan.CompareTexts(old.AsText(), current.AsText()).Loss
-}
-
-func partsOf(report value.Value) map[string]value.Value {
-	parts := map[string]value.Value{}
-	for _, key := range report.Keys() {
-		parts[key], _ = report.Get(key)
-	}
-	return parts
 }
