@@ -131,7 +131,7 @@ func DiskFullHandler(status func() *adminv1.AgentStatus) http.Handler {
 // DiskFullError returns the error for a call to an agent that has the given status because its disk is full.
 func DiskFullError(status *adminv1.AgentStatus) error {
 	p := status.Problems[0]
-	return adminrpc.Errorf(adminrpc.Unavailable, CodeDiskFull, "%s", p.Message).WithHint("%s", p.Remedy)
+	return adminrpc.Unavailablef(CodeDiskFull, "%s", p.Message).WithHint("%s", p.Remedy)
 }
 
 // StatusOnlyHandler answers GetAgentStatus, and fails all other calls with the result of refusal.
@@ -256,7 +256,7 @@ func (a *API) Scans(ctx context.Context, req *adminv1.ListScansRequest) ([]*admi
 func (a *API) Scan(ctx context.Context, id string) (*adminv1.Scan, error) {
 	all, err := a.Scans(ctx, &adminv1.ListScansRequest{Id: id})
 	if err == nil && (id == "" || len(all) == 0) {
-		err = adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "there is no scan %q", id)
+		err = adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no scan %q", id)
 	}
 	if err != nil {
 		return nil, err

@@ -12,6 +12,6 @@ type FixedConfig struct{}
 
 // ReloadConfig always fails.
 func (FixedConfig) ReloadConfig(context.Context, *adminv1.ReloadConfigRequest) (*adminv1.ReloadConfigResponse, error) {
-	return nil, adminrpc.Errorf(adminrpc.Refused, "config.no_file", "this agent was not started from a configuration file").
+	return nil, adminrpc.Refusedf("config.no_file", "this agent was not started from a configuration file").
 		WithHint("change its bindings with entente binding apply")
 }

@@ -148,7 +148,7 @@ func (f codeFile) resolve(text string) (ledger.Code, error) {
 	if text == "" {
 		stored, err := f.key.ReadFile(f.path)
 		if errors.Is(err, fs.ErrNotExist) {
-			return ledger.Code{}, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "no invitation is waiting").WithHint("paste the code that your partner has sent you")
+			return ledger.Code{}, adminrpc.NotFoundf(adminrpc.CodeNotFound, "no invitation is waiting").WithHint("paste the code that your partner has sent you")
 		} else if err != nil {
 			return ledger.Code{}, err
 		}

@@ -26,9 +26,9 @@ func (s *Service) find(name string) (*replica, error) {
 	case name != "":
 		return nil, errUnknown(crdt.Pact(name))
 	case len(matches) == 0:
-		return nil, adminrpc.Errorf(adminrpc.NotFound, codeNoMatch, "this agent has no pact").WithHint("create one with entente pact invite, or join one with entente pact accept")
+		return nil, adminrpc.NotFoundf(codeNoMatch, "this agent has no pact").WithHint("create one with entente pact invite, or join one with entente pact accept")
 	}
-	return nil, adminrpc.Errorf(adminrpc.NotFound, codeNoMatch, "this agent has %d pacts", len(matches)).WithHint("give a name from entente pact list")
+	return nil, adminrpc.NotFoundf(codeNoMatch, "this agent has %d pacts", len(matches)).WithHint("give a name from entente pact list")
 }
 
 // command makes a change that takes effect without the hub, and then tries once to upload it.
@@ -169,7 +169,7 @@ func (r *replica) findProposal(prefix string) (*ledger.Version, error) {
 		return strings.HasPrefix(hex.EncodeToString(v.Hash[:]), strings.ToLower(prefix))
 	})
 	if len(matches) != 1 {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, codeNoMatch, "%d open proposals for sync %s match %q", len(matches), r.name, prefix).WithHint("give a hash from entente pact show")
+		return nil, adminrpc.NotFoundf(codeNoMatch, "%d open proposals for sync %s match %q", len(matches), r.name, prefix).WithHint("give a hash from entente pact show")
 	}
 	return matches[0], nil
 }

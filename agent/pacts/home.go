@@ -114,7 +114,7 @@ func (s *Service) findHub(ctx context.Context, name string) (*link, error) {
 		name = ""
 	}
 	if name != "" && s.clients()[name] == nil {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, codeHubUnknown, "Entente has not joined a hub named %q", name).WithHint("%s", hintJoin)
+		return nil, adminrpc.NotFoundf(codeHubUnknown, "Entente has not joined a hub named %q", name).WithHint("%s", hintJoin)
 	}
 	l := s.link(name)
 	return l, l.awaitViews(ctx)
@@ -259,7 +259,7 @@ func (s *Service) checkMove(ctx context.Context, r *replica, terms *pact.Pact) e
 	reason, err := client.Refusal(ctx, r.name)
 	switch {
 	case err != nil:
-		return adminrpc.Errorf(adminrpc.Unavailable, string(wire.ReasonHubUnreachable), "hub %s cannot take sync %s now, so nothing was signed: %s",
+		return adminrpc.Unavailablef(string(wire.ReasonHubUnreachable), "hub %s cannot take sync %s now, so nothing was signed: %s",
 			hubLabel(name), r.name, printable(err.Error())).WithHint("see entente status, and try again")
 	case slices.ContainsFunc(view.Versions, func(v *ledger.Version) bool { return hasVersion(r.chain, v.Hash) }):
 		return refusef(codeHubUsed, "sync %s has been on hub %s before, and cannot return to it; nothing was signed", r.name, hubLabel(name)).

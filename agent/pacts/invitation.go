@@ -328,7 +328,7 @@ func (s *Service) CancelInvitation(ctx context.Context, req *adminv1.CancelInvit
 			return err
 		}
 		if len(matches) != 1 {
-			return adminrpc.Errorf(adminrpc.NotFound, codeNoMatch, "%d open invitations to sync %s match", len(matches), r.name).WithHint("give an ID from entente pact show")
+			return adminrpc.NotFoundf(codeNoMatch, "%d open invitations to sync %s match", len(matches), r.name).WithHint("give an ID from entente pact show")
 		}
 		inv := matches[0]
 		if inv.Signer != r.self {

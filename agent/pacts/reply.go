@@ -61,7 +61,7 @@ func (s *Service) findInvitation(ctx context.Context, text string) (crdt.Pact, l
 	defer cancel()
 	hub, name, err := s.findInvitationAtHubs(ctx, code.ID())
 	if wire.ReasonOf(err) == wire.ReasonInviteUnknown {
-		return "", code, adminrpc.Errorf(adminrpc.NotFound, string(wire.ReasonInviteUnknown),
+		return "", code, adminrpc.NotFoundf(string(wire.ReasonInviteUnknown),
 			"the hub has no such invitation: it was used or canceled, has expired, or the sync has changed; ask for a new code").
 			WithHint("if the pact is on another hub, first join that hub with entente agent join")
 	}

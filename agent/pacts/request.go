@@ -29,11 +29,11 @@ const (
 
 // refusef returns the error for a command that the service refuses.
 func refusef(code, format string, args ...any) *adminrpc.Error {
-	return adminrpc.Errorf(adminrpc.Refused, code, format, args...)
+	return adminrpc.Refusedf(code, format, args...)
 }
 
 func errUnknown(name crdt.Pact) error {
-	return adminrpc.Errorf(adminrpc.NotFound, codeNoMatch, "there is no sync %q", name).WithHint("see entente pact list")
+	return adminrpc.NotFoundf(codeNoMatch, "there is no sync %q", name).WithHint("see entente pact list")
 }
 
 func errNameTaken(format string, name crdt.Pact) error {
@@ -71,7 +71,7 @@ func refusal(err error) error {
 	}
 	message := printable(strings.TrimPrefix(e.Error(), string(e.Reason)+": "))
 	if e.Retryable() {
-		return adminrpc.Errorf(adminrpc.Unavailable, string(e.Reason), "%s", message).WithHint("check whether the change arrived, and try again")
+		return adminrpc.Unavailablef(string(e.Reason), "%s", message).WithHint("check whether the change arrived, and try again")
 	}
 	return refusef(printable(string(e.Reason)), "%s", message)
 }

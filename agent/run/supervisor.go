@@ -295,7 +295,7 @@ func (s *Supervisor) newAdminHandler() http.Handler {
 }
 
 func errStopping() error {
-	return adminrpc.Errorf(adminrpc.Unavailable, adminrpc.CodeNotRunning, "Entente is stopping")
+	return adminrpc.Unavailablef(adminrpc.CodeNotRunning, "Entente is stopping")
 }
 
 // supervise runs agents, and pauses while the disk is full.

@@ -89,7 +89,7 @@ func (s *Supervisor) ErasePact(ctx context.Context, name crdt.Pact) error {
 		}
 		s.applyPacts(ctx)
 		if s.agent.Config.Pact(name) != nil {
-			return adminrpc.Errorf(adminrpc.Refused, "ledger.not_ended", "pact %s is active, so its data cannot be erased", name).WithHint("leave the pact first")
+			return adminrpc.Refusedf("ledger.not_ended", "pact %s is active, so its data cannot be erased", name).WithHint("leave the pact first")
 		}
 		if err := s.stopAgent(); err != nil {
 			return err

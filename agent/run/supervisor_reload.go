@@ -121,7 +121,7 @@ func (s *Supervisor) Commit(ctx context.Context, c *bindingfile.Change, sign fun
 			s.applyPacts(ctx)
 		}
 		if line := s.rejected.Load(); line != nil && len(c.Files) > 0 {
-			return adminrpc.Errorf(adminrpc.Refused, admin.CodeConfigRejected, "the change is saved, but %s", *line)
+			return adminrpc.Refusedf(admin.CodeConfigRejected, "the change is saved, but %s", *line)
 		}
 		return nil
 	})

@@ -122,7 +122,7 @@ func (s *BindingService) loadCandidate(req *adminv1.StartPlanRequest) (*binding.
 		return nil, nil, notFound("system", candidate.System())
 	}
 	if part := candidate.Differs(&system.Binding.Header, system.Pact); part != "" {
-		return nil, nil, adminrpc.Errorf(adminrpc.Refused, "config.file_only", "a change of the %s of a binding cannot be planned", part).
+		return nil, nil, adminrpc.Refusedf("config.file_only", "a change of the %s of a binding cannot be planned", part).
 			WithHint("change the agent's own binding file, which the agent reloads")
 	}
 	_, findings = candidate.Targets(s.Bindings())

@@ -67,7 +67,7 @@ func (s *BindingService) extend(ctx context.Context, stored scan.Scan, e *effect
 		return nil, err
 	}
 	if report.ActiveRevision != Revision(r.system.Binding.Revision()) || report.CandidateRevision != Revision(r.candidate.Revision()) {
-		return nil, adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeInvalid, "one of the two bindings has changed during the plan; plan again")
+		return nil, adminrpc.Refusedf(adminrpc.CodeInvalid, "one of the two bindings has changed during the plan; plan again")
 	}
 	request := PlanRequest{
 		System: e.System, Candidate: s.DryRunConfig(r.candidate), Active: s.DryRunConfig(nil),
@@ -110,7 +110,7 @@ func (s *BindingService) resume(ctx context.Context, stored scan.Scan, e *effect
 	}
 	// The candidate may bind a field that was added since the schema was loaded.
 	if err := s.LoadSchema(ctx, e.System); err != nil {
-		return nil, nil, adminrpc.Errorf(adminrpc.Unavailable, "connection.failed", "%v", err)
+		return nil, nil, adminrpc.Unavailablef("connection.failed", "%v", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -85,7 +85,7 @@ func (s *ErasureService) findRecords(names []*adminv1.RecordName) (keys []crdt.K
 		case !stored: // the ID of an entry or a hold
 			return nil, UnknownRecord(name.Record)
 		case !s.Pact(key.Pact).MayErase(s.Site, key.Type):
-			return nil, adminrpc.Errorf(adminrpc.Refused, effect.RefusedEraseDenied, "sync %s lets your side only read records of type %s", key.Pact, key.Type).
+			return nil, adminrpc.Refusedf(effect.RefusedEraseDenied, "sync %s lets your side only read records of type %s", key.Pact, key.Type).
 				WithHint("ask a member that may edit them to erase the record")
 		}
 		keys = append(append(keys, key), twins...)

@@ -338,9 +338,9 @@ func (s *HoldService) ResolveHolds(ctx context.Context, req *adminv1.ResolveHold
 	case err != nil:
 		return nil, err
 	case len(holds) == 0 && req.PageToken == "":
-		return nil, adminrpc.Errorf(adminrpc.NotFound, "hold.unknown", "no inbox item matches; it may have been resolved already").WithHint("entente holds ls")
+		return nil, adminrpc.NotFoundf("hold.unknown", "no inbox item matches; it may have been resolved already").WithHint("entente holds ls")
 	case retry && req.Filter.GetRecord() == "" && len(req.Filter.GetIds()) == 0 && slices.ContainsFunc(holds, mayDuplicate):
-		return nil, adminrpc.Errorf(adminrpc.Refused, model.CodeLinkUnreadable, "these records may already exist at the partner, and a retry would duplicate them").
+		return nil, adminrpc.Refusedf(model.CodeLinkUnreadable, "these records may already exist at the partner, and a retry would duplicate them").
 			WithHint("set the agent up again with entente agent init --recovery-key-file, or use --record to retry each record that you know is new")
 	}
 	resp.Matched = uint32(len(holds))
@@ -369,7 +369,7 @@ func (s *HoldService) ResolveHolds(ctx context.Context, req *adminv1.ResolveHold
 	case retry || lastRefusal.Temporary:
 		return nil, RefusalError(lastRefusal, "delete the record and try again, or close it and run: entente holds ack --code "+lastRefusal.Code)
 	}
-	return nil, adminrpc.Errorf(adminrpc.Refused, "hold.not_skippable", "a whole record cannot be skipped").
+	return nil, adminrpc.Refusedf("hold.not_skippable", "a whole record cannot be skipped").
 		WithHint("fix the cause and retry, or acknowledge it to stop the alerts")
 }
 

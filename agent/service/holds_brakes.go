@@ -60,7 +60,7 @@ func (s *HoldService) inspectBrake(system, kind string) (resp *adminv1.GetBrakeR
 		}
 		brake := lists.Find(all, func(b *adminv1.Brake) bool { return b.System == system && b.Kind == kind })
 		if brake == nil {
-			return adminrpc.Errorf(adminrpc.NotFound, "brake.unknown", "system %q has no stopped changes of kind %q", system, kind).WithHint("entente brakes ls")
+			return adminrpc.NotFoundf("brake.unknown", "system %q has no stopped changes of kind %q", system, kind).WithHint("entente brakes ls")
 		}
 		contents, err := waits.ContentsOf(tx, system, model.BrakeKind(kind), brakeSampleSize)
 		if err != nil {
@@ -95,7 +95,7 @@ func (s *HoldService) ResolveBrake(ctx context.Context, req *adminv1.ResolveBrak
 	}
 	if req.Hash != "" {
 		if req.Hash != current.Hash {
-			return nil, adminrpc.Errorf(adminrpc.Refused, "brake.plan_stale", "the waiting changes differ from those of that plan").
+			return nil, adminrpc.Refusedf("brake.plan_stale", "the waiting changes differ from those of that plan").
 				WithHint("entente brakes show %s %s", req.System, req.Kind)
 		}
 		cmd.BeforeMillis = newestMillis + 1 // later changes were not approved

@@ -37,7 +37,7 @@ func (s *HoldService) SearchPeople(ctx context.Context, req *adminv1.SearchPeopl
 	s.AuditRead(ctx, "search for people", system.Name, "all")
 	people, err := readPeople(ctx, system.Source, locals)
 	if err != nil {
-		return nil, adminrpc.Errorf(adminrpc.Unavailable, "system.unavailable", "cannot read the users of system %s: %s", system.Name, model.FaultOf(err).Message).
+		return nil, adminrpc.Unavailablef("system.unavailable", "cannot read the users of system %s: %s", system.Name, model.FaultOf(err).Message).
 			WithHint("try again, or enter the user's ID or email address")
 	}
 	resp, query := &adminv1.SearchPeopleResponse{}, strings.ToLower(strings.TrimSpace(req.Query))

@@ -126,7 +126,7 @@ func (s *ScanService) jobSystems(req *adminv1.StartScanRequest) ([]*System, map[
 	}
 	systems = slices.DeleteFunc(systems, func(system *System) bool { return keys[system.Name] == "" })
 	if len(systems) == 0 {
-		return nil, nil, adminrpc.Errorf(adminrpc.NotFound, "link.not_linked", "the record is not linked in %s", req.Name).
+		return nil, nil, adminrpc.NotFoundf("link.not_linked", "the record is not linked in %s", req.Name).
 			WithHint("entente holds show --record %s", record.Record)
 	}
 	return systems, keys, nil
@@ -151,7 +151,7 @@ func checkFilter(ctx context.Context, source string, systems []*System) error {
 		}
 		schema, err := discoverer.Discover(ctx)
 		if err != nil {
-			return adminrpc.Errorf(adminrpc.Unavailable, "connection.failed", "cannot load the fields of system %s to check the filter: %s", system.Name, connectors.ClassOf(err)).
+			return adminrpc.Unavailablef("connection.failed", "cannot load the fields of system %s to check the filter: %s", system.Name, connectors.ClassOf(err)).
 				WithHint("check the system, then try again")
 		}
 		if err := filter.CheckSchema(system.Binding, schema); err != nil {
@@ -186,7 +186,7 @@ func (s *ScanService) rewindFeeds(ctx context.Context, systems []*System) error 
 			return err
 		})
 		if errors.Is(err, context.DeadlineExceeded) {
-			return adminrpc.Errorf(adminrpc.Unavailable, "hub.busy", "the session with the hub did not end in time").WithHint("try again")
+			return adminrpc.Unavailablef("hub.busy", "the session with the hub did not end in time").WithHint("try again")
 		} else if err != nil {
 			return err
 		}
@@ -195,5 +195,5 @@ func (s *ScanService) rewindFeeds(ctx context.Context, systems []*System) error 
 }
 
 func notFound(kind, name string) error {
-	return adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "there is no %s %q", kind, name).WithHint("use a name from: entente status")
+	return adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no %s %q", kind, name).WithHint("use a name from: entente status")
 }

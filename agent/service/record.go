@@ -254,7 +254,7 @@ func (e *Env) FindRecord(name, pactName string) (crdt.Key, error) {
 		for _, key := range found[:min(len(found), 5)] {
 			ids = append(ids, key.Record.String()+" in sync "+string(key.Pact))
 		}
-		return crdt.Key{}, adminrpc.Errorf(adminrpc.Refused, "record.ambiguous", "%d records are named %q", len(found), name).
+		return crdt.Key{}, adminrpc.Refusedf("record.ambiguous", "%d records are named %q", len(found), name).
 			WithHint("write SYSTEM:NAME with one of: %s; or write a record ID, such as %s", strings.Join(systems, ", "), strings.Join(ids, " or "))
 	}
 	return found[0], nil
@@ -262,7 +262,7 @@ func (e *Env) FindRecord(name, pactName string) (crdt.Key, error) {
 
 // UnknownRecord returns the error for a name that matches no record.
 func UnknownRecord(name string) error {
-	return adminrpc.Errorf(adminrpc.NotFound, CodeUnknownRecord, "no shared record has the number, key or ID %q", name).
+	return adminrpc.NotFoundf(CodeUnknownRecord, "no shared record has the number, key or ID %q", name).
 		WithHint("check the name; a record that is not shared yet cannot be found")
 }
 
@@ -275,7 +275,7 @@ func ParseField(p *pact.Pact, name string) (crdt.Field, error) {
 	if _, known := p.Field(field); known || field.Reserved() {
 		return field, nil
 	}
-	return "", adminrpc.Errorf(adminrpc.NotFound, CodeUnknownField, "%s has no field %q", binding.DescribeRecord(p), name).
+	return "", adminrpc.NotFoundf(CodeUnknownField, "%s has no field %q", binding.DescribeRecord(p), name).
 		WithHint("use one of: %s", strings.Join(binding.FieldNames(p), ", "))
 }
 

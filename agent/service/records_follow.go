@@ -153,10 +153,10 @@ func (s *RecordService) resolveFollow(ctx context.Context, req *adminv1.ChangeLi
 	case err != nil:
 		return nil, err
 	case len(offers) == 0:
-		return nil, adminrpc.Errorf(adminrpc.NotFound, "link.unknown_partner", "no other system shares a record with the number %q", req.Record).
+		return nil, adminrpc.NotFoundf("link.unknown_partner", "no other system shares a record with the number %q", req.Record).
 			WithHint("name the record by its number in the developers' system, whose binding must set share_number")
 	case len(offers) > 1:
-		return nil, adminrpc.Errorf(adminrpc.Refused, "link.ambiguous", "the number %q fits %d records or systems", req.Record, len(offers)).
+		return nil, adminrpc.Refusedf("link.ambiguous", "the number %q fits %d records or systems", req.Record, len(offers)).
 			WithHint("use the record's URL, or add --system")
 	}
 	o := offers[0]

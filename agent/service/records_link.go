@@ -255,7 +255,7 @@ func (s *RecordService) readLocal(ctx context.Context, system *System, name stri
 	rec, err := LookUpRecord(ctx, system.Source, name, known, sel)
 	switch {
 	case errors.Is(err, ErrNoMatch), errors.Is(err, ErrTooManyMatches):
-		return nil, adminrpc.Errorf(adminrpc.NotFound, notFoundCode, "%q in system %s: %v", name, system.Name, err).
+		return nil, adminrpc.NotFoundf(notFoundCode, "%q in system %s: %v", name, system.Name, err).
 			WithHint("check the number and the synced project, queue or table, or use the record's key")
 	case err != nil:
 		return nil, readError(system.Name, err)
@@ -264,6 +264,6 @@ func (s *RecordService) readLocal(ctx context.Context, system *System, name stri
 }
 
 func readError(system string, err error) error {
-	return adminrpc.Errorf(adminrpc.Unavailable, "connection.failed", "cannot read from system %s: %s", system, model.FaultOf(err).Message).
+	return adminrpc.Unavailablef("connection.failed", "cannot read from system %s: %s", system, model.FaultOf(err).Message).
 		WithHint("check the system, then try again")
 }

@@ -142,13 +142,13 @@ func (s *RecordService) applyPairs(ctx context.Context, rows []pairingRow) error
 func pairingError(system, field string, err error) error {
 	switch _, fromSystem := errors.AsType[*connectors.Error](err); {
 	case errors.Is(err, ErrNoNumbers):
-		return adminrpc.Errorf(adminrpc.Refused, "link.no_numbers", "%v", err).
+		return adminrpc.Refusedf("link.no_numbers", "%v", err).
 			WithHint("the partner must set share_number: true in its binding and run its agent unpaused; check --partner if you gave it")
 	case errors.Is(err, ErrNoField):
-		return adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeInvalid, "no record of system %s has a value in field %q", system, field).
+		return adminrpc.Refusedf(adminrpc.CodeInvalid, "no record of system %s has a value in field %q", system, field).
 			WithHint("use the name of the local field, as in a binding")
 	case errors.Is(err, reports.ErrFeedBehind):
-		return adminrpc.Errorf(adminrpc.Unavailable, adminrpc.CodeBusy, "%v", err).WithHint("try again in a moment, or check the hub connection with: entente status")
+		return adminrpc.Unavailablef(adminrpc.CodeBusy, "%v", err).WithHint("try again in a moment, or check the hub connection with: entente status")
 	case fromSystem:
 		return readError(system, err)
 	}

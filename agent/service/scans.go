@@ -83,7 +83,7 @@ func (s *ScanService) scansOf(systems []*System, kind adminv1.Scan_Kind, id stri
 		return all, nil
 	})
 	if err == nil && id != "" && len(all) == 0 {
-		err = adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no plan or other scan %q; it keeps only the last of each kind in a system", id).
+		err = adminrpc.NotFoundf(adminrpc.CodeNotFound, "the agent has no plan or other scan %q; it keeps only the last of each kind in a system", id).
 			WithHint("entente binding plan ls")
 	}
 	return all, err
@@ -209,7 +209,7 @@ func (s *ScanService) SetScanState(ctx context.Context, req *adminv1.SetScanStat
 	if !oneJob {
 		selected = lists.Filter(selected, isOpen)
 	} else if len(selected) == 0 {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the system has no job").WithHint("entente backfill status")
+		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "the system has no job").WithHint("entente backfill status")
 	}
 	resp := &adminv1.SetScanStateResponse{}
 	for _, one := range selected {

@@ -244,7 +244,7 @@ func (e *Env) Audit(ctx context.Context, action, reason string, attrs ...any) {
 // unless the refusal is temporary.
 func RefusalError(r effect.Refusal, hint string) *adminrpc.Error {
 	if r.Temporary {
-		return &adminrpc.Error{Status: adminrpc.Unavailable, Code: r.Code, Message: r.Message, Hint: "try again in a moment"}
+		return adminrpc.Unavailablef(r.Code, "%s", r.Message).WithHint("try again in a moment")
 	}
 	return &adminrpc.Error{Status: adminrpc.Refused, Code: r.Code, Message: r.Message, Hint: hint}
 }

@@ -40,7 +40,7 @@ func (s *UndoService) UndoEdits(ctx context.Context, req *adminv1.UndoEditsReque
 	}
 	// The site is checked only now, so that the edits of a former member can be undone.
 	if len(reverts) == 0 && req.Site != "" && !sel.pact.IsMember(crdt.Site(req.Site)) {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, CodeUnknownName, "%q is not a member of sync %s", req.Site, sel.pact.Name).
+		return nil, adminrpc.NotFoundf(CodeUnknownName, "%q is not a member of sync %s", req.Site, sel.pact.Name).
 			WithHint("use one of: %s", strings.Trim(fmt.Sprint(sel.pact.Members), "[]"))
 	}
 	resp, err := Read(s.Env, func(tx store.Tx) (*adminv1.UndoEditsResponse, error) { return s.describe(tx, sel.pact, reverts) })

@@ -32,7 +32,7 @@ const (
 	codeNoHistory   = "undo.history_expired" // the previous version is older than the hub's history
 )
 
-var errTooMany = adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeInvalid, "more than %d fields are selected", journal.UndoItemsMax).
+var errTooMany = adminrpc.Refusedf(adminrpc.CodeInvalid, "more than %d fields are selected", journal.UndoItemsMax).
 	WithHint("select a shorter time span, one record or one field")
 
 // revert is the plan for reverting one version.

@@ -53,7 +53,7 @@ func (s *UndoService) parseSelection(req *adminv1.UndoEditsRequest) (*selection,
 	case req.Undo != 0:
 		u, err := Read(s.Env, func(tx store.Tx) (journal.Undo, error) { return journal.GetUndo(tx, uint64(req.Undo)) })
 		if errors.Is(err, journal.ErrUnknownUndo) {
-			return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "there is no undo with ID %d", req.Undo).WithHint("entente record undo ls")
+			return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no undo with ID %d", req.Undo).WithHint("entente record undo ls")
 		}
 		if err != nil {
 			return nil, err
@@ -80,7 +80,7 @@ func (s *UndoService) parseSelection(req *adminv1.UndoEditsRequest) (*selection,
 		pactName = s.Pacts[0].Name
 	}
 	if sel.pact = s.Pact(pactName); sel.pact == nil {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no pact %q", pactName).WithHint("add --pact with a name from: entente status")
+		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "the agent has no pact %q", pactName).WithHint("add --pact with a name from: entente status")
 	}
 	if err := CheckFieldFilter(req.Field, sel.pact); err != nil {
 		return nil, err

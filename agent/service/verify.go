@@ -35,7 +35,7 @@ func (s *ScanService) startVerifications(ctx context.Context, req *adminv1.Start
 	}
 	for _, system := range s.Stopped {
 		if req.Name == "" || req.Name == system.System || req.Name == system.Pact {
-			return nil, adminrpc.Errorf(adminrpc.Unavailable, "verify.system_stopped", "cannot verify %s, because the system is not running", system.System).
+			return nil, adminrpc.Unavailablef("verify.system_stopped", "cannot verify %s, because the system is not running", system.System).
 				WithHint("see why with entente status, or name another system")
 		}
 	}
@@ -83,7 +83,7 @@ func (s *ScanService) resolveAcknowledged(names []string, systems []*System) (ma
 			}
 		}
 		if !found {
-			return nil, adminrpc.Errorf(adminrpc.NotFound, CodeUnknownName, "%q is neither a field of the selected systems nor one that can only be written", name).
+			return nil, adminrpc.NotFoundf(CodeUnknownName, "%q is neither a field of the selected systems nor one that can only be written", name).
 				WithHint("use a name from: entente verify --last")
 		}
 	}
@@ -98,7 +98,7 @@ func (s *ScanService) checkCanStart(ctx context.Context, req *adminv1.StartScanR
 			if retry.Sleep(ctx, 50*time.Millisecond) {
 				continue
 			}
-			return adminrpc.Errorf(adminrpc.Unavailable, "agent.hub_unreachable",
+			return adminrpc.Unavailablef("agent.hub_unreachable",
 				"cannot verify %s: Entente is not connected to the hub, so it may lack the latest changes of sync %s", system.Name, system.Pact.Name).
 				WithHint("entente status")
 		}
@@ -110,7 +110,7 @@ func (s *ScanService) checkCanStart(ctx context.Context, req *adminv1.StartScanR
 	for _, v := range all { // a relative time differs at each call, so any earlier one will do
 		covers := v.Sample == req.Sample && (v.Since == nil) == (req.Since == nil) && Millis(v.Since) <= Millis(req.Since)
 		if isOpen(v) && !covers {
-			return adminrpc.Errorf(adminrpc.Refused, "verify.running", "a verification of other records of %s is running", v.System).
+			return adminrpc.Refusedf("verify.running", "a verification of other records of %s is running", v.System).
 				WithHint("wait for it with entente verify %[1]s --last, or run: entente verify %[1]s --cancel", v.System)
 		}
 	}
@@ -197,7 +197,7 @@ func (s *ScanService) ListDifferingRecords(_ context.Context, req *adminv1.ListD
 			return nil, err
 		}
 		if !ok || status.Open() || status.StartedMillis != Millis(req.Started) {
-			return nil, adminrpc.Errorf(adminrpc.Refused, "verify.replaced", "another verification of %s has started since", req.System).
+			return nil, adminrpc.Refusedf("verify.replaced", "another verification of %s has started since", req.System).
 				WithHint("entente verify %s --last", req.System)
 		}
 		resp, differences := &adminv1.ListDifferingRecordsResponse{}, 0

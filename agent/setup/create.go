@@ -42,7 +42,7 @@ func (s *Service) ListScopes(ctx context.Context, req *adminv1.ListScopesRequest
 	defer cancel()
 	titles, err := lister.ListScopes(ctx)
 	if err != nil {
-		return nil, adminrpc.Errorf(adminrpc.Unavailable, codeSystem, "%s", describeFailure(c.Spec, err)).WithHint("%s", detailOf(err))
+		return nil, adminrpc.Unavailablef(codeSystem, "%s", describeFailure(c.Spec, err)).WithHint("%s", detailOf(err))
 	}
 	var all []*adminv1.ScopeChoice
 	for value, title := range titles {

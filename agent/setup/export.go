@@ -68,7 +68,7 @@ func (c *proposal) exportBinding(ctx context.Context, side *adminv1.SyncExport_S
 		return err
 	}
 	if d.SchemaError != "" {
-		return adminrpc.Errorf(adminrpc.Unavailable, codeSystem, "cannot read the fields of %s: %s", h.System(), d.SchemaError).WithHint("try again when the system is reachable")
+		return adminrpc.Unavailablef(codeSystem, "cannot read the fields of %s: %s", h.System(), d.SchemaError).WithHint("try again when the system is reachable")
 	}
 	for _, f := range d.LocalFields {
 		if f.Label != f.Name && slices.Contains(numberedName.FindAllString(d.Source, -1), f.Name) {

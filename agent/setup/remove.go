@@ -137,7 +137,7 @@ func (s *Service) releaseLogs(ctx context.Context, connections []string, remaini
 	if len(failures) == 0 {
 		return nil
 	}
-	return adminrpc.Errorf(adminrpc.Unavailable, codeSystem, "the sync is removed, but a database may keep its change log for it: %s", strings.Join(failures, "; ")).
+	return adminrpc.Unavailablef(codeSystem, "the sync is removed, but a database may keep its change log for it: %s", strings.Join(failures, "; ")).
 		WithHint("this is not retried; ask the database's administrator to drop the replication slot")
 }
 

@@ -149,11 +149,11 @@ func invalidFiles(cause any) error {
 }
 
 func refusedf(code, format string, args ...any) *adminrpc.Error {
-	return adminrpc.Errorf(adminrpc.Refused, code, format, args...)
+	return adminrpc.Refusedf(code, format, args...)
 }
 
 func notFoundf(format string, args ...any) *adminrpc.Error {
-	return adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, format, args...)
+	return adminrpc.NotFoundf(adminrpc.CodeNotFound, format, args...)
 }
 
 // withKeys returns the text of the agent's file with changes. It fails if that is invalid.

@@ -149,7 +149,7 @@ func (c *proposal) copyExisting(headers []*binding.Header) error {
 func checkTimed(previews []*adminv1.SetupPreview) error {
 	for _, p := range previews {
 		if p.ReadError != "" {
-			return adminrpc.Errorf(adminrpc.Unavailable, codeSystem, "nothing was started, because %s", p.ReadError)
+			return adminrpc.Unavailablef(codeSystem, "nothing was started, because %s", p.ReadError)
 		}
 		if p.Untimed {
 			return refusedf(codeUntimed, "%s does not report when a record was changed, so its existing records cannot be left out; nothing was started", p.System).

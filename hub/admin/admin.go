@@ -77,7 +77,7 @@ func (s *stateService) StreamBackup(ctx context.Context, _ *adminv1.StreamBackup
 		return &adminrpc.Error{Status: adminrpc.Refused, Code: string(e.Code), Message: fmt.Sprint(e.Err), Hint: backup.NextStep(e.Code)}
 	}
 	if errors.Is(err, failstop.ErrStopped) {
-		return adminrpc.Errorf(adminrpc.Unavailable, "hub.stopped", "%v", err).WithHint("use another node")
+		return adminrpc.Unavailablef("hub.stopped", "%v", err).WithHint("use another node")
 	}
 	if err != nil {
 		return err

@@ -77,7 +77,7 @@ func (a *Agents) handler() http.Handler {
 			limiter, caller = agents, cert.agent.String()
 		}
 		if !limiter.allow(caller, time.Now()) {
-			adminrpc.WriteError(w, r, adminrpc.Errorf(adminrpc.Unavailable, "enroll.rate_limited", "too many attempts; no token was used").
+			adminrpc.WriteError(w, r, adminrpc.Unavailablef("enroll.rate_limited", "too many attempts; no token was used").
 				WithHint("wait 30 seconds and retry"))
 			return
 		}
@@ -191,7 +191,7 @@ func (m *Manager) RecordAgent(ctx context.Context, req *clusterv1.RecordAgentReq
 		}
 		// This prevents a mistake, not an attack. A used token is either a retry or refused below.
 		if !req.ReplaceKeys && !known.TokenUsed && known.Fingerprint != [32]byte{} && known.Fingerprint != c.Fingerprint {
-			return nil, adminrpc.Errorf(adminrpc.Refused, codeOtherKeys, "agent %s/%s last joined with other keys (fingerprint %s); the token was not used",
+			return nil, adminrpc.Refusedf(codeOtherKeys, "agent %s/%s last joined with other keys (fingerprint %s); the token was not used",
 				c.Site, c.Name, ledger.Fingerprint(known.Fingerprint)).
 				WithHint("pass its latest recovery key with --recovery-key-file; only if that is lost, add --replace-keys, after which it can join only new pacts")
 		}
@@ -211,10 +211,10 @@ func withTokenHint(err error, c *command.Agent) error {
 	create := fmt.Sprintf("entente hub token create --site %s --agent %s", c.Site, c.Name)
 	switch reason := wire.Reason(adminrpc.CodeOf(err)); reason {
 	case wire.ReasonTokenInvalid:
-		return adminrpc.Errorf(adminrpc.Refused, string(reason), "the token has expired, was replaced or revoked, or is unknown").
+		return adminrpc.Refusedf(string(reason), "the token has expired, was replaced or revoked, or is unknown").
 			WithHint("ask the hub's operator to run: %s", create)
 	case wire.ReasonTokenUsed:
-		return adminrpc.Errorf(adminrpc.Refused, string(reason), "the token was already used, with another key").
+		return adminrpc.Refusedf(string(reason), "the token was already used, with another key").
 			WithHint("if that was not you, the hub's operator must run entente hub revoke %s/%s now; for a new token: %s", c.Site, c.Name, create)
 	}
 	return err

@@ -132,7 +132,7 @@ func (a *Agents) RevokeAgent(ctx context.Context, req *adminv1.RevokeAgentReques
 		return forward(ctx, m, peerClient.RevokeAgent, req)
 	}
 	if !req.Force && !a.isKnown(site, name) {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the hub knows no agent %s/%s; nothing was revoked", site, cmp.Or(name, "*")).
+		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "the hub knows no agent %s/%s; nothing was revoked", site, cmp.Or(name, "*")).
 			WithHint("check the name with entente hub agents; if the hub was restored or rebuilt since the agent joined, add --force")
 	}
 	if err := m.propose(ctx, &command.Agent{Action: command.AgentRevoke, Site: site, Name: name, Reason: req.Reason}); err != nil {

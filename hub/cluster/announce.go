@@ -157,7 +157,7 @@ func (m *Manager) recordAnnouncement(ctx context.Context, req *clusterv1.Announc
 	case len(req.SoftwareVersion) > command.MaxSoftwareBytes:
 		return adminrpc.Invalidf("the software version of node %s has %d bytes, limit %d", req.Node, len(req.SoftwareVersion), command.MaxSoftwareBytes)
 	case !member && version < m.replica.FeatureVersion():
-		return adminrpc.Errorf(adminrpc.Refused, codeOutdated, "node %s supports feature version %d, but the hub uses %d",
+		return adminrpc.Refusedf(codeOutdated, "node %s supports feature version %d, but the hub uses %d",
 			req.Node, version, m.replica.FeatureVersion()).WithHint("upgrade node %s", req.Node)
 	}
 	if !member {

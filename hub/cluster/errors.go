@@ -24,7 +24,7 @@ const (
 )
 
 func noLeaderError(node string) error {
-	return adminrpc.Errorf(adminrpc.Unavailable, string(wire.ReasonLeaderNone), "node %s has no leader", node).
+	return adminrpc.Unavailablef(string(wire.ReasonLeaderNone), "node %s has no leader", node).
 		WithHint("retry, or start the other nodes; if they are permanently lost: entente hub recover --dry-run")
 }
 
@@ -45,14 +45,14 @@ func refusalError(r *replica.Refusal) error {
 // reasonError converts a rejection by the state machine. node may be empty.
 func reasonError(reason wire.Reason, node string) error {
 	if reason == wire.ReasonHubReadonly {
-		return adminrpc.Errorf(adminrpc.Unavailable, string(reason), "the hub is not accepting writes").
+		return adminrpc.Unavailablef(string(reason), "the hub is not accepting writes").
 			WithHint("retry; a new hub needs a moment to initialize")
 	}
 	text := wire.Describe(reason).Text
 	if node != "" {
 		text = "node " + node + ": " + text
 	}
-	return &adminrpc.Error{Status: adminrpc.Refused, Code: string(reason), Message: text}
+	return adminrpc.Refusedf(string(reason), "%s", text)
 }
 
 // replicaError gives a replica's error a code and a hint. It returns nil and unknown

@@ -82,7 +82,7 @@ func (m *Manager) removePredecessors(ctx context.Context, node string) error {
 		}
 		member, joined := replica.FindMember(view.Members, old)
 		if member.Alive {
-			return adminrpc.Errorf(adminrpc.Refused, replica.RefusedReplacing, "node %s still responds, so %s cannot take its place", old, node).
+			return adminrpc.Refusedf(replica.RefusedReplacing, "node %s still responds, so %s cannot take its place", old, node).
 				WithHint("if this persists, give each node its own cluster.name")
 		}
 		m.cfg.Log.Warn("removing a node that has lost its directory", "node", old, "replacement", node)

@@ -26,7 +26,7 @@ func (m *Manager) issuer() (*authority.Authority, error) {
 		if _, isPath := errors.AsType[*fs.PathError](err); isPath { // the caller may be anonymous
 			err = errors.New("its file is missing or unreadable")
 		}
-		return nil, adminrpc.Errorf(adminrpc.Unavailable, "enroll.no_authority", "node %s has no usable intermediate CA: %v", m.cfg.Self.Name, err).
+		return nil, adminrpc.Unavailablef("enroll.no_authority", "node %s has no usable intermediate CA: %v", m.cfg.Self.Name, err).
 			WithHint("use another node, or ask the hub's operator to run: entente hub cert renew")
 	}
 	return ca, nil

@@ -74,7 +74,7 @@ func (m *Manager) GetNodeStatus(ctx context.Context, req *adminv1.GetNodeStatusR
 	}
 	resp, err := m.client(req.Node, "", listTimeout).GetNodeStatus(ctx, req)
 	if err != nil {
-		return nil, adminrpc.Errorf(adminrpc.Unavailable, "member.no_response", "no response from node %s: %v", req.Node, err).WithHint("check that the node is running")
+		return nil, adminrpc.Unavailablef("member.no_response", "no response from node %s: %v", req.Node, err).WithHint("check that the node is running")
 	}
 	return resp, nil
 }

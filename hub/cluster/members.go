@@ -85,7 +85,7 @@ func (m *Manager) TransferLeadership(ctx context.Context, req *adminv1.TransferL
 	}
 	target := cmp.Or(resolveName(view.Members, req.Node), leastLagging(view))
 	if target == "" {
-		return nil, adminrpc.Errorf(adminrpc.Refused, replica.RefusedBehind, "no other voter is alive and caught up").
+		return nil, adminrpc.Refusedf(replica.RefusedBehind, "no other voter is alive and caught up").
 			WithHint("check the nodes: entente hub members")
 	}
 	if refusal := view.CheckTransfer(target); refusal != nil {

@@ -119,7 +119,7 @@ func forwardError(leader string, err error) error {
 	if err == nil || adminrpc.CodeOf(err) != "" {
 		return err
 	}
-	return adminrpc.Errorf(adminrpc.Unavailable, codeLeaderLost, "no response from leader %s: %v", leader, err).WithHint(hintCheckOutcome)
+	return adminrpc.Unavailablef(codeLeaderLost, "no response from leader %s: %v", leader, err).WithHint(hintCheckOutcome)
 }
 
 // AdminMux returns a mux with the admin services that both operators and other nodes call.

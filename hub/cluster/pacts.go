@@ -76,10 +76,10 @@ func (m *Manager) EraseHubPact(ctx context.Context, req *adminv1.EraseHubPactReq
 	}
 	switch err := m.propose(ctx, &command.ErasePact{Pact: name}); adminrpc.CodeOf(err) {
 	case string(wire.ReasonPactUnknown):
-		return nil, adminrpc.Errorf(adminrpc.NotFound, string(wire.ReasonPactUnknown), "the hub has no pact %s; nothing was erased", name).
+		return nil, adminrpc.NotFoundf(string(wire.ReasonPactUnknown), "the hub has no pact %s; nothing was erased", name).
 			WithHint("check the name with entente hub pacts")
 	case string(wire.ReasonLedgerNotEnded):
-		return nil, adminrpc.Errorf(adminrpc.Refused, string(wire.ReasonLedgerNotEnded), "pact %s is still in use; nothing was erased", name).
+		return nil, adminrpc.Refusedf(string(wire.ReasonLedgerNotEnded), "pact %s is still in use; nothing was erased", name).
 			WithHint("its members can end it with entente pact leave; or revoke all of them with entente hub revoke SITE")
 	default:
 		if err != nil {

@@ -19,7 +19,7 @@ func NewClient(path, process string) *Client {
 	return NewClientWithDialer(func(ctx context.Context) (net.Conn, error) {
 		conn, err := Dial(ctx, path)
 		if isNotListening(err) {
-			return nil, Errorf(Unavailable, CodeNotRunning, "no %s is listening on %s", process, path).
+			return nil, Unavailablef(CodeNotRunning, "no %s is listening on %s", process, path).
 				WithHint("start the %s, or select one that is running", process)
 		}
 		return conn, err

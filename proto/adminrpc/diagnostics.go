@@ -62,7 +62,7 @@ func (c *Client) Get(ctx context.Context, path string) ([]byte, error) {
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return nil, Errorf(Unavailable, CodeFailed, "GET %s: %s", path, resp.Status)
+		return nil, Unavailablef(CodeFailed, "GET %s: %s", path, resp.Status)
 	}
 	return io.ReadAll(resp.Body)
 }

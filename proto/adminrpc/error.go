@@ -62,6 +62,21 @@ func Invalidf(format string, args ...any) *Error {
 	return Errorf(Invalid, CodeInvalid, format, args...)
 }
 
+// NotFoundf returns an error for a request that names something that does not exist.
+func NotFoundf(code, format string, args ...any) *Error {
+	return Errorf(NotFound, code, format, args...)
+}
+
+// Refusedf returns an error for a request that is not allowed in the current state.
+func Refusedf(code, format string, args ...any) *Error {
+	return Errorf(Refused, code, format, args...)
+}
+
+// Unavailablef returns an error for a request that may succeed if it is retried.
+func Unavailablef(code, format string, args ...any) *Error {
+	return Errorf(Unavailable, code, format, args...)
+}
+
 // WithHint returns a copy of e with a formatted hint.
 func (e *Error) WithHint(format string, args ...any) *Error {
 	c := *e

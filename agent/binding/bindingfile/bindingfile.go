@@ -65,7 +65,7 @@ func Parse(path string, content []byte, system string) (*File, error) {
 }
 
 func unreadable(path string, err error) error {
-	return adminrpc.Errorf(adminrpc.Refused, "config.file", "cannot read the binding in %s: %v", path, err).
+	return adminrpc.Refusedf("config.file", "cannot read the binding in %s: %v", path, err).
 		WithHint("correct the file on the agent's host")
 }
 

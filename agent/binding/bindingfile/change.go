@@ -94,12 +94,12 @@ func (l Log) store(c *Change) error {
 
 // ErrStale returns the error for a change that began with other files than the present ones.
 func ErrStale() error {
-	return adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "the setup was changed in the meantime, so nothing was saved").
+	return adminrpc.Refusedf(adminrpc.CodeStale, "the setup was changed in the meantime, so nothing was saved").
 		WithHint("look at it again, and repeat your change")
 }
 
 func unwritable(path string, err error) error {
-	return adminrpc.Errorf(adminrpc.Refused, "config.read_only", "cannot write %s, so nothing was changed: %v", path, err).
+	return adminrpc.Refusedf("config.read_only", "cannot write %s, so nothing was changed: %v", path, err).
 		WithHint("let the agent write to the file and its directory, or change the file where it is deployed from")
 }
 

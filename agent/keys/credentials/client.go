@@ -68,10 +68,10 @@ func (h Hub) call(ctx context.Context, settings *tls.Config, f func(context.Cont
 	case refusal != nil:
 		return refusal
 	case errors.Is(unreachable, errWrongPin):
-		return adminrpc.Errorf(adminrpc.Refused, "enroll.wrong_hub", "%v; the token was not sent", unreachable).
+		return adminrpc.Refusedf("enroll.wrong_hub", "%v; the token was not sent", unreachable).
 			WithHint("check the hub's address with its operator; behind a proxy that inspects TLS, pass its CA with --websocket-ca")
 	}
-	return adminrpc.Errorf(adminrpc.Unavailable, string(wire.ReasonHubUnreachable), "%v", unreachable).
+	return adminrpc.Unavailablef(string(wire.ReasonHubUnreachable), "%v", unreachable).
 		WithHint("check that the hub is running, and that no firewall or proxy blocks it")
 }
 

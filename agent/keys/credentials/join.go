@@ -132,14 +132,14 @@ func Exist(dataDir string) bool {
 // recovery returns the recovery key of the new credentials. old may be nil.
 func (o *JoinOptions) recovery(dataDir string, old *Credentials) (Recovery, error) {
 	refuse := func(format string, args ...any) *adminrpc.Error {
-		return adminrpc.Errorf(adminrpc.Refused, "agent.keys_exist", format+"; nothing was changed and the token was not used", args...)
+		return adminrpc.Refusedf("agent.keys_exist", format+"; nothing was changed and the token was not used", args...)
 	}
 	base := o.Recovery
 	switch {
 	case old == nil && base == nil && o.Mode == JoinNew:
 		return NewRecovery(), nil
 	case old == nil && base == nil:
-		return Recovery{}, adminrpc.Errorf(adminrpc.Refused, ErrMissing.Error(), "%s has no keys to keep; the token was not used", dataDir).
+		return Recovery{}, adminrpc.Refusedf(ErrMissing.Error(), "%s has no keys to keep; the token was not used", dataDir).
 			WithHint("run this in the agent's directory, or pass its recovery key with --recovery-key-file")
 	case old == nil:
 	case old.Agent != o.Token.Agent:
@@ -158,7 +158,7 @@ func (o *JoinOptions) recovery(dataDir string, old *Credentials) (Recovery, erro
 	case o.Mode != JoinRekey:
 		return *base, nil
 	case !base.HasOffline():
-		return Recovery{}, adminrpc.Errorf(adminrpc.Refused, ErrRecovery.Error(), "new keys need the recovery key, which is not in the agent's directory; the token was not used").
+		return Recovery{}, adminrpc.Refusedf(ErrRecovery.Error(), "new keys need the recovery key, which is not in the agent's directory; the token was not used").
 			WithHint("pass the key that entente agent init printed with --recovery-key-file; without it, join as a new member with another site name")
 	case old != nil:
 		return base.rekeyed(old.Recovery.Succession.Generation), nil

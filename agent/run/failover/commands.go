@@ -48,7 +48,7 @@ func (s pairAgentService) ResumeSystems(ctx context.Context, req *adminv1.Resume
 
 func (s pairAgentService) handOver(ctx context.Context) error {
 	if err := errors.Join(s.pair.renew(ctx)); err != nil && !s.pair.IsAlone() {
-		return adminrpc.Errorf(adminrpc.Unavailable, codeNotHandedOver, "the command has taken effect on this copy, but a takeover would undo it: %v", err).
+		return adminrpc.Unavailablef(codeNotHandedOver, "the command has taken effect on this copy, but a takeover would undo it: %v", err).
 			WithHint("repeat the command on the active copy")
 	}
 	return nil

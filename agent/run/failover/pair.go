@@ -284,7 +284,7 @@ func (p *Pair) status() *adminv1.FailoverStatus {
 
 // Refusal returns the error for a command that a standby does not serve.
 func (p *Pair) Refusal() error {
-	err := adminrpc.Errorf(adminrpc.Refused, admin.CodeStandby, "this copy of the agent is a standby")
+	err := adminrpc.Refusedf(admin.CodeStandby, "this copy of the agent is a standby")
 	if active := p.last.Load().resp.GetActive(); active != "" {
 		return err.WithHint("run the command on the active copy, %s", active)
 	}

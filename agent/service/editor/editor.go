@@ -154,11 +154,11 @@ func (s System) view() *pact.Pact {
 func (s *Service) openFile(name string) (*draft, error) {
 	system := lists.Find(s.agent.ConfiguredSystems(), func(s System) bool { return s.Header.System() == name })
 	if system.Header == nil {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "there is no system %q", name)
+		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no system %q", name)
 	}
 	d := &draft{system: system, pact: system.view(), site: s.env.Site}
 	if d.pact == nil {
-		return nil, adminrpc.Errorf(adminrpc.Refused, "binding.waiting", "sync %s is neither active nor proposed with the record type of system %s", d.system.Header.Pact(), name).
+		return nil, adminrpc.Refusedf("binding.waiting", "sync %s is neither active nor proposed with the record type of system %s", d.system.Header.Pact(), name).
 			WithHint("invite the partner or accept the invitation first")
 	}
 	var err error

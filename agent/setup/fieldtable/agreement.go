@@ -50,7 +50,7 @@ func (a *Agreement) OwnProposal() *adminv1.PactVersion {
 // CheckChangeable returns why this site cannot propose a version now, or nil.
 func (a *Agreement) CheckChangeable() error {
 	if len(a.Proposals) > 0 && a.OwnProposal() == nil {
-		return adminrpc.Errorf(adminrpc.Refused, "", "another change of this sync is waiting for an answer").WithHint("try again when it has been accepted or rejected")
+		return adminrpc.Refusedf("", "another change of this sync is waiting for an answer").WithHint("try again when it has been accepted or rejected")
 	}
 	return nil
 }

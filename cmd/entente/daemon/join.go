@@ -56,7 +56,7 @@ func (p *Process) joinHub(ctx context.Context, token agenttoken.Token) (string, 
 }
 
 func refuseJoin(format string, args ...any) error {
-	return adminrpc.Errorf(adminrpc.Refused, "invite.cannot_join", format+". The code was not used. Ask your partner for a token for their hub, "+
+	return adminrpc.Refusedf("invite.cannot_join", format+". The code was not used. Ask your partner for a token for their hub, "+
 		"pass that to entente agent join, and then use the code again", args...)
 }
 
@@ -83,7 +83,7 @@ func (p *Process) saveHub(ctx context.Context, name string, token agenttoken.Tok
 	}
 	if len(resp.Findings) > 0 {
 		f := resp.Findings[0]
-		return adminrpc.Errorf(adminrpc.Refused, admin.CodeConfigRejected, "the agent cannot load its files: %s:%d: %s", f.File, f.Line, f.Message).
+		return adminrpc.Refusedf(admin.CodeConfigRejected, "the agent cannot load its files: %s:%d: %s", f.File, f.Line, f.Message).
 			WithHint("correct that, and use the code again")
 	}
 	return nil

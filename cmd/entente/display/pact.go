@@ -53,7 +53,7 @@ func IsOutdated(info *adminv1.PactInfo) bool {
 func CheckHub(info *adminv1.PactInfo) error {
 	for _, n := range info.GetNotices() {
 		if n.Code == string(wire.ReasonHubUnreachable) {
-			return adminrpc.Errorf(adminrpc.Unavailable, n.Code, "%s", n.Message)
+			return adminrpc.Unavailablef(n.Code, "%s", n.Message)
 		}
 	}
 	return nil
@@ -141,7 +141,7 @@ func OwnSiteWarning(inv *adminv1.PactInvitation) string {
 func CheckCanceled(info *adminv1.PactInfo, inv *adminv1.PactInvitation) (warning string, err error) {
 	for _, n := range info.GetNotices() {
 		if n.Code == "pact.no_consent" && strings.HasPrefix(n.Subject, inv.Id) {
-			return "", adminrpc.Errorf(adminrpc.Refused, n.Code, "%s", n.Message)
+			return "", adminrpc.Refusedf(n.Code, "%s", n.Message)
 		}
 	}
 	if info.GetUploadPending() || CheckHub(info) != nil {

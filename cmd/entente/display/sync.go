@@ -100,7 +100,7 @@ func FindSync(ctx context.Context, api *admin.API, name string) (*Sync, error) {
 			return s, nil
 		}
 	}
-	return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "there is no sync %q", name).WithHint("see entente sync ls")
+	return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no sync %q", name).WithHint("see entente sync ls")
 }
 
 // listSides returns the sides of each pact.

@@ -74,7 +74,7 @@ func (f *serviceFlags) explain(err error) error {
 	if err == nil {
 		return nil
 	}
-	e := adminrpc.Errorf(adminrpc.Unavailable, "agent.service", "service %s: %v", f.name, err)
+	e := adminrpc.Unavailablef("agent.service", "service %s: %v", f.name, err)
 	switch {
 	case errors.Is(err, daemon.ErrNoServiceManager):
 		return render.Usagef("%w; elsewhere, let a process manager run entente agent run or entente up", err)

@@ -135,7 +135,7 @@ func (n *Node) Reload(ctx context.Context, file string) error {
 	}
 	if next.Agents != n.current.Load().Agents {
 		if err := n.agents.move(next.Agents); err != nil {
-			return adminrpc.Errorf(adminrpc.Refused, "start.listen", "the hub cannot accept other machines, so nothing was changed: %v", err).
+			return adminrpc.Refusedf("start.listen", "the hub cannot accept other machines, so nothing was changed: %v", err).
 				WithHint("stop the program that uses port %d", n.Addr().Port)
 		}
 	}

@@ -276,7 +276,7 @@ func checkNewAgents(active, proposal *adminv1.PactVersion, fingerprint string) e
 	}
 	for _, a := range added {
 		if a.Fingerprint != want.String() {
-			return adminrpc.Errorf(adminrpc.Refused, "invite.fingerprint", "version %d adds %s with the fingerprint %s, not the expected one", proposal.Number, display.AgentName(a), a.Fingerprint).
+			return adminrpc.Refusedf("invite.fingerprint", "version %d adds %s with the fingerprint %s, not the expected one", proposal.Number, display.AgentName(a), a.Fingerprint).
 				WithHint("do not accept; compare the fingerprint with that site again")
 		}
 	}

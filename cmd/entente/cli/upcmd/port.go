@@ -55,7 +55,7 @@ func (u *up) preparePort() error {
 	}
 	listen := net.JoinHostPort(host, port)
 	if err := checkFree(listen); err != nil {
-		return adminrpc.Errorf(adminrpc.Unavailable, "start.listen", "the hub cannot use port %s: %v", port, err).
+		return adminrpc.Unavailablef("start.listen", "the hub cannot use port %s: %v", port, err).
 			WithHint("stop the program that uses it, or run entente up --hub-port PORT; partners who have joined still need to reach the hub at the old port")
 	}
 	if port == old {

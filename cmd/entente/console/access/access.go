@@ -205,7 +205,7 @@ func (s *Server) open() (_ string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.stopped {
-		return "", adminrpc.Errorf(adminrpc.Unavailable, "start.listen", "the console has stopped").WithHint("check the log")
+		return "", adminrpc.Unavailablef("start.listen", "the console has stopped").WithHint("check the log")
 	}
 	if s.listener != nil {
 		return s.url.String(), nil
@@ -217,7 +217,7 @@ func (s *Server) open() (_ string, err error) {
 	}
 	if s.listener = s.config.Listener; s.listener == nil {
 		if s.listener, err = s.listenOnLoopback(); err != nil {
-			return "", adminrpc.Errorf(adminrpc.Unavailable, "start.listen", "cannot start the console: %v", err).WithHint("set console.listen")
+			return "", adminrpc.Unavailablef("start.listen", "cannot start the console: %v", err).WithHint("set console.listen")
 		}
 	}
 	if s.url == nil {

@@ -93,7 +93,7 @@ func (p *pages) showConflict(r *web.Request) (web.Response, error) {
 	}
 	c := lists.Find(all, func(c *adminv1.Conflict) bool { return c.Loser.GetOp() == r.FormValue("op") })
 	if c == nil {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the record has no such conflict")
+		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "the record has no such conflict")
 	}
 	data := conflictData{Conflict: c, Back: conflictsURL(c.Pact, c.Field), Open: c.State == adminv1.Conflict_STATE_OPEN, CanKeep: admin.CanKeep(c)}
 	data.CanRestore = data.Open && c.Obstacle == "" && !c.Overruled

@@ -44,7 +44,7 @@ func (t target) nextTable(r *web.Request) (*fieldtable.Table, error) {
 	}
 	table, err := t.Table(r.Ctx, Query{Record: t.Record, Version: t.OwnProposal()})
 	if err == nil && len(table.Own()) == 0 {
-		return nil, adminrpc.Errorf(adminrpc.Refused, "", "none of your systems has these records").WithHint("finish the setup first")
+		return nil, adminrpc.Refusedf("", "none of your systems has these records").WithHint("finish the setup first")
 	}
 	return table, err
 }

@@ -122,7 +122,7 @@ func (p *pages) change(r *web.Request, c current) (web.Response, error) {
 		return page, nil
 	}
 	if data.Base = form.Get("base"); data.Base != fmt.Sprint(c.Active.Number) {
-		form.SetError(adminrpc.Errorf(adminrpc.Refused, "", "the sync has changed since you opened this page, so nothing was proposed").
+		form.SetError(adminrpc.Refusedf("", "the sync has changed since you opened this page, so nothing was proposed").
 			WithHint("go back to the sync, and repeat your change in version %d", c.Active.Number))
 		return page, nil
 	}

@@ -66,7 +66,7 @@ func (p *pages) invite(r *web.Request) (web.Response, error) {
 		o.setPartner(form)
 	}
 	if state := o.Pact.State; o.Earlier == nil && state != adminv1.PactState_PACT_STATE_ACTIVE && state != adminv1.PactState_PACT_STATE_WAITING_FOR_KEYS {
-		return nil, adminrpc.Errorf(adminrpc.Refused, "", "%s, so nobody can be invited", display.DescribeState(o.Pact))
+		return nil, adminrpc.Refusedf("", "%s, so nobody can be invited", display.DescribeState(o.Pact))
 	}
 	if o.Partner == "" {
 		return p.views.Page("partner.html", "Invite a partner", o).WithForm(form), nil

@@ -73,7 +73,7 @@ func (c current) checkChangeable() error {
 	if c.Changeable() {
 		return nil
 	}
-	return adminrpc.Errorf(adminrpc.Refused, "", "%s, so it cannot be changed", display.DescribeState(c.PactInfo))
+	return adminrpc.Refusedf("", "%s, so it cannot be changed", display.DescribeState(c.PactInfo))
 }
 
 // done returns to the pact's page with a message, or with err if that is not nil.

@@ -211,7 +211,7 @@ func parseForm(r *http.Request) error {
 
 // NotFoundf returns the error for an address that names nothing.
 func NotFoundf(format string, args ...any) error {
-	return adminrpc.Errorf(adminrpc.NotFound, "", format, args...)
+	return adminrpc.NotFoundf("", format, args...)
 }
 
 // explain returns the error page for a handler's error.

@@ -36,7 +36,7 @@ func (s *Systems) EditDraft(_ context.Context, req *adminv1.EditDraftRequest) (*
 			return proto.CloneOf(d), nil
 		}
 	}
-	return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "there is no system %q", req.System)
+	return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no system %q", req.System)
 }
 
 // Apply adds the change to s.Saved.
