@@ -64,7 +64,7 @@ func newBackfillStart() *cobra.Command {
 already has is linked, not duplicated. Live edits have priority, and the job continues after a restart.`,
 		req)
 	flags := c.Flags()
-	flags.BoolVarP(&req.DryRun, "dry-run", "n", false, "read and count the records without writing anything")
+	cmdutil.AddDryRunFlag(c, &req.DryRun, "read and count the records without writing anything")
 	flags.Var(pastTime(&req.Since), "since", "only records changed since a date (2026-01-31), time (RFC 3339) or duration ago (30d, 12h)")
 	flags.StringVar(&req.Filter, "filter", "", "only records that match this CEL expression, such as 'it.status == \"New\"'")
 	return c

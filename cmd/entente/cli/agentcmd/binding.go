@@ -72,7 +72,7 @@ prints. Nothing is rolled back if the effect has changed in between. The agent's
 	flags := c.Flags()
 	flags.Uint32Var(&p.version, "to", 0, "version to activate (default: the previous one)")
 	flags.StringVar(&p.change.Confirmed, "confirm", "", "roll back only if the effect matches the plan with this hash")
-	flags.BoolVarP(&dryRun, "dry-run", "n", false, "show the plan without changing anything")
+	cmdutil.AddDryRunFlag(c, &dryRun, "show the plan without changing anything")
 	return c
 }
 

@@ -116,7 +116,7 @@ func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	flags := c.Flags()
 	flags.StringVar(&req.Hash, "confirm", "", "proceed only if the stopped changes match this hash from --dry-run or entente brakes show")
-	flags.BoolVarP(&dryRun, "dry-run", "n", false, "show the effect without changing anything")
+	cmdutil.AddDryRunFlag(c, &dryRun, "show the effect without changing anything")
 	flags.BoolVar(&all, "all", false, "in place of SYSTEM: every system in which the brake is engaged, such as all tables of a restored database")
 	c.MarkFlagsMutuallyExclusive("all", "confirm")
 	c.MarkFlagsMutuallyExclusive("all", "dry-run")

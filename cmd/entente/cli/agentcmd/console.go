@@ -10,23 +10,18 @@ import (
 )
 
 func newConsole() *cobra.Command {
-	var agents selector
 	var role string
 	req := &adminv1.CreateLoginLinkRequest{}
 	roles := map[string]adminv1.ConsoleRole{"admin": adminv1.ConsoleRole_CONSOLE_ROLE_ADMIN, "viewer": adminv1.ConsoleRole_CONSOLE_ROLE_VIEWER}
-	c := cmdutil.NewCommand("console", "Print a login link for the agent's web console",
-		"Print a link that signs you in to the web console of a running agent.\n\n"+cmdutil.ConsoleHelp)
-	c.RunE = func(c *cobra.Command, _ []string) error {
+	c := NewCommand("console", "Print a login link for the agent's web console",
+		"Print a link that signs you in to the web console of a running agent.\n\n"+cmdutil.ConsoleHelp,
+		func(c *Session, _ []string) error { return cmdutil.PrintLoginLink(c.Command, c, req) })
+	c.PreRunE = func(*cobra.Command, []string) error {
 		if req.Role = roles[role]; req.Role == adminv1.ConsoleRole_CONSOLE_ROLE_UNSPECIFIED {
 			return render.Usagef("--role is %q, want admin or viewer", role)
 		}
-		agent, err := agents.session()
-		if err != nil {
-			return err
-		}
-		return cmdutil.PrintLoginLink(c, agent, req)
+		return nil
 	}
-	agents.addFlags(c)
 	c.Flags().StringVar(&role, "role", "admin", "admin, or viewer for a session that can change nothing")
 	cmdutil.CompleteFlag(c, "role", func() []string { return lists.SortedKeys(roles) })
 	c.Flags().StringVar(&req.User, "user", "", "name of the link's recipient, for the audit log (default: your account)")

@@ -35,36 +35,30 @@ type erasure struct {
 }
 
 func newErase() *cobra.Command {
-	var agents selector
 	var f eraseFlags
-	c := cmdutil.NewCommand("erase RECORD... | --email ADDRESS", "Erase records from the hub and from every agent",
+	c := NewCommand("erase RECORD... | --email ADDRESS", "Erase records from the hub and from every agent",
 		`Erase records from the hub and from every member's agent, with their comments, files, conflicts and history. This
 cannot be undone. RECORD is a ticket number, local key or record ID. --email selects the records that contain a
 person's address, and reads all linked records from your systems for that. The command shows what will happen
 to each copy, and asks first. A partner's copy is deleted if the pact and its binding allow that; otherwise its
-operator gets a task. The exit code is 1 if the search fails in part or a found record cannot be erased.`)
+operator gets a task. The exit code is 1 if the search fails in part or a found record cannot be erased.`, f.run)
 	c.Args = cobra.ArbitraryArgs
-	c.RunE = func(c *cobra.Command, args []string) error {
+	c.PreRunE = func(_ *cobra.Command, args []string) error {
 		if (len(args) == 0) == (f.search.Email == "") {
 			return render.Usagef("name either records or --email ADDRESS")
 		}
 		if err := display.CheckErasureReason(f.reason); err != nil {
 			return render.UsageError(err)
 		}
-		agent, err := agents.session()
-		if err != nil {
-			return err
-		}
-		return f.run(agent, args)
+		return nil
 	}
-	agents.addFlags(c)
 	cmdutil.AddReasonFlag(c, &f.reason)
 	flags := c.Flags()
 	flags.StringVar(&f.search.Email, "email", "", "erase the records that contain this e-mail address, which is not logged")
 	flags.StringVar(&f.search.Pact, "pact", "", "only records of this pact")
 	flags.BoolVar(&f.search.SkipSystems, "skip-systems", false, "with --email, do not read your systems; misses addresses that are not shared")
 	flags.BoolVar(&f.deleteLocal, "delete-local", false, "also delete the records in your own systems, instead of opening a task for each")
-	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "only show what would be erased")
+	cmdutil.AddDryRunFlag(c, &f.dryRun, "only show what would be erased")
 	cmdutil.AddYesFlag(c)
 	c.AddCommand(newErasureList())
 	return c

@@ -228,6 +228,6 @@ func withHolds(c *cobra.Command, req *adminv1.ResolveHoldsRequest, pastTense, al
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	addHoldFilterFlags(c, req.Filter)
 	c.Flags().BoolVar(&all, "all", false, allUsage)
-	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "count the selected holds without changing them")
+	cmdutil.AddDryRunFlag(c, &req.DryRun, "count the selected holds without changing them")
 	return c
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -49,7 +50,7 @@ the console or entente pact invite.`,
 	flags.StringVar(&f.name, "name", "", "name of the sync (default: the names of the systems)")
 	flags.StringVar(&f.existing, "existing", "", "also share the existing records: copy them, or ask if both sides have some (default: none, except from databases and files)")
 	flags.StringVar(&f.from, "from", "", "take the fields and rules from this file of entente sync export, instead of a template")
-	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "show the files, and what does not fit, without creating the sync")
+	cmdutil.AddDryRunFlag(c, &f.dryRun, "show the files, and what does not fit, without creating the sync")
 	flags.BoolVar(&f.public, "public", false, "write to a system even if everybody can read it, as with a public repository")
 	flags.BoolVar(&f.renumber, "renumber", false, "let each database assign its own ids, and translate the foreign keys")
 	flags.BoolVar(&f.try, "try", false, "after the start, take a marked record through the sync, as entente doctor --trial does")

@@ -63,7 +63,7 @@ never drops one, and shares a new one only if --share names it, as TABLE or TABL
 	flags.BoolVar(&f.skipStatements, "skip-statements", false, "continue although a database lacks something that needs SQL statements")
 	flags.StringVar(&f.change.Accept, "accept", "", "accept the partner's proposal with this hash together with the edits")
 	flags.StringVar(&f.draft, "change", "", "the edits that an assistant has drafted with entente mcp, as `JSON`")
-	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "show the change without making it")
+	cmdutil.AddDryRunFlag(c, &f.dryRun, "show the change without making it")
 	cmdutil.AddYesFlag(c)
 	cmdutil.AddReasonFlag(c, &f.change.Reason)
 	f.agents.addFlags(c)

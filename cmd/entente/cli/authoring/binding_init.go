@@ -123,22 +123,18 @@ type initFlags struct {
 
 func newBindingInit() *cobra.Command {
 	var f initFlags
-	c := &cobra.Command{
-		Use:   "init --from CONNECTION[:SCOPE] --pact PACT",
-		Short: "Write a first binding for a system",
-		Long: "Write a first binding for a connection in the agent's file. SCOPE is a project, repository or queue.\n" +
-			"For a built-in pact (see entente pact init), this is the mapping that comes with the connector, checked against\n" +
-			"the system's fields.\n" +
-			"If the pact has several record types, the file has one binding for each, with the system name CONNECTION-PACT-TYPE.\n" +
-			"For any other pact, fields are matched by name and type, and uncertain matches are written as comments.\n" +
-			"For a database, leave SCOPE out: a new pact then has every table, and --pact binds every record type to the table\n" +
-			"that the pact describes. Or list tables as [TYPE=]TABLE[+CHILD], such as db:customers,orders+order_lines. The rows\n" +
-			"of a CHILD table become items. Rows keep their primary keys, unless the pact is generated with --renumber.\n" +
-			"For Salesforce and HubSpot, SCOPE may list objects, such as salesforce:Account,Contact or hubspot:companies,deals.\n" +
-			"--new-pact also proposes a pact. The system is only read, and no file is overwritten without --force.",
-		Args: cobra.NoArgs,
-		RunE: f.run,
-	}
+	c := cmdutil.NewCommand("init --from CONNECTION[:SCOPE] --pact PACT", "Write a first binding for a system",
+		"Write a first binding for a connection in the agent's file. SCOPE is a project, repository or queue.\n"+
+			"For a built-in pact (see entente pact init), this is the mapping that comes with the connector, checked against\n"+
+			"the system's fields.\n"+
+			"If the pact has several record types, the file has one binding for each, with the system name CONNECTION-PACT-TYPE.\n"+
+			"For any other pact, fields are matched by name and type, and uncertain matches are written as comments.\n"+
+			"For a database, leave SCOPE out: a new pact then has every table, and --pact binds every record type to the table\n"+
+			"that the pact describes. Or list tables as [TYPE=]TABLE[+CHILD], such as db:customers,orders+order_lines. The rows\n"+
+			"of a CHILD table become items. Rows keep their primary keys, unless the pact is generated with --renumber.\n"+
+			"For Salesforce and HubSpot, SCOPE may list objects, such as salesforce:Account,Contact or hubspot:companies,deals.\n"+
+			"--new-pact also proposes a pact. The system is only read, and no file is overwritten without --force.")
+	c.RunE = f.run
 	cmdutil.AddAgentFlag(c, &f.AgentFile)
 	flags := c.Flags()
 	flags.StringVar(&f.From, "from", "", "connection in the agent's file and its project, queue or table, such as jira:OPS")

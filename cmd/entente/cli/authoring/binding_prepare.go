@@ -25,19 +25,15 @@ type prepareResult struct {
 
 func newBindingPrepare() *cobra.Command {
 	var f prepareFlags
-	c := &cobra.Command{
-		Use:   "prepare --from CONNECTION[:TABLES] --pact PACT",
-		Short: "Print or run the SQL that a database needs for a pact",
-		Long: "Print the SQL for everything that a database still lacks to sync a pact: missing tables and columns with their\n" +
-			"constraints, a range for each sequence so that the sites' ids cannot collide, grants for the connection's user,\n" +
-			"and the publication. Read it, then run it as an administrator, as in: entente binding prepare ... | psql shop.\n" +
-			"No SQL is printed if the database is ready. Remarks, such as values that a column cannot hold, go to standard error.\n" +
-			"--apply runs the SQL as the connection's user, which needs the rights for that. No table or row is ever removed.\n" +
-			"A database whose binding only sends needs only what reading takes, and its sequences and triggers stay as they are.\n" +
-			"TABLES limits it to some record types, or names their tables, as in entente binding init.",
-		Args: cobra.NoArgs,
-		RunE: f.run,
-	}
+	c := cmdutil.NewCommand("prepare --from CONNECTION[:TABLES] --pact PACT", "Print or run the SQL that a database needs for a pact",
+		"Print the SQL for everything that a database still lacks to sync a pact: missing tables and columns with their\n"+
+			"constraints, a range for each sequence so that the sites' ids cannot collide, grants for the connection's user,\n"+
+			"and the publication. Read it, then run it as an administrator, as in: entente binding prepare ... | psql shop.\n"+
+			"No SQL is printed if the database is ready. Remarks, such as values that a column cannot hold, go to standard error.\n"+
+			"--apply runs the SQL as the connection's user, which needs the rights for that. No table or row is ever removed.\n"+
+			"A database whose binding only sends needs only what reading takes, and its sequences and triggers stay as they are.\n"+
+			"TABLES limits it to some record types, or names their tables, as in entente binding init.")
+	c.RunE = f.run
 	cmdutil.AddAgentFlag(c, &f.AgentFile)
 	flags := c.Flags()
 	flags.StringVar(&f.From, "from", "", "connection of a database in the agent's file")

@@ -32,18 +32,15 @@ type tryFlags struct {
 
 func newBindingTry() *cobra.Command {
 	var f tryFlags
-	c := &cobra.Command{
-		Use:   "try -f FILE [RECORD]",
-		Short: "Show how a binding maps one record, without writing",
-		Long: "Map one record to the pact and back, without writing anything. For each field, show the local value, the\n" +
-			"shared value, the value that would be written back, and the rule's position. Also show what would be held or\n" +
-			"not sent, and why.\n" +
-			"RECORD is the key of a record in the system. With --record, the fields come from a YAML file instead, in the\n" +
-			"format of the key \"local\" in a binding's test case.\n" +
-			"The exit code is 2 if a value is held or rejected, or the binding does not match the system.",
-		Args: cobra.MaximumNArgs(1),
-		RunE: f.run,
-	}
+	c := cmdutil.NewCommand("try -f FILE [RECORD]", "Show how a binding maps one record, without writing",
+		"Map one record to the pact and back, without writing anything. For each field, show the local value, the\n"+
+			"shared value, the value that would be written back, and the rule's position. Also show what would be held or\n"+
+			"not sent, and why.\n"+
+			"RECORD is the key of a record in the system. With --record, the fields come from a YAML file instead, in the\n"+
+			"format of the key \"local\" in a binding's test case.\n"+
+			"The exit code is 2 if a value is held or rejected, or the binding does not match the system.")
+	c.Args = cobra.MaximumNArgs(1)
+	c.RunE = f.run
 	flags := c.Flags()
 	flags.StringVarP(&f.file, "file", "f", "", "the binding file")
 	flags.StringVar(&f.system, "system", "", "select this system's binding in a file that has several")
@@ -96,12 +93,9 @@ func (f *tryFlags) run(c *cobra.Command, args []string) error {
 	if (len(args) == 1) == (f.record != "") {
 		return render.Usagef("specify either RECORD or --record FILE")
 	}
-	w, err := OpenWorkspace(append([]string{f.file}, f.pacts...), false)
+	w, err := openValid(c, append([]string{f.file}, f.pacts...), false)
 	if err != nil {
-		return render.UsageError(err)
-	}
-	if broken := yamlfile.Errors(w.Findings()); len(broken) > 0 {
-		return lintResult{Documents: w.Documents, Errors: len(broken), Findings: broken}.report(c, false)
+		return err
 	}
 	if f.system != "" {
 		w.Bindings = slices.DeleteFunc(w.Bindings, func(b *binding.Binding) bool { return b.System() != f.system })

@@ -35,24 +35,20 @@ type certifyFlags struct {
 
 func newConnectorCertify() *cobra.Command {
 	var f certifyFlags
-	c := &cobra.Command{
-		Use:   "certify CONNECTION[:SCOPE]",
-		Short: "Test a connector against your own system",
-		Long: "Run the conformance suite against a connection in the agent's configuration. It creates, edits and deletes about 100\n" +
-			"records, so SCOPE must be a project, queue, repository or table made for this purpose: its name must contain\n" +
-			"\"" + certifyName + "\" (case and separators are ignored) or be ENTCERT. If the whole system is for tests, such as a\n" +
-			"development store or a sandbox, confirm that with --test-system HOST; any scope, or none, is then accepted.\n" +
-			"The exit code is 1 if a case fails.",
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error { return f.run(c, config.ParsePart(args[0])) },
-	}
+	c := cmdutil.NewCommand("certify CONNECTION[:SCOPE]", "Test a connector against your own system",
+		"Run the conformance suite against a connection in the agent's configuration. It creates, edits and deletes about 100\n"+
+			"records, so SCOPE must be a project, queue, repository or table made for this purpose: its name must contain\n"+
+			"\""+certifyName+"\" (case and separators are ignored) or be ENTCERT. If the whole system is for tests, such as a\n"+
+			"development store or a sandbox, confirm that with --test-system HOST; any scope, or none, is then accepted.\n"+
+			"The exit code is 1 if a case fails.")
+	c.RunE = func(c *cobra.Command, args []string) error { return f.run(c, config.ParsePart(args[0])) }
 	cmdutil.AddAgentFileFlag(c, &f.file)
 	flags := c.Flags()
 	flags.StringVar(&f.user, "user", "", "a second connection to the same system with another account, for the cases about authors")
 	flags.StringVar(&f.object, "object", "", "the record type; default: the connector's first")
 	flags.StringArrayVar(&f.scope, "scope", nil, "another scope setting as KEY=VALUE; may be repeated")
 	flags.StringVar(&f.testSystem, "test-system", "", "confirm that the whole system at this host is for tests")
-	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and change nothing")
+	cmdutil.AddDryRunFlag(c, &f.dryRun, "show the plan and change nothing")
 	f.record.Add(c)
 	render.AddOutputFlag(c)
 	return c

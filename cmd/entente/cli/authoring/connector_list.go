@@ -37,28 +37,24 @@ type connectorInfo struct {
 }
 
 func newConnectorList() *cobra.Command {
-	c := &cobra.Command{
-		Use:   "ls [NAME]",
-		Short: "List the connectors, their settings, and what they were tested against",
-		Long: "List the connectors. Each entry shows the record types that it syncs (objects), its authentication methods, the\n" +
-			"settings of a connection (options) and those that select records, such as a project (scope), the built-in pacts\n" +
-			"for which entente binding init can write a complete mapping (ready bindings), and what it was tested against.\n" +
-			"With NAME, show one connector and explain its settings. The JSON form includes the JSON Schemas of the settings.",
-		Args: cobra.MaximumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			list, err := listConnectors(args)
-			if err != nil {
-				return err
-			}
-			return render.Show(c, list, func(w *render.Text) {
-				for i := range list {
-					if i > 0 {
-						fmt.Fprintln(w)
-					}
-					list[i].write(w, len(args) > 0)
+	c := cmdutil.NewCommand("ls [NAME]", "List the connectors, their settings, and what they were tested against",
+		"List the connectors. Each entry shows the record types that it syncs (objects), its authentication methods, the\n"+
+			"settings of a connection (options) and those that select records, such as a project (scope), the built-in pacts\n"+
+			"for which entente binding init can write a complete mapping (ready bindings), and what it was tested against.\n"+
+			"With NAME, show one connector and explain its settings. The JSON form includes the JSON Schemas of the settings.")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		list, err := listConnectors(args)
+		if err != nil {
+			return err
+		}
+		return render.Show(c, list, func(w *render.Text) {
+			for i := range list {
+				if i > 0 {
+					fmt.Fprintln(w)
 				}
-			})
-		},
+				list[i].write(w, len(args) > 0)
+			}
+		})
 	}
 	render.AddOutputFlag(c)
 	return c

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -19,23 +20,20 @@ type lintResult struct {
 
 func newLint() *cobra.Command {
 	var strict, offline bool
-	c := &cobra.Command{
-		Use:   "lint PATH...",
-		Short: "Validate pacts, bindings and people tables offline",
-		Long: "Validate pacts, bindings and people tables, including YAML blocks in Markdown files. A directory, or DIR/..., is searched\n" +
-			"recursively. No network or credentials are needed, and no file is changed.\n" +
-			"The exit code is 2 if there are errors.",
-		Args: cobra.MinimumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			w, err := OpenWorkspace(args, offline)
-			if err != nil {
-				return render.UsageError(err)
-			}
-			out := lintResult{Documents: w.Documents, Findings: w.Findings()}
-			out.Warnings = len(yamlfile.Warnings(out.Findings))
-			out.Errors = len(out.Findings) - out.Warnings
-			return out.report(c, out.Errors == 0 && (!strict || out.Warnings == 0))
-		},
+	c := cmdutil.NewCommand("lint PATH...", "Validate pacts, bindings and people tables offline",
+		"Validate pacts, bindings and people tables, including YAML blocks in Markdown files. A directory, or DIR/..., is searched\n"+
+			"recursively. No network or credentials are needed, and no file is changed.\n"+
+			"The exit code is 2 if there are errors.")
+	c.Args = cobra.MinimumNArgs(1)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		w, err := OpenWorkspace(args, offline)
+		if err != nil {
+			return render.UsageError(err)
+		}
+		out := lintResult{Documents: w.Documents, Findings: w.Findings()}
+		out.Warnings = len(yamlfile.Warnings(out.Findings))
+		out.Errors = len(out.Findings) - out.Warnings
+		return out.report(c, out.Errors == 0 && (!strict || out.Warnings == 0))
 	}
 	render.AddOutputFlag(c)
 	c.Flags().BoolVar(&strict, "strict", false, "treat warnings as errors")
@@ -51,4 +49,16 @@ func (l lintResult) report(c *cobra.Command, ok bool) error {
 	return render.Report(c, render.Result{OK: ok, Summary: summary, Result: l}, render.ExitInvalid, func(w *render.Text) {
 		render.Findings(w, l.Findings)
 	})
+}
+
+// openValid opens a workspace. If a file has errors, it prints them as lint does, and fails.
+func openValid(c *cobra.Command, paths []string, noSchema bool) (*Workspace, error) {
+	w, err := OpenWorkspace(paths, noSchema)
+	if err != nil {
+		return nil, render.UsageError(err)
+	}
+	if broken := yamlfile.Errors(w.Findings()); len(broken) > 0 {
+		return nil, lintResult{Documents: w.Documents, Errors: len(broken), Findings: broken}.report(c, false)
+	}
+	return w, nil
 }

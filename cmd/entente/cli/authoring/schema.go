@@ -48,40 +48,36 @@ func schemaOf(kind string, opts binding.SchemaOptions) (*yamlfile.Schema, error)
 
 func newSchema() *cobra.Command {
 	var configFile, from, pactName string
-	c := &cobra.Command{
-		Use:   "schema [KIND]",
-		Short: "Print the reference or JSON Schema of a kind of file",
-		Long: "Print the keys that a kind of file accepts. The default format, table, prints them as Markdown tables;\n" +
-			"--json prints a JSON Schema.\n" +
-			"KIND is agent, hub, pact, binding, people (a table that maps e-mail addresses to local users), test (test cases\n" +
-			"for a binding) or contexts. Without KIND, all kinds are printed as Markdown.\n" +
-			"\n" +
-			"With --pact, a binding's schema includes the pact's fields and values. With --from, it includes the system's\n" +
-			"current fields and their values. Only --from connects to a system. Save the schema next to the binding:\n" +
-			"  entente config schema binding --json --from jira:OPS > binding.json\n" +
-			"and start the binding with this line:\n" +
-			"  # yaml-language-server: $schema=./binding.json\n" +
-			"Editors then offer completion, and entente config lint reads the same file to check the system's field names.",
-		Args:      cobra.MaximumNArgs(1),
-		ValidArgs: schemaKinds,
-		RunE: func(c *cobra.Command, args []string) error {
-			isBinding := slices.Equal(args, []string{"binding"})
-			switch {
-			case len(args) == 0 && render.Structured(c):
-				return render.Usagef("specify a kind: %s", strings.Join(schemaKinds, ", "))
-			case len(args) == 1 && !slices.Contains(schemaKinds, args[0]):
-				return render.Usagef("unknown kind %q; %s", args[0], yamlfile.DidYouMean(args[0], schemaKinds))
-			case !isBinding && (from != "" || pactName != ""):
-				return render.Usagef("--from and --pact apply only to the kind binding")
-			case len(args) == 0:
-				args = schemaKinds
-			}
-			opts, err := loadBindingContext(c.Context(), configFile, from, pactName)
-			if err != nil {
-				return err
-			}
-			return writeSchemas(c, args, opts)
-		},
+	c := cmdutil.NewCommand("schema [KIND]", "Print the reference or JSON Schema of a kind of file",
+		"Print the keys that a kind of file accepts. The default format, table, prints them as Markdown tables;\n"+
+			"--json prints a JSON Schema.\n"+
+			"KIND is agent, hub, pact, binding, people (a table that maps e-mail addresses to local users), test (test cases\n"+
+			"for a binding) or contexts. Without KIND, all kinds are printed as Markdown.\n"+
+			"\n"+
+			"With --pact, a binding's schema includes the pact's fields and values. With --from, it includes the system's\n"+
+			"current fields and their values. Only --from connects to a system. Save the schema next to the binding:\n"+
+			"  entente config schema binding --json --from jira:OPS > binding.json\n"+
+			"and start the binding with this line:\n"+
+			"  # yaml-language-server: $schema=./binding.json\n"+
+			"Editors then offer completion, and entente config lint reads the same file to check the system's field names.")
+	c.ValidArgs = schemaKinds
+	c.RunE = func(c *cobra.Command, args []string) error {
+		isBinding := slices.Equal(args, []string{"binding"})
+		switch {
+		case len(args) == 0 && render.Structured(c):
+			return render.Usagef("specify a kind: %s", strings.Join(schemaKinds, ", "))
+		case len(args) == 1 && !slices.Contains(schemaKinds, args[0]):
+			return render.Usagef("unknown kind %q; %s", args[0], yamlfile.DidYouMean(args[0], schemaKinds))
+		case !isBinding && (from != "" || pactName != ""):
+			return render.Usagef("--from and --pact apply only to the kind binding")
+		case len(args) == 0:
+			args = schemaKinds
+		}
+		opts, err := loadBindingContext(c.Context(), configFile, from, pactName)
+		if err != nil {
+			return err
+		}
+		return writeSchemas(c, args, opts)
 	}
 	cmdutil.AddAgentFlag(c, &configFile)
 	c.Flags().StringVar(&from, "from", "", "include the fields of this connection in the agent's file and its project, queue or table, such as jira:OPS")

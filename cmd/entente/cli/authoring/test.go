@@ -8,41 +8,35 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 func newTest() *cobra.Command {
 	var junit string
 	var allRows bool
-	c := &cobra.Command{
-		Use:   "test PATH...",
-		Short: "Run the test cases of bindings offline",
-		Long: "Run the test cases of bindings, and check that mapped values survive a round trip. Cases are listed under\n" +
-			"tests in a binding, or in a NAME_test.yaml file of kind BindingTest. No network or credentials are needed.\n" +
-			"A directory, which may also be written as DIR/..., is searched with all its subdirectories.\n" +
-			"The exit code is 1 if a case fails, and 2 if a file is invalid.",
-		Args: cobra.MinimumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			w, err := OpenWorkspace(args, true)
+	c := cmdutil.NewCommand("test PATH...", "Run the test cases of bindings offline",
+		"Run the test cases of bindings, and check that mapped values survive a round trip. Cases are listed under\n"+
+			"tests in a binding, or in a NAME_test.yaml file of kind BindingTest. No network or credentials are needed.\n"+
+			"A directory, which may also be written as DIR/..., is searched with all its subdirectories.\n"+
+			"The exit code is 1 if a case fails, and 2 if a file is invalid.")
+	c.Args = cobra.MinimumNArgs(1)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		w, err := openValid(c, args, true)
+		if err != nil {
+			return err
+		}
+		report := w.Test()
+		if junit != "" {
+			xml, err := report.JUnit()
 			if err != nil {
-				return render.UsageError(err)
+				return err
 			}
-			if broken := yamlfile.Errors(w.Findings()); len(broken) > 0 {
-				return lintResult{Documents: w.Documents, Errors: len(broken), Findings: broken}.report(c, false)
+			if err := os.WriteFile(junit, xml, 0o644); err != nil {
+				return render.EnvironmentError(err)
 			}
-			report := w.Test()
-			if junit != "" {
-				xml, err := report.JUnit()
-				if err != nil {
-					return err
-				}
-				if err := os.WriteFile(junit, xml, 0o644); err != nil {
-					return render.EnvironmentError(err)
-				}
-			}
-			return reportTests(c, allRows, report)
-		},
+		}
+		return reportTests(c, allRows, report)
 	}
 	render.AddOutputFlag(c)
 	c.Flags().StringVar(&junit, "junit", "", "also write the results to this file as JUnit XML")

@@ -105,6 +105,11 @@ func CheckDir(setting, dir string) error {
 // AddYesFlag adds --yes.
 func AddYesFlag(c *cobra.Command) { c.Flags().BoolP("yes", "y", false, "do not ask for confirmation") }
 
+// AddDryRunFlag adds --dry-run and its shorthand -n.
+func AddDryRunFlag(c *cobra.Command, dryRun *bool, usage string) {
+	c.Flags().BoolVarP(dryRun, "dry-run", "n", false, usage)
+}
+
 // AddReasonFlag adds --reason, for the site's own audit log.
 func AddReasonFlag(c *cobra.Command, reason *string) {
 	c.Flags().StringVar(reason, "reason", "", "reason to record in the audit log")

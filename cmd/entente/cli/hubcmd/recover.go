@@ -44,7 +44,7 @@ Begin with --dry-run, which prints the ID of this hub. Pass that ID, not the nam
 	flags := c.Flags()
 	flags.StringVar(&request.ConfirmHubID, "lose-others", "", "this hub's ID, as printed by --dry-run, to confirm that all other nodes are permanently lost")
 	flags.StringVar(&request.Reason, "reason", "", "reason for the recovery, which the hub stores")
-	flags.BoolVarP(&request.DryRun, "dry-run", "n", false, "only show what the node's directory contains")
+	cmdutil.AddDryRunFlag(c, &request.DryRun, "only show what the node's directory contains")
 	render.AddOutputFlag(c)
 	return c
 }

@@ -60,7 +60,7 @@ every member has signed it. Until then, the previous version keeps syncing.`,
 	flags := c.Flags()
 	flags.StringVar(&f.fingerprint, "fingerprint", "", "accept only if the inviter, or the agent that a proposal adds, has this fingerprint")
 	flags.StringVar(&f.hash, "confirm", "", "accept without asking, but only the invitation or proposal with this hash")
-	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "only show what would be accepted")
+	cmdutil.AddDryRunFlag(c, &f.dryRun, "only show what would be accepted")
 	flags.StringVar(&f.codeFile, "code-file", "", "file with the invitation code, instead of the argument")
 	cmdutil.AddIfNeededFlag(c, "this agent has joined with the code already")
 	f.binding.add(c)

@@ -59,7 +59,7 @@ one of your systems, or stops existing values from syncing. To add a member, use
 			}
 			return s.Done(describeOutcome(resp.Pact, self, resp.Proposal.Number), "", resp)
 		})
-	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "only check the file and show what it changes")
+	cmdutil.AddDryRunFlag(c, &req.DryRun, "only check the file and show what it changes")
 	cmdutil.AddYesFlag(c)
 	addSharedReasonFlag(c, &req.Reason)
 	return c
