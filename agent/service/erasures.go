@@ -39,16 +39,14 @@ func (s *ErasureService) EraseRecords(ctx context.Context, req *adminv1.EraseRec
 	if err != nil {
 		return nil, err
 	}
-	resp := &adminv1.EraseRecordsResponse{Site: string(s.Site), State: adminv1.ChangeState_CHANGE_STATE_PLANNED}
+	resp := &adminv1.EraseRecordsResponse{Site: string(s.Site)}
 	hash := sha256.New()
 	for _, p := range plans {
 		resp.Records = append(resp.Records, p.ErasurePlan)
 		fmt.Fprintln(hash, p.key, req.DeleteLocal)
 	}
-	if resp.Hash = hex.EncodeToString(hash.Sum(nil)[:8]); req.Hash != resp.Hash {
-		if req.Hash != "" {
-			resp.State = adminv1.ChangeState_CHANGE_STATE_STALE
-		}
+	resp.Hash = hex.EncodeToString(hash.Sum(nil)[:8])
+	if resp.State = changeState(req.Hash, resp.Hash); resp.State != adminv1.ChangeState_CHANGE_STATE_DONE {
 		return resp, nil
 	}
 	for _, p := range slices.Backward(plans) { // the named records come last, so that a retry still finds the merged ones
@@ -65,7 +63,6 @@ func (s *ErasureService) EraseRecords(ctx context.Context, req *adminv1.EraseRec
 			s.Audit(ctx, "record erased", req.Reason, "pact", p.Pact, "record", p.Record, "delete_local", req.DeleteLocal)
 		}
 	}
-	resp.State = adminv1.ChangeState_CHANGE_STATE_DONE
 	return resp, nil
 }
 

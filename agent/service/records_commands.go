@@ -22,7 +22,6 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -184,7 +183,7 @@ func (s *RecordService) partnersOf(system *System) (names []string) {
 		return names
 	}
 	peers := s.Engine.Core().Systems[system.Name].Peers
-	for _, other := range s.SystemsFor(system.RecordKey(crdt.RecordID{})) {
+	for _, other := range s.systemsLike(system) {
 		name := notes.SystemLabel(s.Site, s.Site, other.Name)
 		if other.Name != system.Name && !slices.Contains(peers, other.Name) {
 			names = lists.Add(names, name)
@@ -396,7 +395,7 @@ func (s *RecordService) offerOwnRecord(ctx context.Context, t *ticket, number st
 	if t.binding.Role() != model.RoleDesk || len(t.system.Pact.Members) > 1 || t.shadow != nil {
 		return nil
 	}
-	for _, team := range s.SystemsFor(t.system.RecordKey(crdt.RecordID{})) {
+	for _, team := range s.systemsLike(t.system) {
 		b := team.adaptedBinding()
 		if b.Role() == model.RoleDesk || !b.Manual() {
 			continue

@@ -73,7 +73,7 @@ func (s *RecordService) findNumbers(tx store.Tx, system *System, number string) 
 		return nil, err
 	}
 	var found []reports.Number
-	for _, own := range s.SystemsFor(system.RecordKey(crdt.RecordID{})) {
+	for _, own := range s.systemsLike(system) {
 		sh, err := ShadowByNumber(tx, own.Name, number)
 		switch {
 		case err != nil:

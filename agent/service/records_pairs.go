@@ -13,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -34,7 +33,7 @@ func (s *RecordService) LinkPairs(ctx context.Context, req *adminv1.LinkPairsReq
 	case err != nil:
 		return nil, err
 	}
-	others := lists.Without(s.SystemsFor(system.RecordKey(crdt.RecordID{})), func(other *System) bool {
+	others := lists.Without(s.systemsLike(system), func(other *System) bool {
 		isPeer := other == system || slices.Contains(s.Engine.Core().Systems[system.Name].Peers, other.Name)
 		return isPeer || len(system.Pact.Members) > 1 || len(system.Pact.Key) > 0 || !isPartner(req.Partner, s.Site, other.Name)
 	})
@@ -47,16 +46,10 @@ func (s *RecordService) LinkPairs(ctx context.Context, req *adminv1.LinkPairsReq
 	if resp.Paused, err = Read(s.Env, system.IsPaused); err != nil {
 		return nil, err
 	}
-	switch {
-	case !req.Partial && slices.ContainsFunc(p.rows, func(row pairingRow) bool { return row.Code != "" }):
+	if !req.Partial && slices.ContainsFunc(p.rows, func(row pairingRow) bool { return row.Code != "" }) {
 		resp.State = adminv1.ChangeState_CHANGE_STATE_REFUSED
-	case req.Hash == "":
-		resp.State = adminv1.ChangeState_CHANGE_STATE_PLANNED
-	case req.Hash != resp.Hash:
-		resp.State = adminv1.ChangeState_CHANGE_STATE_STALE
-	default:
+	} else if resp.State = changeState(req.Hash, resp.Hash); resp.State == adminv1.ChangeState_CHANGE_STATE_DONE {
 		s.Audit(ctx, "linking pairs", req.Reason, "system", system.Name, "pairs", len(p.rows))
-		resp.State = adminv1.ChangeState_CHANGE_STATE_DONE
 		err = s.applyPairs(ctx, p.rows)
 	}
 	return resp, err

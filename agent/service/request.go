@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 const (
@@ -83,4 +84,16 @@ func CheckFieldFilter(name string, pacts ...*pact.Pact) (err error) {
 		}
 	}
 	return err
+}
+
+// changeState compares the hash that a request confirms with that of the present plan. If they are equal, it returns
+// CHANGE_STATE_DONE, and the caller must make the change.
+func changeState(confirmed, planned string) adminv1.ChangeState {
+	switch confirmed {
+	case "":
+		return adminv1.ChangeState_CHANGE_STATE_PLANNED
+	case planned:
+		return adminv1.ChangeState_CHANGE_STATE_DONE
+	}
+	return adminv1.ChangeState_CHANGE_STATE_STALE
 }

@@ -181,6 +181,9 @@ func (e *Env) SystemsFor(key crdt.Key) []*System {
 	return slices.DeleteFunc(e.SystemsOf(key.Pact), func(s *System) bool { return s.Pact.Record != s.Pact.ViewFor(key.Type).Record })
 }
 
+// systemsLike returns the systems that have the pact and the record type of s, including s.
+func (e *Env) systemsLike(s *System) []*System { return e.SystemsFor(s.RecordKey(crdt.RecordID{})) }
+
 // SystemsNamed returns the systems whose own name, binding name or pact name is name.
 // An empty name selects all systems.
 func (e *Env) SystemsNamed(name string) []*System {

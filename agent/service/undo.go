@@ -44,15 +44,10 @@ func (s *UndoService) UndoEdits(ctx context.Context, req *adminv1.UndoEditsReque
 			WithHint("use one of: %s", strings.Trim(fmt.Sprint(sel.pact.Members), "[]"))
 	}
 	resp, err := Read(s.Env, func(tx store.Tx) (*adminv1.UndoEditsResponse, error) { return s.describe(tx, sel.pact, reverts) })
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case req.Hash == "":
-		resp.State = adminv1.ChangeState_CHANGE_STATE_PLANNED
-	case req.Hash != resp.Hash:
-		resp.State = adminv1.ChangeState_CHANGE_STATE_STALE
-	default:
-		resp.State = adminv1.ChangeState_CHANGE_STATE_DONE
+	}
+	if resp.State = changeState(req.Hash, resp.Hash); resp.State == adminv1.ChangeState_CHANGE_STATE_DONE {
 		resp.Number, err = s.apply(ctx, sel, reverts, resp.Fields)
 	}
 	return resp, err
