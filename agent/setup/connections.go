@@ -247,7 +247,7 @@ func (s *Service) planSettings(c *connectionChange, settings []*adminv1.Connecto
 }
 
 func (s *Service) errFileOnly(reason string) error {
-	return refusedf(codeFileOnly, "this system cannot be set up in the console, because %s", reason).
+	return adminrpc.Refusedf(codeFileOnly, "this system cannot be set up in the console, because %s", reason).
 		WithHint("ask the person who runs Entente to add it to the configuration")
 }
 
@@ -478,7 +478,7 @@ func (s *Service) RemoveConnection(ctx context.Context, req *adminv1.RemoveConne
 		return nil, err
 	}
 	if len(info.Systems) > 0 {
-		return nil, refusedf(codeInUse, "system %s cannot be removed, because %s uses it", req.Name, strings.Join(info.Systems, ", "))
+		return nil, adminrpc.Refusedf(codeInUse, "system %s cannot be removed, because %s uses it", req.Name, strings.Join(info.Systems, ", "))
 	}
 	next, err := s.withKeys(files.Source, keyChange{path: []string{"connections", req.Name}})
 	if err != nil {

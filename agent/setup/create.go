@@ -149,7 +149,7 @@ func (c *proposal) list(g *generated) error {
 	if dir := filepath.Dir(g.File); !slices.Contains(g.listed, g.File) && !lists.ContainsBy(g.listed, filepath.Clean, dir) {
 		g.File = c.path(filepath.Join(config.BindingsDir, filepath.Base(g.File)))
 		if entries, _ := os.ReadDir(filepath.Dir(g.File)); len(entries) > 0 {
-			return refusedf(codeInvalid, "the configuration lists no directory for new rules").
+			return adminrpc.Refusedf(codeInvalid, "the configuration lists no directory for new rules").
 				WithHint("ask the person who runs Entente to list a directory there")
 		}
 		var list []string

@@ -221,7 +221,7 @@ func (c *proposal) accept(ctx context.Context) error {
 		return len(c.req.Accept) >= minHashDigits && strings.HasPrefix(v.Hash, c.req.Accept)
 	})
 	if version == nil {
-		return refusedf(adminrpc.CodeStale, "the proposal %s is not open, so nothing was changed", c.req.Accept).WithHint("look at the sync again")
+		return adminrpc.Refusedf(adminrpc.CodeStale, "the proposal %s is not open, so nothing was changed", c.req.Accept).WithHint("look at the sync again")
 	}
 	if err := c.useVersion(version); err != nil {
 		return err
@@ -259,7 +259,7 @@ func (c *proposal) checkDrafts(context.Context) error {
 			continue
 		}
 		if d.FileDiffers && !d.isFileKnown {
-			return refusedf(adminrpc.CodeStale, "the file of %s has changes that Entente has not loaded, so nothing was saved", system).
+			return adminrpc.Refusedf(adminrpc.CodeStale, "the file of %s has changes that Entente has not loaded, so nothing was saved", system).
 				WithHint("review them in the system's rules, or undo them")
 		}
 		c.rejectIn(system, lists.Without(d.Errors, func(p *adminv1.Problem) bool {
@@ -286,6 +286,6 @@ func (d *draft) checkFields() error {
 	if len(d.LocalFields) > 0 || d.SchemaError == "" {
 		return nil
 	}
-	return refusedf(codeSystem, "cannot read the fields of %s, so nothing was saved: %s", d.header.System(), d.SchemaError).
+	return adminrpc.Refusedf(codeSystem, "cannot read the fields of %s, so nothing was saved: %s", d.header.System(), d.SchemaError).
 		WithHint("try again when the system is reachable")
 }

@@ -43,7 +43,7 @@ func (s *Service) BeginConnectionLogin(ctx context.Context, req *adminv1.BeginCo
 	}
 	login, err := auth.BeginLogin(c.Env, redirect)
 	if err != nil {
-		return nil, refusedf(codeLogin, "%v", err)
+		return nil, adminrpc.Refusedf(codeLogin, "%v", err)
 	}
 	s.cancelLogin(req.Name)
 	s.logins[login.State] = pendingLogin{login, req.Name, adminrpc.CallerFrom(ctx).String(), s.config.Now().Add(loginTimeout)}
@@ -58,11 +58,11 @@ func (s *Service) FinishConnectionLogin(ctx context.Context, req *adminv1.Finish
 	query, _ := url.ParseQuery(req.Query) // a malformed query has no known state
 	login, ok := s.logins[query.Get("state")]
 	if !ok || login.caller != adminrpc.CallerFrom(ctx).String() || s.config.Now().After(login.expires) {
-		return nil, refusedf(codeLogin, "this sign-in has expired, or was begun by another user").WithHint("sign in again")
+		return nil, adminrpc.Refusedf(codeLogin, "this sign-in has expired, or was begun by another user").WithHint("sign in again")
 	}
 	delete(s.logins, login.State)
 	if err := login.Finish(ctx, query); err != nil {
-		return nil, refusedf(codeLogin, "the sign-in to %s failed: %v", login.connection, err).
+		return nil, adminrpc.Refusedf(codeLogin, "the sign-in to %s failed: %v", login.connection, err).
 			WithHint("check the client ID and secret, and sign in again")
 	}
 	s.config.Audit.RecordCaller(ctx, "system logged in", "", "connection", login.connection)

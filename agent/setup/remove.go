@@ -44,7 +44,7 @@ func (c *proposal) remove(ctx context.Context) (err error) {
 			c.texts[h.File()] = nil
 			c.setKey(nil, "systems", h.System())
 		} else if slices.Contains(paths, filepath.Clean(h.File())) {
-			return refusedf(codeInUse, "%s also has the rules of %s, so nothing was removed", h.File(), h.System()).
+			return adminrpc.Refusedf(codeInUse, "%s also has the rules of %s, so nothing was removed", h.File(), h.System()).
 				WithHint("ask the person who runs Entente to move them to a file of their own")
 		}
 	}

@@ -122,7 +122,7 @@ func (s *Service) checkWritable() error {
 	if s.isWritable() {
 		return nil
 	}
-	return refusedf(codeReadOnly, "Entente cannot write its configuration, so nothing was changed").
+	return adminrpc.Refusedf(codeReadOnly, "Entente cannot write its configuration, so nothing was changed").
 		WithHint("ask the person who runs Entente to make this change in the file")
 }
 
@@ -135,7 +135,7 @@ func (s *Service) checkSetup() error {
 }
 
 func errStandby() error {
-	return refusedf(codeStandby, "Entente has a standby, which would not get the change, so nothing was changed").
+	return adminrpc.Refusedf(codeStandby, "Entente has a standby, which would not get the change, so nothing was changed").
 		WithHint("ask the person who runs Entente to make the change on both copies")
 }
 
@@ -144,12 +144,8 @@ func (s *Service) isWritable() bool { return bindingfile.CheckWritable(s.config.
 func revisionOf(text []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(text)) }
 
 func invalidFiles(cause any) error {
-	return refusedf(codeInvalid, "nothing was changed, because Entente's files have an error: %v", cause).
+	return adminrpc.Refusedf(codeInvalid, "nothing was changed, because Entente's files have an error: %v", cause).
 		WithHint("ask the person who runs Entente to correct the file")
-}
-
-func refusedf(code, format string, args ...any) *adminrpc.Error {
-	return adminrpc.Refusedf(code, format, args...)
 }
 
 func notFoundf(format string, args ...any) *adminrpc.Error {
@@ -189,7 +185,7 @@ func writeError(err error) error {
 	if !errors.Is(err, fs.ErrPermission) {
 		code = codeInvalid
 	}
-	return refusedf(code, "Entente cannot write its files: %v", err).
+	return adminrpc.Refusedf(code, "Entente cannot write its files: %v", err).
 		WithHint("ask the person who runs Entente to check the disk and the permissions")
 }
 

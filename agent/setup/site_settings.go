@@ -127,7 +127,7 @@ func (s *Settings) update(ctx context.Context, req *adminv1.UpdateSettingsReques
 	case len(c.problems) > 0 || len(c.keys) == 0:
 		return c, nil
 	case before.Locked != "":
-		return nil, refusedf(codeFileOnly, "nothing was changed, because %s", before.Locked)
+		return nil, adminrpc.Refusedf(codeFileOnly, "nothing was changed, because %s", before.Locked)
 	}
 	for _, sec := range sections { // turning one off can end others
 		if key := sec.secretKey(); key != "" {

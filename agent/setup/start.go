@@ -100,7 +100,7 @@ func (c *proposal) start(ctx context.Context) error {
 	results := compile(c.files, c.terms)
 	for _, h := range headers {
 		if results[h].binding == nil {
-			return refusedf(codeInvalid, "the rules of %s have an error: %s", h.System(), describeFinding(results[h].findings[0])).
+			return adminrpc.Refusedf(codeInvalid, "the rules of %s have an error: %s", h.System(), describeFinding(results[h].findings[0])).
 				WithHint("correct it, and start again")
 		}
 		var before string
@@ -152,7 +152,7 @@ func checkTimed(previews []*adminv1.SetupPreview) error {
 			return adminrpc.Unavailablef(codeSystem, "nothing was started, because %s", p.ReadError)
 		}
 		if p.Untimed {
-			return refusedf(codeUntimed, "%s does not report when a record was changed, so its existing records cannot be left out; nothing was started", p.System).
+			return adminrpc.Refusedf(codeUntimed, "%s does not report when a record was changed, so its existing records cannot be left out; nothing was started", p.System).
 				WithHint("share the existing records too, or add a condition to the rules")
 		}
 	}
