@@ -5,7 +5,6 @@ import (
 	"context"
 	"net"
 	"os/user"
-	"strconv"
 )
 
 // Caller identifies the user who made a request.
@@ -64,11 +63,14 @@ func connContext(ctx context.Context, conn net.Conn) context.Context {
 // peerName returns the name of the peer's user, "uid N" if the user has no name, or
 // "" if the operating system does not report the peer.
 func peerName(conn *net.UnixConn) string {
-	uid, ok := peerUID(conn)
-	if !ok {
+	raw, err := conn.SyscallConn()
+	if err != nil {
 		return ""
 	}
-	id := strconv.FormatUint(uint64(uid), 10)
+	var id string
+	if err := raw.Control(func(fd uintptr) { id = peerUID(int(fd)) }); err != nil || id == "" {
+		return ""
+	}
 	if u, err := user.LookupId(id); err == nil {
 		return u.Username
 	}

@@ -1,20 +1,15 @@
 package adminrpc
 
 import (
-	"net"
+	"fmt"
 
 	"golang.org/x/sys/unix"
 )
 
-func peerUID(conn *net.UnixConn) (uid uint32, ok bool) {
-	raw, err := conn.SyscallConn()
+func peerUID(fd int) string {
+	cred, err := unix.GetsockoptXucred(fd, unix.SOL_LOCAL, unix.LOCAL_PEERCRED)
 	if err != nil {
-		return 0, false
+		return ""
 	}
-	err = raw.Control(func(fd uintptr) {
-		if cred, err := unix.GetsockoptXucred(int(fd), unix.SOL_LOCAL, unix.LOCAL_PEERCRED); err == nil {
-			uid, ok = cred.Uid, true
-		}
-	})
-	return uid, ok && err == nil
+	return fmt.Sprint(cred.Uid)
 }

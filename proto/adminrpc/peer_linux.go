@@ -1,19 +1,14 @@
 package adminrpc
 
 import (
-	"net"
+	"fmt"
 	"syscall"
 )
 
-func peerUID(conn *net.UnixConn) (uid uint32, ok bool) {
-	raw, err := conn.SyscallConn()
+func peerUID(fd int) string {
+	cred, err := syscall.GetsockoptUcred(fd, syscall.SOL_SOCKET, syscall.SO_PEERCRED)
 	if err != nil {
-		return 0, false
+		return ""
 	}
-	err = raw.Control(func(fd uintptr) {
-		if cred, err := syscall.GetsockoptUcred(int(fd), syscall.SOL_SOCKET, syscall.SO_PEERCRED); err == nil {
-			uid, ok = cred.Uid, true
-		}
-	})
-	return uid, ok && err == nil
+	return fmt.Sprint(cred.Uid)
 }

@@ -2,6 +2,4 @@
 
 package adminrpc
 
-import "net"
-
-func peerUID(*net.UnixConn) (uid uint32, ok bool) { return 0, false }
+func peerUID(int) string { return "" }
