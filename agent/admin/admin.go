@@ -284,6 +284,12 @@ func (a *API) Pacts(ctx context.Context) ([]*adminv1.PactInfo, error) {
 	return adminrpc.ListAll(ctx, a.ListPacts, &adminv1.ListPactsRequest{}, (*adminv1.ListPactsResponse).GetPacts)
 }
 
+// Self returns the name and the fingerprint of the agent.
+func (a *API) Self(ctx context.Context) (*adminv1.PactAgent, error) {
+	resp, err := a.ListPacts(ctx, &adminv1.ListPactsRequest{PageSize: 1})
+	return resp.GetSelf(), err
+}
+
 // PactsWithHistories is like Pacts, but includes the histories. It makes one call for each pact.
 func (a *API) PactsWithHistories(ctx context.Context) ([]*adminv1.PactInfo, error) {
 	pacts, err := a.Pacts(ctx)

@@ -18,6 +18,7 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/agenttoken"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -109,8 +110,7 @@ func (a *Agents) addresses() []string {
 		all = append(all, m.AgentAddress(name))
 	}
 	if all = slices.DeleteFunc(all, func(address string) bool { return address == "" }); len(all) > 0 {
-		slices.Sort(all)
-		return slices.Compact(all)
+		return lists.SortedSet(all)
 	}
 	hosts := certificateHosts(m.cfg.Certificate())
 	if _, port, err := net.SplitHostPort(m.cfg.AgentListenAddress); err == nil && len(hosts) > 0 {
@@ -170,8 +170,5 @@ func (a *Agents) ListEnrollments(_ context.Context, req *adminv1.ListEnrollments
 		}
 	}
 	page, next, err := adminrpc.Paginate(req, all, func(e *adminv1.Enrollment) string { return e.Site + " " + e.Agent })
-	if err != nil {
-		return nil, err
-	}
-	return &adminv1.ListEnrollmentsResponse{Enrollments: page, NextPageToken: next}, nil
+	return &adminv1.ListEnrollmentsResponse{Enrollments: page, NextPageToken: next}, err
 }

@@ -32,10 +32,7 @@ func (m *Manager) ListHubPacts(_ context.Context, req *adminv1.ListHubPactsReque
 		all = append(all, out)
 	}
 	page, next, err := adminrpc.Paginate(req, all, (*adminv1.HubPact).GetPact)
-	if err != nil {
-		return nil, err
-	}
-	return &adminv1.ListHubPactsResponse{Pacts: page, NextPageToken: next}, nil
+	return &adminv1.ListHubPactsResponse{Pacts: page, NextPageToken: next}, err
 }
 
 // describeLedger sets the fields of out that come from the ledger, and returns the members.

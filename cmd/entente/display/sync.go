@@ -65,7 +65,7 @@ func (s *Sync) Pending() bool {
 
 // ListSyncs returns the agent's syncs, sorted by name.
 func ListSyncs(ctx context.Context, api *admin.API) ([]*Sync, error) {
-	listed, err := api.ListPacts(ctx, &adminv1.ListPactsRequest{PageSize: 1})
+	self, err := api.Self(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func ListSyncs(ctx context.Context, api *admin.API) ([]*Sync, error) {
 	}
 	var all []*Sync
 	for _, p := range pacts {
-		s := &Sync{Name: p.Name, Pact: p, Sides: sides[p.Name], Partners: partnersOf(p, listed.Self.GetSite())}
+		s := &Sync{Name: p.Name, Pact: p, Sides: sides[p.Name], Partners: partnersOf(p, self.GetSite())}
 		if len(s.Sides) > 0 || !IsOver(p) {
 			s.arrangeSides()
 			all = append(all, s)

@@ -75,7 +75,7 @@ func (f *inviteFlags) run(s *session, args []string) error {
 	if err != nil {
 		return render.UsageError(err)
 	}
-	self, err := s.self()
+	self, err := s.Self(s.Ctx)
 	if err != nil {
 		return err
 	}

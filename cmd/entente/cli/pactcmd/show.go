@@ -27,7 +27,7 @@ func newList() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			self, err := s.self()
+			self, err := s.Self(s.Ctx)
 			if err != nil {
 				return err
 			}
@@ -38,11 +38,6 @@ func newList() *cobra.Command {
 		}, "name")
 	c.Aliases = []string{"ls"}
 	return c
-}
-
-func (s *session) self() (*adminv1.PactAgent, error) {
-	resp, err := s.ListPacts(s.Ctx, &adminv1.ListPactsRequest{PageSize: 1})
-	return resp.GetSelf(), err
 }
 
 func writeList(w *render.Text, pacts []*adminv1.PactInfo) {

@@ -108,10 +108,10 @@ func (p *pages) load(ctx context.Context) (*snapshot, error) {
 	if status.DiskFull || status.Failover.GetStandby() { // the other calls would be refused
 		return s, nil
 	}
-	pacts, pactsErr := p.api.ListPacts(ctx, &adminv1.ListPactsRequest{PageSize: 1})
+	self, selfErr := p.api.Self(ctx)
 	all, syncsErr := display.ListSyncs(ctx, p.api)
 	activity, activityErr := p.api.GetActivity(ctx, &adminv1.GetActivityRequest{})
-	s.self, s.syncs, s.activity, s.incomplete = pacts.GetSelf(), all, activity.GetSystems(), errors.Join(cmp.Or(pactsErr, syncsErr), activityErr)
+	s.self, s.syncs, s.activity, s.incomplete = self, all, activity.GetSystems(), errors.Join(cmp.Or(selfErr, syncsErr), activityErr)
 	return s, nil
 }
 
