@@ -33,6 +33,7 @@ lint: ## run the linters and check the protobuf schemas
 
 generate: ## regenerate the protobuf code, the JSON Schemas and the generated docs
 	.ci/tool buf generate
+	.ci/tool buf generate --template connectors/salesforce/pubsub/buf.gen.yaml
 	go run ./bench/repo/vocabulary
 	cd deploy/grafana/generate && go run . ..
 	go test ./cmd/entente/cli ./cmd/entente/cli/authoring -run '^Test(Schemas|Reference|CommandReference|ErrorReference|ConnectorDocs)$$' -update

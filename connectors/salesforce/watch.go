@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/linkedin/goavro/v2"
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	grpcmetadata "google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
@@ -65,7 +64,7 @@ func (o *object) watch(ctx context.Context, notify func()) error {
 		return o.Rejected(opWatch, "options.pubsub_url", err.Error())
 	}
 	defer conn.Close()
-	s := subscription{conn: conn, origin: ";client=" + o.clientName, codecs: map[string]*goavro.Codec{}}
+	s := subscription{client: pubsub.NewPubSubClient(conn), origin: ";client=" + o.clientName, codecs: map[string]*goavro.Codec{}}
 	err = s.receive(grpcmetadata.AppendToOutgoingContext(ctx,
 		pubsub.HeaderToken, token, pubsub.HeaderInstance, o.env.BaseURL(), pubsub.HeaderTenant, self.OrgID,
 	), pubsub.Topic(m.Name), notify)
@@ -85,7 +84,7 @@ func (o *object) watch(ctx context.Context, notify func()) error {
 
 // subscription is one stream of change events.
 type subscription struct {
-	conn *grpc.ClientConn
+	client pubsub.PubSubClient
 	// origin ends the changeOrigin of the connection's own changes.
 	origin string
 	codecs map[string]*goavro.Codec // by schema id
@@ -97,7 +96,7 @@ func (s *subscription) receive(ctx context.Context, topic string, notify func())
 	defer cancel()
 	silence := time.AfterFunc(maxSilence, cancel)
 	defer silence.Stop()
-	stream, err := pubsub.Subscribe(ctx, s.conn)
+	stream, err := s.client.Subscribe(ctx)
 	if err != nil {
 		return err
 	}
@@ -112,9 +111,9 @@ func (s *subscription) receive(ctx context.Context, topic string, notify func())
 		if err != nil {
 			return err
 		}
-		pending = response.Pending
-		for _, e := range response.Events {
-			if !s.isOwn(ctx, e) {
+		pending = int(response.GetPending())
+		for _, e := range response.GetEvents() {
+			if !s.isOwn(ctx, e.GetEvent()) {
 				notify()
 				break
 			}
@@ -124,19 +123,19 @@ func (s *subscription) receive(ctx context.Context, topic string, notify func())
 
 // isOwn reports whether the connection's own write caused an event, which is then not
 // worth a poll. It returns false for an event that it cannot decode.
-func (s *subscription) isOwn(ctx context.Context, e pubsub.Event) bool {
-	codec := s.codecs[e.SchemaID]
+func (s *subscription) isOwn(ctx context.Context, e *pubsub.Event) bool {
+	codec := s.codecs[e.GetSchemaId()]
 	if codec == nil {
-		schema, err := pubsub.GetSchema(ctx, s.conn, e.SchemaID)
+		schema, err := s.client.GetSchema(ctx, &pubsub.SchemaRequest{Id: e.GetSchemaId()})
 		if err != nil {
 			return false
 		}
-		if codec, err = goavro.NewCodec(schema); err != nil {
+		if codec, err = goavro.NewCodec(schema.GetJson()); err != nil {
 			return false
 		}
-		s.codecs[e.SchemaID] = codec
+		s.codecs[e.GetSchemaId()] = codec
 	}
-	decoded, _, err := codec.NativeFromBinary(e.Payload)
+	decoded, _, err := codec.NativeFromBinary(e.GetPayload())
 	event, _ := decoded.(map[string]any)
 	header, _ := event["ChangeEventHeader"].(map[string]any)
 	origin, _ := header["changeOrigin"].(string)

@@ -2,32 +2,33 @@ package pubsub
 
 import (
 	"encoding/hex"
-	"reflect"
 	"testing"
+
+	"google.golang.org/protobuf/proto"
 )
 
 // The bytes were made by "buf convert" from the official pubsub_api.proto. They include
 // fields that this package skips.
 func TestCodec(t *testing.T) {
-	for encoded, want := range map[string]any{
+	for encoded, want := range map[string]proto.Message{
 		"0a152f646174612f436173654368616e67654576656e742064": &FetchRequest{Topic: Topic("Case"), Count: 100},
 		"0a0f0a0a0a01651201731a0201021201071201071a01722063": &FetchResponse{
-			Events: []Event{{SchemaID: "s", Payload: []byte{1, 2}, ReplayID: []byte{7}}}, Pending: 99,
+			Events: []*Delivery{{Event: &Event{SchemaId: "s", Payload: []byte{1, 2}}, ReplayId: []byte{7}}}, Pending: 99,
 		},
-		"0a0173":               &SchemaRequest{ID: "s"},
-		"0a027b7d1201731a0172": &SchemaInfo{JSON: "{}"},
+		"0a0173":               &SchemaRequest{Id: "s"},
+		"0a027b7d1201731a0172": &SchemaInfo{Json: "{}"},
 	} {
 		official, _ := hex.DecodeString(encoded)
-		own, err := codec{}.Marshal(want)
+		own, err := proto.Marshal(want)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, b := range [][]byte{official, own} {
-			got := reflect.New(reflect.TypeOf(want).Elem()).Interface()
-			if err := (codec{}).Unmarshal(b, got); err != nil || !reflect.DeepEqual(got, want) {
+			got := want.ProtoReflect().New().Interface()
+			if err := (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(b, got); err != nil || !proto.Equal(got, want) {
 				t.Errorf("%x is decoded as %+v, %v; want %+v", b, got, err, want)
 			}
-			if err := (codec{}).Unmarshal(b[:len(b)-1], got); err == nil {
+			if err := proto.Unmarshal(b[:len(b)-1], got); err == nil {
 				t.Errorf("%x is accepted without its last byte", b)
 			}
 		}

@@ -134,9 +134,16 @@ func (e changeEvent) encode(codec *goavro.Codec, number int) ([]byte, error) {
 
 // NewPubSub returns a gRPC server, without TLS, for the Pub/Sub API of a Salesforce
 // simulator. The caller starts and stops it. It does not replay past events.
-func NewPubSub(server *simkit.Server) *grpc.Server { return pubsub.NewServer(eventBus{server}) }
+func NewPubSub(server *simkit.Server) *grpc.Server {
+	s := grpc.NewServer()
+	pubsub.RegisterPubSubServer(s, eventBus{server: server})
+	return s
+}
 
-type eventBus struct{ server *simkit.Server }
+type eventBus struct {
+	pubsub.UnimplementedPubSubServer
+	server *simkit.Server
+}
 
 // use calls f under the simulator's lock if the call is authenticated.
 func (b eventBus) use(ctx context.Context, f func(*Org) error) (err error) {
@@ -152,12 +159,13 @@ func (b eventBus) use(ctx context.Context, f func(*Org) error) (err error) {
 	return err
 }
 
-func (b eventBus) GetSchema(ctx context.Context, id string) (schema string, err error) {
+func (b eventBus) GetSchema(ctx context.Context, request *pubsub.SchemaRequest) (schema *pubsub.SchemaInfo, err error) {
 	err = b.use(ctx, func(o *Org) error {
-		if o.table(id) == nil {
+		t := o.table(request.GetId())
+		if t == nil {
 			return status.Error(codes.NotFound, "the schema does not exist")
 		}
-		schema = o.table(id).avroSchema()
+		schema = &pubsub.SchemaInfo{Json: t.avroSchema()}
 		return nil
 	})
 	return schema, err
@@ -185,7 +193,7 @@ func (s *subscriber) start(o *Org, topic string) (err error) {
 }
 
 // take returns as many new events as the client has asked for.
-func (s *subscriber) take(o *Org) (events []pubsub.Event, err error) {
+func (s *subscriber) take(o *Org) (events []*pubsub.Delivery, err error) {
 	for ; s.next < len(o.events) && s.pending.Load() > 0; s.next++ {
 		if e := o.events[s.next]; e.table == s.table {
 			payload, err := e.encode(s.codec, s.next+1)
@@ -193,13 +201,15 @@ func (s *subscriber) take(o *Org) (events []pubsub.Event, err error) {
 				return nil, err
 			}
 			s.pending.Add(-1)
-			events = append(events, pubsub.Event{SchemaID: s.table.name, Payload: payload, ReplayID: binary.BigEndian.AppendUint64(nil, uint64(s.next+1))})
+			events = append(events, &pubsub.Delivery{
+				Event: &pubsub.Event{SchemaId: s.table.name, Payload: payload}, ReplayId: binary.BigEndian.AppendUint64(nil, uint64(s.next+1)),
+			})
 		}
 	}
 	return events, nil
 }
 
-func (b eventBus) Subscribe(stream grpc.BidiStreamingServer[pubsub.FetchRequest, pubsub.FetchResponse]) error {
+func (b eventBus) Subscribe(stream pubsub.PubSub_SubscribeServer) error {
 	ctx, s := stream.Context(), &subscriber{}
 	request, err := stream.Recv()
 	if err != nil {
@@ -229,7 +239,7 @@ func (b eventBus) Subscribe(stream grpc.BidiStreamingServer[pubsub.FetchRequest,
 		}); err != nil {
 			return err
 		}
-		if response.Pending = int(s.pending.Load()); keepalive || len(response.Events) > 0 {
+		if response.Pending = int32(s.pending.Load()); keepalive || len(response.Events) > 0 {
 			if err := stream.Send(&response); err != nil {
 				return err
 			}
