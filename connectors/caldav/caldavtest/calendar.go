@@ -41,7 +41,7 @@ func (s *Server) try(method, path, body string) (status int, response string, er
 	case "REPORT":
 		req.Header.Set("Depth", "1")
 	}
-	resp, err := (&http.Client{Timeout: startTimeout}).Do(req)
+	resp, err := (&http.Client{Timeout: requestTimeout}).Do(req)
 	if err != nil {
 		return 0, "", err
 	}

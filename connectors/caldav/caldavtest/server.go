@@ -1,27 +1,30 @@
 // Package caldavtest starts real Radicale and Xandikos servers on loopback for tests, and uses them
 // as a calendar program would. ".ci/setup-servers caldav" installs them.
 //
-// Within connectors, it may import connectors.
+// Within connectors, it may import connectors and kit/sqltest.
 package caldavtest
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
-	"net"
+	"errors"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sqltest"
 )
 
 const (
-	// startTimeout allows for a machine that is busy with other tests.
-	startTimeout = 2 * time.Minute
+	// requestTimeout allows for a machine that is busy with other tests.
+	requestTimeout = 2 * time.Minute
 	// startAttempts allows for another process that takes the port first.
 	startAttempts = 3
 )
@@ -64,9 +67,9 @@ func Radicale(tb testing.TB) *Server {
 	s.home, s.data = "/"+s.Username+"/", filepath.Join(dir, "collection-root")
 	users := filepath.Join(dir, "users")
 	s.must(os.WriteFile(users, []byte(s.Username+":"+s.Password+"\n"), 0o600))
-	s.start(func(host, port string) []string {
+	s.start(func(port string) []string {
 		return []string{
-			"--config", "", "--server-hosts", host + ":" + port, "--storage-filesystem-folder", dir, "--auth-type", "htpasswd",
+			"--config", "", "--server-hosts", "127.0.0.1:" + port, "--storage-filesystem-folder", dir, "--auth-type", "htpasswd",
 			"--auth-htpasswd-filename", users, "--auth-htpasswd-encryption", "plain", "--auth-delay", "0",
 		}
 	})
@@ -78,8 +81,8 @@ func Xandikos(tb testing.TB) *Server {
 	tb.Helper()
 	s := newServer(tb, "xandikos")
 	s.home, s.data = "/"+s.Username+"/calendars/", tb.TempDir()
-	s.start(func(host, port string) []string {
-		return []string{"--directory", s.data, "--autocreate", "--current-user-principal", "/" + s.Username + "/", "-l", host, "-p", port}
+	s.start(func(port string) []string {
+		return []string{"--directory", s.data, "--autocreate", "--current-user-principal", "/" + s.Username + "/", "-l", "127.0.0.1", "-p", port}
 	})
 	return s
 }
@@ -94,57 +97,39 @@ func Each(t *testing.T, test func(*testing.T, *Server)) {
 	}
 }
 
-func (s *Server) start(args func(host, port string) []string) {
+func (s *Server) start(args func(port string) []string) {
 	s.tb.Helper()
-	log, err := os.Create(filepath.Join(s.tb.TempDir(), "server.log"))
-	s.must(err)
-	defer log.Close()
-	s.tb.Cleanup(func() {
-		if output, _ := os.ReadFile(log.Name()); s.tb.Failed() && bytes.Contains(output, []byte("Traceback")) {
-			output = output[bytes.LastIndex(output, []byte("Traceback")):]
-			s.tb.Logf("the last error of %s:\n%s", s.Name, output[:min(len(output), 3000)])
-		}
-	})
+	var err error
 	for range startAttempts {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		s.must(err)
-		s.URL = "http://" + listener.Addr().String()
-		host, port, err := net.SplitHostPort(listener.Addr().String())
-		s.must(err)
-		s.must(listener.Close())
-
-		cmd := exec.Command(s.Name, args(host, port)...)
-		cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, stopWithParent()
-		s.must(cmd.Start())
-		exited := make(chan struct{})
-		go func() {
-			_ = cmd.Wait() // always killed; the log explains an earlier exit
-			close(exited)
-		}()
+		process := &sqltest.Server{Dir: s.tb.TempDir(), Kill: os.Kill, Ping: s.ping}
+		port, portErr := process.PickPort()
+		s.must(portErr)
+		s.URL = "http://" + process.Addr
+		process.Command = func() *exec.Cmd {
+			cmd := exec.Command(s.Name, args(port)...)
+			cmd.SysProcAttr = sqltest.StopWithParent(syscall.SIGKILL)
+			return cmd
+		}
 		s.tb.Cleanup(func() {
-			_ = cmd.Process.Kill() // it may have exited
-			<-exited
+			output, _ := os.ReadFile(filepath.Join(process.Dir, "log"))
+			if last := bytes.LastIndex(output, []byte("Traceback")); s.tb.Failed() && last >= 0 {
+				s.tb.Logf("the last error of %s:\n%.3000s", s.Name, output[last:])
+			}
+			process.Close()
 		})
-		if s.awaitReady(exited) {
+		if err = process.Start(); err == nil {
 			return
 		}
 	}
-	output, _ := os.ReadFile(log.Name())
-	s.tb.Fatalf("%s did not start:\n%s", s.Name, output)
+	s.tb.Fatalf("%s: %v", s.Name, err)
 }
 
-func (s *Server) awaitReady(exited <-chan struct{}) bool {
-	for deadline := time.Now().Add(startTimeout); time.Now().Before(deadline); {
-		if status, body, _ := s.try("PROPFIND", s.home, ""); status == http.StatusMultiStatus && strings.Contains(body, "200 OK") {
-			return true
-		}
-		select {
-		case <-exited:
-			return false
-		case <-time.After(50 * time.Millisecond):
-		}
+// ping fails until the server has the account's collection.
+func (s *Server) ping(context.Context) error {
+	if status, body, _ := s.try("PROPFIND", s.home, ""); status != http.StatusMultiStatus || !strings.Contains(body, "200 OK") {
+		return errors.New("the account's collection is not available")
 	}
-	return false
+	return nil
 }
 
 // Auth returns the account's credentials.

@@ -1,10 +1,9 @@
 // Package externaltest runs the example connector, which is written in Python, for tests.
 //
-// It imports nothing else of connectors.
+// Within connectors, it may import kit/sqltest.
 package externaltest
 
 import (
-	"cmp"
 	"database/sql"
 	"os"
 	"os/exec"
@@ -12,15 +11,15 @@ import (
 	"testing"
 
 	_ "modernc.org/sqlite" // the example's database
+
+	"github.com/entente-sync/entente/connectors/kit/sqltest"
 )
 
 // Python returns the path of a Python that has grpcio and grpcio-tools. If there is none, it skips the
 // test, or fails it if CI is true.
 func Python(tb testing.TB) string {
 	tb.Helper()
-	home, _ := os.UserHomeDir() // without one, the check below fails
-	tools := cmp.Or(os.Getenv("ENTENTE_TOOLS"), filepath.Join(home, ".cache", "entente-tools"))
-	python := filepath.Join(tools, "servers", "python-grpc", "bin", "python3")
+	python := filepath.Join(sqltest.ToolsDir(), "servers", "python-grpc", "bin", "python3")
 	if _, err := os.Stat(python); err != nil {
 		const message = "Python with grpcio is not installed; run .ci/setup-servers python-grpc"
 		if os.Getenv("CI") == "true" {

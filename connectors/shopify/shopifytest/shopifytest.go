@@ -6,14 +6,12 @@ package shopifytest
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -25,6 +23,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors/kit/contract"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/sqltest"
 	"github.com/entente-sync/entente/connectors/shopify"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
@@ -38,9 +37,7 @@ type Schema struct {
 }
 
 var installed = sync.OnceValues(func() (*Schema, error) {
-	home, _ := os.UserHomeDir() // without one, the file is not found
-	tools := cmp.Or(os.Getenv("ENTENTE_TOOLS"), filepath.Join(home, ".cache", "entente-tools"))
-	return loadSchema(filepath.Join(tools, "servers", "shopify", "admin_"+shopify.APIVersion+".json.gz"))
+	return loadSchema(filepath.Join(sqltest.ToolsDir(), "servers", "shopify", "admin_"+shopify.APIVersion+".json.gz"))
 })
 
 // Load returns the installed schema. If there is none, it fails the test.

@@ -1,8 +1,0 @@
-//go:build !linux
-
-package caldavtest
-
-import "syscall"
-
-// stopWithParent returns nil, because only Linux has a parent-death signal.
-func stopWithParent() *syscall.SysProcAttr { return nil }
