@@ -2,6 +2,7 @@ package connectors
 
 import (
 	"bytes"
+	"encoding/json"
 	"sync"
 )
 
@@ -36,4 +37,13 @@ func (m *MemoryState) Set(key string, value []byte) error {
 	}
 	m.values.Store(key, bytes.Clone(value))
 	return nil
+}
+
+// StoreJSON sets key to the JSON encoding of v.
+func StoreJSON(s State, key string, v any) error {
+	encoded, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return s.Set(key, encoded)
 }

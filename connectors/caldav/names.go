@@ -53,8 +53,7 @@ func (c *calendar) loadCreation(key string) (created creation, err error) {
 
 // store puts a creation or a snapshot into Env.State.
 func (c *calendar) store(key string, v any) error {
-	encoded, _ := json.Marshal(v) // it has only plain values
-	if err := c.env.State.Set(key, encoded); err != nil {
+	if err := connectors.StoreJSON(c.env.State, key, v); err != nil {
 		return c.stateError(err)
 	}
 	return nil

@@ -283,10 +283,7 @@ func (t *table) readMarker(ctx context.Context, name string) error {
 		if pair.File, err = t.volume.Stat(ctx, name); err != nil {
 			return err
 		}
-		if encoded, err = json.Marshal(pair); err != nil {
-			return err
-		}
-		if err := t.env.State.Set(key, encoded); err != nil {
+		if err := connectors.StoreJSON(t.env.State, key, pair); err != nil {
 			return fmt.Errorf("store the marker: %w", err)
 		}
 	}

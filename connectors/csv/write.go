@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -233,11 +232,7 @@ func (t *table) commit(ctx context.Context, edits []rowEdit) error {
 		return t.accept(v)
 	}
 	// After a crash or a lost response, the content must be recognized as the agent's.
-	encoded, err := json.Marshal(write)
-	if err != nil {
-		return err
-	}
-	if err := t.env.State.Set(t.writtenKey(), encoded); err != nil {
+	if err := connectors.StoreJSON(t.env.State, t.writtenKey(), write); err != nil {
 		return err
 	}
 	t.verified = false

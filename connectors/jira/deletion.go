@@ -61,11 +61,7 @@ func (c *connection) recordDeletion(project string, d deletion) error {
 	if len(log) > 0 {
 		d.Seq = max(d.Seq, log[len(log)-1].Seq+1)
 	}
-	data, err := json.Marshal(append(log[max(0, len(log)+1-maxDeletions):], d))
-	if err == nil {
-		err = c.env.State.Set(deletionsKey(project), data)
-	}
-	if err != nil {
+	if err := connectors.StoreJSON(c.env.State, deletionsKey(project), append(log[max(0, len(log)+1-maxDeletions):], d)); err != nil {
 		return c.stateError(err)
 	}
 	return nil

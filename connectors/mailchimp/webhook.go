@@ -110,11 +110,7 @@ func (a audience) createWebhook(ctx context.Context, op, address string, secret 
 	if hook.ID == "" || hook.SigningSecret == "" {
 		return a.Unconfirmed(op, "the response lacks the signing secret, so deliveries cannot be verified; the agent polls instead")
 	}
-	data, err := json.Marshal(hook) //nolint:gosec // storing the secret is the purpose
-	if err == nil {
-		err = a.env.State.Set(webhookKey(a.id, secret), data)
-	}
-	if err != nil {
+	if err := connectors.StoreJSON(a.env.State, webhookKey(a.id, secret), hook); err != nil {
 		return a.Unavailable(op, "store the signing secret", err)
 	}
 	return nil

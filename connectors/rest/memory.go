@@ -63,8 +63,7 @@ func (m *memory) save() error {
 	if !m.dirty {
 		return nil
 	}
-	b, _ := json.Marshal(m.stored) // texts can be encoded
-	err := m.state.Set(m.key, b)
+	err := connectors.StoreJSON(m.state, m.key, m.stored)
 	m.dirty = err != nil
 	return m.wrap(err)
 }

@@ -145,8 +145,7 @@ func (c *connection) editSales(edit func(map[string]int64)) error {
 	}
 	before := maps.Clone(sales)
 	if edit(sales); err == nil && !maps.Equal(sales, before) {
-		stored, _ = json.Marshal(sales) // a map of numbers
-		err = c.env.State.Set(salesKey, stored)
+		err = connectors.StoreJSON(c.env.State, salesKey, sales)
 	}
 	if err != nil {
 		return c.Unavailable("store the times of sales", err.Error(), nil)

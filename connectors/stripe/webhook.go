@@ -135,11 +135,7 @@ func (c *connection) createEndpoint(ctx context.Context, op, address string, sec
 	if n.text("secret") == "" {
 		return c.Unconfirmed(op, "the response lacks the signing secret, so deliveries cannot be verified; the agent polls instead")
 	}
-	data, err := json.Marshal(endpoint{n.id(), n.text("secret")}) //nolint:gosec // storing the secret is the purpose
-	if err == nil {
-		err = c.env.State.Set(endpointKey(secret), data)
-	}
-	if err != nil {
+	if err := connectors.StoreJSON(c.env.State, endpointKey(secret), endpoint{n.id(), n.text("secret")}); err != nil {
 		return c.Unavailable(op, "store the signing secret", err)
 	}
 	return nil

@@ -150,7 +150,7 @@ func (l *PendingLogin) Finish(ctx context.Context, query url.Values) error {
 		}
 		login.AccessToken = token.AccessToken
 	}
-	if err := storeGrant(l.env, loginKey, login); err != nil {
+	if err := connectors.StoreJSON(l.env.State, loginKey, login); err != nil {
 		return fmt.Errorf("store the login: %w", err)
 	}
 	return nil

@@ -40,14 +40,6 @@ func loadGrant(env connectors.Env, key string) (grant, error) {
 	return g, nil
 }
 
-func storeGrant(env connectors.Env, key string, g grant) error {
-	data, err := json.Marshal(g) //nolint:gosec // storing the tokens is the purpose
-	if err != nil {
-		return err
-	}
-	return env.State.Set(key, data)
-}
-
 // refresher exchanges the stored refresh token for access tokens (RFC 6749,
 // section 6). It is not safe for concurrent use.
 type refresher struct {
@@ -96,7 +88,7 @@ func (r *refresher) fetch(ctx context.Context) (accessToken, error) {
 // save stores the rotated refresh token, and only then releases its access token.
 // Many servers accept the old refresh token until the new access token is used.
 func (r *refresher) save() (accessToken, error) {
-	if err := storeGrant(r.server.env, rotatedKey, r.unsaved.rotated); err != nil {
+	if err := connectors.StoreJSON(r.server.env.State, rotatedKey, r.unsaved.rotated); err != nil {
 		e := newError(r.server.env, connectors.ClassUnavailable, "",
 			"cannot store the new refresh token; fix the data directory without restarting Entente, or log in again")
 		e.Err = err
