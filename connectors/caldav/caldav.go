@@ -38,8 +38,6 @@ package caldav
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"net/http"
 	"net/url"
 	"strings"
@@ -51,6 +49,7 @@ import (
 	"github.com/entente-sync/entente/connectors/caldav/event"
 	"github.com/entente-sync/entente/connectors/kit/cache"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
 // Scope selects the events of an object.
@@ -145,8 +144,7 @@ func (c *connection) Check(ctx context.Context) error {
 
 // digest returns a part of a key in Env.State.
 func digest(parts ...string) string {
-	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
-	return hex.EncodeToString(sum[:12])
+	return schema.Digest([]byte(strings.Join(parts, "\x00")), 12)
 }
 
 // url returns the address of an unescaped path on the server.

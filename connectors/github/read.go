@@ -2,9 +2,7 @@ package github
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/binary"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/inline"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -147,8 +146,7 @@ func (o *object) revision(is issue, sel connectors.Selection) string {
 	}
 	values := o.values(is, is.Body)
 	maps.DeleteFunc(values, func(name string, _ value.Value) bool { return !o.selects(sel, name) })
-	sum := sha256.Sum256(value.Map(values).Append(state))
-	return hex.EncodeToString(sum[:12])
+	return schema.Digest(value.Map(values).Append(state), 12)
 }
 
 func commentID(c comment) int64 { return c.ID }

@@ -2,8 +2,6 @@ package mailchimp
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"net/http"
 	"net/url"
@@ -12,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/connectors/kit/signature"
 )
 
@@ -27,8 +26,7 @@ type webhook struct {
 // webhookKey returns the key in Env.State of the webhook that was registered with the configured
 // secret. Changing that secret thus revokes the generated one.
 func webhookKey(audience string, secret connectors.Secret) string {
-	sum := sha256.Sum256([]byte(audience + " " + secret.Reveal()))
-	return "webhook/" + hex.EncodeToString(sum[:16])
+	return "webhook/" + schema.Digest([]byte(audience+" "+secret.Reveal()), 16)
 }
 
 // storedWebhook returns the zero webhook if there is none.

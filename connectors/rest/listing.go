@@ -3,8 +3,6 @@ package rest
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -15,6 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/connectors/rest/jsonpath"
 	"github.com/entente-sync/entente/connectors/rest/template"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -132,8 +131,7 @@ func jsonText(v any) string {
 // digest returns a short hash of JSON.
 func digest(v any) string {
 	b, _ := json.Marshal(v) // decoded JSON can be encoded
-	sum := sha256.Sum256(b)
-	return hex.EncodeToString(sum[:12])
+	return schema.Digest(b, 12)
 }
 
 // fetchPage requests one page. start, if not empty, is the URL of the first.

@@ -2,8 +2,6 @@ package shopify
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -12,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -213,8 +212,7 @@ func (o *object) record(key connectors.Key, n node) connectors.ReadResult {
 	rec := connectors.Record{Key: key, Fields: fields, Correlation: text(n, "metafield", "value")}
 	rec.Created, _ = time.Parse(time.RFC3339, text(n, "createdAt")) // zero means unknown
 	rec.Updated, _ = time.Parse(time.RFC3339, text(n, "updatedAt"))
-	sum := sha256.Sum256(value.Map(fields).Append([]byte(text(n, "updatedAt"))))
-	rec.Revision = hex.EncodeToString(sum[:12])
+	rec.Revision = schema.Digest(value.Map(fields).Append([]byte(text(n, "updatedAt"))), 12)
 	return connectors.ReadResult{Record: rec}
 }
 

@@ -2,8 +2,6 @@ package slack
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"maps"
 	"net/url"
@@ -12,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -178,8 +177,7 @@ func digest(v value.Value) string {
 	if isEmpty(v) {
 		return ""
 	}
-	sum := sha256.Sum256([]byte(display(v)))
-	return hex.EncodeToString(sum[:8])
+	return schema.Digest([]byte(display(v)), 8)
 }
 
 func digests(fields map[string]value.Value, names []string) string {

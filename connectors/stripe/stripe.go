@@ -28,8 +28,6 @@ package stripe
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -39,6 +37,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
 // Options are the settings of a connection.
@@ -131,8 +130,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 
 // digest returns 32 hex digits that identify a text.
 func digest(text string) string {
-	sum := sha256.Sum256([]byte(text))
-	return hex.EncodeToString(sum[:16])
+	return schema.Digest([]byte(text), 16)
 }
 
 // Object implements connectors.Connection.

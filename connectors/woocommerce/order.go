@@ -3,8 +3,6 @@ package woocommerce
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -104,8 +102,7 @@ func (o *object) loadOrder(ctx context.Context, r *resource) (*order, error) {
 		return nil, o.Temporary("read", "cannot load the state of an order: "+err.Error())
 	}
 	ord := &order{annotation: annotationOf(r), refunded: new(big.Rat)}
-	sum := sha256.Sum256([]byte(r.Meta.get(metaOrder)))
-	if hash := hex.EncodeToString(sum[:8]); memory.Annotation != hash {
+	if hash := schema.Digest([]byte(r.Meta.get(metaOrder)), 8); memory.Annotation != hash {
 		memory.Annotation, memory.Last = hash, ord.checkpoint
 	}
 	memory.Last = memory.Last.advance(r)

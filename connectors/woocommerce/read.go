@@ -3,8 +3,6 @@ package woocommerce
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -17,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/catalog"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -238,8 +237,7 @@ func (o *object) record(ctx context.Context, r *resource) (connectors.Record, er
 		Deleted: r.Status == statusTrash, Created: created, Updated: cmp.Or(r.Modified.Time, r.Created.Time),
 		Restricted: hidden != visible, Inactive: hidden == offSale,
 	}
-	sum := sha256.Sum256(fmt.Append(value.Map(fields).Canonical(), rec.Deleted, hidden, rec.Updated.Unix()))
-	rec.Revision = hex.EncodeToString(sum[:12])
+	rec.Revision = schema.Digest(fmt.Append(value.Map(fields).Canonical(), rec.Deleted, hidden, rec.Updated.Unix()), 12)
 	return rec, nil
 }
 

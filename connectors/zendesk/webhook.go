@@ -2,8 +2,6 @@ package zendesk
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -13,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/connectors/kit/signature"
 )
 
@@ -31,8 +30,7 @@ var webhookEvents = []string{
 // when a webhook was registered with the configured secret. Changing the configured
 // secret thus revokes the stored one until the webhook is registered again.
 func signingKey(secret connectors.Secret) string {
-	sum := sha256.Sum256([]byte(secret.Reveal()))
-	return "webhook-secret/" + hex.EncodeToString(sum[:16])
+	return "webhook-secret/" + schema.Digest([]byte(secret.Reveal()), 16)
 }
 
 // verify checks a signature against the configured secret, which is Zendesk's for a

@@ -5,8 +5,6 @@
 package catalog
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"math/big"
@@ -250,8 +248,7 @@ type Written struct {
 
 // Remember returns the Written for texts, which is valid while the store has the given state.
 func Remember(texts, state []string) Written {
-	sum := sha256.Sum256(List(state).Canonical())
-	return Written{texts, hex.EncodeToString(sum[:8])}
+	return Written{texts, schema.Digest(List(state).Canonical(), 8)}
 }
 
 // IsCurrent reports whether the store still has the state that Remember was given.

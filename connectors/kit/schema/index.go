@@ -3,6 +3,7 @@ package schema
 import (
 	"cmp"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"strconv"
@@ -81,4 +82,10 @@ func NewCorrelation() string {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // never fails
 	return hex.EncodeToString(b[:])
+}
+
+// Digest returns the first n bytes of the SHA-256 of data in hex, for a revision or a key. n is at most 32.
+func Digest(data []byte, n int) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:n])
 }
