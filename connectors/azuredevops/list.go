@@ -35,26 +35,24 @@ func inRange(q connectors.Query) (condition string) {
 // read adds the revisions, which save a sweep from reading histories and comments.
 // It also serves listings of the past.
 func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	position, err := cursor.Decode[struct{ After int }](o.env.Name, scanCursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	ids, err := o.queryIDs(ctx, o.scope.condition()+inRange(q), position.After, q.PageSize(pageSize))
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	items, unknown, err := o.fetchListed(ctx, ids)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	position.After = slices.Max(append(ids, position.After))
-	page := connectors.Page{Next: cursor.Encode(scanCursorVersion, position), More: len(ids) >= q.PageSize(pageSize)}
-	items = slices.DeleteFunc(items, func(w *workItem) bool { return !q.InRange(w.time(fieldChangedDate)) })
-	if page.Items, err = o.itemsOf(ctx, q, items); err != nil {
-		return connectors.Page{}, err
-	}
-	page.Items = append(page.Items, unknown...)
-	return page, nil
+	return cursor.Advance(o.env.Name, scanCursorVersion, q, func(position *struct{ After int }, page *connectors.Page) error {
+		ids, err := o.queryIDs(ctx, o.scope.condition()+inRange(q), position.After, q.PageSize(pageSize))
+		if err != nil {
+			return err
+		}
+		items, unknown, err := o.fetchListed(ctx, ids)
+		if err != nil {
+			return err
+		}
+		position.After = slices.Max(append(ids, position.After))
+		page.More = len(ids) >= q.PageSize(pageSize)
+		items = slices.DeleteFunc(items, func(w *workItem) bool { return !q.InRange(w.time(fieldChangedDate)) })
+		if page.Items, err = o.itemsOf(ctx, q, items); err != nil {
+			return err
+		}
+		page.Items = append(page.Items, unknown...)
+		return nil
+	})
 }
 
 // fetchListed is fetch for a listing, which one work item must not stop. If the response is malformed, it returns
@@ -150,27 +148,20 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 	if q.ListsPast() && q.KeysOnly { // the feed has every revision, which pays only if the records are read
 		return o.Scan(ctx, q)
 	}
-	position, err := cursor.Decode[feedPosition](o.env.Name, changesCursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	if len(q.Cursor) == 0 {
-		position.Since = q.Since
-	}
-	var page connectors.Page
-	if position.InLinks {
-		page.Items, err = o.changedLinks(ctx, &position, q.PageSize(pageSize))
-		page.More = position.InLinks
-	} else {
-		page.Items, position.Revisions, page.More, err = o.changedRevisions(ctx, q, position)
-		position.InLinks = !page.More && !q.ListsPast() && slices.ContainsFunc(linkFields(), func(l linkField) bool { return q.Select.HasField(l.name) })
-		page.More = page.More || position.InLinks
-	}
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	page.Next = cursor.Encode(changesCursorVersion, position)
-	return page, nil
+	return cursor.Advance(o.env.Name, changesCursorVersion, q, func(position *feedPosition, page *connectors.Page) (err error) {
+		if len(q.Cursor) == 0 {
+			position.Since = q.Since
+		}
+		if position.InLinks {
+			page.Items, err = o.changedLinks(ctx, position, q.PageSize(pageSize))
+			page.More = position.InLinks
+		} else {
+			page.Items, position.Revisions, page.More, err = o.changedRevisions(ctx, q, *position)
+			position.InLinks = !page.More && !q.ListsPast() && slices.ContainsFunc(linkFields(), func(l linkField) bool { return q.Select.HasField(l.name) })
+			page.More = page.More || position.InLinks
+		}
+		return err
+	})
 }
 
 // changedRevisions reads one batch of revisions with all their fields, from which the

@@ -70,36 +70,35 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 	if q.ListsPast() {
 		return o.Scan(ctx, q)
 	}
-	pos, err := cursor.Decode[position](o.env.Name, changesVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	if len(q.Cursor) == 0 && !q.Since.IsZero() {
-		pos.Issues.Floor = q.Since.Unix()
-	}
-	if pos.Issues.Seen == nil {
-		pos.Issues.Seen = map[int]version{}
-	}
-	if pos.empty() && pos.Issues.CatchUp == nil {
-		if err := o.poll(ctx, &pos, q.Select, pageSize(q, headSize)); err != nil {
-			return connectors.Page{}, o.repositoryError(err)
+	return cursor.Advance(o.env.Name, changesVersion, q, func(pos *position, page *connectors.Page) error {
+		if len(q.Cursor) == 0 && !q.Since.IsZero() {
+			pos.Issues.Floor = q.Since.Unix()
 		}
-	}
-	if pos.empty() && pos.Issues.CatchUp != nil {
-		if err := o.catchUp(ctx, &pos, pageSize(q, maxPageSize)); err != nil {
-			return connectors.Page{}, err
+		if pos.Issues.Seen == nil {
+			pos.Issues.Seen = map[int]version{}
 		}
-	}
-	items, err := o.popItems(ctx, &pos.backlog, q)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	for i, item := range items {
-		if is, ok := pos.listed[numberOf(item.Key)]; ok && !is.damaged && item.Deleted == nil {
-			items[i].Revision = o.revision(is, q.Select)
+		if pos.empty() && pos.Issues.CatchUp == nil {
+			if err := o.poll(ctx, pos, q.Select, pageSize(q, headSize)); err != nil {
+				return o.repositoryError(err)
+			}
 		}
-	}
-	return cursor.Page(items, changesVersion, pos, !pos.empty() || pos.Issues.CatchUp != nil), nil
+		if pos.empty() && pos.Issues.CatchUp != nil {
+			if err := o.catchUp(ctx, pos, pageSize(q, maxPageSize)); err != nil {
+				return err
+			}
+		}
+		items, err := o.popItems(ctx, &pos.backlog, q)
+		if err != nil {
+			return err
+		}
+		for i, item := range items {
+			if is, ok := pos.listed[numberOf(item.Key)]; ok && !is.damaged && item.Deleted == nil {
+				items[i].Revision = o.revision(is, q.Select)
+			}
+		}
+		page.Items, page.More = items, !pos.empty() || pos.Issues.CatchUp != nil
+		return nil
+	})
 }
 
 // poll reads the issues last, so that a change that is in two lists is usually

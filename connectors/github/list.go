@@ -110,38 +110,34 @@ type scanPosition struct {
 // Scan implements connectors.Source. An issue that is edited during the scan moves
 // to the end of the order, where it is still listed. It also serves a listing of the past.
 func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	pos, err := cursor.Decode[scanPosition](o.env.Name, scanVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	if len(q.Cursor) == 0 && !q.Since.IsZero() {
-		pos.Since = q.Since.Unix()
-	}
-	if pos.empty() && !pos.Done {
-		issues, more, err := o.issuesSince(ctx, o.scopeFilter(), pos.Since, pageSize(q, maxPageSize))
-		if err != nil {
-			return connectors.Page{}, err
+	return cursor.Advance(o.env.Name, scanVersion, q, func(pos *scanPosition, page *connectors.Page) error {
+		if len(q.Cursor) == 0 && !q.Since.IsZero() {
+			pos.Since = q.Since.Unix()
 		}
-		from, repeated := pos.Since, pos.Listed
-		for _, is := range issues {
-			at := is.UpdatedAt.Unix()
-			if q.ListsPast() && !is.UpdatedAt.Before(q.Until) {
-				more = false
-			} else if o.inScope(is) && (at != from || !slices.Contains(repeated, is.Number)) {
-				pos.addListed(is)
+		if pos.empty() && !pos.Done {
+			issues, more, err := o.issuesSince(ctx, o.scopeFilter(), pos.Since, pageSize(q, maxPageSize))
+			if err != nil {
+				return err
 			}
-			if at != pos.Since {
-				pos.Since, pos.Listed = at, nil
+			from, repeated := pos.Since, pos.Listed
+			for _, is := range issues {
+				at := is.UpdatedAt.Unix()
+				if q.ListsPast() && !is.UpdatedAt.Before(q.Until) {
+					more = false
+				} else if o.inScope(is) && (at != from || !slices.Contains(repeated, is.Number)) {
+					pos.addListed(is)
+				}
+				if at != pos.Since {
+					pos.Since, pos.Listed = at, nil
+				}
+				pos.Listed = append(pos.Listed, is.Number)
 			}
-			pos.Listed = append(pos.Listed, is.Number)
+			pos.Done = !more
 		}
-		pos.Done = !more
-	}
-	items, err := o.popItems(ctx, &pos.backlog, q)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	return cursor.Page(items, scanVersion, pos, !pos.Done || !pos.empty()), nil
+		items, err := o.popItems(ctx, &pos.backlog, q)
+		page.Items, page.More = items, !pos.Done || !pos.empty()
+		return err
+	})
 }
 
 func (o *object) scopeFilter() url.Values {

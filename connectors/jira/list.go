@@ -116,24 +116,20 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 	if q.ListsPast() {
 		return o.listPast(ctx, q)
 	}
-	cur, err := cursor.Decode[changesCursor](o.env.Name, changesCursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	if len(q.Cursor) == 0 && !q.Since.IsZero() {
-		cur.Since, cur.First = q.Since.Truncate(time.Minute), true
-	}
-	var page connectors.Page
-	if page.Items, cur.Deleted, err = o.listDeletions(ctx, cur.Deleted, q.Limit); err != nil {
-		return connectors.Page{}, err
-	}
-	for page.More = true; page.More && len(page.Items) == 0; page.More = cur.Position != (position{}) {
-		if page.Items, err = o.listChanges(ctx, &cur, q); err != nil {
-			return connectors.Page{}, err
+	return cursor.Advance(o.env.Name, changesCursorVersion, q, func(cur *changesCursor, page *connectors.Page) (err error) {
+		if len(q.Cursor) == 0 && !q.Since.IsZero() {
+			cur.Since, cur.First = q.Since.Truncate(time.Minute), true
 		}
-	}
-	page.Next = cursor.Encode(changesCursorVersion, cur)
-	return page, nil
+		if page.Items, cur.Deleted, err = o.listDeletions(ctx, cur.Deleted, q.Limit); err != nil {
+			return err
+		}
+		for page.More = true; page.More && len(page.Items) == 0; page.More = cur.Position != (position{}) {
+			if page.Items, err = o.listChanges(ctx, cur, q); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // listChanges reads one page of the current pass and advances cur.

@@ -80,30 +80,27 @@ func (l issueList) items(w cursor.Watermark) []connectors.Item {
 // Scan lists the issues by id.
 // It also serves listings of the past.
 func (p *project) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	pos, err := cursor.Decode[position](p.env.Name, cursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	query := p.queryAfter(position{LastID: pos.LastID}, "id", q.PageSize(pageSize))
-	switch since, until := q.Since.UTC().Format(time.RFC3339), q.Until.UTC().Format(time.RFC3339); {
-	case !q.ListsPast():
-	case q.Since.IsZero():
-		addFilter(query, "updated_on", "<=", until)
-	default:
-		addFilter(query, "updated_on", "><", since, until)
-	}
-	list, err := p.listSummarized(ctx, q, query)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	page := connectors.Page{More: !list.isLast()}
-	for _, i := range list.Issues {
-		if pos.LastID = i.ID; q.InRange(i.Updated) {
-			page.Items = append(page.Items, connectors.Item{Key: i.key(), Summary: i.summary})
+	return cursor.Advance(p.env.Name, cursorVersion, q, func(pos *position, page *connectors.Page) error {
+		query := p.queryAfter(position{LastID: pos.LastID}, "id", q.PageSize(pageSize))
+		switch since, until := q.Since.UTC().Format(time.RFC3339), q.Until.UTC().Format(time.RFC3339); {
+		case !q.ListsPast():
+		case q.Since.IsZero():
+			addFilter(query, "updated_on", "<=", until)
+		default:
+			addFilter(query, "updated_on", "><", since, until)
 		}
-	}
-	page.Next = cursor.Encode(cursorVersion, pos)
-	return page, nil
+		list, err := p.listSummarized(ctx, q, query)
+		if err != nil {
+			return err
+		}
+		page.More = !list.isLast()
+		for _, i := range list.Issues {
+			if pos.LastID = i.ID; q.InRange(i.Updated) {
+				page.Items = append(page.Items, connectors.Item{Key: i.key(), Summary: i.summary})
+			}
+		}
+		return nil
+	})
 }
 
 // listSummarized is listIssues with the summaries that q asks for.

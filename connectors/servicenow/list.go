@@ -45,47 +45,44 @@ func inRange(q connectors.Query) (where []string) {
 
 // Scan implements connectors.Source. It also serves a listing of the past.
 func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	pos, err := cursor.Decode[scanPosition](o.env.Name, cursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	if pos.After != "" && !isID(pos.After) {
-		return connectors.Page{}, cursor.Expired(o.env.Name, "the cursor is damaged")
-	}
-	t, err := o.describe(ctx)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	next := o.listing(t, q)
-	next.where, next.after, next.limit = append(next.where, inRange(q)...), pos.After, q.PageSize(pageSize)
-	results, err := o.nextPages(ctx, []query{next})
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	rows := results[0].rows
-	if err := o.verifyScope(rows); err != nil {
-		return connectors.Page{}, err
-	}
-	page := connectors.Page{More: results[0].more || len(rows) > next.limit}
-	// Journal entries and files are rows of other tables, and can change by themselves.
-	hasChildren := q.Select.HasCollection(connectors.Comments) || q.Select.HasCollection(connectors.Attachments) || selectsRelated(t, q.Select)
-	rows = rows[:min(len(rows), next.limit)]
-	summaries, err := o.summarize(ctx, t, q, rows)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	for _, r := range rows {
-		item := connectors.Item{Key: r.key(), Summary: summaries[r.id()]}
-		if !hasChildren {
-			item.Revision = revisionOf(r)
+	return cursor.Advance(o.env.Name, cursorVersion, q, func(pos *scanPosition, page *connectors.Page) error {
+		if pos.After != "" && !isID(pos.After) {
+			return cursor.Expired(o.env.Name, "the cursor is damaged")
 		}
-		if updated := r.time(fieldUpdated); updated.IsZero() || q.InRange(updated) {
-			page.Items = append(page.Items, item)
+		t, err := o.describe(ctx)
+		if err != nil {
+			return err
 		}
-		pos.After = r.id()
-	}
-	page.Next = cursor.Encode(cursorVersion, pos)
-	return page, nil
+		next := o.listing(t, q)
+		next.where, next.after, next.limit = append(next.where, inRange(q)...), pos.After, q.PageSize(pageSize)
+		results, err := o.nextPages(ctx, []query{next})
+		if err != nil {
+			return err
+		}
+		rows := results[0].rows
+		if err := o.verifyScope(rows); err != nil {
+			return err
+		}
+		page.More = results[0].more || len(rows) > next.limit
+		// Journal entries and files are rows of other tables, and can change by themselves.
+		hasChildren := q.Select.HasCollection(connectors.Comments) || q.Select.HasCollection(connectors.Attachments) || selectsRelated(t, q.Select)
+		rows = rows[:min(len(rows), next.limit)]
+		summaries, err := o.summarize(ctx, t, q, rows)
+		if err != nil {
+			return err
+		}
+		for _, r := range rows {
+			item := connectors.Item{Key: r.key(), Summary: summaries[r.id()]}
+			if !hasChildren {
+				item.Revision = revisionOf(r)
+			}
+			if updated := r.time(fieldUpdated); updated.IsZero() || q.InRange(updated) {
+				page.Items = append(page.Items, item)
+			}
+			pos.After = r.id()
+		}
+		return nil
+	})
 }
 
 // listing returns the query for the records of a listing.

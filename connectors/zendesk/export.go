@@ -242,44 +242,39 @@ func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page,
 }
 
 func (o *object) list(ctx context.Context, q connectors.Query, fetch func(context.Context, exportRequest) (*exportPage, error), tombstones bool) (connectors.Page, error) {
-	at, err := cursor.Decode[position](o.env.Name, cursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	scope, err := o.filter(ctx)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	if len(q.Cursor) == 0 && !q.Since.IsZero() {
-		at.Since = q.Since.Unix()
-	}
-	exported, err := fetch(ctx, exportRequest{at, q.PageSize(maxExportSize)})
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	if exported.next != "" {
-		at = position{After: exported.next}
-	}
-	page := connectors.Page{Next: cursor.Encode(cursorVersion, at), More: !exported.end}
-	var tickets []*ticket // by item
-	for _, row := range exported.rows {
-		mayMatch := scope.includes(cmp.Or(row.group, scope.group), cmp.Or(row.brand, scope.brand))
-		switch deleted := row.item.Deleted; {
-		case q.ListsPast() && !row.updated.Before(q.Until):
-			// The export is ordered by a time that is at least updated_at, so a later period has all further rows.
-			page.More = false
-		case deleted == nil && scope.includes(row.group, row.brand),
-			deleted == nil && row.damaged && mayMatch:
-			page.Items, tickets = append(page.Items, row.item), append(tickets, row.ticket)
-		// Zendesk scrubs the fields of deleted tickets, so a missing group proves nothing.
-		case deleted != nil && tombstones && mayMatch:
-			page.Items, tickets = append(page.Items, connectors.Item{Key: row.item.Key, Deleted: new(*deleted)}), append(tickets, nil)
+	return cursor.Advance(o.env.Name, cursorVersion, q, func(at *position, page *connectors.Page) error {
+		scope, err := o.filter(ctx)
+		if err != nil {
+			return err
 		}
-	}
-	if err := o.summarize(ctx, q, page.Items, tickets); err != nil {
-		return connectors.Page{}, err
-	}
-	return page, nil
+		if len(q.Cursor) == 0 && !q.Since.IsZero() {
+			at.Since = q.Since.Unix()
+		}
+		exported, err := fetch(ctx, exportRequest{*at, q.PageSize(maxExportSize)})
+		if err != nil {
+			return err
+		}
+		if exported.next != "" {
+			*at = position{After: exported.next}
+		}
+		page.More = !exported.end
+		var tickets []*ticket // by item
+		for _, row := range exported.rows {
+			mayMatch := scope.includes(cmp.Or(row.group, scope.group), cmp.Or(row.brand, scope.brand))
+			switch deleted := row.item.Deleted; {
+			case q.ListsPast() && !row.updated.Before(q.Until):
+				// The export is ordered by a time that is at least updated_at, so a later period has all further rows.
+				page.More = false
+			case deleted == nil && scope.includes(row.group, row.brand),
+				deleted == nil && row.damaged && mayMatch:
+				page.Items, tickets = append(page.Items, row.item), append(tickets, row.ticket)
+			// Zendesk scrubs the fields of deleted tickets, so a missing group proves nothing.
+			case deleted != nil && tombstones && mayMatch:
+				page.Items, tickets = append(page.Items, connectors.Item{Key: row.item.Key, Deleted: new(*deleted)}), append(tickets, nil)
+			}
+		}
+		return o.summarize(ctx, q, page.Items, tickets)
+	})
 }
 
 // summarize sets the summaries that q asks for. tickets has the ticket of each item, or nil.
