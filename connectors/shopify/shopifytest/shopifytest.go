@@ -6,13 +6,11 @@ package shopifytest
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -24,6 +22,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors/kit/contract"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/sqltest"
 	"github.com/entente-sync/entente/connectors/shopify"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
@@ -37,9 +36,7 @@ type Schema struct {
 }
 
 var installed = sync.OnceValues(func() (*Schema, error) {
-	home, _ := os.UserHomeDir() // without one, the file is not found
-	tools := cmp.Or(os.Getenv("ENTENTE_TOOLS"), filepath.Join(home, ".cache", "entente-tools"))
-	return loadSchema(filepath.Join(tools, "servers", "shopify", "admin_"+shopify.APIVersion+".json.gz"))
+	return loadSchema(filepath.Join(sqltest.ToolsDir(), "servers", "shopify", "admin_"+shopify.APIVersion+".json.gz"))
 })
 
 // Load returns the installed schema. If there is none, it fails the test.
