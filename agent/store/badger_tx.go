@@ -214,7 +214,7 @@ func (t *badgerTx) Scan(prefix, from []byte, fn func(key, value []byte) error) (
 	return IgnoreStop(err)
 }
 
-// row is a key with its value.
+// row is a key with its value. In a scan, the value is nil if it has not been read.
 type row struct {
 	key   string
 	value []byte

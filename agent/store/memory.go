@@ -123,17 +123,17 @@ func (tx *memoryTx) Scan(prefix, from []byte, fn func(key, value []byte) error) 
 
 // put sets a key, or deletes it if value is nil.
 func (s *Memory) put(key string, value []byte) {
-	if _, exists := s.m[key]; exists != (value != nil) {
-		i, _ := slices.BinarySearch(s.keys, key)
-		if exists {
-			s.keys = slices.Delete(s.keys, i, i+1)
-		} else {
+	_, exists := s.m[key]
+	switch {
+	case value != nil:
+		if !exists {
+			i, _ := slices.BinarySearch(s.keys, key)
 			s.keys = slices.Insert(s.keys, i, key)
 		}
-	}
-	if value == nil {
-		delete(s.m, key)
-	} else {
 		s.m[key] = value
+	case exists:
+		i, _ := slices.BinarySearch(s.keys, key)
+		s.keys = slices.Delete(s.keys, i, i+1)
+		delete(s.m, key)
 	}
 }

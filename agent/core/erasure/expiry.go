@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -80,20 +81,26 @@ func Expire(t *txn.Txn, name crdt.Pact, f *inbox.Feed, hubMillis int64) error {
 		if err := until.At(next[0].Order, next[0].Subject).Delete(t.Tx); err != nil {
 			return err
 		}
-		key := next[0].Register(name)
-		since, err := deletedSince(t, key)
-		switch {
-		case err != nil, since == 0, !p.MayErase(t.Config.Site, key.Type):
-		case since >= before: // it was deleted again
-			err = scheduleExpiry(t, key)
-		default:
-			_, err = emitTombstones(t, key, expired)
-		}
-		if err != nil {
+		if err := expire(t, p, next[0].Register(name), before); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// expire erases a record if it was deleted before a time, and checks it again later if it was deleted since.
+func expire(t *txn.Txn, p *pact.Pact, key crdt.Key, beforeMillis int64) error {
+	since, err := deletedSince(t, key)
+	switch {
+	case err != nil:
+		return err
+	case since == 0 || !p.MayErase(t.Config.Site, key.Type):
+		return nil
+	case since >= beforeMillis:
+		return scheduleExpiry(t, key)
+	}
+	_, err = emitTombstones(t, key, expired)
+	return err
 }
 
 // isExpiry reports whether no operator has asked for the erasure.

@@ -6,6 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // In a system without correlation keys, a create is recognized by the agent's account and by its values.
@@ -29,6 +30,17 @@ func isForeignTo(p *plan.Planner, create *plan.Intent) bool {
 func predates(p *plan.Planner, create *plan.Intent, margin time.Duration) bool {
 	created := model.Millis(p.Rec.Created)
 	return !create.MayExist && created != 0 && created-p.ClockAhead.Milliseconds() < create.CalledMillis-margin.Milliseconds()
+}
+
+// calledInTime returns the records for which one of creates was sent early enough to have made p.Rec. It skips nil.
+func calledInTime(p *plan.Planner, creates []*plan.Intent) map[crdt.RecordID]bool {
+	records := map[crdt.RecordID]bool{}
+	for _, in := range creates {
+		if in != nil && !predates(p, in, usualClockError) {
+			records[in.Record] = true
+		}
+	}
+	return records
 }
 
 // needsEvidence reports whether p.Rec may be linked only if a create of this pact made it, and has no

@@ -4,7 +4,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt"
 )
 
 // FindOwnCreate returns the open create that made an unlinked record, or nil. done reports that the
@@ -17,12 +16,7 @@ func FindOwnCreate(p *plan.Planner) (own *plan.Intent, done bool) {
 		return nil, true
 	}
 	unconfirmed := p.Local.LateCreates
-	possible := map[crdt.RecordID]bool{}                              // the records whose creates were called in time
-	for _, in := range append([]*plan.Intent{open}, unconfirmed...) { // before matchLateCreate reopens one of them
-		if in != nil && !predates(p, in, usualClockError) {
-			possible[in.Record] = true
-		}
-	}
+	possible := calledInTime(p, append([]*plan.Intent{open}, unconfirmed...)) // before matchLateCreate reopens one of them
 	own, done = matchLateCreate(p, open, unconfirmed)
 	if own != nil && isUncertain(p, own, possible[own.Record]) {
 		holdUncertain(p, own, "the system stores no correlation key")

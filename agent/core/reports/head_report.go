@@ -74,7 +74,11 @@ func PublishHead(t *txn.Txn, name crdt.Pact, s *Summary) error {
 	if p == nil || !f.Complete() {
 		return nil
 	}
-	own, st, err := readView(t.Tx, t.Config, p)
+	st, err := stateRow(name).Load(t.Tx)
+	if err != nil {
+		return err
+	}
+	own, err := loadView(t.Tx, t.Config, p, &f, st)
 	if err != nil {
 		return err
 	}

@@ -337,10 +337,14 @@ func hasKeyItem(t *txn.Txn, system string, match func(connectors.Key) (bool, err
 	atRecords := false
 	visit := func(key table.Key) (bool, error) {
 		it, err := model.ParseItem(key.Text(1))
-		if atRecords = it.Kind == model.ItemRecord; err != nil || it.Kind != model.ItemKey {
-			return atRecords, err
+		if err != nil {
+			return false, err
 		}
-		return match(it.Key())
+		if it.Kind == model.ItemKey {
+			return match(it.Key())
+		}
+		atRecords = it.Kind == model.ItemRecord
+		return atRecords, nil // ends the scan of the short keys
 	}
 	if found, err := work.Range(system).Any(t.Tx, visit); err != nil || !atRecords {
 		return found, err

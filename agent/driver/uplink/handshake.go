@@ -21,15 +21,17 @@ const handshakeTimeout = 10 * time.Second
 // handshake opens a session and passes the hub's state of each runnable pact to the core.
 func (l *Loop) handshake(ctx context.Context, client *wire.Client, address string) (wire.HandshakeResponse, error) {
 	response, refusals, err := l.negotiate(ctx, client)
-	ahead := l.clockAhead(response.TimeMillis)
-	if err == nil {
-		err = checkIncarnations(&response, l.config.Now())
-	}
-	if err == nil && l.config.AwaitKeys != nil && len(runnablePacts(&response)) > 0 {
-		err = l.config.AwaitKeys(ctx)
-	}
 	if err != nil {
 		return response, fmt.Errorf("handshake with %s: %w", address, err)
+	}
+	ahead := l.clockAhead(response.TimeMillis)
+	if err := checkIncarnations(&response, l.config.Now()); err != nil {
+		return response, fmt.Errorf("handshake with %s: %w", address, err)
+	}
+	if l.config.AwaitKeys != nil && len(runnablePacts(&response)) > 0 {
+		if err := l.config.AwaitKeys(ctx); err != nil {
+			return response, fmt.Errorf("handshake with %s: %w", address, err)
+		}
 	}
 	status := Status{
 		Connected: true, Address: address, Path: response.Path, Hub: response.Hub, Epoch: response.Epoch, ClockAhead: ahead,
