@@ -144,7 +144,7 @@ func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
 	if err := a.openWebhooks(); err != nil {
 		return nil, err
 	}
-	a.buildServices()
+	a.buildServices() // before Connect, which needs a.records
 	a.systems.Connect(run.Drivers{
 		Engine: a.engine, Spool: a.spool, Wake: a.wakeTimer.Schedule, Hubs: a.hubs, RunCommand: a.records.RunCommand,
 		Context: func() context.Context { return a.ctx },

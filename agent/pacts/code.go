@@ -40,13 +40,13 @@ type Code struct {
 
 // ParseCode parses the code of a CreateInvitationResponse. It ignores white space, and its error never quotes text.
 func ParseCode(text string) (Code, error) {
-	malformed := refusef(ledger.ErrCode.Error(), "the invitation code is incomplete or mistyped").WithHint("copy all of it again")
+	malformed := adminrpc.Refusedf(ledger.ErrCode.Error(), "the invitation code is incomplete or mistyped").WithHint("copy all of it again")
 	if _, err := agenttoken.Parse(text); err == nil {
-		return Code{}, refusef(ledger.ErrCode.Error(),
+		return Code{}, adminrpc.Refusedf(ledger.ErrCode.Error(),
 			"this is a token from a hub's operator, and not an invitation code; the person who runs Entente joins the hub with it, and your partner sends the code")
 	}
 	if later := laterCode.FindStringSubmatch(text); later != nil {
-		return Code{}, refusef(ledger.ErrCode.Error(),
+		return Code{}, adminrpc.Refusedf(ledger.ErrCode.Error(),
 			"the invitation code has format %s, but this version of Entente supports 1", later[1]).WithHint("upgrade Entente, and use the code again")
 	}
 	first, second, hasToken := strings.Cut(text, tokenSeparator)
@@ -69,7 +69,7 @@ func (c Code) CheckSite(site crdt.Site) error {
 	if c.Token == nil || c.Token.Agent.Site == site {
 		return nil
 	}
-	return refusef(string(wire.ReasonInviteWrongSite),
+	return adminrpc.Refusedf(string(wire.ReasonInviteWrongSite),
 		"the code is for a company named %s, but yours is named %s and cannot be renamed. The code was not used. Either start Entente with the code in a new, "+
 			"empty directory, which can run beside this one, or ask your partner for a code for %[2]s, unless that is their name too", c.Token.Agent.Site, site)
 }

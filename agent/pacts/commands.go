@@ -134,7 +134,7 @@ func (s *Service) ProposePact(ctx context.Context, req *adminv1.ProposePactReque
 	}
 	same := *d.Pact
 	if same.Version = active.Pact.Version; bytes.Equal(same.Encode(), active.Document) {
-		return nil, refusef(codeUnchanged, "the document has the same terms as version %d of sync %s", same.Version, r.name)
+		return nil, adminrpc.Refusedf(codeUnchanged, "the document has the same terms as version %d of sync %s", same.Version, r.name)
 	}
 	var v *ledger.Version
 	if d.Comment = req.Reason; req.DryRun {
@@ -196,9 +196,9 @@ func (s *Service) AcceptProposal(ctx context.Context, req *adminv1.AcceptProposa
 	case err != nil:
 		return nil, err
 	case v.Rejection != nil:
-		return nil, refusef(ledger.ErrRejected.Error(), "%s has rejected proposal %s", v.Rejection.Signer.Site, v.Hash)
+		return nil, adminrpc.Refusedf(ledger.ErrRejected.Error(), "%s has rejected proposal %s", v.Rejection.Signer.Site, v.Hash)
 	case !r.isEndorsed(v):
-		return nil, refusef(codeUnconfirmed, "no trusted installation in sync %s has signed proposal %s, so its new keys may be anybody's", r.name, v.Hash).
+		return nil, adminrpc.Refusedf(codeUnconfirmed, "no trusted installation in sync %s has signed proposal %s, so its new keys may be anybody's", r.name, v.Hash).
 			WithHint("wait until the inviter's installation has confirmed it")
 	case !v.SignedBy(s.self):
 		if _, err := s.sign(ctx, r, v.Accept(r.id, s.config.Now().UnixMilli()), "sync version accepted", req.Reason); err != nil {
@@ -350,7 +350,7 @@ func (s *Service) RestoreTrust(ctx context.Context, req *adminv1.RestoreTrustReq
 		}
 		key := r.Revoked[i]
 		if isCovered(s.linkLocked(r.Hub).revoked, key) { // s.mu is held
-			return refusef(codeRevoked, "the hub still reports agent %s as revoked", key.Name()).
+			return adminrpc.Refusedf(codeRevoked, "the hub still reports agent %s as revoked", key.Name()).
 				WithHint("it must first join the hub again with its recovery key")
 		}
 		r.Revoked = slices.Delete(r.Revoked, i, i+1)
@@ -373,7 +373,7 @@ func (s *Service) ErasePact(ctx context.Context, req *adminv1.ErasePactRequest) 
 		return nil, err
 	}
 	if r.takesPart() && r.state != adminv1.PactState_PACT_STATE_LEFT {
-		return nil, refusef(ledger.ErrNotEnded.Error(), "this agent still takes part in pact %s", r.name).WithHint("leave it first")
+		return nil, adminrpc.Refusedf(ledger.ErrNotEnded.Error(), "this agent still takes part in pact %s", r.name).WithHint("leave it first")
 	}
 	if req.Hub && r.view.Erasure == nil {
 		e := r.chain.Erase(r.id, s.config.Now().UnixMilli())

@@ -229,7 +229,7 @@ func (s *Service) moveTarget(ctx context.Context, r *replica, hub string) (strin
 		return "", err
 	}
 	if l.name == r.Hub {
-		return "", refusef(codeUnchanged, "sync %s is on hub %s already", r.name, hubLabel(r.Hub))
+		return "", adminrpc.Refusedf(codeUnchanged, "sync %s is on hub %s already", r.name, hubLabel(r.Hub))
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -251,7 +251,7 @@ func (s *Service) checkMove(ctx context.Context, r *replica, terms *pact.Pact) e
 	client, view := s.linkLocked(name).client, s.linkLocked(name).viewOf(r.name)
 	s.mu.Unlock()
 	if !joined {
-		return refusef(codeHubUnknown, "version %d moves sync %s to hub %s, which Entente has not joined or cannot reach; nothing was signed",
+		return adminrpc.Refusedf(codeHubUnknown, "version %d moves sync %s to hub %s, which Entente has not joined or cannot reach; nothing was signed",
 			terms.Version, r.name, terms.Hub).WithHint("%s; then try again", hintJoin)
 	}
 	ctx, cancel := context.WithTimeout(ctx, hubTimeout)
@@ -262,10 +262,10 @@ func (s *Service) checkMove(ctx context.Context, r *replica, terms *pact.Pact) e
 		return adminrpc.Unavailablef(string(wire.ReasonHubUnreachable), "hub %s cannot take sync %s now, so nothing was signed: %s",
 			hubLabel(name), r.name, printable(err.Error())).WithHint("see entente status, and try again")
 	case slices.ContainsFunc(view.Versions, func(v *ledger.Version) bool { return hasVersion(r.chain, v.Hash) }):
-		return refusef(codeHubUsed, "sync %s has been on hub %s before, and cannot return to it; nothing was signed", r.name, hubLabel(name)).
+		return adminrpc.Refusedf(codeHubUsed, "sync %s has been on hub %s before, and cannot return to it; nothing was signed", r.name, hubLabel(name)).
 			WithHint("choose a hub that has never had the sync")
 	case reason != wire.ReasonPactUnknown || len(view.Entries()) > 0:
-		return refusef(codeNameTaken, "hub %s has another sync named %s; nothing was signed", hubLabel(name), r.name).
+		return adminrpc.Refusedf(codeNameTaken, "hub %s has another sync named %s; nothing was signed", hubLabel(name), r.name).
 			WithHint("choose another hub")
 	}
 	return nil

@@ -54,7 +54,7 @@ func (s *Service) findInvitation(ctx context.Context, text string) (crdt.Pact, l
 		if r.takesPart() && slices.ContainsFunc(r.chain.Versions, func(v *ledger.Version) bool {
 			return v.Invitation == code.ID() && v.Signatures[0].Signer == r.self
 		}) {
-			return "", code, refusef(codeAccepted, "Entente has already joined sync %s with this code", r.name)
+			return "", code, adminrpc.Refusedf(codeAccepted, "Entente has already joined sync %s with this code", r.name)
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, hubTimeout)
@@ -82,7 +82,7 @@ func (s *Service) findInvitation(ctx context.Context, text string) (crdt.Pact, l
 		hub.show(r)
 	})
 	if r := s.replica(name); r.Hub != hub.name {
-		return "", code, refusef(codeNameTaken, "Entente has another sync named %s, on hub %s", name, hubLabel(r.Hub)).
+		return "", code, adminrpc.Refusedf(codeNameTaken, "Entente has another sync named %s, on hub %s", name, hubLabel(r.Hub)).
 			WithHint("ask the inviter to give the new sync another name")
 	}
 	return name, code, nil
@@ -104,14 +104,14 @@ func (r *replica) checkInvitation(code ledger.Code, fingerprint string, now time
 	}
 	switch {
 	case expected != nil && *expected != inv.Signer.Fingerprint():
-		return nil, refusef(codeFingerprint, "the inviter %s has the fingerprint %s, not the expected one", inv.Signer.Name(), inv.Signer.Fingerprint()).
+		return nil, adminrpc.Refusedf(codeFingerprint, "the inviter %s has the fingerprint %s, not the expected one", inv.Signer.Name(), inv.Signer.Fingerprint()).
 			WithHint("do not accept; ask the inviter for its code and fingerprint again")
 	case inv.Site != r.self.Site:
 		return nil, refusal(wire.Errorf(wire.ReasonInviteWrongSite, "the invitation is for %s, and you are %s", inv.Site, r.self.Site))
 	case now.UnixMilli() > inv.ExpiresMillis:
 		return nil, refusal(wire.Errorf(wire.ReasonInviteExpired, "the invitation expired at %s", formatTime(inv.ExpiresMillis)))
 	case slices.ContainsFunc(r.view.Proposals, usedByOther):
-		return nil, refusef(codeUsed, "another installation has used the invitation").WithHint("tell the inviter, who can still reject it, and ask for a new code")
+		return nil, adminrpc.Refusedf(codeUsed, "another installation has used the invitation").WithHint("tell the inviter, who can still reject it, and ask for a new code")
 	case r.chain.Active() != nil && !r.isInStep():
 		return nil, refusal(wire.Errorf(wire.ReasonLedgerFork, "the invitation does not follow the versions of sync %s that Entente has stored", r.name))
 	case r.isListed():
@@ -152,7 +152,7 @@ func (s *Service) AcceptInvitation(ctx context.Context, req *adminv1.AcceptInvit
 			return err
 		}
 		if !strings.HasPrefix(invitationHash(inv), strings.ToLower(req.Hash)) {
-			return refusef(adminrpc.CodeStale, "the invitation is not the one that was previewed").WithHint("review it again")
+			return adminrpc.Refusedf(adminrpc.CodeStale, "the invitation is not the one that was previewed").WithHint("review it again")
 		}
 		if r.Reply == nil || r.Reply.Invitation != inv.ID {
 			if err := r.reply(code, inv); err != nil {

@@ -27,17 +27,12 @@ const (
 	codeUsed        = "invite.used"
 )
 
-// refusef returns the error for a command that the service refuses.
-func refusef(code, format string, args ...any) *adminrpc.Error {
-	return adminrpc.Refusedf(code, format, args...)
-}
-
 func errUnknown(name crdt.Pact) error {
 	return adminrpc.NotFoundf(codeNoMatch, "there is no sync %q", name).WithHint("see entente pact list")
 }
 
 func errNameTaken(format string, name crdt.Pact) error {
-	return refusef(codeNameTaken, format, name).WithHint("give the new pact another name with --name")
+	return adminrpc.Refusedf(codeNameTaken, format, name).WithHint("give the new pact another name with --name")
 }
 
 // isNameTaken reports whether the hub has refused the first entry of a pact because of another pact.
@@ -49,7 +44,7 @@ func isNameTaken(err error) bool {
 // stateError returns the error for a command that does not fit the pact. The message continues
 // "pact NAME ".
 func (r *replica) stateError(format string, args ...any) *adminrpc.Error {
-	return refusef(codeState, "sync %s %s", r.name, fmt.Sprintf(format, args...))
+	return adminrpc.Refusedf(codeState, "sync %s %s", r.name, fmt.Sprintf(format, args...))
 }
 
 // isRefusal reports whether the hub has answered a call with an error that a retry does not change.
@@ -62,7 +57,7 @@ func isRefusal(err error) bool {
 func refusal(err error) error {
 	for _, known := range []error{ledger.ErrCode, ledger.ErrInviter} {
 		if errors.Is(err, known) {
-			return refusef(known.Error(), "%s", strings.TrimPrefix(err.Error(), known.Error()+": "))
+			return adminrpc.Refusedf(known.Error(), "%s", strings.TrimPrefix(err.Error(), known.Error()+": "))
 		}
 	}
 	e, ok := errors.AsType[*wire.Error](err)
@@ -73,7 +68,7 @@ func refusal(err error) error {
 	if e.Retryable() {
 		return adminrpc.Unavailablef(string(e.Reason), "%s", message).WithHint("check whether the change arrived, and try again")
 	}
-	return refusef(printable(string(e.Reason)), "%s", message)
+	return adminrpc.Refusedf(printable(string(e.Reason)), "%s", message)
 }
 
 // offer is a parsed CreateInvitationRequest.

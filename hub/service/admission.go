@@ -180,7 +180,7 @@ func (a *Admission) takeQuota(agent identity.Agent, pact crdt.Pact, requested cr
 		return wire.ReasonPactEnded, retryEpoch
 	}
 	limits := &info.Pact.Limits
-	site := Rate{cmp.Or(limits.OpsPerSecond, a.cfg.SiteRate.Ops), cmp.Or(limits.BytesPerSecond, a.cfg.SiteRate.Bytes)}
+	site := Rate{Ops: cmp.Or(limits.OpsPerSecond, a.cfg.SiteRate.Ops), Bytes: cmp.Or(limits.BytesPerSecond, a.cfg.SiteRate.Bytes)}
 	return a.quotas.take(a.cfg.Now(), quotaKey{pact, agent.Site}, site, a.cfg.PactRate, ops, bytes)
 }
 

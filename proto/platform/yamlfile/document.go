@@ -148,7 +148,10 @@ func (d *Document) Node(path string) Node {
 func (d *Document) Has(path string) bool { return d.Node(path).yaml != nil }
 
 // Get returns the results of Node and Has.
-func (d *Document) Get(path string) (Node, bool) { return d.Node(path), d.Has(path) }
+func (d *Document) Get(path string) (Node, bool) {
+	n := d.Node(path)
+	return n, n.yaml != nil
+}
 
 // Findings returns the findings so far, in file order.
 func (d *Document) Findings() []Finding { return Sort(slices.Clone(d.findings)) }
