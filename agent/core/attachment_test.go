@@ -288,7 +288,7 @@ func TestReplacedFileIsHeldUntilItIsRestoredOrDeleted(t *testing.T) {
 	replace("a longer plan", "attachment.replaced")
 	replace("the plan")
 	replace("a plan", "attachment.replaced")
-	w.must(acme.sys.DeleteAttachment(a, file))
+	w.must(acme.sys.DeleteEntry(a, connectors.Attachments, file))
 	w.runFor(time.Minute)
 	acme.wantHoldCodes()
 	globex.wantFiles(b)

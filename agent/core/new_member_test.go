@@ -92,7 +92,7 @@ func TestNewMemberGetsOnlyCurrentValues(t *testing.T) {
 	globex.comment(b, "hello")
 	history := []*modelHub{w.hub.clone()}
 	acme.deleteEntry(a, comments, mistake)
-	w.must(acme.sys.DeleteAttachment(a, file))
+	w.must(acme.sys.DeleteEntry(a, connectors.Attachments, file))
 	acme.setLabels(a, "kept")
 	globex.setStock(b, 12)
 	globex.edit(b, "description", "secret loser")

@@ -102,7 +102,7 @@ func TestWithdrawnContentLeavesTheRegisters(t *testing.T) {
 	comment, file := acme.comment(a, "secret"), acme.attach(a, "secret.png", "x")
 	before := count()
 	acme.deleteEntry(a, comments, comment)
-	acme.w.must(acme.sys.DeleteAttachment(a, file))
+	acme.w.must(acme.sys.DeleteEntry(a, connectors.Attachments, file))
 	acme.w.runUntilIdle()
 	if after := count(); before != 2 || after != 0 {
 		t.Errorf("%d registers had the content and %d still do, want 2 and 0", before, after)
@@ -192,7 +192,7 @@ func TestCorrectionIsNoWithdrawal(t *testing.T) {
 func TestHoldsForKeptFileNameIt(t *testing.T) {
 	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, entryWrites(false, false))
-	w.must(acme.sys.DeleteAttachment(a, acme.attach(a, "passport.png", "x")))
+	w.must(acme.sys.DeleteEntry(a, connectors.Attachments, acme.attach(a, "passport.png", "x")))
 	w.runUntilIdle()
 	report, kept := acme.holds()["~held/globex/desk"], globex.holds()[wholeRecord]
 	if report.PactField() != "uploads" || kept.PactField() != "uploads" || kept.Value != "passport.png" {

@@ -27,7 +27,8 @@ type batchResponse struct {
 // sendPatches sets the outcome of each patch. $batch is not a transaction: each request
 // succeeds or fails by itself.
 func (o *object) sendPatches(ctx context.Context, patches []patch) {
-	if p := &patches[0]; len(patches) == 1 {
+	if len(patches) == 1 {
+		p := &patches[0]
 		p.item, p.err = o.sendPatch(ctx, p.request)
 		return
 	}

@@ -100,8 +100,15 @@ type object struct {
 }
 
 var (
-	_ connectors.Discoverer = (*object)(nil)
-	_ connectors.Clocked    = (*object)(nil)
+	_ connectors.Source           = (*object)(nil)
+	_ connectors.Sink             = (*object)(nil)
+	_ connectors.Finder           = (*object)(nil)
+	_ connectors.Downloader       = (*object)(nil)
+	_ connectors.Discoverer       = (*object)(nil)
+	_ connectors.Checker          = (*object)(nil)
+	_ connectors.Clocked          = (*object)(nil)
+	_ connectors.WebhookRegistrar = (*object)(nil)
+	_ connectors.WebhookParser    = (*connection)(nil)
 )
 
 var repositoryName = regexp.MustCompile(`^[\w-]+/[\w.-]*[\w-][\w.-]*$`)

@@ -10,6 +10,8 @@ import (
 // maxRepositories limits the repositories that ListScopes examines.
 const maxRepositories = 1000
 
+var _ connectors.ScopeLister = (*connection)(nil)
+
 // ListScopes returns the full names of the repositories that have issues and are not archived, as keys. It
 // examines the first 1000 of the account or the app's installation. It returns none if GitHub accepts the
 // credentials but denies the list.

@@ -191,11 +191,15 @@ func (v *validator) validate(r *http.Request, response *httptest.ResponseRecorde
 
 // unknownParameters reports query parameters that the operation does not declare,
 // which the library's validation ignores.
-func unknownParameters(r *http.Request, route *routers.Route) (errs openapi3.MultiError) {
+func unknownParameters(r *http.Request, route *routers.Route) error {
+	var errs openapi3.MultiError
 	for name := range r.URL.Query() {
 		if route.Operation.Parameters.GetByInAndName("query", name) == nil && route.PathItem.Parameters.GetByInAndName("query", name) == nil {
 			errs = append(errs, fmt.Errorf("unknown query parameter %q", name))
 		}
+	}
+	if errs == nil {
+		return nil
 	}
 	return errs
 }

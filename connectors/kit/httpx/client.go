@@ -7,7 +7,6 @@
 package httpx
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -133,9 +132,18 @@ func New(cfg Config) (*Client, error) {
 
 func setDefaults(cfg *Config) {
 	cfg.Env = cfg.Env.WithDefaults()
-	cfg.Env.RatePerSecond = cmp.Or(max(0, cfg.Env.RatePerSecond), max(0, cfg.RatePerSecond), DefaultRate)
-	cfg.MaxBodyBytes = cmp.Or(cfg.MaxBodyBytes, DefaultMaxBodyBytes)
-	cfg.MaxWait = cmp.Or(cfg.MaxWait, defaultMaxWait)
+	if cfg.Env.RatePerSecond <= 0 {
+		cfg.Env.RatePerSecond = cfg.RatePerSecond
+	}
+	if cfg.Env.RatePerSecond <= 0 {
+		cfg.Env.RatePerSecond = DefaultRate
+	}
+	if cfg.MaxBodyBytes <= 0 {
+		cfg.MaxBodyBytes = DefaultMaxBodyBytes
+	}
+	if cfg.MaxWait <= 0 {
+		cfg.MaxWait = defaultMaxWait
+	}
 	if cfg.Sleep == nil {
 		cfg.Sleep = sleep
 	}

@@ -94,11 +94,7 @@ func (t *Table[L]) LoadKey(key any) (bool, error) {
 
 // StoreKey stores a description of the table's key in Env.State, as JSON.
 func (t *Table[L]) StoreKey(key any) error {
-	encoded, err := json.Marshal(key)
-	if err == nil {
-		err = t.Env.State.Set(t.StateKey, encoded)
-	}
-	if err != nil {
+	if err := connectors.StoreJSON(t.Env.State, t.StateKey, key); err != nil {
 		return Misconfigured("cannot store the table's key in Entente's directory: %v", err)
 	}
 	return nil

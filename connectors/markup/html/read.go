@@ -381,12 +381,18 @@ func collapse(s string) string {
 	var b strings.Builder
 	space := false
 	for _, c := range s {
-		wasSpace := space
-		if space = c == ' ' || c == '\n' || c == '\r' || c == '\t' || c == '\f'; !space {
-			b.WriteRune(c)
-		} else if !wasSpace {
-			b.WriteByte(' ')
+		if c == ' ' || c == '\n' || c == '\r' || c == '\t' || c == '\f' {
+			space = true
+			continue
 		}
+		if space {
+			b.WriteByte(' ')
+			space = false
+		}
+		b.WriteRune(c)
+	}
+	if space {
+		b.WriteByte(' ')
 	}
 	return b.String()
 }

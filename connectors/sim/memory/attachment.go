@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -42,22 +41,6 @@ func (s *System) ReplaceContent(key connectors.Key, attachment string, content [
 	defer s.mu.Unlock()
 	f := s.records[key].file(attachment)
 	f.content, f.Bytes = slices.Clone(content), int64(len(content))
-}
-
-// DeleteAttachment deletes an attachment as a user.
-func (s *System) DeleteAttachment(key connectors.Key, attachment string) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	r, err := s.liveRecord(key)
-	if err != nil {
-		return err
-	}
-	i := r.entry(connectors.Attachments, attachment)
-	if i < 0 {
-		return fmt.Errorf("%w: attachment %s of %s", ErrNoRecord, attachment, key)
-	}
-	s.removeEntry(r, connectors.Attachments, i)
-	return nil
 }
 
 // bufferContent reads the content of a new attachment into memory. It is called before the system

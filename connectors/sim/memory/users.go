@@ -70,8 +70,7 @@ func (s *System) UpdateEntry(key connectors.Key, name connectors.Collection, inp
 	return s.withEntry(key, name, input.Key, func(r *record, i int) { s.updateEntry(r, name, i, input) })
 }
 
-// DeleteEntry deletes an entry, regardless of its author. For attachments, use
-// DeleteAttachment.
+// DeleteEntry deletes an entry, regardless of its author.
 func (s *System) DeleteEntry(key connectors.Key, name connectors.Collection, entry string) error {
 	return s.withEntry(key, name, entry, func(r *record, i int) { s.removeEntry(r, name, i) })
 }

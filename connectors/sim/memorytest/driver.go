@@ -66,9 +66,6 @@ func users(s *memory.System) conformance.Users {
 			return err
 		},
 		DeleteEntry: func(_ context.Context, key connectors.Key, name connectors.Collection, entry string) error {
-			if name == connectors.Attachments {
-				return s.DeleteAttachment(key, entry)
-			}
 			return s.DeleteEntry(key, name, entry)
 		},
 		Restrict: func(_ context.Context, key connectors.Key) error { return s.SetRestricted(key, true) },
