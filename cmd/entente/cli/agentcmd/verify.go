@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -171,7 +172,7 @@ func runRepair(c *cobra.Command, all scans) (before []differenceRow, err error) 
 
 // report prints the differences and the counts, and returns the error for the exit code.
 func (v *verifier) report(c *cobra.Command, all scans, repaired []differenceRow) error {
-	counts, err := mergeCopies(c.Context(), all)
+	counts, err := display.MergeCopies(c.Context(), verificationsOf(all))
 	if err != nil {
 		return err
 	}

@@ -131,27 +131,27 @@ func explainDifference(row *differenceRow, d *adminv1.RecordDifference, agent *S
 
 // eachDifference calls fn with each of the differences that the verifications have found.
 func eachDifference(ctx context.Context, all scans, intended bool, fn func(differenceRow) error) error {
-	for i, v := range all.items {
-		if v.State == adminv1.Scan_STATE_SKIPPED {
-			continue
-		}
-		req := &adminv1.ListDifferingRecordsRequest{PageSize: adminrpc.MaxPageSize, System: v.System, Started: v.Started, Intended: intended}
-		for more := true; more; more = req.PageToken != "" {
-			resp, err := all.agents[i].ListDifferingRecords(ctx, req)
-			if err != nil {
-				return err
-			}
-			for _, record := range resp.Records {
-				for _, row := range rowsOf(all.agents[i], v, record) {
-					if err := fn(row); err != nil {
-						return err
-					}
+	for i, v := range verificationsOf(all) {
+		err := v.EachRecord(ctx, intended, func(record *adminv1.DifferingRecord) error {
+			for _, row := range rowsOf(all.agents[i], v.Scan, record) {
+				if err := fn(row); err != nil {
+					return err
 				}
 			}
-			req.PageToken = resp.NextPageToken
+			return nil
+		})
+		if err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+func verificationsOf(all scans) (list []display.Verification) {
+	for i, v := range all.items {
+		list = append(list, display.Verification{Scan: v, Agent: all.agents[i].API})
+	}
+	return list
 }
 
 func rowsOf(agent *Session, v *adminv1.Scan, record *adminv1.DifferingRecord) (rows []differenceRow) {

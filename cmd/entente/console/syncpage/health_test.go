@@ -30,6 +30,7 @@ type fake struct {
 	resumed string
 
 	verifications []*adminv1.Scan
+	findingReads  int // calls of ListDifferingRecords that ask for all findings
 	removed       string
 	connection    *adminv1.SaveConnectionRequest
 }

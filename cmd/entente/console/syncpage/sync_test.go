@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -37,7 +39,7 @@ func (f *fake) GetPact(context.Context, *adminv1.GetPactRequest) (*adminv1.GetPa
 }
 
 func (f *fake) ListScans(context.Context, *adminv1.ListScansRequest) (*adminv1.ListScansResponse, error) {
-	return &adminv1.ListScansResponse{Scans: f.verifications}, nil
+	return proto.CloneOf(&adminv1.ListScansResponse{Scans: f.verifications}), nil
 }
 
 func (f *fake) StartScan(_ context.Context, req *adminv1.StartScanRequest) (*adminv1.StartScanResponse, error) {
@@ -45,7 +47,12 @@ func (f *fake) StartScan(_ context.Context, req *adminv1.StartScanRequest) (*adm
 	return &adminv1.StartScanResponse{}, nil
 }
 
-func (*fake) ListDifferingRecords(context.Context, *adminv1.ListDifferingRecordsRequest) (*adminv1.ListDifferingRecordsResponse, error) {
+func (f *fake) ListDifferingRecords(_ context.Context, req *adminv1.ListDifferingRecordsRequest) (*adminv1.ListDifferingRecordsResponse, error) {
+	if req.Intended {
+		f.findingReads++
+		row := &adminv1.DifferingRecord{Record: "07", Differences: []*adminv1.RecordDifference{{Outcome: adminv1.RecordDifference_OUTCOME_DIFFERING}}}
+		return &adminv1.ListDifferingRecordsResponse{Records: []*adminv1.DifferingRecord{row}}, nil
+	}
 	return &adminv1.ListDifferingRecordsResponse{Records: []*adminv1.DifferingRecord{{Key: "7", Number: "OPS-7"}}}, nil
 }
 
@@ -110,6 +117,21 @@ func TestVerification(t *testing.T) {
 	c.Get("/syncs/tickets").Want("Differences in 2 of 1,200 records", "OPS-7 in jira")
 	v.State, v.ErrorMessage = adminv1.Scan_STATE_FAILED, webtest.Hostile
 	c.Get("/syncs/tickets").Want("The last verification of jira failed").WantNot("Verified")
+}
+
+func TestVerificationCountsCopiedRowsOnce(t *testing.T) {
+	f := newFake()
+	f.verifications = []*adminv1.Scan{
+		{System: "east", CopyOf: "orders", State: adminv1.Scan_STATE_DONE, Finished: at(-2 * time.Hour), Equal: 99, Differing: 1},
+		{System: "west", CopyOf: "orders", State: adminv1.Scan_STATE_DONE, Finished: at(-3 * time.Hour), Equal: 99, Differing: 1},
+	}
+	c := f.serve(t)
+	for range 2 {
+		c.Get("/syncs/tickets").Want("Verified 3 hours ago. Differences in 1 of 100 records")
+	}
+	if f.findingReads != 2 {
+		t.Errorf("the findings were read %d times, want once for each table", f.findingReads)
+	}
 }
 
 func TestRemove(t *testing.T) {

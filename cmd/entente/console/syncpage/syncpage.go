@@ -11,6 +11,7 @@ import (
 	"errors"
 	"html/template"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
@@ -29,6 +30,8 @@ type pages struct {
 	api   *admin.API
 	views *web.Templates
 	now   func() time.Time
+	// verifications has the last verification that was shown, by the name of its sync.
+	verifications sync.Map
 }
 
 // Register adds the section's pages to site.

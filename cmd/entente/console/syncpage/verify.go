@@ -2,14 +2,18 @@ package syncpage
 
 import (
 	"context"
+	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // verification sums up the last verifications of a sync's systems.
@@ -23,13 +27,32 @@ type verification struct {
 	scans []*adminv1.Scan
 }
 
+func unavailableVerification(err error) verification {
+	return verification{Tone: web.ToneWait, Text: "The last verification is unavailable. " + web.ErrorText(err)}
+}
+
+// loadVerification reuses a summary until the scans change, because the page refreshes itself, and merging reads all findings.
 func (p *pages) loadVerification(ctx context.Context, s *mapping.Sync) verification {
 	all, err := p.api.Verifications(ctx, s.Name)
 	if err != nil {
-		return verification{Tone: web.ToneWait, Text: "The last verification is unavailable. " + web.ErrorText(err)}
+		return unavailableVerification(err)
+	}
+	cached, _ := p.verifications.Load(s.Name)
+	if v, ok := cached.(verification); ok && slices.EqualFunc(v.scans, all, func(a, b *adminv1.Scan) bool { return proto.Equal(a, b) }) {
+		return v
 	}
 	v := summarizeVerifications(all)
+	if !v.Running { // the progress counts the reads in every database
+		merged, err := display.MergeCopies(ctx, lists.Map(all, func(scan *adminv1.Scan) display.Verification {
+			return display.Verification{Scan: scan, Agent: p.api}
+		}))
+		if err != nil {
+			return unavailableVerification(err)
+		}
+		v = summarizeVerifications(merged)
+	}
 	v.scans = all
+	p.verifications.Store(s.Name, v)
 	return v
 }
 
