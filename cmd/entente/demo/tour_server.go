@@ -42,7 +42,7 @@ type tourConfig struct {
 type tourHub struct {
 	Address string `json:"address"`
 	Socket  string `json:"socket"`
-	// Console is the URL that redirects to a login link. New sets it.
+	// Console is the URL that redirects to a login link. newTour sets it.
 	Console string `json:"console"`
 }
 

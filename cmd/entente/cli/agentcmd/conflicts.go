@@ -117,8 +117,7 @@ func newConflictsRestore() *cobra.Command {
 		`Write the value that lost a conflict as a new edit, which syncs to all sites and resolves the conflict.
 An overwritten value that cannot be sent, as of a receive-only field, is written only to this site's system.
 Repeating the command has no further effect.
-`+
-			recordHelp,
+`+recordHelp,
 		func(c *Session, args []string) error {
 			req.Record, req.Field = args[0], args[1]
 			resp, err := c.RestoreConflict(c.Ctx, req)
@@ -146,8 +145,7 @@ func newConflictsKeep() *cobra.Command {
 	c := NewCommand("keep RECORD FIELD --op OP", "Close a conflict and keep the current value",
 		`Close a conflict at all sites without changing the field. The losing value can no longer be restored.
 A conflict whose losing value this site cannot restore, as in a deleted record, is closed only at this site.
-`+
-			recordHelp,
+`+recordHelp,
 		func(c *Session, args []string) error {
 			req.Record, req.Field = args[0], args[1]
 			resp, err := c.KeepConflict(c.Ctx, req)

@@ -21,8 +21,7 @@ func newSync() *cobra.Command {
 		`Share or refresh one record now, and wait for the outcome. If the binding has manual: true, only this command
 shares a record, which then stays in sync. The binding's match, restrictions and brakes still apply. The exit
 code is 1 if the record is not shared or the wait ends first.
-`+
-			recordHelp,
+`+recordHelp,
 		func(c *Session, args []string) error {
 			req.Record, req.Wait = args[0], durationpb.New(timeout)
 			resp, err := c.SyncRecord(c.Ctx, req)

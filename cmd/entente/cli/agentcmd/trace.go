@@ -20,8 +20,7 @@ func newTrace() *cobra.Command {
 	c := newQuery("trace RECORD", "Show the history of a record",
 		`Show the timeline of a record: edits with their authors and times, changes from other sites, writes and their
 results, holds and conflicts. If the pact keeps history, --as-of shows the record's fields at an earlier time.
-`+
-			recordHelp,
+`+recordHelp,
 		func(agents *selector, args []string) error {
 			req.Record = args[0]
 			traces, err := queryOne(agents, withRequest((*admin.API).TraceRecord, req))

@@ -18,8 +18,7 @@ func newUndo() *cobra.Command {
 		`Revert the edits that a site, user or binding revision made in a period. Each field gets its previous value
 back as a new edit, unless it has been edited again since. Creations and deletions of records are not
 reverted. The pact's limits.history_days must be above 0. To revert an undo itself, pass its ID to --id.
-`+
-			previewHelp,
+`+previewHelp,
 		func(c *Session, _ []string) error {
 			resp, err := c.UndoEdits(c.Ctx, req)
 			if err != nil {

@@ -20,8 +20,7 @@ func newWhy() *cobra.Command {
 	c := newQuery("why RECORD FIELD", "Explain why a field has its current value",
 		`Explain why a field has its current value: who wrote it, when and where, which binding rule mapped it, and
 which other edit it overrode. It also tells if a partner has not applied your edit.
-`+
-			recordHelp,
+`+recordHelp,
 		func(agents *selector, args []string) error {
 			req.Record, req.Field = args[0], args[1]
 			fields, err := queryOne(agents, withRequest((*admin.API).ExplainField, req))

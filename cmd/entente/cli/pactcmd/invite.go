@@ -43,13 +43,13 @@ through the hub's operator: it proves to each of you that the other's keys are g
 Under entente up, the code also admits the partner to your hub, so that it only needs to run entente up CODE.
 
 Each partner gets a new pact, which takes effect when it accepts. --pact is a pact file or a built-in pact
-(`+strings.Join(builtin.Names(), ", ")+").\n"+
-			"\n"+
-			"With --add-member, the site joins one of this agent's pacts instead, and gets the records of all its members. They\n"+
-			"must accept too.\n"+
-			"\n"+
-			"To add a second agent to your own site, give your site as SITE. To replace the keys of a member that has run\n"+
-			"entente agent init --rekey with its recovery key, add --replace.",
+(`+strings.Join(builtin.Names(), ", ")+`).
+
+With --add-member, the site joins one of this agent's pacts instead, and gets the records of all its members. They
+must accept too.
+
+To add a second agent to your own site, give your site as SITE. To replace the keys of a member that has run
+entente agent init --rekey with its recovery key, add --replace.`,
 		f.run)
 	flags := c.Flags()
 	flags.StringVar(&f.pact, "pact", "", "built-in pact, pact file or existing pact (default: "+builtin.Ticket+", or the agent's only pact where an existing one is needed)")
