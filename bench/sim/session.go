@@ -74,14 +74,14 @@ func (a *agent) disconnect() {
 	}
 }
 
-// peekUnacked returns 1 if the outbox has an unacknowledged op, and 0 otherwise.
-func (a *agent) peekUnacked() (n int) {
+// hasUnackedOps reports whether the outbox has ops that the hub has not acknowledged.
+func (a *agent) hasUnackedOps() (found bool) {
 	a.view(func(tx store.Tx) error {
 		entries, err := outbox.Unacked(tx, scenario.PactName, 0, 1)
-		n = len(entries)
+		found = len(entries) > 0
 		return err
 	})
-	return n
+	return found
 }
 
 // publish sends the next ops of the outbox. It returns false if there is nothing to send.

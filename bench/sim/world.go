@@ -277,7 +277,7 @@ func (w *world) drain() {
 		waiting := w.writesPending()
 		for _, a := range w.agents {
 			a.step(event.Woken{NowMillis: a.clock()})
-			waiting = waiting || a.peekUnacked() > 0
+			waiting = waiting || a.hasUnackedOps()
 		}
 		if quiet++; waiting || w.activity() != before {
 			quiet = 0
@@ -303,8 +303,7 @@ func (w *world) describeBacklog() string {
 		for _, sys := range a.systems {
 			out += fmt.Sprintf(" %s %+v, %d writes;", sys, load(a, core.StatusOf, sys.name), sys.writes)
 		}
-		n := a.peekUnacked()
-		out += fmt.Sprintf(" %d unacked ops at %s (%v);", n, a.site(), n > 0)
+		out += fmt.Sprintf(" unacked ops at %s: %v;", a.site(), a.hasUnackedOps())
 	}
 	return out
 }

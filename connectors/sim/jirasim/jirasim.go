@@ -40,7 +40,7 @@
 //
 // OAuth, dynamic webhooks, webhook retries, the events of links and attachments,
 // the order of comments, the filters of the project search, the later pages of a JQL search
-// (the connector continues after a key instead), the media service,
+// (the connector continues after a key instead), the default fields of a search, the media service,
 // a transition within a create, permission schemes, moving and
 // archiving issues, rendered fields, time estimates, Data Center's Epic Link, and
 // the audit log, whose records of deleted issues have no documented form. The

@@ -155,10 +155,11 @@ func TestAttachments(t *testing.T) {
 	c.create("s", "")
 	c.upload(403, "OPS-1", "")
 	id := c.upload(200, "OPS-1", "no-check").want("0.filename=a b.txt", "0.size=5", "0.mimeType=text/plain").at("0.id")
-	if got := string(c.get("attachment/content/" + id + "?redirect=false").body); got != "hello" {
-		t.Errorf("content = %q", got)
+	for _, query := range []string{"", "?redirect=false"} {
+		if got := string(c.get("attachment/content/" + id + query).body); got != "hello" {
+			t.Errorf("content = %q", got)
+		}
 	}
-	c.do(200, "GET attachment/content/"+id, "")
 	c.do(204, "DELETE attachment/"+id, "")
 	c.do(404, "GET attachment/content/"+id, "")
 	c.get("issue/OPS-1?expand=changelog").want("fields.attachment=[]", "changelog.histories.*.items.0.to=[<nil> "+id+"]")

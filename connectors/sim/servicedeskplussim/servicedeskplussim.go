@@ -21,7 +21,7 @@
 // # Not simulated
 //
 // Roles, templates' layouts, life cycles and change workflows, approvals, e-mail
-// conversations, merges, HTML sanitizing, the history, and Zoho's consent page.
+// conversations, merges, HTML sanitizing, the history, sorting by fields other than id, and Zoho's consent page.
 package servicedeskplussim
 
 import (

@@ -4,7 +4,8 @@
 // SyncUser has the role itil and the read ACLs of the connector's page, so it cannot delete records.
 //
 // It is not ServiceNow. Like the real system, it ignores invalid conditions and unknown
-// fields, removes hidden rows after paging, and evaluates "javascript:" values.
+// fields, removes hidden rows after paging, and evaluates "javascript:" values. Unlike it, it
+// refuses ^NQ and any order other than that of sys_id.
 //
 // Within connectors, it may import connectors, kit/... and simkit.
 package servicenowsim
