@@ -41,8 +41,8 @@ func TestCheckWarnsOfAMissingRelay(t *testing.T) {
 // readOnlyAccount is an object whose account may not write.
 type readOnlyAccount struct{ connectors.Object }
 
-func (readOnlyAccount) CheckWrites(_ context.Context, needs connectors.Needs) connectors.WriteCheck {
-	return connectors.WriteCheck{Err: &connectors.Error{Class: connectors.ClassDenied, Message: fmt.Sprint(needs), Hint: "grant it"}}
+func (readOnlyAccount) CheckWrites(_ context.Context, needs connectors.Needs) (string, error) {
+	return "", &connectors.Error{Class: connectors.ClassDenied, Message: fmt.Sprint(needs), Hint: "grant it"}
 }
 
 func TestCheckAsksForTheWritesOfTheBinding(t *testing.T) {

@@ -8,8 +8,10 @@ import (
 // WriteChecker is a Sink that can verify its permissions to write without changing
 // anything. It is called only for a binding that writes.
 type WriteChecker interface {
-	// CheckWrites names all the permissions that the account lacks, not only the first.
-	CheckWrites(ctx context.Context, needs Needs) WriteCheck
+	// CheckWrites names all the permissions that the account lacks, not only the first, in an error of
+	// ClassDenied. With or without an error, unchecked names the permissions that only a write can prove, and
+	// the reason, as in "the permission to delete, because the token may not read permissions".
+	CheckWrites(ctx context.Context, needs Needs) (unchecked string, err error)
 }
 
 // Needs lists the writes that a binding makes.
@@ -36,13 +38,3 @@ func (n Needs) CreatesValues(fields ...string) bool {
 
 // Adds reports whether entries are added to the collection.
 func (n Needs) Adds(c Collection) bool { return slices.Contains(n.Collections, c) }
-
-// WriteCheck is the result of WriteChecker.CheckWrites. The zero WriteCheck states that the account
-// may make all the writes.
-type WriteCheck struct {
-	// Err is ClassDenied if the account lacks a permission.
-	Err error
-	// Unchecked names the permissions that only a write can prove, and the reason, as in
-	// "the permission to delete, because the token may not read permissions".
-	Unchecked string
-}

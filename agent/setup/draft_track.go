@@ -81,9 +81,11 @@ func (d *Source) createVersions(ctx context.Context, out *Draft) error {
 	if f, _ := d.subject.Schema.Field(local); f.Lookup == nil || !f.Lookup.Creatable {
 		return nil
 	}
-	if c, ok := d.Object.(connectors.WriteChecker); ok && c.CheckWrites(ctx, connectors.Needs{CreateMissing: []string{local}}).Err != nil {
-		out.Notes = append(out.Notes, "the account may not create versions, so a milestone waits in the inbox until a version has its name")
-		return nil
+	if c, ok := d.Object.(connectors.WriteChecker); ok {
+		if _, err := c.CheckWrites(ctx, connectors.Needs{CreateMissing: []string{local}}); err != nil {
+			out.Notes = append(out.Notes, "the account may not create versions, so a milestone waits in the inbox until a version has its name")
+			return nil //nolint:nilerr // the note reports it
+		}
 	}
 	e.setInRule("milestone", "create_missing", "true")
 	return e.err

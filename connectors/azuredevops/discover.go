@@ -58,48 +58,49 @@ func (o *object) Check(ctx context.Context) error {
 }
 
 // CheckWrites implements connectors.WriteChecker.
-func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) (string, error) {
 	m, err := o.metadata.Get(ctx, o.loadMetadata)
 	if err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 	for _, name := range needs.Fields {
 		if f, ok := m.fields.Lookup(name); ok && f.ReadOnly {
-			return connectors.WriteCheck{Err: o.Invalid(name, "the field is read-only")}
+			return "", o.Invalid(name, "the field is read-only")
 		}
 	}
 	// A broken rule, such as a missing required field, shows that the permission exists.
 	err = o.DryRun(ctx, connectors.Write{Kind: connectors.WriteCreate, Fields: map[string]value.Value{fieldTitle: value.Text("Entente check")}})
 	if err != nil && !httpx.IsInvalid(err) {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
-	var result connectors.WriteCheck
+	var unchecked string
+	var errDeletes error
 	if needs.Deletes {
-		result = o.checkDeletes(ctx)
+		unchecked, errDeletes = o.checkDeletes(ctx)
 	}
 	if needs.CreatesValues(fieldIterationName) {
-		result.Unchecked = strings.TrimSuffix(`the permission "Create child nodes" for iterations, to create missing ones; `+result.Unchecked, "; ")
+		unchecked = strings.TrimSuffix(`the permission "Create child nodes" for iterations, to create missing ones; `+unchecked, "; ")
 	}
-	return result
+	return unchecked, errDeletes
 }
 
 // checkDeletes evaluates the permission WORK_ITEM_DELETE in the security namespace Project.
-func (o *object) checkDeletes(ctx context.Context) connectors.WriteCheck {
+func (o *object) checkDeletes(ctx context.Context) (string, error) {
 	const namespace, permission = "52d39943-cb85-4d7f-8fa8-c6baac873819", "8192"
 	id, err := o.projectID(ctx)
 	if err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 	r := o.getRequest("check permissions", httpx.Path("_apis", "permissions", namespace, permission),
 		"tokens", "$PROJECT:vstfs:///Classification/TeamProject/"+strings.ToLower(id))
 	granted, err := list[bool](ctx, o.connection, r)
 	switch {
 	case httpx.IsDenied(err):
-		return connectors.WriteCheck{Unchecked: "the permission to delete work items, because the token may not read permissions"}
+		return "the permission to delete work items, because the token may not read permissions", nil
 	case err != nil:
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	case !slices.Contains(granted, true):
-		return connectors.WriteCheck{Err: o.Fail(r, connectors.ClassDenied, "", `the account lacks the project permission "Delete and restore work items"`)}
+		return "", o.Fail(r, connectors.ClassDenied, "", `the account lacks the project permission "Delete and restore work items"`)
 	}
-	return connectors.WriteCheck{}
+	return "", nil
 }

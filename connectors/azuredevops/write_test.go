@@ -110,14 +110,17 @@ func TestCommentFollowsAnEditButNotAMove(t *testing.T) {
 
 func TestChecks(t *testing.T) {
 	f := newFixture(t, defaultScope)
-	f.must(f.sync.CheckWrites(t.Context(), connectors.Needs{Fields: []string{fieldTitle, "parent"}, Deletes: true}).Err)
+	_, errWrites := f.sync.CheckWrites(t.Context(), connectors.Needs{Fields: []string{fieldTitle, "parent"}, Deletes: true})
+	f.must(errWrites)
 	f.use(func(o *azuredevopssim.Organization) {
 		if o.ReadOnly = true; len(o.Tickets()) > 0 {
 			t.Error("the check created a work item")
 		}
 	})
-	f.wantError(f.sync.CheckWrites(t.Context(), connectors.Needs{}).Err, connectors.ClassDenied, "")
-	f.wantError(f.sync.checkDeletes(t.Context()).Err, connectors.ClassDenied, "")
+	_, errWrites = f.sync.CheckWrites(t.Context(), connectors.Needs{})
+	f.wantError(errWrites, connectors.ClassDenied, "")
+	_, errDeletes := f.sync.checkDeletes(t.Context())
+	f.wantError(errDeletes, connectors.ClassDenied, "")
 	for field, scope := range map[string]Scope{
 		"scope.project": {Project: "Missing"}, "scope.type": {Project: azuredevopssim.Project, Type: "Bug"},
 		"scope": {Project: azuredevopssim.Project, WIQL: "[Custom.Missing] = 1"},

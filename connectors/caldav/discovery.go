@@ -120,23 +120,23 @@ func (c *calendar) missingCalendar(op string, err error) error {
 
 // CheckWrites verifies the account's privileges, if the server reports them (RFC 3744, section 5.4).
 // The check of go-webdav overlooks the privilege "all".
-func (c *calendar) CheckWrites(ctx context.Context, _ connectors.Needs) connectors.WriteCheck {
+func (c *calendar) CheckWrites(ctx context.Context, _ connectors.Needs) (string, error) {
 	path, err := c.path.Get(ctx, c.locate)
 	if err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 	found, err := c.propfind(ctx, path, "<current-user-privilege-set/>")
 	if err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 	writes := func(p anyElement) bool {
 		return p.has("all") || p.has("write") || p.has("write-content") // DavMail puts several into one element
 	}
 	if len(found.Privileges) == 0 {
-		return connectors.WriteCheck{Unchecked: "the permission to write, because the server does not report privileges"}
+		return "the permission to write, because the server does not report privileges", nil
 	}
 	if !slices.ContainsFunc(found.Privileges, writes) {
-		return connectors.WriteCheck{Err: c.Failure("check", connectors.ClassDenied, "scope.calendar", "the account may only read the calendar")}
+		return "", c.Failure("check", connectors.ClassDenied, "scope.calendar", "the account may only read the calendar")
 	}
-	return connectors.WriteCheck{}
+	return "", nil
 }

@@ -126,7 +126,8 @@ func testDiscovery(t *testing.T, user *caldavtest.Calendar, _ *calendar) {
 	for _, name := range []string{"discovery", "My discovery", strings.TrimSuffix(user.Path, "/")} {
 		c := openCalendar(t, user.URL, user.Auth(), name)
 		must(t, c.Check(t.Context()))
-		must(t, c.CheckWrites(t.Context(), connectors.Needs{Deletes: true}).Err)
+		_, errWrites := c.CheckWrites(t.Context(), connectors.Needs{Deletes: true})
+		must(t, errWrites)
 	}
 	wantError(t, openCalendar(t, user.URL, user.Auth(), "nothing").Check(t.Context()), connectors.ClassNotFound, user.Path)
 	wantError(t, openCalendar(t, user.URL, user.Auth(), "/"+user.Username).Check(t.Context()), connectors.ClassNotFound, "not a calendar")

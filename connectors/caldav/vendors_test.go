@@ -123,7 +123,8 @@ func TestDavMail(t *testing.T) {
 	server := httptest.NewServer(g)
 	defer server.Close()
 	c := openCalendar(t, server.URL, connectors.Auth{}, "/c")
-	must(t, c.CheckWrites(t.Context(), connectors.Needs{Deletes: true}).Err)
+	_, errWrites := c.CheckWrites(t.Context(), connectors.Needs{Deletes: true})
+	must(t, errWrites)
 	var at connectors.Cursor
 	if items := poll(t, c, &at); len(items) != 3 {
 		t.Fatalf("the items are %v", items)

@@ -228,14 +228,14 @@ func (o *object) Check(ctx context.Context) error {
 
 // CheckWrites implements connectors.WriteChecker. The repository shows the account's role. Only a classic token
 // also reveals what the token itself may do.
-func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) (string, error) {
 	const op = "check permissions"
 	var repo repository
 	resp, err := o.JSON(ctx, httpx.Get(op, o.path(), nil), &repo)
 	if err != nil {
-		return connectors.WriteCheck{Err: o.repositoryError(err)}
+		return "", o.repositoryError(err)
 	}
-	var result connectors.WriteCheck
+	var unchecked string
 	var missing []string
 	if repo.Archived {
 		missing = append(missing, "the repository is archived")
@@ -247,12 +247,12 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 	}
 	scopes := strings.Fields(strings.ReplaceAll(resp.Header.Get("X-OAuth-Scopes"), ",", " "))
 	if len(scopes) == 0 {
-		result.Unchecked = "the permissions of the app or the fine-grained token, because GitHub does not list them with the repository"
+		unchecked = "the permissions of the app or the fine-grained token, because GitHub does not list them with the repository"
 	} else if !slices.Contains(scopes, "repo") && (repo.Private || !slices.Contains(scopes, "public_repo")) {
 		missing = append(missing, "the token needs the OAuth scope repo")
 	}
 	if len(missing) > 0 {
-		result.Err = o.Denied(op, strings.Join(missing, "; "))
+		return unchecked, o.Denied(op, strings.Join(missing, "; "))
 	}
-	return result
+	return unchecked, nil
 }

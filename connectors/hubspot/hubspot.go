@@ -210,25 +210,25 @@ func (o *object) Capabilities() connectors.Capabilities {
 }
 
 // CheckWrites implements connectors.WriteChecker. HubSpot lists the scopes only for the token of a legacy private app.
-func (o *object) CheckWrites(ctx context.Context, _ connectors.Needs) connectors.WriteCheck {
+func (o *object) CheckWrites(ctx context.Context, _ connectors.Needs) (string, error) {
 	const op = "check scopes"
-	unchecked := connectors.WriteCheck{Unchecked: "the scopes to write, because HubSpot does not list those of this token"}
+	const unchecked = "the scopes to write, because HubSpot does not list those of this token"
 	if o.env.Auth.Method != connectors.AuthToken {
-		return unchecked
+		return unchecked, nil
 	}
 	info, err := o.describeToken(ctx, op)
 	if err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 	if len(info.Scopes) == 0 {
-		return unchecked
+		return unchecked, nil
 	}
 	needed := "crm.objects." + o.plural + ".write"
 	// The legacy scope "tickets" covers reads and writes.
 	if !slices.Contains(info.Scopes, needed) && (o.name != typeTicket || !slices.Contains(info.Scopes, "tickets")) {
-		return connectors.WriteCheck{Err: o.Denied(op, "the app lacks the scope "+needed)}
+		return "", o.Denied(op, "the app lacks the scope "+needed)
 	}
-	return connectors.WriteCheck{Unchecked: "the scopes for properties, notes and consent; the app has the scope to write records"}
+	return "the scopes for properties, notes and consent; the app has the scope to write records", nil
 }
 
 // Check implements connectors.Checker.

@@ -85,9 +85,10 @@ func TestCheckWritesKnowsThePermissionsOfCreateMissing(t *testing.T) {
 		s.administer(func(site *jirasim.Site) { site.Withheld = []string{"MANAGE_SPRINTS_PERMISSION"} })
 		for field, denied := range map[string]bool{"components": !admin, "fixVersions": !admin, fieldSprint: true} {
 			needs := connectors.Needs{Fields: []string{field}}
-			check(t, s.sync.CheckWrites(t.Context(), needs).Err)
+			_, errWrites := s.sync.CheckWrites(t.Context(), needs)
+			check(t, errWrites)
 			needs.CreateMissing = needs.Fields
-			if err := s.sync.CheckWrites(t.Context(), needs).Err; (connectors.ClassOf(err) == connectors.ClassDenied) != denied {
+			if _, err := s.sync.CheckWrites(t.Context(), needs); (connectors.ClassOf(err) == connectors.ClassDenied) != denied {
 				t.Errorf("%s, administrator %t: got %v", field, admin, err)
 			}
 		}

@@ -65,14 +65,14 @@ func (o *object) nounsOf(ctx context.Context, names []string) (map[string]bool, 
 }
 
 // CheckWrites implements connectors.WriteChecker.
-func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) (string, error) {
 	created, err := o.nounsOf(ctx, needs.CreateMissing)
 	if err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 	needed := permissionsFor(needs, created)
 	if len(needed) == 0 {
-		return connectors.WriteCheck{}
+		return "", nil
 	}
 	var keys, missing []string
 	for _, p := range needed {
@@ -80,10 +80,10 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 	}
 	granted, err := o.loadPermissions(ctx, slices.Compact(keys)...)
 	if httpx.IsHidden(err) {
-		return connectors.WriteCheck{Unchecked: "the permissions to write, because Jira did not list them: " + err.Error()}
+		return "the permissions to write, because Jira did not list them: " + err.Error(), nil
 	}
 	if err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 	for _, p := range needed {
 		if !granted[p.key].HavePermission && !granted[p.forAll()].HavePermission {
@@ -91,13 +91,13 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 		}
 	}
 	if len(missing) > 0 {
-		return connectors.WriteCheck{Err: &connectors.Error{
+		return "", &connectors.Error{
 			Class: connectors.ClassDenied, System: o.env.Name, Op: "check permissions",
 			Message: "the account lacks these permissions in " + o.project + ": " + strings.Join(missing, ", "),
 			Hint:    "Grant them under Project settings > Permissions, or remove the rules that need them.",
-		}}
+		}
 	}
-	return connectors.WriteCheck{}
+	return "", nil
 }
 
 // loadPermissions asks which of the given permissions the account has in the project.

@@ -177,19 +177,19 @@ func (a audience) Check(ctx context.Context) error {
 
 // CheckWrites implements connectors.WriteChecker. A key has the role of the user who created it.
 // https://mailchimp.com/developer/marketing/api/root/
-func (m *members) CheckWrites(ctx context.Context, _ connectors.Needs) connectors.WriteCheck {
+func (m *members) CheckWrites(ctx context.Context, _ connectors.Needs) (string, error) {
 	const op = "check permissions"
 	var account struct{ Role string }
 	if err := m.Get(ctx, op, apiPath(), url.Values{"fields": {"role"}}, &account); err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 	switch account.Role {
 	case "owner", "admin", "manager":
-		return connectors.WriteCheck{}
+		return "", nil
 	case "viewer", "author":
-		return connectors.WriteCheck{Err: m.Denied(op, "the key's user has the role "+account.Role+", but needs Manager or higher")}
+		return "", m.Denied(op, "the key's user has the role "+account.Role+", but needs Manager or higher")
 	}
-	return connectors.WriteCheck{Unchecked: "the permissions to write, because Mailchimp reports no known role"}
+	return "the permissions to write, because Mailchimp reports no known role", nil
 }
 
 // explainMissing rewords the error for an unknown audience, which would otherwise be taken as a

@@ -297,7 +297,9 @@ func TestCheckNamesTheFix(t *testing.T) {
 			check := func(statement string) error {
 				f.Exec(statement)
 				f.reopen() // a session keeps its global privileges
-				return errors.Join(f.Check(f.Context()), f.CheckWrites(f.Context(), connectors.Needs{Fields: []string{"name"}, Deletes: true}).Err)
+				errCheck := f.Check(f.Context())
+				_, errWrites := f.CheckWrites(f.Context(), connectors.Needs{Fields: []string{"name"}, Deletes: true})
+				return errors.Join(errCheck, errWrites)
 			}
 			if err := check(c.damage); err == nil || !strings.Contains(err.Error(), c.message) {
 				f.Errorf("after %s: %v", c.damage, err)
@@ -311,7 +313,8 @@ func TestReadOnlyServerIsNamedOnce(t *testing.T) {
 	onEachServer(t, binlogMode, itemsSchema, func(f *fixture) {
 		f.Exec("SET GLOBAL read_only = 1")
 		defer f.Exec("SET GLOBAL read_only = 0")
-		e, ok := errors.AsType[*connectors.Error](f.CheckWrites(f.Context(), connectors.Needs{Fields: []string{"name"}, Deletes: true}).Err)
+		_, errWrites := f.CheckWrites(f.Context(), connectors.Needs{Fields: []string{"name"}, Deletes: true})
+		e, ok := errors.AsType[*connectors.Error](errWrites)
 		if !ok || strings.Count(e.Message, "read-only") != 1 || !strings.Contains(e.Hint, "primary") {
 			f.Errorf("%#v", e)
 		}

@@ -45,7 +45,8 @@ func TestHiddenTriggersStopWrites(t *testing.T) {
 			f.WantError(f.Do(sqltest.Create(named("a"))).Err, connectors.ClassUnavailable, "", remedy)
 			f.Exec(strings.Join(l.TriggerSetup(), ";\n"))
 		}
-		f.Must(f.CheckWrites(f.Context(), connectors.Needs{Fields: []string{"name"}, Deletes: true}).Err)
+		_, errWrites := f.CheckWrites(f.Context(), connectors.Needs{Fields: []string{"name"}, Deletes: true})
+		f.Must(errWrites)
 		f.Must(f.Do(sqltest.Create(named("a"))).Err)
 		f.want("SELECT qty FROM items", "NULL")
 	})

@@ -22,7 +22,9 @@ import (
 func TestCheckNamesTheFix(t *testing.T) {
 	onEachVersion(t, itemsSchema, func(f *fixture) {
 		check := func() error {
-			return errors.Join(f.Check(f.Context()), f.CheckWrites(f.Context(), connectors.Needs{Fields: []string{"name", "qty"}, Deletes: true}).Err)
+			errCheck := f.Check(f.Context())
+			_, errWrites := f.CheckWrites(f.Context(), connectors.Needs{Fields: []string{"name", "qty"}, Deletes: true})
+			return errors.Join(errCheck, errWrites)
 		}
 		must(f.T, check())
 		for _, c := range []struct{ damage, fix string }{
@@ -44,7 +46,8 @@ func TestCheckNamesTheFix(t *testing.T) {
 			must(f.T, check())
 		}
 		f.exec("REVOKE INSERT, UPDATE, DELETE ON items FROM $ROLE; GRANT INSERT (name), UPDATE (name) ON items TO $ROLE")
-		must(f.T, f.CheckWrites(f.Context(), connectors.Needs{Fields: []string{"name"}}).Err)
+		_, errWrites := f.CheckWrites(f.Context(), connectors.Needs{Fields: []string{"name"}})
+		must(f.T, errWrites)
 
 		must(f.T, f.db.Server.Exec(f.Context(), "ALTER SYSTEM SET max_slot_wal_keep_size = -1", "SELECT pg_reload_conf()"))
 		f.eventually("Check to report the setting", func() bool { return f.Check(f.Context()) != nil })
@@ -65,7 +68,8 @@ func TestReadOnlyDatabaseFailsTheCheckOfWrites(t *testing.T) {
 	f := newFixture(t, 15, itemsSchema)
 	f.exec("ALTER DATABASE $ROLE SET default_transaction_read_only = on")
 	must(t, f.Check(t.Context()))
-	for _, err := range []error{f.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"name"}}).Err, f.write(f.create(named("a"))).Err} {
+	_, errWrites := f.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"name"}})
+	for _, err := range []error{errWrites, f.write(f.create(named("a"))).Err} {
 		f.wantError(err, connectors.ClassUnavailable, "read-only")
 		if e, _ := errors.AsType[*connectors.Error](err); !strings.Contains(e.Hint, "primary") {
 			t.Errorf("%v has the hint %q", err, e.Hint)

@@ -24,11 +24,11 @@ SELECT ARRAY(SELECT p FROM unnest('{INSERT,UPDATE}'::text[]) p WHERE EXISTS (SEL
 
 // CheckWrites implements connectors.WriteChecker. It reports all missing grants, each
 // with the statement that adds it.
-func (t *table) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+func (t *table) CheckWrites(ctx context.Context, needs connectors.Needs) (string, error) {
 	const op = "check writes to"
 	l, err := t.Reload(ctx)
 	if err != nil {
-		return connectors.WriteCheck{Err: t.Fail(op, err)}
+		return "", t.Fail(op, err)
 	}
 	problems := []error{t.checkWritable(ctx), t.checkGrants(ctx, l, needs.Fields, needs.Deletes), l.CheckTriggers()}
 	for i, child := range t.children {
@@ -36,7 +36,7 @@ func (t *table) CheckWrites(ctx context.Context, needs connectors.Needs) connect
 			problems = append(problems, child.checkGrants(ctx, l.children[i], slices.Collect(maps.Keys(l.children[i].ByName)), true))
 		}
 	}
-	return connectors.WriteCheck{Err: t.Fail(op, sqlkit.JoinProblems(classify, problems))}
+	return "", t.Fail(op, sqlkit.JoinProblems(classify, problems))
 }
 
 // checkWritable fails on a standby, and under default_transaction_read_only. Neither shows in the privileges.

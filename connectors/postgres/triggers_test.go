@@ -44,7 +44,8 @@ func (f *fixture) skipTriggers() string {
 	must(f.T, err)
 	setup := strings.Join(l.TriggerSetup(), ";\n")
 	f.exec(setup)
-	must(f.T, f.CheckWrites(f.Context(), connectors.Needs{Deletes: true}).Err)
+	_, errWrites := f.CheckWrites(f.Context(), connectors.Needs{Deletes: true})
+	must(f.T, errWrites)
 	return setup
 }
 

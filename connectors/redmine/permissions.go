@@ -90,15 +90,15 @@ func (p *project) loadPermissions(ctx context.Context) (permissions, error) {
 }
 
 // CheckWrites implements connectors.WriteChecker.
-func (p *project) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+func (p *project) CheckWrites(ctx context.Context, needs connectors.Needs) (string, error) {
 	roles, admin, err := p.loadRoles(ctx, currentUser)
 	switch {
 	case err != nil:
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	case admin:
-		return connectors.WriteCheck{}
+		return "", nil
 	case len(roles) == 0:
-		return connectors.WriteCheck{Err: p.Denied("check permissions", "the account is not a member of the project")}
+		return "", p.Denied("check permissions", "the account is not a member of the project")
 	}
 	notes, times := needs.Adds(connectors.Comments), needs.Adds(connectors.Worklogs)
 	var missing []string
@@ -118,11 +118,11 @@ func (p *project) CheckWrites(ctx context.Context, needs connectors.Needs) conne
 	require(times, "Edit own time logs", "edit_own_time_entries", "edit_time_entries")
 	switch list := strings.Join(missing, ", "); {
 	case list == "":
-		return connectors.WriteCheck{}
+		return "", nil
 	case slices.ContainsFunc(roles, func(r role) bool { return r.Permissions == nil }):
-		return connectors.WriteCheck{Unchecked: list + ", because a role of the account cannot be read"}
+		return list + ", because a role of the account cannot be read", nil
 	default:
-		return connectors.WriteCheck{Err: p.Denied("check permissions", "the account's roles lack these permissions: "+list)}
+		return "", p.Denied("check permissions", "the account's roles lack these permissions: "+list)
 	}
 }
 

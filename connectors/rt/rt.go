@@ -155,20 +155,20 @@ func (q *queue) Check(ctx context.Context) error {
 
 // CheckWrites implements connectors.WriteChecker. A queue has the link "create" if the account has the right
 // CreateTicket. Only an administrator can list the other rights.
-func (q *queue) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+func (q *queue) CheckWrites(ctx context.Context, needs connectors.Needs) (string, error) {
 	const op = "check rights"
 	type link struct{ Ref string }
 	var out struct {
 		Links []link `json:"_hyperlinks"`
 	}
 	if err := q.Get(ctx, op, apiPath("queue", q.name), nil, &out); err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
-	result := connectors.WriteCheck{Unchecked: "the rights other than CreateTicket, because RT shows them only to administrators"}
+	const unchecked = "the rights other than CreateTicket, because RT shows them only to administrators"
 	if needs.Creates && len(out.Links) > 0 && !slices.Contains(out.Links, link{"create"}) {
-		result.Err = q.Denied(op, "the account lacks the right CreateTicket in the queue")
+		return unchecked, q.Denied(op, "the account lacks the right CreateTicket in the queue")
 	}
-	return result
+	return unchecked, nil
 }
 
 // Check verifies the address and the credentials.

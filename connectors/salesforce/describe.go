@@ -257,11 +257,11 @@ func (o *object) Check(ctx context.Context) error {
 }
 
 // CheckWrites implements connectors.WriteChecker.
-func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) (string, error) {
 	const op = "check permissions"
 	m, err := o.freshMetadata(ctx)
 	if err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 	var missing []string
 	for permission, granted := range map[string]bool{"Create": m.Createable || !needs.Creates, "Edit": m.Updateable, "Delete": m.Deletable || !needs.Deletes} {
@@ -280,7 +280,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 		}
 	}
 	if slices.Sort(missing); missing != nil {
-		return connectors.WriteCheck{Err: o.Denied(op, "the user lacks these permissions: "+strings.Join(missing, ", "))}
+		return "", o.Denied(op, "the user lacks these permissions: "+strings.Join(missing, ", "))
 	}
 	var unchecked []string
 	if len(needs.Collections) > 0 {
@@ -289,5 +289,5 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 	if len(needs.CreateMissing) > 0 {
 		unchecked = append(unchecked, "the permission to create the records for "+strings.Join(needs.CreateMissing, ", ")+", which create_missing needs")
 	}
-	return connectors.WriteCheck{Unchecked: strings.Join(unchecked, "; ")}
+	return strings.Join(unchecked, "; "), nil
 }

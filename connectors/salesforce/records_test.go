@@ -195,8 +195,10 @@ func TestCheck(t *testing.T) {
 		wantError(t, org.open(c.scope).Check(t.Context()), c.class, c.field, c.message)
 	}
 	o := org.open(Scope{})
-	check(t, o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"Subject", "Owner"}, Deletes: true}).Err)
-	wantError(t, o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"CaseNumber"}}).Err, connectors.ClassDenied, "", "CaseNumber")
+	_, errWrites := o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"Subject", "Owner"}, Deletes: true})
+	check(t, errWrites)
+	_, errWrites = o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"CaseNumber"}})
+	wantError(t, errWrites, connectors.ClassDenied, "", "CaseNumber")
 	for _, where := range []string{"Id = null) OR (Id != null", "Subject = 'a", `Subject = 'a\') OR (Id != null`} {
 		_, err := o.Object(connectors.ObjectConfig{Scope: Scope{Where: where}})
 		wantError(t, err, connectors.ClassInvalid, "scope.where", "unbalanced")

@@ -243,10 +243,10 @@ func (o *object) Check(ctx context.Context) error {
 
 // CheckWrites implements connectors.WriteChecker. The API does not report the
 // permissions of a role, only the fields that are read-only for it.
-func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) (string, error) {
 	all, err := o.allFields(ctx)
 	if err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 	const op = "check permissions"
 	readOnly := lists.Without(needs.Fields, func(name string) bool {
@@ -254,12 +254,12 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 		return !f.ReadOnly || name == o.module.creator
 	})
 	if len(readOnly) > 0 {
-		return connectors.WriteCheck{Err: o.Failure(op, connectors.ClassDenied, readOnly[0], "these fields are read-only for this technician: "+strings.Join(readOnly, ", "))}
+		return "", o.Failure(op, connectors.ClassDenied, readOnly[0], "these fields are read-only for this technician: "+strings.Join(readOnly, ", "))
 	}
 	for _, name := range lists.SortedKeys(o.scope.OnClose) {
 		if f, ok := o.bindable(all).Lookup(name); !ok || f.ReadOnly {
-			return connectors.WriteCheck{Err: o.env.BadSetting("scope.on_close", "%s have no writable field %q", o.module.plural, name)}
+			return "", o.env.BadSetting("scope.on_close", "%s have no writable field %q", o.module.plural, name)
 		}
 	}
-	return connectors.WriteCheck{Unchecked: "the permissions to write, because the API does not report those of a role"}
+	return "the permissions to write, because the API does not report those of a role", nil
 }

@@ -229,7 +229,7 @@ func TestCheckNamesBadSettings(t *testing.T) {
 	s := newSite(t, sim.Cloud(), -1)
 	err := openObject(t, s.env, requests, Scope{CorrelationField: "udf_long1"}).Check(t.Context())
 	_ = wantError(t, err, connectors.ClassInvalid, "scope.correlation_field")
-	err = openObject(t, s.env, requests, Scope{OnClose: map[string]string{"solution": "None"}}).CheckWrites(t.Context(), connectors.Needs{}).Err
+	_, err = openObject(t, s.env, requests, Scope{OnClose: map[string]string{"solution": "None"}}).CheckWrites(t.Context(), connectors.Needs{})
 	_ = wantError(t, err, connectors.ClassInvalid, "scope.on_close")
 	if err := openObject(t, s.env, requests, Scope{}).SetLink(t.Context(), "1", connectors.Link{}); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("SetLink without link_field returned %v", err)

@@ -138,32 +138,32 @@ func (o *object) runProbe(ctx context.Context, p probe, ids []string) (result, e
 
 // CheckWrites implements connectors.WriteChecker. ServiceNow has no API that evaluates
 // ACLs without writing, so it verifies only what the dictionary shows.
-func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) (string, error) {
 	t, err := o.describe(ctx)
 	if err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 	for _, name := range needs.Fields {
 		f, ok := t.fields.Lookup(name)
 		switch {
 		case !ok:
 		case f.ReadOnly && name == "priority":
-			return connectors.WriteCheck{Err: o.Invalid(name, "ServiceNow derives the priority; bind fields: [impact, urgency] instead")}
+			return "", o.Invalid(name, "ServiceNow derives the priority; bind fields: [impact, urgency] instead")
 		case f.ReadOnly:
-			return connectors.WriteCheck{Err: o.Invalid(name, "the field is read-only")}
+			return "", o.Invalid(name, "the field is read-only")
 		case o.history && slices.Contains(t.unaudited, name):
-			return connectors.WriteCheck{Err: o.Rejected("check "+o.name, name, "the field has the attribute no_audit; remove it, or set scope.history to none")}
+			return "", o.Rejected("check "+o.name, name, "the field has the attribute no_audit; remove it, or set scope.history to none")
 		}
 	}
 	required, err := o.requiredValues(ctx, t)
 	if err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 	for _, path := range lists.SortedKeys(o.filter.required) {
 		name, _, _ := strings.Cut(path, ".")
 		if f, _ := t.fields.Lookup(name); t.references[name] != "" && !f.ReadOnly && required[name] == "" && !needs.Sets(name, name+"."+fieldID, name+"."+t.targets[name].display) {
-			return connectors.WriteCheck{Err: o.Rejected("check "+o.name, "scope.query", fmt.Sprintf("the condition on %s fits several records, so new ones would be outside the synced records; set %s.sys_id for new records", path, name))}
+			return "", o.Rejected("check "+o.name, "scope.query", fmt.Sprintf("the condition on %s fits several records, so new ones would be outside the synced records; set %s.sys_id for new records", path, name))
 		}
 	}
-	return connectors.WriteCheck{Unchecked: "the permissions to write, because ServiceNow evaluates its ACLs only in a write"}
+	return "the permissions to write, because ServiceNow evaluates its ACLs only in a write", nil
 }

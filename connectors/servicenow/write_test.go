@@ -56,9 +56,12 @@ func TestPriorityIsDerived(t *testing.T) {
 	f := newFixture(t)
 	o, key := f.incidents(), f.insert("incident", nil)
 	wantError(t, f.update(o, key, row{"priority": "1"}), connectors.ClassInvalid, "priority", "read-only")
-	wantError(t, o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"priority"}}).Err, connectors.ClassInvalid, "priority", "impact, urgency")
-	wantError(t, o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"u_scratch"}}).Err, connectors.ClassInvalid, "u_scratch", "no_audit")
-	f.must(o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"impact", "urgency"}, Deletes: true}).Err)
+	_, errWrites := o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"priority"}})
+	wantError(t, errWrites, connectors.ClassInvalid, "priority", "impact, urgency")
+	_, errWrites = o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"u_scratch"}})
+	wantError(t, errWrites, connectors.ClassInvalid, "u_scratch", "no_audit")
+	_, errWrites = o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"impact", "urgency"}, Deletes: true})
+	f.must(errWrites)
 	f.must(f.update(o, key, row{"impact": "1", "urgency": "2"}))
 	if got := f.read(o, key).Fields["priority"].AsText(); got != "2" {
 		t.Errorf("the priority is %q, want 2", got)
@@ -186,7 +189,8 @@ func TestScopeNamesAGroup(t *testing.T) {
 	f.insert("sys_user_group", row{"name": "Storage", "active": "false"})
 	group := f.insert("sys_user_group", row{"name": "Storage", "active": "true"})
 	o := f.open(Scope{Table: "incident", Query: "assignment_group.name=Storage"})
-	f.must(o.CheckWrites(t.Context(), connectors.Needs{}).Err)
+	_, errWrites := o.CheckWrites(t.Context(), connectors.Needs{})
+	f.must(errWrites)
 	created := connectors.WriteOne(t.Context(), o, connectors.Write{Kind: connectors.WriteCreate})
 	f.must(created.Err)
 	rec, err := connectors.ReadOne(t.Context(), o, created.Key, connectors.Selection{Paths: []string{"assignment_group.sys_id"}})
@@ -196,10 +200,13 @@ func TestScopeNamesAGroup(t *testing.T) {
 	}
 
 	missing := f.open(Scope{Table: "incident", Query: "assignment_group.name=Storge"})
-	wantError(t, missing.CheckWrites(t.Context(), connectors.Needs{}).Err, connectors.ClassUnavailable, "scope.query", "name=Storge")
+	_, errWrites = missing.CheckWrites(t.Context(), connectors.Needs{})
+	wantError(t, errWrites, connectors.ClassUnavailable, "scope.query", "name=Storge")
 
 	f.insert("sys_user_group", row{"name": "Storage", "active": "true"})
 	ambiguous := f.open(Scope{Table: "incident", Query: "assignment_group.name=Storage"})
-	wantError(t, ambiguous.CheckWrites(t.Context(), connectors.Needs{}).Err, connectors.ClassInvalid, "scope.query", "for new records")
-	f.must(ambiguous.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"assignment_group"}}).Err)
+	_, errWrites = ambiguous.CheckWrites(t.Context(), connectors.Needs{})
+	wantError(t, errWrites, connectors.ClassInvalid, "scope.query", "for new records")
+	_, errWrites = ambiguous.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"assignment_group"}})
+	f.must(errWrites)
 }

@@ -10,23 +10,23 @@ import (
 
 // CheckWrites implements connectors.WriteChecker.
 // https://shopify.dev/docs/api/admin-graphql/2026-07/queries/currentAppInstallation
-func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) (string, error) {
 	r := request{op: "check access scopes", query: `query Scopes { currentAppInstallation { accessScopes { handle } } }`}
 	resp, err := o.call(ctx, r)
 	if err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 	missing := writeScopes(o.name, needs)
 	for _, scope := range list(resp.data, "currentAppInstallation", "accessScopes") {
 		missing = slices.DeleteFunc(missing, func(name string) bool { return name == text(scope, "handle") })
 	}
 	if len(missing) == 0 {
-		return connectors.WriteCheck{}
+		return "", nil
 	}
-	return connectors.WriteCheck{Err: &connectors.Error{
+	return "", &connectors.Error{
 		Class: connectors.ClassDenied, System: o.env.Name, Op: r.op, Message: "the app lacks these access scopes: " + strings.Join(missing, ", "),
 		Hint: "Release a version of the app with these scopes in the Dev Dashboard, and approve it in the store.",
-	}}
+	}
 }
 
 // writeScopes returns the access scopes that the writes of an object type need.

@@ -138,27 +138,30 @@ func (c *channel) Capabilities() connectors.Capabilities {
 }
 
 // Check implements connectors.Checker.
-func (c *channel) Check(ctx context.Context) error { return c.CheckWrites(ctx, connectors.Needs{}).Err }
+func (c *channel) Check(ctx context.Context) error {
+	_, err := c.CheckWrites(ctx, connectors.Needs{})
+	return err
+}
 
 // CheckWrites implements connectors.WriteChecker. It also reports a placeholder that
 // names none of the fields, which would always be empty.
-func (c *channel) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+func (c *channel) CheckWrites(ctx context.Context, needs connectors.Needs) (string, error) {
 	r := c.listRequest(methodHistory, url.Values{"limit": {"1"}})
 	result, err := c.conn.call(ctx, r)
 	if err != nil {
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 	scopes := strings.FieldsFunc(result.scopes, func(r rune) bool { return r == ',' || r == ' ' })
 	if len(scopes) > 0 && !slices.Contains(scopes, "chat:write") {
-		return connectors.WriteCheck{Err: c.conn.Fail(r, connectors.ClassDenied, "", "the token lacks the scope chat:write; add it and reinstall the app")}
+		return "", c.conn.Fail(r, connectors.ClassDenied, "", "the token lacks the scope chat:write; add it and reinstall the app")
 	}
 	for _, name := range append(c.message.fields(), c.update.fields()...) {
 		if len(needs.Fields) > 0 && !slices.Contains(needs.Fields, name) {
-			return connectors.WriteCheck{Err: c.conn.Rejected("check", "", fmt.Sprintf("a template uses {%s}, but the binding writes no such field", name))}
+			return "", c.conn.Rejected("check", "", fmt.Sprintf("a template uses {%s}, but the binding writes no such field", name))
 		}
 	}
 	if len(scopes) == 0 {
-		return connectors.WriteCheck{Unchecked: "the permission to post, because Slack did not list the token's scopes"}
+		return "the permission to post, because Slack did not list the token's scopes", nil
 	}
-	return connectors.WriteCheck{}
+	return "", nil
 }

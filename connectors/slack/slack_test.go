@@ -239,7 +239,7 @@ func TestInvalidTemplates(t *testing.T) {
 			t.Errorf("template %q: %v", text, err)
 		}
 	}
-	err := f.sink(slack.Scope{Message: "{titel}"}).(connectors.WriteChecker).CheckWrites(t.Context(), connectors.Needs{Fields: []string{"title"}}).Err
+	_, err := f.sink(slack.Scope{Message: "{titel}"}).(connectors.WriteChecker).CheckWrites(t.Context(), connectors.Needs{Fields: []string{"title"}})
 	if err == nil || !strings.Contains(err.Error(), "{titel}") {
 		t.Errorf("a misspelled placeholder: %v", err)
 	}

@@ -28,7 +28,8 @@ func TestGuardLeavesTheFullTextIndexAlone(t *testing.T) {
 	l, err := table.Object.(sqlkit.Describer).Describe(t.Context())
 	table.Must(err)
 	table.Exec(strings.Join(l.TriggerSetup(), ";"))
-	table.Must(table.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"name"}, Deletes: true}).Err)
+	_, errWrites := table.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"name"}, Deletes: true})
+	table.Must(errWrites)
 	table.Must(table.Do(sqltest.Create(fields{"id": value.Int(1), "name": value.Text("tea")})).Err)
 	table.Exec("UPDATE items SET name = 'indexed' WHERE EXISTS (SELECT 1 FROM words('tea'))")
 	if r := table.Get("1"); r.Fields["name"].AsText() != "indexed" || !r.Fields["n"].IsNull() {

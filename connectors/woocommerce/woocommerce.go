@@ -214,15 +214,15 @@ func (o *object) Check(ctx context.Context) error {
 
 // CheckWrites implements connectors.WriteChecker with an empty update of a product that cannot exist. The store
 // rejects a key with the permission Read before it looks for the product.
-func (o *object) CheckWrites(ctx context.Context, _ connectors.Needs) connectors.WriteCheck {
+func (o *object) CheckWrites(ctx context.Context, _ connectors.Needs) (string, error) {
 	const op = "check permissions"
 	_, err := o.JSON(ctx, httpx.Request{Op: op, Method: http.MethodPut, Safe: true, Path: apiPath + "products/0", Body: document{}}, new(struct{}))
 	switch connectors.ClassOf(err) {
 	case "", connectors.ClassNotFound, connectors.ClassInvalid:
-		return connectors.WriteCheck{Unchecked: "what the WordPress role of the key's user may edit; the key has the permission to write"}
+		return "what the WordPress role of the key's user may edit; the key has the permission to write", nil
 	case connectors.ClassUnauthenticated:
-		return connectors.WriteCheck{Err: o.Denied(op, "the key may only read; give it the permission Read/Write")}
+		return "", o.Denied(op, "the key may only read; give it the permission Read/Write")
 	default:
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	}
 }

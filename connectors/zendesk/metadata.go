@@ -164,22 +164,22 @@ func (o *object) Check(ctx context.Context) error {
 }
 
 // CheckWrites implements connectors.WriteChecker.
-func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) (string, error) {
 	const op = "check permissions"
 	self, err := o.loadSelf(ctx)
 	switch {
 	case err != nil:
-		return connectors.WriteCheck{Err: err}
+		return "", err
 	case !self.isAgent() || self.OnlyPrivateComments:
-		return connectors.WriteCheck{Err: o.Denied(op, "the account may not edit tickets and add public comments; give it the administrator role")}
+		return "", o.Denied(op, "the account may not edit tickets and add public comments; give it the administrator role")
 	case needs.Deletes && self.Role != "admin":
-		return connectors.WriteCheck{Err: o.Denied(op, "the account may not delete tickets; give it the administrator role")}
+		return "", o.Denied(op, "the account may not delete tickets; give it the administrator role")
 	case needs.CreatesValues(fieldGroup) && self.Role != "admin":
-		return connectors.WriteCheck{Unchecked: "whether the account may create groups, and which tickets it may edit, because that depends on its custom role"}
+		return "whether the account may create groups, and which tickets it may edit, because that depends on its custom role", nil
 	case self.Role != "admin":
-		return connectors.WriteCheck{Unchecked: "which tickets and fields the account may edit, because that depends on its custom role"}
+		return "which tickets and fields the account may edit, because that depends on its custom role", nil
 	case o.env.Auth.Method == connectors.AuthClientCredentials || o.env.Auth.Method == connectors.AuthAuthorizationCode:
-		return connectors.WriteCheck{Unchecked: "whether the OAuth token may write; the account's role may"}
+		return "whether the OAuth token may write; the account's role may", nil
 	}
-	return connectors.WriteCheck{}
+	return "", nil
 }

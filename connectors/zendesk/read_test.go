@@ -133,7 +133,8 @@ func TestExistingAPIToken(t *testing.T) {
 	env.Auth = connectors.Auth{Method: connectors.AuthBasic, Username: "entente@example.com", Secret: connectors.NewSecret(zendesksim.APIToken)}
 	o := openObject(t, env, s.scope)
 	must(t, o.Check(t.Context()))
-	must(t, o.CheckWrites(t.Context(), connectors.Needs{Deletes: true}).Err)
+	_, errWrites := o.CheckWrites(t.Context(), connectors.Needs{Deletes: true})
+	must(t, errWrites)
 }
 
 func TestAccountWithoutAdminRole(t *testing.T) {
@@ -142,7 +143,8 @@ func TestAccountWithoutAdminRole(t *testing.T) {
 	env.Auth = connectors.Auth{Method: connectors.AuthBasic, Username: "bob@example.com", Secret: connectors.NewSecret(zendesksim.APIToken)}
 	o := openObject(t, env, s.scope)
 	_ = wantError(t, o.Check(t.Context()), connectors.ClassDenied, "", "do not have access")
-	_ = wantError(t, o.CheckWrites(t.Context(), connectors.Needs{Deletes: true}).Err, connectors.ClassDenied, "", "delete")
+	_, errWrites := o.CheckWrites(t.Context(), connectors.Needs{Deletes: true})
+	_ = wantError(t, errWrites, connectors.ClassDenied, "", "delete")
 }
 
 func TestWebhookHints(t *testing.T) {

@@ -355,14 +355,15 @@ func checkWrites(ctx context.Context, c *spec.Config, s *spec.System, out *repor
 		out.addError(err)
 		out.remark(problem.Warning, warnings...)
 	}
-	writes := connectors.WriteCheck{Unchecked: "the permissions to write, because only a write reveals them"}
+	var err error
+	unchecked := "the permissions to write, because only a write reveals them"
 	if checker, ok := s.Object.(connectors.WriteChecker); ok {
-		writes = checker.CheckWrites(ctx, needs)
+		unchecked, err = checker.CheckWrites(ctx, needs)
 	}
-	out.addError(writes.Err)
-	if writes.Unchecked != "" {
-		out.add(accessCheck, result(problem.Skipped, "not checked: "+writes.Unchecked, trialAdvice(s)))
-	} else if writes.Err == nil {
+	out.addError(err)
+	if unchecked != "" {
+		out.add(accessCheck, result(problem.Skipped, "not checked: "+unchecked, trialAdvice(s)))
+	} else if err == nil {
 		out.add(accessCheck, result(problem.Passed, "the account has the permissions for the sync's writes", ""))
 	}
 }

@@ -78,11 +78,11 @@ func (t *Table) Check(ctx context.Context) error {
 }
 
 // CheckWrites implements connectors.WriteChecker with statements that match no row.
-func (t *Table) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+func (t *Table) CheckWrites(ctx context.Context, needs connectors.Needs) (string, error) {
 	const op = "check writes to"
 	l, err := t.Reload(ctx)
 	if err != nil {
-		return connectors.WriteCheck{Err: t.Fail(op, err)}
+		return "", t.Fail(op, err)
 	}
 	statements := l.emptyWrites(needs.Fields, needs.Deletes)
 	for i, c := range l.Children {
@@ -105,7 +105,7 @@ func (t *Table) CheckWrites(ctx context.Context, needs connectors.Needs) connect
 			problems = append(problems, err)
 		}
 	}
-	return connectors.WriteCheck{Err: t.Fail(op, sqlkit.JoinProblems(t.db.Classify, problems))}
+	return "", t.Fail(op, sqlkit.JoinProblems(t.db.Classify, problems))
 }
 
 // emptyWrites returns statements that need the privileges for writing the fields, or all columns if

@@ -138,7 +138,8 @@ func (t *Table) WantError(err error, class connectors.Class, field, part string)
 // Run tests an object for the table items of [Schema].
 func Run(t *Table) {
 	t.Must(t.Check(t.Context()))
-	t.Must(t.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"code", "lines"}, Deletes: true}).Err)
+	_, errWrites := t.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"code", "lines"}, Deletes: true})
+	t.Must(errWrites)
 	testSchema(t)
 	testChildren(t)
 	testChildChanges(t)

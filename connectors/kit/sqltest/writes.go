@@ -94,7 +94,8 @@ func testTriggers(open func(table, triggers string) *Table) {
 	}
 	t := open("sale", "")
 	t.WantError(t.Do(sale(1, "A")).Err, connectors.ClassUnavailable, "", "triggers (sell) would run a second time")
-	t.WantError(t.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"n"}, Deletes: true}).Err, connectors.ClassUnavailable, "", "nothing is written to table")
+	_, errWrites := t.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"n"}, Deletes: true})
+	t.WantError(errWrites, connectors.ClassUnavailable, "", "nothing is written to table")
 	wantStock(100)
 
 	t = open("sale", sqlkit.TriggersRun)
@@ -105,7 +106,8 @@ func testTriggers(open func(table, triggers string) *Table) {
 	l, err := t.Object.(sqlkit.Describer).Describe(t.Context())
 	t.Must(err)
 	t.Exec(strings.Join(l.TriggerSetup(), ";\n"))
-	t.Must(t.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"n"}, Deletes: true}).Err)
+	_, errWrites = t.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"n"}, Deletes: true})
+	t.Must(errWrites)
 	results := t.Write(t.Context(), []connectors.Write{sale(2, "A"), sale(3, "SECRET"), sale(4, "A")})
 	t.Must(errors.Join(results[0].Err, results[2].Err))
 	t.WantError(results[1].Err, connectors.ClassInvalid, "sku", "foreign key")
