@@ -95,7 +95,7 @@ func reportDoctor(c *cobra.Command, strict bool, findings []*adminv1.Problem) er
 	result := render.Result{
 		OK: count[problem.Critical] == 0 && (!strict || count[problem.Warning] == 0),
 		Summary: fmt.Sprintf("%d ok, %s, %d failed, %d skipped",
-			count[problem.Passed], render.Count(count[problem.Warning], "warning"), count[problem.Critical], count[problem.Skipped]),
+			count[problem.Passed], display.Count(count[problem.Warning], "warning"), count[problem.Critical], count[problem.Skipped]),
 		Result: lines,
 	}
 	if problem.Has(findings, doctor.CodeStopped) {

@@ -87,21 +87,22 @@ func ExplainPact(p *pact.Pact, key string) []string {
 
 func explainLimits(l pact.Limits) (s sentences) {
 	s.add(l.HistoryDays <= 0, "The hub keeps no history of replaced values.")
-	s.add(l.HistoryDays > 0, "The hub keeps replaced values for %s, and the members can read them.", count(l.HistoryDays, "day"))
-	s.add(l.OpsPerSecond > 0, "Each member can send at most %s per second.", count(l.OpsPerSecond, "change"))
+	s.add(l.HistoryDays > 0, "The hub keeps replaced values for %s, and the members can read them.", Count(l.HistoryDays, "day"))
+	s.add(l.OpsPerSecond > 0, "Each member can send at most %s per second.", Count(l.OpsPerSecond, "change"))
 	s.add(l.BytesPerSecond > 0, "Each member can send at most %s per second.", size(int64(l.BytesPerSecond)))
-	s.add(l.Records > 0, "The sync has room for %s, including comments and attachments.", count(l.Records, "record"))
-	s.add(l.Registers > 0, "The sync has room for %s.", count(l.Registers, "field value"))
+	s.add(l.Records > 0, "The sync has room for %s, including comments and attachments.", Count(l.Records, "record"))
+	s.add(l.Registers > 0, "The sync has room for %s.", Count(l.Registers, "field value"))
 	s.add(l.StoredBytes > 0, "All members together can store at most %s at the hub.", size(l.StoredBytes))
 	s.add(l.MemberStoredBytes > 0, "Each member can store at most %s at the hub.", size(l.MemberStoredBytes))
 	return s
 }
 
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
+// Count returns n followed by the noun, with an "s" unless n is 1.
+func Count[N int | uint32](n N, noun string) string {
+	if n == 1 {
+		return "1 " + noun
 	}
-	return fmt.Sprint(n, " ", noun)
+	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // size uses the largest unit that needs no rounding, so that different limits never look alike.
@@ -146,7 +147,7 @@ func fieldRules(f *pact.Field) (s sentences) {
 	s.add(len(f.Share) > 0 && f.Type != pact.TypeComments, "Shares the person's %s.", Join(f.Share))
 	s.add(len(f.Share) > 0 && f.Type == pact.TypeComments, "Shares each author's %s.", Join(f.Share))
 	s.add(f.Required, "Must have a value.")
-	s.add(f.MaxLength > 0, "At most %s.", count(f.MaxLength, "character"))
+	s.add(f.MaxLength > 0, "At most %s.", Count(f.MaxLength, "character"))
 	s.add(f.Pattern != "", "Must match the pattern “%s”.", f.Pattern)
 	s.add(f.Default != "", "An empty field means “%s”.", f.Default)
 	s.add(f.Identifies, "Records of two sides that have a common element here are the same record.")

@@ -179,7 +179,7 @@ func Undelivered(ctx context.Context, api *admin.API, name string) []string {
 		return []string{"Edits that are on their way will not be delivered. They cannot be counted now."}
 	}
 	if n := Outbox(status, name); n > 0 {
-		return []string{count(n, "edit") + " of yours will not be delivered."}
+		return []string{Count(n, "edit") + " of yours will not be delivered."}
 	}
 	return nil
 }

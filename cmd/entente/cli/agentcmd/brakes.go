@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -99,7 +100,7 @@ func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short
 		if err != nil {
 			return err
 		}
-		summary := pastTense + " " + render.Count(resp.Resolved, "change")
+		summary := pastTense + " " + display.Count(resp.Resolved, "change")
 		if action == adminv1.ResolveBrakeRequest_ACTION_RELEASE {
 			summary += partnerBrakeHint(req.Kind)
 		} else if req.Kind == restoredBrake {
@@ -162,6 +163,6 @@ func previewBrake(c *Session, req *adminv1.ResolveBrakeRequest) error {
 	if req.Action == adminv1.ResolveBrakeRequest_ACTION_DISCARD {
 		effect = admin.DescribeBrake(req.Kind).Discard
 	}
-	summary := fmt.Sprintf("dry run: would %s %s: %s", enumName(req.Action), render.Count(resp.Brake.Waiting, "change"), effect)
+	summary := fmt.Sprintf("dry run: would %s %s: %s", enumName(req.Action), display.Count(resp.Brake.Waiting, "change"), effect)
 	return c.Done(summary, c.CommandLine("brakes "+enumName(req.Action), req.System, req.Kind, "--confirm", resp.Hash), resp)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/codes"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -211,9 +212,9 @@ func withHolds(c *cobra.Command, req *adminv1.ResolveHoldsRequest, pastTense, al
 			return err
 		}
 		if req.DryRun {
-			return render.Done(c, fmt.Sprintf("dry run: would %s %s%s", enumName(req.Action), choice, render.Count(total.Matched, "hold")), "", total)
+			return render.Done(c, fmt.Sprintf("dry run: would %s %s%s", enumName(req.Action), choice, display.Count(total.Matched, "hold")), "", total)
 		}
-		summary := pastTense + " " + choice + render.Count(total.Resolved, "hold")
+		summary := pastTense + " " + choice + display.Count(total.Resolved, "hold")
 		if total.Refused > 0 && req.Action == adminv1.HoldAction_HOLD_ACTION_RETRY {
 			summary += fmt.Sprintf("; left %d whose records were merged and still exist", total.Refused)
 		} else if total.Refused > 0 && choice == "" {

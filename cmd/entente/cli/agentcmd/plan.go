@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -189,7 +190,7 @@ func planSummary(p *adminv1.Scan) string {
 	}
 	n := p.Outcome.Counts
 	text := fmt.Sprintf("%s: %d unchanged, %d changed, %d newly shared, %d linked, %d held, %d skipped",
-		render.Count(p.Done, "record"), n.Unchanged, n.Changed, n.Shared, n.Linked, n.Held, n.Skipped)
+		display.Count(p.Done, "record"), n.Unchanged, n.Changed, n.Shared, n.Linked, n.Held, n.Skipped)
 	if n.Failed > 0 {
 		text += fmt.Sprintf(", %d unreadable", n.Failed)
 	}
@@ -256,7 +257,7 @@ func writeOutcome(w *render.Text, plan *adminv1.Scan) {
 		w.Row(fmt.Sprint("  ", e.Count), render.OrDash(e.Field), admin.PlanActionText(e.Action)+prefixed(": ", e.Action.Code), describeExamples(e.Examples, e.Count))
 	}
 	if outcome.ValidatedWrites > 0 {
-		fmt.Fprintf(w, "%s validated %s with its own dry run\n", plan.System, render.Count(outcome.ValidatedWrites, "write"))
+		fmt.Fprintf(w, "%s validated %s with its own dry run\n", plan.System, display.Count(outcome.ValidatedWrites, "write"))
 	}
 	writeWarnings(w, outcome.Warnings)
 	for _, problem := range plan.Problems {
@@ -265,7 +266,7 @@ func writeOutcome(w *render.Text, plan *adminv1.Scan) {
 }
 
 func describeTotals(t *adminv1.PlanTotals) string {
-	text := fmt.Sprintf("create %s, change %s", render.Count(t.Creates, "record"), render.Count(t.Fields, "field"))
+	text := fmt.Sprintf("create %s, change %s", display.Count(t.Creates, "record"), display.Count(t.Fields, "field"))
 	for _, field := range lists.SortedKeys(t.Transitions) {
 		text += fmt.Sprintf(", change the %s of %d", field, t.Transitions[field])
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -71,11 +72,11 @@ func describeWait(s *adminv1.Scan) string {
 	case s.State == adminv1.Scan_STATE_PAUSED:
 		return ", paused"
 	case s.WaitCode == "verify.awaiting_poll":
-		return fmt.Sprintf(", waiting for the next poll of %s, which may report %s", s.System, render.Count(s.Unsettled, "change"))
+		return fmt.Sprintf(", waiting for the next poll of %s, which may report %s", s.System, display.Count(s.Unsettled, "change"))
 	case s.WaitCode != "" && s.WaitCode != "job.rate": // the rate limit is not a stall
 		return ", waiting for " + waitReason(s)
 	case s.Confirming:
-		return ", checking " + render.Count(s.Unsettled, "record") + " again"
+		return ", checking " + display.Count(s.Unsettled, "record") + " again"
 	case s.Remaining != nil:
 		return fmt.Sprintf(", %s left", s.Remaining.AsDuration())
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -255,7 +256,7 @@ func writeStatusDetails(w io.Writer, s *adminv1.AgentStatus) {
 	}
 	for _, system := range s.Systems {
 		if n := system.PendingAttachments; n > 0 {
-			line("system %s: %s not transferred yet", system.System, render.Count(n, "attachment"))
+			line("system %s: %s not transferred yet", system.System, display.Count(n, "attachment"))
 		}
 	}
 }

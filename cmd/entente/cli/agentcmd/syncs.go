@@ -192,7 +192,7 @@ func (d *syncDetails) addRules(binding *adminv1.EditDraftResponse, side, sides i
 }
 
 func (d *syncDetails) write(w *render.Text) {
-	render.Linef(w, "%s: %s, %s linked", d.Title, d.State, render.Count(d.Linked, "record"))
+	render.Linef(w, "%s: %s, %s linked", d.Title, d.State, display.Count(d.Linked, "record"))
 	for _, line := range d.Problems {
 		render.Linef(w, "! %s", line)
 	}

@@ -235,7 +235,7 @@ func writeProposal(w *render.Text, proposal *adminv1.Proposal) {
 		writeOutcome(w, plan)
 	}
 	for _, p := range proposal.Previews {
-		fmt.Fprintf(w, "%s: of %s, %d would be shared, and %d held\n", p.System, render.Count(p.Read, "sampled record"), p.Shared, p.Held)
+		fmt.Fprintf(w, "%s: of %s, %d would be shared, and %d held\n", p.System, display.Count(p.Read, "sampled record"), p.Shared, p.Held)
 		for _, sample := range p.Samples {
 			for _, f := range sample.Fields {
 				if f.Held || len(proposal.Changes) > 0 { // a change of the pact has no plan with examples

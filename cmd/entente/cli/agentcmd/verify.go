@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -100,7 +101,7 @@ func (v *verifier) runCancel(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	return render.Done(c, "canceled "+render.Count(len(canceled.items), "check"), "", canceled.items)
+	return render.Done(c, "canceled "+display.Count(len(canceled.items), "check"), "", canceled.items)
 }
 
 func isRepairable(v *adminv1.Scan) bool {
@@ -149,7 +150,7 @@ func runRepair(c *cobra.Command, all scans) (before []differenceRow, err error) 
 	for _, v := range all.items {
 		records += int(v.Differing)
 	}
-	if err := render.Confirm(c, "Sync "+render.Count(records, "record")+" like this? Holds and brakes apply as usual."); err != nil {
+	if err := render.Confirm(c, "Sync "+display.Count(records, "record")+" like this? Holds and brakes apply as usual."); err != nil {
 		return nil, err
 	}
 	for i, v := range all.items {
@@ -252,7 +253,7 @@ func summarizeVerifications(all []*adminv1.Scan) (summary string, exitCode int) 
 			noun = "recently changed record"
 		}
 	}
-	parts := []string{fmt.Sprintf("%d of %s match", matching, render.Count(matching+intended+differing+unreadable+underWay, noun))}
+	parts := []string{fmt.Sprintf("%d of %s match", matching, display.Count(matching+intended+differing+unreadable+underWay, noun))}
 	if intended > 0 {
 		parts = append(parts, fmt.Sprintf("%d differing as intended", intended))
 	}

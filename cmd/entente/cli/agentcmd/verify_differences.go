@@ -165,7 +165,7 @@ func rowsOf(agent *Session, v *adminv1.Scan, record *adminv1.DifferingRecord) (r
 	}
 	if record.Omitted > 0 && len(rows) > 0 {
 		base.Outcome, base.Kind, base.Reason = rows[len(rows)-1].Outcome, "record", "more"
-		base.Detail = "the record has " + render.Count(record.Omitted, "further difference")
+		base.Detail = "the record has " + display.Count(record.Omitted, "further difference")
 		rows = append(rows, base)
 	}
 	return slices.Compact(rows) // the elements of one set

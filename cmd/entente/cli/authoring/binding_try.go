@@ -18,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -104,7 +105,7 @@ func (f *tryFlags) run(c *cobra.Command, args []string) error {
 		}
 	}
 	if len(w.Bindings) != 1 {
-		return render.Usagef("%s contains %s, want one; select it with --system", f.file, render.Count(len(w.Bindings), "binding"))
+		return render.Usagef("%s contains %s, want one; select it with --system", f.file, display.Count(len(w.Bindings), "binding"))
 	}
 	b := w.Bindings[0]
 	var out tryResult

@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -45,7 +46,7 @@ func (l lintResult) report(c *cobra.Command, ok bool) error {
 	if l.Findings == nil {
 		l.Findings = []yamlfile.Finding{}
 	}
-	summary := fmt.Sprintf("%s: %s, %s", render.Count(l.Documents, "document"), render.Count(l.Errors, "error"), render.Count(l.Warnings, "warning"))
+	summary := fmt.Sprintf("%s: %s, %s", display.Count(l.Documents, "document"), display.Count(l.Errors, "error"), display.Count(l.Warnings, "warning"))
 	return render.Report(c, render.Result{OK: ok, Summary: summary, Result: l}, render.ExitInvalid, func(w *render.Text) {
 		render.Findings(w, l.Findings)
 	})

@@ -187,7 +187,7 @@ func (s *session) outboxNote(name string) string {
 		return "\nany edits in the outbox will not be delivered; they cannot be counted: " + render.OneLine(err.Error())
 	}
 	if n := display.Outbox(status, name); n > 0 {
-		return "\nthe outbox has " + render.Count(n, "edit") + " that will not be delivered"
+		return "\nthe outbox has " + display.Count(n, "edit") + " that will not be delivered"
 	}
 	return ""
 }

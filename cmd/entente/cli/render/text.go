@@ -89,14 +89,6 @@ func YesNo(b bool) string {
 	return "no"
 }
 
-// Count returns n followed by the noun, with an "s" unless n is 1.
-func Count[N int | uint32](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
 // IsTerminal reports whether w is a terminal.
 func IsTerminal(w io.Writer) bool {
 	if text, ok := w.(*Text); ok {
