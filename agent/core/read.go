@@ -14,9 +14,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // tableSweepDelay puts off the sweep that follows an expired cursor until a table's deleted rows are known from
@@ -127,7 +127,7 @@ func syncListed(t *txn.Txn, e *event.Listed) (int, error) {
 
 // preloadListed reads the rows of a page's records.
 func preloadListed(t *txn.Txn, e *event.Listed) error {
-	err := shadow.PreloadLinks(t.Tx, e.System, table.Map(e.Items, func(item connectors.Item) string { return string(item.Key) }))
+	err := shadow.PreloadLinks(t.Tx, e.System, lists.Map(e.Items, func(item connectors.Item) string { return string(item.Key) }))
 	if err != nil {
 		return err
 	}

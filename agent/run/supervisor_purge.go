@@ -31,11 +31,7 @@ type purgeTimer struct {
 
 // purgeIfDue stops the agent, removes erased records from its files, and starts it again.
 func (s *Supervisor) purgeIfDue(ctx context.Context) {
-	var due bool
-	err := s.db.View(func(tx store.Tx) (err error) {
-		due, err = erasure.IsPurgeDue(tx)
-		return err
-	})
+	due, err := store.Read(s.db, erasure.IsPurgeDue)
 	if err != nil || !due { // the engine reports a store that fails
 		return
 	}

@@ -170,13 +170,11 @@ func coreSystem(set *Systems, s *System, b *binding.Binding, all bindingIndex) m
 }
 
 // CountCreates returns the number of shared records that a running system would create now.
-func (set *Systems) CountCreates(system string) (n int, err error) {
+func (set *Systems) CountCreates(system string) (int, error) {
 	cfg := set.CoreConfig(nil)
-	err = set.store.View(func(tx store.Tx) (err error) {
-		n, err = scan.CountCreates(tx, cfg, set.config.Now().UnixMilli(), system)
-		return err
+	return store.Read(set.store, func(tx store.Tx) (int, error) {
+		return scan.CountCreates(tx, cfg, set.config.Now().UnixMilli(), system)
 	})
-	return n, err
 }
 
 // neighborsOf returns the current bindings of a system's neighbors. One that does not run yet counts too,

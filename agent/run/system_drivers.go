@@ -136,11 +136,7 @@ func (set *Systems) PaceFeed(pact crdt.Pact) {
 func (set *Systems) paceListing(pact crdt.Pact) {
 	const opsMax, interval, checksMax = 6000, 5 * time.Millisecond, 40
 	for range checksMax {
-		var state outbox.State
-		err := set.store.View(func(tx store.Tx) (err error) {
-			state, err = outbox.GetState(tx, pact)
-			return err
-		})
+		state, err := store.Read(set.store, func(tx store.Tx) (outbox.State, error) { return outbox.GetState(tx, pact) })
 		if err != nil || state.Len <= opsMax || !set.drivers.Hubs.IsConnected(pact) || !retry.Sleep(set.drivers.Context(), interval) {
 			return // the next step reports a failing store
 		}

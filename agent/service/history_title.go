@@ -70,12 +70,7 @@ func EachWithTitle(ctx context.Context, env *Env, tx store.Tx, system *System, q
 	var after *connectors.Key
 	for ctx.Err() == nil {
 		var locals []connectors.Key
-		err := shadow.Keys(tx, system.Name, after, func(local connectors.Key) error {
-			if locals = append(locals, local); len(locals) == titleBatch {
-				return store.ErrStop
-			}
-			return nil
-		})
+		err := shadow.Keys(tx, system.Name, after, store.Collect(&locals, titleBatch))
 		if err != nil {
 			return false, err
 		}

@@ -84,7 +84,7 @@ func (d *Source) createVersions(ctx context.Context, out *Draft) error {
 	if c, ok := d.Object.(connectors.WriteChecker); ok {
 		if _, err := c.CheckWrites(ctx, connectors.Needs{CreateMissing: []string{local}}); err != nil {
 			out.Notes = append(out.Notes, "the account may not create versions, so a milestone waits in the inbox until a version has its name")
-			return nil //nolint:nilerr // the note reports it
+			return nil
 		}
 	}
 	e.setInRule("milestone", "create_missing", "true")

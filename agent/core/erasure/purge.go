@@ -104,7 +104,7 @@ func Purge(db store.Store, cfg *model.Config, nowMillis int64, rewrite func(eras
 	if err := updateEach(db, due, forgetClosedKeys); err != nil {
 		return err
 	}
-	if err := rewrite(table.Map(due, func(e *erasure) crdt.Key { return e.key })); err != nil {
+	if err := rewrite(lists.Map(due, func(e *erasure) crdt.Key { return e.key })); err != nil {
 		return err
 	}
 	return updateEach(db, due, func(tx store.Tx, e *erasure) error {
@@ -266,7 +266,7 @@ func listDue(tx store.Tx, n int) (keys []crdt.Key, err error) {
 	for i := 0; err == nil && i < len(names); i++ {
 		var due []wait.Wait
 		due, err = wait.OfPact(names[i], wait.Purged).First(tx, n)
-		keys = append(keys, table.Map(due, func(w wait.Wait) crdt.Key { return w.Register(names[i]) })...)
+		keys = append(keys, lists.Map(due, func(w wait.Wait) crdt.Key { return w.Register(names[i]) })...)
 	}
 	return keys, err
 }

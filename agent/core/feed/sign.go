@@ -9,8 +9,8 @@ import (
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // SignOps signs the ops that a step has emitted. It must be the step's last action before [txn.Txn.Finish].
@@ -24,7 +24,7 @@ func SignOps(t *txn.Txn) error {
 			return err
 		}
 		err = o.SignNew(func(entries []*outbox.Entry) (bool, error) {
-			if err := t.Config.Keyring.Sign(name, table.Map(entries, func(e *outbox.Entry) *crdt.Op { return &e.Op })); err != nil {
+			if err := t.Config.Keyring.Sign(name, lists.Map(entries, func(e *outbox.Entry) *crdt.Op { return &e.Op })); err != nil {
 				return false, err
 			}
 			return prepareEcho(t, entries)

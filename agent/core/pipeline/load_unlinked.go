@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // loadLocal loads the facts for the Identify stage of a local record that has no link.
@@ -87,7 +88,7 @@ func loadCreates(r *run) {
 		}
 		fallthrough
 	case r.Rec.CreatedBy.Self && !r.Sys.Capabilities.Correlation:
-		local.Creates = table.Map(creates(get(intents.List(t.Tx, r.System))(r)...), clone)
+		local.Creates = lists.Map(creates(get(intents.List(t.Tx, r.System))(r)...), clone)
 		local.LateCreates = creates(get(intents.AllUnconfirmed(t, r.System))(r)...)
 		if len(local.Creates)+len(local.LateCreates) > 0 {
 			loadOwnership(r)

@@ -7,11 +7,11 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // LoadTargets adds to p.Targets what the references resolve to that the rules may come across: those in the read rec, which may be
@@ -20,7 +20,7 @@ func LoadTargets(t *txn.Txn, p *plan.Planner, rec *connectors.Record) error {
 	referrer := plan.SharedPlace(p.System, p.ID)
 	for _, r := range plan.MappedRefs(&t.Env, p.Pact, p.System) {
 		system := plan.TargetSystem(&t.Env, p.Pact, p.System, r.Ref)
-		todo := table.Map(sharedValues(p, r), func(id crdt.RecordID) plan.Place { return plan.SharedPlace(system, id) })
+		todo := lists.Map(sharedValues(p, r), func(id crdt.RecordID) plan.Place { return plan.SharedPlace(system, id) })
 		for _, local := range localValues(p, r.Field, rec) {
 			todo = append(todo, localTargets(t, p.System, r, local.Map())...)
 		}
@@ -78,7 +78,7 @@ func localValues(p *plan.Planner, field *pact.Field, rec *connectors.Record) (al
 
 // sharedValues returns the records that the reference r points to in the versions of its field that are still known.
 func sharedValues(p *plan.Planner, r plan.MappedRef) (ids []crdt.RecordID) {
-	add := func(v value.Value) { ids = append(ids, table.Map(r.ValuesIn(v), plan.RecordIDOf)...) }
+	add := func(v value.Value) { ids = append(ids, lists.Map(r.ValuesIn(v), plan.RecordIDOf)...) }
 	addElement := func(f crdt.Field, local value.Value) {
 		if set, isElement := f.ElementOf(); isElement && set == r.Field.Name {
 			text, _ := plan.DecodeElementValue(local)

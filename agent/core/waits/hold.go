@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // maxList limits the result of List.
@@ -32,7 +33,7 @@ func EachHold(tx store.Tx, system string, after []byte, fn func(model.Hold) erro
 // HoldsOfRecord returns the holds of a record and its fields, ordered by field.
 func HoldsOfRecord(tx store.Tx, system string, record crdt.RecordID) ([]model.Hold, error) {
 	s, err := LoadHolds(tx, system, record)
-	return table.Map(s.Open, func(h *model.Hold) model.Hold { return *h }), err
+	return lists.Map(s.Open, func(h *model.Hold) model.Hold { return *h }), err
 }
 
 // LinkHolds closes the holds that a shared and a local record had while unlinked, and gives the local key to those of the fields.

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 var holdRows = table.Convert(table.Holds, encodeHolds, decodeHolds).Buffered()
@@ -99,8 +100,8 @@ func parseSubject(s string) (record crdt.RecordID, f crdt.Field) {
 
 func encodeHolds(s model.Holds) *agentv1.Holds {
 	return &agentv1.Holds{
-		Open: table.Map(s.Open, encodeHold), Watched: s.Watched, State: s.State, Search: s.Search,
-		Decisions: table.Map(slices.Concat(s.Decisions, s.Approvals), func(d model.Decision) *agentv1.Decision {
+		Open: lists.Map(s.Open, encodeHold), Watched: s.Watched, State: s.State, Search: s.Search,
+		Decisions: lists.Map(slices.Concat(s.Decisions, s.Approvals), func(d model.Decision) *agentv1.Decision {
 			return &agentv1.Decision{
 				Field: string(d.Field), Kind: uint32(d.Kind), Code: d.Code, Version: table.EncodeOpID(d.Version), AtMillis: d.AtMillis,
 				SinceMillis: d.SinceMillis, Choice: string(d.Choice), By: d.By, Reason: d.Reason,
@@ -110,7 +111,7 @@ func encodeHolds(s model.Holds) *agentv1.Holds {
 }
 
 func decodeHolds(d *table.Decoder, m *agentv1.Holds) model.Holds {
-	s := model.Holds{Open: table.Map(m.Open, func(m *agentv1.Hold) *model.Hold { return decodeHold(d, m) }), Watched: m.Watched, State: m.State, Search: m.Search}
+	s := model.Holds{Open: lists.Map(m.Open, func(m *agentv1.Hold) *model.Hold { return decodeHold(d, m) }), Watched: m.Watched, State: m.State, Search: m.Search}
 	for _, m := range m.Decisions {
 		all := &s.Decisions
 		if model.DecisionKind(m.Kind) == model.Approved {

@@ -177,7 +177,7 @@ var records = table.Convert(table.MirrorRecords, encodeRecord, decodeRecord)
 func encodeRecord(rec connectors.Record) *agentv1.MirrorRecord {
 	m := &agentv1.MirrorRecord{Revision: rec.Revision, Correlation: rec.Correlation, Deleted: rec.Deleted, Fields: table.EncodeValues(rec.Fields)}
 	for _, name := range lists.SortedKeys(rec.Children) {
-		entries := table.Map(rec.Children[name], func(e connectors.Entry) *agentv1.MirrorEntry {
+		entries := lists.Map(rec.Children[name], func(e connectors.Entry) *agentv1.MirrorEntry {
 			return &agentv1.MirrorEntry{Key: e.Key, Correlation: e.Correlation, Body: e.Body, Internal: e.Internal, Seconds: e.Seconds, Name: e.Name, Bytes: e.Bytes}
 		})
 		m.Collections = append(m.Collections, &agentv1.MirrorCollection{Name: string(name), Entries: entries})
@@ -188,7 +188,7 @@ func encodeRecord(rec connectors.Record) *agentv1.MirrorRecord {
 func decodeRecord(d *table.Decoder, m *agentv1.MirrorRecord) connectors.Record {
 	rec := connectors.Record{Revision: m.Revision, Correlation: m.Correlation, Deleted: m.Deleted, Fields: d.Values(m.Fields)}
 	for _, c := range m.Collections {
-		rec.SetEntries(connectors.Collection(c.Name), table.Map(c.Entries, func(e *agentv1.MirrorEntry) connectors.Entry {
+		rec.SetEntries(connectors.Collection(c.Name), lists.Map(c.Entries, func(e *agentv1.MirrorEntry) connectors.Entry {
 			return connectors.Entry{Key: e.Key, Correlation: e.Correlation, Body: e.Body, Internal: e.Internal, Seconds: e.Seconds, Name: e.Name, Bytes: e.Bytes, Author: self}
 		}))
 	}

@@ -20,14 +20,12 @@ func (p *Pair) CountPurges(db store.Store) error {
 	if p == nil {
 		return nil
 	}
-	return db.View(func(tx store.Tx) error {
-		purged, err := erasure.Progress(tx)
-		if err != nil {
-			return err
-		}
-		p.purged.Store(&purged)
-		return nil
-	})
+	purged, err := store.Read(db, erasure.Progress)
+	if err != nil {
+		return err
+	}
+	p.purged.Store(&purged)
+	return nil
 }
 
 // PurgeStandby empties the store and the spool of a standby if the active copy has purged more. A standby

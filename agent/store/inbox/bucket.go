@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // NumBuckets is the number of parts into which the records of a pact are divided.
@@ -76,7 +77,7 @@ func (s *StampSum) add(o StampSum) {
 var buckets = table.Convert(table.Buckets, encodeBuckets, decodeBuckets).Buffered()
 
 func encodeBuckets(all *[NumBuckets]Bucket) *agentv1.Buckets {
-	return &agentv1.Buckets{Buckets: table.Map(all[:], func(b Bucket) *agentv1.Bucket {
+	return &agentv1.Buckets{Buckets: lists.Map(all[:], func(b Bucket) *agentv1.Bucket {
 		if b == (Bucket{}) {
 			return new(agentv1.Bucket)
 		}

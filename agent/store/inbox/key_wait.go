@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // KeyWait marks a register whose encryption key has not arrived.
@@ -110,7 +111,7 @@ func ListKeyWaits(tx store.Tx, pact crdt.Pact, keyID string, limit int) ([]KeyWa
 		list = untilKey(pact, "").FirstOfAnyTarget
 	}
 	found, err := list(tx, limit)
-	return table.Map(found, func(w wait.Wait) KeyWait {
+	return lists.Map(found, func(w wait.Wait) KeyWait {
 		return KeyWait{Register: w.Register(pact), KeyID: w.Target, Kind: WaitKind(w.Kind), SinceMillis: w.SinceMillis}
 	}), err
 }

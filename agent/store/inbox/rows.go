@@ -139,16 +139,16 @@ func (v *version) read(in *table.Reader, previous *version) {
 
 func encodeFeed(f Feed) *agentv1.Feed {
 	m := &agentv1.Feed{
-		Epoch: uint64(f.Epoch), Offset: uint64(f.Offset), Head: uint64(f.Head), Lineage: table.Map(f.Lineage, encodeFork),
+		Epoch: uint64(f.Epoch), Offset: uint64(f.Offset), Head: uint64(f.Head), Lineage: lists.Map(f.Lineage, encodeFork),
 		CaughtUp: f.CaughtUp, HandledIncarnation: f.HandledIncarnation, RestoreHead: uint64(f.RestoreHead),
-		CompleteThrough: uint64(f.CompleteThrough), PastEpochs: table.Map(f.PastEpochs, table.EncodePosition),
+		CompleteThrough: uint64(f.CompleteThrough), PastEpochs: lists.Map(f.PastEpochs, table.EncodePosition),
 		CaughtUpVersion: f.Keys.CaughtUpVersion, CaughtUpMillis: f.Keys.CaughtUpMillis, ClosedVersion: f.Keys.ClosedVersion,
 		RestartMillis: f.RestartMillis, FirstHead: uint64(f.FirstHead), MaxHead: uint64(f.MaxHead),
 	}
 	if r := f.Reseed; !reflect.ValueOf(r).IsZero() { // saves an allocation in each of the many reads
 		m.Reseed = &agentv1.Reseed{
 			Active: r.Active, Next: r.Next, Head: uint64(r.Head),
-			PrevLineage: table.Map(r.PrevLineage, encodeFork), Accepted: r.Accepted, Refused: r.Refused,
+			PrevLineage: lists.Map(r.PrevLineage, encodeFork), Accepted: r.Accepted, Refused: r.Refused,
 		}
 	}
 	return m
@@ -156,14 +156,14 @@ func encodeFeed(f Feed) *agentv1.Feed {
 
 func decodeFeed(d *table.Decoder, m *agentv1.Feed) Feed {
 	return Feed{
-		Epoch: crdt.Epoch(m.Epoch), Offset: crdt.Offset(m.Offset), Head: crdt.Offset(m.Head), Lineage: table.Map(m.Lineage, decodeFork),
+		Epoch: crdt.Epoch(m.Epoch), Offset: crdt.Offset(m.Offset), Head: crdt.Offset(m.Head), Lineage: lists.Map(m.Lineage, decodeFork),
 		CaughtUp: m.CaughtUp, HandledIncarnation: m.HandledIncarnation, RestoreHead: crdt.Offset(m.RestoreHead),
-		CompleteThrough: crdt.Offset(m.CompleteThrough), PastEpochs: table.Map(m.PastEpochs, d.Position),
+		CompleteThrough: crdt.Offset(m.CompleteThrough), PastEpochs: lists.Map(m.PastEpochs, d.Position),
 		Keys:          KeyCutoff{CaughtUpVersion: m.CaughtUpVersion, CaughtUpMillis: m.CaughtUpMillis, ClosedVersion: m.ClosedVersion},
 		RestartMillis: m.RestartMillis, FirstHead: crdt.Offset(m.FirstHead), MaxHead: crdt.Offset(m.MaxHead),
 		Reseed: Reseed{
 			Active: m.Reseed.GetActive(), Next: m.Reseed.GetNext(), Head: crdt.Offset(m.Reseed.GetHead()),
-			PrevLineage: table.Map(m.Reseed.GetPrevLineage(), decodeFork), Accepted: m.Reseed.GetAccepted(), Refused: m.Reseed.GetRefused(),
+			PrevLineage: lists.Map(m.Reseed.GetPrevLineage(), decodeFork), Accepted: m.Reseed.GetAccepted(), Refused: m.Reseed.GetRefused(),
 		},
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/quota"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Usage is how much of a pact's inbox each site has written. A conflict record counts for the
@@ -31,13 +32,13 @@ type SiteUsage struct {
 var usages = table.Convert(table.Usages, encodeUsage, decodeUsage).Buffered()
 
 func encodeUsage(u Usage) *agentv1.Usage {
-	return &agentv1.Usage{Batches: u.batches, Garbage: u.garbage, PruneNext: u.pruneNext, Sites: table.Map(u.Sites, func(s SiteUsage) *agentv1.Usage_Site {
+	return &agentv1.Usage{Batches: u.batches, Garbage: u.garbage, PruneNext: u.pruneNext, Sites: lists.Map(u.Sites, func(s SiteUsage) *agentv1.Usage_Site {
 		return &agentv1.Usage_Site{Site: string(s.Site), Bytes: s.Bytes, DroppingAt: s.DroppingAt}
 	})}
 }
 
 func decodeUsage(_ *table.Decoder, m *agentv1.Usage) Usage {
-	sites := table.Map(m.GetSites(), func(s *agentv1.Usage_Site) SiteUsage { return SiteUsage{crdt.Site(s.Site), s.Bytes, s.DroppingAt} })
+	sites := lists.Map(m.GetSites(), func(s *agentv1.Usage_Site) SiteUsage { return SiteUsage{crdt.Site(s.Site), s.Bytes, s.DroppingAt} })
 	return Usage{Sites: sites, batches: m.GetBatches(), garbage: m.GetGarbage(), pruneNext: m.GetPruneNext()}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const (
@@ -125,7 +126,7 @@ func (p *pageBuilder) add(record crdt.RecordID, l *Line) {
 
 // finish returns the page with the lines that were added, which happened at atMillis.
 func (p *pageBuilder) finish(atMillis int64) (*page, error) {
-	lines, err := proto.Marshal(&agentv1.JournalLines{Templates: table.Map(p.models, encodeTemplate), Numbers: p.numbers})
+	lines, err := proto.Marshal(&agentv1.JournalLines{Templates: lists.Map(p.models, encodeTemplate), Numbers: p.numbers})
 	return &page{atMillis: atMillis, records: p.records, lines: lines}, err
 }
 

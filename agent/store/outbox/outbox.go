@@ -141,7 +141,7 @@ func (o *Outbox) SignNew(sign func([]*Entry) (expectEcho bool, err error)) error
 		if err != nil {
 			return err
 		}
-		ops := table.Map(left, func(e *Entry) *crdt.Op { return &e.Op })
+		ops := lists.Map(left, func(e *Entry) *crdt.Op { return &e.Op })
 		if err := inbox.PutOwnBatch(o.tx, o.pact, number, ops); err != nil {
 			return err
 		}

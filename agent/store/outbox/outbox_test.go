@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/storetest"
+	"github.com/entente-sync/entente/proto/platform/lists"
 
 	"pgregory.net/rapid"
 
@@ -277,7 +278,7 @@ func TestBatchReadsEachRowOnce(t *testing.T) {
 
 func signAll(expectEcho bool) func([]*Entry) (bool, error) {
 	return func(entries []*Entry) (bool, error) {
-		ops := table.Map(entries, func(e *Entry) *crdt.Op { return &e.Op })
+		ops := lists.Map(entries, func(e *Entry) *crdt.Op { return &e.Op })
 		return expectEcho, crdt.Sign(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), [32]byte{}, ops)
 	}
 }
@@ -317,7 +318,7 @@ func runEchoScript(t *rapid.T, script []int, expectEcho bool) (state inboxState,
 		deliver := func(ops []crdt.Op) {
 			to, err := inbox.NewReceiver(tx, "ops")
 			check(err)
-			registers := table.Map(ops, func(o crdt.Op) crdt.Register {
+			registers := lists.Map(ops, func(o crdt.Op) crdt.Register {
 				head++
 				return crdt.NewRegister(o, crdt.Position{Epoch: 1, Offset: head})
 			})

@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // GetState returns the state of a pact's outbox.
@@ -39,7 +39,7 @@ func PendingOf(tx store.Tx, key crdt.Key) (out []Entry, err error) {
 		return nil, err
 	}
 	entries, err := o.PeekAll(&key)
-	return table.Map(entries, func(e *Entry) Entry { return *e }), err
+	return lists.Map(entries, func(e *Entry) Entry { return *e }), err
 }
 
 // Unacked returns at most limit unacknowledged entries, starting at position from (0 for the first).

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Known is a version that is stored in the same row as a shadow. A field that has it refers to that, instead of repeating it.
@@ -151,7 +152,7 @@ func encodeDetails(f *Field) *agentv1.ShadowFieldDetails {
 	}
 	if t := f.Transition; t != nil {
 		m.Transition = &agentv1.Transition{
-			Target: table.EncodeOpID(t.Target), Visited: table.Map(t.Visited, table.EncodeValue), Via: table.EncodeValue(t.Via),
+			Target: table.EncodeOpID(t.Target), Visited: lists.Map(t.Visited, table.EncodeValue), Via: table.EncodeValue(t.Via),
 		}
 	}
 	if b := f.Debounce; b != nil {
@@ -166,7 +167,7 @@ func decodeDetails(d *table.Decoder, m *agentv1.ShadowFieldDetails) Field {
 		Person: PersonState(m.Person), PartnerHasOwn: m.PartnerHasOwn, Derived: m.Derived,
 	}
 	if t := m.Transition; t != nil {
-		f.Transition = &Transition{Target: d.OpID(t.Target), Visited: table.Map(t.Visited, d.Value), Via: d.Value(t.Via)}
+		f.Transition = &Transition{Target: d.OpID(t.Target), Visited: lists.Map(t.Visited, d.Value), Via: d.Value(t.Via)}
 	}
 	if b := m.Debounce; b != nil {
 		f.Debounce = &Debounce{Digest: b.Digest, SeenMillis: b.SeenMillis, BeforeMillis: b.BeforeMillis, UpdatedMillis: b.UpdatedMillis}

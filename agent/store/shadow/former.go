@@ -113,7 +113,7 @@ func encodeFormer(f Former) *agentv1.Link {
 	return &agentv1.Link{Former: &agentv1.FormerLink{
 		Record: f.Record[:], State: uint32(f.State), Copy: f.Copy, Exempt: f.Exempt, Follows: f.Follows,
 		CreatedMillis: f.Created, CutoffMillis: f.CutoffMillis, EndedMillis: f.EndedMillis, Copies: f.Copies,
-		Originals: table.Map(lists.SortedKeys(f.Originals), func(key string) *agentv1.FormerOriginal {
+		Originals: lists.Map(lists.SortedKeys(f.Originals), func(key string) *agentv1.FormerOriginal {
 			return &agentv1.FormerOriginal{Key: key, AtMillis: f.Originals[key]}
 		}),
 	}}

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Tuple has the local values that make up one shared field. A tuple from a read has them at the indexes that the field's rule has for its
@@ -91,7 +91,7 @@ func (t Tuple) Only(names []string) (only Tuple, ok bool) {
 }
 
 // Names returns the names of the local fields.
-func (t Tuple) Names() []string { return table.Map(t, func(l Local) string { return l.Name }) }
+func (t Tuple) Names() []string { return lists.Map(t, func(l Local) string { return l.Name }) }
 
 // Digest returns a SHA-256 hash that does not depend on the order.
 func (t Tuple) Digest() string {

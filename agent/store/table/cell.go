@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Cell is a row in decoded form. It lets a caller that uses one row many times skip the lookups.
@@ -192,7 +193,7 @@ func (r Range[R]) Preload(tx store.Tx, parts []string) error {
 		return nil
 	}
 	prefix := slices.Clip(r.prefix.bytes())
-	keys := Map(parts, func(part string) []byte { return protowire.AppendString(prefix, part) })
+	keys := lists.Map(parts, func(part string) []byte { return protowire.AppendString(prefix, part) })
 	slices.SortFunc(keys, bytes.Compare)
 	addNext := func(value []byte, exists bool) error {
 		row, size, err := t.decodeStored(value, exists, nil)

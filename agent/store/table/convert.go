@@ -13,16 +13,6 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// Map applies f to each element of a list, such as a repeated field. It returns nil for an empty
-// list.
-func Map[From, To any](list []From, f func(From) To) []To {
-	out := slices.Grow([]To(nil), len(list))
-	for _, v := range list {
-		out = append(out, f(v))
-	}
-	return out
-}
-
 // EncodeOpID converts an op ID. The zero ID becomes nil.
 func EncodeOpID(id crdt.OpID) *agentv1.OpID {
 	if id == (crdt.OpID{}) {

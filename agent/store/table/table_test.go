@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt/value"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 func TestPrefixesAndNamesAreUnique(t *testing.T) {
@@ -99,7 +100,7 @@ func TestRangeSelectsRows(t *testing.T) {
 			"after": {all.After(second), []uint64{2}},
 		} {
 			rows, err := tc.rows.List(tx)
-			if got := Map(rows, (*agentv1.BindingVersion).GetNumber); err != nil || !slices.Equal(got, tc.want) {
+			if got := lists.Map(rows, (*agentv1.BindingVersion).GetNumber); err != nil || !slices.Equal(got, tc.want) {
 				t.Errorf("%s: got %v, %v, want %v", name, got, err, tc.want)
 			}
 		}
@@ -114,7 +115,7 @@ func tablesOfMessages() []*Table[proto.Message] {
 
 func TestCorruptRowsAndKeysAreErrors(t *testing.T) {
 	for _, table := range tablesOfMessages() {
-		key := table.At(Map(table.key, func(p keyPart) string { return string(make([]byte, p.size)) })...).Key()
+		key := table.At(lists.Map(table.key, func(p keyPart) string { return string(make([]byte, p.size)) })...).Key()
 		rows := [][2][]byte{{key, {}}, {key, {2, 8}}, {key, {0, 0}}, {key, {1, 0xff}}, {append(slices.Clone(key), 0), {0}}}
 		for n := 1; n < len(key); n++ {
 			rows = append(rows, [2][]byte{key[:n], {0}})
