@@ -56,18 +56,16 @@ func (k *FileKey) Encrypt(plain []byte) ([]byte, error) {
 	if k == nil {
 		return plain, nil
 	}
-	var out bytes.Buffer
-	w, err := age.Encrypt(&out, k.identity.Recipient())
+	return EncryptFor(plain, k.identity.Recipient())
+}
+
+// EncryptFor returns plain in the age format. It fails if there are no recipients, or if they cannot be combined.
+func EncryptFor(plain []byte, recipients ...age.Recipient) ([]byte, error) {
+	r, err := age.EncryptReader(bytes.NewReader(plain), recipients...)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := w.Write(plain); err != nil {
-		return nil, err
-	}
-	if err := w.Close(); err != nil {
-		return nil, err
-	}
-	return out.Bytes(), nil
+	return io.ReadAll(r)
 }
 
 // Decrypt is the inverse of Encrypt. Its errors are ErrNoFileKey, ErrWrongFileKey and ErrDamagedFile.

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"filippo.io/age"
@@ -148,21 +149,14 @@ func (u *up) writeSettings(archive []byte) error {
 	if err != nil {
 		return err
 	}
-	var encrypted bytes.Buffer
-	w, err := age.Encrypt(&encrypted, recipients...)
+	encrypted, err := credentials.EncryptFor(archive, recipients...)
 	if err != nil {
 		return fmt.Errorf("%s: backup.recipients: %w", u.path(hubFile), err)
-	}
-	if _, err := w.Write(archive); err != nil {
-		return err
-	}
-	if err := w.Close(); err != nil {
-		return err
 	}
 	if err := atomicfile.MakeDirs(u.dir, backupsDir); err != nil {
 		return err
 	}
-	return atomicfile.WriteFile(u.path(backupsDir+"/"+settingsFile), encrypted.Bytes())
+	return atomicfile.WriteFile(u.path(backupsDir+"/"+settingsFile), encrypted)
 }
 
 // restore writes the settings and the hub's data from the backups. It returns nil if they have no hub.
@@ -198,8 +192,7 @@ func (u *up) restore(c *cobra.Command) (*enrollment, error) {
 	if len(receipts) == 0 {
 		return nil, render.Usagef("--restore: %s has no verified backup of the hub", u.restoreFrom)
 	}
-	newest := slices.Max(receipts)
-	file, err := os.Open(filepath.Join(u.restoreFrom, newest[:len(newest)-len(".verified")]))
+	file, err := os.Open(filepath.Join(u.restoreFrom, strings.TrimSuffix(slices.Max(receipts), ".verified")))
 	if err != nil {
 		return nil, render.Usagef("--restore: %w", err)
 	}
