@@ -55,7 +55,6 @@ type Binding struct {
 	writeOnly         bool
 	readOnly          bool
 	muted             bool // see CheckAudience
-	linkOnly          bool
 	notes             Notes
 	usesNumberOrURL   bool                    // a rule reads the record's number or URL
 	readEntries       []connectors.Collection // by expressions

@@ -31,6 +31,7 @@ type Header struct {
 	minVersion  uint32
 	system      systemFile
 	scope       map[string]string
+	linkOnly    bool // create is false
 	keyOnly     bool
 	role        model.Role
 	direction   mapping.Direction // of the rules that have none, or ""
@@ -67,7 +68,8 @@ func readHeader(filename string, src []byte, connectors []string) (*Header, []Fi
 		return nil, findings
 	}
 	h := &Header{doc: doc, keys: &in, role: in.Role, system: in.System, scope: readScope(in.System.Scope)}
-	h.keyOnly = in.Create != nil && !*in.Create && in.Fields.Shape() == yamlfile.Mapping && len(in.Fields.Entries()) == 1
+	h.linkOnly = in.Create != nil && !*in.Create
+	h.keyOnly = h.linkOnly && in.Fields.Shape() == yamlfile.Mapping && len(in.Fields.Entries()) == 1
 	match := in.Match.AsText()
 	h.matchSource = strings.TrimSpace(match)
 	if in.Role != "" && !slices.Contains(roleValues, h.role) {
@@ -83,7 +85,7 @@ func readHeader(filename string, src []byte, connectors []string) (*Header, []Fi
 		doc.Fail("binding.invalid", "/system/name", "set name to lower-case letters, digits and inner hyphens, at most 63",
 			"%q is not a valid name for a system", h.system.Name)
 	}
-	h.takesAll = !present(in.Accept) && (in.Create == nil || *in.Create) && !in.ReadOnly && in.Direction != mapping.Send
+	h.takesAll = !present(in.Accept) && !h.linkOnly && !in.ReadOnly && in.Direction != mapping.Send
 	if h.direction = in.Direction; in.ReadOnly {
 		h.direction = mapping.Send
 	} else if in.WriteOnly {

@@ -170,7 +170,6 @@ func (l *loader) header(in *file) {
 		l.b.match = l.compiler.Condition(in.Match, "match")
 		l.b.matchesRestricted = strings.Contains(l.b.matchSource, localRestricted)
 	}
-	l.b.linkOnly = in.Create != nil && !*in.Create
 	for _, record := range lists.SortedKeys(in.References) {
 		if _, ok := l.pact.RecordType(crdt.Type(record)); !ok {
 			l.doc.Fail("binding.pact", yamlfile.Join("/references", record), yamlfile.DidYouMean(record, TypeNames(l.pact)),

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/crdt/value/literal"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // InScope reports whether a local record satisfies the match expression. Without one, every record
@@ -94,7 +95,7 @@ func (view filterView) evaluate(condition *expr.Program, local map[string]value.
 		}
 	}
 	if len(unreadable) > 0 {
-		name := slices.Min(slices.Collect(maps.Keys(unreadable)))
+		name := lists.SortedKeys(unreadable)[0]
 		p := unreadable[name]
 		p.Message = fmt.Sprintf("field %q: %s", name, p.Message)
 		return false, p

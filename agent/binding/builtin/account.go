@@ -179,8 +179,7 @@ func (f *fitter) fitConstants(name string, with yamlfile.Entry) {
 		case len(done) > 0:
 			f.replace(yamlfile.FormatText(done[0]), name, "with", with.Key, e.Key)
 		default:
-			f.Set("", "fields", name, "with", with.Key, e.Key)
-			f.Set("", "tests")
+			f.replace("", name, "with", with.Key, e.Key)
 		}
 	}
 }

@@ -115,9 +115,6 @@ func (t *table) suggest(option string) bool {
 	at, least := -1, 2*distanceUnrelated
 	for i, r := range t.rows {
 		d := 2 * distance(r.value, option)
-		if d >= 2*distanceUnrelated {
-			continue
-		}
 		if len(r.certain) > 0 {
 			d += distanceUnrelated
 		}
