@@ -2,7 +2,6 @@ package pacts
 
 import (
 	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -65,8 +64,7 @@ func filePath(dataDir string, name crdt.Pact) string {
 }
 
 func checksum(b []byte) string {
-	sum := sha256.Sum256(b)
-	return hex.EncodeToString(sum[:])
+	return fmt.Sprintf("%x", sha256.Sum256(b))
 }
 
 // isEmpty reports whether there is nothing to store.

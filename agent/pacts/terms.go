@@ -28,7 +28,7 @@ func (s *Service) Terms(name crdt.Pact) (*pact.Pact, []*adminv1.PactAgent) {
 		versions = append(versions, &adminv1.PactVersion{Document: i.Document, Agents: i.Agents})
 	}
 	for _, v := range versions {
-		if p, err := pact.Decode(v.GetDocument()); err == nil && p.IsMember(crdt.Site(self.Site)) {
+		if p, err := pact.Decode(v.GetDocument()); err == nil && p.IsMember(s.self.Site) {
 			return p, v.Agents
 		}
 	}

@@ -126,9 +126,8 @@ func show(v value.Value) string {
 			return strings.Join(parts, "\n") // one line for each item
 		}
 	case value.KindMap:
-		for _, key := range v.Keys() {
-			part, _ := v.Get(key)
-			parts = append(parts, key+": "+show(part))
+		for i, key := range v.Keys() {
+			parts = append(parts, key+": "+show(v.At(i)))
 		}
 	default:
 		return v.String()

@@ -61,7 +61,7 @@ func editChange(p *trialPlan, from *side) *change {
 
 // statusChange closes the record.
 func statusChange(_ *trialPlan, from *side) *change {
-	if !slices.ContainsFunc(from.pact.Fields, func(f pact.Field) bool { return f.Name == "status" }) {
+	if _, ok := from.pact.Field("status"); !ok {
 		return nil
 	}
 	f, statuses := from.statuses()
