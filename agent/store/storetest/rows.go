@@ -21,13 +21,9 @@ func CheckRows[R any](t *testing.T, tbl *table.Table[R], sample R) {
 	err := store.NewMemory().Update(func(tx store.Tx) error {
 		var stored []byte
 		for i := range 10 {
-			if err := row.Put(tx, sample); err != nil {
-				return err
-			}
+			must(t, row.Put(tx, sample))
 			b, _, err := tx.Get(row.Key())
-			if err != nil {
-				return err
-			}
+			must(t, err)
 			if i > 0 && !bytes.Equal(b, stored) {
 				t.Errorf("the same row was stored as %x and as %x", stored, b)
 			}
@@ -57,25 +53,19 @@ func CheckRows[R any](t *testing.T, tbl *table.Table[R], sample R) {
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 }
 
 // CheckSchema verifies that tbl, a converted view of the table plain, stores sample as the message want.
 func CheckSchema[R any, M proto.Message](t *testing.T, tbl *table.Table[R], sample R, plain *table.Table[M], want M) {
 	t.Helper()
 	err := store.NewMemory().Update(func(tx store.Tx) error {
-		if err := tbl.At().Put(tx, sample); err != nil {
-			return err
-		}
+		must(t, tbl.At().Put(tx, sample))
 		got, err := plain.At().Load(tx)
 		if !proto.Equal(got, want) {
 			t.Errorf("stored %v\nwant %v", got, want)
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 }

@@ -35,9 +35,7 @@ func checkModel(t *testing.T, s store.Store) {
 		err := s.Update(func(tx store.Tx) error {
 			for i := range rapid.IntRange(0, 8).Draw(t, "writes") {
 				prefix := rapid.StringMatching(`[a-c]{0,2}`).Draw(t, "scanned")
-				if got, want := dump(t, tx, prefix, ""), modelRows(next, prefix, ""); !slices.Equal(got, want) {
-					t.Fatalf("scan of %q within the update: %v, want %v", prefix, got, want)
-				}
+				wantRows(t, tx, next, prefix, "")
 				k := rapid.StringMatching(`[a-c]{1,3}`).Draw(t, "key")
 				if rapid.Bool().Draw(t, "delete") {
 					delete(next, k)
@@ -51,9 +49,7 @@ func checkModel(t *testing.T, s store.Store) {
 					return err
 				}
 			}
-			if got := dump(t, tx, "", ""); !slices.Equal(got, modelRows(next, "", "")) {
-				t.Fatalf("scan within the update: %v, want %v", got, modelRows(next, "", ""))
-			}
+			wantRows(t, tx, next, "", "")
 			if fails {
 				return errInjected
 			}
@@ -68,9 +64,7 @@ func checkModel(t *testing.T, s store.Store) {
 		prefix := rapid.StringMatching(`[a-c]{0,2}`).Draw(t, "prefix")
 		from := rapid.StringMatching(`[a-c]{0,3}`).Draw(t, "from")
 		if err := s.View(func(tx store.Tx) error {
-			if got := dump(t, tx, prefix, from); !slices.Equal(got, modelRows(model, prefix, from)) {
-				t.Fatalf("scan %q from %q: %v, want %v", prefix, from, got, modelRows(model, prefix, from))
-			}
+			wantRows(t, tx, model, prefix, from)
 			return nil
 		}); err != nil {
 			t.Fatal(err)
@@ -78,30 +72,26 @@ func checkModel(t *testing.T, s store.Store) {
 	})
 }
 
-func dump(t *rapid.T, tx store.Tx, prefix, from string) []string {
-	var out []string
+// wantRows checks that a scan returns the rows of model, and that Get agrees with it.
+func wantRows(t *rapid.T, tx store.Tx, model map[string]string, prefix, from string) {
+	t.Helper()
+	var scanned, want []string
+	for _, k := range lists.SortedKeys(model) {
+		if strings.HasPrefix(k, prefix) && k >= from {
+			want = append(want, k+"="+model[k])
+		}
+	}
 	err := tx.Scan([]byte(prefix), []byte(from), func(k, v []byte) error {
 		got, ok, err := tx.Get(k)
 		if err != nil || !ok || !bytes.Equal(got, v) {
 			t.Fatalf("get %q: %q %v %v, scan returned %q", k, got, ok, err, v)
 		}
-		out = append(out, string(k)+"="+string(v))
+		scanned = append(scanned, string(k)+"="+string(v))
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
+	if err != nil || !slices.Equal(scanned, want) {
+		t.Fatalf("scan %q from %q: %v, %v, want %v", prefix, from, scanned, err, want)
 	}
-	return out
-}
-
-func modelRows(m map[string]string, prefix, from string) []string {
-	var out []string
-	for _, k := range lists.SortedKeys(m) {
-		if strings.HasPrefix(k, prefix) && k >= from {
-			out = append(out, k+"="+m[k])
-		}
-	}
-	return out
 }
 
 func checkRollback(t *testing.T, s store.Store) {
