@@ -85,6 +85,17 @@ func (t *Table) Do(w connectors.Write) connectors.WriteResult {
 	return connectors.WriteOne(t.Context(), t, w)
 }
 
+// mustDo is like Do, but fails the test if the write fails.
+func (t *Table) mustDo(w connectors.Write) connectors.WriteResult {
+	t.Helper()
+	result := t.Do(w)
+	t.Must(result.Err)
+	return result
+}
+
+// newItem returns a create of a row that has only a code.
+func newItem(code string) connectors.Write { return Create(Fields{"code": value.Text(code)}) }
+
 // Create returns a create with a new correlation.
 func Create(fields Fields) connectors.Write {
 	return connectors.Write{Kind: connectors.WriteCreate, Correlation: correlation(), Fields: fields}
@@ -150,8 +161,7 @@ func Run(t *Table) {
 }
 
 func testAbsent(t *Table) {
-	kept, deleted := t.Do(Create(Fields{"code": value.Text("present")})), t.Do(Create(Fields{"code": value.Text("absent")}))
-	t.Must(errors.Join(kept.Err, deleted.Err))
+	kept, deleted := t.mustDo(newItem("present")), t.mustDo(newItem("absent"))
 	t.Exec("DELETE FROM items WHERE code = 'absent'")
 	absent, err := t.Absent(t.Context(), []connectors.Key{kept.Key, deleted.Key, "no number"})
 	t.Must(err)
@@ -181,13 +191,7 @@ func testGivenKeys(t *Table) {
 // testFindDeleted checks that Find shows a create whose row a user has deleted, before and after the
 // delete is listed.
 func testFindDeleted(t *Table) {
-	w := Create(Fields{"code": value.Text("deleted")})
-	create := func(w connectors.Write) connectors.Key {
-		t.Helper()
-		result := t.Do(w)
-		t.Must(result.Err)
-		return result.Key
-	}
+	w := newItem("deleted")
 	wantFound := func(w connectors.Write, want ...connectors.Key) {
 		t.Helper()
 		keys, err := t.Find(t.Context(), w.Correlation)
@@ -195,16 +199,16 @@ func testFindDeleted(t *Table) {
 			t.Errorf("Find returned %v, want %v", keys, want)
 		}
 	}
-	byAgent := Create(Fields{"code": value.Text("by the agent")})
-	key, own, later := create(w), create(byAgent), create(Create(Fields{"code": value.Text("later")}))
-	t.Must(t.Do(connectors.Write{Kind: connectors.WriteDelete, Key: own}).Err)
+	byAgent := newItem("by the agent")
+	key, own, later := t.mustDo(w).Key, t.mustDo(byAgent).Key, t.mustDo(newItem("later")).Key
+	t.mustDo(connectors.Write{Kind: connectors.WriteDelete, Key: own})
 	t.Exec("DELETE FROM items WHERE code = 'deleted'")
 	wantFound(w, key)
 	t.Exec("UPDATE items SET stock = 1 WHERE code = 'later'")
 	t.AwaitRow(later)
 	wantFound(w, key)
 	wantFound(byAgent)
-	again := create(w) // as for a restored record
+	again := t.mustDo(w).Key // as for a restored record
 	wantFound(w, again)
 }
 
@@ -245,8 +249,7 @@ func testChildren(t *Table) {
 	total, _ := value.ParseDecimal("1234567890.12")
 	w := Create(lines(Fields{"sku": value.Text("B"), "note": value.Text("!")}, line("A")))
 	w.Fields["customer_id"], w.Fields["total"] = value.Text("1"), total
-	created := t.Do(w)
-	t.Must(created.Err)
+	created := t.mustDo(w)
 	r := t.Get(created.Key)
 	if !r.Fields["customer_id"].Equal(value.Text("1")) || !r.Fields["total"].Equal(total) || r.Revision != created.Revision {
 		t.Errorf("after the create with revision %s: %+v", created.Revision, r)
@@ -257,16 +260,15 @@ func testChildren(t *Table) {
 	delete(items[0], "note")
 	w = Update(r.Key, lines(line(`"C,1"`), items[0]))
 	w.IfRevision = r.Revision
-	updated := t.Do(w)
-	t.Must(updated.Err)
+	updated := t.mustDo(w)
 	if after := t.wantLines(*updated.Record, `1:B*3 3:"C,1"*1`); !after[0]["id"].Equal(items[0]["id"]) {
 		t.Error("a changed line lost its id")
 	}
 	t.WantError(t.Do(w).Err, connectors.ClassConflict, "", "")
 
-	t.Must(t.Do(Update(r.Key, Fields{"code": value.Text("kept")})).Err)
+	t.mustDo(Update(r.Key, Fields{"code": value.Text("kept")}))
 	t.wantLines(t.Get(r.Key), `1:B*3 3:"C,1"*1`)
-	t.Must(t.Do(connectors.Write{Kind: connectors.WriteDelete, Key: r.Key}).Err)
+	t.mustDo(connectors.Write{Kind: connectors.WriteDelete, Key: r.Key})
 	t.WantError(t.Do(Update(r.Key, lines(line("A")))).Err, connectors.ClassNotFound, "", "")
 }
 
@@ -298,7 +300,7 @@ func testChildChanges(t *Table) {
 
 // A rejected write names its column, leaves nothing behind, and does not affect its batch.
 func testViolations(t *Table) {
-	t.Must(t.Do(Create(Fields{"code": value.Text("SECRET")})).Err)
+	t.mustDo(newItem("SECRET"))
 	badLine := lines(line("A"), line("SECRET"))
 	badLine["code"] = value.Text("free")
 	results := t.Write(t.Context(), []connectors.Write{
@@ -307,9 +309,9 @@ func testViolations(t *Table) {
 		Create(Fields{"customer_id": value.Text("1"), "payer_id": value.Text("77")}),
 		Create(badLine),
 		Create(lines(Fields{"color": value.Text("SECRET")})),
-		Create(Fields{"code": value.Text("last")}),
+		newItem("last"),
 	})
-	t.Must(errors.Join(results[0].Err, results[5].Err, t.Do(Create(Fields{"code": value.Text("free")})).Err))
+	t.Must(errors.Join(results[0].Err, results[5].Err, t.Do(newItem("free")).Err))
 	t.WantError(results[1].Err, connectors.ClassInvalid, "code", "unique")
 	t.WantError(results[2].Err, connectors.ClassInvalid, "payer_id", "foreign key")
 	t.WantError(results[3].Err, connectors.ClassInvalid, "lines", "column sku")

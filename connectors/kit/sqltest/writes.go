@@ -31,8 +31,8 @@ func RunWrites(open func(table, triggers string) *Table) {
 	testTriggers(open)
 
 	store, staff := open("store", ""), open("staff", "")
-	store.Must(store.Do(Create(Fields{"id": value.Int(1), "manager_id": value.Text("7")})).Err)
-	staff.Must(staff.Do(Create(Fields{"id": value.Int(7), "store_id": value.Text("1")})).Err)
+	store.mustDo(Create(Fields{"id": value.Int(1), "manager_id": value.Text("7")}))
+	staff.mustDo(Create(Fields{"id": value.Int(7), "store_id": value.Text("1")}))
 	staff.WantError(staff.Do(Update("7", Fields{"store_id": value.Text("2")})).Err, connectors.ClassInvalid, "store_id", "foreign key")
 }
 
@@ -98,7 +98,7 @@ func testTriggers(open func(table, triggers string) *Table) {
 	wantStock(100)
 
 	t = open("sale", sqlkit.TriggersRun)
-	t.Must(t.Do(sale(1, "A")).Err)
+	t.mustDo(sale(1, "A"))
 	wantStock(99)
 
 	t = open("sale", "")
