@@ -6,7 +6,6 @@ package keyringtest
 
 import (
 	"crypto/ed25519"
-	"crypto/sha256"
 	"fmt"
 
 	"github.com/entente-sync/entente/agent/keys/keyring"
@@ -22,11 +21,11 @@ import (
 // number of keys that each scope has had before its current one.
 func Keys(p *pact.Pact, self identity.Agent, agents []identity.Agent, rotations int) keyring.Pact {
 	keys := keyring.Pact{
-		Terms: p, Site: self.Site, ID: derive("id", p.Name), Versions: map[uint32][32]byte{}, IDKey: derive("id key", p.Name),
+		Terms: p, Site: self.Site, ID: ledgertest.Secret("id", p.Name), Versions: map[uint32][32]byte{}, IDKey: ledgertest.Secret("id key", p.Name),
 		Current: map[crdt.Field]string{}, Signer: Signer(self),
 	}
 	for version := uint32(1); version <= p.Version; version++ {
-		keys.Versions[version] = derive("version", p.Name, version)
+		keys.Versions[version] = ledgertest.Secret("version", p.Name, version)
 	}
 	for _, a := range agents {
 		keys.Authors = append(keys.Authors, keyring.Author{Site: a.Site, Agent: a.Name, Key: Signer(a).Public().(ed25519.PublicKey), From: 1})
@@ -39,7 +38,7 @@ func Keys(p *pact.Pact, self identity.Agent, agents []identity.Agent, rotations 
 	}
 	for _, scope := range scopes {
 		for n := range rotations + 1 {
-			key := seal.Key{ID: fmt.Sprintf("%.6x", derive("key id", p.Name, scope, n)), Secret: derive("key", p.Name, scope, n)}
+			key := seal.Key{ID: fmt.Sprintf("%.6x", ledgertest.Secret("key id", p.Name, scope, n)), Secret: ledgertest.Secret("key", p.Name, scope, n)}
 			keys.Keys, keys.Current[scope] = append(keys.Keys, keyring.Key{Key: key, Scope: scope}), key.ID
 		}
 	}
@@ -62,8 +61,6 @@ func FromLedger(l *ledger.Ledger, self identity.Agent, rotations int) keyring.Pa
 
 // Signer returns the signing key of an agent.
 func Signer(a identity.Agent) ed25519.PrivateKey {
-	seed := derive("signer", a)
+	seed := ledgertest.Secret("signer", a)
 	return ed25519.NewKeyFromSeed(seed[:])
 }
-
-func derive(parts ...any) [32]byte { return sha256.Sum256(fmt.Appendln(nil, parts...)) }

@@ -2,7 +2,6 @@ package tidy
 
 import (
 	"go/ast"
-	"go/token"
 	"slices"
 )
 
@@ -52,7 +51,7 @@ func checkDeclaration(f *File, d ast.Decl) []Finding {
 					undocumented(s, s.Name.Name)
 				}
 			case *ast.ValueSpec:
-				if i := slices.IndexFunc(s.Names, (*ast.Ident).IsExported); i >= 0 && d.Doc == nil && s.Doc == nil && s.Comment == nil && d.Tok != token.IMPORT {
+				if i := slices.IndexFunc(s.Names, (*ast.Ident).IsExported); i >= 0 && d.Doc == nil && s.Doc == nil && s.Comment == nil {
 					undocumented(s, s.Names[i].Name)
 				}
 			}

@@ -153,11 +153,11 @@ func (s *Simulator) Describe(out io.Writer) error {
 	}
 	var invites strings.Builder
 	for _, name := range builtin.Supported(s.spec) {
-		if name == builtin.Ticket || !s.server.HasTracker() {
-			fmt.Fprintf(&invites, "  entente pact invite SITE --pact %s --from %s\n", name, from)
-		} else { // the simulator's scope selects its tickets
-			fmt.Fprintf(&invites, "  entente pact invite SITE --pact %s --from %s\n", name, d.Connector)
+		source := from
+		if name != builtin.Ticket && s.server.HasTracker() { // the simulator's scope selects its tickets
+			source = d.Connector
 		}
+		fmt.Fprintf(&invites, "  entente pact invite SITE --pact %s --from %s\n", name, source)
 	}
 	_, err := fmt.Fprintf(out, `This is a simulator of %s, not the real system. Without --data-file, it forgets everything when it stops.
 

@@ -51,19 +51,20 @@ func DrawInlines(t *rapid.T, depth int) []tree.Node {
 	out := make([]tree.Node, rapid.IntRange(1, 4).Draw(t, "inlines"))
 	for i := range out {
 		k := rapid.SampledFrom([]tree.Kind{tree.KindText, tree.KindText, tree.KindText, tree.KindBreak, tree.KindCode, tree.KindStrong, tree.KindEmph, tree.KindStrike, tree.KindLink, tree.KindImage}).Draw(t, "kind")
-		out[i] = tree.Node{Kind: k}
+		n := &out[i]
+		n.Kind = k
 		switch k {
 		case tree.KindText, tree.KindCode:
-			out[i].Text = DrawText(t)
+			n.Text = DrawText(t)
 		case tree.KindImage:
-			out[i].Text, out[i].Target = DrawText(t), rapid.SampledFrom(addresses).Draw(t, "to")
+			n.Text, n.Target = DrawText(t), rapid.SampledFrom(addresses).Draw(t, "to")
 		case tree.KindBreak:
 		default:
 			if k == tree.KindLink {
-				out[i].Target = rapid.SampledFrom(addresses).Draw(t, "to")
+				n.Target = rapid.SampledFrom(addresses).Draw(t, "to")
 			}
 			if depth < 3 {
-				out[i].Children = DrawInlines(t, depth+1)
+				n.Children = DrawInlines(t, depth+1)
 			}
 		}
 	}
@@ -78,30 +79,31 @@ func DrawBlocks(t *rapid.T, depth int) []tree.Node {
 		if depth > 2 {
 			k = tree.KindParagraph
 		}
-		out[i] = tree.Node{Kind: k}
+		n := &out[i]
+		n.Kind = k
 		switch k {
 		case tree.KindParagraph, tree.KindHeading:
-			out[i].Level, out[i].Children = rapid.IntRange(0, 7).Draw(t, "level"), DrawInlines(t, 0)
+			n.Level, n.Children = rapid.IntRange(0, 7).Draw(t, "level"), DrawInlines(t, 0)
 		case tree.KindCodeBlock:
-			out[i].Text, out[i].Target = DrawText(t)+"\n"+DrawText(t), rapid.SampledFrom([]string{"", "go", "c++"}).Draw(t, "language")
+			n.Text, n.Target = DrawText(t)+"\n"+DrawText(t), rapid.SampledFrom([]string{"", "go", "c++"}).Draw(t, "language")
 		case tree.KindTable:
 			for range rapid.IntRange(1, 3).Draw(t, "rows") {
 				row := tree.Node{Kind: tree.KindRow}
 				for range rapid.IntRange(1, 3).Draw(t, "cells") {
 					row.Children = append(row.Children, tree.Node{Kind: tree.KindCell, Children: DrawInlines(t, 1)})
 				}
-				out[i].Children = append(out[i].Children, row)
+				n.Children = append(n.Children, row)
 			}
 		case tree.KindBulletList, tree.KindOrderedList:
-			out[i].Level = rapid.IntRange(0, 3).Draw(t, "first")
+			n.Level = rapid.IntRange(0, 3).Draw(t, "first")
 			for range rapid.IntRange(1, 3).Draw(t, "items") {
-				out[i].Children = append(out[i].Children, tree.Node{Kind: tree.KindItem, Level: rapid.IntRange(0, 2).Draw(t, "box"), Children: DrawBlocks(t, depth+1)})
+				n.Children = append(n.Children, tree.Node{Kind: tree.KindItem, Level: rapid.IntRange(0, 2).Draw(t, "box"), Children: DrawBlocks(t, depth+1)})
 			}
 		case tree.KindPanel:
-			out[i].Text, out[i].Children = rapid.SampledFrom(tree.Panels).Draw(t, "panel"), DrawBlocks(t, depth+1)
+			n.Text, n.Children = rapid.SampledFrom(tree.Panels).Draw(t, "panel"), DrawBlocks(t, depth+1)
 		case tree.KindRule:
 		default:
-			out[i].Children = DrawBlocks(t, depth+1)
+			n.Children = DrawBlocks(t, depth+1)
 		}
 	}
 	return out

@@ -2,7 +2,6 @@ package backuptest
 
 import (
 	"crypto/md5"
-	"encoding/hex"
 	"encoding/xml"
 	"fmt"
 	"io"
@@ -226,7 +225,4 @@ func WriteError(w http.ResponseWriter, status int, code string) {
 	fmt.Fprintf(w, "<Error><Code>%s</Code><Message>for the test</Message></Error>", code)
 }
 
-func etag(b []byte) string {
-	sum := md5.Sum(b)
-	return `"` + hex.EncodeToString(sum[:]) + `"`
-}
+func etag(b []byte) string { return fmt.Sprintf(`"%x"`, md5.Sum(b)) }
