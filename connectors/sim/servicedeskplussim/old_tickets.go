@@ -10,8 +10,6 @@ import (
 func (d *Desk) CopyTicket(original connectors.Key, title string) {
 	m := d.modules[0]
 	from := m.byID[string(original)]
-	m.created++
-	r := &record{module: m, id: d.nextID(), number: m.created, values: maps.Clone(from.values), createdBy: from.createdBy, created: d.now()}
+	r := d.insert(m, maps.Clone(from.values), from.createdBy)
 	r.values[m.title] = title
-	m.records, m.byID[r.id] = append(m.records, r), r
 }

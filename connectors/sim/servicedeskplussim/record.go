@@ -68,11 +68,17 @@ func (c *call) create(body object) (*record, error) {
 	if err := c.validate(nil, values); err != nil {
 		return nil, err
 	}
-	m.created++
-	r := &record{module: m, id: c.nextID(), number: m.created, values: values, createdBy: c.user, created: c.now()}
-	m.records, m.byID[r.id] = append(m.records, r), r
+	r := c.insert(m, values, c.user)
 	c.runTriggers(r, true)
 	return r, nil
+}
+
+// insert adds a record with the module's next number.
+func (d *Desk) insert(m *module, values object, by *user) *record {
+	m.created++
+	r := &record{module: m, id: d.nextID(), number: m.created, values: values, createdBy: by, created: d.now()}
+	m.records, m.byID[r.id] = append(m.records, r), r
+	return r
 }
 
 func (c *call) updateRecord() (any, error) {

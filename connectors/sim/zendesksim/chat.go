@@ -34,7 +34,7 @@ func (a *Account) StartChat() (connectors.Key, error) {
 	name := "Conversation with " + a.user(Customer).Name
 	t, err := a.create(update{
 		author: Customer, values: map[string]string{"subject": name, "group_id": text(SupportGroup)}, comment: &comment{html: paragraph(name)},
-		via: object{"channel": "native_messaging", "source": object{"from": object{}, "to": object{}, "rel": nil}},
+		via: via("native_messaging", nil, object{}),
 	}, nil)
 	if err != nil {
 		return "", err
@@ -107,7 +107,7 @@ func (a *Account) EndChat(key connectors.Key, public bool) error {
 	s.ended = true
 	_, err = a.apply(t, update{
 		author: -1, comment: &comment{html: paragraph(strings.Join(lines, "\n")), public: public},
-		via: object{"channel": "chat_transcript", "source": object{"from": object{}, "to": object{}, "rel": nil}},
+		via: via("chat_transcript", nil, object{}),
 	})
 	return err
 }

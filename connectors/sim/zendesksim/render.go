@@ -14,7 +14,7 @@ func list(words string) []string { return append([]string{}, strings.Fields(word
 func (t *ticket) render(base string) object {
 	comments := t.comments()
 	out := object{
-		"id": t.id, "url": base + "/api/v2/tickets/" + text(t.id) + ".json", "via": via(nil, object{}),
+		"id": t.id, "url": base + "/api/v2/tickets/" + text(t.id) + ".json", "via": via("api", nil, object{}),
 		"created_at": t.created.Format(time.RFC3339), "updated_at": t.updated.Format(time.RFC3339), "generated_timestamp": t.updated.Unix(),
 		"description": plainText(comments[0].html), "submitter_id": t.audits[0].author, "tags": list(t.values["tags"]),
 		"is_public": slices.ContainsFunc(comments, func(c *comment) bool { return c.public }),
@@ -83,7 +83,7 @@ func (t *ticket) renderAudit(a *audit, base string) object {
 	}
 	out := object{
 		"id": a.id, "ticket_id": t.id, "created_at": a.at.Format(time.RFC3339), "author_id": a.author, "events": events,
-		"via": via(nil, object{}), "metadata": object{"system": object{}, "custom": object{}},
+		"via": via("api", nil, object{}), "metadata": object{"system": object{}, "custom": object{}},
 	}
 	if a.via != nil {
 		out["via"] = a.via

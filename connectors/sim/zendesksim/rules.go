@@ -37,8 +37,7 @@ func (a *Account) closeSolved() {
 		if t.deleted || t.values["status"] != "solved" || a.now().Sub(t.statusSince()) <= wait {
 			continue
 		}
-		source := via("automation", object{"id": firstStatusID + 200, "title": title, "deleted": false})
-		source["channel"] = "rule"
+		source := via("rule", "automation", object{"id": firstStatusID + 200, "title": title, "deleted": false})
 		_, _ = a.apply(t, update{author: systemUser, values: map[string]string{"status": "closed"}, via: source}) // it skips an invalid ticket
 	}
 }

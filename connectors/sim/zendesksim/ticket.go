@@ -151,7 +151,7 @@ func (a *Account) create(u update, source *ticket) (*ticket, error) {
 		for _, name := range []string{"subject", "tags", "external_id", "requester_id", "priority", "group_id"} {
 			values[name] = source.values[name]
 		}
-		u.via = via("follow_up", object{"ticket_id": source.id})
+		u.via = via("api", "follow_up", object{"ticket_id": source.id})
 	}
 	maps.Copy(values, u.values)
 	u.values = values
@@ -162,8 +162,8 @@ func (a *Account) create(u update, source *ticket) (*ticket, error) {
 	return t, nil
 }
 
-func via(rel any, from object) object {
-	return object{"channel": "api", "source": object{"from": from, "to": object{}, "rel": rel}}
+func via(channel string, rel any, from object) object {
+	return object{"channel": channel, "source": object{"from": from, "to": object{}, "rel": rel}}
 }
 
 // apply changes a ticket and returns the audit, or nil if nothing changed.

@@ -107,8 +107,7 @@ func (a *Account) Edit(key connectors.Key, fields map[string]string) error {
 	if err != nil {
 		return err
 	}
-	_, err = a.apply(t, u)
-	return err
+	return a.change(key, u)
 }
 
 func (a *Account) change(key connectors.Key, u update) error {
@@ -166,13 +165,13 @@ func (a *Account) Merge(key, into connectors.Key) error {
 			quote.files = append(quote.files, &file{a.newID(), f.token, f.name, f.media, f.content})
 		}
 	}
-	if err := a.change(into, update{comment: quote, via: via("merge", object{"ticket_ids": []int64{source.id}})}); err != nil {
+	if err := a.change(into, update{comment: quote, via: via("api", "merge", object{"ticket_ids": []int64{source.id}})}); err != nil {
 		return err
 	}
 	return a.change(key, update{
 		values:  map[string]string{"status": "closed", "tags": joinTags(source.values["tags"], "closed_by_merge")},
 		comment: &comment{html: paragraph(fmt.Sprintf("This request was closed and merged into request #%s.", into))},
-		via:     via("merge", object{"ticket_id": number(string(into))}),
+		via:     via("api", "merge", object{"ticket_id": number(string(into))}),
 	})
 }
 

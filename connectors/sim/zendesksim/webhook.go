@@ -35,8 +35,8 @@ func (a *Account) webhook(c *call) (*webhook, error) {
 	if c.Method == http.MethodPost {
 		return &webhook{ID: rand.Text(), secret: rand.Text()}, nil
 	}
-	if i := slices.IndexFunc(a.webhooks, func(h *webhook) bool { return h.ID == c.PathValue("id") }); i >= 0 {
-		return a.webhooks[i], nil
+	if hook := lists.Find(a.webhooks, func(h *webhook) bool { return h.ID == c.PathValue("id") }); hook != nil {
+		return hook, nil
 	}
 	return nil, errNotFound
 }
