@@ -84,8 +84,6 @@ type system struct {
 	nodes      int
 	durability string // which disks are synced before an ack
 	short      bool   // selected by -short
-	// missing, if set, returns an error if the system is not installed.
-	missing func() error
 	// measure runs the system in an empty directory.
 	measure func(*trial) result
 }
@@ -108,9 +106,9 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return err
 	}
 	r := &report.Run{Benchmark: "bench/perf/peers", Settings: s, Durability: "stated per system"}
-	all := selectSystems(s, r)
+	all := slices.DeleteFunc(systems(), func(system system) bool { return !s.selects(system.name) || s.Short && !system.short })
 	if len(all) == 0 {
-		return fmt.Errorf("no installed system matches %q", s.Only)
+		return fmt.Errorf("no system matches %q", s.Only)
 	}
 	r.Note("%s", client.SealingNote)
 	r.Note("%s", latencyNote)
@@ -135,27 +133,8 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	return s.Write(out, r, table(s, r, all))
 }
 
-// selectSystems returns the systems that match -only and -short. It skips those that are not installed,
-// with a warning and a note.
-func selectSystems(s *settings, r *report.Run) (all []system) {
-	for _, system := range systems() {
-		if !s.selects(system.name) || s.Short && !system.short {
-			continue
-		}
-		if system.missing != nil {
-			if err := system.missing(); err != nil {
-				r.Note("MISSING: %s was not measured: %v", system.name, err)
-				fmt.Fprintf(os.Stderr, "MISSING: %s: %v\n", system.name, err)
-				continue
-			}
-		}
-		all = append(all, system)
-	}
-	return all
-}
-
 func systems() []system {
-	return slices.Concat(hubSystems(), etcdSystems(), natsSystems(), redisSystems(), postgresSystems())
+	return slices.Concat(hubSystems(), etcdSystems(), natsSystems())
 }
 
 // table compares each system with the hub's result in the same rounds.

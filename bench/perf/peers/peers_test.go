@@ -53,7 +53,7 @@ func TestDriveDetectsWrongWinners(t *testing.T) {
 	}
 }
 
-// The etcd and Redis stores rely on encoded values sorting in version order.
+// The etcd store relies on encoded values sorting in version order.
 func TestEncodedOrder(t *testing.T) {
 	value := make([]byte, workload.ValueBytes)
 	var ops []workload.Op
@@ -88,9 +88,6 @@ func TestTable(t *testing.T) {
 }
 
 func TestSystemsAndArgumentsAreValidated(t *testing.T) {
-	if onPath("no-such-program")() == nil {
-		t.Error("onPath found a nonexistent program")
-	}
 	names := map[string]bool{}
 	for _, system := range systems() {
 		if names[system.name] || system.durability == "" || system.nodes == 0 {

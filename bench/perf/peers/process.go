@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"os/exec"
 	"time"
 
 	"github.com/entente-sync/entente/bench/perf/report"
@@ -59,12 +58,4 @@ func (t *trial) freePorts(n int) []int {
 		out = append(out, l.Addr().(*net.TCPAddr).Port)
 	}
 	return out
-}
-
-// onPath returns a function that fails if program is not installed.
-func onPath(program string) func() error {
-	return func() error {
-		_, err := exec.LookPath(program)
-		return err
-	}
 }
