@@ -107,7 +107,7 @@ func (a *agent) publish() bool {
 	if len(b.Ops) == 0 {
 		return false
 	}
-	for range a.w.copies() {
+	for range a.copies() {
 		s.batches = append(s.batches, sentBatch{a.site(), b, s.generation})
 	}
 	return true
@@ -168,9 +168,9 @@ func (a *agent) reseed() bool {
 func (a *agent) isReseeding() bool { return load(a, feed.ReseedOpen, scenario.PactName) }
 
 // copies returns how often a message arrives. Network faults may lose or duplicate it.
-func (w *world) copies() int {
-	if w.faultOccurs(w.plan.NetworkFaults, 10) {
-		return w.rng.IntN(3)
+func (a *agent) copies() int {
+	if a.w.faultOccurs(a.w.plan.NetworkFaults, 10) {
+		return a.w.rng.IntN(3)
 	}
 	return 1
 }
@@ -198,7 +198,7 @@ func (a *agent) deliverBatch() bool {
 	}
 	m := pick(a.w, &s.batches)
 	r := ack{m, a.w.hub.publish(m.site, m.batch)}
-	for range a.w.copies() {
+	for range a.copies() {
 		s.acks = append(s.acks, r)
 	}
 	return true

@@ -89,7 +89,7 @@ func (w *world) build(seed uint64, onDisk bool) {
 	w.agents[len(w.agents)-1].skew += w.plan.ClockLeap
 	for _, a := range w.agents {
 		if onDisk {
-			w.useTornStore(a)
+			a.useTornStore()
 		}
 		a.open()
 	}
@@ -111,9 +111,9 @@ func (w *world) runActions() {
 		case i == backup:
 			w.hub.backup = len(w.hub.log)
 		case w.plan.ClockLeap > 0 && i == w.plan.Actions/3:
-			w.setClockBack(w.plan.ClockLeap)
+			w.agents[len(w.agents)-1].setClockBack(w.plan.ClockLeap)
 		case w.plan.ClockLeap > 0 && i == w.plan.Actions/2:
-			w.setClockBack(clockLag)
+			w.agents[len(w.agents)-1].setClockBack(clockLag)
 		case i == restore && w.plan.HubRestore:
 			w.restoreHub()
 		}
@@ -135,11 +135,9 @@ func (w *world) runActions() {
 // ClockLeap.
 const clockLag = 3 * time.Minute
 
-// setClockBack sets the last agent's clock back.
-func (w *world) setClockBack(by time.Duration) {
-	a := w.agents[len(w.agents)-1]
+func (a *agent) setClockBack(by time.Duration) {
 	a.skew -= by
-	w.tracef("%s clock is set back by %s", a.site(), by)
+	a.w.tracef("%s clock is set back by %s", a.site(), by)
 }
 
 // catchUp lets all agents process their pending work, so that users see each other's edits.
@@ -331,7 +329,8 @@ func (w *world) checkRereadIsNoOp() {
 }
 
 // useTornStore replaces the agent's store by a real one.
-func (w *world) useTornStore(a *agent) {
+func (a *agent) useTornStore() {
+	w := a.w
 	s, err := tornstore.New(scenario.Rand(w.seed, 1<<40))
 	w.must("open store", err)
 	a.store, w.tornStores = s, append(w.tornStores, s)
