@@ -19,11 +19,14 @@ func TestJQL(t *testing.T) {
 	c.create("Other", `,"customfield_10052":3,"priority":{"name":"Low"}`)
 
 	for jql, want := range map[string]string{
-		`project = OPS`:                                       "OPS-3 OPS-2 OPS-1",
-		`project = SUP`:                                       "",
-		`project in (10000) ORDER BY key ASC`:                 "OPS-1 OPS-2 OPS-3",
-		`type = Task AND status = "To Do" order by key asc`:   "OPS-1 OPS-2 OPS-3",
-		`id > ` + first:                                       "OPS-3 OPS-2",
+		`project = OPS`:                       "OPS-3 OPS-2 OPS-1",
+		`project = SUP`:                       "",
+		`project in (10000) ORDER BY key ASC`: "OPS-1 OPS-2 OPS-3",
+
+		`type = Task AND status = "To Do" order by key asc`: "OPS-1 OPS-2 OPS-3",
+
+		`id > ` + first: "OPS-3 OPS-2",
+
 		`key >= OPS-3 OR issue in (OPS-1, OPS-99)`:            "OPS-3 OPS-1",
 		`updated >= "2026-01-15 13:10"`:                       "OPS-3 OPS-2",
 		`created < '2026/01/15 13:10'`:                        "OPS-1",

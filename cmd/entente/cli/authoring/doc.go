@@ -4,5 +4,5 @@
 // [OpenWorkspace] loads the pacts, bindings and people tables under a set of paths, including YAML blocks in
 // Markdown, to lint and test them. That uses no network, credentials or clock.
 //
-// Within cmd/entente, it may import cmdutil and render.
+// Within cmd/entente, it may import cmdutil, display and render.
 package authoring

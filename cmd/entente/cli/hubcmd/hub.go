@@ -1,6 +1,6 @@
 // Package hubcmd implements "entente hub": the commands that run and administer hub nodes.
 //
-// Within cmd/entente, it may import console/..., cmdutil, daemon and render.
+// Within cmd/entente, it may import console/..., cmdutil, daemon, display and render.
 package hubcmd
 
 import (
