@@ -26,7 +26,7 @@ var (
 	// These reads are not on a row's way. An agent samples a table to notice that it was restored, and saves its position.
 	periodicReads = []statement{
 		{"agent/store/inbox/shadows.go", "c := row.copyOf(system)"},
-		{"agent/core/table.go", "sh, linked, err := inbox.Shadow(tx, system, id)"},
+		{"agent/core/table.go", "sh, err := t.ShadowByKey(system, key)"},
 		{"agent/core/links/position.go", "linked, err := inbox.HasShadow(t.Tx, system, id)"},
 	}
 )
