@@ -123,13 +123,12 @@ func RereadIfLimitRaised(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
 	return err
 }
 
-// preloadRecords reads the rows that other agents' ops change.
-func preloadRecords(t *txn.Txn, registers []crdt.Register) error {
-	var keys []*crdt.Key
-	for i := range registers {
+// preloadRecords reads the rows that other agents' ops change. One after the other, that takes less time than between the rules.
+func preloadRecords(t *txn.Txn, registers []crdt.Register) (err error) {
+	for i := 0; i < len(registers) && err == nil; i++ {
 		if op := &registers[i].Op; !t.IsOwnAuthor(op.Author) {
-			keys = append(keys, &op.Key)
+			_, err = txn.ReceivedRecord(t, &op.Key)
 		}
 	}
-	return txn.Preload(t, keys)
+	return err
 }

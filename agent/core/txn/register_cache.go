@@ -1,7 +1,6 @@
 package txn
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/plan"
@@ -73,21 +72,6 @@ func ReceivedRecord(t *Txn, key *crdt.Key) (r inbox.Record, err error) {
 		c.hasReceived = err == nil
 	}
 	return c.received, err
-}
-
-// Preload reads the records of keys in the order of the store, which takes a third less time than between the rules. It reorders keys.
-func Preload(t *Txn, keys []*crdt.Key) error {
-	keys = slices.CompactFunc(keys, func(a, b *crdt.Key) bool { return a.Record == b.Record })
-	slices.SortFunc(keys, func(a, b *crdt.Key) int { return bytes.Compare(a.Record[:], b.Record[:]) })
-	if t.registers.records == nil {
-		t.registers.records = make(map[crdt.RecordID]*cachedRecord, len(keys))
-	}
-	for _, key := range keys {
-		if _, err := ReceivedRecord(t, key); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // ReceivedRegister returns the result of [inbox.Register].
