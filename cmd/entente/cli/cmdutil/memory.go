@@ -12,22 +12,22 @@ import (
 	"google.golang.org/grpc/mem"
 )
 
-// Most of a hub's memory contains no pointers, so frequent collections are cheap. With 500,000
+// Most of the heap contains no pointers, so frequent collections are cheap. With 500,000
 // registers or more, GOGC=40 uses 20% less memory than Go's default, at no measurable CPU cost. The
 // allocation rate does not grow with the heap, so the headroom is also capped in bytes.
 const (
-	maxGCPercent     = 40
+	usualGCPercent   = 40
 	maxHeadroomBytes = 128 << 20
 	minGCPercent     = 10
+	maxGCPercent     = 400
 	tuneInterval     = 5 * time.Second
 )
 
-// An agent has a small heap and allocates a lot while it syncs in bulk, so its heap may grow further
-// between collections, until the Go runtime has agentMemoryBytes in total. Unlike a percentage, that
-// limit holds while the store's buffers come and go. It is raised if the live heap comes close to it.
+// A small heap may grow by this much between collections, up to maxGCPercent. A busy process would otherwise collect many times a
+// second. A limit on the total would not do, because Badger's buffers take up to 100 MB of it after a compaction.
 const (
-	agentMemoryBytes = 188 << 20
-	agentGCPercent   = 400
+	hubHeadroomBytes   = 64 << 20
+	agentHeadroomBytes = maxHeadroomBytes
 )
 
 // settleTicks is the number of idle ticks after a busy one at which memory is released. The store
@@ -45,10 +45,10 @@ type memoryTuner struct {
 }
 
 // TuneMemory keeps the memory use of this process close to its live heap, until ctx is done.
-func TuneMemory(ctx context.Context) { newMemoryTuner(tuneHubGC).run(ctx, tuneInterval) }
+func TuneMemory(ctx context.Context) { newMemoryTuner(hubHeadroomBytes).run(ctx, tuneInterval) }
 
 // TuneAgentMemory is like TuneMemory, but spends more memory while the process is busy.
-func TuneAgentMemory(ctx context.Context) { newMemoryTuner(tuneAgentGC).run(ctx, tuneInterval) }
+func TuneAgentMemory(ctx context.Context) { newMemoryTuner(agentHeadroomBytes).run(ctx, tuneInterval) }
 
 // TuneGRPCBuffers gives gRPC's buffer pool the sizes of batches. By default, it takes and clears 1 MiB for
 // any message above 32 KiB. It must be called before the process uses gRPC.
@@ -56,14 +56,8 @@ func TuneGRPCBuffers() {
 	experimental.SetDefaultBufferPool(mem.NewTieredBufferPool(256, 4<<10, 16<<10, 32<<10, 64<<10, 128<<10, 256<<10, 512<<10, 1<<20))
 }
 
-func tuneHubGC(live uint64) { debug.SetGCPercent(hubGCPercent(live)) }
-
-func tuneAgentGC(live uint64) {
-	debug.SetMemoryLimit(agentMemoryLimit(live, overheadBytes()))
-	debug.SetGCPercent(agentGCPercent)
-}
-
-func newMemoryTuner(tuneGC func(live uint64)) *memoryTuner {
+func newMemoryTuner(minHeadroom uint64) *memoryTuner {
+	tuneGC := func(live uint64) { debug.SetGCPercent(gcPercent(live, minHeadroom)) }
 	if os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
 		tuneGC = func(uint64) {}
 	}
@@ -109,33 +103,10 @@ func (m *memoryTuner) adjust() {
 	}
 }
 
-// gcPercent returns the GC percentage for a live heap of the given size.
-func gcPercent(live uint64) int {
-	if live == 0 {
-		return maxGCPercent
-	}
-	return int(min(max(maxHeadroomBytes*100/live, minGCPercent), maxGCPercent))
-}
-
-// hubGCPercent is gcPercent, but leaves a small heap minHubHeadroomBytes. A hub under load would
-// otherwise collect many times a second, and each collection delays the ops that it overlaps.
-func hubGCPercent(live uint64) int {
-	const minHubHeadroomBytes, maxPercent = 64 << 20, 400
-	return max(gcPercent(live), int(min(minHubHeadroomBytes*100/max(live, 1), maxPercent)))
-}
-
-// agentMemoryLimit returns an agent's soft memory limit for a live heap of the given size.
-func agentMemoryLimit(live, overhead uint64) int64 {
-	return int64(max(agentMemoryBytes, live+live*uint64(gcPercent(live))/100+overhead))
-}
-
-// overheadBytes returns the memory that counts toward the limit, and that no collection frees: stacks, gaps in the heap and the
-// runtime's own data. With hundreds of tables it exceeds the headroom, and a limit without it makes the collector run all the time.
-func overheadBytes() uint64 {
-	const prefix = "/memory/classes/"
-	s := []metrics.Sample{{Name: prefix + "total:bytes"}, {Name: prefix + "heap/released:bytes"}, {Name: prefix + "heap/free:bytes"}, {Name: prefix + "heap/objects:bytes"}}
-	metrics.Read(s)
-	return s[0].Value.Uint64() - s[1].Value.Uint64() - s[2].Value.Uint64() - s[3].Value.Uint64()
+// gcPercent returns the GC percentage for a live heap of the given size. minHeadroom is in bytes too.
+func gcPercent(live, minHeadroom uint64) int {
+	headroom := max(min(live*usualGCPercent/100, maxHeadroomBytes), minHeadroom)
+	return int(min(max(headroom*100/max(live, 1), minGCPercent), maxGCPercent))
 }
 
 // shouldRelease records a tick, and reports whether the process is nearly idle and a full collection may
