@@ -60,6 +60,9 @@ type DraftOptions struct {
 // commandAdvice begins the end of a message that only "entente binding init" shows.
 const commandAdvice = "; on the command line, "
 
+// setupAdvice begins the advice for missing tables. It does not apply to an invitation, which prepares no database.
+const setupAdvice = "; run the statements of the setup, or choose other tables"
+
 // OptionError is a mistake in the [DraftOptions].
 type OptionError struct {
 	// Option is "from" for Options.Part, "record", "match", "template", "public", or "" if the message names it.

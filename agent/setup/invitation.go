@@ -26,6 +26,10 @@ func (c *proposal) bindInvitation(ctx context.Context) error {
 	g, err := generate(ctx, c.sides[0].opts, c.terms, c.req.Invitation)
 	switch {
 	case err != nil:
+		if missing, _, ok := strings.Cut(err.Error(), setupAdvice); ok {
+			return adminrpc.Invalidf("%s, and --from creates none; leave it out, and afterward run entente binding prepare and entente binding init. "+
+				"To offer your own tables instead, run entente binding init --new-pact FILE, and invite with --pact FILE and without --from", missing)
+		}
 		c.rejectDraft(ctx, 0, err)
 		return nil
 	case g.Duplicate != "":

@@ -30,7 +30,7 @@ type bindingFlags struct {
 
 func (f *bindingFlags) add(c *cobra.Command) {
 	flags := c.Flags()
-	flags.StringVar(&f.From, "from", "", "also write a binding for this connection and project, queue or table, such as jira:OPS")
+	flags.StringVar(&f.From, "from", "", "also write a binding for this connection and project, queue or table, such as jira:OPS; for a whole database, use entente binding prepare and entente binding init instead")
 	flags.StringArrayVar(&f.Scope, "scope", nil, "with --from, a "+authoring.ScopeUsage)
 	flags.StringVar(&f.Record, "record", "", "with --from, bind only this record type of the pact")
 	flags.StringVar(&f.System, "system", "", "with --from, the name of the synced system, if several bindings share the connection")
