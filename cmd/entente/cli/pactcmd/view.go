@@ -33,16 +33,25 @@ func quoted(text string) string {
 
 // writeSharing describes what p shares, and in which direction, from the point of view of site.
 func writeSharing(w *render.Text, p *pact.Pact, site crdt.Site) {
-	w.Row("FIELD", "TYPE", "DIRECTION", "WRITTEN BY", "READ BY")
+	header := []any{"FIELD", "TYPE", "DIRECTION", "WRITTEN BY", "READ BY"}
+	inlineRules := p.Table != nil // every column has a rule, so a separate list would repeat them all
+	if inlineRules {
+		header = append(header, "RULES")
+	}
+	w.Row(header...)
 	for _, f := range display.PactFields(p, site) {
 		typ := string(f.Definition.Type)
 		if f.Definition.To != "" {
 			typ += " to " + string(f.Definition.To)
 		}
-		w.Row(f.Name, typ, string(f.Direction), f.Writers, f.Readers)
+		row := []any{f.Name, typ, string(f.Direction), f.Writers, f.Readers}
+		if inlineRules {
+			row = append(row, strings.Join(f.Rules, " "))
+		}
+		w.Row(row...)
 	}
 	for _, f := range display.PactFields(p, site) {
-		if len(f.Rules) > 0 {
+		if len(f.Rules) > 0 && !inlineRules {
 			render.Linef(w, "%s: %s", f.Name, strings.Join(f.Rules, " "))
 		}
 	}
