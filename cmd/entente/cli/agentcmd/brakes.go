@@ -102,7 +102,7 @@ func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short
 		}
 		summary := pastTense + " " + display.Count(resp.Resolved, "change")
 		if action == adminv1.ResolveBrakeRequest_ACTION_RELEASE {
-			summary += partnerBrakeHint(req.Kind)
+			summary += incomingBrakeHint(c, req)
 		} else if req.Kind == restoredBrake {
 			summary += "\nif this is a database, its sequences went back too; run entente binding prepare --from CONNECTION --pact SYNC and its SQL before you insert rows"
 		}
@@ -144,14 +144,33 @@ func (c *Session) resolveAllBrakes(ctx context.Context, req *adminv1.ResolveBrak
 	return total, nil
 }
 
-// partnerBrakeHint returns a newline and a hint for the release of an outgoing brake, or "" for another
+// incomingBrakeHint returns a newline and a hint for the release of an outgoing brake, or "" for another
 // kind. An agent cannot see its partners' brakes, so its status looks synced while they hold the changes.
-func partnerBrakeHint(kind string) string {
-	change, outgoing := strings.CutSuffix(kind, "_out")
+func incomingBrakeHint(c *Session, req *adminv1.ResolveBrakeRequest) string {
+	change, outgoing := strings.CutSuffix(req.Kind, "_out")
 	if !outgoing {
 		return ""
 	}
+	if !mayHavePartner(c, req.System) {
+		return "\nthe " + change + "_in brake of your other system may now hold them"
+	}
 	return "\na partner's " + change + "_in brake may now hold them, which is not shown here; ask each partner to run entente brakes ls"
+}
+
+// mayHavePartner reports whether a system, or any for "", syncs with a partner. It is true if the syncs cannot be listed.
+func mayHavePartner(c *Session, system string) bool {
+	all, err := display.ListSyncs(c.Ctx, c.API)
+	if err != nil {
+		return true
+	}
+	for _, s := range all {
+		for _, side := range s.Sides {
+			if len(s.Partners) > 0 && (system == "" || side.Has(system)) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func previewBrake(c *Session, req *adminv1.ResolveBrakeRequest) error {

@@ -22,7 +22,7 @@ func newConflicts() *cobra.Command {
 func newConflictsList(use, short string) *cobra.Command {
 	req := &adminv1.ListConflictsRequest{}
 	c := newQuery(use, short,
-		`List open conflicts with both values and their authors. A conflict occurs when two sites edit the same field
+		`List open conflicts with both values and their authors. A conflict occurs when two systems change the same field
 at the same time. One value wins, and the other is kept so that entente conflicts restore can put it back.
 The list also has the local values that the agent overwrote without having shared them, such as discarded edits.`,
 		func(agents *selector, _ []string) error {
@@ -114,7 +114,7 @@ func writeVersion(w io.Writer, label string, v *adminv1.FieldVersion) {
 func newConflictsRestore() *cobra.Command {
 	req := &adminv1.RestoreConflictRequest{}
 	c := NewCommand("restore RECORD FIELD --op OP", "Restore the value that lost a conflict",
-		`Write the value that lost a conflict as a new edit, which syncs to all sites and resolves the conflict.
+		`Write the value that lost a conflict as a new edit, which syncs to all systems and resolves the conflict.
 An overwritten value that cannot be sent, as of a receive-only field, is written only to this site's system.
 Repeating the command has no further effect.
 `+recordHelp,
