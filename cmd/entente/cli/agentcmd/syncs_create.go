@@ -214,7 +214,10 @@ func confirmStatements(c *cobra.Command, all []*adminv1.Preparation, systems []*
 	if !ask {
 		return nil
 	}
-	return render.Confirm(c, "Run them now? Otherwise an administrator can run them.")
+	if err := render.Confirm(c, "Run them now? Otherwise an administrator can run them."); err != nil {
+		return fmt.Errorf("%w; if the account lacks the rights for the statements, let the database's administrator run them instead, and run this command again", err)
+	}
+	return nil
 }
 
 // checkSetup prints what the preflight has found, and fails if the sync must not start.
