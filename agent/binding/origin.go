@@ -23,15 +23,19 @@ type Neighbor struct {
 // Role returns the key role, or "".
 func (h *Header) Role() model.Role { return h.role }
 
-// Template returns the name of the template that sets the role or the direction that h has.
+// Template returns the name of the template that sets the role, link back or direction that h has.
 func (h *Header) Template() string {
 	switch {
 	case h.role == model.RoleDesk:
 		return "escalate-from"
 	case h.role == model.RoleTeam:
 		return "escalate-to"
+	case h.role == model.RoleUpstream && h.keys.Notes.LinkBack:
+		return "track-linked-from"
 	case h.role == model.RoleUpstream:
 		return "track-from"
+	case h.role == model.RoleTracker && h.keys.ShareNumber:
+		return "track-linked-to"
 	case h.role == model.RoleTracker:
 		return "track-to"
 	case h.role != "":

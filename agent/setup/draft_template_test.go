@@ -123,3 +123,16 @@ func TestWritingToPublicRepositoryNeedsConsent(t *testing.T) {
 		}
 	}
 }
+
+func TestBindingNamesItsTemplate(t *testing.T) {
+	t.Parallel()
+	d, _ := simulators.Lookup("jira")
+	for _, template := range setup.Templates() {
+		text := generateFrom(t, d, setup.DraftOptions{Part: config.Part{Scope: d.Scope}, Template: template.Name}).Text
+		h, findings := binding.LoadHeader("", text, binding.Sources{})
+		must(t, yamlfile.Err(findings))
+		if got := h.Template(); got != template.Name {
+			t.Errorf("got the template %s, want %s", got, template.Name)
+		}
+	}
+}

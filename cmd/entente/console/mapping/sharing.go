@@ -9,6 +9,7 @@ var templateTexts = map[string]string{
 	"escalate-from": "Escalates tickets. ", "escalate-to": "Works on the escalated tickets. ",
 	"provider": "Serves the partner as its provider. ", "customer": "Is the partner's customer. ", "copy-from": "Only sends. ",
 	"track-from": "Is the upstream tracker. ", "track-to": "Tracks the upstream issues. ",
+	"track-linked-from": "Is the upstream tracker. ", "track-linked-to": "Tracks the upstream issues. ",
 }
 
 // Sharing returns sentences about the records that a system shares.

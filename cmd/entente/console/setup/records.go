@@ -253,6 +253,7 @@ func sideControl(side *scopeForm, partner string, forTickets, joins bool) web.Fi
 var counterparts = map[string]string{
 	"provider": "customer", "customer": "provider", "escalate-from": "escalate-to", "escalate-to": "escalate-from",
 	"copy-from": "copy-to", "copy-to": "copy-from", "mirror": "mirror", "track-from": "track-to", "track-to": "track-from",
+	"track-linked-from": "track-linked-to", "track-linked-to": "track-linked-from",
 }
 
 // matchTemplate selects the counterpart of the partner's template, if the control offers it.

@@ -234,6 +234,8 @@ func TestInvitation(t *testing.T) {
 	}
 	c.Get(next).Want(`value="escalate-to" checked`)
 	c.Get(next+"&theirs=copy-from").Want(`value="copy-to" checked`, "This matches the choice")
+	c.Get(next + "&theirs=track-linked-from").Want(`value="track-linked-to" checked`)
+	c.Get(next + "&theirs=track-linked-to").Want(`value="track-linked-from" checked`)
 	c.Get(next + "&theirs=unknown").Want(`value="escalate-to" checked`)
 	wantLocation(t, c.Post(next, "template", "escalate-to"), "/setup/check?invited=1&sync=ops")
 }
