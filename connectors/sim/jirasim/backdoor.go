@@ -1,6 +1,7 @@
 package jirasim
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,6 +44,9 @@ func (s *Site) SetParent(key, parent connectors.Key) {
 func (s *Site) RewriteComment(key connectors.Key, word, text string) error {
 	c, is := s.asPerson(), s.byRef[string(key)]
 	old := find(is.comments, func(n *note) bool { return strings.Contains(s.plainText(n.body), word) })
+	if old == nil {
+		return fmt.Errorf("no comment of %s contains %q", key, word)
+	}
 	if text == "" {
 		c.removeNote(comments, old)
 		return nil

@@ -1,6 +1,7 @@
 package servicenowsim
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -35,6 +36,9 @@ func (in *Instance) SetParent(key, parent connectors.Key) {
 // RewriteComment implements simkit.Backdoor.
 func (in *Instance) RewriteComment(key connectors.Key, word, text string) error {
 	r := lists.Find(in.rows["sys_journal_field"], func(r row) bool { return r["element_id"] == string(key) && strings.Contains(r["value"], word) })
+	if r == nil {
+		return fmt.Errorf("no comment of %s contains %q", key, word)
+	}
 	if r["value"] = text; text == "" {
 		in.DeleteJournalRow(r["sys_id"])
 	}

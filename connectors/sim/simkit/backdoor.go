@@ -7,7 +7,7 @@ import (
 )
 
 // Backdoor is a Tracker whose data can be changed as if in the vendor's database. Use it through [Server.Tamper].
-// Its methods require that the ticket, comment or file exists.
+// Its methods require that the ticket or file exists.
 type Backdoor interface {
 	Tracker
 	// Untraced calls f, and then restores the time of update and the history of each ticket that existed before.
@@ -19,6 +19,7 @@ type Backdoor interface {
 	// SetParent sets that reference.
 	SetParent(key, parent connectors.Key)
 	// RewriteComment replaces the text of a ticket's first comment that contains word, or removes the comment if text is "".
+	// It returns an error if there is no such comment.
 	RewriteComment(key connectors.Key, word, text string) error
 	// RewriteFile replaces the content of a ticket's only file, or removes the file if content is nil.
 	RewriteFile(key connectors.Key, content []byte)

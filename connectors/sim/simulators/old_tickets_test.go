@@ -43,3 +43,20 @@ func TestOldTickets(t *testing.T) {
 		})
 	}
 }
+
+func TestRewriteMissingComment(t *testing.T) {
+	for _, name := range []string{"jira", "servicenow", "zendesk"} {
+		t.Run(name, func(t *testing.T) {
+			d, _ := simulators.Lookup(name)
+			s := simkit.New(d, simkit.Config{OldTickets: 1})
+			defer s.Close()
+			s.Tamper(func(b simkit.Backdoor) {
+				for _, text := range []string{"Rewritten", ""} {
+					if err := b.RewriteComment(b.Tickets()[0].Key, "no such word", text); err == nil {
+						t.Errorf("with the text %q: got no error", text)
+					}
+				}
+			})
+		})
+	}
+}

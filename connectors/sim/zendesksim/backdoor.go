@@ -1,6 +1,7 @@
 package zendesksim
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -54,9 +55,9 @@ func (a *Account) RewriteComment(key connectors.Key, word, text string) error {
 		if made.comment.html = paragraph(text); text == "" {
 			made.comment = nil
 		}
-		break
+		return nil
 	}
-	return nil
+	return fmt.Errorf("no comment of %s contains %q", key, word)
 }
 
 // RewriteFile implements simkit.Backdoor.
