@@ -155,8 +155,33 @@ func (s *HoldService) describeAll(tx store.Tx, holds []model.Hold) (out []*admin
 		if out[i], err = s.describeHold(tx, &holds[i]); err != nil {
 			return nil, err
 		}
+		if err := s.nameMissingRow(tx, &holds[i], out[i]); err != nil {
+			return nil, err
+		}
 	}
 	return out, nil
+}
+
+// nameMissingRow begins the message about a row that is not in its table, and so has no local key, with its primary key.
+func (s *HoldService) nameMissingRow(tx store.Tx, h *model.Hold, out *adminv1.Hold) error {
+	system := s.System(h.System)
+	if h.Key != "" || system == nil || !system.Pact.PrimaryKey {
+		return nil
+	}
+	var columns []string
+	for _, f := range system.Pact.Key {
+		r, _, err := txn.Desired(tx, system.RecordKey(h.Record).Sibling(f))
+		if err != nil {
+			return err
+		}
+		if v, err := s.Keyring().Open(&r.Op); !r.IsZero() && err == nil {
+			columns = append(columns, string(f)+" "+Value(v).Text)
+		}
+	}
+	if len(columns) > 0 {
+		out.Message = "the row with " + strings.Join(columns, " and ") + ": " + out.Message
+	}
+	return nil
 }
 
 // ListHoldGroups summarizes the holds by cause.

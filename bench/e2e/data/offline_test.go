@@ -37,6 +37,7 @@ func TestChangesWhileStopped(t *testing.T) {
 	a.agent.Up()
 
 	a.awaitOutput("check column customer", 1, "holds", "show", "--json")
+	wantText(t, a.report("holds", "show"), "the row with id 1: ")
 	for range 20 {
 		if len(a.query("SELECT id FROM orders")) > 0 {
 			t.Error("the order was inserted without its customer")
