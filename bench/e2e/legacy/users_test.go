@@ -313,7 +313,9 @@ func (x *transaction) delete() {
 	table := []string{"orders", "orders", "customers", "customers", "products"}[x.random.IntN(5)]
 	label := x.pick(table)
 	if table == "products" { // moving its lines could be a conflict
-		label = x.one("SELECT sku FROM products p WHERE NOT EXISTS (SELECT 1 FROM order_lines WHERE product_id = p.id) FOR UPDATE")
+		const unused = "SELECT sku FROM products p WHERE NOT EXISTS (SELECT 1 FROM order_lines WHERE product_id = p.id)"
+		label = x.one(unused + " FOR UPDATE")
+		x.one(unused+" AND sku = '%s'", label) // that statement misses a line that was committed while it waited for the lock
 	}
 	x.remove(table, label)
 }
