@@ -14,7 +14,7 @@ func TestIdleProcessReleasesMemory(t *testing.T) {
 	live, garbage := make([]byte, size), make([]byte, size)
 	runtime.KeepAlive(garbage)
 	runtime.GC()
-	m := newMemoryTuner(tuneHubGC)
+	m := newMemoryTuner(hubHeadroomBytes)
 	m.adjust() // the process has just allocated a lot
 	if m.allocatedAtRelease != 0 {
 		t.Error("memory was released while the process was busy")
