@@ -42,3 +42,5 @@ jobs:
         with:
           node-version: 22
       - run: make ${{ matrix.target }}
+        env:
+          SUITES: short race servers # without contract, which needs files that we may not redistribute
