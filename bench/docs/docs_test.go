@@ -20,18 +20,12 @@ var root = filepath.Join("..", "..")
 // coveredElsewhere maps commands that this package cannot run to the place that covers them.
 // Running them here would recurse or need real systems.
 var coveredElsewhere = map[string]string{
-	"make test":                  "CI runs it: .ci/run",
-	"make verify":                "runs .ci/run",
-	"make e2e SUITE=deploy":      "CI runs it: .github/workflows/ci.yml",
-	"make run-real":              "bench/e2e/realpair: TestRunReal",
-	"make release":               "bench/deploy/release",
-	"make docs":                  "bench/deploy/site: TestSiteBuildsStrictly runs the same build",
-	"make docs-serve":            "serves the same build until it is stopped",
-	"make e2e SUITE=crash":       "bench/chaos: TestHub",
-	"make e2e SUITE=crash-agent": "bench/chaos/agents: TestAgents",
-	"make e2e SUITE=crash-store": "bench/e2e/store: TestCrashStore",
-	"make e2e SUITE=crash-sql":   "bench/e2e/legacy: TestCrashSQL",
-	"make sim":                   "bench/sim",
+	"make test":       "CI runs it: .ci/run",
+	"make verify":     "runs .ci/run",
+	"make release":    "bench/deploy/release",
+	"make docs":       "bench/deploy/site: TestSiteBuildsStrictly runs the same build",
+	"make docs-serve": "serves the same build until it is stopped",
+	"make sim":        "bench/sim",
 
 	"entente connector certify jira:ENTCERT --dry-run":         "cmd/entente/cli: the certify tests, with a simulator's scope",
 	"entente connector certify jira:ENTCERT --user jira-alice": "cmd/entente/cli: the certify tests, with a simulator's scope",

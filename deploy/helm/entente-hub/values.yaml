@@ -134,7 +134,7 @@ nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 
-# A node keeps about 100 bytes in memory for each synced field. A CPU limit would delay heartbeats.
+# A CPU limit would delay heartbeats.
 resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 2Gi}
