@@ -31,7 +31,7 @@ metadata: {name: acme}
 pact: support@1
 system: {connector: jira}
 fields:
-  status: {field: status, via: transition, map: {open: To Do, in_progress: In Progress, done: Done}, unmapped: `+unmapped+`}
+  status: {field: status, via: transition, map: {open: To Do, in_progress: In Progress, done: [Done, Released]}, unmapped: `+unmapped+`}
 `), p)
 	if b == nil {
 		t.Fatal(findings)
@@ -109,5 +109,23 @@ func TestFieldOffScreenIsOneWarning(t *testing.T) {
 	update, problem := b.Put("status", value.Text("done"), statusIs("To Do"))
 	if create, _ := b.Put("status", value.Text("done"), nil); len(update) > 0 || problem != nil || len(create) != 1 {
 		t.Errorf("an update writes %v (%v) and a create %v, want only the create to write", update, problem, create)
+	}
+}
+
+func TestRenamedStatusTakesThePlaceOfItsOldName(t *testing.T) {
+	f := connectors.FieldSchema{
+		Name: "status", Kind: connectors.FieldEnum, Values: []string{"To Do", "In Progress", "Released", "Complete"},
+		Categories: map[connectors.Category][]string{"open": {"To Do"}, "in_progress": {"In Progress"}, "done": {"Released", "Complete"}},
+	}
+	b := forAccount(t, "category", f)
+	if writes, _ := b.Put("status", value.Text("done"), statusIs("To Do")); writes.Get("status").AsText() != "Complete" {
+		t.Errorf("done writes %v, want the new name of Done", writes)
+	}
+	// An error would refuse every edit of the sync.
+	for unmapped, wantWarning := range map[string]bool{"category": true, "hold": false} {
+		findings := forAccount(t, unmapped, f).Checks().CheckSchema(connectors.Schema{Fields: []connectors.FieldSchema{f}})
+		if len(findings) != 1 || findings[0].Warning != wantWarning {
+			t.Errorf("with unmapped: %s, the findings are %+v", unmapped, findings)
+		}
 	}
 }

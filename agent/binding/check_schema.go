@@ -294,7 +294,9 @@ func (c *schemaCheck) checkTableOptions(r *mapping.Rule, i int, f connectors.Fie
 			if len(row.Tuples) > 1 {
 				at += "/" + strconv.Itoa(j)
 			}
-			c.checkOption(at, f, tuple[i])
+			if !c.checkOption(at, f, tuple[i]) && r.ByCategory { // a renamed status must not block edits of the binding
+				c.findings[len(c.findings)-1].Warning = true
+			}
 		}
 	}
 	if c.b.doc.Has(r.Path+"/unmapped") || r.Direction == mapping.Receive || f.Lookup != nil {
@@ -308,12 +310,13 @@ func (c *schemaCheck) checkTableOptions(r *mapping.Rule, i int, f connectors.Fie
 	}
 }
 
-func (c *schemaCheck) checkOption(path string, f connectors.FieldSchema, v value.Value) {
+func (c *schemaCheck) checkOption(path string, f connectors.FieldSchema, v value.Value) (ok bool) {
 	text := mapping.LabelText(v)
 	if f.Kind != connectors.FieldEnum || len(f.Values) == 0 || v.IsNull() || slices.Contains(optionsOf(&f), text) || slices.Contains(c.b.createMissing, f.Name) {
-		return
+		return true
 	}
 	c.fail("binding.local_field", path, yamlfile.DidYouMean(text, f.Values), "%q has no value %q", f.Name, text)
+	return false
 }
 
 // convertible reports whether a local kind can be bound to a type that it only resembles. Package

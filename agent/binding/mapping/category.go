@@ -19,7 +19,7 @@ var categories = []connectors.Category{
 
 // withCategories returns a copy of t, which has one column, for the values that f has now. A value that
 // t lacks is read like those of its category. If the value to write no longer exists, the best other
-// one of its row takes its place.
+// one of its row takes its place. Within a category, that is one which t lacks, as after a rename.
 func (t *Table) withCategories(f *connectors.FieldSchema) *Table {
 	rows := slices.Clone(t.Rows)
 	for _, c := range categories {
@@ -41,7 +41,9 @@ func (t *Table) withCategories(f *connectors.FieldSchema) *Table {
 	isGone := func(r Row) bool { return len(f.Values) > 0 && !slices.Contains(f.Values, LabelText(r.Tuples[0][0])) }
 	for i, r := range rows {
 		if r.Kind == RowList && isGone(r) {
-			sorted := slices.SortedStableFunc(slices.Values(r.Tuples), func(a, b []value.Value) int { return cmp.Compare(rank(a), rank(b)) })
+			known := t.Rows[i].Tuples
+			sorted := slices.Concat(r.Tuples[len(known):], known)
+			slices.SortStableFunc(sorted, func(a, b []value.Value) int { return cmp.Compare(rank(a), rank(b)) })
 			if f.CategoryOf(LabelText(sorted[0][0])) != connectors.CategoryCanceled {
 				rows[i].Tuples = sorted
 			}
