@@ -283,7 +283,7 @@ func TestAddValue(t *testing.T) {
 			f.write(name, text)
 		}
 	}
-	f.wantFile("all.yaml", before+strings.Replace(document, "High}", "[High, Urgent], top: {write: Urgent}}", 1)+after)
+	f.wantFile("all.yaml", before+strings.Replace(document, "High}", "[High, Urgent], top: {set: Urgent}}", 1)+after)
 	f.wantFile("people.yaml", peopleText+"  \"kim@acme.example\": [kim2, kim]\n")
 }
 

@@ -168,7 +168,7 @@ func (t *table) send(local, value string) (changed []row) {
 }
 
 // receive returns the rows that change if value is written as local, or not at all if that is "".
-func (t *table) receive(value, local string) ([]row, error) {
+func (t *table) receive(f *pact.Field, value, local string) ([]row, error) {
 	r, sent := t.row(value), t.find(mapping.RowList, local)
 	if r.kind != mapping.RowList {
 		r = row{value: value}
@@ -183,8 +183,10 @@ func (t *table) receive(value, local string) ([]row, error) {
 	case sent == "" || sent == value:
 		r.locals = append([]string{local}, r.without(local)...)
 		return []row{r}, nil
+	case len(r.locals) == 0 && f.Type == pact.TypeEnum && local != t.written(sent): // RowWrite would leave the list's first value
+		return []row{{value, []string{local}, mapping.RowSet}}, nil
 	case len(r.locals) == 0:
-		return []row{{value: value, locals: []string{local}, kind: mapping.RowWrite}}, nil
+		return []row{{value, []string{local}, mapping.RowWrite}}, nil
 	}
 	return nil, fmt.Errorf("%q is sent as %q, so %q cannot be written as it; change how it is sent first", local, sent, value)
 }
@@ -240,7 +242,7 @@ func (d *draft) mapValue(f *pact.Field, outgoing bool, from, to string) (err err
 	var changed []row
 	if outgoing {
 		changed = t.send(from, to)
-	} else if changed, err = t.receive(from, to); err != nil {
+	} else if changed, err = t.receive(f, from, to); err != nil {
 		return err
 	}
 	if len(changed) == 0 {
