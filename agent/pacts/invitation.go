@@ -185,7 +185,7 @@ func (s *Service) CreateInvitation(ctx context.Context, req *adminv1.CreateInvit
 	if err != nil {
 		return nil, err
 	}
-	if s.config.Template != nil {
+	if o.template == "" && s.config.Template != nil {
 		o.template = s.config.Template(o.name)
 	}
 	hubName := req.Hub

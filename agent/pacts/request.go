@@ -83,7 +83,7 @@ type offer struct {
 }
 
 func parseOffer(req *adminv1.CreateInvitationRequest) (o offer, err error) {
-	o = offer{name: crdt.Pact(req.Pact), replace: req.Replace, ttl: defaultInvitationTTL}
+	o = offer{name: crdt.Pact(req.Pact), replace: req.Replace, ttl: defaultInvitationTTL, template: req.Template}
 	if o.site, err = crdt.ParseSite(req.Site); err != nil {
 		return o, adminrpc.Invalidf("the invited site: %v", err)
 	}

@@ -99,6 +99,15 @@ func Templates() []Template {
 	}
 }
 
+// Counterpart returns the name of the template that matches the other side's, or "" if that is unknown.
+func Counterpart(theirs string) string {
+	return map[string]string{
+		"provider": "customer", "customer": "provider", "escalate-from": "escalate-to", "escalate-to": "escalate-from",
+		"copy-from": "copy-to", "copy-to": "copy-from", "mirror": "mirror", "track-from": "track-to", "track-to": "track-from",
+		"track-linked-from": "track-linked-to", "track-linked-to": "track-linked-from",
+	}[theirs]
+}
+
 // findTemplate returns the template with a name, or the default for "".
 func findTemplate(name string) (Template, error) {
 	var names []string

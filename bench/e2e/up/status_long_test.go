@@ -3,10 +3,12 @@
 package up_test
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -202,4 +204,32 @@ func TestRecreatedSyncLeavesAPairedStatus(t *testing.T) {
 	must(t, desk.System.Comment(t.Context(), key, "Still linked", false))
 	l.await(team, "Still linked")
 	l.move(desk, "open", team, "status:Done")
+}
+
+func TestCustomerAcceptsItsProviderAndANewStatus(t *testing.T) {
+	t.Parallel()
+	provider := start(t, rig.Binary(t), rig.Dir(t), "--site", "acme")
+	desk, team := day.Simulate(t, "zendesk", false), day.Simulate(t, "jsm", false)
+	code := rig.InvitationCode(provider.Entente("pact", "invite", "globex", "--from", provider.addSystem("desk", desk), "--template", "provider", "--name", "bugs", "--yes"))
+	l := linked{start(t, provider.binary, rig.Dir(t), code), desk, team}
+	_, err := team.System.Create(t.Context(), map[string]string{"title": "Private"})
+	must(t, err)
+	l.Entente("pact", "accept", code, "--from", l.addSystem("team", team), "--yes")
+	_, err = desk.System.Create(t.Context(), map[string]string{"title": linkedTitle, "labels": "globex"})
+	must(t, err)
+	l.await(team, "")
+
+	provider.Entente("sync", "edit", "bugs", "--field", "status", "--add-value", "desk:pending", "--yes")
+	var hash []string
+	rig.Eventually(t, "the proposal", func() error {
+		out, _ := l.Try("pact", "accept", "bugs", "--dry-run")
+		if hash = regexp.MustCompile(`--confirm (\w+)`).FindStringSubmatch(out); hash == nil {
+			return errors.New(out)
+		}
+		return nil
+	})
+	l.edit("--accept", hash[1], "--field", "status", "--map", "waiting=team:Waiting for customer")
+	l.move(desk, "pending", team, "status:Waiting for customer")
+	l.move(desk, "open", team, "status:In Progress") // work that has waited does not start over
+	awaitTitles(t, desk, linkedTitle)
 }

@@ -84,7 +84,7 @@ const MatchUsage = `share only the records that match this CEL expression, such 
 // AddTemplateFlags adds the flags --template and --public to a command that writes a binding, and lists the templates in its help.
 func AddTemplateFlags(c *cobra.Command, name *string, public *bool) {
 	c.Flags().BoolVar(public, "public", false, "write to the system even if everybody can read it, as with a public repository")
-	c.Flags().StringVar(name, "template", "", "which records the binding shares and receives; see the list above (default mirror)")
+	c.Flags().StringVar(name, "template", "", "which records the binding shares and receives; see the list above (default mirror; pact accept matches the inviter's)")
 	c.Long += "\n\nTemplates, of which each site chooses its own:"
 	var names []string
 	for _, t := range setup.Templates() {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	agentpacts "github.com/entente-sync/entente/agent/pacts"
+	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -119,6 +120,10 @@ func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 	if err != nil {
 		return err
 	}
+	template := cmp.Or(f.binding.Template, setup.Counterpart(inv.Template))
+	if f.binding.From != "" {
+		f.binding.Template = template
+	}
 	binding, err := f.binding.prepare(s, terms, inv.Agents)
 	if err != nil {
 		return err
@@ -157,6 +162,7 @@ func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 	if err != nil {
 		return err
 	}
+	f.binding.Template = template // also for the command that is suggested without --from
 	note, next := f.binding.install(s, binding, inv.Pact), s.CommandLine("status")
 	if files := binding.GetFiles(); len(files) > 0 && filepath.Ext(files[0].Name) == ".draft" {
 		next = ""

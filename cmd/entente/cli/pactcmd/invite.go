@@ -87,7 +87,7 @@ func (f *inviteFlags) run(s *session, args []string) error {
 	if err != nil {
 		return err
 	}
-	f.request.Site, f.request.Ttl = string(site), durationpb.New(f.ttl)
+	f.request.Site, f.request.Ttl, f.request.Template = string(site), durationpb.New(f.ttl), f.binding.Template
 	checked, err := f.setHubAddress(s)
 	if err != nil {
 		return err

@@ -249,17 +249,10 @@ func sideControl(side *scopeForm, partner string, forTickets, joins bool) web.Fi
 	return control
 }
 
-// counterparts has the template that matches each one of the other side.
-var counterparts = map[string]string{
-	"provider": "customer", "customer": "provider", "escalate-from": "escalate-to", "escalate-to": "escalate-from",
-	"copy-from": "copy-to", "copy-to": "copy-from", "mirror": "mirror", "track-from": "track-to", "track-to": "track-from",
-	"track-linked-from": "track-linked-to", "track-linked-to": "track-linked-from",
-}
-
 // matchTemplate selects the counterpart of the partner's template, if the control offers it.
 func matchTemplate(control *web.Field, theirs, partner string) {
 	for i, o := range control.Options {
-		if o.Value == counterparts[theirs] {
+		if o.Value == setup.Counterpart(theirs) {
 			control.Value = o.Value
 			control.Options[i].Help += " This matches the choice of " + partner + "."
 		}

@@ -1031,7 +1031,9 @@ type CreateInvitationRequest struct {
 	Fingerprint string `protobuf:"bytes,6,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
 	Reason      string `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
 	// For a new pact: the name of a hub that this agent has joined. The default is the first.
-	Hub           string `protobuf:"bytes,8,opt,name=hub,proto3" json:"hub,omitempty"`
+	Hub string `protobuf:"bytes,8,opt,name=hub,proto3" json:"hub,omitempty"`
+	// The inviter's template, such as "provider". The default is that of its binding for the pact, if that exists already.
+	Template      string `protobuf:"bytes,9,opt,name=template,proto3" json:"template,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1118,6 +1120,13 @@ func (x *CreateInvitationRequest) GetReason() string {
 func (x *CreateInvitationRequest) GetHub() string {
 	if x != nil {
 		return x.Hub
+	}
+	return ""
+}
+
+func (x *CreateInvitationRequest) GetTemplate() string {
+	if x != nil {
+		return x.Template
 	}
 	return ""
 }
@@ -2809,7 +2818,7 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\"r\n" +
 	"\x0fGetPactResponse\x12.\n" +
 	"\x04pact\x18\x01 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\x12/\n" +
-	"\x04self\x18\x02 \x01(\v2\x1b.entente.admin.v1.PactAgentR\x04self\"\xf0\x01\n" +
+	"\x04self\x18\x02 \x01(\v2\x1b.entente.admin.v1.PactAgentR\x04self\"\x8c\x02\n" +
 	"\x17CreateInvitationRequest\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x1a\n" +
@@ -2818,7 +2827,8 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\x03ttl\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\x12 \n" +
 	"\vfingerprint\x18\x06 \x01(\tR\vfingerprint\x12\x16\n" +
 	"\x06reason\x18\a \x01(\tR\x06reason\x12\x10\n" +
-	"\x03hub\x18\b \x01(\tR\x03hub\"\x91\x01\n" +
+	"\x03hub\x18\b \x01(\tR\x03hub\x12\x1a\n" +
+	"\btemplate\x18\t \x01(\tR\btemplate\"\x91\x01\n" +
 	"\x18CreateInvitationResponse\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12@\n" +
 	"\n" +
