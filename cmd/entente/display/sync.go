@@ -172,18 +172,6 @@ func partnersOf(p *adminv1.PactInfo, self string) []string {
 	return Except(lists.SortedSet(sites), []string{self})
 }
 
-// Undelivered returns the consequence of ending a sync for the edits that the hub does not have, if there are any.
-func Undelivered(ctx context.Context, api *admin.API, name string) []string {
-	status, err := api.Status(ctx)
-	if err != nil {
-		return []string{"Edits that are on their way will not be delivered. They cannot be counted now."}
-	}
-	if n := Outbox(status, name); n > 0 {
-		return []string{Count(n, "edit") + " of yours will not be delivered."}
-	}
-	return nil
-}
-
 // CountLinked returns the number of a pact's records that sync with a system of this site.
 func CountLinked(status *adminv1.AgentStatus, pact string) (total uint32) {
 	linked := map[string]uint32{} // by record type, because the systems of one type have copies of the same records
@@ -196,4 +184,19 @@ func CountLinked(status *adminv1.AgentStatus, pact string) (total uint32) {
 		total += n
 	}
 	return total
+}
+
+// Losses returns a sentence for each thing that the end of a sync loses. It cannot fail, because nothing may keep a site from leaving.
+func Losses(ctx context.Context, api *admin.API, name string) (losses []string) {
+	status, err := api.Status(ctx)
+	if err != nil {
+		return []string{"Edits that are on their way will not be delivered. They cannot be counted now."}
+	}
+	if n := Outbox(status, name); n > 0 {
+		losses = append(losses, Count(n, "edit")+" of yours will not be delivered.")
+	}
+	if erased, _ := api.ListErasures(ctx, &adminv1.ListErasuresRequest{Pact: name}); erased.GetTotal() > 0 {
+		losses = append(losses, "The reports and open tasks of "+Count(erased.Total, "erasure")+" are lost when the sync ends.")
+	}
+	return losses
 }

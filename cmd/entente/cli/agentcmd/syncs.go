@@ -245,16 +245,28 @@ entente agent pause.`,
 			if err != nil {
 				return err
 			}
-			if err := c.Confirm("End " + render.OneLine(s.Title()) + " for good?"); err != nil {
+			losses, err := c.ConfirmEnd(s.Name, "End the sync "+render.OneLine(s.Title())+" for good?")
+			if err != nil {
 				return err
 			}
 			req.Pact = s.Name
 			if _, err := c.ApplyChange(c.Ctx, req); err != nil {
 				return err
 			}
-			return c.Done("removed "+s.Title()+"; its records stay in their systems", "", nil)
+			return c.Done("removed the sync "+s.Title()+"; its records stay in their systems"+losses, "", nil)
 		})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	cmdutil.AddYesFlag(c)
 	return c
+}
+
+// ConfirmEnd asks before a pact stops syncing for good. It returns [display.Losses] for the result, each after a newline.
+func (c *Session) ConfirmEnd(name, question string) (losses string, err error) {
+	if err := c.Confirm(strings.Join(append(display.Losses(c.Ctx, c.API, name), question), "\n")); err != nil {
+		return "", err
+	}
+	for _, loss := range display.Losses(c.Ctx, c.API, name) { // the agent has kept syncing meanwhile
+		losses += "\n" + loss
+	}
+	return losses, nil
 }

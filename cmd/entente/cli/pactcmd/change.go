@@ -157,7 +157,7 @@ func (s *session) leave(req *adminv1.LeavePactRequest) error {
 	if display.EndsWithout(info, 1) {
 		question, next = "Leave pact "+info.Name+"? That ends it permanently.", s.CommandLine("pact erase", info.Name)
 	}
-	undelivered, err := s.confirmStop(info.Name, question)
+	losses, err := s.ConfirmEnd(info.Name, question)
 	if err != nil {
 		return err
 	}
@@ -166,30 +166,7 @@ func (s *session) leave(req *adminv1.LeavePactRequest) error {
 	if err != nil {
 		return err
 	}
-	return s.Done("left pact "+info.Name+uploadNote(resp.Pact)+undelivered+s.webhookNote(info.Name, webhooks), next, resp.Pact)
-}
-
-// confirmStop asks before a pact stops syncing for good. It returns the outboxNote for the result.
-func (s *session) confirmStop(name, question string) (string, error) {
-	if note := s.outboxNote(name); note != "" {
-		question = strings.TrimSpace(note) + "\n" + question
-	}
-	if err := s.Confirm(question); err != nil {
-		return "", err
-	}
-	return s.outboxNote(name), nil // the agent has kept syncing meanwhile
-}
-
-// outboxNote returns a newline and a warning about the pact's outbox, or "" if that is empty.
-func (s *session) outboxNote(name string) string {
-	status, err := s.Status(s.Ctx)
-	if err != nil { // this must not keep a site from leaving
-		return "\nany edits in the outbox will not be delivered; they cannot be counted: " + render.OneLine(err.Error())
-	}
-	if n := display.Outbox(status, name); n > 0 {
-		return "\nthe outbox has " + display.Count(n, "edit") + " that will not be delivered"
-	}
-	return ""
+	return s.Done("left pact "+info.Name+uploadNote(resp.Pact)+losses+s.webhookNote(info.Name, webhooks), next, resp.Pact)
 }
 
 func newRemove() *cobra.Command {
@@ -211,9 +188,9 @@ decrypt nothing that is written afterward. If only one member remains, the pact 
 				req.Sites, req.Agent = nil, args[1]
 			}
 			question := fmt.Sprintf("Remove %s from pact %s?", display.Join(args[1:]), before.Name)
-			var undelivered string
+			var losses string
 			if len(req.Sites) > 0 && display.EndsWithout(before, len(req.Sites)) {
-				undelivered, err = s.confirmStop(before.Name, question+" That ends it permanently.")
+				losses, err = s.ConfirmEnd(before.Name, question+" That ends it permanently.")
 			} else {
 				err = s.Confirm(question)
 			}
@@ -227,7 +204,7 @@ decrypt nothing that is written afterward. If only one member remains, the pact 
 			}
 			summary := describeOutcome(resp.Pact, self, resp.Proposal.Number)
 			if resp.Pact.State != adminv1.PactState_PACT_STATE_ACTIVE { // else it syncs until the others have accepted
-				summary += undelivered + s.webhookNote(before.Name, webhooks)
+				summary += losses + s.webhookNote(before.Name, webhooks)
 			}
 			return s.reportProposal(before, resp.Proposal, summary, resp)
 		})

@@ -18,6 +18,7 @@ import (
 type fakeAgent struct {
 	adminv1.AgentServiceClient
 	adminv1.PactServiceClient
+	adminv1.ErasureServiceClient
 	info      *adminv1.PactInfo
 	outbox    uint32
 	statusErr error
@@ -26,6 +27,10 @@ type fakeAgent struct {
 func (a *fakeAgent) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest) (*adminv1.GetAgentStatusResponse, error) {
 	pacts := []*adminv1.PactStatus{{Pact: "other", Outbox: 99}, {Pact: a.info.Name, Outbox: a.outbox}}
 	return &adminv1.GetAgentStatusResponse{Status: &adminv1.AgentStatus{Pacts: pacts}}, a.statusErr
+}
+
+func (a *fakeAgent) ListErasures(context.Context, *adminv1.ListErasuresRequest) (*adminv1.ListErasuresResponse, error) {
+	return &adminv1.ListErasuresResponse{}, nil
 }
 
 func (a *fakeAgent) GetPact(context.Context, *adminv1.GetPactRequest) (*adminv1.GetPactResponse, error) {
@@ -47,7 +52,7 @@ func (a *fakeAgent) expect(t *testing.T, want string, run func(*session) error) 
 	c := &cobra.Command{}
 	c.SetOut(&out)
 	c.Flags().Bool("yes", true, "")
-	if err := run(&session{&agentcmd.Session{API: &admin.API{AgentServiceClient: a, PactServiceClient: a}, Command: c, Ctx: t.Context()}}); err != nil {
+	if err := run(&session{&agentcmd.Session{API: &admin.API{AgentServiceClient: a, PactServiceClient: a, ErasureServiceClient: a}, Command: c, Ctx: t.Context()}}); err != nil {
 		out.WriteString(err.Error())
 	}
 	if !strings.Contains(out.String(), want) {
@@ -60,9 +65,9 @@ func TestLeaveCountsUndeliveredEdits(t *testing.T) {
 	leave := func(s *session) error { return s.leave(&adminv1.LeavePactRequest{Pact: "ticket"}) }
 	a.expect(t, "left pact ticket\n", leave)
 	a.outbox = 2
-	a.expect(t, "the outbox has 2 edits that will not be delivered", leave)
+	a.expect(t, "2 edits of yours will not be delivered", leave)
 	a.statusErr = errors.New("busy")
-	a.expect(t, "any edits in the outbox will not be delivered", leave)
+	a.expect(t, "They cannot be counted now", leave)
 }
 
 func TestCancelNamesWhatRemains(t *testing.T) {

@@ -45,7 +45,7 @@ func (p *pages) leave(r *web.Request, c current) (web.Response, error) {
 	default:
 		data.Consequences = append(data.Consequences, "The other members continue with new keys. To return, you need a new invitation.")
 	}
-	data.Consequences = append(data.Consequences, display.Undelivered(r.Ctx, p.api, c.Name)...)
+	data.Consequences = append(data.Consequences, display.Losses(r.Ctx, p.api, c.Name)...)
 	return p.views.Page("confirm.html", "Leave "+c.Name+"?", data).WithForm(form), nil
 }
 
@@ -69,7 +69,7 @@ func (p *pages) remove(r *web.Request, c current) (web.Response, error) {
 	}
 	data := confirmation{c, []string{"After its removal, " + site + " cannot read new changes.", recordsStay}, "Remove " + site}
 	if display.EndsWithout(c.PactInfo, 1) {
-		data.Consequences = append(append(data.Consequences, "Syncing stops at once, and the sync ends permanently."), display.Undelivered(r.Ctx, p.api, c.Name)...)
+		data.Consequences = append(append(data.Consequences, "Syncing stops at once, and the sync ends permanently."), display.Losses(r.Ctx, p.api, c.Name)...)
 	} else {
 		data.Consequences = append(data.Consequences, "The other remaining members must accept. Until then, "+site+" keeps syncing.")
 	}

@@ -33,6 +33,7 @@ type fakeAgent struct {
 	accepted *adminv1.PactVersion // the next GetPact reports it as active
 	adminv1.AgentServiceClient
 	adminv1.PactServiceClient
+	adminv1.ErasureServiceClient
 	webtest.Systems
 	info    *adminv1.PactInfo
 	status  *adminv1.AgentStatus
@@ -82,8 +83,12 @@ func setUp(t *testing.T) (*fakeAgent, *webtest.Client) {
 		},
 	}
 	c := webtest.New(t)
-	partners.Register(c.Site, &admin.API{AgentServiceClient: a, PactServiceClient: a, SetupServiceClient: a, MappingServiceClient: a})
+	partners.Register(c.Site, &admin.API{AgentServiceClient: a, PactServiceClient: a, SetupServiceClient: a, MappingServiceClient: a, ErasureServiceClient: a})
 	return a, c
+}
+
+func (a *fakeAgent) ListErasures(context.Context, *adminv1.ListErasuresRequest) (*adminv1.ListErasuresResponse, error) {
+	return &adminv1.ListErasuresResponse{Total: 2}, nil
 }
 
 func (a *fakeAgent) record(req proto.Message) error {
@@ -276,7 +281,7 @@ func TestProposeChange(t *testing.T) {
 func TestLeaveRemoveAndRotate(t *testing.T) {
 	a, c := setUp(t)
 	const remove = "/partners/ops/remove?site=globex&version="
-	c.Get("/partners/ops/leave").Want("ends permanently", "3 edits of yours will not be delivered")
+	c.Get("/partners/ops/leave").Want("ends permanently", "3 edits of yours will not be delivered", "open tasks of 2 erasures")
 	c.Get(remove+"1").Want("ends permanently", "3 edits")
 	c.Post(remove + "0").Follow().Want("was not removed")
 	c.Post(remove + "1").Follow().Want("proposed the removal")

@@ -20,6 +20,7 @@ import (
 type fake struct {
 	adminv1.AgentServiceClient
 	adminv1.PactServiceClient
+	adminv1.ErasureServiceClient
 	adminv1.ScanServiceClient
 	webtest.Systems
 	inbox fakeInbox
@@ -57,11 +58,15 @@ func newFake() *fake {
 	}}
 }
 
+func (f *fake) ListErasures(context.Context, *adminv1.ListErasuresRequest) (*adminv1.ListErasuresResponse, error) {
+	return &adminv1.ListErasuresResponse{}, nil
+}
+
 func (f *fake) serve(t *testing.T) *webtest.Client {
 	c := webtest.New(t)
 	Register(c.Site, &admin.API{
 		AgentServiceClient: f, PactServiceClient: f, ActivityServiceClient: f, MappingServiceClient: f, SetupServiceClient: f, ScanServiceClient: f,
-		HoldServiceClient: &f.inbox, ConflictServiceClient: &f.inbox, HistoryServiceClient: &f.inbox,
+		HoldServiceClient: &f.inbox, ConflictServiceClient: &f.inbox, HistoryServiceClient: &f.inbox, ErasureServiceClient: f,
 	})
 	return c
 }

@@ -197,7 +197,7 @@ func (p *pages) remove(r *web.Request, s *mapping.Sync) (web.Response, error) {
 			return web.Redirect("/syncs", "Removed the sync "+s.Title()+". The records stay in your systems."), nil
 		}
 	}
-	data := map[string]any{"Sync": s, "Undelivered": display.Undelivered(r.Ctx, p.api, s.Name)}
+	data := map[string]any{"Sync": s, "Losses": display.Losses(r.Ctx, p.api, s.Name)}
 	return p.views.Page("remove.html", "Remove "+s.Title()+"?", data).WithForm(r.Form), nil
 }
 
