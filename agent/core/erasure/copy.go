@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pactrows"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -83,6 +84,9 @@ func (e *erasure) putCopy(t *txn.Txn, c *localCopy) error {
 	if err := txn.MarkKeyErased(t, c.System, hashOf(c), e.key.Record, e.first().Op.Stamp.Millis()); err != nil {
 		return err
 	}
+	if err := e.excludeFromNextSync(t, c); err != nil {
+		return err
+	}
 	switch err := e.requirePurge(t.Tx); {
 	case err != nil || !stateOf(c).IsOpen():
 		return err
@@ -105,7 +109,23 @@ func (e *erasure) closeCopy(t *txn.Txn, c *localCopy, s model.CopyState) error {
 		return err
 	}
 	c.State, c.ClosedMillis, c.Linked, c.Synced = uint32(s), max(t.Now, c.ClosedMillis+1), false, false
+	if err := e.excludeFromNextSync(t, c); err != nil {
+		return err
+	}
 	return e.saveChange(t)
+}
+
+// excludeFromNextSync keeps a sync that replaces this one from sharing a copy that still exists. That cannot wait for the end of
+// this sync, because the purge removes the copy's key.
+func (e *erasure) excludeFromNextSync(t *txn.Txn, c *localCopy) error {
+	if c.Key == "" || isExpiry(t, e.tombstones) {
+		return nil
+	}
+	f := shadow.Former{Record: e.key.Record, Created: c.CreatedMillis}
+	if stateOf(c) != model.CopyDeleted && !c.Released {
+		f.State = shadow.FormerUnlinked
+	}
+	return pactrows.PutFormer(t.Tx, c.System, connectors.Key(c.Key), f)
 }
 
 // IsCopy reports whether an unlinked local record is known as the copy of an erased record.

@@ -27,13 +27,21 @@ func sameType(t *txn.Txn, system string) []string {
 	return t.SystemsFor(p.Name, p.Record)
 }
 
+// storedFormer returns the former link under a local key, unless an erasure in this sync has stored that for the next one.
+func storedFormer(t *txn.Txn, system string, key connectors.Key) (none shadow.Former, err error) {
+	if erased, err := txn.ErasedRecordOf(t, system, key); err != nil || !erased.IsZero() {
+		return none, err
+	}
+	return t.Config.Systems[system].Lineage.ByKey(key).Load(t.Tx)
+}
+
 // FormerLink returns the former link of an unlinked local record, as far as its key shows that.
 func FormerLink(t *txn.Txn, system string, key connectors.Key) (none shadow.Former, err error) {
 	lineage, p := t.Config.Systems[system].Lineage, t.PactOf(system)
 	if lineage == "" {
 		return none, nil
 	}
-	f, err := lineage.ByKey(key).Load(t.Tx)
+	f, err := storedFormer(t, system, key)
 	switch {
 	case err != nil, len(p.Key) > 0, len(p.Members) > 1, lineage.IsAlone(), f.State == shadow.FormerUnlinked:
 		return f, err
@@ -178,7 +186,7 @@ func loadFormerRow(t *txn.Txn, rc *plan.Context, life *crdt.Register, facts *pla
 		return err
 	}
 	facts.FormerKey = rowKey(rc.Sys.Binding, rc.Pact, values)
-	f, err := rc.Sys.Lineage.ByKey(facts.FormerKey).Load(t.Tx)
+	f, err := storedFormer(t, rc.System, facts.FormerKey)
 	facts.Former = f.State
 	return err
 }

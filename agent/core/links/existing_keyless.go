@@ -162,7 +162,7 @@ func decide(t *txn.Txn, system string, st *state) error {
 	}
 	return waits.OpenHold(t, model.Hold{
 		System: system, Record: holdID(), Code: model.CodeExisting,
-		Message: fmt.Sprintf("this system and another one both have existing records of type %s, which has no key, so none of them is shared or created here. "+
+		Message: fmt.Sprintf("this system and another one both have existing records of type %s, which has no key, so those without a link are neither shared nor created here. "+
 			"If they are different records, choose copy. If they are copies of each other, choose link, "+
 			"which matches equal primary keys or numbers, or a field that you name", t.PactOf(system).Record),
 	})

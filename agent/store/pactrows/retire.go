@@ -56,7 +56,7 @@ func (r *retirement) run(db store.Store, systemsOf map[uint32][]string) error {
 		if err != nil {
 			return err
 		}
-		return r.keep(tx, key, shadow.Former{Record: id, State: shadow.FormerUnlinked})
+		return PutFormer(tx, r.system, key, shadow.Former{Record: id, State: shadow.FormerUnlinked})
 	})
 	if err != nil {
 		return err
@@ -113,7 +113,7 @@ func (r *retirement) keepLink(tx store.Tx, key connectors.Key, systemsOf map[uin
 		}
 	}
 	slices.Sort(f.Copies)
-	return r.keep(tx, key, f)
+	return PutFormer(tx, r.system, key, f)
 }
 
 // cutoffOf returns shadow.Former.CutoffMillis. The keys of the pact are gone, so the time of the register stands for its value.
@@ -125,9 +125,15 @@ func (r *retirement) cutoffOf(tx store.Tx, at crdt.Key, sh *shadow.Record) (int6
 	return cutoff.Op.Stamp.Millis(), err
 }
 
-func (r *retirement) keep(tx store.Tx, key connectors.Key, f shadow.Former) error {
-	if err := r.lineage.Alone().ByKey(key).Put(tx, f); err != nil {
+// PutFormer stores the former link of a local record for the sync that replaces that of a system. It does nothing after [Retire].
+func PutFormer(tx store.Tx, system string, key connectors.Key, f shadow.Former) error {
+	bound, err := table.BoundSystems.At(system).Load(tx)
+	if err != nil || bound.Lineage == "" {
 		return err
 	}
-	return r.lineage.Put(tx, key, f)
+	lineage := shadow.Lineage(bound.Lineage)
+	if err := lineage.Alone().ByKey(key).Put(tx, f); err != nil {
+		return err
+	}
+	return lineage.Put(tx, key, f)
 }

@@ -435,7 +435,7 @@ func TestCommentDeletedBetweenTwoSyncsLosesItsCopy(t *testing.T) {
 	e.talk(crash, "before")
 	e.await(team, 1, "Regretted")
 	e.settle()
-	l.Entente("sync", "rm", "bugs", "--yes")
+	wantText(t, l.Entente("sync", "rm", "bugs", "--yes"), "1 erasure")
 	jira(http.MethodDelete, "/"+comment.ID, "")
 	l.Entente("sync", "create", "desk:OPS", "team:OPS", "--template", "mirror")
 	e.await(team, 0, "Regretted")
@@ -468,4 +468,29 @@ func TestKilledRemovalIsFinished(t *testing.T) {
 	if out := in.Entente("sync", "ls"); strings.Contains(out, "bugs") {
 		t.Error(out)
 	}
+}
+
+func TestKeptCopyOfAnErasedTicketStaysOutOfTheNextSync(t *testing.T) {
+	t.Parallel()
+	l := startLinked(t, "mirror", day.Simulate(t, "jira", false), day.Simulate(t, "servicenow", false))
+	key, err := l.desk.System.Create(t.Context(), map[string]string{"title": linkedTitle})
+	must(t, err)
+	l.await(l.team, "")
+	l.Entente("record", "erase", "desk:"+string(key), "--yes")
+	rig.Eventually(t, "a task for each copy", func() error {
+		if out, _ := l.Try("holds", "ls"); strings.Count(out, "erased this record") != 2 {
+			return errors.New(out)
+		}
+		return nil
+	})
+	l.Entente("holds", "skip", "--code", "record.erased", "--system", "team") // the desk's task stays open
+	wantText(t, l.Entente("sync", "rm", "bugs", "--yes"), "1 erasure")
+
+	l.Entente("sync", "create", "desk:OPS", "team:incident", "--template", "mirror", "--existing", "copy", "--yes")
+	_, err = l.desk.System.Create(t.Context(), map[string]string{"title": "Later"})
+	must(t, err)
+	awaitTitles(t, l.team, linkedTitle+", Later")
+	l.Entente("verify")
+	awaitTitles(t, l.desk, linkedTitle+", Later")
+	awaitTitles(t, l.team, linkedTitle+", Later")
 }
