@@ -1,6 +1,6 @@
 # Run make to list the targets. .ci/tool builds the development tools at pinned versions.
 .DEFAULT_GOAL := help
-.PHONY: help build run test verify lint generate budget sim e2e bench docs release image run-real docs-serve freeze
+.PHONY: help build run test verify lint generate budget sim e2e bench docs release image docs-serve freeze
 
 help:
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-9s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -12,11 +12,6 @@ build: ## build bin/entente
 run: ## sync a Jira simulator with a ServiceNow simulator, in one process, with a tour
 	@go build -buildvcs=false -o bin/entente ./cmd/entente
 	@bin/entente dev
-
-# Like run, with a real Redmine and a real Request Tracker. It needs root on Debian.
-run-real:
-	.ci/setup-real
-	go run ./bench/e2e/realpair
 
 # Less frequent garbage collection saves a tenth of the time, much of it in the linker.
 test: ## the tests that need only Go

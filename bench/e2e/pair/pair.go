@@ -1,6 +1,6 @@
 // Package pair runs Entente as it is deployed: the real binary as one hub and two agent processes,
 // between a real Redmine ("acme") and a real Request Tracker ("globex"), with the configuration of
-// deploy/examples/redmine-rt. It is used by end-to-end tests, crash tests and "make run-real".
+// deploy/examples/redmine-rt. It is used by end-to-end tests and crash tests.
 package pair
 
 import (
