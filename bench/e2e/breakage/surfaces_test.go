@@ -245,7 +245,8 @@ var (
 	loginLink = regexp.MustCompile(`(http://\S+)/login#\S+`)
 	// consoleEntry matches a red or yellow entry of an agent's page or a hub's.
 	consoleEntry = regexp.MustCompile(`(?s)<li>\s*<span class="mark (?:bad|warn)">.*?</li>|<div class="notice (?:bad|warn)">.*?</div>`)
-	tag          = regexp.MustCompile(`<[^>]*>`)
+	// tag captures a tooltip, which is where an agent's page has a problem's code.
+	tag = regexp.MustCompile(`<[^>]*?(?: title="([^"]*)")?>`)
 )
 
 // readConsole signs in at its first call, and keeps that session as a browser does.
@@ -269,7 +270,7 @@ func (o *observer) readConsole(role string) (entries []string, err error) {
 		err = fmt.Errorf("%s, and not the overview: %s", resp.Status, strings.Join(strings.Fields(tag.ReplaceAllString(string(page), " ")), " "))
 	}
 	for _, entry := range consoleEntry.FindAllString(string(page), -1) {
-		entries = append(entries, html.UnescapeString(strings.Join(strings.Fields(tag.ReplaceAllString(entry, " ")), " ")))
+		entries = append(entries, html.UnescapeString(strings.Join(strings.Fields(tag.ReplaceAllString(entry, " $1 ")), " ")))
 	}
 	return entries, err
 }
