@@ -164,6 +164,10 @@ func withField(err error, table schema.Table) error {
 	if !errors.As(err, &e) || e.Status != http.StatusUnprocessableEntity {
 		return err
 	}
+	if strings.Contains(e.Message, "Project cannot be blank") { // Redmine ignores a project_id that the account may not use
+		e.Class, e.Message = connectors.ClassDenied, "the account may not add issues to the project: "+e.Message
+		return err
+	}
 	longest := 0
 	for _, f := range table {
 		if strings.HasPrefix(e.Message, f.Label+" ") && len(f.Label) > longest {

@@ -22,6 +22,13 @@ func TestValidationErrorNamesField(t *testing.T) {
 	}
 }
 
+// The response is that of a real server after the account's membership was removed.
+func TestCreateWithoutTheProjectIsDenied(t *testing.T) {
+	f, p := newFake(t, Options{})
+	f.status, f.bodies["POST issues.json"] = http.StatusUnprocessableEntity, `{"errors":["Project cannot be blank","Tracker cannot be blank","Status cannot be blank"]}`
+	wantError(t, create(t, p, nil).Err, connectors.ClassDenied, "")
+}
+
 func TestUpdateReturnsRecordOrIgnoredField(t *testing.T) {
 	f, p := newFake(t, Options{})
 	read(t, p, "12")
