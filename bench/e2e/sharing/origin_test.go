@@ -117,7 +117,7 @@ func TestUnlinkedTicketKeepsTheCommentsOfItsFormerCustomer(t *testing.T) {
 
 func TestHostileSecondLabelPassesNoTicketToAnotherCustomer(t *testing.T) {
 	acme, globex, initech := twoCustomers(t, "--template", "provider")
-	globex.comment(globex.create("From Globex"), "Our VPN key is tulip")
+	globex.comment(globex.create("From Globex", "labels", "acme"), "Our VPN key is tulip")
 	acme.awaitText("tulip")
 	acme.edit(acme.awaitTicket("From Globex"), "labels", "initech")
 	acme.awaitHold("record.other_pact")
