@@ -134,6 +134,7 @@ func TestDiskFillsUp(t *testing.T) {
 		cfg.Sizes.Reserve, cfg.Sizes.Ballast = 0, 12<<20 // the default reserve, about 46 MiB here, has room for a compaction
 		cfg.Sizes.Checkpoint, cfg.Sizes.TrailingLog = 2<<20, 4<<20
 		cfg.Timing.CheckpointInterval = time.Second
+		cfg.Limits.SiteStoredBytes = 1 << 30 // the default keeps one site from filling the volume
 	})
 	node := c.Leader()
 	hubtest.Eventually(t, "readiness", func() bool { return node.Hub().Readyz() == nil })
