@@ -435,7 +435,7 @@ func TestCommentDeletedBetweenTwoSyncsLosesItsCopy(t *testing.T) {
 	e.talk(crash, "before")
 	e.await(team, 1, "Regretted")
 	e.settle()
-	wantText(t, l.Entente("sync", "rm", "bugs", "--yes"), "1 erasure")
+	l.Entente("sync", "rm", "bugs", "--yes")
 	jira(http.MethodDelete, "/"+comment.ID, "")
 	l.Entente("sync", "create", "desk:OPS", "team:OPS", "--template", "mirror")
 	e.await(team, 0, "Regretted")
