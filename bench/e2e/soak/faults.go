@@ -23,6 +23,10 @@ func (r *run) faults() []fault {
 	vendors := func(faults ...simkit.Fault) func() {
 		return func() {
 			for _, s := range r.sites {
+				for i := range faults {
+					// People correct comments through the API, and the oracle must know that they succeeded.
+					faults[i].ExceptUser = s.company.Sim.Definition.UserAuth.Username
+				}
 				s.company.Sim.SetFaults(faults...)
 			}
 		}

@@ -33,6 +33,8 @@ type Fault struct {
 	// whose pattern contains it. Empty values match all.
 	Kind    Kind
 	Pattern string
+	// ExceptUser exempts the calls with this user name in basic authentication.
+	ExceptUser string
 	// Rate is the probability that a matching call fails. Zero means always.
 	Rate float64
 	// Times limits how many calls fail. Zero means no limit.
@@ -53,9 +55,10 @@ func (s *Server) SetFaults(faults ...Fault) {
 	s.faults = Map(faults, func(f Fault) *Fault { return &f })
 }
 
-func (s *Server) pickFault(pattern string, kind Kind) *Fault {
+func (s *Server) pickFault(pattern string, kind Kind, r *http.Request) *Fault {
+	user, _, _ := r.BasicAuth()
 	for _, f := range s.faults {
-		matches := (f.Kind == "" || f.Kind == kind) && strings.Contains(pattern, f.Pattern)
+		matches := (f.Kind == "" || f.Kind == kind) && strings.Contains(pattern, f.Pattern) && (user == "" || user != f.ExceptUser)
 		exhausted := f.Times > 0 && f.hits >= f.Times
 		if matches && !exhausted && (f.Rate == 0 || s.random.Float64() < f.Rate) {
 			f.hits++

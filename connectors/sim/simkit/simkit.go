@@ -262,7 +262,7 @@ func (s *Server) call(pattern string, kind Kind, h http.HandlerFunc, r *http.Req
 	s.runJobs()
 	s.kind = kind
 	response := httptest.NewRecorder()
-	fault := s.pickFault(pattern, kind)
+	fault := s.pickFault(pattern, kind, r)
 	if fault == nil || fault.Type == FaultDropResponse {
 		h(response, r)
 	} else if fault.Type == FaultLate {
