@@ -40,6 +40,8 @@ func shortenings() []shortening {
 		// The sizes at which the stores reclaim space, which the day's writes would not reach in an hour.
 		{"agent/store/badger.go", "memTableBytes", "8 << 20", "2 << 20"},
 		{"agent/store/badger.go", "levelZeroTables", "20", "1"},
+		// This keeps the size of a release. A smaller one adds a level, whose old versions come and go every 20 minutes.
+		{"agent/store/badger.go", "baseLevelBytes", "levelZeroTables * memTableBytes", "160 << 20"},
 		{"hub/store/database.go", "levelZeroTables", "[...]int{8, 7, 9, 11, 13, 5, 17}", "[...]int{1}"},
 		{"hub/store/store.go", "opts.MemTableBytes", "16 << 20", "512 << 10"},
 
