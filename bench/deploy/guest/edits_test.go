@@ -87,12 +87,15 @@ func (u *users) start() {
 	u.stopping.Store(false)
 	u.failure.Store(nil)
 	u.running.Go(func() {
-		for ; !u.stopping.Load(); time.Sleep(300 * time.Millisecond) {
+		for !u.stopping.Load() {
+			began := time.Now()
 			u.addNote()
 			if err := u.work(); err != nil {
 				u.failure.Store(&err)
 				return
 			}
+			// At a fixed rate, the edits can take all of an emulated processor, and the administrator's commands time out.
+			time.Sleep(300*time.Millisecond + min(4*time.Since(began), 10*time.Second))
 		}
 	})
 }
