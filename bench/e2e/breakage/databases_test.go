@@ -30,7 +30,7 @@ func databaseBreakages() []breakage {
 	}, {
 		name: "PostgreSQL column renamed", systems: databasePair,
 		inflict: alter("ALTER TABLE orders RENAME remark TO note", "ALTER TABLE orders RENAME note TO remark"),
-		want:    symptom{code: "field.missing", cause: "remark"}, also: []string{"system.needs_change"},
+		want:    symptom{code: "system.needs_change", cause: "orders.remark (gone)"}, also: []string{"field.missing"},
 	}, {
 		name: "PostgreSQL new required column", systems: databasePair,
 		inflict: alter("ALTER TABLE orders ADD region text NOT NULL DEFAULT ''\nALTER TABLE orders ALTER region DROP DEFAULT", "ALTER TABLE orders DROP region"),
