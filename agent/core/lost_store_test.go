@@ -59,6 +59,31 @@ func TestLostStoreKeepsEditOfPartlySharedRecord(t *testing.T) {
 	}
 }
 
+// The store is lost before it has published the copy's first checkpoint, and the system has no history.
+func TestLostStoreSendsNothingFromAnUntouchedCopy(t *testing.T) {
+	t.Parallel()
+	for _, touched := range []bool{false, true} {
+		caps := memory.All()
+		caps.History = false
+		w := newWorld(t, 1, caps)
+		acme, globex := w.sites[0], w.sites[1]
+		globex.createAndPublish("first")
+		acme.applyFeedOnly()
+		acme.loseStore()
+		if touched {
+			acme.edit("1", "title", "edited here")
+		}
+		w.now += 60_000
+		globex.edit("1", "title", "second")
+		globex.readAndPublish("1")
+		w.runUntilIdle()
+		acme.wantField("1", "title", "second")
+		if lost := w.hub.lostValues; lost["first"] || lost["edited here"] != touched {
+			t.Errorf("touched: %t; the conflicts have %v", touched, lost)
+		}
+	}
+}
+
 func TestLostStoreDeletesCopyOfInternalComment(t *testing.T) {
 	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)

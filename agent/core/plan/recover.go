@@ -51,7 +51,7 @@ func recoverField(p *Planner, f crdt.Field, observed model.Tuple, val value.Valu
 		return true
 	}
 	switch {
-	case !known:
+	case !known && !isUntouchedCopy(p.Rec):
 		return false
 	case !edited:
 		restoreShadowField(p, f, observed, was, want)
@@ -63,6 +63,12 @@ func recoverField(p *Planner, f crdt.Field, observed model.Tuple, val value.Valu
 	return true
 }
 
+// isUntouchedCopy reports whether the agent has created a record, and nobody has changed it since. That shows without a
+// history, and although the store was lost before it published the record's first checkpoint.
+func isUntouchedCopy(rec *connectors.Record) bool {
+	return rec.CreatedBy.Self && !rec.Created.IsZero() && rec.Updated.Equal(rec.Created)
+}
+
 // recoverUnresolved is recoverField for a value with a reference that cannot be resolved yet. The read
 // that resolves it no longer rebuilds the shadow, and would choose one side as in an initial sync. So
 // the shadow is set such that the value then counts as an edit.
@@ -70,7 +76,7 @@ func recoverUnresolved(p *Planner, f crdt.Field, observed model.Tuple, problem *
 	saved := p.Checkpoint()
 	want := desiredRegister(p, f)
 	switch was, known := saved.Field(f); {
-	case known && was.HasValues(shadow.ValuesOf(observed)):
+	case known && was.HasValues(shadow.ValuesOf(observed)), !known && isUntouchedCopy(p.Rec):
 		restoreShadowField(p, f, observed, was, want)
 		return
 	case known && was.HasVersion(&want.Op):
