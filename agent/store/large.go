@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Badger's transactions hold about a megabyte, and a record with many long fields needs more. Its value log would take
@@ -104,9 +106,7 @@ func (s *Badger) fit(tx *badgerTx, changes []change) ([]change, error) {
 		for part := range slices.Chunk(c.value, partBytes) {
 			parts, next = append(parts, change{key: partKey(next), value: part}), next+1
 		}
-		if !slices.Contains(tables, c.key[0]) {
-			tables = append(tables, c.key[0])
-		}
+		tables = lists.Add(tables, c.key[0])
 		size -= len(c.value) - 16
 		c.value, c.meta = binary.BigEndian.AppendUint64(ref, next), inParts
 	}

@@ -18,7 +18,7 @@
 //   - how HTML is rewritten and Markdown is escaped, and whether an empty file can be attached
 //   - Microsoft Entra ID, the rate limit headers, and any version of Server
 //
-// Within connectors, it may import connectors, kit/... and markup.
+// Within connectors, it may import connectors, kit/..., markup and markup/scan.
 package azuredevops
 
 import (

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors/kit/condition"
+	"github.com/entente-sync/entente/connectors/markup/scan"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -32,7 +33,7 @@ func validateCondition(wiql string) error {
 	if wiqlClauses.MatchString(bare) {
 		return errors.New("give only the condition, without SELECT, ORDER BY or ASOF")
 	}
-	if !condition.IsBalanced(bare) {
+	if !scan.HasBalancedParens(bare) {
 		return errors.New("the condition has unbalanced parentheses")
 	}
 	return nil

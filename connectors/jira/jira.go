@@ -23,7 +23,7 @@
 //     form.
 //   - Registering a webhook needs an API token on Cloud, or Data Center 10.
 //
-// Within connectors, it may import connectors, kit/... and markup.
+// Within connectors, it may import connectors, kit/..., markup and markup/scan.
 package jira
 
 import (

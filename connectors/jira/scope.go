@@ -12,7 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
-	"github.com/entente-sync/entente/connectors/kit/condition"
+	"github.com/entente-sync/entente/connectors/markup/scan"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -31,7 +31,7 @@ func validateCondition(jql string) error {
 	if jqlOrderBy.MatchString(bare) {
 		return errors.New("remove ORDER BY")
 	}
-	if !condition.IsBalanced(bare) {
+	if !scan.HasBalancedParens(bare) {
 		return errors.New("the parentheses are not balanced")
 	}
 	return nil

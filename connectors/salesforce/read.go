@@ -44,8 +44,7 @@ func (r reader) columns() []string {
 			columns = append(columns, f.columnNames()...)
 		}
 	}
-	slices.Sort(columns)
-	columns = slices.Compact(columns)
+	columns = lists.SortedSet(columns)
 	subquery := func(relationship string, childColumns []string, condition string) {
 		if relationship != "" {
 			columns = append(columns, "("+selectFrom(childColumns, relationship, "IsDeleted = false", condition)+" ORDER BY CreatedDate,Id)")

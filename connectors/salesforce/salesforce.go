@@ -28,7 +28,7 @@
 //   - Sforce-Auto-Assign on collections
 //   - the download of images in rich text, and the rejection of empty files
 //
-// Within connectors, it may import connectors, kit/... and pubsub.
+// Within connectors, it may import connectors, kit/..., markup/scan and pubsub.
 package salesforce
 
 import (

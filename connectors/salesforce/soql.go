@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/connectors/kit/condition"
+	"github.com/entente-sync/entente/connectors/markup/scan"
 )
 
 // Id prefixes of standard objects.
@@ -78,7 +78,7 @@ func (o *object) selectInScope(columns []string, conditions ...string) string {
 // validateCondition checks that an administrator's condition stays within the
 // parentheses that are put around it. Salesforce checks the rest.
 func validateCondition(s string) error {
-	if bare := literalSyntax.ReplaceAllString(s, ""); strings.Contains(bare, "'") || !condition.IsBalanced(bare) {
+	if bare := literalSyntax.ReplaceAllString(s, ""); strings.Contains(bare, "'") || !scan.HasBalancedParens(bare) {
 		return errors.New("the condition has unbalanced parentheses or quotes")
 	}
 	return nil

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/hub"
@@ -48,8 +47,7 @@ func (f *clusterFile) load(r *configfile.File, hasNodePort bool, cfg *hub.Config
 			s.Hosts = append(s.Hosts, cluster.Hosts(address)...)
 		}
 	}
-	slices.Sort(s.Hosts)
-	s.Hosts = slices.Compact(s.Hosts)
+	s.Hosts = lists.SortedSet(s.Hosts)
 	for _, path := range s.CA.Files() {
 		text, err := os.ReadFile(path)
 		if err != nil {

@@ -112,12 +112,7 @@ func NormalizeText(v value.Value) value.Value {
 	if v.Kind() != value.KindText {
 		return v
 	}
-	letters := strings.Map(func(r rune) rune {
-		if unicode.IsLetter(r) || unicode.IsNumber(r) {
-			return unicode.ToLower(r)
-		}
-		return -1
-	}, v.AsText())
+	letters := Letters(v.AsText())
 	if letters == "" {
 		return TrimTextValue(v)
 	}
@@ -163,4 +158,14 @@ func Digest(values map[string]value.Value) string { return shadow.TupleFrom(valu
 // IsEmpty reports whether a local value is null, a blank text or an unchecked box.
 func IsEmpty(v value.Value) bool {
 	return TrimTextValue(v).IsNull() || v.Kind() == value.KindBool && !v.AsBool()
+}
+
+// Letters returns the letters and numerals of text in lower case.
+func Letters(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.IsNumber(r) {
+			return unicode.ToLower(r)
+		}
+		return -1
+	}, text)
 }

@@ -70,7 +70,7 @@ func isShortened(p *Planner, f crdt.Field, full value.Value, observed model.Tupl
 	}
 	local := p.Locals(f)[0]
 	start, end, marked := strings.Cut(observed.Get(local).AsText(), model.ShortenedMark)
-	return truncater.Truncated(f, full, observed) || marked && strings.HasSuffix(lettersOf(full.AsText()), lettersOf(end)) &&
+	return truncater.Truncated(f, full, observed) || marked && strings.HasSuffix(model.Letters(full.AsText()), model.Letters(end)) &&
 		truncater.Truncated(f, full, model.Tuple{{Name: local, Value: value.Text(start + model.ShortenedMark)}})
 }
 

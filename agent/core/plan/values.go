@@ -3,8 +3,6 @@ package plan
 import (
 	"maps"
 	"slices"
-	"strings"
-	"unicode"
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/crdt"
@@ -205,17 +203,7 @@ func differsInSubstance(p *Planner, f crdt.Field, a, b model.Tuple) bool {
 		// Only the database knows which date it makes of a literal, such as one with a time of day.
 		return !first.Equal(second) && !literal.Contains(first) && !literal.Contains(second)
 	}
-	return lettersOf(first.AsText()) != lettersOf(second.AsText())
-}
-
-// lettersOf returns the letters and digits of text in lower case.
-func lettersOf(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsLetter(r) || unicode.IsDigit(r) {
-			return unicode.ToLower(r)
-		}
-		return -1
-	}, text)
+	return model.Letters(first.AsText()) != model.Letters(second.AsText())
 }
 
 // textWasDropped reports whether a text was written, but the system stored none.

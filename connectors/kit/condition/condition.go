@@ -121,18 +121,3 @@ func (t Term) Satisfy(fields map[string]value.Value, f *connectors.FieldSchema) 
 	out[f.Name] = v
 	return out
 }
-
-// IsBalanced reports whether the parentheses of a condition without its quoted texts are balanced. Otherwise
-// the condition could escape from those that a connector puts around it.
-func IsBalanced(bare string) bool {
-	depth := 0
-	for i := 0; i < len(bare) && depth >= 0; i++ {
-		switch bare[i] {
-		case '(':
-			depth++
-		case ')':
-			depth--
-		}
-	}
-	return depth == 0
-}

@@ -4,5 +4,5 @@
 //
 // Package postgres has an Executor for pgx, and package sqltable one for database/sql drivers.
 //
-// Within connectors, it may import connectors, batch, cache, condition, cursor and netguard.
+// Within connectors, it may import connectors, batch, cache, cursor, netguard and markup/scan.
 package sqlkit

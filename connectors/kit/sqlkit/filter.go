@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/condition"
+	"github.com/entente-sync/entente/connectors/markup/scan"
 )
 
 // quotesAndComments matches the parts of a condition in which a parenthesis has no meaning.
@@ -18,7 +18,7 @@ func validateFilter(system, filter string) error {
 		return connectors.BadSetting(system, "scope.filter", "write one condition without a semicolon; in a text, write it as char(59), or chr(59) in PostgreSQL")
 	}
 	bare := quotesAndComments.ReplaceAllString(filter, " ")
-	if !condition.IsBalanced(bare) || strings.ContainsAny(bare, "'\"`\x00") || strings.Contains(bare, "/*") {
+	if !scan.HasBalancedParens(bare) || strings.ContainsAny(bare, "'\"`\x00") || strings.Contains(bare, "/*") {
 		return connectors.BadSetting(system, "scope.filter", "write one condition whose parentheses, quotes and comments are closed; in a text, write a quote twice")
 	}
 	return nil

@@ -197,7 +197,8 @@ func IsPunct(c rune) bool { return unicode.IsPunct(c) || unicode.IsSymbol(c) }
 // IsLetterLike reports whether c is neither punctuation, a symbol nor a space.
 func IsLetterLike(c rune) bool { return !IsPunct(c) && !unicode.IsSpace(c) }
 
-// HasBalancedParens reports whether the parentheses in s are balanced.
+// HasBalancedParens reports whether the parentheses in s are balanced. A user's query condition, without its quoted
+// texts, must be so, or it could escape from the parentheses that a connector puts around it.
 func HasBalancedParens(s string) bool {
 	depth := 0
 	for i := 0; i < len(s) && depth >= 0; i++ {
