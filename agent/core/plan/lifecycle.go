@@ -193,7 +193,7 @@ func addToCreate(p *Planner, f crdt.Field, writes model.Tuple, r *Register) {
 
 // confirmUnsetFields initializes the shadow of the fields that a create did not set. Values that
 // the system filled in are not edits, except for the record's number and URL, which capture emits,
-// and those that setBySystem describes. A backfill sends none of those.
+// those that setBySystem describes, and paired ones. A backfill sends none of those.
 func confirmUnsetFields(p *Planner, in *Intent) {
 	past := backfilledUntil(p)
 	for _, f := range p.Sys.Binding.Fields() {
@@ -238,6 +238,9 @@ func confirmUnsetFields(p *Planner, in *Intent) {
 			setFirstValue(p, f, observed, "")
 		default:
 			setFirstValue(p, f, observed, shadow.UnsharedDefault)
+		}
+		if _, paired := pairOf(p, f, observed); paired && !isBackfill(p) { // the administrator has said what this default means
+			shareIfUnset(p, f, observed)
 		}
 	}
 }

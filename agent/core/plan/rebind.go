@@ -89,7 +89,7 @@ func remapField(p *Planner, f crdt.Field, newRule bool) {
 		return // counters are not transformed by bindings
 	}
 	want := desiredRegister(p, f)
-	if want.IsZero() && (!sendsField(p, f) || isSystemDefault(p, f)) {
+	if want.IsZero() && (!sendsField(p, f) || isSystemDefault(p, f) && (isBackfill(p) || !isPairAwaited(p, f, observed))) {
 		return
 	}
 	wanted, ok := want.readable()

@@ -237,6 +237,12 @@ func backfillBounds(p *Planner, id crdt.RecordID) (created, marked, connected in
 	return life.Op.Stamp.Millis(), mark.Op.Stamp.Millis(), p.Times.GetConnectedMillis() - p.Self.AheadMillis - 1
 }
 
+// isBackfill reports whether a load of existing records has shared the record, and not an edit.
+func isBackfill(p *Planner) bool {
+	_, marked, _ := backfillBounds(p, p.Shadow.ID)
+	return marked > 0
+}
+
 // backfilledUntil returns the time, on the hub's clock, up to which the content of the record certainly counts as backfill, or 0
 // if none does.
 func backfilledUntil(p *Planner) int64 {

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
@@ -26,11 +27,11 @@ type linked struct {
 
 const linkedTitle = "Crash"
 
-func startLinked(t *testing.T, template string, desk, team *day.Company) linked {
+func startLinked(t *testing.T, template string, desk, team *day.Company, flags ...string) linked {
 	t.Helper()
 	in := start(t, rig.Binary(t), rig.Dir(t))
 	first := in.addSystem("desk", desk)
-	in.Entente("sync", "create", first, in.addSystem("team", team), "--template", template, "--name", "bugs", "--yes")
+	in.Entente(append([]string{"sync", "create", first, in.addSystem("team", team), "--template", template, "--name", "bugs", "--yes"}, flags...)...)
 	return linked{in, desk, team}
 }
 
@@ -109,6 +110,42 @@ func TestFixWakesTheEscalatedTicket(t *testing.T) {
 	l.pairInForm("To Do", "hold")
 	l.move(team, "To Do", desk, "status:hold")
 	l.move(team, "Done", desk, "status:open")
+}
+
+// Nobody has chosen an issue's first status, but the administrator has paired it. Tickets of the initial load keep theirs.
+func TestEscalatedTicketWaitsFromTheStart(t *testing.T) {
+	t.Parallel()
+	for name, pairedFirst := range map[string]bool{"paired, then escalated": true, "escalated, then paired": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			desk, team := day.Simulate(t, "zendesk", false), day.Simulate(t, "jira", false)
+			_, err := desk.System.Create(t.Context(), map[string]string{"title": "Loaded", "labels": "escalate"})
+			must(t, err)
+			key, err := desk.System.Create(t.Context(), map[string]string{"title": linkedTitle})
+			must(t, err)
+			time.Sleep(3 * time.Second) // both tickets are clearly older than the sync
+			l := startLinked(t, "escalate", desk, team, "--existing", "copy")
+			pair := func() {
+				l.edit("--field", "status", "--use", "desk:status", "--map", "team:To Do=desk:hold", "--map", "team:Done=desk:open")
+			}
+			if pairedFirst {
+				pair()
+			}
+			time.Sleep(3 * time.Second) // and the escalation is clearly newer
+			must(t, desk.System.Edit(t.Context(), key, map[string]string{"labels": "escalate"}))
+			l.await(desk, "OPS-")
+			if !pairedFirst {
+				pair()
+			}
+			l.await(desk, "status:hold")
+			l.move(team, "Done", desk, "status:open")
+			tickets, err := desk.System.Tickets(t.Context())
+			must(t, err)
+			if all := fmt.Sprint(tickets); strings.Contains(all, "status:hold") || !strings.Contains(all, "OPS-1") || !strings.Contains(all, "OPS-2") {
+				t.Errorf("want two escalated tickets, and none on hold: %s", all)
+			}
+		})
+	}
 }
 
 func TestPairsOfAMirrorDoNotBounce(t *testing.T) {
