@@ -121,13 +121,17 @@ func isSameContent(written, stored value.Value) bool {
 
 // isSameDatum reports whether two values of columns differ only in their notation.
 func isSameDatum(a, b value.Value) bool {
+	s, aIsWall, aIsTime := literal.TimeOf(a)
+	t, bIsWall, bIsTime := literal.TimeOf(b)
 	switch x, y := rationalOf(a), rationalOf(b); {
 	case a.Abbreviated().Equal(b.Abbreviated()), literal.SameJSON(a, b):
 		return true
 	case x != nil && y != nil:
 		return x.Cmp(y) == 0
-	case literal.KindOf(a) == literal.Wall: // in an array, each site gives it the offset of its own zone
-		return literal.InZone(a, time.UTC).Equal(literal.InZone(b, time.UTC))
+	case aIsWall && bIsWall: // in an array, each site gives it the offset of its own zone
+		return s.Format(literal.WallLayout) == t.Format(literal.WallLayout)
+	case aIsTime && bIsTime: // SQLite keeps the notation that an application wrote
+		return s.Equal(t)
 	case a.Kind() != b.Kind():
 		return false
 	case a.Kind() == value.KindList, a.Kind() == value.KindMap && slices.Equal(a.Keys(), b.Keys()):
