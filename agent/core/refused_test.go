@@ -209,6 +209,17 @@ func TestRefusedFieldHoldsOnlyItself(t *testing.T) {
 	}
 }
 
+func TestRefusedCreateNamesTheField(t *testing.T) {
+	t.Parallel()
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
+	globex.refuseAll(connectors.Error{Class: connectors.ClassInvalid, Field: "title", Message: "too long"})
+	acme.sys.Create("jane", textFields("title", "second", "description", "long"), time.Time{})
+	w.runFor(10 * time.Second)
+	if all := globex.heldChanges(); len(all) != 1 || !strings.HasPrefix(all[0].Message, "title: too long") {
+		t.Errorf("holds %+v", all)
+	}
+}
+
 // A setting that refuses every create must not cost a search for each record.
 func TestHopelessCreatesAreSearchedOnce(t *testing.T) {
 	t.Parallel()

@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -114,6 +115,9 @@ func suspectOf(p *plan.Planner, f crdt.Field, blamed string) suspect {
 // HandleRefusedCreate handles a create, or the lookup before it, that the system refused. It tries again with
 // fewer fields, or else holds the record.
 func HandleRefusedCreate(p *plan.Planner, in *plan.Intent, fault model.Fault) {
+	if !strings.Contains(fault.Message, fault.Field) { // the hold is on the whole record
+		fault.Message = fault.Field + ": " + fault.Message
+	}
 	if fault.Taken && !fault.KeyTaken {
 		p.Do(plan.ClaimUniqueValues{Intent: in})
 	}
