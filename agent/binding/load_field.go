@@ -17,7 +17,7 @@ import (
 )
 
 func (l *loader) fields(n yamlfile.Node) {
-	if !n.Want(yamlfile.Mapping) {
+	if n.Shape() != yamlfile.Null && !n.Want(yamlfile.Mapping) { // a generated binding may have only comments there
 		return
 	}
 	if len(n.Entries()) == 0 {
