@@ -292,6 +292,12 @@ func createDatabase(path, agentFile string) error {
 	if err != nil {
 		return err
 	}
+	if dir := filepath.Dir(path); os.Mkdir(dir, 0o700) == nil { // such as "files", which a new agent lacks
+		if d, err := os.Open(dir); err == nil {
+			atomicfile.CopyOwner(d, info)
+			d.Close()
+		}
+	}
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
