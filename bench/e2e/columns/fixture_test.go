@@ -169,6 +169,15 @@ func (d *database) text(t failer, query string) string {
 	return strings.Join(lines, ";")
 }
 
+// returns reports an error unless a query has the wanted text.
+func (d *database) returns(t failer, query, want string) error {
+	t.Helper()
+	if got := d.text(t, query); got != want {
+		return fmt.Errorf("%s: %s returns %q, want %q", d.dialect, query, got, want)
+	}
+	return nil
+}
+
 // columns returns the columns of the table as its connector describes them.
 func (d *database) columns(t *testing.T) []*sqlkit.Column {
 	t.Helper()
@@ -233,12 +242,7 @@ func connect(t *testing.T, a, b *database, fields map[string]string) *pair {
 // await waits until a query has the wanted result, and then until the agents have no work and no holds.
 func (p *pair) await(t failer, d *database, query, want string) {
 	t.Helper()
-	p.eventually(t, func() error {
-		if got := d.text(t, query); got != want {
-			return errors.Join(fmt.Errorf("%s: %s returns %q, want %q", d.dialect, query, got, want), p.CheckIdle())
-		}
-		return p.CheckIdle()
-	})
+	p.eventually(t, func() error { return errors.Join(d.returns(t, query, want), p.CheckIdle()) })
 }
 
 func (p *pair) eventually(t failer, check func() error) {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -67,8 +68,12 @@ func TestLocalTimeArrivesAsItsPointInTime(t *testing.T) {
 	}
 }
 
-// forgetful loses the result of every write, as a crash of the agent would.
-type forgetful struct{ table }
+// forgetful loses the result of every write, as a crash of the agent would. After a write it finds nothing out until
+// the agent restarts, because a table loads the evidence of its creates only then, or when it has missed a result itself.
+type forgetful struct {
+	table
+	wrote atomic.Bool
+}
 
 type table interface {
 	connectors.Object
@@ -78,7 +83,15 @@ type table interface {
 	connectors.Discoverer
 }
 
-func (f forgetful) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
+func (f *forgetful) Find(ctx context.Context, correlation string) ([]connectors.Key, error) {
+	if f.wrote.Load() {
+		return nil, &connectors.Error{Class: connectors.ClassUnavailable, Message: "the agent has not restarted"}
+	}
+	return f.table.Find(ctx, correlation)
+}
+
+func (f *forgetful) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
+	f.wrote.Store(true)
 	results := f.table.Write(ctx, ws)
 	for i := range results {
 		if results[i].Err == nil {
@@ -101,10 +114,14 @@ func TestConvertedValueIsNotSentBack(t *testing.T) {
 			b := newDatabase(t, "mysql", "CREATE TABLE t (id int PRIMARY KEY, note text, amount decimal(5,2), ratio float, at datetime, doc json)")
 			b.system.Options["time_zone"] = "America/New_York" // where the clocks show 01:30 twice on November 1
 			if results == "lost" {
-				b.system.Wrap = func(o connectors.Object) connectors.Object { return forgetful{o.(table)} }
+				b.system.Wrap = func(o connectors.Object) connectors.Object { return &forgetful{table: o.(table)} }
 			}
 			p := connect(t, a, b, a.generatedFields(t))
 			a.exec(t, "INSERT INTO t VALUES (1, 'a', '"+strings.ReplaceAll(first, "|", "', '")+"')")
+			if results == "lost" {
+				p.eventually(t, func() error { return b.returns(t, "SELECT id FROM t", "1") })
+				must(t, p.Agents[1].Restart())
+			}
 			p.await(t, b, atB, `1.23|0.125|2026-11-01 01:30:00|{"a": 2, "b": 1}`)
 			b.exec(t, "UPDATE t SET note = 'b'")
 			p.await(t, a, atA, "b|"+first)
