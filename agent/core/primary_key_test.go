@@ -107,6 +107,20 @@ func TestEqualCopiesLinkWithoutWrites(t *testing.T) {
 	})
 }
 
+// If each site loaded one table of the cycle first, the rows of each would wait for the site's other table.
+func TestEqualCopiesOfACycleLinkWhicheverSiteAnnouncesFirst(t *testing.T) {
+	t.Parallel()
+	rows := []string{"staff id=1 store=1", "store id=1 manager=1"}
+	for seed := range uint64(32) {
+		w, acme, globex := newDatabases(t, seed, "staff store")
+		acme.put(rows...)
+		globex.put(rows...)
+		w.settle()
+		wantSynced(acme, globex, rows...)
+		w.wantRowRecords(len(rows))
+	}
+}
+
 func (w *world) wantRowRecords(want int) {
 	w.t.Helper()
 	got := 0

@@ -148,6 +148,10 @@ func MayRead(t *txn.Txn, system string) (bool, error) {
 	if !t.PactOf(system).PrimaryKey {
 		return true, nil
 	}
+	return hasTurn(t, system)
+}
+
+func hasTurn(t *txn.Txn, system string) (bool, error) {
 	st, err := loadExisting(t, system)
 	return st.GetFinished() || phaseOf(st) == model.PhaseFirst, err
 }
@@ -174,11 +178,30 @@ func advanceTable(t *txn.Txn, system string, st *state) error {
 			return err
 		}
 	}
+	t.WakeAt(t.Now) // for the other tables of its cycle
 	return update(t, system, func(st *state) { st.Phase = string(model.PhaseFirst) })
 }
 
+// firstOfCycle returns the table with the smallest record type among system and those that form a cycle of foreign keys with it.
+func firstOfCycle(t *txn.Txn, system string) string {
+	p, cycle := t.PactOf(system), []string{system}
+	first, smallest := system, p.Record
+	for next := 0; next < len(cycle); next++ {
+		for to, target := range t.Config.Systems[cycle[next]].KeyTargets {
+			if p.Precedes(to) {
+				continue
+			}
+			if cycle = lists.Add(cycle, target); to < smallest {
+				first, smallest = target, to
+			}
+		}
+	}
+	return first
+}
+
 // awaitTurn reports whether a table must not read its rows yet. It announces the table once those that precede it
-// are loaded.
+// are loaded, and the first of its cycle has its turn. The rows of a cycle wait for the listings of its other tables,
+// so two sites that each had the turn of one table would wait for each other.
 func awaitTurn(t *txn.Txn, system string) (bool, error) {
 	p, targets := t.PactOf(system), t.Config.Systems[system].KeyTargets
 	for i := range p.Fields {
@@ -186,6 +209,11 @@ func awaitTurn(t *txn.Txn, system string) (bool, error) {
 			if st, err := loadExisting(t, targets[to]); err != nil || !st.GetFinished() {
 				return true, err
 			}
+		}
+	}
+	if first := firstOfCycle(t, system); first != system {
+		if ok, err := hasTurn(t, first); err != nil || !ok {
+			return true, err
 		}
 	}
 	own, err := announce(t, system)
