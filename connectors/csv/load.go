@@ -194,7 +194,7 @@ func (t *table) loadMissing(ctx context.Context) error {
 func (t *table) read(ctx context.Context, info volume.Info) error {
 	sameInfo := t.current != nil && t.current.info == info
 	if !sameInfo && t.Complete == CompleteAuto {
-		if err := sqlkit.Sleep(ctx, time.Until(t.seenAt.Add(t.Settle))); err != nil {
+		if err := connectors.Sleep(ctx, time.Until(t.seenAt.Add(t.Settle))); err != nil {
 			return err
 		}
 		if err := t.readMarker(ctx, info.Name); err != nil { // it may have followed the file

@@ -335,7 +335,7 @@ func (t *logicalTable) awaitVisible(ctx context.Context, changes []loggedChange,
 		if time.Now().After(deadline) {
 			return sqlkit.Problem(connectors.ClassUnavailable, "", "a committed transaction is not visible yet; it may be waiting for a synchronous standby")
 		}
-		if err := sqlkit.Sleep(ctx, delay); err != nil {
+		if err := connectors.Sleep(ctx, delay); err != nil {
 			return err
 		}
 		if last, err = t.takeSnapshot(ctx); err != nil {

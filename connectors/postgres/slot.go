@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 )
 
@@ -174,7 +175,7 @@ func (s *slot) release(ctx context.Context) (slotState, error) {
 				return state, err
 			}
 		}
-		if err := sqlkit.Sleep(ctx, 10*time.Millisecond); err != nil {
+		if err := connectors.Sleep(ctx, 10*time.Millisecond); err != nil {
 			return state, err
 		}
 	}
@@ -236,7 +237,7 @@ func (s *slot) startGuard() {
 }
 
 func (s *slot) limitWAL(ctx context.Context) {
-	for sqlkit.Sleep(ctx, s.conn.guardInterval) == nil {
+	for connectors.Sleep(ctx, s.conn.guardInterval) == nil {
 		state, err := s.state(ctx)
 		if err != nil || state.retained <= s.conn.options.MaxWALMB {
 			continue // Changes reports an unreachable server

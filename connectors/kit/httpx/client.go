@@ -145,7 +145,7 @@ func setDefaults(cfg *Config) {
 		cfg.MaxWait = defaultMaxWait
 	}
 	if cfg.Sleep == nil {
-		cfg.Sleep = sleep
+		cfg.Sleep = connectors.Sleep
 	}
 	if cfg.Random == nil {
 		cfg.Random = rand.Float64
@@ -363,20 +363,8 @@ func backoff(attempt int, random float64) time.Duration {
 
 // Pause waits for d. If ctx ends first, the error is of ClassUnavailable. op is as in [Request].
 func (c *Client) Pause(ctx context.Context, op string, d time.Duration) error {
-	if err := sleep(ctx, d); err != nil {
+	if err := connectors.Sleep(ctx, d); err != nil {
 		return c.Unavailable(op, "", err)
 	}
 	return nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -8,7 +8,6 @@ import (
 	"net"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/netguard"
@@ -135,15 +134,5 @@ func ErrNoTLS(cause error) *connectors.Error {
 	return &connectors.Error{
 		Class: connectors.ClassUnavailable, Message: "the server does not offer TLS, which sslmode requires", Err: cause,
 		Hint: "turn on ssl at the server or, on a trusted network, add ?sslmode=disable to the system's address",
-	}
-}
-
-// Sleep waits for d, or returns the error of ctx if that ends first.
-func Sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }

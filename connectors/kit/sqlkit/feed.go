@@ -113,13 +113,13 @@ func (f *Feed[P, T, C]) run() {
 		case <-f.closed.Done():
 			return
 		}
-		if Sleep(f.closed, joinDelay) != nil {
+		if connectors.Sleep(f.closed, joinDelay) != nil {
 			return
 		}
 		ctx, cancel := context.WithCancel(f.closed)
 		if s := f.newStream(cancel); s != nil {
 			f.running.Go(func() {
-				for Sleep(ctx, checkInterval) == nil {
+				for connectors.Sleep(ctx, checkInterval) == nil {
 					s.check(ctx)
 				}
 			})

@@ -236,7 +236,7 @@ func (t *Table[L]) resolveCommit(ctx context.Context, l L, id string, ambiguous 
 			return nil
 		case err == nil:
 			return Problem(connectors.ClassUnavailable, "", "the session was lost and the transaction was rolled back")
-		case Sleep(ctx, 100*time.Millisecond) != nil:
+		case connectors.Sleep(ctx, 100*time.Millisecond) != nil:
 			return ambiguous
 		}
 	}
