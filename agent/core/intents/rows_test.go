@@ -23,15 +23,13 @@ func TestRowsRoundTrip(t *testing.T) {
 		Receipt:    connectors.Receipt{Key: "13", Revision: "r2", Entry: "8"},
 		Collection: connectors.Worklogs, ContentDigest: "\xff", EntryVersion: op,
 		Entry: connectors.EntryInput{Key: "9", At: time.UnixMilli(99).UTC(), Body: "body", Internal: true, Seconds: 60, Name: "plan.txt", Bytes: 7},
-		Fields: shadow.SortedMapOf(map[crdt.Field]plan.FieldWrite{
-			"status": {},
-			"title": {
-				Before:  model.Tuple{{Name: "prefix", Value: value.Null()}, {Name: "subject", Value: value.Text("a")}},
-				Writes:  model.Tuple{{Name: "subject", Value: value.Text("b")}},
-				Version: shadow.Version{ID: op, Stamp: 5, Origin: crdt.Position{Epoch: 1, Offset: 2}},
-			},
-		}),
 	}
+	in.Fields.Set("status", plan.FieldWrite{})
+	in.Fields.Set("title", plan.FieldWrite{
+		Before:  model.Tuple{{Name: "prefix", Value: value.Null()}, {Name: "subject", Value: value.Text("a")}},
+		Writes:  model.Tuple{{Name: "subject", Value: value.Text("b")}},
+		Version: shadow.Version{ID: op, Stamp: 5, Origin: crdt.Position{Epoch: 1, Offset: 2}},
+	})
 	storetest.CheckRows(t, openIntents, in)
 	storetest.CheckRows(t, duplicates, &plan.Duplicate{Create: in, CreatedMillis: 2, Deleted: true})
 	update := &plan.Intent{Kind: connectors.WriteUpdate, State: plan.IntentDone, Reply: plan.ReplyFailed, Record: in.Record, EntryVersion: op, Fields: in.Fields}

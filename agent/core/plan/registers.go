@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Registers has the registers of one record or entry.
@@ -81,8 +82,7 @@ func (r *Registers) Fields(match func(crdt.Field) bool) []crdt.Field {
 			names = append(names, f)
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return lists.SortedSet(names)
 }
 
 // Parts returns the desired registers of the set elements, counter shares and counter baselines, sorted by name.

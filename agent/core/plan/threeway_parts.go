@@ -68,8 +68,7 @@ func MergeItems(key []crdt.Field, base, a, b []value.Value) (merged []value.Valu
 		inB[i] = -1
 		add(item, nil)
 	}
-	slices.Sort(clashes)
-	return append(merged, unpaired(b, inB)...), slices.Compact(clashes)
+	return append(merged, unpaired(b, inB)...), lists.SortedSet(clashes)
 }
 
 // PairItems returns for each item of from the index of the same item in to, or -1. Items are the same if

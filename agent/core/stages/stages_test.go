@@ -94,11 +94,11 @@ func TestConfirm(t *testing.T) {
 			s.Rec.Revision = map[bool]string{true: "r1", false: "r2"}[readBack == "printer"]
 			s.record(s.ID).Write = &plan.Intent{
 				Kind: connectors.WriteUpdate, State: state, Record: s.ID, Key: "1", Revision: "r1", CalledMillis: nowMillis, SinceMillis: nowMillis,
-				Fields: shadow.SortedMapOf(map[crdt.Field]plan.FieldWrite{"title": {
-					Before: model.Tuple{{Name: "title", Value: value.Text("printer")}}, Writes: model.Tuple{{Name: "title", Value: scanner}},
-					Version: shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin},
-				}}),
 			}
+			s.record(s.ID).Write.Fields.Set("title", plan.FieldWrite{
+				Before: model.Tuple{{Name: "title", Value: value.Text("printer")}}, Writes: model.Tuple{{Name: "title", Value: scanner}},
+				Version: shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin},
+			})
 		}}
 	}
 	scenarios{

@@ -43,8 +43,7 @@ func (l *Writer) recheck(ctx context.Context, batch []*effect.Write) error {
 	for i, w := range batch {
 		keys[i], sel.Fields = w.Write.Key, slices.AppendSeq(sel.Fields, maps.Keys(w.Unguarded.Fields))
 	}
-	slices.Sort(sel.Fields)
-	sel.Fields = slices.Compact(sel.Fields)
+	sel.Fields = lists.SortedSet(sel.Fields)
 	for i, read := range ReadAll(ctx, l.config.Connector, keys, sel) {
 		switch connectors.ClassOf(read.Err) {
 		case "", connectors.ClassNotFound, connectors.ClassDenied:

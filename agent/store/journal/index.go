@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const (
@@ -96,6 +97,5 @@ func findPages(tx store.Tx, pact crdt.Pact, record crdt.RecordID) (numbers []uin
 		}
 		return nil
 	})
-	slices.Sort(numbers)
-	return slices.Compact(numbers), err
+	return lists.SortedSet(numbers), err
 }

@@ -18,7 +18,7 @@ import (
 func sample() *Record {
 	return &Record{
 		ID: crdt.RecordID{1, 2}, Key: "12", Revision: "r1", HistoryID: "7", Updated: -5, Created: 8, Generation: 2, SplitWrites: true, Binding: 9, state: OutOfScope, Exempt: true,
-		Fields: SortedMapOf(map[crdt.Field]Field{
+		Fields: sortedMapOf(map[crdt.Field]Field{
 			"title": {
 				Observed: ValuesOf(TupleFrom(map[string]value.Value{"subject": value.Text("a"), "empty": value.Null()})),
 				Version: Version{

@@ -14,14 +14,6 @@ type entry[K ~string, V any] struct {
 	value V
 }
 
-// SortedMapOf returns a Map with the entries of m.
-func SortedMapOf[K ~string, V any](m map[K]V) (out SortedMap[K, V]) {
-	for key, value := range m { // in any order
-		out.Set(key, value)
-	}
-	return out
-}
-
 // Len returns the number of entries.
 func (m SortedMap[K, V]) Len() int { return len(m.entries) }
 

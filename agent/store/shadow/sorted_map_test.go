@@ -22,10 +22,17 @@ func change(t *rapid.T, m *SortedMap[string, int], model map[string]int) {
 	}
 }
 
+func sortedMapOf[K ~string, V any](m map[K]V) (out SortedMap[K, V]) {
+	for key, value := range m { // in any order
+		out.Set(key, value)
+	}
+	return out
+}
+
 func TestMapBehavesLikeGoMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		model := rapid.MapOfN(keys, rapid.IntRange(1, 3), rapid.IntRange(0, 20).Draw(t, "size"), 40).Draw(t, "entries")
-		m := SortedMapOf(model)
+		m := sortedMapOf(model)
 		clone, cloned := m.Clone(), maps.Clone(model)
 		for range 20 {
 			change(t, &m, model)
@@ -43,7 +50,7 @@ func TestMapBehavesLikeGoMap(t *testing.T) {
 func TestAllContinuesAfterChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		model := rapid.MapOf(keys, rapid.IntRange(1, 3)).Draw(t, "entries")
-		m, rest := SortedMapOf(model), slices.Sorted(maps.Keys(model))
+		m, rest := sortedMapOf(model), slices.Sorted(maps.Keys(model))
 		for key, v := range m.All() {
 			if len(rest) == 0 || key != rest[0] || v != model[key] {
 				t.Fatalf("got %q, want the first of %q", key, rest)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"html"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/realtest"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // RealRedmine starts a real Redmine for the duration of the test.
@@ -54,7 +54,7 @@ func text(v any, path ...string) string {
 }
 
 func fileList(byName map[string][][]byte) (files []simkit.File) {
-	for _, name := range slices.Sorted(maps.Keys(byName)) {
+	for _, name := range lists.SortedKeys(byName) {
 		for _, content := range byName[name] {
 			files = append(files, simkit.File{Name: name, Content: content})
 		}

@@ -2,7 +2,6 @@ package soak
 
 import (
 	"io"
-	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -19,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -219,6 +219,6 @@ func (r *run) countAtEnd() {
 // fewest returns the lowest count of a kind, and the process that has it.
 func (t *tally) fewest(kind string) (n int, process string) {
 	counts := t.counts[kind]
-	process = slices.MinFunc(slices.Sorted(maps.Keys(counts)), func(a, b string) int { return counts[a] - counts[b] })
+	process = slices.MinFunc(lists.SortedKeys(counts), func(a, b string) int { return counts[a] - counts[b] })
 	return counts[process], process
 }

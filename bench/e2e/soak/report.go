@@ -2,11 +2,11 @@ package soak
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
+
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // minExpiries is how often each kind of thing must expire at each process that has it.
@@ -29,7 +29,7 @@ func (r *run) report() {
 		}
 	}
 	fmt.Fprint(w, "\n\nexpired or renewed\ttimes, at the process with the fewest\n")
-	for _, kind := range slices.Sorted(maps.Keys(r.expiries.counts)) {
+	for _, kind := range lists.SortedKeys(r.expiries.counts) {
 		n, process := r.expiries.fewest(kind)
 		fmt.Fprintf(w, "%s\t%d\n", kind, n)
 		if n < minExpiries {

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/entente-sync/entente/bench/rig"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // page is one request and its measurements.
@@ -184,7 +184,7 @@ func findLinks(resp *response) (links []*url.URL, next *url.URL) {
 func kindOf(link *url.URL) string {
 	var params []string
 	query := link.Query()
-	for _, key := range slices.Sorted(maps.Keys(query)) {
+	for _, key := range lists.SortedKeys(query) {
 		switch {
 		case key == "back", key == "direction", key == "system", key == "pact": // there is one system and one pact
 		case key == "tab", key == "field" && strings.HasPrefix(link.Path, "/inbox/holds"):

@@ -3,10 +3,11 @@ package main
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"os/exec"
 	"slices"
 	"strings"
+
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // checkRaises checks the last raise of each figure, which is the one that the budget rests on. It must be committed,
@@ -17,7 +18,7 @@ func checkRaises(root string, budget map[string]int) error {
 		return err
 	}
 	var problems []error
-	unchecked, newer, newerCommit := slices.Sorted(maps.Keys(budget)), budget, ""
+	unchecked, newer, newerCommit := lists.SortedKeys(budget), budget, ""
 	for commit := range strings.FieldsSeq(commits) {
 		text, err := git(root, "show", commit+":./"+budgetFile)
 		if err != nil {

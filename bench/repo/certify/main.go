@@ -21,6 +21,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors/all"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 func main() {
@@ -131,7 +132,7 @@ func summarize(r io.Reader, w io.Writer, connectors []string) (bool, error) {
 		}
 	}
 	ok := true
-	for _, name := range slices.Sorted(maps.Keys(tallies)) {
+	for _, name := range lists.SortedKeys(tallies) {
 		if t := tallies[name]; t.mandatory || t.status() != "MISSING" {
 			fmt.Fprintf(&report, "%-15s %s\n", name, t)
 			if operations := slices.Compact(slices.Sorted(slices.Values(t.undescribed))); len(operations) > 0 {

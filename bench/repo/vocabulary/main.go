@@ -13,9 +13,10 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const (
@@ -148,11 +149,11 @@ func textOf(l *ast.BasicLit) string {
 // writeWords writes one line for each initial, so that a new word changes one short line.
 func writeWords(out *strings.Builder, connector string, words map[string]bool) {
 	byInitial := map[string][]string{}
-	for _, w := range slices.Sorted(maps.Keys(words)) {
+	for _, w := range lists.SortedKeys(words) {
 		initial := strings.ToLower(w[:1])
 		byInitial[initial] = append(byInitial[initial], w)
 	}
-	for _, initial := range slices.Sorted(maps.Keys(byInitial)) {
+	for _, initial := range lists.SortedKeys(byInitial) {
 		fmt.Fprintf(out, "%s\t%s\n", connector, strings.Join(byInitial[initial], "\t"))
 	}
 }
