@@ -271,5 +271,8 @@ func (s *RedmineServer) RunScript(script string, input []byte) ([]byte, error) {
 	return runScript(context.Background(), cmd)
 }
 
+// DatabaseFile is the application's SQLite database.
+func (s *RedmineServer) DatabaseFile() string { return s.path("db.sqlite") }
+
 // FilesDir is where the application stores the content of attachments.
 func (s *RedmineServer) FilesDir() string { return s.path("files") }
