@@ -17,12 +17,8 @@ import (
 	"github.com/entente-sync/entente/bench/rig"
 )
 
-const (
-	// Timeout bounds each command and each wait. Only a failing test waits that long.
-	Timeout = 3 * time.Minute
-	// Poll is the poll interval of the agents that a page starts.
-	Poll = 300 * time.Millisecond
-)
+// Poll is the poll interval of the agents that a page starts.
+const Poll = 300 * time.Millisecond
 
 // Hooks maps the names of a page's markers to the functions that run in their place.
 type Hooks map[string]func()
@@ -123,10 +119,8 @@ func (p *Page) Address(port string) string {
 // replaced only where it is not part of a longer word.
 func (p *Page) Set(placeholder, value string) { p.values[placeholder] = value }
 
-// Output returns what the latest block of commands printed.
-func (p *Page) Output() string { return p.output }
-
-// Find returns the last group of the first match of pattern in Output, or without groups the match.
+// Find returns the last group of the first match of pattern in the output of the latest block of commands,
+// or without groups the match.
 func (p *Page) Find(pattern string) string {
 	p.tb.Helper()
 	m := regexp.MustCompile(pattern).FindStringSubmatch(p.output)
@@ -136,14 +130,14 @@ func (p *Page) Find(pattern string) string {
 	return m[len(m)-1]
 }
 
-// Await calls check until it returns nil, and fails the test with its last error after Timeout.
+// Await calls check until it returns nil, and fails the test with its last error after [rig.Timeout].
 func (p *Page) Await(check func() error) {
 	p.tb.Helper()
 	p.must(eventually(check))
 }
 
 func eventually(check func() error) error {
-	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), rig.Timeout)
 	defer cancel()
 	return rig.Await(ctx, check)
 }

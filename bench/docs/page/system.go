@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
@@ -139,7 +140,7 @@ func (s System) send(method, path, body string, prepare func(*http.Request)) (*u
 	req, err := http.NewRequestWithContext(s.page.tb.Context(), method, s.URL+path, strings.NewReader(body))
 	s.page.must(err)
 	prepare(req)
-	resp, err := (&http.Client{Timeout: Timeout}).Do(req)
+	resp, err := (&http.Client{Timeout: rig.Timeout}).Do(req)
 	s.page.must(err)
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)

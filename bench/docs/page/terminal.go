@@ -79,7 +79,7 @@ var assignment = regexp.MustCompile(`^(export )?\w+=`)
 
 // Try runs a command once, and returns its standard output and standard error.
 func (t *Terminal) Try(command string) (string, error) {
-	ctx, cancel := context.WithTimeout(t.page.tb.Context(), Timeout)
+	ctx, cancel := context.WithTimeout(t.page.tb.Context(), rig.Timeout)
 	defer cancel()
 	script := command
 	if assignment.MatchString(command) {

@@ -2,7 +2,6 @@ package pair
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -54,13 +53,11 @@ func (p *Pair) readyStatuses(ctx context.Context) (all []*adminv1.AgentStatus, e
 
 // WaitLinked waits until a site has linked at least n records.
 func (p *Pair) WaitLinked(ctx context.Context, site string, n int) error {
-	for {
+	return rig.Await(ctx, func() error {
 		status, err := p.Agent(site).Status(ctx)
-		if err == nil && len(status.Systems) == 1 && int(status.Systems[0].Linked) >= n {
-			return nil
+		if err == nil && (len(status.Systems) != 1 || int(status.Systems[0].Linked) < n) {
+			err = fmt.Errorf("%s has not linked %d records", site, n)
 		}
-		if waitErr := rig.Sleep(ctx, 50*time.Millisecond); waitErr != nil {
-			return fmt.Errorf("%s never linked %d records: %w", site, n, errors.Join(waitErr, err))
-		}
-	}
+		return err
+	})
 }
