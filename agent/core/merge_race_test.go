@@ -223,3 +223,24 @@ func TestRepeatedEditsOfOneVersionAreMerged(t *testing.T) {
 		w.wantEverywhere("a", "b", "c", "d", "e")
 	})
 }
+
+// A site receives several edits before it reads its user's earlier one. The version that the user had
+// edited is then no longer current, and is not the winner's direct base either.
+func TestEditReadAfterSeveralRemoteEditsIsMerged(t *testing.T) {
+	t.Parallel()
+	for name, late := range map[string]int{"on its own version": 0, "on the other site's version": 1} {
+		t.Run(name, func(t *testing.T) {
+			eachMergedField(t, memory.All(), func(w *mergeRace) {
+				slow, fast := w.sites[late], w.sites[1-late]
+				w.add(slow, "b")
+				for _, name := range []string{"c", "d", "e"} {
+					w.add(fast, name)
+					fast.observe(ann)
+					w.exchange(fast)
+					w.exchange(slow)
+				}
+				w.wantEverywhere("a", "b", "c", "d", "e")
+			})
+		})
+	}
+}

@@ -251,3 +251,44 @@ func TestClashOfItemsIsHeld(t *testing.T) {
 		}
 	}
 }
+
+// The site that holds a clash adopts the other site's value, and keeps its other changes. The other site's
+// edit now loses, and is merged on the version that both started from.
+func TestClashOfItemsEndsWhenAUserAgrees(t *testing.T) {
+	t.Parallel()
+	for name, replies := range map[string][]string{"one edit": {"no"}, "two edits": {"later", "no"}} {
+		t.Run(name, func(t *testing.T) {
+			w := newContactWorld(t, 1, memory.All(), allGuestParts, allGuestParts)
+			acme, globex := w.sites[0], w.sites[1]
+			acme.createAnn("guests", guests("name=a"))
+			w.runUntilIdle()
+			items := []string{"name=a reply=yes"}
+			for _, item := range []string{"name=b", "name=c", "name=d"} {
+				items = append(items, item)
+				acme.setAnn("guests", guests(items...))
+				acme.readAndPublish(ann)
+				for acme.feed() {
+				}
+			}
+			for _, reply := range replies {
+				globex.setAnn("guests", guests("name=a reply="+reply, "name=e"))
+				w.runUntilIdle()
+			}
+			if h := acme.holds()["guests"]; h.Code != "conflict.merge" {
+				t.Fatalf("acme has the holds %+v, want a clash", acme.holds())
+			}
+
+			items[0] = "name=a reply=no"
+			acme.setAnn("guests", guests(items...))
+			w.runUntilIdle()
+			for _, s := range w.sites {
+				if len(s.holds())+len(s.openConflicts()) > 0 {
+					t.Errorf("%s has the holds %+v and %d conflicts", s.name, s.holds(), len(s.openConflicts()))
+				}
+			}
+			for _, s := range w.sites {
+				s.wantGuests(append(items, "name=e")...)
+			}
+		})
+	}
+}

@@ -61,7 +61,7 @@ func recordDefendedEdit(p *Planner, field *pact.Field, op crdt.OpID, base shadow
 		if old.Op == base.ID {
 			next.Ancestors = old.Ancestors
 		}
-		next.addAncestor(ancestorOf(p, field.Name, base.ID))
+		next.addAncestor(ancestorOf(p, field.Name, base, next.Ancestors))
 	}
 	setDefendedEdit(p, field.Name, next)
 }
@@ -82,16 +82,20 @@ func (c *DefendedEdit) addAncestor(ancestor Ancestor) {
 	}
 }
 
-// ancestorOf returns the value of the version id. It must be called before the shadow is
-// updated with the edit made on that version.
-func ancestorOf(p *Planner, f crdt.Field, id crdt.OpID) Ancestor {
-	out := Ancestor{ID: id}
+// ancestorOf returns the value of the version v, whose own ancestors are earlier. It must be called
+// before the shadow is updated with the edit made on v.
+func ancestorOf(p *Planner, f crdt.Field, v shadow.Version, earlier []Ancestor) Ancestor {
+	out := Ancestor{ID: v.ID}
 	r := openedRegister(p, sharedRegisters(p).Delivered(f))
-	if r.Op.ID() == id {
-		if val, ok := r.readable(); ok {
-			out.Origin, out.Value = r.Origin, val
-			return out
-		}
+	if val, ok := r.readable(); ok && r.Op.ID() == v.ID {
+		out.Origin, out.Value = r.Origin, val
+		return out
+	}
+	// A version that has been replaced still has its origin. One that is pending, has lost or was
+	// skipped by the feed may have only the origin of its base.
+	inherited := slices.ContainsFunc(earlier, func(a Ancestor) bool { return a.Origin == v.Origin })
+	if !inherited && findOp(p, f, v.ID).IsZero() {
+		out.Origin = v.Origin
 	}
 	if observed := p.Shadow.Field(f).Observed.Tuple(); observed != nil {
 		if val, problem := p.Sys.Binding.Get(f, observed); problem == nil {
@@ -108,7 +112,11 @@ func ancestorOf(p *Planner, f crdt.Field, id crdt.OpID) Ancestor {
 // ancestor, and neither author has seen a later version in the feed.
 func findCommonAncestor(p *Planner, c *DefendedEdit, loser *crdt.Op, r *Register) (val value.Value, ok bool) {
 	preds := predecessorsOf(p, r)
+	// A conflict that one of these has won does not separate r from the ancestor: the winner is r,
+	// contains the ancestor, or follows the version that r's author had seen.
+	harmless := []crdt.OpID{r.Op.ID(), loser.ID()}
 	for _, ancestor := range slices.Backward(c.Ancestors) {
+		harmless = append(harmless, ancestor.ID)
 		if slices.Contains(preds, ancestor.ID) {
 			return ancestor.Value, true
 		}
@@ -121,7 +129,7 @@ func findCommonAncestor(p *Planner, c *DefendedEdit, loser *crdt.Op, r *Register
 		// A version may have lost a conflict between ancestor and r.
 		conflicted := slices.ContainsFunc(conflictsOf(p, r.Op.Key.Field), func(other Conflict) bool {
 			isLater := other.Origin.Epoch != ancestor.Origin.Epoch || other.Origin.Offset > ancestor.Origin.Offset
-			return isLater && other.Winner.ID != r.Op.ID() && other.Winner.ID != ancestor.ID
+			return isLater && !slices.Contains(harmless, other.Winner.ID)
 		})
 		// A merge adds the other site's changes as they are, so an earlier ancestor serves too.
 		if !conflicted || c.Merges == 0 {
