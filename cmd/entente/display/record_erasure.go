@@ -63,7 +63,7 @@ func SearchGap(g *adminv1.SearchGap) string {
 func CopyAction(c *adminv1.PlannedCopy) string {
 	switch c.Action {
 	case adminv1.PlannedCopy_ACTION_DELETE:
-		return "will be deleted"
+		return "will be deleted; if another record refers to it or the system refuses, the operator gets a task"
 	case adminv1.PlannedCopy_ACTION_DELETE_OR_TASK:
 		return "will be deleted if that side's rules allow it; otherwise its administrator gets a task"
 	case adminv1.PlannedCopy_ACTION_NONE:
