@@ -42,6 +42,7 @@ import (
 	"github.com/entente-sync/entente/proto/identity/agenttoken"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // Config configures a [Service]. Dir and Identity are required, and Hub unless the service is only
@@ -318,7 +319,7 @@ func (s *Service) save(r *replica) error {
 		if err := writeFile(s.config.Dir, s.config.AtRest, r.name, content, r.damage != nil); err != nil {
 			return err
 		}
-		signal(s.linkLocked(r.Hub).wake)
+		retry.Wake(s.linkLocked(r.Hub).wake)
 	}
 	r.stored, r.saveErr, r.damage = content, nil, nil
 	for _, e := range r.unlogged {
@@ -339,7 +340,7 @@ func (s *Service) publish(r *replica) {
 	}
 	if r.keys != previous {
 		s.buildKeyring()
-		signal(s.changed)
+		retry.Wake(s.changed)
 	}
 	s.broadcast()
 }
@@ -363,12 +364,5 @@ func (s *Service) await(ctx context.Context, done func() bool) bool {
 		case <-ctx.Done():
 			return false
 		}
-	}
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }

@@ -131,7 +131,7 @@ func (l *link) receive(u wire.LedgerUpdate, first bool) {
 	s.broadcast()
 	s.mu.Unlock()
 	if first || len(u.Views)+len(u.Removed) > 0 {
-		signal(l.wake)
+		retry.Wake(l.wake)
 	}
 }
 

@@ -33,6 +33,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -548,10 +549,7 @@ func (s *Supervisor) applyPacts(ctx context.Context) {
 }
 
 func (s *Supervisor) requestRestart() {
-	select {
-	case s.loaded <- struct{}{}:
-	default:
-	}
+	retry.Wake(s.loaded)
 }
 
 // isChangeDue is also true after an error, which a reload then reports.

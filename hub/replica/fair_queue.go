@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state/command"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // quantumBytes is how much a pact, or a site within a pact, may send per turn. It is small compared
@@ -125,10 +126,7 @@ func (q *fairQueue) push(p proposal) error {
 }
 
 func (q *fairQueue) wake() {
-	select {
-	case q.ready <- struct{}{}:
-	default:
-	}
+	retry.Wake(q.ready)
 }
 
 // put appends p to its flow, which it creates if necessary. It returns false if there is no room.

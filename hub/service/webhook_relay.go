@@ -114,10 +114,7 @@ func (r *WebhookRelay) notify(token string) bool {
 	defer r.mu.Unlock()
 	for _, route := range r.routes[token] {
 		route.posted.Store(true)
-		select {
-		case route.wake <- struct{}{}:
-		default:
-		}
+		retry.Wake(route.wake)
 	}
 	return len(r.routes[token]) > 0
 }

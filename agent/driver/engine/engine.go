@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // ErrStopped is wrapped by the error of the first failed Step and of all later ones. After a
@@ -107,10 +108,7 @@ func (e *Engine) step(builds ...func(nowMillis int64) event.Event) (last *call) 
 		e.queue = append(e.queue, last)
 	}
 	e.mu.Unlock()
-	select {
-	case e.queued <- struct{}{}:
-	default:
-	}
+	retry.Wake(e.queued)
 	for {
 		select {
 		case <-last.done:

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 const (
@@ -89,14 +90,7 @@ func (w *Writer) enqueue(it item) {
 	default:
 		w.queueOf(it)[it] = &queued{since: now, due: due}
 	}
-	w.signal()
-}
-
-func (w *Writer) signal() {
-	select {
-	case w.wake <- struct{}{}:
-	default:
-	}
+	retry.Wake(w.wake)
 }
 
 // HandleFeedBatch must be called after a feed batch is committed. It does not block.
@@ -128,7 +122,7 @@ func (w *Writer) requestSummaryScan() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.rescanSummaries = true
-	w.signal()
+	retry.Wake(w.wake)
 }
 
 // enqueueForKeyArrival enqueues the notes that may have waited for a register's encryption key.
@@ -166,7 +160,7 @@ func (w *Writer) HandleNotice(n effect.Notice) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.rescanCommands = true
-		w.signal()
+		retry.Wake(w.wake)
 	case n.Kind == effect.NoticeRestricted:
 		w.enqueueRecord(n.Record, kindRestricted)
 	case n.Kind == effect.NoticeHoldOpened && n.Field != "", n.Kind == effect.NoticeOversize:

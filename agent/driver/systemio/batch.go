@@ -3,6 +3,8 @@ package systemio
 import (
 	"sync"
 	"time"
+
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // Batcher groups items. Set its fields before the first call of Add. It is safe
@@ -133,6 +135,6 @@ func (b *Batcher[T]) finish() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.running--; b.running == 0 && b.open != nil {
-		signal(b.open.ready)
+		retry.Wake(b.open.ready)
 	}
 }

@@ -328,11 +328,11 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 	}
 	if page.UnlistedDeletes || p.rescan || !p.started {
 		p.started = true
-		signal(l.checkNow)
+		retry.Wake(l.checkNow)
 	}
 	if !page.More && !p.signaled {
 		p.signaled = true
-		signal(l.caughtUp)
+		retry.Wake(l.caughtUp)
 	}
 	if len(page.Items) > 0 && !bytes.Equal(page.Next, cursor) {
 		p.changedAt = l.config.Now()
@@ -527,7 +527,7 @@ func (l *Poller) Watch(ctx context.Context) {
 	var backoff retry.Backoff
 	for ctx.Err() == nil {
 		began := l.config.Now()
-		err := watcher.Watch(ctx, func() { signal(l.pollNow) })
+		err := watcher.Watch(ctx, func() { retry.Wake(l.pollNow) })
 		if l.config.Now().Sub(began) > time.Minute {
 			backoff.Reset()
 		}
@@ -539,14 +539,7 @@ func (l *Poller) Watch(ctx context.Context) {
 // PollNow makes the loop poll immediately.
 func (l *Poller) PollNow() {
 	l.requested.Store(true)
-	signal(l.pollNow)
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
+	retry.Wake(l.pollNow)
 }
 
 // ListedUnix returns when the listing last reached the end, in Unix seconds, or 0.

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 const (
@@ -68,7 +69,7 @@ func (l *Poller) followRecovery(ctx context.Context) error {
 		}
 		l.positions.since.Store(new(model.CursorOf(position))) // first, because the step starts reads
 		l.config.Listed.clear()                                // its records lack Unchanged
-		signal(l.checkNow)
+		retry.Wake(l.checkNow)
 		return l.config.Engine.StepAll(func(now int64) event.Event {
 			return event.PositionLoaded{NowMillis: now, System: l.config.System, Position: position}
 		})

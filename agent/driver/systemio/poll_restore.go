@@ -42,7 +42,7 @@ func (l *Poller) detectRestore(ctx context.Context) error {
 		return err
 	}
 	l.PollNow()
-	signal(l.checkNow)
+	retry.Wake(l.checkNow)
 	return l.asConnectorError(detector.AcceptRestore())
 }
 
@@ -86,11 +86,11 @@ func (l *Poller) endRestoreCheck(ctx context.Context, beganMillis int64) error {
 		return err
 	}
 	if retry.Sleep(ctx, restoreCheckPause); l.relist.Load() || l.relisting.Load() {
-		signal(l.checkNow)
+		retry.Wake(l.checkNow)
 		return nil
 	}
 	l.PollNow()
-	signal(l.checkNow)
+	retry.Wake(l.checkNow)
 	return l.config.Engine.StepAll(func(now int64) event.Event {
 		return event.RestoreChecked{NowMillis: now, System: l.config.System, BeganMillis: beganMillis}
 	})

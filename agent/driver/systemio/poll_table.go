@@ -173,7 +173,7 @@ func (l *Poller) WatchDeletes(ctx context.Context) error {
 		}
 		l.config.AwaitRun(ctx)
 		if l.ListFailure() != nil { // the next poll may show that the database was restored
-			signal(l.checkNow)
+			retry.Wake(l.checkNow)
 			retry.Sleep(ctx, l.config.Poll)
 			continue
 		}
@@ -191,7 +191,7 @@ func (l *Poller) WatchDeletes(ctx context.Context) error {
 			pause = l.config.Poll
 			l.restored.CompareAndSwap(false, restored)
 			l.rewritten.CompareAndSwap(false, rewritten)
-			signal(l.checkNow)
+			retry.Wake(l.checkNow)
 		} else if err != nil && ctx.Err() == nil {
 			return err
 		}

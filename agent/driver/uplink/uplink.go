@@ -154,10 +154,7 @@ func (l *Loop) Publish(p effect.Publish) {
 	l.mu.Lock()
 	l.rewind[p.Pact] = l.rewind[p.Pact] || p.Rewind
 	l.mu.Unlock()
-	select {
-	case l.wake <- struct{}{}:
-	default:
-	}
+	retry.Wake(l.wake)
 }
 
 // Status returns a copy of the current status.

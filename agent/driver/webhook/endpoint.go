@@ -73,14 +73,6 @@ func newEndpoint(c Connection, log *slog.Logger) *endpoint {
 	return e
 }
 
-// signal wakes the receiver of c. Signals that it has not seen yet are coalesced.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 // enqueue queues hints for forwardHints. It returns false if the queue is full.
 func (e *endpoint) enqueue(hints []connectors.Hint) bool {
 	e.mu.Lock()
@@ -89,7 +81,7 @@ func (e *endpoint) enqueue(hints []connectors.Hint) bool {
 		return false
 	}
 	e.pending = append(e.pending, hints...)
-	signal(e.hinted)
+	retry.Wake(e.hinted)
 	return true
 }
 
@@ -155,7 +147,7 @@ func (e *endpoint) setURL(url string) {
 	defer e.mu.Unlock()
 	if e.url != url {
 		e.url = url
-		signal(e.changed)
+		retry.Wake(e.changed)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // MaxBodyBytes is the size limit of a delivery.
@@ -73,7 +74,7 @@ func (e *endpoint) admit(header http.Header, body []byte) *rejection {
 	// The rate limit comes after the signature check, so that forged requests cannot
 	// use it up. A limit by address would not help: behind a proxy all share one.
 	if len(hints) > 0 && (!e.limiter.Allow() || !e.enqueue(hints)) {
-		signal(e.polls)
+		retry.Wake(e.polls)
 		return rateLimited
 	}
 	return nil

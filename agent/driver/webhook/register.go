@@ -89,7 +89,7 @@ func (r *registration) register(ctx context.Context, e *endpoint, url string, se
 	if url != e.currentURL() { // cleanUp may have looked for this webhook before it existed
 		_, saveErr := e.inventory.save(sub)
 		err = errors.Join(err, saveErr)
-		signal(e.changed)
+		retry.Wake(e.changed)
 	}
 	return expires, err
 }

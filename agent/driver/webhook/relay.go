@@ -158,7 +158,7 @@ func (r nodeReceiver) URLs(urls []string) error {
 	first := slices.IndexFunc(r.nodes, func(n nodeState) bool { return n.urls != nil })
 	for i, e := range r.endpoints {
 		e.setURL(r.nodes[first].urls[i])
-		signal(e.polls) // the node dropped deliveries while there was no stream
+		retry.Wake(e.polls) // the node dropped deliveries while there was no stream
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func (r nodeReceiver) URLs(urls []string) error {
 func (r nodeReceiver) Posted(indexes []int) error {
 	for _, i := range indexes {
 		r.endpoints[i].countAccepted()
-		signal(r.endpoints[i].polls)
+		retry.Wake(r.endpoints[i].polls)
 	}
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 const (
@@ -223,10 +224,7 @@ func (c *Credentials) verifyConnection(state tls.ConnectionState) error {
 	before := c.revocations.Minimum()
 	err := verifyNode(state.PeerCertificates, c.roots, &c.revocations)
 	if c.revocations.Minimum() != before {
-		select {
-		case c.revoked <- struct{}{}:
-		default:
-		}
+		retry.Wake(c.revoked)
 	}
 	return err
 }

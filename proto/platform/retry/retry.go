@@ -1,4 +1,4 @@
-// Package retry provides exponential backoff for repeated attempts.
+// Package retry provides exponential backoff for repeated attempts, and the waits between them.
 //
 // It imports nothing else of proto.
 package retry
@@ -51,5 +51,14 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 		return false
 	case <-timer.C:
 		return true
+	}
+}
+
+// Wake signals the receiver of c, which must have a buffer, without blocking. Signals that the
+// receiver has not seen yet are coalesced.
+func Wake(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
 	}
 }
