@@ -40,7 +40,9 @@ const (
 
 func TestImageAndComposeOnDocker(t *testing.T) {
 	release, services := deploytest.CurrentRelease(t), loadServices(t)
-	e := &engine{deploytest.StartGuest(t, diagnose), t}
+	// An emulated processor is too slow for the timers of eight servers, whose timeouts and retries then take all of it.
+	// With -icount, the guest's clock counts instructions while it is busy, so it sees a processor of 1 GHz.
+	e := &engine{deploytest.StartGuest(t, diagnose, "-icount", "shift=0"), t}
 	t.Log(e.Sh("sudo systemctl enable --now docker; docker --version; docker compose version"))
 	e.buildImage(release)
 	e.runContainer()
@@ -89,7 +91,7 @@ func (e *engine) buildPrometheusImage(name string) {
 const override = `services:
   grafana: {profiles: [unavailable]}
   acme: &agent
-    healthcheck: &slow {interval: 2m, timeout: 2m, start_period: 20m, start_interval: 2m}
+    healthcheck: &slow {interval: 2m, timeout: 2m, start_period: 20m, start_interval: 20s}
   globex: *agent
   hub1: &hub
     healthcheck: *slow

@@ -24,6 +24,7 @@ type Guest struct {
 	tb           testing.TB
 	dir, address string
 	qemu         *rig.Process
+	emulation    []string    // further options of QEMU, for a host without KVM
 	client       *ssh.Client // nil while the power is off
 }
 
@@ -34,17 +35,18 @@ const kernelOptions = "root=/dev/nvme0n1 rw console=ttyS0 quiet systemd.show_sta
 	"systemd.default_timeout_start_sec=900 nvme_core.io_timeout=900"
 
 // guestTimeout takes the place of Timeout, because software emulation is many times slower than the host.
-const guestTimeout = 5 * rig.Timeout
+const guestTimeout = 10 * rig.Timeout
 
 func guestFile(name string) string { return filepath.Join(rig.ToolsDir(), "guest", name) }
 
 // StartGuest boots a guest from a new copy of the disk. If the test fails, the output of the script diagnose is logged.
-func StartGuest(tb testing.TB, diagnose string) *Guest {
+// QEMU gets the options in emulation only if it cannot use KVM.
+func StartGuest(tb testing.TB, diagnose string, emulation ...string) *Guest {
 	tb.Helper()
 	if _, err := os.Stat(guestFile("stamp")); err != nil {
 		tb.Skip("the guest is not installed; see .ci/setup-deploy")
 	}
-	g := &Guest{tb: tb, dir: rig.Dir(tb), address: rig.FreeAddress(tb)}
+	g := &Guest{tb: tb, dir: rig.Dir(tb), address: rig.FreeAddress(tb), emulation: emulation}
 	g.qemu = &rig.Process{Dir: g.dir, Name: "console", Command: []string{rig.Tool(tb, "qemu-system-x86_64")}}
 	rig.Run(tb, g.dir, "cp", "--sparse=always", guestFile("disk"), "disk")
 	tb.Cleanup(func() {
@@ -63,11 +65,11 @@ func (g *Guest) Boot() {
 	g.tb.Helper()
 	began := time.Now()
 	// With several emulated processors, the kernel can panic with "int3" while it patches its own code.
-	err := g.qemu.Launch(
-		"-machine", "accel="+accelerators(), "-smp", "1", "-m", "3G", "-nodefaults", "-display", "none", "-serial", "stdio", "-no-reboot",
+	err := g.qemu.Launch(append(g.accelerators(),
+		"-smp", "1", "-m", "3G", "-nodefaults", "-display", "none", "-serial", "stdio", "-no-reboot",
 		"-kernel", guestFile("kernel"), "-append", kernelOptions,
 		"-drive", "file=disk,format=raw,if=none,id=disk", "-device", "nvme,drive=disk,serial=guest",
-		"-nic", "user,model=virtio-net-pci,restrict=on,hostfwd=tcp:"+g.address+"-:22")
+		"-nic", "user,model=virtio-net-pci,restrict=on,hostfwd=tcp:"+g.address+"-:22")...)
 	must(g.tb, err)
 	config := g.sshConfig()
 	g.Eventually("the guest's SSH server", func() error {
@@ -83,14 +85,14 @@ func (g *Guest) Boot() {
 	g.tb.Logf("the guest (%s) booted in %s", strings.TrimSpace(g.Sh("systemd-detect-virt")), time.Since(began).Round(time.Second))
 }
 
-// accelerators returns those that QEMU tries in turn: KVM, and then software emulation. Some virtual machines have a
+// accelerators returns the options that make QEMU try KVM, and then software emulation. Some virtual machines have a
 // /dev/kvm although their processor cannot virtualize, and an ordinary kernel does not boot with that.
-func accelerators() string {
+func (g *Guest) accelerators() []string {
 	cpu, _ := os.ReadFile("/proc/cpuinfo") // emulation works without it
 	if regexp.MustCompile(`\b(vmx|svm)\b`).Match(cpu) {
-		return "kvm:tcg"
+		return []string{"-machine", "accel=kvm:tcg"}
 	}
-	return "tcg"
+	return append([]string{"-machine", "accel=tcg"}, g.emulation...)
 }
 
 func (g *Guest) sshConfig() *ssh.ClientConfig {
