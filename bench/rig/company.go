@@ -113,7 +113,7 @@ func (o CompanyOptions) Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site,
 	if m.config.Keyring == nil {
 		m.config.Keyring = Keyring(c, &m.config)
 	}
-	must(tb, credentials.SetUnused(m.config.Dir, true))
+	Must(tb, credentials.SetUnused(m.config.Dir, true))
 	c.Leader() // a refused first handshake would be retried only after a second
 	if o.Paused {
 		m.config.PausedBy = "ana"
@@ -138,7 +138,7 @@ func (o CompanyOptions) LoadPact(tb testing.TB) *pact.Pact {
 func (m *Company) Run() {
 	m.tb.Helper()
 	m.config.Metrics = prometheus.NewRegistry()
-	must(m.tb, m.open(m.config))
+	Must(m.tb, m.open(m.config))
 }
 
 // Stop shuts the agent down gracefully.
@@ -154,7 +154,7 @@ func (m *Company) Copy() *Company {
 	m.tb.Helper()
 	c := &Company{System: m.System, tb: m.tb, config: m.config}
 	c.config.Dir = filepath.Join(m.tb.TempDir(), string(m.config.Site))
-	must(m.tb, os.CopyFS(c.config.Dir, os.DirFS(m.config.Dir)))
+	Must(m.tb, os.CopyFS(c.config.Dir, os.DirFS(m.config.Dir)))
 	m.tb.Cleanup(c.Stop)
 	return c
 }
@@ -162,7 +162,7 @@ func (m *Company) Copy() *Company {
 // LoseDisk deletes the store of a stopped agent, but not its recovery key.
 func (m *Company) LoseDisk() {
 	m.tb.Helper()
-	must(m.tb, os.RemoveAll(m.config.Dir))
+	Must(m.tb, os.RemoveAll(m.config.Dir))
 }
 
 // TakeOver lets the agent run again after another copy has superseded it.
@@ -172,7 +172,7 @@ func (m *Company) TakeOver() { m.config.TakeOver = true }
 func (m *Company) Status() *adminv1.AgentStatus {
 	m.tb.Helper()
 	s, err := m.Admin().Status(context.Background())
-	must(m.tb, err)
+	Must(m.tb, err)
 	return s
 }
 
@@ -192,7 +192,7 @@ func (m *Company) CreateTicket(title string) { m.System.Create("ana", titleField
 // Retitle changes the title of the ticket titled from.
 func (m *Company) Retitle(from, to string) {
 	m.tb.Helper()
-	must(m.tb, m.System.Edit("ana", m.findTicket(from), titleFields(to), time.Time{}))
+	Must(m.tb, m.System.Edit("ana", m.findTicket(from), titleFields(to), time.Time{}))
 }
 
 func titleFields(s string) map[string]value.Value {
@@ -214,7 +214,7 @@ func (m *Company) Titles() map[string]int {
 func (m *Company) Attach(title, name string, content []byte) {
 	m.tb.Helper()
 	_, err := m.System.AddAttachment("ana", m.findTicket(title), name, content, false, time.Time{})
-	must(m.tb, err)
+	Must(m.tb, err)
 }
 
 // Files returns the name and SHA-256 of each file of the ticket with the given title.

@@ -52,7 +52,7 @@ func KeepRedirects(*http.Request, []*http.Request) error { return http.ErrUseLas
 func CheckConsoleCanEdit(tb testing.TB, client *http.Client, output string, systems ...string) {
 	tb.Helper()
 	console, err := SignIn(client.Transport, output)
-	must(tb, err)
+	Must(tb, err)
 	defer console.CloseIdleConnections()
 	pages := map[string]string{"/setup": "Test and continue"}
 	for _, system := range systems {
@@ -60,10 +60,10 @@ func CheckConsoleCanEdit(tb testing.TB, client *http.Client, output string, syst
 	}
 	for path, want := range pages {
 		resp, err := console.Get(console.URL + path)
-		must(tb, err)
+		Must(tb, err)
 		page, err := io.ReadAll(resp.Body)
-		must(tb, err)
-		must(tb, resp.Body.Close())
+		Must(tb, err)
+		Must(tb, resp.Body.Close())
 		if !strings.Contains(string(page), want) {
 			tb.Errorf("%s lacks %q:\n%s", path, want, page)
 		}

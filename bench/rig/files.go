@@ -30,7 +30,7 @@ func WatchFiles(tb testing.TB, dir string) (checkUnchanged func()) {
 func hashFiles(tb testing.TB, dir string) map[string][32]byte {
 	tb.Helper()
 	hashes := map[string][32]byte{}
-	must(tb, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+	Must(tb, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		var content []byte
 		if err == nil && entry.Type().IsRegular() {
 			content, err = os.ReadFile(path)

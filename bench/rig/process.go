@@ -33,8 +33,8 @@ type Process struct {
 func StartProcess(tb testing.TB, dir, name string, command ...string) *Process {
 	tb.Helper()
 	p := &Process{Dir: dir, Name: name, Command: command}
-	must(tb, p.Launch())
-	tb.Cleanup(func() { must(tb, p.Kill()) })
+	Must(tb, p.Launch())
+	tb.Cleanup(func() { Must(tb, p.Kill()) })
 	return p
 }
 

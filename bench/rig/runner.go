@@ -60,7 +60,7 @@ func (r *runner) Admin() *admin.API { return r.running.Admin() }
 func RunAgent(tb testing.TB, c agent.Config) (_ *agent.Agent, stop func()) {
 	tb.Helper()
 	var r runner
-	must(tb, r.open(c))
+	Must(tb, r.open(c))
 	stop = func() {
 		if err := r.stop(); err != nil {
 			tb.Errorf("agent of %s: %v", c.Site, err)

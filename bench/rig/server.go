@@ -21,7 +21,7 @@ import (
 func FreeAddress(tb testing.TB) string {
 	tb.Helper()
 	address, err := ReserveAddress()
-	must(tb, err)
+	Must(tb, err)
 	return address
 }
 
@@ -36,8 +36,8 @@ func FreePort(tb testing.TB) string {
 func StartProxy(tb testing.TB, target string) *tcpproxy.Proxy {
 	tb.Helper()
 	proxy, err := tcpproxy.New(target)
-	must(tb, err)
-	tb.Cleanup(func() { must(tb, proxy.Close()) })
+	Must(tb, err)
+	tb.Cleanup(func() { Must(tb, proxy.Close()) })
 	return proxy
 }
 
@@ -71,15 +71,15 @@ func Fetch(ctx context.Context, url string) (string, error) {
 func ReadFile(tb testing.TB, elem ...string) string {
 	tb.Helper()
 	text, err := os.ReadFile(filepath.Join(elem...))
-	must(tb, err)
+	Must(tb, err)
 	return string(text)
 }
 
 // WriteFile writes a file that only its owner can read, and creates its directory.
 func WriteFile(tb testing.TB, path, text string) {
 	tb.Helper()
-	must(tb, os.MkdirAll(filepath.Dir(path), 0o755))
-	must(tb, os.WriteFile(path, []byte(text), 0o600))
+	Must(tb, os.MkdirAll(filepath.Dir(path), 0o755))
+	Must(tb, os.WriteFile(path, []byte(text), 0o600))
 }
 
 // Server is an agent, a hub node or an "entente up", whose directory has its config file, data and log. Its
@@ -127,22 +127,22 @@ func (s *Server) Up(args ...string) (output string) {
 
 func (s *Server) launch(args []string) {
 	s.tb.Helper()
-	must(s.tb, s.Launch(args...))
-	s.tb.Cleanup(func() { must(s.tb, s.Kill()) })
+	Must(s.tb, s.Launch(args...))
+	s.tb.Cleanup(func() { Must(s.tb, s.Kill()) })
 }
 
 func (s *Server) waitFor(check func() error) {
 	s.tb.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	defer cancel()
-	must(s.tb, s.WaitFor(ctx, check))
+	Must(s.tb, s.WaitFor(ctx, check))
 }
 
 // Entente runs a command in the server's directory and returns its standard output.
 func (s *Server) Entente(args ...string) string {
 	s.tb.Helper()
 	out, err := s.Exec(s.tb.Context(), args...)
-	must(s.tb, err)
+	Must(s.tb, err)
 	return out
 }
 

@@ -12,7 +12,7 @@ import (
 func Root(tb testing.TB, elem ...string) string {
 	tb.Helper()
 	dir, err := os.Getwd()
-	must(tb, err)
+	Must(tb, err)
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
 			return filepath.Join(append([]string{dir}, elem...)...)
@@ -44,7 +44,7 @@ func Tool(tb testing.TB, name string) string {
 func Binary(tb testing.TB) string {
 	tb.Helper()
 	path := filepath.Join(tb.TempDir(), "entente")
-	must(tb, InstallBinary(tb.Context(), Root(tb), path))
+	Must(tb, InstallBinary(tb.Context(), Root(tb), path))
 	return path
 }
 
@@ -53,12 +53,12 @@ func Binary(tb testing.TB) string {
 func Dir(tb testing.TB) string {
 	tb.Helper()
 	dir, err := os.MkdirTemp("", "e-*")
-	must(tb, err)
+	Must(tb, err)
 	tb.Cleanup(func() {
 		if tb.Failed() {
 			logTails(tb, dir)
 		}
-		must(tb, os.RemoveAll(dir))
+		Must(tb, os.RemoveAll(dir))
 	})
 	return dir
 }
@@ -78,7 +78,7 @@ func logTails(tb testing.TB, dir string) {
 func Run(tb testing.TB, dir, program string, args ...string) string {
 	tb.Helper()
 	out, err := (&Process{Dir: dir, Command: []string{program}}).Exec(tb.Context(), args...)
-	must(tb, err)
+	Must(tb, err)
 	return out
 }
 
@@ -90,7 +90,8 @@ func Try(tb testing.TB, dir, program string, args ...string) (string, error) {
 	return string(out), err
 }
 
-func must(tb testing.TB, err error) {
+// Must fails the test if err is not nil.
+func Must(tb testing.TB, err error) {
 	tb.Helper()
 	if err != nil {
 		tb.Fatal(err)

@@ -56,7 +56,7 @@ func (s *Tracker) Connection() string {
 func (s *Tracker) Start() {
 	s.tb.Helper()
 	listener, err := net.Listen("tcp", s.Address)
-	must(s.tb, err)
+	Must(s.tb, err)
 	server := &http.Server{Handler: http.HandlerFunc(s.serve), ReadHeaderTimeout: time.Minute}
 	s.server = server
 	go func() { _ = server.Serve(listener) }() // returns when Stop is called

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/bench/e2e/pair"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 const (
@@ -113,9 +114,4 @@ func (r *run) converge(ctx context.Context, inspect func(title string) bool) {
 	}
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = rig.Must

@@ -102,9 +102,4 @@ func TryRenderChart(tb testing.TB, chart, release string, args ...string) (Objec
 	}
 }
 
-func must(tb testing.TB, err error) {
-	tb.Helper()
-	if err != nil {
-		tb.Fatal(err)
-	}
-}
+var must = rig.Must

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
@@ -226,9 +227,4 @@ func (r *run) keepLogs() {
 	}
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = rig.Must

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // settings are the flags of a run.
@@ -154,9 +155,4 @@ func progress(format string, args ...any) {
 	fmt.Fprintf(os.Stderr, time.Now().Format("15:04:05 ")+format+"\n", args...)
 }
 
-func must(tb testing.TB, err error) {
-	tb.Helper()
-	if err != nil {
-		tb.Fatal(err)
-	}
-}
+var must = rig.Must
