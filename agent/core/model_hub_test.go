@@ -112,9 +112,19 @@ func (h *modelHub) merge(op crdt.Op) bool {
 	for _, l := range h.losers[op.Key] {
 		preds = append(preds, l.Base.Pred)
 	}
-	switch crdt.Classify(cur, &r, h.lineage, preds) {
-	case crdt.VerdictMalformed:
+	verdict := crdt.Classify(cur, &r, h.lineage, preds)
+	if verdict == crdt.VerdictMalformed {
 		return false
+	}
+	// As in the real hub, the resolved conflict precedes the op in the feed.
+	h.losers[op.Key] = slices.DeleteFunc(h.losers[op.Key], func(l crdt.Op) bool {
+		if l.ID() != op.Base.Pred {
+			return false
+		}
+		h.resolve(&l, &r)
+		return true
+	})
+	switch verdict {
 	case crdt.VerdictFirst, crdt.VerdictReplace:
 		h.put(r)
 	case crdt.VerdictWon:
@@ -123,13 +133,6 @@ func (h *modelHub) merge(op crdt.Op) bool {
 	case crdt.VerdictLost:
 		h.recordConflict(&r, cur)
 	}
-	h.losers[op.Key] = slices.DeleteFunc(h.losers[op.Key], func(l crdt.Op) bool {
-		if l.ID() != op.Base.Pred {
-			return false
-		}
-		h.resolve(&l, &r)
-		return true
-	})
 	return true
 }
 
