@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -242,5 +243,103 @@ func TestEditReadAfterSeveralRemoteEditsIsMerged(t *testing.T) {
 				w.wantEverywhere("a", "b", "c", "d", "e")
 			})
 		})
+	}
+}
+
+// wantKept checks that acme's user still sees a name, whether or not the field is held.
+func (w *mergeRace) wantKept(name string) {
+	w.t.Helper()
+	w.runUntilIdle()
+	if !slices.Contains(w.names(w.acme), name) {
+		w.fatalf("acme has %q, without %q; holds %+v", w.names(w.acme), name, w.acme.holds())
+	}
+}
+
+// Acme's ancestors are a, its own c, and globex's e, which never contained c. So c is no base for a merge with f.
+func TestEditThatTheMergedWinnerLacksIsNoMergeBase(t *testing.T) {
+	t.Parallel()
+	eachMergedField(t, memory.All(), func(w *mergeRace) {
+		w.add(w.initech, "b")
+		w.initech.observe(ann)
+		w.add(w.acme, "c")
+		w.acme.observe(ann)
+		w.exchange(w.acme)
+		w.initech.readAndPublish(ann) // b loses to c
+		w.add(w.acme, "d")
+		w.acme.readAndPublish(ann)
+		w.add(w.globex, "e")
+		w.globex.readAndPublish(ann) // d loses to e
+		w.exchange(w.acme)
+		w.workUntilOp(w.acme) // the merge is not published yet
+		w.exchange(w.initech)
+		w.workUntilOp(w.initech)
+		w.exchange(w.initech) // its merge of b and e resolves the conflict that c won
+		w.exchange(w.globex)
+		for w.globex.work() {
+		}
+		w.add(w.globex, "f")
+		w.workUntilOp(w.globex)
+		w.exchange(w.globex)
+		w.wantKept("c")
+	})
+}
+
+// An edit that has lost has only the origin of its base, also after a merge has resolved its conflict.
+func TestLoserOfResolvedConflictIsNoMergeBase(t *testing.T) {
+	t.Parallel()
+	world := newContactWorld(t, 1, memory.All(), allGuestParts, allGuestParts)
+	w := &mergeRace{world: world, acme: world.sites[0], globex: world.sites[1], field: "guests"}
+	w.acme.createAnn("guests", guests("name=a"))
+	w.runUntilIdle()
+	w.add(w.acme, "b")
+	w.globex.setAnn("guests", guests("name=a reply=maybe"))
+	w.globex.readAndPublish(ann)
+	w.acme.readAndPublish(ann) // b loses
+	w.exchange(w.acme)
+	w.workUntilOp(w.acme)
+	w.exchange(w.acme) // the merge is published, but not written
+	w.acme.setAnn("guests", guests("name=a reply=yes", "name=b"))
+	w.workUntilOp(w.acme)
+	w.globex.setAnn("guests", guests("name=a reply=yes"))
+	w.globex.readAndPublish(ann) // globex has not read the feed
+	w.wantKept("b")
+}
+
+// Users only add items, and each agent reads, publishes, receives and writes in a random order. Whether the
+// edits are merged or held, each of two sites keeps its own.
+func TestRandomAdditionsOfTwoSitesAreKept(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(100) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		world := newContactWorld(t, 1, memory.All(), allGuestParts, allGuestParts)
+		w := &mergeRace{world: world, field: "guests"}
+		w.sites[0].createAnn("guests", guests("name=a"))
+		w.runUntilIdle()
+		added := map[*site][]string{}
+		for i := range 50 {
+			switch s := w.sites[random.IntN(len(w.sites))]; random.IntN(7) {
+			case 0:
+				added[s] = append(added[s], fmt.Sprint("n", i))
+				w.add(s, fmt.Sprint("n", i))
+			case 1, 2:
+				s.observe(ann)
+			case 3:
+				s.publish()
+			case 4:
+				s.feed()
+			case 5:
+				w.exchange(s)
+			default:
+				s.work()
+			}
+		}
+		w.runUntilIdle()
+		for _, s := range w.sites {
+			for _, name := range added[s] {
+				if !slices.Contains(w.names(s), name) {
+					t.Errorf("seed %d: %s has %q, without %q; %d conflicts", seed, s.name, w.names(s), name, len(s.openConflicts()))
+				}
+			}
+		}
 	}
 }

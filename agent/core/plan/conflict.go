@@ -169,7 +169,7 @@ func mergeEdits(p *Planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 	// Items that one side set without having seen any version were all added by it.
 	ok = ok || field.Type == pact.TypeItems && (len(defended.Ancestors) == 0 && c.Loser.Base == crdt.Base{} || cur.Op.Base == crdt.Base{})
 	if !ok {
-		// The conflict record that shows the ancestor of another site's merge follows that merge in the feed.
+		// The conflict record that shows the ancestor of another site's merge may be later in the feed than that merge.
 		h := conflictHold(c, model.CodeConflictMerge, "both sides changed the "+noun+", and their common base version is unknown")
 		if h.Quiet = !p.IsCaughtUp(); h.Quiet {
 			p.WaitLonger("the feed may still deliver the base of a merge")

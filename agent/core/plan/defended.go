@@ -25,7 +25,7 @@ type DefendedEdit struct {
 	Ancestors []Ancestor
 }
 
-// Ancestor is the value of an ancestor version. Origin is set only if the version was seen as
+// Ancestor is the value of an ancestor version. Origin is set only if the version has been
 // current in the feed.
 type Ancestor struct {
 	ID     crdt.OpID
@@ -94,7 +94,7 @@ func ancestorOf(p *Planner, f crdt.Field, v shadow.Version, earlier []Ancestor) 
 	// A version that has been replaced still has its origin. One that is pending, has lost or was
 	// skipped by the feed may have only the origin of its base.
 	inherited := slices.ContainsFunc(earlier, func(a Ancestor) bool { return a.Origin == v.Origin })
-	if !inherited && findOp(p, f, v.ID).IsZero() {
+	if !inherited && pendingEntry(p, v.ID) == nil && conflictLostBy(p, f, v.ID) == nil {
 		out.Origin = v.Origin
 	}
 	if observed := p.Shadow.Field(f).Observed.Tuple(); observed != nil {
@@ -112,15 +112,15 @@ func ancestorOf(p *Planner, f crdt.Field, v shadow.Version, earlier []Ancestor) 
 // ancestor, and neither author has seen a later version in the feed.
 func findCommonAncestor(p *Planner, c *DefendedEdit, loser *crdt.Op, r *Register) (val value.Value, ok bool) {
 	preds := predecessorsOf(p, r)
-	// A conflict that one of these has won does not separate r from the ancestor: the winner is r,
-	// contains the ancestor, or follows the version that r's author had seen.
+	// A conflict that one of these has won does not separate r from an ancestor: the winner is r, or
+	// r's author had not seen it.
 	harmless := []crdt.OpID{r.Op.ID(), loser.ID()}
 	for _, ancestor := range slices.Backward(c.Ancestors) {
-		harmless = append(harmless, ancestor.ID)
 		if slices.Contains(preds, ancestor.ID) {
 			return ancestor.Value, true
 		}
 		if !p.Feed.Lineage.Covers(r.Op.Base.Origin, ancestor.Origin) {
+			harmless = append(harmless, ancestor.ID)
 			continue
 		}
 		if r.Op.Base.Origin == ancestor.Origin && loser.Base.Origin == ancestor.Origin && !r.Op.Base.Pred.IsZero() && !p.IsOwnAuthor(r.Op.Author) {
@@ -129,7 +129,7 @@ func findCommonAncestor(p *Planner, c *DefendedEdit, loser *crdt.Op, r *Register
 		// A version may have lost a conflict between ancestor and r.
 		conflicted := slices.ContainsFunc(conflictsOf(p, r.Op.Key.Field), func(other Conflict) bool {
 			isLater := other.Origin.Epoch != ancestor.Origin.Epoch || other.Origin.Offset > ancestor.Origin.Offset
-			return isLater && !slices.Contains(harmless, other.Winner.ID)
+			return isLater && other.Winner.ID != ancestor.ID && !slices.Contains(harmless, other.Winner.ID)
 		})
 		// A merge adds the other site's changes as they are, so an earlier ancestor serves too.
 		if !conflicted || c.Merges == 0 {
