@@ -211,7 +211,7 @@ func (a *actor) record(field, value string) {
 	if a.story.edits == nil {
 		a.story.edits = map[string]edit{}
 	}
-	a.story.edits[field] = edit{a.site, value}
+	a.story.edits[field] = edit{a.site, value, append(a.story.edits[field].via, value)}
 }
 
 // observe records those of the fields that the action has changed, directly or through a rule.
@@ -287,7 +287,6 @@ func (a *actor) assign(ctx context.Context) error {
 	}
 	if person == a.Contractor {
 		a.trigger(OnAssignment)
-		a.story.contractorAssigned = true
 	}
 	return a.observe(ctx, fieldAssignee, fieldStatus)
 }

@@ -44,14 +44,14 @@ type round struct {
 	edits map[string]edit // by field
 	// triggers has what will arrive at each site and may set off a rule there, since a person last set the status.
 	triggers [2][]Trigger
-	// contractorAssigned means that somebody assigned the contractor, even if another person has followed.
-	contractorAssigned bool
 }
 
 // edit is the value that a person left in a field, after the rules of that person's system had run.
 type edit struct {
 	site  int
 	value string
+	// via has the field's values in this round, up to value. Each of them may have arrived.
+	via []string
 }
 
 // entry is a comment or a file.
@@ -254,7 +254,7 @@ func (v *verdict) checkFields(s *story, now [2]Ticket) {
 			case t.Key == "":
 			case field == fieldStatus && edited && site != e.site && p.refuses(t, v.profiles[e.site].Stages[e.value]): // verify must list it
 			case edited && site != e.site && !slices.Contains(p.Keeps, field):
-				change := remoteChange{from: v.profiles[e.site], to: p, value: e.value, before: left[site], after: got, viaContractor: s.contractorAssigned}
+				change := remoteChange{from: v.profiles[e.site], to: p, edit: e, before: left[site], after: got}
 				if kind := change.judge(field); kind != "" {
 					v.report(kind, subject, "%s went from %q to %q, and %s from %q to %q",
 						change.from.Name, s.settled[e.site].Fields[field], e.value, p.Name, left[site], got)
@@ -294,14 +294,14 @@ func (o *oracle) automatedEdit(s *story, now [2]Ticket) (edit, bool) {
 	for site, p := range o.profiles {
 		before, after := s.settled[site].Fields[fieldStatus], now[site].Fields[fieldStatus]
 		had := func(status string) bool {
-			arrived, _ := remoteChange{from: o.profiles[e.site], to: p, value: e.value, before: before, after: status}.judgeStatus()
+			arrived, _ := remoteChange{from: o.profiles[e.site], to: p, edit: e, before: before, after: status}.judgeStatus()
 			return status == before || edited && arrived
 		}
 		refused := edited && p.refuses(now[site], o.profiles[1-site].Stages[now[1-site].Fields[fieldStatus]])
 		if !refused && slices.ContainsFunc(p.Rules, func(r Rule) bool {
 			return slices.Contains(s.triggers[site], r.On) && r.To == after && slices.ContainsFunc(r.From, had)
 		}) {
-			return edit{site, after}, true
+			return edit{site: site, value: after}, true
 		}
 	}
 	return edit{}, false
@@ -310,9 +310,8 @@ func (o *oracle) automatedEdit(s *story, now [2]Ticket) (edit, bool) {
 // remoteChange is an edit in one system, and what became of the same field in the other.
 type remoteChange struct {
 	from, to      Profile
-	value         string // in from
+	edit                 // in from
 	before, after string // in to; before is "" for a new ticket
-	viaContractor bool   // the contractor was assigned in from during the round
 }
 
 // judge returns the kind of violation, or "" if the result is right.
@@ -334,7 +333,7 @@ func (c remoteChange) judge(field string) Kind {
 		ownPerson := slices.Contains(c.to.Staff, c.before)
 		arrived, mustStay = !known || c.after == c.to.Contractor, !known && ownPerson
 		// The contractor may have arrived first, and stays if the next person is unknown.
-		if !known && c.viaContractor && c.after == c.to.Contractor {
+		if !known && c.from.Contractor != "" && slices.Contains(c.via, c.from.Contractor) && c.after == c.to.Contractor {
 			mustStay = false
 		}
 	case fieldLabels:
@@ -363,7 +362,9 @@ func (c remoteChange) judgeStatus() (arrived, mustStay bool) {
 	default:
 		arrived = after != Done
 	}
-	return arrived, before == Working || before == Waiting
+	// Work that was stopped and started again within the round has rightly ended the receiver's hold.
+	stopped := slices.ContainsFunc(c.via, func(status string) bool { return c.from.Stages[status] == New || c.from.Stages[status] == Done })
+	return arrived, (before == Working || before == Waiting) && !stopped
 }
 
 var (

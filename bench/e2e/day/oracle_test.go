@@ -12,10 +12,13 @@ func TestOracleFindsPlantedFaults(t *testing.T) {
 	set := func(site int, field, value string) func(*story, *Snapshot) {
 		return func(_ *story, now *Snapshot) { now[site][0].Fields[field] = value }
 	}
-	// edited is a person's edit at one site, and the value that the other site ends with.
-	edited := func(site int, field, value, other string) func(*story, *Snapshot) {
+	// edited is a person's edit at one site, the value that the other site ends with, and the edits before it.
+	edited := func(site int, field, value, other string, earlier ...string) func(*story, *Snapshot) {
 		return func(s *story, now *Snapshot) {
-			s.edits = map[string]edit{field: {site, value}}
+			a := actor{story: s, site: site}
+			for _, value := range append(earlier, value) {
+				a.record(field, value)
+			}
 			now[site][0].Fields[field], now[1-site][0].Fields[field] = value, other
 		}
 	}
@@ -53,6 +56,11 @@ func TestOracleFindsPlantedFaults(t *testing.T) {
 		"a resolution is missing":       {edited(jira, fieldStatus, "Done", "On Hold"), Lost},
 		"a review leaves a hold alone":  {edited(jira, fieldStatus, "In Review", "On Hold"), ""},
 		"a review ends a hold":          {edited(jira, fieldStatus, "In Review", "In Progress"), Undone},
+		"a new start ends a hold":       {edited(jira, fieldStatus, "In Progress", "In Progress", "To Do"), ""},
+		"a reopening ends a hold":       {edited(jira, fieldStatus, "In Progress", "In Progress", "Done"), ""},
+		"a new start is missing":        {edited(jira, fieldStatus, "In Progress", "New", "To Do"), Lost},
+		"work and a review end a hold":  {edited(jira, fieldStatus, "In Review", "In Progress", "In Progress"), Undone},
+		"a known person stays":          {edited(jira, fieldAssignee, "alice", Profiles()["servicenow"].Contractor, "bob"), ""},
 		"a colleague stays at home":     {edited(jira, fieldAssignee, "alice", "sam@example.com"), ""},
 		"a colleague clears the other":  {edited(jira, fieldAssignee, "alice", ""), Undone},
 		"a priority arrives":            {edited(jira, fieldPriority, "Lowest", "4 - Low"), ""},
