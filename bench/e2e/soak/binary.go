@@ -44,6 +44,8 @@ func shortenings() []shortening {
 		{"agent/store/badger.go", "baseLevelBytes", "levelZeroTables * memTableBytes", "160 << 20"},
 		{"hub/store/database.go", "levelZeroTables", "[...]int{8, 7, 9, 11, 13, 5, 17}", "[...]int{1}"},
 		{"hub/store/store.go", "opts.MemTableBytes", "16 << 20", "512 << 10"},
+		// A release prunes its log of batches less often than a window lasts, by when it has grown by half.
+		{"agent/store/inbox/log.go", "usage.garbage", "max(garbageBytesMin, current/2)", "max(16<<10, current/20)"},
 
 		// The limits of caches, which would otherwise fill throughout the hour.
 		{"connectors/servicenow/write.go", "maxSnapshots", "1000", "16"},
@@ -51,17 +53,17 @@ func shortenings() []shortening {
 	}
 }
 
-// shortenedSources returns the content of each changed file, by its path. Each old declaration must occur exactly once.
+// shortenedSources returns the content of each changed file, by its path. Each old declaration or comparison must occur exactly once.
 func shortenedSources(t *testing.T) map[string]string {
 	sources := map[string]string{}
 	for _, s := range shortenings() {
 		path := rig.Root(t, s.file)
 		source := cmp.Or(sources[path], rig.ReadFile(t, path))
-		declaration := regexp.MustCompile(`(?m)(\b` + regexp.QuoteMeta(s.name) + ` += )` + regexp.QuoteMeta(s.old) + `( +//.*)?$`)
+		declaration := regexp.MustCompile(`(?m)(\b` + regexp.QuoteMeta(s.name) + ` +[=<] )` + regexp.QuoteMeta(s.old) + `( +//.*| {)?$`)
 		if n := len(declaration.FindAllString(source, -1)); n != 1 {
 			t.Fatalf("%s has %d declarations %s = %s, want 1; update the list of shortenings", s.file, n, s.name, s.old)
 		}
-		sources[path] = declaration.ReplaceAllString(source, "${1}"+s.new)
+		sources[path] = declaration.ReplaceAllString(source, "${1}"+s.new+"${2}")
 	}
 	return sources
 }
