@@ -2,6 +2,7 @@ package rig
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -80,6 +81,20 @@ func WriteFile(tb testing.TB, path, text string) {
 	tb.Helper()
 	Must(tb, os.MkdirAll(filepath.Dir(path), 0o755))
 	Must(tb, os.WriteFile(path, []byte(text), 0o600))
+}
+
+// Overlay returns a file for the go command's -overlay flag. sources has the new content of files, by absolute path.
+func Overlay(tb testing.TB, sources map[string]string) string {
+	dir, replace := tb.TempDir(), map[string]string{}
+	for path, text := range sources {
+		replace[path] = filepath.Join(dir, fmt.Sprint(len(replace), ".go"))
+		WriteFile(tb, replace[path], text)
+	}
+	overlay, err := json.Marshal(map[string]any{"Replace": replace})
+	Must(tb, err)
+	file := filepath.Join(dir, "overlay.json")
+	WriteFile(tb, file, string(overlay))
+	return file
 }
 
 // Server is an agent, a hub node or an "entente up", whose directory has its config file, data and log. Its

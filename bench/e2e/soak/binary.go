@@ -2,8 +2,6 @@ package soak
 
 import (
 	"cmp"
-	"encoding/json"
-	"fmt"
 	"path/filepath"
 	"regexp"
 	"testing"
@@ -70,15 +68,7 @@ func shortenedSources(t *testing.T) map[string]string {
 
 // Build compiles the program with short lifetimes, and returns its path. The module's files do not change.
 func Build(t *testing.T) string {
-	dir, replace := t.TempDir(), map[string]string{}
-	for path, text := range shortenedSources(t) {
-		replace[path] = filepath.Join(dir, fmt.Sprint(len(replace), ".go"))
-		rig.WriteFile(t, replace[path], text)
-	}
-	overlay, err := json.Marshal(map[string]any{"Replace": replace})
-	must(t, err)
-	overlayFile, binary := filepath.Join(dir, "overlay.json"), filepath.Join(dir, "entente")
-	rig.WriteFile(t, overlayFile, string(overlay))
-	rig.Run(t, rig.Root(t), "go", "build", "-buildvcs=false", "-overlay", overlayFile, "-o", binary, "./cmd/entente")
+	binary := filepath.Join(t.TempDir(), "entente")
+	rig.Run(t, rig.Root(t), "go", "build", "-buildvcs=false", "-overlay", rig.Overlay(t, shortenedSources(t)), "-o", binary, "./cmd/entente")
 	return binary
 }

@@ -7,15 +7,17 @@ package mutants
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"testing"
 
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // Errors of [Mutant.Run].
@@ -86,41 +88,24 @@ func (m *Mutant) Patch(root string) (string, error) {
 }
 
 // Run returns nil if the mutant is killed: its test passes without the bug and fails with it.
-// output is that of the last go test. root must be absolute. Run writes its files to tempDir.
-func (m *Mutant) Run(ctx context.Context, root, tempDir string) (output string, err error) {
-	overlay, err := m.writeOverlay(root, tempDir)
+// output is that of the last go test. root must be absolute.
+func (m *Mutant) Run(t *testing.T, root string) (output string, err error) {
+	patched, err := m.Patch(root)
 	if err != nil {
 		return "", err
 	}
-	output, passed, err := m.runTest(ctx, root)
+	output, passed, err := m.runTest(t.Context(), root)
 	if err != nil {
 		return output, err
 	}
 	if !passed {
 		return output, fmt.Errorf("%s fails even without the bug", m.Test)
 	}
-	output, passed, err = m.runTest(ctx, root, "-overlay", overlay)
+	output, passed, err = m.runTest(t.Context(), root, "-overlay", rig.Overlay(t, map[string]string{filepath.Join(root, m.File): patched}))
 	if passed {
 		return output, fmt.Errorf("%w: %s passes", ErrSurvived, m.Test)
 	}
 	return output, err
-}
-
-// writeOverlay writes the patched source and a file for the -overlay flag, whose path it returns.
-func (m *Mutant) writeOverlay(root, dir string) (string, error) {
-	content, err := m.Patch(root)
-	if err != nil {
-		return "", err
-	}
-	patched, overlay := filepath.Join(dir, "patched.go"), filepath.Join(dir, "overlay.json")
-	if err := os.WriteFile(patched, []byte(content), 0o600); err != nil {
-		return "", err
-	}
-	text, err := json.Marshal(map[string]map[string]string{"Replace": {filepath.Join(root, m.File): patched}})
-	if err != nil {
-		return "", err
-	}
-	return overlay, os.WriteFile(overlay, text, 0o600)
 }
 
 // maxMemoryKiB limits the address space of a test, because a bug may allocate without bound.

@@ -25,7 +25,7 @@ func TestMutantsAreKilled(t *testing.T) {
 		}
 		ran++
 		t.Run(m.Name, func(t *testing.T) {
-			output, err := m.Run(t.Context(), repoRoot(t), t.TempDir())
+			output, err := m.Run(t, repoRoot(t))
 			if err != nil {
 				t.Fatalf("%v\n%s", err, output)
 			}
@@ -48,7 +48,7 @@ func TestOnlyAFailingTestKills(t *testing.T) {
 		{"harmless change", "package crdt", "package crdt // harmless", "TestJoinLaws", mutants.ErrSurvived},
 	} {
 		m := mutants.Mutant{File: "crdt/register.go", Old: tc.old, New: tc.replacement, Package: "./crdt", Test: tc.test}
-		if _, err := m.Run(t.Context(), repoRoot(t), t.TempDir()); !errors.Is(err, tc.want) {
+		if _, err := m.Run(t, repoRoot(t)); !errors.Is(err, tc.want) {
 			t.Errorf("%s: got %v, want %v", tc.name, err, tc.want)
 		}
 	}
