@@ -126,8 +126,8 @@ func freeVolume(t *testing.T, dir string) {
 // served throughout, writes resume once there is space, and no acknowledged op is lost, even across
 // a restart on the full disk.
 func TestDiskFillsUp(t *testing.T) {
-	dir := smallVolume(t, 116<<20)
-	fillVolume(t, dir, 16<<20)
+	dir := smallVolume(t, 228<<20)
+	fillVolume(t, dir, 128<<20)
 	ballast := filepath.Join(dir, "hub", "ballast")
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) {
 		cfg.Dir = filepath.Join(dir, "hub")
@@ -153,7 +153,8 @@ func TestDiskFillsUp(t *testing.T) {
 	b.checkNothingLost()
 
 	// Wait for a checkpoint or a compaction that started earlier, because the next step takes all space,
-	// including the ballast's.
+	// including the ballast's. A compaction without room would wait, and keep the database open in this process.
+	freeVolume(t, dir)
 	if err := node.Hub().Checkpoint(); err != nil && !errors.Is(err, disk.ErrLow) {
 		t.Fatal(err)
 	}
