@@ -12,8 +12,8 @@ const OpFormat = 1
 var (
 	ErrMalformed = errors.New("malformed bytes")
 	ErrNewer     = errors.New("format is newer than this version of Entente supports")
-	// ErrOlder is the error for the data of version 0.1, which no later version reads.
-	ErrOlder = errors.New("the data was written by Entente 0.1, whose formats this version cannot read")
+	// ErrOlder is the error for a data directory or a backup in an older format. There are no migrations yet.
+	ErrOlder = errors.New("the data was written by an older version of Entente")
 )
 
 // AppendCanonical appends the canonical encoding of o to b, as specified in docs/develop/formats.md. An op

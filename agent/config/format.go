@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
-// checkFormat returns an error if a newer version, or 0.1, has written the agent's data directory. Every way to load an
+// checkFormat returns an error if the agent's data directory has a newer or an older format. Every way to load an
 // agent's file for a command that writes there calls it first. It changes nothing, and leaves other problems of the
 // data to the code that opens it.
 func (r *reader) checkFormat() error {

@@ -22,7 +22,7 @@ const (
 	dirName       = "pacts"
 	fileSuffix    = ".json"
 	damagedSuffix = ".damaged"
-	fileFormat    = 1
+	fileFormat    = 2
 )
 
 // file is the JSON form of a pact's file.
@@ -85,14 +85,17 @@ func (r *replica) encode() ([]byte, error) {
 }
 
 func (f *file) checkFormat() error {
-	if f.Format > fileFormat {
+	switch {
+	case f.Format > fileFormat:
 		return fmt.Errorf("%w: format %d, but this version supports %d", crdt.ErrNewer, f.Format, fileFormat)
+	case f.Format > 0 && f.Format < fileFormat:
+		return fmt.Errorf("%w: format %d, but this version supports %d", crdt.ErrOlder, f.Format, fileFormat)
 	}
 	return nil
 }
 
-// CheckFormat returns an error that wraps crdt.ErrNewer if the file of a pact in a data directory has a newer format.
-// It changes nothing. Open reports all other problems.
+// CheckFormat returns an error that wraps crdt.ErrNewer or crdt.ErrOlder if the file of a pact in a data directory has
+// another format. It changes nothing. Open reports all other problems.
 func CheckFormat(dataDir string, atRest *credentials.FileKey) error {
 	entries, _ := os.ReadDir(filepath.Join(dataDir, dirName))
 	for _, e := range entries {
@@ -109,7 +112,7 @@ func CheckFormat(dataDir string, atRest *credentials.FileKey) error {
 	return nil
 }
 
-// decode fills an empty replica from its file. The error wraps crdt.ErrNewer for a newer format.
+// decode fills an empty replica from its file. The error wraps crdt.ErrNewer or crdt.ErrOlder for another format.
 func (r *replica) decode(content []byte, atRest *credentials.FileKey) error {
 	content, err := atRest.Decrypt(content)
 	if err != nil {
@@ -154,8 +157,8 @@ func readReplicas(dataDir string, atRest *credentials.FileKey, id *ledger.Identi
 		}
 		r := newReplica(name, id)
 		r.now = nowMillis
-		if err := r.decode(content, atRest); errors.Is(err, crdt.ErrNewer) {
-			return nil, fmt.Errorf("%s was written by a newer version of Entente: %w", path, err)
+		if err := r.decode(content, atRest); errors.Is(err, crdt.ErrNewer) || errors.Is(err, crdt.ErrOlder) {
+			return nil, fmt.Errorf("%s: %w", path, err)
 		} else if err != nil {
 			r.damage = fmt.Errorf("%s is damaged: %w; start the agent, which fetches the pact from the hub again", path, err)
 			r.raise(codeFileDamaged, checksum(content)[:12], "its file was damaged (%v) and is kept as %s. The sync is fetched from the hub again, but open "+

@@ -3,6 +3,7 @@ package pacts
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"slices"
@@ -323,9 +324,11 @@ func TestDamagedFileIsFetchedAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write(bytes.Replace(good, []byte(`"format":1`), []byte(`"format":2`), 1))
-	if _, err := Open(Config{Dir: acme.dir, Identity: acme.id}); !errors.Is(err, crdt.ErrNewer) {
-		t.Errorf("Open with a newer format = %v", err)
+	for format, want := range map[int]error{fileFormat + 1: crdt.ErrNewer, fileFormat - 1: crdt.ErrOlder} {
+		write(bytes.Replace(good, fmt.Appendf(nil, `"format":%d`, fileFormat), fmt.Appendf(nil, `"format":%d`, format), 1))
+		if _, err := Open(Config{Dir: acme.dir, Identity: acme.id}); !errors.Is(err, want) {
+			t.Errorf("Open with format %d = %v, want %v", format, err, want)
+		}
 	}
 	for _, damaged := range [][]byte{nil, good[:len(good)/2], bytes.Replace(good, []byte(`"entries"`), []byte(`"entriez"`), 1)} {
 		write(damaged)

@@ -162,7 +162,6 @@ func describePlan(from scan.Scan, out *adminv1.Scan) error {
 	proto.Merge(out, report)
 	out.Total, out.Listing = uint32(from.Total), from.Open() && from.CurrentPhase() <= scan.Sampling
 	out.ErrorMessage = cmp.Or(out.ErrorMessage, out.ErrorCode)
-	out.Error = out.ErrorMessage
 	return nil
 }
 

@@ -35,7 +35,6 @@ func (e *Env) describeJob(tx store.Tx, system *System, j scan.Scan, out *adminv1
 	now := e.Now().UnixMilli()
 	out.Done, out.Total, out.Listing = uint32(j.Count().Done()), uint32(j.Total), !j.TotalFinal()
 	out.Counts, out.PerSecond, out.RebindPending = &adminv1.RecordCounts{}, j.PerSecond(), j.RebindPending
-	out.Ended = out.Finished
 	addCounts(out.Counts, j.Count())
 	if millis, ok := j.ETAMillis(now); ok && feed.Ready() && !paused {
 		out.Remaining = durationpb.New((time.Duration(millis) * time.Millisecond).Round(time.Second))

@@ -21,7 +21,7 @@ import (
 
 // Format is the version of the directory layout and row encodings, and of those files in an agent's data
 // directory that have no version of their own. Open refuses a store with another version without modifying it.
-const Format = 2
+const Format = 3
 
 // ErrNewer means that the directory was written by a newer program.
 var ErrNewer = errors.New("agent store was written by a newer version of Entente")
@@ -316,7 +316,7 @@ func FormatOf(dir string) (int, error) {
 	case err != nil || n < 1:
 		return 0, fmt.Errorf("%w: %s does not contain a positive integer", ErrDamaged, formatFile)
 	case n < Format:
-		return n, fmt.Errorf("%s: %w", dir, crdt.ErrOlder)
+		return n, fmt.Errorf("%s: %w: format %d, but this version supports %d", dir, crdt.ErrOlder, n, Format)
 	case n > Format:
 		return n, fmt.Errorf("%s: %w: format %d, but this version supports %d", dir, ErrNewer, n, Format)
 	}

@@ -59,7 +59,7 @@ func TestBadgerKeepsUpdatesAcrossReopen(t *testing.T) {
 }
 
 func TestBadgerRefusesUnknownFormat(t *testing.T) {
-	for text, want := range map[string]error{"1\n": crdt.ErrOlder, "3\n": store.ErrNewer, "one\n": nil, "0": nil} {
+	for text, want := range map[string]error{"2\n": crdt.ErrOlder, "99\n": store.ErrNewer, "one\n": nil, "0": nil} {
 		dir := t.TempDir()
 		if err := os.WriteFile(filepath.Join(dir, "FORMAT"), []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -29,7 +29,7 @@ import (
 )
 
 // Format is the format version of a backup. The snapshot inside has its own.
-const Format = 2
+const Format = 3
 
 const (
 	magic          = "entente hub backup\n"
@@ -111,10 +111,11 @@ func readHeader(r io.Reader) (h Header, head []byte, err error) {
 	switch format := head[len(magic)]; {
 	case format > Format:
 		return h, nil, errorf(CodeNewer, "backup format %d, but this version supports %d", format, Format)
-	case format == 1:
-		return h, nil, errorf(CodeOlder, "%w; see docs/compatibility.md#move-from-01", crdt.ErrOlder)
 	case format == 0:
 		return h, nil, errorf(CodeDamaged, "invalid backup format 0")
+	case format < Format:
+		return h, nil, errorf(CodeOlder, "%w: backup format %d, but this version supports %d; restore the backup with the older version, "+
+			"and export each sync and its links there; see docs/compatibility.md#move-to-a-newer-format", crdt.ErrOlder, format, Format)
 	}
 	size := binary.BigEndian.Uint32(head[len(magic)+1:])
 	if size > maxHeaderBytes {

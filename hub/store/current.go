@@ -40,8 +40,8 @@ func readCurrent(dir string) (manifest, error) {
 		return manifest{}, fmt.Errorf("%w: file %s is empty", ErrDamaged, currentFile)
 	}
 	format, err := strconv.ParseUint(fields[0], 10, 32)
-	if err == nil && format == 1 {
-		return manifest{}, fmt.Errorf("%s: %w", dir, crdt.ErrOlder)
+	if err == nil && format > 0 && format < Format {
+		return manifest{}, fmt.Errorf("%s: %w: format %d, but this version supports %d", dir, crdt.ErrOlder, format, Format)
 	}
 	if err == nil && format > Format {
 		return manifest{}, fmt.Errorf("%w: format %d, but this version supports %d", ErrNewer, format, Format)

@@ -23,7 +23,7 @@ import (
 )
 
 // Format is the format version of the directory layout and of the rows.
-const Format = 2
+const Format = 3
 
 // Errors to be matched with errors.Is.
 var (

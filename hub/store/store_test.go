@@ -247,7 +247,7 @@ func TestCurrentFile(t *testing.T) {
 	}{
 		{"newer", fmt.Sprintf("%d anything\n", Format+1), ErrNewer},
 		{"empty", "", ErrDamaged},
-		{"of version 0.1", "1 state-0000000000000001 1 1\n", crdt.ErrOlder},
+		{"older", fmt.Sprintf("%d state-0000000000000001 1 1\n", Format-1), crdt.ErrOlder},
 		{"too few fields", fmt.Sprintf("%d state-1\n", Format), ErrDamaged},
 		{"directory is gone", fmt.Sprintf("%d state-00000000000000ff 1 1\n", Format), ErrDamaged},
 		{"checkpoint is gone", fmt.Sprintf("%d state-0000000000000001 999 999\n", Format), ErrDamaged},

@@ -8,7 +8,7 @@ import (
 )
 
 // Protocol is the protocol version that this package implements.
-const Protocol = 2
+const Protocol = 3
 
 // Limits of the protocol; both sides enforce them.
 const (

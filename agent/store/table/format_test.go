@@ -13,8 +13,9 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 )
 
-// schemaHashes has the hash of the row messages of each format. That of the newest may change until it is released.
-var schemaHashes = map[int]string{1: "3803f8000f47db96", 2: "f2afca7a6d69fcac"}
+// schemaHashes has the hash of the row messages of the present format, and of each released format. The hash of a format
+// that was never released may change.
+var schemaHashes = map[int]string{3: "f2afca7a6d69fcac"}
 
 // An agent drops unknown fields when it rewrites a row. It must therefore refuse the whole store of a version that has more.
 func TestNewFieldRaisesTheFormat(t *testing.T) {

@@ -1,3 +1,3 @@
-// Package compat_test checks that the program continues with the data of every release, and refuses newer data.
-// The directory testdata/releases has what each release wrote; see docs/develop/release.md.
+// Package compat_test checks that the program continues with the data of every release, and refuses other formats.
+// "make freeze" stores what a release wrote in testdata/releases; see docs/develop/release.md.
 package compat_test

@@ -23,26 +23,24 @@ var freeze = flag.String("freeze", "", "first write the data of this new release
 
 const releasesDir = "testdata/releases"
 
-// refusedRelease has data that no later version reads. Its YAML files stay valid.
-var refusedRelease = filepath.Join(releasesDir, "0.1.0")
-
 // keysNotice is in every archive, for those who find its keys with a scanner.
 const keysNotice = "All keys, tokens and passwords in this archive were made for tests. They are public, and protect nothing.\n"
 
 // release is the directory with the data of one release.
 type release struct{ dir, binary string }
 
+// TestReleases checks the data of each frozen release, and data that this build writes in the same way. The second
+// keeps "make freeze" working between releases, and is the only data before the first release.
 func TestReleases(t *testing.T) {
 	binary := rig.Binary(t)
-	if *freeze != "" {
-		writeRelease(t, release{filepath.Join(releasesDir, *freeze), binary})
-	}
 	dirs, _ := filepath.Glob(filepath.Join(releasesDir, "[0-9]*"))
-	dirs = slices.DeleteFunc(dirs, func(dir string) bool { return dir == refusedRelease })
-	if len(dirs) == 0 {
-		t.Fatalf("%s has no readable release", releasesDir)
+	present := release{filepath.Join(t.TempDir(), "this-build"), binary}
+	if *freeze != "" {
+		must(t, os.MkdirAll(releasesDir, 0o755))
+		present.dir = filepath.Join(releasesDir, *freeze)
 	}
-	for _, dir := range dirs {
+	writeRelease(t, present)
+	for _, dir := range append(dirs, present.dir) {
 		for name, test := range map[string]func(*testing.T, release){
 			"agents and hub continue":   testPairContinues,
 			"plain backup restores":     func(t *testing.T, r release) { testBackupRestores(t, r, plainBackup) },
@@ -50,6 +48,7 @@ func TestReleases(t *testing.T) {
 			"up continues":              testUpContinues,
 			"up restores":               testUpRestores,
 			"up refuses newer data":     testUpRefusesNewerData,
+			"older data is refused":     testOlderDataIsRefusedUntouched,
 			"YAML files load":           testYAMLLoads,
 		} {
 			t.Run(filepath.Base(dir)+"/"+name, func(t *testing.T) {
@@ -60,27 +59,34 @@ func TestReleases(t *testing.T) {
 	}
 }
 
-func TestDataOfTheFirstReleaseIsRefusedUntouched(t *testing.T) {
-	r := release{refusedRelease, rig.Binary(t)}
-	testYAMLLoads(t, r)
-	up, pair := filepath.Join(r.unpack(t, "up"), "up"), r.unpack(t, "pair")
-	for _, c := range []struct {
-		dir  string
-		args []string
-	}{
-		{up, []string{"up", "--dir", up}},
-		{filepath.Join(pair, "acme"), []string{"agent", "run"}},
-		{filepath.Join(pair, "hub"), []string{"hub", "run"}},
-		{filepath.Join(pair, "hub"), []string{"hub", "backup", "verify", plainBackup}},
-		{rig.Dir(t), []string{"up", "--restore", filepath.Join(up, "backups"), "--recovery-key-file", filepath.Join(up, recoveryFile)}},
+// Each case marks the files that match a pattern as format 1, which is older than any release.
+func testOlderDataIsRefusedUntouched(t *testing.T, r release) {
+	const backupFormat, olderBackup = "backup\n.", "backup\n\x01"
+	for _, c := range []struct{ archive, dir, files, pattern, text, command string }{
+		{"up", "up", "data/store/FORMAT", `^\d+`, "1", "up --dir DIR"},
+		{"up", "up", "data/pacts/*.json", `"format":\d+`, `"format":1`, "up --dir DIR"},
+		{"up", "up", "hub/data/data/state/CURRENT", `^\d+`, "1", "up --dir DIR"},
+		{"up", "up", "backups/*.backup", backupFormat, olderBackup, "up --dir NEW --restore backups --recovery-key-file " + recoveryFile},
+		{"pair", "acme", "data/store/FORMAT", `^\d+`, "1", "agent run"},
+		{"pair", "hub", "data/data/state/CURRENT", `^\d+`, "1", "hub run"},
+		{"pair", "hub", plainBackup, backupFormat, olderBackup, "hub backup verify " + plainBackup},
 	} {
-		checkUp, checkPair := rig.WatchFiles(t, up), rig.WatchFiles(t, pair)
-		out, err := rig.Try(t, c.dir, r.binary, c.args...)
-		if err == nil || !strings.Contains(out, "data.older") || !strings.Contains(out, "compatibility.md#move-from-01") {
-			t.Errorf("entente %s: got %v: %s", strings.Join(c.args, " "), err, out)
+		dir := filepath.Join(r.unpack(t, c.archive), c.dir)
+		paths, _ := filepath.Glob(filepath.Join(dir, c.files))
+		if len(paths) == 0 {
+			t.Fatalf("no file matches %s", c.files)
 		}
-		checkUp()
-		checkPair()
+		for _, path := range paths {
+			replaceText(t, path, c.pattern, c.text)
+		}
+		checkUnchanged := rig.WatchFiles(t, dir)
+		args := strings.Fields(strings.NewReplacer("DIR", dir, "NEW", rig.Dir(t)).Replace(c.command))
+		out, err := rig.Try(t, dir, r.binary, args...)
+		if err == nil {
+			t.Errorf("entente %s accepts an older %s", c.command, c.files)
+		}
+		wantText(t, out, "data.older", "export each sync", "its links", "compatibility.md#move-to-a-newer-format")
+		checkUnchanged()
 	}
 }
 

@@ -21,7 +21,8 @@ import (
 )
 
 // The directory of each release has lists of facts, one on each line, that docs/compatibility.md promises to keep.
-// A later version may add facts. A removal, a new name or a new type makes a line untrue.
+// A later version may add facts. A removal, a new name or a new type makes a line untrue. "make freeze" writes the
+// lists, so there are none before the first release.
 const (
 	releasesDir = "testdata/releases"
 	promise     = "docs/compatibility.md promises to keep that"
@@ -68,7 +69,7 @@ func readFacts(t *testing.T, path string) facts {
 // releasedFiles returns the lists of all releases whose names match a pattern.
 func releasedFiles(t *testing.T, pattern string) []string {
 	paths, err := filepath.Glob(filepath.Join(releasesDir, "*", pattern))
-	if err != nil || len(paths) == 0 {
+	if _, statErr := os.Stat(releasesDir); err != nil || statErr == nil && len(paths) == 0 {
 		t.Fatalf("no release has %s: %v", pattern, err)
 	}
 	return paths
@@ -92,18 +93,40 @@ func TestReleasedInterface(t *testing.T) {
 	now.freezeAs(t, "interface.txt")
 
 	for _, path := range releasedFiles(t, "interface.txt") {
-		released := readFacts(t, path)
-		for fact := range released {
-			if !now[fact] && !strings.Contains(fact, " requires ") {
-				t.Errorf("%s has %q, and %s", path, fact, promise)
-			}
-		}
-		for fact := range now {
-			if object, _, ok := strings.Cut(fact, " requires "); ok && !released[fact] && released[object+" object"] {
-				t.Errorf("%s, so files that were valid for %s no longer are", fact, path)
-			}
+		for _, change := range now.breakingChanges(readFacts(t, path)) {
+			t.Errorf("%s: %s; see docs/compatibility.md", path, change)
 		}
 	}
+
+	// The comparison must find each kind of break in the real lists, also before there is a release.
+	for _, fact := range []string{"command entente up", "code data.older", "yaml agent /dir string"} {
+		later := maps.Clone(now)
+		delete(later, fact)
+		if changes := later.breakingChanges(now); len(changes) != 1 {
+			t.Errorf("the removal of %q is reported as %q", fact, changes)
+		}
+	}
+	later := maps.Clone(now)
+	later.add("yaml agent  requires something_new")
+	later.add("command entente something-new")
+	if changes := later.breakingChanges(now); len(changes) != 1 {
+		t.Errorf("a new required key and a new command are reported as %q, want only the key", changes)
+	}
+}
+
+// breakingChanges describes each difference from a release that would break a user's scripts or files.
+func (f facts) breakingChanges(released facts) (changes []string) {
+	for fact := range released {
+		if !f[fact] && !strings.Contains(fact, " requires ") {
+			changes = append(changes, fmt.Sprintf("%q is no longer true", fact))
+		}
+	}
+	for fact := range f {
+		if object, _, ok := strings.Cut(fact, " requires "); ok && !released[fact] && released[object+" object"] {
+			changes = append(changes, fmt.Sprintf("the new rule %q makes valid files invalid", fact))
+		}
+	}
+	return changes
 }
 
 func (f facts) addCommands(t *testing.T) {

@@ -107,12 +107,13 @@ func (f *File) Err() error {
 	return Invalid(findings)
 }
 
-// OtherFormat returns the error for a file whose data directory has a newer format, or one that crdt.ErrOlder describes. It wraps
+// OtherFormat returns the error for a file whose data directory has a newer or an older format. It wraps
 // ErrInvalid, because a service manager must not start the process again.
 func OtherFormat(doc *yamlfile.Document, cause error) error {
 	code, advice := "data.newer", "run the newer version, or see docs/compatibility.md#go-back-to-an-older-version"
 	if errors.Is(cause, crdt.ErrOlder) {
-		code, advice = "data.older", "list the linked tickets with 0.1, set the syncs up again in a new directory, and import the list with entente record link --file; see docs/compatibility.md#move-from-01"
+		code, advice = "data.older", "with the older version, export each sync (entente sync export) and its links (entente record link --export), "+
+			"then import both in a new directory; see docs/compatibility.md#move-to-a-newer-format"
 	}
 	return Invalid([]yamlfile.Finding{doc.Finding(code, "/dir", "nothing was changed; "+advice, "%v", cause)})
 }

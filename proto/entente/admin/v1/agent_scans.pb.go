@@ -286,9 +286,7 @@ type Scan struct {
 	// the system resumes, and not only the differences from the active binding.
 	Paused bool `protobuf:"varint,46,opt,name=paused,proto3" json:"paused,omitempty"`
 	// Why the agent was not ready. The plan may then lack changes from other sites.
-	Problems      []*Problem             `protobuf:"bytes,47,rep,name=problems,proto3" json:"problems,omitempty"`
-	Ended         *timestamppb.Timestamp `protobuf:"bytes,48,opt,name=ended,proto3" json:"ended,omitempty"`
-	Error         string                 `protobuf:"bytes,49,opt,name=error,proto3" json:"error,omitempty"`
+	Problems      []*Problem `protobuf:"bytes,47,rep,name=problems,proto3" json:"problems,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -650,20 +648,6 @@ func (x *Scan) GetProblems() []*Problem {
 		return x.Problems
 	}
 	return nil
-}
-
-func (x *Scan) GetEnded() *timestamppb.Timestamp {
-	if x != nil {
-		return x.Ended
-	}
-	return nil
-}
-
-func (x *Scan) GetError() string {
-	if x != nil {
-		return x.Error
-	}
-	return ""
 }
 
 // RecordCounts counts the records of a job or plan by outcome.
@@ -2065,7 +2049,7 @@ var File_entente_admin_v1_agent_scans_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_scans_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_scans.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_history.proto\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb2\x0f\n" +
+	"\"entente/admin/v1/agent_scans.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_history.proto\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xea\x0e\n" +
 	"\x04Scan\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x16\n" +
@@ -2123,9 +2107,7 @@ const file_entente_admin_v1_agent_scans_proto_rawDesc = "" +
 	"\aversion\x18, \x01(\rR\aversion\x12\x18\n" +
 	"\achanged\x18- \x03(\tR\achanged\x12\x16\n" +
 	"\x06paused\x18. \x01(\bR\x06paused\x125\n" +
-	"\bproblems\x18/ \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\x120\n" +
-	"\x05ended\x180 \x01(\v2\x1a.google.protobuf.TimestampR\x05ended\x12\x14\n" +
-	"\x05error\x181 \x01(\tR\x05error\"q\n" +
+	"\bproblems\x18/ \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\"q\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rKIND_BACKFILL\x10\x01\x12\x0f\n" +
@@ -2328,47 +2310,46 @@ var file_entente_admin_v1_agent_scans_proto_depIdxs = []int32{
 	26, // 8: entente.admin.v1.Scan.remaining:type_name -> google.protobuf.Duration
 	6,  // 9: entente.admin.v1.Scan.outcome:type_name -> entente.admin.v1.PlanOutcome
 	27, // 10: entente.admin.v1.Scan.problems:type_name -> entente.admin.v1.Problem
-	25, // 11: entente.admin.v1.Scan.ended:type_name -> google.protobuf.Timestamp
-	4,  // 12: entente.admin.v1.PlanOutcome.counts:type_name -> entente.admin.v1.RecordCounts
-	8,  // 13: entente.admin.v1.PlanOutcome.effects:type_name -> entente.admin.v1.PlanEffect
-	7,  // 14: entente.admin.v1.PlanOutcome.incoming:type_name -> entente.admin.v1.PlanTotals
-	7,  // 15: entente.admin.v1.PlanOutcome.outgoing:type_name -> entente.admin.v1.PlanTotals
-	5,  // 16: entente.admin.v1.PlanOutcome.warnings:type_name -> entente.admin.v1.NotificationWarning
-	23, // 17: entente.admin.v1.PlanTotals.transitions:type_name -> entente.admin.v1.PlanTotals.TransitionsEntry
-	24, // 18: entente.admin.v1.PlanTotals.holds:type_name -> entente.admin.v1.PlanTotals.HoldsEntry
-	9,  // 19: entente.admin.v1.PlanEffect.action:type_name -> entente.admin.v1.PlanAction
-	10, // 20: entente.admin.v1.PlanEffect.examples:type_name -> entente.admin.v1.PlanExample
-	28, // 21: entente.admin.v1.PlanExample.from:type_name -> entente.admin.v1.FieldValue
-	28, // 22: entente.admin.v1.PlanExample.to:type_name -> entente.admin.v1.FieldValue
-	12, // 23: entente.admin.v1.DifferingRecord.differences:type_name -> entente.admin.v1.RecordDifference
-	2,  // 24: entente.admin.v1.RecordDifference.outcome:type_name -> entente.admin.v1.RecordDifference.Outcome
-	0,  // 25: entente.admin.v1.ListScansRequest.kind:type_name -> entente.admin.v1.Scan.Kind
-	3,  // 26: entente.admin.v1.ListScansResponse.scans:type_name -> entente.admin.v1.Scan
-	0,  // 27: entente.admin.v1.StartScanRequest.kind:type_name -> entente.admin.v1.Scan.Kind
-	25, // 28: entente.admin.v1.StartScanRequest.since:type_name -> google.protobuf.Timestamp
-	3,  // 29: entente.admin.v1.StartScanResponse.scans:type_name -> entente.admin.v1.Scan
-	0,  // 30: entente.admin.v1.SetScanStateRequest.kind:type_name -> entente.admin.v1.Scan.Kind
-	1,  // 31: entente.admin.v1.SetScanStateRequest.state:type_name -> entente.admin.v1.Scan.State
-	3,  // 32: entente.admin.v1.SetScanStateResponse.scans:type_name -> entente.admin.v1.Scan
-	25, // 33: entente.admin.v1.ListDifferingRecordsRequest.started:type_name -> google.protobuf.Timestamp
-	11, // 34: entente.admin.v1.ListDifferingRecordsResponse.records:type_name -> entente.admin.v1.DifferingRecord
-	25, // 35: entente.admin.v1.RepairVerificationRequest.started:type_name -> google.protobuf.Timestamp
-	3,  // 36: entente.admin.v1.RepairVerificationResponse.scan:type_name -> entente.admin.v1.Scan
-	13, // 37: entente.admin.v1.ScanService.ListScans:input_type -> entente.admin.v1.ListScansRequest
-	15, // 38: entente.admin.v1.ScanService.StartScan:input_type -> entente.admin.v1.StartScanRequest
-	17, // 39: entente.admin.v1.ScanService.SetScanState:input_type -> entente.admin.v1.SetScanStateRequest
-	19, // 40: entente.admin.v1.ScanService.ListDifferingRecords:input_type -> entente.admin.v1.ListDifferingRecordsRequest
-	21, // 41: entente.admin.v1.ScanService.RepairVerification:input_type -> entente.admin.v1.RepairVerificationRequest
-	14, // 42: entente.admin.v1.ScanService.ListScans:output_type -> entente.admin.v1.ListScansResponse
-	16, // 43: entente.admin.v1.ScanService.StartScan:output_type -> entente.admin.v1.StartScanResponse
-	18, // 44: entente.admin.v1.ScanService.SetScanState:output_type -> entente.admin.v1.SetScanStateResponse
-	20, // 45: entente.admin.v1.ScanService.ListDifferingRecords:output_type -> entente.admin.v1.ListDifferingRecordsResponse
-	22, // 46: entente.admin.v1.ScanService.RepairVerification:output_type -> entente.admin.v1.RepairVerificationResponse
-	42, // [42:47] is the sub-list for method output_type
-	37, // [37:42] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	4,  // 11: entente.admin.v1.PlanOutcome.counts:type_name -> entente.admin.v1.RecordCounts
+	8,  // 12: entente.admin.v1.PlanOutcome.effects:type_name -> entente.admin.v1.PlanEffect
+	7,  // 13: entente.admin.v1.PlanOutcome.incoming:type_name -> entente.admin.v1.PlanTotals
+	7,  // 14: entente.admin.v1.PlanOutcome.outgoing:type_name -> entente.admin.v1.PlanTotals
+	5,  // 15: entente.admin.v1.PlanOutcome.warnings:type_name -> entente.admin.v1.NotificationWarning
+	23, // 16: entente.admin.v1.PlanTotals.transitions:type_name -> entente.admin.v1.PlanTotals.TransitionsEntry
+	24, // 17: entente.admin.v1.PlanTotals.holds:type_name -> entente.admin.v1.PlanTotals.HoldsEntry
+	9,  // 18: entente.admin.v1.PlanEffect.action:type_name -> entente.admin.v1.PlanAction
+	10, // 19: entente.admin.v1.PlanEffect.examples:type_name -> entente.admin.v1.PlanExample
+	28, // 20: entente.admin.v1.PlanExample.from:type_name -> entente.admin.v1.FieldValue
+	28, // 21: entente.admin.v1.PlanExample.to:type_name -> entente.admin.v1.FieldValue
+	12, // 22: entente.admin.v1.DifferingRecord.differences:type_name -> entente.admin.v1.RecordDifference
+	2,  // 23: entente.admin.v1.RecordDifference.outcome:type_name -> entente.admin.v1.RecordDifference.Outcome
+	0,  // 24: entente.admin.v1.ListScansRequest.kind:type_name -> entente.admin.v1.Scan.Kind
+	3,  // 25: entente.admin.v1.ListScansResponse.scans:type_name -> entente.admin.v1.Scan
+	0,  // 26: entente.admin.v1.StartScanRequest.kind:type_name -> entente.admin.v1.Scan.Kind
+	25, // 27: entente.admin.v1.StartScanRequest.since:type_name -> google.protobuf.Timestamp
+	3,  // 28: entente.admin.v1.StartScanResponse.scans:type_name -> entente.admin.v1.Scan
+	0,  // 29: entente.admin.v1.SetScanStateRequest.kind:type_name -> entente.admin.v1.Scan.Kind
+	1,  // 30: entente.admin.v1.SetScanStateRequest.state:type_name -> entente.admin.v1.Scan.State
+	3,  // 31: entente.admin.v1.SetScanStateResponse.scans:type_name -> entente.admin.v1.Scan
+	25, // 32: entente.admin.v1.ListDifferingRecordsRequest.started:type_name -> google.protobuf.Timestamp
+	11, // 33: entente.admin.v1.ListDifferingRecordsResponse.records:type_name -> entente.admin.v1.DifferingRecord
+	25, // 34: entente.admin.v1.RepairVerificationRequest.started:type_name -> google.protobuf.Timestamp
+	3,  // 35: entente.admin.v1.RepairVerificationResponse.scan:type_name -> entente.admin.v1.Scan
+	13, // 36: entente.admin.v1.ScanService.ListScans:input_type -> entente.admin.v1.ListScansRequest
+	15, // 37: entente.admin.v1.ScanService.StartScan:input_type -> entente.admin.v1.StartScanRequest
+	17, // 38: entente.admin.v1.ScanService.SetScanState:input_type -> entente.admin.v1.SetScanStateRequest
+	19, // 39: entente.admin.v1.ScanService.ListDifferingRecords:input_type -> entente.admin.v1.ListDifferingRecordsRequest
+	21, // 40: entente.admin.v1.ScanService.RepairVerification:input_type -> entente.admin.v1.RepairVerificationRequest
+	14, // 41: entente.admin.v1.ScanService.ListScans:output_type -> entente.admin.v1.ListScansResponse
+	16, // 42: entente.admin.v1.ScanService.StartScan:output_type -> entente.admin.v1.StartScanResponse
+	18, // 43: entente.admin.v1.ScanService.SetScanState:output_type -> entente.admin.v1.SetScanStateResponse
+	20, // 44: entente.admin.v1.ScanService.ListDifferingRecords:output_type -> entente.admin.v1.ListDifferingRecordsResponse
+	22, // 45: entente.admin.v1.ScanService.RepairVerification:output_type -> entente.admin.v1.RepairVerificationResponse
+	41, // [41:46] is the sub-list for method output_type
+	36, // [36:41] is the sub-list for method input_type
+	36, // [36:36] is the sub-list for extension type_name
+	36, // [36:36] is the sub-list for extension extendee
+	0,  // [0:36] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_scans_proto_init() }
