@@ -25,9 +25,9 @@ func TestOnlyACommitOfItsOwnRaisesTheBudget(t *testing.T) {
 		must(err)
 	}
 	write := func(name, text string) { must(os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600)) }
-	check := func(lower bool, want string) {
+	check := func(want string) {
 		t.Helper()
-		if err := run(dir, lower, io.Discard); !strings.Contains(fmt.Sprint(err), want) {
+		if err := run(dir, io.Discard); !strings.Contains(fmt.Sprint(err), want) {
 			t.Fatalf("got %v, want %q", err, want)
 		}
 	}
@@ -36,29 +36,25 @@ func TestOnlyACommitOfItsOwnRaisesTheBudget(t *testing.T) {
 	must(os.CopyFS(dir, smallest()))
 	figures, err := measure(smallest())
 	must(err)
-	var generous strings.Builder
+	var exact strings.Builder
 	for _, f := range figures {
-		fmt.Fprintln(&generous, 1000, f.name)
+		fmt.Fprintln(&exact, f.value, f.name)
 	}
-	write(budgetFile, generous.String())
+	write(budgetFile, exact.String())
 	mustGit("init")
 	mustGit("add", ".")
 	mustGit("commit", "-m", "first")
-	check(true, passes)
-	mustGit("commit", "-am", "lower")
+	check(passes)
 
-	write("README.md", "three more words")
-	check(true, "words of hand-written docs: 3, which is 2 over the budget")
-	check(false, "2 over the budget") // -lower has not raised it
-	text, err := os.ReadFile(filepath.Join(dir, budgetFile))
-	must(err)
-	write(budgetFile, strings.Replace(string(text), "1 words", "3 words", 1))
-	check(false, "raised from 1 to 3, but not committed")
+	write("docs/reference/cli.md", "## entente up\n## entente down\n## entente status\n")
+	check("commands: 3, which is 2 over the ceiling")
+	write(budgetFile, strings.Replace(exact.String(), "1 commands", "3 commands", 1))
+	check("raised from 1 to 3, but not committed")
 	mustGit("commit", "-am", "both", "-m", "a reason")
-	check(false, "also changes other files")
+	check("also changes other files")
 	mustGit("reset", "HEAD~")
 	mustGit("commit", "-m", "raise", budgetFile)
-	check(false, "has no body")
+	check("has no body")
 	mustGit("commit", "--amend", "-m", "raise", "-m", "a reason")
-	check(false, passes)
+	check(passes)
 }

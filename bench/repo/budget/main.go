@@ -1,12 +1,11 @@
-// Command budget compares the size of the repository with budget.txt. Run it in the repository's root.
+// Command budget compares the size of the product with the ceilings in budget.txt. Run it in the repository's root.
 //
-// It exits with 1 if a figure exceeds its budget, or if a budget was not raised by a commit of its own that gives the
-// reason. With -lower it first lowers each budget to the present figure. Only a person raises one.
+// It exits with 1 if a figure exceeds its ceiling, or if a ceiling was not raised by a commit of its own that gives the
+// reason.
 package main
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"log"
@@ -16,13 +15,7 @@ import (
 	"strings"
 )
 
-const (
-	budgetFile = "budget.txt"
-	header     = `# The most that this repository may have. "make budget" lowers each figure to the present one.
-# To raise a figure, edit it in a commit that changes nothing else, and give the reason in the commit's body.
-# Tokens are those of Go files that are neither tests nor generated, without comments.
-`
-)
+const budgetFile = "budget.txt"
 
 // figure is one line of the budget.
 type figure struct {
@@ -31,15 +24,13 @@ type figure struct {
 }
 
 func main() {
-	lower := flag.Bool("lower", false, "lower "+budgetFile+" to the present figures")
-	flag.Parse()
 	log.SetFlags(0)
-	if err := run(".", *lower, os.Stdout); err != nil {
+	if err := run(".", os.Stdout); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func run(root string, lower bool, out io.Writer) error {
+func run(root string, out io.Writer) error {
 	present, err := measure(os.DirFS(root))
 	if err != nil {
 		return err
@@ -53,18 +44,13 @@ func run(root string, lower bool, out io.Writer) error {
 		return err
 	}
 	var problems []error
-	lowered := header
 	for _, f := range present {
-		switch limit := budget[f.name]; {
-		case f.value > limit:
-			problems = append(problems, fmt.Errorf("%s: %d, which is %d over the budget; remove as much, or raise it as %s says", f.name, f.value, f.value-limit, budgetFile))
-		case f.value < limit:
-			fmt.Fprintf(out, "%s: %d, which is %d under the budget\n", f.name, f.value, limit-f.value)
+		ceiling := budget[f.name]
+		fmt.Fprintf(out, "%8d of %8d %s\n", f.value, ceiling, f.name)
+		if f.value > ceiling {
+			problems = append(problems, fmt.Errorf("%s: %d, which is %d over the ceiling; delete what the change replaces, or raise the ceiling as %s says",
+				f.name, f.value, f.value-ceiling, budgetFile))
 		}
-		lowered += fmt.Sprintf("%8d %s\n", min(f.value, budget[f.name]), f.name)
-	}
-	if lower {
-		problems = append(problems, os.WriteFile(filepath.Join(root, budgetFile), []byte(lowered), 0o644))
 	}
 	return errors.Join(append(problems, checkRaises(root, budget))...)
 }

@@ -1,33 +1,26 @@
 package main
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
 	"go/scanner"
 	"go/token"
 	"io/fs"
-	"path"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/bench/repo/tidy"
 )
 
-// areas have a budget of tokens each. A file belongs to the first that contains it.
-var areas = []string{
-	"agent/core", "agent", "hub", "crdt", "proto", "connectors/kit", "connectors/sim", "connectors",
-	"cmd/entente/cli", "cmd/entente/console", "cmd", "bench", "deploy",
-}
+const (
+	programDir    = "cmd/entente"
+	coreDir       = "agent/core"
+	simulatorsDir = "connectors/sim" // the program contains them only for the demo
+)
 
-// declarations are counted as the lines of files that match a pattern. Tests keep the generated pages up to date.
-var declarations = []struct{ name, files, line string }{
-	{"tables of the agent", "agent/store/table/registry.go", `^\t[A-Z]\w* += define`},
-	{"error codes", "docs/reference/errors.md", "^#### `"},
+// declarations are counted as the lines of a file that match a pattern. A test keeps the page of commands up to date.
+var declarations = []struct{ name, file, line string }{
 	{"commands", "docs/reference/cli.md", `^#+ entente `},
-	{"connector interfaces", "connectors/*.go", `^type [A-Z]\w* interface\b`},
-	{"modules", "go.mod", `^(\t|require )\S+ v\d`},
+	{"tables of the agent", "agent/store/table/registry.go", `^\t[A-Z]\w* += define`},
 }
 
 // measure returns the present figures of a repository.
@@ -36,37 +29,68 @@ func measure(fsys fs.FS) ([]figure, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &reader{fsys: fsys}
-	figures := make([]figure, len(areas))
-	for i, area := range areas {
-		figures[i].name = "tokens in " + area
-	}
-	packages := map[string]bool{}
-	for _, f := range tree.Files {
-		packages[f.Dir] = true
-		if f.Test || f.Generated {
+	core, rest := figure{name: "tokens in the core"}, figure{name: "tokens in the rest of the product"}
+	for _, f := range productFiles(tree) {
+		if f.Generated {
 			continue
 		}
-		i := slices.IndexFunc(areas, func(area string) bool { return strings.HasPrefix(f.Path, area+"/") })
-		if i < 0 {
-			return nil, fmt.Errorf("%s is in no area", f.Path)
+		src, err := fs.ReadFile(fsys, f.Path)
+		if err != nil {
+			return nil, err
 		}
-		figures[i].value += countTokens(r.read(f.Path))
+		if isWithin(f.Dir, coreDir) {
+			core.value += countTokens(src)
+		} else {
+			rest.value += countTokens(src)
+		}
 	}
-	figures = append(figures, figure{"packages", len(packages)})
+	figures := []figure{core, rest}
 	for _, d := range declarations {
-		figures = append(figures, figure{d.name, r.countLines(d.files, regexp.MustCompile("(?m)"+d.line))})
+		text, err := fs.ReadFile(fsys, d.file)
+		if err != nil {
+			return nil, fmt.Errorf("count the %s: %w", d.name, err)
+		}
+		figures = append(figures, figure{d.name, len(regexp.MustCompile("(?m)"+d.line).FindAllIndex(text, -1))})
 	}
-	figures = append(figures, figure{"settings", r.countSettings()}, figure{"words of hand-written docs", r.countWords(tree.Paths)})
 	for _, f := range figures {
-		if f.value == 0 { // a budget that counts nothing could not be exceeded
-			r.err = errors.Join(r.err, fmt.Errorf("found no %s; tell bench/repo/budget where they are now", f.name))
+		if f.value == 0 { // a ceiling that counts nothing could not be exceeded
+			return nil, fmt.Errorf("found no %s; tell bench/repo/budget where they are now", f.name)
 		}
 	}
-	return figures, r.err
+	return figures, nil
 }
 
-// countTokens leaves out semicolons, so that line breaks change nothing.
+// productFiles returns the files of the packages that the program imports on any platform, directly or not, without
+// the simulators. Benchmarks, build tools and helpers of tests are thus left out wherever they are.
+func productFiles(tree *tidy.Tree) []*tidy.File {
+	unvisited := map[string][]*tidy.File{}
+	for _, f := range tree.Files {
+		if !f.Test && !isWithin(f.Dir, simulatorsDir) {
+			unvisited[f.Dir] = append(unvisited[f.Dir], f)
+		}
+	}
+	var product []*tidy.File
+	var visit func(dir string)
+	visit = func(dir string) {
+		files := unvisited[dir]
+		delete(unvisited, dir)
+		product = append(product, files...)
+		for _, f := range files {
+			for _, spec := range f.AST.Imports {
+				if imported, ok := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), tidy.Module+"/"); ok {
+					visit(imported)
+				}
+			}
+		}
+	}
+	visit(programDir)
+	return product
+}
+
+// isWithin reports whether dir is root or below it.
+func isWithin(dir, root string) bool { return strings.HasPrefix(dir+"/", root+"/") }
+
+// countTokens leaves out comments and semicolons, so that neither explanations nor line breaks cost anything.
 func countTokens(src []byte) (n int) {
 	var s scanner.Scanner
 	s.Init(token.NewFileSet().AddFile("", -1, len(src)), src, nil, 0)
@@ -79,71 +103,4 @@ func countTokens(src []byte) (n int) {
 			n++
 		}
 	}
-}
-
-// reader reads files, and collects the errors.
-type reader struct {
-	fsys fs.FS
-	err  error
-}
-
-func (r *reader) read(name string) []byte {
-	text, err := fs.ReadFile(r.fsys, name)
-	r.err = errors.Join(r.err, err)
-	return text
-}
-
-func (r *reader) glob(pattern string) []string {
-	names, _ := fs.Glob(r.fsys, pattern) // the patterns are valid
-	return slices.DeleteFunc(names, func(name string) bool { return strings.HasSuffix(name, "_test.go") })
-}
-
-func (r *reader) countLines(files string, line *regexp.Regexp) (n int) {
-	for _, name := range r.glob(files) {
-		n += len(line.FindAllIndex(r.read(name), -1))
-	}
-	return n
-}
-
-// countSettings counts the keys in the JSON Schemas of all kinds of files, which include the connectors' options.
-func (r *reader) countSettings() (n int) {
-	for _, name := range r.glob("cmd/entente/cli/testdata/schema/*.json") {
-		var schema any
-		r.err = errors.Join(r.err, json.Unmarshal(r.read(name), &schema))
-		n += countProperties(schema)
-	}
-	return n
-}
-
-func countProperties(schema any) (n int) {
-	switch schema := schema.(type) {
-	case []any:
-		for _, item := range schema {
-			n += countProperties(item)
-		}
-	case map[string]any:
-		for keyword, value := range schema {
-			if keyword == "if" { // it repeats a key to select a variant
-				continue
-			}
-			if properties, ok := value.(map[string]any); ok && keyword == "properties" {
-				n += len(properties)
-			}
-			n += countProperties(value)
-		}
-	}
-	return n
-}
-
-// countWords leaves out generated pages, test data, and the change log, which must grow.
-func (r *reader) countWords(paths []string) (n int) {
-	for _, name := range paths {
-		if path.Ext(name) != ".md" || name == "CHANGELOG.md" || strings.Contains(name, "testdata/") {
-			continue
-		}
-		if text := string(r.read(name)); !strings.Contains(text, "\n<!-- Generated ") {
-			n += len(strings.Fields(text))
-		}
-	}
-	return n
 }
