@@ -1,6 +1,9 @@
 # Run make to list the targets. .ci/tool builds the development tools at pinned versions.
 .DEFAULT_GOAL := help
-.PHONY: help build run test verify lint generate budget sim e2e bench docs release image docs-serve freeze
+.PHONY: help build run test check verify lint vulncheck generate budget sim e2e bench docs release image docs-serve freeze
+
+# As in .ci/run, so that all targets and all checkouts share one build cache.
+export GOFLAGS := -trimpath $(GOFLAGS)
 
 help:
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-9s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -17,14 +20,23 @@ run: ## sync a Jira simulator with a ServiceNow simulator, in one process, with 
 test: ## the tests that need only Go
 	GOGC=400 go test -short $(ARGS) ./...
 
-verify: ## what every change must pass: lint, budget, test, and the short pass with real servers (Debian, root)
+check: ## the gate that every change must pass: lint, budget, generated code, test, and three runs of entente up (Debian, root)
 	.ci/run
+
+SUITES ?= short contract race servers
+
+verify: ## the gate, the vendors' contracts, the race detector and the short pass with real servers (Debian, root)
+	.ci/run $(SUITES)
 
 lint: ## run the linters and check the protobuf schemas
 	.ci/tool golangci-lint run ./...
 	go vet -tags nodemo ./cmd/entente
 	.ci/tool buf lint
 	.ci/proto-breaking
+
+# The result depends on the day and on the patch version of Go, so the gate does not run this.
+vulncheck: ## look for known vulnerabilities in the program, on each platform; needs the Internet
+	for os in linux darwin windows; do CGO_ENABLED=0 GOOS=$$os .ci/tool govulncheck $(ARGS) ./cmd/entente || exit; done
 
 generate: ## regenerate the protobuf code, the JSON Schemas and the generated docs
 	.ci/tool buf generate
@@ -36,8 +48,8 @@ generate: ## regenerate the protobuf code, the JSON Schemas and the generated do
 	go test ./bench/repo/metricsdoc ./bench/e2e/promises -update
 	go test ./connectors/rest -run SettingsReference -update
 
-budget: ## lower budget.txt to the present size of the code and the docs
-	go run ./bench/repo/budget -lower
+budget: ## compare the size of the product with budget.txt
+	go run ./bench/repo/budget
 
 SEEDS ?= 200
 
@@ -70,7 +82,7 @@ release: ## build archives, packages, image, SBOMs and checksums into dist/; VER
 image: ## build the image entente:VERSION for this machine; ENGINE=docker|podman|buildah IMAGE=name:tag
 	$(RELEASE) -image -engine '$(ENGINE)' -tag '$(IMAGE)'
 
-# At a release: records the data and interfaces that later versions must stay compatible with.
+# At each release, beginning with the first: records the data and interfaces that later versions must stay compatible with.
 freeze:
 	@test -n '$(VERSION)' || { echo 'usage: make freeze VERSION=1.2.3' >&2; exit 2; }
 	.ci/proto-breaking

@@ -13,34 +13,20 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  check:
-    name: make ${{ matrix.target }}
-    strategy:
-      fail-fast: false
-      matrix:
-        target: [verify, e2e SUITE=browser, e2e SUITE=deploy]
+  # scheduled.yml runs all other tests.
+  gate:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120 # the suite deploy takes 80 on two cores without KVM
-    # The tests install Debian's builds of real servers as root, and mount file systems.
+    timeout-minutes: 45
+    # The tests install Debian's builds of real servers as root.
     container:
       image: golang:1.26-bookworm
-      options: --privileged --init
+      options: --init
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0
+          fetch-depth: 0 # the budget reads its history
           persist-credentials: false
-      - name: Prepare the container
-        run: |
-          git config --global --add safe.directory '*'
-          apt-get update -q
-          apt-get install -y -q --no-install-recommends bzip2
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: ./.github/actions/prepare
         with:
-          init-shell: none
-      - uses: actions/setup-node@v5
-        with:
-          node-version: 22
-      - run: make ${{ matrix.target }}
-        env:
-          SUITES: short race servers # without contract, which needs files that we may not redistribute
+          save-cache: ${{ github.event_name == 'push' }}
+      - run: make check

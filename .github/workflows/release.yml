@@ -20,8 +20,12 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: '1.26'
-          check-latest: true
+          check-latest: true # the newest patch version, not the one that the runner has
           cache: false # a release does not trust files that other workflows wrote
+      - name: Check that make freeze has recorded this version
+        if: ${{ !contains(github.ref_name, '-') }}
+        run: ls "cmd/entente/cli/testdata/releases/${GITHUB_REF_NAME#v}" "bench/e2e/compat/testdata/releases/${GITHUB_REF_NAME#v}"
+      - run: make vulncheck
       - run: make release VERSION="$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v4
         with:

@@ -21,6 +21,7 @@ var root = filepath.Join("..", "..")
 // Running them here would recurse or need real systems.
 var coveredElsewhere = map[string]string{
 	"make test":       "CI runs it: .ci/run",
+	"make check":      "runs .ci/run",
 	"make verify":     "runs .ci/run",
 	"make release":    "bench/deploy/release",
 	"make docs":       "bench/deploy/site: TestSiteBuildsStrictly runs the same build",

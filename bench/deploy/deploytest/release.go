@@ -98,10 +98,8 @@ func buildRelease(tb testing.TB, version, revision string, platforms []string) R
 	return r
 }
 
-// cloneScript clones the repository into $1, without files. The clone shares the pinned tools.
-const cloneScript = `git clone -q --shared --no-checkout . "$1"
-	mkdir -p .cache/bin "$1/.cache"
-	ln -s "$PWD/.cache/bin" "$1/.cache/bin"`
+// cloneScript clones the repository into $1, without files.
+const cloneScript = `git clone -q --shared --no-checkout . "$1"`
 
 // Checkout copies the repository, with its uncommitted changes, into the new directory dir, and returns dir.
 func Checkout(tb testing.TB, dir, umask string) string {

@@ -3,7 +3,9 @@
 package release
 
 import (
+	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 
 	"github.com/entente-sync/entente/bench/rig"
@@ -27,4 +29,26 @@ func TestWorkflowsPassActionlint(t *testing.T) {
 func TestPackageScriptsPassShellcheck(t *testing.T) {
 	root := rig.Root(t)
 	rig.Run(t, root, rig.Tool(t, "shellcheck"), glob(t, root, "deploy/packages/*.sh")...)
+}
+
+func TestEverySuiteRunsInAWorkflow(t *testing.T) {
+	root := rig.Root(t)
+	scheduled, err := os.ReadFile(filepath.Join(root, ".github/workflows/scheduled.yml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	suites := regexp.MustCompile(`(?m)^  ([a-z-]+) `).FindAllStringSubmatch(rig.Run(t, root, ".ci/test"), -1)
+	if len(suites) == 0 {
+		t.Fatal(".ci/test lists no suite")
+	}
+	for _, suite := range suites {
+		switch name := suite[1]; name {
+		case "up": // the gate runs it
+		case "contract": // it needs files that we may not redistribute
+		default:
+			if !regexp.MustCompile(`SUITE=` + name + `\s|SUITES='[^']*\b` + name + `\b`).Match(scheduled) {
+				t.Errorf("scheduled.yml does not run the suite %s", name)
+			}
+		}
+	}
 }

@@ -1,4 +1,4 @@
-//go:build servers && long
+//go:build servers
 
 package up_test
 
