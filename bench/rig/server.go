@@ -240,7 +240,6 @@ on_existing: copy
 metadata: {name: tracker}
 pact: tickets@1
 system: {name: tracker, connector: jira, scope: {project: OPS}}
-brakes: {create_in: none, create_out: none, change_in: none, change_out: none}
 fields:
   title: summary
   description: description

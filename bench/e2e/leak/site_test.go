@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -66,7 +67,6 @@ on_existing: copy
 metadata: {name: %[1]s}
 pact: %[2]s
 system: {name: %[1]s, connector: memory}
-brakes: {create_in: none, create_out: none, change_in: none, change_out: none, delete_in: none, delete_out: none}
 `
 
 const deskBinding = `share_number: true
@@ -178,6 +178,15 @@ func await(t *testing.T, what string, ok func() bool) {
 		time.Sleep(poll)
 		return ok()
 	})
+}
+
+// approveDeletes releases the deletes that a brake has stopped, as an operator does.
+func (s *site) approveDeletes() {
+	for _, b := range must(s.Brakes(s.t.Context())) {
+		if b.Waiting > 0 && strings.HasPrefix(b.Kind, "delete_") {
+			must(s.ResolveBrake(s.t.Context(), &adminv1.ResolveBrakeRequest{System: b.System, Kind: b.Kind, Action: adminv1.ResolveBrakeRequest_ACTION_RELEASE}))
+		}
+	}
 }
 
 func (s *site) awaitStatus(what string, ok func(*adminv1.AgentStatus) bool) {

@@ -232,22 +232,29 @@ func (w *workload) queryHistory(t *ticket) {
 	}
 }
 
-// delete deletes the comments of the tickets, and then the tickets.
+// delete deletes the comments of the tickets, and then the tickets. They are so many that the brakes need approval.
 func (w *workload) delete(tickets []*ticket) {
+	awaitDeleted := func(what string, isDeleted func() bool) {
+		hubtest.Eventually(w.t, what+" to be deleted", func() bool {
+			w.acme.approveDeletes()
+			w.globex.approveDeletes()
+			return isDeleted()
+		})
+	}
 	for _, t := range tickets {
 		check(w.t, t.desk.DeleteEntry(t.key, connectors.Comments, t.comment))
 	}
 	for _, t := range tickets {
 		s := w.partnerOf(t.site)
 		key := t.keyAt(s)
-		hubtest.Eventually(w.t, "a comment to be deleted", func() bool {
+		awaitDeleted("a comment", func() bool {
 			r, _ := s.desk.Get(key)
 			return len(r.Comments()) == 0
 		})
 		check(w.t, t.desk.Delete(t.key))
 	}
 	for _, s := range w.sites() {
-		await(w.t, "the tickets to be deleted", func() bool { return len(s.desk.Keys()) == len(w.tickets)-len(tickets) })
+		awaitDeleted("the tickets", func() bool { return len(s.desk.Keys()) == len(w.tickets)-len(tickets) })
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 
 const orders = 30
 
-// newShop returns a synced world with the default brakes, and orders that have two lines and a natural key.
+// newShop returns a synced world with orders that have two lines and a natural key.
 func newShop(t *testing.T) *world {
 	w := newWorld(t, setup{flavor: mysqltest.MySQL, mode: "binlog", orderKey: "key: [number]"})
 	w.old.exec("INSERT INTO customers (id, email) VALUES (1, 'ann@example.com'); INSERT INTO products (id, sku) VALUES (1, 'MUG')")

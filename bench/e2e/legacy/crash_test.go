@@ -32,7 +32,6 @@ func TestCrashSQL(t *testing.T) {
 	must(t, err)
 	for _, c := range []setup{{flavor: mysqltest.MySQL, mode: "binlog"}, {flavor: mysqltest.MariaDB, mode: "binlog"}, {flavor: mysqltest.MySQL, mode: "poll"}} {
 		t.Run(string(c.flavor)+"-"+c.mode, func(t *testing.T) {
-			c.brakes = "brakes: {create_in: none, create_out: none, change_in: none, change_out: none, delete_in: none, delete_out: none}"
 			w, random := newWorld(t, c), rand.New(rand.NewPCG(seed, 0))
 			h := newHistory(w)
 			h.transact(w.old, random, "sales", func(x *transaction) {

@@ -84,8 +84,8 @@ related:
       stock: {type: counter}
 `
 
-// bindings returns the bindings of either site. more has further top-level keys.
-func bindings(more string) string {
+// bindings returns the bindings of either site.
+func bindings() string {
 	one := func(record, scope, fields string) string {
 		return fmt.Sprintf(`apiVersion: entente/v1
 kind: Binding
@@ -95,9 +95,8 @@ pact: shop@1
 record: %[1]s
 system: {name: %[1]ss, connection: db, scope: {table: %[1]ss%s}}
 on_delete: delete
-%s
 fields: {by_old: by_old, by_new: by_new, %s}
-`, record, scope, more, fields)
+`, record, scope, fields)
 	}
 	return strings.Join([]string{
 		one("customer", "", "email: email, name: name, credit: credit, born: born, seen_at: seen_at, referrer: referrer_id"),
@@ -154,7 +153,6 @@ type setup struct {
 	flavor   mysqltest.Flavor
 	mode     string // of the connector mysql
 	orderKey string // a line of the pact
-	brakes   string // a line of each binding
 }
 
 var hubSection = regexp.MustCompile(`(?m)^hub:.*\n(?: .*\n)*`)
@@ -188,7 +186,7 @@ func newWorld(t *testing.T, c setup) *world {
 		written, err := os.ReadFile(path)
 		must(t, err)
 		rig.WriteFile(t, filepath.Join(agent.Dir, "secret"), password)
-		rig.WriteFile(t, filepath.Join(agent.Dir, "bindings", "shop.yaml"), bindings(c.brakes))
+		rig.WriteFile(t, filepath.Join(agent.Dir, "bindings", "shop.yaml"), bindings())
 		rig.WriteFile(t, path, fmt.Sprintf(`apiVersion: entente/v1
 kind: Agent
 metadata: {site: %s, name: main}

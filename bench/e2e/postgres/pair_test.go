@@ -32,8 +32,6 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-const noBrakes = "brakes: {change_in: none, change_out: none, create_in: none, create_out: none, delete_in: none, delete_out: none}\n"
-
 // tables are the tables in testdata, in the order of examples.
 var tables = []struct {
 	scope postgres.Scope
@@ -86,17 +84,14 @@ type pair struct {
 }
 
 // newPair starts the servers and the hub, but not the agents.
-func newPair(t *testing.T) *pair { return newPairWith(t, noBrakes) }
-
-// newPairWith is newPair with a line that is added to each binding.
-func newPairWith(t *testing.T, brakes string) *pair {
+func newPair(t *testing.T) *pair {
 	hub := hubtest.Start(t, 1, nil, nil)
-	p := &pair{T: t, acme: newSite(t, hub, "acme", 15, brakes), globex: newSite(t, hub, "globex", 17, brakes)}
+	p := &pair{T: t, acme: newSite(t, hub, "acme", 15), globex: newSite(t, hub, "globex", 17)}
 	p.sites = []*site{p.acme, p.globex}
 	return p
 }
 
-func newSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, version int, brakes string) *site {
+func newSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, version int) *site {
 	server, err := pgtest.Start(version, "track_commit_timestamp=on")
 	if errors.Is(err, pgtest.ErrNotInstalled) {
 		t.Skip(err)
@@ -120,11 +115,11 @@ func newSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, version int, br
 		},
 	}
 	for i, text := range examples(t, ".binding.yaml") {
-		agreed, findings := pactfile.Load("pact.yaml", []byte(examples(t, ".pact.yaml")[i]+"limits: {history_days: 30}\n"))
+		agreed, findings := pactfile.Load("pact.yaml", []byte(examples(t, ".pact.yaml")[i]))
 		if len(findings) > 0 {
 			t.Fatal(findings)
 		}
-		bound, findings := binding.Load("binding.yaml", []byte(text+brakes+"on_existing: copy\n"), agreed)
+		bound, findings := binding.Load("binding.yaml", []byte(text+"on_existing: copy\n"), agreed)
 		if len(findings) > 0 {
 			t.Fatal(findings)
 		}

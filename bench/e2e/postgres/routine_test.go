@@ -10,11 +10,11 @@ import (
 	"github.com/entente-sync/entente/connectors/postgres"
 )
 
-// withDefaultBrakes runs test in each mode on a synced pair with the given numbers of customers and stock rows.
-func withDefaultBrakes(t *testing.T, customers, stock int, test func(*pair)) {
+// withRows runs test in each mode on a synced pair with the given numbers of customers and stock rows.
+func withRows(t *testing.T, customers, stock int, test func(*pair)) {
 	for _, mode := range []string{postgres.ModeLogical, postgres.ModePoll} {
 		t.Run(mode, func(t *testing.T) {
-			p := newPairWith(t, "")
+			p := newPair(t)
 			p.acme.options.Mode = mode
 			p.acme.exec("INSERT INTO customers (name, seats) SELECT 'c' || n, n FROM generate_series(1, $1::int) n", customers)
 			p.acme.exec("INSERT INTO stock SELECT 'east', n, 'A1', 1 FROM generate_series(1, $1::int) n", stock)
@@ -26,7 +26,7 @@ func withDefaultBrakes(t *testing.T, customers, stock int, test func(*pair)) {
 }
 
 func TestRewritesKeepSyncing(t *testing.T) {
-	withDefaultBrakes(t, 500, 0, func(p *pair) {
+	withRows(t, 500, 0, func(p *pair) {
 		for _, rewrite := range []string{
 			"ALTER TABLE customers ALTER seats TYPE bigint",
 			"CLUSTER customers USING customers_pkey",
@@ -45,7 +45,7 @@ func TestRewritesKeepSyncing(t *testing.T) {
 }
 
 func TestTruncateAndReload(t *testing.T) {
-	withDefaultBrakes(t, 0, 100, func(p *pair) {
+	withRows(t, 0, 100, func(p *pair) {
 		p.acme.exec("TRUNCATE stock")
 		time.Sleep(time.Second)
 		p.acme.exec("INSERT INTO stock SELECT 'east', n, CASE WHEN n <= 10 THEN 'B2' ELSE 'A1' END, 1 FROM generate_series(1, 70) n")
@@ -59,7 +59,7 @@ func TestTruncateAndReload(t *testing.T) {
 
 func TestOnlyAccidentsEngageABrake(t *testing.T) {
 	const customers, stock = 11000, 100
-	withDefaultBrakes(t, customers, stock, func(p *pair) {
+	withRows(t, customers, stock, func(p *pair) {
 		p.acme.exec("UPDATE customers SET seats = 0, active = true, balance = 1, tier = 'pro' WHERE id <= 3000; DELETE FROM customers WHERE id > 10600")
 		p.converge()
 

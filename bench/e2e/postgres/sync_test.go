@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/postgres"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 const fullCustomer = `INSERT INTO customers (name, tier, seats, balance, active, renews_on, seen_at, token, tags, scores, settings, logo)
@@ -105,7 +106,13 @@ func TestDifferentDefinitions(t *testing.T) {
 		return p.globex.count("SELECT count(*) FROM customers WHERE active") == 1 && slices.Equal(p.globex.status().Systems[0].MissingFields, []string{"seats"})
 	})
 
+	// A truncated table may be an accident, so its deletes need approval.
 	p.globex.exec("TRUNCATE stock")
+	p.await("the brake", 20*time.Millisecond, func() bool { return p.globex.status().Holds == 1 })
+	_, err := p.globex.agent.Admin().ResolveBrake(t.Context(), &adminv1.ResolveBrakeRequest{
+		System: p.globex.config.Systems[1].Name, Kind: "delete_out", Action: adminv1.ResolveBrakeRequest_ACTION_RELEASE,
+	})
+	must(t, err)
 	p.await("the truncated row to be deleted", 20*time.Millisecond, func() bool { return p.acme.count("SELECT count(*) FROM stock") == 0 })
 	if got := p.acme.count("SELECT count(*) FROM customers WHERE seats = 4"); got != 1 {
 		t.Error("acme lost its edit")

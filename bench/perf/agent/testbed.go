@@ -24,7 +24,7 @@ type testbed struct {
 
 // newTestbed starts a hub and the source agent, which end with the step. With plain, the agents have no keyring.
 func newTestbed(t *report.Step, s *settings, plain bool) *testbed {
-	b := &testbed{Step: t, s: s, hub: nodes.Start(t, 1, nodes.NoLimits)}
+	b := &testbed{Step: t, s: s, hub: nodes.Start(t, 1, "")}
 	sites := []string{"acme", "aida"}
 	l, err := nodes.NewLedger(pactName, sites, fieldNames, "main")
 	t.Must(err)

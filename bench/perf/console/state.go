@@ -36,7 +36,7 @@ metadata: {name: tracker}
 pact: tickets@1
 system: {name: tracker, connector: jira, scope: {project: OPS}}
 share_number: true
-brakes: {create_out: %d, create_in: none, change_in: none, change_out: none}
+brakes: {create_out: %d}
 fields:
   title: summary
   description: description

@@ -16,11 +16,11 @@ func TestBulkChangeSurvivesKills(t *testing.T) {
 	const rows = 3000
 	r := &round{
 		T: t, tool: "Entente", items: table{columns: narrowColumns, rows: rows}, results: &report.Run{}, binary: rig.Binary(t), processes: map[string]int{},
-		brakesOff: true,
 	}
 	r.source, r.target = r.newDatabase(startServer(t)), r.newDatabase(startServer(t))
 	servers := connectEntente(r)
 	source, target := servers["source agent"], servers["target agent"]
+	r.approve = func() { r.releaseBrakes(source) } // the target cannot answer while it is paused
 	pactOf := func(s *rig.Server) *adminv1.PactStatus {
 		status, err := s.API().Status(t.Context())
 		must(t, err)
