@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
-// An agent reads its feed again after a pact has moved or a hub was restored. That must not queue
+// An agent reads its feed again after a hub was restored. That must not queue
 // reads of deleted records, which are retried if the system does not find them.
 func TestRepeatedFeedDoesNotReadDeletedRecords(t *testing.T) {
 	t.Parallel()

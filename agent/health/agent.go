@@ -67,7 +67,6 @@ var ratings = map[string]rating{
 	"pact.keys":           {severity: problem.Warning, grace: delayGrace},
 	"pact.upload":         {severity: problem.Warning, grace: delayGrace},
 	"pact.suspended":      {severity: problem.Critical},
-	"pact.hub_unknown":    {severity: problem.Critical},
 	"pact.file_write":     {severity: problem.Critical},
 }
 

@@ -63,7 +63,7 @@ func (l *list) addSending(pact *adminv1.PactStatus, at *uplink.PactStatus) {
 	switch {
 	case at.Reseeding:
 		p.Code, p.Remedy = admin.CodeReseeding, "Nothing is lost. If the numbers stop changing, ask the hub's operator."
-		p.Message = fmt.Sprintf("the hub was restored or lost data, or the sync has moved; edits wait until Entente has uploaded its state: "+
+		p.Message = fmt.Sprintf("the hub was restored or lost data; edits wait until Entente has uploaded its state: "+
 			"%d registers accepted, %d refused, at most %d remaining", pact.ReseedAccepted, pact.ReseedRefused, pact.ReseedRemaining)
 		if at.Delayed != "" {
 			p.Message += "; the hub defers the upload: " + describeReason(at.Delayed)

@@ -65,9 +65,6 @@ func (s *Service) sign(ctx context.Context, r *replica, e ledger.Entry, action, 
 	if err != nil {
 		return nil, refusal(err)
 	}
-	if err := s.checkMove(ctx, r, v.Pact); err != nil {
-		return nil, err
-	}
 	log := func(r *replica) {
 		r.log(adminrpc.CallerFrom(ctx).String(), action, reason, "version", v.Pact.Version, "hash", v.Hash, "changed", r.changedKeys(v))
 	}
@@ -122,11 +119,6 @@ func (s *Service) ProposePact(ctx context.Context, req *adminv1.ProposePactReque
 	r, err := s.findChangeable(string(terms.Name))
 	if err != nil {
 		return nil, err
-	}
-	if req.Hub != "" {
-		if terms.Hub, err = s.moveTarget(ctx, r, req.Hub); err != nil {
-			return nil, err
-		}
 	}
 	d, active := r.chain.Draft(terms), r.chain.Active()
 	if req.BaseVersion != 0 && req.BaseVersion != active.Pact.Version {

@@ -3,23 +3,18 @@ package pacts
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"slices"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
 // Each pact is on one hub. Only that hub gets its entries, and only that hub's views and revocations
-// count. A pact stays at the hub of its invitation until a version names another hub by its ID. The
-// agent then stores its own name for that hub, so that it finds it again without asking every hub.
-
-const hintJoin = "ask the operator of that hub for a token, with which the person who runs Entente joins it"
+// count. A pact stays at the hub at which it began. The agent stores its own name for that hub, so that
+// it finds it again without asking every hub.
 
 // link is the service's state of one hub. Service.mu guards the fields that change.
 type link struct {
@@ -96,16 +91,19 @@ func (s *Service) clients() map[string]Hub {
 	return clients
 }
 
-// hubNames returns the names of the hubs by their IDs. It leaves out an ID that two hubs claim. s.mu must
-// be held.
-func (s *Service) hubNames() map[string]string {
-	names, taken := map[string]string{}, map[string]bool{"": true}
+// linkWithID returns the hub that has reported the given ID. It returns nil if no hub has, or if several claim
+// that ID. s.mu must be held.
+func (s *Service) linkWithID(id string) (found *link) {
 	for _, l := range s.links {
-		if delete(names, l.id); !taken[l.id] {
-			names[l.id], taken[l.id] = l.name, true
+		if id == "" || l.id != id {
+			continue
 		}
+		if found != nil {
+			return nil
+		}
+		found = l
 	}
-	return names
+	return found
 }
 
 // findHub returns the hub that an operator has named, once it has sent its views. "" means the first.
@@ -114,7 +112,8 @@ func (s *Service) findHub(ctx context.Context, name string) (*link, error) {
 		name = ""
 	}
 	if name != "" && s.clients()[name] == nil {
-		return nil, adminrpc.NotFoundf(codeHubUnknown, "Entente has not joined a hub named %q", name).WithHint("%s", hintJoin)
+		return nil, adminrpc.NotFoundf(codeHubUnknown, "Entente has not joined a hub named %q", name).
+			WithHint("ask the operator of that hub for a token, with which the person who runs Entente joins it")
 	}
 	l := s.link(name)
 	return l, l.awaitViews(ctx)
@@ -160,12 +159,6 @@ func isHomeless(r *replica) bool {
 	return r.chain.Active() == nil && r.Reply == nil && len(r.Invitations) == 0
 }
 
-// awaitsHub reports whether the pact has moved to a hub for which the agent has no name yet.
-func awaitsHub(r *replica) bool {
-	v := r.chain.Active()
-	return v != nil && v.Pact.Hub != "" && v.Pact.Hub != r.HubID
-}
-
 // adopt makes l the hub of a pact. Service.mu must be held.
 func (l *link) adopt(r *replica) {
 	r.Hub, r.HubID, r.uploadErr = l.name, l.id, nil
@@ -175,8 +168,7 @@ func (l *link) adopt(r *replica) {
 }
 
 // show passes on what the hub shows of a pact. Another hub than the pact's own can only supply a pact that
-// the agent lacks, or the versions that have moved the pact there, in case the old hub is gone. Service.mu
-// must be held.
+// the agent lacks. Service.mu must be held.
 func (l *link) show(r *replica) {
 	switch view := l.viewOf(r.name); {
 	case r.Hub == l.name:
@@ -185,88 +177,18 @@ func (l *link) show(r *replica) {
 		if view.HasListed(r.self) || len(r.view.Entries()) == 0 && len(view.Entries()) > 0 {
 			l.adopt(r)
 		}
-	case hasVersion(view.Ledger, activeHash(r.chain)) && view.Active().Pact.Hub == l.id && l.id != "":
-		next, _ := applyValid(r.chain, view.Lacking(r.chain)) // adopt reports an invalid entry
-		r.advance(next)
 	}
 }
 
-// reconcile follows the pact to its hub, and derives the consequences of a change. It also finds a hub
-// whose name in the agent's file has changed. s.mu must be held.
+// reconcile derives the consequences of a change. It also finds the pact's hub if its name in the agent's
+// file has changed, or if it has become the first hub. s.mu must be held.
 func (s *Service) reconcile(r *replica) {
-	r.hubNames = s.hubNames()
-	for awaitsHub(r) || s.following && r.Hub != "" && s.linkLocked(r.Hub).client == nil {
-		id := r.HubID
-		if awaitsHub(r) {
-			id = r.chain.Active().Pact.Hub
+	if s.following && r.Hub != "" && s.linkLocked(r.Hub).client == nil {
+		if l := s.linkWithID(r.HubID); l != nil {
+			r.log(audit.ByAgent, "hub renamed", "", "from", hubLabel(r.Hub), "to", hubLabel(l.name), "hub_id", l.id)
+			l.adopt(r)
 		}
-		name, joined := r.hubNames[id]
-		if !joined {
-			break
-		}
-		r.log(audit.ByAgent, "sync moved", "", "from", hubLabel(r.Hub), "to", hubLabel(name), "hub_id", id)
-		s.links[name].adopt(r)
 	}
 	inherit(r, s.config.Former)
 	r.reconcile(s.linkLocked(r.Hub).revoked)
-}
-
-// describeMove returns the end of the notice about a proposal with the given terms.
-func describeMove(r *replica, terms *pact.Pact) string {
-	switch name, joined := r.hubNames[terms.Hub]; {
-	case terms.Hub == r.chain.Active().Pact.Hub:
-		return ""
-	case joined:
-		return ". It moves the sync to hub " + hubLabel(name)
-	}
-	return fmt.Sprintf(". It moves the sync to hub %s, which Entente has not joined or cannot reach; %s", terms.Hub, hintJoin)
-}
-
-// moveTarget returns the ID of the hub to which an operator wants to move a pact.
-func (s *Service) moveTarget(ctx context.Context, r *replica, hub string) (string, error) {
-	l, err := s.findHub(ctx, hub)
-	if err != nil {
-		return "", err
-	}
-	if l.name == r.Hub {
-		return "", adminrpc.Refusedf(codeUnchanged, "sync %s is on hub %s already", r.name, hubLabel(r.Hub))
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return l.id, nil
-}
-
-// checkMove returns an error if terms move the pact to a hub that this agent has not joined, or that
-// cannot take the pact now. Every signer checks this, because a move cannot be taken back.
-//
-// A pact cannot return to a hub that it has left. That hub may still hold ops that no member read from its feed.
-// Their authors published them again at the next hub, where they got other origins. The old hub would
-// therefore treat later edits as concurrent with those ops, and a conflict policy could restore an old value.
-func (s *Service) checkMove(ctx context.Context, r *replica, terms *pact.Pact) error {
-	if terms.Hub == r.chain.Active().Pact.Hub {
-		return nil
-	}
-	s.mu.Lock()
-	name, joined := s.hubNames()[terms.Hub]
-	client, view := s.linkLocked(name).client, s.linkLocked(name).viewOf(r.name)
-	s.mu.Unlock()
-	if !joined {
-		return adminrpc.Refusedf(codeHubUnknown, "version %d moves sync %s to hub %s, which Entente has not joined or cannot reach; nothing was signed",
-			terms.Version, r.name, terms.Hub).WithHint("%s; then try again", hintJoin)
-	}
-	ctx, cancel := context.WithTimeout(ctx, hubTimeout)
-	defer cancel()
-	reason, err := client.Refusal(ctx, r.name)
-	switch {
-	case err != nil:
-		return adminrpc.Unavailablef(string(wire.ReasonHubUnreachable), "hub %s cannot take sync %s now, so nothing was signed: %s",
-			hubLabel(name), r.name, printable(err.Error())).WithHint("see entente status, and try again")
-	case slices.ContainsFunc(view.Versions, func(v *ledger.Version) bool { return hasVersion(r.chain, v.Hash) }):
-		return adminrpc.Refusedf(codeHubUsed, "sync %s has been on hub %s before, and cannot return to it; nothing was signed", r.name, hubLabel(name)).
-			WithHint("choose a hub that has never had the sync")
-	case reason != wire.ReasonPactUnknown || len(view.Entries()) > 0:
-		return adminrpc.Refusedf(codeNameTaken, "hub %s has another sync named %s; nothing was signed", hubLabel(name), r.name).
-			WithHint("choose another hub")
-	}
-	return nil
 }

@@ -22,8 +22,6 @@ type Hub interface {
 	Watch(ctx context.Context, receive func(wire.LedgerUpdate)) error
 	Append(ctx context.Context, name crdt.Pact, entries ...ledger.Entry) error
 	FindInvitation(ctx context.Context, id ledger.InvitationID) (crdt.Pact, error)
-	// Refusal returns why the hub would not serve a pact to this agent, or "" if it would.
-	Refusal(ctx context.Context, name crdt.Pact) (wire.Reason, error)
 	// Close releases the connection.
 	Close()
 }
@@ -117,17 +115,6 @@ func (h *hubClient) FindInvitation(ctx context.Context, id ledger.InvitationID) 
 		return err
 	})
 	return name, err
-}
-
-func (h *hubClient) Refusal(ctx context.Context, name crdt.Pact) (reason wire.Reason, err error) {
-	err = h.call(ctx, func(conn *grpc.ClientConn) error {
-		response, err := wire.NewClient(conn).Handshake(ctx, wire.HandshakeRequest{Protocol: wire.Protocol, Pacts: []crdt.Pact{name}})
-		for _, p := range response.Pacts {
-			reason = p.Refused
-		}
-		return err
-	})
-	return reason, err
 }
 
 func (h *hubClient) Watch(ctx context.Context, receive func(wire.LedgerUpdate)) error {

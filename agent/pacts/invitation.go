@@ -201,7 +201,7 @@ func (s *Service) CreateInvitation(ctx context.Context, req *adminv1.CreateInvit
 	var inv *ledger.Invitation
 	if err := s.update(o.name, func(r *replica) (err error) {
 		if r.Hub != hub.name && !isHomeless(r) {
-			return r.stateError("is on hub %s", hubLabel(r.Hub)).WithHint("leave out --hub, or move the pact with entente pact move")
+			return r.stateError("is on hub %s", hubLabel(r.Hub)).WithHint("leave out --hub, or give a new sync another name")
 		} else if r.Hub != hub.name {
 			hub.adopt(r)
 		}
@@ -297,7 +297,6 @@ func (r *replica) draftOffer(o offer) (ledger.Draft, error) {
 	}
 	next := *terms
 	next.Members = lists.SortedSet(members)
-	next.Hub = "" // an invitation does not move the pact
 	d := r.chain.Draft(&next)
 	d.Template = o.template
 	if active == nil {

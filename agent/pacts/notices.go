@@ -24,7 +24,6 @@ const (
 	codeNoConsent      = "pact.no_consent"
 	codeRemovalDropped = "pact.removal_dropped"
 	codeExcluded       = "pact.excluded"
-	codeHubUnknown     = "pact.hub_unknown"
 	codeKeys           = "pact.keys"
 	codeSuspended      = "pact.suspended"
 	codeUpload         = "pact.upload"
@@ -122,8 +121,8 @@ func (r *replica) findNotices() []notice {
 	}
 	for _, v := range r.current().Proposals {
 		if r.needsAcceptance(v) {
-			all.add(codeProposal, v.Hash.String(), "version %d (%s), proposed by %s, needs your answer; review it, then accept or reject it%s",
-				v.Pact.Version, v.Hash, v.Proposer, describeMove(r, v.Pact))
+			all.add(codeProposal, v.Hash.String(), "version %d (%s), proposed by %s, needs your answer; review it, then accept or reject it",
+				v.Pact.Version, v.Hash, v.Proposer)
 		}
 	}
 	if r.takesPart() {
@@ -149,8 +148,6 @@ func (l *noticeList) addState(r *replica) {
 		} else if v == nil && r.view.Invitation(r.Reply.Invitation) == nil {
 			l.add(codeLapsed, "", "the invitation by %s has expired or was canceled, or the sync changed first; ask for a new invitation, or leave the sync", r.Reply.Inviter)
 		}
-	case r.state == adminv1.PactState_PACT_STATE_SUSPENDED && awaitsHub(r):
-		l.add(codeHubUnknown, "", "it does not sync, because it has moved to hub %s, which Entente has not joined or cannot reach; %s", r.chain.Active().Pact.Hub, hintJoin)
 	case m.isStalled(r):
 		l.add(codeSuspended, "", "it does not sync: another version took effect before the removal that was to end it; to end it, leave %s", r.name)
 	case m.suspends() && !m.Complete:

@@ -39,7 +39,6 @@ type replica struct {
 	saveErr   error
 	uploadErr error
 	keyErr    error
-	hubNames  map[string]string // Service.hubNames at the time of the change
 
 	// The remaining fields are set by derive.
 	state     adminv1.PactState
@@ -136,7 +135,7 @@ func (r *replica) acknowledge(l *link, entries []ledger.Entry) {
 	if r.Hub != l.name && isHomeless(r) {
 		l.adopt(r)
 	}
-	if r.Hub != l.name { // the pact has moved meanwhile
+	if r.Hub != l.name { // the hub was renamed meanwhile, or the name belongs to a pact on another hub
 		return
 	}
 	view, _ := applyValid(r.view, entries) // the view may be ahead or behind; the next one is complete
@@ -257,7 +256,7 @@ func (r *replica) membership() adminv1.PactState {
 		return adminv1.PactState_PACT_STATE_REMOVED
 	case r.chain.Ended():
 		return adminv1.PactState_PACT_STATE_ENDED
-	case r.Removal.suspends(), r.saveErr != nil, awaitsHub(r):
+	case r.Removal.suspends(), r.saveErr != nil:
 		return adminv1.PactState_PACT_STATE_SUSPENDED
 	}
 	return adminv1.PactState_PACT_STATE_ACTIVE

@@ -19,7 +19,7 @@ const (
 	codeState       = "pact.state"
 	codeNoMatch     = "pact.no_match"
 	codeNameTaken   = "pact.name_taken"
-	codeHubUsed     = "pact.hub_used"
+	codeHubUnknown  = "pact.hub_unknown"
 	codeUnchanged   = "pact.unchanged"
 	codeUnconfirmed = "pact.unconfirmed"
 	codeFingerprint = "invite.fingerprint"

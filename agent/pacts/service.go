@@ -8,8 +8,8 @@
 //
 // Every change of a pact goes through Service.update, which derives the consequences (replica.go),
 // writes the file, and only then publishes the result. A separate goroutine uploads whatever the hub
-// lacks (sync.go), so the same code covers a new key, an unreachable hub, a restored one, and the hub
-// to which a pact has moved (home.go).
+// lacks (sync.go), so the same code covers a new key, an unreachable hub and a restored one. An agent
+// may use several hubs (home.go).
 //
 // Within agent, it may import admin/..., binding/..., driver/uplink, health/..., keys/... and service/....
 package pacts

@@ -167,8 +167,6 @@ func (a *testAgent) Watch(ctx context.Context, _ func(wire.LedgerUpdate)) error 
 	return ctx.Err()
 }
 
-func (a *testAgent) Refusal(context.Context, crdt.Pact) (wire.Reason, error) { return "", nil }
-
 func (a *testAgent) Close() {}
 
 func (a *testAgent) ctx() context.Context {

@@ -157,7 +157,7 @@ func (c *proposal) importTerms(name crdt.Pact) {
 		return
 	}
 	own, exporter := []crdt.Site{c.files.Site}, crdt.Site(c.req.Exported.Site)
-	p.Name, p.Version, p.Hub, p.Former, p.Members = name, 1, "", nil, own
+	p.Name, p.Version, p.Former, p.Members = name, 1, nil, own
 	// inherit leaves of a right only the exporter's part, for this site. It reports whether a partner had a part.
 	inherit := func(sites *[]crdt.Site) bool {
 		old := *sites

@@ -41,9 +41,6 @@ func (p *Pact) Encode() []byte {
 	for _, t := range p.RecordTypes() {
 		b = t.append(b, definitions)
 	}
-	if p.Hub != "" {
-		b = appendString(b, p.Hub)
-	}
 	return b
 }
 
@@ -153,11 +150,6 @@ func Decode(b []byte) (*Pact, error) {
 			p.PrimaryKey = t.PrimaryKey
 		} else {
 			p.Related = append(p.Related, t)
-		}
-	}
-	if len(d.rest) > 0 {
-		if p.Hub = d.string(); !isHubID(p.Hub) {
-			d.failed = true
 		}
 	}
 	if d.failed || len(d.rest) != 0 {

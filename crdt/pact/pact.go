@@ -39,9 +39,6 @@ type Pact struct {
 	Unencrypted bool
 	// Related lists the record types besides Record, sorted by name.
 	Related []RecordType
-	// Hub is the ID of the hub to which the pact has moved, in 32 hexadecimal digits. It is "" while the
-	// pact is on the hub at which it began.
-	Hub string
 
 	// Previous is the version before this one, or nil. It is not part of the encoding; package ledger
 	// sets it. Without it, earlier ops are judged by this version alone.

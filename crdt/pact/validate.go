@@ -63,9 +63,6 @@ func (p *Pact) Problems() []Problem {
 	if p.Version == 0 {
 		c.add("/metadata/version", "versions begin at 1")
 	}
-	if p.Hub != "" && !isHubID(p.Hub) {
-		c.add("/hub", "%q is not the ID of a hub; use entente pact move to set it", clip(p.Hub))
-	}
 	// No member remains after a site has left a pact that never had another.
 	if len(p.Members) == 0 && len(p.Former) != 1 || len(p.Members) > MembersMax {
 		c.add("/members", "%d members; a pact has 1 to %d", len(p.Members), MembersMax)
@@ -361,5 +358,3 @@ func isText(t FieldType) bool {
 func isIdentifier(s string) bool {
 	return s != "" && len(s) <= crdt.PlainFieldBytesMax && strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789_-") == ""
 }
-
-func isHubID(s string) bool { return len(s) == 32 && strings.Trim(s, "0123456789abcdef") == "" }

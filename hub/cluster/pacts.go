@@ -51,8 +51,6 @@ func (m *Manager) describeLedger(out *adminv1.HubPact, registry state.Registry, 
 		out.State = adminv1.HubPactState_HUB_PACT_STATE_ERASING
 	case s.Erased:
 		out.State = adminv1.HubPactState_HUB_PACT_STATE_ERASED
-	case registry.HasMoved(s):
-		out.State = adminv1.HubPactState_HUB_PACT_STATE_MOVED
 	case s.Ended():
 		out.State = adminv1.HubPactState_HUB_PACT_STATE_ENDED
 	case registry.CanErase(s):

@@ -257,14 +257,8 @@ func (m *Machine) setLedger(name crdt.Pact, s *LedgerState, res *Result) {
 	}
 }
 
-// HasMoved reports whether the active version of a pact names another hub.
-func (r Registry) HasMoved(s *LedgerState) bool {
-	v := s.Active()
-	return v != nil && v.Pact.Hub != "" && v.Pact.Hub != r.Hub.String()
-}
-
-// CanErase reports whether the operator may erase a pact: it has ended or moved, or every agent that
-// could change it is revoked.
+// CanErase reports whether the operator may erase a pact: it has ended, or every agent that could
+// change it is revoked.
 func (r Registry) CanErase(s *LedgerState) bool {
 	var agents []ledger.PublicKey
 	if v := s.Active(); v != nil {
@@ -274,7 +268,7 @@ func (r Registry) CanErase(s *LedgerState) bool {
 			agents = append(agents, inv.Signer)
 		}
 	}
-	return s.Ended() || r.HasMoved(s) || !slices.ContainsFunc(agents, func(k ledger.PublicKey) bool { return !r.Membership.IsRevoked(k.Site, k.Agent) })
+	return s.Ended() || !slices.ContainsFunc(agents, func(k ledger.PublicKey) bool { return !r.Membership.IsRevoked(k.Site, k.Agent) })
 }
 
 // erase returns the state of a ledger after the operator has erased its pact. That is nil if the

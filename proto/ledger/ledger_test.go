@@ -286,25 +286,6 @@ func TestHostilePartnerCannotPlantAgentInSite(t *testing.T) {
 	}
 }
 
-func TestMoveNeedsEveryMember(t *testing.T) {
-	const hub = "0123456789abcdef0123456789abcdef"
-	moved := terms("acme", "globex", "initech")
-	moved.Hub = hub
-	refuse(t, ledger.New(moved.Name), must(ledger.Found(moved, [32]byte{}, 1, acme, globex, initech)), ledger.ErrMalformed)
-	l := trio()
-	l = apply(t, l, l.Propose(acme, l.Draft(moved), 1))
-	if l = apply(t, l, l.Proposals[0].Accept(globex, 1)); l.Active().Pact.Hub != "" {
-		t.Fatal("two of three members have moved the pact")
-	}
-	l = apply(t, l, l.Proposals[0].Accept(initech, 1))
-	d := l.Draft(terms("acme", "globex", "initech"))
-	if l.Active().Pact.Hub != hub || d.Pact.Hub != hub {
-		t.Fatalf("the active version names hub %q, and the next draft %q", l.Active().Pact.Hub, d.Pact.Hub)
-	}
-	d.Pact.Hub = ""
-	refuse(t, l, l.Propose(acme, d, 1), ledger.ErrMalformed)
-}
-
 func TestRejectedProposalTakesNoSignatures(t *testing.T) {
 	l := trio()
 	l = apply(t, l, l.Propose(acme, withField(l), 1))

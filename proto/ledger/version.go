@@ -81,17 +81,14 @@ type Draft struct {
 
 // Draft returns the next version with the given terms. It sets the version number and the former
 // members, sets Field.Since for fields whose new type cannot hold their values, and keeps the agents of
-// the sites that stay, and the hub unless terms name one. With no active version, the draft has no agents
-// and no hub.
+// the sites that stay. With no active version, the draft has no agents.
 func (l *Ledger) Draft(terms *pact.Pact) Draft {
 	next := *terms
 	next.Version, next.Former, next.Previous = 1, nil, nil
 	active := l.Active()
 	if active == nil {
-		next.Hub = ""
 		return Draft{Pact: &next}
 	}
-	next.Hub = cmp.Or(next.Hub, active.Pact.Hub)
 	next.Version, next.Former = active.Pact.Version+1, formerMembers(active.Pact, &next)
 	next.Fields, next.Related = withSince(next.Fields, active.Pact, next.Record), slices.Clone(next.Related)
 	for i := range next.Related {
@@ -256,8 +253,6 @@ func (l *Ledger) checkSuccessor(prev *Version, next *pact.Pact, agents []PublicK
 		return fmt.Errorf("%w: an agent belongs to a site that is not a member", ErrMalformed)
 	case prev == nil && len(next.Former) > 0, prev != nil && !slices.Equal(next.Former, formerMembers(prev.Pact, next)):
 		return fmt.Errorf("%w: the list of former members is wrong", ErrMalformed)
-	case prev == nil && next.Hub != "", prev != nil && prev.Pact.Hub != "" && next.Hub == "":
-		return fmt.Errorf("%w: a pact names its hub from its first move on", ErrMalformed)
 	case prev == nil:
 		return nil
 	case prev.Pact.Ended():

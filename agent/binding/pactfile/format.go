@@ -89,7 +89,6 @@ func settings(p *pact.Pact) (out []setting) {
 	if p.Unencrypted {
 		add("off", "encryption")
 	}
-	add(text(p.Hub), "hub")
 	add(text(p.Record), "record")
 	add(mapping("grant", sortedList(p.Deletes)), "delete")
 	add(mapping("grant", sortedList(p.Merges)), "merge")

@@ -14,7 +14,7 @@ import (
 func fullPact() *pact.Pact {
 	acme := []crdt.Site{"acme"}
 	p := &pact.Pact{
-		Name: "no", Version: 3, Members: []crdt.Site{"acme", "globex"}, Former: []crdt.Site{"123"}, Record: "ticket", Hub: "0123456789abcdef0123456789abcdef",
+		Name: "no", Version: 3, Members: []crdt.Site{"acme", "globex"}, Former: []crdt.Site{"123"}, Record: "ticket",
 		Deletes: acme, Merges: acme, Key: []crdt.Field{"title"}, PrimaryKey: true,
 		Limits: pact.Limits{OpsPerSecond: 1, BytesPerSecond: 2, Records: 3, Registers: 4, HistoryDays: pact.HistoryNone, StoredBytes: 1 << 40, MemberStoredBytes: 1 << 39},
 		Fields: []pact.Field{

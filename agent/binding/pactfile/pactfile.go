@@ -41,8 +41,11 @@ type file struct {
 	Table *table `yaml:"table" doc:"SQL table from which the record type was generated, for entente binding prepare and entente binding init at the other sites"`
 
 	Related map[string]recordType `yaml:"related" doc:"further record types, by name, such as the company of a contact"`
+}
 
-	Hub string `yaml:"hub" doc:"ID of the hub to which the pact has moved, as set by entente pact move; default: the pact stays on its hub"`
+// RemovedKeys implements [yamlfile.HasRemovedKeys].
+func (file) RemovedKeys() map[string]string {
+	return map[string]string{"hub": "to change hubs, remove the sync and create it again on the other hub; it keeps its links"}
 }
 
 type recordType struct {
@@ -134,7 +137,6 @@ func Load(name string, src []byte) (*pact.Pact, []yamlfile.Finding) {
 		Limits:      in.Limits.limits(doc),
 		Former:      in.FormerMembers,
 		Unencrypted: in.Encryption == encryptionOff,
-		Hub:         in.Hub,
 	}
 	if in.Encryption != "" && !slices.Contains(encryptionValues, in.Encryption) {
 		doc.Fail("pact.invalid", "/encryption", yamlfile.DidYouMean(in.Encryption, encryptionValues), "invalid value %q for encryption", in.Encryption)

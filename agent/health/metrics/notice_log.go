@@ -20,7 +20,7 @@ var noticeLines = map[effect.NoticeKind]noticeLine{
 	effect.NoticeInDoubt:       {slog.LevelWarn, "a write has an unknown result; checking the system before a retry"},
 	effect.NoticeLateWrite:     {slog.LevelWarn, "a write with an unknown result took effect late"},
 	effect.NoticeStaleStore:    {slog.LevelWarn, "the agent's store is older than its changes on the hub, as after a restore from backup"},
-	effect.NoticeNewEpoch:      {slog.LevelWarn, "the pact has moved to this hub, or the hub was restored from backup or lost its data"},
+	effect.NoticeNewEpoch:      {slog.LevelWarn, "the hub was restored from backup or lost its data"},
 	effect.NoticeBraked:        {slog.LevelWarn, "a brake engaged; see entente brakes"},
 	effect.NoticeSuperseded:    {slog.LevelWarn, "another copy of this agent has taken over"},
 	effect.NoticeUnsent:        {slog.LevelWarn, "a local edit was not sent, because the field is receive-only"},

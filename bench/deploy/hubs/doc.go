@@ -1,3 +1,3 @@
-// Package hubs tests agents that have joined several hubs, and the move of a pact between hubs: within one
-// process (tag servers), and with real processes under load (tag long).
+// Package hubs tests agents that have joined several hubs, and the steps with which a sync changes hubs. The tests
+// need the tag servers.
 package hubs

@@ -38,14 +38,13 @@ metadata: {name: shop}
 pact: goods@1
 system: {name: shop, connector: memory}
 fields:
-  files: {field: attachments}
   stock: stock
   title: title
 `
 
 func terms(name crdt.Pact, members ...crdt.Site) []byte {
 	return (&pact.Pact{Name: name, Version: 1, Members: members, Record: "item", Fields: []pact.Field{
-		{Name: "files", Type: pact.TypeAttachments}, {Name: "stock", Type: pact.TypeCounter}, {Name: "title", Type: pact.TypeText},
+		{Name: "stock", Type: pact.TypeCounter}, {Name: "title", Type: pact.TypeText},
 	}}).Encode()
 }
 
@@ -128,51 +127,17 @@ func (s *site) awaitStatus(what string, ok func(*adminv1.AgentStatus) bool) {
 	})
 }
 
-func (s *site) awaitGoods(what string, ok func(*adminv1.PactInfo) bool) (info *adminv1.PactInfo) {
-	s.t.Helper()
-	hubtest.Eventually(s.t, fmt.Sprint(what, " at ", s.name), func() bool {
-		resp, err := s.GetPact(s.t.Context(), &adminv1.GetPactRequest{Pact: "goods"})
-		info = resp.GetPact()
-		return err == nil && ok(info)
-	})
-	return info
-}
-
-// awaitProposal waits for a proposal with a notice that contains text, and returns a function that accepts it.
-func (s *site) awaitProposal(text string) (accept func() error) {
-	s.t.Helper()
-	info := s.awaitGoods("a notice with "+text, func(p *adminv1.PactInfo) bool {
-		return slices.ContainsFunc(p.Notices, func(n *adminv1.PactNotice) bool {
-			return n.Code == "pact.proposal" && strings.Contains(n.Message, text)
-		})
-	})
-	return func() error {
-		_, err := s.AcceptProposal(s.t.Context(), &adminv1.AcceptProposalRequest{Pact: "goods", Hash: info.Proposals[0].Hash})
-		return err
-	}
-}
-
-func (s *site) move(hub string) error {
-	info := s.awaitGoods("the pact", func(p *adminv1.PactInfo) bool { return p.State == adminv1.PactState_PACT_STATE_ACTIVE })
-	_, err := s.ProposePact(s.t.Context(), &adminv1.ProposePactRequest{Document: info.Active.Document, Hub: hub})
-	return err
-}
-
 func (s *site) invite(other *site, hub string) {
 	code := must(s.CreateInvitation(s.t.Context(), &adminv1.CreateInvitationRequest{Site: string(other.name), Document: terms("goods", s.name, other.name), Hub: hub})).Code
 	must(other.AcceptInvitation(s.t.Context(), &adminv1.AcceptInvitationRequest{Code: code}))
 }
 
-// content describes all records, with their stock and the content of their files.
+// content describes all records, with their stock.
 func (s *site) content() string {
 	var all []string
 	for _, key := range s.shop.Keys() {
 		r, _ := s.shop.Get(key)
-		line := fmt.Sprint(r.Fields["title"].AsText(), " ", r.Fields["stock"].AsInt())
-		for _, file := range r.Children[connectors.Attachments] {
-			line += " " + string(s.shop.Content(key, file.Key))
-		}
-		all = append(all, line)
+		all = append(all, fmt.Sprint(r.Fields["title"].AsText(), " ", r.Fields["stock"].AsInt()))
 	}
 	return strings.Join(all, "; ")
 }
@@ -196,65 +161,10 @@ func (s *site) awaitSync(hub, content string) {
 	})
 }
 
-func wantCode(t *testing.T, err error, code string) {
-	t.Helper()
-	if adminrpc.CodeOf(err) != code || code == "" && err != nil {
-		t.Fatalf("error = %v, want the code %q", err, code)
-	}
-}
-
 func startHub(t *testing.T) *hubtest.Cluster {
 	hub := hubtest.StartStable(t, 1, nil, nil)
 	hub.Leader()
 	return hub
-}
-
-func TestPactMovesWhileAMemberIsOffline(t *testing.T) {
-	t.Parallel()
-	west, east := startHub(t), startHub(t)
-	acme, globex := newSite(t, "acme"), newSite(t, "globex")
-	acme.start(west, map[string]*hubtest.Cluster{"east": east})
-	globex.start(west, nil)
-	acme.invite(globex, "")
-	key := acme.shop.Create("ana", map[string]value.Value{"title": value.Text("lamp"), "stock": value.Int(100)}, time.Time{})
-	globex.awaitSync("", "lamp 100")
-
-	wantCode(t, acme.move("north"), "pact.hub_unknown")
-	wantCode(t, acme.move(admin.FirstHub), "pact.unchanged")
-	wantCode(t, acme.move("east"), "")
-	wantCode(t, globex.awaitProposal("that hub for a token")(), "pact.hub_unknown")
-
-	// The old hub acknowledges a sale and a file of Acme, which Globex never reads there.
-	globex.stop()
-	sent := must(acme.Status(t.Context())).Systems[0].Sent
-	acme.sell(1)
-	must(acme.shop.AddAttachment("ana", key, "a.txt", []byte("manual"), false, time.Time{}))
-	acme.awaitStatus("an empty outbox", func(s *adminv1.AgentStatus) bool { return s.Systems[0].Sent >= sent+2 && s.Pacts[0].Outbox == 0 })
-	acme.stop()
-	globex.start(west, map[string]*hubtest.Cluster{"new": east})
-	wantCode(t, globex.awaitProposal("to hub new")(), "")
-	globex.awaitStatus("the reseed", func(s *adminv1.AgentStatus) bool { return len(s.Pacts) == 1 && s.Pacts[0].ReseedAccepted > 0 })
-	wantCode(t, globex.move(admin.FirstHub), "pact.hub_used")
-	registry := west.Leader().Hub().State().Registry()
-	if !registry.CanErase(registry.Ledgers.Get("goods")) {
-		t.Error("the old hub cannot erase the pact")
-	}
-	if registry = east.Leader().Hub().State().Registry(); registry.CanErase(registry.Ledgers.Get("goods")) {
-		t.Error("the new hub can erase the pact")
-	}
-
-	// Acme learns of the move from the new hub alone.
-	west.Nodes()[0].Kill()
-	acme.sell(4)
-	acme.start(west, map[string]*hubtest.Cluster{"east": east})
-	acme.awaitSync("east", "lamp 95 manual")
-	globex.awaitSync("new", "lamp 95 manual")
-
-	// The new hub becomes Acme's only one.
-	acme.stop()
-	globex.sell(10)
-	acme.start(east, nil)
-	acme.awaitSync("", "lamp 85 manual")
 }
 
 func TestPactBeginsOnAFurtherHub(t *testing.T) {
@@ -268,12 +178,13 @@ func TestPactBeginsOnAFurtherHub(t *testing.T) {
 	globex.shop.Create("ana", map[string]value.Value{"title": value.Text("lamp"), "stock": value.Int(7)}, time.Time{})
 	acme.awaitSync("east", "lamp 7")
 
-	// Another pact with the same name at the other hub can neither replace this one nor receive it.
+	// Another pact with the same name at the other hub cannot replace this one.
 	initech.start(west, nil)
 	code := must(initech.CreateInvitation(t.Context(), &adminv1.CreateInvitationRequest{Site: "acme", Document: terms("goods", "acme", "initech")})).Code
 	_, err := acme.AcceptInvitation(t.Context(), &adminv1.AcceptInvitationRequest{Code: code})
-	wantCode(t, err, "pact.name_taken")
-	wantCode(t, acme.move(admin.FirstHub), "pact.name_taken")
+	if adminrpc.CodeOf(err) != "pact.name_taken" {
+		t.Fatalf("error = %v, want the code pact.name_taken", err)
+	}
 
 	// An agent that has lost its disk finds the pact again.
 	acme.stop()
@@ -285,4 +196,14 @@ func TestPactBeginsOnAFurtherHub(t *testing.T) {
 	}
 	acme.start(west, further)
 	acme.awaitSync("east", "desk lamp 7")
+
+	// The pact stays with its hub if that gets another name, or becomes the only one.
+	acme.stop()
+	globex.sell(1)
+	acme.start(west, map[string]*hubtest.Cluster{"new": east})
+	acme.awaitSync("new", "desk lamp 6")
+	acme.stop()
+	globex.sell(2)
+	acme.start(east, nil)
+	acme.awaitSync("", "desk lamp 4")
 }

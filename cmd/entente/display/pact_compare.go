@@ -20,8 +20,6 @@ type Difference struct {
 	// Changes has the keys of the pact file, and "agents.SITE/AGENT" with a fingerprint.
 	Changes  []pactfile.Change `json:"changes"`
 	Warnings []string          `json:"warnings,omitempty"`
-	// NewHub is the ID of the hub to which the version moves the pact, if it does.
-	NewHub string `json:"-"`
 }
 
 // ComparePacts compares a version with the previous one, which is nil for the first.
@@ -37,10 +35,6 @@ func ComparePacts(history []*adminv1.PactVersion, prev, next *adminv1.PactVersio
 	d := Difference{Pact: string(after.Name), From: prev.GetNumber(), To: next.Number, Hash: next.Hash, Changes: pactfile.Diff(before, after)}
 	if d.Warnings, err = PactWarnings(history, after); err != nil {
 		return Difference{}, err
-	}
-	if before != nil && before.Hub != after.Hub {
-		d.NewHub = after.Hub
-		d.Warnings = append(d.Warnings, "the sync moves to another hub and cannot move back; the history of earlier values stays at the old hub")
 	}
 	old := map[string]string{}
 	for _, a := range prev.GetAgents() {

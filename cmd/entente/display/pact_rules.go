@@ -13,7 +13,7 @@ const Unencrypted = "encryption is off, so the hub's operator can read all share
 
 // PactRules returns sentences about the terms of p that concern no single field.
 func PactRules(p *pact.Pact) (rules []string) {
-	for _, key := range []string{"record", "key", "table", "delete", "merge", "limits", "former_members", "hub"} {
+	for _, key := range []string{"record", "key", "table", "delete", "merge", "limits", "former_members"} {
 		rules = append(rules, ExplainPact(p, key)...)
 	}
 	if !p.Unencrypted {
@@ -70,8 +70,6 @@ func ExplainPact(p *pact.Pact, key string) []string {
 	case key == "delete":
 		s.add(len(p.Deletes) == 0, "Deleting a record deletes nothing on other sides.")
 		s.add(len(p.Deletes) > 0, "Deletes by %s are sent to all members; each decides whether to apply them.", Join(p.Deletes))
-	case key == "hub":
-		s.add(p.Hub != "", "The sync runs on the hub with the ID %s.", p.Hub)
 	case key == "merge":
 		s.add(len(p.Merges) > 0, "Duplicate records can be merged by %s.", Join(p.Merges))
 	case key == "limits":

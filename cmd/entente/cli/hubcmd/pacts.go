@@ -15,9 +15,9 @@ func newPacts() *cobra.Command {
 	c := cmdutil.NewCommand("pacts", "List the pacts at the hub",
 		`List the pacts that one node has. Only their members can create and change them.
 
-STATE is invited (no version yet), active, revoked (all its agents are), ended, moved (to another hub),
-erasing (this node's files may still have its data) or erased. PENDING counts the open proposals and
-invitations. BYTES is the size of the members' data and of the ledger.`)
+STATE is invited (no version yet), active, revoked (all its agents are), ended, erasing (this node's files
+may still have its data) or erased. PENDING counts the open proposals and invitations. BYTES is the size of
+the members' data and of the ledger.`)
 	return new(nodeFlags).connect(c, func(client *admin.Client, _ []string) error {
 		resp, err := client.Pacts(c.Context())
 		if err != nil {
@@ -35,7 +35,7 @@ invitations. BYTES is the size of the members' data and of the ledger.`)
 
 func newErase() *cobra.Command {
 	c := cmdutil.NewCommand("erase PACT", "Delete the data of a pact that is no longer in use",
-		`Delete the records and the history of a pact that has ended or moved, or whose agents are all revoked.
+		`Delete the records and the history of a pact that has ended, or whose agents are all revoked.
 This cannot be undone. The pact's ledger stays, so its name cannot be used again.
 
 Each node removes the data from its files within about two minutes; until then, entente hub pacts

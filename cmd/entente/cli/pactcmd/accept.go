@@ -210,7 +210,6 @@ func (f *acceptFlags) acceptProposal(s *session, name string) error {
 	}
 	w := s.previewOutput()
 	d.write(w)
-	s.writeNewHub(w, d.Difference)
 	var change *adminv1.SyncChange
 	if !display.FollowsTables(s.Ctx, s.API, info, proposal) {
 		s.writeConsequences(w, info.Active, proposal)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -60,39 +59,6 @@ one of your systems, or stops existing values from syncing. To add a member, use
 			return s.Done(describeOutcome(resp.Pact, self, resp.Proposal.Number), "", resp)
 		})
 	cmdutil.AddDryRunFlag(c, &req.DryRun, "only check the file and show what it changes")
-	cmdutil.AddYesFlag(c)
-	addSharedReasonFlag(c, &req.Reason)
-	return c
-}
-
-func newMove() *cobra.Command {
-	req := &adminv1.ProposePactRequest{}
-	c := newCommand("move PACT --hub HUB", "Propose to move a pact to another hub",
-		`Propose a version that moves a pact to another hub. Every member must join that hub (entente agent join) and
-accept the version (entente pact accept). The agents then upload the pact to the new hub, and no edit is lost
-meanwhile. The history of earlier values stays at the old hub. A pact cannot return to a hub that it has left.`,
-		func(s *session, args []string) error {
-			if req.Hub == "" {
-				return render.Usagef("name the new hub with --hub")
-			}
-			before, self, err := s.get(args[0])
-			if err != nil {
-				return err
-			}
-			if before.Active == nil {
-				return render.Usagef("pact %s has not started; cancel the invitation, and invite again with --hub", before.Name)
-			}
-			if err := s.Confirm(fmt.Sprintf("Propose to move pact %s to hub %s? It cannot move back.", before.Name, req.Hub)); err != nil {
-				return err
-			}
-			req.Document, req.BaseVersion = before.Active.Document, before.Active.Number
-			resp, err := s.ProposePact(s.Ctx, req)
-			if err != nil {
-				return err
-			}
-			return s.reportProposal(before, resp.Proposal, describeOutcome(resp.Pact, self, resp.Proposal.Number), resp)
-		})
-	c.Flags().StringVar(&req.Hub, "hub", "", "name of the new hub in the agent's file, or "+admin.FirstHub+" for the first hub (required)")
 	cmdutil.AddYesFlag(c)
 	addSharedReasonFlag(c, &req.Reason)
 	return c

@@ -1,11 +1,9 @@
 package pactcmd
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -29,26 +27,6 @@ func writeMemberChanges(w io.Writer, active, next *adminv1.PactVersion) (removes
 		fmt.Fprintln(w, display.RemovedMember(site))
 	}
 	return len(removed) > 0
-}
-
-// writeNewHub prints the name and address of the hub to which a version moves the pact, if it does. The
-// version contains only the hub's ID.
-func (s *session) writeNewHub(w io.Writer, d display.Difference) {
-	if d.NewHub == "" {
-		return
-	}
-	status, err := s.Status(s.Ctx)
-	if err != nil {
-		render.Linef(w, "WARNING: cannot look up the address of the new hub: %s", err.Error())
-		return
-	}
-	for _, hub := range admin.Hubs(status) {
-		if hub.GetConnected() && hub.Id == d.NewHub {
-			render.Linef(w, "The new hub is %q, at %s.", cmp.Or(hub.Name, admin.FirstHub), hub.Address)
-			return
-		}
-	}
-	fmt.Fprintln(w, "This agent has not joined the new hub, or is not connected to it.")
 }
 
 // warnOfMisfits names the systems whose binding files do not fit a pact document, and returns whether

@@ -32,7 +32,7 @@ func New() *cobra.Command {
 		`Invite partners, and agree on what is shared. A pact lists the sites that sync and the fields that they share. Each
 version takes effect when all members have signed it. Except for init, these commands need a running agent.`,
 		newInvite(), newAccept(), newCancel(), newList(), newShow(), newDiff(), newPropose(), newReject(),
-		newMove(), newLeave(), newRemove(), newRotate(), newTrust(), newErase())
+		newLeave(), newRemove(), newRotate(), newTrust(), newErase())
 }
 
 // session is one run of a command, with its agent.

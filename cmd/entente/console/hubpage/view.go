@@ -99,8 +99,6 @@ func (*view) PactState(state adminv1.HubPactState) web.Banner {
 		return web.Banner{Tone: web.ToneWait, Text: "Invited"}
 	case adminv1.HubPactState_HUB_PACT_STATE_REVOKED:
 		return web.Banner{Tone: web.ToneWarn, Text: "All agents revoked"}
-	case adminv1.HubPactState_HUB_PACT_STATE_MOVED:
-		return web.Banner{Tone: web.TonePause, Text: "Moved to another hub"}
 	case adminv1.HubPactState_HUB_PACT_STATE_ERASING:
 		return web.Banner{Tone: web.ToneWait, Text: "Erasing"}
 	case adminv1.HubPactState_HUB_PACT_STATE_ERASED:

@@ -43,8 +43,7 @@ const (
 	PactState_PACT_STATE_ERASED PactState = 8
 	// The pact lists this agent or its site with other keys, so it needs an invitation.
 	PactState_PACT_STATE_NOT_LISTED PactState = 9
-	// The pact does not sync until a removal is confirmed, its file can be written, or this
-	// agent has reached the hub to which the pact has moved.
+	// The pact does not sync until a removal is confirmed, or its file can be written.
 	PactState_PACT_STATE_SUSPENDED PactState = 10
 )
 
@@ -1618,10 +1617,7 @@ type ProposePactRequest struct {
 	// Becomes the version's comment, which the members and the hub can read.
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	// If set, the call fails unless this is the number of the active version.
-	BaseVersion uint32 `protobuf:"varint,4,opt,name=base_version,json=baseVersion,proto3" json:"base_version,omitempty"`
-	// If set, the version moves the pact to the hub with this name in the agent's file. The
-	// first hub is named "default".
-	Hub           string `protobuf:"bytes,5,opt,name=hub,proto3" json:"hub,omitempty"`
+	BaseVersion   uint32 `protobuf:"varint,4,opt,name=base_version,json=baseVersion,proto3" json:"base_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1682,13 +1678,6 @@ func (x *ProposePactRequest) GetBaseVersion() uint32 {
 		return x.BaseVersion
 	}
 	return 0
-}
-
-func (x *ProposePactRequest) GetHub() string {
-	if x != nil {
-		return x.Hub
-	}
-	return ""
 }
 
 type ProposePactResponse struct {
@@ -2864,13 +2853,12 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\x04hash\x18\x03 \x01(\tR\x04hash\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\"J\n" +
 	"\x18AcceptInvitationResponse\x12.\n" +
-	"\x04pact\x18\x01 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\"\x96\x01\n" +
+	"\x04pact\x18\x01 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\"\x84\x01\n" +
 	"\x12ProposePactRequest\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\fR\bdocument\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12!\n" +
-	"\fbase_version\x18\x04 \x01(\rR\vbaseVersion\x12\x10\n" +
-	"\x03hub\x18\x05 \x01(\tR\x03hub\"\x80\x01\n" +
+	"\fbase_version\x18\x04 \x01(\rR\vbaseVersion\"\x80\x01\n" +
 	"\x13ProposePactResponse\x129\n" +
 	"\bproposal\x18\x01 \x01(\v2\x1d.entente.admin.v1.PactVersionR\bproposal\x12.\n" +
 	"\x04pact\x18\x02 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\"W\n" +

@@ -44,7 +44,7 @@ const (
 type HubPactServiceClient interface {
 	// ListHubPacts returns the called node's list of pacts.
 	ListHubPacts(context.Context, *ListHubPactsRequest) (*ListHubPactsResponse, error)
-	// EraseHubPact deletes the data of a pact that has ended or moved, or whose agents are all revoked,
+	// EraseHubPact deletes the data of a pact that has ended, or whose agents are all revoked,
 	// and otherwise fails with "ledger.not_ended". Any node forwards it to the leader.
 	EraseHubPact(context.Context, *EraseHubPactRequest) (*EraseHubPactResponse, error)
 }
@@ -104,7 +104,7 @@ func (c *hubPactServiceClient) EraseHubPact(ctx context.Context, req *EraseHubPa
 type HubPactServiceHandler interface {
 	// ListHubPacts returns the called node's list of pacts.
 	ListHubPacts(context.Context, *ListHubPactsRequest) (*ListHubPactsResponse, error)
-	// EraseHubPact deletes the data of a pact that has ended or moved, or whose agents are all revoked,
+	// EraseHubPact deletes the data of a pact that has ended, or whose agents are all revoked,
 	// and otherwise fails with "ledger.not_ended". Any node forwards it to the leader.
 	EraseHubPact(context.Context, *EraseHubPactRequest) (*EraseHubPactResponse, error)
 }

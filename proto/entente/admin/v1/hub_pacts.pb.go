@@ -36,8 +36,6 @@ const (
 	// It is erased, but the called node's files may still have data of an erased pact.
 	HubPactState_HUB_PACT_STATE_ERASING HubPactState = 5
 	HubPactState_HUB_PACT_STATE_ERASED  HubPactState = 6
-	// Its members have moved it to another hub.
-	HubPactState_HUB_PACT_STATE_MOVED HubPactState = 7
 )
 
 // Enum value maps for HubPactState.
@@ -50,7 +48,6 @@ var (
 		4: "HUB_PACT_STATE_ENDED",
 		5: "HUB_PACT_STATE_ERASING",
 		6: "HUB_PACT_STATE_ERASED",
-		7: "HUB_PACT_STATE_MOVED",
 	}
 	HubPactState_value = map[string]int32{
 		"HUB_PACT_STATE_UNSPECIFIED": 0,
@@ -60,7 +57,6 @@ var (
 		"HUB_PACT_STATE_ENDED":       4,
 		"HUB_PACT_STATE_ERASING":     5,
 		"HUB_PACT_STATE_ERASED":      6,
-		"HUB_PACT_STATE_MOVED":       7,
 	}
 )
 
@@ -413,7 +409,7 @@ const file_entente_admin_v1_hub_pacts_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\")\n" +
 	"\x13EraseHubPactRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\"\x16\n" +
-	"\x14EraseHubPactResponse*\xec\x01\n" +
+	"\x14EraseHubPactResponse*\xd2\x01\n" +
 	"\fHubPactState\x12\x1e\n" +
 	"\x1aHUB_PACT_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16HUB_PACT_STATE_INVITED\x10\x01\x12\x19\n" +
@@ -421,8 +417,7 @@ const file_entente_admin_v1_hub_pacts_proto_rawDesc = "" +
 	"\x16HUB_PACT_STATE_REVOKED\x10\x03\x12\x18\n" +
 	"\x14HUB_PACT_STATE_ENDED\x10\x04\x12\x1a\n" +
 	"\x16HUB_PACT_STATE_ERASING\x10\x05\x12\x19\n" +
-	"\x15HUB_PACT_STATE_ERASED\x10\x06\x12\x18\n" +
-	"\x14HUB_PACT_STATE_MOVED\x10\a2\xd3\x01\n" +
+	"\x15HUB_PACT_STATE_ERASED\x10\x062\xd3\x01\n" +
 	"\x0eHubPactService\x12b\n" +
 	"\fListHubPacts\x12%.entente.admin.v1.ListHubPactsRequest\x1a&.entente.admin.v1.ListHubPactsResponse\"\x03\x90\x02\x01\x12]\n" +
 	"\fEraseHubPact\x12%.entente.admin.v1.EraseHubPactRequest\x1a&.entente.admin.v1.EraseHubPactResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
