@@ -31,7 +31,7 @@ func TestStatusReportsAMissingKeyUntilItArrives(t *testing.T) {
 		return keyringtest.Keys(c.Pacts[0], agents[agent], agents, rotations)
 	}
 	keyless := keys(0, 0)
-	keyless.Current = nil
+	keyless.Current = ""
 	var ahead atomic.Int64
 	c.Keyring, c.Now = keyring.New(keyless), func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 	a := start(t, c)
@@ -74,22 +74,6 @@ func TestStatusReportsAMissingKeyUntilItArrives(t *testing.T) {
 	a.agent.SetKeyring(keyring.New(keys(0, 1)))
 	if s := a.waitUntilIdle(1); s.Holds != 0 {
 		t.Errorf("%d holds", s.Holds)
-	}
-}
-
-func TestBindingMustNotMapAFieldOfOtherReaders(t *testing.T) {
-	c := newConfig(t, &hub{}, newDesk())
-	p, findings := pactfile.Load("pact.yaml", []byte(pactText+"  price: {type: text, readers: [globex]}\n"))
-	if len(findings) > 0 {
-		t.Fatal(findings)
-	}
-	c.Pacts[0], c.Systems[0].Binding = p, loadBinding(t, bindingText+"  price: description\n", p)
-	if err := c.Validate(); err == nil || !strings.Contains(err.Error(), "allows only [globex] to read price") {
-		t.Errorf("got %v", err)
-	}
-	c.Site = "globex"
-	if err := c.Validate(); err != nil {
-		t.Error(err)
 	}
 }
 
@@ -153,7 +137,7 @@ func TestNoOpUsesTheOldKeyWhileTheAgentIsReplaced(t *testing.T) {
 					used = append(used, keyring.KeyID(op))
 				}
 			}
-			if want := []string{newKeys.Current[""]}; !slices.Equal(used, want) || status.Holds != 0 {
+			if want := []string{newKeys.Current}; !slices.Equal(used, want) || status.Holds != 0 {
 				t.Errorf("the title was sealed with %q, want %q; %d holds", used, want, status.Holds)
 			}
 		})

@@ -84,35 +84,27 @@ func (f Field) IsUnshared() bool {
 }
 
 // ValueKeysField returns a register in which an agent gives later members the keys of a record's
-// current values. page counts from 0. limited is the field with limited readers that the values belong
-// to, or "" if all readers of the record may have them.
-func ValueKeysField(site Site, agent AgentName, page int, limited Field) Field {
-	f := keysPrefix + Field(site) + "/" + Field(agent) + "/" + Field(strconv.Itoa(page))
-	if limited != "" {
-		f += "/" + limited
-	}
-	return f
+// current values. page counts from 0.
+func ValueKeysField(site Site, agent AgentName, page int) Field {
+	return keysPrefix + Field(site) + "/" + Field(agent) + "/" + Field(strconv.Itoa(page))
 }
 
-// ValueKeysOf returns the site and the limited field of a [ValueKeysField].
-func (f Field) ValueKeysOf() (site Site, limited Field, ok bool) {
+// ValueKeysOf returns the site of a [ValueKeysField].
+func (f Field) ValueKeysOf() (site Site, ok bool) {
 	rest, ok := strings.CutPrefix(string(f), keysPrefix)
 	if !ok {
-		return "", "", false
+		return "", false
 	}
-	parts := strings.SplitN(rest, "/", 4)
-	if len(parts) < 3 || checkName("site", parts[0], false) != nil {
-		return "", "", false
+	parts := strings.Split(rest, "/")
+	if len(parts) != 3 || checkName("site", parts[0], false) != nil {
+		return "", false
 	}
-	if len(parts) == 4 {
-		limited = Field(parts[3])
-	}
-	return Site(parts[0]), limited, true
+	return Site(parts[0]), true
 }
 
 // IsValueKeys reports whether f is a [ValueKeysField].
 func (f Field) IsValueKeys() bool {
-	_, _, ok := f.ValueKeysOf()
+	_, ok := f.ValueKeysOf()
 	return ok
 }
 
@@ -132,8 +124,7 @@ func (f Field) Owner() (Site, bool) {
 			return site, true
 		}
 	}
-	site, _, ok := f.ValueKeysOf()
-	return site, ok
+	return f.ValueKeysOf()
 }
 
 func (f Field) systemAfter(prefix string) (site Site, system string, ok bool) {

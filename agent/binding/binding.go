@@ -59,8 +59,8 @@ type Binding struct {
 	usesNumberOrURL   bool                    // a rule reads the record's number or URL
 	readEntries       []connectors.Collection // by expressions
 	commentMark       string
-	readAt            map[crdt.Field]string // the path of an expression that reads a shared field
-	matchesRestricted bool                  // match reads the pseudo-field $restricted
+	readFields        map[crdt.Field]bool // the shared fields that expressions read
+	matchesRestricted bool                // match reads the pseudo-field $restricted
 	warnings          []Finding
 	view              filterView
 	createMissing     []string    // local fields

@@ -104,7 +104,7 @@ func addNeeds(l *loader, n yamlfile.Node, p *expr.Program, needs *model.Needs) {
 		}
 	}
 	for _, name := range slices.Concat(needs.Record, needs.Refs, needs.Linked) {
-		l.b.readAt[name] = n.Path
+		l.b.readFields[name] = true
 	}
 }
 

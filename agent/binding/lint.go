@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/mapping"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -124,23 +123,4 @@ func (l *loader) checkRoundTrip(r *mapping.Rule) {
 			return
 		}
 	}
-}
-
-// CheckReaders returns a finding for each field of a rule or an expression that the pact does not let site read. A
-// binding file does not name its site, so Load cannot check that.
-func (b Checks) CheckReaders(site crdt.Site) []Finding {
-	var out []Finding
-	for i := range b.pact.Fields {
-		f := &b.pact.Fields[i]
-		path := yamlfile.Join("/fields", string(f.Name))
-		used := b.doc.Has(path)
-		if !used {
-			path, used = b.readAt[f.Name]
-		}
-		if used && !f.MayRead(site) {
-			out = append(out, b.doc.Finding("binding.pact", path, "remove the rule, or propose a sync version that adds "+string(site)+" to readers",
-				"the sync allows only %v to read %s", f.Readers, f.Name))
-		}
-	}
-	return out
 }

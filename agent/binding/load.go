@@ -58,7 +58,7 @@ func LoadFrom(name string, src []byte, from Sources) (*Binding, []Finding) {
 	}
 	l := &loader{doc: doc, compiler: c, read: from.Read, b: &Binding{
 		Header: *h, fields: map[crdt.Field]*mapping.Rule{},
-		readAt: map[crdt.Field]string{},
+		readFields: map[crdt.Field]bool{},
 	}}
 	l.compiler.Tables = value.Map(l.values(in.Tables))
 	if l.choosePact(from.Pacts) {

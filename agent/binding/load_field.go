@@ -1,7 +1,6 @@
 package binding
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -92,7 +91,7 @@ func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		if in.Direction = l.b.direction; in.Direction == mapping.Send || in.Direction == mapping.Receive {
 			return
 		}
-		if len(f.Writers) > 0 && len(f.Writers) < cmp.Or(len(f.Readers), len(l.pact.Members)) {
+		if len(f.Writers) > 0 && len(f.Writers) < len(l.pact.Members) {
 			n.Fail("binding.direction", "add direction: send if your site is the writer, or else direction: receive",
 				"the sync allows only %v to write this field", f.Writers)
 		}

@@ -117,7 +117,7 @@ func previousFields(l *loader, n yamlfile.Node, p *expr.Program) (names []crdt.F
 		case l.pact.Limits.HistoryDays == pact.HistoryNone:
 			n.Fail("binding.expression", "let the sync's terms keep a history", "the sync keeps no previous values")
 		default:
-			names, l.b.readAt[f.Name] = append(names, f.Name), n.Path
+			names, l.b.readFields[f.Name] = append(names, f.Name), true
 		}
 	}
 	return names

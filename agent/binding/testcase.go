@@ -115,7 +115,7 @@ func (l *loader) pactValues(n yamlfile.Node) map[crdt.Field]value.Value {
 			continue
 		}
 		if l.b.fields[f.Name] == nil {
-			if l.b.readAt[f.Name] != "" {
+			if l.b.readFields[f.Name] {
 				out[f.Name], _ = mapping.CoerceField(f, v) // the expression then sees an empty field
 			} else if !l.doc.Has("/fields/" + name) { // otherwise its rule already has a finding
 				at.FailKey("binding.pact", "map it under fields, or remove it from the test case", "the binding does not map %s", name)

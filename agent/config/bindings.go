@@ -9,7 +9,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -83,17 +82,13 @@ func FindMisfits(path string, p *pact.Pact) (misfits []Misfit, err error) {
 		return nil, err
 	}
 	var in agentFile
-	var site crdt.Site
-	r.decodeAt(map[string]any{"/bindings": &in.Bindings, "/metadata/site": &site})
+	r.decodeAt(map[string]any{"/bindings": &in.Bindings})
 	headers := r.bindings(&in, nil)
 	for _, system := range lists.SortedKeys(headers) {
 		if !headers[system].HasPact([]*pact.Pact{p}) {
 			continue
 		}
-		b, findings := headers[system].Compile(p)
-		if b != nil {
-			findings = b.Checks().CheckReaders(site)
-		}
+		_, findings := headers[system].Compile(p)
 		if findings = yamlfile.Errors(findings); len(findings) > 0 {
 			misfits = append(misfits, Misfit{system, findings})
 		}

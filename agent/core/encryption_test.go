@@ -11,12 +11,10 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/feed"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -170,54 +168,11 @@ func TestRebuiltStoreWaitsForKeys(t *testing.T) {
 	globex.wantNoKeyWaitsOrHolds()
 }
 
-// withoutDescription is testBinding for a site that may not read descriptions and comments.
-type withoutDescription struct{ testBinding }
-
-func (withoutDescription) Revision() uint32                    { return 2 }
-func (withoutDescription) Fields() []crdt.Field                { return []crdt.Field{"status", "title"} }
-func (withoutDescription) Collections() []model.CollectionRule { return nil }
-
-func TestNewReaderGetsEarlierValues(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, 1, memory.All())
-	acme, globex := w.sites[0], w.sites[1]
-	setReaders := func(version uint32, readers ...crdt.Site) {
-		p := tickets()
-		p.Version, pactField(p, "description").Readers, pactField(p, "comments").Readers = version, readers, readers
-		for _, s := range w.sites {
-			s.cfg.Pacts["ops"] = p
-			s.restart()
-		}
-	}
-	globex.setBinding(withoutDescription{})
-	setReaders(2, "acme")
-	acme.receiveKeys(1)
-	globex.receiveKeys(1)
-	a := acme.createTicket("printer")
-	acme.edit(a, "description", "confidential")
-	acme.comment(a, "hello")
-	w.runUntilIdle()
-	b := globex.counterpart(acme, a)
-	globex.wantField(b, "description", "")
-	globex.wantNoKeyWaitsOrHolds()
-
-	// The older keys are granted after the new version has taken effect.
-	globex.rotations = 0
-	globex.setBinding(testBinding{})
-	setReaders(3, "acme", "globex")
-	w.runUntilIdle()
-	globex.receiveKeys(1)
-	w.runUntilIdle()
-	globex.wantField(b, "description", "confidential")
-	globex.wantCommentCount(b, 1)
-	globex.wantNoKeyWaitsOrHolds()
-}
-
 func TestNothingSyncsWithoutACurrentKey(t *testing.T) {
 	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	keys := testKeys(acme.cfg.Pacts["ops"], acme.name, acme.cfg.Agent, 0)
-	keys.Current = nil
+	keys.Current = ""
 	acme.cfg.Keyring = keyring.New(keys)
 	acme.restart()
 	acme.edit(a, "title", "second")

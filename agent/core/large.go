@@ -33,7 +33,7 @@ func LocateLargeValue(tx store.Tx, cfg *model.Config, key crdt.Key, site crdt.Si
 	if p == nil || !p.IsMember(site) {
 		return large, false, nil
 	}
-	if field, known := p.FieldForKey(key); !known || !field.MayRead(site) {
+	if _, known := p.FieldForKey(key); !known {
 		return large, false, nil
 	}
 	r, err := t.DesiredRegister(key)

@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/seal"
 )
 
 // joinVersions has the version in which each site joins. Every version rotates the keys.
@@ -32,9 +33,9 @@ func (s *site) adopt(p *pact.Pact) {
 		keys.Authors = append(keys.Authors, keyring.Author{Site: member, Agent: s.cfg.Agent, From: joinVersions[member]})
 	}
 	for i, k := range keys.Keys {
-		keys.KeyVersions[k.ID], keys.Unexposed = uint32(i)%p.Version+1, append(keys.Unexposed, k.ID)
+		keys.KeyVersions[k.ID], keys.Unexposed = uint32(i)+1, append(keys.Unexposed, k.ID)
 	}
-	keys.Keys = slices.DeleteFunc(keys.Keys, func(k keyring.Key) bool { return keys.KeyVersions[k.ID] < joinVersions[s.name] })
+	keys.Keys = slices.DeleteFunc(keys.Keys, func(k seal.Key) bool { return keys.KeyVersions[k.ID] < joinVersions[s.name] })
 	s.cfg.Pacts["ops"], s.cfg.Keyring = p, keyring.New(keys)
 	s.w.now += 1000
 	s.restart()
@@ -58,7 +59,7 @@ func (w *world) admit(name crdt.Site, changes ...func(*pact.Pact)) *site {
 // decryptable returns the values that the site can open among the given earlier states of the hub and the
 // current one, if it ignores the terms of the pact.
 func (s *site) decryptable(earlier ...*modelHub) string {
-	keys := []keyring.Key{}
+	keys := []seal.Key{}
 	p := s.cfg.Pacts["ops"]
 	for _, k := range testKeys(p, s.name, s.cfg.Agent, int(p.Version)-1).Keys {
 		if slices.Contains(s.cfg.Keyring.KeyIDs("ops"), k.ID) {
@@ -192,37 +193,26 @@ func TestHostileNewMemberGainsNothingByUndeleting(t *testing.T) {
 	}
 }
 
-func TestNewMemberGetsOnlyFieldsThatItMayRead(t *testing.T) {
+// withoutDescription is testBinding for a pact that has no descriptions and comments.
+type withoutDescription struct{ testBinding }
+
+func (withoutDescription) Revision() uint32                    { return 2 }
+func (withoutDescription) Fields() []crdt.Field                { return []crdt.Field{"status", "title"} }
+func (withoutDescription) Collections() []model.CollectionRule { return nil }
+
+func TestNewMemberGetsNoRemovedField(t *testing.T) {
 	t.Parallel()
-	limit := func(readers ...crdt.Site) func(*pact.Pact) {
-		return func(p *pact.Pact) {
-			pactField(p, "description").Readers, pactField(p, "comments").Readers = readers, readers
-		}
+	w, acme, _, a, _ := newSharedTicket(t, nil)
+	acme.edit(a, "description", "secret")
+	acme.comment(a, "secret")
+	initech := w.admit("initech", func(p *pact.Pact) { p.Fields = p.Fields[2:] })
+	for _, s := range w.sites {
+		s.setBinding(withoutDescription{})
 	}
-	for name, change := range map[string]func(*pact.Pact){
-		"removed": func(p *pact.Pact) { p.Fields = p.Fields[2:] },
-		"limited": limit("acme", "globex"),
-	} {
-		t.Run(name, func(t *testing.T) {
-			w, acme, _, a, _ := newSharedTicket(t, nil)
-			acme.edit(a, "description", "secret")
-			acme.comment(a, "secret")
-			initech := w.admit("initech", change)
-			for _, s := range w.sites {
-				s.setBinding(withoutDescription{})
-			}
-			w.runUntilIdle()
-			if name == "limited" {
-				umbrella := w.admit("umbrella", limit("acme", "globex", "umbrella"))
-				w.runUntilIdle()
-				umbrella.wantField(umbrella.counterpart(acme, a), "description", "secret")
-				umbrella.wantEntries(umbrella.counterpart(acme, a), comments, "secret")
-			}
-			initech.wantField(initech.counterpart(acme, a), "title", "printer")
-			initech.wantNoKeyWaitsOrHolds()
-			initech.wantNoSecret()
-		})
-	}
+	w.runUntilIdle()
+	initech.wantField(initech.counterpart(acme, a), "title", "printer")
+	initech.wantNoKeyWaitsOrHolds()
+	initech.wantNoSecret()
 }
 
 func TestNewMemberGetsOpsThatArriveLateWithAnOldKey(t *testing.T) {

@@ -43,9 +43,6 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		if err := links.ReindexIfKeyChanged(t, t.Config.Pacts[name], &f); err != nil {
 			return err
 		}
-		if err := feed.RereadIfReaderAdded(t, t.Config.Pacts[name], &f); err != nil {
-			return err
-		}
 		if err := feed.RereadIfLimitRaised(t, name, &f); err != nil {
 			return err
 		}

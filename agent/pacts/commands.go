@@ -315,7 +315,7 @@ func (s *Service) RotatePactKeys(ctx context.Context, req *adminv1.RotatePactKey
 			return r.stateError("is not encrypted")
 		}
 		r.log(caller, "sync key rotation requested", req.Reason)
-		if err := r.createKeys(true); err != nil {
+		if err := r.createKey(); err != nil {
 			return refusal(err)
 		}
 		return nil

@@ -61,7 +61,7 @@ func TestCanceledInvitationTakesEffectFirst(t *testing.T) {
 	w.settle()
 	acme.expect(active, 2, codeNoConsent, codeRevoked)
 	acme.expectNotice("entente pact remove ops initech")
-	if initech.couldUnwrap(acme, acme.currentKey("")) {
+	if initech.couldUnwrap(acme, acme.currentKey()) {
 		t.Error("the site has the inviter's current key")
 	}
 }
@@ -103,7 +103,7 @@ func TestDisplacedRemovalIsDropped(t *testing.T) {
 			acme.restart()
 			acme.offline = false
 			w.settle()
-			if len(w.ledger.Versions) != 2 || len(w.ledger.Proposals) > 0 || !initech.hasKey(acme.currentKey("")) {
+			if len(w.ledger.Versions) != 2 || len(w.ledger.Proposals) > 0 || !initech.hasKey(acme.currentKey()) {
 				t.Fatal("the agent has pursued the removal")
 			}
 			acme.expectNotice(codeRemovalDropped)
@@ -126,7 +126,7 @@ func TestDisplacedCompleteRemovalWithholdsKeys(t *testing.T) {
 	globex.offline = false
 	w.settle()
 	globex.expect(active, 2, codeMemberGone, codeRemovalDropped, codeRevoked)
-	if initech.couldUnwrap(globex, globex.currentKey("")) {
+	if initech.couldUnwrap(globex, globex.currentKey()) {
 		t.Error("the site has the current key")
 	}
 }

@@ -90,8 +90,8 @@ func (r *replica) auditChain(old *ledger.Ledger) {
 		}
 	}
 	for _, k := range r.chain.Keys {
-		if !adopted && k.Scope != ledger.ScopeIDs && old.Key(k.ID) == nil {
-			r.log(r.actor(k.Creator()), "sync key created", "", "key", k.ID, "scope", k.Scope, "signed", formatTime(k.CreatedMillis()))
+		if !adopted && !k.IsIDKey && old.Key(k.ID) == nil {
+			r.log(r.actor(k.Creator()), "sync key created", "", "key", k.ID, "signed", formatTime(k.CreatedMillis()))
 		}
 	}
 	if e := r.chain.Erasure; e != nil && old.Erasure == nil && e.Signer != r.self {

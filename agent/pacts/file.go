@@ -218,7 +218,7 @@ func Provision(terms *pact.Pact, founders ...Founder) error {
 	}
 	for _, id := range identities {
 		r.id, r.self, r.now = id, id.Public(), now
-		if err := r.createKeys(false); err != nil {
+		if err := r.ensureKey(); err != nil {
 			return err
 		}
 	}

@@ -201,11 +201,11 @@ func TestHostileHubRollsBack(t *testing.T) {
 	old := w.ledger
 	initech.leave()
 	w.settle()
-	key := acme.currentKey("")
+	key := acme.currentKey()
 	w.ledger, w.refuse = old, wire.Errorf(wire.ReasonLedgerStale, "no")
 	acme.restart()
 	w.settle()
-	if acme.expect(active, 2, codeMemberGone, codeUpload); acme.currentKey("") != key {
+	if acme.expect(active, 2, codeMemberGone, codeUpload); acme.currentKey() != key {
 		t.Error("the key has changed")
 	}
 	initech.expect(left, 2, codeUpload)
@@ -238,7 +238,7 @@ func TestHostileHubRefusesTheRotation(t *testing.T) {
 	w.refuse = refusal
 	w.settle()
 	acme.restart()
-	if acme.expect(active, 2, codeMemberGone); initech.couldUnwrap(acme, acme.currentKey("")) {
+	if acme.expect(active, 2, codeMemberGone); initech.couldUnwrap(acme, acme.currentKey()) {
 		t.Error("the agent still uses a key that the former member has")
 	}
 

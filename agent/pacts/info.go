@@ -78,11 +78,9 @@ func (r *replica) info(withHistory bool) *adminv1.PactInfo {
 		info.Proposals = append(info.Proposals, r.proposalInfo(r.view, r.view.Proposal(r.Reply.Hash)))
 	}
 	info.Invitations = lists.Map(r.openInvitations(), r.invitationInfo)
-	if r.keys != nil {
-		for _, scope := range lists.SortedKeys(r.keys.Current) {
-			k := r.chain.Key(r.keys.Current[scope])
-			info.Keys = append(info.Keys, &adminv1.PactKey{Id: k.ID, Scope: string(scope), CreatedAt: timestamp(k.CreatedMillis())})
-		}
+	if r.keys != nil && r.keys.Current != "" {
+		k := r.chain.Key(r.keys.Current)
+		info.Key = &adminv1.PactKey{Id: k.ID, CreatedAt: timestamp(k.CreatedMillis())}
 	}
 	for _, n := range r.notices {
 		info.Notices = append(info.Notices, &adminv1.PactNotice{Code: n.Code, Subject: n.Subject, Message: n.Message, Alarm: n.Alarm})

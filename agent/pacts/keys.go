@@ -2,7 +2,6 @@ package pacts
 
 import (
 	"crypto/rand"
-	"maps"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin/audit"
@@ -10,10 +9,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/seal"
 	"github.com/entente-sync/entente/proto/ledger"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// keyLifetime is the age at which the agent replaces one of its keys.
+// keyLifetime is the age at which the agent replaces its key.
 const keyLifetime = 90 * 24 * time.Hour
 
 func randomSecret() (secret [32]byte) {
@@ -21,37 +19,33 @@ func randomSecret() (secret [32]byte) {
 	return secret
 }
 
-// currentKeys returns this agent's key for each of its scopes. A key is nil if it must be created.
-func (r *replica) currentKeys() map[crdt.Field]*ledger.Key {
-	current := map[crdt.Field]*ledger.Key{}
-	for _, scope := range ledger.Scopes(r.chain.Active().Pact, r.self.Site) {
-		current[scope] = r.chain.CurrentKey(r.self, scope, r.Revoked)
+// ensureKey creates a key for an encrypted pact if this agent's key is missing, too old, older than a
+// member, or known to a former member or agent.
+func (r *replica) ensureKey() error {
+	if r.chain.Active().Pact.Unencrypted {
+		return nil
 	}
-	return current
+	if k := r.chain.CurrentKey(r.self, r.Revoked); k != nil && r.now-k.CreatedMillis() < keyLifetime.Milliseconds() {
+		return nil
+	}
+	return r.createKey()
 }
 
-// createKeys replaces the keys that are missing, too old, older than a member or known to a former reader,
-// or else all of them. The new keys are used at once, whether or not the hub has them.
-func (r *replica) createKeys(all bool) error {
-	current := r.currentKeys()
-	for _, scope := range lists.SortedKeys(current) {
-		if k := current[scope]; !all && k != nil && r.now-k.CreatedMillis() < keyLifetime.Milliseconds() {
-			continue
-		}
-		e, err := r.chain.NewKey(r.id, scope, randomSecret(), r.Revoked, r.now)
-		if err != nil {
-			return err
-		}
-		next, err := r.chain.Apply(e)
-		if err != nil {
-			return err
-		}
-		r.advance(next)
+// createKey replaces this agent's key. The new key is used at once, whether or not the hub has it.
+func (r *replica) createKey() error {
+	e, err := r.chain.NewKey(r.id, randomSecret(), r.Revoked, r.now)
+	if err != nil {
+		return err
 	}
+	next, err := r.chain.Apply(e)
+	if err != nil {
+		return err
+	}
+	r.advance(next)
 	return nil
 }
 
-// grantKeys gives older keys to the readers that lack them.
+// grantKeys gives older keys to the agents that lack them.
 func (r *replica) grantKeys() error {
 	grants, err := r.chain.Grants(r.id, r.Revoked, r.now)
 	if err != nil {
@@ -77,30 +71,32 @@ func (r *replica) secret(k *ledger.Key) ([32]byte, bool) {
 	return secret, ok
 }
 
-// loadKeys sets r.keys, to nil if the ID key or one of this agent's own keys is missing. It keeps the
+// loadKeys sets r.keys, to nil if the ID key or this agent's own key is missing. It keeps the
 // pointer if nothing has changed.
 func (r *replica) loadKeys() {
 	keys := &keyring.Pact{
 		Terms: r.chain.Active().Pact, Site: r.self.Site, ID: r.chain.Versions[0].Hash, Signer: r.id.SigningKey(),
-		Versions: map[uint32][32]byte{}, Current: map[crdt.Field]string{}, Hub: r.Hub,
+		Versions: map[uint32][32]byte{}, Hub: r.Hub,
 		Joined: map[crdt.Site]uint32{}, KeyVersions: map[string]uint32{},
 	}
 	idKey, complete := r.secret(r.chain.Keys[0])
-	for scope, k := range r.currentKeys() {
-		if complete = complete && k != nil; complete {
-			keys.Current[scope] = k.ID
+	if !keys.Terms.Unencrypted {
+		if k := r.chain.CurrentKey(r.self, r.Revoked); k != nil {
+			keys.Current = k.ID
+		} else {
+			complete = false
 		}
 	}
 	if !complete {
 		r.keys = nil
 		return
 	}
-	if r.keys != nil && r.keysChain == r.chain && r.keys.Hub == r.Hub && maps.Equal(r.keys.Current, keys.Current) {
+	if r.keys != nil && r.keysChain == r.chain && r.keys.Hub == r.Hub && r.keys.Current == keys.Current {
 		return
 	}
 	for _, k := range r.chain.Keys[1:] {
 		if secret, ok := r.secret(k); ok {
-			keys.Keys = append(keys.Keys, keyring.Key{Key: seal.Key{ID: k.ID, Secret: secret}, Scope: k.Scope})
+			keys.Keys = append(keys.Keys, seal.Key{ID: k.ID, Secret: secret})
 		}
 		keys.KeyVersions[k.ID] = k.CreatedIn(r.chain)
 		if k.Creator() == r.self && !k.IsExposed(r.chain, r.Revoked) {

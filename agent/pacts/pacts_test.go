@@ -47,7 +47,7 @@ func TestPairing(t *testing.T) {
 	globex.expect(active, 1)
 	_, a := acme.Active()
 	_, g := globex.Active()
-	if a.IDKey(ops) != g.IDKey(ops) || a.IDKey(ops) == (crdt.IDKey{}) || !globex.hasKey(acme.currentKey("cost")) || !acme.hasKey(globex.currentKey("")) {
+	if a.IDKey(ops) != g.IDKey(ops) || a.IDKey(ops) == (crdt.IDKey{}) || !globex.hasKey(acme.currentKey()) || !acme.hasKey(globex.currentKey()) {
 		t.Error("the agents lack each other's keys")
 	}
 	if len(acme.Changed()) != 1 {
@@ -57,7 +57,7 @@ func TestPairing(t *testing.T) {
 	if w.settle(); len(acme.Changed()) != 0 {
 		t.Error("Changed has a value without a change")
 	}
-	acme.expectAudit(map[string]int{"alice: invitation created": 1, "Entente: invitation reply confirmed": 1, "acme/a1: sync version took effect": 1, "globex/a1: sync key created": 2})
+	acme.expectAudit(map[string]int{"alice: invitation created": 1, "Entente: invitation reply confirmed": 1, "acme/a1: sync version took effect": 1, "globex/a1: sync key created": 1})
 	globex.expectAudit(map[string]int{"alice: invitation accepted": 1, "acme/a1: sync version took effect": 1})
 	if strings.Contains(acme.auditText()+globex.auditText(), "replayed") {
 		t.Error("the first version is marked as replayed")
@@ -94,12 +94,12 @@ func TestNewVersionNeedsEveryMember(t *testing.T) {
 	w.settle()
 	globex.restart()
 	w.settle()
-	key := acme.currentKey("")
+	key := acme.currentKey()
 	expectCode(t, globex.acceptLast(), "")
 	w.settle()
 	acme.expect(active, 2)
 	globex.expect(active, 2)
-	if acme.currentKey("") != key {
+	if acme.currentKey() != key {
 		t.Error("a new field has rotated the key")
 	}
 	globex.expectAudit(map[string]int{"acme/a1: sync version proposed": 2, "alice: sync version rejected": 1, "alice: sync version accepted": 1, "globex/a1: sync version took effect": 1})
@@ -122,7 +122,7 @@ func TestNewVersionNeedsEveryMember(t *testing.T) {
 func TestThirdSiteJoinsAndIsRemoved(t *testing.T) {
 	w, agents := founded(t, "acme", "globex")
 	acme, globex, initech := agents[0], agents[1], w.add("initech")
-	old := acme.currentKey("")
+	old := acme.currentKey()
 	expectCode(t, initech.join(acme.invite("initech")), "")
 	globex.receiveViews()
 	globex.expect(active, 1)
@@ -138,7 +138,7 @@ func TestThirdSiteJoinsAndIsRemoved(t *testing.T) {
 	initech.expect(waiting, 2, codeKeys)
 	w.settle()
 	initech.expect(active, 2)
-	if initech.hasKey(old) || !initech.hasKey(globex.currentKey("")) || initech.hasKey(acme.currentKey("cost")) {
+	if initech.hasKey(old) || !initech.hasKey(globex.currentKey()) {
 		t.Fatal("a new member must get the new keys, and no older one")
 	}
 
@@ -151,7 +151,7 @@ func TestThirdSiteJoinsAndIsRemoved(t *testing.T) {
 	w.settle()
 	initech.expect(removed, 3, codeRemoved)
 	for _, a := range agents {
-		if a.expect(active, 3); initech.couldUnwrap(a, a.currentKey("")) {
+		if a.expect(active, 3); initech.couldUnwrap(a, a.currentKey()) {
 			t.Errorf("the removed site has the key of %s", a.self.Name())
 		}
 	}
@@ -236,7 +236,7 @@ func TestRevocation(t *testing.T) {
 	w.revoked, globex.offline = []wire.Revocation{{Site: "globex"}}, true
 	w.settle()
 	acme.expect(active, 1, codeRevoked)
-	if globex.couldUnwrap(acme, acme.currentKey("")) || !acme.show().Active.Agents[1].Revoked {
+	if globex.couldUnwrap(acme, acme.currentKey()) || !acme.show().Active.Agents[1].Revoked {
 		t.Fatal("the revoked agent has the key, or is not marked")
 	}
 	trust := &adminv1.RestoreTrustRequest{Fingerprint: globex.self.Fingerprint().String()}
@@ -252,7 +252,7 @@ func TestRevocation(t *testing.T) {
 	must(acme.RestoreTrust(acme.ctx(), trust))
 	w.settle()
 	acme.expect(active, 1)
-	if globex.expect(active, 1); !globex.hasKey(acme.currentKey("")) {
+	if globex.expect(active, 1); !globex.hasKey(acme.currentKey()) {
 		t.Error("the agent lacks the key after the revocation was undone")
 	}
 }
@@ -260,20 +260,20 @@ func TestRevocation(t *testing.T) {
 func TestStolenKeysAreReplaced(t *testing.T) {
 	w, agents := founded(t, "acme", "globex")
 	acme, stolen := agents[0], agents[1]
-	old := stolen.currentKey("cost")
+	old := stolen.currentKey()
 	fresh := w.start(ledgertest.Rekeyed("globex", "a1", 1), t.TempDir())
 	fresh.expect(notListed, 0, "pact.not_listed")
 	expectCode(t, errorOf(acme.CreateInvitation(acme.ctx(), &adminv1.CreateInvitationRequest{Site: "globex", Pact: ops})), codeState)
 
 	code := acme.invite("globex", replace)
-	if stolen.couldUnwrap(acme, acme.currentKey("")) {
+	if stolen.couldUnwrap(acme, acme.currentKey()) {
 		t.Error("the keys that are being replaced get the new key")
 	}
 	expectCode(t, fresh.join(code), "")
 	w.settle()
 	acme.expect(active, 2)
 	stolen.expect(removed, 2, codeRemoved)
-	if fresh.expect(active, 2); !fresh.hasKey(old) || !fresh.hasKey(acme.currentKey("")) {
+	if fresh.expect(active, 2); !fresh.hasKey(old) || !fresh.hasKey(acme.currentKey()) {
 		t.Error("the new agent lacks keys")
 	}
 }
@@ -281,12 +281,12 @@ func TestStolenKeysAreReplaced(t *testing.T) {
 func TestKeysRotate(t *testing.T) {
 	w, agents := founded(t, "acme", "globex")
 	acme, globex := agents[0], agents[1]
-	keys := []string{acme.currentKey("")}
+	keys := []string{acme.currentKey()}
 	must(acme.RotatePactKeys(acme.ctx(), &adminv1.RotatePactKeysRequest{}))
-	keys = append(keys, acme.currentKey(""))
+	keys = append(keys, acme.currentKey())
 	w.now = w.now.Add(keyLifetime + time.Hour)
 	w.settle()
-	keys = append(keys, acme.currentKey(""))
+	keys = append(keys, acme.currentKey())
 	if len(slices.Compact(keys)) != 3 || slices.ContainsFunc(keys, func(id string) bool { return !globex.hasKey(id) }) {
 		t.Errorf("keys %v are not distinct or not shared", keys)
 	}
@@ -311,7 +311,7 @@ func TestRestoredHubGetsEverythingBack(t *testing.T) {
 func TestDamagedFileIsFetchedAgain(t *testing.T) {
 	w, agents := founded(t, "acme", "globex")
 	acme := agents[0]
-	path, key := filePath(acme.dir, ops), acme.currentKey("")
+	path, key := filePath(acme.dir, ops), acme.currentKey()
 	if pacts := must(ReadActive(acme.dir, acme.id, nil)); len(pacts) != 1 {
 		t.Fatalf("%d active pacts", len(pacts))
 	}
@@ -337,7 +337,7 @@ func TestDamagedFileIsFetchedAgain(t *testing.T) {
 		}
 		acme.restart()
 		w.settle()
-		if acme.expect(active, 1, codeFileDamaged); acme.currentKey("") != key || !bytes.Equal(must(os.ReadFile(path+damagedSuffix)), damaged) {
+		if acme.expect(active, 1, codeFileDamaged); acme.currentKey() != key || !bytes.Equal(must(os.ReadFile(path+damagedSuffix)), damaged) {
 			t.Error("the key is not recovered, or the damaged file is not kept")
 		}
 	}

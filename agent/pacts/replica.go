@@ -174,7 +174,7 @@ func (r *replica) reconcile(revocations []wire.Revocation) {
 	r.settleRemoval()
 	r.settleInvitations()
 	if r.keyErr = nil; r.takesPart() && !r.Removal.suspends() && !r.joinedByWithdrawnReply() {
-		r.keyErr = cmp.Or(r.createKeys(false), r.grantKeys())
+		r.keyErr = cmp.Or(r.ensureKey(), r.grantKeys())
 	}
 	r.auditPending()
 }

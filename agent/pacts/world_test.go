@@ -62,7 +62,7 @@ func newWorld(t *testing.T) *world { return &world{t: t, now: time.Now(), ledger
 
 func terms(members ...crdt.Site) *pact.Pact {
 	return &pact.Pact{Name: ops, Version: 1, Members: members, Record: "ticket", Fields: []pact.Field{
-		{Name: "cost", Type: pact.TypeNumber, Readers: []crdt.Site{"acme", "globex"}},
+		{Name: "cost", Type: pact.TypeNumber},
 		{Name: "title", Type: pact.TypeText},
 	}}
 }
@@ -230,7 +230,7 @@ func (a *testAgent) expect(state adminv1.PactState, version uint32, codes ...str
 	}
 }
 
-func (a *testAgent) currentKey(scope crdt.Field) string { return a.replica(ops).keys.Current[scope] }
+func (a *testAgent) currentKey() string { return a.replica(ops).keys.Current }
 
 func (a *testAgent) hasKey(id string) bool {
 	_, keys := a.Active()

@@ -268,7 +268,7 @@ func (s *Supervisor) checkBindings(next *Setup) error {
 		if unchanged || running == nil && (system.AwaitStart || !h.HasPact(pacts)) {
 			continue
 		}
-		b, findings := system.FileBinding(next.Config.Site, pacts)
+		b, findings := system.FileBinding(pacts)
 		if b != nil && running != nil && running.Pact.Name != h.Pact() {
 			findings = append(findings, h.Finding(CodeOtherPact, "/pact", "give the binding a new system.name",
 				fmt.Sprintf("system %s belongs to pact %s", system.Name, running.Pact.Name)))

@@ -54,7 +54,7 @@ func (set *Systems) loadBinding(tx store.Tx, s *System) (b *binding.Binding, sto
 				last.RecordIn(p), h.File(), h.RecordIn(p)), nil
 		}
 	}
-	b, findings := s.config.FileBinding(set.config.Site, pacts)
+	b, findings := s.config.FileBinding(pacts)
 	if b == nil {
 		first := yamlfile.Errors(findings)[0]
 		return nil, fmt.Sprintf(codeMisfit+": its rules do not fit version %d of sync %s: line %d: %s; the system starts when they are corrected", p.Version, h.Pact(), first.Line, first.Message), nil

@@ -126,7 +126,7 @@ func (s *BindingService) loadCandidate(req *adminv1.StartPlanRequest) (*binding.
 			WithHint("change the agent's own binding file, which the agent reloads")
 	}
 	_, findings = candidate.Targets(s.Bindings())
-	if findings = slices.Concat(findings, candidate.Checks().CheckWrites(system.Capabilities()), candidate.Checks().CheckReaders(s.Site)); len(findings) > 0 {
+	if findings = slices.Concat(findings, candidate.Checks().CheckWrites(system.Capabilities())); len(findings) > 0 {
 		return nil, nil, InvalidBinding(file, findings)
 	}
 	return candidate, system, nil

@@ -87,7 +87,7 @@ func (l *conflictList) add(sortKey string, describe func() (*adminv1.Conflict, e
 // addConflict adds c if it passes the filters of the request.
 func (l *conflictList) addConflict(c fields.Conflict) {
 	listed := l.req.IncludeResolved || c.State == crdt.ConflictOpen && !c.Hidden
-	if !listed || !l.isVisible(c.Loser.Key, crdt.Field(l.req.Field)) {
+	if !listed || !l.matchesField(c.Loser.Key, crdt.Field(l.req.Field)) {
 		return
 	}
 	l.add(fieldSortKey(c.Loser.Key)+c.Loser.ID().String(), func() (*adminv1.Conflict, error) {
@@ -113,9 +113,6 @@ func (s *ConflictService) ListConflictGroups(_ context.Context, req *adminv1.Lis
 		}
 		groups := map[crdt.Field]*adminv1.ConflictGroup{}
 		for _, c := range open {
-			if !s.isVisible(c.Loser, "") {
-				continue
-			}
 			field := p.FieldOf(c.Loser)
 			g := groups[field]
 			if g == nil {
@@ -134,11 +131,11 @@ func (s *ConflictService) ListConflictGroups(_ context.Context, req *adminv1.Lis
 	return &adminv1.ListConflictGroupsResponse{Groups: page, NextPageToken: next}, err
 }
 
-// isVisible reports whether this site may read a register, and field is empty or its name. The name
-// of a set or collection matches all of its registers.
-func (s *ConflictService) isVisible(key crdt.Key, field crdt.Field) bool {
+// matchesField reports whether field is empty or the name of a register. The name of a set or
+// collection matches all of its registers.
+func (s *ConflictService) matchesField(key crdt.Key, field crdt.Field) bool {
 	f, ok := s.Pact(key.Pact).FieldForKey(key)
-	return (!ok || f.MayRead(s.Site)) && (field == "" || field == key.Field || ok && field == f.Name)
+	return field == "" || field == key.Field || ok && field == f.Name
 }
 
 // scanOpenPage calls add for the open conflicts of a pact that the page needs, and one more. Decoding all would be
@@ -150,7 +147,7 @@ func (l *conflictList) scanOpenPage(p crdt.Pact, add func(crdt.Register) error) 
 	}
 	byField := map[string][]crdt.Key{}
 	for _, c := range open {
-		if at := fieldSortKey(c.Loser); (at > l.after || strings.HasPrefix(l.after, at)) && l.isVisible(c.Loser, crdt.Field(l.req.Field)) {
+		if at := fieldSortKey(c.Loser); (at > l.after || strings.HasPrefix(l.after, at)) && l.matchesField(c.Loser, crdt.Field(l.req.Field)) {
 			byField[at] = append(byField[at], c.Key)
 		}
 	}

@@ -31,7 +31,7 @@ func (l *conflictList) addOverwritten(ctx context.Context) (err error) {
 			if err := fields.ScanOverwritten(l.tx, system, of.Record, func(o fields.Overwritten) error {
 				key := recordKey(p, o.Record).Sibling(o.Field)
 				listed := !o.Reason.IsRoutine() || l.req.IncludeResolved || l.req.Record != ""
-				if listed && l.isVisible(key, crdt.Field(l.req.Field)) {
+				if listed && l.matchesField(key, crdt.Field(l.req.Field)) {
 					l.add(fieldSortKey(key)+o.ID(cfg).String(), func() (*adminv1.Conflict, error) { return l.describeOverwritten(l.tx, key, &o) })
 				}
 				return ctx.Err()

@@ -66,9 +66,6 @@ func (s *HistoryService) ExplainRecord(ctx context.Context, req *adminv1.Explain
 		resp := &adminv1.ExplainRecordResponse{Site: string(s.Site), Record: summaries[0], KeepsHistory: t.pact.Limits.HistoryDays > 0}
 		for i := range t.pact.Fields {
 			f := &t.pact.Fields[i]
-			if !f.MayRead(s.Site) {
-				continue
-			}
 			field, err := s.explain(ctx, tx, t.ofField(f.Name), key.Sibling(f.Name))
 			if err != nil {
 				return nil, err

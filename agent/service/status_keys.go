@@ -49,7 +49,7 @@ func (s *StatusService) keyWait(tx store.Tx, name crdt.Pact) (*adminv1.Problem, 
 			return p, nil
 		}
 		if !s.Keyring().LacksKey(&r.Op) {
-			continue // the key has just arrived, or this site is no longer a reader
+			continue // the key has just arrived
 		}
 		counts, err := inbox.CountKeyWaits(tx, name)
 		p.Message = fmt.Sprintf("sync %s: %d received values are applied once their encryption keys arrive; field %s of record %s, by %s, has waited for %s",

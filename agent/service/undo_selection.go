@@ -97,9 +97,6 @@ func (s *UndoService) parseSelection(req *adminv1.UndoEditsRequest) (*selection,
 
 // coversRegister reports whether the record and field filters include the register of op.
 func (s *selection) coversRegister(keys *keyring.Keyring, op *crdt.Op) bool {
-	if errors.Is(keys.CheckSeal(op.Key), keyring.ErrNotReader) {
-		return false
-	}
 	field := crdt.Field(s.req.Field)
 	return !op.Key.Field.Reserved() && !op.Key.Field.IsConflict() &&
 		(s.records == nil || s.records[ParentRecord(keys, s.pact, op)]) &&

@@ -176,7 +176,7 @@ func (c *proposal) importTerms(name crdt.Pact) {
 			if prefers {
 				f.Conflict = pact.Prefer(c.files.Site)
 			}
-			if inherit(&f.Writers) || inherit(&f.Readers) || prefers && winner != exporter {
+			if inherit(&f.Writers) || prefers && winner != exporter {
 				c.rejectf(0, "exported", "the field %s has rights for a certain partner; agree the fields with the partner first, and then use the export for your system", f.Name)
 			}
 		}

@@ -81,7 +81,7 @@ func compile(files *config.AgentFiles, p *pact.Pact) map[*binding.Header]compile
 			continue
 		}
 		_, findings := c.binding.Targets(all)
-		if findings = yamlfile.Errors(append(findings, c.binding.Checks().CheckReaders(files.Site)...)); len(findings) > 0 {
+		if findings = yamlfile.Errors(findings); len(findings) > 0 {
 			results[h] = compiled{findings: findings}
 		}
 	}

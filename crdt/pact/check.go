@@ -49,20 +49,12 @@ func (p *Pact) WasMember(site crdt.Site) bool {
 // versions. A pact that has never had a second member syncs the systems of one site.
 func (p *Pact) Ended() bool { return len(p.Members) < 2 && len(p.Former) > 0 }
 
-// MayRead reports whether site, which must be a member, may read the field.
-func (f *Field) MayRead(site crdt.Site) bool {
-	return len(f.Readers) == 0 || slices.Contains(f.Readers, site)
-}
-
 // MayDelete reports whether site's deletes are synced.
 func (p *Pact) MayDelete(site crdt.Site) bool { return slices.Contains(p.Deletes, site) }
 
 // MayWrite reports whether site may write the field.
 func (f *Field) MayWrite(site crdt.Site) bool {
-	if len(f.Writers) == 0 {
-		return f.MayRead(site)
-	}
-	return slices.Contains(f.Writers, site)
+	return len(f.Writers) == 0 || slices.Contains(f.Writers, site)
 }
 
 // EntriesType returns the type of the child records of a collection of the type p.Record.

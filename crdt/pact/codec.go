@@ -105,7 +105,6 @@ func (f *Field) append(b []byte) []byte {
 	b = appendString(b, f.To)
 	b = appendStrings(b, f.Values)
 	b = appendStrings(b, sorted(f.Writers))
-	b = appendStrings(b, sorted(f.Readers))
 	b = binary.AppendUvarint(b, uint64(f.MaxLength))
 	b = appendBool(b, f.Required)
 	b = binary.AppendUvarint(b, f.flags())
@@ -221,7 +220,6 @@ func (d *decoder) field() Field {
 		To:          crdt.Type(d.string()),
 		Values:      readStrings[string](d),
 		Writers:     readStrings[crdt.Site](d),
-		Readers:     readStrings[crdt.Site](d),
 		MaxLength:   int(d.uvarint(math.MaxInt32)),
 		Required:    d.uvarint(1) == 1,
 		NonNegative: readFlags()&flagNonNegative != 0,

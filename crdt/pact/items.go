@@ -130,8 +130,8 @@ func (c *collector) items(p *Pact, path string, record crdt.Type, f *Field) {
 			c.add(path+"/fields", "fields are not sorted by unique names at %q", clip(string(part.Name)))
 		case !slices.Contains(PartTypes(), part.Type):
 			c.add(at+"/type", "an item cannot have a field of type %q; use one of %v", clip(string(part.Type)), PartTypes())
-		case len(part.Writers)+len(part.Readers) > 0 || part.Policy() != PolicyNewest || part.Default != "" || part.Since != 0:
-			c.add(at, "writers, readers, conflict, default and since apply only to the items as a whole")
+		case len(part.Writers) > 0 || part.Policy() != PolicyNewest || part.Default != "" || part.Since != 0:
+			c.add(at, "writers, conflict, default and since apply only to the items as a whole")
 		case part.Column != nil:
 			c.add(at, "the field of an item has no column")
 		default:

@@ -70,10 +70,8 @@ type Field struct {
 	// item. Only TypeItems has them.
 	Parts []Field
 	Key   []crdt.Field
-	// Writers lists the sites that may write the field. Empty means every reader.
+	// Writers lists the sites that may write the field. Empty means every member.
 	Writers []crdt.Site
-	// Readers lists the sites that get the key of the field. Empty means every member.
-	Readers []crdt.Site
 	// MaxLength limits a text, in Unicode code points; 0 means no limit. A text is also limited to
 	// crdt.ValueBytesMax bytes.
 	MaxLength int
@@ -158,7 +156,7 @@ func (t FieldType) IsSet() bool { return t == TypeTextSet || t == TypeRefSet }
 func (t FieldType) IsRef() bool { return t == TypeRef || t == TypeRefSet }
 
 // Visibility controls who sees comments or attachments inside the members' systems. It does not
-// hide synced data from any member; Field.Readers does.
+// hide synced data from any member.
 type Visibility string
 
 // Visibilities.

@@ -135,36 +135,6 @@ func (p *Pact) collectionOf(typ crdt.Type) *Field {
 	return f
 }
 
-// Scope is a field with limited readers, which has encryption keys of its own.
-type Scope struct {
-	// Name is the field's name, or "TYPE.FIELD" for a field of a related record type.
-	Name  crdt.Field
-	Field *Field
-}
-
-// Scopes returns the fields with limited readers of all record types. The scope "" of all other
-// fields is not among them.
-func (p *Pact) Scopes() []Scope {
-	var out []Scope
-	for _, t := range p.RecordTypes() {
-		for i := range t.Fields {
-			if f := &t.Fields[i]; len(f.Readers) > 0 {
-				out = append(out, Scope{Name: p.ScopeName(t.Name, f), Field: f})
-			}
-		}
-	}
-	return out
-}
-
-// ScopeName returns the Scope.Name that f has while its readers are limited. typ is the type of f's
-// record or of its child records.
-func (p *Pact) ScopeName(typ crdt.Type, f *Field) crdt.Field {
-	if record, _, _ := strings.Cut(string(typ), "."); record != string(p.Whole().Record) {
-		return crdt.Field(record) + "." + f.Name
-	}
-	return f.Name
-}
-
 // IDTypes returns the types that an ID can have in p: that of the records, and that of each
 // collection's entries.
 func (p *Pact) IDTypes() []crdt.Type {

@@ -1,7 +1,6 @@
 package pact_test
 
 import (
-	"reflect"
 	"strings"
 	"testing"
 
@@ -11,9 +10,8 @@ import (
 
 func withContacts() *pact.Pact {
 	p := sample()
-	p.Fields[0].Readers = []crdt.Site{"acme"}
 	p.Related = []pact.RecordType{{Name: "contact", Key: []crdt.Field{"email"}, Fields: []pact.Field{
-		{Name: "comments", Type: pact.TypeComments, Readers: []crdt.Site{"globex"}},
+		{Name: "comments", Type: pact.TypeComments, Writers: []crdt.Site{"globex"}},
 		{Name: "email", Type: pact.TypeText, Required: true},
 	}}}
 	return p
@@ -24,13 +22,6 @@ func TestRelatedRecordTypes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var scopes []crdt.Field
-	for _, s := range p.Scopes() {
-		scopes = append(scopes, s.Name)
-	}
-	if want := []crdt.Field{"comments", "contact.comments"}; !reflect.DeepEqual(scopes, want) {
-		t.Errorf("scopes %v, want %v", scopes, want)
-	}
 	for _, c := range []struct {
 		typ   crdt.Type
 		field crdt.Field
@@ -40,7 +31,7 @@ func TestRelatedRecordTypes(t *testing.T) {
 		{"contact", "title", pact.ReasonField},
 		{"ticket", "email", pact.ReasonField},
 		{"ticket.comments", pact.FieldEntry, ""},
-		{"contact.comments", pact.FieldEntry, pact.ReasonWriter}, // acme is not a reader
+		{"contact.comments", pact.FieldEntry, pact.ReasonWriter}, // acme is not a writer
 		{"contact.email", pact.FieldEntry, pact.ReasonType},
 		{"account", "email", pact.ReasonType},
 	} {
@@ -51,19 +42,11 @@ func TestRelatedRecordTypes(t *testing.T) {
 	}
 }
 
-func TestInvalidReadersAndRecordTypes(t *testing.T) {
-	acme := []crdt.Site{"acme"}
+func TestInvalidRecordTypes(t *testing.T) {
 	for want, change := range map[string]func(*pact.Pact){
-		"/fields/comments/readers: readers needs encryption": func(p *pact.Pact) { p.Unencrypted = true },
-		"/fields/comments/conflict":                          func(p *pact.Pact) { p.Fields[0].Conflict = pact.Prefer("globex") },
-		"/fields/effort/readers":                             func(p *pact.Pact) { p.Fields[1].Readers = []crdt.Site{"nobody"} },
-		"/fields/impact_note/writers":                        func(p *pact.Pact) { p.Fields[2].Readers = acme },
-		"/fields/labels/readers: a set":                      func(p *pact.Pact) { p.Fields[3].Readers = acme },
-		"/fields/title/readers: a required":                  func(p *pact.Pact) { p.Fields[5].Readers = acme },
-		"/related/contact/key: email has readers":            func(p *pact.Pact) { p.Related[0].Fields[1].Readers = acme },
-		"/related/contact/fields/email/type":                 func(p *pact.Pact) { p.Related[0].Key, p.Related[0].Fields[1].Type = nil, "" },
-		"/related/a.b/record":                                func(p *pact.Pact) { p.Related[0].Name = "a.b" },
-		"/related: record types are not sorted":              func(p *pact.Pact) { p.Related[0].Name = p.Record },
+		"/related/contact/fields/email/type":    func(p *pact.Pact) { p.Related[0].Key, p.Related[0].Fields[1].Type = nil, "" },
+		"/related/a.b/record":                   func(p *pact.Pact) { p.Related[0].Name = "a.b" },
+		"/related: record types are not sorted": func(p *pact.Pact) { p.Related[0].Name = p.Record },
 	} {
 		p := withContacts()
 		change(p)

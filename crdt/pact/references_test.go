@@ -13,7 +13,7 @@ func TestViewsAndPrecedence(t *testing.T) {
 	p := &pact.Pact{Name: "shop", Version: 1, Members: []crdt.Site{"acme", "globex"}, Record: "order", Fields: ref("contact"), Related: []pact.RecordType{
 		{Name: "company", Fields: ref("contact")},
 		{Name: "contact", Fields: ref("company")},
-		{Name: "folder", Fields: []pact.Field{{Name: "ref", Type: pact.TypeRef, Readers: []crdt.Site{"acme"}}}},
+		{Name: "folder", Fields: ref("")},
 	}}
 	if err := p.Validate(); err != nil {
 		t.Fatal(err)
@@ -23,8 +23,8 @@ func TestViewsAndPrecedence(t *testing.T) {
 		if got, want := view.Precedes(view.Target(f)), view.Record == "order"; got != want {
 			t.Errorf("%s precedes %s: %t, want %t", view.Target(f), view.Record, got, want)
 		}
-		if !bytes.Equal(view.Encode(), p.Encode()) || view.Scopes()[0].Name != "folder.ref" {
-			t.Errorf("the view for %s has another encoding, or the scopes %v", view.Record, view.Scopes())
+		if !bytes.Equal(view.Encode(), p.Encode()) {
+			t.Errorf("the view for %s has another encoding", view.Record)
 		}
 	}
 	p.Fields[0].To = "invoice"

@@ -170,7 +170,6 @@ func (c *collector) field(p *Pact, root string, record crdt.Type, f *Field) {
 		c.add(path, "%q is longer than %d bytes", entries, crdt.TypeBytesMax)
 	}
 	c.sites(p, path+"/writers", f.Writers)
-	c.readers(p, path, f)
 	c.enum(path, f)
 	c.target(p, path+"/to", f)
 	c.visibility(path+"/visibility", f)
@@ -228,30 +227,6 @@ func (c *collector) target(p *Pact, path string, f *Field) {
 	}
 }
 
-// readers checks a field that is limited to some members.
-func (c *collector) readers(p *Pact, path string, f *Field) {
-	if len(f.Readers) == 0 {
-		return
-	}
-	c.sites(p, path+"/readers", f.Readers)
-	switch {
-	case p.Unencrypted:
-		c.add(path+"/readers", "readers needs encryption, which the pact turns off")
-	case f.Required:
-		c.add(path+"/readers", "a required field cannot have readers, because the other members could not create records")
-	case f.Type.IsSet():
-		c.add(path+"/readers", "a set cannot have readers, because every member can test guesses of its elements")
-	}
-	for _, site := range f.Writers {
-		if !f.MayRead(site) {
-			c.add(path+"/writers", "%q may write the field, but is not among its readers", clip(string(site)))
-		}
-	}
-	if site, ok := f.Conflict.Preferred(); ok && !f.MayRead(site) {
-		c.add(path+"/conflict", "%q is not among the field's readers", clip(string(site)))
-	}
-}
-
 // key checks the natural key. Each of its fields must be a required, comparable scalar.
 func (c *collector) key(path string, t RecordType) {
 	if len(t.Key) > KeyFieldsMax {
@@ -269,8 +244,6 @@ func (c *collector) key(path string, t RecordType) {
 			c.add(path, "%s is %s; a field of a primary key holds one plain value, as in {type: number, to: order}", name, f.Type)
 		case !t.PrimaryKey && !f.Type.isKey() && !f.Exact:
 			c.add(path, "%s is %s; key fields must be text, email, enum, number or person", name, f.Type)
-		case len(f.Readers) > 0:
-			c.add(path, "%s has readers, but every member needs the key fields", name)
 		case !f.Required:
 			c.add(path, "%s may be empty: add required: true", name)
 		}

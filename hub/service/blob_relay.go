@@ -191,15 +191,12 @@ func (r *BlobRelay) authorize(agent identity.Agent, blob wire.BlobRef) (crdt.Aut
 		return crdt.Author{}, refused
 	}
 	if blob.Field != "" {
-		return r.authorizeValue(agent, info.Pact, blob)
+		return r.authorizeValue(info.Pact, blob)
 	}
 	if !info.Pact.HasAttachments(blob.Type) {
 		return unknown("its type is not an attachment collection")
 	}
 	key := crdt.Key{Pact: blob.Pact, Type: blob.Type, Record: blob.Record, Field: pact.FieldEntry}
-	if field, _ := info.Pact.FieldForKey(key); !field.MayRead(agent.Site) {
-		return unknown("site " + string(agent.Site) + " is not among its readers")
-	}
 	entry, err := r.cfg.State.Get(key)
 	if err != nil {
 		return crdt.Author{}, err
@@ -221,12 +218,12 @@ func (r *BlobRelay) authorize(agent identity.Agent, blob wire.BlobRef) (crdt.Aut
 	return author, nil
 }
 
-// authorizeValue is authorize for a large value, which any reader of its field may have.
-func (r *BlobRelay) authorizeValue(agent identity.Agent, p *pact.Pact, blob wire.BlobRef) (crdt.Author, error) {
+// authorizeValue is authorize for a large value, which any member may have.
+func (r *BlobRelay) authorizeValue(p *pact.Pact, blob wire.BlobRef) (crdt.Author, error) {
 	key := crdt.Key{Pact: blob.Pact, Type: blob.Type, Record: blob.Record, Field: blob.Field}
 	field, known := p.FieldForKey(key)
-	if !known || field.Type.IsCollection() || !field.MayRead(agent.Site) || !p.IsMember(blob.Source) || !field.MayRead(blob.Source) {
-		return crdt.Author{}, wire.Errorf(wire.ReasonBlobUnknown, "pact %s has no field %s that sites %s and %s both read", blob.Pact, blob.Field, agent.Site, blob.Source)
+	if !known || field.Type.IsCollection() || !p.IsMember(blob.Source) {
+		return crdt.Author{}, wire.Errorf(wire.ReasonBlobUnknown, "pact %s has no field %s that site %s could serve", blob.Pact, blob.Field, blob.Source)
 	}
 	stored, err := r.cfg.State.Get(key)
 	switch {

@@ -28,7 +28,6 @@ var blobPact = ledgertest.FoundWithoutKeys(&pact.Pact{
 	Fields: []pact.Field{
 		{Name: "files", Type: pact.TypeAttachments, Since: 1},
 		{Name: "scan", Type: pact.TypeJSON, Since: 1},
-		{Name: "secret", Type: pact.TypeJSON, Readers: []crdt.Site{"globex"}, Since: 1},
 	},
 }, "main", "second")
 
@@ -102,12 +101,12 @@ func discard([]byte) error { return nil }
 
 func endless() ([]byte, error) { return make([]byte, wire.MaxChunkBytes), nil }
 
-func TestLargeValueIsRelayedOnlyBetweenReaders(t *testing.T) {
+func TestLargeValueIsRelayedOnlyBetweenMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRelay(&fakeBlobState{})
 		requests, _ := watch(t, r, globex)
 		for _, blob := range []wire.BlobRef{
-			{Field: "secret", Source: "globex"}, {Field: "files", Source: "globex"}, {Field: "other", Source: "globex"}, {Field: "scan", Source: "initech"},
+			{Field: "files", Source: "globex"}, {Field: "other", Source: "globex"}, {Field: "scan", Source: "initech"},
 		} {
 			blob.Pact, blob.Type = "tickets", "ticket"
 			if err := r.Get(t.Context(), blobOwner, blob, 0, discard); wire.ReasonOf(err) != wire.ReasonBlobUnknown {

@@ -163,7 +163,7 @@ func TestHostileSignersAreRefused(t *testing.T) {
 	l.pair(t)
 	l.add(t, "", "acme", ledgertest.Next(l.ledger(), testPact(1)).Lacking(l.ledger())...)
 
-	lateKey, err := l.ledger().NewKey(keysOf("initech"), ledger.ScopePact, [32]byte{2}, nil, now)
+	lateKey, err := l.ledger().NewKey(keysOf("initech"), [32]byte{2}, nil, now)
 	check(t, err)
 	l.add(t, "", "initech", l.leave("initech"))
 	l.add(t, "ledger.signature", "initech", lateKey)
@@ -177,7 +177,7 @@ func TestHostileSignersAreRefused(t *testing.T) {
 // A rebuilt hub takes the whole ledger, with the entries of former members and revoked agents.
 func TestUploadToEmptyHub(t *testing.T) {
 	whole := ledgertest.Next(ledgertest.Found(pairPact(tickets), "main"), testPact(1))
-	oldKey, err := whole.NewKey(keysOf("globex"), ledger.ScopePact, [32]byte{1}, nil, now)
+	oldKey, err := whole.NewKey(keysOf("globex"), [32]byte{1}, nil, now)
 	check(t, err)
 	whole, err = whole.Apply(oldKey, whole.Propose(keysOf("globex"), whole.DraftWithout("globex"), now))
 	check(t, err)

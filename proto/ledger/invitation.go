@@ -223,7 +223,7 @@ func (l *Ledger) Reply(id *Identity, code Code, idKey [32]byte, nowMillis int64)
 	m := l.versionMessage(id, d, nowMillis)
 	m.Invitation = inv.ID[:]
 	if l.Active() == nil {
-		if m.IdKey, err = l.wrap(idKey, ScopeIDs, d.Agents); err != nil {
+		if m.IdKey, err = l.wrap(idKey, true, d.Agents); err != nil {
 			return nil, err
 		}
 	}

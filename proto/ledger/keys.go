@@ -8,32 +8,24 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/pact"
 	pactv1 "github.com/entente-sync/entente/proto/entente/pact/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// Each agent encrypts with keys that it has created itself, one for each scope. Rotation therefore
-// needs no agreement and no other agent, and no member can choose who reads another member's ops.
-
-// The scope of a key is one of these, or the name of a pact.Scope.
-const (
-	// ScopePact covers the fields that every member may read.
-	ScopePact crdt.Field = ""
-	// ScopeIDs is the scope of the only key that never rotates: that of record IDs and set elements.
-	ScopeIDs crdt.Field = "~id"
-)
+// Each agent encrypts with a key that it has created itself. Rotation therefore needs no agreement
+// and no other agent, and no member can choose who reads another member's ops.
 
 const wrapBytes = 32 + 32 + 16 // encapsulated key, secret, tag
 
 // Key is the public record of a secret key.
 type Key struct {
 	// ID is the name of the key in the envelopes of values: 12 characters derived from the secret.
-	ID    string
-	Scope crdt.Field
+	ID string
+	// IsIDKey is true for the key of record IDs and set elements, which never rotates. All other keys
+	// encrypt values.
+	IsIDKey bool
 	// Grants are the statements that wrap the key for its recipients. The first one created it.
 	Grants []*Grant
 
@@ -75,35 +67,6 @@ func (k *Key) hasGrant(e Entry) bool {
 	return slices.ContainsFunc(k.Grants, func(g *Grant) bool { return bytes.Equal(g.Entry, e) })
 }
 
-// Scopes returns the scopes for which the agents of site need a key of their own. It returns none
-// for an unencrypted pact.
-func Scopes(p *pact.Pact, site crdt.Site) []crdt.Field {
-	if p.Unencrypted {
-		return nil
-	}
-	scopes := []crdt.Field{ScopePact}
-	for _, s := range p.Scopes() {
-		if s.Field.MayRead(site) {
-			scopes = append(scopes, s.Name)
-		}
-	}
-	return scopes
-}
-
-// Readers returns the agents that may have the keys of a scope under v.
-func (v *Version) Readers(scope crdt.Field) []PublicKey {
-	if scope == ScopePact || scope == ScopeIDs {
-		return v.Agents
-	}
-	typ, name, related := strings.Cut(string(scope), ".")
-	if !related {
-		typ, name = string(v.Pact.Record), string(scope)
-	}
-	record, _ := v.Pact.RecordType(crdt.Type(typ))
-	f, ok := record.Field(crdt.Field(name))
-	return without(v.Agents, func(k PublicKey) bool { return !ok || !f.MayRead(k.Site) })
-}
-
 // JoinedIn returns the version since which site has been a member without interruption, or 0 if it is
 // not a member. The site gets no key that was created under an earlier version, except the ID key.
 func JoinedIn(versions []*Version, site crdt.Site) (version uint32) {
@@ -121,15 +84,15 @@ func (k *Key) CreatedIn(l *Ledger) uint32 { return l.Versions[k.created].Pact.Ve
 
 // predates reports whether k is withheld from a member, because that joined later.
 func (k *Key) predates(l *Ledger, member crdt.Site) bool {
-	return k.Scope != ScopeIDs && k.CreatedIn(l) < JoinedIn(l.Versions, member)
+	return !k.IsIDKey && k.CreatedIn(l) < JoinedIn(l.Versions, member)
 }
 
-// CurrentKey returns the key with which agent may encrypt new values of a scope, or nil if it must
+// CurrentKey returns the key with which agent may encrypt new values, or nil if it must
 // first create one with NewKey. That is the case once its newest key IsExposed, or a site has joined.
-func (l *Ledger) CurrentKey(agent PublicKey, scope crdt.Field, revoked []PublicKey) *Key {
+func (l *Ledger) CurrentKey(agent PublicKey, revoked []PublicKey) *Key {
 	var newest *Key
 	for _, k := range l.Keys {
-		if k.Scope == scope && k.Creator() == agent && (newest == nil || k.created > newest.created || k.created == newest.created && k.CreatedMillis() >= newest.CreatedMillis()) {
+		if !k.IsIDKey && k.Creator() == agent && (newest == nil || k.created > newest.created || k.created == newest.created && k.CreatedMillis() >= newest.CreatedMillis()) {
 			newest = k
 		}
 	}
@@ -140,34 +103,33 @@ func (l *Ledger) CurrentKey(agent PublicKey, scope crdt.Field, revoked []PublicK
 	return newest
 }
 
-// IsExposed reports whether any agent that could have k is no longer a reader, or is among the revoked ones.
+// IsExposed reports whether any agent that could have k has left the pact, or is among the revoked ones.
 func (k *Key) IsExposed(l *Ledger, revoked []PublicKey) bool {
-	// The hub could hide a grant, so every past reader counts as having the key.
-	readers := l.Active().Readers(k.Scope)
+	// The hub could hide a grant, so every agent that was listed since k was created counts as having it.
 	for _, v := range l.Versions[k.created:] {
-		if slices.ContainsFunc(v.Readers(k.Scope), func(r PublicKey) bool { return !slices.Contains(readers, r) }) {
+		if slices.ContainsFunc(v.Agents, func(r PublicKey) bool { return !l.Active().Lists(r) }) {
 			return true
 		}
 	}
 	return slices.ContainsFunc(revoked, k.IsGrantedTo)
 }
 
-// NewKey returns the entry that makes secret, which must be random, id's current key of a scope. It
-// is wrapped for all readers except the revoked ones. The ledger must have an active version.
-func (l *Ledger) NewKey(id *Identity, scope crdt.Field, secret [32]byte, revoked []PublicKey, nowMillis int64) (Entry, error) {
+// NewKey returns the entry that makes secret, which must be random, id's current key. It is wrapped
+// for all agents except the revoked ones. The ledger must have an active version.
+func (l *Ledger) NewKey(id *Identity, secret [32]byte, revoked []PublicKey, nowMillis int64) (Entry, error) {
 	for _, k := range l.Keys { // the new key must count as the newest even if the clock went back
 		if k.Creator() == id.public {
 			nowMillis = max(nowMillis, k.CreatedMillis()+1)
 		}
 	}
-	m, err := l.wrap(secret, scope, without(l.Active().Readers(scope), func(k PublicKey) bool { return slices.Contains(revoked, k) }))
+	m, err := l.wrap(secret, false, without(l.Active().Agents, func(k PublicKey) bool { return slices.Contains(revoked, k) }))
 	if err != nil {
 		return nil, err
 	}
 	return l.statement(id, nowMillis, &pactv1.Statement{Kind: &pactv1.Statement_NewKey{NewKey: m}}), nil
 }
 
-// Grants returns the entries with which id gives older keys to the agents that became readers after
+// Grants returns the entries with which id gives older keys to the agents that were added after
 // those keys were created, except the revoked ones and those of sites that joined later; see JoinedIn.
 // Any holder grants a key that an agent lacks. Its creator does so in any case, because another holder's
 // wrap might be invalid, and also for the agents that it had left out and that are no longer revoked.
@@ -176,17 +138,17 @@ func (l *Ledger) Grants(id *Identity, revoked []PublicKey, nowMillis int64) (out
 		return nil, nil
 	}
 	for _, k := range l.Keys {
-		recipients := without(l.Active().Readers(k.Scope), func(r PublicKey) bool {
+		recipients := without(l.Active().Agents, func(r PublicKey) bool {
 			return slices.Contains(revoked, r) || !l.owesGrant(id.public, k, r)
 		})
-		if len(recipients) == 0 || !slices.Contains(l.Active().Readers(k.Scope), id.public) {
+		if len(recipients) == 0 {
 			continue
 		}
 		secret, ok := l.Unwrap(id, k)
 		if !ok {
 			continue
 		}
-		m, err := l.wrap(secret, k.Scope, recipients)
+		m, err := l.wrap(secret, k.IsIDKey, recipients)
 		if err != nil {
 			return nil, err
 		}
@@ -199,7 +161,7 @@ func (l *Ledger) owesGrant(holder PublicKey, k *Key, reader PublicKey) bool {
 	if reader == holder || k.predates(l, reader.Site) {
 		return false
 	}
-	if k.Creator() != holder && slices.Contains(l.Versions[k.created].Readers(k.Scope), reader) {
+	if k.Creator() != holder && l.Versions[k.created].Lists(reader) {
 		return false // if the creator left this reader out as revoked, only the creator can undo that
 	}
 	fingerprint := reader.Fingerprint()
@@ -208,10 +170,10 @@ func (l *Ledger) owesGrant(holder PublicKey, k *Key, reader PublicKey) bool {
 	})
 }
 
-// LeftOut returns the agents that were readers when k was created, but that its creator has not
+// LeftOut returns the agents that were listed when k was created, but that its creator has not
 // given it to, because it regards them as revoked.
 func (l *Ledger) LeftOut(k *Key) []PublicKey {
-	return without(l.Versions[k.created].Readers(k.Scope), func(r PublicKey) bool {
+	return without(l.Versions[k.created].Agents, func(r PublicKey) bool {
 		fingerprint := r.Fingerprint()
 		return slices.ContainsFunc(k.Grants, func(g *Grant) bool { return g.Signer == k.Creator() && g.wraps[fingerprint] != nil })
 	})
@@ -228,7 +190,7 @@ func (l *Ledger) Unwrap(id *Identity, k *Key) (secret [32]byte, ok bool) {
 		if g.wraps[fingerprint] == nil {
 			continue
 		}
-		b, err := hpke.Open(private, hpke.HKDFSHA256(), hpke.AES256GCM(), l.wrapInfo(k.commitment, k.Scope), g.wraps[fingerprint])
+		b, err := hpke.Open(private, hpke.HKDFSHA256(), hpke.AES256GCM(), l.wrapInfo(k.commitment, k.IsIDKey), g.wraps[fingerprint])
 		if err == nil && len(b) == len(secret) && hashOf("key commitment", b) == k.commitment {
 			return [32]byte(b), true
 		}
@@ -236,22 +198,26 @@ func (l *Ledger) Unwrap(id *Identity, k *Key) (secret [32]byte, ok bool) {
 	return secret, false
 }
 
-// wrapInfo binds a wrap to its pact, key and scope, so that no member can have it unwrapped and
-// granted as a key of another scope.
-func (l *Ledger) wrapInfo(commitment Hash, scope crdt.Field) []byte {
-	info := hashOf("key wrap", []byte(l.Name), commitment[:], []byte(scope))
+// wrapInfo binds a wrap to its pact, its key and the key's purpose, so that no member can have a key
+// that encrypts values unwrapped and granted as the ID key, which later members get too.
+func (l *Ledger) wrapInfo(commitment Hash, isIDKey bool) []byte {
+	purpose := "values"
+	if isIDKey {
+		purpose = "ids"
+	}
+	info := hashOf("key wrap", []byte(l.Name), commitment[:], []byte(purpose))
 	return info[:]
 }
 
-func (l *Ledger) wrap(secret [32]byte, scope crdt.Field, recipients []PublicKey) (*pactv1.Key, error) {
+func (l *Ledger) wrap(secret [32]byte, isIDKey bool, recipients []PublicKey) (*pactv1.Key, error) {
 	commitment := hashOf("key commitment", secret[:])
-	m := &pactv1.Key{Commitment: commitment[:], Scope: string(scope)}
+	m := &pactv1.Key{Commitment: commitment[:], IsIdKey: isIDKey}
 	for _, r := range recipients {
 		public, err := hpke.DHKEM(ecdh.X25519()).NewPublicKey(r.Wrapping[:])
 		if err != nil {
 			return nil, fmt.Errorf("wrap a key for %s: %w", r.Name(), err)
 		}
-		ciphertext, err := hpke.Seal(public, hpke.HKDFSHA256(), hpke.AES256GCM(), l.wrapInfo(commitment, scope), secret[:])
+		ciphertext, err := hpke.Seal(public, hpke.HKDFSHA256(), hpke.AES256GCM(), l.wrapInfo(commitment, isIDKey), secret[:])
 		if err != nil {
 			return nil, fmt.Errorf("wrap a key for %s: %w", r.Name(), err)
 		}
@@ -283,7 +249,7 @@ func isUsableWrappingKey(key [32]byte) bool {
 // decodeKey returns a key whose only grant is s.
 func decodeKey(s Statement, m *pactv1.Key) (*Key, error) {
 	g := &Grant{Statement: s, wraps: map[Fingerprint][]byte{}}
-	k := &Key{Scope: crdt.Field(m.Scope), Grants: []*Grant{g}}
+	k := &Key{IsIDKey: m.IsIdKey, Grants: []*Grant{g}}
 	if !copyExact(k.commitment[:], m.Commitment) {
 		return nil, fmt.Errorf("%w: commitment of a key", ErrMalformed)
 	}
@@ -320,9 +286,9 @@ func (l *Ledger) applyKey(s Statement, version Hash, m *pactv1.Key, isNew bool) 
 	}
 	next := *l
 	switch {
-	case isNew && i < 0 && k.Scope != ScopeIDs:
+	case isNew && i < 0 && !k.IsIDKey:
 		next.Keys = with(l.Keys, k)
-	case !isNew && l.Keys[i].commitment == k.commitment && l.Keys[i].Scope == k.Scope:
+	case !isNew && l.Keys[i].commitment == k.commitment && l.Keys[i].IsIDKey == k.IsIDKey:
 		granted := *l.Keys[i]
 		granted.Grants = with(granted.Grants, k.Grants[0])
 		next.Keys = replacing(l.Keys, i, &granted)
@@ -335,11 +301,10 @@ func (l *Ledger) applyKey(s Statement, version Hash, m *pactv1.Key, isNew bool) 
 	return &next, nil
 }
 
-// checkGrant returns an error unless the signer and all recipients of k's only grant are readers of
-// its scope under v.
+// checkGrant returns an error unless the signer and all recipients of k's only grant are agents
+// that v lists.
 func checkGrant(v *Version, k *Key) error {
-	readers := v.Readers(k.Scope)
-	if !slices.Contains(readers, k.Creator()) || len(lists.Filter(readers, k.IsGrantedTo)) != len(k.Grants[0].wraps) {
+	if !v.Lists(k.Creator()) || len(lists.Filter(v.Agents, k.IsGrantedTo)) != len(k.Grants[0].wraps) {
 		return fmt.Errorf("%w: key %s is from or for an agent that may not read it", ErrSignature, k.ID)
 	}
 	return nil

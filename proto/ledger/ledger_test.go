@@ -25,7 +25,7 @@ var (
 
 func terms(members ...crdt.Site) *pact.Pact {
 	return &pact.Pact{Name: "ops", Version: 1, Members: members, Record: "ticket", Fields: []pact.Field{
-		{Name: "cost", Type: pact.TypeNumber, Readers: []crdt.Site{"acme", "globex"}, Writers: []crdt.Site{"acme"}},
+		{Name: "cost", Type: pact.TypeNumber, Writers: []crdt.Site{"acme"}},
 		{Name: "title", Type: pact.TypeText},
 	}}
 }
@@ -88,14 +88,12 @@ func inviteToNewPact(t *testing.T, code ledger.Code) *ledger.Ledger {
 	return apply(t, l, l.Invite(acme, code, d, "globex", 1, 2))
 }
 
-// rotate lets each agent create the keys that it needs and grant older ones.
+// rotate lets each agent create a key if it needs one, and grant older ones.
 func rotate(t *testing.T, l *ledger.Ledger, revoked []ledger.PublicKey, agents ...*ledger.Identity) *ledger.Ledger {
 	t.Helper()
 	for _, id := range agents {
-		for _, scope := range ledger.Scopes(l.Active().Pact, id.Public().Site) {
-			if l.CurrentKey(id.Public(), scope, revoked) == nil {
-				l = apply(t, l, must(l.NewKey(id, scope, ledgertest.Secret(len(l.Keys)), revoked, 1)))
-			}
+		if l.CurrentKey(id.Public(), revoked) == nil {
+			l = apply(t, l, must(l.NewKey(id, ledgertest.Secret(len(l.Keys)), revoked, 1)))
 		}
 		l = apply(t, l, must(l.Grants(id, revoked, 1))...)
 	}
@@ -222,24 +220,22 @@ func TestHostileEntriesAreRefused(t *testing.T) {
 	refuse(t, l, l.Propose(umbrella, reader, 1), ledger.ErrSignature)
 	refuse(t, l, l.Propose(impostor, withField(l), 1), ledger.ErrSignature)
 	refuse(t, l, l.Invite(umbrella, newCode(umbrella, 1), withField(l), "globex", 1, 2), ledger.ErrSignature)
-	refuse(t, l, must(l.NewKey(impostor, ledger.ScopePact, [32]byte{1}, nil, 1)), ledger.ErrSignature)
-	refuse(t, l, must(l.NewKey(acme, ledger.ScopeIDs, [32]byte{1}, nil, 1)), ledger.ErrMalformed)
+	refuse(t, l, must(l.NewKey(impostor, [32]byte{1}, nil, 1)), ledger.ErrSignature)
 	refuse(t, l, l.Erase(acme, 1), ledger.ErrNotEnded)
 	refuse(t, l, must(ledger.Found(terms("acme", "globex"), [32]byte{}, 1, acme, impostor)), ledger.ErrFork)
 
 	plain := withField(l)
-	plain.Pact.Unencrypted, plain.Pact.Fields[0].Readers = true, nil
+	plain.Pact.Unencrypted = true
 	refuse(t, l, l.Propose(acme, plain, 1), ledger.ErrMalformed)
 	lowOrder := l.Draft(l.Active().Pact)
 	lowOrder.Agents[0].Wrapping = [32]byte{1}
 	refuse(t, l, l.Propose(acme, lowOrder, 1), ledger.ErrMalformed)
 
 	three := trio()
-	refuse(t, three, must(three.NewKey(initech, "cost", [32]byte{1}, nil, 1)), ledger.ErrSignature)
 	three = apply(t, three, three.Propose(acme, three.DraftWithout("initech"), 1))
 	refuse(t, three, three.Reject(initech, three.Proposals[0].Hash, "", 1), ledger.ErrSignature)
 
-	for _, e := range []ledger.Entry{l.Propose(acme, withField(l), 1), must(l.NewKey(acme, ledger.ScopePact, [32]byte{1}, nil, 1))} {
+	for _, e := range []ledger.Entry{l.Propose(acme, withField(l), 1), must(l.NewKey(acme, [32]byte{1}, nil, 1))} {
 		for i := range e {
 			changed := slices.Clone(e)
 			changed[i] ^= 1
@@ -310,29 +306,29 @@ func TestProposalsAreBounded(t *testing.T) {
 
 func TestKeysFollowMembership(t *testing.T) {
 	l := rotate(t, pair(), nil, acme, globex)
-	first, cost := l.CurrentKey(acme.Public(), ledger.ScopePact, nil), l.CurrentKey(acme.Public(), "cost", nil)
+	first := l.CurrentKey(acme.Public(), nil)
 
 	joined := ledgertest.Next(l, terms("acme", "globex", "initech"))
 	if canOpen(joined, initech, first) {
 		t.Fatal("a new member has a key without a grant")
 	}
 	joined = rotate(t, joined, nil, globex, initech) // Acme is offline
-	if canOpen(joined, initech, first) || !canOpen(joined, initech, l.Keys[0]) || canOpen(joined, initech, cost) {
+	if canOpen(joined, initech, first) || !canOpen(joined, initech, l.Keys[0]) {
 		t.Fatal("a new member must get the ID key, and no other older key")
 	}
-	if joined.CurrentKey(acme.Public(), ledger.ScopePact, nil) != nil || !canOpen(joined, initech, joined.CurrentKey(globex.Public(), ledger.ScopePact, nil)) {
+	if joined.CurrentKey(acme.Public(), nil) != nil || !canOpen(joined, initech, joined.CurrentKey(globex.Public(), nil)) {
 		t.Fatal("a new member must cause a rotation")
 	}
 
 	left := ledgertest.Next(joined, terms("acme", "globex"))
 	hidden := must(ledger.Load("ops", slices.Concat(l.Entries(), []ledger.Entry{joined.Active().Entry(), left.Active().Entry()})))
-	if hidden.CurrentKey(acme.Public(), ledger.ScopePact, nil) != nil {
+	if hidden.CurrentKey(acme.Public(), nil) != nil {
 		t.Fatal("a hub that hides a grant prevents the rotation")
 	}
 	left = rotate(t, left, nil, acme, globex)
-	second := left.CurrentKey(acme.Public(), ledger.ScopePact, nil)
-	if second.ID == first.ID || canOpen(left, initech, second) || !canOpen(left, globex, second) || left.CurrentKey(acme.Public(), "cost", nil).ID != cost.ID {
-		t.Fatal("a removal must rotate exactly the keys that the removed member had")
+	second := left.CurrentKey(acme.Public(), nil)
+	if second.ID == first.ID || canOpen(left, initech, second) || !canOpen(left, globex, second) {
+		t.Fatal("a removal must rotate the keys that the removed member had")
 	}
 	if view := left.ViewOf("initech"); len(view.Keys) != 0 || len(view.Versions) != 3 || left.ViewOf("umbrella") != nil {
 		t.Error("the hub shows too much to sites that are not members")
@@ -343,10 +339,10 @@ func TestRevocationRotatesKeys(t *testing.T) {
 	revoked := []ledger.PublicKey{initech.Public()}
 	l := rotate(t, rotate(t, trio(), nil, acme, globex, initech), revoked, acme)
 	l = rotate(t, l, nil, globex) // has not seen the revocation
-	if k := l.CurrentKey(acme.Public(), ledger.ScopePact, revoked); k == nil || canOpen(l, initech, k) {
+	if k := l.CurrentKey(acme.Public(), revoked); k == nil || canOpen(l, initech, k) {
 		t.Fatal("the revoked agent has the new key")
 	}
-	k := l.CurrentKey(acme.Public(), ledger.ScopePact, revoked)
+	k := l.CurrentKey(acme.Public(), revoked)
 	if !slices.Equal(l.LeftOut(k), revoked) {
 		t.Errorf("LeftOut = %v", l.LeftOut(k))
 	}

@@ -130,10 +130,10 @@ func (id *Identity) Inherit(l *Ledger, former *Identity, nowMillis int64) (*Ledg
 	var grants []Entry
 	for _, k := range l.Keys {
 		secret, ok := l.Unwrap(former, k)
-		if !ok || len(next.Active().Readers(k.Scope)) == 0 {
+		if !ok {
 			continue
 		}
-		m, err := l.wrap(secret, k.Scope, d.Agents)
+		m, err := l.wrap(secret, k.IsIDKey, d.Agents)
 		if err != nil {
 			return nil, err
 		}

@@ -39,7 +39,6 @@ func TestEarlierOpsStayValid(t *testing.T) {
 		publish, feed string
 	}{
 		"writers":       {"note", func(p *pact.Pact) { p.Fields[0].Writers = acme }, pact.ReasonWriter, ""},
-		"readers":       {"note", func(p *pact.Pact) { p.Fields[0].Readers = acme }, pact.ReasonWriter, ""},
 		"deletes":       {crdt.FieldLifecycle, func(p *pact.Pact) { p.Deletes = acme }, pact.ReasonDelete, ""},
 		"merges":        {crdt.FieldMergedInto, func(p *pact.Pact) { p.Merges = nil }, pact.ReasonField, ""},
 		"removed field": {"note", func(p *pact.Pact) { p.Fields = p.Fields[1:] }, pact.ReasonField, pact.ReasonField},

@@ -158,7 +158,7 @@ func Found(terms *pact.Pact, idKey [32]byte, nowMillis int64, agents ...*Identit
 		recipients = nil
 	}
 	var err error
-	if m.IdKey, err = l.wrap(idKey, ScopeIDs, recipients); err != nil {
+	if m.IdKey, err = l.wrap(idKey, true, recipients); err != nil {
 		return nil, err
 	}
 	v := unsignedVersion(m)
@@ -231,8 +231,8 @@ func (l *Ledger) decodeVersion(body []byte) (*Version, error) {
 		if v.idKey, err = decodeKey(Statement{}, m.IdKey); err != nil {
 			return nil, err
 		}
-		if v.idKey.Scope != ScopeIDs {
-			return nil, fmt.Errorf("%w: scope of the ID key", ErrMalformed)
+		if !v.idKey.IsIDKey {
+			return nil, fmt.Errorf("%w: the ID key is not marked as such", ErrMalformed)
 		}
 	}
 	return v, nil

@@ -194,8 +194,8 @@ const ticketDefaults = `notes: {links: true, edits: true, commands: true}  # in 
 `
 
 // Binding returns the complete file of the target's ready bindings for p, without the fields that
-// p lacks or its site may not read. A field that the site alone writes is only sent, and one that it
-// may not write is only received. The error wraps [ErrNoBinding] if there is no such binding.
+// p lacks. A field that the site alone writes is only sent, and one that it may not write is only
+// received. The error wraps [ErrNoBinding] if there is no such binding.
 //
 // If the pact has several record types, the file has one YAML document for each that the
 // system has, and its [Suffix] is appended to the names of each binding and system; see binding.LoadAll.
@@ -308,7 +308,7 @@ func document(p, original *pact.Pact, builtinName string, t Target, ready connec
 			body = regexp.MustCompile(`(?m)^(  `+regexp.QuoteMeta(string(f.Name))+`: \{.*), default: [^,}]*`).ReplaceAllString(body, "$1")
 		}
 		switch {
-		case !ok || !f.MayRead(t.Site):
+		case !ok:
 			body = replaceRule(body, want.Name, func(string) string { return "" })
 		case len(f.Writers) > 0 && !strings.Contains(body, "_only: true"): // read_only and write_only set the direction
 			body = replaceRule(body, f.Name, func(rule string) string { return withDirection(rule, f, t.Site) })

@@ -183,32 +183,30 @@ func TestIdentify(t *testing.T) {
 	}
 }
 
-func TestReadyBindingOmitsUnreadableFields(t *testing.T) {
+func TestReadyBindingOmitsFieldsThatThePactLacks(t *testing.T) {
 	specs, err := all.Specs()
 	check(t, err)
-	for _, hidden := range []crdt.Field{"description", "status", "priority", "assignee", "comments", "attachments"} {
-		p := ticketPact(t)
-		p.Members = append(p.Members, "initech")
-		p.Fields[slices.IndexFunc(p.Fields, func(f pact.Field) bool { return f.Name == hidden })].Readers = []crdt.Site{"acme", "globex"}
+	for _, removed := range []crdt.Field{"description", "status", "priority", "assignee", "comments", "attachments"} {
+		whole, smaller := ticketPact(t), ticketPact(t)
+		smaller.Fields = slices.DeleteFunc(smaller.Fields, func(f pact.Field) bool { return f.Name == removed })
 		for name, spec := range specs {
 			if !slices.Contains(builtin.Supported(spec), builtin.Ticket) {
 				continue
 			}
-			unmapped := map[crdt.Site][]crdt.Field{}
-			for _, site := range []crdt.Site{"acme", "initech"} {
-				text, err := builtin.Binding(p, builtin.Target{Site: site, Name: "main", Connection: "main", Spec: spec, Options: parse(t, spec.Options, nil)})
+			unmapped := func(p *pact.Pact) []crdt.Field {
+				text, err := builtin.Binding(p, builtin.Target{Site: "acme", Name: "main", Connection: "main", Spec: spec, Options: parse(t, spec.Options, nil)})
 				check(t, err)
 				b, findings := binding.Load("binding.yaml", text, p)
 				if b != nil {
-					findings = slices.Concat(findings, b.Checks().TestFindings(), b.Checks().CheckReaders(site))
+					findings = slices.Concat(findings, b.Checks().TestFindings())
 				}
 				if len(findings) > 0 {
-					t.Fatalf("%s at %s, with %s limited: %v\n%s", name, site, hidden, findings, text)
+					t.Fatalf("%s, without %s: %v\n%s", name, removed, findings, text)
 				}
-				unmapped[site] = slices.DeleteFunc(slices.Clone(b.UnmappedFields()), func(f crdt.Field) bool { return f == hidden })
+				return slices.DeleteFunc(slices.Clone(b.UnmappedFields()), func(f crdt.Field) bool { return f == removed })
 			}
-			if !slices.Equal(unmapped["acme"], unmapped["initech"]) {
-				t.Errorf("%s, with %s limited: other fields are unmapped too: %v", name, hidden, unmapped)
+			if got, want := unmapped(smaller), unmapped(whole); !slices.Equal(got, want) {
+				t.Errorf("%s, without %s: the unmapped fields are %v, want %v", name, removed, got, want)
 			}
 		}
 	}

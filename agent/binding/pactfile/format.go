@@ -125,7 +125,7 @@ func formatField(f *pact.Field) string {
 		parts = append(parts, text(f.Parts[i].Name), formatField(&f.Parts[i]))
 	}
 	return mapping(
-		"type", string(f.Type), "to", text(f.To), "values", list(f.Values), "writers", sortedList(f.Writers), "readers", sortedList(f.Readers), "max", number(f.MaxLength),
+		"type", string(f.Type), "to", text(f.To), "values", list(f.Values), "writers", sortedList(f.Writers), "max", number(f.MaxLength),
 		"exact", flag(f.Exact), "zone", text(f.Zone), "required", flag(f.Required), "non_negative", flag(f.NonNegative), "identifies", flag(f.Identifies),
 		"default", text(f.Default), "pattern", text(f.Pattern), "conflict", text(conflict), "share", sortedList(f.Share),
 		"withdraw", flag(f.Withdraw), "visibility", text(f.Visibility), "since", number(f.Since), "key", list(f.Key), "fields", mapping(parts...),

@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// fullPact sets every key of the file, except for encryption, which excludes readers.
+// fullPact sets every key of the file, except for encryption.
 func fullPact() *pact.Pact {
 	acme := []crdt.Site{"acme"}
 	p := &pact.Pact{
@@ -18,7 +18,7 @@ func fullPact() *pact.Pact {
 		Deletes: acme, Merges: acme, Key: []crdt.Field{"title"}, PrimaryKey: true,
 		Limits: pact.Limits{OpsPerSecond: 1, BytesPerSecond: 2, Records: 3, Registers: 4, HistoryDays: pact.HistoryNone, StoredBytes: 1 << 40, MemberStoredBytes: 1 << 39},
 		Fields: []pact.Field{
-			{Name: "comments", Type: pact.TypeComments, Withdraw: true, Visibility: pact.VisibilityInternal, Readers: acme, Writers: acme},
+			{Name: "comments", Type: pact.TypeComments, Withdraw: true, Visibility: pact.VisibilityInternal, Writers: acme},
 			{Name: "owner", Type: pact.TypePerson, Share: []string{"email"}, Since: 2},
 			{Name: "status", Type: pact.TypeEnum, Values: []string{"on", "a, b", "line\nbreak"}, Default: "on", Conflict: pact.Prefer("acme")},
 			{Name: "title", Type: pact.TypeText, Required: true, MaxLength: 9, Pattern: `^\w+: #$`},
@@ -40,7 +40,7 @@ func fullPact() *pact.Pact {
 
 func TestFormatRoundTrips(t *testing.T) {
 	unencrypted := fullPact()
-	unencrypted.Unencrypted, unencrypted.Fields[0].Readers = true, nil
+	unencrypted.Unencrypted = true
 	unencrypted.PrimaryKey, unencrypted.Related[0].PrimaryKey = false, false
 	for _, p := range []*pact.Pact{fullPact(), unencrypted} {
 		text := pactfile.Format(p)

@@ -71,9 +71,8 @@ type field struct {
 	Type        pact.FieldType `yaml:"type,required" as:"type" doc:"type of the field"`
 	To          crdt.Type      `yaml:"to" doc:"record type that a reference, or a set of them, points to; default: the type that has the field. On a field of another type: the record type whose primary key it holds"`
 	Values      []string       `yaml:"values" doc:"values of an enum, in display order"`
-	Writer      crdt.Site      `yaml:"writer" doc:"the only site that may write the field; default: every reader"`
-	Writers     []crdt.Site    `yaml:"writers" doc:"sites that may write the field; default: every reader"`
-	Readers     []crdt.Site    `yaml:"readers" doc:"the only sites that can read the field, which gets an encryption key of its own; default: every member. Not for sets and required fields"`
+	Writer      crdt.Site      `yaml:"writer" doc:"the only site that may write the field; default: every member"`
+	Writers     []crdt.Site    `yaml:"writers" doc:"sites that may write the field; default: every member"`
 	Max         int            `yaml:"max" as:"limit" doc:"maximum length of a text, in characters; default no limit"`
 	Required    bool           `yaml:"required" doc:"whether the field must have a value"`
 	Default     string         `yaml:"default" doc:"agreed meaning of an empty field; it takes effect only through default in a binding"`
@@ -106,6 +105,17 @@ type part struct {
 	Exact    bool           `yaml:"exact" doc:"as for a field of the record"`
 	Zone     string         `yaml:"zone" doc:"as for a field of the record"`
 }
+
+// hideFieldSuggestion is the advice for a pact that tries to hide a field from some members.
+const hideFieldSuggestion = "every member can read every field of a sync; to hide this field from a member, share it in a separate sync without that member"
+
+// RemovedKeys implements yamlfile.HasRemovedKeys.
+func (field) RemovedKeys() map[string]string {
+	return map[string]string{"readers": hideFieldSuggestion}
+}
+
+// RemovedKeys implements yamlfile.HasRemovedKeys.
+func (part) RemovedKeys() map[string]string { return map[string]string{"readers": hideFieldSuggestion} }
 
 // parts converts the fields of an item, and sorts them by name.
 func parts(in map[string]part) (out []pact.Field) {
@@ -203,9 +213,6 @@ func (f field) field(doc *yamlfile.Document, path, name string) pact.Field {
 	case listed && len(writers) == 0:
 		list.Fail("pact.invalid", "remove the key to let every member write", "writers is empty, so no site could write this field")
 	}
-	if readers, isSet := doc.Get(path + "/readers"); isSet && len(f.Readers) == 0 {
-		readers.Fail("pact.invalid", "remove the key to let every member read", "readers is empty, so no site could read this field")
-	}
 	if f.Type == pact.TypePerson && len(f.Share) == 0 {
 		doc.Fail("pact.invalid", path, "add share: [email]",
 			"a person field needs share: [email], because people are identified by their email address")
@@ -214,7 +221,7 @@ func (f field) field(doc *yamlfile.Document, path, name string) pact.Field {
 		f.Column.Name = cmp.Or(f.Column.Name, name)
 	}
 	return pact.Field{
-		Name: crdt.Field(name), Type: f.Type, To: f.To, Values: f.Values, Writers: writers, Readers: f.Readers, MaxLength: f.Max, Required: f.Required,
+		Name: crdt.Field(name), Type: f.Type, To: f.To, Values: f.Values, Writers: writers, MaxLength: f.Max, Required: f.Required,
 		Default: f.Default, Pattern: f.Pattern, Conflict: cmp.Or(f.Conflict, f.Type.DefaultPolicy()), Share: f.Share, Withdraw: f.Withdraw, NonNegative: f.NonNegative,
 		Since: f.Since, Visibility: f.Visibility, Key: f.Key, Parts: parts(f.Fields), Identifies: f.Identifies, Exact: f.Exact, Zone: f.Zone,
 		Column: (*pact.Column)(f.Column),

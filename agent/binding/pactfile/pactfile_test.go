@@ -102,33 +102,51 @@ func FuzzLoad(f *testing.F) {
 	})
 }
 
-func TestReadersAndEncryption(t *testing.T) {
-	load := func(top, price string) (*pact.Pact, string) {
+func TestEncryptionAndFormerMembers(t *testing.T) {
+	load := func(top string) (*pact.Pact, string) {
 		p, findings := pactfile.Load("pact.yaml", []byte("apiVersion: entente/v1\nkind: Pact\nmetadata: {name: ops, version: 2}\n"+
-			"members: [acme, globex]\nrecord: ticket\n"+top+"\nfields:\n  price: {"+price+"}\n"))
+			"members: [acme, globex]\nrecord: ticket\n"+top+"\nfields:\n  price: {type: text}\n"))
 		return p, fmt.Sprint(findings)
 	}
-	if p, findings := load("former_members: [initech]\nencryption: on", "type: text, readers: [acme, initech]"); p == nil ||
-		p.Unencrypted || !p.WasMember("initech") || p.Fields[0].MayRead("globex") || p.Fields[0].MayWrite("globex") {
+	if p, findings := load("former_members: [initech]\nencryption: on"); p == nil || p.Unencrypted || !p.WasMember("initech") {
 		t.Errorf("got %+v, %s", p, findings)
 	}
-	if p, findings := load("encryption: off", "type: text"); p == nil || !p.Unencrypted {
+	if p, findings := load("encryption: off"); p == nil || !p.Unencrypted {
 		t.Errorf("got %+v, %s", p, findings)
 	}
-	for _, c := range [][3]string{
-		{"encryption: of", "type: text", "invalid value"},
-		{"encryption: off", "type: text, readers: [acme]", "needs encryption"},
-		{"", "type: text, readers: []", "readers is empty"},
-		{"", "type: text, readers: [acne]", "not a member"},
-		{"", "type: text, readers: [acme], writer: globex", "not among its readers"},
-		{"", "type: text, readers: [acme], conflict: prefer globex", "not among the field's readers"},
-		{"", "type: text, readers: [acme], required: true", "a required field"},
-		{"", "type: set<text>, readers: [acme]", "a set cannot"},
-		{"key: [price]", "type: text, readers: [acme]", "needs the key fields"},
-	} {
-		if p, findings := load(c[0], c[1]); p != nil || !strings.Contains(findings, c[2]) {
-			t.Errorf("%s, %s: got %s, want %q", c[0], c[1], findings, c[2])
-		}
+	if p, findings := load("encryption: of"); p != nil || !strings.Contains(findings, "invalid value") {
+		t.Errorf("got %+v, %s", p, findings)
+	}
+}
+
+func TestReadersIsRefusedWithItsAlternative(t *testing.T) {
+	const src = `apiVersion: entente/v1
+kind: Pact
+metadata: {name: shop, version: 1}
+members: [acme, globex]
+record: order
+fields:
+  price: {type: text, readers: [acme]}
+  lines:
+    type: items
+    key: [sku]
+    fields:
+      sku: {type: text, required: true}
+      cost: {type: text, readers: [acme]}
+related:
+  contact:
+    fields:
+      notes: {type: text, readers: []}
+`
+	const refusal = `/readers: the setting "readers" was removed (every member can read every field of a sync; ` +
+		`to hide this field from a member, share it in a separate sync without that member)`
+	want := []string{
+		"pact.yaml:7:23: yaml.unknown_key: /fields/price" + refusal,
+		"pact.yaml:13:26: yaml.unknown_key: /fields/lines/fields/cost" + refusal,
+		"pact.yaml:17:27: yaml.unknown_key: /related/contact/fields/notes" + refusal,
+	}
+	if p, findings := pactfile.Load("pact.yaml", []byte(src)); p != nil || fmt.Sprint(findings) != fmt.Sprint(want) {
+		t.Errorf("got %v\nwant %v", findings, want)
 	}
 }
 

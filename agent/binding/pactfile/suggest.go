@@ -71,11 +71,7 @@ func reportProblem(doc *yamlfile.Document, p *pact.Pact, problem pact.Problem) {
 		reportKey(p, n, problem.Message, word)
 	case word == "" && !inField:
 		fail(suggestionByPath[path])
-	case strings.Contains(problem.Message, "among") && strings.HasSuffix(problem.Message, " readers"):
-		fail("add the site to readers")
-	case part == "readers" && word == "":
-		fail("remove readers, or move the field to a pact of its own")
-	case !inField || part == "writers" || part == "readers":
+	case !inField || part == "writers":
 		fail(yamlfile.DidYouMean(word, lists.Strings(p.Members)))
 	case f != nil:
 		reportField(n, p, f, part, problem.Message)
@@ -159,7 +155,7 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 		if f.Type.HasVisibility() {
 			suggestion = "use public or internal"
 		}
-		suggestion += "; to hide entries from some members, use readers"
+		suggestion += "; " + hideFieldSuggestion
 	case "key", "fields":
 		suggestion = "write {type: items, key: [sku], fields: {sku: {type: text}}}"
 	case "pattern":

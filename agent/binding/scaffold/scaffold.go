@@ -67,7 +67,6 @@ func (s *System) role() crdt.Site { return cmp.Or(s.Role, s.Site) }
 // the pact lacks.
 func New(s *System, p *pact.Pact) Binding {
 	out := Binding{Matches: append(s.match(p), matchCollections(p, s.Capabilities)...)}
-	out.Matches = slices.DeleteFunc(out.Matches, func(m Match) bool { return !m.field.MayRead(s.role()) })
 	slices.SortFunc(out.Matches, func(a, b Match) int { return cmp.Compare(a.Field, b.Field) })
 	for {
 		out.MissingRequired = out.missingRequired(s)

@@ -121,7 +121,7 @@ func (p *Place) drift(b *binding.Binding, site crdt.Site) *TableDrift {
 			known = append(known, b.Locals(f.Name)...)
 		}
 		switch {
-		case p.New || f.Column == nil || !f.MayRead(site):
+		case p.New || f.Column == nil:
 		case bound && c == nil:
 			d.Lost = append(d.Lost, f.Name)
 		case slices.Contains(unshared, name):

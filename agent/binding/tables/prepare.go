@@ -218,7 +218,7 @@ func (p *planner) defineColumns(place *Place) {
 		switch name, needed := place.Columns[f.Name]; {
 		case !needed:
 			p.notes.Add("a table cannot hold such a field, so it is not synced", string(view.Record)+"."+string(f.Name))
-		case t.Column(name) != nil || place.Children[f.Name] != nil || !f.MayRead(p.role.Site):
+		case t.Column(name) != nil || place.Children[f.Name] != nil:
 		case place.New:
 			t.Columns = append(t.Columns, p.column(place, f))
 		case f.Column != nil && place.bound[f.Name] != "":

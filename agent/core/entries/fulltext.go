@@ -128,11 +128,7 @@ func captureFullTexts(p *plan.Planner, in *plan.Intent, attachments *collectionC
 func mayCarry(view *pact.Pact, files, text crdt.Field) bool {
 	carrier, _ := view.Field(files)
 	source, _ := view.Field(text)
-	if carrier == nil || source == nil || source.Visibility == pact.VisibilityInternal && carrier.Visibility != pact.VisibilityInternal {
-		return false
-	}
-	return len(source.Readers) == 0 ||
-		len(carrier.Readers) > 0 && !slices.ContainsFunc(carrier.Readers, func(site crdt.Site) bool { return !source.MayRead(site) })
+	return carrier != nil && source != nil && (source.Visibility != pact.VisibilityInternal || carrier.Visibility == pact.VisibilityInternal)
 }
 
 // isSourceUnread reports whether the read lacks the source of the file with a name, although that may still exist.

@@ -19,7 +19,6 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const (
@@ -230,12 +229,12 @@ func discloseRecord(t *txn.Txn, key crdt.Key) (done bool, err error) {
 			} else if by == nil {
 				continue
 			}
-			if err := discloseValues(t, p, entry, sharing); err != nil {
+			if err := discloseValues(t, entry, sharing); err != nil {
 				return false, err
 			}
 		}
 	}
-	return true, discloseValues(t, p, key, sharing)
+	return true, discloseValues(t, key, sharing)
 }
 
 // discloseMerge discloses the ID of the record that key's record was merged into, if any. References need it.
@@ -255,7 +254,7 @@ func discloseMerge(t *txn.Txn, p *pact.Pact, key crdt.Key) error {
 	if err != nil {
 		return err
 	}
-	return publish(t, key, "", disclosure)
+	return publish(t, key, disclosure)
 }
 
 // disclose returns the result of [keyring.Keyring.Disclose] for the current op of a register, which may lack its envelope.
@@ -271,12 +270,12 @@ func disclose(t *txn.Txn, op, sharing *crdt.Op) ([]byte, error) {
 }
 
 // discloseValues publishes the keys of the current values of one record or entry.
-func discloseValues(t *txn.Txn, p *pact.Pact, key crdt.Key, sharing *crdt.Op) error {
+func discloseValues(t *txn.Txn, key crdt.Key, sharing *crdt.Op) error {
 	registers, err := inbox.OfRecord(t.Tx, key)
 	if err != nil {
 		return err
 	}
-	byLimit := map[crdt.Field][]byte{}
+	var disclosures []byte
 	for i := range registers {
 		op := &registers[i].Op
 		current, err := txn.DesiredID(t, op.Key)
@@ -286,28 +285,19 @@ func discloseValues(t *txn.Txn, p *pact.Pact, key crdt.Key, sharing *crdt.Op) er
 		if current != op.ID() {
 			continue // an op in the outbox replaces it
 		}
-		var limited crdt.Field // all registers of an entry have the readers of its collection
-		if f, ok := p.FieldForKey(op.Key); ok && len(f.Readers) > 0 && key.Type == p.Record {
-			limited = f.Name
-		}
 		disclosure, err := disclose(t, op, sharing)
 		if err != nil {
 			return err
 		}
-		byLimit[limited] = append(byLimit[limited], disclosure...)
+		disclosures = append(disclosures, disclosure...)
 	}
-	for _, limited := range lists.SortedKeys(byLimit) {
-		if err := publish(t, key, limited, byLimit[limited]); err != nil {
-			return err
-		}
-	}
-	return nil
+	return publish(t, key, disclosures)
 }
 
 // publish writes disclosures to this agent's registers in key's record, unless all members can read them there.
-func publish(t *txn.Txn, key crdt.Key, limited crdt.Field, disclosures []byte) error {
+func publish(t *txn.Txn, key crdt.Key, disclosures []byte) error {
 	for i, page := range slices.Collect(slices.Chunk(disclosures, pageBytes)) {
-		key.Field = crdt.ValueKeysField(t.Config.Site, t.Config.Agent, i, limited)
+		key.Field = crdt.ValueKeysField(t.Config.Site, t.Config.Agent, i)
 		r, err := t.DesiredRegister(key)
 		if err != nil {
 			return err

@@ -198,19 +198,3 @@ func AwaitsKeys(t *txn.Txn, name crdt.Pact) (bool, error) {
 	t.WakeAt(deadline)
 	return true, nil
 }
-
-// RereadIfReaderAdded restarts a pact's feed if this site has become a reader of a field, whose
-// registers it has stored without processing them. The caller stores f.
-func RereadIfReaderAdded(t *txn.Txn, p *pact.Pact, f *inbox.Feed) error {
-	var hidden []string
-	for _, s := range p.Scopes() {
-		if !s.Field.MayRead(t.Config.Site) {
-			hidden = append(hidden, string(s.Name))
-		}
-	}
-	revealed, err := inbox.SetHiddenScopes(t.Tx, p.Name, hidden)
-	if revealed {
-		f.Offset, f.CaughtUp = 0, false
-	}
-	return err
-}

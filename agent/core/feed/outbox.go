@@ -327,7 +327,7 @@ func baseStampBound(t *txn.Txn, e *outbox.Entry) (crdt.Stamp, error) {
 
 // reissueOp appends a copy of a dropped op to the outbox, under the current incarnation. A sealed
 // value is bound to its op, so it is opened and sealed again. ok is false if that is impossible, as
-// when the site is no longer a reader of the field.
+// when the agent has no current key.
 func reissueOp(t *txn.Txn, old crdt.Op, base crdt.Base, stamp crdt.Stamp) (version shadow.Version, ok bool, err error) {
 	private, open := keyring.HasLinkKey(&old), t.Open
 	if private {

@@ -14,15 +14,12 @@ import (
 )
 
 // ReceiveConflict handles a conflict record from the feed. If the losing edit is this agent's, it enqueues
-// the affected record. It hides the conflicts of fields that this site may not read.
+// the affected record. It hides the conflicts from before this site joined.
 func ReceiveConflict(t *txn.Txn, r *crdt.Register) error {
 	c, err := crdt.DecodeConflict(&r.Op)
 	p := t.Config.View(r.Op.Key.Pact, r.Op.Key.Type)
 	if err != nil || p == nil {
 		return nil
-	}
-	if field, ok := p.FieldForKey(c.Loser.Key); ok && !field.MayRead(t.Config.Site) {
-		return inbox.HideConflict(t.Tx, r.Op.Key)
 	}
 	if joined, _ := t.Config.Keyring.Joins(p.Name); t.Config.Keyring.IsWithheld(&c.Loser) || c.Loser.PactVersion < joined {
 		return inbox.HideConflict(t.Tx, r.Op.Key) // it concerns the earlier members

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"time"
 
@@ -66,14 +65,8 @@ func (e *Env) CheckSeal(key crdt.Key, v value.Value, private bool) *model.Proble
 	if keyring.CheckSize(v) != nil {
 		return &model.Problem{Code: "op.oversize", Message: fmt.Sprintf("the value has %d bytes, limit %d; shorten it", len(v.Canonical()), keyring.ValueBytesMax)}
 	}
-	if private {
+	if private || e.Config.Keyring.CanSeal(key) {
 		return nil
-	}
-	switch err := e.Config.Keyring.CheckSeal(key); {
-	case err == nil:
-		return nil
-	case errors.Is(err, keyring.ErrNotReader):
-		return &model.Problem{Code: pact.ReasonWriter, Message: "the sync does not let your side write the field"}
 	}
 	return &model.Problem{Code: model.CodeKeyMissing, Message: "the edit is not sent, because Entente has no current encryption key"}
 }

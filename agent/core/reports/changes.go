@@ -125,7 +125,7 @@ func NotReceived(t *txn.Txn, p *pact.Pact, r *Report) (all []OwnChange, more boo
 			return store.ErrStop // the hub applies an agent's ops in their order
 		}
 		c, ok, err := ChangeOf(t, &edit.Op)
-		if f, limited := p.FieldForKey(edit.Op.Key); ok && (!limited || f.MayRead(r.Site)) {
+		if ok {
 			c.SinceMillis = l.AtMillis
 			all = append(all, OwnChange{c, edit.Op})
 		}

@@ -221,15 +221,12 @@ type AttachmentLocation struct {
 }
 
 // LocateAttachment returns the local attachment to serve when site requests the content of an
-// entry. ok is false if there is no such attachment, if site may not read it, or if it or its record
+// entry. ok is false if there is no such attachment, if site is not a member, or if it or its record
 // is no longer shared. Only this site's entries are served, because a partner chooses the hash of its own.
 func LocateAttachment(tx store.Tx, cfg *model.Config, entry crdt.Key, site crdt.Site) (at AttachmentLocation, ok bool, err error) {
 	t := txn.New(tx, cfg, 0)
 	p := cfg.View(entry.Pact, entry.Type)
 	if p == nil || !p.IsMember(site) || !p.HasAttachments(entry.Type) || entry.Field != pact.FieldEntry {
-		return at, false, nil
-	}
-	if field, _ := p.FieldForKey(entry); !field.MayRead(site) {
 		return at, false, nil
 	}
 	r, err := t.DesiredRegister(entry)

@@ -114,16 +114,6 @@ func TestHostileTransferIsRefused(t *testing.T) {
 	}
 }
 
-func TestHostileMemberCannotOpenALimitedFile(t *testing.T) {
-	p := filesPact()
-	p.Fields[0].Readers = []crdt.Site{"acme"}
-	f, content := randomFile(100, 1)
-	transfer := send(t, keysOf(p, "acme", 0), f, content, 0)
-	if _, err := receive(keysOf(filesPact(), "globex", 0), f, transfer, 0); !errors.Is(err, keyring.ErrKeyMissing) {
-		t.Errorf("got %v", err)
-	}
-}
-
 func TestShortContentFailsTheTransfer(t *testing.T) {
 	f, content := randomFile(100, 1)
 	r, err := encryptFrom(keysOf(filesPact(), "acme", 0), f, bytes.NewReader(content[:99]), 0)

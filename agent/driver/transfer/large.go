@@ -27,7 +27,7 @@ import (
 const valueFetchesMax = 4
 
 // FetchValue returns the value that large stands for in a register of p. It tries the agent's own systems,
-// then the site of the op's author, then the other readers. After an error it may be called again.
+// then the site of the op's author, then the other members. After an error it may be called again.
 func (c *Service) FetchValue(ctx context.Context, p *pact.Pact, key crdt.Key, author crdt.Site, large value.Value) (value.Value, error) {
 	select {
 	case c.valueFetches <- struct{}{}:
@@ -38,8 +38,7 @@ func (c *Service) FetchValue(ctx context.Context, p *pact.Pact, key crdt.Key, au
 	if local, content, _ := c.localValue(ctx, key, c.config.Site); local.Equal(large) {
 		return large.Expand(content)
 	}
-	field, _ := p.FieldForKey(key)
-	others := lists.Without(p.Members, func(s crdt.Site) bool { return s == author || !field.MayRead(s) })
+	others := lists.Without(p.Members, func(s crdt.Site) bool { return s == author })
 	var first error
 	for _, site := range append([]crdt.Site{author}, others...) {
 		content, err := c.receiveValue(ctx, key, site, large)

@@ -10,8 +10,6 @@ package keyring
 import (
 	"crypto/ed25519"
 	"fmt"
-	"maps"
-	"slices"
 	"sync/atomic"
 
 	"github.com/entente-sync/entente/crdt"
@@ -23,7 +21,7 @@ import (
 type Pact struct {
 	// Terms is the active version.
 	Terms *pact.Pact
-	// Site is this agent's site, which determines the fields that it may read.
+	// Site is this agent's site.
 	Site crdt.Site
 	// ID is the hash of the pact's first version, which distinguishes pacts with the same name.
 	ID [32]byte
@@ -36,10 +34,10 @@ type Pact struct {
 	// changes.
 	IDKey crdt.IDKey
 	// Keys are all encryption keys that this agent holds.
-	Keys []Key
-	// Current maps each scope that this agent may read to the ID of the key for new ops.
-	Current map[crdt.Field]string
-	// Unexposed has the IDs of this agent's own keys that no former reader can have, oldest first.
+	Keys []seal.Key
+	// Current is the ID of the key for new ops, or "" if there is none.
+	Current string
+	// Unexposed has the IDs of this agent's own keys that no former member or agent can have, oldest first.
 	Unexposed []string
 	// KeyVersions maps the ID of each key in the ledger, held or not, to the version under which it was created.
 	KeyVersions map[string]uint32
@@ -51,21 +49,13 @@ type Pact struct {
 	// Authors are the signing keys of the current and former agents of all members.
 	Authors []Author
 
-	ciphers  map[string]scopedCipher // of Keys, by ID
-	unscoped bool                    // no field of Terms has limited readers
-	lastJoin uint32                  // the greatest version in Joined
-	retired  bool                    // see Keyring.WithKeysOf
+	ciphers  map[string]keyCipher // of Keys, by ID
+	lastJoin uint32               // the greatest version in Joined
+	retired  bool                 // see Keyring.WithKeysOf
 }
 
 // Format hides the keys from every fmt verb.
 func (p Pact) Format(f fmt.State, _ rune) { _, _ = fmt.Fprint(f, "pact keys ***") }
-
-// Key is an encryption key with its scope.
-type Key struct {
-	seal.Key
-	// Scope is the pact.Scope.Name of the field that the key is for, or "" for all other fields.
-	Scope crdt.Field
-}
 
 // Author is the signing key of one agent, and the pact versions under which it may sign ops.
 type Author struct {
@@ -90,7 +80,7 @@ func New(pacts ...Pact) *Keyring {
 	k := &Keyring{pacts: make(map[crdt.Pact]*Pact, len(pacts))}
 	for i := range pacts {
 		p := &pacts[i]
-		p.ciphers, p.unscoped = newCiphers(p.Keys), len(p.Terms.Scopes()) == 0
+		p.ciphers = newCiphers(p.Keys)
 		for _, version := range p.Joined {
 			p.lastJoin = max(p.lastJoin, version)
 		}
@@ -142,7 +132,7 @@ func (k *Keyring) Hubs() map[crdt.Pact]string {
 }
 
 // WithKeysOf returns a keyring for the pact versions of k that seals only with the current keys of
-// next, which may have later versions. If next lacks a pact, or divides its fields into other scopes,
+// next, which may have later versions. If next lacks a pact, or has no current key for it,
 // Seal returns ErrRetired for that pact. Everything that k opens can still be opened.
 func (k *Keyring) WithKeysOf(next *Keyring) *Keyring {
 	if k == nil || next == nil {
@@ -161,9 +151,7 @@ func (k *Keyring) WithKeysOf(next *Keyring) *Keyring {
 	return out
 }
 
-// canSealWith reports whether next has a current key for each scope that p seals.
+// canSealWith reports whether next is for the same pact as p, and has a current key if and only if p has one.
 func (p *Pact) canSealWith(next *Pact) bool {
-	return p.ID == next.ID && p.Terms.Unencrypted == next.Terms.Unencrypted &&
-		slices.EqualFunc(p.Terms.Scopes(), next.Terms.Scopes(), func(a, b pact.Scope) bool { return a.Name == b.Name }) &&
-		maps.EqualFunc(p.Current, next.Current, func(_, _ string) bool { return true })
+	return p.ID == next.ID && p.Terms.Unencrypted == next.Terms.Unencrypted && (p.Current == "") == (next.Current == "")
 }

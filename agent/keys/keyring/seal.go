@@ -3,10 +3,8 @@ package keyring
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/seal"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -20,31 +18,31 @@ const ValueBytesMax = seal.ValueBytesMax
 var (
 	// ErrKeyMissing means that the keyring lacks a key. A later keyring may have it.
 	ErrKeyMissing = errors.New("the encryption key has not arrived")
-	// ErrNotReader means that the value is not meant for this site: the field has other readers, or
-	// the value is sealed with a LinkKey.
+	// ErrNotReader means that the value is not meant for this site: it is sealed with a LinkKey, or it
+	// is from before this site joined and is never disclosed.
 	ErrNotReader = errors.New("this site is not a reader of the value")
-	// ErrForged means that a value was modified, was moved from another op, is not encrypted
-	// although the pact requires it, or is encrypted with the key of another field.
+	// ErrForged means that a value was modified, was moved from another op, or is not encrypted
+	// although the pact requires it.
 	ErrForged = errors.New("the value fails authentication")
-	// ErrRetired means that a key may be known to a former reader; see Keyring.WithKeysOf. CheckSeal
-	// does not report it, because the edit must be left to the next keyring instead of being held.
+	// ErrRetired means that a key may be known to a former member or agent; see Keyring.WithKeysOf.
+	// CanSeal does not report it, because the edit must be left to the next keyring instead of being held.
 	ErrRetired = errors.New("the encryption key is retired")
 	// ErrOversize means that a value exceeds ValueBytesMax.
 	ErrOversize = errors.New("the value is too large")
 )
 
-// scopedCipher is a Key that is ready for use.
-type scopedCipher struct {
+// keyCipher is a key that is ready for use.
+type keyCipher struct {
 	*seal.Cipher
-	key Key
+	key seal.Key
 }
 
 // newCiphers leaves out keys with invalid IDs, which no envelope can name.
-func newCiphers(keys []Key) map[string]scopedCipher {
-	out := make(map[string]scopedCipher, len(keys))
+func newCiphers(keys []seal.Key) map[string]keyCipher {
+	out := make(map[string]keyCipher, len(keys))
 	for _, key := range keys {
-		if c, err := seal.NewCipher(key.Key); err == nil {
-			out[key.ID] = scopedCipher{c, key}
+		if c, err := seal.NewCipher(key); err == nil {
+			out[key.ID] = keyCipher{c, key}
 		}
 	}
 	return out
@@ -66,7 +64,7 @@ func (k *Keyring) Encrypts(name crdt.Pact) bool {
 
 // Seal returns the envelope of v for op, which must be complete except for its value. The envelope
 // opens in no other op. Lifecycle values stay plain, because the hub must read them. The errors are
-// ErrOversize, ErrNotReader, ErrKeyMissing and ErrRetired.
+// ErrOversize, ErrKeyMissing and ErrRetired.
 func (k *Keyring) Seal(op *crdt.Op, v value.Value) ([]byte, error) {
 	if err := CheckSize(v); err != nil {
 		return nil, err
@@ -74,7 +72,7 @@ func (k *Keyring) Seal(op *crdt.Op, v value.Value) ([]byte, error) {
 	if k.isPlain(op.Key) {
 		return crdt.Plain(v), nil
 	}
-	c, err := k.currentCipher(op.Key)
+	c, err := k.currentCipher(op.Key.Pact)
 	if err != nil {
 		return nil, err
 	}
@@ -92,27 +90,15 @@ func CheckSize(v value.Value) error {
 	return nil
 }
 
-// CheckSeal returns ErrNotReader or ErrKeyMissing if Seal would for a register.
-func (k *Keyring) CheckSeal(key crdt.Key) error {
-	if k.isPlain(key) {
-		return nil
-	}
-	_, err := k.currentCipher(key)
-	return err
+// CanSeal reports whether a register is plain, or the keyring has a current key for it.
+func (k *Keyring) CanSeal(key crdt.Key) bool {
+	return k.isPlain(key) || k.HasCurrentKeys(key.Pact)
 }
 
-// HasCurrentKeys reports whether the keyring can seal every field of a pact that this site may
-// read.
+// HasCurrentKeys reports whether the keyring has a key for new values of a pact, or needs none.
 func (k *Keyring) HasCurrentKeys(name crdt.Pact) bool {
-	return !k.Encrypts(name) || k.keysOf(name).hasCurrentKeys()
-}
-
-func (p *Pact) hasCurrentKeys() bool {
-	_, ok := p.current("")
-	return ok && (p.unscoped || !slices.ContainsFunc(p.Terms.Scopes(), func(s pact.Scope) bool {
-		_, ok := p.current(s.Name)
-		return !ok && s.Field.MayRead(p.Site)
-	}))
+	_, err := k.currentCipher(name)
+	return err == nil || !k.Encrypts(name)
 }
 
 // KeyIDs returns the IDs of the encryption keys of a pact, sorted.
@@ -215,18 +201,12 @@ func (k *Keyring) cipherFor(op *crdt.Op, id []byte) (*seal.Cipher, error) {
 	if p == nil {
 		return nil, ErrKeyMissing
 	}
-	scope, err := p.scopeOf(op.Key)
-	if err != nil {
-		return nil, err
-	}
 	c, ok := p.ciphers[string(id)]
 	switch {
 	case len(id) == 0:
 		return nil, fmt.Errorf("%w: it is plain, but the pact requires encryption", ErrForged)
 	case !ok:
 		return nil, ErrKeyMissing
-	case c.key.Scope != scope && !p.wasScope(op, c.key.Scope):
-		return nil, fmt.Errorf("%w: it is encrypted with the key of another field", ErrForged)
 	}
 	return c.Cipher, nil
 }
@@ -238,51 +218,14 @@ func (k *Keyring) isPlain(key crdt.Key) bool {
 	return key.Field == crdt.FieldLifecycle || key.Field.IsConflict() || key.Field.IsErasure() || key.IsHead() || key.Field.IsUnshared() || !k.Encrypts(key.Pact)
 }
 
-// currentCipher returns the cipher for new values of an encrypted register.
-func (k *Keyring) currentCipher(key crdt.Key) (scopedCipher, error) {
-	p := k.pacts[key.Pact]
-	if p == nil {
-		return scopedCipher{}, ErrKeyMissing
-	}
-	scope, err := p.scopeOf(key)
-	if err != nil {
-		return scopedCipher{}, err
-	}
-	c, ok := p.current(scope)
+// currentCipher returns the cipher for new values of an encrypted pact, or ErrKeyMissing.
+func (k *Keyring) currentCipher(name crdt.Pact) (keyCipher, error) {
+	p := k.keysOf(name)
+	c, ok := p.ciphers[p.Current]
 	if !ok {
-		return scopedCipher{}, ErrKeyMissing
+		return keyCipher{}, ErrKeyMissing
 	}
 	return c, nil
-}
-
-func (p *Pact) current(scope crdt.Field) (scopedCipher, bool) {
-	c, ok := p.ciphers[p.Current[scope]]
-	return c, ok && c.key.Scope == scope
-}
-
-// scopeOf returns the scope of a register in the active version, or ErrNotReader.
-func (p *Pact) scopeOf(key crdt.Key) (crdt.Field, error) {
-	_, limited, _ := key.Field.ValueKeysOf()
-	if p.unscoped && limited == "" {
-		return "", nil
-	}
-	f, ok := p.fieldOf(key)
-	switch {
-	case !ok && limited != "": // the field was removed
-		return "", ErrNotReader
-	case !ok || len(f.Readers) == 0:
-		return "", nil
-	case !f.MayRead(p.Site):
-		return "", ErrNotReader
-	}
-	return p.Terms.ScopeName(key.Type, f), nil
-}
-
-// wasScope reports whether op's register may have had the given scope when op was written. Since
-// then, a new version may have limited the field's readers or lifted the limit.
-func (p *Pact) wasScope(op *crdt.Op, scope crdt.Field) bool {
-	f, ok := p.fieldOf(op.Key)
-	return ok && op.PactVersion < p.Terms.Version && (scope == "" || scope == p.Terms.ScopeName(op.Key.Type, f))
 }
 
 const linkKeyID = "link"

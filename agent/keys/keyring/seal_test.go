@@ -15,18 +15,16 @@ import (
 	"github.com/entente-sync/entente/proto/identity"
 )
 
-// limitedPact returns a pact in which initech may not read the prices and the notes.
-func limitedPact() *pact.Pact {
-	readers := []crdt.Site{"acme", "globex"}
+func opsPact() *pact.Pact {
 	return &pact.Pact{
 		Name: "ops", Version: 1, Members: []crdt.Site{"acme", "globex", "initech"}, Record: "ticket",
 		Fields: []pact.Field{
 			{Name: "labels", Type: pact.TypeTextSet},
-			{Name: "notes", Type: pact.TypeComments, Readers: readers},
-			{Name: "price", Type: pact.TypeText, Readers: readers},
+			{Name: "notes", Type: pact.TypeComments},
+			{Name: "price", Type: pact.TypeText},
 			{Name: "title", Type: pact.TypeText},
 		},
-		Related: []pact.RecordType{{Name: "order", Fields: []pact.Field{{Name: "price", Type: pact.TypeText, Readers: readers}}}},
+		Related: []pact.RecordType{{Name: "order", Fields: []pact.Field{{Name: "price", Type: pact.TypeText}}}},
 	}
 }
 
@@ -60,69 +58,38 @@ func wantOpen(t *testing.T, k *keyring.Keyring, op *crdt.Op, want error) {
 	}
 }
 
-func TestOnlyReadersOpenALimitedField(t *testing.T) {
-	p := limitedPact()
-	acme, globex, initech := keysAt(p, "acme", 0), keysAt(p, "globex", 0), keysAt(p, "initech", 0)
-	wantOpen(t, initech, sealedBy(t, acme, opOn("ticket", "title"), secretText), nil)
-	ids := map[string]bool{}
+func TestEveryMemberOpensEveryField(t *testing.T) {
+	p := opsPact()
 	for _, op := range []*crdt.Op{opOn("ticket", "price"), opOn("ticket.notes", pact.FieldEntry), opOn("order", "price")} {
-		ids[keyring.KeyID(sealedBy(t, acme, op, secretText))] = true
-		wantOpen(t, globex, op, nil)
-		wantOpen(t, initech, op, keyring.ErrNotReader)
-		if _, err := initech.Seal(op, secretText); !errors.Is(err, keyring.ErrNotReader) || bytes.Contains(op.Value, []byte("4711")) {
-			t.Errorf("%s: sealing as another site gives %v; envelope %q", op.Key, err, op.Value)
+		if sealedBy(t, keysAt(p, "acme", 0), op, secretText); bytes.Contains(op.Value, []byte("4711")) {
+			t.Errorf("%s is not encrypted: %q", op.Key, op.Value)
 		}
-	}
-	for _, id := range initech.KeyIDs("ops") {
-		delete(ids, id)
-	}
-	if len(ids) != 3 {
-		t.Errorf("three fields have %d keys of their own", len(ids))
+		for _, site := range p.Members {
+			wantOpen(t, keysAt(p, site, 0), op, nil)
+		}
 	}
 }
 
 func TestHostileFormerMemberOpensNothingNewer(t *testing.T) {
-	p := limitedPact()
+	p := opsPact()
 	before, after := keysAt(p, "initech", 0), keysAt(p, "acme", 1)
 	wantOpen(t, after, sealedBy(t, before, opOn("ticket", "title"), secretText), nil)
 	wantOpen(t, before, sealedBy(t, after, opOn("ticket", "title"), secretText), keyring.ErrKeyMissing)
 }
 
-func TestHostileKeyOfAnotherScopeIsRefused(t *testing.T) {
-	open := limitedPact()
-	open.Fields[2].Readers = nil
-	withPactKey := sealedBy(t, keysAt(open, "acme", 0), opOn("ticket", "price"), secretText)
-	withOwnKey := sealedBy(t, keysAt(limitedPact(), "acme", 0), opOn("ticket", "price"), secretText)
-	swapped := keyringtest.Keys(limitedPact(), identity.Agent{Site: "acme"}, nil, 0)
-	swapped.Keys[1].Scope, swapped.Current["price"] = "price", swapped.Current["notes"]
-	withNotesKey := sealedBy(t, keyring.New(swapped), opOn("ticket", "price"), secretText)
-
-	wantOpen(t, keysAt(limitedPact(), "globex", 0), withPactKey, keyring.ErrForged)
-	wantOpen(t, keysAt(limitedPact(), "globex", 0), withNotesKey, keyring.ErrForged)
-
-	// Ops stay readable when a later version limits the readers or lifts the limit.
-	next := limitedPact()
-	next.Version = 2
-	wantOpen(t, keysAt(next, "globex", 0), withPactKey, nil)
-	wantOpen(t, keysAt(next, "globex", 0), withNotesKey, keyring.ErrForged)
-	lifted := keyringtest.Keys(next, identity.Agent{Site: "globex"}, nil, 0)
-	next.Fields[2].Readers = nil
-	wantOpen(t, keyring.New(lifted), withOwnKey, nil)
-}
-
 func TestHostilePlainValueIsRefused(t *testing.T) {
-	off := limitedPact()
+	off := opsPact()
 	off.Unencrypted = true
 	for _, field := range []crdt.Field{"title", crdt.FieldMergedInto, crdt.NumberField("acme", "desk"), crdt.LinkField("acme", "desk")} {
 		op := sealedBy(t, keysAt(off, "acme", 0), opOn("ticket", field), secretText)
 		wantOpen(t, keysAt(off, "globex", 0), op, nil)
 		wantOpen(t, nil, op, nil)
-		wantOpen(t, keysAt(limitedPact(), "globex", 0), op, keyring.ErrForged)
+		wantOpen(t, keysAt(opsPact(), "globex", 0), op, keyring.ErrForged)
 	}
 }
 
 func TestHostileElementUnderAnotherNameIsRefused(t *testing.T) {
-	k := keysAt(limitedPact(), "acme", 0)
+	k := keysAt(opsPact(), "acme", 0)
 	element := func(text string) *crdt.Op {
 		return sealedBy(t, k, opOn("ticket", k.IDKey("ops").ElementField("ops", "ticket", "labels", text)), secretText)
 	}
@@ -131,19 +98,19 @@ func TestHostileElementUnderAnotherNameIsRefused(t *testing.T) {
 }
 
 func TestSealNeverFallsBackToPlain(t *testing.T) {
-	keyless := keyringtest.Keys(limitedPact(), identity.Agent{Site: "acme"}, nil, 0)
-	delete(keyless.Current, "price")
+	keyless := keyringtest.Keys(opsPact(), identity.Agent{Site: "acme"}, nil, 0)
+	keyless.Current = ""
 	for name, k := range map[string]*keyring.Keyring{"unknown pact": keyring.New(), "no current key": keyring.New(keyless)} {
 		if _, err := k.Seal(opOn("ticket", "price"), secretText); !errors.Is(err, keyring.ErrKeyMissing) || k.HasCurrentKeys("ops") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	k := keysAt(limitedPact(), "initech", 0)
+	k := keysAt(opsPact(), "initech", 0)
 	if _, err := k.Seal(opOn("ticket", "title"), value.Text(strings.Repeat("x", keyring.ValueBytesMax))); !errors.Is(err, keyring.ErrOversize) {
 		t.Errorf("oversize value: %v", err)
 	}
 	if !k.HasCurrentKeys("ops") {
-		t.Error("a site needs the keys of fields that it may not read")
+		t.Error("the keyring has no current key")
 	}
 }
 
@@ -160,7 +127,7 @@ func TestLinkKey(t *testing.T) {
 	if _, err := ring.LinkCipher(keyring.LinkKey{}).Open(op); err == nil {
 		t.Error("another agent opens the link")
 	}
-	wantOpen(t, keysAt(limitedPact(), "globex", 0), op, keyring.ErrNotReader)
+	wantOpen(t, keysAt(opsPact(), "globex", 0), op, keyring.ErrNotReader)
 	if out := fmt.Sprintf("%v %v %x %d", ring.LinkCipher(key), key, key, crdt.IDKey(key)); strings.Contains(out, "83") || strings.Contains(out, "53") {
 		t.Errorf("a key is printed: %s", out)
 	}

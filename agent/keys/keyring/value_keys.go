@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/seal"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -94,7 +93,7 @@ func (k *Keyring) openDisclosed(op *crdt.Op) (v value.Value, key seal.ValueKey, 
 	}
 	nonce := seal.Nonce(op.Value)
 	for i := range registers {
-		all, _ := k.open(&registers[i]) // it may be for other readers
+		all, _ := k.open(&registers[i]) // its key may be missing or withheld
 		for d := range slices.Chunk(all.AsBytes(), DisclosureBytes) {
 			if len(d) < DisclosureBytes || !bytes.Equal(d[:seal.NonceBytes], nonce) {
 				continue
@@ -110,26 +109,25 @@ func (k *Keyring) openDisclosed(op *crdt.Op) (v value.Value, key seal.ValueKey, 
 }
 
 // Disclose returns the disclosure of op's value. It returns nil if this agent cannot open op, or if no
-// member that joined after this site needs and may read it. The caller must check that op is current and
+// member that joined after this site needs it. The caller must check that op is current and
 // that its record is shared.
 //
 // sharing is the op that has marked the record as live, and agent is this agent's name. Only the author of that
-// op can check that the record still exists, so the others disclose only if it has left or may not read the
-// field. Any member can write such an op, so they do not for values from before its site's first membership.
+// op can check that the record still exists, so the others disclose only if it has left. Any member
+// can write such an op, so they do not for values from before its site's first membership.
 func (k *Keyring) Disclose(op, sharing *crdt.Op, agent crdt.AgentName) []byte {
 	if !k.PredatesMember(op) {
 		return nil
 	}
 	p, id := k.pacts[op.Key.Pact], KeyID(op)
 	version := p.KeyVersions[id]
-	f, isField := p.Terms.FieldForKey(op.Key)
 	needed := slices.ContainsFunc(p.Terms.Members, func(site crdt.Site) bool {
-		return p.Joined[site] > max(version, p.Joined[p.Site]) && (!isField || f.MayRead(site))
+		return p.Joined[site] > max(version, p.Joined[p.Site])
 	})
 	if by := sharing.Author; by.Site != p.Site || by.Agent != agent {
 		left := !p.Terms.IsMember(by.Site) || p.Joined[by.Site] > sharing.PactVersion || k.IsFormerAgent(p.Terms.Name, by.Site, by.Agent)
 		older := slices.ContainsFunc(p.Authors, func(a Author) bool { return a.Site == by.Site && a.From <= version })
-		needed = needed && older && (left || isField && !f.MayRead(by.Site))
+		needed = needed && older && left
 	}
 	if !needed || !p.isDisclosable(op) {
 		return nil
@@ -159,12 +157,8 @@ func (k *Keyring) SealAsOf(op *crdt.Op, v value.Value, version uint32) ([]byte, 
 		return envelope, nil
 	}
 	p := k.pacts[op.Key.Pact]
-	scope, err := p.scopeOf(op.Key)
-	if err != nil {
-		return nil, err
-	}
 	for _, id := range slices.Backward(p.Unexposed) {
-		if c, ok := p.ciphers[id]; ok && c.key.Scope == scope && !p.hasJoinBetween(version, p.KeyVersions[id]) {
+		if c, ok := p.ciphers[id]; ok && !p.hasJoinBetween(version, p.KeyVersions[id]) {
 			return c.Seal(op, v), nil
 		}
 	}
@@ -178,13 +172,4 @@ func (p *Pact) hasJoinBetween(a, b uint32) bool {
 		}
 	}
 	return false
-}
-
-// fieldOf returns the field whose readers may read a register.
-func (p *Pact) fieldOf(key crdt.Key) (*pact.Field, bool) {
-	if _, limited, _ := key.Field.ValueKeysOf(); limited != "" {
-		t, _ := p.Terms.RecordType(key.Type)
-		return t.Field(limited)
-	}
-	return p.Terms.FieldForKey(key)
 }

@@ -12,11 +12,11 @@ import (
 
 // DecryptAll returns all values that a holder of keys can get out of ops if it ignores the pact's terms, one
 // on each line. It also opens the losers of conflicts, and uses all value keys that it finds.
-func DecryptAll(keys []keyring.Key, ops []crdt.Op) string {
+func DecryptAll(keys []seal.Key, ops []crdt.Op) string {
 	type opener func(*crdt.Op) (value.Value, error)
 	byID, byNonce := map[string]opener{}, map[string]opener{}
 	for _, k := range keys {
-		if c, err := seal.NewCipher(k.Key); err == nil {
+		if c, err := seal.NewCipher(k); err == nil {
 			byID[k.ID] = c.Open
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/agent/keys/keyring"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/seal"
 	"github.com/entente-sync/entente/proto/identity"
@@ -18,11 +17,11 @@ import (
 )
 
 // Keys returns the keys of the agent self in the pact p, whose agents are given. rotations is the
-// number of keys that each scope has had before its current one.
+// number of keys that the pact has had before its current one.
 func Keys(p *pact.Pact, self identity.Agent, agents []identity.Agent, rotations int) keyring.Pact {
 	keys := keyring.Pact{
 		Terms: p, Site: self.Site, ID: ledgertest.Secret("id", p.Name), Versions: map[uint32][32]byte{}, IDKey: ledgertest.Secret("id key", p.Name),
-		Current: map[crdt.Field]string{}, Signer: Signer(self),
+		Signer: Signer(self),
 	}
 	for version := uint32(1); version <= p.Version; version++ {
 		keys.Versions[version] = ledgertest.Secret("version", p.Name, version)
@@ -30,17 +29,9 @@ func Keys(p *pact.Pact, self identity.Agent, agents []identity.Agent, rotations 
 	for _, a := range agents {
 		keys.Authors = append(keys.Authors, keyring.Author{Site: a.Site, Agent: a.Name, Key: Signer(a).Public().(ed25519.PublicKey), From: 1})
 	}
-	scopes := []crdt.Field{""}
-	for _, s := range p.Scopes() {
-		if s.Field.MayRead(self.Site) {
-			scopes = append(scopes, s.Name)
-		}
-	}
-	for _, scope := range scopes {
-		for n := range rotations + 1 {
-			key := seal.Key{ID: fmt.Sprintf("%.6x", ledgertest.Secret("key id", p.Name, scope, n)), Secret: ledgertest.Secret("key", p.Name, scope, n)}
-			keys.Keys, keys.Current[scope] = append(keys.Keys, keyring.Key{Key: key, Scope: scope}), key.ID
-		}
+	for n := range rotations + 1 {
+		key := seal.Key{ID: fmt.Sprintf("%.6x", ledgertest.Secret("key id", p.Name, n)), Secret: ledgertest.Secret("key", p.Name, n)}
+		keys.Keys, keys.Current = append(keys.Keys, key), key.ID
 	}
 	return keys
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -78,14 +77,14 @@ func (s *System) BindingHeader() *binding.Header {
 }
 
 // Compile compiles a binding for the system. It returns either the binding or findings.
-func (s System) Compile(site crdt.Site, file string, source []byte, pacts []*pact.Pact) (*binding.Binding, []binding.Finding) {
+func (s System) Compile(file string, source []byte, pacts []*pact.Pact) (*binding.Binding, []binding.Finding) {
 	b, findings := binding.Load(file, source, pacts...)
 	if b == nil {
 		return nil, findings
 	}
-	s.Binding, findings = b, b.Checks().CheckReaders(site)
+	s.Binding, findings = b, nil
 	if !s.IsDeferred() { // else it is compiled again when its object is loaded
-		findings = append(b.Checks().CheckWrites(s.Capabilities()), findings...)
+		findings = b.Checks().CheckWrites(s.Capabilities())
 		if err := s.checkRoles(); err != nil {
 			findings = append(findings, b.Finding("config.invalid", "/system", "", err.Error()))
 		}
@@ -97,7 +96,7 @@ func (s System) Compile(site crdt.Site, file string, source []byte, pacts []*pac
 }
 
 // FileBinding returns the binding of the system's file, or the findings that keep it from running.
-func (s *System) FileBinding(site crdt.Site, pacts []*pact.Pact) (*binding.Binding, []binding.Finding) {
+func (s *System) FileBinding(pacts []*pact.Pact) (*binding.Binding, []binding.Finding) {
 	if s.Binding != nil {
 		if err := s.CheckObject(); err != nil { // Validate could not check a deferred object
 			return nil, []binding.Finding{s.Binding.Finding("config.invalid", "/system", "", err.Error())}
@@ -105,7 +104,7 @@ func (s *System) FileBinding(site crdt.Site, pacts []*pact.Pact) (*binding.Bindi
 		return s.Binding, nil
 	}
 	file, source := s.Header.Source()
-	return s.Compile(site, file, source, pacts)
+	return s.Compile(file, source, pacts)
 }
 
 // CheckObject reports a binding that needs more than the object can do. It accepts a deferred object,

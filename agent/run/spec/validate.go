@@ -6,7 +6,6 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Validate returns all problems of c in one error.
@@ -46,7 +45,7 @@ func (c *Config) Validate() error {
 		require(s.Object != nil && s.BindingHeader() != nil, fmt.Sprintf("system %s has no connector or no binding", s.Name))
 		if s.Object != nil && s.Binding != nil {
 			require(pacts[s.Binding.Pact()], fmt.Sprintf("system %s is bound to pact %s, which is not given", s.Name, s.Binding.Pact()))
-			errs = append(errs, s.CheckObject(), yamlfile.Err(s.Binding.Checks().CheckReaders(c.Site)))
+			errs = append(errs, s.CheckObject())
 		}
 		names[s.Name] = true
 	}

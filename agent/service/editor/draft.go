@@ -127,9 +127,9 @@ func (d *draft) fileDiffers() bool {
 	return h == nil || h.Revision() != d.system.Header.Revision()
 }
 
-// fields returns the pact fields that this site may read, by rank and name.
+// fields returns the pact fields, by rank and name.
 func (d *draft) fields() []pact.Field {
-	all := lists.Filter(d.pact.Fields, func(f pact.Field) bool { return f.MayRead(d.site) })
+	all := slices.Clone(d.pact.Fields)
 	slices.SortStableFunc(all, func(a, b pact.Field) int { return cmp.Compare(d.rank(a.Name), d.rank(b.Name)) })
 	return all
 }

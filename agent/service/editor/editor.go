@@ -273,7 +273,6 @@ func (s *Service) check(d *draft) (*binding.Binding, []binding.Finding) {
 	if part := b.Differs(h, d.system.Pact); part != "" {
 		return nil, []binding.Finding{b.Finding("config.file_only", "/system", "undo that change", fmt.Sprintf("the %s cannot be changed in the editor", part))}
 	}
-	findings = append(findings, b.Checks().CheckReaders(d.site)...)
 	if _, deferred := d.system.Object.(connectors.Deferred); !deferred {
 		findings = append(findings, b.Checks().CheckWrites(d.system.Capabilities())...)
 	}

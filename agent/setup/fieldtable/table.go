@@ -134,7 +134,7 @@ func (t *Table) Rows() (rows []Row) {
 // Row returns the row of a field of the pact.
 func (t *Table) Row(name string) (Row, bool) {
 	f, ok := t.Terms.Field(crdt.Field(name))
-	if !ok || !f.MayRead(t.Sync.Site) {
+	if !ok {
 		return Row{}, false
 	}
 	row := Row{Field: f}
@@ -147,8 +147,8 @@ func (t *Table) Row(name string) (Row, bool) {
 func (t *Table) cell(c *Column, f *pact.Field) Cell {
 	cell := Cell{Column: c, Field: f}
 	if c.Draft == nil {
-		allowsPartner := func(sites []crdt.Site) bool { return len(sites) != 1 || sites[0] != t.Sync.Site }
-		cell.Label, cell.Sends, cell.Receives = Words(string(f.Name)), allowsPartner(f.Writers) && allowsPartner(f.Readers), allowsPartner(f.Readers)
+		partnerWrites := len(f.Writers) != 1 || f.Writers[0] != t.Sync.Site
+		cell.Label, cell.Sends, cell.Receives = Words(string(f.Name)), partnerWrites, true
 		return cell
 	}
 	cell.Rule = cmp.Or(lists.FindBy(c.Draft.Rules, (*adminv1.FieldRule).GetField, string(f.Name)), &adminv1.FieldRule{Field: string(f.Name)})

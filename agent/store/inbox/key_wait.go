@@ -1,8 +1,6 @@
 package inbox
 
 import (
-	"slices"
-
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/store"
@@ -114,19 +112,4 @@ func ListKeyWaits(tx store.Tx, pact crdt.Pact, keyID string, limit int) ([]KeyWa
 	return lists.Map(found, func(w wait.Wait) KeyWait {
 		return KeyWait{Register: w.Register(pact), KeyID: w.Target, Kind: WaitKind(w.Kind), SinceMillis: w.SinceMillis}
 	}), err
-}
-
-// SetHiddenScopes stores the fields of a pact that this site may not read, and reports whether one
-// that was hidden before no longer is.
-func SetHiddenScopes(tx store.Tx, pact crdt.Pact, scopes []string) (revealed bool, err error) {
-	row := table.HiddenScopes.At(string(pact))
-	old, err := row.Load(tx)
-	if err != nil {
-		return false, err
-	}
-	if slices.Equal(old.Scopes, scopes) {
-		return false, nil
-	}
-	revealed = slices.ContainsFunc(old.Scopes, func(s string) bool { return !slices.Contains(scopes, s) })
-	return revealed, row.Put(tx, &agentv1.HiddenScopes{Scopes: scopes})
 }

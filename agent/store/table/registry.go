@@ -24,7 +24,6 @@ var (
 	SharedKeys    = define[agentv1.Marker]('n', "further records of natural keys", pact, id("natural ID"), record)
 	SharedNumbers = define[agentv1.Marker]('.', "shared numbers", pact, text("number"), text("type"), record)
 	KeyFields     = define[agentv1.KeyFields]('M', "key fields", pact)
-	HiddenScopes  = define[agentv1.HiddenScopes]('*', "hidden scopes", pact)
 	KeyWaitCounts = define[agentv1.KeyWaitCounts]('$', "key wait counts", pact)
 
 	// agent/store/wait

@@ -101,10 +101,10 @@ func (s *site) impersonate() *client {
 	c := s.w.newClient(s.mint(), id, nil)
 	if c.version > 0 {
 		l := s.w.ledger()
-		key := keyring.Key{Key: seal.Key{ID: l.Keys[len(l.Keys)-1].ID}}
+		key := seal.Key{ID: l.Keys[len(l.Keys)-1].ID}
 		c.keys = keyring.New(keyring.Pact{
 			Terms: l.Active().Pact, Site: s.name, ID: l.Versions[0].Hash, Signer: id.SigningKey(),
-			Keys: []keyring.Key{key}, Current: map[crdt.Field]string{"": key.ID},
+			Keys: []seal.Key{key}, Current: key.ID,
 		})
 	}
 	return c

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/crdt/seal"
 	"github.com/entente-sync/entente/crdt/value"
@@ -26,10 +25,10 @@ func TestHostileNewMemberDecryptsOnlyCurrentValues(t *testing.T) {
 
 	l, stored := w.ledger(), acme.impersonate().history()
 	for s, isFounder := range map[*site]bool{acme: true, initech: false} {
-		var keys []keyring.Key
+		var keys []seal.Key
 		for _, k := range l.Keys {
 			if secret, ok := l.Unwrap(s.creds.Identity(), k); ok {
-				keys = append(keys, keyring.Key{Key: seal.Key{ID: k.ID, Secret: secret}})
+				keys = append(keys, seal.Key{ID: k.ID, Secret: secret})
 			}
 		}
 		if text := keyringtest.DecryptAll(keys, stored); strings.Contains(text, "secret") != isFounder || !strings.Contains(text, "jammed") {

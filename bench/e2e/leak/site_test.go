@@ -29,7 +29,7 @@ import (
 // Tickets get their record IDs from local keys, and parts from a natural key.
 const ticketsPact, partsPact crdt.Pact = "support-tickets", "spare-parts"
 
-// ticketsTerms has verbs for the encryption and for the readers of a field.
+// ticketsTerms has a verb for the encryption.
 const ticketsTerms = `apiVersion: entente/v1
 kind: Pact
 metadata: {name: support-tickets, version: 1}
@@ -41,7 +41,7 @@ limits: {history_days: 30}
 fields:
   title: {type: text, max: 255, required: true}
   description: {type: richtext}
-  contract: {type: text%s}
+  contract: {type: text}
   assignee: {type: person, share: [email]}
   labels: {type: set<text>}
   comments: {type: collection<comment>, withdraw: true}

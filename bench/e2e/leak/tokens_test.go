@@ -21,7 +21,6 @@ type kind string
 const (
 	kindText        kind = "text"
 	kindRichText    kind = "rich text"
-	kindLimited     kind = "field with readers"
 	kindConflict    kind = "conflicting edit"
 	kindPerson      kind = "person's address"
 	kindComment     kind = "comment"
@@ -40,7 +39,7 @@ const (
 )
 
 var kinds = []kind{
-	kindText, kindRichText, kindLimited, kindConflict, kindPerson, kindComment, kindAuthor, kindWorklog, kindLabel, kindNaturalKey,
+	kindText, kindRichText, kindConflict, kindPerson, kindComment, kindAuthor, kindWorklog, kindLabel, kindNaturalKey,
 	kindNumber, kindURL, kindFileName, kindFileContent, kindNotice, kindLocalKey, kindEditor, kindFollower,
 }
 

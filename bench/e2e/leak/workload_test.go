@@ -85,11 +85,11 @@ func (w *workload) partnerOf(s *site) *site {
 }
 
 func (w *workload) pair() {
-	encryption, readers := "off", ""
+	encryption := "off"
 	if w.encrypted {
-		encryption, readers = "on", ", readers: [acme, globex]"
+		encryption = "on"
 	}
-	for _, text := range []string{fmt.Sprintf(ticketsTerms, encryption, readers), fmt.Sprintf(partsTerms, encryption)} {
+	for _, text := range []string{fmt.Sprintf(ticketsTerms, encryption), fmt.Sprintf(partsTerms, encryption)} {
 		terms, findings := pactfile.Load("pact.yaml", []byte(text))
 		if len(findings) > 0 {
 			w.t.Fatal(findings)
@@ -149,7 +149,7 @@ func (w *workload) create(n int) {
 		t := &ticket{site: s, title: s.token(kindText, "Printer %s is on fire"), labels: []value.Value{s.label(), s.label()}}
 		t.key = s.desk.Create(s.editor(), map[string]value.Value{
 			"title": value.Text(t.title.value), "description": s.text(kindRichText, "# Steps\n\n- restart **%s**"),
-			"contract": s.text(kindLimited, "%s"), "assignee": s.text(kindPerson, "%s@example.com"), "labels": value.List(t.labels...),
+			"contract": s.text(kindText, "%s"), "assignee": s.text(kindPerson, "%s@example.com"), "labels": value.List(t.labels...),
 		}, time.Time{})
 		t.addID("record")
 		t.addComment()

@@ -136,7 +136,7 @@ func (r *run) observeKeys(s *site) {
 	pacts, err := s.company.API.Pacts(r.Context())
 	must(r.T, err)
 	var ids []string
-	for _, key := range pacts[0].GetKeys() {
+	if key := pacts[0].GetKey(); key != nil {
 		ids = append(ids, key.GetId())
 	}
 	r.expiries.observe("pact key", s.name, ids...)

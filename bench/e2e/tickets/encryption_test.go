@@ -21,13 +21,12 @@ import (
 	"github.com/entente-sync/entente/connectors/jira"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
-	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 const acme, globex, initech = 0, 1, 2
 
-// trio is three Jira sites with one issue. initech may not read its description and comments.
+// trio is three Jira sites with one issue.
 type trio struct {
 	*fixture
 	trackers [3]*simkit.Server
@@ -40,10 +39,6 @@ func newTrio(t *testing.T) *trio {
 	s := &trio{fixture: &fixture{t: t, ctx: ctx}}
 	_, p, err := builtin.Pact(builtin.Ticket, builtin.Ticket, "acme", "globex", "initech")
 	s.must(err)
-	for _, name := range []crdt.Field{"description", "comments"} {
-		f, _ := p.Field(name)
-		f.Readers = p.Members[:initech]
-	}
 	var systems []rig.System
 	for i := range s.trackers {
 		d := jirasim.DataCenter()
@@ -61,7 +56,6 @@ func newTrio(t *testing.T) *trio {
 		s.users[i], err = conn.Object(connectors.ObjectConfig{Scope: jira.Scope{Project: jirasim.Project}})
 		s.must(err)
 	}
-	systems[initech].EditBinding = strings.NewReplacer("  description: description\n", "", "  comments: comments\n", "")
 	s.rig, err = rig.StartPact(ctx, t.TempDir(), slog.New(slog.DiscardHandler), p, systems)
 	s.must(err)
 	t.Cleanup(func() { s.must(s.rig.Close()) })
@@ -114,7 +108,7 @@ func (s *trio) trace(site int, issue simkit.Ticket, field string) string {
 	return resp.String()
 }
 
-func TestReadersAndKeyRotation(t *testing.T) {
+func TestKeyRotation(t *testing.T) {
 	t.Parallel()
 	s, began := newTrio(t), time.Now()
 	var key connectors.Key
@@ -122,11 +116,11 @@ func TestReadersAndKeyRotation(t *testing.T) {
 		var err error
 		key, err = tracker.Create(map[string]string{"title": "Printer", "description": "confidential", "labels": "red"})
 		s.must(err)
-		s.must(tracker.Comment(key, "for two"))
+		s.must(tracker.Comment(key, "hello"))
 	})
-	atGlobex, atInitech := s.await(globex, "Printer|confidential|red|1"), s.await(initech, "Printer||red|0")
-	if strings.Contains(s.trace(initech, atInitech, "description"), "confidential") || !strings.Contains(s.trace(globex, atGlobex, "description"), "confidential") {
-		t.Error("the trace must show the description to its readers, and only to them")
+	atGlobex, atInitech := s.await(globex, "Printer|confidential|red|1"), s.await(initech, "Printer|confidential|red|1")
+	if !strings.Contains(s.trace(globex, atGlobex, "description"), "confidential") {
+		t.Error("the trace must show the decrypted description")
 	}
 
 	// Only globex gets the new key at once.
@@ -144,9 +138,9 @@ func TestReadersAndKeyRotation(t *testing.T) {
 		t.Error("globex has another file")
 	}
 	s.await(globex, "Scanner|secret|blue|1")
-	s.await(initech, "Printer||red|0")
+	s.await(initech, "Printer|confidential|red|1")
 	s.rig.Agents[initech].SetKeys(1)
-	s.await(initech, "Scanner||blue|0")
+	s.await(initech, "Scanner|secret|blue|1")
 	if !bytes.Equal(s.awaitFile(initech, atInitech.Key), content) {
 		t.Error("initech has another file")
 	}
@@ -163,5 +157,5 @@ func TestReadersAndKeyRotation(t *testing.T) {
 	undo.Hash = plan.Hash
 	_, err = s.rig.Agents[globex].Admin().UndoEdits(s.ctx, undo)
 	s.must(err)
-	s.await(initech, "Scanner||blue|0")
+	s.await(initech, "Scanner|secret|blue|1")
 }

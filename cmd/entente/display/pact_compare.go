@@ -99,7 +99,7 @@ func changedFields(earlier []*pact.Pact, next *pact.Pact, matches func(old, f *p
 			for i := range t.Fields {
 				old := &t.Fields[i]
 				if f, _ := now.Field(old.Name); matches(old, f) {
-					names = append(names, string(next.ScopeName(t.Name, old)))
+					names = append(names, qualifiedName(next, t.Name, old))
 				}
 			}
 		}

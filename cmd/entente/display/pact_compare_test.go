@@ -14,7 +14,6 @@ func TestWarnings(t *testing.T) {
 	both := []crdt.Site{"acme", "globex"}
 	invite := func(p *pact.Pact) { p.Members = []crdt.Site{"acme", "globex", "initech"} }
 	remove := func(p *pact.Pact) { p.Fields = p.Fields[2:] }
-	limit := func(p *pact.Pact) { p.Fields[1].Readers = both }
 	retype := func(p *pact.Pact) { p.Fields[1] = pact.Field{Name: "note", Type: pact.TypeDate, Since: p.Version} }
 	type changes = []func(*pact.Pact)
 	for name, tc := range map[string]struct {
@@ -24,7 +23,6 @@ func TestWarnings(t *testing.T) {
 		"new member":            {changes: changes{invite}},
 		"no new member":         {changes: changes{invite, remove}},
 		"removed earlier":       {changes: changes{remove, func(*pact.Pact) {}, invite}},
-		"limited earlier":       {changes: changes{limit, invite}},
 		"removed record type":   {changes: changes{func(p *pact.Pact) { p.Related = nil }, invite}},
 		"other type":            {changes{retype}, "existing values of note stop syncing"},
 		"other type in a file":  {changes{retype, func(p *pact.Pact) { p.Fields[1].Type = pact.TypeBool }}, "existing values of note stop syncing"},
@@ -37,7 +35,7 @@ func TestWarnings(t *testing.T) {
 		p := pact.Pact{
 			Name: "ops", Version: 1, Members: both, Record: "ticket",
 			Fields: []pact.Field{
-				{Name: "cost", Type: pact.TypeText, Readers: both}, // never under the general key
+				{Name: "cost", Type: pact.TypeText},
 				{Name: "note", Type: pact.TypeText, MaxLength: 10},
 				{Name: "status", Type: pact.TypeEnum, Values: []string{"new", "done"}},
 			},

@@ -119,10 +119,10 @@ func explainField(p *pact.Pact, name string) (s sentences) {
 	for _, t := range p.RecordTypes() {
 		for i := range t.Fields {
 			f := &t.Fields[i]
-			if string(p.ScopeName(t.Name, f)) != name {
+			if qualifiedName(p, t.Name, f) != name {
 				continue
 			}
-			s = append(sentences{"Changed by " + membersAmong(p, f.Writers) + ".", "Seen by " + membersAmong(p, f.Readers) + "."}, fieldRules(f)...)
+			s = append(sentences{"Changed by " + membersAmong(p, f.Writers) + "."}, fieldRules(f)...)
 			for j := range f.Parts {
 				for _, rule := range fieldRules(&f.Parts[j]) {
 					s.add(true, "Part %s: %s", f.Parts[j].Name, rule)

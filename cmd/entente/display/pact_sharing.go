@@ -26,8 +26,8 @@ type PactField struct {
 	Name       string
 	Definition *pact.Field
 	Direction  Direction
-	// Writers and Readers name the current members, or are "all members".
-	Writers, Readers string
+	// Writers names the current members that may write the field, or is "all members".
+	Writers string
 	// Rules has a sentence for each other term of the field that differs from the default.
 	Rules []string
 }
@@ -37,7 +37,7 @@ func PactFields(p *pact.Pact, site crdt.Site) (fields []PactField) {
 	for _, t := range p.RecordTypes() {
 		for i := range t.Fields {
 			f := &t.Fields[i]
-			whole := PactField{string(p.ScopeName(t.Name, f)), f, direction(p, f, site), membersAmong(p, f.Writers), membersAmong(p, f.Readers), fieldRules(f)}
+			whole := PactField{qualifiedName(p, t.Name, f), f, direction(p, f, site), membersAmong(p, f.Writers), fieldRules(f)}
 			fields = append(fields, whole)
 			for j := range f.Parts {
 				part := whole
@@ -50,11 +50,17 @@ func PactFields(p *pact.Pact, site crdt.Site) (fields []PactField) {
 	return fields
 }
 
-func direction(p *pact.Pact, f *pact.Field, site crdt.Site) Direction {
-	others := func(may func(crdt.Site) bool) bool {
-		return slices.ContainsFunc(p.Members, func(m crdt.Site) bool { return m != site && may(m) })
+// qualifiedName returns the PactField.Name of the field f of the record type typ.
+func qualifiedName(p *pact.Pact, typ crdt.Type, f *pact.Field) string {
+	if typ != p.Whole().Record {
+		return string(typ) + "." + string(f.Name)
 	}
-	switch sends, receives := f.MayWrite(site) && others(f.MayRead), f.MayRead(site) && others(f.MayWrite); {
+	return string(f.Name)
+}
+
+func direction(p *pact.Pact, f *pact.Field, site crdt.Site) Direction {
+	others := lists.Without(p.Members, func(m crdt.Site) bool { return m == site })
+	switch sends, receives := f.MayWrite(site) && len(others) > 0, slices.ContainsFunc(others, f.MayWrite); {
 	case len(p.Members) == 1 && !p.Ended():
 		return Internal
 	case sends && receives:
@@ -67,7 +73,7 @@ func direction(p *pact.Pact, f *pact.Field, site crdt.Site) Direction {
 	return NotShared
 }
 
-// membersAmong names the current members in a list of writers or readers, which is empty for all.
+// membersAmong names the current members in a list of writers, which is empty for all.
 func membersAmong(p *pact.Pact, sites []crdt.Site) string {
 	if len(sites) == 0 {
 		return "all members"

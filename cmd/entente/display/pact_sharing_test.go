@@ -14,7 +14,7 @@ import (
 func describe(p *pact.Pact) string {
 	text := fmt.Sprintln(PactRules(p))
 	for _, f := range PactFields(p, "acme") {
-		text += fmt.Sprintln(f.Name, f.Definition.Type, f.Definition.To, f.Definition.Values, f.Direction, f.Writers, f.Readers, f.Rules)
+		text += fmt.Sprintln(f.Name, f.Definition.Type, f.Definition.To, f.Definition.Values, f.Direction, f.Writers, f.Rules)
 	}
 	return text
 }

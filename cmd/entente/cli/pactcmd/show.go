@@ -135,8 +135,8 @@ func writeActive(w *render.Text, info *adminv1.PactInfo, self *adminv1.PactAgent
 	}
 	fmt.Fprintf(w, "version %d (%s) has the members %s\n\n", info.Active.Number, short(info.Active.Hash), display.Join(info.Active.Members))
 	writeSharing(w, terms, crdt.Site(self.Site))
-	for _, k := range info.Keys {
-		fmt.Fprintf(w, "This agent encrypts %s with key %s, created on %s.\n", cmp.Or(k.Scope, "values"), k.Id, dateTime(k.CreatedAt))
+	if k := info.Key; k != nil {
+		fmt.Fprintf(w, "This agent encrypts values with key %s, created on %s.\n", k.Id, dateTime(k.CreatedAt))
 	}
 	fmt.Fprintln(w)
 	writeAgents(w, info.Active.Agents, self)

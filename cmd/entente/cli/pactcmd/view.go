@@ -33,7 +33,7 @@ func quoted(text string) string {
 
 // writeSharing describes what p shares, and in which direction, from the point of view of site.
 func writeSharing(w *render.Text, p *pact.Pact, site crdt.Site) {
-	header := []any{"FIELD", "TYPE", "DIRECTION", "WRITTEN BY", "READ BY"}
+	header := []any{"FIELD", "TYPE", "DIRECTION", "WRITTEN BY"}
 	inlineRules := p.Table != nil // every column has a rule, so a separate list would repeat them all
 	if inlineRules {
 		header = append(header, "RULES")
@@ -44,7 +44,7 @@ func writeSharing(w *render.Text, p *pact.Pact, site crdt.Site) {
 		if f.Definition.To != "" {
 			typ += " to " + string(f.Definition.To)
 		}
-		row := []any{f.Name, typ, string(f.Direction), f.Writers, f.Readers}
+		row := []any{f.Name, typ, string(f.Direction), f.Writers}
 		if inlineRules {
 			row = append(row, strings.Join(f.Rules, " "))
 		}

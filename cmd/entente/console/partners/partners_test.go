@@ -76,7 +76,7 @@ func invitation(inviter *adminv1.PactAgent, site string, document []byte) *admin
 func setUp(t *testing.T) (*fakeAgent, *webtest.Client) {
 	v := ticketVersion(1, nil)
 	a := &fakeAgent{
-		info: &adminv1.PactInfo{Name: "ops", State: adminv1.PactState_PACT_STATE_ACTIVE, Active: v, History: []*adminv1.PactVersion{v}, Keys: []*adminv1.PactKey{{CreatedAt: now}}},
+		info: &adminv1.PactInfo{Name: "ops", State: adminv1.PactState_PACT_STATE_ACTIVE, Active: v, History: []*adminv1.PactVersion{v}, Key: &adminv1.PactKey{CreatedAt: now}},
 		status: &adminv1.AgentStatus{
 			Hub: &adminv1.UplinkStatus{Connected: true}, Systems: []*adminv1.SystemStatus{{System: "jira", Pact: "ops"}},
 			Pacts: []*adminv1.PactStatus{{Pact: "ops", Outbox: 3, Partners: []*adminv1.PartnerStatus{{Site: "globex", Connected: true, Syncing: true}}}},

@@ -967,7 +967,7 @@ type ExplainRecordResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Site   string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
 	Record *SharedRecord          `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
-	// The fields that this site may read, in the pact's order.
+	// The fields, in the pact's order.
 	Fields []*ExplainFieldResponse `protobuf:"bytes,3,rep,name=fields,proto3" json:"fields,omitempty"`
 	// True if the pact keeps history, which an undo needs.
 	KeepsHistory bool `protobuf:"varint,4,opt,name=keeps_history,json=keepsHistory,proto3" json:"keeps_history,omitempty"`

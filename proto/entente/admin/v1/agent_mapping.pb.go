@@ -597,7 +597,7 @@ type EditDraftResponse struct {
 	// True if the errors are only differences from the system and from its other bindings.
 	Compiles bool     `protobuf:"varint,25,opt,name=compiles,proto3" json:"compiles,omitempty"`
 	Trigger  *Trigger `protobuf:"bytes,10,opt,name=trigger,proto3" json:"trigger,omitempty"`
-	// One for each pact field that this site may read, the required ones first.
+	// One for each pact field, the required ones first.
 	Rules       []*FieldRule  `protobuf:"bytes,11,rep,name=rules,proto3" json:"rules,omitempty"`
 	LocalFields []*LocalField `protobuf:"bytes,12,rep,name=local_fields,json=localFields,proto3" json:"local_fields,omitempty"`
 	// Why the system's fields could not be loaded. local_fields then has the last known ones.

@@ -116,8 +116,8 @@ type PactInfo struct {
 	// The proposals for the next version, oldest first.
 	Proposals   []*PactVersion    `protobuf:"bytes,5,rep,name=proposals,proto3" json:"proposals,omitempty"`
 	Invitations []*PactInvitation `protobuf:"bytes,6,rep,name=invitations,proto3" json:"invitations,omitempty"`
-	// The keys with which this agent encrypts.
-	Keys    []*PactKey    `protobuf:"bytes,7,rep,name=keys,proto3" json:"keys,omitempty"`
+	// The key with which this agent encrypts, if it has one.
+	Key     *PactKey      `protobuf:"bytes,7,opt,name=key,proto3" json:"key,omitempty"`
 	Notices []*PactNotice `protobuf:"bytes,8,rep,name=notices,proto3" json:"notices,omitempty"`
 	// True if the hub lacks entries of this agent and their upload has failed. It is retried.
 	UploadPending bool `protobuf:"varint,9,opt,name=upload_pending,json=uploadPending,proto3" json:"upload_pending,omitempty"`
@@ -201,9 +201,9 @@ func (x *PactInfo) GetInvitations() []*PactInvitation {
 	return nil
 }
 
-func (x *PactInfo) GetKeys() []*PactKey {
+func (x *PactInfo) GetKey() *PactKey {
 	if x != nil {
-		return x.Keys
+		return x.Key
 	}
 	return nil
 }
@@ -670,10 +670,8 @@ func (x *PactInvitation) GetTemplate() string {
 }
 
 type PactKey struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// The field with limited readers that the key is for; empty for all other fields.
-	Scope         string                 `protobuf:"bytes,2,opt,name=scope,proto3" json:"scope,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	CreatedAt     *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -712,13 +710,6 @@ func (*PactKey) Descriptor() ([]byte, []int) {
 func (x *PactKey) GetId() string {
 	if x != nil {
 		return x.Id
-	}
-	return ""
-}
-
-func (x *PactKey) GetScope() string {
-	if x != nil {
-		return x.Scope
 	}
 	return ""
 }
@@ -2728,15 +2719,15 @@ var File_entente_admin_v1_agent_pacts_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_pacts.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x82\x04\n" +
+	"\"entente/admin/v1/agent_pacts.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x80\x04\n" +
 	"\bPactInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.entente.admin.v1.PactStateR\x05state\x125\n" +
 	"\x06active\x18\x03 \x01(\v2\x1d.entente.admin.v1.PactVersionR\x06active\x127\n" +
 	"\ahistory\x18\x04 \x03(\v2\x1d.entente.admin.v1.PactVersionR\ahistory\x12;\n" +
 	"\tproposals\x18\x05 \x03(\v2\x1d.entente.admin.v1.PactVersionR\tproposals\x12B\n" +
-	"\vinvitations\x18\x06 \x03(\v2 .entente.admin.v1.PactInvitationR\vinvitations\x12-\n" +
-	"\x04keys\x18\a \x03(\v2\x19.entente.admin.v1.PactKeyR\x04keys\x126\n" +
+	"\vinvitations\x18\x06 \x03(\v2 .entente.admin.v1.PactInvitationR\vinvitations\x12+\n" +
+	"\x03key\x18\a \x01(\v2\x19.entente.admin.v1.PactKeyR\x03key\x126\n" +
 	"\anotices\x18\b \x03(\v2\x1c.entente.admin.v1.PactNoticeR\anotices\x12%\n" +
 	"\x0eupload_pending\x18\t \x01(\bR\ruploadPending\x12\x1e\n" +
 	"\n" +
@@ -2783,10 +2774,9 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\bdocument\x18\x06 \x01(\fR\bdocument\x123\n" +
 	"\x06agents\x18\a \x03(\v2\x1b.entente.admin.v1.PactAgentR\x06agents\x12\x12\n" +
 	"\x04hash\x18\b \x01(\tR\x04hash\x12\x1a\n" +
-	"\btemplate\x18\t \x01(\tR\btemplate\"j\n" +
+	"\btemplate\x18\t \x01(\tR\btemplate\"T\n" +
 	"\aPactKey\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
-	"\x05scope\x18\x02 \x01(\tR\x05scope\x129\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x129\n" +
 	"\n" +
 	"created_at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\"j\n" +
 	"\n" +
@@ -3020,7 +3010,7 @@ var file_entente_admin_v1_agent_pacts_proto_depIdxs = []int32{
 	2,  // 2: entente.admin.v1.PactInfo.history:type_name -> entente.admin.v1.PactVersion
 	2,  // 3: entente.admin.v1.PactInfo.proposals:type_name -> entente.admin.v1.PactVersion
 	6,  // 4: entente.admin.v1.PactInfo.invitations:type_name -> entente.admin.v1.PactInvitation
-	7,  // 5: entente.admin.v1.PactInfo.keys:type_name -> entente.admin.v1.PactKey
+	7,  // 5: entente.admin.v1.PactInfo.key:type_name -> entente.admin.v1.PactKey
 	8,  // 6: entente.admin.v1.PactInfo.notices:type_name -> entente.admin.v1.PactNotice
 	3,  // 7: entente.admin.v1.PactVersion.agents:type_name -> entente.admin.v1.PactAgent
 	44, // 8: entente.admin.v1.PactVersion.proposed_at:type_name -> google.protobuf.Timestamp

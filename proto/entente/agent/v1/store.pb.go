@@ -680,52 +680,6 @@ func (x *KeyFields) GetFields() []string {
 	return nil
 }
 
-// HiddenScopes lists the fields of a pact that this site was not allowed to read when the
-// agent last started.
-type HiddenScopes struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Scopes        []string               `protobuf:"bytes,1,rep,name=scopes" json:"scopes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *HiddenScopes) Reset() {
-	*x = HiddenScopes{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *HiddenScopes) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*HiddenScopes) ProtoMessage() {}
-
-func (x *HiddenScopes) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use HiddenScopes.ProtoReflect.Descriptor instead.
-func (*HiddenScopes) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{9}
-}
-
-func (x *HiddenScopes) GetScopes() []string {
-	if x != nil {
-		return x.Scopes
-	}
-	return nil
-}
-
 // DisclosureScan is the progress of giving later members the keys of a pact's current values.
 type DisclosureScan struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -742,7 +696,7 @@ type DisclosureScan struct {
 
 func (x *DisclosureScan) Reset() {
 	*x = DisclosureScan{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -754,7 +708,7 @@ func (x *DisclosureScan) String() string {
 func (*DisclosureScan) ProtoMessage() {}
 
 func (x *DisclosureScan) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -767,7 +721,7 @@ func (x *DisclosureScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisclosureScan.ProtoReflect.Descriptor instead.
 func (*DisclosureScan) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{10}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DisclosureScan) GetVersion() uint32 {
@@ -812,7 +766,7 @@ type KeyWaitCounts struct {
 
 func (x *KeyWaitCounts) Reset() {
 	*x = KeyWaitCounts{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -824,7 +778,7 @@ func (x *KeyWaitCounts) String() string {
 func (*KeyWaitCounts) ProtoMessage() {}
 
 func (x *KeyWaitCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -837,7 +791,7 @@ func (x *KeyWaitCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyWaitCounts.ProtoReflect.Descriptor instead.
 func (*KeyWaitCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{11}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *KeyWaitCounts) GetAll() int64 {
@@ -892,7 +846,7 @@ type OutboxState struct {
 
 func (x *OutboxState) Reset() {
 	*x = OutboxState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -904,7 +858,7 @@ func (x *OutboxState) String() string {
 func (*OutboxState) ProtoMessage() {}
 
 func (x *OutboxState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -917,7 +871,7 @@ func (x *OutboxState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxState.ProtoReflect.Descriptor instead.
 func (*OutboxState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{12}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *OutboxState) GetNext() uint64 {
@@ -991,7 +945,7 @@ type OutboxPage struct {
 
 func (x *OutboxPage) Reset() {
 	*x = OutboxPage{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1003,7 +957,7 @@ func (x *OutboxPage) String() string {
 func (*OutboxPage) ProtoMessage() {}
 
 func (x *OutboxPage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1016,7 +970,7 @@ func (x *OutboxPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxPage.ProtoReflect.Descriptor instead.
 func (*OutboxPage) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *OutboxPage) GetFirst() *OpID {
@@ -1081,7 +1035,7 @@ type ShadowFieldDetails struct {
 
 func (x *ShadowFieldDetails) Reset() {
 	*x = ShadowFieldDetails{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1093,7 +1047,7 @@ func (x *ShadowFieldDetails) String() string {
 func (*ShadowFieldDetails) ProtoMessage() {}
 
 func (x *ShadowFieldDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1106,7 +1060,7 @@ func (x *ShadowFieldDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShadowFieldDetails.ProtoReflect.Descriptor instead.
 func (*ShadowFieldDetails) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ShadowFieldDetails) GetEchoWritten() string {
@@ -1193,7 +1147,7 @@ type OverwrittenValue struct {
 
 func (x *OverwrittenValue) Reset() {
 	*x = OverwrittenValue{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1205,7 +1159,7 @@ func (x *OverwrittenValue) String() string {
 func (*OverwrittenValue) ProtoMessage() {}
 
 func (x *OverwrittenValue) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1218,7 +1172,7 @@ func (x *OverwrittenValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverwrittenValue.ProtoReflect.Descriptor instead.
 func (*OverwrittenValue) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{15}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OverwrittenValue) GetReason() string {
@@ -1269,7 +1223,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1281,7 +1235,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1294,7 +1248,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Transition) GetTarget() *OpID {
@@ -1331,7 +1285,7 @@ type Debounce struct {
 
 func (x *Debounce) Reset() {
 	*x = Debounce{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1343,7 +1297,7 @@ func (x *Debounce) String() string {
 func (*Debounce) ProtoMessage() {}
 
 func (x *Debounce) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1356,7 +1310,7 @@ func (x *Debounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Debounce.ProtoReflect.Descriptor instead.
 func (*Debounce) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Debounce) GetDigest() string {
@@ -1399,7 +1353,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1411,7 +1365,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1424,7 +1378,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Link) GetRecord() []byte {
@@ -1467,7 +1421,7 @@ type FormerLink struct {
 
 func (x *FormerLink) Reset() {
 	*x = FormerLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1479,7 +1433,7 @@ func (x *FormerLink) String() string {
 func (*FormerLink) ProtoMessage() {}
 
 func (x *FormerLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1492,7 +1446,7 @@ func (x *FormerLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerLink.ProtoReflect.Descriptor instead.
 func (*FormerLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FormerLink) GetRecord() []byte {
@@ -1576,7 +1530,7 @@ type FormerOriginal struct {
 
 func (x *FormerOriginal) Reset() {
 	*x = FormerOriginal{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1588,7 +1542,7 @@ func (x *FormerOriginal) String() string {
 func (*FormerOriginal) ProtoMessage() {}
 
 func (x *FormerOriginal) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1601,7 +1555,7 @@ func (x *FormerOriginal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerOriginal.ProtoReflect.Descriptor instead.
 func (*FormerOriginal) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FormerOriginal) GetKey() string {
@@ -1632,7 +1586,7 @@ type LinkCount struct {
 
 func (x *LinkCount) Reset() {
 	*x = LinkCount{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1644,7 +1598,7 @@ func (x *LinkCount) String() string {
 func (*LinkCount) ProtoMessage() {}
 
 func (x *LinkCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1657,7 +1611,7 @@ func (x *LinkCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCount.ProtoReflect.Descriptor instead.
 func (*LinkCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *LinkCount) GetLinked() int64 {
@@ -1706,7 +1660,7 @@ type EntryLink struct {
 
 func (x *EntryLink) Reset() {
 	*x = EntryLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1672,7 @@ func (x *EntryLink) String() string {
 func (*EntryLink) ProtoMessage() {}
 
 func (x *EntryLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1685,7 @@ func (x *EntryLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryLink.ProtoReflect.Descriptor instead.
 func (*EntryLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EntryLink) GetChild() []byte {
@@ -1807,7 +1761,7 @@ type ChildLink struct {
 
 func (x *ChildLink) Reset() {
 	*x = ChildLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1819,7 +1773,7 @@ func (x *ChildLink) String() string {
 func (*ChildLink) ProtoMessage() {}
 
 func (x *ChildLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1832,7 +1786,7 @@ func (x *ChildLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildLink.ProtoReflect.Descriptor instead.
 func (*ChildLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ChildLink) GetEntryPath() string {
@@ -1852,7 +1806,7 @@ type LeftoverEntries struct {
 
 func (x *LeftoverEntries) Reset() {
 	*x = LeftoverEntries{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1864,7 +1818,7 @@ func (x *LeftoverEntries) String() string {
 func (*LeftoverEntries) ProtoMessage() {}
 
 func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1877,7 +1831,7 @@ func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftoverEntries.ProtoReflect.Descriptor instead.
 func (*LeftoverEntries) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *LeftoverEntries) GetKey() string {
@@ -1897,7 +1851,7 @@ type UnlinkedRecord struct {
 
 func (x *UnlinkedRecord) Reset() {
 	*x = UnlinkedRecord{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1909,7 +1863,7 @@ func (x *UnlinkedRecord) String() string {
 func (*UnlinkedRecord) ProtoMessage() {}
 
 func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1922,7 +1876,7 @@ func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkedRecord.ProtoReflect.Descriptor instead.
 func (*UnlinkedRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UnlinkedRecord) GetOutOfScope() bool {
@@ -1944,7 +1898,7 @@ type JournalPage struct {
 
 func (x *JournalPage) Reset() {
 	*x = JournalPage{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1956,7 +1910,7 @@ func (x *JournalPage) String() string {
 func (*JournalPage) ProtoMessage() {}
 
 func (x *JournalPage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1969,7 +1923,7 @@ func (x *JournalPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPage.ProtoReflect.Descriptor instead.
 func (*JournalPage) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JournalPage) GetAtMillis() int64 {
@@ -2007,7 +1961,7 @@ type JournalLines struct {
 
 func (x *JournalLines) Reset() {
 	*x = JournalLines{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2019,7 +1973,7 @@ func (x *JournalLines) String() string {
 func (*JournalLines) ProtoMessage() {}
 
 func (x *JournalLines) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2032,7 +1986,7 @@ func (x *JournalLines) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalLines.ProtoReflect.Descriptor instead.
 func (*JournalLines) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JournalLines) GetTemplates() []*JournalTemplate {
@@ -2060,7 +2014,7 @@ type JournalIndex struct {
 
 func (x *JournalIndex) Reset() {
 	*x = JournalIndex{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2072,7 +2026,7 @@ func (x *JournalIndex) String() string {
 func (*JournalIndex) ProtoMessage() {}
 
 func (x *JournalIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2085,7 +2039,7 @@ func (x *JournalIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalIndex.ProtoReflect.Descriptor instead.
 func (*JournalIndex) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JournalIndex) GetHashes() []uint32 {
@@ -2113,7 +2067,7 @@ type JournalPart struct {
 
 func (x *JournalPart) Reset() {
 	*x = JournalPart{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2125,7 +2079,7 @@ func (x *JournalPart) String() string {
 func (*JournalPart) ProtoMessage() {}
 
 func (x *JournalPart) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2138,7 +2092,7 @@ func (x *JournalPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPart.ProtoReflect.Descriptor instead.
 func (*JournalPart) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JournalPart) GetBytes() int64 {
@@ -2168,7 +2122,7 @@ type JournalState struct {
 
 func (x *JournalState) Reset() {
 	*x = JournalState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2180,7 +2134,7 @@ func (x *JournalState) String() string {
 func (*JournalState) ProtoMessage() {}
 
 func (x *JournalState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2193,7 +2147,7 @@ func (x *JournalState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalState.ProtoReflect.Descriptor instead.
 func (*JournalState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JournalState) GetBytes() int64 {
@@ -2243,7 +2197,7 @@ type JournalTemplate struct {
 
 func (x *JournalTemplate) Reset() {
 	*x = JournalTemplate{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2255,7 +2209,7 @@ func (x *JournalTemplate) String() string {
 func (*JournalTemplate) ProtoMessage() {}
 
 func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2268,7 +2222,7 @@ func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalTemplate.ProtoReflect.Descriptor instead.
 func (*JournalTemplate) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JournalTemplate) GetKind() string {
@@ -2358,7 +2312,7 @@ type BindingVersion struct {
 
 func (x *BindingVersion) Reset() {
 	*x = BindingVersion{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2370,7 +2324,7 @@ func (x *BindingVersion) String() string {
 func (*BindingVersion) ProtoMessage() {}
 
 func (x *BindingVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2383,7 +2337,7 @@ func (x *BindingVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindingVersion.ProtoReflect.Descriptor instead.
 func (*BindingVersion) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *BindingVersion) GetNumber() uint64 {
@@ -2455,7 +2409,7 @@ type ActiveBinding struct {
 
 func (x *ActiveBinding) Reset() {
 	*x = ActiveBinding{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2467,7 +2421,7 @@ func (x *ActiveBinding) String() string {
 func (*ActiveBinding) ProtoMessage() {}
 
 func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2480,7 +2434,7 @@ func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveBinding.ProtoReflect.Descriptor instead.
 func (*ActiveBinding) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ActiveBinding) GetNumber() uint64 {
@@ -2507,7 +2461,7 @@ type PactOrigin struct {
 
 func (x *PactOrigin) Reset() {
 	*x = PactOrigin{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2519,7 +2473,7 @@ func (x *PactOrigin) String() string {
 func (*PactOrigin) ProtoMessage() {}
 
 func (x *PactOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2532,7 +2486,7 @@ func (x *PactOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactOrigin.ProtoReflect.Descriptor instead.
 func (*PactOrigin) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PactOrigin) GetId() []byte {
@@ -2554,7 +2508,7 @@ type BoundSystem struct {
 
 func (x *BoundSystem) Reset() {
 	*x = BoundSystem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2566,7 +2520,7 @@ func (x *BoundSystem) String() string {
 func (*BoundSystem) ProtoMessage() {}
 
 func (x *BoundSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2579,7 +2533,7 @@ func (x *BoundSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundSystem.ProtoReflect.Descriptor instead.
 func (*BoundSystem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *BoundSystem) GetPact() string {
@@ -2619,7 +2573,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2585,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +2598,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Undo) GetNumber() uint64 {
@@ -2709,7 +2663,7 @@ type UndoItem struct {
 
 func (x *UndoItem) Reset() {
 	*x = UndoItem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2721,7 +2675,7 @@ func (x *UndoItem) String() string {
 func (*UndoItem) ProtoMessage() {}
 
 func (x *UndoItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2734,7 +2688,7 @@ func (x *UndoItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoItem.ProtoReflect.Descriptor instead.
 func (*UndoItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{37}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *UndoItem) GetRecord() []byte {
@@ -2776,7 +2730,7 @@ type Usage_Site struct {
 
 func (x *Usage_Site) Reset() {
 	*x = Usage_Site{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2788,7 +2742,7 @@ func (x *Usage_Site) String() string {
 func (*Usage_Site) ProtoMessage() {}
 
 func (x *Usage_Site) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2837,7 +2791,7 @@ type OutboxPage_Exception struct {
 
 func (x *OutboxPage_Exception) Reset() {
 	*x = OutboxPage_Exception{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2849,7 +2803,7 @@ func (x *OutboxPage_Exception) String() string {
 func (*OutboxPage_Exception) ProtoMessage() {}
 
 func (x *OutboxPage_Exception) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2862,7 +2816,7 @@ func (x *OutboxPage_Exception) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxPage_Exception.ProtoReflect.Descriptor instead.
 func (*OutboxPage_Exception) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13, 0}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{12, 0}
 }
 
 func (x *OutboxPage_Exception) GetIndex() uint32 {
@@ -2950,9 +2904,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x06origin\x18\x03 \x01(\v2\x1a.entente.agent.v1.PositionR\x06origin\x12\x1c\n" +
 	"\tsignature\x18\x04 \x01(\fR\tsignature\"#\n" +
 	"\tKeyFields\x12\x16\n" +
-	"\x06fields\x18\x01 \x03(\tR\x06fields\"&\n" +
-	"\fHiddenScopes\x12\x16\n" +
-	"\x06scopes\x18\x01 \x03(\tR\x06scopes\"n\n" +
+	"\x06fields\x18\x01 \x03(\tR\x06fields\"n\n" +
 	"\x0eDisclosureScan\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\fR\x04next\x12\x12\n" +
@@ -3136,7 +3088,7 @@ func file_entente_agent_v1_store_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_store_proto_rawDescData
 }
 
-var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*Feed)(nil),                 // 0: entente.agent.v1.Feed
 	(*Buckets)(nil),              // 1: entente.agent.v1.Buckets
@@ -3147,70 +3099,69 @@ var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*StoredBatch)(nil),          // 6: entente.agent.v1.StoredBatch
 	(*Echo)(nil),                 // 7: entente.agent.v1.Echo
 	(*KeyFields)(nil),            // 8: entente.agent.v1.KeyFields
-	(*HiddenScopes)(nil),         // 9: entente.agent.v1.HiddenScopes
-	(*DisclosureScan)(nil),       // 10: entente.agent.v1.DisclosureScan
-	(*KeyWaitCounts)(nil),        // 11: entente.agent.v1.KeyWaitCounts
-	(*OutboxState)(nil),          // 12: entente.agent.v1.OutboxState
-	(*OutboxPage)(nil),           // 13: entente.agent.v1.OutboxPage
-	(*ShadowFieldDetails)(nil),   // 14: entente.agent.v1.ShadowFieldDetails
-	(*OverwrittenValue)(nil),     // 15: entente.agent.v1.OverwrittenValue
-	(*Transition)(nil),           // 16: entente.agent.v1.Transition
-	(*Debounce)(nil),             // 17: entente.agent.v1.Debounce
-	(*Link)(nil),                 // 18: entente.agent.v1.Link
-	(*FormerLink)(nil),           // 19: entente.agent.v1.FormerLink
-	(*FormerOriginal)(nil),       // 20: entente.agent.v1.FormerOriginal
-	(*LinkCount)(nil),            // 21: entente.agent.v1.LinkCount
-	(*EntryLink)(nil),            // 22: entente.agent.v1.EntryLink
-	(*ChildLink)(nil),            // 23: entente.agent.v1.ChildLink
-	(*LeftoverEntries)(nil),      // 24: entente.agent.v1.LeftoverEntries
-	(*UnlinkedRecord)(nil),       // 25: entente.agent.v1.UnlinkedRecord
-	(*JournalPage)(nil),          // 26: entente.agent.v1.JournalPage
-	(*JournalLines)(nil),         // 27: entente.agent.v1.JournalLines
-	(*JournalIndex)(nil),         // 28: entente.agent.v1.JournalIndex
-	(*JournalPart)(nil),          // 29: entente.agent.v1.JournalPart
-	(*JournalState)(nil),         // 30: entente.agent.v1.JournalState
-	(*JournalTemplate)(nil),      // 31: entente.agent.v1.JournalTemplate
-	(*BindingVersion)(nil),       // 32: entente.agent.v1.BindingVersion
-	(*ActiveBinding)(nil),        // 33: entente.agent.v1.ActiveBinding
-	(*PactOrigin)(nil),           // 34: entente.agent.v1.PactOrigin
-	(*BoundSystem)(nil),          // 35: entente.agent.v1.BoundSystem
-	(*Undo)(nil),                 // 36: entente.agent.v1.Undo
-	(*UndoItem)(nil),             // 37: entente.agent.v1.UndoItem
-	(*Usage_Site)(nil),           // 38: entente.agent.v1.Usage.Site
-	(*OutboxPage_Exception)(nil), // 39: entente.agent.v1.OutboxPage.Exception
-	(*Position)(nil),             // 40: entente.agent.v1.Position
-	(*OpID)(nil),                 // 41: entente.agent.v1.OpID
-	(*LocalValue)(nil),           // 42: entente.agent.v1.LocalValue
-	(*Base)(nil),                 // 43: entente.agent.v1.Base
+	(*DisclosureScan)(nil),       // 9: entente.agent.v1.DisclosureScan
+	(*KeyWaitCounts)(nil),        // 10: entente.agent.v1.KeyWaitCounts
+	(*OutboxState)(nil),          // 11: entente.agent.v1.OutboxState
+	(*OutboxPage)(nil),           // 12: entente.agent.v1.OutboxPage
+	(*ShadowFieldDetails)(nil),   // 13: entente.agent.v1.ShadowFieldDetails
+	(*OverwrittenValue)(nil),     // 14: entente.agent.v1.OverwrittenValue
+	(*Transition)(nil),           // 15: entente.agent.v1.Transition
+	(*Debounce)(nil),             // 16: entente.agent.v1.Debounce
+	(*Link)(nil),                 // 17: entente.agent.v1.Link
+	(*FormerLink)(nil),           // 18: entente.agent.v1.FormerLink
+	(*FormerOriginal)(nil),       // 19: entente.agent.v1.FormerOriginal
+	(*LinkCount)(nil),            // 20: entente.agent.v1.LinkCount
+	(*EntryLink)(nil),            // 21: entente.agent.v1.EntryLink
+	(*ChildLink)(nil),            // 22: entente.agent.v1.ChildLink
+	(*LeftoverEntries)(nil),      // 23: entente.agent.v1.LeftoverEntries
+	(*UnlinkedRecord)(nil),       // 24: entente.agent.v1.UnlinkedRecord
+	(*JournalPage)(nil),          // 25: entente.agent.v1.JournalPage
+	(*JournalLines)(nil),         // 26: entente.agent.v1.JournalLines
+	(*JournalIndex)(nil),         // 27: entente.agent.v1.JournalIndex
+	(*JournalPart)(nil),          // 28: entente.agent.v1.JournalPart
+	(*JournalState)(nil),         // 29: entente.agent.v1.JournalState
+	(*JournalTemplate)(nil),      // 30: entente.agent.v1.JournalTemplate
+	(*BindingVersion)(nil),       // 31: entente.agent.v1.BindingVersion
+	(*ActiveBinding)(nil),        // 32: entente.agent.v1.ActiveBinding
+	(*PactOrigin)(nil),           // 33: entente.agent.v1.PactOrigin
+	(*BoundSystem)(nil),          // 34: entente.agent.v1.BoundSystem
+	(*Undo)(nil),                 // 35: entente.agent.v1.Undo
+	(*UndoItem)(nil),             // 36: entente.agent.v1.UndoItem
+	(*Usage_Site)(nil),           // 37: entente.agent.v1.Usage.Site
+	(*OutboxPage_Exception)(nil), // 38: entente.agent.v1.OutboxPage.Exception
+	(*Position)(nil),             // 39: entente.agent.v1.Position
+	(*OpID)(nil),                 // 40: entente.agent.v1.OpID
+	(*LocalValue)(nil),           // 41: entente.agent.v1.LocalValue
+	(*Base)(nil),                 // 42: entente.agent.v1.Base
 }
 var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	4,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
-	40, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
+	39, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
 	5,  // 2: entente.agent.v1.Feed.reseed:type_name -> entente.agent.v1.Reseed
 	2,  // 3: entente.agent.v1.Buckets.buckets:type_name -> entente.agent.v1.Bucket
-	38, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
+	37, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
 	4,  // 5: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
 	1,  // 6: entente.agent.v1.Echo.buckets:type_name -> entente.agent.v1.Buckets
 	3,  // 7: entente.agent.v1.Echo.usage:type_name -> entente.agent.v1.Usage
-	40, // 8: entente.agent.v1.Echo.origin:type_name -> entente.agent.v1.Position
-	41, // 9: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
-	41, // 10: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
-	41, // 11: entente.agent.v1.OutboxPage.first:type_name -> entente.agent.v1.OpID
-	39, // 12: entente.agent.v1.OutboxPage.exceptions:type_name -> entente.agent.v1.OutboxPage.Exception
-	16, // 13: entente.agent.v1.ShadowFieldDetails.transition:type_name -> entente.agent.v1.Transition
-	17, // 14: entente.agent.v1.ShadowFieldDetails.debounce:type_name -> entente.agent.v1.Debounce
-	42, // 15: entente.agent.v1.OverwrittenValue.locals:type_name -> entente.agent.v1.LocalValue
-	41, // 16: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
-	19, // 17: entente.agent.v1.Link.former:type_name -> entente.agent.v1.FormerLink
-	20, // 18: entente.agent.v1.FormerLink.originals:type_name -> entente.agent.v1.FormerOriginal
-	31, // 19: entente.agent.v1.JournalLines.templates:type_name -> entente.agent.v1.JournalTemplate
-	41, // 20: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
-	41, // 21: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
-	37, // 22: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
-	41, // 23: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
-	41, // 24: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
-	41, // 25: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
-	43, // 26: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
+	39, // 8: entente.agent.v1.Echo.origin:type_name -> entente.agent.v1.Position
+	40, // 9: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
+	40, // 10: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
+	40, // 11: entente.agent.v1.OutboxPage.first:type_name -> entente.agent.v1.OpID
+	38, // 12: entente.agent.v1.OutboxPage.exceptions:type_name -> entente.agent.v1.OutboxPage.Exception
+	15, // 13: entente.agent.v1.ShadowFieldDetails.transition:type_name -> entente.agent.v1.Transition
+	16, // 14: entente.agent.v1.ShadowFieldDetails.debounce:type_name -> entente.agent.v1.Debounce
+	41, // 15: entente.agent.v1.OverwrittenValue.locals:type_name -> entente.agent.v1.LocalValue
+	40, // 16: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
+	18, // 17: entente.agent.v1.Link.former:type_name -> entente.agent.v1.FormerLink
+	19, // 18: entente.agent.v1.FormerLink.originals:type_name -> entente.agent.v1.FormerOriginal
+	30, // 19: entente.agent.v1.JournalLines.templates:type_name -> entente.agent.v1.JournalTemplate
+	40, // 20: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
+	40, // 21: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
+	36, // 22: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
+	40, // 23: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
+	40, // 24: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
+	40, // 25: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
+	42, // 26: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
 	27, // [27:27] is the sub-list for method output_type
 	27, // [27:27] is the sub-list for method input_type
 	27, // [27:27] is the sub-list for extension type_name
@@ -3230,7 +3181,7 @@ func file_entente_agent_v1_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_store_proto_rawDesc), len(file_entente_agent_v1_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   40,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

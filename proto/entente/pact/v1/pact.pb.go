@@ -387,9 +387,8 @@ type Key struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Hash of the secret.
 	Commitment []byte `protobuf:"bytes,1,opt,name=commitment,proto3" json:"commitment,omitempty"`
-	// The field with limited readers that the key is for, "" for all other fields, or
-	// "~id" for the key of record IDs.
-	Scope         string  `protobuf:"bytes,2,opt,name=scope,proto3" json:"scope,omitempty"`
+	// True for the key of record IDs, and false for a key that encrypts values.
+	IsIdKey       bool    `protobuf:"varint,2,opt,name=is_id_key,json=isIdKey,proto3" json:"is_id_key,omitempty"`
 	Wraps         []*Wrap `protobuf:"bytes,3,rep,name=wraps,proto3" json:"wraps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -432,11 +431,11 @@ func (x *Key) GetCommitment() []byte {
 	return nil
 }
 
-func (x *Key) GetScope() string {
+func (x *Key) GetIsIdKey() bool {
 	if x != nil {
-		return x.Scope
+		return x.IsIdKey
 	}
-	return ""
+	return false
 }
 
 func (x *Key) GetWraps() []*Wrap {
@@ -868,12 +867,12 @@ const file_entente_pact_v1_pact_proto_rawDesc = "" +
 	"\n" +
 	"invitation\x18\a \x01(\fR\n" +
 	"invitation\x12+\n" +
-	"\x06id_key\x18\b \x01(\v2\x14.entente.pact.v1.KeyR\x05idKey\"h\n" +
+	"\x06id_key\x18\b \x01(\v2\x14.entente.pact.v1.KeyR\x05idKey\"n\n" +
 	"\x03Key\x12\x1e\n" +
 	"\n" +
 	"commitment\x18\x01 \x01(\fR\n" +
-	"commitment\x12\x14\n" +
-	"\x05scope\x18\x02 \x01(\tR\x05scope\x12+\n" +
+	"commitment\x12\x1a\n" +
+	"\tis_id_key\x18\x02 \x01(\bR\aisIdKey\x12+\n" +
 	"\x05wraps\x18\x03 \x03(\v2\x15.entente.pact.v1.WrapR\x05wraps\"D\n" +
 	"\x04Wrap\x12\x1c\n" +
 	"\trecipient\x18\x01 \x01(\fR\trecipient\x12\x1e\n" +

@@ -761,7 +761,7 @@ type BlobServiceClient interface {
 	// retries.
 	//
 	// The hub does not decode values, so the caller must check that the entry was written
-	// by its own site, and that the receiver is among its readers.
+	// by its own site, and that the receiver is a member of the pact.
 	WatchRequests(ctx context.Context, in *WatchRequestsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchRequestsResponse], error)
 	// Put responds to a request with the blob from the requested offset to its end. The
 	// first message identifies the request, and may refuse it.
@@ -853,7 +853,7 @@ type BlobServiceServer interface {
 	// retries.
 	//
 	// The hub does not decode values, so the caller must check that the entry was written
-	// by its own site, and that the receiver is among its readers.
+	// by its own site, and that the receiver is a member of the pact.
 	WatchRequests(*WatchRequestsRequest, grpc.ServerStreamingServer[WatchRequestsResponse]) error
 	// Put responds to a request with the blob from the requested offset to its end. The
 	// first message identifies the request, and may refuse it.
