@@ -27,7 +27,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/driver/engine"
-	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/driver/transfer"
 	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/agent/health"
@@ -81,7 +80,6 @@ type Agent struct {
 	batches []func() error // opened by dispatch and not started yet; the engine serializes the accesses
 
 	// Run sets these before the first step.
-	abort func() // ends ctx, without time for the writes in progress
 	group *errgroup.Group
 	ctx   context.Context
 }
@@ -126,10 +124,10 @@ func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
 	a := &Agent{config: c, store: db, metrics: c.Hooks.Metrics, started: make(chan struct{})}
 	a.activity = health.LoadActivity(c.Dir, c.Log)
 	var err error
-	if a.systems, err = run.LoadSystems(&a.config, db, a.checkLock); err != nil {
+	if a.systems, err = run.LoadSystems(&a.config, db); err != nil {
 		return nil, err
 	}
-	a.engine = engine.New(engine.Config{Store: db, Core: a.systems.CoreConfig(nil), Now: c.Now, Sink: a.dispatch, Flush: a.startBatches, Committed: a.onCommit, Guard: a.checkLock})
+	a.engine = engine.New(engine.Config{Store: db, Core: a.systems.CoreConfig(nil), Now: c.Now, Sink: a.dispatch, Flush: a.startBatches, Committed: a.onCommit})
 	a.wakeTimer = engine.NewWakeTimer(c.Now, a.engine.Step)
 	pacts := make([]crdt.Pact, len(c.Pacts))
 	for i, p := range c.Pacts {
@@ -231,15 +229,14 @@ func (a *Agent) Run(ctx context.Context) error {
 	if err := datadir.CheckSeed(&a.config, a.store); err != nil {
 		return err
 	}
-	running, stop := context.WithCancelCause(context.WithoutCancel(ctx))
-	defer stop(nil)
-	a.abort = func() { stop(systemio.ErrAborted) }
+	running, stop := context.WithCancel(context.WithoutCancel(ctx))
+	defer stop()
 	a.group, a.ctx = errgroup.WithContext(running)
 	a.group.Go(func() error {
 		select {
 		case <-ctx.Done():
 			a.systems.Drain()
-			stop(nil)
+			stop()
 		case <-a.ctx.Done():
 		}
 		return nil
@@ -271,7 +268,6 @@ func (a *Agent) start(opened event.Opened) error {
 		return err
 	}
 	a.spawn(a.engine.Wait)
-	a.spawn(a.watchLock)
 	a.spawn(func(ctx context.Context) error { return datadir.WatchSpace(ctx, &a.config) })
 	a.spawn(a.wakeTimer.Run)
 	a.spawn(a.webhooks.Run)

@@ -1,12 +1,8 @@
 package agent
 
 import (
-	"context"
-	"time"
-
 	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // The types of a supervised agent.
@@ -34,30 +30,4 @@ func builderAfter(previous *Agent) run.Builder {
 			Handler: a.Handler, Engine: a.engine, Next: builderAfter(a),
 		}, nil
 	}
-}
-
-// lockCheckInterval is how soon an idle agent notices that it has lost its lock.
-const lockCheckInterval = 100 * time.Millisecond
-
-// checkLock aborts the agent if its copy has lost the lock. It runs before every commit and every call
-// to a system, because a process that was suspended continues anywhere, and before any timer fires.
-// Calls in progress are canceled and stay in doubt, as after a crash.
-func (a *Agent) checkLock() error {
-	if a.config.Hooks.CheckLock == nil {
-		return nil
-	}
-	err := a.config.Hooks.CheckLock()
-	if err != nil {
-		a.abort()
-	}
-	return err
-}
-
-func (a *Agent) watchLock(ctx context.Context) error {
-	for a.config.Hooks.CheckLock != nil && retry.Sleep(ctx, lockCheckInterval) {
-		if err := a.checkLock(); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -52,9 +52,6 @@ func (a *Agent) unregisterWebhook(ctx context.Context, settings, url string) err
 	if a.config.UnregisterWebhook == nil {
 		return errors.New("this agent was not started from a configuration file")
 	}
-	if err := a.checkLock(); err != nil {
-		return err
-	}
 	return a.config.UnregisterWebhook(ctx, settings, url)
 }
 

@@ -226,7 +226,6 @@ func (h *Hub) start(ctx context.Context) {
 	wire.RegisterBlobServer(h.grpc, h.server)
 	wire.RegisterPactServer(h.grpc, h.server)
 	wire.RegisterPresenceServer(h.grpc, h.server)
-	wire.RegisterLockServer(h.grpc, h.server)
 	h.tasks.Go(func() { h.ledgers.Run(ctx) })
 	if h.cfg.WebhookRelay != nil {
 		h.startWebhookRelay(ctx)

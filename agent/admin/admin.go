@@ -34,9 +34,6 @@ const (
 // CodeDiskFull is the error code of an agent that is paused because its disk is full.
 const CodeDiskFull = "agent.disk_full"
 
-// CodeStandby is the error code of a copy of an agent that is not the active one.
-const CodeStandby = "agent.standby"
-
 // ReasonAwaitStart is the Pause.Reason of a system whose setup is not finished. Only
 // SyncChange.start ends such a pause.
 const ReasonAwaitStart = "its setup is not finished"
@@ -126,24 +123,19 @@ func Handler(api *API) http.Handler {
 // DiskFullHandler serves the API of an agent whose disk is full. It answers
 // GetAgentStatus, and fails all other calls with the status's first problem.
 func DiskFullHandler(status func() *adminv1.AgentStatus) http.Handler {
-	return StatusOnlyHandler(status, func() error { return DiskFullError(status()) })
+	const procedure = adminv1.AgentServiceGetAgentStatusProcedure
+	mux := http.NewServeMux()
+	mux.Handle(procedure, connect.NewUnaryHandlerSimple(procedure, func(context.Context, *adminv1.GetAgentStatusRequest) (*adminv1.GetAgentStatusResponse, error) {
+		return &adminv1.GetAgentStatusResponse{Status: status()}, nil
+	}, adminrpc.HandlerOptions()))
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { adminrpc.WriteError(w, r, DiskFullError(status())) })
+	return mux
 }
 
 // DiskFullError returns the error for a call to an agent that has the given status because its disk is full.
 func DiskFullError(status *adminv1.AgentStatus) error {
 	p := status.Problems[0]
 	return adminrpc.Unavailablef(CodeDiskFull, "%s", p.Message).WithHint("%s", p.Remedy)
-}
-
-// StatusOnlyHandler answers GetAgentStatus, and fails all other calls with the result of refusal.
-func StatusOnlyHandler(status func() *adminv1.AgentStatus, refusal func() error) http.Handler {
-	const procedure = adminv1.AgentServiceGetAgentStatusProcedure
-	mux := http.NewServeMux()
-	mux.Handle(procedure, connect.NewUnaryHandlerSimple(procedure, func(context.Context, *adminv1.GetAgentStatusRequest) (*adminv1.GetAgentStatusResponse, error) {
-		return &adminv1.GetAgentStatusResponse{Status: status()}, nil
-	}, adminrpc.HandlerOptions()))
-	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { adminrpc.WriteError(w, r, refusal()) })
-	return mux
 }
 
 // Listen creates an agent's admin socket at path, for adminrpc.Serve.

@@ -13,8 +13,6 @@ const (
 	CodeClockSkew           = "clock.skew"
 	CodeConfigRejected      = "config.rejected"
 	CodeRecoveryFile        = "backup.recovery_file"
-	CodeCopiesDiffer        = "failover.copies_differ"
-	CodeStandbyCheckFailed  = "failover.check_failed"
 
 	CodeNoPact        = "pact.none"
 	CodeNoBinding     = "binding.none"

@@ -16,7 +16,6 @@ import (
 	"github.com/entente-sync/entente/agent/health/notify"
 	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/agent/pacts"
-	"github.com/entente-sync/entente/agent/run/failover"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/recording"
 	"github.com/entente-sync/entente/crdt"
@@ -65,13 +64,11 @@ type agentFile struct {
 	JournalDays  int                       `yaml:"journal_days" doc:"days of edit history to keep for entente record trace; default 30"`
 	JournalBytes int64                     `yaml:"journal_bytes" doc:"size above which the oldest edit history is deleted early; default 1 GiB"`
 	SpoolBytes   int64                     `yaml:"spool_bytes" doc:"disk space for attachments in transit; default 1 GiB"`
-	Metrics      string                    `yaml:"metrics" doc:"HOST:PORT for /metrics, /healthz, /readyz and /activez; default none"`
+	Metrics      string                    `yaml:"metrics" doc:"HOST:PORT for /metrics, /healthz and /readyz; default none"`
 	Webhooks     *webhooksFile             `yaml:"webhooks" doc:"listener for the webhooks of the connections; default none"`
 	Bindings     []string                  `yaml:"bindings" doc:"paths of binding files, or of directories whose *.yaml files are bindings"`
 	Connections  map[string]connectionFile `yaml:"connections" doc:"accounts on business systems, by name; several bindings may share one"`
 	Systems      map[string]systemFile     `yaml:"systems" doc:"settings of single systems, by the system name of their binding; the console's setup writes them"`
-
-	Failover failoverFile `yaml:"failover" doc:"run two copies of the agent as active and standby; see docs/operate/agent.md"`
 
 	ManualReload bool `yaml:"manual_reload" doc:"apply changed files only on entente agent reload or SIGHUP; by default they apply within two seconds"`
 
@@ -80,6 +77,11 @@ type agentFile struct {
 	Notifications *notificationsFile `yaml:"notifications" doc:"where to notify administrators of holds, brakes, alarms and paused connections; see docs/manual/15-notifications-and-webhooks.md"`
 
 	Console *configfile.ConsoleSection `yaml:"console" doc:"the web console; default: on loopback, once it has accounts or entente agent console starts it; see docs/manual/01-start.md"`
+}
+
+// RemovedKeys implements yamlfile.HasRemovedKeys.
+func (agentFile) RemovedKeys() map[string]string {
+	return map[string]string{"failover": "remove it, and let a service manager or Kubernetes restart the agent; a restart loses nothing"}
 }
 
 // AgentSchema returns the JSON Schema of an agent's file, including the options of
@@ -112,8 +114,6 @@ type Agent struct {
 	FurtherHubs []FurtherHub
 	// Notifications has no destinations if the file configures none.
 	Notifications notify.Config
-	// Failover is nil unless the file enables it.
-	Failover *failover.Config
 	// ManualReload is agent.Setup.ManualReload.
 	ManualReload bool
 	// ChainWarnings holds the result of ChainWarnings for each system, by name.
@@ -221,7 +221,6 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	webhooks := in.Webhooks.load(r)
 	notifications := in.notifications(r)
 	console := in.Console.Load(r.File, r.key().ReadFile)
-	failoverConfig := in.Failover.load(r)
 	r.checkDuplicates(in, bindings, pacts, rt)
 	systems, connections, opened := r.systems(in, bindings, rt)
 	envs := map[string]connectors.Env{}
@@ -240,14 +239,14 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	}
 	out := &Agent{
 		Metrics: in.Metrics, Envs: envs, Credentials: creds, Dialer: dialer, Notifications: notifications, ManualReload: in.ManualReload,
-		Document: r.Doc, Failover: failoverConfig, ChainWarnings: setNeighbors(in, systems, rt), Secrets: r.secrets(),
+		Document: r.Doc, ChainWarnings: setNeighbors(in, systems, rt), Secrets: r.secrets(),
 		Console: console, FurtherHubs: furtherHubs, DisplayName: in.Metadata.DisplayName,
 		Config: agent.Config{
 			Site: in.Metadata.Site, Name: in.Metadata.Name, Dir: r.Path(in.Dir),
 			Hub: in.Hub.Addresses, Dial: agentDialer(dialer, creds), Pacts: pacts, Systems: systems, Connections: connections,
 			AdminSocket: in.socket(r), JournalRetention: time.Duration(in.JournalDays) * 24 * time.Hour, JournalBytes: in.JournalBytes,
 			SpoolBytes: in.SpoolBytes, Software: rt.Software, Log: rt.Log, Metrics: rt.Metrics,
-			Recovery: creds.Recovery, CertificateExpiry: creds.Expiry, Webhooks: webhooks, File: file, MemberStoredBytes: in.MemberStoredBytes, Alone: in.Failover.Alone,
+			Recovery: creds.Recovery, CertificateExpiry: creds.Expiry, Webhooks: webhooks, File: file, MemberStoredBytes: in.MemberStoredBytes,
 			UnregisterWebhook: (&webhookRemover{*r, in.Dir, rt, opened}).unregister, AtRest: r.key(),
 		},
 	}
@@ -301,7 +300,7 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 		}
 		opened[name] = c
 		connections = append(connections, agent.Connection{
-			Name: name, Connection: c.Connection, Address: c.file.address(), Secret: c.Env.Auth.Secret, LoginID: loginID(c.Env), Webhook: r.webhookSettings(c, in.Webhooks, systems),
+			Name: name, Connection: c.Connection, Address: c.file.address(), Secret: c.Env.Auth.Secret, Webhook: r.webhookSettings(c, in.Webhooks, systems),
 		})
 	}
 	for _, system := range lists.SortedKeys(bindings) {

@@ -227,7 +227,7 @@ func matches(dir string, patterns ...string) (files []string) {
 // replaced and temporary files. The agent must not be running.
 func (s Secrets) EncryptData() error {
 	// The credentials come first, because they decide which key is the right one.
-	return s.encrypt(0, matches(s.dataDir, "credentials*/*.key*", "hubs/*/credentials*/*.key*", "pacts/*", "webhooks/*", "connections/*/*", "*.key", "*.key.new", "failover.json*", "accounts.json*"))
+	return s.encrypt(0, matches(s.dataDir, "credentials*/*.key*", "hubs/*/credentials*/*.key*", "pacts/*", "webhooks/*", "connections/*/*", "*.key", "*.key.new", "accounts.json*"))
 }
 
 // EncryptNamed encrypts the files of Named that have not changed for the time settled, so that it does

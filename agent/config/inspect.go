@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/entente-sync/entente/agent/run/failover"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/platform/configfile"
@@ -31,7 +30,6 @@ func Inspect(path string, specs map[string]connectors.Spec) (*configfile.File, e
 	in.Console.SetDefaults()
 	in.Admin = cmp.Or(in.Admin, configfile.AdminSocket(in.Dir))
 	in.JournalDays = cmp.Or(in.JournalDays, int(spec.DefaultJournalRetention/(24*time.Hour)))
-	in.Failover.Timeout = cmp.Or(in.Failover.Timeout, failover.DefaultTimeout)
 	in.JournalBytes = cmp.Or(in.JournalBytes, spec.DefaultJournalBytes)
 	in.SpoolBytes = cmp.Or(in.SpoolBytes, spec.DefaultSpoolBytes)
 	return r.File, nil

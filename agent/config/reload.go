@@ -132,7 +132,6 @@ func (in *agentFile) fixedKeys(r *reader) []fixedKey {
 		{"/dir", filepath.Clean(r.Path(in.Dir))},
 		{"/credentials", in.Credentials},
 		{atKeySource, in.EncryptionKeyFrom},
-		{"/failover", fmt.Sprintln(in.Failover.Enabled, in.Failover.Timeout, in.Failover.Copy)},
 		{"/admin", socket},
 		{"/metrics", in.Metrics},
 		{"/console", in.Console.Fingerprint()},

@@ -44,8 +44,8 @@ func MayStartEarly(cfg *model.Config, w effect.Write) bool {
 
 // NoteEarlyWrites commits one row that lists effects of type [effect.Write], and returns its key. The caller must delete that in the transaction that
 // commits their steps. Otherwise the next Opened treats the writes as in doubt. rows is the transaction of those steps, on top
-// of tx. guard, unless it is nil, can prevent the commit.
-func NoteEarlyWrites(tx store.EarlyTx, rows store.Tx, writes []effect.Effect, guard func() error) (table.Key, error) {
+// of tx.
+func NoteEarlyWrites(tx store.EarlyTx, rows store.Tx, writes []effect.Effect) (table.Key, error) {
 	row := make([]intents.EarlyWrite, 0, len(writes))
 	t := txn.New(rows, nil, 0)
 	for _, eff := range writes {
@@ -59,9 +59,6 @@ func NoteEarlyWrites(tx store.EarlyTx, rows store.Tx, writes []effect.Effect, gu
 		}
 	}
 	value, err := intents.EarlyWrites.Encode(row)
-	if err == nil && guard != nil {
-		err = guard()
-	}
 	if err != nil {
 		return nil, err
 	}

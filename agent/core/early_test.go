@@ -30,7 +30,7 @@ func (s *site) crashAfterEarlyWrites() {
 		if len(writes) == 0 {
 			s.w.fatalf("the feed started no write")
 		}
-		_, err = core.NoteEarlyWrites(tx.(store.EarlyTx), rows, writes, nil)
+		_, err = core.NoteEarlyWrites(tx.(store.EarlyTx), rows, writes)
 		return cmp.Or(err, errCrash)
 	})
 	if !errors.Is(err, errCrash) {

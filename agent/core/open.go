@@ -71,11 +71,6 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		if err := retryEverything(t, system); err != nil {
 			return err
 		}
-		if t.Config.Failover && !e.Reload {
-			if err := waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.TakeoverMillis = t.Now }); err != nil {
-				return err
-			}
-		}
 		if name := t.BindingOf(system).Pact(); e.Reload && !announced[name] { // the lease lists the systems
 			announced[name] = true
 			if err := feed.AnnouncePauses(t, system); err != nil {

@@ -13,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -406,23 +405,6 @@ func TestRefusedWithdrawalIsRetried(t *testing.T) {
 	globex.acceptAll()
 	w.runFor(30 * time.Second)
 	globex.wantEntries(b, comments, "stays")
-	globex.wantHoldCodes()
-}
-
-// The copy that was active sent a create and a comment, which the system performs 35 seconds later.
-func TestTakeoverHonorsAmbiguousWait(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	globex.cfg.Failover = true
-	globex.acceptAll()
-	globex.sys.SetFaults(memory.Fault{Kind: memory.Late, Calls: []memory.Call{memory.CallCreate, memory.CallAddEntry}, Duration: 35 * time.Second, Times: 2})
-	acme.addComment(a, "slow")
-	acme.createTicket("second")
-	w.runFor(4 * time.Second)
-	globex.loseStore()
-	w.runFor(4 * time.Minute)
-	globex.wantTitles("printer", "second")
-	globex.wantEntries(b, comments, "slow")
 	globex.wantHoldCodes()
 }
 

@@ -30,10 +30,6 @@ var (
 	// ErrSuperseded is returned for every event after another copy of this agent has taken over,
 	// until an Opened event sets TakeOver.
 	ErrSuperseded = errors.New("another copy of this agent has taken over")
-	// ErrObsolete is returned for a handshake, with Config.Failover, if the store has unsent ops from
-	// before another copy was active. That copy may have captured the same edits, so the caller must
-	// rebuild the store instead of sending them.
-	ErrObsolete = feed.ErrObsolete
 )
 
 // maxJournalPrune limits the journal rows that one Woken deletes.

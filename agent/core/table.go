@@ -15,8 +15,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// handleVanished treats absent records as listed deletions. After a failover they may have been lost instead, and after a
-// lost store never have been created, so a brake holds them, unless the check of a restored table does.
+// handleVanished treats absent records as listed deletions. After a database failover they may have been lost instead, and
+// after a lost store never have been created, so a brake holds them, unless the check of a restored table does.
 func handleVanished(t *txn.Txn, e event.Vanished) error {
 	if t.PactOf(e.System) == nil {
 		return nil

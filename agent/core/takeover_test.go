@@ -1,16 +1,12 @@
 package core_test
 
 import (
-	"errors"
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -47,51 +43,13 @@ func TestRecordSharedDuringTakeoverKeepsItsPlace(t *testing.T) {
 // reopen starts a copy of the agent on its own store, and returns the error of its first handshake.
 func (s *site) reopen(own store.Store) error {
 	s.w.now += 1000
-	s.store, s.tasks, s.results, s.cfg.Failover = own, nil, nil, true
+	s.store, s.tasks, s.results = own, nil, nil
 	s.step(event.Opened{NowMillis: s.clock(), Entropy: [32]byte{7}, TakeOver: true})
 	_, err := s.tryStep(s.handshakeEvent())
 	return err
 }
 
-// One copy fails with an unsent edit and delta. The other one captures them again, and then fails too.
-func TestReturningCopySendsNothingTwice(t *testing.T) {
-	t.Parallel()
-	for name, capabilities := range counterCapabilities {
-		t.Run(name, func(t *testing.T) {
-			w, acme, globex, a, b := newSharedTicket(t, capabilities)
-			acme.setStock(a, 10)
-			w.runUntilIdle()
-			acme.setStock(a, 9)
-			acme.edit(a, "title", "unsent")
-			acme.observe(a)
-			first := acme.store
-
-			acme.loseStore()
-			w.runUntilIdle()
-			var held []model.Hold
-			acme.view(func(tx store.Tx) (err error) { held, err = waits.ListHolds(tx, "desk"); return err })
-			for _, h := range held { // an ambiguous number needs an operator
-				acme.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
-			}
-			w.runUntilIdle()
-			globex.wantStock(b, 9)
-
-			if err := acme.reopen(first); errors.Is(err, core.ErrObsolete) {
-				acme.loseStore()
-			} else {
-				w.must(err)
-			}
-			w.runUntilIdle()
-			acme.wantStock(a, 9)
-			globex.wantStock(b, 9)
-			if conflicts := globex.openConflicts(); len(conflicts) > 0 {
-				t.Errorf("conflicts: %+v", conflicts)
-			}
-		})
-	}
-}
-
-// A rebuild reads all records, so a store is kept unless its unsent ops were overtaken.
+// A copy that takes over again continues with its own store, and counts its delta once.
 func TestReturningCopyKeepsUsableStore(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ published, otherCopyRan bool }{

@@ -53,13 +53,11 @@ var ratings = map[string]rating{
 	admin.CodeHubDisconnected: {
 		severity: problem.Critical, grace: outageGrace, blocking: true, remedy: "Check the network, or ask the hub's operator.",
 	},
-	admin.CodeStandbyCheckFailed: {severity: problem.Warning, grace: delayGrace, blocking: true},
-	admin.CodeCopiesDiffer:       {severity: problem.Warning, grace: delayGrace, remedy: "Give both copies the same rules and logins."},
-	admin.CodeSystemStopped:      {severity: problem.Critical, blocking: true},
-	admin.CodeSetupUnfinished:    {severity: problem.Warning, remedy: "Nothing is shared until you check the preview and start the sync in the console."},
-	admin.CodeKeyMissing:         {severity: problem.Warning, grace: outageGrace, blocking: true},
-	admin.CodeWebhookDeleting:    {severity: problem.Info},
-	admin.CodeWebhookLeft:        {severity: problem.Warning},
+	admin.CodeSystemStopped:   {severity: problem.Critical, blocking: true},
+	admin.CodeSetupUnfinished: {severity: problem.Warning, remedy: "Nothing is shared until you check the preview and start the sync in the console."},
+	admin.CodeKeyMissing:      {severity: problem.Warning, grace: outageGrace, blocking: true},
+	admin.CodeWebhookDeleting: {severity: problem.Info},
+	admin.CodeWebhookLeft:     {severity: problem.Warning},
 
 	"pact.member_gone":    {severity: problem.Info, announce: true},
 	"pact.agents_changed": {severity: problem.Info, announce: true},

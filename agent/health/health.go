@@ -33,8 +33,7 @@ const (
 // Facts is the state of an agent at one time.
 type Facts struct {
 	Now time.Time
-	// Status lacks only its problems. That of a standby, or of an agent whose disk is full, needs no other
-	// facts than Reports.
+	// Status lacks only its problems. That of an agent whose disk is full needs no other facts than Reports.
 	Status *adminv1.AgentStatus
 	Engine Engine
 	// CertificateLifetime is that of the certificate that expires at Status.CertificateExpires, or 0 if it is unknown.
@@ -108,7 +107,7 @@ func Problems(f *Facts) []*adminv1.Problem {
 	l := &list{Facts: f}
 	l.addEngine()
 	l.addReports()
-	if !f.Status.DiskFull && !f.Status.Failover.GetStandby() {
+	if !f.Status.DiskFull {
 		l.addHubs()
 		l.addCertificates()
 		l.addConnections()

@@ -64,7 +64,7 @@ func (r *replica) isVisible() bool {
 }
 
 func (r *replica) info(withHistory bool) *adminv1.PactInfo {
-	info := &adminv1.PactInfo{Name: string(r.name), State: r.state, Hub: r.Hub, UploadPending: r.uploadErr != nil && len(r.uploads(false)) > 0}
+	info := &adminv1.PactInfo{Name: string(r.name), State: r.state, Hub: r.Hub, UploadPending: r.uploadErr != nil && len(r.uploads()) > 0}
 	if active := r.chain.Active(); active != nil {
 		info.Active = r.versionInfo(active)
 	}

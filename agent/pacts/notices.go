@@ -111,7 +111,7 @@ func (r *replica) findNotices() []notice {
 	if r.saveErr != nil {
 		all.add(codeFileWrite, "", "it does not sync, because its file cannot be written (%v); this is retried, so check the disk", r.saveErr)
 	}
-	if r.uploadErr != nil && len(r.uploads(false)) > 0 {
+	if r.uploadErr != nil && len(r.uploads()) > 0 {
 		all.add(codeUpload, "", "the hub lacks versions, keys or invitations of Entente (%v); the upload is retried", r.uploadErr)
 	}
 	for _, own := range r.Invitations {

@@ -68,8 +68,6 @@ type Config struct {
 	EraseData func(context.Context, crdt.Pact) error
 	// FindMisfits returns the systems whose binding files do not fit the terms. Nil means none.
 	FindMisfits func(terms *pact.Pact) ([]*adminv1.BindingMisfit, error)
-	// IsStandby reports whether another copy of this agent may be the active one. Nil means never.
-	IsStandby func() bool
 	// Log discards if it is nil, and Now defaults to time.Now.
 	Log *slog.Logger
 	Now func() time.Time
@@ -97,9 +95,6 @@ type Service struct {
 // agent. A damaged file is not an error: it becomes a notice, and Run fetches the ledger again.
 func Open(c Config) (*Service, error) {
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
-	if c.IsStandby == nil {
-		c.IsStandby = func() bool { return false }
-	}
 	if c.Now == nil {
 		c.Now = time.Now
 	}

@@ -181,7 +181,7 @@ func (l *link) check(ctx context.Context) (ok bool) {
 	s := l.service
 	ok = true
 	for _, r := range s.all() {
-		if r.Hub != l.name || r.isEmpty() && len(r.uploads(s.config.IsStandby())) == 0 {
+		if r.Hub != l.name || r.isEmpty() && len(r.uploads()) == 0 {
 			continue
 		}
 		s.observe(r.name, func(*replica) {})
@@ -193,8 +193,7 @@ func (l *link) check(ctx context.Context) (ok bool) {
 }
 
 // uploads returns the entries that the hub lacks, in groups that succeed or fail separately.
-// A standby leaves the invitations alone, because it would cancel those of the active copy.
-func (r *replica) uploads(standby bool) (groups [][]ledger.Entry) {
+func (r *replica) uploads() (groups [][]ledger.Entry) {
 	if r.saveErr != nil {
 		return nil // a signature must not leave before it is stored
 	}
@@ -208,7 +207,7 @@ func (r *replica) uploads(standby bool) (groups [][]ledger.Entry) {
 	if r.Removal != nil && !r.Removal.isStalled(r) && !r.hubHas(r.Removal.signedVersion) {
 		single = append(single, r.Removal.Entry)
 	}
-	if r.hasView && !standby {
+	if r.hasView {
 		single = slices.Concat(single, r.invitationUploads(), r.replyUploads())
 	}
 	return slices.AppendSeq(groups, slices.Chunk(single, 1))
@@ -225,7 +224,7 @@ func (r *replica) hubHas(signed signedVersion) bool {
 func (s *Service) upload(ctx context.Context, name crdt.Pact) bool {
 	r := s.replica(name)
 	var first error
-	for _, entries := range r.uploads(s.config.IsStandby()) {
+	for _, entries := range r.uploads() {
 		err := s.submit(ctx, r.Hub, name, entries...)
 		if isRefusal(err) && len(entries) > 1 { // one refused entry must not hold back this agent's keys
 			err = s.submitEach(ctx, r.Hub, name, entries)

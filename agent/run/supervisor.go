@@ -26,7 +26,6 @@ import (
 	"github.com/entente-sync/entente/agent/health/metrics"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/run/datadir"
-	"github.com/entente-sync/entente/agent/run/failover"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
@@ -106,8 +105,6 @@ type SupervisorConfig struct {
 	Services func(*http.ServeMux)
 	// Problems returns those of other parts of the process, with their severities. It may be nil.
 	Problems func() []*adminv1.Problem
-	// Failover makes the supervisor run agents only while it holds the hub's lock. It may be nil.
-	Failover *failover.Config
 
 	// WatchInterval is the time between checks of the files; 0 means half a second.
 	WatchInterval time.Duration
@@ -125,7 +122,6 @@ type Supervisor struct {
 	first   *spec.Config // that of config.Setup
 	audit   *audit.Log
 	gate    *gate
-	pair    *failover.Pair // nil without failover
 	calls   chan call
 	loaded  chan struct{}               // has a value if a stopped system has got its object, or a change is due
 	done    chan struct{}               // closed when no more calls are served
@@ -153,8 +149,6 @@ type Supervisor struct {
 	watch        fileWatch
 	purge        purgeTimer
 	changedFiles []string // since the last successful reload
-	standing     bool     // a standby takes the place of the agent
-	takingOver   bool     // no agent has started since this copy got the lock
 }
 
 // call is a function that runs in the goroutine of supervise.
@@ -170,9 +164,6 @@ func NewSupervisor(c SupervisorConfig, build Builder) *Supervisor {
 	s.audit = audit.New(s.first.Dir, s.first.Log, s.first.Now)
 	s.adminHandler = sync.OnceValue(s.newAdminHandler)
 	s.setSetup(c.Setup, nil)
-	if c.Failover != nil {
-		s.pair = failover.NewPair(*c.Failover, s.current.Load, func() <-chan struct{} { return c.Pacts.Synced("") })
-	}
 	s.metrics = metrics.NewMetrics(s.process, s.health.Last)
 	s.metricsErr = s.first.Metrics.Register(s.metrics)
 	return s
@@ -207,18 +198,13 @@ func (s *Supervisor) Template(name crdt.Pact) string {
 	return ""
 }
 
-// ServeHTTP serves /metrics, /healthz and /readyz, as an agent does. /activez passes except on a
-// standby.
+// ServeHTTP serves /metrics, /healthz and /readyz, as an agent does.
 func (s *Supervisor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch open, wasOpen := s.gate.state(); {
 	case r.URL.Path == "/metrics": // never waits for an agent
 		metrics.MetricsHandler(s.first.Metrics.(prometheus.Gatherer)).ServeHTTP(w, r)
 	case !wasOpen:
 		metrics.WriteHealth(w, []string{"Entente is starting"})
-	case r.URL.Path == "/activez" && s.IsActive():
-		metrics.WriteHealth(w, nil)
-	case r.URL.Path == "/activez":
-		metrics.WriteHealth(w, []string{"standby"})
 	case !open && r.URL.Path == "/healthz": // a probe that times out would get the process killed
 		metrics.WriteHealth(w, nil)
 	default:
@@ -248,16 +234,6 @@ func (s *Supervisor) Run(ctx context.Context) (err error) {
 	if s.db, err = datadir.OpenStore(&c); err != nil && !datadir.CausedByFullDisk(&c, err) {
 		return datadir.AddAdvice(&c, err)
 	}
-	if s.pair == nil {
-		if err := failover.RemoveStateFile(c.Dir); err != nil {
-			return err
-		}
-	}
-	role := s.roleMetrics()
-	if err := c.Metrics.Register(role); err != nil {
-		return fmt.Errorf("agent metrics: %w", err)
-	}
-	defer c.Metrics.Unregister(role)
 	if tcp, ok := c.Webhooks.Listener.(*net.TCPListener); ok {
 		s.webhooks = tcp
 	} else if s.webhooks, err = listenShared(c.Webhooks.Listen); err != nil {
@@ -292,7 +268,7 @@ func (s *Supervisor) newAdminHandler() http.Handler {
 	if s.config.Services != nil {
 		s.config.Services(mux)
 	}
-	return adminrpc.WithDiagnostics(s.refusePactChanges(mux), s)
+	return adminrpc.WithDiagnostics(mux, s)
 }
 
 func errStopping() error {
@@ -310,7 +286,7 @@ func (s *Supervisor) supervise(ctx context.Context) error {
 	s.startTasks(ctx)
 	defer func() { s.stopTasks() }()
 	for ctx.Err() == nil {
-		err := s.runInTurns(ctx)
+		err := s.runAgents(ctx)
 		if datadir.CausedByFullDisk(s.first, err) {
 			s.pause(ctx, err)
 			err = nil
@@ -340,10 +316,15 @@ func (s *Supervisor) closeStore(ctx context.Context, wait bool) error {
 	return err
 }
 
-// runAgents runs one agent after another until ctx ends or one fails.
-func (s *Supervisor) runAgents(ctx context.Context) error {
-	defer s.metrics.Forget()
+// runAgents opens the store if it is closed, and runs one agent after another until ctx ends or one fails.
+func (s *Supervisor) runAgents(ctx context.Context) (err error) {
 	c := s.agentConfig()
+	if s.db == nil {
+		if s.db, err = datadir.OpenStore(&c); err != nil {
+			return datadir.AddAdvice(&c, err)
+		}
+	}
+	defer s.metrics.Forget()
 	s.stopAgent = func() error { return nil }
 	if s.restart(ctx) == nil {
 		c.Log.Info("agent started", "site", c.Site, "agent", c.Name, "admin", s.setup.Config.AdminSocket)
@@ -393,12 +374,6 @@ func (s *Supervisor) agentConfig() spec.Config {
 	c.Hooks.Health, c.Hooks.Metrics = &s.health, s.metrics
 	c.Hooks.Terms = s.config.Pacts.Terms
 	c.Hooks.Rebuild = s.requestRestart
-	if s.pair != nil {
-		c.Hooks.HasStandby, c.TakeOver = s.HasStandby, s.takingOver
-		if tenure := s.pair.Tenure(); tenure != nil {
-			c.Hooks.CheckLock = tenure.Check
-		}
-	}
 	c.SetDefaults()
 	return c
 }
@@ -437,9 +412,6 @@ func (s *Supervisor) awaitKeys(ctx context.Context, hub string) error {
 
 // start builds an agent and runs it. An error is also the result of s.stopAgent.
 func (s *Supervisor) start(ctx context.Context) error {
-	if s.standing {
-		return s.startStandby()
-	}
 	a, err := s.build()
 	if err != nil {
 		exited := make(chan struct{})
@@ -497,8 +469,7 @@ func (s *Supervisor) run(ctx context.Context, a *Agent) error {
 	select {
 	case <-a.Started:
 		s.auditFirstStart(c)
-		s.agent, s.builder, s.takingOver = a, a.Next, false
-		s.pair.Adapt(a.API)
+		s.agent, s.builder = a, a.Next
 		s.gate.open(admin.Handler(a.API), a.Handler(c.Metrics.(prometheus.Gatherer)))
 		if s.rejected.Load() == nil && s.isChangeDue() { // a pact has changed while the previous agent was stopping
 			s.requestRestart()
@@ -514,7 +485,7 @@ func (s *Supervisor) auditFirstStart(c *spec.Config) {
 	if s.agent == nil && c.PausedBy != "" {
 		s.audit.Record(c.PausedBy, "started paused", "")
 	}
-	if c.TakeOver && s.pair == nil {
+	if c.TakeOver {
 		s.audit.Record(cmp.Or(s.config.StartedBy, "unknown"), "agent started with --take-over", "")
 	}
 }
@@ -582,12 +553,6 @@ func (s *Supervisor) reports() []*adminv1.Problem {
 		all = append(all, &adminv1.Problem{Code: admin.CodeConfigRejected, Message: *line})
 	}
 	return all
-}
-
-// decide completes the status of a process that runs no agent.
-func (s *Supervisor) decide(status *adminv1.AgentStatus, reports []*adminv1.Problem) *adminv1.AgentStatus {
-	s.health.Decide(&health.Facts{Now: s.first.Now(), Status: status, Reports: reports})
-	return status
 }
 
 // do runs a function in the goroutine of supervise, while an agent is running.

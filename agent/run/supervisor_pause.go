@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/health"
 	"github.com/entente-sync/entente/agent/health/metrics"
 	"github.com/entente-sync/entente/agent/run/datadir"
 	"github.com/entente-sync/entente/agent/run/spec"
@@ -21,7 +22,9 @@ func (s *Supervisor) pause(ctx context.Context, cause error) {
 	status := func() *adminv1.AgentStatus {
 		err := cmp.Or(datadir.CheckSpace(&c, datadir.ResumeMargin), cause)
 		message := fmt.Sprintf("syncing is paused because the volume of %s is full: %v", c.Dir, err)
-		return s.decide(pausedStatus(&c), []*adminv1.Problem{{Code: admin.CodeDiskFull, Message: message}})
+		status := pausedStatus(&c)
+		s.health.Decide(&health.Facts{Now: s.first.Now(), Status: status, Reports: []*adminv1.Problem{{Code: admin.CodeDiskFull, Message: message}}})
+		return status
 	}
 	c.Log.Error("the disk is full", "problem", problem.Text(status().Problems[0]))
 	// The spool is a cache, and may be what fills the volume.

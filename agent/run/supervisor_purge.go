@@ -43,9 +43,6 @@ func (s *Supervisor) purgeIfDue(ctx context.Context) {
 	}
 	began := time.Now()
 	err = erasure.Purge(s.db, s.agent.Engine.Core(), s.agent.Config.Now().UnixMilli(), s.rewriteFiles)
-	if err == nil {
-		err = s.pair.CountPurges(s.db)
-	}
 	pause := purgePause * time.Since(began)
 	if err != nil {
 		pause = max(pause, purgeRetry)
@@ -71,7 +68,7 @@ func (s *Supervisor) rewriteFiles(erased []crdt.Key) error {
 	if err := store.RemoveDamaged(datadir.Store(s.setup.Config.Dir)); err != nil {
 		return err
 	}
-	return s.pair.WithStore(s.db.Rewrite)
+	return s.db.Rewrite()
 }
 
 // ErasePact deletes the local data of a pact that has ended: its inbox, outbox, journal and spooled
@@ -80,9 +77,6 @@ func (s *Supervisor) rewriteFiles(erased []crdt.Key) error {
 // with the code ledger.not_ended if the pact is active, and waits for Run to start.
 func (s *Supervisor) ErasePact(ctx context.Context, name crdt.Pact) error {
 	return s.do(ctx, func(ctx context.Context) error {
-		if s.standing {
-			return s.pair.Refusal()
-		}
 		s.applyPacts(ctx)
 		if s.agent.Config.Pact(name) != nil {
 			return adminrpc.Refusedf("ledger.not_ended", "pact %s is active, so its data cannot be erased", name).WithHint("leave the pact first")

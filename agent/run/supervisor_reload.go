@@ -76,9 +76,7 @@ func (s *Supervisor) Reload(ctx context.Context) (*adminv1.ReloadConfigResponse,
 			return errors.Join(s.stopAgent(), errStopping())
 		}
 		resp.Findings = problem.InFiles(findingsOf(err, s.setup.Config.File))
-		if !s.standing {
-			resp.Stopped = s.agent.Systems.Problems()
-		}
+		resp.Stopped = s.agent.Systems.Problems()
 		return nil
 	})
 }
@@ -117,9 +115,7 @@ func (s *Supervisor) Commit(ctx context.Context, c *bindingfile.Change, sign fun
 		return err // the change stays, because the hub may have got the signature
 	}
 	return s.do(ctx, func(ctx context.Context) error {
-		if !s.standing {
-			s.applyPacts(ctx)
-		}
+		s.applyPacts(ctx)
 		if line := s.rejected.Load(); line != nil && len(c.Files) > 0 {
 			return adminrpc.Refusedf(admin.CodeConfigRejected, "the change is saved, but %s", *line)
 		}
@@ -130,7 +126,7 @@ func (s *Supervisor) Commit(ctx context.Context, c *bindingfile.Change, sign fun
 // CountCreates returns the number of shared records that a system would create now. ok is false if the system does not run.
 func (s *Supervisor) CountCreates(ctx context.Context, system string) (n int, ok bool, err error) {
 	err = s.do(ctx, func(context.Context) (err error) {
-		if ok = !s.standing && s.agent != nil && s.agent.Systems.Running[system] != nil; ok {
+		if ok = s.agent != nil && s.agent.Systems.Running[system] != nil; ok {
 			n, err = s.agent.Systems.CountCreates(system)
 		}
 		return err
@@ -220,10 +216,7 @@ func (s *Supervisor) activate(ctx context.Context, next Setup) error {
 		return err
 	}
 	s.setSetup(next, listener)
-	var a *Agent
-	if !s.standing {
-		a, err = s.build()
-	}
+	a, err := s.build()
 	if err != nil {
 		discard(&next.Config, listener)
 		s.setSetup(old, oldListener)
@@ -233,9 +226,6 @@ func (s *Supervisor) activate(ctx context.Context, next Setup) error {
 	s.rejected.Store(nil)
 	s.stopTasks()
 	s.startTasks(ctx)
-	if s.standing {
-		return s.startStandby()
-	}
 	return s.run(ctx, a)
 }
 

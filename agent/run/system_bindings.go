@@ -121,8 +121,3 @@ func (set *Systems) ConfiguredSystems() (all []editor.System) {
 	}
 	return all
 }
-
-// HasStandby implements editor.Agent.
-func (set *Systems) HasStandby() bool {
-	return set.config.Hooks.HasStandby != nil && set.config.Hooks.HasStandby()
-}

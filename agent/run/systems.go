@@ -41,8 +41,8 @@ type Systems struct {
 }
 
 // LoadSystems returns the systems of c, and removes those that cannot run from c.Systems. c must be valid and have its
-// defaults. checkLock is called before every call to a system, and its error prevents that call.
-func LoadSystems(c *spec.Config, db store.Store, checkLock func() error) (*Systems, error) {
+// defaults.
+func LoadSystems(c *spec.Config, db store.Store) (*Systems, error) {
 	set := &Systems{Running: map[string]*System{}, Gates: map[string]*systemio.AuthGate{}, config: c, store: db, known: map[string]bool{}}
 	set.keyring.Store(c.Keyring)
 	set.loadObjects()
@@ -59,7 +59,6 @@ func LoadSystems(c *spec.Config, db store.Store, checkLock func() error) (*Syste
 		if set.Gates[c.Connection] == nil {
 			set.Gates[c.Connection] = systemio.NewAuthGate(connectors.Secret{})
 		}
-		set.Gates[c.Connection].Guard = checkLock
 		s.System = service.System{
 			Name: c.Name, Connection: c.Connection, Pact: set.config.Pact(c.BindingHeader().Pact()).ViewFor(s.Binding.Record()),
 			Object: c.Object, Capabilities: c.Capabilities, Binding: s.Binding, AwaitStart: c.AwaitStart,

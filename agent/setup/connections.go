@@ -49,7 +49,7 @@ func (s *Service) ListConnections(context.Context, *adminv1.ListConnectionsReque
 	if err != nil {
 		return nil, err
 	}
-	resp := &adminv1.ListConnectionsResponse{File: s.config.File, Revision: revisionOf(files.Source), ReadOnly: !s.isWritable(), HasStandby: s.config.HasStandby()}
+	resp := &adminv1.ListConnectionsResponse{File: s.config.File, Revision: revisionOf(files.Source), ReadOnly: !s.isWritable()}
 	for _, entry := range files.Document.Node("/connections").Entries() {
 		if info, err := s.describeConnection(files, entry.Key); err == nil { // the agent's status reports an unknown connector
 			resp.Connections = append(resp.Connections, info)

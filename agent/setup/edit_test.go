@@ -79,8 +79,6 @@ func newEditedSync(t *testing.T) *editedSync {
 	return s
 }
 
-func (s *editedSync) HasStandby() bool { return false }
-
 func (s *editedSync) ConfiguredSystems() (all []editor.System) {
 	for _, c := range s.loaded[len(s.loaded)-1] {
 		all = append(all, editor.System{Header: c.BindingHeader(), Object: s.object, Capabilities: s.object.Capabilities, Pact: s.created[c.BindingHeader().Pact()]})

@@ -92,7 +92,7 @@ func (s *Service) Apply(ctx context.Context, req *adminv1.ApplyRequest) (*adminv
 	c := s.newProposal(files, cmp.Or(req.Change, &adminv1.SyncChange{}))
 	c.applying = true
 	if len(c.req.Sides) > 0 && c.req.Invitation == nil || c.req.Start != nil || c.req.Follow != nil || isRemoval(c.req) { // before any statement runs
-		if err := s.checkSetup(); err != nil {
+		if err := s.checkWritable(); err != nil {
 			return nil, err
 		}
 	}
@@ -295,9 +295,6 @@ func (c *proposal) loadFiles(context.Context) error {
 				c.files.Bindings = append(c.files.Bindings, h)
 			}
 		}
-	}
-	if len(c.change.Files) > 0 && c.config.HasStandby() {
-		return errStandby()
 	}
 	return nil
 }

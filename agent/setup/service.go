@@ -38,7 +38,6 @@ const (
 	codeInvalid  = "config.invalid"
 	codeLogin    = "setup.login"
 	codeReadOnly = "config.read_only"
-	codeStandby  = "failover.apply"
 	codeSystem   = "connection.failed"
 	codeUntimed  = "setup.untimed"
 )
@@ -59,8 +58,6 @@ type Config struct {
 	Agent *admin.API
 	// Commit is agent.Supervisor.Commit.
 	Commit func(ctx context.Context, c *bindingfile.Change, sign func() error) error
-	// HasStandby is agent.Supervisor.HasStandby.
-	HasStandby func() bool
 	// CountCreates is agent.Supervisor.CountCreates.
 	CountCreates func(ctx context.Context, system string) (n int, ok bool, err error)
 	// WasUsed is agent.Supervisor.WasUsed.
@@ -124,19 +121,6 @@ func (s *Service) checkWritable() error {
 	}
 	return adminrpc.Refusedf(codeReadOnly, "Entente cannot write its configuration, so nothing was changed").
 		WithHint("ask the person who runs Entente to make this change in the file")
-}
-
-// checkSetup fails unless systems can be added and removed.
-func (s *Service) checkSetup() error {
-	if s.config.HasStandby() {
-		return errStandby()
-	}
-	return s.checkWritable()
-}
-
-func errStandby() error {
-	return adminrpc.Refusedf(codeStandby, "Entente has a standby, which would not get the change, so nothing was changed").
-		WithHint("ask the person who runs Entente to make the change on both copies")
 }
 
 func (s *Service) isWritable() bool { return bindingfile.CheckWritable(s.config.File) == nil }

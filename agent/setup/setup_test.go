@@ -75,7 +75,6 @@ func newFixture(t *testing.T) *fixture {
 	}
 	f.Service = New(Config{
 		File: file, Runtime: config.Runtime{Specs: specs, Log: log}, Pacts: f, Commit: f.commitFiles, Audit: audit.New(data, log, time.Now), Now: time.Now,
-		HasStandby:   func() bool { return false },
 		CountCreates: func(context.Context, string) (int, bool, error) { return 0, false, nil },
 		WasUsed: func(_ context.Context, system string) (bool, error) {
 			return slices.ContainsFunc(slices.Concat(f.loaded...), func(s agent.System) bool { return s.Name == system }), nil
@@ -260,16 +259,6 @@ func TestFileIsKeptIfTheChangeCannotBeMade(t *testing.T) {
 	wantCode(t, codeReadOnly)(f.save(req))
 	if f.text() != before || len(f.secrets()) > 0 || !f.list().ReadOnly {
 		t.Errorf("got the secrets %v and\n%s", f.secrets(), f.text())
-	}
-}
-
-func TestNoSetupWithStandby(t *testing.T) {
-	f := newFixture(t)
-	f.config.HasStandby = func() bool { return true }
-	wantCode(t, codeStandby)(f.apply(t.Context(), &adminv1.SyncChange{Sides: []*adminv1.SetupSide{{}}}))
-	wantCode(t, codeStandby)(f.apply(t.Context(), &adminv1.SyncChange{Start: &adminv1.Start{}}))
-	if !f.list().HasStandby {
-		t.Error("the list of connections does not report the standby")
 	}
 }
 

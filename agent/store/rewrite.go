@@ -22,11 +22,7 @@ const (
 //
 // If the copy fails, as with ErrDiskFull, the store is unchanged. After a later failure it is closed.
 // Then, as after a crash, the next Open finds all rows.
-func (s *Badger) Rewrite() error { return s.KeepOnly([][]byte{nil}) }
-
-// KeepOnly is like [Badger.Rewrite], but keeps only the rows whose keys begin with one of the prefixes.
-// It deletes either all other rows or none.
-func (s *Badger) KeepOnly(prefixes [][]byte) error {
+func (s *Badger) Rewrite() error {
 	if err := s.Update(func(Tx) error { return nil }); err != nil {
 		return err
 	}
@@ -37,7 +33,7 @@ func (s *Badger) KeepOnly(prefixes [][]byte) error {
 	}
 	defer unlock()
 	staged := filepath.Join(dir, newDB)
-	if err := s.copyTo(staged, prefixes); err != nil {
+	if err := s.copyTo(staged); err != nil {
 		return fmt.Errorf("agent store: rewrite: %w", errors.Join(err, os.RemoveAll(staged)))
 	}
 	if err := s.Close(); err != nil {
@@ -49,8 +45,8 @@ func (s *Badger) KeepOnly(prefixes [][]byte) error {
 	return s.openVerified()
 }
 
-// copyTo writes the rows with the prefixes to a new, durable database in dir.
-func (s *Badger) copyTo(dir string, prefixes [][]byte) error {
+// copyTo writes the rows to a new, durable database in dir.
+func (s *Badger) copyTo(dir string) error {
 	// Badger crashes on a full disk. The copy needs its rows, tables and logs, and room for a compaction.
 	need := 2*badgerdir.NeededBytes(s.dir) + 3*memTableBytes
 	for _, table := range s.db.Tables() {
@@ -66,7 +62,7 @@ func (s *Badger) copyTo(dir string, prefixes [][]byte) error {
 	if err := to.open(); err != nil {
 		return err
 	}
-	if err := errors.Join(s.View(func(from Tx) error { return copyRows(to, from, prefixes) }), to.Close()); err != nil {
+	if err := errors.Join(s.View(func(from Tx) error { return copyRows(to, from) }), to.Close()); err != nil {
 		return err
 	}
 	return atomicfile.SyncDir(dir)
@@ -75,8 +71,8 @@ func (s *Badger) copyTo(dir string, prefixes [][]byte) error {
 // copyCommitBytes limits one transaction of copyRows, with 100 bytes for each row.
 const copyCommitBytes = memTableBytes / 32
 
-// copyRows copies the rows with one of the prefixes.
-func copyRows(to Store, from Tx, prefixes [][]byte) error {
+// copyRows copies all rows.
+func copyRows(to Store, from Tx) error {
 	var batch [][2][]byte
 	size := 0
 	commit := func() error {
@@ -90,20 +86,18 @@ func copyRows(to Store, from Tx, prefixes [][]byte) error {
 			return nil
 		})
 	}
-	for _, prefix := range prefixes {
-		err := from.Scan(prefix, nil, func(key, value []byte) error {
-			next := len(key) + len(value) + 100
-			if size+next > copyCommitBytes {
-				if err := commit(); err != nil {
-					return err
-				}
+	err := from.Scan(nil, nil, func(key, value []byte) error {
+		next := len(key) + len(value) + 100
+		if size+next > copyCommitBytes {
+			if err := commit(); err != nil {
+				return err
 			}
-			batch, size = append(batch, [2][]byte{key, value}), size+next
-			return nil
-		})
-		if err != nil {
-			return err
 		}
+		batch, size = append(batch, [2][]byte{key, value}), size+next
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	return commit()
 }

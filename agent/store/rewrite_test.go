@@ -44,25 +44,6 @@ func TestOpenAfterInterruptedRewrite(t *testing.T) {
 	}
 }
 
-func TestKeepOnlyDeletesOtherRows(t *testing.T) {
-	dir := t.TempDir()
-	s := openBadger(t, dir)
-	others := func(tx store.Tx) error {
-		return errors.Join(tx.Set([]byte("a"), []byte("1")), tx.Set([]byte("z"), []byte("2")))
-	}
-	if err := errors.Join(putRow(s), s.Update(others), s.KeepOnly([][]byte{[]byte("x"), []byte("k")})); err != nil {
-		t.Fatal(err)
-	}
-	wantOnlyRow(t, s, dir)
-	var keys string
-	err := s.View(func(tx store.Tx) error {
-		return tx.Scan(nil, nil, func(key, _ []byte) error { keys += string(key); return nil })
-	})
-	if err != nil || keys != "k" {
-		t.Errorf("the store has the keys %q; error %v", keys, err)
-	}
-}
-
 func TestRewriteOnAFullDiskChangesNothing(t *testing.T) {
 	dir := t.TempDir()
 	s, err := store.OpenWithSpace(dir, func(string) (free, total int64, err error) { return store.NeededBytes(dir) + 16<<20, 1 << 30, nil })

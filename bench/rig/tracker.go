@@ -1,9 +1,6 @@
 package rig
 
 import (
-	"bytes"
-	"context"
-	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -28,7 +25,6 @@ type Tracker struct {
 
 	tb     testing.TB
 	server *http.Server
-	delay  atomic.Int64
 
 	failReads, failWrites atomic.Int64
 
@@ -62,10 +58,6 @@ func (s *Tracker) Start() {
 	go func() { _ = server.Serve(listener) }() // returns when Stop is called
 }
 
-// DelayWrites makes the system wait for d before it performs an agent's write, and again before it
-// responds. The write takes effect even if the agent has died meanwhile.
-func (s *Tracker) DelayWrites(d time.Duration) { s.delay.Store(int64(d)) }
-
 // Fail makes the system answer an agent's writes with the HTTP status writes, and its other requests
 // with reads. A status of 0 lets the requests through.
 func (s *Tracker) Fail(reads, writes int) {
@@ -86,16 +78,6 @@ func (s *Tracker) serve(w http.ResponseWriter, r *http.Request) {
 	if status != 0 {
 		w.WriteHeader(int(status))
 		return
-	}
-	if delay := time.Duration(s.delay.Load()); delay > 0 && isWrite(r) {
-		body, err := io.ReadAll(r.Body)
-		if err != nil {
-			return // the client is gone
-		}
-		r = r.WithContext(context.WithoutCancel(r.Context()))
-		r.Body = io.NopCloser(bytes.NewReader(body))
-		time.Sleep(delay)
-		defer time.Sleep(delay) // a small response is sent when the handler returns
 	}
 	s.handle(w, r)
 }

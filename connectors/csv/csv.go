@@ -30,9 +30,8 @@
 //   - If the agent is killed during a write, a temporary file can remain in a local directory too, and a new row
 //     can be delayed by two minutes.
 //   - The rows of the last complete file are stored in the agent's data directory, and for four days also the
-//     values that the agent has replaced. After that is lost, or after a takeover by a standby, rows that were
-//     removed meanwhile are held as record.not_found instead of being deleted, and damage that is still in the file
-//     counts as an edit.
+//     values that the agent has replaced. After that is lost, rows that were removed meanwhile are held as
+//     record.not_found instead of being deleted, and damage that is still in the file counts as an edit.
 //   - Writes through a handle that another program opened before the rename are lost.
 //   - A symbolic link is not written. ISO-2022 and EBCDIC are not supported.
 //   - Certifying needs entente-certify.csv with the line id,title, and the scope settings generate_key=true and

@@ -16,7 +16,7 @@ notes:
   - Tags are written whole, so one that somebody adds in the same moment can be lost.
   - After a merge, all earlier comments and their files that were not sent yet wait in the inbox. If staff remove the merge's
     notes at once, the merged ticket's public notes are sent if they are under a minute old, were written while Entente was
-    stopped, or were merged before its first read of the ticket, also on a standby or after a loss of its state.
+    stopped, or were merged before its first read of the ticket, also after a loss of its state.
     Mail with somebody who is neither the requester nor in Cc waits even without a merge.
   - A listing ends after 30,000 tickets, so a larger account cannot be synced.
   - The default of 90 calls a minute suits a small plan. Raise the connection's `rate` if yours allows more.

@@ -30,11 +30,11 @@ tests:
   - name: EntenteAgentNotScraped
     interval: 1m
     input_series:
-      - series: entente_agent_active{job="j", instance="a", site="acme", agent="main"}
+      - series: entente_agent_info{job="j", instance="a", site="acme", agent="main"}
         values: 1 stale
-      - series: entente_agent_active{job="j", instance="b1", site="globex", agent="main"}
+      - series: entente_agent_info{job="j", instance="b1", site="globex", agent="main"}
         values: 1 stale
-      - series: entente_agent_active{job="j", instance="b2", site="globex", agent="main"}
+      - series: entente_agent_info{job="j", instance="b2", site="globex", agent="main"}
         values: _ _ 1x10
       - series: up{job="entente-agent", instance="never"}
         values: _ 0x10
@@ -53,11 +53,11 @@ tests:
   - name: a retired agent stops alerting, and a dead one does not
     interval: 1m
     input_series:
-      - series: entente_agent_active{job="j", instance="a", site="retired", agent="main"}
+      - series: entente_agent_info{job="j", instance="a", site="retired", agent="main"}
         values: 1 stale
       - series: up{job="j", instance="a"}
         values: 1 stale
-      - series: entente_agent_active{job="j", instance="b", site="dead", agent="main"}
+      - series: entente_agent_info{job="j", instance="b", site="dead", agent="main"}
         values: 1 stale
       - series: up{job="j", instance="b"}
         values: 1 0x70
@@ -75,25 +75,25 @@ tests:
         values: 1 0 1 0 1 0 1 0 1 0 1 0 1 0
       - series: process_start_time_seconds{job="j", instance="loop"}
         values: 1 stale 2 stale 3 stale 4 stale 5 stale 6 stale 7 stale
-      - series: entente_agent_active{job="j", instance="loop", site="loop", agent="main"}
+      - series: entente_agent_info{job="j", instance="loop", site="loop", agent="main"}
         values: 1 stale 1 stale 1 stale 1 stale 1 stale 1 stale 1 stale
       - series: up{job="j", instance="backoff"}
         values: 1 0x2 1 0x2 1 0x2 1 0
       - series: process_start_time_seconds{job="j", instance="backoff"}
         values: 1 stale _x2 2 stale _x2 3 stale _x2 4 stale
-      - series: entente_agent_active{job="j", instance="backoff", site="backoff", agent="main"}
+      - series: entente_agent_info{job="j", instance="backoff", site="backoff", agent="main"}
         values: 1 stale _x2 1 stale _x2 1 stale _x2 1 stale
       - series: up{job="j", instance="reconfigured"}
         values: 1x13
       - series: process_start_time_seconds{job="j", instance="reconfigured"}
         values: 1x1 2x1 3x1 4x7
-      - series: entente_agent_active{job="j", instance="reconfigured", site="reconfigured", agent="main"}
+      - series: entente_agent_info{job="j", instance="reconfigured", site="reconfigured", agent="main"}
         values: 1x13
       - series: up{job="j", instance="rebooted"}
         values: 1 0x6 1x5
       - series: process_start_time_seconds{job="j", instance="rebooted"}
         values: 1 stale _x6 2x5
-      - series: entente_agent_active{job="j", instance="rebooted", site="rebooted", agent="main"}
+      - series: entente_agent_info{job="j", instance="rebooted", site="rebooted", agent="main"}
         values: 1 stale _x6 1x5
       - series: up{job="j", instance="unrelated"}
         values: 1x13
@@ -130,90 +130,15 @@ tests:
         exp_samples:
           - {labels: '{alertname="EntenteAgentUnresponsive", job="j", instance="a"}', value: 1}
 
-  - name: EntenteAgentNoActiveCopy
+  - name: a restart of three minutes
     interval: 1m
     input_series:
-      - series: entente_agent_active{job="j", instance="a1", site="acme", agent="main"}
-        values: 0x10
-      - series: entente_agent_active{job="j", instance="a2", site="acme", agent="main"}
-        values: 0x10
-      - series: entente_agent_active{job="j", instance="b1", site="globex", agent="main"}
-        values: 1x10
-      - series: entente_agent_active{job="j", instance="b2", site="globex", agent="main"}
-        values: 0x10
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 4m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 5m
-        exp_samples:
-          - {labels: '{alertname="EntenteAgentNoActiveCopy", job="j", site="acme", agent="main"}', value: 1}
-
-  - name: EntenteAgentSeveralActiveCopies
-    interval: 1m
-    input_series:
-      - series: entente_agent_active{job="j", instance="a1", site="acme", agent="main"}
-        values: 1x10
-      - series: entente_agent_active{job="j", instance="a2", site="acme", agent="main"}
-        values: 1x10
-      - series: entente_agent_active{job="j", instance="b1", site="globex", agent="main"}
-        values: 1x10
-      - series: entente_agent_active{job="j", instance="b2", site="globex", agent="main"}
-        values: 0x10
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 4m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 5m
-        exp_samples:
-          - {labels: '{alertname="EntenteAgentSeveralActiveCopies", job="j", site="acme", agent="main"}', value: 1}
-
-  - name: EntenteAgentStandbyMissing
-    interval: 1m
-    input_series:
-      - series: entente_agent_active{job="j", instance="a1", site="acme", agent="main"}
-        values: 1x20
-      - series: entente_agent_failover_enabled{job="j", instance="a1", site="acme", agent="main"}
-        values: 1x20
-      - series: entente_agent_active{job="j", instance="b1", site="globex", agent="main"}
-        values: 1x20
-      - series: entente_agent_failover_enabled{job="j", instance="b1", site="globex", agent="main"}
-        values: 1x20
-      - series: entente_agent_active{job="j", instance="b2", site="globex", agent="main"}
-        values: 0x20
-      - series: entente_agent_failover_enabled{job="j", instance="b2", site="globex", agent="main"}
-        values: 1x20
-      - series: entente_agent_active{job="j", instance="c", site="single", agent="main"}
-        values: 1x20
-      - series: entente_agent_failover_enabled{job="j", instance="c", site="single", agent="main"}
-        values: 0x20
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 14m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 15m
-        exp_samples:
-          - {labels: '{alertname="EntenteAgentStandbyMissing", job="j", site="acme", agent="main"}', value: 1}
-
-  # The standby a2 restarts first. Then a1 restarts, and a2 takes over.
-  - name: a rolling restart of an active and a standby copy
-    interval: 1m
-    input_series:
-      - series: up{job="j", instance="a1"}
+      - series: up{job="j", instance="a"}
         values: 1x9 0 0 0 1x26
-      - series: process_start_time_seconds{job="j", instance="a1"}
+      - series: process_start_time_seconds{job="j", instance="a"}
         values: 1x9 stale _ _ 780x26
-      - series: entente_agent_active{job="j", instance="a1", site="acme", agent="main"}
-        values: 1x9 stale _ _ 0x26
-      - series: entente_agent_failover_enabled{job="j", instance="a1", site="acme", agent="main"}
+      - series: entente_agent_info{job="j", instance="a", site="acme", agent="main"}
         values: 1x9 stale _ _ 1x26
-      - series: entente_agent_active{job="j", instance="a2", site="acme", agent="main"}
-        values: 0x4 stale _ 0x3 1x28
-      - series: entente_agent_failover_enabled{job="j", instance="a2", site="acme", agent="main"}
-        values: 1x4 stale _ 1x32
     promql_expr_test:
       - expr: max_over_time(ALERTS{alertstate="firing"}[1d])
         eval_time: 39m
@@ -224,10 +149,8 @@ tests:
     input_series:
       - series: up{job="entente-agent", instance="a"}
         values: 0 0 1x148
-      - series: entente_agent_active{job="entente-agent", instance="a", site="acme", agent="main"}
+      - series: entente_agent_info{job="entente-agent", instance="a", site="acme", agent="main"}
         values: _ _ 1x148
-      - series: entente_agent_failover_enabled{job="entente-agent", instance="a", site="acme", agent="main"}
-        values: _ _ 0x148
     promql_expr_test:
       - expr: max_over_time(ALERTS{alertstate="firing"}[1d])
         eval_time: 150m

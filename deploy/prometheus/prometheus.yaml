@@ -14,7 +14,7 @@ scrape_configs:
     static_configs:
       - targets: ["127.0.0.1:9443"]
 
-  # List every agent, including standbys.
+  # List every agent.
   - job_name: entente-agent
     static_configs:
       - targets: ["127.0.0.1:9444"]

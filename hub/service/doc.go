@@ -33,15 +33,6 @@
 //
 // Create a [LedgerService] with [NewLedgerService], and keep [LedgerService.Run] running while it serves.
 //
-// # Locks
-//
-// The package decides which of several copies of one agent is active. LockService in sync.proto
-// specifies the rules.
-//
-// The locks are not in the Raft log, because their renewals would fill it, and a new leader could not
-// use an old leader's deadlines anyway. Instead, a new leader waits until any lock that it does not
-// know has expired.
-//
 // # Presence
 //
 // [Presence] remembers when the members of each pact last reported to the leader, so that an

@@ -50,10 +50,9 @@ type Server struct {
 	cfg      Config
 	draining context.Context // ended by Drain, with the error for callers as its cause
 	drain    context.CancelCauseFunc
-	locks    Locks
 
 	publishers, subscribers, historyCalls, ledgerWatchers *streams
-	lockCalls, presenceCalls, webhookListeners            *streams
+	presenceCalls, webhookListeners                       *streams
 	watchers, putters, getters                            *streams // attachment calls
 }
 
@@ -65,7 +64,7 @@ func New(cfg Config) *Server {
 		publishers: newStreams(maxPublishStreams), subscribers: newStreams(maxSubscriptions), historyCalls: newStreams(maxHistoryCalls),
 		watchers: newStreams(maxBlobWatches), putters: newStreams(maxBlobPuts), getters: newStreams(maxBlobGets),
 		ledgerWatchers: newStreams(maxLedgerWatches), webhookListeners: newStreams(maxRelayStreams),
-		lockCalls: newStreams(maxLockCalls), presenceCalls: newStreams(maxPresenceCalls),
+		presenceCalls: newStreams(maxPresenceCalls),
 	}
 }
 

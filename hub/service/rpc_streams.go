@@ -19,7 +19,6 @@ const (
 	maxBlobPuts       = 16
 	maxBlobGets       = 8
 	maxLedgerWatches  = 8
-	maxLockCalls      = 8
 	maxPresenceCalls  = 4
 )
 

@@ -1,6 +1,6 @@
 // Package wire is the protocol between agents and hubs. It is the only user of the generated gRPC
 // clients and servers, so that no message escapes its checks. A message that has only plain fields,
-// such as [LockRequest], is passed on as generated. One with names, keys or ops is parsed into the
+// such as [Presence], is passed on as generated. One with names, keys or ops is parsed into the
 // types of package crdt.
 //
 // A hub implements [Server] and serves it with [RegisterServer] and [ServerOptions]. An agent dials

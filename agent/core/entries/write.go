@@ -121,10 +121,6 @@ func updateCopy(p *plan.Planner, rule model.CollectionRule, e *entry, c localCop
 func copyEntry(p *plan.Planner, rule model.CollectionRule, e *entry, kind connectors.WriteKind, input connectors.EntryInput) (last bool) {
 	w := connectors.Write{Kind: kind, Key: p.Rec.Key, Collection: rule.Collection(), Entry: input}
 	if kind == connectors.WriteAddEntry {
-		if at := plan.TakeoverDeadline(p, p.ChildKey(rule.Field(), e.child, pact.FieldEntry)); at != 0 {
-			p.WaitUntil(at, "the previous copy of Entente may have added an entry")
-			return false
-		}
 		w.Correlation = p.Correlation(p.Pact, e.child)
 	}
 	if holdUnwritableEntry(p, e, &w) {

@@ -15,11 +15,9 @@ import (
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/pactrows"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -30,36 +28,6 @@ const purgeBatch = 64
 func IsPurgeDue(tx store.Tx) (bool, error) {
 	due, err := listDue(tx, 1)
 	return len(due) > 0, err
-}
-
-// Progress returns a number for each pact that the store has a feed of. It counts the purged records and entries
-// and their closed copies, so a store with a lower number than another of the same agent may have erased data.
-func Progress(tx store.Tx) (map[crdt.Pact]int, error) {
-	names, err := inbox.Pacts(tx)
-	if err != nil {
-		return nil, err
-	}
-	all := map[crdt.Pact]int{}
-	for _, name := range names {
-		n := 0
-		err := table.Erasures.Range(string(name)).Scan(tx, func(_ table.Key, e *agentv1.Erasure) error {
-			if !e.Purged {
-				return nil
-			}
-			n++
-			for _, c := range e.Copies {
-				if !stateOf(c).IsOpen() {
-					n++
-				}
-			}
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-		all[name] = n
-	}
-	return all, nil
 }
 
 // Purge deletes the remaining rows of all erased records that are ready for it, and calls rewrite, which

@@ -1,9 +1,6 @@
 package feed
 
 import (
-	"errors"
-	"slices"
-
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
@@ -22,9 +19,6 @@ import (
 // agent that the store does not know. So after a start, no record is read or written before the
 // first handshake. Forgotten ops that were still in flight, or that a partner reseeds to a restored
 // hub, are detected in the feed.
-
-// ErrObsolete is core.ErrObsolete.
-var ErrObsolete = errors.New("the store has unsent ops from before another copy was active")
 
 // HandleHandshake starts a session for one pact. It detects a stale store, another copy of the
 // agent and a new epoch, and requests that the outbox be sent from its first op.
@@ -47,13 +41,6 @@ func HandleHandshake(t *txn.Txn, e event.Handshake) error {
 	// At a pact's first handshake after a start, unknown ops mean a stale store, even if this copy holds the lease of another pact.
 	if stale && t.Self.Leased != 0 && f.HeadKnown() && known >= t.Self.Incarnation {
 		return markSuperseded(t, known)
-	}
-	if stale && t.Config.Failover && f.Epoch == e.Epoch { // a restored hub needs the store for its reseed
-		if obsolete, err := hasOvertakenOps(t, e, known); err != nil {
-			return err
-		} else if obsolete {
-			return ErrObsolete
-		}
 	}
 	if stale && f.Epoch == 0 { // the store replaces a lost one, whatever the credentials say
 		if err := intents.ForgetFirstLoad(t, e.Pact); err != nil {
@@ -197,20 +184,6 @@ func hubHasUnknownOps(t *txn.Txn, e event.Handshake, handled uint64) (bool, erro
 		}
 	}
 	return false, nil
-}
-
-// hasOvertakenOps reports whether the outbox has changes that the hub never applied, from before the
-// incarnation known.
-func hasOvertakenOps(t *txn.Txn, e event.Handshake, known uint64) (bool, error) {
-	applied := map[crdt.Author]crdt.Seq{}
-	for _, a := range e.Authors {
-		applied[a.Author] = a.Applied
-	}
-	all, err := outbox.List(t.Tx, e.Pact)
-	return slices.ContainsFunc(all, func(entry outbox.Entry) bool {
-		op := &entry.Op
-		return !entry.Acked && op.Seq > applied[op.Author] && op.Author.Incarnation < known && !op.Key.IsHead() && op.Key.Record != crdt.LeaseRecord()
-	}), err
 }
 
 // markStoreStale starts a new generation, which invalidates all shadows. Records in the feed up to

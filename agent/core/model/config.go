@@ -42,8 +42,6 @@ type Config struct {
 
 	// Draining means that the agent is about to stop, so no queued work is started.
 	Draining bool
-	// Failover means that copies of the agent take turns, and that the caller handles core.ErrObsolete.
-	Failover bool
 	// BackoffMax bounds the backoff after a failed call. The default is 5 minutes.
 	BackoffMax time.Duration
 	// JournalRetention is how long journal lines are kept. The default is 30 days.

@@ -62,8 +62,7 @@ func AmbiguityDeadline(c *model.Config, system string, in *Intent) int64 {
 		return in.SinceMillis + model.MinAmbiguousWait.Milliseconds()
 	}
 	at := VisibleBy(c, system, in)
-	sentByOtherCopy := c.Failover && in.MayExist && in.SinceMillis != 0 && !sys.Capabilities.IdempotentCreate
-	if WaitsBeforeRetry(in, &sys.Capabilities) || sentByOtherCopy {
+	if WaitsBeforeRetry(in, &sys.Capabilities) {
 		at = max(at, in.SinceMillis+sys.AmbiguousWait.Milliseconds())
 	}
 	return at
@@ -88,16 +87,6 @@ func (e *Env) CanRepeat(system string, in *Intent) bool {
 
 // Deadline returns the [AmbiguityDeadline] of a write to the system.
 func (p *Planner) Deadline(in *Intent) int64 { return AmbiguityDeadline(p.Config, p.System, in) }
-
-// TakeoverDeadline returns until when a write of the register key may still take effect that the previously active copy of the
-// agent has sent. It returns 0 if there can be none.
-func TakeoverDeadline(p *Planner, key crdt.Key) int64 {
-	deadline := p.State.GetTakeoverMillis() + p.Sys.AmbiguousWait.Milliseconds()
-	if !p.Config.Failover || p.Now >= deadline || p.Now < p.State.GetTakeoverMillis() || !MayPredateRestore(&p.Feed, new(p.Desired(key))) {
-		return 0
-	}
-	return deadline
-}
 
 // OpenWrite returns the open write of the linked record, or nil.
 func (p *Planner) OpenWrite() *Intent { return p.Record(p.Shadow.ID).Write }

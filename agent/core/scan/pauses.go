@@ -9,7 +9,6 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Pause describes a paused system. None of its records is read or written. Local and remote changes
@@ -23,29 +22,6 @@ func GetPause(tx store.Tx, system string) (p *Pause, ok bool, err error) {
 
 // PutPause pauses a system, or replaces its pause.
 func PutPause(t *txn.Txn, system string, p *Pause) error { return table.Pauses.At(system).Put(t.Tx, p) }
-
-// AllPauses returns the pauses of all systems, by name.
-func AllPauses(tx store.Tx) (map[string]*Pause, error) {
-	all := map[string]*Pause{}
-	return all, table.Pauses.Range().Scan(tx, func(key table.Key, p *Pause) error {
-		all[key.Text(0)] = p
-		return nil
-	})
-}
-
-// ReplacePauses replaces all pauses with the result of [AllPauses] for another store. It must be called before
-// event.Opened.
-func ReplacePauses(tx store.Tx, next map[string]*Pause) error {
-	if err := table.Pauses.Range().Keys(tx, func(key table.Key) error { return tx.Delete(key) }); err != nil {
-		return err
-	}
-	for _, system := range lists.SortedKeys(next) {
-		if err := table.Pauses.At(system).Put(tx, next[system]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
 // EndPause ends the pause of a system, if it has one.
 func EndPause(t *txn.Txn, system string) error {

@@ -11,7 +11,6 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Default hourly limits, for kinds that System.Brakes does not set. The limit for deletes is the
@@ -105,42 +104,6 @@ func engage(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake) 
 // ResetBrake disengages a brake and clears its count.
 func ResetBrake(t *txn.Txn, system string, kind model.BrakeKind) error {
 	return brakeRow(system, kind).Delete(t.Tx)
-}
-
-// EngagedBrakes returns the time in Unix milliseconds at which each engaged brake engaged, by system.
-func EngagedBrakes(tx store.Tx) (map[string]map[model.BrakeKind]int64, error) {
-	all := map[string]map[model.BrakeKind]int64{}
-	return all, table.Brakes.Range().Scan(tx, func(key table.Key, st *agentv1.Brake) error {
-		if system := key.Text(0); st.Engaged {
-			if all[system] == nil {
-				all[system] = map[model.BrakeKind]int64{}
-			}
-			all[system][model.BrakeKind(key.Text(1))] = st.SinceMillis
-		}
-		return nil
-	})
-}
-
-// ReplaceEngaged engages exactly the brakes that [EngagedBrakes] returned for another store. Their holds are
-// opened as the changes are found again.
-func ReplaceEngaged(tx store.Tx, next map[string]map[model.BrakeKind]int64) error {
-	err := table.Brakes.Range().Scan(tx, func(key table.Key, st *agentv1.Brake) error {
-		if !st.Engaged {
-			return nil
-		}
-		return tx.Delete(key)
-	})
-	if err != nil {
-		return err
-	}
-	for _, system := range lists.SortedKeys(next) {
-		for _, kind := range lists.SortedKeys(next[system]) {
-			if err := brakeRow(system, kind).Put(tx, &agentv1.Brake{Engaged: true, SinceMillis: next[system][kind]}); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 var states = table.Brakes.Buffered()

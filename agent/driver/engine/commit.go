@@ -109,13 +109,8 @@ func (e *Engine) commitBatch(limit int) (n int, splittable bool, err error) {
 		if err == nil {
 			err = rows.Flush()
 		}
-		if splittable = err != nil; splittable {
-			return err
-		}
-		if e.config.Guard != nil {
-			return e.config.Guard()
-		}
-		return nil
+		splittable = err != nil
+		return err
 	})
 	splittable = splittable || errors.Is(err, store.ErrTooBig)
 	if err != nil {

@@ -66,7 +66,7 @@ func (e *Engine) runEarly(tx store.EarlyTx, writes *countingTx, rows store.Tx, l
 
 // startEarly starts a group of writes as one batch. They are the early writes of calls that have not started yet.
 func (e *Engine) startEarly(tx store.EarlyTx, rows store.Tx, calls []*call, group []effect.Effect) (err error) {
-	if calls[len(calls)-1].earlyRow, err = core.NoteEarlyWrites(tx, rows, group, e.config.Guard); err != nil {
+	if calls[len(calls)-1].earlyRow, err = core.NoteEarlyWrites(tx, rows, group); err != nil {
 		return err
 	}
 	for _, c := range calls {

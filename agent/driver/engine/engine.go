@@ -37,8 +37,6 @@ type Config struct {
 	// Committed, if not nil, is called with each event after its step is committed. It must not
 	// block or call Step.
 	Committed func(event.Event)
-	// Guard, if not nil, is called before each commit. An error stops the engine.
-	Guard func() error
 }
 
 // Engine runs the core. It is safe for concurrent use.

@@ -29,9 +29,9 @@ import (
 // The note of a binding's on_change belongs to the op that set the field. The op is in the inbox, and names the note's
 // mark, so the note needs no stored event: after a crash, a scan of the records finds those that are missing.
 
-// takeoverTime is how long before the writer first saw a rule its changes count. A standby that takes over has no
-// ledger, and must still add the notes for the changes that were made meanwhile.
-const takeoverTime = 10 * time.Minute
+// rebuildTime is how long before the writer first saw a rule its changes count. A rebuilt store has no
+// ledger, and the writer must still add the notes for the changes that were made meanwhile.
+const rebuildTime = 10 * time.Minute
 
 // ruleTask returns the task whose row has the time at which the writer first saw a rule.
 func ruleTask(rule *binding.ChangeNote) *task {
@@ -277,7 +277,7 @@ func (p *planner) isNews(view *txn.Txn, sh *shadow.Record, rule *binding.ChangeN
 		return false, err
 	}
 	at := op.Stamp.Millis()
-	if since.row.AttemptMillis == 0 || at < since.row.AttemptMillis-takeoverTime.Milliseconds() || p.isOld(at) {
+	if since.row.AttemptMillis == 0 || at < since.row.AttemptMillis-rebuildTime.Milliseconds() || p.isOld(at) {
 		return false, nil
 	}
 	life, err := txn.DesiredID(view, op.Key.Sibling(crdt.FieldLifecycle))

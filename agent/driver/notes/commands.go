@@ -81,9 +81,6 @@ func (w *Writer) runCommand(ctx context.Context, t *task, rec *connectors.Record
 	if !ok || !notemark.MayRun(&comments[i]) || !TakesCommands(w.caps, w.config.Settings) {
 		return nil, nil
 	}
-	if err := w.config.Gate.Check(); err != nil {
-		return nil, err
-	}
 	if t.row.Answer, failure = w.config.RunCommand(ctx, w.config.System, rec, &comments[i], command); failure != nil {
 		return failure, nil
 	}

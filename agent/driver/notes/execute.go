@@ -223,9 +223,6 @@ func (w *Writer) write(ctx context.Context, t *task, call func(context.Context) 
 		w.postpone(t.item, w.config.Delay)
 		return nil, nil
 	}
-	if err := w.config.Gate.Check(); err != nil {
-		return nil, err
-	}
 	if t.compose == nil {
 		result := call(ctx)
 		w.config.Gate.Report(result)

@@ -21,10 +21,6 @@ const (
 // AuthGate is open until a call fails with ClassUnauthenticated. It is safe for
 // concurrent use. A nil Gate is always open.
 type AuthGate struct {
-	// Guard, if not nil, is called at the end of each Wait. If no call may be made any more, it ends the
-	// callers' context and returns an error. It must be set before the gate is used.
-	Guard func() error
-
 	secret connectors.Secret
 
 	mu           sync.Mutex
@@ -63,16 +59,7 @@ func (g *AuthGate) Wait(ctx context.Context) (waited bool) {
 		case <-ctx.Done():
 		}
 	}
-	_ = g.Check() // the caller sees the end of ctx
 	return waited
-}
-
-// Check returns the error of Guard, for a call that does not use Wait.
-func (g *AuthGate) Check() error {
-	if g == nil || g.Guard == nil {
-		return nil
-	}
-	return g.Guard()
 }
 
 // blocked returns nil if the caller may proceed, and otherwise a channel that is

@@ -3,7 +3,6 @@ package systemio
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -22,9 +21,6 @@ import (
 // stopGrace is how long a write in progress may continue after the agent was asked to stop. A write
 // that is cut off then is ambiguous.
 const stopGrace = 10 * time.Second
-
-// ErrAborted cuts off the writes in progress at once if it is the cause of a canceled context.
-var ErrAborted = errors.New("the agent was aborted")
 
 // WriterConfig configures the loop of one system.
 type WriterConfig struct {
@@ -337,9 +333,7 @@ func (l *Writer) Find(ctx context.Context, f effect.Find) error {
 func withGracePeriod(ctx context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
 	call, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
-		if !errors.Is(context.Cause(ctx), ErrAborted) {
-			retry.Sleep(call, grace)
-		}
+		retry.Sleep(call, grace)
 		cancel()
 	})
 	return call, func() { stop(); cancel() }

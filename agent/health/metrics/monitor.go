@@ -63,9 +63,9 @@ func WriteHealth(w http.ResponseWriter, problems []string, notes ...string) {
 	fmt.Fprintln(w, strings.Join(text, "\n"))
 }
 
-// writeReadiness fails with the blocking problems if there are any. Otherwise it lists the notes and the other problems.
-func writeReadiness(w http.ResponseWriter, status *adminv1.AgentStatus, notes ...string) {
-	WriteHealth(w, lines(problem.Blocking(status.Problems)), append(notes, lines(status.Problems)...)...)
+// writeReadiness fails with the blocking problems if there are any. Otherwise it lists the other problems.
+func writeReadiness(w http.ResponseWriter, status *adminv1.AgentStatus) {
+	WriteHealth(w, lines(problem.Blocking(status.Problems)), lines(status.Problems)...)
 }
 
 func lines(problems []*adminv1.Problem) (all []string) {

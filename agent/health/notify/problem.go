@@ -48,15 +48,15 @@ type observation struct {
 	status *adminv1.AgentStatus
 }
 
-// deserves reports whether p deserves a notification. A standby leaves the pacts to the active copy.
-func (o *observation) deserves(p *adminv1.Problem) bool {
-	return (p.Severity >= problem.Warning || p.Announce) && (len(p.Pacts) == 0 || !o.status.Failover.GetStandby())
+// deservesNotification reports whether p is severe enough, or asks to be announced.
+func deservesNotification(p *adminv1.Problem) bool {
+	return p.Severity >= problem.Warning || p.Announce
 }
 
 // mayPersist reports whether a problem that is missing from o may still exist. An agent that does not sync knows few
 // of its problems, and a restarted one detects bad credentials only when it uses them again.
 func (o *observation) mayPersist(e *entry) bool {
-	if o.status.DiskFull || o.status.Failover.GetStandby() && !e.Standby {
+	if o.status.DiskFull {
 		return true
 	}
 	if e.Code != admin.CodeAuthFailed {

@@ -16,8 +16,6 @@ type entry struct {
 	// Noticed is when the problem was first seen. It distinguishes occurrences of the same cause.
 	Noticed time.Time `json:"noticed"`
 	State   state     `json:"state"`
-	// Standby means that a standby has noticed the problem.
-	Standby bool `json:"standby,omitempty"`
 	// Checks counts the checks in stateGrowing.
 	Checks int `json:"checks,omitempty"`
 	// Missing counts the consecutive checks that did not show the problem.
@@ -46,7 +44,7 @@ func track(entries []entry, o *observation) []entry {
 	for _, e := range entries {
 		i := slices.IndexFunc(problems, func(p *adminv1.Problem) bool { return continues(p, &e.Problem) })
 		switch {
-		case e.State == stateGrowing && (i < 0 || !o.deserves(problems[i])):
+		case e.State == stateGrowing && (i < 0 || !deservesNotification(problems[i])):
 			continue // it passed before it was reported
 		case i >= 0: // even as information, which it is for a while after a restart
 			e = e.seen(problemOf(problems[i]))
@@ -57,8 +55,8 @@ func track(entries []entry, o *observation) []entry {
 		next = append(next, e)
 	}
 	for _, p := range problems {
-		if o.deserves(p) {
-			next = append(next, entry{Problem: problemOf(p), Noticed: o.at, State: stateGrowing, Standby: o.status.Failover.GetStandby()})
+		if deservesNotification(p) {
+			next = append(next, entry{Problem: problemOf(p), Noticed: o.at, State: stateGrowing})
 		}
 	}
 	return next

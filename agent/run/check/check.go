@@ -26,8 +26,8 @@ import (
 	"github.com/entente-sync/entente/proto/problem"
 )
 
-// Timeout limits the duration of [All].
-const Timeout = 30 * time.Second
+// timeout limits the duration of [All].
+const timeout = 30 * time.Second
 
 // maxClockSkew is the largest clock difference that is not reported.
 const maxClockSkew = time.Minute
@@ -159,7 +159,7 @@ func All(ctx context.Context, c *spec.Config) []*adminv1.Problem {
 
 // timeoutFor allows for the tables of a database, which wait for a few connections.
 func timeoutFor(c *spec.Config) time.Duration {
-	return max(Timeout, time.Duration(len(c.Systems))*Timeout/100)
+	return max(timeout, time.Duration(len(c.Systems))*timeout/100)
 }
 
 // Systems is like [All], but returns only the results about c.Systems, whose names are the subjects. A clock is

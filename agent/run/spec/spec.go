@@ -55,8 +55,8 @@ type Config struct {
 	Name crdt.AgentName
 	// Dir is the data directory. It must not be shared with another agent.
 	Dir string
-	// Hub lists the addresses of the first hub's nodes, and Dial connects to one. Failover and the webhook
-	// relay use only this hub.
+	// Hub lists the addresses of the first hub's nodes, and Dial connects to one. The webhook relay
+	// uses only this hub.
 	Hub  []string
 	Dial uplink.Dialer
 	// FurtherHubs are the other hubs that the agent has joined.
@@ -91,8 +91,6 @@ type Config struct {
 	AtRest *credentials.FileKey
 	// TakeOver makes the agent resume although another copy has superseded it.
 	TakeOver bool
-	// Alone means that no standby runs, although a Supervisor has failover. See failover.Lock.Alone.
-	Alone bool
 	// PausedBy, unless it is empty, starts every system paused in the name of this operator.
 	PausedBy string
 
@@ -147,12 +145,8 @@ type Hooks struct {
 	ResumedAll func()
 	// Terms is run.PactSource.Terms. It may be nil.
 	Terms func(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent)
-	// HasStandby reports whether another copy may take over. It may be nil.
-	HasStandby func() bool
 	// Change has led to this configuration. It is zero if the files were edited by hand.
 	Change bindingfile.Change
-	// CheckLock fails if this copy has lost the lock under which the agent runs. It is nil without failover.
-	CheckLock func() error
 }
 
 // Connection is one account on a business system. Several systems may share it.
@@ -164,9 +158,6 @@ type Connection struct {
 	// Secret is the connection's credential. While authentication fails, a change of
 	// it causes a new attempt at once.
 	Secret connectors.Secret
-	// LoginID identifies the OAuth login in the data directory, and returns "" if there is none. It is
-	// nil if the connection needs no login.
-	LoginID func() string
 	// Webhook enables webhooks; nil means polling only.
 	Webhook *webhook.Settings
 }

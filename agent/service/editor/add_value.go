@@ -41,7 +41,7 @@ func (s *Service) GetValueChoices(ctx context.Context, req *adminv1.GetValueChoi
 	if err != nil {
 		return nil, adminrpc.Errorf(adminrpc.Invalid, codeEdit, "%v", err).WithHint("change the field on the page of the sync")
 	}
-	resp := &adminv1.GetValueChoicesResponse{People: t == nil, ReadOnly: s.whyReadOnly(d.system.Header)}
+	resp := &adminv1.GetValueChoicesResponse{People: t == nil, ReadOnly: whyReadOnly(d.system.Header)}
 	if t == nil {
 		return resp, nil
 	}

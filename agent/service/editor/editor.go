@@ -46,8 +46,6 @@ const (
 type Agent interface {
 	// ConfiguredSystems returns the running and the stopped systems.
 	ConfiguredSystems() []System
-	// HasStandby reports whether another copy may take over.
-	HasStandby() bool
 }
 
 // System is a configured system.
@@ -108,7 +106,7 @@ func (s *Service) summarize(system System) (*adminv1.Mapping, error) {
 	h, running := system.Header, s.env.System(system.Header.System())
 	m := &adminv1.Mapping{
 		System: h.System(), Connection: h.Connection(), Connector: h.Connector(), Pact: string(h.Pact()),
-		Scope: h.Scope(), File: h.File(), Stopped: running == nil, ReadOnly: s.whyReadOnly(h), Template: h.Template(), AwaitStart: system.AwaitStart,
+		Scope: h.Scope(), File: h.File(), Stopped: running == nil, ReadOnly: whyReadOnly(h), Template: h.Template(), AwaitStart: system.AwaitStart,
 	}
 	if view := system.view(); view != nil {
 		m.RecordType = string(view.Record)
@@ -131,11 +129,8 @@ func (s *Service) summarize(system System) (*adminv1.Mapping, error) {
 }
 
 // whyReadOnly returns the reason why a binding cannot be saved, or "".
-func (s *Service) whyReadOnly(h *binding.Header) string {
-	switch {
-	case s.agent.HasStandby():
-		return "Entente has a standby, which would not get the change"
-	case bindingfile.CheckWritable(h.File()) != nil:
+func whyReadOnly(h *binding.Header) string {
+	if bindingfile.CheckWritable(h.File()) != nil {
 		return "Entente cannot write the file of these rules"
 	}
 	return ""

@@ -61,8 +61,6 @@ type fixture struct {
 	t      *testing.T
 	dir    string
 	system System
-
-	standby bool
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -99,8 +97,6 @@ func (f *fixture) wantFile(name, want string) {
 }
 
 func (f *fixture) ConfiguredSystems() []System { return []System{f.system} }
-
-func (f *fixture) HasStandby() bool { return f.standby }
 
 func (f *fixture) OpenFile(system string) (*bindingfile.File, error) {
 	return bindingfile.Open(filepath.Join(f.dir, "all.yaml"), system)
@@ -297,9 +293,6 @@ func TestReadOnlyIsReportedBeforeAnEdit(t *testing.T) {
 		}
 	}
 	want("")
-	f.standby = true
-	want("Entente has a standby, which would not get the change")
-	f.standby = false
 	path := filepath.Join(f.dir, "all.yaml")
 	if err := os.Chmod(path, 0o400); err != nil {
 		t.Fatal(err)

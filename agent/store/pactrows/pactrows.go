@@ -139,13 +139,6 @@ func EraseRecords(db store.Store, name crdt.Pact, ids map[crdt.RecordID]bool, ke
 	return nil
 }
 
-// ResetAll deletes the sync state of all pacts at once, so that the store is rebuilt from the hub. It keeps
-// the rows of [table.OperatorPrefixes]. Nothing else may use db meanwhile.
-func ResetAll(db *store.Badger) error { return db.KeepOnly(table.OperatorPrefixes()) }
-
-// ResetForErasure is like [ResetAll], but keeps only the rows of [table.SettingPrefixes].
-func ResetForErasure(db *store.Badger) error { return db.KeepOnly(table.SettingPrefixes()) }
-
 // deleteRows deletes the matching rows with a prefix, in batches.
 func deleteRows(db store.Store, prefix table.Key, match func(store.Tx, table.Key) (bool, error)) error {
 	return visitRows(db, prefix, func(tx store.Tx, key table.Key) error {

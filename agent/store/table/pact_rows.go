@@ -26,22 +26,6 @@ func prefixes(first keyPart, name string) (keys []Key) {
 	return keys
 }
 
-// OperatorPrefixes returns the key prefixes of the tables that hold the operator's settings, jobs and
-// logs. The hub cannot rebuild them, and they hold no state of a record, so a store that
-// has only these rows recovers like an empty one.
-func OperatorPrefixes() [][]byte {
-	return append(SettingPrefixes(), Scans.At().Key(), ScanItems.At().Key(),
-		SelectedRecords.At().Key(), JournalPages.At().Key(), JournalIndexes.At().Key(), JournalTimes.At().Key(), JournalStates.At().Key(), Undos.At().Key())
-}
-
-// SettingPrefixes returns the part of [OperatorPrefixes] that an erasure does not change.
-func SettingPrefixes() [][]byte {
-	return [][]byte{
-		Pauses.At().Key(), Brakes.At().Key(), BindingVersions.At().Key(), ActiveBindings.At().Key(), PactOrigins.At().Key(), BoundSystems.At().Key(),
-		BackfillTimes.At().Key(),
-	}
-}
-
 // Filter selects some of the rows of one table.
 type Filter struct {
 	Prefix Key

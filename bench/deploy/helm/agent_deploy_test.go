@@ -43,10 +43,8 @@ func TestAgentChartInstalls(t *testing.T) {
 
 	// The class of existing volumes cannot change.
 	k.Helm(slices.Concat([]string{"upgrade"}, release, allAgentValues(t, "--set", "persistence.storageClass="))...)
-	k.Kubectl("get", "-n", ns, "pdb/agent", "ingress/agent-webhooks", "servicemonitor/agent", "prometheusrule/agent", "configmap/agent-dashboard")
-	for _, mode := range []string{"required", "preferred"} {
-		k.CheckPods(ns, renderWholeAgent(t, "--namespace", ns, "--set", "antiAffinity="+mode))
-	}
+	k.Kubectl("get", "-n", ns, "ingress/agent-webhooks", "servicemonitor/agent", "prometheusrule/agent", "configmap/agent-dashboard")
+	k.CheckPods(ns, renderWholeAgent(t, "--namespace", ns))
 	k.Helm("rollback", "agent", "1", "--namespace", ns)
 	k.Helm("uninstall", "agent", "--namespace", ns)
 }
@@ -60,8 +58,8 @@ func prepareAgentSection(t *testing.T, p *page.Page) {
 	agentMust(t, os.Symlink(rig.Root(t, "deploy"), filepath.Join(acme.Dir, "deploy")))
 }
 
-// TestAgentChartSyncs follows the agent's section of docs/operate/kubernetes.md with one replica, then
-// two, then one again. Each is a local process with the rendered command, environment, user and volumes.
+// TestAgentChartSyncs follows the agent's section of docs/operate/kubernetes.md and then replaces the
+// pod. The pod is a local process with the rendered command, environment, user and volumes.
 func TestAgentChartSyncs(t *testing.T) {
 	binary := rig.Binary(t)
 	hub := rig.StartHub(t, binary)
@@ -82,27 +80,25 @@ func TestAgentChartSyncs(t *testing.T) {
 		"--set", "config.connections.tracker.url=http://"+acme.System.Address+",config.connections.tracker.idle_poll=1s,config.connections.tracker.poll=1s",
 		"--set", "config.connections.tracker.options.deployment=datacenter")
 	objects := deploytest.RenderChart(t, agentChart, "agent", values...)
-	active := startAgentPod(t, binary, objects, secrets)
-	active.await("/activez")
-	active.await(active.container.ReadinessProbe.HTTPGet.Path) // so that helm install --wait works before pairing
+	pod := startAgentPod(t, binary, objects, secrets)
+	pod.await(pod.container.ReadinessProbe.HTTPGet.Path) // so that helm install --wait works before pairing
 
-	if out, err := active.try("pact", "invite", "globex", "--from", "tracker:OPS"); err == nil || !strings.Contains(out, "--pact ticket -f -") {
+	if out, err := pod.try("pact", "invite", "globex", "--from", "tracker:OPS"); err == nil || !strings.Contains(out, "--pact ticket -f -") {
 		t.Fatalf("--from with read-only bindings: %v: %s", err, out)
 	}
-	code := rig.InvitationCode(active.exec("pact", "invite", "globex"))
+	code := rig.InvitationCode(pod.exec("pact", "invite", "globex"))
 	agentMust(t, os.Remove(filepath.Join(globex.Agent.Dir, "bindings", "tracker.yaml")))
 	globex.Agent.Entente("pact", "accept", code, "--from", "tracker:OPS", "--yes")
 	var binding string
 	rig.Eventually(t, "an active pact", func() (err error) {
-		binding, err = active.try("binding", "init", "--from", "tracker:OPS", "--pact", "ticket", "-f", "-")
+		binding, err = pod.try("binding", "init", "--from", "tracker:OPS", "--pact", "ticket", "-f", "-")
 		return err
 	})
 	file := filepath.Join(t.TempDir(), "binding.yaml")
 	rig.WriteFile(t, file, binding)
 	values = append(values, "--set-file", "bindings.main="+file)
-	one := deploytest.RenderChart(t, agentChart, "agent", values...)
-	two := deploytest.RenderChart(t, agentChart, "agent", append(values, "--set", "replicas=2")...)
-	active.updateVolumes(one, secrets)
+	objects = deploytest.RenderChart(t, agentChart, "agent", values...)
+	pod.updateVolumes(objects, secrets)
 
 	syncs := func(title string) {
 		acme.System.Create(title)
@@ -114,30 +110,26 @@ func TestAgentChartSyncs(t *testing.T) {
 		})
 	}
 	syncs("after the upgrade")
-	active.await(active.container.ReadinessProbe.HTTPGet.Path)
+	pod.await(pod.container.ReadinessProbe.HTTPGet.Path)
 
-	// Kubernetes starts the second pod before it updates the files of the first.
-	active.exec("agent", "pause", "tracker", "--reason", "month end")
-	standby := startAgentPod(t, binary, two, secrets)
-	standby.awaitStatus("is a standby; ")
-	active.updateVolumes(two, secrets)
-	active.exec("agent", "reload")
-	standby.await(standby.container.ReadinessProbe.HTTPGet.Path)
-	active.await("/activez")
-	agentMust(t, active.process.Stop(rig.Timeout))
-	standby.awaitStatus("month end")
-	standby.exec("agent", "resume", "tracker")
-	syncs("after the failover")
+	// A rolling update stops the pod before it starts the next one on the same volume.
+	pod.exec("agent", "pause", "tracker", "--reason", "month end")
+	agentMust(t, pod.process.Stop(rig.Timeout))
+	pod.start()
+	pod.awaitStatus("month end")
+	pod.exec("agent", "resume", "tracker")
+	syncs("after the rolling update")
 
-	// Kubernetes removes the second pod, although it is the active one.
-	first, second := active, standby
-	first.start()
-	second.exec("agent", "pause", "tracker", "--reason", "year end")
-	first.updateVolumes(one, secrets)
-	agentMust(t, second.process.Stop(rig.Timeout))
-	first.awaitStatus("year end")
-	first.exec("agent", "resume", "tracker")
-	syncs("with one replica")
+	// The node fails, and the pod is rescheduled with its volume.
+	agentMust(t, pod.process.Kill())
+	pod.start()
+	syncs("after the crash")
+
+	// The volume is lost too.
+	agentMust(t, pod.process.Kill())
+	pod = startAgentPod(t, binary, objects, secrets)
+	syncs("on a new volume")
+	pod.await(pod.container.ReadinessProbe.HTTPGet.Path)
 	if n := len(globex.System.Tickets()["after the upgrade"]); n != 1 {
 		t.Errorf("the partner has %d copies of the first ticket", n)
 	}

@@ -53,8 +53,6 @@ func TestAgentChartConfig(t *testing.T) {
 	for key, want := range map[string]string{
 		"metadata.site":                        "acme",
 		"spool_bytes":                          "2147483648",
-		"failover.enabled":                     "true",
-		"failover.alone":                       "false",
 		"webhooks.public_url":                  "https://entente.acme.example",
 		"hubs.east.credentials":                "/etc/entente/hubs/east",
 		"hub.proxy.password_file":              "/etc/entente/files/secret/proxy/password",
@@ -76,19 +74,17 @@ func TestAgentChartConfig(t *testing.T) {
 			t.Errorf("the pod lacks %q for the further hub", want)
 		}
 	}
-	for _, kind := range []string{"PodDisruptionBudget", "Ingress", "NetworkPolicy", "ServiceMonitor"} {
+	for _, kind := range []string{"Ingress", "NetworkPolicy", "ServiceMonitor"} {
 		objects.Find(t, kind, "")
 	}
 	if objects.Find(t, "PrometheusRule", "").Get("spec", "groups", 0, "rules", 0) == nil {
 		t.Error("the PrometheusRule has no rules")
 	}
 
-	// The pods are replaced only for a setting that the agent cannot reload.
+	// The pod is replaced only for a setting that the agent cannot reload.
 	for flag, wantRestart := range map[string]bool{
 		"config.connections.jira.poll=1m,bindings.people=kind: People": false,
-		"failover.timeout=30s":                 true,
-		"config.console.listen=127.0.0.1:7490": true,
-		"replicas=1":                           false,
+		"config.console.listen=127.0.0.1:7490":                         true,
 	} {
 		changed := renderWholeAgent(t, "--set", flag).Find(t, "StatefulSet", "").Get("spec", "template")
 		if restart := !reflect.DeepEqual(pod, changed); restart != wantRestart {
@@ -135,7 +131,10 @@ func TestAgentChartRequiredValues(t *testing.T) {
 func TestAgentChartBadValues(t *testing.T) {
 	const tracker = "config.connections.tracker."
 	for set, want := range map[string][]string{
-		"replicas=3":                          {"replicas is more than 2", "2 for a standby"},
+		"replicas=2":                          {"replicas is more than 1", "let Kubernetes restart the agent"},
+		"failover.timeout=30s":                {"failover was removed", "let Kubernetes restart the agent"},
+		"antiAffinity=preferred":              {"antiAffinity was removed", "with affinity"},
+		"config.failover.enabled=true":        {"/config", "'failover' not allowed"},
 		"replica=2":                           {"'replica' not allowed"},
 		"config.dir=/data":                    {"/config", "'dir' not allowed"},
 		"config.hubs.east.addresses={e:7443}": {"credentials.hubs.east is not set", "agent join TOKEN --name east"},
@@ -145,7 +144,6 @@ func TestAgentChartBadValues(t *testing.T) {
 		tracker + "webhook.register=true":     {"tracker.webhook has no listener", "webhooks.enabled=true"},
 		"console.ingress.enabled=true":        {"console.ingress.enabled has no Service"},
 		"console.service.enabled=true":        {"console.service.enabled has no listener", "behind_proxy"},
-		consoleValues + ",replicas=2":         {"needs one replica", "port-forward"},
 		"bindings.jira=jira.yaml":             {"bindings.jira is not", "--set-file"},
 		"proxy.url=http://a:b@proxy":          {"proxy.url contains credentials", "extraEnv"},
 		"metrics.serviceMonitor.enabled=true": {"metrics.serviceMonitor.enabled needs the Prometheus Operator"},

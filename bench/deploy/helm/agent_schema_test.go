@@ -24,7 +24,7 @@ func TestAgentChartSchema(t *testing.T) {
 	var file, values map[string]any
 	agentMust(t, json.Unmarshal(text, &file))
 	keys := file["properties"].(map[string]any)
-	for _, key := range strings.Fields("apiVersion kind metadata dir credentials admin metrics bindings webhooks failover") {
+	for _, key := range strings.Fields("apiVersion kind metadata dir credentials admin metrics bindings webhooks") {
 		delete(keys, key) // the chart sets them
 	}
 	furtherHub := keys["hubs"].(map[string]any)["additionalProperties"].(map[string]any)

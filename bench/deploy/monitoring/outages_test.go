@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/bench/rig"
@@ -102,37 +101,5 @@ func TestAlertWhenTheHubIsDown(t *testing.T) {
 	pair.Globex.Agent.Start()
 	p.awaitAlerts("agent.hub_unreachable "+pair.Acme.Agent.Metrics, "agent.hub_unreachable "+pair.Globex.Agent.Metrics, "EntenteHubNotScraped")
 	hub.Start()
-	p.awaitAlerts()
-}
-
-// A standby fires no sync alert, and after a takeover only the missing copy is reported.
-func TestAlertWhenAStandbyIsMissing(t *testing.T) {
-	t.Parallel()
-	rig.Tool(t, "prometheus")
-	binary := rig.Binary(t)
-	hub := rig.StartHub(t, binary)
-	pair := rig.NewPair(t, binary, hub.Token)
-	first, second := pair.Acme.Agent, rig.NewServer(t, binary, "agent")
-	credentials := filepath.Join(rig.Dir(t), "credentials")
-	must(t, os.Rename(filepath.Join(first.Dir, "data", "credentials"), credentials))
-	for _, name := range []string{"agent.yaml", "secret", "bindings/tracker.yaml"} {
-		text, err := os.ReadFile(filepath.Join(first.Dir, name))
-		must(t, err)
-		rig.WriteFile(t, filepath.Join(second.Dir, name), strings.ReplaceAll(string(text), first.Metrics, second.Metrics))
-	}
-	first.AppendConfig("failover: {enabled: true, copy: first}\ncredentials: " + credentials)
-	second.AppendConfig("failover: {enabled: true, copy: second}\ncredentials: " + credentials)
-	first.Start()
-	pair.Globex.Agent.Start()
-	first.Await("/activez")
-	second.Start()
-	pair.MakePact()
-	p := startPrometheus(t, "", hub, first, second, pair.Globex.Agent)
-	p.await("both partners", "sum(entente_agent_partner_syncing) == 2")
-	p.checkQuiet()
-
-	must(t, first.Kill())
-	p.awaitAlerts("EntenteAgentStandbyMissing")
-	first.Start()
 	p.awaitAlerts()
 }

@@ -159,12 +159,6 @@ func (c *cluster) installAgent(site rig.Site, release deploytest.Release) {
 	c.release("agent", release)
 	c.Kubectl("wait", "--for=create", "pod/agent-0")
 	c.Kubectl("wait", "--for=jsonpath={.status.containerStatuses[0].started}=true", "--timeout=15m", "pod/agent-0")
-	metrics := rig.FreeAddress(c.t)
-	c.forward(metrics, c.Kubectl("get", "pod", "agent-0", "-o", "jsonpath={.status.podIP}")+":9444")
-	c.node.Eventually("the agent to become active", func() error {
-		_, err := rig.Get("http://" + metrics + "/activez")
-		return err
-	})
 }
 
 func (c *cluster) write(name, text string) { rig.WriteFile(c.t, filepath.Join(c.Dir, name), text) }

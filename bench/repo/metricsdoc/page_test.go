@@ -94,7 +94,7 @@ func collectAll(t *testing.T) map[string]map[string]metric {
 	agent, connector, node := prometheus.NewRegistry(), prometheus.NewRegistry(), prometheus.NewRegistry()
 	collector := metrics.NewMetrics(func() metrics.Process { return metrics.Process{} }, func() []*adminv1.Problem { return nil })
 	collector.Attach(nil, metrics.Scope{Systems: map[string]crdt.Pact{"desk": "tickets"}})
-	agent.MustRegister(collector, metrics.RoleMetrics("acme", "main", func() metrics.Role { return metrics.Role{} }))
+	agent.MustRegister(collector)
 	env := connectors.Env{Name: "desk", URL: "https://desk.example", Metrics: connector}
 	if _, err := httpx.New(httpx.Config{Env: env}); err != nil {
 		t.Fatal(err)

@@ -40,11 +40,8 @@ func (p *Process) joinHub(ctx context.Context, token agenttoken.Token) (string, 
 			return "", refuseJoin("the name %s stands for another hub in %s", name, p.File)
 		}
 	}
-	switch {
-	case token.Agent != settings.Agent:
+	if token.Agent != settings.Agent {
 		return "", refuseJoin("the code is for the agent named %s, and this one is named %s", token.Agent.Name, settings.Agent.Name)
-	case p.Supervisor.HasStandby():
-		return "", refuseJoin("the agent has a standby, which would not get access to your partner's hub")
 	}
 	recovery := p.Initial.Credentials.Recovery
 	o := credentials.JoinOptions{Token: token, Hub: settings.FurtherHubs[name], Mode: credentials.JoinAgain, Recovery: &recovery, AtRest: settings.Secrets.Key}

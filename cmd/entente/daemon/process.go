@@ -97,7 +97,6 @@ func Open(opts Options) (*Process, error) {
 	p.Pacts, err = pacts.Open(pacts.Config{
 		Dir: dir, Identity: loaded.Credentials.Identity(), Former: loaded.Credentials.Former(), AtRest: loaded.Config.AtRest, Log: log,
 		Hub:         pacts.NewHub(func() ([]string, uplink.Dialer) { return p.Supervisor.Hub() }),
-		IsStandby:   func() bool { return !p.Supervisor.IsActive() },
 		EraseData:   func(ctx context.Context, name crdt.Pact) error { return p.Supervisor.ErasePact(ctx, name) },
 		Template:    func(name crdt.Pact) string { return p.Supervisor.Template(name) },
 		FindMisfits: p.findMisfits, OwnHub: opts.OwnHub, JoinHub: p.joinHub,
@@ -107,7 +106,7 @@ func Open(opts Options) (*Process, error) {
 	}
 	tasks := []func(context.Context) error{p.runConsole, p.Pacts.Run, p.finishRemoval}
 	p.Supervisor = agent.NewSupervisor(agent.SupervisorConfig{
-		Setup: first, StartedBy: CurrentUser(), Loader: loader, Failover: loaded.Failover,
+		Setup: first, StartedBy: CurrentUser(), Loader: loader,
 		Pacts: p.Pacts, Problems: p.problems, Services: p.mountServices, Tasks: append(tasks, opts.Tasks...),
 	})
 	return p, nil

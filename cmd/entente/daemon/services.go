@@ -17,7 +17,7 @@ func (p *Process) mountServices(mux *http.ServeMux) {
 	p.console.Handle(mux)
 	p.Pacts.Handle(mux)
 	p.files = setup.New(setup.Config{
-		File: p.File, Runtime: p.Runtime, Pacts: p.Pacts, Commit: p.Supervisor.Commit, HasStandby: p.Supervisor.HasStandby, Audit: p.Audit, Now: time.Now,
+		File: p.File, Runtime: p.Runtime, Pacts: p.Pacts, Commit: p.Supervisor.Commit, Audit: p.Audit, Now: time.Now,
 		CountCreates: p.Supervisor.CountCreates, WasUsed: p.Supervisor.WasUsed, Agent: admin.Bind(adminrpc.NewLocalClient(mux)),
 	})
 	p.files.Handle(mux)

@@ -25,7 +25,7 @@ func FollowsTables(ctx context.Context, api *admin.API, info *adminv1.PactInfo, 
 	if active == nil || next == nil || !tables.Differ(active, next) {
 		return false
 	}
-	if list, err := api.ListConnections(ctx, &adminv1.ListConnectionsRequest{}); err != nil || list.ReadOnly || list.HasStandby {
+	if list, err := api.ListConnections(ctx, &adminv1.ListConnectionsRequest{}); err != nil || list.ReadOnly {
 		return false
 	}
 	s, err := FindSync(ctx, api, info.Name)

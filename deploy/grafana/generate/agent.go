@@ -116,10 +116,9 @@ var agentAvailability = row{"Availability", []panel{
 		},
 	},
 	{
-		title: "Copies of the agent", description: "Which copy is active, and whether it is connected to the hub. 1 means yes.",
+		title: "Hub connection", description: "Whether the agent is connected to the hub. 1 means yes.",
 		unit: "none",
 		queries: []query{
-			{"{{instance}} active", `entente_agent_active{SCOPE}`},
 			{"{{instance}} connected", `entente_agent_hub_connected{SCOPE}`},
 		},
 	},
@@ -199,12 +198,12 @@ var agentProcess = row{"Process", []panel{
 		queries: []query{{"{{connection}}", `avg by (connection) (entente_connector_clock_offset_seconds{SCOPE})`}},
 	},
 	{
-		title: "CPU", description: "Cores that each copy uses.",
+		title: "CPU", description: "Cores that each agent uses.",
 		unit:    "short",
 		queries: []query{{"{{instance}}", `rate(process_cpu_seconds_total{SCOPE}[$__rate_interval])`}},
 	},
 	{
-		title: "Memory", description: "Resident memory of each copy.",
+		title: "Memory", description: "Resident memory of each agent.",
 		unit:    "bytes",
 		queries: []query{{"{{instance}}", `process_resident_memory_bytes{SCOPE}`}},
 	},

@@ -70,7 +70,7 @@ var hubTraffic = row{"Traffic", []panel{
 
 var hubDelivery = row{"Delivery to agents", []panel{
 	{
-		title: "Connected agents", description: "Agents of each site that read a feed. A standby is not counted.",
+		title: "Connected agents", description: "Agents of each site that read a feed.",
 		unit:    "none",
 		queries: []query{{"{{site}}", `sum by (site) (entente_hub_agents_connected{SCOPE, site=~"$site"})`}},
 	},

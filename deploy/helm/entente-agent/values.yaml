@@ -14,12 +14,12 @@ credentials:
   # The Secret with the files that "entente agent init" wrote to data/credentials. Required.
   existingSecret: ""
   # For each hub in config.hubs, the Secret with the files that "entente agent join" wrote to
-  # data/hubs/NAME/credentials, as in {east: acme-east}. A change restarts the pods.
+  # data/hubs/NAME/credentials, as in {east: acme-east}. A change restarts the pod.
   hubs: {}
 
 # The keys of agent.yaml; see docs/reference/configuration.md. hub.addresses and one connection are
-# required. The chart sets metadata, dir, credentials, admin, metrics, bindings, webhooks and
-# failover. A change needs no restart, unless it changes console, or adds or removes a reference.
+# required. The chart sets metadata, dir, credentials, admin, metrics, bindings and webhooks.
+# A change needs no restart, unless it changes console, or adds or removes a reference.
 config: {}
 #  console: {listen: "127.0.0.1:7490"}    # for kubectl port-forward; see docs/manual/01-start.md
 #  hub:
@@ -39,11 +39,8 @@ config: {}
 # files go here too. Each becomes /etc/entente/bindings/NAME.yaml. A change needs no restart.
 bindings: {}
 
-# 1, or 2 for an active agent and a standby. A change needs no restart.
+# 1, or 0 to stop the agent. Kubernetes restarts an agent that fails, and a restart loses nothing.
 replicas: 1
-failover:
-  # How long the active agent may be silent before the standby, or a restarted pod, takes over.
-  timeout: 15s
 
 image:
   # Build the image with "make image", and push it to your registry.
@@ -68,7 +65,7 @@ proxy:
   url: ""
   noProxy: []
 
-# Each replica has a volume of its own. Kubernetes does not let an upgrade change these settings.
+# The agent's volume. Kubernetes does not let an upgrade change these settings.
 persistence:
   size: 5Gi
   # The default is the cluster's default class.
@@ -90,7 +87,7 @@ webhooks:
     tlsSecret: ""
     annotations: {}
 
-# A Service and an Ingress for the console; see docs/manual/01-start.md. They need one replica, and
+# A Service and an Ingress for the console; see docs/manual/01-start.md. They need
 #   config.console: {listen: ":7490", url: "https://HOST", behind_proxy: true}
 console:
   service:
@@ -129,9 +126,6 @@ networkPolicy:
   # Egress rules for the hub, the systems and the proxy. DNS is added. An empty list allows all.
   egress: []
 
-# With 2 replicas: required puts them on different nodes, and preferred does so where it can.
-# affinity replaces both.
-antiAffinity: required
 affinity: {}
 nodeSelector: {}
 tolerations: []

@@ -1,5 +1,4 @@
 # Added to agent.yaml, this enables every part of the agent chart.
-replicas: 2
 credentials: {hubs: {east: acme-east}}
 config:
   spool_bytes: 2147483648

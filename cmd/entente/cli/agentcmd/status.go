@@ -28,8 +28,7 @@ func newStatus() *cobra.Command {
 its cause, code, start and remedy. A problem is critical if changes do not sync, a warning if somebody should
 act, and info if it is an ordinary wait. The console, notifications and metrics show the same list.
 
-  READY      whether edits can sync now; a pause or a hold does not count against it. A standby
-             shows standby if it could take over
+  READY      whether edits can sync now; a pause or a hold does not count against it
   HUB        connected, disconnected, or reachable if the hub responds but none of the pacts can run
   FEED       how far the agent has read the pact's changes on the hub, and the latest position
   OUTBOX     local changes that the hub has not confirmed yet
@@ -169,9 +168,6 @@ func writeStatusTable(w *render.Text, statuses []*adminv1.AgentStatus, wide bool
 	row("SITE", "AGENT", "READY", "HUB", "PACT", "FEED", "OUTBOX", "CONFLICTS", "SYSTEM", "LINKED", "WAITING", "IN DOUBT", "HOLDS", "DETACHED")
 	for _, s := range statuses {
 		site, agent, ready, hub := s.Site, s.Agent, render.YesNo(s.Ready), "connected"
-		if s.Ready && s.Failover.GetStandby() {
-			ready = "standby"
-		}
 		if slices.ContainsFunc(admin.Hubs(s), func(h *adminv1.UplinkStatus) bool { return !h.GetConnected() }) {
 			hub = "disconnected"
 			if problem.Has(s.Problems, admin.CodePactRefused) && !problem.Has(s.Problems, admin.CodeHubDisconnected) {
@@ -231,9 +227,6 @@ func writeStatusDetails(w io.Writer, s *adminv1.AgentStatus) {
 	line := func(format string, args ...any) {
 		render.Linef(w, "%s: %s", name, fmt.Sprintf(format, args...))
 	}
-	if s.Failover != nil {
-		line("%s", describeFailover(s.Failover))
-	}
 	for _, h := range admin.Hubs(s) {
 		label := "the hub"
 		if len(s.FurtherHubs) > 0 {
@@ -259,18 +252,6 @@ func writeStatusDetails(w io.Writer, s *adminv1.AgentStatus) {
 			line("system %s: %s not transferred yet", system.System, display.Count(n, "attachment"))
 		}
 	}
-}
-
-func describeFailover(f *adminv1.FailoverStatus) string {
-	switch {
-	case f.Standby && f.ActiveCopy != "":
-		return fmt.Sprintf("copy %s is a standby; %s is active", f.Copy, f.ActiveCopy)
-	case f.Standby:
-		return fmt.Sprintf("copy %s is a standby; no copy is known to be active", f.Copy)
-	case f.StandbyCopy != "":
-		return fmt.Sprintf("copy %s is active; %s is a standby", f.Copy, f.StandbyCopy)
-	}
-	return fmt.Sprintf("copy %s is active; no standby is connected", f.Copy)
 }
 
 // writeHeads prints the digest of each pact, and the last match with each partner.

@@ -54,7 +54,7 @@ func (f *bindingFlags) prepare(s *session, terms *pact.Pact, invited []*adminv1.
 	}
 	f.change.Sides, f.change.Invitation = []*adminv1.SetupSide{side}, &adminv1.PactInvitation{Document: terms.Encode(), Agents: invited}
 	proposal, err := s.ProposeChange(s.Ctx, &f.change)
-	if code := adminrpc.CodeOf(err); code == "config.read_only" || code == "config.invalid" || code == "failover.apply" {
+	if code := adminrpc.CodeOf(err); code == "config.read_only" || code == "config.invalid" {
 		return nil, render.Usagef("--from: %v; nothing was signed. Leave out --from, and afterward print the binding with %s -f -", err, f.InitCommand(string(terms.Name)))
 	}
 	if problems := proposal.GetProblems(); len(problems) > 0 {

@@ -61,14 +61,12 @@ func (p *pages) ifPossible(screen web.Handler) web.Handler {
 		if err != nil {
 			return nil, err
 		}
-		reason := "A sync cannot be set up here, because Entente "
+		var reason string
 		switch {
 		case !r.Admin:
 			reason = "Only an administrator can set up a sync."
 		case list.ReadOnly:
-			reason += "cannot write its configuration. Ask the person who runs Entente."
-		case list.HasStandby:
-			reason += "has a standby, which would not get it. Ask the person who runs Entente."
+			reason = "A sync cannot be set up here, because Entente cannot write its configuration. Ask the person who runs Entente."
 		default:
 			return screen(r)
 		}

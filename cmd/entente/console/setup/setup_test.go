@@ -192,10 +192,8 @@ func TestNoFormIfItCannotBeSaved(t *testing.T) {
 	c, f := newClient(t)
 	for _, path := range []string{"/setup", "/setup/invitation", "/setup/records?a=jira&b=desk", "/setup/check?sync=ops", "/setup/start?sync=ops"} {
 		c.Viewer().Get(path).Want("Only an administrator").WantNot("Continue")
-		for _, reason := range []string{"cannot write", "has a standby"} {
-			f.list.ReadOnly, f.list.HasStandby = reason == "cannot write", reason == "has a standby"
-			c.Get(path).Want(reason).WantNot("Continue")
-		}
+		f.list.ReadOnly = true
+		c.Get(path).Want("cannot write").WantNot("Continue")
 	}
 }
 

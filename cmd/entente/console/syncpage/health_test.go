@@ -182,12 +182,6 @@ func TestStates(t *testing.T) {
 			change: func(f *fake) { f.report(problem.Critical, admin.CodeDiskFull, ""); f.DiskFull = true },
 			want:   []string{"1 thing needs"}, wantNot: []string{"Linked records"}, banner: "disk is full",
 		},
-		"standby": {
-			change: func(f *fake) {
-				f.Pacts, f.AgentStatus.Systems, f.Failover = nil, nil, &adminv1.FailoverStatus{Standby: true, ActiveCopy: "east"}
-			},
-			want: []string{"This standby is ready"}, wantNot: []string{"/setup"}, banner: "Use the console of east",
-		},
 		"paused": {
 			change: func(f *fake) {
 				f.AgentStatus.Systems[0].Pause = &adminv1.Pause{Until: at(3 * time.Hour)}

@@ -123,7 +123,6 @@ var titles = map[string]string{
 	admin.CodeCertificateExpired:  "A certificate has expired",
 	admin.CodeClockSkew:           "A clock is wrong",
 	admin.CodeConfigRejected:      "A change of the configuration was rejected",
-	admin.CodeCopiesDiffer:        "This standby differs from the active copy",
 	admin.CodeNoBinding:           "No system is connected to %s",
 	admin.CodePactRefused:         "The hub refuses the sync %s",
 	admin.CodeReseeding:           "The hub is recovering the data of %s",

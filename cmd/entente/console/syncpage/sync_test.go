@@ -74,7 +74,7 @@ func TestFieldTable(t *testing.T) {
 	c.Get("/syncs/tickets").Want("Agreed with globex", "Only from Jira OPS", "To Do corresponds to Open", "Backlog becomes Open", "Not mapped comes from In progress, Done",
 		"Not synced", "/syncs/tickets/fields/new", "/syncs/tickets/fields/edit?field=status")
 	c.Get("/syncs/other").Want("There is no sync")
-	f.Drafts[0].Mapping.ReadOnly = "the agent has a standby"
+	f.Drafts[0].Mapping.ReadOnly = "Entente cannot write the file of these rules"
 	c.Get("/syncs/tickets").WantNot("Add a field")
 }
 

@@ -53,20 +53,12 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("POST /resume", p.resume)
 }
 
-// Banners returns the messages that every page shows for a status: that the agent is a standby, and
-// the most urgent reason why changes do not sync.
-func Banners(status *adminv1.AgentStatus, now time.Time) (banners []web.Banner) {
-	if f := status.Failover; f.GetStandby() {
-		active := "No copy is active at the moment."
-		if f.ActiveCopy != "" {
-			active = "Use the console of " + f.ActiveCopy + ", which is active."
-		}
-		banners = append(banners, web.Banner{Tone: web.ToneInfo, Text: "This copy of Entente is a standby, so it has no records and makes no changes. " + active})
-	}
+// Banners returns what every page shows for a status: the most urgent reason why changes do not sync, if there is one.
+func Banners(status *adminv1.AgentStatus, now time.Time) []web.Banner {
 	s := &snapshot{now: now, status: status}
 	outages := slices.DeleteFunc(s.problems(), func(e entry) bool { return e.Severity != problem.Critical })
 	if len(outages) == 0 {
-		return banners
+		return nil
 	}
 	first := outages[0]
 	banner := web.Banner{Tone: web.ToneBad, Text: first.Title + ". Pages show the last known data.", Link: "/syncs#problems", LinkText: "See what to do"}
@@ -76,14 +68,13 @@ func Banners(status *adminv1.AgentStatus, now time.Time) (banners []web.Banner) 
 	if len(outages) > 1 {
 		banner.LinkText = "See all problems"
 	}
-	return append(banners, banner)
+	return []web.Banner{banner}
 }
 
 type listData struct {
 	Verdict  verdict
 	Problems []entry
 	Cards    []card
-	Standby  bool
 	Status   *adminv1.AgentStatus
 	// Self is nil if the pacts are unavailable.
 	Self *adminv1.PactAgent
@@ -94,10 +85,8 @@ func (p *pages) list(r *web.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := listData{Problems: s.problems(), Standby: s.status.Failover.GetStandby(), Status: s.status, Self: s.self}
-	if !data.Standby {
-		data.Cards = s.cards(data.Problems)
-	}
+	data := listData{Problems: s.problems(), Status: s.status, Self: s.self}
+	data.Cards = s.cards(data.Problems)
 	data.Verdict = data.judge()
 	return p.views.Page("list.html", "Syncs", data).Live(), nil
 }
@@ -108,7 +97,7 @@ func (p *pages) load(ctx context.Context) (*snapshot, error) {
 		return nil, err
 	}
 	s := &snapshot{now: p.now(), status: status}
-	if status.DiskFull || status.Failover.GetStandby() { // the other calls would be refused
+	if status.DiskFull { // the other calls would be refused
 		return s, nil
 	}
 	self, selfErr := p.api.Self(ctx)
@@ -134,12 +123,10 @@ func (d *listData) judge() verdict {
 	attention := web.Count(open, "thing needs", "things need") + " your attention"
 	idle := func(c card) bool { return c.Tone != web.ToneOK && c.Tone != web.ToneInfo }
 	switch {
-	case open > 0 && d.Problems[0].Severity == problem.Critical && !d.Standby:
+	case open > 0 && d.Problems[0].Severity == problem.Critical:
 		return verdict{web.ToneBad, "Syncing is interrupted", attention + "."}
 	case open > 0:
 		return verdict{web.ToneWarn, attention, ""}
-	case d.Standby:
-		return verdict{web.ToneOK, "This standby is ready", "It takes over if the active copy stops."}
 	case len(d.Cards) == 0 && len(d.Problems) == 0:
 		return verdict{}
 	case slices.ContainsFunc(d.Cards, func(c card) bool { return c.Tone == web.TonePause }):

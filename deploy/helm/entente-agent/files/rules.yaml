@@ -1,8 +1,8 @@
 # Alerts for Entente agents. docs/operate/monitoring.md has a section for each.
 #
 # An agent decides its own problems and their severities, so one rule covers everything that it can notice.
-# The others are about what a process cannot report itself. Copies of an agent belong together if they
-# have the same labels cluster, namespace, job, site and agent.
+# The others are about what a process cannot report itself. An agent is identified by the labels cluster,
+# namespace, job, site and agent, so it may come back at another address.
 groups:
   - name: entente-agent-problems
     rules:
@@ -25,13 +25,13 @@ groups:
         expr: |
           (
             group by (cluster, namespace, job, site, agent) (
-              last_over_time(entente_agent_active[1h])
-              or last_over_time(entente_agent_active[1d]) and on (cluster, namespace, job, instance) up == 0
+              last_over_time(entente_agent_info[1h])
+              or last_over_time(entente_agent_info[1d]) and on (cluster, namespace, job, instance) up == 0
             )
-            unless group by (cluster, namespace, job, site, agent) (entente_agent_active)
+            unless group by (cluster, namespace, job, site, agent) (entente_agent_info)
           ) or (
             up{job=~".*entente-agent.*"} == 0
-            unless on (cluster, namespace, job, instance) last_over_time(entente_agent_active[1d])
+            unless on (cluster, namespace, job, instance) last_over_time(entente_agent_info[1d])
           )
         for: 4m
         labels:
@@ -51,7 +51,7 @@ groups:
             changes(process_start_time_seconds[15m]) >= 4
             or changes(process_start_time_seconds[20m]) >= 2 and avg_over_time(up[10m]) < 0.5
           )
-          and on (cluster, namespace, job, instance) last_over_time(entente_agent_active[20m])
+          and on (cluster, namespace, job, instance) last_over_time(entente_agent_info[20m])
         for: 1m
         labels:
           severity: critical
@@ -71,38 +71,3 @@ groups:
           description: >-
             Agent {{ $labels.instance }} has not reported its state for four minutes. Its other metrics are outdated.
           runbook_url: https://github.com/entente-sync/entente/blob/main/docs/operate/monitoring.md#ententeagentunresponsive
-
-  - name: entente-agent-failover
-    rules:
-      - alert: EntenteAgentNoActiveCopy
-        expr: max by (cluster, namespace, job, site, agent) (entente_agent_active) == 0
-        for: 5m
-        labels:
-          severity: critical
-        annotations:
-          summary: No copy of the agent is active.
-          description: >-
-            Every scraped copy of {{ $labels.site }}/{{ $labels.agent }} is a standby.
-          runbook_url: https://github.com/entente-sync/entente/blob/main/docs/operate/monitoring.md#ententeagentnoactivecopy
-
-      - alert: EntenteAgentSeveralActiveCopies
-        expr: sum by (cluster, namespace, job, site, agent) (entente_agent_active) > 1
-        for: 5m
-        labels:
-          severity: critical
-        annotations:
-          summary: Several copies of the agent are active.
-          description: >-
-            {{ $value }} copies of {{ $labels.site }}/{{ $labels.agent }} report that they are active.
-          runbook_url: https://github.com/entente-sync/entente/blob/main/docs/operate/monitoring.md#ententeagentseveralactivecopies
-
-      - alert: EntenteAgentStandbyMissing
-        expr: count by (cluster, namespace, job, site, agent) (entente_agent_failover_enabled == 1) < 2
-        for: 15m
-        labels:
-          severity: warning
-        annotations:
-          summary: An agent with failover has no standby.
-          description: >-
-            Only one copy of {{ $labels.site }}/{{ $labels.agent }} can be scraped. Nothing takes over if it fails.
-          runbook_url: https://github.com/entente-sync/entente/blob/main/docs/operate/monitoring.md#ententeagentstandbymissing

@@ -34,7 +34,7 @@ dictionary .files, as files.KIND.NAME.KEY.
 {{- end -}}
 {{- end -}}
 
-{{/* The keys of agent.yaml that cannot change while the agent runs. It ends inside failover. */}}
+{{/* The keys of agent.yaml that cannot change while the agent runs. */}}
 {{- define "entente-agent.fixedConfig" -}}
 apiVersion: entente/v1
 kind: Agent
@@ -43,10 +43,6 @@ dir: /var/lib/entente/agent
 credentials: /etc/entente/credentials
 metrics: ":9444"
 bindings: [/etc/entente/bindings]
-# One replica holds the lock too, so that a second can come and go without a restart.
-failover:
-  enabled: true
-  timeout: {{ .Values.failover.timeout }}
 {{- end -}}
 
 {{- define "entente-agent.publicURL" -}}

@@ -12,7 +12,6 @@ metadata:
 data:
   agent.yaml: |
     {{- include "entente-agent.fixedConfig" . | nindent 4 }}
-      alone: {{ lt (int .Values.replicas) 2 }}
     {{- if .Values.webhooks.enabled }}
     webhooks:
       listen: ":8080"

@@ -11,7 +11,7 @@ metadata:
 spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.replicas }}
-  # A pod that is not ready, for example while its system is down, must not block the other one's start.
+  # With OrderedReady, an upgrade would not replace a pod that is not ready, for example while its system is down.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "entente-agent.selector" . | nindent 6 }}
@@ -34,19 +34,6 @@ spec:
       {{- with get $.Values $key }}
       {{ $key }}: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- end }}
-      {{- /* Also with one replica, because a change of the template would restart the pod. */}}
-      {{- if not .Values.affinity }}
-      {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "entente-agent.selector" . | fromYaml)) }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq .Values.antiAffinity "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution: {{- list $term | toYaml | nindent 12 }}
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm: {{- toYaml $term | nindent 16 }}
-          {{- end }}
       {{- end }}
       containers:
         - name: agent
@@ -142,18 +129,3 @@ spec:
         {{- end }}
         resources:
           requests: {storage: {{ .Values.persistence.size }}}
-{{- if eq (int .Values.replicas) 2 }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace | quote }}
-  labels: {{- include "entente-agent.labels" . | nindent 4 }}
-spec:
-  maxUnavailable: 1
-  # An outage of the hub or of a system makes the agent unready, and must not block node maintenance.
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels: {{- include "entente-agent.selector" . | nindent 6 }}
-{{- end }}

@@ -17,8 +17,14 @@
 {{- if not $v.config.connections -}}
   {{- fail "config.connections is empty; add the connection to your system, as in the example in values.yaml" -}}
 {{- end -}}
-{{- if gt (int $v.replicas) 2 -}}
-  {{- fail "replicas is more than 2, but only one copy of an agent works at a time; use 1, or 2 for a standby" -}}
+{{- if gt (int $v.replicas) 1 -}}
+  {{- fail "replicas is more than 1, but an agent has no standby; remove it, and let Kubernetes restart the agent; a restart loses nothing" -}}
+{{- end -}}
+{{- if $v.failover -}}
+  {{- fail "failover was removed; remove it, and let Kubernetes restart the agent; a restart loses nothing" -}}
+{{- end -}}
+{{- if $v.antiAffinity -}}
+  {{- fail "antiAffinity was removed, because an agent has only one pod; remove it, and place the pod with affinity" -}}
 {{- end -}}
 {{- range $name, $connection := $v.config.connections -}}
   {{- if and $connection.webhook (not $connection.webhook.relay) (not $v.webhooks.enabled) -}}
@@ -38,9 +44,6 @@
   {{- $console := $v.config.console | default dict -}}
   {{- if not (and (regexMatch "^:[0-9]+$" ($console.listen | default "")) $console.url (or $console.behind_proxy $console.tls)) -}}
     {{- fail "console.service.enabled has no listener; set config.console to {listen: \":7490\", url: \"https://HOST\", behind_proxy: true}" -}}
-  {{- end -}}
-  {{- if gt (int $v.replicas) 1 -}}
-    {{- fail "console.service.enabled needs one replica, because each pod has its own sessions; with a standby, use kubectl port-forward" -}}
   {{- end -}}
 {{- end -}}
 {{- if contains "@" $v.proxy.url -}}

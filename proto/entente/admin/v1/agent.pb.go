@@ -73,7 +73,7 @@ func (x WebhookRegistration_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WebhookRegistration_State.Descriptor instead.
 func (WebhookRegistration_State) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{19, 0}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{18, 0}
 }
 
 type ReloadConfigRequest struct {
@@ -276,8 +276,6 @@ type AgentStatus struct {
 	HoldsByCode map[string]uint32 `protobuf:"bytes,30,rep,name=holds_by_code,json=holdsByCode,proto3" json:"holds_by_code,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// The systems that have a binding but do not run. Only system and pact are set.
 	StoppedSystems []*SystemStatus `protobuf:"bytes,31,rep,name=stopped_systems,json=stoppedSystems,proto3" json:"stopped_systems,omitempty"`
-	// Unset unless the agent runs as one of an active and a standby copy.
-	Failover *FailoverStatus `protobuf:"bytes,40,opt,name=failover,proto3" json:"failover,omitempty"`
 	// When the first of the agent's certificates, and of its hubs' root CAs, expires. Unset if that
 	// is not known.
 	CertificateExpires *timestamppb.Timestamp `protobuf:"bytes,50,opt,name=certificate_expires,json=certificateExpires,proto3" json:"certificate_expires,omitempty"`
@@ -437,13 +435,6 @@ func (x *AgentStatus) GetStoppedSystems() []*SystemStatus {
 	return nil
 }
 
-func (x *AgentStatus) GetFailover() *FailoverStatus {
-	if x != nil {
-		return x.Failover
-	}
-	return nil
-}
-
 func (x *AgentStatus) GetCertificateExpires() *timestamppb.Timestamp {
 	if x != nil {
 		return x.CertificateExpires
@@ -463,78 +454,6 @@ func (x *AgentStatus) GetFurtherHubs() []*UplinkStatus {
 		return x.FurtherHubs
 	}
 	return nil
-}
-
-// FailoverStatus tells which copy of an agent is active.
-type FailoverStatus struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The name of the copy that responds.
-	Copy string `protobuf:"bytes,1,opt,name=copy,proto3" json:"copy,omitempty"`
-	// True if that copy does not sync. AgentStatus then has no counts.
-	Standby bool `protobuf:"varint,2,opt,name=standby,proto3" json:"standby,omitempty"`
-	// The names of the active copy and of a standby, as far as the hub knows them.
-	ActiveCopy    string `protobuf:"bytes,3,opt,name=active_copy,json=activeCopy,proto3" json:"active_copy,omitempty"`
-	StandbyCopy   string `protobuf:"bytes,4,opt,name=standby_copy,json=standbyCopy,proto3" json:"standby_copy,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *FailoverStatus) Reset() {
-	*x = FailoverStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *FailoverStatus) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*FailoverStatus) ProtoMessage() {}
-
-func (x *FailoverStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use FailoverStatus.ProtoReflect.Descriptor instead.
-func (*FailoverStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{5}
-}
-
-func (x *FailoverStatus) GetCopy() string {
-	if x != nil {
-		return x.Copy
-	}
-	return ""
-}
-
-func (x *FailoverStatus) GetStandby() bool {
-	if x != nil {
-		return x.Standby
-	}
-	return false
-}
-
-func (x *FailoverStatus) GetActiveCopy() string {
-	if x != nil {
-		return x.ActiveCopy
-	}
-	return ""
-}
-
-func (x *FailoverStatus) GetStandbyCopy() string {
-	if x != nil {
-		return x.StandbyCopy
-	}
-	return ""
 }
 
 // UplinkStatus is the state of the agent's session with the hub.
@@ -562,7 +481,7 @@ type UplinkStatus struct {
 
 func (x *UplinkStatus) Reset() {
 	*x = UplinkStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[6]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -574,7 +493,7 @@ func (x *UplinkStatus) String() string {
 func (*UplinkStatus) ProtoMessage() {}
 
 func (x *UplinkStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[6]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -587,7 +506,7 @@ func (x *UplinkStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UplinkStatus.ProtoReflect.Descriptor instead.
 func (*UplinkStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{6}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *UplinkStatus) GetConnected() bool {
@@ -704,7 +623,7 @@ type PactStatus struct {
 
 func (x *PactStatus) Reset() {
 	*x = PactStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[7]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -716,7 +635,7 @@ func (x *PactStatus) String() string {
 func (*PactStatus) ProtoMessage() {}
 
 func (x *PactStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[7]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -729,7 +648,7 @@ func (x *PactStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactStatus.ProtoReflect.Descriptor instead.
 func (*PactStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{7}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PactStatus) GetPact() string {
@@ -889,7 +808,7 @@ type PartnerStatus struct {
 
 func (x *PartnerStatus) Reset() {
 	*x = PartnerStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -901,7 +820,7 @@ func (x *PartnerStatus) String() string {
 func (*PartnerStatus) ProtoMessage() {}
 
 func (x *PartnerStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -914,7 +833,7 @@ func (x *PartnerStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerStatus.ProtoReflect.Descriptor instead.
 func (*PartnerStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PartnerStatus) GetSite() string {
@@ -970,7 +889,7 @@ type MemberStorage struct {
 
 func (x *MemberStorage) Reset() {
 	*x = MemberStorage{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -982,7 +901,7 @@ func (x *MemberStorage) String() string {
 func (*MemberStorage) ProtoMessage() {}
 
 func (x *MemberStorage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -995,7 +914,7 @@ func (x *MemberStorage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberStorage.ProtoReflect.Descriptor instead.
 func (*MemberStorage) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *MemberStorage) GetSite() string {
@@ -1049,7 +968,7 @@ type PartnerHead struct {
 
 func (x *PartnerHead) Reset() {
 	*x = PartnerHead{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1061,7 +980,7 @@ func (x *PartnerHead) String() string {
 func (*PartnerHead) ProtoMessage() {}
 
 func (x *PartnerHead) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1074,7 +993,7 @@ func (x *PartnerHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerHead.ProtoReflect.Descriptor instead.
 func (*PartnerHead) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PartnerHead) GetPartner() string {
@@ -1116,7 +1035,7 @@ type FeedAlarm struct {
 
 func (x *FeedAlarm) Reset() {
 	*x = FeedAlarm{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1128,7 +1047,7 @@ func (x *FeedAlarm) String() string {
 func (*FeedAlarm) ProtoMessage() {}
 
 func (x *FeedAlarm) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1141,7 +1060,7 @@ func (x *FeedAlarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedAlarm.ProtoReflect.Descriptor instead.
 func (*FeedAlarm) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FeedAlarm) GetCode() string {
@@ -1237,7 +1156,7 @@ type SystemStatus struct {
 
 func (x *SystemStatus) Reset() {
 	*x = SystemStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1249,7 +1168,7 @@ func (x *SystemStatus) String() string {
 func (*SystemStatus) ProtoMessage() {}
 
 func (x *SystemStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1262,7 +1181,7 @@ func (x *SystemStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SystemStatus.ProtoReflect.Descriptor instead.
 func (*SystemStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SystemStatus) GetSystem() string {
@@ -1490,7 +1409,7 @@ type JobProgress struct {
 
 func (x *JobProgress) Reset() {
 	*x = JobProgress{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1502,7 +1421,7 @@ func (x *JobProgress) String() string {
 func (*JobProgress) ProtoMessage() {}
 
 func (x *JobProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1515,7 +1434,7 @@ func (x *JobProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobProgress.ProtoReflect.Descriptor instead.
 func (*JobProgress) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *JobProgress) GetRunning() bool {
@@ -1561,7 +1480,7 @@ type AmbiguousWrite struct {
 
 func (x *AmbiguousWrite) Reset() {
 	*x = AmbiguousWrite{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1573,7 +1492,7 @@ func (x *AmbiguousWrite) String() string {
 func (*AmbiguousWrite) ProtoMessage() {}
 
 func (x *AmbiguousWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1586,7 +1505,7 @@ func (x *AmbiguousWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AmbiguousWrite.ProtoReflect.Descriptor instead.
 func (*AmbiguousWrite) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{14}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AmbiguousWrite) GetRecord() string {
@@ -1633,7 +1552,7 @@ type ConnectionStatus struct {
 
 func (x *ConnectionStatus) Reset() {
 	*x = ConnectionStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1645,7 +1564,7 @@ func (x *ConnectionStatus) String() string {
 func (*ConnectionStatus) ProtoMessage() {}
 
 func (x *ConnectionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1658,7 +1577,7 @@ func (x *ConnectionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectionStatus.ProtoReflect.Descriptor instead.
 func (*ConnectionStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{15}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ConnectionStatus) GetConnection() string {
@@ -1701,7 +1620,7 @@ type ConnectionQuota struct {
 
 func (x *ConnectionQuota) Reset() {
 	*x = ConnectionQuota{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1713,7 +1632,7 @@ func (x *ConnectionQuota) String() string {
 func (*ConnectionQuota) ProtoMessage() {}
 
 func (x *ConnectionQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1726,7 +1645,7 @@ func (x *ConnectionQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectionQuota.ProtoReflect.Descriptor instead.
 func (*ConnectionQuota) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{16}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ConnectionQuota) GetLimit() int64 {
@@ -1763,7 +1682,7 @@ type CallFailure struct {
 
 func (x *CallFailure) Reset() {
 	*x = CallFailure{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1775,7 +1694,7 @@ func (x *CallFailure) String() string {
 func (*CallFailure) ProtoMessage() {}
 
 func (x *CallFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1788,7 +1707,7 @@ func (x *CallFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallFailure.ProtoReflect.Descriptor instead.
 func (*CallFailure) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{17}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CallFailure) GetAt() *timestamppb.Timestamp {
@@ -1833,7 +1752,7 @@ type WebhookStatus struct {
 
 func (x *WebhookStatus) Reset() {
 	*x = WebhookStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1845,7 +1764,7 @@ func (x *WebhookStatus) String() string {
 func (*WebhookStatus) ProtoMessage() {}
 
 func (x *WebhookStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1858,7 +1777,7 @@ func (x *WebhookStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookStatus.ProtoReflect.Descriptor instead.
 func (*WebhookStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{18}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *WebhookStatus) GetUrl() string {
@@ -1924,7 +1843,7 @@ type WebhookRegistration struct {
 
 func (x *WebhookRegistration) Reset() {
 	*x = WebhookRegistration{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1936,7 +1855,7 @@ func (x *WebhookRegistration) String() string {
 func (*WebhookRegistration) ProtoMessage() {}
 
 func (x *WebhookRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1949,7 +1868,7 @@ func (x *WebhookRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookRegistration.ProtoReflect.Descriptor instead.
 func (*WebhookRegistration) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{19}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *WebhookRegistration) GetSystem() string {
@@ -1994,7 +1913,7 @@ type WebhookRelayStatus struct {
 
 func (x *WebhookRelayStatus) Reset() {
 	*x = WebhookRelayStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2006,7 +1925,7 @@ func (x *WebhookRelayStatus) String() string {
 func (*WebhookRelayStatus) ProtoMessage() {}
 
 func (x *WebhookRelayStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2019,7 +1938,7 @@ func (x *WebhookRelayStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookRelayStatus.ProtoReflect.Descriptor instead.
 func (*WebhookRelayStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{20}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WebhookRelayStatus) GetConnected() uint32 {
@@ -2051,7 +1970,7 @@ type PollSystemsRequest struct {
 
 func (x *PollSystemsRequest) Reset() {
 	*x = PollSystemsRequest{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2063,7 +1982,7 @@ func (x *PollSystemsRequest) String() string {
 func (*PollSystemsRequest) ProtoMessage() {}
 
 func (x *PollSystemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2076,7 +1995,7 @@ func (x *PollSystemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollSystemsRequest.ProtoReflect.Descriptor instead.
 func (*PollSystemsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{21}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{20}
 }
 
 type PollSystemsResponse struct {
@@ -2087,7 +2006,7 @@ type PollSystemsResponse struct {
 
 func (x *PollSystemsResponse) Reset() {
 	*x = PollSystemsResponse{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2099,7 +2018,7 @@ func (x *PollSystemsResponse) String() string {
 func (*PollSystemsResponse) ProtoMessage() {}
 
 func (x *PollSystemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2112,7 +2031,7 @@ func (x *PollSystemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollSystemsResponse.ProtoReflect.Descriptor instead.
 func (*PollSystemsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{22}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{21}
 }
 
 // Pause describes a paused system.
@@ -2135,7 +2054,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2147,7 +2066,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2160,7 +2079,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{23}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Pause) GetSite() string {
@@ -2233,7 +2152,7 @@ type PauseSystemsRequest struct {
 
 func (x *PauseSystemsRequest) Reset() {
 	*x = PauseSystemsRequest{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2245,7 +2164,7 @@ func (x *PauseSystemsRequest) String() string {
 func (*PauseSystemsRequest) ProtoMessage() {}
 
 func (x *PauseSystemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2258,7 +2177,7 @@ func (x *PauseSystemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSystemsRequest.ProtoReflect.Descriptor instead.
 func (*PauseSystemsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{24}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PauseSystemsRequest) GetName() string {
@@ -2299,7 +2218,7 @@ type PauseSystemsResponse struct {
 
 func (x *PauseSystemsResponse) Reset() {
 	*x = PauseSystemsResponse{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2311,7 +2230,7 @@ func (x *PauseSystemsResponse) String() string {
 func (*PauseSystemsResponse) ProtoMessage() {}
 
 func (x *PauseSystemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2324,7 +2243,7 @@ func (x *PauseSystemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSystemsResponse.ProtoReflect.Descriptor instead.
 func (*PauseSystemsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{25}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PauseSystemsResponse) GetPauses() []*Pause {
@@ -2345,7 +2264,7 @@ type ResumeSystemsRequest struct {
 
 func (x *ResumeSystemsRequest) Reset() {
 	*x = ResumeSystemsRequest{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2357,7 +2276,7 @@ func (x *ResumeSystemsRequest) String() string {
 func (*ResumeSystemsRequest) ProtoMessage() {}
 
 func (x *ResumeSystemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2370,7 +2289,7 @@ func (x *ResumeSystemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSystemsRequest.ProtoReflect.Descriptor instead.
 func (*ResumeSystemsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{26}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ResumeSystemsRequest) GetName() string {
@@ -2397,7 +2316,7 @@ type ResumeSystemsResponse struct {
 
 func (x *ResumeSystemsResponse) Reset() {
 	*x = ResumeSystemsResponse{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2409,7 +2328,7 @@ func (x *ResumeSystemsResponse) String() string {
 func (*ResumeSystemsResponse) ProtoMessage() {}
 
 func (x *ResumeSystemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2422,7 +2341,7 @@ func (x *ResumeSystemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSystemsResponse.ProtoReflect.Descriptor instead.
 func (*ResumeSystemsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{27}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ResumeSystemsResponse) GetPauses() []*Pause {
@@ -2443,7 +2362,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\astopped\x18\x02 \x03(\v2\x19.entente.admin.v1.ProblemR\astopped\"\x17\n" +
 	"\x15GetAgentStatusRequest\"O\n" +
 	"\x16GetAgentStatusResponse\x125\n" +
-	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\x9d\b\n" +
+	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\xdf\a\n" +
 	"\vAgentStatus\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
 	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
@@ -2464,20 +2383,13 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\vconfig_file\x18\x0e \x01(\tR\n" +
 	"configFile\x12R\n" +
 	"\rholds_by_code\x18\x1e \x03(\v2..entente.admin.v1.AgentStatus.HoldsByCodeEntryR\vholdsByCode\x12G\n" +
-	"\x0fstopped_systems\x18\x1f \x03(\v2\x1e.entente.admin.v1.SystemStatusR\x0estoppedSystems\x12<\n" +
-	"\bfailover\x18( \x01(\v2 .entente.admin.v1.FailoverStatusR\bfailover\x12K\n" +
+	"\x0fstopped_systems\x18\x1f \x03(\v2\x1e.entente.admin.v1.SystemStatusR\x0estoppedSystems\x12K\n" +
 	"\x13certificate_expires\x182 \x01(\v2\x1a.google.protobuf.TimestampR\x12certificateExpires\x12=\n" +
 	"\froot_expires\x183 \x01(\v2\x1a.google.protobuf.TimestampR\vrootExpires\x12A\n" +
 	"\ffurther_hubs\x18< \x03(\v2\x1e.entente.admin.v1.UplinkStatusR\vfurtherHubs\x1a>\n" +
 	"\x10HoldsByCodeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x82\x01\n" +
-	"\x0eFailoverStatus\x12\x12\n" +
-	"\x04copy\x18\x01 \x01(\tR\x04copy\x12\x18\n" +
-	"\astandby\x18\x02 \x01(\bR\astandby\x12\x1f\n" +
-	"\vactive_copy\x18\x03 \x01(\tR\n" +
-	"activeCopy\x12!\n" +
-	"\fstandby_copy\x18\x04 \x01(\tR\vstandbyCopy\"\xa3\x02\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xa3\x02\n" +
 	"\fUplinkStatus\x12\x1c\n" +
 	"\tconnected\x18\x01 \x01(\bR\tconnected\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x0e\n" +
@@ -2673,7 +2585,7 @@ func file_entente_admin_v1_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_entente_admin_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_entente_admin_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_entente_admin_v1_agent_proto_goTypes = []any{
 	(WebhookRegistration_State)(0), // 0: entente.admin.v1.WebhookRegistration.State
 	(*ReloadConfigRequest)(nil),    // 1: entente.admin.v1.ReloadConfigRequest
@@ -2681,104 +2593,102 @@ var file_entente_admin_v1_agent_proto_goTypes = []any{
 	(*GetAgentStatusRequest)(nil),  // 3: entente.admin.v1.GetAgentStatusRequest
 	(*GetAgentStatusResponse)(nil), // 4: entente.admin.v1.GetAgentStatusResponse
 	(*AgentStatus)(nil),            // 5: entente.admin.v1.AgentStatus
-	(*FailoverStatus)(nil),         // 6: entente.admin.v1.FailoverStatus
-	(*UplinkStatus)(nil),           // 7: entente.admin.v1.UplinkStatus
-	(*PactStatus)(nil),             // 8: entente.admin.v1.PactStatus
-	(*PartnerStatus)(nil),          // 9: entente.admin.v1.PartnerStatus
-	(*MemberStorage)(nil),          // 10: entente.admin.v1.MemberStorage
-	(*PartnerHead)(nil),            // 11: entente.admin.v1.PartnerHead
-	(*FeedAlarm)(nil),              // 12: entente.admin.v1.FeedAlarm
-	(*SystemStatus)(nil),           // 13: entente.admin.v1.SystemStatus
-	(*JobProgress)(nil),            // 14: entente.admin.v1.JobProgress
-	(*AmbiguousWrite)(nil),         // 15: entente.admin.v1.AmbiguousWrite
-	(*ConnectionStatus)(nil),       // 16: entente.admin.v1.ConnectionStatus
-	(*ConnectionQuota)(nil),        // 17: entente.admin.v1.ConnectionQuota
-	(*CallFailure)(nil),            // 18: entente.admin.v1.CallFailure
-	(*WebhookStatus)(nil),          // 19: entente.admin.v1.WebhookStatus
-	(*WebhookRegistration)(nil),    // 20: entente.admin.v1.WebhookRegistration
-	(*WebhookRelayStatus)(nil),     // 21: entente.admin.v1.WebhookRelayStatus
-	(*PollSystemsRequest)(nil),     // 22: entente.admin.v1.PollSystemsRequest
-	(*PollSystemsResponse)(nil),    // 23: entente.admin.v1.PollSystemsResponse
-	(*Pause)(nil),                  // 24: entente.admin.v1.Pause
-	(*PauseSystemsRequest)(nil),    // 25: entente.admin.v1.PauseSystemsRequest
-	(*PauseSystemsResponse)(nil),   // 26: entente.admin.v1.PauseSystemsResponse
-	(*ResumeSystemsRequest)(nil),   // 27: entente.admin.v1.ResumeSystemsRequest
-	(*ResumeSystemsResponse)(nil),  // 28: entente.admin.v1.ResumeSystemsResponse
-	nil,                            // 29: entente.admin.v1.AgentStatus.HoldsByCodeEntry
-	nil,                            // 30: entente.admin.v1.WebhookStatus.RejectedEntry
-	(*Problem)(nil),                // 31: entente.admin.v1.Problem
-	(*timestamppb.Timestamp)(nil),  // 32: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),    // 33: google.protobuf.Duration
-	(*PartnerSummary)(nil),         // 34: entente.admin.v1.PartnerSummary
+	(*UplinkStatus)(nil),           // 6: entente.admin.v1.UplinkStatus
+	(*PactStatus)(nil),             // 7: entente.admin.v1.PactStatus
+	(*PartnerStatus)(nil),          // 8: entente.admin.v1.PartnerStatus
+	(*MemberStorage)(nil),          // 9: entente.admin.v1.MemberStorage
+	(*PartnerHead)(nil),            // 10: entente.admin.v1.PartnerHead
+	(*FeedAlarm)(nil),              // 11: entente.admin.v1.FeedAlarm
+	(*SystemStatus)(nil),           // 12: entente.admin.v1.SystemStatus
+	(*JobProgress)(nil),            // 13: entente.admin.v1.JobProgress
+	(*AmbiguousWrite)(nil),         // 14: entente.admin.v1.AmbiguousWrite
+	(*ConnectionStatus)(nil),       // 15: entente.admin.v1.ConnectionStatus
+	(*ConnectionQuota)(nil),        // 16: entente.admin.v1.ConnectionQuota
+	(*CallFailure)(nil),            // 17: entente.admin.v1.CallFailure
+	(*WebhookStatus)(nil),          // 18: entente.admin.v1.WebhookStatus
+	(*WebhookRegistration)(nil),    // 19: entente.admin.v1.WebhookRegistration
+	(*WebhookRelayStatus)(nil),     // 20: entente.admin.v1.WebhookRelayStatus
+	(*PollSystemsRequest)(nil),     // 21: entente.admin.v1.PollSystemsRequest
+	(*PollSystemsResponse)(nil),    // 22: entente.admin.v1.PollSystemsResponse
+	(*Pause)(nil),                  // 23: entente.admin.v1.Pause
+	(*PauseSystemsRequest)(nil),    // 24: entente.admin.v1.PauseSystemsRequest
+	(*PauseSystemsResponse)(nil),   // 25: entente.admin.v1.PauseSystemsResponse
+	(*ResumeSystemsRequest)(nil),   // 26: entente.admin.v1.ResumeSystemsRequest
+	(*ResumeSystemsResponse)(nil),  // 27: entente.admin.v1.ResumeSystemsResponse
+	nil,                            // 28: entente.admin.v1.AgentStatus.HoldsByCodeEntry
+	nil,                            // 29: entente.admin.v1.WebhookStatus.RejectedEntry
+	(*Problem)(nil),                // 30: entente.admin.v1.Problem
+	(*timestamppb.Timestamp)(nil),  // 31: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),    // 32: google.protobuf.Duration
+	(*PartnerSummary)(nil),         // 33: entente.admin.v1.PartnerSummary
 }
 var file_entente_admin_v1_agent_proto_depIdxs = []int32{
-	31, // 0: entente.admin.v1.ReloadConfigResponse.findings:type_name -> entente.admin.v1.Problem
-	31, // 1: entente.admin.v1.ReloadConfigResponse.stopped:type_name -> entente.admin.v1.Problem
+	30, // 0: entente.admin.v1.ReloadConfigResponse.findings:type_name -> entente.admin.v1.Problem
+	30, // 1: entente.admin.v1.ReloadConfigResponse.stopped:type_name -> entente.admin.v1.Problem
 	5,  // 2: entente.admin.v1.GetAgentStatusResponse.status:type_name -> entente.admin.v1.AgentStatus
-	31, // 3: entente.admin.v1.AgentStatus.problems:type_name -> entente.admin.v1.Problem
-	7,  // 4: entente.admin.v1.AgentStatus.hub:type_name -> entente.admin.v1.UplinkStatus
-	8,  // 5: entente.admin.v1.AgentStatus.pacts:type_name -> entente.admin.v1.PactStatus
-	13, // 6: entente.admin.v1.AgentStatus.systems:type_name -> entente.admin.v1.SystemStatus
-	16, // 7: entente.admin.v1.AgentStatus.connections:type_name -> entente.admin.v1.ConnectionStatus
-	29, // 8: entente.admin.v1.AgentStatus.holds_by_code:type_name -> entente.admin.v1.AgentStatus.HoldsByCodeEntry
-	13, // 9: entente.admin.v1.AgentStatus.stopped_systems:type_name -> entente.admin.v1.SystemStatus
-	6,  // 10: entente.admin.v1.AgentStatus.failover:type_name -> entente.admin.v1.FailoverStatus
-	32, // 11: entente.admin.v1.AgentStatus.certificate_expires:type_name -> google.protobuf.Timestamp
-	32, // 12: entente.admin.v1.AgentStatus.root_expires:type_name -> google.protobuf.Timestamp
-	7,  // 13: entente.admin.v1.AgentStatus.further_hubs:type_name -> entente.admin.v1.UplinkStatus
-	32, // 14: entente.admin.v1.UplinkStatus.last_contact:type_name -> google.protobuf.Timestamp
-	33, // 15: entente.admin.v1.PactStatus.lag:type_name -> google.protobuf.Duration
-	24, // 16: entente.admin.v1.PactStatus.partner_pauses:type_name -> entente.admin.v1.Pause
-	11, // 17: entente.admin.v1.PactStatus.partner_heads:type_name -> entente.admin.v1.PartnerHead
-	12, // 18: entente.admin.v1.PactStatus.alarms:type_name -> entente.admin.v1.FeedAlarm
-	34, // 19: entente.admin.v1.PactStatus.partner_summaries:type_name -> entente.admin.v1.PartnerSummary
-	10, // 20: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
-	9,  // 21: entente.admin.v1.PactStatus.partners:type_name -> entente.admin.v1.PartnerStatus
-	32, // 22: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
-	32, // 23: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
-	32, // 24: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
-	32, // 25: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
-	32, // 26: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
-	24, // 27: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause
-	18, // 28: entente.admin.v1.SystemStatus.last_failure:type_name -> entente.admin.v1.CallFailure
-	15, // 29: entente.admin.v1.SystemStatus.ambiguous_writes:type_name -> entente.admin.v1.AmbiguousWrite
-	32, // 30: entente.admin.v1.SystemStatus.last_write:type_name -> google.protobuf.Timestamp
-	33, // 31: entente.admin.v1.SystemStatus.pending_age:type_name -> google.protobuf.Duration
-	14, // 32: entente.admin.v1.SystemStatus.job:type_name -> entente.admin.v1.JobProgress
-	32, // 33: entente.admin.v1.AmbiguousWrite.retry_at:type_name -> google.protobuf.Timestamp
-	18, // 34: entente.admin.v1.ConnectionStatus.auth_failure:type_name -> entente.admin.v1.CallFailure
-	17, // 35: entente.admin.v1.ConnectionStatus.quota:type_name -> entente.admin.v1.ConnectionQuota
-	19, // 36: entente.admin.v1.ConnectionStatus.webhooks:type_name -> entente.admin.v1.WebhookStatus
-	32, // 37: entente.admin.v1.ConnectionQuota.reset_at:type_name -> google.protobuf.Timestamp
-	32, // 38: entente.admin.v1.CallFailure.at:type_name -> google.protobuf.Timestamp
-	30, // 39: entente.admin.v1.WebhookStatus.rejected:type_name -> entente.admin.v1.WebhookStatus.RejectedEntry
-	32, // 40: entente.admin.v1.WebhookStatus.last_accepted:type_name -> google.protobuf.Timestamp
-	18, // 41: entente.admin.v1.WebhookStatus.last_rejection:type_name -> entente.admin.v1.CallFailure
-	20, // 42: entente.admin.v1.WebhookStatus.registrations:type_name -> entente.admin.v1.WebhookRegistration
-	21, // 43: entente.admin.v1.WebhookStatus.relay:type_name -> entente.admin.v1.WebhookRelayStatus
-	0,  // 44: entente.admin.v1.WebhookRegistration.state:type_name -> entente.admin.v1.WebhookRegistration.State
-	32, // 45: entente.admin.v1.WebhookRegistration.expires:type_name -> google.protobuf.Timestamp
-	18, // 46: entente.admin.v1.WebhookRegistration.failure:type_name -> entente.admin.v1.CallFailure
-	32, // 47: entente.admin.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	32, // 48: entente.admin.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	32, // 49: entente.admin.v1.PauseSystemsRequest.until:type_name -> google.protobuf.Timestamp
-	24, // 50: entente.admin.v1.PauseSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
-	24, // 51: entente.admin.v1.ResumeSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
-	3,  // 52: entente.admin.v1.AgentService.GetAgentStatus:input_type -> entente.admin.v1.GetAgentStatusRequest
-	22, // 53: entente.admin.v1.AgentService.PollSystems:input_type -> entente.admin.v1.PollSystemsRequest
-	25, // 54: entente.admin.v1.AgentService.PauseSystems:input_type -> entente.admin.v1.PauseSystemsRequest
-	27, // 55: entente.admin.v1.AgentService.ResumeSystems:input_type -> entente.admin.v1.ResumeSystemsRequest
-	1,  // 56: entente.admin.v1.ConfigService.ReloadConfig:input_type -> entente.admin.v1.ReloadConfigRequest
-	4,  // 57: entente.admin.v1.AgentService.GetAgentStatus:output_type -> entente.admin.v1.GetAgentStatusResponse
-	23, // 58: entente.admin.v1.AgentService.PollSystems:output_type -> entente.admin.v1.PollSystemsResponse
-	26, // 59: entente.admin.v1.AgentService.PauseSystems:output_type -> entente.admin.v1.PauseSystemsResponse
-	28, // 60: entente.admin.v1.AgentService.ResumeSystems:output_type -> entente.admin.v1.ResumeSystemsResponse
-	2,  // 61: entente.admin.v1.ConfigService.ReloadConfig:output_type -> entente.admin.v1.ReloadConfigResponse
-	57, // [57:62] is the sub-list for method output_type
-	52, // [52:57] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	30, // 3: entente.admin.v1.AgentStatus.problems:type_name -> entente.admin.v1.Problem
+	6,  // 4: entente.admin.v1.AgentStatus.hub:type_name -> entente.admin.v1.UplinkStatus
+	7,  // 5: entente.admin.v1.AgentStatus.pacts:type_name -> entente.admin.v1.PactStatus
+	12, // 6: entente.admin.v1.AgentStatus.systems:type_name -> entente.admin.v1.SystemStatus
+	15, // 7: entente.admin.v1.AgentStatus.connections:type_name -> entente.admin.v1.ConnectionStatus
+	28, // 8: entente.admin.v1.AgentStatus.holds_by_code:type_name -> entente.admin.v1.AgentStatus.HoldsByCodeEntry
+	12, // 9: entente.admin.v1.AgentStatus.stopped_systems:type_name -> entente.admin.v1.SystemStatus
+	31, // 10: entente.admin.v1.AgentStatus.certificate_expires:type_name -> google.protobuf.Timestamp
+	31, // 11: entente.admin.v1.AgentStatus.root_expires:type_name -> google.protobuf.Timestamp
+	6,  // 12: entente.admin.v1.AgentStatus.further_hubs:type_name -> entente.admin.v1.UplinkStatus
+	31, // 13: entente.admin.v1.UplinkStatus.last_contact:type_name -> google.protobuf.Timestamp
+	32, // 14: entente.admin.v1.PactStatus.lag:type_name -> google.protobuf.Duration
+	23, // 15: entente.admin.v1.PactStatus.partner_pauses:type_name -> entente.admin.v1.Pause
+	10, // 16: entente.admin.v1.PactStatus.partner_heads:type_name -> entente.admin.v1.PartnerHead
+	11, // 17: entente.admin.v1.PactStatus.alarms:type_name -> entente.admin.v1.FeedAlarm
+	33, // 18: entente.admin.v1.PactStatus.partner_summaries:type_name -> entente.admin.v1.PartnerSummary
+	9,  // 19: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
+	8,  // 20: entente.admin.v1.PactStatus.partners:type_name -> entente.admin.v1.PartnerStatus
+	31, // 21: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
+	31, // 22: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
+	31, // 23: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
+	31, // 24: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
+	31, // 25: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
+	23, // 26: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause
+	17, // 27: entente.admin.v1.SystemStatus.last_failure:type_name -> entente.admin.v1.CallFailure
+	14, // 28: entente.admin.v1.SystemStatus.ambiguous_writes:type_name -> entente.admin.v1.AmbiguousWrite
+	31, // 29: entente.admin.v1.SystemStatus.last_write:type_name -> google.protobuf.Timestamp
+	32, // 30: entente.admin.v1.SystemStatus.pending_age:type_name -> google.protobuf.Duration
+	13, // 31: entente.admin.v1.SystemStatus.job:type_name -> entente.admin.v1.JobProgress
+	31, // 32: entente.admin.v1.AmbiguousWrite.retry_at:type_name -> google.protobuf.Timestamp
+	17, // 33: entente.admin.v1.ConnectionStatus.auth_failure:type_name -> entente.admin.v1.CallFailure
+	16, // 34: entente.admin.v1.ConnectionStatus.quota:type_name -> entente.admin.v1.ConnectionQuota
+	18, // 35: entente.admin.v1.ConnectionStatus.webhooks:type_name -> entente.admin.v1.WebhookStatus
+	31, // 36: entente.admin.v1.ConnectionQuota.reset_at:type_name -> google.protobuf.Timestamp
+	31, // 37: entente.admin.v1.CallFailure.at:type_name -> google.protobuf.Timestamp
+	29, // 38: entente.admin.v1.WebhookStatus.rejected:type_name -> entente.admin.v1.WebhookStatus.RejectedEntry
+	31, // 39: entente.admin.v1.WebhookStatus.last_accepted:type_name -> google.protobuf.Timestamp
+	17, // 40: entente.admin.v1.WebhookStatus.last_rejection:type_name -> entente.admin.v1.CallFailure
+	19, // 41: entente.admin.v1.WebhookStatus.registrations:type_name -> entente.admin.v1.WebhookRegistration
+	20, // 42: entente.admin.v1.WebhookStatus.relay:type_name -> entente.admin.v1.WebhookRelayStatus
+	0,  // 43: entente.admin.v1.WebhookRegistration.state:type_name -> entente.admin.v1.WebhookRegistration.State
+	31, // 44: entente.admin.v1.WebhookRegistration.expires:type_name -> google.protobuf.Timestamp
+	17, // 45: entente.admin.v1.WebhookRegistration.failure:type_name -> entente.admin.v1.CallFailure
+	31, // 46: entente.admin.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	31, // 47: entente.admin.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	31, // 48: entente.admin.v1.PauseSystemsRequest.until:type_name -> google.protobuf.Timestamp
+	23, // 49: entente.admin.v1.PauseSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
+	23, // 50: entente.admin.v1.ResumeSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
+	3,  // 51: entente.admin.v1.AgentService.GetAgentStatus:input_type -> entente.admin.v1.GetAgentStatusRequest
+	21, // 52: entente.admin.v1.AgentService.PollSystems:input_type -> entente.admin.v1.PollSystemsRequest
+	24, // 53: entente.admin.v1.AgentService.PauseSystems:input_type -> entente.admin.v1.PauseSystemsRequest
+	26, // 54: entente.admin.v1.AgentService.ResumeSystems:input_type -> entente.admin.v1.ResumeSystemsRequest
+	1,  // 55: entente.admin.v1.ConfigService.ReloadConfig:input_type -> entente.admin.v1.ReloadConfigRequest
+	4,  // 56: entente.admin.v1.AgentService.GetAgentStatus:output_type -> entente.admin.v1.GetAgentStatusResponse
+	22, // 57: entente.admin.v1.AgentService.PollSystems:output_type -> entente.admin.v1.PollSystemsResponse
+	25, // 58: entente.admin.v1.AgentService.PauseSystems:output_type -> entente.admin.v1.PauseSystemsResponse
+	27, // 59: entente.admin.v1.AgentService.ResumeSystems:output_type -> entente.admin.v1.ResumeSystemsResponse
+	2,  // 60: entente.admin.v1.ConfigService.ReloadConfig:output_type -> entente.admin.v1.ReloadConfigResponse
+	56, // [56:61] is the sub-list for method output_type
+	51, // [51:56] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_proto_init() }
@@ -2794,7 +2704,7 @@ func file_entente_admin_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_proto_rawDesc), len(file_entente_admin_v1_agent_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   30,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -262,7 +262,7 @@ type Mapping struct {
 	NeedsPlan bool `protobuf:"varint,11,opt,name=needs_plan,json=needsPlan,proto3" json:"needs_plan,omitempty"`
 	// True if the system's setup is not finished, so that it shares nothing.
 	AwaitStart bool `protobuf:"varint,15,opt,name=await_start,json=awaitStart,proto3" json:"await_start,omitempty"`
-	// Why changes cannot be saved, if so, such as "the agent has a standby".
+	// Why changes cannot be saved, if so, such as "Entente cannot write the file of these rules".
 	ReadOnly string `protobuf:"bytes,14,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	// The template that the binding's role and direction correspond to, such as "escalate-from".
 	Template      string `protobuf:"bytes,30,opt,name=template,proto3" json:"template,omitempty"`

@@ -804,10 +804,7 @@ type ListConnectionsResponse struct {
 	File     string `protobuf:"bytes,2,opt,name=file,proto3" json:"file,omitempty"`
 	Revision string `protobuf:"bytes,3,opt,name=revision,proto3" json:"revision,omitempty"`
 	// True if the agent cannot write the file.
-	ReadOnly bool `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
-	// True if the agent has a standby, or is one. A connection then changes only in this copy,
-	// and Apply is refused.
-	HasStandby    bool `protobuf:"varint,5,opt,name=has_standby,json=hasStandby,proto3" json:"has_standby,omitempty"`
+	ReadOnly      bool `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -866,13 +863,6 @@ func (x *ListConnectionsResponse) GetRevision() string {
 func (x *ListConnectionsResponse) GetReadOnly() bool {
 	if x != nil {
 		return x.ReadOnly
-	}
-	return false
-}
-
-func (x *ListConnectionsResponse) GetHasStandby() bool {
-	if x != nil {
-		return x.HasStandby
 	}
 	return false
 }
@@ -3487,14 +3477,12 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x18\n" +
-	"\x16ListConnectionsRequest\"\xcb\x01\n" +
+	"\x16ListConnectionsRequest\"\xaa\x01\n" +
 	"\x17ListConnectionsResponse\x12B\n" +
 	"\vconnections\x18\x01 \x03(\v2 .entente.admin.v1.ConnectionInfoR\vconnections\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12\x1a\n" +
 	"\brevision\x18\x03 \x01(\tR\brevision\x12\x1b\n" +
-	"\tread_only\x18\x04 \x01(\bR\breadOnly\x12\x1f\n" +
-	"\vhas_standby\x18\x05 \x01(\bR\n" +
-	"hasStandby\"\xd0\x02\n" +
+	"\tread_only\x18\x04 \x01(\bR\breadOnly\"\xd0\x02\n" +
 	"\x15SaveConnectionRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\tconnector\x18\x02 \x01(\tR\tconnector\x12Q\n" +

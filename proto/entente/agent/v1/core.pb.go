@@ -142,7 +142,6 @@ type SystemState struct {
 	RetryMillis      int64            `protobuf:"varint,20,opt,name=retry_millis,json=retryMillis" json:"retry_millis,omitempty"`            // when the refused writes next need attention; 0 if there are none
 	Groups           []*RefusalGroup  `protobuf:"bytes,22,rep,name=groups" json:"groups,omitempty"`                                          // sorted by name
 	Recheck          *Recheck         `protobuf:"bytes,23,opt,name=recheck" json:"recheck,omitempty"`
-	TakeoverMillis   int64            `protobuf:"varint,21,opt,name=takeover_millis,json=takeoverMillis" json:"takeover_millis,omitempty"`           // when this copy of an agent with failover became active
 	ClockAheadMillis int64            `protobuf:"zigzag64,12,opt,name=clock_ahead_millis,json=clockAheadMillis" json:"clock_ahead_millis,omitempty"` // how far the system's clock was ahead at the last page of the change stream
 	Past             *PastListing     `protobuf:"bytes,11,opt,name=past" json:"past,omitempty"`                                                      // unset if all records from before the cursor's start have been listed
 	Existing         *ExistingRecords `protobuf:"bytes,30,opt,name=existing" json:"existing,omitempty"`
@@ -278,13 +277,6 @@ func (x *SystemState) GetRecheck() *Recheck {
 		return x.Recheck
 	}
 	return nil
-}
-
-func (x *SystemState) GetTakeoverMillis() int64 {
-	if x != nil {
-		return x.TakeoverMillis
-	}
-	return 0
 }
 
 func (x *SystemState) GetClockAheadMillis() int64 {
@@ -2404,7 +2396,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\n" +
 	"superseded\x18\a \x01(\x04R\n" +
 	"superseded\x12#\n" +
-	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\xcd\a\n" +
+	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\xa4\a\n" +
 	"\vSystemState\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\fR\x06cursor\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\x03R\binFlight\x12#\n" +
@@ -2420,8 +2412,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"otherAgent\x12!\n" +
 	"\fretry_millis\x18\x14 \x01(\x03R\vretryMillis\x126\n" +
 	"\x06groups\x18\x16 \x03(\v2\x1e.entente.agent.v1.RefusalGroupR\x06groups\x123\n" +
-	"\arecheck\x18\x17 \x01(\v2\x19.entente.agent.v1.RecheckR\arecheck\x12'\n" +
-	"\x0ftakeover_millis\x18\x15 \x01(\x03R\x0etakeoverMillis\x12,\n" +
+	"\arecheck\x18\x17 \x01(\v2\x19.entente.agent.v1.RecheckR\arecheck\x12,\n" +
 	"\x12clock_ahead_millis\x18\f \x01(\x12R\x10clockAheadMillis\x121\n" +
 	"\x04past\x18\v \x01(\v2\x1d.entente.agent.v1.PastListingR\x04past\x12=\n" +
 	"\bexisting\x18\x1e \x01(\v2!.entente.agent.v1.ExistingRecordsR\bexisting\x12%\n" +

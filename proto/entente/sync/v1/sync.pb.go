@@ -271,168 +271,6 @@ func (x *Presence) GetSyncingMs() int64 {
 	return 0
 }
 
-// LockRequest is one copy's request for the lock.
-type LockRequest struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// 16 random bytes, which are new for each period in which the copy holds the lock.
-	Id []byte `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// A name for display, such as the host name.
-	Copy      string `protobuf:"bytes,2,opt,name=copy,proto3" json:"copy,omitempty"`
-	TimeoutMs uint32 `protobuf:"varint,3,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
-	// The caller holds the lock under this id.
-	Held bool `protobuf:"varint,4,opt,name=held,proto3" json:"held,omitempty"`
-	// The caller gives the lock up.
-	Release bool `protobuf:"varint,5,opt,name=release,proto3" json:"release,omitempty"`
-	// With held: encrypted data for the next holder.
-	State         []byte `protobuf:"bytes,6,opt,name=state,proto3" json:"state,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *LockRequest) Reset() {
-	*x = LockRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[3]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *LockRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*LockRequest) ProtoMessage() {}
-
-func (x *LockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[3]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use LockRequest.ProtoReflect.Descriptor instead.
-func (*LockRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{3}
-}
-
-func (x *LockRequest) GetId() []byte {
-	if x != nil {
-		return x.Id
-	}
-	return nil
-}
-
-func (x *LockRequest) GetCopy() string {
-	if x != nil {
-		return x.Copy
-	}
-	return ""
-}
-
-func (x *LockRequest) GetTimeoutMs() uint32 {
-	if x != nil {
-		return x.TimeoutMs
-	}
-	return 0
-}
-
-func (x *LockRequest) GetHeld() bool {
-	if x != nil {
-		return x.Held
-	}
-	return false
-}
-
-func (x *LockRequest) GetRelease() bool {
-	if x != nil {
-		return x.Release
-	}
-	return false
-}
-
-func (x *LockRequest) GetState() []byte {
-	if x != nil {
-		return x.State
-	}
-	return nil
-}
-
-// LockResponse is the state of the lock after a request.
-type LockResponse struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Granted bool                   `protobuf:"varint,1,opt,name=granted,proto3" json:"granted,omitempty"`
-	// The name of the holder; empty if there is none or the leader does not know it.
-	Active string `protobuf:"bytes,2,opt,name=active,proto3" json:"active,omitempty"`
-	// The name of a copy that was refused within its timeout, if any.
-	Standby string `protobuf:"bytes,3,opt,name=standby,proto3" json:"standby,omitempty"`
-	// The last state that a holder has sent to this node. Empty if the caller set held.
-	State         []byte `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *LockResponse) Reset() {
-	*x = LockResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[4]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *LockResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*LockResponse) ProtoMessage() {}
-
-func (x *LockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[4]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use LockResponse.ProtoReflect.Descriptor instead.
-func (*LockResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{4}
-}
-
-func (x *LockResponse) GetGranted() bool {
-	if x != nil {
-		return x.Granted
-	}
-	return false
-}
-
-func (x *LockResponse) GetActive() string {
-	if x != nil {
-		return x.Active
-	}
-	return ""
-}
-
-func (x *LockResponse) GetStandby() string {
-	if x != nil {
-		return x.Standby
-	}
-	return ""
-}
-
-func (x *LockResponse) GetState() []byte {
-	if x != nil {
-		return x.State
-	}
-	return nil
-}
-
 // ListenRequest asks for one relay URL per secret.
 type ListenRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -444,7 +282,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[5]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -456,7 +294,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[5]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -469,7 +307,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{5}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListenRequest) GetSecrets() [][]byte {
@@ -492,7 +330,7 @@ type ListenResponse struct {
 
 func (x *ListenResponse) Reset() {
 	*x = ListenResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[6]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -504,7 +342,7 @@ func (x *ListenResponse) String() string {
 func (*ListenResponse) ProtoMessage() {}
 
 func (x *ListenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[6]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -517,7 +355,7 @@ func (x *ListenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenResponse.ProtoReflect.Descriptor instead.
 func (*ListenResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{6}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListenResponse) GetUrls() []string {
@@ -549,7 +387,7 @@ type ErrorDetail struct {
 
 func (x *ErrorDetail) Reset() {
 	*x = ErrorDetail{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[7]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -561,7 +399,7 @@ func (x *ErrorDetail) String() string {
 func (*ErrorDetail) ProtoMessage() {}
 
 func (x *ErrorDetail) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[7]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -574,7 +412,7 @@ func (x *ErrorDetail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorDetail.ProtoReflect.Descriptor instead.
 func (*ErrorDetail) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{7}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ErrorDetail) GetReason() string {
@@ -616,7 +454,7 @@ type HandshakeRequest struct {
 
 func (x *HandshakeRequest) Reset() {
 	*x = HandshakeRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[8]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -628,7 +466,7 @@ func (x *HandshakeRequest) String() string {
 func (*HandshakeRequest) ProtoMessage() {}
 
 func (x *HandshakeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[8]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -641,7 +479,7 @@ func (x *HandshakeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandshakeRequest.ProtoReflect.Descriptor instead.
 func (*HandshakeRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{8}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *HandshakeRequest) GetProtocol() uint32 {
@@ -694,7 +532,7 @@ type HandshakeResponse struct {
 
 func (x *HandshakeResponse) Reset() {
 	*x = HandshakeResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[9]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -706,7 +544,7 @@ func (x *HandshakeResponse) String() string {
 func (*HandshakeResponse) ProtoMessage() {}
 
 func (x *HandshakeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[9]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -719,7 +557,7 @@ func (x *HandshakeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandshakeResponse.ProtoReflect.Descriptor instead.
 func (*HandshakeResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{9}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *HandshakeResponse) GetProtocol() uint32 {
@@ -788,7 +626,7 @@ type PactState struct {
 
 func (x *PactState) Reset() {
 	*x = PactState{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[10]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -800,7 +638,7 @@ func (x *PactState) String() string {
 func (*PactState) ProtoMessage() {}
 
 func (x *PactState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[10]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -813,7 +651,7 @@ func (x *PactState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactState.ProtoReflect.Descriptor instead.
 func (*PactState) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{10}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PactState) GetPact() string {
@@ -881,7 +719,7 @@ type Fork struct {
 
 func (x *Fork) Reset() {
 	*x = Fork{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[11]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -893,7 +731,7 @@ func (x *Fork) String() string {
 func (*Fork) ProtoMessage() {}
 
 func (x *Fork) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[11]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -906,7 +744,7 @@ func (x *Fork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fork.ProtoReflect.Descriptor instead.
 func (*Fork) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{11}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Fork) GetChild() uint64 {
@@ -953,7 +791,7 @@ type AuthorState struct {
 
 func (x *AuthorState) Reset() {
 	*x = AuthorState{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[12]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -965,7 +803,7 @@ func (x *AuthorState) String() string {
 func (*AuthorState) ProtoMessage() {}
 
 func (x *AuthorState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[12]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -978,7 +816,7 @@ func (x *AuthorState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorState.ProtoReflect.Descriptor instead.
 func (*AuthorState) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{12}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AuthorState) GetAuthor() *Author {
@@ -1021,7 +859,7 @@ type Author struct {
 
 func (x *Author) Reset() {
 	*x = Author{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[13]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1033,7 +871,7 @@ func (x *Author) String() string {
 func (*Author) ProtoMessage() {}
 
 func (x *Author) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[13]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1046,7 +884,7 @@ func (x *Author) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Author.ProtoReflect.Descriptor instead.
 func (*Author) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{13}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Author) GetSite() string {
@@ -1081,7 +919,7 @@ type OpID struct {
 
 func (x *OpID) Reset() {
 	*x = OpID{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[14]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1093,7 +931,7 @@ func (x *OpID) String() string {
 func (*OpID) ProtoMessage() {}
 
 func (x *OpID) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[14]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1106,7 +944,7 @@ func (x *OpID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpID.ProtoReflect.Descriptor instead.
 func (*OpID) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{14}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *OpID) GetAuthor() *Author {
@@ -1134,7 +972,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[15]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1146,7 +984,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[15]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1159,7 +997,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{15}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Position) GetEpoch() uint64 {
@@ -1197,7 +1035,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[16]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1209,7 +1047,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[16]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1222,7 +1060,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{16}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PublishRequest) GetBatch() uint64 {
@@ -1278,7 +1116,7 @@ type OpResult struct {
 
 func (x *OpResult) Reset() {
 	*x = OpResult{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[17]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1290,7 +1128,7 @@ func (x *OpResult) String() string {
 func (*OpResult) ProtoMessage() {}
 
 func (x *OpResult) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[17]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1303,7 +1141,7 @@ func (x *OpResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpResult.ProtoReflect.Descriptor instead.
 func (*OpResult) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{17}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OpResult) GetOutcome() Outcome {
@@ -1351,7 +1189,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[18]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1363,7 +1201,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[18]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1376,7 +1214,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{18}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PublishResponse) GetBatch() uint64 {
@@ -1430,7 +1268,7 @@ type SubscribeRequest struct {
 
 func (x *SubscribeRequest) Reset() {
 	*x = SubscribeRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[19]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1442,7 +1280,7 @@ func (x *SubscribeRequest) String() string {
 func (*SubscribeRequest) ProtoMessage() {}
 
 func (x *SubscribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[19]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1455,7 +1293,7 @@ func (x *SubscribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribeRequest.ProtoReflect.Descriptor instead.
 func (*SubscribeRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{19}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SubscribeRequest) GetPact() string {
@@ -1506,7 +1344,7 @@ type SubscribeResponse struct {
 
 func (x *SubscribeResponse) Reset() {
 	*x = SubscribeResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[20]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1518,7 +1356,7 @@ func (x *SubscribeResponse) String() string {
 func (*SubscribeResponse) ProtoMessage() {}
 
 func (x *SubscribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[20]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1531,7 +1369,7 @@ func (x *SubscribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribeResponse.ProtoReflect.Descriptor instead.
 func (*SubscribeResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{20}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SubscribeResponse) GetChanges() []byte {
@@ -1598,7 +1436,7 @@ type EntryRun struct {
 
 func (x *EntryRun) Reset() {
 	*x = EntryRun{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[21]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1610,7 +1448,7 @@ func (x *EntryRun) String() string {
 func (*EntryRun) ProtoMessage() {}
 
 func (x *EntryRun) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[21]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1623,7 +1461,7 @@ func (x *EntryRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRun.ProtoReflect.Descriptor instead.
 func (*EntryRun) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{21}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EntryRun) GetOffset() uint64 {
@@ -1659,7 +1497,7 @@ type FullMember struct {
 
 func (x *FullMember) Reset() {
 	*x = FullMember{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[22]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1671,7 +1509,7 @@ func (x *FullMember) String() string {
 func (*FullMember) ProtoMessage() {}
 
 func (x *FullMember) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[22]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1684,7 +1522,7 @@ func (x *FullMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullMember.ProtoReflect.Descriptor instead.
 func (*FullMember) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{22}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FullMember) GetSite() string {
@@ -1716,7 +1554,7 @@ type Entry struct {
 
 func (x *Entry) Reset() {
 	*x = Entry{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[23]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1728,7 +1566,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[23]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1741,7 +1579,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{23}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Entry) GetOffset() uint64 {
@@ -1779,7 +1617,7 @@ type ReseedRegister struct {
 
 func (x *ReseedRegister) Reset() {
 	*x = ReseedRegister{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[24]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1791,7 +1629,7 @@ func (x *ReseedRegister) String() string {
 func (*ReseedRegister) ProtoMessage() {}
 
 func (x *ReseedRegister) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[24]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1804,7 +1642,7 @@ func (x *ReseedRegister) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReseedRegister.ProtoReflect.Descriptor instead.
 func (*ReseedRegister) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{24}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReseedRegister) GetOrigin() *Position {
@@ -1844,7 +1682,7 @@ type ReseedRequest struct {
 
 func (x *ReseedRequest) Reset() {
 	*x = ReseedRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[25]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1856,7 +1694,7 @@ func (x *ReseedRequest) String() string {
 func (*ReseedRequest) ProtoMessage() {}
 
 func (x *ReseedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[25]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1869,7 +1707,7 @@ func (x *ReseedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReseedRequest.ProtoReflect.Descriptor instead.
 func (*ReseedRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{25}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReseedRequest) GetBatch() uint64 {
@@ -1937,7 +1775,7 @@ type ReseedEnd struct {
 
 func (x *ReseedEnd) Reset() {
 	*x = ReseedEnd{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[26]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1949,7 +1787,7 @@ func (x *ReseedEnd) String() string {
 func (*ReseedEnd) ProtoMessage() {}
 
 func (x *ReseedEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[26]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1962,7 +1800,7 @@ func (x *ReseedEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReseedEnd.ProtoReflect.Descriptor instead.
 func (*ReseedEnd) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{26}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ReseedEnd) GetAfter() *OpID {
@@ -1997,7 +1835,7 @@ type ReseedResponse struct {
 
 func (x *ReseedResponse) Reset() {
 	*x = ReseedResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[27]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2009,7 +1847,7 @@ func (x *ReseedResponse) String() string {
 func (*ReseedResponse) ProtoMessage() {}
 
 func (x *ReseedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[27]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2022,7 +1860,7 @@ func (x *ReseedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReseedResponse.ProtoReflect.Descriptor instead.
 func (*ReseedResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{27}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReseedResponse) GetBatch() uint64 {
@@ -2082,7 +1920,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[28]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2094,7 +1932,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[28]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2107,7 +1945,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{28}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HistoryRequest) GetPact() string {
@@ -2181,7 +2019,7 @@ type Version struct {
 
 func (x *Version) Reset() {
 	*x = Version{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[29]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2193,7 +2031,7 @@ func (x *Version) String() string {
 func (*Version) ProtoMessage() {}
 
 func (x *Version) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[29]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2206,7 +2044,7 @@ func (x *Version) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Version.ProtoReflect.Descriptor instead.
 func (*Version) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{29}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Version) GetEntry() *Entry {
@@ -2244,7 +2082,7 @@ type HistoryBounds struct {
 
 func (x *HistoryBounds) Reset() {
 	*x = HistoryBounds{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[30]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2256,7 +2094,7 @@ func (x *HistoryBounds) String() string {
 func (*HistoryBounds) ProtoMessage() {}
 
 func (x *HistoryBounds) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[30]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2269,7 +2107,7 @@ func (x *HistoryBounds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryBounds.ProtoReflect.Descriptor instead.
 func (*HistoryBounds) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{30}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HistoryBounds) GetHorizonMs() int64 {
@@ -2307,7 +2145,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[31]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2319,7 +2157,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[31]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2332,7 +2170,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{31}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HistoryResponse) GetVersions() []*Version {
@@ -2377,7 +2215,7 @@ type AsOfRequest struct {
 
 func (x *AsOfRequest) Reset() {
 	*x = AsOfRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[32]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2389,7 +2227,7 @@ func (x *AsOfRequest) String() string {
 func (*AsOfRequest) ProtoMessage() {}
 
 func (x *AsOfRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[32]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2402,7 +2240,7 @@ func (x *AsOfRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AsOfRequest.ProtoReflect.Descriptor instead.
 func (*AsOfRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{32}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AsOfRequest) GetPact() string {
@@ -2470,7 +2308,7 @@ type AsOfResponse struct {
 
 func (x *AsOfResponse) Reset() {
 	*x = AsOfResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[33]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2482,7 +2320,7 @@ func (x *AsOfResponse) String() string {
 func (*AsOfResponse) ProtoMessage() {}
 
 func (x *AsOfResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[33]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2495,7 +2333,7 @@ func (x *AsOfResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AsOfResponse.ProtoReflect.Descriptor instead.
 func (*AsOfResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{33}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *AsOfResponse) GetVersions() []*Version {
@@ -2535,7 +2373,7 @@ type WatchRequestsRequest struct {
 
 func (x *WatchRequestsRequest) Reset() {
 	*x = WatchRequestsRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[34]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2547,7 +2385,7 @@ func (x *WatchRequestsRequest) String() string {
 func (*WatchRequestsRequest) ProtoMessage() {}
 
 func (x *WatchRequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[34]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2560,7 +2398,7 @@ func (x *WatchRequestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequestsRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequestsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{34}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{32}
 }
 
 // WatchRequestsResponse is one blob request, or a heartbeat (every 10 s) if id is 0.
@@ -2577,7 +2415,7 @@ type WatchRequestsResponse struct {
 
 func (x *WatchRequestsResponse) Reset() {
 	*x = WatchRequestsResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[35]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2589,7 +2427,7 @@ func (x *WatchRequestsResponse) String() string {
 func (*WatchRequestsResponse) ProtoMessage() {}
 
 func (x *WatchRequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[35]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2602,7 +2440,7 @@ func (x *WatchRequestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequestsResponse.ProtoReflect.Descriptor instead.
 func (*WatchRequestsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{35}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *WatchRequestsResponse) GetId() uint64 {
@@ -2640,7 +2478,7 @@ type PutRequest struct {
 
 func (x *PutRequest) Reset() {
 	*x = PutRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[36]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2652,7 +2490,7 @@ func (x *PutRequest) String() string {
 func (*PutRequest) ProtoMessage() {}
 
 func (x *PutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[36]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2665,7 +2503,7 @@ func (x *PutRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRequest.ProtoReflect.Descriptor instead.
 func (*PutRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{36}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PutRequest) GetChunk() []byte {
@@ -2699,7 +2537,7 @@ type PutResponse struct {
 
 func (x *PutResponse) Reset() {
 	*x = PutResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[37]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2711,7 +2549,7 @@ func (x *PutResponse) String() string {
 func (*PutResponse) ProtoMessage() {}
 
 func (x *PutResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[37]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2724,7 +2562,7 @@ func (x *PutResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutResponse.ProtoReflect.Descriptor instead.
 func (*PutResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{37}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{35}
 }
 
 // GetRequest identifies a blob and the offset from which to send it.
@@ -2746,7 +2584,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[38]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2758,7 +2596,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[38]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2771,7 +2609,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{38}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *GetRequest) GetPact() string {
@@ -2826,7 +2664,7 @@ type GetResponse struct {
 
 func (x *GetResponse) Reset() {
 	*x = GetResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[39]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2838,7 +2676,7 @@ func (x *GetResponse) String() string {
 func (*GetResponse) ProtoMessage() {}
 
 func (x *GetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[39]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2851,7 +2689,7 @@ func (x *GetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetResponse.ProtoReflect.Descriptor instead.
 func (*GetResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{39}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *GetResponse) GetChunk() []byte {
@@ -2870,7 +2708,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[40]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2882,7 +2720,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[40]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2895,7 +2733,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{40}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{38}
 }
 
 // WatchResponse is one part of an update. It has either a pact with entries, or an end.
@@ -2912,7 +2750,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[41]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2924,7 +2762,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[41]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2937,7 +2775,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{41}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *WatchResponse) GetPact() string {
@@ -2978,7 +2816,7 @@ type WatchEnd struct {
 
 func (x *WatchEnd) Reset() {
 	*x = WatchEnd{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[42]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +2828,7 @@ func (x *WatchEnd) String() string {
 func (*WatchEnd) ProtoMessage() {}
 
 func (x *WatchEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[42]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +2841,7 @@ func (x *WatchEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEnd.ProtoReflect.Descriptor instead.
 func (*WatchEnd) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{42}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WatchEnd) GetRemoved() []string {
@@ -3056,7 +2894,7 @@ type Revocation struct {
 
 func (x *Revocation) Reset() {
 	*x = Revocation{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[43]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3068,7 +2906,7 @@ func (x *Revocation) String() string {
 func (*Revocation) ProtoMessage() {}
 
 func (x *Revocation) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[43]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3081,7 +2919,7 @@ func (x *Revocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Revocation.ProtoReflect.Descriptor instead.
 func (*Revocation) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{43}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Revocation) GetSite() string {
@@ -3117,7 +2955,7 @@ type AppendRequest struct {
 
 func (x *AppendRequest) Reset() {
 	*x = AppendRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[44]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3129,7 +2967,7 @@ func (x *AppendRequest) String() string {
 func (*AppendRequest) ProtoMessage() {}
 
 func (x *AppendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[44]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3142,7 +2980,7 @@ func (x *AppendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendRequest.ProtoReflect.Descriptor instead.
 func (*AppendRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{44}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AppendRequest) GetPact() string {
@@ -3168,7 +3006,7 @@ type AppendResponse struct {
 
 func (x *AppendResponse) Reset() {
 	*x = AppendResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[45]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3180,7 +3018,7 @@ func (x *AppendResponse) String() string {
 func (*AppendResponse) ProtoMessage() {}
 
 func (x *AppendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[45]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3193,7 +3031,7 @@ func (x *AppendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendResponse.ProtoReflect.Descriptor instead.
 func (*AppendResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{45}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{43}
 }
 
 // FindInvitationRequest identifies an invitation.
@@ -3207,7 +3045,7 @@ type FindInvitationRequest struct {
 
 func (x *FindInvitationRequest) Reset() {
 	*x = FindInvitationRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[46]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3219,7 +3057,7 @@ func (x *FindInvitationRequest) String() string {
 func (*FindInvitationRequest) ProtoMessage() {}
 
 func (x *FindInvitationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[46]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3232,7 +3070,7 @@ func (x *FindInvitationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindInvitationRequest.ProtoReflect.Descriptor instead.
 func (*FindInvitationRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{46}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *FindInvitationRequest) GetId() []byte {
@@ -3252,7 +3090,7 @@ type FindInvitationResponse struct {
 
 func (x *FindInvitationResponse) Reset() {
 	*x = FindInvitationResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[47]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3264,7 +3102,7 @@ func (x *FindInvitationResponse) String() string {
 func (*FindInvitationResponse) ProtoMessage() {}
 
 func (x *FindInvitationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[47]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3277,7 +3115,7 @@ func (x *FindInvitationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindInvitationResponse.ProtoReflect.Descriptor instead.
 func (*FindInvitationResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{47}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *FindInvitationResponse) GetPact() string {
@@ -3306,20 +3144,7 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"observedMs\x12\x17\n" +
 	"\aseen_ms\x18\x04 \x01(\x03R\x06seenMs\x12\x1d\n" +
 	"\n" +
-	"syncing_ms\x18\x05 \x01(\x03R\tsyncingMs\"\x94\x01\n" +
-	"\vLockRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
-	"\x04copy\x18\x02 \x01(\tR\x04copy\x12\x1d\n" +
-	"\n" +
-	"timeout_ms\x18\x03 \x01(\rR\ttimeoutMs\x12\x12\n" +
-	"\x04held\x18\x04 \x01(\bR\x04held\x12\x18\n" +
-	"\arelease\x18\x05 \x01(\bR\arelease\x12\x14\n" +
-	"\x05state\x18\x06 \x01(\fR\x05state\"p\n" +
-	"\fLockResponse\x12\x18\n" +
-	"\agranted\x18\x01 \x01(\bR\agranted\x12\x16\n" +
-	"\x06active\x18\x02 \x01(\tR\x06active\x12\x18\n" +
-	"\astandby\x18\x03 \x01(\tR\astandby\x12\x14\n" +
-	"\x05state\x18\x04 \x01(\fR\x05state\")\n" +
+	"syncing_ms\x18\x05 \x01(\x03R\tsyncingMs\")\n" +
 	"\rListenRequest\x12\x18\n" +
 	"\asecrets\x18\x01 \x03(\fR\asecrets\"<\n" +
 	"\x0eListenResponse\x12\x12\n" +
@@ -3537,9 +3362,7 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\x0fPresenceService\x12I\n" +
 	"\x06Report\x12\x1e.entente.sync.v1.ReportRequest\x1a\x1f.entente.sync.v1.ReportResponse2b\n" +
 	"\x13WebhookRelayService\x12K\n" +
-	"\x06Listen\x12\x1e.entente.sync.v1.ListenRequest\x1a\x1f.entente.sync.v1.ListenResponse0\x012R\n" +
-	"\vLockService\x12C\n" +
-	"\x04Lock\x12\x1c.entente.sync.v1.LockRequest\x1a\x1d.entente.sync.v1.LockResponseB>Z<github.com/entente-sync/entente/proto/entente/sync/v1;syncv1b\x06proto3"
+	"\x06Listen\x12\x1e.entente.sync.v1.ListenRequest\x1a\x1f.entente.sync.v1.ListenResponse0\x01B>Z<github.com/entente-sync/entente/proto/entente/sync/v1;syncv1b\x06proto3"
 
 var (
 	file_entente_sync_v1_sync_proto_rawDescOnce sync.Once
@@ -3554,125 +3377,121 @@ func file_entente_sync_v1_sync_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_sync_v1_sync_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_entente_sync_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_entente_sync_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_entente_sync_v1_sync_proto_goTypes = []any{
 	(Outcome)(0),                   // 0: entente.sync.v1.Outcome
 	(*ReportRequest)(nil),          // 1: entente.sync.v1.ReportRequest
 	(*ReportResponse)(nil),         // 2: entente.sync.v1.ReportResponse
 	(*Presence)(nil),               // 3: entente.sync.v1.Presence
-	(*LockRequest)(nil),            // 4: entente.sync.v1.LockRequest
-	(*LockResponse)(nil),           // 5: entente.sync.v1.LockResponse
-	(*ListenRequest)(nil),          // 6: entente.sync.v1.ListenRequest
-	(*ListenResponse)(nil),         // 7: entente.sync.v1.ListenResponse
-	(*ErrorDetail)(nil),            // 8: entente.sync.v1.ErrorDetail
-	(*HandshakeRequest)(nil),       // 9: entente.sync.v1.HandshakeRequest
-	(*HandshakeResponse)(nil),      // 10: entente.sync.v1.HandshakeResponse
-	(*PactState)(nil),              // 11: entente.sync.v1.PactState
-	(*Fork)(nil),                   // 12: entente.sync.v1.Fork
-	(*AuthorState)(nil),            // 13: entente.sync.v1.AuthorState
-	(*Author)(nil),                 // 14: entente.sync.v1.Author
-	(*OpID)(nil),                   // 15: entente.sync.v1.OpID
-	(*Position)(nil),               // 16: entente.sync.v1.Position
-	(*PublishRequest)(nil),         // 17: entente.sync.v1.PublishRequest
-	(*OpResult)(nil),               // 18: entente.sync.v1.OpResult
-	(*PublishResponse)(nil),        // 19: entente.sync.v1.PublishResponse
-	(*SubscribeRequest)(nil),       // 20: entente.sync.v1.SubscribeRequest
-	(*SubscribeResponse)(nil),      // 21: entente.sync.v1.SubscribeResponse
-	(*EntryRun)(nil),               // 22: entente.sync.v1.EntryRun
-	(*FullMember)(nil),             // 23: entente.sync.v1.FullMember
-	(*Entry)(nil),                  // 24: entente.sync.v1.Entry
-	(*ReseedRegister)(nil),         // 25: entente.sync.v1.ReseedRegister
-	(*ReseedRequest)(nil),          // 26: entente.sync.v1.ReseedRequest
-	(*ReseedEnd)(nil),              // 27: entente.sync.v1.ReseedEnd
-	(*ReseedResponse)(nil),         // 28: entente.sync.v1.ReseedResponse
-	(*HistoryRequest)(nil),         // 29: entente.sync.v1.HistoryRequest
-	(*Version)(nil),                // 30: entente.sync.v1.Version
-	(*HistoryBounds)(nil),          // 31: entente.sync.v1.HistoryBounds
-	(*HistoryResponse)(nil),        // 32: entente.sync.v1.HistoryResponse
-	(*AsOfRequest)(nil),            // 33: entente.sync.v1.AsOfRequest
-	(*AsOfResponse)(nil),           // 34: entente.sync.v1.AsOfResponse
-	(*WatchRequestsRequest)(nil),   // 35: entente.sync.v1.WatchRequestsRequest
-	(*WatchRequestsResponse)(nil),  // 36: entente.sync.v1.WatchRequestsResponse
-	(*PutRequest)(nil),             // 37: entente.sync.v1.PutRequest
-	(*PutResponse)(nil),            // 38: entente.sync.v1.PutResponse
-	(*GetRequest)(nil),             // 39: entente.sync.v1.GetRequest
-	(*GetResponse)(nil),            // 40: entente.sync.v1.GetResponse
-	(*WatchRequest)(nil),           // 41: entente.sync.v1.WatchRequest
-	(*WatchResponse)(nil),          // 42: entente.sync.v1.WatchResponse
-	(*WatchEnd)(nil),               // 43: entente.sync.v1.WatchEnd
-	(*Revocation)(nil),             // 44: entente.sync.v1.Revocation
-	(*AppendRequest)(nil),          // 45: entente.sync.v1.AppendRequest
-	(*AppendResponse)(nil),         // 46: entente.sync.v1.AppendResponse
-	(*FindInvitationRequest)(nil),  // 47: entente.sync.v1.FindInvitationRequest
-	(*FindInvitationResponse)(nil), // 48: entente.sync.v1.FindInvitationResponse
-	nil,                            // 49: entente.sync.v1.ReportRequest.SyncingEntry
+	(*ListenRequest)(nil),          // 4: entente.sync.v1.ListenRequest
+	(*ListenResponse)(nil),         // 5: entente.sync.v1.ListenResponse
+	(*ErrorDetail)(nil),            // 6: entente.sync.v1.ErrorDetail
+	(*HandshakeRequest)(nil),       // 7: entente.sync.v1.HandshakeRequest
+	(*HandshakeResponse)(nil),      // 8: entente.sync.v1.HandshakeResponse
+	(*PactState)(nil),              // 9: entente.sync.v1.PactState
+	(*Fork)(nil),                   // 10: entente.sync.v1.Fork
+	(*AuthorState)(nil),            // 11: entente.sync.v1.AuthorState
+	(*Author)(nil),                 // 12: entente.sync.v1.Author
+	(*OpID)(nil),                   // 13: entente.sync.v1.OpID
+	(*Position)(nil),               // 14: entente.sync.v1.Position
+	(*PublishRequest)(nil),         // 15: entente.sync.v1.PublishRequest
+	(*OpResult)(nil),               // 16: entente.sync.v1.OpResult
+	(*PublishResponse)(nil),        // 17: entente.sync.v1.PublishResponse
+	(*SubscribeRequest)(nil),       // 18: entente.sync.v1.SubscribeRequest
+	(*SubscribeResponse)(nil),      // 19: entente.sync.v1.SubscribeResponse
+	(*EntryRun)(nil),               // 20: entente.sync.v1.EntryRun
+	(*FullMember)(nil),             // 21: entente.sync.v1.FullMember
+	(*Entry)(nil),                  // 22: entente.sync.v1.Entry
+	(*ReseedRegister)(nil),         // 23: entente.sync.v1.ReseedRegister
+	(*ReseedRequest)(nil),          // 24: entente.sync.v1.ReseedRequest
+	(*ReseedEnd)(nil),              // 25: entente.sync.v1.ReseedEnd
+	(*ReseedResponse)(nil),         // 26: entente.sync.v1.ReseedResponse
+	(*HistoryRequest)(nil),         // 27: entente.sync.v1.HistoryRequest
+	(*Version)(nil),                // 28: entente.sync.v1.Version
+	(*HistoryBounds)(nil),          // 29: entente.sync.v1.HistoryBounds
+	(*HistoryResponse)(nil),        // 30: entente.sync.v1.HistoryResponse
+	(*AsOfRequest)(nil),            // 31: entente.sync.v1.AsOfRequest
+	(*AsOfResponse)(nil),           // 32: entente.sync.v1.AsOfResponse
+	(*WatchRequestsRequest)(nil),   // 33: entente.sync.v1.WatchRequestsRequest
+	(*WatchRequestsResponse)(nil),  // 34: entente.sync.v1.WatchRequestsResponse
+	(*PutRequest)(nil),             // 35: entente.sync.v1.PutRequest
+	(*PutResponse)(nil),            // 36: entente.sync.v1.PutResponse
+	(*GetRequest)(nil),             // 37: entente.sync.v1.GetRequest
+	(*GetResponse)(nil),            // 38: entente.sync.v1.GetResponse
+	(*WatchRequest)(nil),           // 39: entente.sync.v1.WatchRequest
+	(*WatchResponse)(nil),          // 40: entente.sync.v1.WatchResponse
+	(*WatchEnd)(nil),               // 41: entente.sync.v1.WatchEnd
+	(*Revocation)(nil),             // 42: entente.sync.v1.Revocation
+	(*AppendRequest)(nil),          // 43: entente.sync.v1.AppendRequest
+	(*AppendResponse)(nil),         // 44: entente.sync.v1.AppendResponse
+	(*FindInvitationRequest)(nil),  // 45: entente.sync.v1.FindInvitationRequest
+	(*FindInvitationResponse)(nil), // 46: entente.sync.v1.FindInvitationResponse
+	nil,                            // 47: entente.sync.v1.ReportRequest.SyncingEntry
 }
 var file_entente_sync_v1_sync_proto_depIdxs = []int32{
-	49, // 0: entente.sync.v1.ReportRequest.syncing:type_name -> entente.sync.v1.ReportRequest.SyncingEntry
+	47, // 0: entente.sync.v1.ReportRequest.syncing:type_name -> entente.sync.v1.ReportRequest.SyncingEntry
 	3,  // 1: entente.sync.v1.ReportResponse.partners:type_name -> entente.sync.v1.Presence
-	11, // 2: entente.sync.v1.HandshakeResponse.pacts:type_name -> entente.sync.v1.PactState
-	12, // 3: entente.sync.v1.PactState.lineage:type_name -> entente.sync.v1.Fork
-	13, // 4: entente.sync.v1.PactState.authors:type_name -> entente.sync.v1.AuthorState
-	14, // 5: entente.sync.v1.AuthorState.author:type_name -> entente.sync.v1.Author
-	14, // 6: entente.sync.v1.OpID.author:type_name -> entente.sync.v1.Author
-	15, // 7: entente.sync.v1.PublishRequest.after:type_name -> entente.sync.v1.OpID
+	9,  // 2: entente.sync.v1.HandshakeResponse.pacts:type_name -> entente.sync.v1.PactState
+	10, // 3: entente.sync.v1.PactState.lineage:type_name -> entente.sync.v1.Fork
+	11, // 4: entente.sync.v1.PactState.authors:type_name -> entente.sync.v1.AuthorState
+	12, // 5: entente.sync.v1.AuthorState.author:type_name -> entente.sync.v1.Author
+	12, // 6: entente.sync.v1.OpID.author:type_name -> entente.sync.v1.Author
+	13, // 7: entente.sync.v1.PublishRequest.after:type_name -> entente.sync.v1.OpID
 	0,  // 8: entente.sync.v1.OpResult.outcome:type_name -> entente.sync.v1.Outcome
-	18, // 9: entente.sync.v1.PublishResponse.results:type_name -> entente.sync.v1.OpResult
-	16, // 10: entente.sync.v1.SubscribeRequest.cursor:type_name -> entente.sync.v1.Position
-	16, // 11: entente.sync.v1.SubscribeResponse.cursor:type_name -> entente.sync.v1.Position
-	12, // 12: entente.sync.v1.SubscribeResponse.lineage:type_name -> entente.sync.v1.Fork
-	23, // 13: entente.sync.v1.SubscribeResponse.full:type_name -> entente.sync.v1.FullMember
-	22, // 14: entente.sync.v1.SubscribeResponse.runs:type_name -> entente.sync.v1.EntryRun
-	16, // 15: entente.sync.v1.EntryRun.origin:type_name -> entente.sync.v1.Position
-	16, // 16: entente.sync.v1.Entry.origin:type_name -> entente.sync.v1.Position
-	16, // 17: entente.sync.v1.ReseedRegister.origin:type_name -> entente.sync.v1.Position
-	16, // 18: entente.sync.v1.ReseedRegister.read_at:type_name -> entente.sync.v1.Position
-	25, // 19: entente.sync.v1.ReseedRequest.registers:type_name -> entente.sync.v1.ReseedRegister
-	27, // 20: entente.sync.v1.ReseedRequest.end:type_name -> entente.sync.v1.ReseedEnd
-	12, // 21: entente.sync.v1.ReseedRequest.lineage:type_name -> entente.sync.v1.Fork
-	15, // 22: entente.sync.v1.ReseedEnd.after:type_name -> entente.sync.v1.OpID
-	16, // 23: entente.sync.v1.ReseedEnd.cursors:type_name -> entente.sync.v1.Position
-	18, // 24: entente.sync.v1.ReseedResponse.results:type_name -> entente.sync.v1.OpResult
-	24, // 25: entente.sync.v1.Version.entry:type_name -> entente.sync.v1.Entry
-	30, // 26: entente.sync.v1.HistoryResponse.versions:type_name -> entente.sync.v1.Version
-	31, // 27: entente.sync.v1.HistoryResponse.bounds:type_name -> entente.sync.v1.HistoryBounds
-	30, // 28: entente.sync.v1.AsOfResponse.versions:type_name -> entente.sync.v1.Version
-	31, // 29: entente.sync.v1.AsOfResponse.bounds:type_name -> entente.sync.v1.HistoryBounds
-	39, // 30: entente.sync.v1.WatchRequestsResponse.blob:type_name -> entente.sync.v1.GetRequest
-	43, // 31: entente.sync.v1.WatchResponse.end:type_name -> entente.sync.v1.WatchEnd
-	44, // 32: entente.sync.v1.WatchEnd.revoked:type_name -> entente.sync.v1.Revocation
-	9,  // 33: entente.sync.v1.SyncService.Handshake:input_type -> entente.sync.v1.HandshakeRequest
-	17, // 34: entente.sync.v1.SyncService.Publish:input_type -> entente.sync.v1.PublishRequest
-	20, // 35: entente.sync.v1.SyncService.Subscribe:input_type -> entente.sync.v1.SubscribeRequest
-	26, // 36: entente.sync.v1.SyncService.Reseed:input_type -> entente.sync.v1.ReseedRequest
-	29, // 37: entente.sync.v1.SyncService.History:input_type -> entente.sync.v1.HistoryRequest
-	33, // 38: entente.sync.v1.SyncService.AsOf:input_type -> entente.sync.v1.AsOfRequest
-	41, // 39: entente.sync.v1.PactService.Watch:input_type -> entente.sync.v1.WatchRequest
-	45, // 40: entente.sync.v1.PactService.Append:input_type -> entente.sync.v1.AppendRequest
-	47, // 41: entente.sync.v1.PactService.FindInvitation:input_type -> entente.sync.v1.FindInvitationRequest
-	35, // 42: entente.sync.v1.BlobService.WatchRequests:input_type -> entente.sync.v1.WatchRequestsRequest
-	37, // 43: entente.sync.v1.BlobService.Put:input_type -> entente.sync.v1.PutRequest
-	39, // 44: entente.sync.v1.BlobService.Get:input_type -> entente.sync.v1.GetRequest
+	16, // 9: entente.sync.v1.PublishResponse.results:type_name -> entente.sync.v1.OpResult
+	14, // 10: entente.sync.v1.SubscribeRequest.cursor:type_name -> entente.sync.v1.Position
+	14, // 11: entente.sync.v1.SubscribeResponse.cursor:type_name -> entente.sync.v1.Position
+	10, // 12: entente.sync.v1.SubscribeResponse.lineage:type_name -> entente.sync.v1.Fork
+	21, // 13: entente.sync.v1.SubscribeResponse.full:type_name -> entente.sync.v1.FullMember
+	20, // 14: entente.sync.v1.SubscribeResponse.runs:type_name -> entente.sync.v1.EntryRun
+	14, // 15: entente.sync.v1.EntryRun.origin:type_name -> entente.sync.v1.Position
+	14, // 16: entente.sync.v1.Entry.origin:type_name -> entente.sync.v1.Position
+	14, // 17: entente.sync.v1.ReseedRegister.origin:type_name -> entente.sync.v1.Position
+	14, // 18: entente.sync.v1.ReseedRegister.read_at:type_name -> entente.sync.v1.Position
+	23, // 19: entente.sync.v1.ReseedRequest.registers:type_name -> entente.sync.v1.ReseedRegister
+	25, // 20: entente.sync.v1.ReseedRequest.end:type_name -> entente.sync.v1.ReseedEnd
+	10, // 21: entente.sync.v1.ReseedRequest.lineage:type_name -> entente.sync.v1.Fork
+	13, // 22: entente.sync.v1.ReseedEnd.after:type_name -> entente.sync.v1.OpID
+	14, // 23: entente.sync.v1.ReseedEnd.cursors:type_name -> entente.sync.v1.Position
+	16, // 24: entente.sync.v1.ReseedResponse.results:type_name -> entente.sync.v1.OpResult
+	22, // 25: entente.sync.v1.Version.entry:type_name -> entente.sync.v1.Entry
+	28, // 26: entente.sync.v1.HistoryResponse.versions:type_name -> entente.sync.v1.Version
+	29, // 27: entente.sync.v1.HistoryResponse.bounds:type_name -> entente.sync.v1.HistoryBounds
+	28, // 28: entente.sync.v1.AsOfResponse.versions:type_name -> entente.sync.v1.Version
+	29, // 29: entente.sync.v1.AsOfResponse.bounds:type_name -> entente.sync.v1.HistoryBounds
+	37, // 30: entente.sync.v1.WatchRequestsResponse.blob:type_name -> entente.sync.v1.GetRequest
+	41, // 31: entente.sync.v1.WatchResponse.end:type_name -> entente.sync.v1.WatchEnd
+	42, // 32: entente.sync.v1.WatchEnd.revoked:type_name -> entente.sync.v1.Revocation
+	7,  // 33: entente.sync.v1.SyncService.Handshake:input_type -> entente.sync.v1.HandshakeRequest
+	15, // 34: entente.sync.v1.SyncService.Publish:input_type -> entente.sync.v1.PublishRequest
+	18, // 35: entente.sync.v1.SyncService.Subscribe:input_type -> entente.sync.v1.SubscribeRequest
+	24, // 36: entente.sync.v1.SyncService.Reseed:input_type -> entente.sync.v1.ReseedRequest
+	27, // 37: entente.sync.v1.SyncService.History:input_type -> entente.sync.v1.HistoryRequest
+	31, // 38: entente.sync.v1.SyncService.AsOf:input_type -> entente.sync.v1.AsOfRequest
+	39, // 39: entente.sync.v1.PactService.Watch:input_type -> entente.sync.v1.WatchRequest
+	43, // 40: entente.sync.v1.PactService.Append:input_type -> entente.sync.v1.AppendRequest
+	45, // 41: entente.sync.v1.PactService.FindInvitation:input_type -> entente.sync.v1.FindInvitationRequest
+	33, // 42: entente.sync.v1.BlobService.WatchRequests:input_type -> entente.sync.v1.WatchRequestsRequest
+	35, // 43: entente.sync.v1.BlobService.Put:input_type -> entente.sync.v1.PutRequest
+	37, // 44: entente.sync.v1.BlobService.Get:input_type -> entente.sync.v1.GetRequest
 	1,  // 45: entente.sync.v1.PresenceService.Report:input_type -> entente.sync.v1.ReportRequest
-	6,  // 46: entente.sync.v1.WebhookRelayService.Listen:input_type -> entente.sync.v1.ListenRequest
-	4,  // 47: entente.sync.v1.LockService.Lock:input_type -> entente.sync.v1.LockRequest
-	10, // 48: entente.sync.v1.SyncService.Handshake:output_type -> entente.sync.v1.HandshakeResponse
-	19, // 49: entente.sync.v1.SyncService.Publish:output_type -> entente.sync.v1.PublishResponse
-	21, // 50: entente.sync.v1.SyncService.Subscribe:output_type -> entente.sync.v1.SubscribeResponse
-	28, // 51: entente.sync.v1.SyncService.Reseed:output_type -> entente.sync.v1.ReseedResponse
-	32, // 52: entente.sync.v1.SyncService.History:output_type -> entente.sync.v1.HistoryResponse
-	34, // 53: entente.sync.v1.SyncService.AsOf:output_type -> entente.sync.v1.AsOfResponse
-	42, // 54: entente.sync.v1.PactService.Watch:output_type -> entente.sync.v1.WatchResponse
-	46, // 55: entente.sync.v1.PactService.Append:output_type -> entente.sync.v1.AppendResponse
-	48, // 56: entente.sync.v1.PactService.FindInvitation:output_type -> entente.sync.v1.FindInvitationResponse
-	36, // 57: entente.sync.v1.BlobService.WatchRequests:output_type -> entente.sync.v1.WatchRequestsResponse
-	38, // 58: entente.sync.v1.BlobService.Put:output_type -> entente.sync.v1.PutResponse
-	40, // 59: entente.sync.v1.BlobService.Get:output_type -> entente.sync.v1.GetResponse
-	2,  // 60: entente.sync.v1.PresenceService.Report:output_type -> entente.sync.v1.ReportResponse
-	7,  // 61: entente.sync.v1.WebhookRelayService.Listen:output_type -> entente.sync.v1.ListenResponse
-	5,  // 62: entente.sync.v1.LockService.Lock:output_type -> entente.sync.v1.LockResponse
-	48, // [48:63] is the sub-list for method output_type
-	33, // [33:48] is the sub-list for method input_type
+	4,  // 46: entente.sync.v1.WebhookRelayService.Listen:input_type -> entente.sync.v1.ListenRequest
+	8,  // 47: entente.sync.v1.SyncService.Handshake:output_type -> entente.sync.v1.HandshakeResponse
+	17, // 48: entente.sync.v1.SyncService.Publish:output_type -> entente.sync.v1.PublishResponse
+	19, // 49: entente.sync.v1.SyncService.Subscribe:output_type -> entente.sync.v1.SubscribeResponse
+	26, // 50: entente.sync.v1.SyncService.Reseed:output_type -> entente.sync.v1.ReseedResponse
+	30, // 51: entente.sync.v1.SyncService.History:output_type -> entente.sync.v1.HistoryResponse
+	32, // 52: entente.sync.v1.SyncService.AsOf:output_type -> entente.sync.v1.AsOfResponse
+	40, // 53: entente.sync.v1.PactService.Watch:output_type -> entente.sync.v1.WatchResponse
+	44, // 54: entente.sync.v1.PactService.Append:output_type -> entente.sync.v1.AppendResponse
+	46, // 55: entente.sync.v1.PactService.FindInvitation:output_type -> entente.sync.v1.FindInvitationResponse
+	34, // 56: entente.sync.v1.BlobService.WatchRequests:output_type -> entente.sync.v1.WatchRequestsResponse
+	36, // 57: entente.sync.v1.BlobService.Put:output_type -> entente.sync.v1.PutResponse
+	38, // 58: entente.sync.v1.BlobService.Get:output_type -> entente.sync.v1.GetResponse
+	2,  // 59: entente.sync.v1.PresenceService.Report:output_type -> entente.sync.v1.ReportResponse
+	5,  // 60: entente.sync.v1.WebhookRelayService.Listen:output_type -> entente.sync.v1.ListenResponse
+	47, // [47:61] is the sub-list for method output_type
+	33, // [33:47] is the sub-list for method input_type
 	33, // [33:33] is the sub-list for extension type_name
 	33, // [33:33] is the sub-list for extension extendee
 	0,  // [0:33] is the sub-list for field type_name
@@ -3689,9 +3508,9 @@ func file_entente_sync_v1_sync_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_sync_v1_sync_proto_rawDesc), len(file_entente_sync_v1_sync_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   49,
+			NumMessages:   47,
 			NumExtensions: 0,
-			NumServices:   6,
+			NumServices:   5,
 		},
 		GoTypes:           file_entente_sync_v1_sync_proto_goTypes,
 		DependencyIndexes: file_entente_sync_v1_sync_proto_depIdxs,
