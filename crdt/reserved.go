@@ -89,8 +89,8 @@ func ValueKeysField(site Site, agent AgentName, page int) Field {
 	return keysPrefix + Field(site) + "/" + Field(agent) + "/" + Field(strconv.Itoa(page))
 }
 
-// ValueKeysOf returns the site of a [ValueKeysField].
-func (f Field) ValueKeysOf() (site Site, ok bool) {
+// valueKeysOf returns the site of a [ValueKeysField].
+func (f Field) valueKeysOf() (site Site, ok bool) {
 	rest, ok := strings.CutPrefix(string(f), keysPrefix)
 	if !ok {
 		return "", false
@@ -104,7 +104,7 @@ func (f Field) ValueKeysOf() (site Site, ok bool) {
 
 // IsValueKeys reports whether f is a [ValueKeysField].
 func (f Field) IsValueKeys() bool {
-	_, ok := f.ValueKeysOf()
+	_, ok := f.valueKeysOf()
 	return ok
 }
 
@@ -124,7 +124,7 @@ func (f Field) Owner() (Site, bool) {
 			return site, true
 		}
 	}
-	return f.ValueKeysOf()
+	return f.valueKeysOf()
 }
 
 func (f Field) systemAfter(prefix string) (site Site, system string, ok bool) {

@@ -91,7 +91,7 @@ type field struct {
 
 	Column *column `yaml:"column" doc:"column from which the field was generated; needs the key table"`
 
-	Visibility pact.Visibility `yaml:"visibility" as:"visibility" doc:"visibility of comments or attachments in the members' systems. public: internal entries are never sent, regardless of bindings. internal: every copy is written as internal, or else held. By default, each entry keeps its visibility. Every reader of the field gets all entries that are sent"`
+	Visibility pact.Visibility `yaml:"visibility" as:"visibility" doc:"visibility of comments or attachments in the members' systems. public: internal entries are never sent, regardless of bindings. internal: every copy is written as internal, or else held. By default, each entry keeps its visibility. Every member gets all entries that are sent"`
 }
 
 // part is a field of an item.

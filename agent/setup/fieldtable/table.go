@@ -112,7 +112,7 @@ type Cell struct {
 	Sends, Receives bool
 }
 
-// Rows returns a row for each field that the site may read.
+// Rows returns a row for each field of the sync.
 func (t *Table) Rows() (rows []Row) {
 	var names []string
 	for _, c := range t.Own() {

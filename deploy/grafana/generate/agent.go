@@ -17,7 +17,7 @@ func agentBoard() board {
 
 var agentOverview = row{"Is it syncing?", []panel{
 	{
-		title: "Hub", description: "Whether every active agent of the site is connected to the hub.",
+		title: "Hub", description: "Whether every agent of the site is connected to the hub.",
 		unit: "none", colors: below(1, "red"), texts: map[string]string{"0": "Disconnected", "1": "Connected"},
 		queries: []query{{"Hub", `min(entente_agent_hub_connected{SCOPE})`}},
 	},
