@@ -114,8 +114,7 @@ func readHeader(r io.Reader) (h Header, head []byte, err error) {
 	case format == 0:
 		return h, nil, errorf(CodeDamaged, "invalid backup format 0")
 	case format < Format:
-		return h, nil, errorf(CodeOlder, "%w: backup format %d, but this version supports %d; restore the backup with the older version, "+
-			"and export each sync and its links there; see docs/compatibility.md#move-to-a-newer-format", crdt.ErrOlder, format, Format)
+		return h, nil, errorf(CodeOlder, "%w: backup format %d, but this version supports %d", crdt.ErrOlder, format, Format)
 	}
 	size := binary.BigEndian.Uint32(head[len(magic)+1:])
 	if size > maxHeaderBytes {

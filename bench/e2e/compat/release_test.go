@@ -86,6 +86,9 @@ func testOlderDataIsRefusedUntouched(t *testing.T, r release) {
 			t.Errorf("entente %s accepts an older %s", c.command, c.files)
 		}
 		wantText(t, out, "data.older", "export each sync", "its links", "compatibility.md#move-to-a-newer-format")
+		if strings.Contains(out, "report it") {
+			t.Errorf("entente %s treats an older %s as a bug: %s", c.command, c.files, out)
+		}
 		checkUnchanged()
 	}
 }

@@ -34,14 +34,17 @@ type Entry struct {
 // All returns every entry, sorted by code.
 func All() []Entry {
 	out := mustParse(text)
-	for _, d := range wire.Reasons() {
-		// A line in codes.txt takes precedence, because it gives a specific remedy.
-		if !slices.ContainsFunc(out, func(e Entry) bool { return e.Code == string(d.Reason) }) {
-			out = append(out, fromReason(d))
+	// A line in codes.txt takes precedence, because it is more specific.
+	add := func(entry Entry) {
+		if !slices.ContainsFunc(out, func(e Entry) bool { return e.Code == entry.Code }) {
+			out = append(out, entry)
 		}
 	}
+	for _, d := range wire.Reasons() {
+		add(fromReason(d))
+	}
 	for code, next := range backup.NextSteps() {
-		out = append(out, Entry{
+		add(Entry{
 			Code: string(code), Meaning: "A backup could not be created, read or restored, or a recovery failed.", Who: "the hub's operator",
 			Retried: "no", Data: "existing data is unchanged", Next: sentence(next),
 		})
