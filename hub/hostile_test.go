@@ -370,7 +370,7 @@ func TestWrongCertificates(t *testing.T) {
 			conn.Close()
 		}
 		for name, cert := range wrongCertificates(t, c, node, acme) {
-			for _, protocols := range [][]string{nil, {"entente-node/1"}} {
+			for _, protocols := range [][]string{nil, {"entente-node/2"}} {
 				if err := probeNodePort(leader.NodeAddress(), cert, protocols); err == nil {
 					t.Errorf("the node port accepted %s, protocols %q", name, protocols)
 				}

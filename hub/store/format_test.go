@@ -47,7 +47,7 @@ func TestGoldenState(t *testing.T) {
 	h.fill(t, 0, 6)
 	h.addMembership(t)
 	checkpoint(t, s, h.Machine)
-	m, err := restoreState(checkGoldenStore(t, s, "snapshot-v1.hex"))
+	m, err := restoreState(checkGoldenStore(t, s, "snapshot.hex"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestGoldenHistory(t *testing.T) {
 		h.edit(now+int64(i)*1000, []crdt.Site{"acme", "globex"}[i%2], 0, i == 2)
 	}
 	h.checkpoint()
-	snap := checkGoldenStore(t, h.store, "snapshot-v1-history.hex")
+	snap := checkGoldenStore(t, h.store, "snapshot-history.hex")
 	summary, err := state.Verify(SnapshotRows(bytes.NewReader(snap)), nil)
 	if err != nil || summary.History+summary.Registers != 5 {
 		t.Fatalf("%+v, want 4 titles and a conflict record: %v", summary, err)

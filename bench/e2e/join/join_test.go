@@ -129,7 +129,7 @@ func TestHostileCallersReachOnlyTheirOwnServices(t *testing.T) {
 	}
 
 	// The node port has Raft and the intermediate's key. TLS 1.3 reports a refusal at the first read.
-	for _, protocols := range [][]string{nil, {"entente-node/1"}} {
+	for _, protocols := range [][]string{nil, {"entente-node/2"}} {
 		settings := creds.TLSConfig()
 		settings.NextProtos = protocols
 		conn, err := tls.Dial("tcp", n.NodeAddress(), settings)

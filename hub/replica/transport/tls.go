@@ -14,7 +14,7 @@ import (
 )
 
 // ProtocolNode is the ALPN protocol of calls between nodes. A Raft connection negotiates no protocol.
-const ProtocolNode = "entente-node/1"
+const ProtocolNode = "entente-node/2"
 
 // errProtocol reports that the peer did not accept the requested ALPN protocol.
 var errProtocol = errors.New("the node does not support this protocol; it may run an older version")
