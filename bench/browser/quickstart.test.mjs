@@ -184,7 +184,7 @@ test('the quick start and the common questions can be followed', async (t) => {
     await tab.picture('manual/routes', '#content');
     await tab.open(tab.button('Review changes'));
     await apply();
-    await tab.button('Apply changes').waitFor({ state: 'detached' });
+    await tab.see('Saved the change');
     await zendesk.create('Nobody can pay');
     await zendesk.edit('Nobody can pay', { priority: 'urgent', labels: 'escalate' });
     await zendesk.await('SUP-1');
