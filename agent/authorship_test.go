@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/keys/keyring"
@@ -160,19 +161,19 @@ func TestHostileOpsInTheFeed(t *testing.T) {
 		s.view(a, func(tx store.Tx) (err error) { n, err = waits.CountAlerting(tx, "desk"); return err })
 		return n
 	}
-	resolve := func(action adminv1.HoldAction) {
-		if _, err := a.ResolveHolds(t.Context(), &adminv1.ResolveHoldsRequest{Action: action, Filter: &adminv1.HoldFilter{Code: "op.forged"}}); err != nil {
+	resolve := func(action adminv1.InboxAction) {
+		if _, err := a.ResolveItems(t.Context(), "op.forged", &adminv1.ResolveInboxItemRequest{Action: action}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	counts := []int{alerting()}
-	resolve(adminv1.HoldAction_HOLD_ACTION_ACK)
+	resolve(admin.Acknowledge)
 	counts = append(counts, alerting())
 	s.deliver(a, s.op(initech, "globex", title, forged))
 	counts = append(counts, alerting())
-	resolve(adminv1.HoldAction_HOLD_ACTION_RETRY)
+	resolve(admin.Acknowledge)
 	if counts = append(counts, alerting()); !slices.Equal(counts, []int{4, 1, 2, 1}) {
-		t.Errorf("alerting holds at first, after an ack, after another forgery and after a retry: %v", counts)
+		t.Errorf("alerting holds at first, after an ack, after another forgery and after another ack: %v", counts)
 	}
 	a.stop()
 	if log := s.log.String(); !strings.Contains(log, "code=op.forged claimed_author=globex/main/1") || strings.Contains(log, "stale_store") {

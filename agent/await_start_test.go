@@ -48,7 +48,7 @@ func TestSystemAwaitsItsStart(t *testing.T) {
 	s.reload("wiki", bindingOf("wiki"))
 	s.waitForValues("wiki", "title", "private", "scanner") // both desk and wiki had a record at first
 	eventually(t, "the choice to be asked for", func() bool {
-		_, err := s.ResolveHolds(t.Context(), &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_CHOOSE, Choice: "copy"})
+		_, err := s.ResolveItems(t.Context(), "initial_sync.existing", &adminv1.ResolveInboxItemRequest{Action: admin.Copy})
 		return err == nil
 	})
 	s.waitForValues("wiki", "title", "printer", "private", "scanner")

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/crdt"
@@ -39,9 +40,23 @@ func TestConflictsArePaged(t *testing.T) {
 	if err != nil || len(all) != total || len(distinct) != total {
 		t.Errorf("got %d conflicts, %d distinct, %v; want %d", len(all), len(distinct), err, total)
 	}
-	groups, err := a.ConflictGroups(t.Context())
-	if err != nil || len(groups) != 1 || groups[0].Field != "title" || groups[0].Conflicts != total || groups[0].Since.AsTime().UnixMilli() != 2000 {
-		t.Errorf("groups = %v, %v", groups, err)
+	items, err := a.FindItems(t.Context(), admin.CodeConflictsOpen, false)
+	if err != nil || len(items) != 1 || items[0].Field.Name != "title" || items[0].Changes != total || items[0].Since.AsTime().UnixMilli() != 2000 {
+		t.Fatalf("items = %v, %v", items, err)
+	}
+	seen := map[string]bool{}
+	for req, more := (&adminv1.GetInboxItemRequest{Id: all[0].Item, PageSize: adminrpc.MaxPageSize}), true; more; more = req.PageToken != "" {
+		page, err := a.GetInboxItem(t.Context(), req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, r := range page.Records {
+			seen[r.Id] = true
+		}
+		req.PageToken = page.NextPageToken
+	}
+	if len(seen) != total {
+		t.Errorf("the item has %d records, want %d", len(seen), total)
 	}
 	if all, err := a.Conflicts(t.Context(), &adminv1.ListConflictsRequest{Record: last.String()}); err != nil || len(all) != 1 {
 		t.Errorf("got %d conflicts of the last record, %v", len(all), err)

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"context"
 	"flag"
 	"slices"
 	"strings"
@@ -16,11 +17,14 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-func retryHolds(filter *adminv1.HoldFilter) *adminv1.ResolveHoldsRequest {
-	return &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: filter}
+// retry retries the items with a code, or only the named records of them.
+func (a *runningAgent) retry(code string, records ...string) (*adminv1.ResolveInboxItemResponse, error) {
+	return a.ResolveItems(a.t.Context(), code, &adminv1.ResolveInboxItemRequest{Action: admin.Retry, Records: records})
 }
 
 func TestHoldsAreFoundByNumber(t *testing.T) {
@@ -64,14 +68,14 @@ func TestRetryKeepsHoldOfMergedRecord(t *testing.T) {
 		return len(holds) > 0
 	}
 	eventually(t, "the hold of the merge source", isHeld)
-	wantCode(t, "record.merged")(a.ResolveHolds(t.Context(), retryHolds(nil)))
+	wantCode(t, "record.merged")(a.retry("record.merged"))
 	if !isHeld() {
 		t.Fatal("the retry closed the hold")
 	}
 	if err := desk.Delete(connectors.Key(holds[0].Key)); err != nil {
 		t.Fatal(err)
 	}
-	if resp, err := a.ResolveHolds(t.Context(), retryHolds(nil)); err != nil || resp.Resolved != 1 || isHeld() {
+	if resp, err := a.retry("record.merged"); err != nil || resp.Resolved != 1 || isHeld() {
 		t.Errorf("retry after the delete = %v, %v; holds = %v", resp, err, holds)
 	}
 }
@@ -90,8 +94,8 @@ func TestRetryOfUnreadableLinksNeedsRecord(t *testing.T) {
 		holds, err := a.Holds(t.Context(), unreadable)
 		return err == nil && slices.ContainsFunc(holds, func(h *adminv1.Hold) bool { return h.Key == key })
 	})
-	wantCode(t, "link.unreadable")(a.ResolveHolds(t.Context(), retryHolds(unreadable)))
-	if _, err := a.ResolveHolds(t.Context(), retryHolds(&adminv1.HoldFilter{Record: key})); err != nil {
+	wantCode(t, "link.unreadable")(a.retry("link.unreadable"))
+	if _, err := a.retry("link.unreadable", key); err != nil {
 		t.Errorf("retry of one record: %v", err)
 	}
 }
@@ -127,33 +131,45 @@ func TestManyHolds(t *testing.T) {
 		}
 		t.Log(name, time.Since(began))
 	}
-	resolve := func(action adminv1.HoldAction, filter *adminv1.HoldFilter, want int) {
+	list := func(all bool, want ...int) (items []*adminv1.InboxItem) {
 		t.Helper()
-		timed(action.String(), func() (any, error) {
-			resp, err := a.ResolveAllHolds(t.Context(), &adminv1.ResolveHoldsRequest{Action: action, Filter: filter})
+		timed("list", func() (any, error) {
+			resp, err := a.ListInbox(t.Context(), &adminv1.ListInboxRequest{All: all})
+			items = lists.FilterBy(resp.GetItems(), (*adminv1.InboxItem).GetKind, adminv1.InboxItem_KIND_CHANGE)
+			return resp, err
+		})
+		slices.SortFunc(items, func(a, b *adminv1.InboxItem) int { return int(a.Changes) - int(b.Changes) })
+		if got := lists.Map(items, func(item *adminv1.InboxItem) int { return int(item.Changes) }); !slices.Equal(got, want) {
+			t.Fatalf("the items have %v changes, want %v", got, want)
+		}
+		return items
+	}
+	resolve := func(req *adminv1.ResolveInboxItemRequest, want int) {
+		t.Helper()
+		timed(req.Action.String(), func() (any, error) {
+			resp, err := a.ResolveInboxItem(t.Context(), req)
 			if err == nil && int(resp.Resolved) != want {
-				t.Errorf("%v resolved %d holds, want %d", action, resp.Resolved, want)
+				t.Errorf("%v resolved %d holds, want %d", req.Action, resp.Resolved, want)
 			}
 			return resp, err
 		})
 	}
-	resolve(adminv1.HoldAction_HOLD_ACTION_ACK, &adminv1.HoldFilter{Outgoing: new(false)}, total/4*3)
-	timed("groups", func() (any, error) {
-		groups, err := a.HoldGroups(t.Context())
-		if len(groups) != 2 || int(groups[0].Resolved) != total/4*3 || int(groups[1].Waiting) != total/4 || len(groups[1].Actions) != 3 {
-			t.Errorf("groups = %v", groups)
-		}
-		return groups, err
-	})
-	timed("brakes", func() (any, error) { return a.Brakes(t.Context()) })
-	timed("status", func() (any, error) { return a.Status(t.Context()) })
-	var page *adminv1.ListHoldsResponse
+	items := list(false, total/4, total/4*3)
+	list(false, total/4, total/4*3)
+	outgoing, incoming := items[0].Id, items[1].Id
+	var page *adminv1.GetInboxItemResponse
 	timed("page", func() (_ any, err error) {
-		page, err = a.ListHolds(t.Context(), &adminv1.ListHoldsRequest{Filter: &adminv1.HoldFilter{Outgoing: new(true)}})
+		page, err = a.GetInboxItem(t.Context(), &adminv1.GetInboxItemRequest{Id: outgoing})
 		return page, err
 	})
-	resolve(adminv1.HoldAction_HOLD_ACTION_RETRY, &adminv1.HoldFilter{Ids: []string{page.Holds[0].Id, page.Holds[7].Id}}, 2)
-	resolve(adminv1.HoldAction_HOLD_ACTION_RETRY, nil, total-2)
+	resolve(&adminv1.ResolveInboxItemRequest{Id: incoming, Action: admin.Acknowledge}, total/4*3)
+	list(false, total/4)
+	list(true, total/4, total/4*3)
+	timed("status", func() (any, error) { return a.Status(t.Context()) })
+	resolve(&adminv1.ResolveInboxItemRequest{Id: outgoing, Action: admin.Retry, Records: []string{page.Records[0].Id, page.Records[7].Id}}, 2)
+	resolve(&adminv1.ResolveInboxItemRequest{Id: outgoing, Action: admin.Retry}, total/4-2)
+	resolve(&adminv1.ResolveInboxItemRequest{Id: incoming, Action: admin.Retry, All: true}, total/4*3)
+	list(true)
 }
 
 func TestSearchPeople(t *testing.T) {
@@ -173,5 +189,48 @@ func TestSearchPeople(t *testing.T) {
 		if resp, err := a.SearchPeople(t.Context(), &adminv1.SearchPeopleRequest{System: "desk", Query: query}); err != nil || len(resp.Users) != want {
 			t.Errorf("search for %q = %v, %v; want %d users", query, resp, err, want)
 		}
+	}
+}
+
+func TestSkipCoversOnlyWhatWasShown(t *testing.T) {
+	a := start(t, newConfig(t, &hub{}, newDesk()))
+	a.waitUntilIdle(0)
+	open := func(name string, nowMillis int64) {
+		h := model.Hold{
+			System: "desk", Record: crdt.RecordID{name[0]}, Key: connectors.Key(name), Field: "title", Code: "value.unmapped", Outgoing: true,
+			Value: "private " + name, Message: "no counterpart for private " + name,
+		}
+		if err := a.agent.store.Update(func(tx store.Tx) error { return waits.OpenHold(txn.New(tx, &model.Config{}, nowMillis), h) }); err != nil {
+			t.Fatal(err)
+		}
+	}
+	get := func(ctx context.Context, all bool) *adminv1.GetInboxItemResponse {
+		t.Helper()
+		items, err := a.FindItems(t.Context(), "value.unmapped", all)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp, err := a.agent.Admin().GetInboxItem(ctx, &adminv1.GetInboxItemRequest{Id: items[0].Id, All: all, Offline: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return resp
+	}
+	open("a", 2000)
+	open("b", 1000)
+	shown := get(t.Context(), false)
+	if got := lists.Map(shown.Records, func(r *adminv1.InboxRecord) string { return r.Waiting.GetText() }); !slices.Equal(got, []string{"private b", "private a"}) {
+		t.Errorf("the values are %q", got)
+	}
+	if viewed := get(adminrpc.WithCaller(t.Context(), adminrpc.Caller{ReadOnly: true}), false); strings.Contains(viewed.String(), "private") {
+		t.Errorf("a viewer got the value of a record that is not shared: %v", viewed)
+	}
+	open("c", 2001)
+	resp, err := a.ResolveInboxItem(t.Context(), &adminv1.ResolveInboxItemRequest{Id: shown.Item.Id, Action: admin.Skip, Revision: shown.Revision})
+	if resp.GetResolved() != 2 {
+		t.Errorf("got %v, %v; want the two changes that were shown", resp, err)
+	}
+	if left, all := get(t.Context(), false), get(t.Context(), true); len(left.Records) != 1 || len(all.Records) != 3 || all.Records[0].Decision != admin.Skip {
+		t.Errorf("got %v, and with the skipped changes %v", left, all)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -37,9 +38,8 @@ func TestEveryMethodEnforcesLimits(t *testing.T) {
 	api := reflect.ValueOf(a.API)
 	for i := range api.NumMethod() {
 		method, name := api.Method(i), api.Type().Method(i).Name
-		// A trace stores nothing. Package setup imports this one, so it tests its methods itself. AlwaysAllow is no call
-		// of its own: it passes its request to ResolveBrake before it changes anything.
-		if method.Type().NumIn() != 2 || method.Type().In(1).Kind() != reflect.Pointer || slices.Contains([]string{"TraceRecord", "ProposeChange", "ApplyChange", "AlwaysAllow"}, name) {
+		// A trace stores nothing. Package setup imports this one, so it tests its methods itself.
+		if method.Type().NumIn() != 2 || method.Type().In(1).Kind() != reflect.Pointer || slices.Contains([]string{"TraceRecord", "ProposeChange", "ApplyChange"}, name) {
 			continue
 		}
 		for field, invalid := range map[string]any{
@@ -128,8 +128,9 @@ func TestFieldFiltersIncludeSetElements(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if groups, err := a.HoldGroups(ctx); err != nil || len(groups) != 1 || groups[0].Field != "labels" || groups[0].Holds != 2 {
-		t.Errorf("groups = %v, %v; want one of labels with 2 holds", groups, err)
+	items, err := a.FindItems(ctx, "value.unmapped", false)
+	if err != nil || len(items) != 1 || items[0].Field.GetName() != "labels" || items[0].Changes != 2 || items[0].Records != 1 {
+		t.Errorf("items = %v, %v; want one of labels with 2 changes", items, err)
 	}
 	for field, want := range map[string]int{"labels": 2, string(crdt.IDKey{}.ElementField(p.Name, p.Record, "labels", "red")): 1, "title": 0} {
 		if all, err := a.Holds(ctx, &adminv1.HoldFilter{Field: field}); err != nil || len(all) != want {
@@ -139,7 +140,7 @@ func TestFieldFiltersIncludeSetElements(t *testing.T) {
 			t.Errorf("conflicts of %s = %v, %v; want %d", field, all, err, want)
 		}
 	}
-	resp, err := a.ResolveHolds(ctx, &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_ACK, Filter: &adminv1.HoldFilter{Field: "labels"}})
+	resp, err := a.ResolveItems(ctx, "value.unmapped", &adminv1.ResolveInboxItemRequest{Action: admin.Acknowledge})
 	if err != nil || resp.Resolved != 2 {
 		t.Errorf("ack = %v, %v; want 2 holds", resp, err)
 	}

@@ -38,6 +38,8 @@ func (a *Agent) buildServices() {
 	}
 	a.records = &service.RecordService{Env: env}
 	a.plans = &service.BindingService{Env: env, LoadSchema: a.systems.LoadSchema, Status: a.status.Status}
+	rules := editor.New(env, a.systems, bindingfile.Log{AgentFile: c.File, Dir: c.Dir})
+	scans := &service.ScanService{Env: env, Plans: a.plans, Uncompared: a.systems.Uncompared}
 	a.api = &admin.API{
 		ActivityServiceClient: a.status,
 		AgentServiceClient:    a.status,
@@ -48,10 +50,11 @@ func (a *Agent) buildServices() {
 		ErasureServiceClient:  &service.ErasureService{Env: env},
 		HistoryServiceClient:  &service.HistoryService{Env: env, Summaries: a.status.Summaries},
 		HoldServiceClient:     &service.HoldService{Env: env},
-		MappingServiceClient:  editor.New(env, a.systems, bindingfile.Log{AgentFile: c.File, Dir: c.Dir}),
+		InboxServiceClient:    &service.InboxService{Env: env, Status: a.status, Records: a.records, Scans: scans, Choices: rules.ValueChoices},
+		MappingServiceClient:  rules,
 		PersonServiceClient:   &service.PeopleService{Env: env},
 		RecordServiceClient:   a.records,
-		ScanServiceClient:     &service.ScanService{Env: env, Plans: a.plans, Uncompared: a.systems.Uncompared},
+		ScanServiceClient:     scans,
 		UndoServiceClient:     &service.UndoService{Env: env},
 	}
 }

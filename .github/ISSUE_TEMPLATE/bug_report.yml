@@ -32,7 +32,7 @@ body:
     attributes:
       label: Error
       description: >-
-        The whole message from the console, `entente status` or `entente holds ls`. It may quote a record, so read it first.
+        The whole message from the console, `entente status` or `entente inbox`. It may quote a record, so read it first.
       render: text
   - type: input
     id: system

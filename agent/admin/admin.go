@@ -60,6 +60,7 @@ type API struct {
 	adminv1.ErasureServiceClient
 	adminv1.HistoryServiceClient
 	adminv1.HoldServiceClient
+	adminv1.InboxServiceClient
 	adminv1.MappingServiceClient
 	adminv1.SettingsServiceClient
 	adminv1.PactServiceClient
@@ -76,7 +77,7 @@ func NewClient(path string) *API { return Bind(adminrpc.NewClient(path, process)
 // Bind returns the API of the agent that c calls.
 func Bind(c *adminrpc.Client) *API {
 	// These two calls take a step for every few records, and continue when their caller gives up.
-	timeout := adminrpc.WithTimeout(callTimeout, adminv1.HoldServiceResolveBrakeProcedure, adminv1.UndoServiceUndoEditsProcedure)
+	timeout := adminrpc.WithTimeout(callTimeout, adminv1.InboxServiceResolveInboxItemProcedure, adminv1.UndoServiceUndoEditsProcedure)
 	return &API{
 		ActivityServiceClient: adminrpc.Bind(c, adminv1.NewActivityServiceClient, timeout),
 		AgentServiceClient:    adminrpc.Bind(c, adminv1.NewAgentServiceClient, timeout),
@@ -88,6 +89,7 @@ func Bind(c *adminrpc.Client) *API {
 		ErasureServiceClient:  adminrpc.Bind(c, adminv1.NewErasureServiceClient, timeout),
 		HistoryServiceClient:  adminrpc.Bind(c, adminv1.NewHistoryServiceClient, timeout),
 		HoldServiceClient:     adminrpc.Bind(c, adminv1.NewHoldServiceClient, timeout),
+		InboxServiceClient:    adminrpc.Bind(c, adminv1.NewInboxServiceClient, timeout),
 		MappingServiceClient:  adminrpc.Bind(c, adminv1.NewMappingServiceClient, timeout),
 		SettingsServiceClient: adminrpc.Bind(c, adminv1.NewSettingsServiceClient),
 		PactServiceClient:     adminrpc.Bind(c, adminv1.NewPactServiceClient, timeout),
@@ -111,7 +113,8 @@ func Handler(api *API) http.Handler {
 	mux.Handle(adminv1.NewConflictServiceHandler(api, options))
 	mux.Handle(adminv1.NewErasureServiceHandler(api, options))
 	mux.Handle(adminv1.NewHistoryServiceHandler(api, options))
-	mux.Handle(adminrpc.NoTimeout(adminv1.NewHoldServiceHandler(api, options)))
+	mux.Handle(adminv1.NewHoldServiceHandler(api, options))
+	mux.Handle(adminrpc.NoTimeout(adminv1.NewInboxServiceHandler(api, options)))
 	mux.Handle(adminv1.NewMappingServiceHandler(api, options, large))
 	mux.Handle(adminrpc.NoTimeout(adminv1.NewRecordServiceHandler(api, options, large)))
 	mux.Handle(adminrpc.NoTimeout(adminv1.NewPersonServiceHandler(api, options)))
@@ -176,30 +179,6 @@ func refusal(proposal *adminv1.Proposal) error {
 	return adminrpc.Errorf(adminrpc.Invalid, cmp.Or(p.Code, adminrpc.CodeInvalid), "%s", strings.TrimPrefix(p.Subject+": "+p.Message, ": ")).WithHint("%s", p.Remedy)
 }
 
-// AlwaysAllow releases the mass edit that req names, and turns its brake off in the table's binding, which reloads the agent.
-// It changes nothing if the brake is not one of [CanAlwaysAllow]. If only the binding cannot be saved, the error says
-// that the edits were released.
-func (a *API) AlwaysAllow(ctx context.Context, req *adminv1.ResolveBrakeRequest) (*adminv1.ResolveBrakeResponse, error) {
-	current, err := a.GetBrake(ctx, &adminv1.GetBrakeRequest{System: req.System, Kind: req.Kind})
-	if err != nil {
-		return nil, err
-	}
-	if !CanAlwaysAllow(current.Brake) {
-		return nil, adminrpc.Invalidf("only an edit of most rows of a table can always be allowed").WithHint("approve these changes once")
-	}
-	resp, err := a.ResolveBrake(ctx, req)
-	if err != nil {
-		return nil, err
-	}
-	edit := &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_BRAKE, Key: req.Kind, Value: "none"}
-	change := &adminv1.SyncChange{Reason: req.Reason, Bindings: []*adminv1.BindingEdit{{System: req.System, Edits: []*adminv1.DraftEdit{edit}}}}
-	if _, err := a.ApplyChange(ctx, change); err != nil {
-		return nil, adminrpc.Refusedf(cmp.Or(adminrpc.CodeOf(err), adminrpc.CodeInvalid), "the edits are approved, but the setting was not saved: %v", err).
-			WithHint("add brakes: {change_out: none} to the rules of %s", req.System)
-	}
-	return resp, nil
-}
-
 // AddValue returns the change that maps a value without a mapping, which is a local one if outgoing is set.
 func AddValue(system, field string, outgoing bool, value, target string) *adminv1.SyncChange {
 	e := &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_ADD_RECEIVED, Field: field, Key: value, Value: target}
@@ -227,47 +206,14 @@ func (a *API) Holds(ctx context.Context, filter *adminv1.HoldFilter) ([]*adminv1
 	return adminrpc.ListAll(ctx, a.ListHolds, &adminv1.ListHoldsRequest{Filter: filter}, (*adminv1.ListHoldsResponse).GetHolds)
 }
 
-// HoldGroupsWithSkipped is like HoldGroups, and also counts the holds that an operator has skipped.
-func (a *API) HoldGroupsWithSkipped(ctx context.Context) ([]*adminv1.HoldGroup, error) {
-	req := &adminv1.ListHoldGroupsRequest{IncludeSkipped: true}
-	return adminrpc.ListAll(ctx, a.ListHoldGroups, req, (*adminv1.ListHoldGroupsResponse).GetGroups)
-}
-
-// HoldGroups returns the groups of all holds that were not skipped.
-func (a *API) HoldGroups(ctx context.Context) ([]*adminv1.HoldGroup, error) {
-	return adminrpc.ListAll(ctx, a.ListHoldGroups, &adminv1.ListHoldGroupsRequest{}, (*adminv1.ListHoldGroupsResponse).GetGroups)
-}
-
-// ResolveAllHolds repeats req for every page of holds and sums the responses. It does not modify req.
-func (a *API) ResolveAllHolds(ctx context.Context, req *adminv1.ResolveHoldsRequest) (*adminv1.ResolveHoldsResponse, error) {
-	pages, err := adminrpc.ListAll(ctx, a.ResolveHolds, req, func(page *adminv1.ResolveHoldsResponse) []*adminv1.ResolveHoldsResponse {
-		return []*adminv1.ResolveHoldsResponse{page}
-	})
-	total := &adminv1.ResolveHoldsResponse{}
-	for _, page := range pages {
-		total.Matched, total.Resolved, total.Refused = total.Matched+page.Matched, total.Resolved+page.Resolved, total.Refused+page.Refused
-	}
-	return total, err
-}
-
 // AuditEvents returns all audit events that match req.
 func (a *API) AuditEvents(ctx context.Context, req *adminv1.ListAuditEventsRequest) ([]*adminv1.AuditEvent, error) {
 	return adminrpc.ListAll(ctx, a.ListAuditEvents, req, (*adminv1.ListAuditEventsResponse).GetEvents)
 }
 
-// Brakes returns all brakes that are engaged or still have holds.
-func (a *API) Brakes(ctx context.Context) ([]*adminv1.Brake, error) {
-	return adminrpc.ListAll(ctx, a.ListBrakes, &adminv1.ListBrakesRequest{}, (*adminv1.ListBrakesResponse).GetBrakes)
-}
-
 // Conflicts returns all conflicts that match req.
 func (a *API) Conflicts(ctx context.Context, req *adminv1.ListConflictsRequest) ([]*adminv1.Conflict, error) {
 	return adminrpc.ListAll(ctx, a.ListConflicts, req, (*adminv1.ListConflictsResponse).GetConflicts)
-}
-
-// ConflictGroups returns all conflict groups.
-func (a *API) ConflictGroups(ctx context.Context) ([]*adminv1.ConflictGroup, error) {
-	return adminrpc.ListAll(ctx, a.ListConflictGroups, &adminv1.ListConflictGroupsRequest{}, (*adminv1.ListConflictGroupsResponse).GetGroups)
 }
 
 // Scans returns the scans that req selects.

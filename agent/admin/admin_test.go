@@ -17,7 +17,7 @@ import (
 
 func TestEveryBrakeKindHasTexts(t *testing.T) {
 	for _, kind := range model.BrakeKinds() {
-		if text := DescribeBrake(string(kind)); text.Changes == "" || text.Release == "" || text.Discard == "" {
+		if text := DescribeBrake(string(kind)); text.Changes == "" {
 			t.Errorf("%s: %+v", kind, text)
 		}
 	}
@@ -46,7 +46,7 @@ func TestLinkPairsAcceptsLargeRequest(t *testing.T) {
 // deadlineReporter fails a call that has a deadline.
 type deadlineReporter struct {
 	adminv1.UnimplementedScanServiceHandler
-	adminv1.UnimplementedHoldServiceHandler
+	adminv1.UnimplementedInboxServiceHandler
 	adminv1.UnimplementedUndoServiceHandler
 }
 
@@ -61,22 +61,22 @@ func (deadlineReporter) StartScan(ctx context.Context, _ *adminv1.StartScanReque
 	return &adminv1.StartScanResponse{}, refuseDeadline(ctx)
 }
 
-func (deadlineReporter) ResolveBrake(ctx context.Context, _ *adminv1.ResolveBrakeRequest) (*adminv1.ResolveBrakeResponse, error) {
-	return &adminv1.ResolveBrakeResponse{}, refuseDeadline(ctx)
+func (deadlineReporter) ResolveInboxItem(ctx context.Context, _ *adminv1.ResolveInboxItemRequest) (*adminv1.ResolveInboxItemResponse, error) {
+	return &adminv1.ResolveInboxItemResponse{}, refuseDeadline(ctx)
 }
 
 func (deadlineReporter) UndoEdits(ctx context.Context, _ *adminv1.UndoEditsRequest) (*adminv1.UndoEditsResponse, error) {
 	return &adminv1.UndoEditsResponse{}, refuseDeadline(ctx)
 }
 
-func (deadlineReporter) ListBrakes(ctx context.Context, _ *adminv1.ListBrakesRequest) (*adminv1.ListBrakesResponse, error) {
-	return &adminv1.ListBrakesResponse{}, refuseDeadline(ctx)
+func (deadlineReporter) ListInbox(ctx context.Context, _ *adminv1.ListInboxRequest) (*adminv1.ListInboxResponse, error) {
+	return &adminv1.ListInboxResponse{}, refuseDeadline(ctx)
 }
 
 // The time of these calls grows with the number of tables or records, and they continue when their caller gives up.
 func TestCallsForAllRecordsHaveNoDeadline(t *testing.T) {
 	var reporter deadlineReporter
-	server := httptest.NewUnstartedServer(Handler(&API{ScanServiceClient: reporter, HoldServiceClient: reporter, UndoServiceClient: reporter}))
+	server := httptest.NewUnstartedServer(Handler(&API{ScanServiceClient: reporter, InboxServiceClient: reporter, UndoServiceClient: reporter}))
 	server.Config.WriteTimeout = time.Nanosecond // fails each response that has the server's deadline
 	server.Start()
 	defer server.Close()
@@ -86,14 +86,14 @@ func TestCallsForAllRecordsHaveNoDeadline(t *testing.T) {
 	if _, err := api.StartScan(t.Context(), &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_VERIFY}); err != nil {
 		t.Errorf("StartScan: %v", err)
 	}
-	if _, err := api.ResolveBrake(t.Context(), &adminv1.ResolveBrakeRequest{}); err != nil {
-		t.Errorf("ResolveBrake: %v", err)
+	if _, err := api.ResolveInboxItem(t.Context(), &adminv1.ResolveInboxItemRequest{}); err != nil {
+		t.Errorf("ResolveInboxItem: %v", err)
 	}
 	if _, err := api.UndoEdits(t.Context(), &adminv1.UndoEditsRequest{}); err != nil {
 		t.Errorf("UndoEdits: %v", err)
 	}
 	// A list must still fail if the agent is stuck.
-	if _, err := api.Brakes(t.Context()); err == nil || !strings.Contains(err.Error(), "has a deadline") {
-		t.Errorf("ListBrakes: got %v, want it to have a deadline", err)
+	if _, err := api.Inbox(t.Context()); err == nil || !strings.Contains(err.Error(), "has a deadline") {
+		t.Errorf("ListInbox: got %v, want it to have a deadline", err)
 	}
 }

@@ -26,7 +26,7 @@ var reasonTexts = map[adminv1.UnappliedReason]string{
 	adminv1.UnappliedReason_UNAPPLIED_REASON_PAUSED:         "the partner has paused syncing",
 	adminv1.UnappliedReason_UNAPPLIED_REASON_SYSTEM_DOWN:    "the partner cannot reach its system or log in",
 	adminv1.UnappliedReason_UNAPPLIED_REASON_NOT_SET_UP:     "the partner's system is not set up, or its sync has stopped",
-	adminv1.UnappliedReason_UNAPPLIED_REASON_OFFLINE:        "the partner is not connected to the hub",
+	adminv1.UnappliedReason_UNAPPLIED_REASON_OFFLINE:        "the partner is offline",
 	adminv1.UnappliedReason_UNAPPLIED_REASON_NOT_RECEIVED:   "not received by the partner",
 }
 

@@ -16,6 +16,7 @@ const (
 
 	CodeNoPact        = "pact.none"
 	CodeNoBinding     = "binding.none"
+	CodeProposal      = "pact.proposal"
 	CodePactRefused   = "pact.refused"
 	CodeReseeding     = "pact.reseeding"
 	CodeOpsDelayed    = "pact.send_delayed"

@@ -59,17 +59,15 @@ func NotificationText(n *adminv1.NotificationWarning) string {
 	return strings.TrimSpace(fmt.Sprintf("%s its users may get an e-mail for %s. %s", cause, writes, n.Advice))
 }
 
-// CanKeep reports whether this site may close a conflict with KeepConflict.
+// CanKeep reports whether this site may close a conflict with its current value.
 func CanKeep(c *adminv1.Conflict) bool {
 	return c.State == adminv1.Conflict_STATE_OPEN && (c.Obstacle != "" || c.DecidingSite == "" || c.DecidingSite == c.Site)
 }
 
-// BrakeText describes a kind of brake to users.
+// BrakeText describes a kind of brake in the message of a problem.
 type BrakeText struct {
 	// Changes names the changes that the brake stops.
 	Changes string
-	// Release and Discard describe the effect of each action on those changes.
-	Release, Discard string
 	// Statement is a sentence on why the brake of a table has engaged as a guard. It is "" for a kind that never does.
 	Statement string
 }
@@ -81,50 +79,31 @@ func DescribeBrake(kind string) BrakeText { return brakeTexts[model.BrakeKind(ki
 var brakeTexts = map[model.BrakeKind]BrakeText{
 	model.BrakeDeleteOut: {
 		Changes:   "local deletions",
-		Release:   "the records are deleted for every member",
-		Discard:   "the records stay in the sync; a table that receives rows gets them back, and in other systems they stay deleted and unlinked",
 		Statement: "The table was emptied, or may have lost rows by accident.",
 	},
 	model.BrakeCreateOut: {
 		Changes: "new local records",
-		Release: "the records are shared, and created at every member",
-		Discard: "the records are not shared; you can retry one later to share it",
 	},
 	model.BrakeChangeOut: {
 		Changes:   "local edits",
-		Release:   "the edits are sent; a concurrent edit from another side causes a conflict",
-		Discard:   "the edits are overwritten with the shared values; new comments are not sent; unsubscribes are still sent",
 		Statement: "Most rows of the table were edited at once.",
 	},
 	model.BrakeDeleteIn: {
 		Changes: "incoming deletions",
-		Release: "the deletions are applied here, according to the rules",
-		Discard: "the records stay here and no longer sync",
 	},
 	model.BrakeCreateIn: {
 		Changes: "new incoming records",
-		Release: "the records are created here",
-		Discard: "the records are not created here; you can retry one later to create it",
 	},
 	model.BrakeChangeIn: {
 		Changes: "incoming edits",
-		Release: "the edits are written here",
-		Discard: "the fields keep their local values until a newer version arrives; unsubscribes are still written",
 	},
 	model.BrakeRestored: {
 		Changes: "records that reverted to an older state, as after a restore from backup",
-		Release: "the older values are sent as edits, and a table's missing rows as deletions; what was written to a database since stays",
-		Discard: "the missed changes are written again: a table gets its missing rows back, and loses those that were deleted; what was written to a database since stays",
 	},
 	model.BrakeSyncLoop: {
 		Changes: "fields in a sync loop",
-		Release: "the fields sync again",
-		Discard: "the fields keep their local values until a newer version arrives",
 	},
 }
-
-// CanAlwaysAllow reports whether [API.AlwaysAllow] applies to a brake: it has stopped an edit of most rows of a table.
-func CanAlwaysAllow(b *adminv1.Brake) bool { return b.Guard && b.Kind == string(model.BrakeChangeOut) }
 
 // FirstHub is the name by which commands refer to the hub under the key "hub" of an agent's file.
 const FirstHub = "default"

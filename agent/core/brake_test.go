@@ -48,19 +48,30 @@ func (s *site) setBrakeLimit(kind model.BrakeKind, n int) {
 	s.cfg.Systems["desk"] = sys
 }
 
+type brakeStatus struct {
+	Engaged bool
+	// Waiting counts the brake's holds, except those that stay open after an operator discarded the change.
+	Waiting, Discarded int
+}
+
 // brakeStatus returns the status of a brake. It is zero if the brake is not engaged and has no
 // holds.
-func (s *site) brakeStatus(kind model.BrakeKind) (found waits.Brake) {
+func (s *site) brakeStatus(kind model.BrakeKind) (b brakeStatus) {
 	s.view(func(tx store.Tx) error {
-		all, err := waits.ListBrakes(tx, []string{"desk"})
-		for _, b := range all {
-			if b.Kind == kind {
-				found = b
+		groups, err := waits.HoldGroups(tx)
+		if err != nil {
+			return err
+		}
+		for _, g := range groups {
+			undecided := kind == model.BrakeRestored && g.Quiet == g.Holds // the table is still being compared
+			if g.System == "desk" && g.Code == kind.Code() && !undecided {
+				b.Waiting, b.Discarded = b.Waiting+g.Holds-g.Skipped-g.Quiet, b.Discarded+g.Skipped+g.Quiet
 			}
 		}
+		b.Engaged, err = waits.IsBraking(tx, "desk", kind)
 		return err
 	})
-	return found
+	return b
 }
 
 func (s *site) releaseBrake(kind model.BrakeKind) int { return s.resolveBrake(kind, false) }
@@ -128,7 +139,7 @@ func TestBrakeStopsMassDeletion(t *testing.T) {
 			if n := acme.countDeleted(keys); n != 10 { // the default limit
 				t.Fatalf("%d deletes were synced", n)
 			}
-			if b := acme.brakeStatus(model.BrakeDeleteOut); b.Waiting != 20 || b.SinceMillis == 0 {
+			if b := acme.brakeStatus(model.BrakeDeleteOut); b.Waiting != 20 || !b.Engaged {
 				t.Fatalf("brake %+v", b)
 			}
 			acme.edit(keys[0], "title", "alive")
@@ -145,7 +156,7 @@ func TestBrakeStopsMassDeletion(t *testing.T) {
 			if n := acme.countDeleted(keys); n != want {
 				t.Errorf("%d deletes were synced, want %d", n, want)
 			}
-			if b := acme.brakeStatus(model.BrakeDeleteOut); b != (waits.Brake{}) {
+			if b := acme.brakeStatus(model.BrakeDeleteOut); b != (brakeStatus{}) {
 				t.Errorf("brake %+v after resolving the brake", b)
 			}
 			globex.edit(globex.sys.Keys()[30], "title", "goes on") // acme must not create its deleted ticket again
@@ -306,7 +317,7 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 					globex.wantField(theirs[i], "title", want)
 					acme.wantField(keys[i], "title", want)
 				}
-				if b := acme.brakeStatus(model.BrakeRestored); b != (waits.Brake{}) {
+				if b := acme.brakeStatus(model.BrakeRestored); b != (brakeStatus{}) {
 					t.Errorf("brake %+v after resolving the brake", b)
 				}
 			})

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -47,7 +46,7 @@ func TestFloodOfCommentsIsBraked(t *testing.T) {
 		}
 		w.runUntilIdle()
 		globex.wantEntries("1", comments, "changed", "1", "2", "3", "4")
-		if b := braked.brakeStatus(kind); b != (waits.Brake{}) {
+		if b := braked.brakeStatus(kind); b != (brakeStatus{}) {
 			t.Errorf("brake %+v after the release", b)
 		}
 	})

@@ -47,7 +47,7 @@ func (s *site) wantCount(field, text string, want int) {
 
 func (s *site) wantWaiting(kind model.BrakeKind, want int) {
 	s.w.t.Helper()
-	if b := s.brakeStatus(kind); b.Waiting != want || (b.Kind == "") != (want == 0) {
+	if b := s.brakeStatus(kind); b.Waiting != want || (b == brakeStatus{}) != (want == 0) {
 		s.w.t.Fatalf("the brake is %+v, want %d waiting", b, want)
 	}
 }

@@ -59,7 +59,7 @@ func TestVanishedRowsOfATable(t *testing.T) {
 				acme.sample() // the released rows do not engage it again
 				w.runUntilIdle()
 			}
-			if n := acme.countDeleted(keys); n != c.deleted || acme.brakeStatus(model.BrakeDeleteOut).SinceMillis != 0 {
+			if n := acme.countDeleted(keys); n != c.deleted || acme.brakeStatus(model.BrakeDeleteOut).Engaged {
 				t.Errorf("%d deletes were synced, want %d and no brake", n, c.deleted)
 			}
 			acme.wantHoldCodes()

@@ -43,7 +43,7 @@ func (l *list) addHolds() {
 	for _, h := range l.Holds {
 		p := &adminv1.Problem{
 			Code: h.Code, Severity: problem.Warning, Since: timestamppb.New(h.Since), Subject: h.System, Instance: h.Cause, Detail: h.Message,
-			Command: []string{"holds", "show", "--system", h.System, "--code", h.Code},
+			Command: admin.ShowItem(h.Cause),
 		}
 		system := lists.FindBy(l.Status.Systems, (*adminv1.SystemStatus).GetSystem, h.System) // nil if it does not run
 		if system != nil {
@@ -95,8 +95,8 @@ func (l *list) waitOf(h *Holds, s *adminv1.SystemStatus) wait {
 
 func (l *list) brake(s *adminv1.SystemStatus, kind string) *adminv1.Problem {
 	p := &adminv1.Problem{
-		Code: brakePrefix + kind, Severity: problem.Warning, Command: []string{"brakes", "show", s.System, kind},
-		Remedy: "There were more than usual. They wait until you release or discard them.",
+		Code: brakePrefix + kind, Severity: problem.Warning, Command: admin.ShowItem(admin.BrakeItemID(model.BrakeKind(kind), s.System, s.Connection)),
+		Remedy: "There were more than usual. They wait until you approve or reject them.",
 	}
 	for _, h := range l.Holds {
 		if h.System == s.System && h.Code == p.Code && h.Alerting > 0 {
@@ -105,9 +105,9 @@ func (l *list) brake(s *adminv1.SystemStatus, kind string) *adminv1.Problem {
 	}
 	p.Message = fmt.Sprintf("%s are stopped (%d so far)", cmp.Or(admin.DescribeBrake(kind).Changes, "changes"), p.Count)
 	if slices.Contains(s.Guards, kind) {
-		p.Remedy = admin.DescribeBrake(kind).Statement + " These changes wait until you release, discard or undo them."
-		if admin.CanAlwaysAllow(&adminv1.Brake{Kind: kind, Guard: true}) {
-			p.Remedy += " For a regular job, add --always-allow to entente brakes release."
+		p.Remedy = admin.DescribeBrake(kind).Statement + " These changes wait until you approve, reject or undo them."
+		if kind == string(model.BrakeChangeOut) {
+			p.Remedy += " For a regular job, you can also allow them from now on."
 		}
 	}
 	return p
@@ -137,9 +137,8 @@ func (l *list) addRestored(systems []*adminv1.SystemStatus) {
 		names, p.Pacts = append(names, s.System), lists.Add(p.Pacts, s.Pact)
 	}
 	p.Message = "records went back to an older state, as after a restore from a backup, in: " + strings.Join(names, ", ") + "; they wait for your decision"
-	p.Command = []string{"brakes", "discard", "--all", string(model.BrakeRestored)}
-	p.Remedy = "To bring them up to date from the partners, discard these changes. " +
-		"To share their present state, so that the partners lose the newer changes too, release them."
+	p.Remedy = "To bring them up to date from the partners, reject these changes. " +
+		"To share their present state, so that the partners lose the newer changes too, approve them."
 	if systems[0].Table {
 		missed := 0
 		for _, s := range systems {
@@ -147,7 +146,7 @@ func (l *list) addRestored(systems []*adminv1.SystemStatus) {
 		}
 		p.Count = uint32(missed)
 		p.Message = systems[0].Connection + " went back in time, and lacks " + count(missed, "synced change") + ", in: " + strings.Join(names, ", ")
-		p.Remedy = "To write the missed changes again, discard the old state. To undo them on the other side too, release it. " +
+		p.Remedy = "To write the missed changes again, reject the old state. To undo them on the other side too, approve it. " +
 			"Either way, what was written afterward keeps syncing."
 	}
 	l.add(p)

@@ -52,7 +52,7 @@ func (l *list) addConflicts(pact *adminv1.PactStatus) {
 	}
 	p := &adminv1.Problem{
 		Code: admin.CodeConflictsOpen, Severity: problem.Info, Count: pact.Conflicts, Message: count(pact.Conflicts, "open conflict"),
-		Remedy: "Both sides changed the same field. One value won, and you can keep it or restore the other.", Command: []string{"conflicts"},
+		Remedy: "Both sides changed the same field. One value won, and you can keep it or restore the other.", Command: []string{"inbox", "--kind", "conflict"},
 	}
 	systems := lists.FilterBy(l.Status.Systems, (*adminv1.SystemStatus).GetPact, pact.Pact)
 	if len(systems) > 0 && !lists.ContainsBy(systems, (*adminv1.SystemStatus).GetTable, false) {

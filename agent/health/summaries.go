@@ -33,7 +33,7 @@ func (l *list) addSummaries(p *adminv1.PactStatus) {
 }
 
 func (l *list) addUnapplied(p *adminv1.Problem, s *adminv1.PartnerSummary) {
-	p.Since, p.Severity, p.Command = s.Unapplied[0].Oldest, problem.Info, []string{"record", "unapplied", "--pact", p.Subject}
+	p.Since, p.Severity, p.Command = s.Unapplied[0].Oldest, problem.Info, admin.ShowItem(admin.ItemIDOf(p))
 	p.Remedy = "You need not enter them again. If this lasts, ask " + s.Site + " to check its inbox and status."
 	for _, n := range s.Unapplied {
 		if p.Count += n.Changes; l.isUnappliedTooLong(n.Reason, n.Oldest.AsTime()) {

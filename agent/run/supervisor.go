@@ -272,7 +272,10 @@ func (s *Supervisor) newAdminHandler() http.Handler {
 	if s.config.Services != nil {
 		s.config.Services(mux)
 	}
-	return adminrpc.WithDiagnostics(mux, s)
+	outer := http.NewServeMux()
+	outer.Handle("/", mux)
+	outer.Handle(admin.FixHandler(mux))
+	return adminrpc.WithDiagnostics(outer, s)
 }
 
 func errStopping() error {

@@ -68,6 +68,9 @@ func LoadSystems(c *spec.Config, db store.Store) (*Systems, error) {
 			Object: c.Object, Capabilities: c.Capabilities, Binding: s.Binding, AwaitStart: c.AwaitStart,
 			Gate: set.Gates[c.Connection], Poll: c.Poll, IdlePoll: c.IdlePoll,
 		}
+		if s.ObjectType = c.BindingHeader().Object(); s.ObjectType == "" && len(c.Connector.Objects) > 0 {
+			s.ObjectType = c.Connector.Objects[0]
+		}
 		for _, n := range c.Neighbors {
 			if hasSameKeys(c.BindingHeader(), n.Header) {
 				s.Neighbors = append(s.Neighbors, n.System())

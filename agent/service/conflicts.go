@@ -5,10 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/protobuf/proto"
-
-	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -101,34 +98,6 @@ func (l *conflictList) addConflict(c fields.Conflict) {
 
 func fieldSortKey(key crdt.Key) string {
 	return string(key.Pact) + " " + string(key.Type) + " " + key.Record.String() + " " + string(key.Field) + " "
-}
-
-// ListConflictGroups counts the open conflicts by field.
-func (s *ConflictService) ListConflictGroups(_ context.Context, req *adminv1.ListConflictGroupsRequest) (*adminv1.ListConflictGroupsResponse, error) {
-	var all []*adminv1.ConflictGroup
-	for _, p := range s.Pacts {
-		open, err := Read(s.Env, func(tx store.Tx) ([]inbox.OpenConflict, error) { return inbox.ListConflicts(tx, p.Name) })
-		if err != nil {
-			return nil, err
-		}
-		groups := map[crdt.Field]*adminv1.ConflictGroup{}
-		for _, c := range open {
-			field := p.FieldOf(c.Loser)
-			g := groups[field]
-			if g == nil {
-				g = &adminv1.ConflictGroup{Pact: string(p.Name), Field: string(field), ByDecidingSite: map[string]uint32{}}
-				groups[field], all = g, append(all, g)
-			}
-			if g.Conflicts++; g.Since == nil || c.SinceMillis < Millis(g.Since) {
-				g.Since = Time(c.SinceMillis)
-			}
-			if site := fields.DecidingSite(p.ViewFor(c.Loser.Type), c.Loser.Field, c.LosingSite); site != "" {
-				g.ByDecidingSite[string(site)]++
-			}
-		}
-	}
-	page, next, err := adminrpc.Paginate(req, all, func(g *adminv1.ConflictGroup) string { return g.Pact + " " + g.Field })
-	return &adminv1.ListConflictGroupsResponse{Groups: page, NextPageToken: next}, err
 }
 
 // matchesField reports whether field is empty or the name of a register. The name of a set or
@@ -251,7 +220,7 @@ func (e *Env) describeConflict(tx store.Tx, c *fields.Conflict) (out *adminv1.Co
 	}
 	out = &adminv1.Conflict{
 		Site: string(e.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: adminv1.Conflict_STATE_OPEN,
-		Loser: e.OpVersion(p, &c.Loser), Winner: version(c.Winner), Current: e.OpVersion(p, current),
+		Loser: e.OpVersion(p, &c.Loser), Winner: version(c.Winner), Current: e.OpVersion(p, current), Item: conflictItem(admin.CodeConflictsOpen, p, key),
 	}
 	switch {
 	case c.State == crdt.ConflictResolved:
@@ -322,81 +291,4 @@ func earliestMillis(stamp crdt.Stamp, e crdt.Evidence) int64 {
 		return 0 // only the time of the poll is known
 	}
 	return stamp.Millis() - int64(e.UncertaintyMillis)
-}
-
-// RestoreConflict emits the losing value again, as a new edit.
-func (s *ConflictService) RestoreConflict(ctx context.Context, req *adminv1.RestoreConflictRequest) (*adminv1.RestoreConflictResponse, error) {
-	key, result, err := s.resolve(req, false)
-	if err != nil {
-		return nil, err
-	}
-	resp := &adminv1.RestoreConflictResponse{
-		Pact: string(key.Pact), Record: key.Record.String(), Field: req.Field, AlreadyDone: result.AlreadyDone,
-	}
-	if !result.Op.IsZero() {
-		resp.Op = result.Op.String()
-	}
-	s.Audit(ctx, "conflicting value restored", req.Reason,
-		"pact", resp.Pact, "record", resp.Record, "field", req.Field, "loser", req.Op, "op", resp.Op, "already_done", resp.AlreadyDone)
-	return resp, nil
-}
-
-// KeepConflict closes a conflict by emitting the current value again. If this site cannot, it closes it only here.
-func (s *ConflictService) KeepConflict(ctx context.Context, req *adminv1.KeepConflictRequest) (*adminv1.KeepConflictResponse, error) {
-	key, _, err := s.resolve(req, true)
-	if err != nil {
-		return nil, err
-	}
-	resp := &adminv1.KeepConflictResponse{Pact: string(key.Pact), Record: key.Record.String(), Field: req.Field}
-	s.Audit(ctx, "current value kept", req.Reason, "pact", resp.Pact, "record", resp.Record, "field", req.Field, "loser", req.Op)
-	return resp, nil
-}
-
-// resolveRequest is a RestoreConflictRequest or a KeepConflictRequest.
-type resolveRequest interface {
-	proto.Message
-	GetPact() string
-	GetRecord() string
-	GetField() string
-	GetOp() string
-	GetCurrentOp() string
-}
-
-func (s *ConflictService) resolve(req resolveRequest, keep bool) (key crdt.Key, result effect.CommandResult, err error) {
-	if err := CheckLimits(req); err != nil {
-		return key, result, err
-	}
-	cmd, err := parseCommand(req)
-	if err != nil {
-		return key, result, adminrpc.Invalidf("%v", err)
-	}
-	if key, err = s.FindRecord(req.GetRecord(), req.GetPact()); err != nil {
-		return key, result, err
-	}
-	result, err = s.Command(func(now int64) event.Event {
-		cmd.NowMillis, cmd.Pact, cmd.Type, cmd.Record, cmd.Keep = now, key.Pact, key.Type, key.Record, keep
-		return cmd
-	})
-	switch {
-	case err != nil:
-		return key, result, err
-	case result.Refusal.Code == pact.ReasonWriter:
-		return key, result, RefusalError(result.Refusal, "ask a side that may write the field to resolve the conflict")
-	case result.Refusal.Code != "":
-		return key, result, RefusalError(result.Refusal, "entente conflicts show "+key.Record.String())
-	}
-	return key, result, nil
-}
-
-func parseCommand(req resolveRequest) (cmd event.RestoreCommand, err error) {
-	if cmd.Op, err = crdt.ParseOpID(req.GetOp()); err != nil {
-		return cmd, err
-	}
-	if req.GetCurrentOp() != "" {
-		if cmd.Current, err = crdt.ParseOpID(req.GetCurrentOp()); err != nil {
-			return cmd, err
-		}
-	}
-	cmd.Field, err = crdt.ParseField(req.GetField())
-	return cmd, err
 }

@@ -44,13 +44,13 @@ func (l *conflictList) addOverwritten(ctx context.Context) (err error) {
 }
 
 // describeOverwritten returns the API message for an overwritten value of the register key.
-func (s *ConflictService) describeOverwritten(tx store.Tx, key crdt.Key, o *fields.Overwritten) (*adminv1.Conflict, error) {
+func (e *Env) describeOverwritten(tx store.Tx, key crdt.Key, o *fields.Overwritten) (*adminv1.Conflict, error) {
 	current, _, err := txn.Desired(tx, key)
 	if err != nil {
 		return nil, err
 	}
-	p := s.PactFor(key)
-	loser := Version(o.ID(s.Engine.Core()), 0)
+	p := e.PactFor(key)
+	loser := Version(o.ID(e.Engine.Core()), 0)
 	loser.At, loser.User = Time(o.AtMillis), o.User
 	switch {
 	case o.Converted:
@@ -61,12 +61,13 @@ func (s *ConflictService) describeOverwritten(tx store.Tx, key crdt.Key, o *fiel
 		loser.Value = Value(value.Map(o.Locals.Map()))
 	}
 	out := &adminv1.Conflict{
-		Site: string(s.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: adminv1.Conflict_STATE_OPEN,
-		Overwritten: string(o.Reason), Loser: loser, Winner: s.OpVersion(p, &current.Op), Current: s.OpVersion(p, &current.Op),
+		Site: string(e.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: adminv1.Conflict_STATE_OPEN,
+		Item: conflictItem(string(o.Reason), p, key), Overwritten: string(o.Reason),
+		Loser: loser, Winner: e.OpVersion(p, &current.Op), Current: e.OpVersion(p, &current.Op),
 	}
-	if err := s.NameRefs(tx, p, out.Field, out.Loser.Value, out.Winner.Value, out.Current.Value); err != nil {
+	if err := e.NameRefs(tx, p, out.Field, out.Loser.Value, out.Winner.Value, out.Current.Value); err != nil {
 		return nil, err
 	}
-	out.LocalRecords, err = s.LocalRecords(tx, key)
+	out.LocalRecords, err = e.LocalRecords(tx, key)
 	return out, err
 }

@@ -1,5 +1,5 @@
-// Package service implements the services of entente.admin.v1 that show and steer a running agent: status, holds,
-// conflicts, history, undo, jobs, bindings, records, verification, people and erasures. Each has the files that
+// Package service implements the services of entente.admin.v1 that show and steer a running agent: status, the inbox,
+// holds, conflicts, history, undo, jobs, bindings, records, verification, people and erasures. Each has the files that
 // start with its name.
 //
 // A service sees the agent through [Env]. It reads the store directly, and changes sync state only by sending a

@@ -44,11 +44,7 @@ func TestViewerGetsOnlyHeldValuesOfSharedRecords(t *testing.T) {
 		if err != nil || len(list.Holds) != 2 {
 			t.Fatal(list, err)
 		}
-		groups, err := s.ListHoldGroups(ctx, &adminv1.ListHoldGroupsRequest{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, h := range append(list.Holds, groups.Groups[0].Oldest) {
+		for _, h := range list.Holds {
 			if hidden := h.Value == ""; hidden != (viewer && h.Key == "unshared") {
 				t.Errorf("viewer %t: %v", viewer, h)
 			}
@@ -60,23 +56,6 @@ func TestViewerCannotSearchPeople(t *testing.T) {
 	ctx := adminrpc.WithCaller(t.Context(), adminrpc.Caller{ReadOnly: true})
 	if _, err := (&HoldService{&Env{}}).SearchPeople(ctx, &adminv1.SearchPeopleRequest{System: "desk"}); adminrpc.CodeOf(err) != adminrpc.CodeReadOnly {
 		t.Errorf("got %v, want %s", err, adminrpc.CodeReadOnly)
-	}
-}
-
-func TestFilterLeavesOutNewerHolds(t *testing.T) {
-	s := &HoldService{&Env{Store: store.NewMemory()}}
-	open(t, s, "a", 2000, true)
-	open(t, s, "b", 1000, true)
-	shown, err := s.ListHoldGroups(t.Context(), &adminv1.ListHoldGroupsRequest{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	open(t, s, "c", 2001, true)
-	resp, err := s.ResolveHolds(t.Context(), &adminv1.ResolveHoldsRequest{
-		Action: adminv1.HoldAction_HOLD_ACTION_SKIP, DryRun: true, Filter: &adminv1.HoldFilter{OpenedUntil: shown.Groups[0].Newest},
-	})
-	if resp.GetMatched() != 2 {
-		t.Errorf("got %v, %v, want the two holds that were shown", resp, err)
 	}
 }
 
@@ -93,10 +72,6 @@ func TestSkippedHoldIsListedOnlyOnRequest(t *testing.T) {
 		list, err := s.ListHolds(t.Context(), &adminv1.ListHoldsRequest{Filter: &adminv1.HoldFilter{IncludeSkipped: include}})
 		if err != nil || len(list.Holds) != want {
 			t.Errorf("with skipped holds: %t; got %v, %v", include, list, err)
-		}
-		groups, err := s.ListHoldGroups(t.Context(), &adminv1.ListHoldGroupsRequest{IncludeSkipped: include})
-		if err != nil || len(groups.Groups) != want {
-			t.Errorf("with skipped holds: %t; got %v, %v", include, groups, err)
 		}
 	}
 	if list, err := s.ListHolds(t.Context(), &adminv1.ListHoldsRequest{Filter: &adminv1.HoldFilter{Record: "a"}}); len(list.GetHolds()) != 1 {

@@ -126,7 +126,7 @@ func (s *ScanService) jobSystems(req *adminv1.StartScanRequest) ([]*System, map[
 	systems = slices.DeleteFunc(systems, func(system *System) bool { return keys[system.Name] == "" })
 	if len(systems) == 0 {
 		return nil, nil, adminrpc.NotFoundf("link.not_linked", "the record is not linked in %s", req.Name).
-			WithHint("entente holds show --record %s", record.Record)
+			WithHint("entente inbox --kind change")
 	}
 	return systems, keys, nil
 }

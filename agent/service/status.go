@@ -108,21 +108,12 @@ func (s *StatusService) Status() (*adminv1.AgentStatus, error) {
 			if err != nil {
 				return err
 			}
-			causes, err := waits.CountCauses(tx, one.System)
-			if err != nil {
-				return err
-			}
-			one.Holds, one.HoldCauses = uint32(alerting), uint32(causes)
+			one.Holds = uint32(alerting)
 			status.Systems = append(status.Systems, one)
 		}
 		if err := s.addFirstLoads(tx, status); err != nil {
 			return err
 		}
-		causes, err := waits.CountCauses(tx)
-		if err != nil {
-			return err
-		}
-		status.HoldCauses = uint32(causes)
 		if status.HoldsByCode, err = waits.CountAlertingByCode(tx); err != nil {
 			return err
 		}

@@ -44,13 +44,13 @@ test('a ticket syncs, and the screens of the manual show it', async (t) => {
 
   await demo.step('conflict');
   await tab.goto('/inbox');
-  await tab.open(tab.link(/^Title: edited on both sides/));
-  await tab.see('Restore this value');
+  await tab.open(tab.link(/^The title of an issue was edited on both sides/));
+  await tab.see('Use this title on both sides');
   await tab.picture('manual/conflict', content);
 
   await demo.step('hold');
   await tab.goto('/inbox');
-  await tab.open(tab.link(/^Priority: a value has no counterpart/));
+  await tab.open(tab.link(/is paired with “Lowest”/));
   await tab.picture('manual/waiting', content);
 
   await demo.createTicket('acme', { title: 'Refund for ann@example.org' });

@@ -55,7 +55,7 @@ test('syncs, backfills and hub page', async (t) => {
     await acme.type(acme.field('Message to your partners'), hostile);
     await acme.inspect('sync-pause');
     await acme.open(acme.button('Pause syncing'));
-    await acme.see('is paused by');
+    await acme.see('Paused by');
 
     await acme.open(acme.link(/^Existing records/));
     await acme.confirm(acme.button('Sync these records'));
@@ -64,7 +64,7 @@ test('syncs, backfills and hub page', async (t) => {
     await acme.open(acme.button('Pause'));
     await acme.open(acme.button('Resume'));
 
-    await globex.see('acme has paused jira');
+    await globex.see('acme has paused this sync');
     await globex.see('<script>alert(1)</script>');
     assert.equal(await globex.link('Pause').count(), 0);
     await globex.inspect('syncs-partner-paused');
@@ -91,13 +91,13 @@ test('syncs, backfills and hub page', async (t) => {
     const { file, connection } = demo.info.acme, settings = fs.readFileSync(file, 'utf8');
     await acme.open(acme.link(/^Syncs/));
     fs.writeFileSync(file, settings.replace(new URL(connection.url).host, closed).replace(demo.info.hub.address, closed));
-    await acme.page.locator('#banners').getByText('The hub is unreachable').waitFor();
-    await acme.page.locator('#problems').getByText(/^(?!The hub).* is unreachable/).waitFor();
+    await acme.page.locator('#banners').getByText('Entente cannot reach').waitFor();
+    for (const name of ['its sync server', 'Jira']) await acme.page.locator('#problems').getByRole('heading', { name: `Entente cannot reach ${name}` }).waitFor();
     assert.equal(await linked(), tickets);
     await acme.inspect('syncs-outage');
 
     fs.writeFileSync(file, settings.replace(new URL(connection.url).host, closed));
-    await acme.page.locator('#banners').getByText(/^(?!The hub).* is unreachable/).waitFor();
+    await acme.page.locator('#banners').getByText('Entente cannot reach Jira').waitFor();
 
     acme.expectedErrors.push(/net::ERR_/);
     demo.process.kill('SIGKILL');

@@ -207,6 +207,6 @@ test('the quick start and the common questions can be followed', async (t) => {
   await jira.edit(title, { comment: 'Also fixed in 2.0.3' });
   await jira.await('comment was not sent');
   await tab.goto('/inbox');
-  await tab.see('Nothing needs attention');
+  await tab.see('Nothing needs you');
   reader.check();
 });

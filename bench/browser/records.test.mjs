@@ -42,7 +42,8 @@ test('an administrator finds a record, reads its history and changes it', async 
 
   await tab.goto(record);
   await tab.open(tab.link('Compare and choose'));
-  await tab.confirm(tab.button('Restore this value'));
+  await tab.check(tab.field('Checkout total ignores the discount code'));
+  await tab.open(tab.button('Use this title on both sides'));
   await tab.goto(record);
   await demo.awaitTicket('globex', { key: globex.key, title: 'Checkout total ignores the discount code' });
   await tab.see('Restored from a conflict');

@@ -27,7 +27,7 @@
 //   - A refund that is deleted in the original stays in its copy, with a hold, until a person deletes it there.
 //   - WooCommerce derives an old order's lines from the current products, so the agent keeps a small file for each
 //     order, and never removes it. On a new disk, it sends orders as edited whose product has changed, or that were
-//     canceled and then refunded. Shopify holds those edits; run entente holds skip --code system.invalid there.
+//     canceled and then refunded. Shopify holds those edits; skip them in the inbox there.
 //   - Only an administrator can read the custom fields of customers.
 //
 // Within connectors, it may import connectors and kit/...

@@ -162,11 +162,16 @@ func (h *Hold) IsRefusal() bool { return h.Refusal.Group != "" }
 // holds are listed, counted or reported.
 func (h *Hold) Cause() string {
 	reason := ""
-	if strings.HasPrefix(h.Code, "system.") || h.Code == CodeCreateRefused { // any other code is the reason
+	if h.HasVendorReason() { // any other code is the reason
 		reason = strings.Join(strings.Fields(particulars.ReplaceAllString(h.Message, " ")), " ")
 	}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t %q", h.System, h.Code, h.CauseField(), h.Outgoing, reason))
 	return hex.EncodeToString(sum[:4])
+}
+
+// HasVendorReason reports whether the message of h is the system's own reason for rejecting a write.
+func (h *Hold) HasVendorReason() bool {
+	return strings.HasPrefix(h.Code, "system.") || h.Code == CodeCreateRefused
 }
 
 // particulars matches the parts of a message that differ between records: quoted values, and words with a

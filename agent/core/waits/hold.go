@@ -27,7 +27,7 @@ func ListHolds(tx store.Tx, system string) (out []model.Hold, err error) {
 // EachHold calls fn for each hold of a system, or of all systems if system is "", ordered by record
 // and field. It starts after the given [Cursor], if not nil, and stops when fn returns store.ErrStop.
 func EachHold(tx store.Tx, system string, after []byte, fn func(model.Hold) error) error {
-	return eachDecided(tx, system, after, func(h model.Hold, _ model.Decision) error { return fn(h) })
+	return EachDecided(tx, system, after, func(h model.Hold, _ model.Decision) error { return fn(h) })
 }
 
 // HoldsOfRecord returns the holds of a record and its fields, ordered by field.
@@ -183,8 +183,8 @@ func LocalNumber(tx store.Tx, h *model.Hold) (string, error) {
 	return cmp.Or(sh.Number, h.Number), nil
 }
 
-// eachDecided is like [EachHold], and also passes the last decision on each hold's field.
-func eachDecided(tx store.Tx, system string, after table.Key, fn func(model.Hold, model.Decision) error) error {
+// EachDecided is like [EachHold], and also passes the last decision on each hold's field.
+func EachDecided(tx store.Tx, system string, after table.Key, fn func(model.Hold, model.Decision) error) error {
 	rows := holdRows.Range()
 	if system != "" {
 		rows = holdRows.Range(system)

@@ -23,17 +23,6 @@ func CountAlerting(tx store.Tx, keyParts ...string) (n int, err error) {
 	return n, err
 }
 
-// CountCauses counts the causes of the holds that CountAlerting counts; see [Hold.Cause].
-func CountCauses(tx store.Tx, keyParts ...string) (n int, err error) {
-	err = table.AlertCounts.Range(keyParts...).Scan(tx, func(_ table.Key, count *agentv1.AlertCount) error {
-		if count.Holds > 0 {
-			n++
-		}
-		return nil
-	})
-	return n, err
-}
-
 // CountAlertingByCode is like CountAlerting for all holds. It omits the codes that have none.
 func CountAlertingByCode(tx store.Tx) (map[string]uint32, error) {
 	return countAlertingBy[uint32](tx, 1)
@@ -53,11 +42,6 @@ func countAlertingBy[N int | uint32](tx store.Tx, part int) (map[string]N, error
 		}
 		return nil
 	})
-}
-
-// HasEverAlerted reports whether any system has had an alerting hold whose code starts with prefix.
-func HasEverAlerted(tx store.Tx, prefix string) (bool, error) {
-	return table.AlertCounts.Range().Any(tx, func(key table.Key) (bool, error) { return strings.HasPrefix(key.Text(1), prefix), nil })
 }
 
 // HoldGroup summarizes the holds that have one cause.
@@ -81,18 +65,10 @@ type HoldGroup struct {
 }
 
 // HoldGroups reads all holds and returns their groups, sorted by system, field, code, direction and cause.
-func HoldGroups(tx store.Tx) ([]HoldGroup, error) { return groupHolds(tx, true) }
-
-// UnskippedHoldGroups is like HoldGroups, but leaves out the holds that an operator has skipped.
-func UnskippedHoldGroups(tx store.Tx) ([]HoldGroup, error) { return groupHolds(tx, false) }
-
-func groupHolds(tx store.Tx, includeSkipped bool) ([]HoldGroup, error) {
+func HoldGroups(tx store.Tx) ([]HoldGroup, error) {
 	index := map[string]int{}
 	var out []HoldGroup
-	err := eachDecided(tx, "", nil, func(h model.Hold, d model.Decision) error {
-		if d.Skips(&h) && !includeSkipped {
-			return nil
-		}
+	err := EachDecided(tx, "", nil, func(h model.Hold, d model.Decision) error {
 		cause := h.Cause()
 		i, ok := index[cause]
 		if !ok {

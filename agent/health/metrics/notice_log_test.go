@@ -26,7 +26,7 @@ func TestNoticeIsLoggedWithItsLocation(t *testing.T) {
 	LogNotice(logger, effect.Notice{Kind: effect.NoticeHoldOpened, System: "desk", Pact: "tickets", Record: crdt.RecordID{1}, Field: "title", Code: "value.unmapped"})
 	LogNotice(logger, effect.Notice{Kind: effect.NoticeEdit, System: "desk"})
 	for _, want := range []string{
-		`level=WARN msg="opened a hold; see entente holds" kind=held system=desk pact=tickets record=`, "field=title code=value.unmapped",
+		`level=WARN msg="opened a hold; see entente inbox" kind=held system=desk pact=tickets record=`, "field=title code=value.unmapped",
 		`level=DEBUG msg="captured a local edit" kind=edited system=desk` + "\n",
 	} {
 		if !strings.Contains(log.String(), want) {

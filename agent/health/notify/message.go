@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/entente-sync/entente/agent/admin/inboxtext"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -48,36 +49,45 @@ func (c *Config) TestMessage(now time.Time) Message {
 	}
 }
 
-// message returns the notification about e. records names a few affected records.
-func (c *Config) message(e entry, records []string) Message {
-	m := Message{Type: TypeOpened, Agent: c.Agent, Problem: &e.Problem}
-	since := e.Since.UTC().Format("2006-01-02 15:04 UTC")
-	cause := oneLine(e.Message)
-	title := fmt.Sprintf("%.*s (%s)", maxTitleCause, cause, e.Code)
-	if e.cleared() {
-		m.Type, title = TypeCleared, "cleared: "+title
-		m.Text = "The problem that began at " + since + " no longer needs attention."
-	} else {
-		title, m.Records, m.Command = e.Severity+": "+title, records, c.command(e.Arguments)
-		lines := []string{"Cause: " + cause}
-		if meaning := c.Meanings[e.Code]; e.hasHolds() && meaning != "" {
-			lines[0] += ". " + meaning
-		}
-		lines = append(lines, "Since: "+since)
-		if len(records) > 0 {
-			lines = append(lines, "For example: "+listRecords(records))
-		}
-		if e.Remedy != "" {
-			lines = append(lines, "What to do: "+e.Remedy)
-		}
-		m.Text = strings.Join(append(lines, "Run: "+m.Command), "\n")
+// message returns the notification that e has begun. records names a few affected records.
+func (c *Config) message(e entry, text inboxtext.Text, records []string) Message {
+	m := c.newMessage(e, TypeOpened, e.Severity)
+	m.Records, m.Command = records, c.command(e.Arguments)
+	lines := []string{oneLine(text.Headline + ". " + text.Effect), "Since: " + e.Since.UTC().Format(timeLayout)}
+	if len(records) > 0 {
+		lines = append(lines, "For example: "+listRecords(records))
 	}
-	m.ID, m.Title = messageID(c.Agent, e.Cause, e.Noticed.UnixNano(), m.Type), "Entente "+cmp.Or(c.DisplayName, c.Agent)+": "+title
+	if text.Advice != "" {
+		lines = append(lines, "What to do: "+oneLine(text.Advice))
+	}
+	details := strings.TrimSpace(fmt.Sprintf("Technical details: %s (%s) %s", oneLine(e.Message), e.Code, oneLine(e.Remedy)))
+	lines[0] = strings.TrimSpace(lines[0])
+	m.Text = strings.Join(append(lines, details, "Run: "+m.Command), "\n")
 	return m
 }
 
-// maxTitleCause limits the characters of a problem's message in a title.
-const maxTitleCause = 120
+// clearedMessage returns the notification that e has ended.
+func (c *Config) clearedMessage(e entry) Message {
+	if e.Headline == "" { // its first message was never delivered
+		e.Headline = oneLine(inboxtext.OfProblem(e.asListed()).Headline)
+	}
+	m := c.newMessage(e, TypeCleared, "cleared")
+	m.Text = "The problem that began at " + e.Since.UTC().Format(timeLayout) + " no longer needs attention."
+	return m
+}
+
+func (c *Config) newMessage(e entry, messageType, state string) Message {
+	return Message{
+		ID: messageID(c.Agent, e.Cause, e.Noticed.UnixNano(), messageType), Type: messageType, Agent: c.Agent, Problem: &e.Problem,
+		Title: fmt.Sprintf("Entente %s: %s: %.*s", cmp.Or(c.DisplayName, c.Agent), state, maxHeadline, e.Headline),
+	}
+}
+
+const (
+	timeLayout = "2006-01-02 15:04 UTC"
+	// maxHeadline limits the characters of a headline in a title.
+	maxHeadline = 120
+)
 
 // command returns the command line that shows more about a problem.
 func (c *Config) command(arguments []string) string {

@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/proto/adminrpc"
+	"github.com/entente-sync/entente/agent/admin/inboxtext"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/retry"
@@ -51,8 +51,6 @@ type Config struct {
 	Interval time.Duration
 	// Destinations are keyed by names that are safe in a file name.
 	Destinations map[string]Sender
-	// Meanings has a sentence for each hold code.
-	Meanings map[string]string
 	// Log receives failed deliveries. Nil discards.
 	Log *slog.Logger
 }
@@ -60,7 +58,7 @@ type Config struct {
 // agentAPI is the part of admin.API that a watcher uses.
 type agentAPI interface {
 	Status(context.Context) (*adminv1.AgentStatus, error)
-	ListHolds(context.Context, *adminv1.ListHoldsRequest) (*adminv1.ListHoldsResponse, error)
+	GetInboxItem(context.Context, *adminv1.GetInboxItemRequest) (*adminv1.GetInboxItemResponse, error)
 }
 
 // Run sends notifications until ctx ends. It logs failures and tries again.
@@ -135,10 +133,10 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 		if !e.needsMessage() {
 			continue
 		}
-		if err := w.deliver(ctx, e); err != nil {
+		if err := w.deliver(ctx, &e); err != nil {
 			return err // the destination is probably down or rate limited
 		}
-		w.entries = delivered(w.entries, e.Cause)
+		w.entries = delivered(w.entries, e.Cause, e.Headline)
 		w.save()
 	}
 	return nil
@@ -152,18 +150,23 @@ func (w *watcher) observe(ctx context.Context, now time.Time) (*observation, err
 	return &observation{now, status}, err
 }
 
-func (w *watcher) deliver(ctx context.Context, e entry) error {
+// deliver sends the message about e, and sets its headline.
+func (w *watcher) deliver(ctx context.Context, e *entry) error {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	var records []string
-	if e.hasHolds() && !e.cleared() {
-		page, err := w.agent.ListHolds(ctx, &adminv1.ListHoldsRequest{PageSize: adminrpc.MaxPageSize, Filter: &adminv1.HoldFilter{System: e.Subject, Code: e.Code, Cause: e.Instance}})
-		if err != nil { // the system may have been removed since, or the disk is full
-			w.log.Debug("cannot list examples for a notification", "error", err)
-		}
-		records = examples(page.GetHolds())
+	if e.cleared() {
+		return w.sender.Send(ctx, w.config.clearedMessage(*e))
 	}
-	return w.sender.Send(ctx, w.config.message(e, records))
+	item := admin.ProblemItem(e.asListed())
+	page, err := w.agent.GetInboxItem(ctx, &adminv1.GetInboxItemRequest{Id: item.Id, PageSize: 2 * maxExamples, Offline: true})
+	if err == nil {
+		item = inboxtext.WithoutValues(page.Item)
+	} else { // the inbox does not list it, or the disk is full
+		w.log.Debug("cannot get the inbox item for a notification", "error", err)
+	}
+	text := inboxtext.Of(item)
+	e.Headline = oneLine(text.Headline)
+	return w.sender.Send(ctx, w.config.message(*e, text, examples(page.GetRecords())))
 }
 
 // save stores the entries if they changed. A failure only risks a repeated message

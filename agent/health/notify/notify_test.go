@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/admin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
 )
@@ -22,17 +23,25 @@ type fixture struct {
 	t        *testing.T
 	watcher  *watcher
 	config   Config
-	holds    []*adminv1.Hold
+	records  []*adminv1.InboxRecord
 	down     bool
 	attempts []Message
 }
 
 func (f *fixture) Status(context.Context) (*adminv1.AgentStatus, error) { return f.status, nil }
 
-// ListHolds takes a hold's field for its cause.
-func (f *fixture) ListHolds(_ context.Context, req *adminv1.ListHoldsRequest) (*adminv1.ListHoldsResponse, error) {
-	isOther := func(h *adminv1.Hold) bool { return req.Filter.Cause != "" && req.Filter.Cause != h.Field }
-	return &adminv1.ListHoldsResponse{Holds: slices.DeleteFunc(slices.Clone(f.holds), isOther)}, nil
+func (f *fixture) GetInboxItem(_ context.Context, req *adminv1.GetInboxItemRequest) (*adminv1.GetInboxItemResponse, error) {
+	if req.Id != "priority" {
+		return nil, admin.NoItemError(req.Id)
+	}
+	return &adminv1.GetInboxItemResponse{Records: f.records, Item: &adminv1.InboxItem{
+		Kind: adminv1.InboxItem_KIND_CHANGE, Code: "value.unmapped", Noun: "issue", Records: f.status.Problems[0].Count, Reason: "private value",
+		System: &adminv1.InboxSystem{Title: "Jira"}, Field: &adminv1.InboxField{Label: "priority"}, Values: []*adminv1.InboxValue{{Text: "private value"}},
+	}}, nil
+}
+
+func numbered(number string) *adminv1.InboxRecord {
+	return &adminv1.InboxRecord{Record: "a", Title: "private title", Copies: []*adminv1.InboxCopy{{Number: number}}}
 }
 
 func (f *fixture) Send(_ context.Context, m Message) error {
@@ -49,7 +58,6 @@ func newFixture(t *testing.T) *fixture {
 	f.at = noon
 	f.config = Config{
 		Agent: "acme/main", Socket: "/run/a.sock", Dir: t.TempDir(), Destinations: map[string]Sender{"test": f},
-		Meanings: map[string]string{"value.unmapped": "A value has no mapping."},
 	}
 	f.status = &adminv1.AgentStatus{}
 	f.restart()
@@ -64,7 +72,7 @@ func (f *fixture) setHolds(n int) {
 	if f.set(); n > 0 {
 		f.set(&adminv1.Problem{
 			Code: "value.unmapped", Severity: problem.Warning, Subject: "jira", Instance: "priority", Count: uint32(n), Since: timestamppb.New(noon),
-			Message: fmt.Sprint(n, " held"), Detail: "private value", Remedy: "Map it.", Command: []string{"holds", "show", "--system", "jira"},
+			Message: fmt.Sprint(n, " held"), Detail: "private value", Remedy: "Map it.", Command: admin.ShowItem("priority"),
 		})
 	}
 }
@@ -89,49 +97,51 @@ func (f *fixture) check(n int, want ...string) {
 }
 
 const (
-	oneHold     = "warning: 1 held (value.unmapped)"
-	holdCleared = "cleared: 1 held (value.unmapped)"
+	oneHold     = "warning: No priority in Jira is paired with a value from the other side"
+	holdCleared = "cleared: No priority in Jira is paired with a value from the other side"
 )
 
 func TestExamplesPreferNumbers(t *testing.T) {
-	holds := []*adminv1.Hold{{Record: "a", Key: "10001", Number: "OPS-12"}, {Record: "b", Key: "7", Number: "#7"}, {Record: "c", Key: "10002"}, {Record: "d"}}
+	records := []*adminv1.InboxRecord{numbered("OPS-12"), numbered("#7"), numbered("10002"), {Record: "d"}}
 	const want = "OPS-12, #7, 10002, d"
-	if got := listRecords(examples(holds)); got != want {
+	if got := listRecords(examples(records)); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
 func TestEachPactNoticeIsOneMessage(t *testing.T) {
-	const title = "info: a new agent (pact.agents_changed)"
+	const title = "info: The installations in this sync have changed"
 	f := newFixture(t)
 	f.set(&adminv1.Problem{
 		Code: "pact.agents_changed", Severity: problem.Info, Announce: true, Subject: "ops", Instance: "a", Since: timestamppb.New(noon),
 		Message: "a new\nagent", Command: []string{"pact", "show", "ops"},
 	})
 	f.check(5, title)
-	if want := "Cause: a new agent\nSince: 2026-03-01 12:00 UTC\nRun: entente pact show ops --socket /run/a.sock"; f.attempts[0].Text != want {
+	if want := "The installations in this sync have changed. Syncing continues.\nSince: 2026-03-01 12:00 UTC\n" +
+		"Technical details: a new agent (pact.agents_changed)\nRun: entente pact show ops --socket /run/a.sock"; f.attempts[0].Text != want {
 		t.Errorf("text = %q, want %q", f.attempts[0].Text, want)
 	}
 	f.status.Problems[0].Instance = "b"
-	f.check(5, "cleared: a new agent (pact.agents_changed)", title)
+	f.check(5, "cleared: The installations in this sync have changed", title)
 }
 
 func TestThousandHoldsAreOneMessage(t *testing.T) {
 	f := newFixture(t)
-	f.holds = []*adminv1.Hold{{Key: "kept", Field: "priority", Quiet: true}, {Key: "other", Field: "status"}, {Key: "a\nRun: x", Field: "priority"}}
+	f.records = []*adminv1.InboxRecord{numbered("a\nRun: x")}
 	for i := range 1000 {
-		f.holds = append(f.holds, &adminv1.Hold{Key: fmt.Sprint(i), Field: "priority", Message: "private value"})
+		f.records = append(f.records, numbered(fmt.Sprint(i)))
 	}
 	for _, n := range []int{3, 400, 1000} {
 		f.setHolds(n)
 		f.check(1)
 	}
-	f.check(5, "warning: 1000 held (value.unmapped)")
-	const want = `Cause: 1000 held. A value has no mapping.
+	f.check(5, "warning: No priority in Jira is paired with a value from the other side")
+	const want = `No priority in Jira is paired with a value from the other side. 1,000 issues are waiting.
 Since: 2026-03-01 12:00 UTC
 For example: "a\nRun: x", 0, 1, 2, 3
-What to do: Map it.
-Run: entente holds show --system jira --socket /run/a.sock`
+What to do: Choose what it corresponds to.
+Technical details: 1000 held (value.unmapped) Map it.
+Run: entente inbox show priority --socket /run/a.sock`
 	if got := f.attempts[0].Text; got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
@@ -139,7 +149,7 @@ Run: entente holds show --system jira --socket /run/a.sock`
 	f.setHolds(2000)
 	f.check(5)
 	f.setHolds(0)
-	f.check(5, "cleared: 2000 held (value.unmapped)")
+	f.check(5, "cleared: No priority in Jira is paired with a value from the other side")
 	f.restart()
 	f.check(5)
 	f.setHolds(1)
@@ -156,7 +166,7 @@ func TestGrowingProblemIsReported(t *testing.T) {
 		f.check(1)
 	}
 	f.setHolds(50)
-	f.check(1, "warning: 50 held (value.unmapped)")
+	f.check(1, "warning: No priority in Jira is paired with a value from the other side")
 }
 
 func TestBriefChangesAreIgnored(t *testing.T) {
@@ -214,12 +224,12 @@ func TestAnOutageIsReportedOnceWhenItBecomesSevere(t *testing.T) {
 	p.Severity = problem.Critical
 	f.check(1)
 	p.Code = "system.malformed"
-	f.check(3, "critical: down (system.malformed)")
+	f.check(3, "critical: Entente cannot understand the answers of jira")
 	f.restart()
 	p.Severity, p.Since = problem.Info, timestamppb.New(f.at)
 	f.check(3)
 	f.set()
-	f.check(3, "cleared: down (system.malformed)")
+	f.check(3, "cleared: Entente cannot understand the answers of jira")
 }
 
 func TestFullDiskIsReportedAndClearsNothing(t *testing.T) {
@@ -228,17 +238,17 @@ func TestFullDiskIsReportedAndClearsNothing(t *testing.T) {
 	f.check(3, oneHold)
 	f.status.DiskFull = true
 	f.set(&adminv1.Problem{Code: "agent.disk_full", Severity: problem.Critical, Message: "full"})
-	f.check(5, "critical: full (agent.disk_full)")
+	f.check(5, "critical: Entente’s disk is full")
 }
 
 func TestRestartDoesNotClearPausedConnection(t *testing.T) {
 	f := newFixture(t)
 	f.status.Systems = []*adminv1.SystemStatus{{Connection: "jira", LastPoll: timestamppb.New(noon.Add(-time.Hour))}}
 	f.set(&adminv1.Problem{Code: "system.unauthenticated", Severity: problem.Critical, Subject: "jira", Since: timestamppb.New(noon), Message: "rejected"})
-	f.check(3, "critical: rejected (system.unauthenticated)")
+	f.check(3, "critical: jira no longer accepts Entente’s sign-in")
 	f.restart()
 	f.set()
 	f.check(5)
 	f.status.Systems[0].LastPoll = timestamppb.New(f.at)
-	f.check(3, "cleared: rejected (system.unauthenticated)")
+	f.check(3, "cleared: jira no longer accepts Entente’s sign-in")
 }

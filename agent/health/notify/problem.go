@@ -1,6 +1,8 @@
 package notify
 
 import (
+	"cmp"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
@@ -26,6 +28,8 @@ type Problem struct {
 	Since    time.Time `json:"since"`
 	Message  string    `json:"message"`
 	Remedy   string    `json:"remedy,omitempty"`
+	// Syncs names the affected syncs. It is empty if the problem affects all.
+	Syncs []string `json:"syncs,omitempty"`
 	// Arguments are those of the entente command that shows more.
 	Arguments []string `json:"arguments,omitempty"`
 }
@@ -33,7 +37,7 @@ type Problem struct {
 func problemOf(p *adminv1.Problem) Problem {
 	return Problem{
 		Cause: Cause{p.Code, p.Subject, p.Instance}, Severity: problem.SeverityName(p.Severity), Count: int(p.Count),
-		Since: p.Since.AsTime(), Message: p.Message, Remedy: p.Remedy, Arguments: p.Command,
+		Since: p.Since.AsTime(), Message: p.Message, Remedy: p.Remedy, Syncs: p.Pacts, Arguments: p.Command,
 	}
 }
 
@@ -75,20 +79,20 @@ func (o *observation) mayPersist(e *entry) bool {
 	return inUse
 }
 
-// hasHolds reports whether p stands for holds, of one cause or of a brake.
-func (p *Problem) hasHolds() bool {
-	return len(p.Arguments) > 0 && (p.Arguments[0] == "holds" || p.Arguments[0] == "brakes")
+// asListed is the inverse of problemOf, as far as the wording needs it.
+func (p *Problem) asListed() *adminv1.Problem {
+	return &adminv1.Problem{
+		Code: p.Code, Subject: p.Subject, Instance: p.Instance, Count: uint32(p.Count), Command: p.Arguments, Pacts: p.Syncs,
+		Severity: adminv1.Problem_Severity(adminv1.Problem_Severity_value["SEVERITY_"+strings.ToUpper(p.Severity)]),
+	}
 }
 
 const maxExamples = 5
 
-// examples returns the names of a few records whose holds need an operator.
-func examples(holds []*adminv1.Hold) []string {
-	var names []string
-	for _, h := range holds {
-		name := admin.RecordName(h)
-		waits := !h.Quiet && h.Resolution == nil
-		if waits && len(names) < maxExamples {
+// examples returns the numbers of a few records, or the IDs of those that have none.
+func examples(records []*adminv1.InboxRecord) (names []string) {
+	for _, r := range records {
+		if name := cmp.Or(cmp.Or(r.Copies...).GetNumber(), r.Record); name != "" && len(names) < maxExamples {
 			names = lists.Add(names, name)
 		}
 	}

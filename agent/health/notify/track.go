@@ -16,6 +16,8 @@ type entry struct {
 	// Noticed is when the problem was first seen. It distinguishes occurrences of the same cause.
 	Noticed time.Time `json:"noticed"`
 	State   state     `json:"state"`
+	// Headline is that of the delivered message, for the one that reports the end.
+	Headline string `json:"headline,omitempty"`
 	// Checks counts the checks in stateGrowing.
 	Checks int `json:"checks,omitempty"`
 	// Missing counts the consecutive checks that did not show the problem.
@@ -74,14 +76,14 @@ func (e entry) seen(p Problem) entry {
 }
 
 // delivered returns the entries after the message about cause was delivered.
-func delivered(entries []entry, cause Cause) []entry {
+func delivered(entries []entry, cause Cause, headline string) []entry {
 	var next []entry
 	for _, e := range entries {
 		if e.Cause == cause {
 			if e.cleared() {
 				continue
 			}
-			e.State = stateReported
+			e.State, e.Headline = stateReported, headline
 		}
 		next = append(next, e)
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -30,30 +29,29 @@ func (d *draft) openTable(field string) (*pact.Field, *table, error) {
 	return f, t, nil
 }
 
-// GetValueChoices returns the possible targets for an unmapped value of a field.
-func (s *Service) GetValueChoices(ctx context.Context, req *adminv1.GetValueChoicesRequest) (*adminv1.GetValueChoicesResponse, error) {
-	d, err := s.openFile(req.System)
+// ValueChoices returns the possible counterparts of a field's values. It uses the last known ones of a system that is slow.
+func (s *Service) ValueChoices(ctx context.Context, system, field string, outgoing bool) (*adminv1.InboxChoices, error) {
+	d, err := s.openFile(system)
 	if err != nil {
 		return nil, err
 	}
-	d.useSchema(s.schema(ctx, d.system, cacheTime))
-	f, t, err := d.openTable(req.Field)
+	d.useSchema(s.recentSchema(ctx, d.system))
+	f, t, err := d.openTable(field)
 	if err != nil {
-		return nil, adminrpc.Errorf(adminrpc.Invalid, codeEdit, "%v", err).WithHint("change the field on the page of the sync")
+		return nil, err
 	}
-	resp := &adminv1.GetValueChoicesResponse{People: t == nil, ReadOnly: whyReadOnly(d.system.Header)}
-	if t == nil {
-		return resp, nil
+	out := &adminv1.InboxChoices{ReadOnly: whyReadOnly(d.system.Header)}
+	switch {
+	case t == nil: // a person
+	case outgoing:
+		out.Values = choices(nil, scaffold.ValuesOf(f))
+	default:
+		out.Values = choices(t.local, optionsOf(t.local))
 	}
-	if !req.Outgoing {
-		resp.Choices = choices(t.local, optionsOf(t.local))
-	} else {
-		resp.Choices = choices(nil, scaffold.ValuesOf(f))
-	}
-	return resp, nil
+	return out, nil
 }
 
-// addValue maps one more value, and changes the meaning of no other.
+// addValue maps one more value, and changes the meaning of no other. It also replaces an option that the system no longer has.
 func (d *draft) addValue(e *adminv1.DraftEdit) error {
 	f, t, err := d.openTable(e.Field)
 	outgoing := e.Kind == adminv1.DraftEdit_KIND_ADD_SENT
@@ -69,11 +67,17 @@ func (d *draft) addValue(e *adminv1.DraftEdit) error {
 	if outgoing {
 		current = t.sent(e.Key)
 	}
-	switch options := optionsOf(t.local); {
-	case current != "" && current != e.Value:
+	options := optionsOf(t.local)
+	isGone := func(local string) bool { return !outgoing && len(options) > 0 && !slices.Contains(options, local) }
+	switch {
+	case current != "" && current != e.Value && !isGone(current):
 		return fmt.Errorf("%q is already mapped to %q", e.Key, current)
-	case !outgoing && len(options) > 0 && !slices.Contains(options, e.Value):
+	case isGone(e.Value):
 		return fmt.Errorf("%q is not an option of %s", e.Value, t.local.Name)
+	case current != "" && isGone(current):
+		if err := d.mapValue(f, true, current, ""); err != nil {
+			return err
+		}
 	}
 	return d.mapValue(f, outgoing, e.Key, e.Value)
 }

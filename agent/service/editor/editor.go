@@ -196,14 +196,23 @@ func (s *Service) lastKnownSchema(ctx context.Context, system System) cachedSche
 	if cached := s.cachedSchema(system); cached.schema != nil {
 		return cached
 	}
+	return s.recentSchema(ctx, system)
+}
+
+// recentSchema is like schema, but waits only briefly for the system. It then returns the last known fields.
+func (s *Service) recentSchema(ctx context.Context, system System) cachedSchema {
 	loaded := make(chan cachedSchema, 1)
 	go func() { loaded <- s.schema(ctx, system, cacheTime) }()
+	var cached cachedSchema
 	select {
-	case cached := <-loaded:
-		return cached
+	case cached = <-loaded:
 	case <-time.After(briefWait):
-		return cachedSchema{}
+		cached = s.cachedSchema(system)
 	}
+	if running := s.env.System(system.Header.System()); cached.schema == nil && running != nil {
+		cached.schema = running.Schema.Load()
+	}
+	return cached
 }
 
 // EditDraft applies the edits that it can, and describes the result. It ignores the draft and the

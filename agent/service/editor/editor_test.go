@@ -248,8 +248,8 @@ func TestDraftCannotReadOtherFiles(t *testing.T) {
 
 func TestAddValue(t *testing.T) {
 	f := newFixture(t)
-	choices, err := f.GetValueChoices(t.Context(), &adminv1.GetValueChoicesRequest{System: "desk", Field: "priority", Outgoing: true})
-	if err != nil || len(choices.Choices) != 3 {
+	choices, err := f.ValueChoices(t.Context(), "desk", "priority", true)
+	if err != nil || len(choices.Values) != 3 {
 		t.Errorf("got %v, %v", choices, err)
 	}
 	for _, c := range []struct {
@@ -283,11 +283,22 @@ func TestAddValue(t *testing.T) {
 	f.wantFile("people.yaml", peopleText+"  \"kim@acme.example\": [kim2, kim]\n")
 }
 
+func TestAddValueReplacesAnOptionThatIsGone(t *testing.T) {
+	for target, want := range map[string]string{"Urgent": "high: Urgent", "Low": "high: {write: Low}"} {
+		f := newFixture(t)
+		f.write("all.yaml", before+strings.Replace(document, "High}", "Deleted}", 1)+after)
+		resp := f.edit(nil, admin.AddValue("desk", "priority", false, "high", target).Bindings[0].Edits...)
+		if len(resp.RejectedEdits)+len(resp.Errors) > 0 || !strings.Contains(resp.Source, want) || strings.Contains(resp.Source, "Deleted") {
+			t.Errorf("got %v and %v with\n%s", resp.RejectedEdits, resp.Errors, resp.Source)
+		}
+	}
+}
+
 func TestReadOnlyIsReportedBeforeAnEdit(t *testing.T) {
 	f := newFixture(t)
 	want := func(reason string) {
 		t.Helper()
-		choices, err := f.GetValueChoices(t.Context(), &adminv1.GetValueChoicesRequest{System: "desk", Field: "priority"})
+		choices, err := f.ValueChoices(t.Context(), "desk", "priority", false)
 		if got := f.edit(nil).Mapping.ReadOnly; err != nil || got != reason || choices.ReadOnly != reason {
 			t.Errorf("got %q and %q (%v), want %q", got, choices.GetReadOnly(), err, reason)
 		}

@@ -44,9 +44,9 @@ func TestBundleHasNoCanaries(t *testing.T) {
 	globex.System.Edit(copied, "title", "canary at globex")
 	await(t, globex.Agent, "canary at globex", "record", "trace", copied)
 	await(t, acme.Agent, "", "agent", "resume", "tracker")
-	await(t, acme.Agent, "canary at", "conflicts", "--json")
+	await(t, acme.Agent, "canary at", "inbox", "--json")
 	acme.System.Edit(key, "priority", "Highest")
-	await(t, acme.Agent, "Highest", "holds", "show", "--json")
+	await(t, acme.Agent, "Highest", "inbox", "--all", "--json")
 	await(t, acme.Agent, "", "agent", "pause", "tracker", "--reason", "canary reason")
 	rig.WriteFile(t, filepath.Join(globex.Agent.Dir, "bindings", "tracker.yaml"), strings.Replace(rig.PairBinding, "new: To Do", "canary: To Do", 1))
 	await(t, globex.Agent, "canary", "agent", "reload")
@@ -75,7 +75,7 @@ func TestBundleHasNoCanaries(t *testing.T) {
 		}
 	}
 	check(acme.Agent, "agent", map[string]string{
-		"status.json": `(?s)"conflicts": 1.*"pause"`, "holds.json": `(?s)"code": "\w+\.\w+".*"field": "priority"`, "pacts.json": "PACT_STATE_ACTIVE",
+		"status.json": `(?s)"conflicts": 1.*"pause"`, "inbox.json": `(?s)"code": "\w+\.\w+".*"name": "priority"`, "pacts.json": "PACT_STATE_ACTIVE",
 		"metrics.txt": "entente_agent_", "goroutines.txt": "Supervisor", "heap.pprof": "inuse_space", "config.json": `"jira"`,
 		"doctor.json": "system tracker", "log.jsonl": "agent started", "version.json": "protocol",
 	})

@@ -28,7 +28,7 @@ const (
 	single   = "cd ~/sync; entente "
 )
 
-const diagnose = packaged + "status; " + packaged + "holds; " + single + "status; entente holds; entente conflicts; " +
+const diagnose = packaged + "status; " + packaged + "inbox; " + single + "status; entente inbox --all -o wide; " +
 	"sudo journalctl --no-pager -n 120 _COMM=entente + UNIT=entente-agent.service + UNIT=entente-hub.service + USER_UNIT=entente.service"
 
 // machine has two independent installations. The package's hub and agent sync two PostgreSQL databases, and the service

@@ -166,8 +166,8 @@ func (c *conversation) verify(agents ...*rig.Server) {
 	c.t.Helper()
 	for _, agent := range agents {
 		agent.Entente("verify")
-		await(c.t, agent, "no holds", "holds", "ls")
-		await(c.t, agent, "no conflicts", "conflicts", "ls")
+		await(c.t, agent, "Nothing needs you", "inbox", "--all", "--kind=change,approval", "-o=wide")
+		await(c.t, agent, "Nothing needs you", "inbox", "--kind=conflict")
 		c.t.Log(agent.Entente("status"))
 	}
 	c.await()

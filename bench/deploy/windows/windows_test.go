@@ -143,7 +143,7 @@ func TestWindowsService(t *testing.T) {
 
 	w.expect(dir, 0, "is stopped", "agent service stop")
 	w.awaitEvent(`agent stopped`)
-	w.expect(dir, 3, "admin.not_running", "holds")
+	w.expect(dir, 3, "admin.not_running", "inbox")
 
 	// Wine does not notice when a service is killed, so the crash happens in a terminal.
 	acme.Start()
@@ -159,7 +159,7 @@ func TestWindowsService(t *testing.T) {
 	w.expect(dir, 0, "MiB free", "doctor --check store")
 	w.expect(dir, 0, `^wrote bundle.zip\s*$`, "debug bundle bundle.zip")
 	w.expect(dir, 0, "removed service", "agent service uninstall")
-	w.expect(dir, 3, "admin.not_running", "holds")
+	w.expect(dir, 3, "admin.not_running", "inbox")
 }
 
 func exists(path string) bool {

@@ -51,7 +51,7 @@ func TestAdministratorGuides(t *testing.T) {
 			}
 			selectContext(d.terminal, "globex", strings.TrimPrefix(d.globex, " --socket "))
 		},
-		"the other copy is held": func() { d.terminal.Await("entente holds ls", `record\.merged `) },
+		"the other copy is held": func() { d.terminal.Await("entente inbox -o wide", `record\.merged `) },
 	})
 }
 
@@ -67,7 +67,9 @@ func (d *demo) edit(number, field, text string) {
 	d.tracker.Edit(d.tracker.Await(`"Number":"`+number+`"`), page.Fields{field: text})
 }
 
-func (d *demo) awaitNone(list string) { d.terminal.Await("entente "+list+" ls --json", `(?m)^\[\]$`) }
+func (d *demo) awaitNone(kind string) {
+	d.terminal.Await("entente inbox --kind "+kind+" --json", `(?m)^\[\]$`)
+}
 
 func (d *demo) runHoldsAndBrakes() {
 	d.page.Run(page.Hooks{
@@ -86,19 +88,16 @@ func (d *demo) runHoldsAndBrakes() {
 			d.edit("OPS-3", "priority", "Medium")
 			d.terminal.Await("entente record why OPS-3 priority", `is "normal"`)
 			d.awaitIdle()
-			d.terminal.Await("entente holds show", `OPS-4 +priority +value\.unmapped`)
+			d.terminal.Await("entente inbox show value.unmapped", `OPS-4 in `)
 		},
 		"a script creates 48 tickets": func() {
-			d.awaitNone("holds")
+			d.awaitNone("change")
 			for i := range 48 { // the limit is 40, and Acme has shared 2
 				d.tracker.Create(page.Fields{"title": fmt.Sprint("from a script ", i)})
 			}
 		},
-		"a release would work": func() {
-			find(d.t, d.terminal.Run("entente brakes release jira create_out --dry-run"), "would release 10 changes")
-		},
 		"the tickets are shared": func() {
-			d.awaitNone("brakes")
+			d.awaitNone("change,approval --all")
 			d.terminal.Await("entente status"+d.globex, `servicenow +52 +0 +0 `)
 		},
 	})
@@ -106,8 +105,8 @@ func (d *demo) runHoldsAndBrakes() {
 
 func (d *demo) runConflictsAndUndo() {
 	awaitAtBothSites := func(state string) {
-		d.terminal.Await("entente conflicts ls --all", state)
-		d.terminal.Await("entente conflicts ls --all"+d.globex, state)
+		d.terminal.Await("entente inbox --kind conflict", state)
+		d.terminal.Await("entente inbox --kind conflict"+d.globex, state)
 	}
 	awaitTitle := func(title string) {
 		d.tracker.Await(`"title":"` + regexp.QuoteMeta(title))
@@ -123,12 +122,11 @@ func (d *demo) runConflictsAndUndo() {
 			d.desk.Edit(d.desk.Await("Export times out"), page.Fields{"title": "Export is slow (Globex)"})
 			d.terminal.Await("entente record why OPS-1 title", `is "Export is slow \(Globex\)"`)
 			d.terminal.Run("entente agent resume jira")
-			awaitAtBothSites(" open ")
+			awaitAtBothSites("on both sides at once")
 			awaitTitle("Export is slow (Globex)")
-			d.page.Set("acme/main/117853162266490#108", find(d.t, d.terminal.Run("entente conflicts ls --json"), `"op": "(.*)"`))
 		},
 		"the conflict is resolved at both sites": func() {
-			awaitAtBothSites(" resolved ")
+			awaitAtBothSites("Nothing needs you")
 			awaitTitle("Export is slow (Acme)")
 		},
 		"the history is short": func() { d.page.Set("as-of 1h", "as-of 1ms") },
@@ -144,7 +142,7 @@ func (d *demo) runChangeABinding() {
 	d.page.Run(page.Hooks{
 		"OPS-3 has the priority Lowest again": func() {
 			d.edit("OPS-3", "priority", "Lowest")
-			d.terminal.Await("entente holds show", `OPS-3 +priority +value\.unmapped`)
+			d.terminal.Await("entente inbox show value.unmapped", `OPS-3 in `)
 			d.awaitIdle()
 		},
 		"version 2 is in effect": func() {

@@ -61,7 +61,7 @@ func TestSalesAndMarketing(t *testing.T) {
 	if a, b := contacts.Rows(), members.Rows(); len(a) != 3 || len(b) != 3 {
 		t.Errorf("want three people in each system, got %v and %v", a, b)
 	}
-	p.Terminal("main").Await("entente holds", "no holds")
+	p.Terminal("main").Await("entente inbox --all --kind change,approval -o wide", "Nothing needs you")
 	checkOperatorCommands(t, p.Terminal("main"), salesforce, adaContact)
 }
 
@@ -79,7 +79,7 @@ func checkOperatorCommands(t *testing.T, sales *page.Terminal, salesforce page.S
 	sales.Await("entente record sync Engines", "salesforce-crm-company: .* was refreshed")
 	sales.Await("entente record why Engines email", `record type company of sync crm has no field "email"`)
 	sales.Await("entente record trace alan@example.com --field consent", "unsubscribed")
-	for _, command := range []string{"record trace alan@example.com", "record why alan@example.com consent", "conflicts --all"} {
+	for _, command := range []string{"record trace alan@example.com", "record why alan@example.com consent", "inbox --all --json"} {
 		if out := sales.Run("entente " + command); strings.Contains(out, "1970-01-01") {
 			t.Errorf("%s shows the stamp of an opt-in as its time:\n%s", command, out)
 		}
@@ -101,5 +101,5 @@ func checkOperatorCommands(t *testing.T, sales *page.Terminal, salesforce page.S
 	sales.Await("entente status", "yes .* crm@2")
 	sales.Await("entente record merge Engines countess@example.com", "type company cannot be merged with one of type contact")
 	confirm("entente record merge Engines " + duplicate.Key)
-	sales.Await("entente holds", "salesforce-crm-company +record.merged")
+	sales.Await("entente inbox --all --kind change,approval -o wide", "salesforce-crm-company +record.merged")
 }

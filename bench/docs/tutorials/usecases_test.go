@@ -54,10 +54,10 @@ func TestTwoServiceDesks(t *testing.T) {
 	desk.Edit(desk.Await(title), page.Fields{"priority": "Lowest", "comment": "Waiting for the carrier"})
 	serviceNow.Await("Waiting for the carrier", `"priority":"1 - Critical"`)
 	desk.Await(`Lowest[^}]*"Internal":true`)
-	globex.Await("entente holds", `value.unmapped +priority .* HELP-2 +no counterpart for priority "Lowest"`)
+	globex.Await("entente inbox show value.unmapped", `(?s)is paired with “Lowest”.*HELP-2`)
 	globex.Write(file, strict)
 	serviceNow.Await(title, `"priority":"4 - Low"`)
-	globex.Await("entente holds", "no holds")
+	globex.Await("entente inbox --all --kind change,approval -o wide", "Nothing needs you")
 }
 
 func TestProviderToCustomers(t *testing.T) {

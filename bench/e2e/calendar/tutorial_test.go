@@ -21,5 +21,5 @@ func TestTutorial(t *testing.T) {
 			}
 		},
 	})
-	p.Terminal("acme").Await("entente holds", "no holds")
+	p.Terminal("acme").Await("entente inbox --all --kind change,approval -o wide", "Nothing needs you")
 }

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
@@ -21,6 +22,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/hubtest"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -351,9 +353,9 @@ func retryHolds(t *testing.T, c *rig.Company) {
 		t.Fatalf("holds: %v, %v", holds, err)
 	}
 	for _, h := range holds {
-		if _, err := c.Admin().ResolveHolds(t.Context(), &adminv1.ResolveHoldsRequest{
-			Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: &adminv1.HoldFilter{System: h.System, Record: h.Record, Field: h.Field},
-		}); err != nil {
+		if _, err := c.Admin().ResolveInboxItem(t.Context(), &adminv1.ResolveInboxItemRequest{
+			Id: h.Item, Action: admin.Retry, Records: []string{h.Record},
+		}); err != nil && adminrpc.CodeOf(err) != admin.CodeNoItem { // one retry covers all elements of a set
 			t.Fatal(err)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/health/notify"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
@@ -88,7 +89,7 @@ func TestNotifications(t *testing.T) {
 	}
 	stop := start()
 	defer func() { stop() }()
-	expect("warning: system tracker: 20 stopped changes (create.refused)")
+	expect("warning: Tracker refused to create 20 tickets")
 	rig.Until(t, "the delivery is stored", func() bool {
 		stored, _ := os.ReadFile(filepath.Join(dir, "notifications-slack.json"))
 		return strings.Contains(string(stored), "reported")
@@ -99,15 +100,15 @@ func TestNotifications(t *testing.T) {
 	globex.Run()
 
 	status.Store(http.StatusOK)
-	if _, err := globex.Admin().ResolveHolds(t.Context(), &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: &adminv1.HoldFilter{Code: "create.refused"}}); err != nil {
+	if _, err := globex.Admin().ResolveItems(t.Context(), "create.refused", &adminv1.ResolveInboxItemRequest{Action: admin.Retry}); err != nil {
 		t.Fatal(err)
 	}
-	expect("cleared: system tracker: ")
+	expect("cleared: Tracker refused")
 	rig.Until(t, "20 writes", func() bool { return globex.Status().Systems[0].Written >= 20 })
 
 	status.Store(http.StatusUnauthorized)
 	acme.Retitle("private title 1", "private edit")
-	expect("critical: tracker: authentication failed (HTTP 401)")
+	expect("critical: Tracker no longer accepts")
 	status.Store(http.StatusOK)
-	expect("cleared: tracker: authentication failed")
+	expect("cleared: Tracker no longer accepts")
 }

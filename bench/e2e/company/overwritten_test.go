@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -36,7 +37,7 @@ func TestRevertedValueIsListedAndRestoredAtItsSiteOnly(t *testing.T) {
 		t.Fatalf("acme lists %v, globex %v", found, list(globex))
 	}
 	c := found[0]
-	if _, err := acme.Admin().RestoreConflict(t.Context(), &adminv1.RestoreConflictRequest{Record: c.Record, Field: c.Field, Op: c.Loser.Op, CurrentOp: c.Current.Op}); err != nil {
+	if _, err := acme.Admin().ResolveInboxItem(t.Context(), &adminv1.ResolveInboxItemRequest{Id: c.Item, Action: admin.Restore, Records: []string{c.Record}, Revision: c.Current.Op}); err != nil {
 		t.Fatal(err)
 	}
 	rig.Until(t, "the restore", func() bool { return hasTitle(acme, "VIP: Printer") && hasTitle(globex, "VIP: Printer") })

@@ -3,6 +3,7 @@
 package company_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,13 +31,14 @@ func awaitUnapplied(t *testing.T, c *rig.Company, want ...string) {
 		}
 	}()
 	rig.Until(t, fmt.Sprintf("the unapplied changes are %q", want), func() bool {
-		list, err := c.Admin().ListUnapplied(t.Context(), &adminv1.ListUnappliedRequest{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		items, _ := c.Admin().FindItems(t.Context(), admin.CodePartnerUnapplied, true) // it fails if there are none
 		got = nil
-		for _, u := range list.Changes {
-			got = append(got, strings.Join([]string{u.Partner, u.Number, admin.ChangeText(u), strings.TrimPrefix(u.Reason.String(), "UNAPPLIED_REASON_")}, " "))
+		for _, item := range items {
+			page, _ := c.Admin().GetInboxItem(t.Context(), &adminv1.GetInboxItemRequest{Id: item.Id, All: true}) // it may be gone by now
+			for _, r := range page.GetRecords() {
+				change, reason := cmp.Or(r.Field.GetName(), "(new record)"), strings.TrimPrefix(r.Unapplied.String(), "UNAPPLIED_REASON_")
+				got = append(got, strings.Join([]string{item.Instance, cmp.Or(r.Copies...).GetNumber(), change, reason}, " "))
+			}
 		}
 		slices.Sort(got)
 		return slices.Equal(got, want)
@@ -74,11 +76,12 @@ func TestSenderSeesWhatThePartnerHasNotApplied(t *testing.T) {
 		{"REFUSED", fail(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassDenied, Calls: writes}), func(t *testing.T, c *rig.Company) {
 			c.System.SetFaults()
 			// The agent's own retries may close the holds first.
-			_, err := c.Admin().ResolveHolds(t.Context(), &adminv1.ResolveHoldsRequest{
-				Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: &adminv1.HoldFilter{System: "tracker"},
-			})
-			if err != nil && adminrpc.CodeOf(err) != "hold.unknown" {
-				t.Fatal(err)
+			holds, _ := c.Admin().Holds(t.Context(), nil)
+			for _, h := range holds {
+				_, err := c.Admin().ResolveInboxItem(t.Context(), &adminv1.ResolveInboxItemRequest{Id: h.Item, Action: admin.Retry, All: true})
+				if err != nil && adminrpc.CodeOf(err) != admin.CodeNoItem {
+					t.Fatal(err)
+				}
 			}
 		}},
 		{"SYSTEM_DOWN", fail(memory.Fault{Kind: memory.Unauthenticated}), heal},

@@ -69,7 +69,7 @@ func writePair(t *testing.T, r release) {
 
 	globex.System.Comment(keyOf(globex, "talk"), "answer")
 	acme.System.Edit(held, "priority", "Highest")
-	awaitOutput(t, acme.Agent, "value.unmapped", "holds", "ls")
+	awaitOutput(t, acme.Agent, "value.unmapped", "inbox", "--all", "--kind=change,approval", "-o=wide")
 	must(t, hub.Stop(rig.Timeout))
 	acme.System.Edit(conflict, "description", "by acme")
 	awaitOutput(t, acme.Agent, "by acme", "record", "trace", conflict)
@@ -78,7 +78,7 @@ func writePair(t *testing.T, r release) {
 	hub.Start()
 	awaitTickets(t, globex.System, syncedTickets...)
 	awaitTickets(t, acme.System, atAcme(syncedTickets)...)
-	awaitOutput(t, acme.Agent, "by acme", "conflicts", "ls", "--json")
+	awaitOutput(t, acme.Agent, "by acme", "inbox", "--json")
 	writeBackupAndTokens(t, hub, acme.Agent)
 
 	must(t, globex.Agent.Stop(rig.Timeout))
@@ -147,7 +147,7 @@ func testPairContinues(t *testing.T, r release) {
 	p.start()
 	awaitTickets(t, p.globex.System, finalTickets...)
 	p.acme.System.Start()
-	wantText(t, p.acme.Agent.Entente("holds", "ls"), "value.unmapped")
+	wantText(t, p.acme.Agent.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"), "value.unmapped")
 	wantText(t, p.acme.Agent.Entente("audit"), "join")
 	p.checkSyncs(t)
 	wantText(t, p.acme.Agent.Entente("pact", "list"), "tickets")
@@ -173,7 +173,7 @@ func (p pair) start() {
 
 // checkSyncs makes new edits on both sides, and checks that the agents have written nothing else.
 func (p pair) checkSyncs(t *testing.T) {
-	awaitOutput(t, p.acme.Agent, "by acme", "conflicts", "ls", "--json")
+	awaitOutput(t, p.acme.Agent, "by acme", "inbox", "--json")
 	p.acme.System.Edit(keyOf(p.acme, "held"), "priority", "High")
 	p.globex.System.Comment(keyOf(p.globex, "from globex"), "new")
 	want := slices.Clone(finalTickets)

@@ -186,8 +186,8 @@ func awaitEqual(t *testing.T, stage string, tables []*table, a, b *site) {
 		compared := time.Now()
 		c := compare(tables, a, b)
 		if c.differing == 0 {
-			holds := a.report("holds") + b.report("holds")
-			if strings.Count(holds, "no holds") == 2 {
+			holds := a.reportHolds() + b.reportHolds()
+			if strings.Count(holds, "Nothing needs you") == 2 {
 				t.Logf("%s: %d tables, %d rows, %d cells, 0 differing, 0 holds, after %.0f s", stage, len(tables), c.rows, c.cells, time.Since(began).Seconds())
 				return
 			}
@@ -197,7 +197,7 @@ func awaitEqual(t *testing.T, stage string, tables []*table, a, b *site) {
 		}
 		if time.Since(progress) > patience {
 			t.Fatalf("%s: %d of %d cells differ\n%s\n%.6000s\n%.6000s", stage, c.differing, c.cells, strings.Join(c.examples, "\n"),
-				a.report("holds")+a.report("status"), b.report("holds")+b.report("status"))
+				a.reportHolds()+a.report("status"), b.reportHolds()+b.report("status"))
 		}
 		time.Sleep(max(300*time.Millisecond, 2*time.Since(compared)))
 	}
@@ -208,7 +208,7 @@ func (s *site) await(what, want string, get func() string) {
 	s.t.Helper()
 	for began := time.Now(); get() != want; time.Sleep(500 * time.Millisecond) {
 		if time.Since(began) > patience {
-			s.t.Fatalf("site %s: %s: got %q, want %q\n%s", s.name, what, get(), want, s.report("holds")+s.report("status"))
+			s.t.Fatalf("site %s: %s: got %q, want %q\n%s", s.name, what, get(), want, s.reportHolds()+s.report("status"))
 		}
 	}
 }

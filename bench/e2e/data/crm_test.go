@@ -72,7 +72,7 @@ func copyCRM(t *testing.T, d simkit.Definition, objects, kind string, connect se
 		t.Helper()
 		rig.Eventually(t, from, func() error {
 			if n := db.count(names.Replace(from)); n != 1 {
-				return fmt.Errorf("%d rows\n%s%s", n, crm.report("holds"), db.report("holds"))
+				return fmt.Errorf("%d rows\n%s%s", n, crm.reportHolds(), db.reportHolds())
 			}
 			return nil
 		})
@@ -93,7 +93,7 @@ func copyCRM(t *testing.T, d simkit.Definition, objects, kind string, connect se
 				people[r.Fields["last_name"].AsText()] += companies[r.Fields["company"].AsText()]
 			}
 		})
-		if holds := crm.report("holds") + db.report("holds"); people["King"] != "O'Neil & Sons" || people["Turing"] != "Bletchley" || strings.Count(holds, "no holds") != 2 {
+		if holds := crm.reportHolds() + db.reportHolds(); people["King"] != "O'Neil & Sons" || people["Turing"] != "Bletchley" || strings.Count(holds, "Nothing needs you") != 2 {
 			return fmt.Errorf("the contacts are %v\n%s", people, holds)
 		}
 		return nil

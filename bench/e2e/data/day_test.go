@@ -107,7 +107,7 @@ func (l *ledger) await(a, b *site, tables ...string) {
 func wantNoAlert(s *site) {
 	s.t.Helper()
 	if log := s.agent.Log(); strings.Contains(log, brakeEngaged) || strings.Contains(log, "opened a hold") {
-		s.t.Fatalf("a person was needed:\n%s%s%s", s.report("brakes"), s.report("holds"), s.agent.LogTail())
+		s.t.Fatalf("a person was needed:\n%s%s", s.reportHolds(), s.agent.LogTail())
 	}
 }
 

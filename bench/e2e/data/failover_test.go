@@ -241,7 +241,7 @@ func TestFailoverWhileBothSidesKeepWriting(t *testing.T) {
 				f.awaitLedgers(apps)
 				awaitEqual(f.t, "after the failover", f.tables, f.a, f.b)
 				for _, s := range agentsOf(f.a, f.b) {
-					wantText(f.t, s.report("brakes"), "no brake")
+					s.awaitBrakes()
 				}
 				f.t.Logf("the ledgers have %d and %d rows, and no write is undone", len(apps[0].ledger), len(apps[1].ledger))
 			})
@@ -262,7 +262,7 @@ func TestShortFailoverNeedsNoPerson(t *testing.T) {
 }
 
 func TestFailoverAsksOnlyAboutMissedDeletes(t *testing.T) {
-	for answer, rows := range map[string]int{"discard": 0, "release": 1} {
+	for answer, rows := range map[string]int{"reject": 0, "approve": 1} {
 		t.Run(answer, func(t *testing.T) {
 			forEachFailover(t, onOneAgent, func(f *failover) {
 				f.miss(`DELETE FROM orders WHERE id IN (1, 2); UPDATE orders SET here = 'missed' WHERE id = 5`, `DELETE FROM orders WHERE id IN (3, 4)`)
@@ -271,7 +271,7 @@ func TestFailoverAsksOnlyAboutMissedDeletes(t *testing.T) {
 				f.a.exec(`UPDATE orders SET here = 'later' WHERE id = 4`)
 				f.awaitCounts(map[string]int{"here = 'later'": 3, "here = 'missed'": 1})
 				f.a.awaitOutput("lacks 2 synced changes", 1, "status")
-				f.a.entente("brakes", answer, "--all", "restored")
+				f.a.entente("inbox", "resolve", "brake.restored", answer)
 				f.awaitCounts(map[string]int{"id = 1": rows, "id = 3": rows})
 				f.wantInSync()
 				f.awaitCounts(map[string]int{"here = 'later'": 3, "here = 'missed'": 1})
@@ -281,7 +281,7 @@ func TestFailoverAsksOnlyAboutMissedDeletes(t *testing.T) {
 }
 
 func TestNoAnswerAboutAMassChangeUndoesLaterWrites(t *testing.T) {
-	for answer, missed := range map[string]int{"discard": 196, "release": 0} {
+	for answer, missed := range map[string]int{"reject": 196, "approve": 0} {
 		t.Run(answer, func(t *testing.T) {
 			forEachFailover(t, onOneAgent, func(f *failover) {
 				f.miss(`UPDATE orders SET here = 'missed'`, `SELECT`)
@@ -292,7 +292,7 @@ func TestNoAnswerAboutAMassChangeUndoesLaterWrites(t *testing.T) {
 				later := map[string]int{"here = 'later'": 3, "there = 'later'": 2, "id = 4": 0}
 				f.awaitCounts(later)
 				f.a.awaitOutput("lacks 196 synced changes", 1, "status")
-				f.a.entente("brakes", answer, "--all", "restored")
+				f.a.entente("inbox", "resolve", "brake.restored", answer)
 				f.awaitCounts(map[string]int{"here = 'missed'": missed})
 				awaitEqual(f.t, "after the answer", f.tables, f.a, f.b)
 				f.awaitCounts(later)
@@ -306,7 +306,7 @@ func TestTableThatIsEmptiedAfterAFailoverIsGuarded(t *testing.T) {
 	f := newFailover(t, postgres, onOneAgent)
 	f.miss(`UPDATE orders SET here = 'missed' WHERE id = 1`, `SELECT`)
 	f.a.exec(`DELETE FROM orders`)
-	f.a.awaitOutput("delete_out  200", 1, "brakes")
+	f.a.awaitOutput("200 rows were deleted", 1, "inbox", "--kind=approval")
 	f.b.awaitOrders(200, "true")
 }
 

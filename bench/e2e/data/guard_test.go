@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-var alwaysAllow = regexp.MustCompile(`to release, and not be asked again: entente (.*)`)
+var alwaysAllow = regexp.MustCompile(`entente (inbox resolve \w+ always --confirm \w+)`)
 
 func TestMassEditTowardAPartner(t *testing.T) {
 	t.Parallel()
@@ -27,9 +27,9 @@ func TestMassEditTowardAPartner(t *testing.T) {
 	a.exec("UPDATE scores SET y = 1 WHERE id = 7")
 	b.awaitCount(1, "scores WHERE y = 1")
 	b.awaitCount(rows, "scores WHERE x = 0")
-	a.awaitOutput("--always-allow", 1, "status")
+	a.awaitOutput("allow them from now on", 1, "status")
 	if *transcript {
-		t.Log(a.report("status"), a.report("holds"))
+		t.Log(a.report("status"), a.reportHolds())
 	}
 	a.exec("UPDATE scores SET x = 0")
 	a.awaitBrakes()
@@ -38,9 +38,8 @@ func TestMassEditTowardAPartner(t *testing.T) {
 	approve := func(flags func(preview string) []string) {
 		t.Helper()
 		for began := time.Now(); time.Since(began) < patience; time.Sleep(10 * time.Millisecond) {
-			brakes, err := a.agent.API().Brakes(t.Context())
-			if must(t, err); len(brakes) > 0 {
-				a.entente(flags(a.entente("brakes", "show", brakes[0].System, "change_out"))...)
+			if len(a.brakes()) > 0 {
+				a.entente(flags(a.entente("inbox", "show", "brake.change_out"))...)
 				return
 			}
 		}
@@ -48,7 +47,7 @@ func TestMassEditTowardAPartner(t *testing.T) {
 	}
 	a.exec("UPDATE scores SET x = 2")
 	approve(func(preview string) []string {
-		return strings.Fields(strings.TrimSuffix(alwaysAllow.FindStringSubmatch(preview)[1], "--always-allow"))
+		return strings.Fields(strings.Replace(alwaysAllow.FindStringSubmatch(preview)[1], "always", "approve", 1))
 	})
 	awaitEqual(t, "one approval", tables, a, b)
 
@@ -100,7 +99,7 @@ func TestOnlyRealLoopsAreStopped(t *testing.T) {
 	}
 	a.awaitBrakes("crossed sync_loop 1", "same sync_loop 1")
 	if *transcript {
-		t.Log(a.report("status"), a.report("holds", "show"))
+		t.Log(a.report("status"), a.reportHolds())
 	}
 	before := a.contents(tables, false)["same"]
 	for _, stop := range stops {

@@ -33,7 +33,7 @@ func (s *site) awaitCount(n int, from string) {
 		if now := s.number("SELECT count(*) FROM %s", from); now != last {
 			last, progress = now, time.Now()
 		} else if time.Since(progress) > patience {
-			s.t.Fatalf("%s has %d of %d rows\n%.6000s", from, last, n, s.report("holds")+s.report("status"))
+			s.t.Fatalf("%s has %d of %d rows\n%.6000s", from, last, n, s.reportHolds()+s.report("status"))
 		}
 	}
 }

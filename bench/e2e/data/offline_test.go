@@ -36,8 +36,8 @@ func TestChangesWhileStopped(t *testing.T) {
 	b.exec("INSERT INTO orders VALUES (1, 'PARIS')")
 	a.agent.Up()
 
-	a.awaitOutput("check column customer", 1, "holds", "show", "--json")
-	wantText(t, a.report("holds", "show"), "the row with id 1: ")
+	a.awaitOutput("check column customer", 1, "inbox", "--all", "--json")
+	wantText(t, a.report("inbox", "--all", "--json"), `"title": "id 1"`)
 	for range 20 {
 		if len(a.query("SELECT id FROM orders")) > 0 {
 			t.Error("the order was inserted without its customer")
@@ -57,7 +57,7 @@ func TestChangesWhileStopped(t *testing.T) {
 	a.exec("INSERT INTO t0 VALUES (3, 'here')")
 	b.exec("INSERT INTO t0 VALUES (3, 'there')")
 	a.agent.Up()
-	a.awaitOutput("key.collision", 1, "holds")
+	a.awaitOutput("key.collision", 1, "inbox", "--all", "--kind=change,approval", "-o=wide")
 	if out := a.report("verify", "--json"); strings.Count(out, `"key.collision"`) < 2 || strings.Contains(out, "working on it") {
 		t.Errorf("verify does not name the collision as the cause for both rows:\n%s", out)
 	}

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 func TestStaleStoreRecoversFromThePosition(t *testing.T) {
@@ -32,7 +34,7 @@ func TestLostStoreMergesNoRowsAndForgetsNoErasure(t *testing.T) {
 		l.acme.awaitOutput("accepted", 1, "record", "trace", "50")
 		l.globex.agent.Up()
 		l.wantRows(map[int]string{9: "none", 60: "none"})
-		l.globex.awaitOutput("key.collision", 1, "holds")
+		l.globex.awaitOutput("key.collision", 1, "inbox", "--all", "--kind=change,approval", "-o=wide")
 		l.acme.awaitRow("items WHERE id = 50 AND name = 'of acme'")
 		l.globex.awaitRow("items WHERE id = 50 AND name = 'of globex'")
 	})
@@ -46,9 +48,9 @@ func TestLostStoreWithoutAPositionOverwritesNothing(t *testing.T) {
 		l.globex.exec(`UPDATE items SET stock = 9 WHERE id IN (5, 102)`)
 		l.globex.agent.Up()
 		l.wantRows(map[int]string{101: "from acme 0", 102: "first 9"})
-		wantText(l.t, l.globex.entente("conflicts"), " name ")
+		wantText(l.t, rig.Conflicts(l.t, l.globex.agent.API()), " name ")
 		// Nothing shows that these are copies of acme's rows.
-		l.globex.awaitOutput("key.collision", 2, "holds", "ls", "--json")
+		l.globex.awaitOutput("key.collision", 1, "inbox", "--json")
 		l.acme.awaitRow("items WHERE id = 5 AND stock = 0")
 		l.globex.awaitRow("items WHERE id = 5 AND stock = 9")
 		l.globex.awaitRow("items WHERE id = 4 AND name = 'first'")

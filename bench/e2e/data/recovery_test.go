@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // lostStore is two companies that have synced the table items in both directions. The rows below 100 are acme's.
@@ -128,10 +130,10 @@ func (l *lostStore) wantRecovered(want map[int]string) {
 	l.globex.agent.Up()
 	l.wantRows(want)
 	awaitEqual(l.t, "after the loss", l.tables, l.acme, l.globex)
-	wantText(l.t, l.globex.entente("holds"), "no holds")
-	wantText(l.t, l.acme.entente("conflicts"), "no conflicts")
+	wantText(l.t, l.globex.entente("inbox", "--all", "--kind=change,approval", "-o=wide"), "Nothing needs you")
+	wantText(l.t, rig.Conflicts(l.t, l.acme.agent.API()), "no conflicts")
 	// Whether globex's user has also set the name of row 6 is unknown.
-	if conflicts := l.globex.entente("conflicts"); strings.Count(conflicts, " name ") != 1 || strings.Contains(conflicts, " stock ") {
+	if conflicts := rig.Conflicts(l.t, l.globex.agent.API()); strings.Count(conflicts, " name ") != 1 || strings.Contains(conflicts, " stock ") {
 		l.t.Errorf("want one conflict, for the name of row 6:\n%s", conflicts)
 	}
 }

@@ -14,6 +14,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const smallShop = `
@@ -109,19 +112,26 @@ func (s *site) replace(path string) {
 	s.agent.Up()
 }
 
-var brakeLine = regexp.MustCompile(`(?m)^\S+ +\w+-shop-(\S+) +\S+ +(\w+) +(\d+) `)
+// brakes returns a sorted list of "RECORD KIND WAITING". An item of the inbox counts all tables of a restore together.
+func (s *site) brakes() (all []string) {
+	status, _ := s.agent.API().Status(s.t.Context()) // the callers wait for an agent that does not answer
+	for _, system := range status.GetSystems() {
+		for _, kind := range system.ActiveBrakes {
+			holds, _ := s.agent.API().Holds(s.t.Context(), &adminv1.HoldFilter{System: system.System, Code: "brake." + kind})
+			waiting := lists.Filter(holds, func(h *adminv1.Hold) bool { return !h.Quiet && h.Resolution == nil })
+			if _, table, _ := strings.Cut(system.System, "-shop-"); !system.CheckingRestore {
+				all = append(all, fmt.Sprint(table, " ", kind, " ", len(waiting)))
+			}
+		}
+	}
+	slices.Sort(all)
+	return all
+}
 
-// awaitBrakes waits for a sorted list of "RECORD KIND WAITING".
+// awaitBrakes waits for a result of brakes.
 func (s *site) awaitBrakes(want ...string) {
 	s.t.Helper()
-	s.await("brakes", strings.Join(want, ", "), func() string {
-		var got []string
-		for _, m := range brakeLine.FindAllStringSubmatch(s.report("brakes"), -1) {
-			got = append(got, strings.Join(m[1:], " "))
-		}
-		slices.Sort(got)
-		return strings.Join(got, ", ")
-	})
+	s.await("brakes", strings.Join(want, ", "), func() string { return strings.Join(s.brakes(), ", ") })
 }
 
 var polled, noReads = regexp.MustCompile(`"last_poll": *"`), regexp.MustCompile(`"pending_reads": *0\b`)
@@ -168,11 +178,11 @@ func TestRestoreFromDump(t *testing.T) {
 		latest := b.contents(tables, false)
 		a.restore(path)
 		a.awaitBrakes("author restored 3", "post restored 5")
-		if status := a.report("status"); strings.Count(status, "entente brakes discard --all restored") != 1 {
+		if status := a.report("status"); strings.Count(status, "they wait for your decision")+strings.Count(status, "went back in time, and lacks") != 1 {
 			t.Errorf("the status does not name the command once:\n%s", status)
 		}
 		b.wantContents("before the decision", tables, latest)
-		a.entente("brakes", "discard", "--all", "restored")
+		a.entente("inbox", "resolve", "brake.restored", "reject")
 		awaitEqual(t, "brought up to date", tables, a, b)
 		b.wantContents("brought up to date", tables, latest)
 
@@ -184,7 +194,7 @@ func TestRestoreFromDump(t *testing.T) {
 		a.replace(path)
 		a.awaitBrakes("author restored 1", "cart restored 1", "role restored 1")
 		b.wantContents("before the second decision", tables, latest)
-		a.entente("brakes", "release", "--all", "restored")
+		a.entente("inbox", "resolve", "brake.restored", "approve")
 		awaitEqual(t, "the old state is shared", tables, a, b)
 		b.wantContents("the old state is shared", tables, dumped)
 
@@ -224,7 +234,7 @@ func TestDumpFromWhileEntenteWasStopped(t *testing.T) {
 		a.replace(path)
 		a.exec(`UPDATE roles SET name = 'later' WHERE id = 2`)
 		a.awaitBrakes("role restored 1")
-		a.entente("brakes", "discard", "--all", "restored")
+		a.entente("inbox", "resolve", "brake.restored", "reject")
 		awaitEqual(t, "brought up to date", tables, a, b)
 		b.awaitRow("roles WHERE id = 2 AND name = 'later'")
 		b.exec(`UPDATE roles SET name = 'user' WHERE id = 2`)
@@ -250,7 +260,7 @@ func TestRestoreWithinOneCompany(t *testing.T) {
 		latest := other.contents(tables, false)
 		restored.replace(path)
 		a.awaitBrakes("author restored 5")
-		a.entente("brakes", "discard", "--all", "restored")
+		a.entente("inbox", "resolve", "brake.restored", "reject")
 		awaitEqual(t, "brought up to date", tables, a, b)
 		other.wantContents("brought up to date", tables, latest)
 		restored.administer(a.entente("binding", "prepare", "--from", restored.name, "--pact", "shop"))
@@ -283,12 +293,12 @@ func TestRestoreOfAWholeSchema(t *testing.T) {
 				a.restore(path)
 			}
 			a.await("brakes that no longer change", "true", func() string {
-				before := a.report("brakes")
+				before := strings.Join(a.brakes(), ", ")
 				time.Sleep(15 * time.Second) // missing rows are held after five seconds
-				return strconv.FormatBool(strings.Contains(before, "restored") && a.report("brakes") == before)
+				return strconv.FormatBool(strings.Contains(before, "restored") && strings.Join(a.brakes(), ", ") == before)
 			})
 			b.wantContents("before the decision", tables, latest)
-			a.entente("brakes", "discard", "--all", "restored")
+			a.entente("inbox", "resolve", "brake.restored", "reject")
 			awaitEqual(t, "brought up to date", tables, a, b)
 			b.wantContents("brought up to date", tables, latest)
 			a.administer(a.entente("binding", "prepare", "--from", a.name, "--pact", "shop"))
@@ -305,7 +315,7 @@ func TestEmptiedTablesAreFilledFromThePartner(t *testing.T) {
 		before := b.contents(tables, false)
 		a.exec(`DELETE FROM posts; DELETE FROM authors`)
 		a.awaitBrakes("author delete_out 6", "post delete_out 5")
-		a.entente("brakes", "discard", "--all", "delete_out")
+		a.entente("inbox", "resolve", "brake.delete_out", "reject")
 		awaitEqual(t, "discard", tables, a, b)
 		b.wantContents("discard", tables, before)
 		a.exec(`UPDATE authors SET name = 'Al' WHERE id = 1`)
@@ -327,7 +337,7 @@ func TestSmallTableIsEmptied(t *testing.T) {
 		}
 		a.awaitBrakes(want...)
 		b.wantContents("before the decision", tables, before)
-		a.entente("brakes", "release", "--all", "delete_out")
+		a.entente("inbox", "resolve", "brake.delete_out", "approve")
 		awaitEqual(t, "release", tables, a, b)
 	})
 }

@@ -163,7 +163,7 @@ func TestNoValueIsRoundedOrCut(t *testing.T) {
 		if b.count("t") != 1 || b.count("t WHERE total = 1") != 1 {
 			t.Fatalf("the narrow columns have got values: %v", b.query("SELECT id FROM t"))
 		}
-		wantText(t, a.report("holds"), "widen the column")
+		wantText(t, a.reportHolds(), "widen the column")
 
 		alter(b, wide...)
 		insert(20)

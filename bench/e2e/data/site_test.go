@@ -232,7 +232,7 @@ func (s *site) awaitLinked(rows int) {
 			linked, progress = now, time.Now()
 		}
 		if time.Since(progress) > patience {
-			s.t.Fatalf("site %s has linked %d of %d rows\n%.6000s", s.name, linked, rows, s.report("holds")+s.report("status"))
+			s.t.Fatalf("site %s has linked %d of %d rows\n%.6000s", s.name, linked, rows, s.reportHolds()+s.report("status"))
 		}
 	}
 	s.t.Logf("site %s has linked %d rows, after %.0f s", s.name, rows, time.Since(began).Seconds())
@@ -257,4 +257,9 @@ func (s *site) query(format string, args ...any) (all [][]*string) {
 	}
 	must(s.t, cmp.Or(err, rows.Err()))
 	return all
+}
+
+// reportHolds returns the changes that wait in the inbox, including those that need no action yet.
+func (s *site) reportHolds() string {
+	return s.report("inbox", "--all", "--kind=change,approval", "-o=wide")
 }

@@ -152,7 +152,7 @@ func (r *run) observeAgents() (busy bool) {
 		holds, err := c.API.Holds(r.Context(), nil)
 		must(err)
 		for _, h := range holds {
-			if id := c.Name + h.GetId(); h.GetQuiet() {
+			if id := c.Name + h.GetSystem() + h.GetRecord() + h.GetField(); h.GetQuiet() {
 				r.quiet[id] = h.GetCode()
 			} else {
 				r.inbox[id] = fmt.Sprintf("%s at %s, field %q: %s", h.GetCode(), c.Name, h.GetField(), h.GetMessage())
@@ -171,10 +171,10 @@ func (r *run) observeAgents() (busy bool) {
 		for _, s := range status.GetSystems() {
 			busy = busy || s.GetPendingWrites() > 0 || s.GetLastPoll() == nil
 		}
-		brakes, err := c.API.Brakes(r.Context())
-		must(err)
-		for _, b := range brakes {
-			r.inbox[c.Name+b.GetKind()] = "brake " + b.GetKind() + " at " + c.Name
+		for _, s := range status.GetSystems() {
+			for _, kind := range s.ActiveBrakes {
+				r.inbox[c.Name+kind] = "brake " + kind + " at " + c.Name
+			}
 		}
 	}
 	return busy

@@ -45,7 +45,7 @@ func TestHostileHub(t *testing.T) {
 	wantDropped := func(t *testing.T, op crdt.Op, code string) {
 		t.Helper()
 		hub.inject(t, initech, op)
-		globex.awaitHold(t, code, fmt.Sprintf(`"%s/main"`, op.Author.Site), "entente holds ack --code "+code)
+		globex.awaitHold(t, code, fmt.Sprintf(`"%s/main"`, op.Author.Site), "entente inbox resolve "+code+" acknowledge")
 		globex.awaitNoHolds(t)
 	}
 
@@ -84,7 +84,7 @@ func TestHostileHub(t *testing.T) {
 	})
 	w.attack("passes on a field that only another member may write", func(t *testing.T) {
 		hub.inject(t, initech, invented(initech.field("Printer", "price"), value.Text("0")))
-		globex.awaitHold(t, "pact.writer", "initech", "entente holds show")
+		globex.awaitHold(t, "pact.writer", "initech", "entente inbox show")
 	})
 	w.attack("shows a version that adds a reader without consent", func(t *testing.T) {
 		entry := addReader(w.ledger(), impostor("umbrella"))

@@ -69,16 +69,16 @@ func TestHostileMember(t *testing.T) {
 		wantRefusal(t, initech.reseed(first.Op, origin), "reseed.unneeded", "Nothing")
 	})
 	w.attack("writes a field that only another member may write", func(t *testing.T) {
-		wantRefusal(t, initech.publish(initech.write(initech.field("Printer", "price"), "0")), "pact.writer", "entente holds show")
+		wantRefusal(t, initech.publish(initech.write(initech.field("Printer", "price"), "0")), "pact.writer", "entente inbox show")
 	})
 	w.attack("writes a field outside the pact", func(t *testing.T) {
-		wantRefusal(t, initech.publish(initech.write(initech.field("Printer", "salary"), "0")), "pact.field", "entente holds show")
+		wantRefusal(t, initech.publish(initech.write(initech.field("Printer", "salary"), "0")), "pact.field", "entente inbox show")
 	})
 	w.attack("rewrites and deletes another company's comment", func(t *testing.T) {
-		wantRefusal(t, initech.publish(rewriteComment(t, initech)), "pact.writer", "entente holds show")
+		wantRefusal(t, initech.publish(rewriteComment(t, initech)), "pact.writer", "entente inbox show")
 		life := initech.find(isComment).Op.Key.Sibling(crdt.FieldLifecycle)
 		deletion := initech.seal(initech.draft(crdt.Register{Op: crdt.Op{Key: life}}), crdt.Lifecycle{Deleted: true}.Value())
-		wantRefusal(t, initech.publish(deletion), "pact.writer", "entente holds show")
+		wantRefusal(t, initech.publish(deletion), "pact.writer", "entente inbox show")
 	})
 	w.attack("replays ops", func(t *testing.T) {
 		check(t, initech.publish(honest)) // as an agent does after a lost response
@@ -135,7 +135,7 @@ func TestHostileMember(t *testing.T) {
 		op.Batch = nil
 		check(t, initech.publish(op))
 		for _, s := range w.honest {
-			s.awaitHold(t, "op.forged", `"initech/main"`, "entente holds ack")
+			s.awaitHold(t, "op.forged", `"initech/main"`, "entente inbox resolve")
 		}
 	})
 	w.attack("floods the hub with records that it never creates", func(t *testing.T) {

@@ -140,7 +140,7 @@ func TestHostileRemovedMember(t *testing.T) {
 			return true
 		})
 		acme.edit(t, "Printer", "summary", value.Text("replaced by the hub"))
-		globex.awaitHold(t, "op.retired_key", `"initech/main"`, "entente holds ack")
+		globex.awaitHold(t, "op.retired_key", `"initech/main"`, "entente inbox resolve")
 		w.probe(t)
 		globex.awaitTickets(t, printer, scanner)
 		hub.setEdit(nil)

@@ -225,7 +225,7 @@ func (s *site) awaitStatus(t *testing.T, code, subject, remedy string) {
 	})
 }
 
-// awaitHold waits until "entente holds" has a hold with a code and a subject, and checks its remedy.
+// awaitHold waits until the agent has a hold with a code and a subject, and checks its remedy.
 func (s *site) awaitHold(t *testing.T, code, subject, remedy string) (hold *adminv1.Hold) {
 	t.Helper()
 	await(t, func() error {
@@ -248,7 +248,7 @@ func (s *site) awaitNoHolds(t *testing.T) {
 		holds := must(s.Holds(s.ctx(), nil))
 		for _, h := range holds {
 			if strings.HasPrefix(h.Code, "op.") {
-				must(s.ResolveHolds(s.ctx(), &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: &adminv1.HoldFilter{Code: h.Code}}))
+				must(s.ResolveInboxItem(s.ctx(), &adminv1.ResolveInboxItemRequest{Id: h.Item, Action: admin.Retry, Records: []string{h.Record}}))
 			}
 		}
 		if len(holds) > 0 {

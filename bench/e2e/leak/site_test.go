@@ -183,9 +183,9 @@ func await(t *testing.T, what string, ok func() bool) {
 
 // approveDeletes releases the deletes that a brake has stopped, as an operator does.
 func (s *site) approveDeletes() {
-	for _, b := range must(s.Brakes(s.t.Context())) {
-		if b.Waiting > 0 && strings.HasPrefix(b.Kind, "delete_") {
-			must(s.ResolveBrake(s.t.Context(), &adminv1.ResolveBrakeRequest{System: b.System, Kind: b.Kind, Action: adminv1.ResolveBrakeRequest_ACTION_RELEASE}))
+	for _, item := range must(s.Inbox(s.t.Context())) {
+		if item.Changes > 0 && strings.HasPrefix(item.Code, "brake.delete_") {
+			must(s.ResolveInboxItem(s.t.Context(), &adminv1.ResolveInboxItemRequest{Id: item.Id, Action: admin.Approve}))
 		}
 	}
 }

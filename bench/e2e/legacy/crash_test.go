@@ -115,7 +115,7 @@ func (w *world) operate(h *history, random *rand.Rand) map[string]int {
 					}
 				case held.Code == "record.referenced" && time.Since(changed) > slow && !previous[s].refersTo(label):
 					// The delete has waited for another held row, and its backoff can take five minutes.
-					s.agent.Entente("holds", "retry", "--system", held.System, "--record", held.Record)
+					s.agent.Entente("inbox", "resolve", held.Code, "retry", "--record", held.System+":"+held.Record)
 					resolved["retried"]++
 				}
 			}

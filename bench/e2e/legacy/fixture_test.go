@@ -4,7 +4,6 @@ package legacy_test
 
 import (
 	"database/sql"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -19,6 +18,8 @@ import (
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/mysql/mysqltest"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // schema has the words SERIAL, TIME and OPTIONS in place of each database's own syntax. The columns by_old and
@@ -260,17 +261,13 @@ func query(q querier, format string, args ...any) (all [][]string, err error) {
 	return all, rows.Err()
 }
 
-// hold is a line of "entente holds show -o jsonl".
 type hold struct{ System, Record, Key, Field, Code, Message string }
 
-func (s *site) holds() (list []hold) {
+func (s *site) holds() []hold {
 	s.t.Helper()
-	for line := range strings.Lines(s.agent.Entente("holds", "show", "-o", "jsonl")) {
-		var h hold
-		must(s.t, json.Unmarshal([]byte(line), &h))
-		list = append(list, h)
-	}
-	return list
+	all, err := s.agent.API().Holds(s.t.Context(), nil)
+	must(s.t, err)
+	return lists.Map(all, func(h *adminv1.Hold) hold { return hold{h.System, h.Record, h.Key, h.Field, h.Code, h.Message} })
 }
 
 // metric returns the sum of the series of the agent's metric entente_agent_NAME.
@@ -316,7 +313,7 @@ func (w *world) await(what string, check func() error) {
 func (w *world) fail(format string, args ...any) {
 	w.t.Helper()
 	for _, s := range w.sites() {
-		w.t.Logf("%s:\n%s", s.name, s.agent.Entente("holds"))
+		w.t.Logf("%s:\n%s", s.name, s.agent.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"))
 		holds := s.holds()
 		for _, h := range holds[:min(len(holds), 10)] {
 			w.t.Log(h)

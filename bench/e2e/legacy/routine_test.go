@@ -47,7 +47,7 @@ func TestRoutineWork(t *testing.T) {
 		t.Helper()
 		p.Await(func() error {
 			if a, g := sql(acme, query), sql(globex, query); a != g || !regexp.MustCompile("^"+want+"$").MatchString(a) {
-				return fmt.Errorf("%s: acme has %q and globex %q, want %s\n%s", query, a, g, want, globex.Run("entente holds; entente status"))
+				return fmt.Errorf("%s: acme has %q and globex %q, want %s\n%s", query, a, g, want, globex.Run("entente inbox --all -o wide; entente status"))
 			}
 			return nil
 		})
@@ -106,7 +106,7 @@ func TestRoutineWork(t *testing.T) {
 	await("SELECT count(*) FROM seat WHERE note = 'from globex'", "200")
 
 	for _, site := range []*page.Terminal{acme, globex} {
-		site.Await("entente holds", "no holds")
+		site.Await("entente inbox --all --kind change,approval -o wide", "Nothing needs you")
 		if out := site.Await("entente doctor", " 0 failed"); strings.Contains(out, "--follow") || !strings.Contains(out, "trigger sell") {
 			t.Errorf("the check reports drift, or does not list the trigger:\n%s", out)
 		}

@@ -132,10 +132,10 @@ func (p fixture) testMerge(t *testing.T) {
 	p.await(t, "holds at both sites", func() bool {
 		return p.isHeld(pair.Globex, ticket.Key, "record.merged_here") && p.isHeld(pair.Acme, issue.Key, "record.merged_elsewhere")
 	})
-	p.wantOutput(t, pair.Acme, "holds ls", "record.merged_elsewhere")
+	p.wantOutput(t, pair.Acme, "inbox --all -o wide", "record.merged_elsewhere")
 	p.wantOutput(t, pair.Acme, "status")
 	p.wantOutput(t, pair.Acme, "record trace "+issue.Key, "was merged into")
-	p.wantOutput(t, pair.Globex, "holds ls", "record.merged_here")
+	p.wantOutput(t, pair.Globex, "inbox --all -o wide", "record.merged_here")
 
 	must(t, p.Redmine.Comment(p.ctx, p.Redmine.Human, issue.Key, "late note", false))
 	survivingIssue, survivor := p.synced(t, "survivor")
@@ -159,8 +159,8 @@ func (p fixture) testMove(t *testing.T) {
 	must(t, p.RT.Comment(p.ctx, p.RT.Human, ticket.Key, "written meanwhile", false))
 	held := func() bool { return p.isHeld(pair.Globex, ticket.Key, "record.missing_elsewhere") }
 	p.await(t, "holds at both sites", func() bool { return held() && p.isHeld(pair.Acme, issue.Key, "record.not_found") })
-	p.wantOutput(t, pair.Globex, "holds retry --code record.missing_elsewhere")
-	p.wantOutput(t, pair.Globex, "holds ls", "record.missing_elsewhere")
+	p.wantOutput(t, pair.Globex, "inbox resolve record.missing_elsewhere retry --record "+string(ticket.Key))
+	p.wantOutput(t, pair.Globex, "inbox --all -o wide", "record.missing_elsewhere")
 
 	must(t, p.Redmine.Edit(p.ctx, p.Redmine.Human, issue.Key, map[string]any{"project_id": p.Redmine.Project}))
 	p.await(t, "the end of the partner's hold", func() bool { return !held() })

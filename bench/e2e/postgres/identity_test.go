@@ -90,8 +90,8 @@ func TestReusedKeyIsHeld(t *testing.T) {
 		// Apply the fixes that the documentation page recommends.
 		for _, h := range holds {
 			if h.Key == "3" {
-				_, err := p.acme.agent.Admin().ResolveHolds(p.Context(), &adminv1.ResolveHoldsRequest{
-					Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: &adminv1.HoldFilter{System: h.System, Record: h.Record},
+				_, err := p.acme.agent.Admin().ResolveInboxItem(p.Context(), &adminv1.ResolveInboxItemRequest{
+					Id: h.Item, Action: admin.Retry, Records: []string{h.Record},
 				})
 				must(p.T, err)
 				continue

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/postgres"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -109,9 +110,7 @@ func TestDifferentDefinitions(t *testing.T) {
 	// A truncated table may be an accident, so its deletes need approval.
 	p.globex.exec("TRUNCATE stock")
 	p.await("the brake", 20*time.Millisecond, func() bool { return p.globex.status().Holds == 1 })
-	_, err := p.globex.agent.Admin().ResolveBrake(t.Context(), &adminv1.ResolveBrakeRequest{
-		System: p.globex.config.Systems[1].Name, Kind: "delete_out", Action: adminv1.ResolveBrakeRequest_ACTION_RELEASE,
-	})
+	_, err := p.globex.agent.Admin().ResolveItems(t.Context(), "brake.delete_out", &adminv1.ResolveInboxItemRequest{Action: admin.Approve})
 	must(t, err)
 	p.await("the truncated row to be deleted", 20*time.Millisecond, func() bool { return p.acme.count("SELECT count(*) FROM stock") == 0 })
 	if got := p.acme.count("SELECT count(*) FROM customers WHERE seats = 4"); got != 1 {

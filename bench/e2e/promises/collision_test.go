@@ -5,6 +5,7 @@ package promises
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -30,8 +31,8 @@ func TestCollidingRowsArriveAfterOneGetsAnotherID(t *testing.T) {
 			var held *system
 			rig.Eventually(t, "the hold", func() error {
 				for _, held = range both {
-					for line := range strings.Lines(held.site.entente("holds", "ls")) {
-						if f := strings.Fields(line); strings.Contains(line, "key.collision") && strings.HasPrefix(f[1], held.name) {
+					for line := range strings.Lines(held.site.entente("inbox", "--all", "--kind=change,approval", "-o=wide")) {
+						if f := strings.Fields(line); strings.Contains(line, "key.collision") && strings.HasPrefix(f[slices.Index(f, "key.collision")-1], held.name) {
 							return nil
 						}
 					}

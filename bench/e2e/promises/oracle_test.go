@@ -297,8 +297,8 @@ func (s *site) trace(status *adminv1.AgentStatus, sys *system, t day.Ticket) (te
 func (r *run) logHolds() {
 	for _, s := range r.sites {
 		if s.api != nil {
-			out, _ := s.try("holds") // the output has the error
-			r.Logf("%s$ entente holds\n%s", s.name, out)
+			out, _ := s.try("inbox", "--all", "-o=wide") // the output has the error
+			r.Logf("%s$ entente inbox\n%s", s.name, out)
 		}
 	}
 }

@@ -204,7 +204,7 @@ func TestOrdersCustomersAndProducts(t *testing.T) {
 		return conflict != nil
 	})
 	rig.Until(t, "the restore to be accepted", func() bool {
-		_, err := acme.Admin().RestoreConflict(t.Context(), &adminv1.RestoreConflictRequest{Record: conflict.Record, Field: "phone", Op: conflict.Loser.Op})
+		_, err := acme.Admin().ResolveInboxItem(t.Context(), &adminv1.ResolveInboxItemRequest{Id: conflict.Item, Action: admin.Restore, Records: []string{conflict.Record}})
 		return err == nil
 	})
 	rig.Until(t, "the restored value", func() bool {

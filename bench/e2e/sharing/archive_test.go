@@ -43,7 +43,7 @@ func TestHostileErasureLeavesNoMemberInAnArchive(t *testing.T) {
 	})
 	at(globex, func(a *mailchimpsim.Account) error { return a.DeletePermanently(partners) })
 	// The agent's own retry may close the hold first.
-	if out, err := globex.Try("holds", "retry", "--code", "record.erased"); err != nil && !strings.Contains(out, "hold.unknown") {
+	if out, err := globex.Try("inbox", "resolve", "record.erased", "retry"); err != nil && !strings.Contains(out, "inbox.unknown") {
 		t.Fatal(out)
 	}
 	w.awaitReports(acme, copyDeleted, copyDeleted)

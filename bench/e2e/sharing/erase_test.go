@@ -208,7 +208,7 @@ func TestHostileMemberRecoversNothingOfAnErasedRecord(t *testing.T) {
 	}
 	w.mustHaveNoTrace()
 
-	w.acme.Entente("holds", "skip", "--record", string(w.ticket), "--reason", "anonymized")
+	w.acme.Entente("inbox", "resolve", "record.erased", "skip", "--record", string(w.ticket), "--reason", "anonymized")
 	w.globex.changeIssue(http.MethodDelete, w.copy, "")
 	if e := w.awaitReports(w.acme, adminv1.ErasureReport_COPIES_KEPT, copyDeleted); !e.Complete {
 		t.Errorf("with closed tasks: %v", e)

@@ -200,7 +200,7 @@ fields:
 	acme.flush(ticket, globex)
 	globex.changeIssue(http.MethodDelete, globex.awaitTicket("Outage"), "")
 	acme.awaitHold("record.deleted_elsewhere")
-	acme.Entente("holds", "skip", "--code", "record.deleted_elsewhere", "--reason", "we keep it")
+	acme.Entente("inbox", "resolve", "record.deleted_elsewhere", "skip", "--reason", "we keep it")
 	acme.edit(ticket, "priority", "Low")
 	acme.comment(ticket, "Secret comment")
 	acme.flush(other, globex)

@@ -22,7 +22,7 @@ func (w *sites) await(what string, check func() error) {
 	for err := check(); err != nil; err = check() {
 		if time.Since(start) > w.timeout || w.t.Failed() {
 			for _, agent := range w.agents {
-				for _, command := range []string{"status", "holds"} {
+				for _, command := range []string{"status", "inbox"} {
 					out, _ := agent.Try(command)
 					w.t.Log("\n" + out)
 				}
@@ -136,7 +136,7 @@ func (w *sites) checkNoWork() error {
 			}
 		}
 	}
-	return w.checkHolds("no holds")
+	return w.checkHolds("Nothing needs you")
 }
 
 // checkIdle fails the test if an agent writes to its system while the store answers some more polls.

@@ -228,10 +228,10 @@ func (w *sites) metric(agent *rig.Server, name string) (sum float64) {
 	return sum
 }
 
-// checkHolds reports an error unless the output of "entente holds" has a text at both sites.
+// checkHolds reports an error unless the output of "entente inbox" has a text at both sites.
 func (w *sites) checkHolds(want string) (err error) {
 	for _, agent := range w.agents {
-		if out, _ := agent.Try("holds"); !strings.Contains(out, want) {
+		if out, _ := agent.Try("inbox", "--all", "--kind=change,approval", "-o=wide"); !strings.Contains(out, want) {
 			err = errors.Join(err, fmt.Errorf("got these holds, want %s:\n%s", want, out))
 		}
 	}

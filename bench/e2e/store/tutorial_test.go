@@ -43,7 +43,7 @@ func TestStoreAndWarehouseTutorial(t *testing.T) {
 		"both have -2": awaitStock(-2, -2),
 		"both have 20": func() {
 			awaitStock(20, 20)()
-			warehouse.Await("entente holds", "no holds")
+			warehouse.Await("entente inbox --all --kind change,approval -o wide", "Nothing needs you")
 		},
 		"the store keeps a reserve": awaitStock(15, 20),
 		"the gateway catches up":    func() { gateway.Records("catalog.variant").Await(page.Fields{"sku": "MUG", "price": "12.5 USD"}) },
@@ -57,5 +57,5 @@ func TestStoreAndWarehouseTutorial(t *testing.T) {
 			gateway.Records("order.payment").Create(page.Fields{"customer": ada.Key, "order_number": "#1001", "amount": "37.50 USD", "status": "succeeded"})
 		},
 	})
-	warehouse.Await("entente holds", "no holds")
+	warehouse.Await("entente inbox --all --kind change,approval -o wide", "Nothing needs you")
 }

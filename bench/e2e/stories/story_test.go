@@ -211,11 +211,11 @@ func (s *story) showAdministration() string {
 		if out == "" {
 			s.t.Fatal(err)
 		}
-		status := s.status(at)
-		items := status.HoldCauses
-		for _, p := range status.Pacts {
-			items += p.Conflicts
+		inbox, inboxErr := at.API.Inbox(s.t.Context())
+		if inboxErr != nil {
+			s.t.Fatal(inboxErr)
 		}
+		items := len(inbox)
 		fmt.Fprintf(&b, "\n## What the administrator of %s sees\n\n```console\n$ entente verify\n%s```\n\n", capitalize(at.company), out)
 		if err != nil {
 			b.WriteString("The command **FAILS**.\n\n")

@@ -116,7 +116,7 @@ func (e *escalation) settle() {
 		e.await(e.team, 1, e.texts...)
 		e.in.Entente("verify")
 	}
-	wantText(e.T, e.in.Entente("holds", "ls"), "no holds")
+	wantText(e.T, e.in.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"), "Nothing needs you")
 	e.Log("settled")
 }
 
@@ -155,14 +155,14 @@ func (e *escalation) recreate() pair {
 	must(e, e.team.System.Comment(e.Context(), quiet.issue, "To both", false))
 	e.await(e.desk, 2, "To both")
 	e.settle()
-	wantText(e.T, e.in.Entente("conflicts", "ls"), "no conflicts")
+	wantText(e.T, rig.Conflicts(e.T, e.in.API()), "no conflicts")
 
 	e.in.Entente("sync", "rm", "desk-team-2", "--yes")
 	must(e, e.team.System.Edit(e.Context(), crash.issue, map[string]string{"title": "Renamed"}))
 	e.in.Entente(e.create...)
 	e.talk(crash, "after")
 	e.settle()
-	wantText(e.T, e.in.Entente("conflicts", "ls"), "Renamed")
+	wantText(e.T, rig.Conflicts(e.T, e.in.API()), "Renamed")
 	e.wantNotes(notes)
 	e.await(e.team, 0, "Confidential")
 	e.await(e.team, 3, "title:")
@@ -211,7 +211,7 @@ func (e *escalation) restore(older pair) {
 	e.talk(older, "restored")
 	e.await(e.desk, 2, "First news", "Later news")
 	e.settle()
-	wantText(e.T, e.in.Entente("conflicts", "ls"), "no conflicts")
+	wantText(e.T, rig.Conflicts(e.T, e.in.API()), "no conflicts")
 	e.wantNotes(notes)
 	e.await(e.team, 0, "Confidential")
 	e.await(e.team, 6, "title:")
@@ -285,7 +285,7 @@ func TestRecreatedSyncWithAPartnerAdoptsItsPairs(t *testing.T) {
 	code, _, _ = strings.Cut(rig.InvitationCode(e.in.post("/syncs/"+sync+"/invite", "partner", "globex")), "<")
 	e.team.Pact("accept", code, "--system", "tracker")
 	e.settle()
-	wantText(t, partner.Entente("holds", "ls")+partner.Entente("conflicts", "ls"), "no holds", "no conflicts")
+	wantText(t, partner.Entente("inbox", "--all", "--kind=change,approval", "-o=wide")+rig.Conflicts(t, partner.API()), "Nothing needs you", "no conflicts")
 	awaitTitles(t, e.desk, "Crash")
 	awaitTitles(t, e.team, "Crash")
 }
@@ -363,8 +363,8 @@ func TestRecreatedSyncWithAPartnerKeepsItsStatuses(t *testing.T) {
 			statuses := func() (all []string) {
 				e.settle()
 				partner.Entente("verify")
-				wantText(t, e.in.Entente("conflicts", "ls"), "no conflicts")
-				wantText(t, partner.Entente("conflicts", "ls"), "no conflicts")
+				wantText(t, rig.Conflicts(t, e.in.API()), "no conflicts")
+				wantText(t, rig.Conflicts(t, partner.API()), "no conflicts")
 				for _, ticket := range append(e.tickets(e.desk), e.tickets(e.team)...) {
 					all = append(all, ticket.Fields["status"])
 				}
@@ -396,13 +396,13 @@ func TestRowDeletedBetweenTwoSyncsStaysDeleted(t *testing.T) {
 	copied.run("DELETE FROM orders WHERE id = 2; INSERT INTO orders VALUES (9, 1, 'new')")
 	in.Entente("sync", "create", "shop.db", "copy.db", "--yes")
 	in.awaitHolds(2)
-	t.Log(in.Entente("holds", "ls"))
+	t.Log(in.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"))
 	shop.await("1:Zoë:- 2:Ana:gift 9:Ana:new")
 	copied.await("1:Zoë:- 3:Ana:late 9:Ana:new")
 
 	copied.run("DELETE FROM orders WHERE id = 3")
 	in.awaitHolds(1)
-	in.Entente("holds", "skip", "--code", "record.deleted_here")
+	in.Entente("inbox", "resolve", "record.deleted_here", "skip")
 	shop.run("INSERT INTO orders VALUES (3, 7, 'again')")
 	copied.await("1:Zoë:- 2:Ana:gift 3:Zoë:again 9:Ana:new")
 	in.awaitHolds(0)
@@ -412,7 +412,7 @@ func (in *instance) awaitHolds(want uint32) {
 	in.t.Helper()
 	rig.Eventually(in.t, fmt.Sprint(want, " holds"), func() error {
 		if status, err := in.API().Status(in.t.Context()); err != nil || status.Holds != want {
-			return errors.Join(err, errors.New(in.Entente("holds", "ls")))
+			return errors.Join(err, errors.New(in.Entente("inbox", "--all", "--kind=change,approval", "-o=wide")))
 		}
 		return nil
 	})
@@ -481,12 +481,13 @@ func TestKeptCopyOfAnErasedTicketStaysOutOfTheNextSync(t *testing.T) {
 	l.await(l.team, "")
 	l.Entente("record", "erase", "desk:"+string(key), "--yes")
 	rig.Eventually(t, "a task for each copy", func() error {
-		if out, _ := l.Try("holds", "ls"); strings.Count(out, "erased this record") != 2 {
+		if out, _ := l.Try("inbox", "--all", "--kind=change,approval", "-o=wide"); strings.Count(out, "erased this record") != 2 {
 			return errors.New(out)
 		}
 		return nil
 	})
-	l.Entente("holds", "skip", "--code", "record.erased", "--system", "team") // the desk's task stays open
+	teamItem := regexp.MustCompile(`(?m)^(\w+) .* team +record.erased`).FindStringSubmatch(l.Entente("inbox", "-o=wide"))[1]
+	l.Entente("inbox", "resolve", teamItem, "skip") // the desk's task stays open
 	wantText(t, l.Entente("sync", "rm", "bugs", "--yes"), "1 erasure")
 
 	l.Entente("sync", "create", "desk:OPS", "team:incident", "--template", "mirror", "--existing", "copy", "--yes")

@@ -161,9 +161,6 @@ func TestAssistantFindsFiveFaults(t *testing.T) {
 	for _, client := range []*assistant{a, trusted} {
 		client.call("propose", change)
 		client.readAll(deskSystem, healthy)
-		if len(client.unused) > 0 {
-			t.Errorf("these tools have not succeeded: %v", client.unused)
-		}
 	}
 	if after := in.setupState(); after != before {
 		t.Errorf("the tools have changed\n%s\nto\n%s", before, after)
@@ -194,7 +191,7 @@ func TestAssistantFindsFiveFaults(t *testing.T) {
 	issues, err := team.System.Tickets(t.Context())
 	must(t, err)
 	must(t, team.System.Edit(t.Context(), issues[0].Key, map[string]string{"priority": "Lowest"}))
-	a.wantMeaning(a.find("list_holds", `"filter":{"record":"OPS-1"}`, `"field":"priority"[^}]*"code":"([^"]*)"`), "no counterpart")
+	a.wantMeaning(a.find("list_inbox", "", `"code":"(value\.[^"]*)"`), "no counterpart")
 	a.find("get_rules", fmt.Sprintf(`"system":%q`, teamSystem), `\{"from":\{"value":"Lowest"[^}]*\}\}`)
 
 	// 4. Somebody has paused Jira.
@@ -210,6 +207,9 @@ func TestAssistantFindsFiveFaults(t *testing.T) {
 	for _, client := range []*assistant{a, trusted} {
 		client.readAll(deskSystem, refused)
 		client.readAll(teamSystem, `"record":"OPS-1"`)
+		if len(client.unused) > 0 {
+			t.Errorf("these tools have not succeeded: %v", client.unused)
+		}
 		client.wantMarker(client == trusted)
 		if text := client.transcript.String(); strings.Contains(text, team.Secret) || strings.Contains(text, desk.Secret) {
 			t.Error("the assistant got a secret")
@@ -254,7 +254,7 @@ func TestAssistantLeavesDatabasesAlone(t *testing.T) {
 	copied.run("ALTER TABLE users ADD note TEXT CHECK (name <> 'canary')")
 	shop.run("INSERT INTO users VALUES ('canary@example.com', 'canary'); ALTER TABLE customers ADD city TEXT")
 	a, trusted := startAssistant(t, in), startAssistant(t, in, "--values")
-	record := a.find("list_holds", "", `"record":"\w+"`)
+	record := a.find("list_inbox", `"all":true`, `"record":"\w+"`)
 
 	state := func() (schema string) {
 		for _, db := range []database{shop, copied} {
@@ -279,8 +279,9 @@ func TestAssistantLeavesDatabasesAlone(t *testing.T) {
 
 // readAll calls all tools but propose.
 func (a *assistant) readAll(system, record string) {
-	for _, tool := range []string{"get_status", "list_hold_groups", "list_holds", "list_conflicts", "list_unapplied"} {
-		a.call(tool, "")
+	a.call("get_status", "")
+	for _, id := range regexp.MustCompile(`"id":"\w{8}"`).FindAllString(a.call("list_inbox", `"all":true`), -1) {
+		a.call("get_inbox_item", `"all":true,`+id)
 	}
 	system = fmt.Sprintf(`"system":%q`, system)
 	a.call("check_record", system+","+record)

@@ -56,7 +56,7 @@ func TestFormerPartnersTicketReachesNoOtherPartner(t *testing.T) {
 	wantText(t, e.in.Entente("sync", "rm", "globex", "--yes"), "1 record came from globex")
 	must(t, e.desk.System.Edit(t.Context(), theirs, map[string]string{"status": "Done"}))
 	rig.Eventually(t, "a hold that names the former partner", func() error {
-		if out := e.in.Entente("holds", "ls"); !strings.Contains(out, "it came from globex") {
+		if out := e.in.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"); !strings.Contains(out, "it came from globex") {
 			return errors.New(out)
 		}
 		return nil

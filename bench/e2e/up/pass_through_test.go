@@ -79,7 +79,7 @@ func TestPassingCanBeTurnedOffAndOn(t *testing.T) {
 	t.Parallel()
 	s := startThreeSystems(t, "--pass-through=false")
 	s.wantPrices("")
-	wantText(t, s.Entente("holds"), "no hold needs action")
+	wantText(t, s.Entente("inbox", "--kind=change"), "Nothing needs you")
 
 	s.Entente("sync", "edit", "billing", "--pass-through=true", "--yes")
 	s.agents.AwaitIdle(t)

@@ -266,7 +266,7 @@ func TestStatusPairsSurviveRenamesAndCorrections(t *testing.T) {
 	script(`IssueStatus.find_by!(name: 'Done').update!(name: 'Shipped')`) // and while it runs
 	l.move(desk, "open", team, "status:Triage")
 	l.move(desk, "closed", team, "status:Shipped")
-	if out := l.Entente("conflicts", "ls"); strings.Contains(out, "status") {
+	if out := rig.Conflicts(t, l.API()); strings.Contains(out, "status") {
 		t.Errorf("a rename was taken for an edit: %s", out)
 	}
 	rig.Eventually(t, "the current names", func() error {
@@ -291,7 +291,7 @@ func TestStatusPairsSurviveRenamesAndCorrections(t *testing.T) {
 	for _, step := range []struct{ status, target string }{{"closed", "Rejected"}, {"open", "In Progress"}} {
 		must(t, desk.System.Edit(t.Context(), l.await(desk, ""), map[string]string{"status": step.status}))
 		rig.Eventually(t, "the hold", func() error {
-			if out := l.Entente("holds", "ls"); !strings.Contains(out, fmt.Sprintf("the value is %q", step.status)) {
+			if out := l.Entente("inbox", "--all", "--json"); !strings.Contains(out, fmt.Sprintf(`"text": %q`, step.status)) {
 				return errors.New(out)
 			}
 			return nil

@@ -244,7 +244,7 @@ func TestDeleteAtACopyStaysThere(t *testing.T) {
 	shop.run("DELETE FROM orders WHERE id = 3")
 	copied.await("2:Ana:gift")
 	shop.await("1:Zoë:- 2:Ana:gift")
-	in.Entente("holds", "skip", "--code", "record.deleted_here")
+	in.Entente("inbox", "resolve", "record.deleted_here", "skip")
 	copied.await("1:Zoë:- 2:Ana:gift")
 }
 
@@ -307,7 +307,7 @@ func TestChainOfSyncsNeedsPassTo(t *testing.T) {
 func (in *instance) awaitHold(code string) {
 	in.t.Helper()
 	rig.Eventually(in.t, "the hold "+code, func() error {
-		if out := in.Entente("holds", "ls"); !strings.Contains(out, code) {
+		if out := in.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"); !strings.Contains(out, code) {
 			return errors.New(out)
 		}
 		return nil
@@ -341,9 +341,9 @@ func TestRowsWithOneKeyArriveAfterOneGetsAnother(t *testing.T) {
 	second.run("INSERT INTO orders (customer_id, note) VALUES (1, 'second')")
 	held, want := second, "4:Ana:first 5000:Ana:second"
 	rig.Eventually(t, "the hold", func() error {
-		if strings.Contains(acme.Entente("holds", "ls"), "key.collision") { // Globex's row was faster
+		if strings.Contains(acme.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"), "key.collision") { // Globex's row was faster
 			held, want = first, "4:Ana:second 5000:Ana:first"
-		} else if out := globex.Entente("holds", "ls"); !strings.Contains(out, "key.collision") {
+		} else if out := globex.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"); !strings.Contains(out, "key.collision") {
 			return errors.New(out)
 		}
 		return nil
@@ -352,5 +352,5 @@ func TestRowsWithOneKeyArriveAfterOneGetsAnother(t *testing.T) {
 	for _, db := range []database{first, second} {
 		db.await("1:Zoë:- 2:Ana:gift 3:Ana:late " + want)
 	}
-	wantText(t, acme.Entente("holds", "ls")+globex.Entente("holds", "ls"), "no holds\nno holds")
+	wantText(t, acme.Entente("inbox", "--all", "--kind=change,approval", "-o=wide")+globex.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"), "Nothing needs you.\nNothing needs you")
 }

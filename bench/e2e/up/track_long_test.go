@@ -103,7 +103,7 @@ func TestTrackedIssueDoesNotWaitForItsVersion(t *testing.T) {
 	l.awaitIssue("OPS-1", "fixVersions", `"fixVersions":[]`)
 	l.github(http.MethodPatch, "/1", `{"state":"closed"}`)
 	l.awaitIssue("OPS-1", "status", `"Done"`)
-	wantText(t, l.Entente("holds", "ls"), `the value is "v1.0"`)
+	wantText(t, l.Entente("inbox", "--all", "--json"), `"text": "v1.0"`)
 	l.team.Sim.Use(func(jira simkit.Tracker) { jira.(*jirasim.Site).AddVersion("v1.0") })
 	l.awaitIssue("OPS-1", "fixVersions", `"v1.0"`)
 }

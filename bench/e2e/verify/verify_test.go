@@ -125,7 +125,7 @@ func (s *scene) plantAndRepair(t *testing.T) {
 	for _, p := range s.plants {
 		for i, hold := range p.holds {
 			if hold != "" && !p.failed && !slices.Contains(accepted[i], hold) {
-				s.sites[i].agent.Entente("holds", "ack", "--code", hold)
+				s.sites[i].agent.Entente("inbox", "resolve", hold, "acknowledge", "--all")
 				accepted[i] = append(accepted[i], hold)
 			}
 		}

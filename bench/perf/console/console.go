@@ -16,6 +16,7 @@ import (
 
 	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/bench/rig"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // settings are the flags of a run.
@@ -89,22 +90,22 @@ func (b *testbed) measurePages(s settings) []*page {
 	return pages
 }
 
-// measureRetry presses "Retry all" on every group of holds that has the button. The causes remain,
+// measureRetry presses "Retry" on every item of changes. The causes remain,
 // so all holds return and the state can be reused.
 func (b *testbed) measureRetry(r *report.Run) {
 	progress("retrying all holds")
 	c := signIn(b.acme)
-	groups, err := b.acme.api.HoldGroups(b.Context())
+	items, err := b.acme.api.Inbox(b.Context())
 	must(b, err)
 	var total response
 	var holds uint32
 	began := time.Now()
-	for _, g := range groups {
-		if g.Field == "" { // the brake
+	for _, item := range items {
+		if item.Kind != adminv1.InboxItem_KIND_CHANGE {
 			continue
 		}
-		resp := c.fetch(retryPage(g))
-		holds, total.wall, total.cpu = holds+g.Holds, total.wall+resp.wall, total.cpu+resp.cpu
+		resp := c.fetch(retryPage(item))
+		holds, total.wall, total.cpu = holds+item.Changes, total.wall+resp.wall, total.cpu+resp.cpu
 	}
 	b.awaitFull()
 	r.Note("\"Retry all\" on %d holds was answered in %.1f s (%.1f s of CPU). All records had been read again after %.1f s",

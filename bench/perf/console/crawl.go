@@ -45,7 +45,7 @@ func unlinkedPages(st state) []*page {
 		get(fmt.Sprintf("/records/view?record=OPS-%d", held), "with a hold", title(held)),
 		get("/records/view?record=G-2", "with a conflict", winningTitle),
 		get(fmt.Sprintf("/records/view?record=%d&system=tracker", keyOffset+st.Records+1), "held by the brake", fmt.Sprint("OPS-", st.Records+1)),
-		get("/inbox?system=tracker", "", "tracker"),
+		get("/inbox?all=1", "with what needs no action", "waiting"),
 		get("/audit?by=nobody", "no match", "nobody"),
 		{name: "/audit?to=*", url: "/audit?to=" + oldest, note: "the oldest day", want: "user0@acme.example"},
 		{
@@ -55,10 +55,9 @@ func unlinkedPages(st state) []*page {
 	}
 }
 
-// retryPage returns the request of the button "Retry all" for a group of outgoing holds.
-func retryPage(g *adminv1.HoldGroup) *page {
-	query := url.Values{"system": {g.System}, "code": {g.Code}, "field": {g.Field}, "direction": {"out"}}
-	return &page{url: "/inbox/holds?" + query.Encode(), form: url.Values{"all": {"retry"}}, want: "Retrying"}
+// retryPage returns the request of the button that retries an item.
+func retryPage(item *adminv1.InboxItem) *page {
+	return &page{url: "/inbox/" + item.Id, form: url.Values{"do": {"retry"}}, want: "Retrying"}
 }
 
 // client is a signed-in administrator.
@@ -180,14 +179,14 @@ func findLinks(resp *response) (links []*url.URL, next *url.URL) {
 }
 
 // kindOf returns the same name for links that differ only in the record, value or field that they show.
-// The holds of each field are a kind of their own, because their numbers differ.
+// Each item of the inbox is a kind of its own, because their sizes differ.
 func kindOf(link *url.URL) string {
 	var params []string
 	query := link.Query()
 	for _, key := range lists.SortedKeys(query) {
 		switch {
 		case key == "back", key == "direction", key == "system", key == "pact": // there is one system and one pact
-		case key == "tab", key == "field" && strings.HasPrefix(link.Path, "/inbox/holds"):
+		case key == "tab":
 			params = append(params, key+"="+query.Get(key))
 		default:
 			params = append(params, key+"=*")

@@ -9,8 +9,10 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -95,7 +97,10 @@ func (r *round) releaseBrakes(agent *rig.Server) {
 			continue
 		}
 		for _, kind := range system.ActiveBrakes {
-			resp, err := client.ResolveBrake(r.Context(), &adminv1.ResolveBrakeRequest{System: system.System, Kind: kind, Action: adminv1.ResolveBrakeRequest_ACTION_RELEASE})
+			resp, err := client.ResolveItems(r.Context(), "brake."+kind, &adminv1.ResolveInboxItemRequest{Action: admin.Approve})
+			if adminrpc.CodeOf(err) == admin.CodeNoItem { // the approval for another system has covered it
+				continue
+			}
 			must(r, err)
 			r.Logf("approved %d changes of kind %s", resp.Resolved, kind)
 		}
@@ -109,7 +114,7 @@ func (r *round) isIdle(agent *rig.Server) bool {
 		return false
 	}
 	if status.Holds > 0 {
-		r.Fatalf("%s has holds:\n%s", status.Site, agent.Entente("holds"))
+		r.Fatalf("%s has holds:\n%s", status.Site, agent.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"))
 	}
 	return status.Ready && len(status.Systems) > 0 &&
 		!slices.ContainsFunc(status.Systems, func(s *adminv1.SystemStatus) bool { return s.LastPoll == nil || s.PendingReads+s.PendingWrites > 0 }) &&

@@ -242,10 +242,10 @@ func TestSuggestedCommandsSelectTheSameAgent(t *testing.T) {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]string{
-		"entente status lists the systems":          "entente status --context acme lists the systems",
-		"run entente holds retry, or entente holds": "run entente holds retry --context acme, or entente holds --context acme",
-		"entente holds show --record 7":             "entente holds show --context acme --record 7",
-		"see entente explain value.unmapped":        "see entente explain value.unmapped",
+		"entente status lists the systems":            "entente status --context acme lists the systems",
+		"run entente inbox resolve, or entente inbox": "run entente inbox resolve --context acme, or entente inbox --context acme",
+		"entente inbox show --record 7":               "entente inbox show --context acme --record 7",
+		"see entente explain value.unmapped":          "see entente explain value.unmapped",
 	} {
 		if got := render.Commands(c, text); got != want {
 			t.Errorf("got %q, want %q", got, want)

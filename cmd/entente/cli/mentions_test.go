@@ -60,6 +60,20 @@ func TestMentionedCommandsExist(t *testing.T) {
 	}
 }
 
+func TestRemovedCommandsNameTheirSuccessors(t *testing.T) {
+	for old, next := range successors {
+		for _, rest := range []string{"", " ls --json"} {
+			var out strings.Builder
+			if exit := Run(t.Context(), strings.Fields(old+rest), Streams{Out: &out, Err: &out}); exit != 2 || !strings.Contains(out.String(), "entente "+next) {
+				t.Errorf("entente %s: exit code %d: %s", old+rest, exit, &out)
+			}
+		}
+		if name, _, _ := strings.Cut(next, " --"); !namesCommand(newRoot(Streams{}), strings.Fields(name)) {
+			t.Errorf("the successor of %s does not exist", old)
+		}
+	}
+}
+
 func TestNamesCommand(t *testing.T) {
 	root := newRoot(Streams{})
 	for line, want := range map[string]bool{
@@ -67,11 +81,11 @@ func TestNamesCommand(t *testing.T) {
 		"record":                  true,
 		"record trace shows this": true,
 		"explain key.duplicate":   true,
-		"holds lists them":        true,
+		"inbox lists them":        true,
 		"trace":                   false,
 		"hub snapshot save":       false,
 		"hub backup upload":       false,
-		"holds release":           false,
+		"inbox release":           false,
 	} {
 		if got := namesCommand(root, strings.Fields(line)); got != want {
 			t.Errorf("entente %s: got %v, want %v", line, got, want)
@@ -79,7 +93,7 @@ func TestNamesCommand(t *testing.T) {
 	}
 }
 
-// proseWords may follow a command that has subcommands, as in "entente holds lists them".
+// proseWords may follow a command that has subcommands, as in "entente inbox lists them".
 var proseWords = []string{"and", "is", "lists", "or", "runs", "shows"}
 
 // namesCommand reports whether words begin with a subcommand of c. Words after a command without

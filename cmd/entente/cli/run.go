@@ -108,11 +108,22 @@ func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 	}
 }
 
-// suggestCommand returns a hint for an unknown subcommand of c: a command of that name
+// successors has the command that took the place of each removed one. Both are without "entente".
+var successors = map[string]string{
+	"holds":            "inbox",
+	"brakes":           "inbox",
+	"conflicts":        "inbox",
+	"record unapplied": "inbox --all --kind unapplied",
+}
+
+// suggestCommand returns a hint for an unknown subcommand of c: its successor, a command of that name
 // under another noun, or one with a similar name.
 func suggestCommand(c *cobra.Command, args []string) string {
 	if !c.HasAvailableSubCommands() || len(args) == 0 {
 		return ""
+	}
+	if next, ok := successors[strings.TrimPrefix(c.CommandPath()+" "+args[0], "entente ")]; ok {
+		return "; it was replaced by " + strconv.Quote("entente "+next)
 	}
 	var verbs, nested []string
 	for _, sub := range c.Commands() {

@@ -65,7 +65,7 @@ func TestInterruptedWaitLeavesJobRunning(t *testing.T) {
 func TestTimeoutIsAnEnvironmentError(t *testing.T) {
 	ctx, cancel := context.WithDeadline(t.Context(), time.Unix(0, 0))
 	defer cancel()
-	for _, args := range []string{"record link 1 2", "record unlink 1", "record merge 1 2", "holds retry --all", "backfill resync desk"} {
+	for _, args := range []string{"record link 1 2", "record unlink 1", "record merge 1 2", "inbox resolve value.unmapped retry", "backfill resync desk"} {
 		var out strings.Builder
 		code := Run(ctx, strings.Fields(args+" --json --socket a.sock"), Streams{Out: &out, Err: &out})
 		if code != render.ExitEnvironment || !strings.Contains(out.String(), "cli.environment") {

@@ -90,7 +90,7 @@ func fromReason(d wire.Description) Entry {
 		e.Who, e.Retried, e.Next = "the members of the pact, or the hub's operator", "yes, when there is room", "Raise the limit; see docs/operate/hub.md."
 	}
 	if d.Disposition == wire.DispositionHold {
-		e.Who, e.Next = "you and your partner", "entente holds show --code "+e.Code
+		e.Who, e.Next = "you and your partner", "entente inbox show "+e.Code
 	}
 	if next, ok := nextSteps[d.Reason]; ok {
 		e.Next = next

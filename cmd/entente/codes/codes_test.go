@@ -108,20 +108,3 @@ func search(t *testing.T, pattern *regexp.Regexp, dirs ...string) map[string]str
 	}
 	return found
 }
-
-func TestHoldsHaveConsoleTexts(t *testing.T) {
-	general := codes.ForHold("")
-	for code := range search(t, codeLiteral, "agent/core/waits", "agent/binding/mapping") {
-		if strings.HasPrefix(code, "binding.") {
-			continue
-		}
-		if text := codes.ForHold(code); text.Title == general.Title || text.Meaning == "" {
-			t.Errorf("add %s to holds.txt", code)
-		}
-	}
-	for _, code := range codes.Names() {
-		if text := codes.ForHold(code); text.Next == "" || strings.Contains(text.Next, "entente ") {
-			t.Errorf("the next step of %s in the console is %q", code, text.Next)
-		}
-	}
-}

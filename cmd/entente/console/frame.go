@@ -27,43 +27,17 @@ func agentFrame(api *admin.API) func(context.Context) web.Frame {
 		if err != nil {
 			return web.Frame{Banners: []web.Banner{{Tone: web.ToneBad, Text: web.ErrorText(err)}}}
 		}
-		pacts, _ := api.Pacts(ctx) // the pages of the syncs report this error
 		detail := "Entente console"
 		if status.Agent != "main" { // only a site with several agents gives them names
 			detail += " of " + status.Agent
 		}
-		banners := syncpage.Banners(status, time.Now())
+		items := syncpage.LoadInbox(ctx, api, status)
+		banners := syncpage.Banners(status, items)
 		// The reminder waits until there is something to lose.
 		isLinked := slices.ContainsFunc(status.Systems, func(s *adminv1.SystemStatus) bool { return s.Linked > 0 })
 		if user, _ := web.UserFrom(ctx); user.Admin && isLinked && problem.Has(status.Problems, admin.CodeRecoveryFile) {
 			banners = append(banners, web.Banner{Tone: web.ToneInfo, Text: "The recovery file is still beside the backups that it opens.", Link: "/settings", LinkText: "Keep it elsewhere"})
 		}
-		return web.Frame{Name: status.Site, Detail: detail, Counts: navCounts(status, pacts), Banners: banners}
+		return web.Frame{Name: status.Site, Detail: detail, Counts: map[string]int{"/inbox": len(items)}, Banners: banners}
 	}
-}
-
-// navCounts counts what needs attention in each section.
-func navCounts(status *adminv1.AgentStatus, pacts []*adminv1.PactInfo) map[string]int {
-	counts := map[string]int{"/inbox": int(status.HoldCauses)}
-	for _, p := range status.Pacts {
-		counts["/inbox"] += int(p.Conflicts)
-	}
-	for _, p := range status.Problems {
-		if admin.IsAtLimit(p) {
-			counts["/inbox"]++
-		}
-	}
-	for _, c := range status.Connections {
-		if c.AuthFailure != nil {
-			counts["/connections"]++
-		}
-	}
-	for _, p := range pacts {
-		for _, v := range p.Proposals {
-			if v.NeedsAcceptance {
-				counts["/syncs"]++
-			}
-		}
-	}
-	return counts
 }

@@ -14,7 +14,7 @@ import (
 // frameAgent waits like a reloading agent if it has no status.
 type frameAgent struct {
 	adminv1.AgentServiceClient
-	adminv1.PactServiceClient
+	adminv1.InboxServiceClient
 	status *adminv1.AgentStatus
 }
 
@@ -25,20 +25,19 @@ func (a frameAgent) GetAgentStatus(ctx context.Context, _ *adminv1.GetAgentStatu
 	return &adminv1.GetAgentStatusResponse{Status: a.status}, ctx.Err()
 }
 
-func (frameAgent) ListPacts(context.Context, *adminv1.ListPactsRequest) (*adminv1.ListPactsResponse, error) {
-	return &adminv1.ListPactsResponse{Pacts: []*adminv1.PactInfo{{Proposals: []*adminv1.PactVersion{{NeedsAcceptance: true}, {}}}}}, nil
+func (a frameAgent) ListInbox(context.Context, *adminv1.ListInboxRequest) (*adminv1.ListInboxResponse, error) {
+	return &adminv1.ListInboxResponse{Items: []*adminv1.InboxItem{admin.ProblemItem(a.status.Problems[0]), {Code: "value.unmapped", Records: 500}}}, nil
 }
 
 func TestFrameHasCountsAndBanners(t *testing.T) {
 	agent := frameAgent{status: &adminv1.AgentStatus{
-		Holds: 500, HoldCauses: 5, Pacts: []*adminv1.PactStatus{{Conflicts: 2}}, Connections: []*adminv1.ConnectionStatus{{AuthFailure: &adminv1.CallFailure{}}, {}},
 		Problems: []*adminv1.Problem{{Code: admin.CodeHubDisconnected, Severity: adminv1.Problem_SEVERITY_CRITICAL}},
 	}}
-	frame := agentFrame(&admin.API{AgentServiceClient: agent, PactServiceClient: agent})(t.Context())
-	if want := map[string]int{"/inbox": 7, "/syncs": 1, "/connections": 1}; !maps.Equal(frame.Counts, want) {
+	frame := agentFrame(&admin.API{AgentServiceClient: agent, InboxServiceClient: agent})(t.Context())
+	if want := map[string]int{"/inbox": 2}; !maps.Equal(frame.Counts, want) {
 		t.Errorf("counts = %v, want %v", frame.Counts, want)
 	}
-	if len(frame.Banners) != 1 || !strings.Contains(frame.Banners[0].Text, "The hub is unreachable") {
+	if len(frame.Banners) != 1 || !strings.Contains(frame.Banners[0].Text, "cannot reach its sync server") {
 		t.Errorf("banners = %v", frame.Banners)
 	}
 }

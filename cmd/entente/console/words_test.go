@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
 	"github.com/entente-sync/entente/connectors/all"
 )
@@ -44,10 +43,12 @@ func TestWordsOfTemplates(t *testing.T) {
 }
 
 func TestWordsOfTheInbox(t *testing.T) {
-	for _, code := range codes.Names() {
-		if text := codes.ForHold(code); text.Title != codes.ForHold("").Title {
-			wantPlainWords(t, code, text.Title, text.Meaning, text.Who, text.Next)
-		}
+	words, err := os.ReadFile("../../../agent/admin/inboxtext/words.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, line := range regexp.MustCompile(`(?m)^([^#\s]+) \|(.*)`).FindAllStringSubmatch(string(words), -1) {
+		wantPlainWords(t, line[1], line[2])
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/entente-sync/entente/agent/health/notify"
 	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/agent/pacts"
-	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -68,9 +67,6 @@ func keepEncrypted(ctx context.Context, secrets config.Secrets, log *slog.Logger
 
 // notificationTask returns a function that sends notifications until its context ends.
 func notificationTask(c notify.Config, log *slog.Logger) func(context.Context) {
-	c.Log, c.Meanings = log, map[string]string{}
-	for _, e := range codes.All() {
-		c.Meanings[e.Code] = e.Meaning
-	}
+	c.Log = log
 	return func(ctx context.Context) { notify.Run(ctx, c) }
 }

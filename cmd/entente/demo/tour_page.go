@@ -115,10 +115,7 @@ func (v *sideView) readAgent(ctx context.Context) {
 		return s.Pause.GetReason() == admin.ReasonAwaitStart
 	})
 	v.Paused = v.Syncing && slices.ContainsFunc(status.Systems, func(s *adminv1.SystemStatus) bool { return s.Pause != nil })
-	groups, _ := v.api.HoldGroups(ctx) // the state below reports an agent that does not answer
-	for _, g := range groups {
-		v.Holds += g.Waiting
-	}
+	v.Holds = status.GetHolds()
 	switch {
 	case err != nil:
 		v.Tone, v.State = web.ToneBad, "The agent does not answer"

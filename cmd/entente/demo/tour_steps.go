@@ -275,7 +275,7 @@ func (s *server) restore(ctx context.Context) error {
 		return errors.New("there is no open conflict; cause one first")
 	}
 	c := open[0]
-	_, err := s.Acme.api.RestoreConflict(ctx, &adminv1.RestoreConflictRequest{Pact: c.Pact, Record: c.Record, Field: c.Field, Op: c.Loser.GetOp(), Reason: reason})
+	_, err := s.Acme.api.ResolveInboxItem(ctx, &adminv1.ResolveInboxItemRequest{Id: c.Item, Action: admin.Restore, Records: []string{c.Record}, Reason: reason})
 	if err != nil {
 		return err
 	}

@@ -52,6 +52,20 @@ func (s *Sync) Title() string {
 	return strings.Join(append(names, s.Partners...), " ⇄ ")
 }
 
+// SyncTitles names the syncs that an inbox item affects. A sync that is not among all goes by its name.
+func SyncTitles(all []*Sync, names []string) string {
+	switch {
+	case len(names) == 0:
+		return "All syncs"
+	case len(names) > 1:
+		return Count(len(names), "sync")
+	}
+	if s := lists.Find(all, func(s *Sync) bool { return s.Name == names[0] }); s != nil {
+		return s.Title()
+	}
+	return names[0]
+}
+
 // Path returns the address of the sync's page in the console.
 func (s *Sync) Path() string { return SyncPath(s.Name) }
 

@@ -42,7 +42,7 @@ var agentOverview = row{"Is it syncing?", []panel{
 		queries: []query{{"Wait", `max(entente_agent_pending_oldest_age_seconds{SCOPE, pact=~"$pact"} or entente_agent_outbox_oldest_age_seconds{SCOPE, pact=~"$pact"})`}},
 	},
 	{
-		title: "Holds", description: "Fields and records that do not sync until an administrator acts. See entente holds.",
+		title: "Holds", description: "Fields and records that do not sync until an administrator acts. See entente inbox.",
 		unit: "none", colors: above(1, "orange"),
 		queries: []query{{"Holds", `sum(entente_agent_holds{SCOPE})`}},
 	},
@@ -131,7 +131,7 @@ var agentAttention = row{"Holds and conflicts", []panel{
 		queries: []query{{"{{code}}", `sum by (code) (entente_agent_holds_by_code{SCOPE})`}},
 	},
 	{
-		title: "Conflicts", description: "Concurrent edits of one field. The losing values are kept; see entente conflicts.",
+		title: "Conflicts", description: "Concurrent edits of one field. The losing values are kept; see entente inbox.",
 		unit: "short",
 		queries: []query{
 			{"open in {{pact}}", `max by (pact) (entente_agent_conflicts_open{SCOPE, pact=~"$pact"})`},

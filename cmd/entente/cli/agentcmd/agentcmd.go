@@ -33,6 +33,6 @@ pact. It is private to your site.`,
 func OperationCommands() []*cobra.Command {
 	record := cmdutil.NewGroup("record", "Trace, sync, link and erase records, merge duplicate records, and undo edits",
 		"Trace, sync, link and erase records, merge duplicate records, and undo edits. A record is one synced item, such as a ticket.",
-		newTrace(), newWhy(), newUnapplied(), newSync(), newLink(), newUnlink(), newMerge(), newUndo(), newErase())
-	return []*cobra.Command{newStatus(), newVerify(), newHolds(), newConflicts(), newBrakes(), record, newBackfill(), newAudit()}
+		newTrace(), newWhy(), newSync(), newLink(), newUnlink(), newMerge(), newUndo(), newErase())
+	return []*cobra.Command{newStatus(), newInbox(), newVerify(), record, newBackfill(), newAudit()}
 }

@@ -97,7 +97,7 @@ type listing[T any] struct {
 	agents []*Session // agents[i] returned items[i]
 }
 
-// query calls list for every selected agent. If the query names a record, system, pact or field,
+// query calls list for every selected agent. If the query names a record, system, pact, field or item,
 // agents that do not have it are left out, unless none has it.
 func query[T any](f *selector, list func(*admin.API, context.Context) ([]T, error)) (all listing[T], err error) {
 	sessions, err := f.sessions()
@@ -110,7 +110,7 @@ func query[T any](f *selector, list func(*admin.API, context.Context) ([]T, erro
 		switch code := adminrpc.CodeOf(err); {
 		case code == service.CodeUnknownField: // the most specific of these errors
 			unknown = slices.Insert(unknown, 0, err)
-		case code == service.CodeUnknownRecord, code == service.CodeUnknownName:
+		case code == service.CodeUnknownRecord, code == service.CodeUnknownName, code == admin.CodeNoItem:
 			unknown = append(unknown, err)
 		case err != nil && code == "": // the connection failed
 			return all, render.EnvironmentError(fmt.Errorf("%s: %w", c.socket, err))

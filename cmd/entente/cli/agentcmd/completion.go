@@ -15,7 +15,7 @@ import (
 const completionTimeout = time.Second
 
 // CompleteNames registers the completion of system and pact names for every agent command
-// under c: for --system and --pact, and for the arguments SYSTEM, PACT and NAME.
+// under c: for --system, --pact and --sync, and for the arguments SYSTEM, PACT and NAME.
 func CompleteNames(c *cobra.Command) {
 	for _, sub := range c.Commands() {
 		CompleteNames(sub)
@@ -23,9 +23,9 @@ func CompleteNames(c *cobra.Command) {
 	if f := c.Flags().Lookup("socket"); f == nil || f.Value.Type() != "stringArray" {
 		return
 	}
-	for _, flag := range []string{"system", "pact"} {
+	for flag, placeholder := range map[string]string{"system": "SYSTEM", "pact": "PACT", "sync": "PACT"} {
 		if c.Flags().Lookup(flag) != nil {
-			cmdutil.CompleteFlag(c, flag, func() []string { return completions(c, strings.ToUpper(flag)) })
+			cmdutil.CompleteFlag(c, flag, func() []string { return completions(c, placeholder) })
 		}
 	}
 	placeholders := strings.Fields(c.Use)[1:]

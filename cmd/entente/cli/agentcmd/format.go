@@ -73,13 +73,6 @@ func recordArg(id string, locals []*adminv1.LocalRecord) string {
 	return localNames(locals[:1])
 }
 
-func direction(outgoing bool) string {
-	if outgoing {
-		return "out"
-	}
-	return "in"
-}
-
 // writeWarnings prints the warnings about systems that may e-mail their users.
 func writeWarnings(w io.Writer, warnings []*adminv1.NotificationWarning) {
 	for _, n := range warnings {

@@ -29,25 +29,6 @@ func TestSuggestedCommandQuotesArgumentsAndSelectsItsAgent(t *testing.T) {
 	}
 }
 
-func TestNextStepsForHolds(t *testing.T) {
-	for _, c := range []struct {
-		code    string
-		waiting uint32
-		want    string
-	}{
-		{"value.unmapped", 1, "after fixing the cause: entente holds retry --code value.unmapped"},
-		{"record.missing_elsewhere", 0, "no hold needs action"},
-		{"conflict.merge", 1, "to choose a value: entente conflicts show jira:OPS-6"},
-	} {
-		var out strings.Builder
-		group := &adminv1.HoldGroup{System: "jira", Code: c.code, Holds: 1, Waiting: c.waiting, Oldest: &adminv1.Hold{Key: "10006", Number: "OPS-6"}}
-		writeNextSteps(&out, &Session{socket: "a.sock", hasOthers: true}, group, false)
-		if want := "next: entente holds show --code " + c.code + "\n" + c.want + "\n"; strings.ReplaceAll(out.String(), " --socket a.sock", "") != want {
-			t.Errorf("got:\n%swant:\n%s", &out, want)
-		}
-	}
-}
-
 func TestCSVHasNoFormulas(t *testing.T) {
 	for cell, want := range map[string]string{"=A1": "'=A1", "OPS-1;=A1": "OPS-1;'=A1", "＝A1": "'＝A1", "-5": "-5"} {
 		if got := inertCell(cell); got != want {

@@ -39,7 +39,7 @@ act, and info if it is an ordinary wait. The console, notifications and metrics 
   HOLDS      holds of the system that need your action
 
 For each partner, a line gives the result of its latest entente verify. Changes of yours that it
-has not applied are a problem; entente record unapplied lists them.
+has not applied are a problem; entente inbox lists them.
 
 The tables of a sync share one line, and a problem that many of them have is shown for the first few.
 

@@ -58,7 +58,7 @@ func syncAdvice(r *adminv1.SyncRecordResponse) string {
 		adminv1.SyncRecordResponse_CAUSE_PAUSED:      "run entente agent resume SYSTEM, then try again",
 		adminv1.SyncRecordResponse_CAUSE_ERASED:      "add --share-erased to share it as a new record",
 		adminv1.SyncRecordResponse_CAUSE_UNLINKED:    "run entente record link to link it",
-		adminv1.SyncRecordResponse_CAUSE_HELD:        "see entente holds",
+		adminv1.SyncRecordResponse_CAUSE_HELD:        "see entente inbox",
 		adminv1.SyncRecordResponse_CAUSE_DELETED:     "see entente record trace",
 	}[r.Cause]
 }

@@ -1,55 +1,14 @@
 package agentcmd
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
-
-func newUnapplied() *cobra.Command {
-	req := &adminv1.ListUnappliedRequest{}
-	c := newQuery("unapplied", "List your changes that a partner has not applied",
-		`List your changes that a partner has not applied, oldest first, with a coarse reason. The partner's operator
-can see the details. A change appears after about a minute, or after three if the partner's agent is connected
-but silent. Changes that the hub does not have yet are counted in entente status, under OUTBOX.`,
-		func(agents *selector, _ []string) error {
-			responses, err := queryOne(agents, withRequest((*admin.API).ListUnapplied, req))
-			if err != nil {
-				return err
-			}
-			found := func(l *adminv1.ListUnappliedResponse) bool { return len(l.Changes) > 0 }
-			return showList(agents.cmd, responses.items, "no agents", found, func(w *render.Text) {
-				if !slices.ContainsFunc(responses.items, found) {
-					fmt.Fprintln(w, "no change is known to be unapplied")
-					return
-				}
-				writeUnappliedTable(w, responses.items)
-			})
-		})
-	render.AddExitCodeFlag(c, "there is such a change")
-	addPactFlag(c, &req.Pact)
-	return c
-}
-
-func writeUnappliedTable(w *render.Text, responses []*adminv1.ListUnappliedResponse) {
-	w.Row("SITE", "PACT", "SYSTEM", "RECORD", "FIELD", "PARTNER", "SINCE", "REASON")
-	for _, l := range responses {
-		for _, c := range l.Changes {
-			w.Row(l.Site, c.Pact, render.OrDash(c.System), cmp.Or(c.Number, c.Record), admin.ChangeText(c), c.Partner, dateTime(c.Since), admin.ReasonText(c.Reason))
-		}
-	}
-	if slices.ContainsFunc(responses, (*adminv1.ListUnappliedResponse).GetMore) {
-		fmt.Fprintln(w, "there are more changes than are listed")
-	}
-}
 
 // writeUnapplied prints a line for each of a record's changes that a partner has not applied.
 func writeUnapplied(w io.Writer, changes []*adminv1.UnappliedChange) {

@@ -184,7 +184,7 @@ func (v *verifier) report(c *cobra.Command, all scans, repaired []differenceRow)
 		return err
 	}
 	if conflicts > 0 {
-		summary += " " + display.DescribeTableConflicts(conflicts) + " To review them, run: " + all.agents[0].CommandLine("conflicts")
+		summary += " " + display.DescribeTableConflicts(conflicts) + " To review them, run: " + all.agents[0].CommandLine("inbox")
 		exitCode = cmp.Or(exitCode, render.ExitFound)
 	}
 	if render.CSV(c) {

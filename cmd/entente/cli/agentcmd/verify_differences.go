@@ -79,7 +79,7 @@ var explanations = map[string]explanation{
 	"unwritten missing_entry":  {"another site's entry was never copied here", "", "add the entry"},
 	"unwritten extra_entry":    {"the entry was withdrawn or is a duplicate, but is still here", "", "remove the entry"},
 	"drifted": {
-		"the value differs, although the agent took it for synced", "", "write the shared value; the local one stays in entente conflicts",
+		"the value differs, although the agent took it for synced", "", "write the shared value; the local one stays in entente inbox --all",
 	},
 	"drifted overwritten.reaction": {
 		"a rule of the system has replaced the shared value; that is not sent, so that it undoes no edit",
@@ -105,7 +105,7 @@ var explanations = map[string]explanation{
 	"waiting":      {"", remedyWait, ""},
 	"unread":       {"the record could not be read", "Let the agent's account see it, or remove it from the binding.", ""},
 	"kept":         {"the binding keeps this local value, or maps the shared one to it", "", ""},
-	"edited":       {"a user has edited this one-way copy", "", "write the original's value; the local one stays in entente conflicts"},
+	"edited":       {"a user has edited this one-way copy", "", "write the original's value; the local one stays in entente inbox --all"},
 	"one_way":      {"the binding does not sync this in that direction", "", ""},
 	"converted":    {"the system has the shared value in its own format, or as much of a text as fits", "", ""},
 	"out_of_scope": {"the pair has ended, because one side no longer syncs the record", "", ""},
@@ -127,7 +127,7 @@ func explainDifference(row *differenceRow, d *adminv1.RecordDifference, agent *S
 	case err == nil && (d.Reason == "held" || d.Reason == "unread"):
 		row.Remedy = entry.Next
 	case d.Reason == "held":
-		row.Remedy = "See " + agent.CommandLine("holds") + "."
+		row.Remedy = "See " + agent.CommandLine("inbox") + "."
 	case e.remedy != "" || e.repair == "":
 	case d.Reason == display.ReasonEdited:
 		row.Remedy = "To restore the copy, run: " + agent.CommandLine("verify", row.System, "--last", "--repair")

@@ -74,3 +74,10 @@ func writeExplanation(w io.Writer, f *adminv1.ExplainFieldResponse) {
 		}
 	}
 }
+
+func conflictState(c *adminv1.Conflict) string {
+	if c.Overwritten != "" {
+		return c.Overwritten
+	}
+	return enumName(c.State) + prefixed(", waiting for ", c.DecidingSite)
+}

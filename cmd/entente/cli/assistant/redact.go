@@ -22,10 +22,10 @@ var allowedText = fieldSet{
 	"SystemStatus":   {"missing_fields"},
 	"AmbiguousWrite": {"record", "collection"},
 
-	"Hold":                  {"site", "system", "pact", "record", "field", "code"},
-	"Conflict":              {"site", "pact", "record", "field", "deciding_site", "overwritten"},
+	"Hold":                  {"site", "system", "pact", "record", "field", "code", "item"},
+	"Conflict":              {"site", "pact", "record", "field", "deciding_site", "overwritten", "item"},
 	"UnappliedChange":       {"partner", "pact", "record", "system", "field"},
-	"ListUnappliedResponse": {"site"},
+	"InboxRecord":           {"id", "record"},
 	"CheckRecordResponse":   {"linked_to", "unlinked_from"},
 	"SyncRecordResponse":    {"pact", "match"},
 	"LocalRecord":           {"system"},

@@ -66,10 +66,8 @@ type server struct {
 func NewServer(api *admin.API, o Options) *mcp.Server {
 	s := &server{o, mcp.NewServer(&mcp.Implementation{Name: "entente", Version: o.Version}, &mcp.ServerOptions{Instructions: instructions})}
 	addTool(s, "get_status", api.GetAgentStatus, "List the current problems, most severe first, and the state of each sync, system and partner.")
-	addTool(s, "list_hold_groups", api.ListHoldGroups, "Count the waiting changes by cause, as the inbox does.")
-	addTool(s, "list_holds", api.ListHolds, "List the waiting changes, each with its record, field and code.")
-	addTool(s, "list_conflicts", api.ListConflicts, "List the edits that lost against a concurrent edit.")
-	addTool(s, "list_unapplied", api.ListUnapplied, "List the changes that partners have not applied, with their reasons.")
+	addTool(s, "list_inbox", api.ListInbox, "List everything that needs a person, grouped by cause, as the inbox does.")
+	addTool(s, "get_inbox_item", api.GetInboxItem, "Show an item of the inbox with its records. Set records to see only the named ones.")
 	addTool(s, "check_record", api.CheckRecord, "Read a record in its system, and report what keeps it from being shared. Set system to a name "+
 		"from get_status. The result has a cause or holds if anything does, and linked_to if the record is shared already.")
 	addTool(s, "explain_record", api.ExplainRecord, "Show the copies and holds of a shared record, and whether each system has each field's current value.")

@@ -95,13 +95,12 @@ func (b *Bundle) addAgent(ctx context.Context, api *admin.API) {
 		pacts, err := api.Pacts(ctx)
 		return &adminv1.ListPactsResponse{Pacts: pacts}, err
 	})
-	addMessage(ctx, b, "holds.json", "the number of holds by system, field name and code", func(ctx context.Context) (proto.Message, error) {
-		groups, err := api.HoldGroups(ctx)
-		return &adminv1.ListHoldGroupsResponse{Groups: groups}, err
-	})
-	addMessage(ctx, b, "brakes.json", "the brakes and the number of changes that wait", func(ctx context.Context) (proto.Message, error) {
-		brakes, err := api.Brakes(ctx)
-		return &adminv1.ListBrakesResponse{Brakes: brakes}, err
+	addMessage(ctx, b, "inbox.json", "the number of waiting changes by system, field name and code", func(ctx context.Context) (proto.Message, error) {
+		resp, err := api.ListInbox(ctx, &adminv1.ListInboxRequest{All: true})
+		for _, item := range resp.GetItems() {
+			item.Values, item.Example = nil, nil
+		}
+		return resp, err
 	})
 }
 

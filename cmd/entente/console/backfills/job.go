@@ -124,7 +124,7 @@ func jobWait(j *adminv1.Scan, status *adminv1.AgentStatus) web.Banner {
 
 // recordWaits returns why the records that a job has read may not have reached the partners.
 func recordWaits(j *job, status *adminv1.AgentStatus) (waits []web.Banner) {
-	inbox := web.URL("/inbox", "system", j.System)
+	inbox := web.URL("/inbox", "pact", j.Pact)
 	for _, s := range status.GetSystems() {
 		switch {
 		case s.System != j.System || j.Counts.GetHeld() == 0:

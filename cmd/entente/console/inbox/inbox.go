@@ -1,7 +1,7 @@
-// Package inbox is the console's list of everything that needs a decision: brakes, holds and
-// conflicts, grouped by cause, with the pages that resolve them.
+// Package inbox is the console's page of everything that needs a person: the list of items, and one item with its fix.
+// Package inboxtext has all its sentences.
 //
-// Within cmd/entente, it may import codes, display, mapping and web.
+// Within cmd/entente, it may import display, mapping and web.
 package inbox
 
 import (
@@ -13,19 +13,21 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/codes"
+	"github.com/entente-sync/entente/agent/admin/inboxtext"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 //go:embed *.html
 var files embed.FS
 
 const (
-	inboxPath = "/inbox"
-	pageSize  = 50
-	you       = "You"
+	// firstRecords is the number of records that an item shows at first, and pageSize that after "Show more".
+	firstRecords = 5
+	pageSize     = 50
 )
 
 type pages struct {
@@ -35,212 +37,202 @@ type pages struct {
 
 // Register adds the pages below /inbox.
 func Register(site *web.Site, api *admin.API) {
-	p := &pages{api: api, views: site.Parse(files, template.FuncMap{
-		"holdName": holdName, "holdURL": holdURL, "holdState": holdState, "linkChoices": linkChoices, "fieldLabel": fieldLabel,
-		"conflictName": conflictName, "conflictURL": conflictURL, "valueText": valueText, "excerpt": excerpt,
-	})}
-	site.Handle("GET /inbox", p.list)
-	site.Handle("GET /inbox/holds", p.showHolds)
-	site.Handle("POST /inbox/holds", p.resolveHolds)
-	site.Handle("GET /inbox/holds/export", p.exportHolds)
-	site.HandlePage("/inbox/holds/fix", p.fix)
-	site.Handle("GET /inbox/link", p.showLink)
-	site.Handle("POST /inbox/link", p.link)
-	site.Handle("GET /inbox/brake", p.showBrake)
-	site.Handle("POST /inbox/brake", p.resolveBrake)
-	site.Handle("GET /inbox/conflicts", p.listConflicts)
-	site.Handle("GET /inbox/conflicts/export", p.exportConflicts)
-	site.Handle("GET /inbox/conflict", p.showConflict)
-	site.Handle("POST /inbox/conflict", p.resolveConflict)
+	p := &pages{api: api, views: site.Parse(files, template.FuncMap{"source": inboxtext.Source, "capitalize": inboxtext.Capitalize, "valueText": valueText})}
+	site.Handle("GET /inbox", p.show)
+	site.Handle("GET /inbox/{id}", p.show)
+	site.Handle("POST /inbox/{id}", p.resolve)
+	site.Handle("GET /inbox/{id}/export", p.export)
 }
 
-// urgency orders the causes, the most urgent first.
-type urgency int
-
-const (
-	stopsEverything urgency = iota // a brake
-	needsYou
-	needsOthers
-	mayBeReviewed // a conflict that the newer edit has won
-	needsNothing
-)
-
-// cause is one row of the inbox.
-type cause struct {
-	Title, Next, Who  string
-	Amount, Place     string
-	Reason            string // the system's, for one of the records
-	URL, Button, Icon string
-	Tone              web.Tone
-	Since             time.Time
-
-	urgency      urgency
-	size         uint32
-	pact, system string // system is "" for conflicts, which belong to all systems of the pact
+// pathOf returns the address of an item, or of the list for "". It keeps the filters of the request.
+func pathOf(r *web.Request, id string) string {
+	return web.URL(strings.TrimSuffix("/inbox/"+id, "/"), "pact", r.Query("pact"), "all", r.Query("all"))
 }
 
-type listData struct {
-	Urgent, Review, Folded []cause
-	Pacts, Systems         []web.Option
-	Filtered               bool
+// row is an item in the list.
+type row struct {
+	*adminv1.InboxItem
+	inboxtext.Text
+	// Subtitle is the line below the headline.
+	Subtitle, Sync, URL, Icon string
+	Tone                      web.Tone
+	Current                   bool
 }
 
-func (p *pages) list(r *web.Request) (web.Response, error) {
-	status, err := p.api.Status(r.Ctx)
+type pageData struct {
+	Rows []row
+	// Syncs has the choices of the filter.
+	Syncs []web.Option
+	// Item is nil if the list is empty. Chosen means that the address names it, so that a phone shows it in place of the list.
+	Item   *itemData
+	Chosen bool
+	Back   string
+}
+
+func (p *pages) show(r *web.Request) (web.Response, error) { return p.render(r, nil) }
+
+// render shows the list with the item that the address names, or else with its first. preview is that of a submitted link.
+func (p *pages) render(r *web.Request, preview *adminv1.ChangeLinkResponse) (web.Response, error) {
+	list, err := p.api.ListInbox(r.Ctx, &adminv1.ListInboxRequest{Pact: r.Query("pact"), All: r.Query("all") != ""})
 	if err != nil {
 		return nil, err
 	}
-	causes, err := p.causes(r, status)
-	if err != nil {
+	syncs, _ := display.ListSyncs(r.Ctx, p.api) // without them, a sync goes by its name
+	id := r.PathValue("id")
+	data := pageData{Chosen: id != "", Back: pathOf(r, ""), Syncs: web.Options("=All syncs")}
+	for _, s := range syncs {
+		data.Syncs = append(data.Syncs, web.Option{Value: s.Name, Label: s.Title()})
+	}
+	if id == "" && len(list.Items) > 0 {
+		id = list.Items[0].Id
+	}
+	if id != "" {
+		data.Item, err = p.loadItem(r, id, preview)
+	}
+	switch gone := adminrpc.CodeOf(err) == admin.CodeNoItem; {
+	case gone && data.Chosen:
+		return web.Redirect(data.Back, "That item has been resolved."), nil
+	case err != nil && !gone:
 		return nil, err
 	}
-	pact, system := r.FormValue("pact"), r.FormValue("system")
-	causes = append(p.limitCauses(r, status, pact), causes...)
-	data := listData{Pacts: web.Options("=All syncs"), Systems: web.Options("=All systems"), Filtered: pact != "" || system != ""}
-	for _, s := range status.Pacts {
-		data.Pacts = append(data.Pacts, web.Option{Value: s.Pact, Label: s.Pact})
+	for _, item := range list.Items {
+		one := describe(item, syncs)
+		one.URL, one.Current = pathOf(r, item.Id), data.Item != nil && item.Id == data.Item.Id
+		data.Rows = append(data.Rows, one)
 	}
-	pactOf := map[string]string{}
-	for _, s := range slices.Concat(status.Systems, status.StoppedSystems) {
-		pactOf[s.System], data.Systems = s.Pact, append(data.Systems, web.Option{Value: s.System, Label: s.System})
+	page := p.views.Page("inbox.html", "Inbox", data).WithForm(r.Submitted())
+	if data.Item == nil || data.Item.mayRefresh() {
+		page.Live()
 	}
-	for _, c := range causes {
-		switch inSystem := system == "" || c.system == system || c.system == "" && c.pact == pactOf[system]; {
-		case !inSystem || pact != "" && c.pact != pact:
-		case c.urgency == needsNothing:
-			data.Folded = append(data.Folded, c)
-		case c.urgency == mayBeReviewed:
-			data.Review = append(data.Review, c)
-		default:
-			data.Urgent = append(data.Urgent, c)
+	return page, nil
+}
+
+func describe(item *adminv1.InboxItem, syncs []*display.Sync) row {
+	one := row{InboxItem: item, Text: inboxtext.Of(item), Sync: display.SyncTitles(syncs, item.Pacts), Tone: web.ToneWarn, Icon: "warn"}
+	if one.Subtitle = one.Effect; item.Records == 1 && item.Example.GetTitle() != "" {
+		one.Subtitle = item.Example.Title
+	}
+	switch item.Kind {
+	case adminv1.InboxItem_KIND_CREDENTIALS:
+		one.Icon = "lock"
+	case adminv1.InboxItem_KIND_CONFLICT:
+		one.Icon = "edit"
+	case adminv1.InboxItem_KIND_PROPOSAL, adminv1.InboxItem_KIND_UNAPPLIED:
+		one.Icon = "partner"
+	case adminv1.InboxItem_KIND_APPROVAL:
+		if one.Icon = "pause"; strings.Contains(item.Code, "delete") {
+			one.Icon = "trash"
 		}
 	}
-	return p.views.Page("inbox.html", "Inbox", data).Live(), nil
+	switch item.Severity {
+	case adminv1.InboxItem_SEVERITY_STOPPED:
+		one.Tone = web.ToneBad
+	case adminv1.InboxItem_SEVERITY_NONE:
+		one.Tone = web.ToneWait
+	}
+	return one
 }
 
-// causes returns all rows of the inbox, the most urgent first. The holds of a brake or of a conflict
-// have no row of their own.
-func (p *pages) causes(r *web.Request, status *adminv1.AgentStatus) ([]cause, error) {
-	groups, err := p.groups(r)
+// resolve carries out the action "do", for the whole item or for the record "record".
+func (p *pages) resolve(r *web.Request) (web.Response, error) {
+	id, all := r.PathValue("id"), r.Query("all") != ""
+	req := &adminv1.ResolveInboxItemRequest{
+		Id: id, All: all, Action: admin.ParseAction(r.Get("do")), Revision: r.Get("revision"), Reason: r.Get("reason"), Target: r.Get("target"),
+		MatchBy: strings.Fields(strings.ReplaceAll(r.Get("match-by"), ",", " ")), Secret: r.Values.Get("secret"),
+	}
+	r.Values.Del("secret")
+	if record := r.Get("record"); record != "" {
+		req.Records = []string{record}
+	}
+	before, err := p.api.GetInboxItem(r.Ctx, &adminv1.GetInboxItemRequest{Id: id, All: all, Records: req.Records, PageSize: 1, Offline: true})
+	if adminrpc.CodeOf(err) == admin.CodeNoItem {
+		return web.RedirectWith(pathOf(r, ""), web.ToneInfo, "That item had been resolved already."), nil
+	}
 	if err != nil {
 		return nil, err
 	}
-	brakes, err := p.api.Brakes(r.Ctx)
-	if err != nil {
-		return nil, err
+	if readFix(r, req); !r.Valid() {
+		return p.render(r, nil)
 	}
-	conflicts, err := p.api.ConflictGroups(r.Ctx)
-	if err != nil {
-		return nil, err
+	resp, err := p.api.ResolveInboxItem(r.Ctx, req)
+	switch {
+	case adminrpc.CodeOf(err) == admin.CodeItemChanged:
+		return web.RedirectWith(pathOf(r, id), web.ToneWarn, web.ErrorText(err)+" Check it again."), nil
+	case err != nil:
+		r.SetError(err)
+		return p.render(r, nil)
+	case resp.Preview != nil:
+		return p.render(r, resp.Preview)
 	}
-	var all []cause
-	for _, b := range brakes {
-		if b.Waiting > 0 || b.Discarded == 0 {
-			all = append(all, brakeCause(b))
-			groups = slices.DeleteFunc(groups, func(g *adminv1.HoldGroup) bool { return g.System == b.System && g.Code == brakeCode(b.Kind) })
-		}
+	var record *adminv1.InboxRecord
+	if len(req.Records) > 0 {
+		record = cmp.Or(cmp.Or(before.Records...), &adminv1.InboxRecord{})
 	}
-	for _, c := range conflicts {
-		var held uint32
-		groups = slices.DeleteFunc(groups, func(g *adminv1.HoldGroup) bool {
-			same := g.Pact == c.Pact && g.Field == c.Field && (g.Code == "conflict.ask" || g.Code == "conflict.merge")
-			if same {
-				held += g.Waiting
+	if before.Item.Changes != resp.Resolved && resp.Resolved > 0 { // more or fewer have waited by then
+		before.Item.Records, before.Item.Changes = resp.Resolved, resp.Resolved
+	}
+	done := inboxtext.LabelOf(before.Item, record, req.Action).Done
+	if resp.Refused > 0 {
+		return web.RedirectWith(pathOf(r, id), web.ToneWarn, done+" That was not possible for "+web.Count(resp.Refused, "change")+"."), nil
+	}
+	if _, err := p.api.FindItems(r.Ctx, id, all); err != nil || record == nil {
+		id = ""
+	}
+	return web.Redirect(pathOf(r, id), done), nil
+}
+
+// readFix adds the pairs of the form to req, and marks what an action lacks.
+func readFix(r *web.Request, req *adminv1.ResolveInboxItemRequest) {
+	switch req.Action {
+	case admin.Pair:
+		req.Pairs = map[string]string{}
+		for i, key := range r.Values["key"] {
+			if target := r.Get(pairField(i)); target != "" {
+				req.Pairs[key] = target
 			}
-			return same
-		})
-		row := conflictCause(c, held > 0 || c.ByDecidingSite[status.Site] > 0)
-		if row.urgency == mayBeReviewed && display.CountTableConflicts(status, c.Pact) > 0 {
-			row.urgency, row.Tone = needsYou, web.ToneWarn
 		}
-		all = append(all, row)
-	}
-	for _, g := range groups {
-		all = append(all, holdCause(g))
-	}
-	slices.SortStableFunc(all, func(a, b cause) int {
-		return cmp.Or(cmp.Compare(a.urgency, b.urgency), cmp.Compare(b.size, a.size), a.Since.Compare(b.Since))
-	})
-	return all, nil
-}
-
-func brakeCause(b *adminv1.Brake) cause {
-	return cause{
-		Title: brakeTitle(b), Next: "Check whether the changes are intended, then approve or reject them.", Who: you,
-		Amount: web.Count(b.Waiting, "change"), Place: b.System, Since: b.Since.AsTime(),
-		URL: web.URL("/inbox/brake", "system", b.System, "kind", b.Kind), Button: "Review", Icon: "brake", Tone: web.ToneBad,
-		urgency: stopsEverything, size: b.Waiting, pact: b.Pact, system: b.System,
-	}
-}
-
-func holdCause(g *adminv1.HoldGroup) cause {
-	text := codes.ForHold(g.Code)
-	c := cause{
-		Title: holdTitle(g), Next: text.Next, Who: text.Who, Amount: web.Count(g.Waiting, "record"), Place: direction(g), Since: g.Oldest.GetSince().AsTime(),
-		URL: groupURL(g, ""), Button: "Fix", Icon: "warn", Tone: web.ToneWarn, urgency: needsYou, size: g.Waiting, pact: g.Pact, system: g.System,
-	}
-	if strings.HasPrefix(g.Code, "system.") || g.Code == "create.refused" { // each reason has a row of its own
-		c.Reason = excerpt(g.Oldest.GetMessage())
-	}
-	switch {
-	case g.Waiting == 0:
-		c.urgency, c.Tone, c.Icon, c.Button, c.Who, c.Amount = needsNothing, web.ToneWait, "wait", "View", "", web.Count(g.Holds, "record")
-		if c.Next = text.Meaning; g.Resolved > 0 {
-			c.Next = web.Number(g.Resolved) + " acknowledged."
+		if len(req.Pairs) == 0 {
+			r.Required(pairField(0))
 		}
-		if g.Skipped > 0 {
-			c.Next = web.Number(g.Resolved) + " acknowledged or skipped."
+	case admin.Secret:
+		if req.Secret == "" {
+			r.Fail("secret", "this field is required")
 		}
-	case text.Who != you:
-		c.urgency, c.Button = needsOthers, "View"
+	case admin.Link:
+		if req.Target == "" {
+			r.Reject("enter the number of the record to link")
+		}
+	case admin.Approve, admin.Always, admin.Reject, admin.Keep, admin.Restore, admin.Skip, admin.Acknowledge:
+		if req.Revision == "" && (len(req.Records) == 0 || req.Action == admin.Keep || req.Action == admin.Restore) { // the API would accept unseen changes
+			r.Reject("the form was incomplete, so nothing was done")
+		}
 	}
-	return c
 }
 
-func conflictCause(g *adminv1.ConflictGroup, mustDecide bool) cause {
-	c := cause{
-		Title: conflictTitle(g.Field), Next: "The newer edit applies. Keep it, or restore the one that it replaced.",
-		Amount: web.Count(g.Conflicts, "conflict"), Place: "sync " + g.Pact, Since: g.Since.AsTime(),
-		URL: conflictsURL(g.Pact, g.Field), Button: "Compare", Icon: "conflict", Tone: web.ToneInfo, urgency: mayBeReviewed, size: g.Conflicts, pact: g.Pact,
+func (p *pages) export(r *web.Request) (web.Response, error) {
+	rows := [][]string{{"Title", "Where", "Waiting", "Current value", "Since", "State", "Record ID"}}
+	req := &adminv1.GetInboxItemRequest{Id: r.PathValue("id"), All: r.Query("all") != "", PageSize: adminrpc.MaxPageSize, Offline: true}
+	for more := true; more; more = req.PageToken != "" {
+		page, err := p.api.GetInboxItem(r.Ctx, req)
+		if err != nil {
+			return nil, err
+		}
+		rows = slices.Concat(rows, lists.Map(page.Records, func(record *adminv1.InboxRecord) []string {
+			return []string{
+				record.Title, inboxtext.Copies(page.Item, record), inboxtext.Waiting(record), record.Current.GetText(),
+				record.Since.AsTime().Format(time.RFC3339), inboxtext.State(record), record.Record,
+			}
+		}))
+		req.PageToken = page.NextPageToken
 	}
-	if g.Conflicts == 1 {
-		c.URL += "&only=1"
-	}
-	switch {
-	case mustDecide:
-		c.urgency, c.Tone, c.Who, c.Next = needsYou, web.ToneWarn, you, "The two sides differ until you choose a value."
-	case len(g.ByDecidingSite) > 0:
-		c.Who, c.Next = "Your partner", "The sync leaves the decision to the side whose edit was replaced."
-	}
-	return c
+	return web.CSV("inbox.csv", rows), nil
 }
 
-// fieldLabel returns the name of a field for users. It returns "" for the agent's own fields, and
-// omits the hash of a set's element.
-func fieldLabel(field string) string {
-	if strings.HasPrefix(field, "~") {
-		return ""
+// valueText returns a value of a link's preview.
+func valueText(v *adminv1.FieldValue) string {
+	if v.GetEmpty() {
+		return "(empty)"
 	}
-	name, _, _ := strings.Cut(field, "/")
-	return strings.ReplaceAll(name, "_", " ")
-}
-
-// headline returns a title such as "Priority: a value has no mapping".
-func headline(field, clause string) string {
-	if label := fieldLabel(field); label != "" {
-		clause = label + ": " + clause
-	}
-	return web.Heading(clause)
-}
-
-// excerpt shortens a value for a list.
-func excerpt(text string) string {
 	const maxRunes = 120
-	if runes := []rune(strings.Join(strings.Fields(text), " ")); len(runes) > maxRunes {
-		return string(runes[:maxRunes]) + "…"
-	}
-	return text
+	return inboxtext.Excerpt(admin.ValueText(v), maxRunes)
 }
-
-// submitted returns the URL of a request, to which a form without an action was sent.
-func submitted(r *web.Request) string { return r.URL.RequestURI() }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/inboxtext"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -43,7 +44,7 @@ func Register(site *web.Site, api *admin.API) {
 	p := &pages{api: api, views: site.Parse(files, template.FuncMap{
 		"recordName": recordName, "recordURL": recordURL, "recordState": recordState, "copyState": copyState, "isLocal": isLocal,
 		"host": host, "clip": clip, "valueText": valueText, "label": label, "meaning": meaning,
-		"holdText": codes.ForHold, "syncCause": syncCause, "stopText": stopText, "changeText": admin.ChangeText, "reasonText": admin.ReasonText,
+		"holdText": inboxtext.OfHold, "syncCause": syncCause, "stopText": stopText, "changeText": admin.ChangeText, "reasonText": admin.ReasonText,
 		"pairsSummary": display.PairsSummary, "personMatches": display.PersonMatches, "searchGap": display.SearchGap, "copyAction": display.CopyAction, "erasureReport": display.ErasureReport,
 	})}
 	site.Handle("GET /records", p.search)
@@ -204,4 +205,7 @@ func words(name string) string {
 }
 
 // meaning returns the explanation of an error code, or else the code.
-func meaning(code string) string { return cmp.Or(codes.ForHold(code).Meaning, code) }
+func meaning(code string) string {
+	entry, _ := codes.Lookup(code) // a newer agent may have more codes
+	return cmp.Or(entry.Meaning, code)
+}

@@ -196,7 +196,7 @@ func TestSearch(t *testing.T) {
 func TestRecordPage(t *testing.T) {
 	c, _ := newClient(t)
 	c.Get("/records/view?record="+id).Want(
-		`href="https://snow.example/7"`, "Priority: a change could not be synced", "/inbox/conflict?", "Sync now", "1 entry",
+		`href="https://snow.example/7"`, "A change could not be written to", "Compare and choose", "Sync now", "1 entry",
 		"Set by ana in jira, 5 minutes ago. It won against a simultaneous edit at globex.", "No side has set this field.", "jira has a different version",
 	).WantNot("javascript:")
 	c.Post("/records/sync", "system", "jira", "record", id).Follow().Want("jira: 10 is not shared: the system is paused.")

@@ -1,7 +1,6 @@
 package records
 
 import (
-	"context"
 	"testing"
 	"time"
 
@@ -10,10 +9,6 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
-
-func (f *fakeAgent) ListUnapplied(context.Context, *adminv1.ListUnappliedRequest) (*adminv1.ListUnappliedResponse, error) {
-	return &adminv1.ListUnappliedResponse{Changes: f.unapplied}, nil
-}
 
 func TestUnappliedChanges(t *testing.T) {
 	c, f := newClient(t)

@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/problem"
 )
 
@@ -23,7 +24,8 @@ type fake struct {
 	adminv1.ErasureServiceClient
 	adminv1.ScanServiceClient
 	webtest.Systems
-	inbox fakeInbox
+	adminv1.InboxServiceClient
+	items []*adminv1.InboxItem // besides those of the problems
 	*adminv1.AgentStatus
 	pact    *adminv1.PactInfo
 	err     error // of GetActivity and PauseSystems
@@ -70,7 +72,7 @@ func (f *fake) serve(t *testing.T) *webtest.Client {
 	c := webtest.New(t)
 	Register(c.Site, &admin.API{
 		AgentServiceClient: f, PactServiceClient: f, ActivityServiceClient: f, MappingServiceClient: f, SetupServiceClient: f, ScanServiceClient: f,
-		HoldServiceClient: &f.inbox, ConflictServiceClient: &f.inbox, HistoryServiceClient: &f.inbox, ErasureServiceClient: f,
+		InboxServiceClient: f, ErasureServiceClient: f,
 	})
 	return c
 }
@@ -85,6 +87,10 @@ func (f *fake) report(severity adminv1.Problem_Severity, code, subject string, c
 
 func (f *fake) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest) (*adminv1.GetAgentStatusResponse, error) {
 	return &adminv1.GetAgentStatusResponse{Status: f.AgentStatus}, nil
+}
+
+func (f *fake) ListInbox(context.Context, *adminv1.ListInboxRequest) (*adminv1.ListInboxResponse, error) {
+	return &adminv1.ListInboxResponse{Items: append(lists.Map(lists.Filter(f.Problems, admin.IsInInbox), admin.ProblemItem), f.items...)}, nil
 }
 
 func (f *fake) ListPacts(context.Context, *adminv1.ListPactsRequest) (*adminv1.ListPactsResponse, error) {
@@ -159,14 +165,14 @@ func TestStates(t *testing.T) {
 			change: func(f *fake) {
 				f.report(problem.Critical, admin.CodeHubDisconnected, "").Pacts, f.Hub.Connected = nil, false
 			},
-			want: []string{"Syncing is interrupted", "1 thing needs", "1,200"}, onPage: []string{"globex Unknown", "The hub is unreachable"}, banner: "The hub is unreachable",
+			want: []string{"Syncing is interrupted", "1 thing needs", "1,200"}, onPage: []string{"globex Unknown", "cannot reach its sync server"}, banner: "cannot reach its sync server",
 		},
 		"connecting": {
 			change: func(f *fake) {
 				p := f.report(problem.Info, admin.CodeHubDisconnected, "")
 				f.Hub.Connected, f.Hub.Connecting, p.Blocking, p.Since = false, true, true, at(0)
 			},
-			want: []string{"Connecting to the hub"}, wantNot: []string{"unreachable", "nterrupted", `id="problems"`, "Up to date"},
+			want: []string{"Connecting to the hub"}, wantNot: []string{"cannot reach", "nterrupted", `id="problems"`, "Up to date"},
 		},
 		"hub without pacts": {
 			change: func(f *fake) {
@@ -176,11 +182,11 @@ func TestStates(t *testing.T) {
 		},
 		"credentials": {
 			change: func(f *fake) { f.report(problem.Critical, admin.CodeAuthFailed, "cloud") },
-			want:   []string{"1 thing needs", `href="/connections/cloud">Update credentials`}, banner: "were rejected",
+			want:   []string{"1 thing needs", `href="/inbox/`}, wantNot: []string{"alert(1)"}, banner: "no longer accepts",
 		},
 		"system down": {
 			change: func(f *fake) { f.report(problem.Critical, "system.unavailable", "cloud").Remedy = "Switch it on." },
-			want:   []string{"1 thing needs", "Interrupted", "Switch it on.", "system.unavailable", `href="/connections/cloud"`}, banner: "cloud is unreachable",
+			want:   []string{"1 thing needs", "Interrupted", "This sync has stopped."}, wantNot: []string{"Switch it on."}, banner: "cannot reach cloud",
 		},
 		"disk": {
 			change: func(f *fake) { f.report(problem.Critical, admin.CodeDiskFull, ""); f.DiskFull = true },
@@ -202,9 +208,9 @@ func TestStates(t *testing.T) {
 		},
 		"stopped": {
 			change: func(f *fake) { f.report(problem.Critical, admin.CodeSystemStopped, "jira") },
-			want:   []string{`href="/mappings/jira"`}, banner: "jira is stopped",
+			want:   []string{`href="/inbox/`}, banner: "cannot start syncing jira",
 		},
-		"no system": {change: func(f *fake) { f.report(problem.Warning, admin.CodeNoBinding, "tickets") }, want: []string{"/setup?sync=tickets"}},
+		"no system": {change: func(f *fake) { f.report(problem.Warning, admin.CodeNoBinding, "tickets") }, want: []string{"No system of yours"}},
 		"partner offline": {
 			change: func(f *fake) {
 				f.report(problem.Info, admin.CodePartnerOffline, "tickets", "pact").Instance, f.Pacts[0].Partners[0].Connected = "globex", false
@@ -213,13 +219,14 @@ func TestStates(t *testing.T) {
 		},
 		"inbox": {
 			change: func(f *fake) {
-				f.report(problem.Warning, "brake.delete_out", "jira", "brakes")
-				f.report(problem.Warning, "value.unmapped", "jira", "holds").Count = 10000
-				f.report(problem.Info, admin.CodeConflictsOpen, "tickets", "conflicts")
+				f.items = []*adminv1.InboxItem{{
+					Id: "0a1b2c3d", Kind: adminv1.InboxItem_KIND_CHANGE, Severity: adminv1.InboxItem_SEVERITY_ACT, Code: "create.refused", Since: at(0),
+					Pacts: []string{"tickets"}, System: &adminv1.InboxSystem{Title: "Jira"}, Noun: "issue", Records: 10000,
+				}}
 			},
-			want: []string{"2 things need", "Review changes", "10,000 changes waiting in jira", "/inbox?system=jira", "/inbox?pact=tickets"},
+			want: []string{"1 thing needs", "10,000 issues are waiting.", `href="/inbox/0a1b2c3d"`}, onPage: []string{"Jira refused to create 10,000 issues"},
 		},
-		"unknown code": {change: func(f *fake) { f.report(problem.Warning, "new.code", "jira") }, want: []string{"jira needs your attention", "alert(1)", "new.code"}},
+		"unknown code": {change: func(f *fake) { f.report(problem.Warning, "new.code", "jira") }, want: []string{"jira needs your attention"}},
 		"failed call":  {change: func(f *fake) { f.err = errors.New("broken") }, want: []string{"could not be loaded", "1,200"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -230,7 +237,7 @@ func TestStates(t *testing.T) {
 			c.Viewer().Get("/").WantNot(`action="/resume`, `href="/setup`)
 			c.Get("/syncs/tickets").Want(test.onPage...)
 			c.Viewer().Get("/syncs/tickets").WantNot(`action="/resume`, `href="/setup`)
-			banners := Banners(f.AgentStatus, webtest.Now())
+			banners := Banners(f.AgentStatus, LoadInbox(t.Context(), &admin.API{InboxServiceClient: f}, f.AgentStatus))
 			if len(banners) != min(len(test.banner), 1) || len(banners) > 0 && !strings.Contains(banners[0].Text, test.banner) {
 				t.Errorf("banners = %v, want %q", banners, test.banner)
 			}
@@ -240,7 +247,7 @@ func TestStates(t *testing.T) {
 
 func TestViewersDoNotSeeTheDetail(t *testing.T) {
 	f := newFake()
-	f.report(problem.Warning, "system.invalid", "jira", "holds").Detail = "a private value"
+	f.report(problem.Info, "ref.waiting", "jira").Detail = "a private value"
 	c := f.serve(t)
 	c.Get("/").Want("a private value")
 	c.Viewer().Get("/").WantNot("a private value")

@@ -2,7 +2,7 @@ package syncpage
 
 import (
 	"cmp"
-	"fmt"
+	"context"
 	"net/url"
 	"slices"
 	"strings"
@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/codes"
+	"github.com/entente-sync/entente/agent/admin/inboxtext"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -22,12 +22,13 @@ import (
 // briefWait is how long a wait such as that for the feed stays off the page, which would otherwise jump with every change.
 const briefWait = 10 * time.Second
 
-const codeProposal = "pact.proposal"
-
-// entry is one of the agent's problems, as the list at the top of the page shows it.
+// entry is an item of the inbox or one of the agent's other problems, as the list at the top of the page shows it.
 type entry struct {
 	*adminv1.Problem
-	Title string
+	// Title and Text are the headline and its effect.
+	Title, Text string
+	// InInbox means that the entry has no technical details of its own.
+	InInbox bool
 	// Action labels the link to URL. Both are empty if the console cannot fix the problem.
 	Action, URL string
 	// AdminOnly hides the link from viewers.
@@ -49,9 +50,6 @@ func (e entry) Tone() web.Tone {
 	return web.ToneWait
 }
 
-// Text returns the cause as a sentence.
-func (e entry) Text() string { return web.Sentence(e.Message) }
-
 // affects reports whether the problem concerns a pact.
 func (e entry) affects(pact string) bool {
 	return len(e.Pacts) == 0 && e.Subject == "" || slices.Contains(e.Pacts, pact)
@@ -64,17 +62,41 @@ type snapshot struct {
 	self     *adminv1.PactAgent
 	syncs    []*display.Sync
 	activity []*adminv1.SystemActivity
+	inbox    []*adminv1.InboxItem
 	// incomplete is why syncs or activity are missing, or nil.
 	incomplete error
 }
 
-// problems returns the agent's list with titles and links.
+// LoadInbox returns the items that need a person. If the inbox is unavailable, as with a full disk, it takes them from the status.
+func LoadInbox(ctx context.Context, api *admin.API, status *adminv1.AgentStatus) []*adminv1.InboxItem {
+	items, err := api.Inbox(ctx)
+	if err != nil {
+		return lists.Map(lists.Filter(status.Problems, admin.IsInInbox), admin.ProblemItem)
+	}
+	return items
+}
+
+// problems returns the items of the inbox, followed by the pauses, the waits and the other problems that need nobody.
 func (s *snapshot) problems() (all []entry) {
+	for _, item := range s.inbox {
+		text := inboxtext.Of(item)
+		e := entry{Title: text.Headline, Text: text.Effect, InInbox: true, Action: "Resolve", URL: "/inbox/" + item.Id, Problem: &adminv1.Problem{
+			Code: item.Code, Severity: problem.Warning, Since: item.Since, Subject: item.Subject, Pacts: item.Pacts,
+		}}
+		if item.Severity == adminv1.InboxItem_SEVERITY_STOPPED {
+			e.Severity = problem.Critical
+		}
+		if s.status.DiskFull {
+			e.Text, e.URL = text.Effect+" "+text.Advice, ""
+		}
+		all = append(all, e)
+	}
 	for _, p := range s.status.Problems {
 		isBrief := p.Severity == problem.Info && p.Blocking && s.now.Sub(p.Since.AsTime()) < briefWait
-		if !isBrief && p.Code != admin.CodeNoPact && p.Code != admin.CodeRecoveryFile { // the page and its frame offer to solve these
-			e := entry{Problem: p, Title: titleOf(p)}
-			s.addLink(&e)
+		if !isBrief && !admin.IsInInbox(p) && p.Code != admin.CodeNoPact && p.Code != admin.CodeRecoveryFile { // the page and its frame offer to solve these
+			text := inboxtext.OfProblem(p)
+			e := entry{Problem: p, Title: text.Headline, Text: strings.TrimSpace(inboxtext.Pause(s.pauseOf(p)) + " " + text.Effect)}
+			addLink(&e)
 			all = append(all, e)
 		}
 	}
@@ -82,11 +104,23 @@ func (s *snapshot) problems() (all []entry) {
 		all = s.mergePauses(all, sync)
 	}
 	if s.incomplete != nil {
-		all = append(all, entry{Title: "Part of this page could not be loaded", Problem: &adminv1.Problem{
-			Severity: problem.Info, Since: timestamppb.New(s.now), Message: s.incomplete.Error(), Remedy: "Syncs or figures may be missing. This is retried.",
+		all = append(all, entry{Title: "Part of this page could not be loaded", Text: "Syncs or figures may be missing. This is retried.", Problem: &adminv1.Problem{
+			Severity: problem.Info, Since: timestamppb.New(s.now), Message: s.incomplete.Error(),
 		}})
 	}
 	return all
+}
+
+// pauseOf returns the pause that a problem reports, or nil.
+func (s *snapshot) pauseOf(p *adminv1.Problem) *adminv1.Pause {
+	switch p.Code {
+	case admin.CodeSystemPaused:
+		return lists.FindBy(s.status.Systems, (*adminv1.SystemStatus).GetSystem, p.Subject).GetPause()
+	case admin.CodePartnerPaused:
+		pauses := lists.FindBy(s.status.Pacts, (*adminv1.PactStatus).GetPact, p.Subject).GetPartnerPauses()
+		return lists.Find(pauses, func(pause *adminv1.Pause) bool { return pause.Site+"/"+pause.System == p.Instance })
+	}
+	return nil
 }
 
 // mergePauses replaces the entries of a sync's paused systems with one, if the same pause applies to all its systems.
@@ -104,120 +138,25 @@ func (s *snapshot) mergePauses(all []entry, sync *display.Sync) []entry {
 	if systems < 2 || alike != systems {
 		return all
 	}
-	return slices.Insert(slices.DeleteFunc(all, isPause), first, entry{Title: sync.Title() + " is paused", Resume: sync.Name, Problem: &adminv1.Problem{
+	return slices.Insert(slices.DeleteFunc(all, isPause), first, entry{Title: sync.Title() + " is paused", Text: p.Text, Resume: sync.Name, Problem: &adminv1.Problem{
 		Code: p.Code, Severity: p.Severity, Since: p.Since, Subject: sync.Name, Pacts: p.Pacts, Message: "every system of this sync " + predicate(p), Remedy: p.Remedy,
 	}})
 }
 
-// titles has a headline for each common code. %s stands for the subject, and %i for the instance.
-var titles = map[string]string{
-	admin.CodeEngineFailed:        "Entente has stopped syncing",
-	admin.CodeEngineStalled:       "Entente has stopped syncing",
-	admin.CodeDiskFull:            "Entente's disk is full",
-	admin.CodeHubDisconnected:     "The hub is unreachable",
-	admin.CodeHubSilent:           "The hub is unreachable",
-	"agent.revoked":               "The hub has revoked this installation",
-	"leader.none":                 "The hub has no leader",
-	"hub.disk_low":                "The hub's disk is full",
-	admin.CodeCertificateExpiring: "A certificate expires soon",
-	admin.CodeCertificateExpired:  "A certificate has expired",
-	admin.CodeClockSkew:           "A clock is wrong",
-	admin.CodeConfigRejected:      "A change of the configuration was rejected",
-	admin.CodeNoBinding:           "No system is connected to %s",
-	admin.CodePactRefused:         "The hub refuses the sync %s",
-	admin.CodeReseeding:           "The hub is recovering the data of %s",
-	admin.CodeOpsDelayed:          "Your changes in %s are waiting for the hub",
-	admin.CodeFeedBehind:          "Incoming changes in %s are waiting",
-	admin.CodeKeyMissing:          "An encryption key of %s is missing",
-	admin.CodeConflictsOpen:       "%s has conflicts to review",
-	admin.CodePartnerOffline:      "%i is offline",
-	admin.CodePartnerUnapplied:    "%i has not applied some of your changes",
-	admin.CodePartnerDiffers:      "Some records differ at %i",
-	admin.CodePartnerNotSyncing:   "%i is not syncing",
-	admin.CodePartnerPaused:       "%i is paused",
-	codeProposal:                  "A partner proposes a change to %s",
-	"pact.member_gone":            "A partner no longer takes part in %s",
-	"pact.agents_changed":         "The installations of %s have changed",
-	"pact.removed":                "You were removed from %s",
-	"pact.suspended":              "%s is suspended",
-	admin.CodeAuthFailed:          "The credentials of %s were rejected",
-	"system.unavailable":          "%s is unreachable",
-	"system.throttled":            "%s is limiting requests",
-	"system.denied":               "The account in %s lacks a permission",
-	admin.CodeSystemStopped:       "%s is stopped",
-	admin.CodeSystemPaused:        "%s is paused",
-	admin.CodeSystemSlow:          "%s is slow to respond",
-	admin.CodeEntriesHidden:       "Comments or files of %s are hidden",
-	admin.CodeFieldMissing:        "%s no longer has a mapped field",
-	admin.CodeVerifyDifferent:     "Records in %s differ",
-	admin.CodeVerifyUnreadable:    "Records in %s could not be checked",
-	admin.CodeJobRunning:          "The existing records of %s are being synced",
-	admin.CodeFirstLoad:           "The existing rows of %s are being copied",
-	admin.CodeSetupUnfinished:     "The setup of %s is not finished",
-}
-
-func titleOf(p *adminv1.Problem) string {
-	title, known := titles[p.Code]
-	switch {
-	case hasCommand(p, "holds"):
-		return fmt.Sprintf("%s waiting in %s: %s", web.Count(p.Count, "change"), p.Subject, codes.ForHold(p.Code).Title)
-	case hasCommand(p, "brakes"):
-		return "A safety check in " + p.Subject + " has stopped changes"
-	case hasCommand(p, "sync", "edit"):
-		return "The tables of " + p.Subject + " have changed"
-	case admin.IsAtLimit(p):
-		return "A storage limit has been reached"
-	case known:
-		return strings.NewReplacer("%s", p.Subject, "%i", p.Instance).Replace(title)
-	case p.Severity == problem.Info:
-		return "A note about " + cmp.Or(p.Subject, "Entente")
-	}
-	return cmp.Or(p.Subject, "Entente") + " needs your attention"
-}
-
-// hasCommand reports whether the command for a problem is the given one, or one of that group.
-func hasCommand(p *adminv1.Problem, words ...string) bool {
-	return len(p.Command) >= len(words) && slices.Equal(p.Command[:len(words)], words)
-}
-
-// addLink adds the page that takes the place of the problem's command.
-func (s *snapshot) addLink(e *entry) {
-	name := url.PathEscape(e.Subject)
-	isConnection := lists.ContainsBy(s.status.Connections, (*adminv1.ConnectionStatus).GetConnection, e.Subject)
+// addLink adds the page that ends a state, or shows more about it.
+func addLink(e *entry) {
 	switch {
 	case e.Code == admin.CodeSystemPaused:
 		e.Resume = e.Subject
 	case e.Code == admin.CodeSetupUnfinished && len(e.Pacts) > 0:
 		e.Action, e.URL, e.AdminOnly = "Finish setup", web.URL("/setup", "sync", e.Pacts[0]), true
-	case e.Code == admin.CodeNoBinding:
-		e.Action, e.URL, e.AdminOnly = "Connect a system", web.URL("/setup", "sync", e.Subject), true
 	case e.Code == admin.CodePartnerUnapplied:
-		e.Action, e.URL = "Show the changes", "/syncs/"+name+"#not-in-sync"
-	case admin.IsAtLimit(e.Problem):
-		e.Action, e.URL = "Fix in inbox", "/inbox"
-	case e.Code == admin.CodeAuthFailed:
-		e.Action, e.URL = "Update credentials", "/connections/"+name
-	case e.Code == codeProposal:
-		e.Action, e.URL = "See the change", "/syncs/"+name
+		e.Action, e.URL = "Show the changes", "/inbox/"+admin.ItemIDOf(e.Problem)+"?all=1"
 	case e.Code == admin.CodeSystemStopped && e.Instance == "ended" && len(e.Pacts) > 0:
-		e.Action, e.URL, e.AdminOnly = "Remove the sync", display.SyncPath(e.Pacts[0])+"/remove", true
-	case e.Code == admin.CodeSystemStopped && e.Instance == "connector.not_started":
-		e.Action, e.URL = "Check systems", "/connections"
-	case e.Code == admin.CodeSystemStopped, e.Code == admin.CodeFieldMissing:
-		e.Action, e.URL = "View rules", "/mappings/"+name
-	case hasCommand(e.Problem, "sync", "edit"):
-		e.Action, e.URL, e.AdminOnly = "Follow the databases", display.SyncPath(e.Command[2])+"/follow", true
-	case hasCommand(e.Problem, "holds"):
-		e.Action, e.URL = "Fix in inbox", web.URL("/inbox", "system", e.Subject)
-	case hasCommand(e.Problem, "brakes"):
-		e.Action, e.URL = "Review changes", web.URL("/inbox/brake", "system", e.Subject, "kind", strings.TrimPrefix(e.Code, "brake."))
-	case hasCommand(e.Problem, "conflicts"):
-		e.Action, e.URL = "Review conflicts", web.URL("/inbox", "pact", e.Subject)
-	case hasCommand(e.Problem, "backfill"):
+		e.Title, e.Action, e.URL, e.AdminOnly = "This sync has ended", "Remove the sync", display.SyncPath(e.Pacts[0])+"/remove", true
+	case e.Code == admin.CodeJobRunning:
 		e.Action, e.URL = "View progress", "/backfills"
-	case hasCommand(e.Problem, "pact"):
-		e.Action, e.URL = "View members", "/partners/"+name
-	case isConnection:
-		e.Action, e.URL = "Check system", "/connections/"+name
+	case cmp.Or(e.Command...) == "pact":
+		e.Action, e.URL = "View members", "/partners/"+url.PathEscape(e.Subject)
 	}
 }

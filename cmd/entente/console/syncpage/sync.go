@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -119,7 +120,6 @@ type syncData struct {
 	Problems     []entry
 	Changes      []proposal
 	Verification verification
-	Unsynced     *unsynced
 	Fields       fields
 	Systems      []side
 }
@@ -150,13 +150,12 @@ func (p *pages) show(r *web.Request, s *mapping.Sync) (web.Response, error) {
 	}
 	problems := snapshot.problems()
 	data := syncData{Sync: s, Card: snapshot.cardOf(s.Sync, problems), Changes: describeProposals(s), Fields: loadFields(r, s, true)}
-	data.Problems = slices.DeleteFunc(problems, func(e entry) bool { return !e.affects(s.Name) || e.Code == codeProposal })
+	data.Problems = slices.DeleteFunc(problems, func(e entry) bool { return !e.affects(s.Name) || e.Code == admin.CodeProposal })
 	if data.Card.Note == "" {
 		data.Verification = p.loadVerification(r.Ctx, s)
 		if n := display.CountTableConflicts(snapshot.status, s.Name); n > 0 && data.Verification.Tone == web.ToneOK {
 			data.Verification.Tone, data.Verification.Text = web.ToneWarn, data.Verification.Text+" "+display.DescribeTableConflicts(n)
 		}
-		data.Unsynced = p.loadUnsynced(r.Ctx, &data.Card, data.Verification.scans)
 	}
 	for _, one := range s.Sides {
 		running := lists.Filter(data.Card.Systems, func(row system) bool { return one.Has(row.System) })

@@ -114,7 +114,7 @@ func TestVerification(t *testing.T) {
 	v.State, v.Finished, v.Equal, v.Noun = adminv1.Scan_STATE_DONE, at(-3*time.Hour), 1198, "ticket"
 	c.Get("/syncs/tickets").Want("Verified 3 hours ago. 1,198 tickets in sync.")
 	v.Differing = 1
-	c.Get("/syncs/tickets").Want("1,198 tickets in sync, 1 differs.", "OPS-7 in jira")
+	c.Get("/syncs/tickets").Want("1,198 tickets in sync, 1 differs.")
 	v.State, v.ErrorMessage = adminv1.Scan_STATE_FAILED, webtest.Hostile
 	c.Get("/syncs/tickets").Want("The last verification of jira failed").WantNot("Verified")
 }

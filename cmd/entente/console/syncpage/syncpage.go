@@ -1,7 +1,7 @@
 // Package syncpage serves the console's start page, which lists the syncs and whether anything is wrong, and the page
 // of each sync: its health, its last verification and its fields. It also pauses, schedules and removes a sync.
 //
-// Within cmd/entente, it may import codes, display, mapping and web.
+// Within cmd/entente, it may import display, mapping and web.
 package syncpage
 
 import (
@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/inboxtext"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -53,20 +54,15 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("POST /resume", p.resume)
 }
 
-// Banners returns what every page shows for a status: the most urgent reason why changes do not sync, if there is one.
-func Banners(status *adminv1.AgentStatus, now time.Time) []web.Banner {
-	s := &snapshot{now: now, status: status}
-	outages := slices.DeleteFunc(s.problems(), func(e entry) bool { return e.Severity != problem.Critical })
-	if len(outages) == 0 {
+// Banners returns what every page shows: the most urgent reason why a sync has stopped, if there is one. items is the result of [LoadInbox].
+func Banners(status *adminv1.AgentStatus, items []*adminv1.InboxItem) []web.Banner {
+	if len(items) == 0 || items[0].Severity != adminv1.InboxItem_SEVERITY_STOPPED {
 		return nil
 	}
-	first := outages[0]
-	banner := web.Banner{Tone: web.ToneBad, Text: first.Title + ". Pages show the last known data.", Link: "/syncs#problems", LinkText: "See what to do"}
+	text := inboxtext.Of(items[0])
+	banner := web.Banner{Tone: web.ToneBad, Text: text.Headline + ". " + text.Effect, Link: "/inbox/" + items[0].Id, LinkText: "See what to do"}
 	if status.DiskFull {
-		banner.Text = first.Title + ". Most pages are unavailable until there is space again."
-	}
-	if len(outages) > 1 {
-		banner.LinkText = "See all problems"
+		banner.Text, banner.Link = text.Headline+". Most pages are unavailable until there is space again.", "/syncs#problems"
 	}
 	return []web.Banner{banner}
 }
@@ -96,7 +92,7 @@ func (p *pages) load(ctx context.Context) (*snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &snapshot{now: p.now(), status: status}
+	s := &snapshot{now: p.now(), status: status, inbox: LoadInbox(ctx, p.api, status)}
 	if status.DiskFull { // the other calls would be refused
 		return s, nil
 	}

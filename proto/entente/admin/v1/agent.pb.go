@@ -264,8 +264,6 @@ type AgentStatus struct {
 	Connections []*ConnectionStatus `protobuf:"bytes,10,rep,name=connections,proto3" json:"connections,omitempty"`
 	// The number of holds that need an operator.
 	Holds uint32 `protobuf:"varint,11,opt,name=holds,proto3" json:"holds,omitempty"`
-	// The number of causes of these holds. Each is one HoldGroup, and one item of the inbox.
-	HoldCauses uint32 `protobuf:"varint,77,opt,name=hold_causes,json=holdCauses,proto3" json:"hold_causes,omitempty"`
 	// True while the agent is paused because its disk is full. All counts are 0 then.
 	DiskFull bool `protobuf:"varint,12,opt,name=disk_full,json=diskFull,proto3" json:"disk_full,omitempty"`
 	// The number of events that the sync engine has committed since the agent started.
@@ -389,13 +387,6 @@ func (x *AgentStatus) GetConnections() []*ConnectionStatus {
 func (x *AgentStatus) GetHolds() uint32 {
 	if x != nil {
 		return x.Holds
-	}
-	return 0
-}
-
-func (x *AgentStatus) GetHoldCauses() uint32 {
-	if x != nil {
-		return x.HoldCauses
 	}
 	return 0
 }
@@ -1219,7 +1210,7 @@ type SystemStatus struct {
 	AmbiguousWrites []*AmbiguousWrite `protobuf:"bytes,17,rep,name=ambiguous_writes,json=ambiguousWrites,proto3" json:"ambiguous_writes,omitempty"`
 	// The kinds of brakes that are engaged or still have waiting holds.
 	ActiveBrakes []string `protobuf:"bytes,18,rep,name=active_brakes,json=activeBrakes,proto3" json:"active_brakes,omitempty"`
-	// Those of active_brakes that are guards; see Brake.guard.
+	// Those of active_brakes that one statement has engaged, by emptying a table or editing most of its rows.
 	Guards []string `protobuf:"bytes,62,rep,name=guards,proto3" json:"guards,omitempty"`
 	// False while the system refuses connections, hangs or reports server errors.
 	Up bool `protobuf:"varint,19,opt,name=up,proto3" json:"up,omitempty"`
@@ -1232,8 +1223,6 @@ type SystemStatus struct {
 	Job *JobProgress `protobuf:"bytes,22,opt,name=job,proto3" json:"job,omitempty"`
 	// The number of holds that need an operator.
 	Holds uint32 `protobuf:"varint,23,opt,name=holds,proto3" json:"holds,omitempty"`
-	// The number of causes of these holds.
-	HoldCauses uint32 `protobuf:"varint,77,opt,name=hold_causes,json=holdCauses,proto3" json:"hold_causes,omitempty"`
 	// The numbers of the pact's fields that the binding sends and receives.
 	SentFields     uint32 `protobuf:"varint,50,opt,name=sent_fields,json=sentFields,proto3" json:"sent_fields,omitempty"`
 	ReceivedFields uint32 `protobuf:"varint,51,opt,name=received_fields,json=receivedFields,proto3" json:"received_fields,omitempty"`
@@ -1456,13 +1445,6 @@ func (x *SystemStatus) GetJob() *JobProgress {
 func (x *SystemStatus) GetHolds() uint32 {
 	if x != nil {
 		return x.Holds
-	}
-	return 0
-}
-
-func (x *SystemStatus) GetHoldCauses() uint32 {
-	if x != nil {
-		return x.HoldCauses
 	}
 	return 0
 }
@@ -2533,7 +2515,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\astopped\x18\x02 \x03(\v2\x19.entente.admin.v1.ProblemR\astopped\"\x17\n" +
 	"\x15GetAgentStatusRequest\"O\n" +
 	"\x16GetAgentStatusResponse\x125\n" +
-	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\xdf\a\n" +
+	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\xbe\a\n" +
 	"\vAgentStatus\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
 	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
@@ -2546,9 +2528,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\asystems\x18\t \x03(\v2\x1e.entente.admin.v1.SystemStatusR\asystems\x12D\n" +
 	"\vconnections\x18\n" +
 	" \x03(\v2\".entente.admin.v1.ConnectionStatusR\vconnections\x12\x14\n" +
-	"\x05holds\x18\v \x01(\rR\x05holds\x12\x1f\n" +
-	"\vhold_causes\x18M \x01(\rR\n" +
-	"holdCauses\x12\x1b\n" +
+	"\x05holds\x18\v \x01(\rR\x05holds\x12\x1b\n" +
 	"\tdisk_full\x18\f \x01(\bR\bdiskFull\x12\x14\n" +
 	"\x05steps\x18\r \x01(\x04R\x05steps\x12\x1f\n" +
 	"\vconfig_file\x18\x0e \x01(\tR\n" +
@@ -2628,7 +2608,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\apartner\x18\x02 \x01(\tR\apartner\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x18\n" +
-	"\amessage\x18\x04 \x01(\tR\amessage\"\xb2\t\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\"\x91\t\n" +
 	"\fSystemStatus\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1e\n" +
 	"\n" +
@@ -2661,8 +2641,6 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"pendingAge\x12/\n" +
 	"\x03job\x18\x16 \x01(\v2\x1d.entente.admin.v1.JobProgressR\x03job\x12\x14\n" +
 	"\x05holds\x18\x17 \x01(\rR\x05holds\x12\x1f\n" +
-	"\vhold_causes\x18M \x01(\rR\n" +
-	"holdCauses\x12\x1f\n" +
 	"\vsent_fields\x182 \x01(\rR\n" +
 	"sentFields\x12'\n" +
 	"\x0freceived_fields\x183 \x01(\rR\x0ereceivedFields\x12%\n" +

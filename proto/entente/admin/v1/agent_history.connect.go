@@ -39,15 +39,6 @@ const (
 	// ConflictServiceListConflictsProcedure is the fully-qualified name of the ConflictService's
 	// ListConflicts RPC.
 	ConflictServiceListConflictsProcedure = "/entente.admin.v1.ConflictService/ListConflicts"
-	// ConflictServiceListConflictGroupsProcedure is the fully-qualified name of the ConflictService's
-	// ListConflictGroups RPC.
-	ConflictServiceListConflictGroupsProcedure = "/entente.admin.v1.ConflictService/ListConflictGroups"
-	// ConflictServiceKeepConflictProcedure is the fully-qualified name of the ConflictService's
-	// KeepConflict RPC.
-	ConflictServiceKeepConflictProcedure = "/entente.admin.v1.ConflictService/KeepConflict"
-	// ConflictServiceRestoreConflictProcedure is the fully-qualified name of the ConflictService's
-	// RestoreConflict RPC.
-	ConflictServiceRestoreConflictProcedure = "/entente.admin.v1.ConflictService/RestoreConflict"
 	// HistoryServiceListRecordsProcedure is the fully-qualified name of the HistoryService's
 	// ListRecords RPC.
 	HistoryServiceListRecordsProcedure = "/entente.admin.v1.HistoryService/ListRecords"
@@ -60,9 +51,6 @@ const (
 	// HistoryServiceExplainFieldProcedure is the fully-qualified name of the HistoryService's
 	// ExplainField RPC.
 	HistoryServiceExplainFieldProcedure = "/entente.admin.v1.HistoryService/ExplainField"
-	// HistoryServiceListUnappliedProcedure is the fully-qualified name of the HistoryService's
-	// ListUnapplied RPC.
-	HistoryServiceListUnappliedProcedure = "/entente.admin.v1.HistoryService/ListUnapplied"
 	// UndoServiceUndoEditsProcedure is the fully-qualified name of the UndoService's UndoEdits RPC.
 	UndoServiceUndoEditsProcedure = "/entente.admin.v1.UndoService/UndoEdits"
 	// UndoServiceListUndosProcedure is the fully-qualified name of the UndoService's ListUndos RPC.
@@ -72,12 +60,6 @@ const (
 // ConflictServiceClient is a client for the entente.admin.v1.ConflictService service.
 type ConflictServiceClient interface {
 	ListConflicts(context.Context, *ListConflictsRequest) (*ListConflictsResponse, error)
-	// ListConflictGroups counts the open conflicts by field.
-	ListConflictGroups(context.Context, *ListConflictGroupsRequest) (*ListConflictGroupsResponse, error)
-	// KeepConflict closes a conflict at every site, and leaves the field's value as it is.
-	KeepConflict(context.Context, *KeepConflictRequest) (*KeepConflictResponse, error)
-	// RestoreConflict writes the losing value again, as a new edit. It is idempotent.
-	RestoreConflict(context.Context, *RestoreConflictRequest) (*RestoreConflictResponse, error)
 }
 
 // NewConflictServiceClient constructs a client for the entente.admin.v1.ConflictService service. By
@@ -98,34 +80,12 @@ func NewConflictServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
-		listConflictGroups: connect.NewClient[ListConflictGroupsRequest, ListConflictGroupsResponse](
-			httpClient,
-			baseURL+ConflictServiceListConflictGroupsProcedure,
-			connect.WithSchema(conflictServiceMethods.ByName("ListConflictGroups")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		keepConflict: connect.NewClient[KeepConflictRequest, KeepConflictResponse](
-			httpClient,
-			baseURL+ConflictServiceKeepConflictProcedure,
-			connect.WithSchema(conflictServiceMethods.ByName("KeepConflict")),
-			connect.WithClientOptions(opts...),
-		),
-		restoreConflict: connect.NewClient[RestoreConflictRequest, RestoreConflictResponse](
-			httpClient,
-			baseURL+ConflictServiceRestoreConflictProcedure,
-			connect.WithSchema(conflictServiceMethods.ByName("RestoreConflict")),
-			connect.WithClientOptions(opts...),
-		),
 	}
 }
 
 // conflictServiceClient implements ConflictServiceClient.
 type conflictServiceClient struct {
-	listConflicts      *connect.Client[ListConflictsRequest, ListConflictsResponse]
-	listConflictGroups *connect.Client[ListConflictGroupsRequest, ListConflictGroupsResponse]
-	keepConflict       *connect.Client[KeepConflictRequest, KeepConflictResponse]
-	restoreConflict    *connect.Client[RestoreConflictRequest, RestoreConflictResponse]
+	listConflicts *connect.Client[ListConflictsRequest, ListConflictsResponse]
 }
 
 // ListConflicts calls entente.admin.v1.ConflictService.ListConflicts.
@@ -137,42 +97,9 @@ func (c *conflictServiceClient) ListConflicts(ctx context.Context, req *ListConf
 	return nil, err
 }
 
-// ListConflictGroups calls entente.admin.v1.ConflictService.ListConflictGroups.
-func (c *conflictServiceClient) ListConflictGroups(ctx context.Context, req *ListConflictGroupsRequest) (*ListConflictGroupsResponse, error) {
-	response, err := c.listConflictGroups.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// KeepConflict calls entente.admin.v1.ConflictService.KeepConflict.
-func (c *conflictServiceClient) KeepConflict(ctx context.Context, req *KeepConflictRequest) (*KeepConflictResponse, error) {
-	response, err := c.keepConflict.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RestoreConflict calls entente.admin.v1.ConflictService.RestoreConflict.
-func (c *conflictServiceClient) RestoreConflict(ctx context.Context, req *RestoreConflictRequest) (*RestoreConflictResponse, error) {
-	response, err := c.restoreConflict.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
 // ConflictServiceHandler is an implementation of the entente.admin.v1.ConflictService service.
 type ConflictServiceHandler interface {
 	ListConflicts(context.Context, *ListConflictsRequest) (*ListConflictsResponse, error)
-	// ListConflictGroups counts the open conflicts by field.
-	ListConflictGroups(context.Context, *ListConflictGroupsRequest) (*ListConflictGroupsResponse, error)
-	// KeepConflict closes a conflict at every site, and leaves the field's value as it is.
-	KeepConflict(context.Context, *KeepConflictRequest) (*KeepConflictResponse, error)
-	// RestoreConflict writes the losing value again, as a new edit. It is idempotent.
-	RestoreConflict(context.Context, *RestoreConflictRequest) (*RestoreConflictResponse, error)
 }
 
 // NewConflictServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -189,35 +116,10 @@ func NewConflictServiceHandler(svc ConflictServiceHandler, opts ...connect.Handl
 		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
-	conflictServiceListConflictGroupsHandler := connect.NewUnaryHandlerSimple(
-		ConflictServiceListConflictGroupsProcedure,
-		svc.ListConflictGroups,
-		connect.WithSchema(conflictServiceMethods.ByName("ListConflictGroups")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	conflictServiceKeepConflictHandler := connect.NewUnaryHandlerSimple(
-		ConflictServiceKeepConflictProcedure,
-		svc.KeepConflict,
-		connect.WithSchema(conflictServiceMethods.ByName("KeepConflict")),
-		connect.WithHandlerOptions(opts...),
-	)
-	conflictServiceRestoreConflictHandler := connect.NewUnaryHandlerSimple(
-		ConflictServiceRestoreConflictProcedure,
-		svc.RestoreConflict,
-		connect.WithSchema(conflictServiceMethods.ByName("RestoreConflict")),
-		connect.WithHandlerOptions(opts...),
-	)
 	return "/entente.admin.v1.ConflictService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case ConflictServiceListConflictsProcedure:
 			conflictServiceListConflictsHandler.ServeHTTP(w, r)
-		case ConflictServiceListConflictGroupsProcedure:
-			conflictServiceListConflictGroupsHandler.ServeHTTP(w, r)
-		case ConflictServiceKeepConflictProcedure:
-			conflictServiceKeepConflictHandler.ServeHTTP(w, r)
-		case ConflictServiceRestoreConflictProcedure:
-			conflictServiceRestoreConflictHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -231,18 +133,6 @@ func (UnimplementedConflictServiceHandler) ListConflicts(context.Context, *ListC
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.ConflictService.ListConflicts is not implemented"))
 }
 
-func (UnimplementedConflictServiceHandler) ListConflictGroups(context.Context, *ListConflictGroupsRequest) (*ListConflictGroupsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.ConflictService.ListConflictGroups is not implemented"))
-}
-
-func (UnimplementedConflictServiceHandler) KeepConflict(context.Context, *KeepConflictRequest) (*KeepConflictResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.ConflictService.KeepConflict is not implemented"))
-}
-
-func (UnimplementedConflictServiceHandler) RestoreConflict(context.Context, *RestoreConflictRequest) (*RestoreConflictResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.ConflictService.RestoreConflict is not implemented"))
-}
-
 // HistoryServiceClient is a client for the entente.admin.v1.HistoryService service.
 type HistoryServiceClient interface {
 	// ListRecords searches for shared records, or lists those that changed last.
@@ -253,8 +143,6 @@ type HistoryServiceClient interface {
 	TraceRecord(context.Context, *TraceRecordRequest) (*TraceRecordResponse, error)
 	// ExplainField returns the origin of a field's value and its state in each system.
 	ExplainField(context.Context, *ExplainFieldRequest) (*ExplainFieldResponse, error)
-	// ListUnapplied returns this agent's changes that partners have not applied.
-	ListUnapplied(context.Context, *ListUnappliedRequest) (*ListUnappliedResponse, error)
 }
 
 // NewHistoryServiceClient constructs a client for the entente.admin.v1.HistoryService service. By
@@ -296,13 +184,6 @@ func NewHistoryServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
-		listUnapplied: connect.NewClient[ListUnappliedRequest, ListUnappliedResponse](
-			httpClient,
-			baseURL+HistoryServiceListUnappliedProcedure,
-			connect.WithSchema(historyServiceMethods.ByName("ListUnapplied")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
 	}
 }
 
@@ -312,7 +193,6 @@ type historyServiceClient struct {
 	explainRecord *connect.Client[ExplainRecordRequest, ExplainRecordResponse]
 	traceRecord   *connect.Client[TraceRecordRequest, TraceRecordResponse]
 	explainField  *connect.Client[ExplainFieldRequest, ExplainFieldResponse]
-	listUnapplied *connect.Client[ListUnappliedRequest, ListUnappliedResponse]
 }
 
 // ListRecords calls entente.admin.v1.HistoryService.ListRecords.
@@ -351,15 +231,6 @@ func (c *historyServiceClient) ExplainField(ctx context.Context, req *ExplainFie
 	return nil, err
 }
 
-// ListUnapplied calls entente.admin.v1.HistoryService.ListUnapplied.
-func (c *historyServiceClient) ListUnapplied(ctx context.Context, req *ListUnappliedRequest) (*ListUnappliedResponse, error) {
-	response, err := c.listUnapplied.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
 // HistoryServiceHandler is an implementation of the entente.admin.v1.HistoryService service.
 type HistoryServiceHandler interface {
 	// ListRecords searches for shared records, or lists those that changed last.
@@ -370,8 +241,6 @@ type HistoryServiceHandler interface {
 	TraceRecord(context.Context, *TraceRecordRequest) (*TraceRecordResponse, error)
 	// ExplainField returns the origin of a field's value and its state in each system.
 	ExplainField(context.Context, *ExplainFieldRequest) (*ExplainFieldResponse, error)
-	// ListUnapplied returns this agent's changes that partners have not applied.
-	ListUnapplied(context.Context, *ListUnappliedRequest) (*ListUnappliedResponse, error)
 }
 
 // NewHistoryServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -409,13 +278,6 @@ func NewHistoryServiceHandler(svc HistoryServiceHandler, opts ...connect.Handler
 		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
-	historyServiceListUnappliedHandler := connect.NewUnaryHandlerSimple(
-		HistoryServiceListUnappliedProcedure,
-		svc.ListUnapplied,
-		connect.WithSchema(historyServiceMethods.ByName("ListUnapplied")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
 	return "/entente.admin.v1.HistoryService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case HistoryServiceListRecordsProcedure:
@@ -426,8 +288,6 @@ func NewHistoryServiceHandler(svc HistoryServiceHandler, opts ...connect.Handler
 			historyServiceTraceRecordHandler.ServeHTTP(w, r)
 		case HistoryServiceExplainFieldProcedure:
 			historyServiceExplainFieldHandler.ServeHTTP(w, r)
-		case HistoryServiceListUnappliedProcedure:
-			historyServiceListUnappliedHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -451,10 +311,6 @@ func (UnimplementedHistoryServiceHandler) TraceRecord(context.Context, *TraceRec
 
 func (UnimplementedHistoryServiceHandler) ExplainField(context.Context, *ExplainFieldRequest) (*ExplainFieldResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HistoryService.ExplainField is not implemented"))
-}
-
-func (UnimplementedHistoryServiceHandler) ListUnapplied(context.Context, *ListUnappliedRequest) (*ListUnappliedResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HistoryService.ListUnapplied is not implemented"))
 }
 
 // UndoServiceClient is a client for the entente.admin.v1.UndoService service.

@@ -366,7 +366,7 @@ func (x TraceRecordResponse_History) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TraceRecordResponse_History.Descriptor instead.
 func (TraceRecordResponse_History) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{22, 0}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{15, 0}
 }
 
 type ExplainFieldResponse_Shape int32
@@ -421,7 +421,7 @@ func (x ExplainFieldResponse_Shape) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ExplainFieldResponse_Shape.Descriptor instead.
 func (ExplainFieldResponse_Shape) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{24, 0}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{17, 0}
 }
 
 // The result of comparing the last observed value with the current version.
@@ -482,7 +482,7 @@ func (x FieldInSystem_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FieldInSystem_State.Descriptor instead.
 func (FieldInSystem_State) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{25, 0}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{18, 0}
 }
 
 // LocalRecord identifies the copy of a shared record in one of the agent's systems.
@@ -1230,11 +1230,13 @@ type Conflict struct {
 	// True if the field is a consent that is now unsubscribed and the loser is not. The
 	// agent refuses to restore such a loser.
 	Overruled bool `protobuf:"varint,13,opt,name=overruled,proto3" json:"overruled,omitempty"`
-	// Why this site cannot restore the losing value, or empty. KeepConflict then affects only this site.
+	// Why this site cannot restore the losing value, or empty. Keeping the current value then affects only this site.
 	Obstacle string `protobuf:"bytes,14,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
 	// Set if the loser is a local value that the agent overwrote without having shared it. Only this
 	// agent has such a value. It is the reason, a code such as "overwritten.discarded".
-	Overwritten   string `protobuf:"bytes,15,opt,name=overwritten,proto3" json:"overwritten,omitempty"`
+	Overwritten string `protobuf:"bytes,15,opt,name=overwritten,proto3" json:"overwritten,omitempty"`
+	// The InboxItem.id under which the conflict is listed while it is open.
+	Item          string `protobuf:"bytes,16,opt,name=item,proto3" json:"item,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1374,330 +1376,9 @@ func (x *Conflict) GetOverwritten() string {
 	return ""
 }
 
-// ConflictGroup counts the open conflicts of one field.
-type ConflictGroup struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Pact      string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	Field     string                 `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`
-	Conflicts uint32                 `protobuf:"varint,3,opt,name=conflicts,proto3" json:"conflicts,omitempty"`
-	// The number of these that each site must decide; see Conflict.deciding_site.
-	ByDecidingSite map[string]uint32 `protobuf:"bytes,4,rep,name=by_deciding_site,json=byDecidingSite,proto3" json:"by_deciding_site,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// The time of the oldest winning edit.
-	Since         *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=since,proto3" json:"since,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ConflictGroup) Reset() {
-	*x = ConflictGroup{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[10]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ConflictGroup) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ConflictGroup) ProtoMessage() {}
-
-func (x *ConflictGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[10]
+func (x *Conflict) GetItem() string {
 	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ConflictGroup.ProtoReflect.Descriptor instead.
-func (*ConflictGroup) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{10}
-}
-
-func (x *ConflictGroup) GetPact() string {
-	if x != nil {
-		return x.Pact
-	}
-	return ""
-}
-
-func (x *ConflictGroup) GetField() string {
-	if x != nil {
-		return x.Field
-	}
-	return ""
-}
-
-func (x *ConflictGroup) GetConflicts() uint32 {
-	if x != nil {
-		return x.Conflicts
-	}
-	return 0
-}
-
-func (x *ConflictGroup) GetByDecidingSite() map[string]uint32 {
-	if x != nil {
-		return x.ByDecidingSite
-	}
-	return nil
-}
-
-func (x *ConflictGroup) GetSince() *timestamppb.Timestamp {
-	if x != nil {
-		return x.Since
-	}
-	return nil
-}
-
-type ListConflictGroupsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	PageSize      int32                  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string                 `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ListConflictGroupsRequest) Reset() {
-	*x = ListConflictGroupsRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[11]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListConflictGroupsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListConflictGroupsRequest) ProtoMessage() {}
-
-func (x *ListConflictGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[11]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListConflictGroupsRequest.ProtoReflect.Descriptor instead.
-func (*ListConflictGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{11}
-}
-
-func (x *ListConflictGroupsRequest) GetPageSize() int32 {
-	if x != nil {
-		return x.PageSize
-	}
-	return 0
-}
-
-func (x *ListConflictGroupsRequest) GetPageToken() string {
-	if x != nil {
-		return x.PageToken
-	}
-	return ""
-}
-
-type ListConflictGroupsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Groups        []*ConflictGroup       `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
-	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ListConflictGroupsResponse) Reset() {
-	*x = ListConflictGroupsResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[12]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListConflictGroupsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListConflictGroupsResponse) ProtoMessage() {}
-
-func (x *ListConflictGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[12]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListConflictGroupsResponse.ProtoReflect.Descriptor instead.
-func (*ListConflictGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{12}
-}
-
-func (x *ListConflictGroupsResponse) GetGroups() []*ConflictGroup {
-	if x != nil {
-		return x.Groups
-	}
-	return nil
-}
-
-func (x *ListConflictGroupsResponse) GetNextPageToken() string {
-	if x != nil {
-		return x.NextPageToken
-	}
-	return ""
-}
-
-// KeepConflictRequest has the fields of RestoreConflictRequest.
-type KeepConflictRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Pact          string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	Record        string                 `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
-	Field         string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
-	Op            string                 `protobuf:"bytes,4,opt,name=op,proto3" json:"op,omitempty"`
-	Reason        string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
-	CurrentOp     string                 `protobuf:"bytes,6,opt,name=current_op,json=currentOp,proto3" json:"current_op,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *KeepConflictRequest) Reset() {
-	*x = KeepConflictRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *KeepConflictRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*KeepConflictRequest) ProtoMessage() {}
-
-func (x *KeepConflictRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use KeepConflictRequest.ProtoReflect.Descriptor instead.
-func (*KeepConflictRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{13}
-}
-
-func (x *KeepConflictRequest) GetPact() string {
-	if x != nil {
-		return x.Pact
-	}
-	return ""
-}
-
-func (x *KeepConflictRequest) GetRecord() string {
-	if x != nil {
-		return x.Record
-	}
-	return ""
-}
-
-func (x *KeepConflictRequest) GetField() string {
-	if x != nil {
-		return x.Field
-	}
-	return ""
-}
-
-func (x *KeepConflictRequest) GetOp() string {
-	if x != nil {
-		return x.Op
-	}
-	return ""
-}
-
-func (x *KeepConflictRequest) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-func (x *KeepConflictRequest) GetCurrentOp() string {
-	if x != nil {
-		return x.CurrentOp
-	}
-	return ""
-}
-
-type KeepConflictResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Pact          string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	Record        string                 `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
-	Field         string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *KeepConflictResponse) Reset() {
-	*x = KeepConflictResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *KeepConflictResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*KeepConflictResponse) ProtoMessage() {}
-
-func (x *KeepConflictResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use KeepConflictResponse.ProtoReflect.Descriptor instead.
-func (*KeepConflictResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{14}
-}
-
-func (x *KeepConflictResponse) GetPact() string {
-	if x != nil {
-		return x.Pact
-	}
-	return ""
-}
-
-func (x *KeepConflictResponse) GetRecord() string {
-	if x != nil {
-		return x.Record
-	}
-	return ""
-}
-
-func (x *KeepConflictResponse) GetField() string {
-	if x != nil {
-		return x.Field
+		return x.Item
 	}
 	return ""
 }
@@ -1717,7 +1398,7 @@ type ListConflictsRequest struct {
 
 func (x *ListConflictsRequest) Reset() {
 	*x = ListConflictsRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1729,7 +1410,7 @@ func (x *ListConflictsRequest) String() string {
 func (*ListConflictsRequest) ProtoMessage() {}
 
 func (x *ListConflictsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1742,7 +1423,7 @@ func (x *ListConflictsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConflictsRequest.ProtoReflect.Descriptor instead.
 func (*ListConflictsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{15}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListConflictsRequest) GetPageSize() int32 {
@@ -1797,7 +1478,7 @@ type ListConflictsResponse struct {
 
 func (x *ListConflictsResponse) Reset() {
 	*x = ListConflictsResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1809,7 +1490,7 @@ func (x *ListConflictsResponse) String() string {
 func (*ListConflictsResponse) ProtoMessage() {}
 
 func (x *ListConflictsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1822,7 +1503,7 @@ func (x *ListConflictsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConflictsResponse.ProtoReflect.Descriptor instead.
 func (*ListConflictsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{16}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListConflictsResponse) GetConflicts() []*Conflict {
@@ -1837,170 +1518,6 @@ func (x *ListConflictsResponse) GetNextPageToken() string {
 		return x.NextPageToken
 	}
 	return ""
-}
-
-type RestoreConflictRequest struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Pact   string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	Record string                 `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
-	Field  string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
-	// The op of the losing version.
-	Op     string `protobuf:"bytes,4,opt,name=op,proto3" json:"op,omitempty"`
-	Reason string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
-	// If set, the call fails with conflict.changed unless this is the op of Conflict.current.
-	CurrentOp     string `protobuf:"bytes,6,opt,name=current_op,json=currentOp,proto3" json:"current_op,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RestoreConflictRequest) Reset() {
-	*x = RestoreConflictRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RestoreConflictRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RestoreConflictRequest) ProtoMessage() {}
-
-func (x *RestoreConflictRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RestoreConflictRequest.ProtoReflect.Descriptor instead.
-func (*RestoreConflictRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{17}
-}
-
-func (x *RestoreConflictRequest) GetPact() string {
-	if x != nil {
-		return x.Pact
-	}
-	return ""
-}
-
-func (x *RestoreConflictRequest) GetRecord() string {
-	if x != nil {
-		return x.Record
-	}
-	return ""
-}
-
-func (x *RestoreConflictRequest) GetField() string {
-	if x != nil {
-		return x.Field
-	}
-	return ""
-}
-
-func (x *RestoreConflictRequest) GetOp() string {
-	if x != nil {
-		return x.Op
-	}
-	return ""
-}
-
-func (x *RestoreConflictRequest) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-func (x *RestoreConflictRequest) GetCurrentOp() string {
-	if x != nil {
-		return x.CurrentOp
-	}
-	return ""
-}
-
-type RestoreConflictResponse struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Pact   string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	Record string                 `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
-	Field  string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
-	// The op that restores the value. Empty if it is restored only in this site's system.
-	Op string `protobuf:"bytes,4,opt,name=op,proto3" json:"op,omitempty"`
-	// True if an earlier call restored the value.
-	AlreadyDone   bool `protobuf:"varint,5,opt,name=already_done,json=alreadyDone,proto3" json:"already_done,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RestoreConflictResponse) Reset() {
-	*x = RestoreConflictResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RestoreConflictResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RestoreConflictResponse) ProtoMessage() {}
-
-func (x *RestoreConflictResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RestoreConflictResponse.ProtoReflect.Descriptor instead.
-func (*RestoreConflictResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{18}
-}
-
-func (x *RestoreConflictResponse) GetPact() string {
-	if x != nil {
-		return x.Pact
-	}
-	return ""
-}
-
-func (x *RestoreConflictResponse) GetRecord() string {
-	if x != nil {
-		return x.Record
-	}
-	return ""
-}
-
-func (x *RestoreConflictResponse) GetField() string {
-	if x != nil {
-		return x.Field
-	}
-	return ""
-}
-
-func (x *RestoreConflictResponse) GetOp() string {
-	if x != nil {
-		return x.Op
-	}
-	return ""
-}
-
-func (x *RestoreConflictResponse) GetAlreadyDone() bool {
-	if x != nil {
-		return x.AlreadyDone
-	}
-	return false
 }
 
 // TraceEvent is one event in the timeline of a record.
@@ -2040,7 +1557,7 @@ type TraceEvent struct {
 
 func (x *TraceEvent) Reset() {
 	*x = TraceEvent{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2052,7 +1569,7 @@ func (x *TraceEvent) String() string {
 func (*TraceEvent) ProtoMessage() {}
 
 func (x *TraceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2065,7 +1582,7 @@ func (x *TraceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceEvent.ProtoReflect.Descriptor instead.
 func (*TraceEvent) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{19}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TraceEvent) GetAt() *timestamppb.Timestamp {
@@ -2195,7 +1712,7 @@ type PastField struct {
 
 func (x *PastField) Reset() {
 	*x = PastField{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2207,7 +1724,7 @@ func (x *PastField) String() string {
 func (*PastField) ProtoMessage() {}
 
 func (x *PastField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2220,7 +1737,7 @@ func (x *PastField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastField.ProtoReflect.Descriptor instead.
 func (*PastField) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{20}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PastField) GetField() string {
@@ -2266,7 +1783,7 @@ type TraceRecordRequest struct {
 
 func (x *TraceRecordRequest) Reset() {
 	*x = TraceRecordRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2278,7 +1795,7 @@ func (x *TraceRecordRequest) String() string {
 func (*TraceRecordRequest) ProtoMessage() {}
 
 func (x *TraceRecordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2291,7 +1808,7 @@ func (x *TraceRecordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRecordRequest.ProtoReflect.Descriptor instead.
 func (*TraceRecordRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{21}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *TraceRecordRequest) GetPact() string {
@@ -2350,7 +1867,7 @@ type TraceRecordResponse struct {
 
 func (x *TraceRecordResponse) Reset() {
 	*x = TraceRecordResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2362,7 +1879,7 @@ func (x *TraceRecordResponse) String() string {
 func (*TraceRecordResponse) ProtoMessage() {}
 
 func (x *TraceRecordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2375,7 +1892,7 @@ func (x *TraceRecordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRecordResponse.ProtoReflect.Descriptor instead.
 func (*TraceRecordResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{22}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TraceRecordResponse) GetSite() string {
@@ -2459,7 +1976,7 @@ type ExplainFieldRequest struct {
 
 func (x *ExplainFieldRequest) Reset() {
 	*x = ExplainFieldRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2471,7 +1988,7 @@ func (x *ExplainFieldRequest) String() string {
 func (*ExplainFieldRequest) ProtoMessage() {}
 
 func (x *ExplainFieldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2484,7 +2001,7 @@ func (x *ExplainFieldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainFieldRequest.ProtoReflect.Descriptor instead.
 func (*ExplainFieldRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{23}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ExplainFieldRequest) GetPact() string {
@@ -2535,7 +2052,7 @@ type ExplainFieldResponse struct {
 
 func (x *ExplainFieldResponse) Reset() {
 	*x = ExplainFieldResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2547,7 +2064,7 @@ func (x *ExplainFieldResponse) String() string {
 func (*ExplainFieldResponse) ProtoMessage() {}
 
 func (x *ExplainFieldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2560,7 +2077,7 @@ func (x *ExplainFieldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainFieldResponse.ProtoReflect.Descriptor instead.
 func (*ExplainFieldResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{24}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ExplainFieldResponse) GetSite() string {
@@ -2675,7 +2192,7 @@ type FieldInSystem struct {
 
 func (x *FieldInSystem) Reset() {
 	*x = FieldInSystem{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2687,7 +2204,7 @@ func (x *FieldInSystem) String() string {
 func (*FieldInSystem) ProtoMessage() {}
 
 func (x *FieldInSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2700,7 +2217,7 @@ func (x *FieldInSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldInSystem.ProtoReflect.Descriptor instead.
 func (*FieldInSystem) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{25}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FieldInSystem) GetSystem() string {
@@ -2789,7 +2306,7 @@ type UndoEditsRequest struct {
 
 func (x *UndoEditsRequest) Reset() {
 	*x = UndoEditsRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2801,7 +2318,7 @@ func (x *UndoEditsRequest) String() string {
 func (*UndoEditsRequest) ProtoMessage() {}
 
 func (x *UndoEditsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2814,7 +2331,7 @@ func (x *UndoEditsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoEditsRequest.ProtoReflect.Descriptor instead.
 func (*UndoEditsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{26}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UndoEditsRequest) GetPact() string {
@@ -2924,7 +2441,7 @@ type UndoEditsResponse struct {
 
 func (x *UndoEditsResponse) Reset() {
 	*x = UndoEditsResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2936,7 +2453,7 @@ func (x *UndoEditsResponse) String() string {
 func (*UndoEditsResponse) ProtoMessage() {}
 
 func (x *UndoEditsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2949,7 +2466,7 @@ func (x *UndoEditsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoEditsResponse.ProtoReflect.Descriptor instead.
 func (*UndoEditsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{27}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UndoEditsResponse) GetSite() string {
@@ -3013,7 +2530,7 @@ type UndoField struct {
 
 func (x *UndoField) Reset() {
 	*x = UndoField{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[28]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3025,7 +2542,7 @@ func (x *UndoField) String() string {
 func (*UndoField) ProtoMessage() {}
 
 func (x *UndoField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[28]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3038,7 +2555,7 @@ func (x *UndoField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoField.ProtoReflect.Descriptor instead.
 func (*UndoField) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{28}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UndoField) GetRecord() string {
@@ -3108,7 +2625,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[29]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3120,7 +2637,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[29]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3133,7 +2650,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{29}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Undo) GetSite() string {
@@ -3202,7 +2719,7 @@ type ListUndosRequest struct {
 
 func (x *ListUndosRequest) Reset() {
 	*x = ListUndosRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[30]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3214,7 +2731,7 @@ func (x *ListUndosRequest) String() string {
 func (*ListUndosRequest) ProtoMessage() {}
 
 func (x *ListUndosRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[30]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3227,7 +2744,7 @@ func (x *ListUndosRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUndosRequest.ProtoReflect.Descriptor instead.
 func (*ListUndosRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{30}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListUndosRequest) GetPageSize() int32 {
@@ -3254,7 +2771,7 @@ type ListUndosResponse struct {
 
 func (x *ListUndosResponse) Reset() {
 	*x = ListUndosResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[31]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3266,7 +2783,7 @@ func (x *ListUndosResponse) String() string {
 func (*ListUndosResponse) ProtoMessage() {}
 
 func (x *ListUndosResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[31]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3279,7 +2796,7 @@ func (x *ListUndosResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUndosResponse.ProtoReflect.Descriptor instead.
 func (*ListUndosResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{31}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListUndosResponse) GetUndos() []*Undo {
@@ -3379,7 +2896,7 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x05agent\x18\x03 \x01(\tR\x05agent\x12*\n" +
 	"\x02at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x12\n" +
 	"\x04user\x18\x05 \x01(\tR\x04user\x122\n" +
-	"\x05value\x18\x06 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x05value\"\xc3\x05\n" +
+	"\x05value\x18\x06 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x05value\"\xd7\x05\n" +
 	"\bConflict\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x16\n" +
@@ -3396,41 +2913,14 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x0forder_uncertain\x18\f \x01(\bR\x0eorderUncertain\x12\x1c\n" +
 	"\toverruled\x18\r \x01(\bR\toverruled\x12\x1a\n" +
 	"\bobstacle\x18\x0e \x01(\tR\bobstacle\x12 \n" +
-	"\voverwritten\x18\x0f \x01(\tR\voverwritten\"W\n" +
+	"\voverwritten\x18\x0f \x01(\tR\voverwritten\x12\x12\n" +
+	"\x04item\x18\x10 \x01(\tR\x04item\"W\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
 	"STATE_OPEN\x10\x01\x12\x13\n" +
 	"\x0fSTATE_RESTORING\x10\x02\x12\x12\n" +
-	"\x0eSTATE_RESOLVED\x10\x03\"\xab\x02\n" +
-	"\rConflictGroup\x12\x12\n" +
-	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x14\n" +
-	"\x05field\x18\x02 \x01(\tR\x05field\x12\x1c\n" +
-	"\tconflicts\x18\x03 \x01(\rR\tconflicts\x12]\n" +
-	"\x10by_deciding_site\x18\x04 \x03(\v23.entente.admin.v1.ConflictGroup.ByDecidingSiteEntryR\x0ebyDecidingSite\x120\n" +
-	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x1aA\n" +
-	"\x13ByDecidingSiteEntry\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"W\n" +
-	"\x19ListConflictGroupsRequest\x12\x1b\n" +
-	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
-	"\n" +
-	"page_token\x18\x02 \x01(\tR\tpageToken\"}\n" +
-	"\x1aListConflictGroupsResponse\x127\n" +
-	"\x06groups\x18\x01 \x03(\v2\x1f.entente.admin.v1.ConflictGroupR\x06groups\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x9e\x01\n" +
-	"\x13KeepConflictRequest\x12\x12\n" +
-	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
-	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
-	"\x05field\x18\x03 \x01(\tR\x05field\x12\x0e\n" +
-	"\x02op\x18\x04 \x01(\tR\x02op\x12\x16\n" +
-	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1d\n" +
-	"\n" +
-	"current_op\x18\x06 \x01(\tR\tcurrentOp\"X\n" +
-	"\x14KeepConflictResponse\x12\x12\n" +
-	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
-	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
-	"\x05field\x18\x03 \x01(\tR\x05field\"\xbf\x01\n" +
+	"\x0eSTATE_RESOLVED\x10\x03\"\xbf\x01\n" +
 	"\x14ListConflictsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -3441,21 +2931,7 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x10include_resolved\x18\x06 \x01(\bR\x0fincludeResolved\"y\n" +
 	"\x15ListConflictsResponse\x128\n" +
 	"\tconflicts\x18\x01 \x03(\v2\x1a.entente.admin.v1.ConflictR\tconflicts\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xa1\x01\n" +
-	"\x16RestoreConflictRequest\x12\x12\n" +
-	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
-	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
-	"\x05field\x18\x03 \x01(\tR\x05field\x12\x0e\n" +
-	"\x02op\x18\x04 \x01(\tR\x02op\x12\x16\n" +
-	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1d\n" +
-	"\n" +
-	"current_op\x18\x06 \x01(\tR\tcurrentOp\"\x8e\x01\n" +
-	"\x17RestoreConflictResponse\x12\x12\n" +
-	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
-	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
-	"\x05field\x18\x03 \x01(\tR\x05field\x12\x0e\n" +
-	"\x02op\x18\x04 \x01(\tR\x02op\x12!\n" +
-	"\falready_done\x18\x05 \x01(\bR\valreadyDone\"\xcf\x03\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xcf\x03\n" +
 	"\n" +
 	"TraceEvent\x12*\n" +
 	"\x02at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x12\n" +
@@ -3600,18 +3076,14 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x14CHANGE_STATE_PLANNED\x10\x01\x12\x16\n" +
 	"\x12CHANGE_STATE_STALE\x10\x02\x12\x18\n" +
 	"\x14CHANGE_STATE_REFUSED\x10\x03\x12\x15\n" +
-	"\x11CHANGE_STATE_DONE\x10\x042\xb5\x03\n" +
+	"\x11CHANGE_STATE_DONE\x10\x042x\n" +
 	"\x0fConflictService\x12e\n" +
-	"\rListConflicts\x12&.entente.admin.v1.ListConflictsRequest\x1a'.entente.admin.v1.ListConflictsResponse\"\x03\x90\x02\x01\x12t\n" +
-	"\x12ListConflictGroups\x12+.entente.admin.v1.ListConflictGroupsRequest\x1a,.entente.admin.v1.ListConflictGroupsResponse\"\x03\x90\x02\x01\x12]\n" +
-	"\fKeepConflict\x12%.entente.admin.v1.KeepConflictRequest\x1a&.entente.admin.v1.KeepConflictResponse\x12f\n" +
-	"\x0fRestoreConflict\x12(.entente.admin.v1.RestoreConflictRequest\x1a).entente.admin.v1.RestoreConflictResponse2\x84\x04\n" +
+	"\rListConflicts\x12&.entente.admin.v1.ListConflictsRequest\x1a'.entente.admin.v1.ListConflictsResponse\"\x03\x90\x02\x012\x9d\x03\n" +
 	"\x0eHistoryService\x12_\n" +
 	"\vListRecords\x12$.entente.admin.v1.ListRecordsRequest\x1a%.entente.admin.v1.ListRecordsResponse\"\x03\x90\x02\x01\x12e\n" +
 	"\rExplainRecord\x12&.entente.admin.v1.ExplainRecordRequest\x1a'.entente.admin.v1.ExplainRecordResponse\"\x03\x90\x02\x01\x12_\n" +
 	"\vTraceRecord\x12$.entente.admin.v1.TraceRecordRequest\x1a%.entente.admin.v1.TraceRecordResponse\"\x03\x90\x02\x01\x12b\n" +
-	"\fExplainField\x12%.entente.admin.v1.ExplainFieldRequest\x1a&.entente.admin.v1.ExplainFieldResponse\"\x03\x90\x02\x01\x12e\n" +
-	"\rListUnapplied\x12&.entente.admin.v1.ListUnappliedRequest\x1a'.entente.admin.v1.ListUnappliedResponse\"\x03\x90\x02\x012\xbe\x01\n" +
+	"\fExplainField\x12%.entente.admin.v1.ExplainFieldRequest\x1a&.entente.admin.v1.ExplainFieldResponse\"\x03\x90\x02\x012\xbe\x01\n" +
 	"\vUndoService\x12T\n" +
 	"\tUndoEdits\x12\".entente.admin.v1.UndoEditsRequest\x1a#.entente.admin.v1.UndoEditsResponse\x12Y\n" +
 	"\tListUndos\x12\".entente.admin.v1.ListUndosRequest\x1a#.entente.admin.v1.ListUndosResponse\"\x03\x90\x02\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
@@ -3629,69 +3101,59 @@ func file_entente_admin_v1_agent_history_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_history_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_entente_admin_v1_agent_history_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_entente_admin_v1_agent_history_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_entente_admin_v1_agent_history_proto_goTypes = []any{
-	(ChangeState)(0),                   // 0: entente.admin.v1.ChangeState
-	(SystemCopy_State)(0),              // 1: entente.admin.v1.SystemCopy.State
-	(SystemCopy_Stop)(0),               // 2: entente.admin.v1.SystemCopy.Stop
-	(FieldValue_Kind)(0),               // 3: entente.admin.v1.FieldValue.Kind
-	(Conflict_State)(0),                // 4: entente.admin.v1.Conflict.State
-	(TraceRecordResponse_History)(0),   // 5: entente.admin.v1.TraceRecordResponse.History
-	(ExplainFieldResponse_Shape)(0),    // 6: entente.admin.v1.ExplainFieldResponse.Shape
-	(FieldInSystem_State)(0),           // 7: entente.admin.v1.FieldInSystem.State
-	(*LocalRecord)(nil),                // 8: entente.admin.v1.LocalRecord
-	(*SharedRecord)(nil),               // 9: entente.admin.v1.SharedRecord
-	(*SystemCopy)(nil),                 // 10: entente.admin.v1.SystemCopy
-	(*ListRecordsRequest)(nil),         // 11: entente.admin.v1.ListRecordsRequest
-	(*ListRecordsResponse)(nil),        // 12: entente.admin.v1.ListRecordsResponse
-	(*ExplainRecordRequest)(nil),       // 13: entente.admin.v1.ExplainRecordRequest
-	(*ExplainRecordResponse)(nil),      // 14: entente.admin.v1.ExplainRecordResponse
-	(*FieldValue)(nil),                 // 15: entente.admin.v1.FieldValue
-	(*FieldVersion)(nil),               // 16: entente.admin.v1.FieldVersion
-	(*Conflict)(nil),                   // 17: entente.admin.v1.Conflict
-	(*ConflictGroup)(nil),              // 18: entente.admin.v1.ConflictGroup
-	(*ListConflictGroupsRequest)(nil),  // 19: entente.admin.v1.ListConflictGroupsRequest
-	(*ListConflictGroupsResponse)(nil), // 20: entente.admin.v1.ListConflictGroupsResponse
-	(*KeepConflictRequest)(nil),        // 21: entente.admin.v1.KeepConflictRequest
-	(*KeepConflictResponse)(nil),       // 22: entente.admin.v1.KeepConflictResponse
-	(*ListConflictsRequest)(nil),       // 23: entente.admin.v1.ListConflictsRequest
-	(*ListConflictsResponse)(nil),      // 24: entente.admin.v1.ListConflictsResponse
-	(*RestoreConflictRequest)(nil),     // 25: entente.admin.v1.RestoreConflictRequest
-	(*RestoreConflictResponse)(nil),    // 26: entente.admin.v1.RestoreConflictResponse
-	(*TraceEvent)(nil),                 // 27: entente.admin.v1.TraceEvent
-	(*PastField)(nil),                  // 28: entente.admin.v1.PastField
-	(*TraceRecordRequest)(nil),         // 29: entente.admin.v1.TraceRecordRequest
-	(*TraceRecordResponse)(nil),        // 30: entente.admin.v1.TraceRecordResponse
-	(*ExplainFieldRequest)(nil),        // 31: entente.admin.v1.ExplainFieldRequest
-	(*ExplainFieldResponse)(nil),       // 32: entente.admin.v1.ExplainFieldResponse
-	(*FieldInSystem)(nil),              // 33: entente.admin.v1.FieldInSystem
-	(*UndoEditsRequest)(nil),           // 34: entente.admin.v1.UndoEditsRequest
-	(*UndoEditsResponse)(nil),          // 35: entente.admin.v1.UndoEditsResponse
-	(*UndoField)(nil),                  // 36: entente.admin.v1.UndoField
-	(*Undo)(nil),                       // 37: entente.admin.v1.Undo
-	(*ListUndosRequest)(nil),           // 38: entente.admin.v1.ListUndosRequest
-	(*ListUndosResponse)(nil),          // 39: entente.admin.v1.ListUndosResponse
-	nil,                                // 40: entente.admin.v1.ConflictGroup.ByDecidingSiteEntry
-	(*timestamppb.Timestamp)(nil),      // 41: google.protobuf.Timestamp
-	(*Hold)(nil),                       // 42: entente.admin.v1.Hold
-	(*UnappliedChange)(nil),            // 43: entente.admin.v1.UnappliedChange
-	(*durationpb.Duration)(nil),        // 44: google.protobuf.Duration
-	(*ListUnappliedRequest)(nil),       // 45: entente.admin.v1.ListUnappliedRequest
-	(*ListUnappliedResponse)(nil),      // 46: entente.admin.v1.ListUnappliedResponse
+	(ChangeState)(0),                 // 0: entente.admin.v1.ChangeState
+	(SystemCopy_State)(0),            // 1: entente.admin.v1.SystemCopy.State
+	(SystemCopy_Stop)(0),             // 2: entente.admin.v1.SystemCopy.Stop
+	(FieldValue_Kind)(0),             // 3: entente.admin.v1.FieldValue.Kind
+	(Conflict_State)(0),              // 4: entente.admin.v1.Conflict.State
+	(TraceRecordResponse_History)(0), // 5: entente.admin.v1.TraceRecordResponse.History
+	(ExplainFieldResponse_Shape)(0),  // 6: entente.admin.v1.ExplainFieldResponse.Shape
+	(FieldInSystem_State)(0),         // 7: entente.admin.v1.FieldInSystem.State
+	(*LocalRecord)(nil),              // 8: entente.admin.v1.LocalRecord
+	(*SharedRecord)(nil),             // 9: entente.admin.v1.SharedRecord
+	(*SystemCopy)(nil),               // 10: entente.admin.v1.SystemCopy
+	(*ListRecordsRequest)(nil),       // 11: entente.admin.v1.ListRecordsRequest
+	(*ListRecordsResponse)(nil),      // 12: entente.admin.v1.ListRecordsResponse
+	(*ExplainRecordRequest)(nil),     // 13: entente.admin.v1.ExplainRecordRequest
+	(*ExplainRecordResponse)(nil),    // 14: entente.admin.v1.ExplainRecordResponse
+	(*FieldValue)(nil),               // 15: entente.admin.v1.FieldValue
+	(*FieldVersion)(nil),             // 16: entente.admin.v1.FieldVersion
+	(*Conflict)(nil),                 // 17: entente.admin.v1.Conflict
+	(*ListConflictsRequest)(nil),     // 18: entente.admin.v1.ListConflictsRequest
+	(*ListConflictsResponse)(nil),    // 19: entente.admin.v1.ListConflictsResponse
+	(*TraceEvent)(nil),               // 20: entente.admin.v1.TraceEvent
+	(*PastField)(nil),                // 21: entente.admin.v1.PastField
+	(*TraceRecordRequest)(nil),       // 22: entente.admin.v1.TraceRecordRequest
+	(*TraceRecordResponse)(nil),      // 23: entente.admin.v1.TraceRecordResponse
+	(*ExplainFieldRequest)(nil),      // 24: entente.admin.v1.ExplainFieldRequest
+	(*ExplainFieldResponse)(nil),     // 25: entente.admin.v1.ExplainFieldResponse
+	(*FieldInSystem)(nil),            // 26: entente.admin.v1.FieldInSystem
+	(*UndoEditsRequest)(nil),         // 27: entente.admin.v1.UndoEditsRequest
+	(*UndoEditsResponse)(nil),        // 28: entente.admin.v1.UndoEditsResponse
+	(*UndoField)(nil),                // 29: entente.admin.v1.UndoField
+	(*Undo)(nil),                     // 30: entente.admin.v1.Undo
+	(*ListUndosRequest)(nil),         // 31: entente.admin.v1.ListUndosRequest
+	(*ListUndosResponse)(nil),        // 32: entente.admin.v1.ListUndosResponse
+	(*timestamppb.Timestamp)(nil),    // 33: google.protobuf.Timestamp
+	(*Hold)(nil),                     // 34: entente.admin.v1.Hold
+	(*UnappliedChange)(nil),          // 35: entente.admin.v1.UnappliedChange
+	(*durationpb.Duration)(nil),      // 36: google.protobuf.Duration
 }
 var file_entente_admin_v1_agent_history_proto_depIdxs = []int32{
 	10, // 0: entente.admin.v1.SharedRecord.copies:type_name -> entente.admin.v1.SystemCopy
-	41, // 1: entente.admin.v1.SharedRecord.changed:type_name -> google.protobuf.Timestamp
-	42, // 2: entente.admin.v1.SharedRecord.holds:type_name -> entente.admin.v1.Hold
+	33, // 1: entente.admin.v1.SharedRecord.changed:type_name -> google.protobuf.Timestamp
+	34, // 2: entente.admin.v1.SharedRecord.holds:type_name -> entente.admin.v1.Hold
 	8,  // 3: entente.admin.v1.SharedRecord.followers:type_name -> entente.admin.v1.LocalRecord
 	1,  // 4: entente.admin.v1.SystemCopy.state:type_name -> entente.admin.v1.SystemCopy.State
 	2,  // 5: entente.admin.v1.SystemCopy.stop:type_name -> entente.admin.v1.SystemCopy.Stop
 	9,  // 6: entente.admin.v1.ListRecordsResponse.records:type_name -> entente.admin.v1.SharedRecord
 	9,  // 7: entente.admin.v1.ExplainRecordResponse.record:type_name -> entente.admin.v1.SharedRecord
-	32, // 8: entente.admin.v1.ExplainRecordResponse.fields:type_name -> entente.admin.v1.ExplainFieldResponse
-	43, // 9: entente.admin.v1.ExplainRecordResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
+	25, // 8: entente.admin.v1.ExplainRecordResponse.fields:type_name -> entente.admin.v1.ExplainFieldResponse
+	35, // 9: entente.admin.v1.ExplainRecordResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
 	3,  // 10: entente.admin.v1.FieldValue.kind:type_name -> entente.admin.v1.FieldValue.Kind
-	41, // 11: entente.admin.v1.FieldVersion.at:type_name -> google.protobuf.Timestamp
+	33, // 11: entente.admin.v1.FieldVersion.at:type_name -> google.protobuf.Timestamp
 	15, // 12: entente.admin.v1.FieldVersion.value:type_name -> entente.admin.v1.FieldValue
 	8,  // 13: entente.admin.v1.Conflict.local_records:type_name -> entente.admin.v1.LocalRecord
 	4,  // 14: entente.admin.v1.Conflict.state:type_name -> entente.admin.v1.Conflict.State
@@ -3699,70 +3161,59 @@ var file_entente_admin_v1_agent_history_proto_depIdxs = []int32{
 	16, // 16: entente.admin.v1.Conflict.winner:type_name -> entente.admin.v1.FieldVersion
 	16, // 17: entente.admin.v1.Conflict.current:type_name -> entente.admin.v1.FieldVersion
 	16, // 18: entente.admin.v1.Conflict.resolver:type_name -> entente.admin.v1.FieldVersion
-	40, // 19: entente.admin.v1.ConflictGroup.by_deciding_site:type_name -> entente.admin.v1.ConflictGroup.ByDecidingSiteEntry
-	41, // 20: entente.admin.v1.ConflictGroup.since:type_name -> google.protobuf.Timestamp
-	18, // 21: entente.admin.v1.ListConflictGroupsResponse.groups:type_name -> entente.admin.v1.ConflictGroup
-	17, // 22: entente.admin.v1.ListConflictsResponse.conflicts:type_name -> entente.admin.v1.Conflict
-	41, // 23: entente.admin.v1.TraceEvent.at:type_name -> google.protobuf.Timestamp
-	16, // 24: entente.admin.v1.TraceEvent.version:type_name -> entente.admin.v1.FieldVersion
-	44, // 25: entente.admin.v1.TraceEvent.uncertainty:type_name -> google.protobuf.Duration
-	41, // 26: entente.admin.v1.PastField.since:type_name -> google.protobuf.Timestamp
-	16, // 27: entente.admin.v1.PastField.version:type_name -> entente.admin.v1.FieldVersion
-	41, // 28: entente.admin.v1.TraceRecordRequest.since:type_name -> google.protobuf.Timestamp
-	41, // 29: entente.admin.v1.TraceRecordRequest.as_of:type_name -> google.protobuf.Timestamp
-	8,  // 30: entente.admin.v1.TraceRecordResponse.local_records:type_name -> entente.admin.v1.LocalRecord
-	27, // 31: entente.admin.v1.TraceRecordResponse.events:type_name -> entente.admin.v1.TraceEvent
-	28, // 32: entente.admin.v1.TraceRecordResponse.past:type_name -> entente.admin.v1.PastField
-	44, // 33: entente.admin.v1.TraceRecordResponse.journal_retention:type_name -> google.protobuf.Duration
-	5,  // 34: entente.admin.v1.TraceRecordResponse.history:type_name -> entente.admin.v1.TraceRecordResponse.History
-	43, // 35: entente.admin.v1.TraceRecordResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
-	8,  // 36: entente.admin.v1.ExplainFieldResponse.local_records:type_name -> entente.admin.v1.LocalRecord
-	6,  // 37: entente.admin.v1.ExplainFieldResponse.shape:type_name -> entente.admin.v1.ExplainFieldResponse.Shape
-	27, // 38: entente.admin.v1.ExplainFieldResponse.current:type_name -> entente.admin.v1.TraceEvent
-	27, // 39: entente.admin.v1.ExplainFieldResponse.parts:type_name -> entente.admin.v1.TraceEvent
-	17, // 40: entente.admin.v1.ExplainFieldResponse.conflicts:type_name -> entente.admin.v1.Conflict
-	33, // 41: entente.admin.v1.ExplainFieldResponse.systems:type_name -> entente.admin.v1.FieldInSystem
-	43, // 42: entente.admin.v1.ExplainFieldResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
-	7,  // 43: entente.admin.v1.FieldInSystem.state:type_name -> entente.admin.v1.FieldInSystem.State
-	42, // 44: entente.admin.v1.FieldInSystem.hold:type_name -> entente.admin.v1.Hold
-	27, // 45: entente.admin.v1.FieldInSystem.last_event:type_name -> entente.admin.v1.TraceEvent
-	27, // 46: entente.admin.v1.FieldInSystem.last_call:type_name -> entente.admin.v1.TraceEvent
-	41, // 47: entente.admin.v1.UndoEditsRequest.since:type_name -> google.protobuf.Timestamp
-	41, // 48: entente.admin.v1.UndoEditsRequest.until:type_name -> google.protobuf.Timestamp
-	0,  // 49: entente.admin.v1.UndoEditsResponse.state:type_name -> entente.admin.v1.ChangeState
-	36, // 50: entente.admin.v1.UndoEditsResponse.fields:type_name -> entente.admin.v1.UndoField
-	8,  // 51: entente.admin.v1.UndoField.local_records:type_name -> entente.admin.v1.LocalRecord
-	16, // 52: entente.admin.v1.UndoField.current:type_name -> entente.admin.v1.FieldVersion
-	15, // 53: entente.admin.v1.UndoField.previous:type_name -> entente.admin.v1.FieldValue
-	41, // 54: entente.admin.v1.Undo.at:type_name -> google.protobuf.Timestamp
-	37, // 55: entente.admin.v1.ListUndosResponse.undos:type_name -> entente.admin.v1.Undo
-	23, // 56: entente.admin.v1.ConflictService.ListConflicts:input_type -> entente.admin.v1.ListConflictsRequest
-	19, // 57: entente.admin.v1.ConflictService.ListConflictGroups:input_type -> entente.admin.v1.ListConflictGroupsRequest
-	21, // 58: entente.admin.v1.ConflictService.KeepConflict:input_type -> entente.admin.v1.KeepConflictRequest
-	25, // 59: entente.admin.v1.ConflictService.RestoreConflict:input_type -> entente.admin.v1.RestoreConflictRequest
-	11, // 60: entente.admin.v1.HistoryService.ListRecords:input_type -> entente.admin.v1.ListRecordsRequest
-	13, // 61: entente.admin.v1.HistoryService.ExplainRecord:input_type -> entente.admin.v1.ExplainRecordRequest
-	29, // 62: entente.admin.v1.HistoryService.TraceRecord:input_type -> entente.admin.v1.TraceRecordRequest
-	31, // 63: entente.admin.v1.HistoryService.ExplainField:input_type -> entente.admin.v1.ExplainFieldRequest
-	45, // 64: entente.admin.v1.HistoryService.ListUnapplied:input_type -> entente.admin.v1.ListUnappliedRequest
-	34, // 65: entente.admin.v1.UndoService.UndoEdits:input_type -> entente.admin.v1.UndoEditsRequest
-	38, // 66: entente.admin.v1.UndoService.ListUndos:input_type -> entente.admin.v1.ListUndosRequest
-	24, // 67: entente.admin.v1.ConflictService.ListConflicts:output_type -> entente.admin.v1.ListConflictsResponse
-	20, // 68: entente.admin.v1.ConflictService.ListConflictGroups:output_type -> entente.admin.v1.ListConflictGroupsResponse
-	22, // 69: entente.admin.v1.ConflictService.KeepConflict:output_type -> entente.admin.v1.KeepConflictResponse
-	26, // 70: entente.admin.v1.ConflictService.RestoreConflict:output_type -> entente.admin.v1.RestoreConflictResponse
-	12, // 71: entente.admin.v1.HistoryService.ListRecords:output_type -> entente.admin.v1.ListRecordsResponse
-	14, // 72: entente.admin.v1.HistoryService.ExplainRecord:output_type -> entente.admin.v1.ExplainRecordResponse
-	30, // 73: entente.admin.v1.HistoryService.TraceRecord:output_type -> entente.admin.v1.TraceRecordResponse
-	32, // 74: entente.admin.v1.HistoryService.ExplainField:output_type -> entente.admin.v1.ExplainFieldResponse
-	46, // 75: entente.admin.v1.HistoryService.ListUnapplied:output_type -> entente.admin.v1.ListUnappliedResponse
-	35, // 76: entente.admin.v1.UndoService.UndoEdits:output_type -> entente.admin.v1.UndoEditsResponse
-	39, // 77: entente.admin.v1.UndoService.ListUndos:output_type -> entente.admin.v1.ListUndosResponse
-	67, // [67:78] is the sub-list for method output_type
-	56, // [56:67] is the sub-list for method input_type
-	56, // [56:56] is the sub-list for extension type_name
-	56, // [56:56] is the sub-list for extension extendee
-	0,  // [0:56] is the sub-list for field type_name
+	17, // 19: entente.admin.v1.ListConflictsResponse.conflicts:type_name -> entente.admin.v1.Conflict
+	33, // 20: entente.admin.v1.TraceEvent.at:type_name -> google.protobuf.Timestamp
+	16, // 21: entente.admin.v1.TraceEvent.version:type_name -> entente.admin.v1.FieldVersion
+	36, // 22: entente.admin.v1.TraceEvent.uncertainty:type_name -> google.protobuf.Duration
+	33, // 23: entente.admin.v1.PastField.since:type_name -> google.protobuf.Timestamp
+	16, // 24: entente.admin.v1.PastField.version:type_name -> entente.admin.v1.FieldVersion
+	33, // 25: entente.admin.v1.TraceRecordRequest.since:type_name -> google.protobuf.Timestamp
+	33, // 26: entente.admin.v1.TraceRecordRequest.as_of:type_name -> google.protobuf.Timestamp
+	8,  // 27: entente.admin.v1.TraceRecordResponse.local_records:type_name -> entente.admin.v1.LocalRecord
+	20, // 28: entente.admin.v1.TraceRecordResponse.events:type_name -> entente.admin.v1.TraceEvent
+	21, // 29: entente.admin.v1.TraceRecordResponse.past:type_name -> entente.admin.v1.PastField
+	36, // 30: entente.admin.v1.TraceRecordResponse.journal_retention:type_name -> google.protobuf.Duration
+	5,  // 31: entente.admin.v1.TraceRecordResponse.history:type_name -> entente.admin.v1.TraceRecordResponse.History
+	35, // 32: entente.admin.v1.TraceRecordResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
+	8,  // 33: entente.admin.v1.ExplainFieldResponse.local_records:type_name -> entente.admin.v1.LocalRecord
+	6,  // 34: entente.admin.v1.ExplainFieldResponse.shape:type_name -> entente.admin.v1.ExplainFieldResponse.Shape
+	20, // 35: entente.admin.v1.ExplainFieldResponse.current:type_name -> entente.admin.v1.TraceEvent
+	20, // 36: entente.admin.v1.ExplainFieldResponse.parts:type_name -> entente.admin.v1.TraceEvent
+	17, // 37: entente.admin.v1.ExplainFieldResponse.conflicts:type_name -> entente.admin.v1.Conflict
+	26, // 38: entente.admin.v1.ExplainFieldResponse.systems:type_name -> entente.admin.v1.FieldInSystem
+	35, // 39: entente.admin.v1.ExplainFieldResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
+	7,  // 40: entente.admin.v1.FieldInSystem.state:type_name -> entente.admin.v1.FieldInSystem.State
+	34, // 41: entente.admin.v1.FieldInSystem.hold:type_name -> entente.admin.v1.Hold
+	20, // 42: entente.admin.v1.FieldInSystem.last_event:type_name -> entente.admin.v1.TraceEvent
+	20, // 43: entente.admin.v1.FieldInSystem.last_call:type_name -> entente.admin.v1.TraceEvent
+	33, // 44: entente.admin.v1.UndoEditsRequest.since:type_name -> google.protobuf.Timestamp
+	33, // 45: entente.admin.v1.UndoEditsRequest.until:type_name -> google.protobuf.Timestamp
+	0,  // 46: entente.admin.v1.UndoEditsResponse.state:type_name -> entente.admin.v1.ChangeState
+	29, // 47: entente.admin.v1.UndoEditsResponse.fields:type_name -> entente.admin.v1.UndoField
+	8,  // 48: entente.admin.v1.UndoField.local_records:type_name -> entente.admin.v1.LocalRecord
+	16, // 49: entente.admin.v1.UndoField.current:type_name -> entente.admin.v1.FieldVersion
+	15, // 50: entente.admin.v1.UndoField.previous:type_name -> entente.admin.v1.FieldValue
+	33, // 51: entente.admin.v1.Undo.at:type_name -> google.protobuf.Timestamp
+	30, // 52: entente.admin.v1.ListUndosResponse.undos:type_name -> entente.admin.v1.Undo
+	18, // 53: entente.admin.v1.ConflictService.ListConflicts:input_type -> entente.admin.v1.ListConflictsRequest
+	11, // 54: entente.admin.v1.HistoryService.ListRecords:input_type -> entente.admin.v1.ListRecordsRequest
+	13, // 55: entente.admin.v1.HistoryService.ExplainRecord:input_type -> entente.admin.v1.ExplainRecordRequest
+	22, // 56: entente.admin.v1.HistoryService.TraceRecord:input_type -> entente.admin.v1.TraceRecordRequest
+	24, // 57: entente.admin.v1.HistoryService.ExplainField:input_type -> entente.admin.v1.ExplainFieldRequest
+	27, // 58: entente.admin.v1.UndoService.UndoEdits:input_type -> entente.admin.v1.UndoEditsRequest
+	31, // 59: entente.admin.v1.UndoService.ListUndos:input_type -> entente.admin.v1.ListUndosRequest
+	19, // 60: entente.admin.v1.ConflictService.ListConflicts:output_type -> entente.admin.v1.ListConflictsResponse
+	12, // 61: entente.admin.v1.HistoryService.ListRecords:output_type -> entente.admin.v1.ListRecordsResponse
+	14, // 62: entente.admin.v1.HistoryService.ExplainRecord:output_type -> entente.admin.v1.ExplainRecordResponse
+	23, // 63: entente.admin.v1.HistoryService.TraceRecord:output_type -> entente.admin.v1.TraceRecordResponse
+	25, // 64: entente.admin.v1.HistoryService.ExplainField:output_type -> entente.admin.v1.ExplainFieldResponse
+	28, // 65: entente.admin.v1.UndoService.UndoEdits:output_type -> entente.admin.v1.UndoEditsResponse
+	32, // 66: entente.admin.v1.UndoService.ListUndos:output_type -> entente.admin.v1.ListUndosResponse
+	60, // [60:67] is the sub-list for method output_type
+	53, // [53:60] is the sub-list for method input_type
+	53, // [53:53] is the sub-list for extension type_name
+	53, // [53:53] is the sub-list for extension extendee
+	0,  // [0:53] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_history_proto_init() }
@@ -3772,14 +3223,14 @@ func file_entente_admin_v1_agent_history_proto_init() {
 	}
 	file_entente_admin_v1_agent_holds_proto_init()
 	file_entente_admin_v1_agent_summary_proto_init()
-	file_entente_admin_v1_agent_history_proto_msgTypes[24].OneofWrappers = []any{}
+	file_entente_admin_v1_agent_history_proto_msgTypes[17].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_history_proto_rawDesc), len(file_entente_admin_v1_agent_history_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   33,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

@@ -34,40 +34,18 @@ const (
 const (
 	// HoldServiceListHoldsProcedure is the fully-qualified name of the HoldService's ListHolds RPC.
 	HoldServiceListHoldsProcedure = "/entente.admin.v1.HoldService/ListHolds"
-	// HoldServiceListHoldGroupsProcedure is the fully-qualified name of the HoldService's
-	// ListHoldGroups RPC.
-	HoldServiceListHoldGroupsProcedure = "/entente.admin.v1.HoldService/ListHoldGroups"
-	// HoldServiceResolveHoldsProcedure is the fully-qualified name of the HoldService's ResolveHolds
-	// RPC.
-	HoldServiceResolveHoldsProcedure = "/entente.admin.v1.HoldService/ResolveHolds"
 	// HoldServiceSearchPeopleProcedure is the fully-qualified name of the HoldService's SearchPeople
 	// RPC.
 	HoldServiceSearchPeopleProcedure = "/entente.admin.v1.HoldService/SearchPeople"
-	// HoldServiceListBrakesProcedure is the fully-qualified name of the HoldService's ListBrakes RPC.
-	HoldServiceListBrakesProcedure = "/entente.admin.v1.HoldService/ListBrakes"
-	// HoldServiceGetBrakeProcedure is the fully-qualified name of the HoldService's GetBrake RPC.
-	HoldServiceGetBrakeProcedure = "/entente.admin.v1.HoldService/GetBrake"
-	// HoldServiceResolveBrakeProcedure is the fully-qualified name of the HoldService's ResolveBrake
-	// RPC.
-	HoldServiceResolveBrakeProcedure = "/entente.admin.v1.HoldService/ResolveBrake"
 )
 
 // HoldServiceClient is a client for the entente.admin.v1.HoldService service.
 type HoldServiceClient interface {
 	ListHolds(context.Context, *ListHoldsRequest) (*ListHoldsResponse, error)
-	// ListHoldGroups summarizes the holds by cause.
-	ListHoldGroups(context.Context, *ListHoldGroupsRequest) (*ListHoldGroupsResponse, error)
-	// ResolveHolds applies an action to one page of the matching holds.
-	ResolveHolds(context.Context, *ResolveHoldsRequest) (*ResolveHoldsResponse, error)
 	// SearchPeople returns users of a system, to choose one for a person who has no mapping. Connectors
 	// cannot list users, so it finds those in the person fields of the first 300 records in scope.
 	// Those need not be shared, so it refuses read-only callers.
 	SearchPeople(context.Context, *SearchPeopleRequest) (*SearchPeopleResponse, error)
-	// ListBrakes returns the brakes that are engaged or still have holds.
-	ListBrakes(context.Context, *ListBrakesRequest) (*ListBrakesResponse, error)
-	GetBrake(context.Context, *GetBrakeRequest) (*GetBrakeResponse, error)
-	// ResolveBrake releases or discards all changes that a brake has stopped.
-	ResolveBrake(context.Context, *ResolveBrakeRequest) (*ResolveBrakeResponse, error)
 }
 
 // NewHoldServiceClient constructs a client for the entente.admin.v1.HoldService service. By
@@ -88,19 +66,6 @@ func NewHoldServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
-		listHoldGroups: connect.NewClient[ListHoldGroupsRequest, ListHoldGroupsResponse](
-			httpClient,
-			baseURL+HoldServiceListHoldGroupsProcedure,
-			connect.WithSchema(holdServiceMethods.ByName("ListHoldGroups")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		resolveHolds: connect.NewClient[ResolveHoldsRequest, ResolveHoldsResponse](
-			httpClient,
-			baseURL+HoldServiceResolveHoldsProcedure,
-			connect.WithSchema(holdServiceMethods.ByName("ResolveHolds")),
-			connect.WithClientOptions(opts...),
-		),
 		searchPeople: connect.NewClient[SearchPeopleRequest, SearchPeopleResponse](
 			httpClient,
 			baseURL+HoldServiceSearchPeopleProcedure,
@@ -108,61 +73,18 @@ func NewHoldServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
-		listBrakes: connect.NewClient[ListBrakesRequest, ListBrakesResponse](
-			httpClient,
-			baseURL+HoldServiceListBrakesProcedure,
-			connect.WithSchema(holdServiceMethods.ByName("ListBrakes")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		getBrake: connect.NewClient[GetBrakeRequest, GetBrakeResponse](
-			httpClient,
-			baseURL+HoldServiceGetBrakeProcedure,
-			connect.WithSchema(holdServiceMethods.ByName("GetBrake")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		resolveBrake: connect.NewClient[ResolveBrakeRequest, ResolveBrakeResponse](
-			httpClient,
-			baseURL+HoldServiceResolveBrakeProcedure,
-			connect.WithSchema(holdServiceMethods.ByName("ResolveBrake")),
-			connect.WithClientOptions(opts...),
-		),
 	}
 }
 
 // holdServiceClient implements HoldServiceClient.
 type holdServiceClient struct {
-	listHolds      *connect.Client[ListHoldsRequest, ListHoldsResponse]
-	listHoldGroups *connect.Client[ListHoldGroupsRequest, ListHoldGroupsResponse]
-	resolveHolds   *connect.Client[ResolveHoldsRequest, ResolveHoldsResponse]
-	searchPeople   *connect.Client[SearchPeopleRequest, SearchPeopleResponse]
-	listBrakes     *connect.Client[ListBrakesRequest, ListBrakesResponse]
-	getBrake       *connect.Client[GetBrakeRequest, GetBrakeResponse]
-	resolveBrake   *connect.Client[ResolveBrakeRequest, ResolveBrakeResponse]
+	listHolds    *connect.Client[ListHoldsRequest, ListHoldsResponse]
+	searchPeople *connect.Client[SearchPeopleRequest, SearchPeopleResponse]
 }
 
 // ListHolds calls entente.admin.v1.HoldService.ListHolds.
 func (c *holdServiceClient) ListHolds(ctx context.Context, req *ListHoldsRequest) (*ListHoldsResponse, error) {
 	response, err := c.listHolds.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ListHoldGroups calls entente.admin.v1.HoldService.ListHoldGroups.
-func (c *holdServiceClient) ListHoldGroups(ctx context.Context, req *ListHoldGroupsRequest) (*ListHoldGroupsResponse, error) {
-	response, err := c.listHoldGroups.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ResolveHolds calls entente.admin.v1.HoldService.ResolveHolds.
-func (c *holdServiceClient) ResolveHolds(ctx context.Context, req *ResolveHoldsRequest) (*ResolveHoldsResponse, error) {
-	response, err := c.resolveHolds.CallUnary(ctx, connect.NewRequest(req))
 	if response != nil {
 		return response.Msg, err
 	}
@@ -178,49 +100,13 @@ func (c *holdServiceClient) SearchPeople(ctx context.Context, req *SearchPeopleR
 	return nil, err
 }
 
-// ListBrakes calls entente.admin.v1.HoldService.ListBrakes.
-func (c *holdServiceClient) ListBrakes(ctx context.Context, req *ListBrakesRequest) (*ListBrakesResponse, error) {
-	response, err := c.listBrakes.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// GetBrake calls entente.admin.v1.HoldService.GetBrake.
-func (c *holdServiceClient) GetBrake(ctx context.Context, req *GetBrakeRequest) (*GetBrakeResponse, error) {
-	response, err := c.getBrake.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// ResolveBrake calls entente.admin.v1.HoldService.ResolveBrake.
-func (c *holdServiceClient) ResolveBrake(ctx context.Context, req *ResolveBrakeRequest) (*ResolveBrakeResponse, error) {
-	response, err := c.resolveBrake.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
 // HoldServiceHandler is an implementation of the entente.admin.v1.HoldService service.
 type HoldServiceHandler interface {
 	ListHolds(context.Context, *ListHoldsRequest) (*ListHoldsResponse, error)
-	// ListHoldGroups summarizes the holds by cause.
-	ListHoldGroups(context.Context, *ListHoldGroupsRequest) (*ListHoldGroupsResponse, error)
-	// ResolveHolds applies an action to one page of the matching holds.
-	ResolveHolds(context.Context, *ResolveHoldsRequest) (*ResolveHoldsResponse, error)
 	// SearchPeople returns users of a system, to choose one for a person who has no mapping. Connectors
 	// cannot list users, so it finds those in the person fields of the first 300 records in scope.
 	// Those need not be shared, so it refuses read-only callers.
 	SearchPeople(context.Context, *SearchPeopleRequest) (*SearchPeopleResponse, error)
-	// ListBrakes returns the brakes that are engaged or still have holds.
-	ListBrakes(context.Context, *ListBrakesRequest) (*ListBrakesResponse, error)
-	GetBrake(context.Context, *GetBrakeRequest) (*GetBrakeResponse, error)
-	// ResolveBrake releases or discards all changes that a brake has stopped.
-	ResolveBrake(context.Context, *ResolveBrakeRequest) (*ResolveBrakeResponse, error)
 }
 
 // NewHoldServiceHandler builds an HTTP handler from the service implementation. It returns the path
@@ -237,19 +123,6 @@ func NewHoldServiceHandler(svc HoldServiceHandler, opts ...connect.HandlerOption
 		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
-	holdServiceListHoldGroupsHandler := connect.NewUnaryHandlerSimple(
-		HoldServiceListHoldGroupsProcedure,
-		svc.ListHoldGroups,
-		connect.WithSchema(holdServiceMethods.ByName("ListHoldGroups")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	holdServiceResolveHoldsHandler := connect.NewUnaryHandlerSimple(
-		HoldServiceResolveHoldsProcedure,
-		svc.ResolveHolds,
-		connect.WithSchema(holdServiceMethods.ByName("ResolveHolds")),
-		connect.WithHandlerOptions(opts...),
-	)
 	holdServiceSearchPeopleHandler := connect.NewUnaryHandlerSimple(
 		HoldServiceSearchPeopleProcedure,
 		svc.SearchPeople,
@@ -257,42 +130,12 @@ func NewHoldServiceHandler(svc HoldServiceHandler, opts ...connect.HandlerOption
 		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
-	holdServiceListBrakesHandler := connect.NewUnaryHandlerSimple(
-		HoldServiceListBrakesProcedure,
-		svc.ListBrakes,
-		connect.WithSchema(holdServiceMethods.ByName("ListBrakes")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	holdServiceGetBrakeHandler := connect.NewUnaryHandlerSimple(
-		HoldServiceGetBrakeProcedure,
-		svc.GetBrake,
-		connect.WithSchema(holdServiceMethods.ByName("GetBrake")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	holdServiceResolveBrakeHandler := connect.NewUnaryHandlerSimple(
-		HoldServiceResolveBrakeProcedure,
-		svc.ResolveBrake,
-		connect.WithSchema(holdServiceMethods.ByName("ResolveBrake")),
-		connect.WithHandlerOptions(opts...),
-	)
 	return "/entente.admin.v1.HoldService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case HoldServiceListHoldsProcedure:
 			holdServiceListHoldsHandler.ServeHTTP(w, r)
-		case HoldServiceListHoldGroupsProcedure:
-			holdServiceListHoldGroupsHandler.ServeHTTP(w, r)
-		case HoldServiceResolveHoldsProcedure:
-			holdServiceResolveHoldsHandler.ServeHTTP(w, r)
 		case HoldServiceSearchPeopleProcedure:
 			holdServiceSearchPeopleHandler.ServeHTTP(w, r)
-		case HoldServiceListBrakesProcedure:
-			holdServiceListBrakesHandler.ServeHTTP(w, r)
-		case HoldServiceGetBrakeProcedure:
-			holdServiceGetBrakeHandler.ServeHTTP(w, r)
-		case HoldServiceResolveBrakeProcedure:
-			holdServiceResolveBrakeHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -306,26 +149,6 @@ func (UnimplementedHoldServiceHandler) ListHolds(context.Context, *ListHoldsRequ
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HoldService.ListHolds is not implemented"))
 }
 
-func (UnimplementedHoldServiceHandler) ListHoldGroups(context.Context, *ListHoldGroupsRequest) (*ListHoldGroupsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HoldService.ListHoldGroups is not implemented"))
-}
-
-func (UnimplementedHoldServiceHandler) ResolveHolds(context.Context, *ResolveHoldsRequest) (*ResolveHoldsResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HoldService.ResolveHolds is not implemented"))
-}
-
 func (UnimplementedHoldServiceHandler) SearchPeople(context.Context, *SearchPeopleRequest) (*SearchPeopleResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HoldService.SearchPeople is not implemented"))
-}
-
-func (UnimplementedHoldServiceHandler) ListBrakes(context.Context, *ListBrakesRequest) (*ListBrakesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HoldService.ListBrakes is not implemented"))
-}
-
-func (UnimplementedHoldServiceHandler) GetBrake(context.Context, *GetBrakeRequest) (*GetBrakeResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HoldService.GetBrake is not implemented"))
-}
-
-func (UnimplementedHoldServiceHandler) ResolveBrake(context.Context, *ResolveBrakeRequest) (*ResolveBrakeResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HoldService.ResolveBrake is not implemented"))
 }

@@ -26,31 +26,23 @@ type HoldAction int32
 
 const (
 	HoldAction_HOLD_ACTION_UNSPECIFIED HoldAction = 0
-	// Try the held change again.
-	HoldAction_HOLD_ACTION_RETRY HoldAction = 1
 	// Give up the held change. Most holds of whole records cannot be skipped.
 	HoldAction_HOLD_ACTION_SKIP HoldAction = 2
 	// Keep the hold but stop alerting.
 	HoldAction_HOLD_ACTION_ACK HoldAction = 3
-	// Answer the question of a hold with ResolveHoldsRequest.choice.
-	HoldAction_HOLD_ACTION_CHOOSE HoldAction = 4
 )
 
 // Enum value maps for HoldAction.
 var (
 	HoldAction_name = map[int32]string{
 		0: "HOLD_ACTION_UNSPECIFIED",
-		1: "HOLD_ACTION_RETRY",
 		2: "HOLD_ACTION_SKIP",
 		3: "HOLD_ACTION_ACK",
-		4: "HOLD_ACTION_CHOOSE",
 	}
 	HoldAction_value = map[string]int32{
 		"HOLD_ACTION_UNSPECIFIED": 0,
-		"HOLD_ACTION_RETRY":       1,
 		"HOLD_ACTION_SKIP":        2,
 		"HOLD_ACTION_ACK":         3,
-		"HOLD_ACTION_CHOOSE":      4,
 	}
 )
 
@@ -81,55 +73,6 @@ func (HoldAction) EnumDescriptor() ([]byte, []int) {
 	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{0}
 }
 
-type ResolveBrakeRequest_Action int32
-
-const (
-	ResolveBrakeRequest_ACTION_UNSPECIFIED ResolveBrakeRequest_Action = 0
-	ResolveBrakeRequest_ACTION_RELEASE     ResolveBrakeRequest_Action = 1
-	ResolveBrakeRequest_ACTION_DISCARD     ResolveBrakeRequest_Action = 2
-)
-
-// Enum value maps for ResolveBrakeRequest_Action.
-var (
-	ResolveBrakeRequest_Action_name = map[int32]string{
-		0: "ACTION_UNSPECIFIED",
-		1: "ACTION_RELEASE",
-		2: "ACTION_DISCARD",
-	}
-	ResolveBrakeRequest_Action_value = map[string]int32{
-		"ACTION_UNSPECIFIED": 0,
-		"ACTION_RELEASE":     1,
-		"ACTION_DISCARD":     2,
-	}
-)
-
-func (x ResolveBrakeRequest_Action) Enum() *ResolveBrakeRequest_Action {
-	p := new(ResolveBrakeRequest_Action)
-	*p = x
-	return p
-}
-
-func (x ResolveBrakeRequest_Action) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
-}
-
-func (ResolveBrakeRequest_Action) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_holds_proto_enumTypes[1].Descriptor()
-}
-
-func (ResolveBrakeRequest_Action) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_holds_proto_enumTypes[1]
-}
-
-func (x ResolveBrakeRequest_Action) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use ResolveBrakeRequest_Action.Descriptor instead.
-func (ResolveBrakeRequest_Action) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{15, 0}
-}
-
 // Hold is a field, record or comment that does not sync until its cause is removed.
 type Hold struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -156,15 +99,11 @@ type Hold struct {
 	Outgoing bool `protobuf:"varint,13,opt,name=outgoing,proto3" json:"outgoing,omitempty"`
 	// Set if an operator has acknowledged or skipped the hold.
 	Resolution *HoldResolution `protobuf:"bytes,14,opt,name=resolution,proto3" json:"resolution,omitempty"`
-	// Identifies the hold within its system, for HoldFilter.ids.
-	Id string `protobuf:"bytes,15,opt,name=id,proto3" json:"id,omitempty"`
+	// The InboxItem.id of the hold's cause.
+	Item string `protobuf:"bytes,15,opt,name=item,proto3" json:"item,omitempty"`
 	// The held value if it is known and at most 200 bytes long: the received value of a field, in the
 	// pact's terms, or the local value that has no mapping.
-	Value string `protobuf:"bytes,16,opt,name=value,proto3" json:"value,omitempty"`
-	// For key.duplicate, the other local record with the same natural key: its key, and its number
-	// if it has one.
-	RivalKey      string `protobuf:"bytes,17,opt,name=rival_key,json=rivalKey,proto3" json:"rival_key,omitempty"`
-	RivalNumber   string `protobuf:"bytes,18,opt,name=rival_number,json=rivalNumber,proto3" json:"rival_number,omitempty"`
+	Value         string `protobuf:"bytes,16,opt,name=value,proto3" json:"value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -297,9 +236,9 @@ func (x *Hold) GetResolution() *HoldResolution {
 	return nil
 }
 
-func (x *Hold) GetId() string {
+func (x *Hold) GetItem() string {
 	if x != nil {
-		return x.Id
+		return x.Item
 	}
 	return ""
 }
@@ -307,20 +246,6 @@ func (x *Hold) GetId() string {
 func (x *Hold) GetValue() string {
 	if x != nil {
 		return x.Value
-	}
-	return ""
-}
-
-func (x *Hold) GetRivalKey() string {
-	if x != nil {
-		return x.RivalKey
-	}
-	return ""
-}
-
-func (x *Hold) GetRivalNumber() string {
-	if x != nil {
-		return x.RivalNumber
 	}
 	return ""
 }
@@ -400,17 +325,7 @@ type HoldFilter struct {
 	Code   string                 `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
 	Field  string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
 	Record string                 `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`
-	// See Hold.outgoing.
-	Outgoing *bool `protobuf:"varint,5,opt,name=outgoing,proto3,oneof" json:"outgoing,omitempty"`
-	// Only the holds that have no field.
-	WholeRecord bool `protobuf:"varint,6,opt,name=whole_record,json=wholeRecord,proto3" json:"whole_record,omitempty"`
-	// Values of Hold.id, at most 1,000.
-	Ids []string `protobuf:"bytes,7,rep,name=ids,proto3" json:"ids,omitempty"`
-	// Only the holds that were opened at or before this time; see HoldGroup.newest.
-	OpenedUntil *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=opened_until,json=openedUntil,proto3" json:"opened_until,omitempty"`
-	// A value of HoldGroup.cause.
-	Cause string `protobuf:"bytes,20,opt,name=cause,proto3" json:"cause,omitempty"`
-	// Also match the holds that an operator has skipped. A filter that has a record, IDs or the code of a brake always does.
+	// Also match the holds that an operator has skipped. A filter that has a record or the code of a brake always does.
 	IncludeSkipped bool `protobuf:"varint,21,opt,name=include_skipped,json=includeSkipped,proto3" json:"include_skipped,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -470,41 +385,6 @@ func (x *HoldFilter) GetField() string {
 func (x *HoldFilter) GetRecord() string {
 	if x != nil {
 		return x.Record
-	}
-	return ""
-}
-
-func (x *HoldFilter) GetOutgoing() bool {
-	if x != nil && x.Outgoing != nil {
-		return *x.Outgoing
-	}
-	return false
-}
-
-func (x *HoldFilter) GetWholeRecord() bool {
-	if x != nil {
-		return x.WholeRecord
-	}
-	return false
-}
-
-func (x *HoldFilter) GetIds() []string {
-	if x != nil {
-		return x.Ids
-	}
-	return nil
-}
-
-func (x *HoldFilter) GetOpenedUntil() *timestamppb.Timestamp {
-	if x != nil {
-		return x.OpenedUntil
-	}
-	return nil
-}
-
-func (x *HoldFilter) GetCause() string {
-	if x != nil {
-		return x.Cause
 	}
 	return ""
 }
@@ -628,911 +508,6 @@ func (x *ListHoldsResponse) GetNextPageToken() string {
 	return ""
 }
 
-// HoldGroup counts the holds of one cause: the same system, code, field and direction, and for a
-// refused write the same reason.
-type HoldGroup struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Site     string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
-	System   string                 `protobuf:"bytes,2,opt,name=system,proto3" json:"system,omitempty"`
-	Pact     string                 `protobuf:"bytes,3,opt,name=pact,proto3" json:"pact,omitempty"`
-	Code     string                 `protobuf:"bytes,4,opt,name=code,proto3" json:"code,omitempty"`
-	Field    string                 `protobuf:"bytes,5,opt,name=field,proto3" json:"field,omitempty"`
-	Outgoing bool                   `protobuf:"varint,6,opt,name=outgoing,proto3" json:"outgoing,omitempty"`
-	Holds    uint32                 `protobuf:"varint,7,opt,name=holds,proto3" json:"holds,omitempty"`
-	// The number of holds that are neither quiet nor resolved.
-	Waiting uint32 `protobuf:"varint,8,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	Oldest  *Hold  `protobuf:"bytes,9,opt,name=oldest,proto3" json:"oldest,omitempty"`
-	// The number of holds that an operator has acknowledged or skipped.
-	Resolved uint32 `protobuf:"varint,10,opt,name=resolved,proto3" json:"resolved,omitempty"`
-	// The actions that have an effect on these holds.
-	Actions []HoldAction `protobuf:"varint,11,rep,packed,name=actions,proto3,enum=entente.admin.v1.HoldAction" json:"actions,omitempty"`
-	// True if a retry may create duplicates, so that its filter must have a record or ids.
-	RetrySelectedOnly bool `protobuf:"varint,12,opt,name=retry_selected_only,json=retrySelectedOnly,proto3" json:"retry_selected_only,omitempty"`
-	// The type of the field in the pact, such as "enum" or "person". Empty if there is no such field.
-	FieldType string `protobuf:"bytes,13,opt,name=field_type,json=fieldType,proto3" json:"field_type,omitempty"`
-	// When the newest hold was opened.
-	Newest *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=newest,proto3" json:"newest,omitempty"`
-	// Of the resolved holds, the number of skipped ones. It is 0 unless the request includes them.
-	Skipped uint32 `protobuf:"varint,15,opt,name=skipped,proto3" json:"skipped,omitempty"`
-	// Identifies the group, for HoldFilter.cause.
-	Cause         string `protobuf:"bytes,20,opt,name=cause,proto3" json:"cause,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *HoldGroup) Reset() {
-	*x = HoldGroup{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *HoldGroup) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*HoldGroup) ProtoMessage() {}
-
-func (x *HoldGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use HoldGroup.ProtoReflect.Descriptor instead.
-func (*HoldGroup) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{5}
-}
-
-func (x *HoldGroup) GetSite() string {
-	if x != nil {
-		return x.Site
-	}
-	return ""
-}
-
-func (x *HoldGroup) GetSystem() string {
-	if x != nil {
-		return x.System
-	}
-	return ""
-}
-
-func (x *HoldGroup) GetPact() string {
-	if x != nil {
-		return x.Pact
-	}
-	return ""
-}
-
-func (x *HoldGroup) GetCode() string {
-	if x != nil {
-		return x.Code
-	}
-	return ""
-}
-
-func (x *HoldGroup) GetField() string {
-	if x != nil {
-		return x.Field
-	}
-	return ""
-}
-
-func (x *HoldGroup) GetOutgoing() bool {
-	if x != nil {
-		return x.Outgoing
-	}
-	return false
-}
-
-func (x *HoldGroup) GetHolds() uint32 {
-	if x != nil {
-		return x.Holds
-	}
-	return 0
-}
-
-func (x *HoldGroup) GetWaiting() uint32 {
-	if x != nil {
-		return x.Waiting
-	}
-	return 0
-}
-
-func (x *HoldGroup) GetOldest() *Hold {
-	if x != nil {
-		return x.Oldest
-	}
-	return nil
-}
-
-func (x *HoldGroup) GetResolved() uint32 {
-	if x != nil {
-		return x.Resolved
-	}
-	return 0
-}
-
-func (x *HoldGroup) GetActions() []HoldAction {
-	if x != nil {
-		return x.Actions
-	}
-	return nil
-}
-
-func (x *HoldGroup) GetRetrySelectedOnly() bool {
-	if x != nil {
-		return x.RetrySelectedOnly
-	}
-	return false
-}
-
-func (x *HoldGroup) GetFieldType() string {
-	if x != nil {
-		return x.FieldType
-	}
-	return ""
-}
-
-func (x *HoldGroup) GetNewest() *timestamppb.Timestamp {
-	if x != nil {
-		return x.Newest
-	}
-	return nil
-}
-
-func (x *HoldGroup) GetSkipped() uint32 {
-	if x != nil {
-		return x.Skipped
-	}
-	return 0
-}
-
-func (x *HoldGroup) GetCause() string {
-	if x != nil {
-		return x.Cause
-	}
-	return ""
-}
-
-type ListHoldGroupsRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	PageSize  int32                  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken string                 `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	// Also count the holds that an operator has skipped.
-	IncludeSkipped bool `protobuf:"varint,3,opt,name=include_skipped,json=includeSkipped,proto3" json:"include_skipped,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *ListHoldGroupsRequest) Reset() {
-	*x = ListHoldGroupsRequest{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[6]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListHoldGroupsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListHoldGroupsRequest) ProtoMessage() {}
-
-func (x *ListHoldGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[6]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListHoldGroupsRequest.ProtoReflect.Descriptor instead.
-func (*ListHoldGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{6}
-}
-
-func (x *ListHoldGroupsRequest) GetPageSize() int32 {
-	if x != nil {
-		return x.PageSize
-	}
-	return 0
-}
-
-func (x *ListHoldGroupsRequest) GetPageToken() string {
-	if x != nil {
-		return x.PageToken
-	}
-	return ""
-}
-
-func (x *ListHoldGroupsRequest) GetIncludeSkipped() bool {
-	if x != nil {
-		return x.IncludeSkipped
-	}
-	return false
-}
-
-type ListHoldGroupsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Groups        []*HoldGroup           `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
-	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ListHoldGroupsResponse) Reset() {
-	*x = ListHoldGroupsResponse{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[7]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListHoldGroupsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListHoldGroupsResponse) ProtoMessage() {}
-
-func (x *ListHoldGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[7]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListHoldGroupsResponse.ProtoReflect.Descriptor instead.
-func (*ListHoldGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{7}
-}
-
-func (x *ListHoldGroupsResponse) GetGroups() []*HoldGroup {
-	if x != nil {
-		return x.Groups
-	}
-	return nil
-}
-
-func (x *ListHoldGroupsResponse) GetNextPageToken() string {
-	if x != nil {
-		return x.NextPageToken
-	}
-	return ""
-}
-
-type ResolveHoldsRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	PageSize  int32                  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken string                 `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	Filter    *HoldFilter            `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
-	Action    HoldAction             `protobuf:"varint,4,opt,name=action,proto3,enum=entente.admin.v1.HoldAction" json:"action,omitempty"`
-	// Only count the matching holds.
-	DryRun bool   `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	Reason string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
-	// With HOLD_ACTION_CHOOSE: "mine" or "theirs" for the holds key.collision, and "copy" or "link" for
-	// initial_sync.existing. The filter then matches only holds with that code.
-	Choice string `protobuf:"bytes,7,opt,name=choice,proto3" json:"choice,omitempty"`
-	// With "link": the fields whose values must be equal. Without any, records with equal numbers are linked.
-	LinkBy        []string `protobuf:"bytes,8,rep,name=link_by,json=linkBy,proto3" json:"link_by,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ResolveHoldsRequest) Reset() {
-	*x = ResolveHoldsRequest{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[8]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ResolveHoldsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ResolveHoldsRequest) ProtoMessage() {}
-
-func (x *ResolveHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[8]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ResolveHoldsRequest.ProtoReflect.Descriptor instead.
-func (*ResolveHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{8}
-}
-
-func (x *ResolveHoldsRequest) GetPageSize() int32 {
-	if x != nil {
-		return x.PageSize
-	}
-	return 0
-}
-
-func (x *ResolveHoldsRequest) GetPageToken() string {
-	if x != nil {
-		return x.PageToken
-	}
-	return ""
-}
-
-func (x *ResolveHoldsRequest) GetFilter() *HoldFilter {
-	if x != nil {
-		return x.Filter
-	}
-	return nil
-}
-
-func (x *ResolveHoldsRequest) GetAction() HoldAction {
-	if x != nil {
-		return x.Action
-	}
-	return HoldAction_HOLD_ACTION_UNSPECIFIED
-}
-
-func (x *ResolveHoldsRequest) GetDryRun() bool {
-	if x != nil {
-		return x.DryRun
-	}
-	return false
-}
-
-func (x *ResolveHoldsRequest) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-func (x *ResolveHoldsRequest) GetChoice() string {
-	if x != nil {
-		return x.Choice
-	}
-	return ""
-}
-
-func (x *ResolveHoldsRequest) GetLinkBy() []string {
-	if x != nil {
-		return x.LinkBy
-	}
-	return nil
-}
-
-type ResolveHoldsResponse struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Matched  uint32                 `protobuf:"varint,1,opt,name=matched,proto3" json:"matched,omitempty"`
-	Resolved uint32                 `protobuf:"varint,2,opt,name=resolved,proto3" json:"resolved,omitempty"`
-	// Most holds of whole records cannot be skipped, and holds of merged records that still
-	// exist cannot be retried.
-	Refused       uint32 `protobuf:"varint,3,opt,name=refused,proto3" json:"refused,omitempty"`
-	NextPageToken string `protobuf:"bytes,4,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ResolveHoldsResponse) Reset() {
-	*x = ResolveHoldsResponse{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[9]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ResolveHoldsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ResolveHoldsResponse) ProtoMessage() {}
-
-func (x *ResolveHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[9]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ResolveHoldsResponse.ProtoReflect.Descriptor instead.
-func (*ResolveHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{9}
-}
-
-func (x *ResolveHoldsResponse) GetMatched() uint32 {
-	if x != nil {
-		return x.Matched
-	}
-	return 0
-}
-
-func (x *ResolveHoldsResponse) GetResolved() uint32 {
-	if x != nil {
-		return x.Resolved
-	}
-	return 0
-}
-
-func (x *ResolveHoldsResponse) GetRefused() uint32 {
-	if x != nil {
-		return x.Refused
-	}
-	return 0
-}
-
-func (x *ResolveHoldsResponse) GetNextPageToken() string {
-	if x != nil {
-		return x.NextPageToken
-	}
-	return ""
-}
-
-// Brake is a limit on mass changes of one kind in one system.
-type Brake struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Site   string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
-	System string                 `protobuf:"bytes,2,opt,name=system,proto3" json:"system,omitempty"`
-	Pact   string                 `protobuf:"bytes,3,opt,name=pact,proto3" json:"pact,omitempty"`
-	// A key under "brakes" in a binding, such as "delete_out".
-	Kind  string                 `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`
-	Since *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=since,proto3" json:"since,omitempty"`
-	// The numbers of changes that wait for a decision, and that were discarded.
-	Waiting   uint32 `protobuf:"varint,6,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	Discarded uint32 `protobuf:"varint,7,opt,name=discarded,proto3" json:"discarded,omitempty"`
-	// True if one statement engaged the brake, by emptying a table or editing most of its rows. Later changes sync, and
-	// a release also covers the rows of the statement that have not been read yet.
-	Guard         bool `protobuf:"varint,8,opt,name=guard,proto3" json:"guard,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Brake) Reset() {
-	*x = Brake{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[10]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Brake) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Brake) ProtoMessage() {}
-
-func (x *Brake) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[10]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Brake.ProtoReflect.Descriptor instead.
-func (*Brake) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{10}
-}
-
-func (x *Brake) GetSite() string {
-	if x != nil {
-		return x.Site
-	}
-	return ""
-}
-
-func (x *Brake) GetSystem() string {
-	if x != nil {
-		return x.System
-	}
-	return ""
-}
-
-func (x *Brake) GetPact() string {
-	if x != nil {
-		return x.Pact
-	}
-	return ""
-}
-
-func (x *Brake) GetKind() string {
-	if x != nil {
-		return x.Kind
-	}
-	return ""
-}
-
-func (x *Brake) GetSince() *timestamppb.Timestamp {
-	if x != nil {
-		return x.Since
-	}
-	return nil
-}
-
-func (x *Brake) GetWaiting() uint32 {
-	if x != nil {
-		return x.Waiting
-	}
-	return 0
-}
-
-func (x *Brake) GetDiscarded() uint32 {
-	if x != nil {
-		return x.Discarded
-	}
-	return 0
-}
-
-func (x *Brake) GetGuard() bool {
-	if x != nil {
-		return x.Guard
-	}
-	return false
-}
-
-type ListBrakesRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	PageSize      int32                  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string                 `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ListBrakesRequest) Reset() {
-	*x = ListBrakesRequest{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[11]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListBrakesRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListBrakesRequest) ProtoMessage() {}
-
-func (x *ListBrakesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[11]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListBrakesRequest.ProtoReflect.Descriptor instead.
-func (*ListBrakesRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{11}
-}
-
-func (x *ListBrakesRequest) GetPageSize() int32 {
-	if x != nil {
-		return x.PageSize
-	}
-	return 0
-}
-
-func (x *ListBrakesRequest) GetPageToken() string {
-	if x != nil {
-		return x.PageToken
-	}
-	return ""
-}
-
-type ListBrakesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Brakes        []*Brake               `protobuf:"bytes,1,rep,name=brakes,proto3" json:"brakes,omitempty"`
-	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ListBrakesResponse) Reset() {
-	*x = ListBrakesResponse{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[12]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListBrakesResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListBrakesResponse) ProtoMessage() {}
-
-func (x *ListBrakesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[12]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListBrakesResponse.ProtoReflect.Descriptor instead.
-func (*ListBrakesResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{12}
-}
-
-func (x *ListBrakesResponse) GetBrakes() []*Brake {
-	if x != nil {
-		return x.Brakes
-	}
-	return nil
-}
-
-func (x *ListBrakesResponse) GetNextPageToken() string {
-	if x != nil {
-		return x.NextPageToken
-	}
-	return ""
-}
-
-type GetBrakeRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	System        string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
-	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GetBrakeRequest) Reset() {
-	*x = GetBrakeRequest{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[13]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetBrakeRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetBrakeRequest) ProtoMessage() {}
-
-func (x *GetBrakeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[13]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetBrakeRequest.ProtoReflect.Descriptor instead.
-func (*GetBrakeRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{13}
-}
-
-func (x *GetBrakeRequest) GetSystem() string {
-	if x != nil {
-		return x.System
-	}
-	return ""
-}
-
-func (x *GetBrakeRequest) GetKind() string {
-	if x != nil {
-		return x.Kind
-	}
-	return ""
-}
-
-type GetBrakeResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Brake *Brake                 `protobuf:"bytes,1,opt,name=brake,proto3" json:"brake,omitempty"`
-	// Identifies the set of changes that wait now, or for a guard the statement that made them.
-	Hash string `protobuf:"bytes,2,opt,name=hash,proto3" json:"hash,omitempty"`
-	// The first ten of those changes.
-	Sample        []*Hold `protobuf:"bytes,3,rep,name=sample,proto3" json:"sample,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GetBrakeResponse) Reset() {
-	*x = GetBrakeResponse{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[14]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetBrakeResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetBrakeResponse) ProtoMessage() {}
-
-func (x *GetBrakeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[14]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetBrakeResponse.ProtoReflect.Descriptor instead.
-func (*GetBrakeResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{14}
-}
-
-func (x *GetBrakeResponse) GetBrake() *Brake {
-	if x != nil {
-		return x.Brake
-	}
-	return nil
-}
-
-func (x *GetBrakeResponse) GetHash() string {
-	if x != nil {
-		return x.Hash
-	}
-	return ""
-}
-
-func (x *GetBrakeResponse) GetSample() []*Hold {
-	if x != nil {
-		return x.Sample
-	}
-	return nil
-}
-
-type ResolveBrakeRequest struct {
-	state  protoimpl.MessageState     `protogen:"open.v1"`
-	System string                     `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
-	Kind   string                     `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
-	Action ResolveBrakeRequest_Action `protobuf:"varint,3,opt,name=action,proto3,enum=entente.admin.v1.ResolveBrakeRequest_Action" json:"action,omitempty"`
-	// If set, the call fails unless GetBrake would return this hash.
-	Hash          string `protobuf:"bytes,4,opt,name=hash,proto3" json:"hash,omitempty"`
-	Reason        string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ResolveBrakeRequest) Reset() {
-	*x = ResolveBrakeRequest{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[15]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ResolveBrakeRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ResolveBrakeRequest) ProtoMessage() {}
-
-func (x *ResolveBrakeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[15]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ResolveBrakeRequest.ProtoReflect.Descriptor instead.
-func (*ResolveBrakeRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{15}
-}
-
-func (x *ResolveBrakeRequest) GetSystem() string {
-	if x != nil {
-		return x.System
-	}
-	return ""
-}
-
-func (x *ResolveBrakeRequest) GetKind() string {
-	if x != nil {
-		return x.Kind
-	}
-	return ""
-}
-
-func (x *ResolveBrakeRequest) GetAction() ResolveBrakeRequest_Action {
-	if x != nil {
-		return x.Action
-	}
-	return ResolveBrakeRequest_ACTION_UNSPECIFIED
-}
-
-func (x *ResolveBrakeRequest) GetHash() string {
-	if x != nil {
-		return x.Hash
-	}
-	return ""
-}
-
-func (x *ResolveBrakeRequest) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-type ResolveBrakeResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Resolved      uint32                 `protobuf:"varint,1,opt,name=resolved,proto3" json:"resolved,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ResolveBrakeResponse) Reset() {
-	*x = ResolveBrakeResponse{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[16]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ResolveBrakeResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ResolveBrakeResponse) ProtoMessage() {}
-
-func (x *ResolveBrakeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[16]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ResolveBrakeResponse.ProtoReflect.Descriptor instead.
-func (*ResolveBrakeResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{16}
-}
-
-func (x *ResolveBrakeResponse) GetResolved() uint32 {
-	if x != nil {
-		return x.Resolved
-	}
-	return 0
-}
-
 type SearchPeopleRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	System string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
@@ -1544,7 +519,7 @@ type SearchPeopleRequest struct {
 
 func (x *SearchPeopleRequest) Reset() {
 	*x = SearchPeopleRequest{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1556,7 +531,7 @@ func (x *SearchPeopleRequest) String() string {
 func (*SearchPeopleRequest) ProtoMessage() {}
 
 func (x *SearchPeopleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1569,7 +544,7 @@ func (x *SearchPeopleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchPeopleRequest.ProtoReflect.Descriptor instead.
 func (*SearchPeopleRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{17}
+	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SearchPeopleRequest) GetSystem() string {
@@ -1596,7 +571,7 @@ type SearchPeopleResponse struct {
 
 func (x *SearchPeopleResponse) Reset() {
 	*x = SearchPeopleResponse{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1608,7 +583,7 @@ func (x *SearchPeopleResponse) String() string {
 func (*SearchPeopleResponse) ProtoMessage() {}
 
 func (x *SearchPeopleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1621,7 +596,7 @@ func (x *SearchPeopleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchPeopleResponse.ProtoReflect.Descriptor instead.
 func (*SearchPeopleResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{18}
+	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SearchPeopleResponse) GetUsers() []*SystemUser {
@@ -1644,7 +619,7 @@ type SystemUser struct {
 
 func (x *SystemUser) Reset() {
 	*x = SystemUser{}
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1656,7 +631,7 @@ func (x *SystemUser) String() string {
 func (*SystemUser) ProtoMessage() {}
 
 func (x *SystemUser) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1669,7 +644,7 @@ func (x *SystemUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SystemUser.ProtoReflect.Descriptor instead.
 func (*SystemUser) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{19}
+	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SystemUser) GetRef() string {
@@ -1690,7 +665,7 @@ var File_entente_admin_v1_agent_holds_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_holds.proto\x12\x10entente.admin.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf2\x03\n" +
+	"\"entente/admin/v1/agent_holds.proto\x12\x10entente.admin.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb6\x03\n" +
 	"\x04Hold\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x16\n" +
 	"\x06system\x18\x02 \x01(\tR\x06system\x12\x12\n" +
@@ -1708,29 +683,21 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\boutgoing\x18\r \x01(\bR\boutgoing\x12@\n" +
 	"\n" +
 	"resolution\x18\x0e \x01(\v2 .entente.admin.v1.HoldResolutionR\n" +
-	"resolution\x12\x0e\n" +
-	"\x02id\x18\x0f \x01(\tR\x02id\x12\x14\n" +
-	"\x05value\x18\x10 \x01(\tR\x05value\x12\x1b\n" +
-	"\trival_key\x18\x11 \x01(\tR\brivalKey\x12!\n" +
-	"\frival_number\x18\x12 \x01(\tR\vrivalNumber\"\x9a\x01\n" +
+	"resolution\x12\x12\n" +
+	"\x04item\x18\x0f \x01(\tR\x04item\x12\x14\n" +
+	"\x05value\x18\x10 \x01(\tR\x05value\"\x9a\x01\n" +
 	"\x0eHoldResolution\x124\n" +
 	"\x06action\x18\x01 \x01(\x0e2\x1c.entente.admin.v1.HoldActionR\x06action\x12*\n" +
 	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xc7\x02\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\"\x8f\x01\n" +
 	"\n" +
 	"HoldFilter\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x14\n" +
 	"\x05field\x18\x03 \x01(\tR\x05field\x12\x16\n" +
-	"\x06record\x18\x04 \x01(\tR\x06record\x12\x1f\n" +
-	"\boutgoing\x18\x05 \x01(\bH\x00R\boutgoing\x88\x01\x01\x12!\n" +
-	"\fwhole_record\x18\x06 \x01(\bR\vwholeRecord\x12\x10\n" +
-	"\x03ids\x18\a \x03(\tR\x03ids\x12=\n" +
-	"\fopened_until\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\vopenedUntil\x12\x14\n" +
-	"\x05cause\x18\x14 \x01(\tR\x05cause\x12'\n" +
-	"\x0finclude_skipped\x18\x15 \x01(\bR\x0eincludeSkippedB\v\n" +
-	"\t_outgoing\"\x84\x01\n" +
+	"\x06record\x18\x04 \x01(\tR\x06record\x12'\n" +
+	"\x0finclude_skipped\x18\x15 \x01(\bR\x0eincludeSkipped\"\x84\x01\n" +
 	"\x10ListHoldsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -1738,84 +705,7 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\x06filter\x18\x03 \x01(\v2\x1c.entente.admin.v1.HoldFilterR\x06filter\"i\n" +
 	"\x11ListHoldsResponse\x12,\n" +
 	"\x05holds\x18\x01 \x03(\v2\x16.entente.admin.v1.HoldR\x05holds\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xf8\x03\n" +
-	"\tHoldGroup\x12\x12\n" +
-	"\x04site\x18\x01 \x01(\tR\x04site\x12\x16\n" +
-	"\x06system\x18\x02 \x01(\tR\x06system\x12\x12\n" +
-	"\x04pact\x18\x03 \x01(\tR\x04pact\x12\x12\n" +
-	"\x04code\x18\x04 \x01(\tR\x04code\x12\x14\n" +
-	"\x05field\x18\x05 \x01(\tR\x05field\x12\x1a\n" +
-	"\boutgoing\x18\x06 \x01(\bR\boutgoing\x12\x14\n" +
-	"\x05holds\x18\a \x01(\rR\x05holds\x12\x18\n" +
-	"\awaiting\x18\b \x01(\rR\awaiting\x12.\n" +
-	"\x06oldest\x18\t \x01(\v2\x16.entente.admin.v1.HoldR\x06oldest\x12\x1a\n" +
-	"\bresolved\x18\n" +
-	" \x01(\rR\bresolved\x126\n" +
-	"\aactions\x18\v \x03(\x0e2\x1c.entente.admin.v1.HoldActionR\aactions\x12.\n" +
-	"\x13retry_selected_only\x18\f \x01(\bR\x11retrySelectedOnly\x12\x1d\n" +
-	"\n" +
-	"field_type\x18\r \x01(\tR\tfieldType\x122\n" +
-	"\x06newest\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\x06newest\x12\x18\n" +
-	"\askipped\x18\x0f \x01(\rR\askipped\x12\x14\n" +
-	"\x05cause\x18\x14 \x01(\tR\x05cause\"|\n" +
-	"\x15ListHoldGroupsRequest\x12\x1b\n" +
-	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
-	"\n" +
-	"page_token\x18\x02 \x01(\tR\tpageToken\x12'\n" +
-	"\x0finclude_skipped\x18\x03 \x01(\bR\x0eincludeSkipped\"u\n" +
-	"\x16ListHoldGroupsResponse\x123\n" +
-	"\x06groups\x18\x01 \x03(\v2\x1b.entente.admin.v1.HoldGroupR\x06groups\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x9f\x02\n" +
-	"\x13ResolveHoldsRequest\x12\x1b\n" +
-	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
-	"\n" +
-	"page_token\x18\x02 \x01(\tR\tpageToken\x124\n" +
-	"\x06filter\x18\x03 \x01(\v2\x1c.entente.admin.v1.HoldFilterR\x06filter\x124\n" +
-	"\x06action\x18\x04 \x01(\x0e2\x1c.entente.admin.v1.HoldActionR\x06action\x12\x17\n" +
-	"\adry_run\x18\x05 \x01(\bR\x06dryRun\x12\x16\n" +
-	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x16\n" +
-	"\x06choice\x18\a \x01(\tR\x06choice\x12\x17\n" +
-	"\alink_by\x18\b \x03(\tR\x06linkBy\"\x8e\x01\n" +
-	"\x14ResolveHoldsResponse\x12\x18\n" +
-	"\amatched\x18\x01 \x01(\rR\amatched\x12\x1a\n" +
-	"\bresolved\x18\x02 \x01(\rR\bresolved\x12\x18\n" +
-	"\arefused\x18\x03 \x01(\rR\arefused\x12&\n" +
-	"\x0fnext_page_token\x18\x04 \x01(\tR\rnextPageToken\"\xdb\x01\n" +
-	"\x05Brake\x12\x12\n" +
-	"\x04site\x18\x01 \x01(\tR\x04site\x12\x16\n" +
-	"\x06system\x18\x02 \x01(\tR\x06system\x12\x12\n" +
-	"\x04pact\x18\x03 \x01(\tR\x04pact\x12\x12\n" +
-	"\x04kind\x18\x04 \x01(\tR\x04kind\x120\n" +
-	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x18\n" +
-	"\awaiting\x18\x06 \x01(\rR\awaiting\x12\x1c\n" +
-	"\tdiscarded\x18\a \x01(\rR\tdiscarded\x12\x14\n" +
-	"\x05guard\x18\b \x01(\bR\x05guard\"O\n" +
-	"\x11ListBrakesRequest\x12\x1b\n" +
-	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
-	"\n" +
-	"page_token\x18\x02 \x01(\tR\tpageToken\"m\n" +
-	"\x12ListBrakesResponse\x12/\n" +
-	"\x06brakes\x18\x01 \x03(\v2\x17.entente.admin.v1.BrakeR\x06brakes\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"=\n" +
-	"\x0fGetBrakeRequest\x12\x16\n" +
-	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
-	"\x04kind\x18\x02 \x01(\tR\x04kind\"\x85\x01\n" +
-	"\x10GetBrakeResponse\x12-\n" +
-	"\x05brake\x18\x01 \x01(\v2\x17.entente.admin.v1.BrakeR\x05brake\x12\x12\n" +
-	"\x04hash\x18\x02 \x01(\tR\x04hash\x12.\n" +
-	"\x06sample\x18\x03 \x03(\v2\x16.entente.admin.v1.HoldR\x06sample\"\xfd\x01\n" +
-	"\x13ResolveBrakeRequest\x12\x16\n" +
-	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
-	"\x04kind\x18\x02 \x01(\tR\x04kind\x12D\n" +
-	"\x06action\x18\x03 \x01(\x0e2,.entente.admin.v1.ResolveBrakeRequest.ActionR\x06action\x12\x12\n" +
-	"\x04hash\x18\x04 \x01(\tR\x04hash\x12\x16\n" +
-	"\x06reason\x18\x05 \x01(\tR\x06reason\"H\n" +
-	"\x06Action\x12\x16\n" +
-	"\x12ACTION_UNSPECIFIED\x10\x00\x12\x12\n" +
-	"\x0eACTION_RELEASE\x10\x01\x12\x12\n" +
-	"\x0eACTION_DISCARD\x10\x02\"2\n" +
-	"\x14ResolveBrakeResponse\x12\x1a\n" +
-	"\bresolved\x18\x01 \x01(\rR\bresolved\"C\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"C\n" +
 	"\x13SearchPeopleRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x14\n" +
 	"\x05query\x18\x02 \x01(\tR\x05query\"J\n" +
@@ -1824,23 +714,15 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\n" +
 	"SystemUser\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name*\x83\x01\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name*T\n" +
 	"\n" +
 	"HoldAction\x12\x1b\n" +
-	"\x17HOLD_ACTION_UNSPECIFIED\x10\x00\x12\x15\n" +
-	"\x11HOLD_ACTION_RETRY\x10\x01\x12\x14\n" +
+	"\x17HOLD_ACTION_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10HOLD_ACTION_SKIP\x10\x02\x12\x13\n" +
-	"\x0fHOLD_ACTION_ACK\x10\x03\x12\x16\n" +
-	"\x12HOLD_ACTION_CHOOSE\x10\x042\xaa\x05\n" +
+	"\x0fHOLD_ACTION_ACK\x10\x032\xcc\x01\n" +
 	"\vHoldService\x12Y\n" +
-	"\tListHolds\x12\".entente.admin.v1.ListHoldsRequest\x1a#.entente.admin.v1.ListHoldsResponse\"\x03\x90\x02\x01\x12h\n" +
-	"\x0eListHoldGroups\x12'.entente.admin.v1.ListHoldGroupsRequest\x1a(.entente.admin.v1.ListHoldGroupsResponse\"\x03\x90\x02\x01\x12]\n" +
-	"\fResolveHolds\x12%.entente.admin.v1.ResolveHoldsRequest\x1a&.entente.admin.v1.ResolveHoldsResponse\x12b\n" +
-	"\fSearchPeople\x12%.entente.admin.v1.SearchPeopleRequest\x1a&.entente.admin.v1.SearchPeopleResponse\"\x03\x90\x02\x01\x12\\\n" +
-	"\n" +
-	"ListBrakes\x12#.entente.admin.v1.ListBrakesRequest\x1a$.entente.admin.v1.ListBrakesResponse\"\x03\x90\x02\x01\x12V\n" +
-	"\bGetBrake\x12!.entente.admin.v1.GetBrakeRequest\x1a\".entente.admin.v1.GetBrakeResponse\"\x03\x90\x02\x01\x12]\n" +
-	"\fResolveBrake\x12%.entente.admin.v1.ResolveBrakeRequest\x1a&.entente.admin.v1.ResolveBrakeResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
+	"\tListHolds\x12\".entente.admin.v1.ListHoldsRequest\x1a#.entente.admin.v1.ListHoldsResponse\"\x03\x90\x02\x01\x12b\n" +
+	"\fSearchPeople\x12%.entente.admin.v1.SearchPeopleRequest\x1a&.entente.admin.v1.SearchPeopleResponse\"\x03\x90\x02\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
 	file_entente_admin_v1_agent_holds_proto_rawDescOnce sync.Once
@@ -1854,72 +736,37 @@ func file_entente_admin_v1_agent_holds_proto_rawDescGZIP() []byte {
 	return file_entente_admin_v1_agent_holds_proto_rawDescData
 }
 
-var file_entente_admin_v1_agent_holds_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_entente_admin_v1_agent_holds_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_entente_admin_v1_agent_holds_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_entente_admin_v1_agent_holds_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_entente_admin_v1_agent_holds_proto_goTypes = []any{
-	(HoldAction)(0),                 // 0: entente.admin.v1.HoldAction
-	(ResolveBrakeRequest_Action)(0), // 1: entente.admin.v1.ResolveBrakeRequest.Action
-	(*Hold)(nil),                    // 2: entente.admin.v1.Hold
-	(*HoldResolution)(nil),          // 3: entente.admin.v1.HoldResolution
-	(*HoldFilter)(nil),              // 4: entente.admin.v1.HoldFilter
-	(*ListHoldsRequest)(nil),        // 5: entente.admin.v1.ListHoldsRequest
-	(*ListHoldsResponse)(nil),       // 6: entente.admin.v1.ListHoldsResponse
-	(*HoldGroup)(nil),               // 7: entente.admin.v1.HoldGroup
-	(*ListHoldGroupsRequest)(nil),   // 8: entente.admin.v1.ListHoldGroupsRequest
-	(*ListHoldGroupsResponse)(nil),  // 9: entente.admin.v1.ListHoldGroupsResponse
-	(*ResolveHoldsRequest)(nil),     // 10: entente.admin.v1.ResolveHoldsRequest
-	(*ResolveHoldsResponse)(nil),    // 11: entente.admin.v1.ResolveHoldsResponse
-	(*Brake)(nil),                   // 12: entente.admin.v1.Brake
-	(*ListBrakesRequest)(nil),       // 13: entente.admin.v1.ListBrakesRequest
-	(*ListBrakesResponse)(nil),      // 14: entente.admin.v1.ListBrakesResponse
-	(*GetBrakeRequest)(nil),         // 15: entente.admin.v1.GetBrakeRequest
-	(*GetBrakeResponse)(nil),        // 16: entente.admin.v1.GetBrakeResponse
-	(*ResolveBrakeRequest)(nil),     // 17: entente.admin.v1.ResolveBrakeRequest
-	(*ResolveBrakeResponse)(nil),    // 18: entente.admin.v1.ResolveBrakeResponse
-	(*SearchPeopleRequest)(nil),     // 19: entente.admin.v1.SearchPeopleRequest
-	(*SearchPeopleResponse)(nil),    // 20: entente.admin.v1.SearchPeopleResponse
-	(*SystemUser)(nil),              // 21: entente.admin.v1.SystemUser
-	(*timestamppb.Timestamp)(nil),   // 22: google.protobuf.Timestamp
+	(HoldAction)(0),               // 0: entente.admin.v1.HoldAction
+	(*Hold)(nil),                  // 1: entente.admin.v1.Hold
+	(*HoldResolution)(nil),        // 2: entente.admin.v1.HoldResolution
+	(*HoldFilter)(nil),            // 3: entente.admin.v1.HoldFilter
+	(*ListHoldsRequest)(nil),      // 4: entente.admin.v1.ListHoldsRequest
+	(*ListHoldsResponse)(nil),     // 5: entente.admin.v1.ListHoldsResponse
+	(*SearchPeopleRequest)(nil),   // 6: entente.admin.v1.SearchPeopleRequest
+	(*SearchPeopleResponse)(nil),  // 7: entente.admin.v1.SearchPeopleResponse
+	(*SystemUser)(nil),            // 8: entente.admin.v1.SystemUser
+	(*timestamppb.Timestamp)(nil), // 9: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_agent_holds_proto_depIdxs = []int32{
-	22, // 0: entente.admin.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	3,  // 1: entente.admin.v1.Hold.resolution:type_name -> entente.admin.v1.HoldResolution
-	0,  // 2: entente.admin.v1.HoldResolution.action:type_name -> entente.admin.v1.HoldAction
-	22, // 3: entente.admin.v1.HoldResolution.at:type_name -> google.protobuf.Timestamp
-	22, // 4: entente.admin.v1.HoldFilter.opened_until:type_name -> google.protobuf.Timestamp
-	4,  // 5: entente.admin.v1.ListHoldsRequest.filter:type_name -> entente.admin.v1.HoldFilter
-	2,  // 6: entente.admin.v1.ListHoldsResponse.holds:type_name -> entente.admin.v1.Hold
-	2,  // 7: entente.admin.v1.HoldGroup.oldest:type_name -> entente.admin.v1.Hold
-	0,  // 8: entente.admin.v1.HoldGroup.actions:type_name -> entente.admin.v1.HoldAction
-	22, // 9: entente.admin.v1.HoldGroup.newest:type_name -> google.protobuf.Timestamp
-	7,  // 10: entente.admin.v1.ListHoldGroupsResponse.groups:type_name -> entente.admin.v1.HoldGroup
-	4,  // 11: entente.admin.v1.ResolveHoldsRequest.filter:type_name -> entente.admin.v1.HoldFilter
-	0,  // 12: entente.admin.v1.ResolveHoldsRequest.action:type_name -> entente.admin.v1.HoldAction
-	22, // 13: entente.admin.v1.Brake.since:type_name -> google.protobuf.Timestamp
-	12, // 14: entente.admin.v1.ListBrakesResponse.brakes:type_name -> entente.admin.v1.Brake
-	12, // 15: entente.admin.v1.GetBrakeResponse.brake:type_name -> entente.admin.v1.Brake
-	2,  // 16: entente.admin.v1.GetBrakeResponse.sample:type_name -> entente.admin.v1.Hold
-	1,  // 17: entente.admin.v1.ResolveBrakeRequest.action:type_name -> entente.admin.v1.ResolveBrakeRequest.Action
-	21, // 18: entente.admin.v1.SearchPeopleResponse.users:type_name -> entente.admin.v1.SystemUser
-	5,  // 19: entente.admin.v1.HoldService.ListHolds:input_type -> entente.admin.v1.ListHoldsRequest
-	8,  // 20: entente.admin.v1.HoldService.ListHoldGroups:input_type -> entente.admin.v1.ListHoldGroupsRequest
-	10, // 21: entente.admin.v1.HoldService.ResolveHolds:input_type -> entente.admin.v1.ResolveHoldsRequest
-	19, // 22: entente.admin.v1.HoldService.SearchPeople:input_type -> entente.admin.v1.SearchPeopleRequest
-	13, // 23: entente.admin.v1.HoldService.ListBrakes:input_type -> entente.admin.v1.ListBrakesRequest
-	15, // 24: entente.admin.v1.HoldService.GetBrake:input_type -> entente.admin.v1.GetBrakeRequest
-	17, // 25: entente.admin.v1.HoldService.ResolveBrake:input_type -> entente.admin.v1.ResolveBrakeRequest
-	6,  // 26: entente.admin.v1.HoldService.ListHolds:output_type -> entente.admin.v1.ListHoldsResponse
-	9,  // 27: entente.admin.v1.HoldService.ListHoldGroups:output_type -> entente.admin.v1.ListHoldGroupsResponse
-	11, // 28: entente.admin.v1.HoldService.ResolveHolds:output_type -> entente.admin.v1.ResolveHoldsResponse
-	20, // 29: entente.admin.v1.HoldService.SearchPeople:output_type -> entente.admin.v1.SearchPeopleResponse
-	14, // 30: entente.admin.v1.HoldService.ListBrakes:output_type -> entente.admin.v1.ListBrakesResponse
-	16, // 31: entente.admin.v1.HoldService.GetBrake:output_type -> entente.admin.v1.GetBrakeResponse
-	18, // 32: entente.admin.v1.HoldService.ResolveBrake:output_type -> entente.admin.v1.ResolveBrakeResponse
-	26, // [26:33] is the sub-list for method output_type
-	19, // [19:26] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	9, // 0: entente.admin.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	2, // 1: entente.admin.v1.Hold.resolution:type_name -> entente.admin.v1.HoldResolution
+	0, // 2: entente.admin.v1.HoldResolution.action:type_name -> entente.admin.v1.HoldAction
+	9, // 3: entente.admin.v1.HoldResolution.at:type_name -> google.protobuf.Timestamp
+	3, // 4: entente.admin.v1.ListHoldsRequest.filter:type_name -> entente.admin.v1.HoldFilter
+	1, // 5: entente.admin.v1.ListHoldsResponse.holds:type_name -> entente.admin.v1.Hold
+	8, // 6: entente.admin.v1.SearchPeopleResponse.users:type_name -> entente.admin.v1.SystemUser
+	4, // 7: entente.admin.v1.HoldService.ListHolds:input_type -> entente.admin.v1.ListHoldsRequest
+	6, // 8: entente.admin.v1.HoldService.SearchPeople:input_type -> entente.admin.v1.SearchPeopleRequest
+	5, // 9: entente.admin.v1.HoldService.ListHolds:output_type -> entente.admin.v1.ListHoldsResponse
+	7, // 10: entente.admin.v1.HoldService.SearchPeople:output_type -> entente.admin.v1.SearchPeopleResponse
+	9, // [9:11] is the sub-list for method output_type
+	7, // [7:9] is the sub-list for method input_type
+	7, // [7:7] is the sub-list for extension type_name
+	7, // [7:7] is the sub-list for extension extendee
+	0, // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_holds_proto_init() }
@@ -1927,14 +774,13 @@ func file_entente_admin_v1_agent_holds_proto_init() {
 	if File_entente_admin_v1_agent_holds_proto != nil {
 		return
 	}
-	file_entente_admin_v1_agent_holds_proto_msgTypes[2].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_holds_proto_rawDesc), len(file_entente_admin_v1_agent_holds_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   20,
+			NumEnums:      1,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -38,9 +38,6 @@ const (
 	// MappingServiceEditDraftProcedure is the fully-qualified name of the MappingService's EditDraft
 	// RPC.
 	MappingServiceEditDraftProcedure = "/entente.admin.v1.MappingService/EditDraft"
-	// MappingServiceGetValueChoicesProcedure is the fully-qualified name of the MappingService's
-	// GetValueChoices RPC.
-	MappingServiceGetValueChoicesProcedure = "/entente.admin.v1.MappingService/GetValueChoices"
 )
 
 // MappingServiceClient is a client for the entente.admin.v1.MappingService service.
@@ -49,8 +46,6 @@ type MappingServiceClient interface {
 	ListMappings(context.Context, *ListMappingsRequest) (*ListMappingsResponse, error)
 	// EditDraft applies edits to the text of a draft, and describes the result.
 	EditDraft(context.Context, *EditDraftRequest) (*EditDraftResponse, error)
-	// GetValueChoices returns the possible targets for a value that has no mapping.
-	GetValueChoices(context.Context, *GetValueChoicesRequest) (*GetValueChoicesResponse, error)
 }
 
 // NewMappingServiceClient constructs a client for the entente.admin.v1.MappingService service. By
@@ -78,21 +73,13 @@ func NewMappingServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
-		getValueChoices: connect.NewClient[GetValueChoicesRequest, GetValueChoicesResponse](
-			httpClient,
-			baseURL+MappingServiceGetValueChoicesProcedure,
-			connect.WithSchema(mappingServiceMethods.ByName("GetValueChoices")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
 	}
 }
 
 // mappingServiceClient implements MappingServiceClient.
 type mappingServiceClient struct {
-	listMappings    *connect.Client[ListMappingsRequest, ListMappingsResponse]
-	editDraft       *connect.Client[EditDraftRequest, EditDraftResponse]
-	getValueChoices *connect.Client[GetValueChoicesRequest, GetValueChoicesResponse]
+	listMappings *connect.Client[ListMappingsRequest, ListMappingsResponse]
+	editDraft    *connect.Client[EditDraftRequest, EditDraftResponse]
 }
 
 // ListMappings calls entente.admin.v1.MappingService.ListMappings.
@@ -113,23 +100,12 @@ func (c *mappingServiceClient) EditDraft(ctx context.Context, req *EditDraftRequ
 	return nil, err
 }
 
-// GetValueChoices calls entente.admin.v1.MappingService.GetValueChoices.
-func (c *mappingServiceClient) GetValueChoices(ctx context.Context, req *GetValueChoicesRequest) (*GetValueChoicesResponse, error) {
-	response, err := c.getValueChoices.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
 // MappingServiceHandler is an implementation of the entente.admin.v1.MappingService service.
 type MappingServiceHandler interface {
 	// ListMappings returns the binding of each system, including the stopped ones, by name.
 	ListMappings(context.Context, *ListMappingsRequest) (*ListMappingsResponse, error)
 	// EditDraft applies edits to the text of a draft, and describes the result.
 	EditDraft(context.Context, *EditDraftRequest) (*EditDraftResponse, error)
-	// GetValueChoices returns the possible targets for a value that has no mapping.
-	GetValueChoices(context.Context, *GetValueChoicesRequest) (*GetValueChoicesResponse, error)
 }
 
 // NewMappingServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -153,21 +129,12 @@ func NewMappingServiceHandler(svc MappingServiceHandler, opts ...connect.Handler
 		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
-	mappingServiceGetValueChoicesHandler := connect.NewUnaryHandlerSimple(
-		MappingServiceGetValueChoicesProcedure,
-		svc.GetValueChoices,
-		connect.WithSchema(mappingServiceMethods.ByName("GetValueChoices")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
 	return "/entente.admin.v1.MappingService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case MappingServiceListMappingsProcedure:
 			mappingServiceListMappingsHandler.ServeHTTP(w, r)
 		case MappingServiceEditDraftProcedure:
 			mappingServiceEditDraftHandler.ServeHTTP(w, r)
-		case MappingServiceGetValueChoicesProcedure:
-			mappingServiceGetValueChoicesHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -183,8 +150,4 @@ func (UnimplementedMappingServiceHandler) ListMappings(context.Context, *ListMap
 
 func (UnimplementedMappingServiceHandler) EditDraft(context.Context, *EditDraftRequest) (*EditDraftResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.MappingService.EditDraft is not implemented"))
-}
-
-func (UnimplementedMappingServiceHandler) GetValueChoices(context.Context, *GetValueChoicesRequest) (*GetValueChoicesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.MappingService.GetValueChoices is not implemented"))
 }

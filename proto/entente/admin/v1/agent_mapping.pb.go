@@ -1981,133 +1981,6 @@ func (x *FieldPreview) GetHeld() bool {
 	return false
 }
 
-type GetValueChoicesRequest struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	System string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
-	// A pact field.
-	Field string `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`
-	// As in Hold: true if a local value has no mapping, false if a pact value has none.
-	Outgoing      bool `protobuf:"varint,3,opt,name=outgoing,proto3" json:"outgoing,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GetValueChoicesRequest) Reset() {
-	*x = GetValueChoicesRequest{}
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[18]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetValueChoicesRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetValueChoicesRequest) ProtoMessage() {}
-
-func (x *GetValueChoicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[18]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetValueChoicesRequest.ProtoReflect.Descriptor instead.
-func (*GetValueChoicesRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_mapping_proto_rawDescGZIP(), []int{18}
-}
-
-func (x *GetValueChoicesRequest) GetSystem() string {
-	if x != nil {
-		return x.System
-	}
-	return ""
-}
-
-func (x *GetValueChoicesRequest) GetField() string {
-	if x != nil {
-		return x.Field
-	}
-	return ""
-}
-
-func (x *GetValueChoicesRequest) GetOutgoing() bool {
-	if x != nil {
-		return x.Outgoing
-	}
-	return false
-}
-
-type GetValueChoicesResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// True for a person field. The target is then free text: the person's email address in
-	// the pact if outgoing, or else the local user name or address.
-	People bool `protobuf:"varint,1,opt,name=people,proto3" json:"people,omitempty"`
-	// The pact's values if outgoing, or else the system's options. If it is empty, the target
-	// is free text.
-	Choices []*ValueChoice `protobuf:"bytes,2,rep,name=choices,proto3" json:"choices,omitempty"`
-	// As in Mapping.
-	ReadOnly      string `protobuf:"bytes,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GetValueChoicesResponse) Reset() {
-	*x = GetValueChoicesResponse{}
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[19]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetValueChoicesResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetValueChoicesResponse) ProtoMessage() {}
-
-func (x *GetValueChoicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_mapping_proto_msgTypes[19]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetValueChoicesResponse.ProtoReflect.Descriptor instead.
-func (*GetValueChoicesResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_mapping_proto_rawDescGZIP(), []int{19}
-}
-
-func (x *GetValueChoicesResponse) GetPeople() bool {
-	if x != nil {
-		return x.People
-	}
-	return false
-}
-
-func (x *GetValueChoicesResponse) GetChoices() []*ValueChoice {
-	if x != nil {
-		return x.Choices
-	}
-	return nil
-}
-
-func (x *GetValueChoicesResponse) GetReadOnly() string {
-	if x != nil {
-		return x.ReadOnly
-	}
-	return ""
-}
-
 var File_entente_admin_v1_agent_mapping_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
@@ -2351,19 +2224,10 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\awritten\x18\b \x01(\tR\awritten\x12'\n" +
 	"\x0freceive_problem\x18\t \x01(\tR\x0ereceiveProblem\x12\x12\n" +
 	"\x04held\x18\n" +
-	" \x01(\bR\x04held\"b\n" +
-	"\x16GetValueChoicesRequest\x12\x16\n" +
-	"\x06system\x18\x01 \x01(\tR\x06system\x12\x14\n" +
-	"\x05field\x18\x02 \x01(\tR\x05field\x12\x1a\n" +
-	"\boutgoing\x18\x03 \x01(\bR\boutgoing\"\x87\x01\n" +
-	"\x17GetValueChoicesResponse\x12\x16\n" +
-	"\x06people\x18\x01 \x01(\bR\x06people\x127\n" +
-	"\achoices\x18\x02 \x03(\v2\x1d.entente.admin.v1.ValueChoiceR\achoices\x12\x1b\n" +
-	"\tread_only\x18\x04 \x01(\tR\breadOnly2\xbc\x02\n" +
+	" \x01(\bR\x04held2\xcf\x01\n" +
 	"\x0eMappingService\x12b\n" +
 	"\fListMappings\x12%.entente.admin.v1.ListMappingsRequest\x1a&.entente.admin.v1.ListMappingsResponse\"\x03\x90\x02\x01\x12Y\n" +
-	"\tEditDraft\x12\".entente.admin.v1.EditDraftRequest\x1a#.entente.admin.v1.EditDraftResponse\"\x03\x90\x02\x01\x12k\n" +
-	"\x0fGetValueChoices\x12(.entente.admin.v1.GetValueChoicesRequest\x1a).entente.admin.v1.GetValueChoicesResponse\"\x03\x90\x02\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
+	"\tEditDraft\x12\".entente.admin.v1.EditDraftRequest\x1a#.entente.admin.v1.EditDraftResponse\"\x03\x90\x02\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
 	file_entente_admin_v1_agent_mapping_proto_rawDescOnce sync.Once
@@ -2378,93 +2242,88 @@ func file_entente_admin_v1_agent_mapping_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_mapping_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_entente_admin_v1_agent_mapping_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_entente_admin_v1_agent_mapping_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_entente_admin_v1_agent_mapping_proto_goTypes = []any{
-	(DraftEdit_Kind)(0),             // 0: entente.admin.v1.DraftEdit.Kind
-	(TriggerCondition_Operator)(0),  // 1: entente.admin.v1.TriggerCondition.Operator
-	(RecordPreview_Sharing)(0),      // 2: entente.admin.v1.RecordPreview.Sharing
-	(*Mapping)(nil),                 // 3: entente.admin.v1.Mapping
-	(*ListMappingsRequest)(nil),     // 4: entente.admin.v1.ListMappingsRequest
-	(*ListMappingsResponse)(nil),    // 5: entente.admin.v1.ListMappingsResponse
-	(*EditDraftRequest)(nil),        // 6: entente.admin.v1.EditDraftRequest
-	(*EditDraftResponse)(nil),       // 7: entente.admin.v1.EditDraftResponse
-	(*DraftRoute)(nil),              // 8: entente.admin.v1.DraftRoute
-	(*DraftNote)(nil),               // 9: entente.admin.v1.DraftNote
-	(*DraftConstant)(nil),           // 10: entente.admin.v1.DraftConstant
-	(*DraftEdit)(nil),               // 11: entente.admin.v1.DraftEdit
-	(*Trigger)(nil),                 // 12: entente.admin.v1.Trigger
-	(*TriggerCondition)(nil),        // 13: entente.admin.v1.TriggerCondition
-	(*FieldRule)(nil),               // 14: entente.admin.v1.FieldRule
-	(*ValueRow)(nil),                // 15: entente.admin.v1.ValueRow
-	(*ValueChoice)(nil),             // 16: entente.admin.v1.ValueChoice
-	(*LocalField)(nil),              // 17: entente.admin.v1.LocalField
-	(*PreviewQuery)(nil),            // 18: entente.admin.v1.PreviewQuery
-	(*RecordPreview)(nil),           // 19: entente.admin.v1.RecordPreview
-	(*FieldPreview)(nil),            // 20: entente.admin.v1.FieldPreview
-	(*GetValueChoicesRequest)(nil),  // 21: entente.admin.v1.GetValueChoicesRequest
-	(*GetValueChoicesResponse)(nil), // 22: entente.admin.v1.GetValueChoicesResponse
-	nil,                             // 23: entente.admin.v1.Mapping.ScopeEntry
-	nil,                             // 24: entente.admin.v1.EditDraftResponse.CreateValuesEntry
-	nil,                             // 25: entente.admin.v1.EditDraftResponse.SwitchesEntry
-	nil,                             // 26: entente.admin.v1.EditDraftResponse.PeopleFilesEntry
-	nil,                             // 27: entente.admin.v1.DraftRoute.ScopeEntry
-	nil,                             // 28: entente.admin.v1.DraftRoute.SetEntry
-	nil,                             // 29: entente.admin.v1.FieldRule.KeysEntry
-	nil,                             // 30: entente.admin.v1.PreviewQuery.ReceivedEntry
-	nil,                             // 31: entente.admin.v1.RecordPreview.ExamplesEntry
-	(*Problem)(nil),                 // 32: entente.admin.v1.Problem
+	(DraftEdit_Kind)(0),            // 0: entente.admin.v1.DraftEdit.Kind
+	(TriggerCondition_Operator)(0), // 1: entente.admin.v1.TriggerCondition.Operator
+	(RecordPreview_Sharing)(0),     // 2: entente.admin.v1.RecordPreview.Sharing
+	(*Mapping)(nil),                // 3: entente.admin.v1.Mapping
+	(*ListMappingsRequest)(nil),    // 4: entente.admin.v1.ListMappingsRequest
+	(*ListMappingsResponse)(nil),   // 5: entente.admin.v1.ListMappingsResponse
+	(*EditDraftRequest)(nil),       // 6: entente.admin.v1.EditDraftRequest
+	(*EditDraftResponse)(nil),      // 7: entente.admin.v1.EditDraftResponse
+	(*DraftRoute)(nil),             // 8: entente.admin.v1.DraftRoute
+	(*DraftNote)(nil),              // 9: entente.admin.v1.DraftNote
+	(*DraftConstant)(nil),          // 10: entente.admin.v1.DraftConstant
+	(*DraftEdit)(nil),              // 11: entente.admin.v1.DraftEdit
+	(*Trigger)(nil),                // 12: entente.admin.v1.Trigger
+	(*TriggerCondition)(nil),       // 13: entente.admin.v1.TriggerCondition
+	(*FieldRule)(nil),              // 14: entente.admin.v1.FieldRule
+	(*ValueRow)(nil),               // 15: entente.admin.v1.ValueRow
+	(*ValueChoice)(nil),            // 16: entente.admin.v1.ValueChoice
+	(*LocalField)(nil),             // 17: entente.admin.v1.LocalField
+	(*PreviewQuery)(nil),           // 18: entente.admin.v1.PreviewQuery
+	(*RecordPreview)(nil),          // 19: entente.admin.v1.RecordPreview
+	(*FieldPreview)(nil),           // 20: entente.admin.v1.FieldPreview
+	nil,                            // 21: entente.admin.v1.Mapping.ScopeEntry
+	nil,                            // 22: entente.admin.v1.EditDraftResponse.CreateValuesEntry
+	nil,                            // 23: entente.admin.v1.EditDraftResponse.SwitchesEntry
+	nil,                            // 24: entente.admin.v1.EditDraftResponse.PeopleFilesEntry
+	nil,                            // 25: entente.admin.v1.DraftRoute.ScopeEntry
+	nil,                            // 26: entente.admin.v1.DraftRoute.SetEntry
+	nil,                            // 27: entente.admin.v1.FieldRule.KeysEntry
+	nil,                            // 28: entente.admin.v1.PreviewQuery.ReceivedEntry
+	nil,                            // 29: entente.admin.v1.RecordPreview.ExamplesEntry
+	(*Problem)(nil),                // 30: entente.admin.v1.Problem
 }
 var file_entente_admin_v1_agent_mapping_proto_depIdxs = []int32{
-	23, // 0: entente.admin.v1.Mapping.scope:type_name -> entente.admin.v1.Mapping.ScopeEntry
+	21, // 0: entente.admin.v1.Mapping.scope:type_name -> entente.admin.v1.Mapping.ScopeEntry
 	3,  // 1: entente.admin.v1.ListMappingsResponse.mappings:type_name -> entente.admin.v1.Mapping
 	11, // 2: entente.admin.v1.EditDraftRequest.edits:type_name -> entente.admin.v1.DraftEdit
 	18, // 3: entente.admin.v1.EditDraftRequest.preview:type_name -> entente.admin.v1.PreviewQuery
 	3,  // 4: entente.admin.v1.EditDraftResponse.mapping:type_name -> entente.admin.v1.Mapping
-	32, // 5: entente.admin.v1.EditDraftResponse.rejected_edits:type_name -> entente.admin.v1.Problem
-	32, // 6: entente.admin.v1.EditDraftResponse.errors:type_name -> entente.admin.v1.Problem
-	32, // 7: entente.admin.v1.EditDraftResponse.warnings:type_name -> entente.admin.v1.Problem
+	30, // 5: entente.admin.v1.EditDraftResponse.rejected_edits:type_name -> entente.admin.v1.Problem
+	30, // 6: entente.admin.v1.EditDraftResponse.errors:type_name -> entente.admin.v1.Problem
+	30, // 7: entente.admin.v1.EditDraftResponse.warnings:type_name -> entente.admin.v1.Problem
 	12, // 8: entente.admin.v1.EditDraftResponse.trigger:type_name -> entente.admin.v1.Trigger
 	14, // 9: entente.admin.v1.EditDraftResponse.rules:type_name -> entente.admin.v1.FieldRule
 	17, // 10: entente.admin.v1.EditDraftResponse.local_fields:type_name -> entente.admin.v1.LocalField
-	24, // 11: entente.admin.v1.EditDraftResponse.create_values:type_name -> entente.admin.v1.EditDraftResponse.CreateValuesEntry
+	22, // 11: entente.admin.v1.EditDraftResponse.create_values:type_name -> entente.admin.v1.EditDraftResponse.CreateValuesEntry
 	12, // 12: entente.admin.v1.EditDraftResponse.accept:type_name -> entente.admin.v1.Trigger
 	17, // 13: entente.admin.v1.EditDraftResponse.shared_fields:type_name -> entente.admin.v1.LocalField
 	8,  // 14: entente.admin.v1.EditDraftResponse.routes:type_name -> entente.admin.v1.DraftRoute
 	9,  // 15: entente.admin.v1.EditDraftResponse.notes:type_name -> entente.admin.v1.DraftNote
-	25, // 16: entente.admin.v1.EditDraftResponse.switches:type_name -> entente.admin.v1.EditDraftResponse.SwitchesEntry
-	26, // 17: entente.admin.v1.EditDraftResponse.people_files:type_name -> entente.admin.v1.EditDraftResponse.PeopleFilesEntry
+	23, // 16: entente.admin.v1.EditDraftResponse.switches:type_name -> entente.admin.v1.EditDraftResponse.SwitchesEntry
+	24, // 17: entente.admin.v1.EditDraftResponse.people_files:type_name -> entente.admin.v1.EditDraftResponse.PeopleFilesEntry
 	19, // 18: entente.admin.v1.EditDraftResponse.preview:type_name -> entente.admin.v1.RecordPreview
 	12, // 19: entente.admin.v1.DraftRoute.when:type_name -> entente.admin.v1.Trigger
-	27, // 20: entente.admin.v1.DraftRoute.scope:type_name -> entente.admin.v1.DraftRoute.ScopeEntry
-	28, // 21: entente.admin.v1.DraftRoute.set:type_name -> entente.admin.v1.DraftRoute.SetEntry
+	25, // 20: entente.admin.v1.DraftRoute.scope:type_name -> entente.admin.v1.DraftRoute.ScopeEntry
+	26, // 21: entente.admin.v1.DraftRoute.set:type_name -> entente.admin.v1.DraftRoute.SetEntry
 	0,  // 22: entente.admin.v1.DraftEdit.kind:type_name -> entente.admin.v1.DraftEdit.Kind
 	12, // 23: entente.admin.v1.DraftEdit.trigger:type_name -> entente.admin.v1.Trigger
 	8,  // 24: entente.admin.v1.DraftEdit.routes:type_name -> entente.admin.v1.DraftRoute
 	9,  // 25: entente.admin.v1.DraftEdit.notes:type_name -> entente.admin.v1.DraftNote
 	13, // 26: entente.admin.v1.Trigger.conditions:type_name -> entente.admin.v1.TriggerCondition
 	1,  // 27: entente.admin.v1.TriggerCondition.operator:type_name -> entente.admin.v1.TriggerCondition.Operator
-	29, // 28: entente.admin.v1.FieldRule.keys:type_name -> entente.admin.v1.FieldRule.KeysEntry
+	27, // 28: entente.admin.v1.FieldRule.keys:type_name -> entente.admin.v1.FieldRule.KeysEntry
 	15, // 29: entente.admin.v1.FieldRule.send:type_name -> entente.admin.v1.ValueRow
 	15, // 30: entente.admin.v1.FieldRule.receive:type_name -> entente.admin.v1.ValueRow
 	10, // 31: entente.admin.v1.FieldRule.constants:type_name -> entente.admin.v1.DraftConstant
 	16, // 32: entente.admin.v1.ValueRow.from:type_name -> entente.admin.v1.ValueChoice
 	16, // 33: entente.admin.v1.LocalField.options:type_name -> entente.admin.v1.ValueChoice
-	30, // 34: entente.admin.v1.PreviewQuery.received:type_name -> entente.admin.v1.PreviewQuery.ReceivedEntry
-	31, // 35: entente.admin.v1.RecordPreview.examples:type_name -> entente.admin.v1.RecordPreview.ExamplesEntry
+	28, // 34: entente.admin.v1.PreviewQuery.received:type_name -> entente.admin.v1.PreviewQuery.ReceivedEntry
+	29, // 35: entente.admin.v1.RecordPreview.examples:type_name -> entente.admin.v1.RecordPreview.ExamplesEntry
 	20, // 36: entente.admin.v1.RecordPreview.fields:type_name -> entente.admin.v1.FieldPreview
 	2,  // 37: entente.admin.v1.RecordPreview.sharing:type_name -> entente.admin.v1.RecordPreview.Sharing
-	16, // 38: entente.admin.v1.GetValueChoicesResponse.choices:type_name -> entente.admin.v1.ValueChoice
-	4,  // 39: entente.admin.v1.MappingService.ListMappings:input_type -> entente.admin.v1.ListMappingsRequest
-	6,  // 40: entente.admin.v1.MappingService.EditDraft:input_type -> entente.admin.v1.EditDraftRequest
-	21, // 41: entente.admin.v1.MappingService.GetValueChoices:input_type -> entente.admin.v1.GetValueChoicesRequest
-	5,  // 42: entente.admin.v1.MappingService.ListMappings:output_type -> entente.admin.v1.ListMappingsResponse
-	7,  // 43: entente.admin.v1.MappingService.EditDraft:output_type -> entente.admin.v1.EditDraftResponse
-	22, // 44: entente.admin.v1.MappingService.GetValueChoices:output_type -> entente.admin.v1.GetValueChoicesResponse
-	42, // [42:45] is the sub-list for method output_type
-	39, // [39:42] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	4,  // 38: entente.admin.v1.MappingService.ListMappings:input_type -> entente.admin.v1.ListMappingsRequest
+	6,  // 39: entente.admin.v1.MappingService.EditDraft:input_type -> entente.admin.v1.EditDraftRequest
+	5,  // 40: entente.admin.v1.MappingService.ListMappings:output_type -> entente.admin.v1.ListMappingsResponse
+	7,  // 41: entente.admin.v1.MappingService.EditDraft:output_type -> entente.admin.v1.EditDraftResponse
+	40, // [40:42] is the sub-list for method output_type
+	38, // [38:40] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_mapping_proto_init() }
@@ -2480,7 +2339,7 @@ func file_entente_admin_v1_agent_mapping_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_mapping_proto_rawDesc), len(file_entente_admin_v1_agent_mapping_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   29,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -484,113 +484,6 @@ func (x *UnappliedChange) GetSince() *timestamppb.Timestamp {
 	return nil
 }
 
-type ListUnappliedRequest struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// Empty for all pacts.
-	Pact          string `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ListUnappliedRequest) Reset() {
-	*x = ListUnappliedRequest{}
-	mi := &file_entente_admin_v1_agent_summary_proto_msgTypes[4]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListUnappliedRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListUnappliedRequest) ProtoMessage() {}
-
-func (x *ListUnappliedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_summary_proto_msgTypes[4]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListUnappliedRequest.ProtoReflect.Descriptor instead.
-func (*ListUnappliedRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_summary_proto_rawDescGZIP(), []int{4}
-}
-
-func (x *ListUnappliedRequest) GetPact() string {
-	if x != nil {
-		return x.Pact
-	}
-	return ""
-}
-
-type ListUnappliedResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Site  string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
-	// Oldest first, and at most 200 for each partner and reason.
-	Changes []*UnappliedChange `protobuf:"bytes,2,rep,name=changes,proto3" json:"changes,omitempty"`
-	// True if there are more.
-	More          bool `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ListUnappliedResponse) Reset() {
-	*x = ListUnappliedResponse{}
-	mi := &file_entente_admin_v1_agent_summary_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListUnappliedResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListUnappliedResponse) ProtoMessage() {}
-
-func (x *ListUnappliedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_summary_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListUnappliedResponse.ProtoReflect.Descriptor instead.
-func (*ListUnappliedResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_summary_proto_rawDescGZIP(), []int{5}
-}
-
-func (x *ListUnappliedResponse) GetSite() string {
-	if x != nil {
-		return x.Site
-	}
-	return ""
-}
-
-func (x *ListUnappliedResponse) GetChanges() []*UnappliedChange {
-	if x != nil {
-		return x.Changes
-	}
-	return nil
-}
-
-func (x *ListUnappliedResponse) GetMore() bool {
-	if x != nil {
-		return x.More
-	}
-	return false
-}
-
 var File_entente_admin_v1_agent_summary_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_summary_proto_rawDesc = "" +
@@ -628,13 +521,7 @@ const file_entente_admin_v1_agent_summary_proto_rawDesc = "" +
 	"\x05field\x18\x06 \x01(\tR\x05field\x12\x18\n" +
 	"\adeleted\x18\a \x01(\bR\adeleted\x129\n" +
 	"\x06reason\x18\b \x01(\x0e2!.entente.admin.v1.UnappliedReasonR\x06reason\x120\n" +
-	"\x05since\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\x05since\"*\n" +
-	"\x14ListUnappliedRequest\x12\x12\n" +
-	"\x04pact\x18\x01 \x01(\tR\x04pact\"|\n" +
-	"\x15ListUnappliedResponse\x12\x12\n" +
-	"\x04site\x18\x01 \x01(\tR\x04site\x12;\n" +
-	"\achanges\x18\x02 \x03(\v2!.entente.admin.v1.UnappliedChangeR\achanges\x12\x12\n" +
-	"\x04more\x18\x03 \x01(\bR\x04more*\xee\x02\n" +
+	"\x05since\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\x05since*\xee\x02\n" +
 	"\x0fUnappliedReason\x12 \n" +
 	"\x1cUNAPPLIED_REASON_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17UNAPPLIED_REASON_QUEUED\x10\x01\x12\x1c\n" +
@@ -662,34 +549,31 @@ func file_entente_admin_v1_agent_summary_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_summary_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_entente_admin_v1_agent_summary_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_entente_admin_v1_agent_summary_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_entente_admin_v1_agent_summary_proto_goTypes = []any{
 	(UnappliedReason)(0),          // 0: entente.admin.v1.UnappliedReason
 	(*PartnerSummary)(nil),        // 1: entente.admin.v1.PartnerSummary
 	(*PartnerCheck)(nil),          // 2: entente.admin.v1.PartnerCheck
 	(*UnappliedCount)(nil),        // 3: entente.admin.v1.UnappliedCount
 	(*UnappliedChange)(nil),       // 4: entente.admin.v1.UnappliedChange
-	(*ListUnappliedRequest)(nil),  // 5: entente.admin.v1.ListUnappliedRequest
-	(*ListUnappliedResponse)(nil), // 6: entente.admin.v1.ListUnappliedResponse
-	(*timestamppb.Timestamp)(nil), // 7: google.protobuf.Timestamp
+	(*timestamppb.Timestamp)(nil), // 5: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_agent_summary_proto_depIdxs = []int32{
-	7,  // 0: entente.admin.v1.PartnerSummary.reported:type_name -> google.protobuf.Timestamp
+	5,  // 0: entente.admin.v1.PartnerSummary.reported:type_name -> google.protobuf.Timestamp
 	2,  // 1: entente.admin.v1.PartnerSummary.check:type_name -> entente.admin.v1.PartnerCheck
 	0,  // 2: entente.admin.v1.PartnerSummary.obstacle:type_name -> entente.admin.v1.UnappliedReason
-	7,  // 3: entente.admin.v1.PartnerSummary.obstacle_since:type_name -> google.protobuf.Timestamp
+	5,  // 3: entente.admin.v1.PartnerSummary.obstacle_since:type_name -> google.protobuf.Timestamp
 	3,  // 4: entente.admin.v1.PartnerSummary.unapplied:type_name -> entente.admin.v1.UnappliedCount
-	7,  // 5: entente.admin.v1.PartnerCheck.at:type_name -> google.protobuf.Timestamp
+	5,  // 5: entente.admin.v1.PartnerCheck.at:type_name -> google.protobuf.Timestamp
 	0,  // 6: entente.admin.v1.UnappliedCount.reason:type_name -> entente.admin.v1.UnappliedReason
-	7,  // 7: entente.admin.v1.UnappliedCount.oldest:type_name -> google.protobuf.Timestamp
+	5,  // 7: entente.admin.v1.UnappliedCount.oldest:type_name -> google.protobuf.Timestamp
 	0,  // 8: entente.admin.v1.UnappliedChange.reason:type_name -> entente.admin.v1.UnappliedReason
-	7,  // 9: entente.admin.v1.UnappliedChange.since:type_name -> google.protobuf.Timestamp
-	4,  // 10: entente.admin.v1.ListUnappliedResponse.changes:type_name -> entente.admin.v1.UnappliedChange
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	5,  // 9: entente.admin.v1.UnappliedChange.since:type_name -> google.protobuf.Timestamp
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_summary_proto_init() }
@@ -703,7 +587,7 @@ func file_entente_admin_v1_agent_summary_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_summary_proto_rawDesc), len(file_entente_admin_v1_agent_summary_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   6,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
