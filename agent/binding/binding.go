@@ -180,6 +180,15 @@ func (b *Binding) OnAutomation() model.AutomationPolicy { return b.keys.OnAutoma
 // KeepsOutOfScope reports whether records keep syncing after they stop satisfying the match.
 func KeepsOutOfScope(b *Binding) bool { return b.keys.OnOutOfScope == outOfScopeKeep }
 
+// SharesChildren reports whether a record is shared while its parent is.
+func SharesChildren(b *Binding) bool { return b.keys.ShareChildren }
+
+// CanShareChildren reports whether b sends the parent of a ticket, which the key share_children needs.
+func CanShareChildren(b *Binding) bool {
+	r := b.fields[model.Parent]
+	return r != nil && r.Field.Type == pact.TypeRef && b.pact.Target(r.Field) == b.pact.Record && b.Sends(model.Parent)
+}
+
 // Debounce returns how long a local value of f must stay unchanged before it is sent, or 0.
 func (b *Binding) Debounce(f crdt.Field) time.Duration {
 	return ruleOf(b, f).Debounce

@@ -18,6 +18,7 @@ type file struct {
 	System        systemFile             `yaml:"system,required" doc:"system to sync"`
 	Match         yamlfile.Node          `yaml:"match" as:"expression" doc:"selects the records to share; it.NAME is a local field; default: all records"`
 	OnOutOfScope  string                 `yaml:"on_out_of_scope" as:"on_out_of_scope" doc:"action when a shared record no longer satisfies match: detach (default) stops syncing it and deletes nothing, keep continues to sync it"`
+	ShareChildren bool                   `yaml:"share_children" doc:"also share a record while its parent is shared, such as the stories and tasks of a labeled epic. A restricted child is never shared for this reason. The field parent must be sent; default false"`
 	OnDelete      yamlfile.Node          `yaml:"on_delete" as:"on_delete" doc:"action when a record is deleted in another system, if the pact syncs deletes: hold (default), ignore, delete, or a mapping with a comment to add and fields to set"`
 	OnCreate      yamlfile.Node          `yaml:"on_create" as:"locals" doc:"extra local fields to set on every record that the agent creates"`
 	OnChange      yamlfile.Node          `yaml:"on_change" as:"on_change" doc:"notes to add when another system changes a field; the first one that applies to the new value is added once, and is never sent"`

@@ -11,6 +11,7 @@ import (
 // lint runs the checks that need all rules to be loaded.
 func (l *loader) lint() {
 	l.checkEmptyFields()
+	checkChildren(l)
 	fields := l.doc.Node("/fields")
 	for _, f := range l.pact.Key {
 		if _, isSet := fields.Get(string(f)); !isSet && fields.Shape() == yamlfile.Mapping {

@@ -271,6 +271,14 @@ func (l *loader) onOutOfScope(in *file) {
 	}
 }
 
+// checkChildren validates the key share_children, once the fields are loaded.
+func checkChildren(l *loader) {
+	if SharesChildren(l.b) && !CanShareChildren(l.b) {
+		l.doc.Fail("binding.invalid", "/share_children", "add the parent to the fields of the sync, or remove the key",
+			"children can follow their parent only if this system sends the field parent")
+	}
+}
+
 // onDelete loads the on_delete key.
 func (l *loader) onDelete(n yamlfile.Node) {
 	const hint = "use hold, ignore, delete, or {set: {FIELD: VALUE}, comment: TEXT}"

@@ -25,6 +25,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -105,14 +106,17 @@ func (set *Systems) buildDrivers(s *System) {
 // summaryFields is systemio.PollerConfig.Summarize.
 func (s *System) summaryFields() []string {
 	b := s.Binding
-	switch fields := binding.MatchFields(b); {
+	fields := binding.MatchFields(b)
+	switch {
 	case len(s.Pact.Key) > 0: // every record is read, to index its natural key
 		return nil
 	case fields == nil && (b.Manual() || !s.config.BackfillBefore.IsZero()):
-		return []string{}
-	default:
-		return fields
+		fields = []string{}
 	}
+	if fields != nil && binding.SharesChildren(b) {
+		fields = lists.Add(fields, b.Locals(model.Parent)[0])
+	}
+	return fields
 }
 
 // pastOf returns systemio.PollerConfig.Past.

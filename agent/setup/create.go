@@ -66,7 +66,7 @@ func (s *Service) listScopes(ctx context.Context, connection string) (map[string
 func (s *Service) draftOptions(spec connectors.Spec, req *adminv1.SetupSide) (opts DraftOptions, rejected problems) {
 	opts = DraftOptions{
 		AgentFile: s.config.File, Runtime: s.runtime(), System: req.System, Record: req.Record, Template: req.Template, Label: req.Label, Public: req.Public,
-		AllFiles: req.AllFiles, Match: req.Match, Existing: req.Existing, Part: config.Part{Connection: req.Connection, Object: req.Object, Scope: map[string]string{}},
+		AllFiles: req.AllFiles, ShareChildren: req.ShareChildren, Match: req.Match, Existing: req.Existing, Part: config.Part{Connection: req.Connection, Object: req.Object, Scope: map[string]string{}},
 	}
 	if req.System != "" && builtin.ValidName(req.System) != req.System {
 		rejected.add("system", "use up to 63 lower-case letters, digits and inner hyphens")

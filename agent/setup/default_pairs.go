@@ -18,13 +18,13 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// pairEqualNames pairs the statuses and priorities that have the same name in both systems of a site's own sync. All
+// pairEqualNames pairs the statuses, priorities and types that have the same name in both systems of a site's own sync. All
 // others keep the counterpart of their category.
 func (c *proposal) pairEqualNames(context.Context) error {
 	if len(c.sides) != 2 || len(c.terms.Members) != 1 || builtin.Identify(c.terms) != builtin.Ticket {
 		return nil
 	}
-	for _, name := range []crdt.Field{"status", "priority"} {
+	for _, name := range []crdt.Field{"status", "priority", "type"} {
 		f, ok := c.terms.Field(name)
 		if !ok {
 			continue

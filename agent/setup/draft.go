@@ -45,6 +45,8 @@ type DraftOptions struct {
 	Public bool
 	// AllFiles sets the key all_files, so that the files are sent which no shared text shows.
 	AllFiles bool
+	// ShareChildren sets the key share_children, if the binding shares only some of its records.
+	ShareChildren bool
 	// Role is the member of the pact whose part the system takes. The default is the agent's site. The second of a
 	// site's own databases takes a partner's, so that it gets tables, grants and a range of ids as a partner's would.
 	Role crdt.Site

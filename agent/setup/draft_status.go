@@ -2,6 +2,7 @@ package setup
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/builtin"
@@ -9,19 +10,39 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// ExtrasFor returns the extras that a new built-in pact gets if its first system has a template.
-func ExtrasFor(builtinName, template string) []string {
-	if builtinName == builtin.Ticket && strings.HasPrefix(template, "escalate-") {
-		return []string{model.StatusName}
+// ExtrasFor returns the extras that a new built-in pact gets. first is the pact's first side, and specs are the
+// connectors of this site's sides.
+func ExtrasFor(builtinName string, first *adminv1.SetupSide, specs ...connectors.Spec) (extras []string) {
+	if builtinName != builtin.Ticket {
+		return nil
 	}
-	if builtinName == builtin.Ticket && strings.HasPrefix(template, "track-") {
-		return []string{"type", "parent", "resolution", "milestone"}
+	switch template := first.GetTemplate(); {
+	case strings.HasPrefix(template, "track-"):
+		return []string{"type", model.Parent, "resolution", "milestone"}
+	case strings.HasPrefix(template, "escalate-"):
+		extras = []string{model.StatusName}
+	case len(specs) > 0 && (template == "" || template == "mirror" || strings.HasPrefix(template, "copy-")):
+		extras = lists.Filter(backlogFields, func(field string) bool {
+			return !slices.ContainsFunc(specs, func(spec connectors.Spec) bool { return !keepsInBacklog(spec, field) })
+		})
 	}
-	return nil
+	if first.GetShareChildren() {
+		return lists.SortedSet(slices.Concat(extras, backlogFields))
+	}
+	return extras
+}
+
+// backlogFields are the extras that give a project of an issue tracker its structure.
+var backlogFields = []string{"type", model.Parent}
+
+// keepsInBacklog reports whether a connector is for an issue tracker whose ready binding has a field.
+func keepsInBacklog(spec connectors.Spec, field string) bool {
+	return spec.Group == connectors.GroupTrackers && yamlfile.Extract(builtin.StockTicketRules(spec, spec.Options), "fields", field) != ""
 }
 
 func hasStatusName(p *pact.Pact) bool {

@@ -134,7 +134,7 @@ func (d *Source) applyTemplate(out *Draft, p *pact.Pact) error {
 	if err := d.addStatusName(&out.Binding, p); err != nil {
 		return err
 	}
-	if d.opts.Template == "" {
+	if d.opts.Template == "" && !d.opts.ShareChildren {
 		return nil
 	}
 	b := &out.Binding
@@ -167,6 +167,12 @@ func (d *Source) applyTemplate(out *Draft, p *pact.Pact) error {
 	}
 	if builtin.Identify(p) == builtin.Ticket && e.has("fields", "description") && !e.has("write_only") && e.createsCopies() {
 		e.set("intro", "true")
+	}
+	if d.opts.ShareChildren && !d.template.sharesNone && (e.has("match") || e.has("manual")) {
+		if !e.has("fields", model.Parent) {
+			return optionErrorf("children", "children cannot follow their parents, because this sync has no parents in %s", d.Spec.Title)
+		}
+		e.set("share_children", "true")
 	}
 	if e.err != nil {
 		return fmt.Errorf("template %s: %w", d.template.Name, e.err)

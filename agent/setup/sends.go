@@ -60,6 +60,9 @@ func describeSends(b *binding.Binding, match string, p *pact.Pact, site crdt.Sit
 	if b == nil {
 		return append(items, "the fields that you map in the draft")
 	}
+	if binding.SharesChildren(b) {
+		items = append(items, "the children of each shared record, except restricted ones")
+	}
 	mayWrite := func(name crdt.Field) bool {
 		f, ok := p.Field(name)
 		return ok && f.MayWrite(site)

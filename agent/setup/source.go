@@ -95,7 +95,7 @@ func explainDraft(ctx context.Context, spec connectors.Spec, opts DraftOptions, 
 	switch e, isOption := errors.AsType[*OptionError](err); {
 	case isOption:
 		message, _, _ := strings.Cut(e.Message, commandAdvice)
-		all.add(map[string]string{"from": first, "record": "record", "template": "template", "label": "label", "public": "public", "match": "match"}[e.Option], "%s", message)
+		all.add(map[string]string{"from": first, "record": "record", "template": "template", "label": "label", "children": "children", "public": "public", "match": "match"}[e.Option], "%s", message)
 	case known && cause.Message != "" && strings.HasPrefix(cause.Field, "scope."):
 		all.add(strings.TrimPrefix(cause.Field, "scope."), "%s", cause.Message)
 	case known && cause.Message != "" && cause.Class == connectors.ClassUnavailable && cause.Status == 0 && isReachable(ctx, opts):

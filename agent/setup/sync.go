@@ -118,7 +118,8 @@ func (c *proposal) draftTerms(ctx context.Context) error {
 	}
 	if c.req.Builtin != "" {
 		var err error
-		if _, c.terms, err = builtin.PactWith(c.req.Builtin, ExtrasFor(c.req.Builtin, c.sides[0].opts.Template), name, c.files.Site); err != nil {
+		extras := ExtrasFor(c.req.Builtin, c.req.Sides[0], lists.Map(c.sides, func(one *side) connectors.Spec { return one.spec })...)
+		if _, c.terms, err = builtin.PactWith(c.req.Builtin, extras, name, c.files.Site); err != nil {
 			return adminrpc.Invalidf("%v", err)
 		}
 		return nil

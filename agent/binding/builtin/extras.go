@@ -162,7 +162,8 @@ func fitToExtras(body string, base *pact.Pact) (string, error) {
 	return f.Text, f.Err
 }
 
-// fitChoices leaves only the account's values in the map of a type or a resolution. A row that has none left
+// fitChoices leaves only the account's values in the map of a type or a resolution, and adds the account's other types.
+// A row that has none left
 // writes the value of the first that has. The rule is removed if there is no such row.
 func (f *fitter) fitChoices(name string, rows []row, field connectors.FieldSchema) {
 	if len(field.Values) == 0 {
@@ -170,6 +171,10 @@ func (f *fitter) fitChoices(name string, rows []row, field connectors.FieldSchem
 	}
 	for i := range rows {
 		rows[i].cells = slices.DeleteFunc(rows[i].cells, func(cell []string) bool { return !slices.Contains(field.Values, cell[0]) })
+	}
+	if name == "type" {
+		addOtherTypes(rows, &field)
+		f.Set("hold", "fields", name, "unmapped") // a type that is added later waits for its counterpart
 	}
 	first := slices.IndexFunc(rows, func(r row) bool { return len(r.cells) > 0 && !r.writeOnly })
 	if first < 0 {

@@ -118,6 +118,9 @@ type FileRule interface {
 // StatusName is the extra field of the ticket pact that has a system's own words for its status and resolution.
 const StatusName = "status_name"
 
+// Parent is the extra field of the ticket pact that refers to the epic or story that a ticket is part of.
+const Parent = "parent"
+
 // EnumBinding is a Binding in which a local value may stand for several values of an enum, as a waiting
 // status does for both open and in progress. Its Get returns the first.
 type EnumBinding interface {

@@ -132,6 +132,9 @@ type System struct {
 	OnDelete DeletePolicy
 	// KeepOutOfScope keeps syncing records that leave the binding's match.
 	KeepOutOfScope bool
+	// ChildrenFollow means that a record counts as matching and as requested while its parent is shared, unless the record is
+	// restricted. The binding then maps the field Parent.
+	ChildrenFollow bool
 	// ShareNumber publishes the number and URL of every linked record.
 	ShareNumber bool
 	// IntroField is the field of the pact that begins with a [wording.Intro] in a new copy, or "".

@@ -21,6 +21,8 @@ type Fault struct {
 	KeyTaken   bool           // as in connectors.Error
 	ForeignKey bool           // as in connectors.Error
 	Status     int            // as in connectors.Error
+	// Unsupported is as in connectors.Error.
+	Unsupported bool
 	// Bounced means that an ambiguous write was turned away at once by a system that is down as a whole.
 	Bounced bool
 	// TooLarge means that a file exceeds the size limit of its transfer.
@@ -59,6 +61,7 @@ func FaultOf(err error) *Fault {
 			f.Message = describeBare(e)
 		}
 		f.Moved, f.Status = e.Moved, e.Status
+		f.Unsupported = e.Unsupported && e.Class == connectors.ClassInvalid
 		f.Taken = e.Taken && e.Class == connectors.ClassInvalid
 		f.KeyTaken, f.ForeignKey = f.Taken && e.KeyTaken, e.ForeignKey && e.Class == connectors.ClassInvalid
 	}

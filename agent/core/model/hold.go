@@ -110,7 +110,7 @@ var unappliedCodes = []string{
 
 // IsUnapplied reports whether h holds a received value of a field that the system or the binding cannot accept.
 func (h *Hold) IsUnapplied() bool {
-	return !h.Outgoing && !h.Quiet && h.Field != "" && !h.Field.IsPart() && slices.Contains(unappliedCodes, h.Code)
+	return !h.Outgoing && h.Field != "" && !h.Field.IsPart() && (h.Code == CodeUnsupported || !h.Quiet && slices.Contains(unappliedCodes, h.Code))
 }
 
 // IsUnappliedEntry reports whether h holds a received entry that the system does not accept.
@@ -184,6 +184,9 @@ func (h *Hold) CauseField() crdt.Field {
 // reason returns the reason for a difference that h causes, unless an operator has resolved h. A quiet hold is intended
 // only if it is listed here with the setting that causes it.
 func (h *Hold) reason() verified.Reason {
+	if h.Code == CodeUnsupported {
+		return verified.Unsupported
+	}
 	if !h.Quiet || h.IsRefusal() {
 		return verified.Held
 	}

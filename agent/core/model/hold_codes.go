@@ -49,6 +49,7 @@ const (
 	CodeDeferred         = "create.deferred"    // quiet: left out of a rejected create or comment, and written afterwards
 	CodePersonUnknown    = "person.unknown"     // quiet: the system refused a person; closes as soon as the binding's policy is applied
 	CodeInvalid          = "system.invalid"     // the system rejected the value
+	CodeUnsupported      = "system.unsupported" // quiet: the record cannot have the value in this system, and its author is told
 	CodeOverridden       = "value.overridden"   // the system does not keep the written value
 	CodeStuck            = "value.stuck"        // the system accepted a transition and then reverted it
 	CodeValueOtherPact   = "value.other_pact"   // an edit is not sent, because its rule also reads content from another sync

@@ -105,7 +105,7 @@ func applyAction(r *run, action plan.Action) error {
 	case plan.AwaitListing:
 		return links.AwaitListing(t, a)
 	case plan.RequestTarget:
-		return refs.Request(t, a.Target, a.Referrer)
+		return refs.Request(t, a)
 	case plan.AwaitHub:
 		return fields.AwaitHub(t, r.KeyOf(id, ""), a.Op)
 	case plan.AwaitDecision:

@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -133,6 +134,9 @@ func setRead(t *txn.Txn, rc *plan.Context, rec *connectors.Record, read plan.Rea
 	rc.Sys.Binding = model.ForRecord(rc.Sys.Binding, rec)
 	rc.Rec, rc.ReadInfo = rc.Sys.Binding.WithNumberAndURL(rec), read
 	t.Fail(record.LoadOrigin(t, rc))
+	following, _, err := refs.FollowingOf(t, rc.System, rec.Fields)
+	t.Fail(err)
+	rc.FollowsParent = following.IsShared && !rec.Restricted
 }
 
 // IngestRecord processes a record that was read from a system, whether linked or not.
@@ -165,6 +169,9 @@ func ingest(r *run) (err error) {
 	r.restart(id)
 	r.SystemFacts = system
 	syncRecord(r)
+	if r.err == nil {
+		r.check(refs.FollowParents(t, rc.System, rc.Rec))
+	}
 	return r.end()
 }
 

@@ -32,6 +32,9 @@ func NeedsNoRead(t *txn.Txn, system string, item connectors.Item, notBefore time
 	if own, err := mayBeOwnCopy(t, system, s); err != nil || own {
 		return false, err
 	}
+	if follows, err := refs.MayFollow(t, system, item.Key, s.Fields); err != nil || follows {
+		return false, err
+	}
 	known, err := isKnownKey(t, system, item.Key)
 	return !known && err == nil, err
 }

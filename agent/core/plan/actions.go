@@ -103,8 +103,12 @@ type (
 		SinceMillis int64
 		Referrer    Place
 	}
-	// RequestTarget queues a record once a local one is shared, and has that one read.
-	RequestTarget struct{ Target, Referrer Place }
+	// RequestTarget has the local record Target read, and queues Referrer once Target is shared. If Target is the
+	// parent of Referrer, it is shared even if it is older than the sync, provided that it meets the binding's condition.
+	RequestTarget struct {
+		Target, Referrer Place
+		IsParent         bool
+	}
 	// AwaitHub has the record read again when the hub has decided about one of its ops.
 	AwaitHub struct{ Op crdt.OpID }
 	// AwaitDecision lists an existing record until the system has decided between copying and linking.

@@ -23,6 +23,9 @@ type Context struct {
 	Shadow *shadow.Record     // nil while the record is unlinked
 	ReadInfo
 	Origin Origin
+	// FollowsParent means that the record is in scope because its parent is shared, like the story of a labeled epic. It is
+	// never set for a restricted record; see model.System.ChildrenFollow.
+	FollowsParent bool
 
 	// The results of Identify.
 	Existing  bool // the unlinked record was in its system before that was bound
@@ -249,7 +252,7 @@ func Admit(rc *Context, c Claim) Admission {
 	var a Admission
 	a.Matches, a.Problem = rc.Sys.Binding.InScope(rc.Rec.Fields)
 	a.Matches = a.Matches && a.Problem == nil
-	inScope := a.Matches && !c.Unselected || c.Exempt || rc.Shadow.IsFollower() || c.Linked && rc.Sys.KeepOutOfScope
+	inScope := (a.Matches || rc.FollowsParent) && !c.Unselected || c.Exempt || rc.Shadow.IsFollower() || c.Linked && rc.Sys.KeepOutOfScope
 	switch {
 	case inScope && rc.IsRestricted():
 		a.Verdict = Restricted

@@ -84,6 +84,12 @@ func (r MappedRef) IsEssential() bool { return r.Ref.Required || r.Ref != r.Fiel
 // record, and deleted after it.
 func IsOrdered(p *pact.Pact, ref *pact.Field) bool { return ref.Required || p.Precedes(p.Target(ref)) }
 
+// IsParent reports whether ref, a reference of p.Record, is the parent of a ticket. A parent is shared and created before its
+// children if it is on its way, because a tracker may choose the type of a copy by its parent, and be unable to change it later.
+func IsParent(p *pact.Pact, ref *pact.Field) bool {
+	return p.Record == "ticket" && ref.Name == model.Parent && ref.Type == pact.TypeRef && p.Target(ref) == p.Record && !ref.Required
+}
+
 // ValuesIn returns the references r in v, a value of its field or one element of a set.
 func (r MappedRef) ValuesIn(v value.Value) (refs []value.Value) {
 	if v.Kind() != value.KindList {
@@ -254,7 +260,7 @@ func (b *refBinding) Get(f crdt.Field, local model.Tuple) (value.Value, *model.P
 		at := LocalPlace(system, connectors.Key(v.AsText()))
 		switch target := b.target(at); {
 		case target.ID.IsZero():
-			b.planner.Do(RequestTarget{at, b.referrer})
+			b.planner.Do(RequestTarget{Target: at, Referrer: b.referrer, IsParent: IsParent(b.pact, ref)})
 			return value.Null(), &missingTarget{place: at, Target: target}
 		case ref.Type == pact.TypeRefSet:
 			return value.Text(target.ID.String()), nil

@@ -73,7 +73,7 @@ func firstMissingTarget(t *txn.Txn, referrer plan.Place) (*dependency, error) {
 			}
 		}
 	}
-	return nil, nil
+	return uncreatedParent(t, referrer)
 }
 
 // sharedTargets returns the records that the reference r of a shared record points to.
@@ -194,13 +194,12 @@ type dependency struct {
 	target plan.Place
 }
 
-// UnsharedTargets returns the unshared targets of preceding types that the unlinked record in rc refers to, and the first one that it
+// UnsharedTargets returns the unshared parent and the unshared targets of preceding types that the unlinked record in rc refers to, and the first one that it
 // has to wait for, or nil.
 func UnsharedTargets(t *txn.Txn, rc *plan.Context) (unshared []plan.Place, first *plan.Dependency, err error) {
 	b := rc.Sys.Binding
 	for _, r := range plan.MappedRefs(&t.Env, rc.Pact, rc.System) {
-		// A tracker chooses the type of a copy by its parent, and may be unable to change it later. Parents form no cycle.
-		isParent := rc.Sys.Role == model.RoleUpstream && r.Field.Name == "parent"
+		isParent := plan.IsParent(rc.Pact, r.Ref)
 		if !b.Sends(r.Field.Name) || !isParent && !rc.Pact.Precedes(rc.Pact.Target(r.Ref)) {
 			continue
 		}
@@ -211,6 +210,11 @@ func UnsharedTargets(t *txn.Txn, rc *plan.Context) (unshared []plan.Place, first
 			}
 			if !target.ID.IsZero() {
 				continue
+			}
+			if isParent {
+				if target.Underway, err = isParentUnderway(t, at, plan.LocalPlace(rc.System, rc.Rec.Key)); err != nil {
+					return nil, nil, err
+				}
 			}
 			if unshared = append(unshared, at); first != nil || !target.Underway && !r.IsEssential() {
 				continue
@@ -227,7 +231,7 @@ func UnsharedTargets(t *txn.Txn, rc *plan.Context) (unshared []plan.Place, first
 }
 
 // MissingTarget returns the first reference that keeps a shared record from being created, or nil. That is one whose target does not exist
-// here, if it is required or the target's type precedes the record's own.
+// here, if it is required, if the target's type precedes the record's own, or if it is a parent that is about to be created.
 func MissingTarget(t *txn.Txn, system string, id crdt.RecordID) (*plan.Dependency, error) {
 	referrer := plan.SharedPlace(system, id)
 	d, err := firstMissingTarget(t, referrer)
@@ -239,6 +243,9 @@ func MissingTarget(t *txn.Txn, system string, id crdt.RecordID) (*plan.Dependenc
 		return missing, nil
 	}
 	reason, err := whyStalled(t, referrer, d.target)
+	if reason != "" && plan.IsParent(t.PactOf(system), d.Ref) { // a child can do without its parent
+		return nil, err
+	}
 	missing.Reason = d.target.Describe(t.PactOf(system).Target(d.Ref)) + ", which " + cmp.Or(reason, "is created first")
 	if missing.Until, missing.Underway = []wait.Until{d.target.Until(wait.Linked)}, reason == ""; missing.Underway {
 		missing.Until = append(missing.Until, d.target.Until(wait.Stalled))

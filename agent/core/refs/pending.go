@@ -157,7 +157,7 @@ func IsAwaited(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 // ForgetTarget deletes the rows that name a deleted local record as the target of references.
 func ForgetTarget(t *txn.Txn, system string, key connectors.Key) error {
 	target := plan.LocalPlace(system, key)
-	for _, e := range []wait.Event{wait.Linked, wait.Stalled} {
+	for _, e := range []wait.Event{wait.Linked, wait.Stalled, wait.Shared} {
 		if _, _, err := target.Until(e).End(t.Tx, math.MaxInt-1); err != nil {
 			return err
 		}

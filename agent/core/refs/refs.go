@@ -6,7 +6,7 @@
 //
 // A new record waits for the records of preceding types that it refers to (pact.Pact.Precedes):
 // [UnsharedTargets] at the site that has it, and [MissingTarget] at the others. A create also waits for the
-// target of a required reference. Any other unresolved reference holds only its field, so two records
+// target of a required reference, and both sites wait for a ticket's parent while that is on its way. Any other unresolved reference holds only its field, so two records
 // that refer to each other are created first and updated later. Each unresolved reference is stored,
 // and [WakeReferrers] enqueues its record once the target is synced. Deletes follow the reverse
 // order; see [FindReferrer].
@@ -118,7 +118,7 @@ func Resolve(t *txn.Txn, at, referrer plan.Place) (target plan.Target, err error
 	if target.Underway, err = isUnderway(t, at); err != nil || target.Underway || at.IsShared() {
 		return target, err
 	}
-	target.Underway, err = needsRead(t, at, referrer)
+	target.Underway, err = needsRead(t, plan.RequestTarget{Target: at, Referrer: referrer})
 	return target, err
 }
 
@@ -137,24 +137,34 @@ func resolveKey(t *txn.Txn, system string, key connectors.Key) (none crdt.Record
 	return id, nil
 }
 
-// needsRead reports whether referrer has not asked for an unshared local record yet, and that is in another system, whose poll may be far
-// behind. An ambiguous one is not read, because that would wake referrer again.
-func needsRead(t *txn.Txn, target, referrer plan.Place) (bool, error) {
-	if known, err := target.Until(wait.Linked).At(0, subjectOf(referrer)).Exists(t.Tx); err != nil || known || target.System == referrer.System {
+// needsRead reports whether the referrer has not asked for an unshared local record yet, and that record is its parent or is in another
+// system. No listing may be about to show such a record. An ambiguous record is not read, because that would wake the referrer again.
+func needsRead(t *txn.Txn, r plan.RequestTarget) (bool, error) {
+	known, err := r.Target.Until(wait.Linked).At(0, subjectOf(r.Referrer)).Exists(t.Tx)
+	if err != nil {
 		return false, err
 	}
-	ambiguity, err := whyAmbiguous(t, target)
+	if known || r.Target.System == r.Referrer.System && !r.IsParent {
+		return false, nil
+	}
+	ambiguity, err := whyAmbiguous(t, r.Target)
 	return ambiguity == "", err
 }
 
 // Request applies a [plan.RequestTarget].
-func Request(t *txn.Txn, target, referrer plan.Place) error {
-	read, err := needsRead(t, target, referrer)
+func Request(t *txn.Txn, r plan.RequestTarget) error {
+	target := r.Target
+	read, err := needsRead(t, r)
 	if err != nil {
 		return err
 	}
-	if err := Await(t, target.Until(wait.Linked), referrer); err != nil || !read {
+	if err := Await(t, target.Until(wait.Linked), r.Referrer); err != nil || !read {
 		return err
+	}
+	if sys := t.Config.Systems[target.System]; r.IsParent && !sys.Manual && !sys.BackfillBefore.IsZero() {
+		if err := shadow.Select(t.Tx, target.System, target.Item.Key()); err != nil {
+			return err
+		}
 	}
 	state, queued, err := waits.LoadWork(t, target.System, target.Item)
 	if err != nil || state.Issued {

@@ -168,7 +168,7 @@ func reasonOf(h *model.Hold) Reason {
 		return ReasonDeclined
 	case h.IsWait() && !h.Outgoing:
 		return ReasonQueued
-	case h.Quiet:
+	case h.Quiet && !h.IsUnapplied():
 		return 0
 	case h.IsUnapplied(), h.IsUnappliedEntry(), h.IsRefusedCreate(), h.IsRefusal() && h.Field.IsPart():
 		return ReasonRefused

@@ -192,12 +192,12 @@ func claimOf(p *plan.Planner, id crdt.RecordID, keyMatch bool) (c plan.Claim) {
 // to those of a trial, which must reach only the sync that is tried, and to one that names its counterpart, which needs no copy.
 func awaitsRequest(p *plan.Planner) bool {
 	_, hasCounterpart := linkInField(p)
-	return (p.Sys.Manual || hasCounterpart || p.Rec.IsTrial()) && !isSelected(p)
+	return (p.Sys.Manual && !p.FollowsParent || hasCounterpart || p.Rec.IsTrial()) && !isSelected(p)
 }
 
-// awaitsBackfill reports whether a record is old, and neither a backfill nor a reference from a record of another type has selected it.
+// awaitsBackfill reports whether a record is old, and neither a backfill, its shared parent nor a reference to it has selected it.
 func awaitsBackfill(p *plan.Planner) bool {
-	return p.Sys.PredatesBackfill(p.Rec) && !isSelected(p) && !p.Local.Awaited
+	return p.Sys.PredatesBackfill(p.Rec) && !isSelected(p) && !p.Local.Awaited && !p.FollowsParent
 }
 
 // IsMeantToBeShared reports whether the binding selects an unlinked record, and no operator has excluded it.

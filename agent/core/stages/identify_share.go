@@ -59,11 +59,12 @@ func holdIfLinksUnreadable(p *plan.Planner) bool {
 		"the record may be shared already: the links of a lost store cannot be read without its recovery key"))
 }
 
-// awaitReference reports whether the record refers to an unshared one of a type that precedes its own. Its hold is quiet while the agent
-// reads that record. A target that turns out not to be shared holds the record only if the reference is required or part of an item.
+// awaitReference reports whether the record refers to an unshared parent, or to an unshared record of a type that precedes its own.
+// Its hold is quiet while the agent reads that record.
+// A target that turns out not to be shared holds the record only if the reference is required or part of an item.
 func awaitReference(p *plan.Planner) bool {
 	for _, target := range p.Local.Unshared {
-		p.Do(plan.RequestTarget{Target: target, Referrer: plan.LocalPlace(p.System, p.Rec.Key)})
+		p.Do(plan.RequestTarget{Target: target, Referrer: plan.LocalPlace(p.System, p.Rec.Key), IsParent: target.System == p.System})
 	}
 	d := p.Local.Reference
 	if d != nil {

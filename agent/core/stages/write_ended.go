@@ -225,6 +225,9 @@ func holdRefusedField(p *plan.Planner, in *plan.Intent, fault *model.Fault, code
 			continue
 		}
 		h := model.Hold{Record: in.Record, Field: f, Key: in.Key, Code: code, Message: fault.Message, Version: w.Version.ID}
+		if _, named := w.Writes.Lookup(fault.Field); named && fault.Unsupported { // its author is told, and nobody else can help
+			h.Code, h.Quiet = model.CodeUnsupported, true
+		}
 		blocked := fault.IsBlocked() && plan.KindOf(p.Pact, f).Versioned()
 		p.Refuse(h, model.RefusalCause{
 			Parent: in.Record, Subject: string(h.PactField()), Denied: fault.Class == connectors.ClassDenied, Blocked: blocked, Unverified: !alone && !blocked,

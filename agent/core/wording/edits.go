@@ -106,6 +106,11 @@ func Refused(c Change, by Side) Note {
 		paragraph("Your administrator can see the reason, so ask them if it is urgent. You do not need to enter it again."))
 }
 
+// Unsupported describes a change that the other system cannot represent. reason is a sentence from its connector.
+func Unsupported(c Change, by Side, reason string) Note {
+	return Note{paragraph("**%s could not be made %s.** %s Everything else still syncs.", c.subject(), by.place(), markup.Literal(reason))}
+}
+
 // Rejection is the reason why a received change cannot be applied, together with advice.
 type Rejection Obstacle
 

@@ -36,6 +36,13 @@ func (p *planner) notesEdits() bool {
 	return p.binding.Notes().Edits && p.takesNotes()
 }
 
+// notesLostEdits reports whether users are told that their edit was replaced, or that the other system has refused it. Such a note
+// quotes only values that the ticket has shown, so all members of a private repository may read it.
+func (p *planner) notesLostEdits() bool {
+	isPrivate := p.caps.Audience != connectors.AudiencePublic && p.mayNameOtherSide()
+	return p.binding.Notes().Edits && (p.takesNotes() || isPrivate)
+}
+
 func (p *planner) isOld(atMillis int64) bool {
 	return atMillis != 0 && p.config.Now().Sub(time.UnixMilli(atMillis)) > maxEditAge
 }
@@ -46,9 +53,7 @@ func (p *planner) planConflicts(tx store.Tx, it item) (*task, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The note quotes only values that the ticket has shown, so all members of a private repository may read it.
-	isPrivate := p.caps.Audience != connectors.AudiencePublic && p.mayNameOtherSide()
-	if sh == nil || !p.binding.Notes().Edits || !p.takesNotes() && !isPrivate {
+	if sh == nil || !p.notesLostEdits() {
 		return nil, nil
 	}
 	open, err := fields.ConflictsOf(tx, p.keyOf(it.record))

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/reports"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -36,7 +37,7 @@ func (p *planner) planUnapplied(tx store.Tx, it item) (*task, error) {
 		if err != nil {
 			return nil, err
 		}
-		if r.Op.ID() != h.Version || p.isOld(r.Op.Stamp.Time().UnixMilli()) {
+		if h.Code == model.CodeUnsupported || r.Op.ID() != h.Version || p.isOld(r.Op.Stamp.Time().UnixMilli()) {
 			continue
 		}
 		from, err := p.ticketAt(tx, sh, r.Op.Author.Site)
@@ -116,7 +117,7 @@ func (p *planner) planRemoteHolds(tx store.Tx, it item) (*task, error) {
 	if err != nil {
 		return nil, err
 	}
-	if sh == nil || !p.notesEdits() {
+	if sh == nil || !p.notesLostEdits() {
 		return nil, nil
 	}
 	holds, err := p.remoteHolds(tx, sh.ID)
@@ -159,11 +160,24 @@ func (p *planner) planRemoteField(tx store.Tx, sh *shadow.Record, h *remoteHold,
 	if err != nil || edit == nil {
 		return nil, err
 	}
+	var own model.Hold // a partner reports no reason
+	if h.System != "" {
+		holds, err := waits.LoadHolds(tx, h.System, sh.ID)
+		if err != nil {
+			return nil, err
+		}
+		own, _ = holds.Hold(f)
+	}
 	subject := "remote/" + string(h.Site) + h.System + "/" + string(f)
 	return p.ifPending(tx, &task{
 		record: sh.ID, key: sh.Key, subject: subject, digest: digestOf(h.Op.ID().String()), cause: subject, perHour: holdNotesPerHour,
 		compose: func(rec *connectors.Record) (*note, error) {
-			return refusedNote(h, wording.Change{By: nameOf(rec, edit.By), Field: p.label(h.Field), Text: p.showOp(&h.Op)}, by), nil
+			change := wording.Change{By: nameOf(rec, edit.By), Field: p.label(h.Field), Text: p.showOp(&h.Op)}
+			n := refusedNote(h, change, by)
+			if own.Code == model.CodeUnsupported {
+				n.text = wording.Unsupported(change, by, own.Message)
+			}
+			return n, nil
 		},
 	})
 }

@@ -6,7 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/wording"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
@@ -44,12 +46,28 @@ func (p *planner) showShared(f crdt.Field, v value.Value) string {
 	if locals := p.binding.Locals(f); field.Type == pact.TypeRichText && v.Kind() == value.KindText && len(locals) == 1 {
 		return typedText(p.field(locals[0]).Format, v.AsText())
 	}
+	if field.Type == pact.TypeRef && !v.IsNull() {
+		return p.showTarget(plan.RecordIDOf(v))
+	}
 	if len(field.Choices()) > 0 {
 		if local, problem := p.binding.Put(f, v, nil); problem == nil && len(local) > 0 {
 			return p.showLocal(f, local.Map())
 		}
 	}
 	return show(v)
+}
+
+// showTarget returns the number that the target of a reference has in this system.
+func (p *planner) showTarget(id crdt.RecordID) string {
+	number := "(another ticket)"
+	_ = p.config.Store.View(func(tx store.Tx) error { // after an error, the note is still worth writing
+		sh, err := p.synced(tx, id)
+		if sh != nil {
+			number = cmp.Or(sh.Number, string(sh.Key))
+		}
+		return err
+	})
+	return number
 }
 
 // showLocal returns the local values of a field of the pact as text. Several local fields

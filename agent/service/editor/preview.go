@@ -125,7 +125,8 @@ func (s *Service) try(d *draft, b *binding.Binding, r *connectors.Record, incomi
 		switch {
 		case sh != nil && !sh.State().IsPaused():
 			resp.Sharing = adminv1.RecordPreview_SHARING_SHARED
-			resp.Matches = resp.Matches || sh.Exempt || binding.KeepsOutOfScope(b) // a record that the agent has created is exempt
+			resp.Matches = resp.Matches || sh.Exempt || binding.KeepsOutOfScope(b) || // a record that the agent has created is exempt
+				binding.SharesChildren(b)
 		case sh != nil && sh.State().IsDeletedElsewhere(), sh == nil && unlinked:
 			resp.Sharing = adminv1.RecordPreview_SHARING_ENDED
 		case sh == nil && b.Manual():

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -48,6 +49,7 @@ func (d *draft) switches() map[string]bool {
 	all, notes := map[string]bool{}, d.takesNotes()
 	for key, fits := range map[string]bool{
 		"manual": !d.isOn("write_only"), "notes/links": notes, "notes/edits": notes,
+		"share_children": d.has("fields", model.Parent) && (d.has("match") || d.isOn("manual")),
 		"notes/commands": notes && d.comments().RecognizesInternal(), "notes/public": notes && !d.comments().Internal,
 	} {
 		if on := d.isOn(strings.Split(key, "/")...); on || fits {

@@ -37,6 +37,10 @@ const (
 	Stalled Event = "s" // it is linked, or no longer on its way
 	Changed Event = "p" // it changes, so that its refused writes may succeed
 	Edited  Event = "m" // its shared values change, which an expression reads
+	// The subject is a child that follows the target; see model.System.ChildrenFollow.
+	Shared   Event = "h" // it is synced
+	Unshared Event = "n" // it is no longer synced
+
 	Claimed Event = "c" // the target is a unique value, and a create needs it
 	Freed   Event = "f" // the subject gives that value up
 )

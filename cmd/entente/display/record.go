@@ -113,6 +113,9 @@ func Quoted(v *adminv1.FieldValue) string {
 	return admin.ValueText(v)
 }
 
+// ChildrenUsage describes the flag --children.
+const ChildrenUsage = "also share the children of a shared ticket, such as the stories and tasks of a labeled epic; a restricted child stays"
+
 // AllFilesUsage describes the flag --all-files.
 const AllFilesUsage = "also send the files that no shared comment or description shows; the file of a restricted comment or a work note can then leave too"
 

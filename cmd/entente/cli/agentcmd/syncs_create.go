@@ -23,9 +23,9 @@ import (
 // syncCreation is one run of "sync create".
 type syncCreation struct {
 	accounts
-	template, label, kind, name, existing, from            string
-	renumber, try, noStart, skipStatements, public, dryRun bool
-	counters                                               []string
+	template, label, kind, name, existing, from                      string
+	renumber, try, noStart, skipStatements, public, dryRun, children bool
+	counters                                                         []string
 }
 
 func newSyncCreate() *cobra.Command {
@@ -54,6 +54,7 @@ the console or entente pact invite.`,
 	flags := c.Flags()
 	flags.StringVar(&f.template, "template", "", "how the systems work together; see the list above")
 	flags.StringVar(&f.label, "label", "", "share only the tickets that have this label or tag")
+	flags.BoolVar(&f.children, "children", false, display.ChildrenUsage)
 	flags.StringVar(&f.kind, "kind", "", "the records to sync: ticket, contact, catalog, order or event; or fields, for all fields of the first system")
 	flags.StringVar(&f.name, "name", "", "name of the sync (default: the names of the systems)")
 	flags.StringVar(&f.existing, "existing", "", "also share the existing records: copy them, or ask if both sides have some (default: none, except from databases and files)")
@@ -204,6 +205,7 @@ func (f *syncCreation) change(c *cobra.Command, systems []*system) (*adminv1.Syn
 	allFiles, _ := c.Flags().GetBool("all-files") // the flag exists
 	for i, s := range systems {
 		s.side.Template, s.side.Label, s.side.Public, s.side.AllFiles = templates[i], f.label, f.public, allFiles
+		s.side.ShareChildren = f.children
 		req.Sides = append(req.Sides, s.side)
 	}
 	if f.skipStatements {

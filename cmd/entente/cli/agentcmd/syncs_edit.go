@@ -29,6 +29,7 @@ type syncEdit struct {
 	dryRun, remove, follow, skipStatements, passThrough                   bool
 	field, record, direction, draft                                       string
 	addFields, uses, pairs, addValues, options, matches, constants, files []string
+	children                                                              map[string]string
 }
 
 func newSyncEdit() *cobra.Command {
@@ -57,6 +58,7 @@ never drops one, and shares a new one only if --share names it, as TABLE or TABL
 	flags.StringArrayVar(&f.matches, "match", nil, "share only the records that meet a condition: `SYSTEM:EXPRESSION`")
 	flags.StringArrayVar(&f.constants, "on-create", nil, "give new records a value: `SYSTEM:FIELD=VALUE`")
 	flags.StringArrayVarP(&f.files, "file", "f", nil, "replace the binding of the system that this file names; - reads standard input")
+	flags.StringToStringVar(&f.children, "children", nil, "whether a system also shares the children of its shared tickets: `SYSTEM=true` or SYSTEM=false")
 	flags.BoolVar(&f.passThrough, "pass-through", false, passThroughUsage)
 	flags.BoolVar(&f.follow, "follow", false, "follow the changed tables and columns of the databases")
 	flags.StringSliceVar(&f.tables.Share, "share", nil, "with --follow, the new tables and columns to sync")
@@ -186,6 +188,12 @@ func (f *syncEdit) addBindingEdits(c *cobra.Command) error {
 	}
 	for _, text := range f.matches {
 		add(adminv1.DraftEdit_KIND_MATCH, text)
+	}
+	for _, system := range lists.SortedKeys(f.children) {
+		if value := f.children[system]; value != "true" && value != "false" {
+			return fmt.Errorf("--children: write %s=true or %[1]s=false", system)
+		}
+		add(adminv1.DraftEdit_KIND_SWITCH, system+":"+f.children[system]).Key = "share_children"
 	}
 	for _, text := range f.constants {
 		e := add(adminv1.DraftEdit_KIND_CREATE_VALUE, text)

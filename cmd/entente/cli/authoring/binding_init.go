@@ -82,11 +82,12 @@ func withExitCode(err error) error {
 // MatchUsage describes the flag --match of the commands that write a binding.
 const MatchUsage = `share only the records that match this CEL expression, such as '"partner" in it.labels'; false shares none of your own`
 
-// AddTemplateFlags adds the flags --template, --public and --all-files to a command that writes a binding, and lists the templates in its help.
-func AddTemplateFlags(c *cobra.Command, name *string, public, allFiles *bool) {
-	c.Flags().BoolVar(allFiles, "all-files", false, display.AllFilesUsage)
-	c.Flags().BoolVar(public, "public", false, "write to the system even if everybody can read it, as with a public repository")
-	c.Flags().StringVar(name, "template", "", "which records the binding shares and receives; see the list above (default mirror; pact accept matches the inviter's)")
+// AddTemplateFlags adds the flags --template, --children, --public and --all-files to a command that writes a binding, and lists the templates in its help.
+func AddTemplateFlags(c *cobra.Command, o *setup.DraftOptions) {
+	c.Flags().BoolVar(&o.ShareChildren, "children", false, display.ChildrenUsage)
+	c.Flags().BoolVar(&o.AllFiles, "all-files", false, display.AllFilesUsage)
+	c.Flags().BoolVar(&o.Public, "public", false, "write to the system even if everybody can read it, as with a public repository")
+	c.Flags().StringVar(&o.Template, "template", "", "which records the binding shares and receives; see the list above (default mirror; pact accept matches the inviter's)")
 	c.Long += "\n\nTemplates, of which each site chooses its own:"
 	var names []string
 	for _, t := range setup.Templates() {
@@ -145,7 +146,7 @@ func newBindingInit() *cobra.Command {
 	flags.StringVar(&f.Record, "record", "", "bind only this record type of the pact (default: all that the connector has a ready binding for, or else the first)")
 	flags.StringVar(&f.Part.Object, "object", "", "type of the local records, for a binding that is matched by name (default: the connector's first)")
 	flags.StringVar(&f.Match, "match", "", MatchUsage)
-	AddTemplateFlags(c, &f.Template, &f.Public, &f.AllFiles)
+	AddTemplateFlags(c, &f.DraftOptions)
 	flags.StringVar(&f.pact, "pact", "", "pact file, or the name of an active or proposed pact of the agent")
 	flags.StringVar(&f.PactFile, "new-pact", "", "also generate a pact and write it to this file")
 	flags.StringVar(&f.partner, "partner", "partner", "with --new-pact, the name of the partner's site")
@@ -334,6 +335,9 @@ func (o *BindingOptions) Args() (args []string) {
 	if o.AllFiles {
 		args = append(args, "--all-files")
 	}
+	if o.ShareChildren {
+		args = append(args, "--children")
+	}
 	add("--match", o.Match)
 	add("--existing", o.Existing)
 	return args
@@ -352,6 +356,6 @@ func (o *BindingOptions) Side() (*adminv1.SetupSide, error) {
 	scope, err := parseScope(append([]string{"=" + part.Name}, o.Scope...))
 	return &adminv1.SetupSide{
 		Connection: part.Connection, Scope: scope, Record: o.Record, System: o.System, Template: o.Template, Public: o.Public, Match: o.Match, Existing: o.Existing,
-		AllFiles: o.AllFiles,
+		AllFiles: o.AllFiles, ShareChildren: o.ShareChildren,
 	}, err
 }

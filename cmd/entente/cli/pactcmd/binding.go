@@ -11,9 +11,12 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -36,7 +39,22 @@ func (f *bindingFlags) add(c *cobra.Command) {
 	flags.StringVar(&f.System, "system", "", "with --from, the name of the synced system, if several bindings share the connection")
 	flags.StringVar(&f.Match, "match", "", "with --from, "+authoring.MatchUsage)
 	flags.StringVar(&f.Existing, "existing", "", "with --from, "+authoring.ExistingUsage)
-	authoring.AddTemplateFlags(c, &f.Template, &f.Public, &f.AllFiles)
+	authoring.AddTemplateFlags(c, &f.DraftOptions)
+}
+
+// extras returns the extras of a new built-in pact whose first binding has these flags.
+func (f *bindingFlags) extras(s *session, builtinName string) ([]string, error) {
+	side, err := f.Side()
+	if err != nil || f.From == "" {
+		return setup.ExtrasFor(builtinName, side), err
+	}
+	catalog, err := display.LoadCatalog(s.Ctx, s.API)
+	if err != nil {
+		return nil, err
+	}
+	specs, err := all.Specs()
+	connector := catalog.Connection(side.Connection).GetConnector() // prepare reports an unknown connection
+	return setup.ExtrasFor(builtinName, side, specs[connector]), err
 }
 
 // prepare proposes the binding, or returns nil without --from. It calls the system, so that wrong

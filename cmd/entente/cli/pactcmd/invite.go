@@ -12,7 +12,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding/builtin"
-	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -274,7 +273,11 @@ func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, 
 	case self == invited:
 		return nil, render.Usagef("%s is this agent's own site, and a new pact needs a partner; to add an agent to an existing pact, give its name with --pact", self)
 	default:
-		if _, terms, err = builtin.PactWith(source, setup.ExtrasFor(source, f.binding.Template), crdt.Pact(source), self, invited); err != nil {
+		extras, err := f.binding.extras(s, source)
+		if err != nil {
+			return nil, err
+		}
+		if _, terms, err = builtin.PactWith(source, extras, crdt.Pact(source), self, invited); err != nil {
 			return nil, render.Usagef("--pact is not an active pact of this agent or a file, and there is %w", err)
 		}
 		f.mayRename = f.name == "" && !f.request.Replace

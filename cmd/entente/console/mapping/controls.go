@@ -100,6 +100,7 @@ func (e *editor) MatchControl() control {
 // switchTexts has the label and the help of each switch.
 var switchTexts = map[string][2]string{
 	"manual":         {"Share a record only on request", "Staff then write /escalate or /link in an internal note, if commands are on. An administrator can also share it under Records."},
+	"share_children": {"Also share the children of a shared ticket", "For example, the stories and tasks of a labeled epic. A restricted child stays here."},
 	"notes/commands": {"Run commands in internal notes", "/escalate shares a ticket, /link OPS-12 lets it follow another, and /unlink and /sync do as they say."},
 	"notes/links":    {"Show the other side's number", "As a link, or else in an internal note."},
 	"notes/edits":    {"Tell users about edits that did not sync", "An internal note explains a lost conflict or a stopped change."},

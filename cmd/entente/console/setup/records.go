@@ -79,7 +79,7 @@ func (p *pages) chooseRecords(r *web.Request) (web.Response, error) {
 		form.SetError(err)
 	}
 	for _, problem := range resp.GetProblems() {
-		if slices.Contains([]string{"template", "label", "name", "public", "exported", "counters"}, problem.Path) {
+		if slices.Contains([]string{"template", "label", "children", "name", "public", "exported", "counters"}, problem.Path) {
 			form.Fail(problem.Path, problem.Message)
 		} else {
 			sides[problem.Side].mark(form, problem)
@@ -300,7 +300,7 @@ func (d *recordsData) request(form *web.Form) (*adminv1.SyncChange, []*scopeForm
 	for i, side := range sides {
 		req.Sides = append(req.Sides, side.request(form))
 		req.Sides[i].Template, req.Sides[i].Label = templates[i], form.Get("label")
-		req.Sides[i].Public = form.Get("public") == "true"
+		req.Sides[i].Public, req.Sides[i].ShareChildren = form.Get("public") == "true", form.Get("children") == "true"
 	}
 	return req, sides
 }

@@ -1714,7 +1714,9 @@ type SetupSide struct {
 	// The agent may write to this side although the public can read it.
 	Public bool `protobuf:"varint,8,opt,name=public,proto3" json:"public,omitempty"`
 	// The side also sends the files that no shared comment or description shows, whoever can read them on the other side.
-	AllFiles      bool `protobuf:"varint,11,opt,name=all_files,json=allFiles,proto3" json:"all_files,omitempty"`
+	AllFiles bool `protobuf:"varint,11,opt,name=all_files,json=allFiles,proto3" json:"all_files,omitempty"`
+	// If the side shares only some tickets, it also shares the children of a shared ticket, unless they are restricted.
+	ShareChildren bool `protobuf:"varint,15,opt,name=share_children,json=shareChildren,proto3" json:"share_children,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1822,6 +1824,13 @@ func (x *SetupSide) GetPublic() bool {
 func (x *SetupSide) GetAllFiles() bool {
 	if x != nil {
 		return x.AllFiles
+	}
+	return false
+}
+
+func (x *SetupSide) GetShareChildren() bool {
+	if x != nil {
+		return x.ShareChildren
 	}
 	return false
 }
@@ -3898,7 +3907,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\acolumns\x18\x02 \x03(\v2\x1e.entente.admin.v1.SourceColumnR\acolumns\"8\n" +
 	"\fSourceColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05field\x18\x02 \x01(\tR\x05field\"\x84\x03\n" +
+	"\x05field\x18\x02 \x01(\tR\x05field\"\xab\x03\n" +
 	"\tSetupSide\x12\x1e\n" +
 	"\n" +
 	"connection\x18\x01 \x01(\tR\n" +
@@ -3913,7 +3922,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	" \x01(\tR\bexisting\x12\x14\n" +
 	"\x05label\x18\a \x01(\tR\x05label\x12\x16\n" +
 	"\x06public\x18\b \x01(\bR\x06public\x12\x1b\n" +
-	"\tall_files\x18\v \x01(\bR\ballFiles\x1a8\n" +
+	"\tall_files\x18\v \x01(\bR\ballFiles\x12%\n" +
+	"\x0eshare_children\x18\x0f \x01(\bR\rshareChildren\x1a8\n" +
 	"\n" +
 	"ScopeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
