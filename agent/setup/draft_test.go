@@ -92,8 +92,12 @@ func TestTicketBindingNeedsNoEdit(t *testing.T) {
 		{system: jirasim.Cloud(), name: jirasim.StrictProject, lines: []string{"done: [Resolved, Closed]"}},
 		{system: jirasim.TeamManaged(), name: jirasim.TeamManaged().Scope["project"], warning: `"priority" is not on the create and edit screens`},
 		{
-			system: azuredevopssim.Services(), name: azuredevopssim.AgileProject, scope: map[string]string{"type": "Bug"},
-			lines: []string{"description: Microsoft.VSTS.TCM.ReproSteps", "open: New", "in_progress: Active", "done: [Resolved, Closed]"},
+			system: azuredevopssim.Services(), name: azuredevopssim.AgileProject,
+			lines: []string{"open: New", "in_progress: [Active, Resolved]", "done: [Closed, Removed]"},
+		},
+		{
+			system: azuredevopssim.Services(), name: azuredevopssim.ScrumProject,
+			lines: []string{"open: [New, Approved, To Do]", "in_progress: [Committed, Open, In Progress]", "done: [Done, Closed, Removed]"},
 		},
 		{system: hubspotsim.Definition(), name: "76001", lines: []string{`scope: {pipeline: "76001"}`, `done: "76003"  # Settled`}},
 		{system: salesforcesim.Definition(), lines: []string{"in_progress: [Working, Escalated, On Hold]"}},

@@ -4,7 +4,8 @@
 //
 // A record's key is the work item's ID. Its fields have their reference names, such as
 // System.Title, and links to other work items are the fields parent, children, related,
-// predecessors and successors.
+// predecessors and successors. The type is the field System.WorkItemType, and the schema
+// has the fields and states of all types.
 //
 // Rare cases and quirks:
 //   - Services allows 200 throughput units in five minutes, and does not publish the cost of a call.
@@ -14,6 +15,8 @@
 // No recording confirms these assumptions:
 //   - the entries of the revision and link feeds, the recycle bin, $batch and service hooks
 //   - that editing or deleting a comment makes a revision, as the description states
+//   - that a work item stores and returns a field that its type lacks, as users report
+//   - that a change of type accepts any state of the new type, and finds the reason for it
 //   - the form of a mention in the renderedText of a comment
 //   - how HTML is rewritten and Markdown is escaped, and whether an empty file can be attached
 //   - Microsoft Entra ID, the rate limit headers, and any version of Server
@@ -45,8 +48,7 @@ type Options struct {
 
 // Scope selects the work items of an object.
 type Scope struct {
-	Project         string   `yaml:"project,required" doc:"name of the project"`
-	Type            string   `yaml:"type" doc:"work item type; default Issue"`
+	Project         string   `yaml:"project,required" doc:"name of the project; all its work items sync, except those for tests, code reviews and feedback"`
 	Area            string   `yaml:"area" doc:"area path, beginning with the project; includes the areas below it, and receives new work items"`
 	WIQL            string   `yaml:"wiql" doc:"WIQL condition that selects the work items, without ORDER BY"`
 	RestrictedAreas []string `yaml:"restricted_areas" doc:"area paths whose work items are confidential"`
@@ -153,11 +155,12 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	return c, nil
 }
 
-// object is the work items of one type in one project.
+// object is the work items of one project.
 type object struct {
 	*connection
 	scope Scope
 
+	roles    cache.Value[typeRoles]
 	metadata cache.Value[*metadata]
 	// states holds the work items that were last seen in the scope.
 	states cache.Map[int, itemState]
@@ -171,18 +174,16 @@ type object struct {
 // Object implements connectors.Connection.
 func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, error) {
 	if cfg.Type != "" && cfg.Type != "workitem" {
-		return nil, c.env.BadSetting("object", "the only object is workitem; scope.type selects the work item type")
+		return nil, c.env.BadSetting("object", "the only object is workitem, which has all types of work items")
 	}
 	s := connectors.Settings[Scope](cfg.Scope)
-	s.Type, s.Area = cmp.Or(s.Type, "Issue"), strings.Trim(s.Area, `\`)
+	s.Area = strings.Trim(s.Area, `\`)
 	outside := func(area string) bool {
 		return !isUnder(area, s.Project) || strings.ContainsFunc(area, unicode.IsControl)
 	}
 	switch {
 	case !isName(s.Project):
 		return nil, c.env.BadSetting("scope.project", "set the name of the project")
-	case !isName(s.Type):
-		return nil, c.env.BadSetting("scope.type", "set the name of a work item type, such as Bug")
 	case s.Area != "" && outside(s.Area):
 		return nil, c.env.BadSetting("scope.area", `an area path begins with the project: %s\Team`, s.Project)
 	case slices.ContainsFunc(s.RestrictedAreas, outside):
@@ -192,7 +193,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 		return nil, c.env.BadSetting("scope.wiql", "%v", err)
 	}
 	o := &object{connection: c, scope: s}
-	cache.SetTTL(metadataTTL, c.env.Now, &o.metadata, &o.states)
+	cache.SetTTL(metadataTTL, c.env.Now, &o.roles, &o.metadata, &o.states)
 	o.states.Max = 2000
 	return o, nil
 }

@@ -14,6 +14,7 @@ import (
 type patch struct {
 	index   int
 	request httpx.Request
+	state   string // to set after a create, or ""
 	item    *workItem
 	err     error
 }
@@ -27,6 +28,9 @@ type batchResponse struct {
 // sendPatches sets the outcome of each patch. $batch is not a transaction: each request
 // succeeds or fails by itself.
 func (o *object) sendPatches(ctx context.Context, patches []patch) {
+	if len(patches) == 0 {
+		return
+	}
 	if len(patches) == 1 {
 		p := &patches[0]
 		p.item, p.err = o.sendPatch(ctx, p.request)

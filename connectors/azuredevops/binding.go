@@ -1,9 +1,10 @@
 package azuredevops
 
-// ticketBinding maps the type Issue of the Basic process, which new projects have.
+// ticketBinding has the states of the Basic process, which new projects have, and the types of all four system processes.
+// The setup fits both to the project. A type that the project lacks is then written like the first row.
 const ticketBinding = `fields:
   title: System.Title
-  description: System.Description
+  description: description   # the repro steps of a bug
   status:
     field: System.State
     map: {open: To Do, in_progress: Doing, done: Done}
@@ -12,6 +13,16 @@ const ticketBinding = `fields:
     field: Microsoft.VSTS.Common.Priority
     map: {low: "4", normal: "3", high: "2", urgent: "1"}
     unmapped: hold
+  type:
+    field: System.WorkItemType
+    map:
+      feature: [User Story, Product Backlog Item, Requirement, Issue, Change Request]
+      task: [Task, Impediment, Review, Risk]
+      bug: Bug
+      question: {write: Task}
+      epic: [Epic, Feature]
+      subtask: {write: Task}
+    unmapped: keep
   assignee: {field: System.AssignedTo, match_by: email, unmapped: keep}
   labels: System.Tags
   due_date: Microsoft.VSTS.Scheduling.DueDate

@@ -124,8 +124,8 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 		e.Class = connectors.ClassConflict
 	case "TF200016": // must not look like a missing work item
 		e.Class, e.Field = connectors.ClassInvalid, "scope.project"
-	case "VS402323":
-		e.Class, e.Field = connectors.ClassInvalid, "scope.type"
+	case "VS402323": // the type does not exist
+		e.Class, e.Field = connectors.ClassInvalid, fieldType
 	case "TF401289": // no permission to create tags
 		e.Class, e.Field = connectors.ClassDenied, fieldTags
 	}

@@ -34,7 +34,7 @@ func TestSignInPageIsUnauthenticated(t *testing.T) {
 func TestRetryAfterOnSuccess(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	f := startFixture(t, simkit.Config{Quota: 12, Now: func() time.Time { return now }}) // one call in five minutes
-	_, err := openObject(t, f.env, defaultScope).Scan(t.Context(), connectors.Query{})
+	_, err := openObject(t, f.env, defaultScope).ListScopes(t.Context())
 	f.must(err)
 	f.env.Transport = handlerTransport{http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		response := httptest.NewRecorder()
@@ -44,9 +44,9 @@ func TestRetryAfterOnSuccess(t *testing.T) {
 		_, _ = response.Body.WriteTo(w)
 	})}
 	o := openObject(t, f.env, defaultScope)
-	_, err = o.Scan(t.Context(), connectors.Query{})
+	_, err = o.ListScopes(t.Context())
 	f.must(err)
-	_, err = o.Scan(t.Context(), connectors.Query{})
+	_, err = o.ListScopes(t.Context())
 	if e := f.wantError(err, connectors.ClassThrottled, ""); e.RetryAfter < 5*time.Minute || f.calls() != 2 {
 		t.Errorf("RetryAfter = %s, or the third call was sent", e.RetryAfter)
 	}

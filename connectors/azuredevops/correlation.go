@@ -38,7 +38,7 @@ func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key
 	}
 	var keys []connectors.Key
 	for after := 0; ; {
-		ids, err := o.queryIDs(ctx, o.scope.typeCondition()+" AND [System.CreatedBy] = @Me AND [System.HyperLinkCount] > 0", after, limit)
+		ids, err := o.queryIDs(ctx, o.scope.projectCondition()+" AND [System.CreatedBy] = @Me AND [System.HyperLinkCount] > 0", after, limit)
 		if err != nil {
 			return nil, err
 		}

@@ -29,6 +29,7 @@ func (n node) paths(prefix string) []string {
 
 // Discover implements connectors.Discoverer.
 func (o *object) Discover(ctx context.Context) (connectors.Schema, error) {
+	o.roles.Invalidate()
 	m, err := o.metadata.GetFresh(ctx, 0, o.loadMetadata)
 	if err != nil {
 		return connectors.Schema{}, err
@@ -44,7 +45,7 @@ func (o *object) Discover(ctx context.Context) (connectors.Schema, error) {
 	// project can make the calls that have the project in their path.
 	// https://learn.microsoft.com/azure/devops/extend/develop/public-project
 	s := table.Schema()
-	s.Public, err = anonymous.CanRead(ctx, o.env, o.getRequest("", o.wit("workitemtypes", o.scope.Type)), "name")
+	s.Public, err = anonymous.CanRead(ctx, o.env, o.getRequest("", o.wit("workitemtypes", m.types[0].Name)), "name")
 	return s, err
 }
 
@@ -53,7 +54,7 @@ func (o *object) Check(ctx context.Context) error {
 	if _, err := o.loadMetadata(ctx); err != nil {
 		return err
 	}
-	_, err := o.queryIDs(ctx, o.scope.condition(), 0, 1)
+	_, err := o.queryScope(ctx, "", 0, 1)
 	return withField(err, "scope")
 }
 

@@ -17,7 +17,7 @@ import (
 // standardTextFields returns the large text fields of Microsoft's processes.
 func standardTextFields() []string {
 	return []string{
-		"System.Description", "Microsoft.VSTS.TCM.ReproSteps", "Microsoft.VSTS.TCM.SystemInfo",
+		fieldDescription, fieldSystemDescription, fieldReproSteps, "Microsoft.VSTS.TCM.SystemInfo",
 		"Microsoft.VSTS.Common.AcceptanceCriteria", "Microsoft.VSTS.Common.Resolution",
 	}
 }
@@ -25,7 +25,7 @@ func standardTextFields() []string {
 // editableSystemFields returns the System fields that a user can set. The API does not
 // mark all others as read-only.
 func editableSystemFields() []string {
-	return []string{fieldArea, "System.AssignedTo", "System.Description", fieldIteration, fieldReason, fieldState, fieldTags, fieldTitle}
+	return []string{fieldArea, "System.AssignedTo", fieldSystemDescription, fieldIteration, fieldReason, fieldState, fieldTags, fieldTitle, fieldType}
 }
 
 // standardFields returns the editable fields of Microsoft's processes. Capabilities must
@@ -49,11 +49,11 @@ func isComputed(name string) bool {
 	return strings.HasPrefix(name, "System.") && !slices.Contains(editableSystemFields(), name) || strings.HasPrefix(name, "WEF_")
 }
 
-// metadata describes the object's work item type.
+// metadata describes the work item types that sync.
 type metadata struct {
-	fields   schema.Table // without links
-	workflow connectors.Workflow
-	selfID   string
+	types  []itemType   // not empty; the first is the default for a create
+	fields schema.Table // of all types, without links
+	selfID string
 }
 
 // fieldDefinition is a field of the organization.
@@ -79,74 +79,74 @@ func (o *object) loadMetadata(ctx context.Context) (*metadata, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := o.getRequest("list the fields of the type", o.wit("workitemtypes", o.scope.Type, "fields"), "$expand", "allowedValues")
-	usages, err := list[fieldUsage](ctx, o.connection, r)
+	types, err := o.loadTypes(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var itemType struct {
-		ReferenceName string
-		States        []state
-		Transitions   map[string][]struct{ To string }
-	}
-	if _, err := o.JSON(ctx, o.getRequest("read the type", o.wit("workitemtypes", o.scope.Type)), &itemType); err != nil {
-		return nil, err
-	}
-	m := &metadata{selfID: selfID, workflow: connectors.Workflow{}}
-	for from, transitions := range itemType.Transitions {
-		for _, t := range transitions {
-			if from != "" && t.To != from {
-				m.workflow[from] = append(m.workflow[from], t.To)
-			}
+	m := &metadata{types: types, selfID: selfID}
+	for _, d := range definitions {
+		if usage, used := combinedUsage(types, d.ReferenceName); used && !isOmitted(d.ReferenceName) {
+			m.fields = append(m.fields, newField(d, usage, o.format))
 		}
 	}
-	var initial string
-	for _, t := range itemType.Transitions[""] {
-		initial = t.To
-	}
-	for _, usage := range usages {
-		i := slices.IndexFunc(definitions, func(d fieldDefinition) bool { return d.ReferenceName == usage.ReferenceName })
-		if i >= 0 && !isOmitted(usage.ReferenceName) {
-			m.fields = append(m.fields, newField(definitions[i], usage, o.format))
-		}
-	}
+	description := newField(fieldDefinition{ReferenceName: fieldDescription, Name: "Description or repro steps", Type: "html"}, fieldUsage{}, o.format)
+	description.Custom = false
+	m.fields = append(m.fields, description)
 	for i := range m.fields {
 		switch f := &m.fields[i].FieldSchema; f.Name {
+		case fieldType:
+			f.Kind, f.ReadOnly, f.MaxLength, f.Syntax = connectors.FieldEnum, false, 0, connectors.Syntax{}
+			enabled := lists.Without(types, func(t itemType) bool { return t.IsDisabled })
+			f.Values = lists.Map(enabled, func(t itemType) string { return t.Name })
 		case fieldState:
-			f.Categories = stateCategories(itemType.States, initial)
+			f.Categories = stateCategories(types)
 		case "Microsoft.VSTS.Common.Priority":
 			f.Categories = category.Priorities(f, category.HighestFirst)
-		case "Microsoft.VSTS.TCM.ReproSteps":
-			// In every process, the form of a bug shows this field and hides the description.
-			if strings.EqualFold(o.scope.Type, "Bug") || strings.HasSuffix(itemType.ReferenceName, ".Bug") {
-				f.Replaces = "System.Description"
-			}
 		}
 	}
 	return m, nil
 }
 
-// state is a state of a work item type.
-type state struct{ Name, Category string }
+// combinedUsage returns how the types use a field together. It allows the values that any type allows, and is
+// required only if every type requires it and has no default. used is false if no type has the field.
+func combinedUsage(types []itemType, field string) (combined fieldUsage, used bool) {
+	combined.AlwaysRequired = true
+	isFree := false
+	for _, t := range types {
+		usage := t.usage(field)
+		combined.AlwaysRequired = combined.AlwaysRequired && (t.IsDisabled || usage.AlwaysRequired && usage.DefaultValue == nil)
+		if usage.ReferenceName == "" {
+			continue
+		}
+		used, isFree = true, isFree || len(usage.AllowedValues) == 0
+		for _, v := range usage.AllowedValues {
+			if !slices.Contains(combined.AllowedValues, any(fmt.Sprint(v))) {
+				combined.AllowedValues = append(combined.AllowedValues, fmt.Sprint(v))
+			}
+		}
+	}
+	if isFree {
+		combined.AllowedValues = nil
+	}
+	return combined, used
+}
 
-// stateCategories groups the states of a type.
-// https://learn.microsoft.com/azure/devops/boards/work-items/workflow-and-state-categories
-func stateCategories(states []state, initial string) map[connectors.Category][]string {
-	known := map[string]connectors.Category{
-		"Proposed": connectors.CategoryOpen, "InProgress": connectors.CategoryInProgress, "Resolved": connectors.CategoryDone,
-		"Completed": connectors.CategoryDone, "Removed": connectors.CategoryCanceled,
+// metadataWith returns the metadata for a write. It loads them again, within limits, if they lack a name that the write has.
+func (o *object) metadataWith(ctx context.Context, isKnown func(*metadata) bool) (*metadata, error) {
+	maxAge := metadataTTL
+	if m := o.metadata.Peek(); m != nil && !isKnown(m) {
+		maxAge = metadataRetry
 	}
-	all := make([]category.Status, len(states))
-	for i, s := range states {
-		// As in a service desk, the partner resolves an item, and its own team verifies and closes it.
-		all[i] = category.Status{Value: s.Name, Known: known[s.Category], Initial: s.Name == initial && s.Category == "Proposed", Avoid: s.Category == "Completed"}
+	m, err := o.metadata.GetFresh(ctx, maxAge, o.loadMetadata)
+	if err != nil {
+		return nil, connectors.NotWritten(err)
 	}
-	return category.Statuses(all)
+	return m, nil
 }
 
 // isOmitted reports whether a field is left out because responses do not reliably include it.
 func isOmitted(name string) bool {
-	kept := []string{fieldChangedBy, fieldChangedDate, fieldCreatedBy, fieldCreatedDate, fieldProject, fieldType, "System.BoardColumn", "System.BoardLane"}
+	kept := []string{fieldChangedBy, fieldChangedDate, fieldCreatedBy, fieldCreatedDate, fieldProject, "System.BoardColumn", "System.BoardLane"}
 	return isComputed(name) && !slices.Contains(kept, name)
 }
 
@@ -157,7 +157,7 @@ func newField(d fieldDefinition, usage fieldUsage, format connectors.TextFormat)
 		Custom: !strings.HasPrefix(name, "System.") && !strings.HasPrefix(name, "Microsoft.VSTS."),
 	}}
 	// Of the System fields only the title has no default.
-	f.Required = name == fieldTitle || usage.AlwaysRequired && usage.DefaultValue == nil && !strings.HasPrefix(name, "System.")
+	f.Required = name == fieldTitle || usage.AlwaysRequired && !strings.HasPrefix(name, "System.")
 	switch {
 	case name == fieldTags:
 		f.Kind, f.Codec = connectors.FieldSet, schema.Codec{Decode: decodeTags, Encode: encodeTags}

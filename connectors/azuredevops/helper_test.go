@@ -14,7 +14,7 @@ import (
 type values = map[string]value.Value
 
 const (
-	description  = "System.Description"
+	description  = fieldDescription
 	webArea      = azuredevopssim.Project + `\Web`
 	securityArea = azuredevopssim.Project + `\Security`
 )
@@ -71,7 +71,7 @@ var defaultScope = Scope{Project: azuredevopssim.Project}
 func newFixture(t *testing.T, scope Scope) *fixture {
 	f := startFixture(t, simkit.Config{Quota: -1})
 	f.env.Transport = handlerTransport{validated(t, f.sim)}
-	f.sync, f.alice = openObject(t, f.env, scope), f.user(Options{}, Scope{Project: scope.Project, Type: scope.Type})
+	f.sync, f.alice = openObject(t, f.env, scope), f.user(Options{}, Scope{Project: scope.Project})
 	return f
 }
 

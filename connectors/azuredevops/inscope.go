@@ -16,6 +16,6 @@ func (o *object) InScope(ctx context.Context, keys []connectors.Key) ([]connecto
 	if len(ids) == 0 {
 		return nil, nil
 	}
-	matches, err := o.queryIDs(ctx, o.scope.condition()+" AND [System.Id] IN ("+strings.Join(ids, ", ")+")", 0, len(ids))
+	matches, err := o.queryScope(ctx, " AND [System.Id] IN ("+strings.Join(ids, ", ")+")", 0, len(ids))
 	return lists.Map(matches, keyOf), err
 }

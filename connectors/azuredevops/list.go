@@ -36,7 +36,7 @@ func inRange(q connectors.Query) (condition string) {
 // It also serves listings of the past.
 func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
 	return cursor.Advance(o.env.Name, scanCursorVersion, q, func(position *struct{ After int }, page *connectors.Page) error {
-		ids, err := o.queryIDs(ctx, o.scope.condition()+inRange(q), position.After, q.PageSize(pageSize))
+		ids, err := o.queryScope(ctx, inRange(q), position.After, q.PageSize(pageSize))
 		if err != nil {
 			return err
 		}
@@ -84,7 +84,7 @@ func (o *object) itemsOf(ctx context.Context, q connectors.Query, revisions []*w
 	for i, w := range revisions {
 		sel := connectors.Selection{Fields: []string{}}
 		for _, f := range m.fields {
-			if q.Summarizes(f.FieldSchema) && (!isComputed(f.Name) || w.Fields[f.Name] != nil) {
+			if f.Name != fieldDescription && q.Summarizes(f.FieldSchema) && (!isComputed(f.Name) || w.Fields[f.Name] != nil) {
 				sel.Fields = append(sel.Fields, f.Name)
 			}
 		}
@@ -167,7 +167,11 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 // changedRevisions reads one batch of revisions with all their fields, from which the
 // reads that follow take the history.
 func (o *object) changedRevisions(ctx context.Context, q connectors.Query, from feedPosition) (items []connectors.Item, next string, more bool, err error) {
-	r := o.getRequest("list revisions", o.wit("reporting", "workitemrevisions"), "types", o.scope.Type,
+	f, err := o.filter(ctx)
+	if err != nil {
+		return nil, "", false, err
+	}
+	r := o.getRequest("list revisions", o.wit("reporting", "workitemrevisions"),
 		"continuationToken", from.Revisions, "startDateTime", from.start(from.Revisions),
 		"includeDeleted", "true", "includeIdentityRef", "true", "$expand", "fields", "$maxPageSize", strconv.Itoa(q.PageSize(pageSize)))
 	b, err := readFeed[httpx.Partial[*workItem]](ctx, o.connection, r)
@@ -179,7 +183,7 @@ func (o *object) changedRevisions(ctx context.Context, q connectors.Query, from 
 	for _, revision := range b.Values {
 		w := revision.Value
 		if revision.Damaged && w.ID > 0 {
-			if w.Fields == nil || o.scope.matches(w) {
+			if w.Fields == nil || f.matches(w) {
 				damaged = append(damaged, connectors.Item{Key: keyOf(w.ID)})
 			}
 			continue
@@ -187,7 +191,7 @@ func (o *object) changedRevisions(ctx context.Context, q connectors.Query, from 
 		if !w.isValid() {
 			return nil, "", false, o.incomplete(r, "fields")
 		}
-		if o.scope.matches(w) {
+		if f.matches(w) {
 			o.timelines.observe(w)
 		}
 		latest = append(slices.DeleteFunc(latest, func(earlier *workItem) bool { return earlier.ID == w.ID }), w)
@@ -198,7 +202,7 @@ func (o *object) changedRevisions(ctx context.Context, q connectors.Query, from 
 		more = more && !slices.ContainsFunc(latest, isLater)
 		latest = slices.DeleteFunc(latest, isLater)
 	}
-	items, err = o.listRevisions(ctx, q, latest, !b.IsLastBatch)
+	items, err = o.listRevisions(ctx, q, f, latest, !b.IsLastBatch)
 	return append(items, damaged...), b.ContinuationToken, more, err
 }
 
@@ -206,19 +210,19 @@ func isDeleted(w *workItem) bool { return w.Fields[fieldDeleted] == true }
 
 // listRevisions converts the latest revisions of a batch. While the feed is behind, it
 // leaves out the work items that a later batch lists, whose history is complete only then.
-func (o *object) listRevisions(ctx context.Context, q connectors.Query, revisions []*workItem, behind bool) ([]connectors.Item, error) {
+func (o *object) listRevisions(ctx context.Context, q connectors.Query, f filter, revisions []*workItem, behind bool) ([]connectors.Item, error) {
 	var items []connectors.Item
 	revs := map[int]int{}
 	var ids []int
 	for _, w := range revisions {
-		if isDeleted(w) && o.scope.matches(w) {
+		if isDeleted(w) && f.matches(w) {
 			selfID, err := o.selfID(ctx)
 			if err != nil {
 				return nil, err
 			}
 			by := identityOf(w.Fields[fieldChangedBy]).actor(selfID)
 			items = append(items, connectors.Item{Key: keyOf(w.ID), Deleted: &connectors.Tombstone{At: w.time(fieldChangedDate), By: by}})
-		} else if o.scope.matches(w) {
+		} else if f.matches(w) {
 			ids, revs[w.ID] = append(ids, w.ID), w.Rev
 		}
 	}

@@ -13,7 +13,7 @@ import (
 func TestListScopes(t *testing.T) {
 	f := startFixture(t, simkit.Config{Quota: -1})
 	got, err := openObject(t, f.env, defaultScope).ListScopes(t.Context())
-	if want := map[string]string{azuredevopssim.Project: "", azuredevopssim.AgileProject: ""}; err != nil || !maps.Equal(got, want) {
+	if want := map[string]string{azuredevopssim.Project: "", azuredevopssim.AgileProject: "", azuredevopssim.ScrumProject: ""}; err != nil || !maps.Equal(got, want) {
 		t.Errorf("ListScopes = %v, %v; want %v", got, err, want)
 	}
 

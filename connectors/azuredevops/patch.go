@@ -30,19 +30,24 @@ type itemState struct {
 	rev     int
 	filled  []string // the fields that have a value
 	formats map[string]string
+
+	typeName, state string
 }
 
 func stateOf(w *workItem) itemState {
-	return itemState{w.Rev, slices.DeleteFunc(slices.Collect(maps.Keys(w.Fields)), isComputed), w.MultilineFieldsFormat}
+	return itemState{
+		rev: w.Rev, filled: slices.DeleteFunc(slices.Collect(maps.Keys(w.Fields)), isComputed), formats: w.MultilineFieldsFormat,
+		typeName: w.text(fieldType), state: w.text(fieldState),
+	}
 }
 
 const quietParameter = "suppressNotifications"
 
-// patchRequest returns the call that creates a work item or changes w.Key.
+// patchRequest returns the call that changes w.Key, or creates a work item of the type in w.Fields.
 func (o *object) patchRequest(w connectors.Write, ops []operation) httpx.Request {
 	r := o.request("update work item "+string(w.Key), http.MethodPatch, o.wit("workitems", string(w.Key)), "$expand", "relations")
 	if w.Kind == connectors.WriteCreate {
-		r.Op, r.Method, r.Path = "create a work item", http.MethodPost, o.wit("workitems", "$"+o.scope.Type)
+		r.Op, r.Method, r.Path = "create a work item", http.MethodPost, o.wit("workitems", "$"+w.Fields[fieldType].AsText())
 	}
 	if w.Quiet && !o.mustNotify.Load() {
 		r.Query.Set(quietParameter, "true")
@@ -54,7 +59,22 @@ func (o *object) patchRequest(w connectors.Write, ops []operation) httpx.Request
 	return r
 }
 
-// operations converts a create or an update. A create has the zero state and no relations.
+// updateOperations converts an update of a work item that was just read.
+func (o *object) updateOperations(ctx context.Context, w connectors.Write, item *workItem) ([]operation, error) {
+	fitted := w
+	var err error
+	if fitted.Fields, err = o.fitToType(ctx, w, stateOf(item)); err != nil {
+		return nil, err
+	}
+	ops, err := o.operations(ctx, fitted, stateOf(item), item.Relations)
+	if err != nil {
+		return nil, err
+	}
+	more, err := o.descriptionOperations(ctx, w, item)
+	return append(ops, more...), err
+}
+
+// operations converts a create or an update whose fields are those of fitToType. A create has the zero state and no relations.
 func (o *object) operations(ctx context.Context, w connectors.Write, state itemState, relations []relation) ([]operation, error) {
 	for name := range w.Deltas {
 		if !slices.Contains(o.Capabilities().Deltas, name) {
@@ -67,7 +87,7 @@ func (o *object) operations(ctx context.Context, w connectors.Write, state itemS
 	}
 	var ops []operation
 	for _, name := range lists.SortedKeys(w.Fields) {
-		if isLinkField(name) {
+		if isLinkField(name) || name == fieldType && w.Kind == connectors.WriteCreate { // the type is in the path of a create
 			continue
 		}
 		f, err := o.writableField(ctx, name)
@@ -96,20 +116,17 @@ func (o *object) operations(ctx context.Context, w connectors.Write, state itemS
 }
 
 func (o *object) writableField(ctx context.Context, name string) (schema.Field, error) {
-	maxAge := metadataTTL
-	if m := o.metadata.Peek(); m != nil {
-		if _, known := m.fields.Lookup(name); !known {
-			maxAge = metadataRetry
-		}
-	}
-	m, err := o.metadata.GetFresh(ctx, maxAge, o.loadMetadata)
+	m, err := o.metadataWith(ctx, func(m *metadata) bool {
+		_, known := m.fields.Lookup(name)
+		return known
+	})
 	if err != nil {
-		return schema.Field{}, connectors.NotWritten(err)
+		return schema.Field{}, err
 	}
 	f, ok := m.fields.Lookup(name)
 	switch {
 	case !ok:
-		return f, o.Invalid(name, "the work item type has no such field")
+		return f, o.Invalid(name, "no work item type of the project has this field")
 	case f.ReadOnly:
 		return f, o.Invalid(name, "the field is read-only")
 	}

@@ -3,7 +3,6 @@ package azuredevops
 import (
 	"context"
 	"fmt"
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -74,7 +73,7 @@ func (o *object) readChunk(ctx context.Context, keys []connectors.Key, sel conne
 	}
 	results := batch.Records{}
 	for _, w := range visible { // replaced below for those in scope
-		results[keyOf(w.ID)] = connectors.ReadResult{Err: connectors.MovedOut(o.env.Name, fmt.Sprint("read work item ", w.ID), "outside the synced project, area, type or query")}
+		results[keyOf(w.ID)] = connectors.ReadResult{Err: connectors.MovedOut(o.env.Name, fmt.Sprint("read work item ", w.ID), "outside the synced project, area or query, or of a type that never syncs")}
 	}
 	for _, w := range items {
 		o.states.Put(w.ID, stateOf(w))
@@ -99,8 +98,12 @@ func (o *object) readDeleted(ctx context.Context, id int) (connectors.Record, er
 	if err != nil && !httpx.IsHidden(err) {
 		return connectors.Record{}, err
 	}
+	f, err := o.filter(ctx)
+	if err != nil {
+		return connectors.Record{}, err
+	}
 	w := entry.Resource
-	if !w.isValid() || !o.scope.matches(w) {
+	if !w.isValid() || !f.matches(w) {
 		return connectors.Record{}, o.notFound(fmt.Sprint("work item ", id))
 	}
 	return connectors.Record{
@@ -121,19 +124,20 @@ func (o *object) record(ctx context.Context, w *workItem, sel connectors.Selecti
 		Key: keyOf(w.ID), URL: fmt.Sprint(o.webURL(), "/edit/", w.ID), Revision: w.revision(),
 		Created: w.time(fieldCreatedDate), Updated: w.time(fieldChangedDate), CreatedBy: identityOf(w.Fields[fieldCreatedBy]).actor(m.selfID),
 		Restricted: slices.ContainsFunc(o.scope.RestrictedAreas, func(area string) bool { return isUnder(w.text(fieldArea), area) }),
-		Workflows:  map[string]connectors.Workflow{fieldState: maps.Clone(m.workflow)},
+		Workflows:  map[string]connectors.Workflow{fieldState: m.typeNamed(w.text(fieldType)).workflow()},
 	}
 	if rec.CreatedBy.Self { // a user's copy of a work item has its hyperlinks too
 		rec.Correlation = correlationOf(w)
-	}
-	if rec.Fields, rec.People, err = o.readFields(w, m, sel); err != nil {
-		return connectors.Record{}, err
 	}
 	t, err := o.timelineOf(ctx, w)
 	if err != nil {
 		return connectors.Record{}, err
 	}
-	if rec.History, err = o.history(t, m, w); err != nil {
+	described, history, _ := m.withDescription(w, t)
+	if rec.Fields, rec.People, err = o.readFields(described, m, sel); err != nil {
+		return connectors.Record{}, err
+	}
+	if rec.History, err = o.history(history, m, described); err != nil {
 		return connectors.Record{}, err
 	}
 	if sel.HasCollection(connectors.Comments) {

@@ -69,7 +69,7 @@ func TestLongHistoryAndDiscussionArePaged(t *testing.T) {
 }
 
 func TestDiscoverCustomFieldsAndPaths(t *testing.T) {
-	f := newFixture(t, Scope{Project: azuredevopssim.AgileProject, Type: "User Story"})
+	f := newFixture(t, agileScope)
 	schema, err := f.sync.Discover(t.Context())
 	f.must(err)
 	got := map[string]string{}
@@ -94,18 +94,18 @@ func TestDiscoverCustomFieldsAndPaths(t *testing.T) {
 	}
 }
 
-func TestScopeByTypeAndWIQL(t *testing.T) {
+func TestScopeByWIQL(t *testing.T) {
 	f := newFixture(t, Scope{
 		Project: azuredevopssim.Project, WIQL: "[System.Tags] CONTAINS 'acme' OR [System.Title] = 'x)'", RestrictedAreas: []string{securityArea},
 	})
 	tagged := values{fieldTitle: value.Text("a"), fieldTags: connectors.SetOf([]string{"acme"}), fieldArea: value.Text(securityArea)}
 	inside := f.write(f.alice, create(tagged))
 	untagged := f.write(f.alice, create(titled("b")))
-	task := f.write(f.user(Options{}, Scope{Project: azuredevopssim.Project, Type: "Task"}), create(titled("x)")))
+	foreign := f.write(f.user(Options{}, agileScope), create(titled("x)")))
 	if items := f.changes(&connectors.Query{}); len(items) != 1 || items[inside].Key == "" || !f.read(inside).Restricted {
 		t.Errorf("listed %v, want only the restricted record %s", items, inside)
 	}
-	for _, key := range []connectors.Key{untagged, task} {
+	for _, key := range []connectors.Key{untagged, foreign} {
 		w := update(key, titled("c"))
 		w.IfRevision = "1"
 		f.wantError(connectors.WriteOne(t.Context(), f.sync, w).Err, connectors.ClassNotFound, "")

@@ -39,7 +39,7 @@ type subscription struct {
 }
 
 // RegisterWebhook implements connectors.WebhookRegistrar with one subscription per event
-// for the project and type. It replaces existing ones, which renews their secret and
+// for the project. It replaces existing ones, which renews their secret and
 // enables those that Azure DevOps disabled after failures.
 func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (time.Time, error) {
 	if w.Secret.IsZero() || strings.ContainsAny(w.Secret.Reveal(), "\r\n") {
@@ -52,7 +52,7 @@ func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (tim
 	for _, event := range hookEvents() {
 		s := subscription{
 			Status: "enabled", PublisherID: "tfs", EventType: event, ResourceVersion: "1.0", ConsumerID: "webHooks", ConsumerActionID: "httpRequest",
-			PublisherInputs: map[string]string{"projectId": projectID, "workItemType": o.scope.Type}, ConsumerInputs: consumerInputs(w),
+			PublisherInputs: map[string]string{"projectId": projectID}, ConsumerInputs: consumerInputs(w),
 		}
 		r := o.request("create a service hook", http.MethodPost, subscriptionsPath)
 		if i := slices.IndexFunc(existing, func(old subscription) bool { return old.EventType == event }); i >= 0 {
@@ -77,7 +77,7 @@ func (o *object) findSubscriptions(ctx context.Context, address string) (string,
 	r := o.getRequest("list service hooks", subscriptionsPath, "publisherId", "tfs", "consumerId", "webHooks")
 	all, err := list[subscription](ctx, o.connection, r)
 	return projectID, slices.DeleteFunc(all, func(s subscription) bool {
-		return s.ConsumerInputs["url"] != address || s.PublisherInputs["projectId"] != projectID || s.PublisherInputs["workItemType"] != o.scope.Type
+		return s.ConsumerInputs["url"] != address || s.PublisherInputs["projectId"] != projectID
 	}), err
 }
 
@@ -156,4 +156,4 @@ func (o *object) UnregisterWebhook(ctx context.Context, address string) error {
 }
 
 // WebhookScope implements connectors.WebhookRegistrar.
-func (o *object) WebhookScope() string { return o.scope.Project + "/" + o.scope.Type }
+func (o *object) WebhookScope() string { return o.scope.Project }

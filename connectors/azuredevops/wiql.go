@@ -44,23 +44,35 @@ func isUnder(path, root string) bool {
 	return strings.HasPrefix(strings.ToLower(path)+`\`, strings.ToLower(root)+`\`)
 }
 
+// filter is a scope together with the types that it leaves out.
+type filter struct {
+	Scope
+	excluded []string
+}
+
+func (o *object) filter(ctx context.Context) (filter, error) {
+	roles, err := o.roles.Get(ctx, o.loadRoles)
+	return filter{o.scope, roles.excluded}, err
+}
+
 // matches reports whether a revision is in the scope, apart from Scope.WIQL.
-func (s Scope) matches(w *workItem) bool {
-	return strings.EqualFold(w.text(fieldProject), s.Project) && strings.EqualFold(w.text(fieldType), s.Type) &&
-		(s.Area == "" || isUnder(w.text(fieldArea), s.Area))
+func (f filter) matches(w *workItem) bool {
+	return strings.EqualFold(w.text(fieldProject), f.Project) && !slices.Contains(f.excluded, w.text(fieldType)) &&
+		(f.Area == "" || isUnder(w.text(fieldArea), f.Area))
 }
 
-func (s Scope) typeCondition() string {
-	return "[System.TeamProject] = " + quote(s.Project) + " AND [System.WorkItemType] = " + quote(s.Type)
-}
+func (s Scope) projectCondition() string { return "[System.TeamProject] = " + quote(s.Project) }
 
-func (s Scope) condition() string {
-	wiql := s.typeCondition()
-	if s.Area != "" {
-		wiql += " AND [System.AreaPath] UNDER " + quote(s.Area)
+func (f filter) condition() string {
+	wiql := f.projectCondition()
+	if len(f.excluded) > 0 {
+		wiql += " AND [System.WorkItemType] NOT IN (" + strings.Join(lists.Map(f.excluded, quote), ", ") + ")"
 	}
-	if s.WIQL != "" {
-		wiql += " AND (" + s.WIQL + ")"
+	if f.Area != "" {
+		wiql += " AND [System.AreaPath] UNDER " + quote(f.Area)
+	}
+	if f.WIQL != "" {
+		wiql += " AND (" + f.WIQL + ")"
 	}
 	return wiql
 }
@@ -80,6 +92,15 @@ func (o *object) withScope(ctx context.Context, fields map[string]value.Value) (
 		}
 	}
 	return fields, nil
+}
+
+// queryScope is queryIDs for the work items of the scope. more is empty, or further conditions that begin with AND.
+func (o *object) queryScope(ctx context.Context, more string, after, limit int) ([]int, error) {
+	f, err := o.filter(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return o.queryIDs(ctx, f.condition()+more, after, limit)
 }
 
 // queryIDs returns, in order, up to limit IDs above after that meet a condition.
@@ -104,12 +125,16 @@ func (o *object) queryIDs(ctx context.Context, wiql string, after, limit int) ([
 
 // inScope returns the items that are in the scope. It takes at most pageSize items.
 func (o *object) inScope(ctx context.Context, items []*workItem) ([]*workItem, error) {
-	items = lists.Filter(items, o.scope.matches)
+	f, err := o.filter(ctx)
+	if err != nil {
+		return nil, err
+	}
+	items = lists.Filter(items, f.matches)
 	if o.scope.WIQL == "" || len(items) == 0 {
 		return items, nil
 	}
 	ids := lists.Map(items, func(w *workItem) string { return strconv.Itoa(w.ID) })
-	found, err := o.queryIDs(ctx, o.scope.condition()+" AND [System.Id] IN ("+strings.Join(ids, ", ")+")", 0, len(ids))
+	found, err := o.queryIDs(ctx, f.condition()+" AND [System.Id] IN ("+strings.Join(ids, ", ")+")", 0, len(ids))
 	if err != nil {
 		return nil, withField(err, "scope.wiql")
 	}

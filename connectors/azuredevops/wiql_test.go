@@ -30,7 +30,7 @@ func FuzzWIQL(f *testing.F) {
 			}
 			x.use(func(o *azuredevopssim.Organization) {
 				if q := o.LastQuery; q != nil {
-					if q.Operator != "AND" || q.Operands[0].Field != fieldProject || q.Operands[1].Field != fieldType {
+					if q.Operator != "AND" || q.Operands[0].Field != fieldProject {
 						t.Fatalf("the query left its scope: %+v", q)
 					}
 					operands = q.Operands
@@ -41,9 +41,9 @@ func FuzzWIQL(f *testing.F) {
 		}
 		scan := func(o *object) { _, _ = o.Scan(t.Context(), connectors.Query{}) }
 
-		got := parsed(Scope{Project: azuredevopssim.Project, Type: text, Area: webArea + `\` + text + "x"}, scan)
-		if isName(text) && utf8.ValidString(text) && len(text) < 1000 && (len(got) != 4 || got[1].Values[0] != text || got[2].Values[0] != webArea+`\`+text+"x") {
-			t.Errorf("the type and the area were not parsed as literals: %+v", got)
+		got := parsed(Scope{Project: azuredevopssim.Project, Area: webArea + `\` + text + "x"}, scan)
+		if isName(text) && utf8.ValidString(text) && len(text) < 1000 && (len(got) != 4 || got[2].Values[0] != webArea+`\`+text+"x") {
+			t.Errorf("the area was not parsed as a literal: %+v", got)
 		}
 		if got := parsed(Scope{Project: azuredevopssim.Project, WIQL: text}, scan); got != nil && text != "" && len(got) != 4 {
 			t.Errorf("the condition left its parentheses: %+v", got)

@@ -23,62 +23,106 @@ func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.
 	results := make([]connectors.WriteResult, len(ws))
 	var patches []patch
 	for i, w := range ws {
-		ops, ready, err := o.prepare(ctx, w)
+		p, err := o.prepare(ctx, w)
 		switch {
 		case err != nil:
 			results[i].Err = err
-		case ready:
-			patches = append(patches, patch{index: i, request: o.patchRequest(w, ops)})
+		case p != nil:
+			p.index = i
+			patches = append(patches, *p)
 		default:
 			results[i] = o.writeOne(ctx, w)
 		}
 	}
 	for chunk := range slices.Chunk(patches, writeBatch) {
 		o.sendPatches(ctx, chunk)
+		var transitions []patch
 		for _, p := range chunk {
-			results[p.index] = o.result(ctx, ws[p.index], p.item, p.err)
+			w := ws[p.index]
+			if p.err != nil || p.state == "" {
+				results[p.index] = o.result(ctx, w, p.item, p.err)
+				continue
+			}
+			// If the state cannot be set, the create has still succeeded. The agent then reads the work item and writes the state again.
+			results[p.index].Key = keyOf(p.item.ID)
+			o.timelines.observe(p.item)
+			update := connectors.Write{Kind: connectors.WriteUpdate, Key: keyOf(p.item.ID), Quiet: w.Quiet}
+			ops := []operation{testRev(p.item.Rev), {"add", "/fields/" + fieldState, p.state}}
+			transitions = append(transitions, patch{index: p.index, request: o.patchRequest(update, ops)})
+		}
+		o.sendPatches(ctx, transitions)
+		for _, p := range transitions {
+			if p.err == nil {
+				results[p.index] = o.result(ctx, ws[p.index], p.item, nil)
+			}
 		}
 	}
 	return results
 }
 
-// prepare returns the patch of a write if it can be built without a read. That holds for
+// prepare returns the patch of a write if it can be built without a read, and otherwise nil. That holds for
 // an update of a revision that was seen in the scope: the test of /rev then also proves
 // that the work item is still there.
-func (o *object) prepare(ctx context.Context, w connectors.Write) (ops []operation, ready bool, err error) {
+func (o *object) prepare(ctx context.Context, w connectors.Write) (*patch, error) {
 	if w.Kind == connectors.WriteCreate {
-		if w.Correlation != "" && !schema.IsCorrelation(w.Correlation) {
-			return nil, false, o.Invalid("", "the correlation key must be 32 hex digits")
-		}
-		if w.Fields, err = o.withScope(ctx, w.Fields); err != nil {
-			return nil, false, connectors.NotWritten(err)
-		}
-		if ops, err = o.operations(ctx, w, itemState{}, nil); err != nil {
-			return nil, false, err
-		}
-		if w.Correlation != "" {
-			ops = append(ops, o.correlationOperation(w.Correlation))
-		}
-		if len(ops) == 0 {
-			return nil, false, o.Invalid(fieldTitle, "a work item needs a title")
-		}
-		return ops, true, nil
+		return o.prepareCreate(ctx, w)
 	}
 	state := o.states.Peek(idOf(w.Key))
-	if w.Kind != connectors.WriteUpdate || state.rev == 0 || state.rev != revOf(w.IfRevision) || len(linksOf(w)) > 0 {
-		return nil, false, nil
+	if w.Kind != connectors.WriteUpdate || state.rev == 0 || state.rev != revOf(w.IfRevision) || len(linksOf(w)) > 0 || needsDescription(w) {
+		return nil, nil
 	}
-	if ops, err = o.operations(ctx, w, state, nil); err != nil {
-		return nil, false, err
+	var err error
+	if w.Fields, err = o.fitToType(ctx, w, state); err != nil {
+		return nil, err
 	}
-	return append([]operation{testRev(state.rev)}, ops...), len(ops) > 0, nil
+	ops, err := o.operations(ctx, w, state, nil)
+	if err != nil {
+		return nil, err
+	}
+	if len(ops) == 0 {
+		return nil, nil
+	}
+	return &patch{request: o.patchRequest(w, append([]operation{testRev(state.rev)}, ops...))}, nil
+}
+
+// prepareCreate returns the patch of a create. A work item begins in its type's initial state, so any other state
+// is left for a second patch.
+func (o *object) prepareCreate(ctx context.Context, w connectors.Write) (*patch, error) {
+	if w.Correlation != "" && !schema.IsCorrelation(w.Correlation) {
+		return nil, o.Invalid("", "the correlation key must be 32 hex digits")
+	}
+	var err error
+	if w.Fields, err = o.withScope(ctx, w.Fields); err != nil {
+		return nil, connectors.NotWritten(err)
+	}
+	if w.Fields, err = o.fitToType(ctx, w, itemState{}); err != nil {
+		return nil, err
+	}
+	var p patch
+	t := o.metadata.Peek().typeNamed(w.Fields[fieldType].AsText()) // fitToType has loaded the metadata
+	if s := t.stateNamed(w.Fields[fieldState].AsText()); s.Name != "" && s.Name != t.initialState() {
+		p.state = s.Name
+		delete(w.Fields, fieldState)
+	}
+	ops, err := o.operations(ctx, w, itemState{}, nil)
+	if err != nil {
+		return nil, err
+	}
+	if w.Correlation != "" {
+		ops = append(ops, o.correlationOperation(w.Correlation))
+	}
+	if len(ops) == 0 {
+		return nil, o.Invalid(fieldTitle, "a work item needs a title")
+	}
+	p.request = o.patchRequest(w, ops)
+	return &p, nil
 }
 
 func (o *object) writeOne(ctx context.Context, w connectors.Write) connectors.WriteResult {
 	switch {
 	case w.Kind == connectors.WriteUpdate:
 		item, err := o.modify(ctx, w, func(item *workItem) ([]operation, error) {
-			return o.operations(ctx, w, stateOf(item), item.Relations)
+			return o.updateOperations(ctx, w, item)
 		})
 		return o.result(ctx, w, item, err)
 	case w.Kind == connectors.WriteDelete:
@@ -167,13 +211,13 @@ func (o *object) sendWithNotifications(ctx context.Context, r httpx.Request) (*w
 // result converts the outcome of a patch. It includes the record if the scope is certain.
 func (o *object) result(ctx context.Context, w connectors.Write, item *workItem, err error) connectors.WriteResult {
 	if err != nil {
-		return connectors.WriteResult{Err: nameLinkField(o.blameIteration(err, w), w)}
+		return connectors.WriteResult{Err: nameField(o.blameIteration(err, w), w)}
 	}
 	if w.Kind == connectors.WriteCreate {
 		o.correlations.Store(item.ID, correlationOf(item))
 	}
 	result := connectors.WriteResult{Receipt: connectors.Receipt{Key: keyOf(item.ID), Revision: item.revision()}}
-	if o.scope.WIQL != "" || !o.scope.matches(item) {
+	if f, err := o.filter(ctx); err != nil || f.WIQL != "" || !f.matches(item) {
 		return result
 	}
 	o.states.Put(item.ID, stateOf(item))
@@ -183,13 +227,27 @@ func (o *object) result(ctx context.Context, w connectors.Write, item *workItem,
 	return result
 }
 
-// nameLinkField attributes the rejection of a link, which names no field, to a link field.
-func nameLinkField(err error, w connectors.Write) error {
+// nameField makes a rejection name a field of the write, so that the agent can write the other fields.
+func nameField(err error, w connectors.Write) error {
 	e, ok := errors.AsType[*connectors.Error](err)
-	if links := linksOf(w); ok && len(links) > 0 && e.Status != 0 {
-		if strings.HasPrefix(e.Message, "TF401232") { // the work item was just read, so the target is missing
-			e.Class = connectors.ClassInvalid
-		}
+	if !ok || e.Class != connectors.ClassInvalid && e.Class != connectors.ClassNotFound {
+		return err
+	}
+	links := linksOf(w)
+	_, written := w.Fields[e.Field]
+	_, described := w.Fields[fieldDescription]
+	retypes := w.Kind == connectors.WriteUpdate && !w.Fields[fieldType].IsNull()
+	switch {
+	case written:
+	case described && (e.Field == fieldSystemDescription || e.Field == fieldReproSteps):
+		e.Field = fieldDescription
+	case e.Status == 0:
+	case len(links) > 0 && strings.HasPrefix(e.Message, "TF401232"): // the work item was just read, so the target is missing
+		e.Class, e.Field = connectors.ClassInvalid, links[0].name
+	case e.Class != connectors.ClassInvalid || strings.HasPrefix(e.Field, "scope."):
+	case retypes && (e.Field != "" || len(links) == 0): // the server allows no change of type, or a rule of the new type is broken
+		e.Field = fieldType
+	case !retypes && len(links) > 0: // the rejection of a link names no field
 		return withField(err, links[0].name)
 	}
 	return err
@@ -198,31 +256,37 @@ func nameLinkField(err error, w connectors.Write) error {
 // DryRun implements connectors.DryRunner with the parameter validateOnly.
 func (o *object) DryRun(ctx context.Context, w connectors.Write) error {
 	w.CreateMissing = nil
-	ops, err := o.dryRunOperations(ctx, w)
+	p, err := o.dryRunPatch(ctx, w)
 	if err != nil {
 		return err
 	}
-	if len(ops) == 0 {
+	if p == nil {
 		return nil
 	}
-	r := o.patchRequest(w, ops)
-	r.Safe = true
-	r.Query.Set("validateOnly", "true")
-	_, err = o.JSON(ctx, r, &struct{}{})
-	return nameLinkField(err, w)
+	p.request.Safe = true
+	p.request.Query.Set("validateOnly", "true")
+	_, err = o.JSON(ctx, p.request, &struct{}{})
+	return nameField(err, w)
 }
 
-func (o *object) dryRunOperations(ctx context.Context, w connectors.Write) ([]operation, error) {
+// dryRunPatch returns nil if the write changes nothing.
+func (o *object) dryRunPatch(ctx context.Context, w connectors.Write) (*patch, error) {
 	switch w.Kind {
 	case connectors.WriteCreate:
-		ops, _, err := o.prepare(ctx, w)
-		return ops, err
+		return o.prepareCreate(ctx, w)
 	case connectors.WriteUpdate:
 		item, err := o.fetchOne(ctx, w.Key)
 		if err != nil {
 			return nil, err
 		}
-		return o.operations(ctx, w, stateOf(item), item.Relations)
+		ops, err := o.updateOperations(ctx, w, item)
+		if err != nil {
+			return nil, err
+		}
+		if len(ops) == 0 {
+			return nil, nil
+		}
+		return &patch{request: o.patchRequest(w, ops)}, nil
 	}
 	return nil, o.Invalid("", "only a create or an update can be validated")
 }

@@ -56,7 +56,7 @@ func TestLinks(t *testing.T) {
 }
 
 func TestBatchFailsOnlyItsBadWrites(t *testing.T) {
-	f := newFixture(t, Scope{Project: azuredevopssim.AgileProject, Type: "Bug"})
+	f := newFixture(t, agileScope)
 	guarded := func(fields values) connectors.Write {
 		w := update(f.write(f.sync, create(titled("a"))), fields)
 		w.IfRevision = "1"
@@ -64,7 +64,7 @@ func TestBatchFailsOnlyItsBadWrites(t *testing.T) {
 	}
 	ws := []connectors.Write{
 		create(titled("new")), guarded(titled("b")), guarded(titled("stale")),
-		guarded(values{fieldState: value.Text("Closed")}),
+		guarded(values{fieldState: value.Text("Closed"), "Custom.Blocking": value.Bool(true)}),
 		guarded(values{"System.AssignedTo": value.Text("nobody@example.com")}),
 		guarded(values{fieldIteration: value.Text(`Contoso\Never`)}),
 	}
@@ -122,8 +122,8 @@ func TestChecks(t *testing.T) {
 	_, errDeletes := f.sync.checkDeletes(t.Context())
 	f.wantError(errDeletes, connectors.ClassDenied, "")
 	for field, scope := range map[string]Scope{
-		"scope.project": {Project: "Missing"}, "scope.type": {Project: azuredevopssim.Project, Type: "Bug"},
-		"scope": {Project: azuredevopssim.Project, WIQL: "[Custom.Missing] = 1"},
+		"scope.project": {Project: "Missing"},
+		"scope":         {Project: azuredevopssim.Project, WIQL: "[Custom.Missing] = 1"},
 	} {
 		f.wantError(openObject(t, f.env, scope).Check(t.Context()), connectors.ClassInvalid, field)
 	}

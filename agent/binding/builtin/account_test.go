@@ -88,8 +88,8 @@ func TestBindingIsGeneratedFromAccount(t *testing.T) {
 		{
 			name: "a bug", connector: "azuredevops",
 			fields: []connectors.FieldSchema{
-				text("System.Title"), text("System.Description"), statuses("System.State", "in_progress: Active", "done: Closed, Resolved"),
-				{Name: "Microsoft.VSTS.TCM.ReproSteps", Kind: connectors.FieldRichText, Replaces: "System.Description"},
+				text("System.Title"), text("description"), statuses("System.State", "in_progress: Active", "done: Closed, Resolved"),
+				{Name: "Microsoft.VSTS.TCM.ReproSteps", Kind: connectors.FieldRichText, Replaces: "description"},
 				priorities("Microsoft.VSTS.Common.Priority", "1", "2", "3"),
 			},
 			want: map[string]string{

@@ -152,11 +152,11 @@ func TestPriorityOffScreenOpensNoHold(t *testing.T) {
 
 func TestBugUsesReproSteps(t *testing.T) {
 	const reproSteps = "Microsoft.VSTS.TCM.ReproSteps"
-	s := newAccounts(t, jirasim.Cloud(), azuredevopssim.Services(), fields{"project": azuredevopssim.AgileProject, "type": "Bug"})
+	s := newAccounts(t, jirasim.Cloud(), azuredevopssim.Services(), fields{"project": azuredevopssim.AgileProject, "wiql": "[System.WorkItemType] = 'Bug'"})
 	s.start()
 	s.change(0, fields{"title": "Crash", "description": "Press Save twice", "status": "Done"})
 	s.expectRecord(reproSteps, "Press Save twice")
-	s.expectRecord("System.State", "Resolved")
+	s.expectRecord("System.State", "Closed")
 }
 
 func TestNewRecordsLandInScope(t *testing.T) {

@@ -7,10 +7,12 @@
 //
 // # Data
 //
-// Project Fabrikam has the Basic process (Issue, Task and Epic) and the areas Web and
-// Security. Project Contoso has the Agile types Bug and User Story, with custom fields and
-// a rule that requires Custom.Resolution in the state Closed. rules.go has the rules of
-// the processes. The accounts are sync and the company's simkit.People, with the token "NAME-token".
+// Project Fabrikam has the Basic process and the areas Web and Security. Project Tailspin has
+// the Scrum process. Project Contoso has the Agile process with custom fields, and a rule that
+// requires Custom.Resolution to close a work item that is Custom.Blocking. types.go has the types
+// and states of the processes, and rules.go their rules.
+//
+// The accounts are sync and the company's simkit.People, with the token "NAME-token".
 // On Services, sync is also a service principal with that token as its client secret. It is a
 // contributor, and so may not manage service hooks, bypass rules or suppress notifications.
 //
@@ -27,7 +29,7 @@
 //
 // # Not simulated
 //
-// Permissions on areas, boards, moves to other projects or types, chunked uploads, and
+// Permissions on areas, boards, the CMMI process, moves to other projects, chunked uploads, and
 // the retries of service hooks. The wording of errors follows public reports.
 package azuredevopssim
 
@@ -42,6 +44,7 @@ import (
 const (
 	Project      = "Fabrikam"
 	AgileProject = "Contoso"
+	ScrumProject = "Tailspin"
 )
 
 // Services returns the simulator of Azure DevOps Services.
@@ -50,6 +53,20 @@ func Services() simkit.Definition { return definition("azuredevops", "7.1", "fab
 // Server returns the simulator of Azure DevOps Server 2020. It has API version 6.0,
 // Windows accounts such as CORP\alice, and no Markdown, OAuth or default rate limit.
 func Server() simkit.Definition { return definition("azuredevops-server", "6.0", "litware") }
+
+// InProject returns Services with another project as its scope, and as the project of its Tracker. The terms for
+// statuses are the states of that project's backlog items.
+func InProject(name string) simkit.Definition {
+	d := Services()
+	d.Scope["project"] = name
+	switch name {
+	case AgileProject:
+		d.Terms["status"] = map[string]string{"open": "New", "in_progress": "Active", "done": "Closed"}
+	case ScrumProject:
+		d.Terms["status"] = map[string]string{"open": "New", "in_progress": "Committed", "done": "Done"}
+	}
+	return d
+}
 
 func definition(name, version, company string) simkit.Definition {
 	person := &user{name: simkit.PeopleOf(company).User().Login}
@@ -77,6 +94,8 @@ type Organization struct {
 	ReadOnly bool
 	// Public makes the projects public. Only the calls that describe work item types serve anonymous users.
 	Public bool
+	// XMLProcess refuses changes of type, like a collection of Server with the on-premises XML process model.
+	XMLProcess bool
 	// Notifications counts the revisions that were saved without suppressNotifications.
 	Notifications int
 	// LastQuery is the syntax tree of the last WIQL condition.

@@ -73,7 +73,7 @@ func (o *Organization) SetUpWebhook(url, secret string) {
 	for _, event := range []string{"created", "updated", "deleted", "restored"} {
 		o.subscriptions = append(o.subscriptions, object{
 			"id": o.nextGUID(), "publisherId": "tfs", "eventType": "workitem." + event, "consumerId": "webHooks", "consumerActionId": "httpRequest",
-			"publisherInputs": object{"projectId": projects[0].id}, "consumerInputs": object{"url": url, "httpHeaders": "X-Entente-Secret:" + secret},
+			"publisherInputs": object{"projectId": o.trackerProject().id}, "consumerInputs": object{"url": url, "httpHeaders": "X-Entente-Secret:" + secret},
 		})
 	}
 }

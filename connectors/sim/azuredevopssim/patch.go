@@ -86,12 +86,12 @@ func (c *call) newDraft(ref string) (*draft, error) {
 		return &draft{revision: it.current().next(), relations: slices.Clone(it.relations)}, nil
 	}
 	p := c.project
-	name, err := p.itemType(name)
+	t, err := p.itemType(name)
 	if err != nil {
 		return nil, err
 	}
 	return &draft{revision: &revision{item: &item{project: p}, rev: 1, formats: map[string]string{}, fields: object{
-		"System.TeamProject": p.name, fieldType: name, fieldArea: p.name, fieldIteration: p.name, fieldState: p.states[0], fieldPriority: 2.0,
+		"System.TeamProject": p.name, fieldType: t.name, fieldArea: p.name, fieldIteration: p.name, fieldState: t.states[0].name, fieldPriority: 2.0,
 	}}}, nil
 }
 
@@ -129,15 +129,20 @@ func unsupportedValue(f *field, v any) error {
 		"The field '%s' contains the value '%v' that is not in the list of supported values", f.name, v)
 }
 
+// setField accepts every field of the organization. Users report that a work item keeps one that its type lacks, and
+// shows it after a change of type. Microsoft does not document that.
 func (c *call) setField(d *draft, name string, op operation) error {
 	f := findField(name)
-	if f == nil || !d.item.project.has(f) {
+	if f == nil {
 		return failure(http.StatusBadRequest, "WorkItemTrackingFieldDefinitionNotFoundException", "TF51535: Cannot find field %s.", name)
 	}
 	if f.ref == "System.ChangedBy" && c.flag("bypassRules") {
 		v, err := c.convert(d.item.project, f, text(op.Value))
 		d.onBehalfOf, _ = v.(*user)
 		return err
+	}
+	if f.ref == fieldType {
+		return c.changeType(d, text(op.Value))
 	}
 	if f.computed {
 		return ruleError(f, "readOnly", "TF401326: Invalid field status 'ReadOnly' for field '%s'.", f.ref)
@@ -158,7 +163,7 @@ func (c *call) setField(d *draft, name string, op operation) error {
 
 // convert returns the value to store, which is "" for none.
 func (c *call) convert(p *project, f *field, s string) (any, error) {
-	allowed := p.allowedValues(f)
+	allowed := f.values
 	switch {
 	case s == "":
 		return "", nil
@@ -235,18 +240,22 @@ func sanitize(s, format string) string {
 }
 
 func (d *draft) validate() error {
-	p := d.item.project
 	required := []string{fieldTitle, fieldState, fieldArea, fieldIteration}
-	if p.name == AgileProject && d.fields[fieldState] == "Closed" {
+	states := d.itemType().stateNames()
+	if given := text(d.fields[fieldState]); given != "" {
+		state := findFold(states, given)
+		if state == "" || d.rev == 1 && state != states[0] {
+			return unsupportedValue(findField(fieldState), given)
+		}
+		d.fields[fieldState] = state
+	}
+	if d.item.project.name == AgileProject && d.fields[fieldState] == "Closed" && d.fields["Custom.Blocking"] == true {
 		required = append(required, "Custom.Resolution")
 	}
 	for _, ref := range required {
 		if f := findField(ref); d.fields[ref] == nil {
 			return ruleError(f, "required, invalidEmpty", "TF401320: Rule Error for field %s. Error code: Required, InvalidEmpty.", f.name)
 		}
-	}
-	if d.rev == 1 && d.fields[fieldState] != p.states[0] {
-		return unsupportedValue(findField(fieldState), d.fields[fieldState])
 	}
 	return nil
 }

@@ -15,9 +15,13 @@ const (
 	fieldAssignee    = "System.AssignedTo"
 	fieldDescription = "System.Description"
 	fieldDiscussion  = "System.History"
+	fieldDueDate     = "Microsoft.VSTS.Scheduling.DueDate"
+	fieldEffort      = "Microsoft.VSTS.Scheduling.Effort"
 	fieldIteration   = "System.IterationPath"
 	fieldPriority    = "Microsoft.VSTS.Common.Priority"
+	fieldReproSteps  = "Microsoft.VSTS.TCM.ReproSteps"
 	fieldState       = "System.State"
+	fieldStoryPoints = "Microsoft.VSTS.Scheduling.StoryPoints"
 	fieldTags        = "System.Tags"
 	fieldTitle       = "System.Title"
 	fieldType        = "System.WorkItemType"
@@ -62,6 +66,7 @@ func findFold(list []string, s string) string {
 type field struct {
 	ref, name, kind string
 	computed        bool
+	optional        bool // only some types have it
 	values          []string
 }
 
@@ -69,7 +74,7 @@ var fields = []*field{
 	{ref: "System.Id", name: "ID", kind: "integer", computed: true},
 	{ref: "System.Rev", name: "Rev", kind: "integer", computed: true},
 	{ref: "System.TeamProject", name: "Team Project", kind: "string", computed: true},
-	{ref: fieldType, name: "Work Item Type", kind: "string", computed: true},
+	{ref: fieldType, name: "Work Item Type", kind: "string"},
 	{ref: "System.CreatedBy", name: "Created By", kind: "identity", computed: true},
 	{ref: "System.CreatedDate", name: "Created Date", kind: "dateTime", computed: true},
 	{ref: "System.ChangedBy", name: "Changed By", kind: "identity", computed: true},
@@ -93,11 +98,13 @@ var fields = []*field{
 	{ref: fieldDiscussion, name: "History", kind: "history"},
 	{ref: fieldTags, name: "Tags", kind: "plainText"},
 	{ref: fieldPriority, name: "Priority", kind: "integer", values: []string{"1", "2", "3", "4"}},
-	{ref: "Microsoft.VSTS.Scheduling.Effort", name: "Effort", kind: "double"},
-	{ref: "Microsoft.VSTS.TCM.ReproSteps", name: "Repro Steps", kind: "html"},
-	{ref: "Custom.Blocking", name: "Blocking", kind: "boolean"},
-	{ref: "Custom.Deadline", name: "Deadline", kind: "dateTime"},
-	{ref: "Custom.Resolution", name: "Resolution", kind: "string", values: []string{"Fixed", "Rejected"}},
+	{ref: fieldEffort, name: "Effort", kind: "double", optional: true},
+	{ref: fieldStoryPoints, name: "Story Points", kind: "double", optional: true},
+	{ref: fieldDueDate, name: "Due Date", kind: "dateTime", optional: true},
+	{ref: fieldReproSteps, name: "Repro Steps", kind: "html", optional: true},
+	{ref: "Custom.Blocking", name: "Blocking", kind: "boolean", optional: true},
+	{ref: "Custom.Deadline", name: "Deadline", kind: "dateTime", optional: true},
+	{ref: "Custom.Resolution", name: "Resolution", kind: "string", optional: true, values: []string{"Fixed", "Rejected"}},
 }
 
 func findField(name string) *field {
@@ -105,34 +112,19 @@ func findField(name string) *field {
 }
 
 type project struct {
-	id, name                         string
-	types, states, areas, iterations []string
+	id, name          string
+	types             []*itemType
+	areas, iterations []string
 }
 
 var projects = []*project{
-	{
-		id: "6ce954b1-ce1f-45d1-b94d-e6bf2464ba01", name: Project, types: []string{"Issue", "Task", "Epic"},
-		states: []string{"To Do", "Doing", "Done"}, areas: []string{"Web", "Security"}, iterations: []string{"Sprint 1"},
-	},
-	{
-		id: "6ce954b1-ce1f-45d1-b94d-e6bf2464ba02", name: AgileProject, types: []string{"Bug", "User Story"},
-		states: []string{"New", "Active", "Resolved", "Closed"}, iterations: []string{"Iteration 1", "Iteration 2"},
-	},
+	{id: "6ce954b1-ce1f-45d1-b94d-e6bf2464ba01", name: Project, types: basicTypes(), areas: []string{"Web", "Security"}, iterations: []string{"Sprint 1"}},
+	{id: "6ce954b1-ce1f-45d1-b94d-e6bf2464ba02", name: AgileProject, types: agileTypes(), iterations: []string{"Iteration 1", "Iteration 2"}},
+	{id: "6ce954b1-ce1f-45d1-b94d-e6bf2464ba03", name: ScrumProject, types: scrumTypes(), iterations: []string{"Sprint 1", "Sprint 2"}},
 }
 
 func findProject(ref string) *project {
 	return lists.Find(projects, func(p *project) bool { return strings.EqualFold(p.name, ref) || p.id == ref })
-}
-
-func (p *project) has(f *field) bool {
-	return p.name == AgileProject || !strings.HasPrefix(f.ref, "Custom.") && !strings.Contains(f.ref, ".TCM.")
-}
-
-func (p *project) allowedValues(f *field) []string {
-	if f.ref == fieldState {
-		return p.states
-	}
-	return f.values
 }
 
 // paths returns the values of the area or the iteration field.
@@ -142,14 +134,6 @@ func (o *Organization) paths(p *project, ref string) []string {
 		paths = append(paths, p.name+`\`+name)
 	}
 	return paths
-}
-
-func (p *project) itemType(name string) (string, error) {
-	if found := findFold(p.types, name); found != "" {
-		return found, nil
-	}
-	return "", failure(http.StatusNotFound, "WorkItemTypeNotFoundException",
-		"VS402323: Work item type %s does not exist in project %s or you do not have permission to access it.", name, p.id)
 }
 
 func collection[T any](values []T) object {
@@ -169,51 +153,6 @@ func (c *call) listFields() (any, error) {
 		})
 	}
 	return collection(list), nil
-}
-
-func (c *call) listTypeFields() (any, error) {
-	if _, err := c.project.itemType(c.PathValue("type")); err != nil {
-		return nil, err
-	}
-	var list []object
-	for _, f := range fields {
-		usage := object{
-			"referenceName": f.ref, "name": f.name, "alwaysRequired": f.ref == fieldTitle || f.ref == fieldState,
-			"defaultValue": object{fieldState: c.project.states[0], fieldPriority: "2"}[f.ref],
-		}
-		if c.expands("allowedValues") {
-			usage["allowedValues"] = append([]string{}, c.project.allowedValues(f)...)
-		}
-		if c.project.has(f) {
-			list = append(list, usage)
-		}
-	}
-	return collection(list), nil
-}
-
-// getType describes an inherited process, which allows every transition.
-func (c *call) getType() (any, error) {
-	name, err := c.project.itemType(c.PathValue("type"))
-	if err != nil {
-		return nil, err
-	}
-	transitions := map[string][]object{"": {{"to": c.project.states[0]}}}
-	for _, from := range c.project.states {
-		for _, to := range c.project.states {
-			transitions[from] = append(transitions[from], object{"to": to})
-		}
-	}
-	var states []object
-	for _, state := range c.project.states {
-		states = append(states, object{"name": state, "color": "b2b2b2", "category": stateCategories[state]})
-	}
-	return object{"name": name, "states": states, "transitions": transitions}, nil
-}
-
-// https://learn.microsoft.com/azure/devops/boards/work-items/workflow-and-state-categories
-var stateCategories = map[string]string{
-	"To Do": "Proposed", "New": "Proposed", "Doing": "InProgress", "Active": "InProgress", "Resolved": "Resolved",
-	"Done": "Completed", "Closed": "Completed", "Removed": "Removed",
 }
 
 // createIteration adds an iteration below the root. The wording of the error is not that of Azure DevOps.

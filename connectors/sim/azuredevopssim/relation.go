@@ -65,6 +65,16 @@ func (o *Organization) renderRelation(r relation) object {
 	return object{"rel": r.rel, "url": r.url, "attributes": attributes}
 }
 
+// parent returns nil if the work item has none.
+func (it *item) parent() *item {
+	return lists.Find(it.relations, func(r relation) bool { return r.rel == relParent }).target
+}
+
+func (it *item) descendsFrom(ancestor *item) bool {
+	parent := it.parent()
+	return parent != nil && (parent == ancestor || parent.descendsFrom(ancestor))
+}
+
 func linkError(format string, args ...any) error {
 	return failure(http.StatusBadRequest, "WorkItemLinkInvalidException", format, args...)
 }
@@ -88,6 +98,8 @@ func (c *call) changeRelation(d *draft, position string, op operation) error {
 		return linkError("Relation already exists.")
 	case r.target == d.item:
 		return linkError("TF201035: A work item cannot be linked to itself.")
+	case isParent(r) && r.target.descendsFrom(d.item), reverseRels[r.rel] == relParent && d.item.descendsFrom(r.target):
+		return linkError("TF201035: Adding this link would result in a circular relationship.")
 	case isParent(r) && slices.ContainsFunc(d.relations, isParent),
 		reverseRels[r.rel] == relParent && slices.ContainsFunc(r.target.relations, isParent):
 		return linkError("TF201036: You cannot add this link because a work item can have only one Parent link.")

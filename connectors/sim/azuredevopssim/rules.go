@@ -22,10 +22,12 @@ func denied(permission string) error {
 var defaultReasons = map[string]string{
 	"To Do": "Added to backlog", "Doing": "Started", "Done": "Completed",
 	"New": "New", "Active": "Implementation started", "Resolved": "Code complete and unit tests pass", "Closed": "Acceptance tests pass",
+	"Approved": "Approved by the Product Owner", "Committed": "Commitment made by the team", "In Progress": "Work started",
+	"Open": "New impediment", "Removed": "Removed from the backlog",
 	"Bug/Active": "Approved", "Bug/Resolved": "Fixed", "Bug/Closed": "Verified",
 }
 
-// applyStateRules runs the system rules of the Basic and Agile processes on a stamped revision. Their
+// applyStateRules runs the system rules of the processes on a stamped revision. Their
 // changes are part of that revision, and so have its author.
 // https://learn.microsoft.com/azure/devops/boards/queries/query-by-workflow-changes
 func (c *call) applyStateRules(r *revision) {
@@ -39,10 +41,10 @@ func (c *call) applyStateRules(r *revision) {
 	}
 	r.fields[commonField+"StateChangeDate"] = formatTime(r.at)
 	if r.fields[fieldReason] == before[fieldReason] {
-		r.fields[fieldReason] = cmp.Or(defaultReasons[text(r.fields[fieldType])+"/"+state], defaultReasons[state])
+		r.fields[fieldReason] = cmp.Or(defaultReasons[text(r.fields[fieldType])+"/"+state], defaultReasons[state], "New")
 	}
 	// Entering a category records who did so and when, and clears the fields of the later ones.
-	stage := map[string]int{"Doing": 1, "Active": 1, "Resolved": 2, "Done": 3, "Closed": 3}[state]
+	stage := map[string]int{"Doing": 1, "Active": 1, "Committed": 1, "In Progress": 1, "Resolved": 2, "Done": 3, "Closed": 3}[state]
 	for i, name := range []string{"Activated", "Resolved", "Closed"} {
 		if by, date := commonField+name+"By", commonField+name+"Date"; i+1 == stage {
 			r.fields[by], r.fields[date] = c.user, formatTime(r.at)

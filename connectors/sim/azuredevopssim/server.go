@@ -58,6 +58,8 @@ func (o *Organization) registerRoutes() {
 			"GET /_apis/permissions/52d39943-cb85-4d7f-8fa8-c6baac873819/8192": (*call).mayDelete,
 			"GET /_apis/hooks/subscriptions":                                   (*call).listSubscriptions,
 			"GET" + wit + "fields":                                             (*call).listFields,
+			"GET" + wit + "workitemtypecategories":                             (*call).listTypeCategories,
+			"GET" + wit + "workitemtypes":                                      (*call).listTypes,
 			"GET" + wit + "workitemtypes/{type}":                               (*call).getType,
 			"GET" + wit + "workitemtypes/{type}/fields":                        (*call).listTypeFields,
 			"GET" + wit + "classificationnodes":                                (*call).listNodes,

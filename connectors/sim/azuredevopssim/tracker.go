@@ -17,13 +17,20 @@ import (
 // trackerFields maps the fields of a simkit.Ticket to reference names.
 var trackerFields = map[string]string{
 	"title": fieldTitle, "description": fieldDescription, "status": fieldState, "priority": fieldPriority, "assignee": fieldAssignee, "labels": fieldTags,
+	"type": fieldType,
 }
 
-// Tickets returns the work items of the default project. Organization is not a
-// simkit.NoteTaker, because work items have no internal comments.
+// trackerProject returns the project in the scope of the definition, or else the default project.
+func (o *Organization) trackerProject() *project {
+	return cmp.Or(findProject(o.server.Definition.Scope["project"]), projects[0])
+}
+
+// Tickets returns the work items of the definition's project, of all types. Their fields include "type" and "parent", and
+// the description of a bug is its repro steps. Organization is not a simkit.NoteTaker, because work items have no
+// internal comments.
 func (o *Organization) Tickets() (tickets []simkit.Ticket) {
 	for _, it := range o.items {
-		if it.project.name != Project || it.current().deleted {
+		if it.project != o.trackerProject() || it.current().deleted {
 			continue
 		}
 		t := simkit.Ticket{Key: connectors.Key(strconv.Itoa(it.id)), Number: strconv.Itoa(it.id), Fields: map[string]string{}}
@@ -31,13 +38,15 @@ func (o *Organization) Tickets() (tickets []simkit.Ticket) {
 			t.Fields[name] = o.queryValue(it, ref)
 		}
 		t.Fields["labels"] = strings.ReplaceAll(t.Fields["labels"], "; ", ",")
-		t.Fields["description"] = plainText(t.Fields["description"], it.current().formats[fieldDescription] == "markdown")
+		shown := it.current().itemType().descriptionField()
+		t.Fields["description"] = plainText(o.queryValue(it, shown), it.current().formats[shown] == "markdown")
+		t.Fields["parent"] = parentKey(it)
 		for _, m := range it.visibleComments() {
 			t.Comments = append(t.Comments, simkit.Comment{Author: cmp.Or(m.onBehalfOf, m.author).displayName, Text: plainText(m.text, m.markdown)})
 		}
 		for _, r := range it.relations {
 			// A link to the project's own list of work items does not refer to another system.
-			if r.rel == relHyperlink && !strings.Contains(r.url, "/"+Project+"/_workitems#") {
+			if r.rel == relHyperlink && !strings.Contains(r.url, "/"+it.project.name+"/_workitems#") {
 				t.Links = append(t.Links, simkit.Link{Title: r.comment, URL: r.url})
 			}
 		}
@@ -46,7 +55,7 @@ func (o *Organization) Tickets() (tickets []simkit.Ticket) {
 	return tickets
 }
 
-// Choices implements simkit.Tracker. An assignee is a sign-in name.
+// Choices implements simkit.Tracker. An assignee is a sign-in name, and the statuses are those of the backlog's type.
 func (o *Organization) Choices() map[string][]string {
 	var assignees []string
 	for _, u := range o.users[1:] {
@@ -55,46 +64,89 @@ func (o *Organization) Choices() map[string][]string {
 		}
 	}
 	return map[string][]string{
-		"status": slices.Clone(projects[0].states), "priority": slices.Clone(findField(fieldPriority).values),
+		"status": o.trackerProject().requirementType().stateNames(), "priority": slices.Clone(findField(fieldPriority).values),
 		"assignee": assignees,
 	}
 }
 
-// Create adds an Issue. A work item starts in the first state, so a status is a second revision.
+// Create adds a work item of the type in values, or else of the backlog's type. A work item starts in the first
+// state, so a status is a second revision.
 func (o *Organization) Create(values map[string]string) (connectors.Key, error) {
+	p := o.trackerProject()
+	t, err := p.itemType(cmp.Or(values["type"], p.requirementType().name))
+	if err != nil {
+		return "", err
+	}
 	status := values["status"]
-	if status != "" && !slices.Contains(projects[0].states, status) {
+	if status != "" && !slices.Contains(t.stateNames(), status) {
 		return "", unsupportedValue(findField(fieldState), status)
 	}
 	values = maps.Clone(values)
 	delete(values, "status")
-	if err := o.Edit("$Issue", values); err != nil {
+	if err := o.Edit(connectors.Key("$"+t.name), values); err != nil {
 		return "", err
 	}
 	key := connectors.Key(strconv.Itoa(len(o.items)))
 	return key, o.Edit(key, map[string]string{"status": status})
 }
 
-// Edit implements simkit.Tracker.
+// Edit implements simkit.Tracker. It also accepts "type", and "parent" with a key or "". As in the web portal, a change of
+// type resets the state unless values has a status, and does not move the description to or from the repro steps.
+// https://learn.microsoft.com/azure/devops/boards/backlogs/move-change-type
 func (o *Organization) Edit(key connectors.Key, values map[string]string) error {
+	d, err := o.userCall().newDraft(string(key))
+	if err != nil {
+		return err
+	}
 	var ops []operation
+	t := d.itemType()
+	if name := values["type"]; name != "" && name != t.name {
+		if t, err = d.item.project.itemType(name); err != nil {
+			return err
+		}
+		ops = append(ops, operation{"replace", "/fields/" + fieldType, t.name}, operation{"replace", "/fields/" + fieldState, t.states[0].name})
+	}
 	for name, v := range values {
 		ref, known := trackerFields[name]
 		switch {
+		case name == "parent":
+			ops = append(ops, o.parentOperations(d.item, v)...)
+			continue
 		case !known:
 			return fmt.Errorf("unknown field %q", name)
-		case v == "" && (name == "status" || name == "priority"):
+		case name == "type", v == "" && (name == "status" || name == "priority"):
 			continue
 		case name == "description":
-			it, err := o.lookup(string(key), false)
-			v = formatText(v, err == nil && it.current().formats[ref] == "markdown")
+			ref = t.descriptionField()
+			v = formatText(v, d.formats[ref] == "markdown")
 		}
 		ops = append(ops, operation{"replace", "/fields/" + ref, v})
 	}
-	if ops == nil && key != "$Issue" {
+	if ops == nil && d.rev > 1 {
 		return nil
 	}
 	return o.patchAsUser(key, ops)
+}
+
+// parentOperations returns the patch that gives a work item another parent, or none for "".
+func (o *Organization) parentOperations(it *item, parent string) (ops []operation) {
+	if parent == parentKey(it) {
+		return nil
+	}
+	if i := slices.IndexFunc(it.relations, func(r relation) bool { return r.rel == relParent }); i >= 0 {
+		ops = append(ops, operation{Op: "remove", Path: "/relations/" + strconv.Itoa(i)})
+	}
+	if parent != "" {
+		ops = append(ops, operation{"add", "/relations/-", object{"rel": relParent, "url": o.base + "/_apis/wit/workItems/" + parent}})
+	}
+	return ops
+}
+
+func parentKey(it *item) string {
+	if parent := it.parent(); parent != nil {
+		return strconv.Itoa(parent.id)
+	}
+	return ""
 }
 
 // Comment implements simkit.Tracker.
@@ -103,8 +155,12 @@ func (o *Organization) Comment(key connectors.Key, text string) error {
 }
 
 func (o *Organization) patchAsUser(key connectors.Key, ops []operation) error {
-	_, err := (&call{Organization: o, Call: &simkit.Call{}, user: o.person(), project: projects[0]}).patch(string(key), patchMediaType, ops)
+	_, err := o.userCall().patch(string(key), patchMediaType, ops)
 	return err
+}
+
+func (o *Organization) userCall() *call {
+	return &call{Organization: o, Call: &simkit.Call{}, user: o.person(), project: o.trackerProject()}
 }
 
 // formatText converts plain text as the web editor does.

@@ -303,10 +303,8 @@ func TestJiraRuleCompletesParent(t *testing.T) {
 }
 
 func TestResolvedBugReturnsToItsCreator(t *testing.T) {
-	d := azuredevopssim.Services()
-	d.Scope = fields{"project": azuredevopssim.AgileProject, "type": "Bug"}
-	a := openAccount(t, d)
-	bug := a.write("", fields{"System.Title": "Crash", "System.AssignedTo": simkit.Contractor.Email})
+	a := openAccount(t, azuredevopssim.InProject(azuredevopssim.AgileProject))
+	bug := a.write("", fields{"System.Title": "Crash", "System.WorkItemType": "Bug", "System.AssignedTo": simkit.Contractor.Email})
 	must(t, bug.Err)
 	must(t, a.edit(bug.Key, fields{"status": "Resolved"}))
 	got := a.read(bug.Key).Fields
