@@ -47,8 +47,9 @@ func (o *object) Discover(ctx context.Context) (connectors.Schema, error) {
 	for _, name := range lists.SortedKeys(table) {
 		id := table[name].id
 		f, meta := table[name].FieldSchema, screen[id]
-		// The connector supplies the issue type, and Jira the reporter.
-		f.Required = f.Required || meta.Required && !meta.HasDefaultValue && name != fieldIssueType && name != "reporter" && name != fieldRequestType
+		// Jira supplies the reporter, and the connector the others.
+		supplied := name == "reporter" || name == fieldIssueType || name == fieldRequestType || table[name].customType == epicNameType
+		f.Required = f.Required || meta.Required && !meta.HasDefaultValue && !supplied
 		switch {
 		case name == fieldStatus:
 			f.Values, f.ValueIDs, f.Categories = statusNames(types), statusIDs(types), statusCategories(types, typeID)

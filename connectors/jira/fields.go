@@ -51,6 +51,10 @@ type field struct {
 	team bool
 	// listOperand marks a set whose operations add and remove take a list instead of one element.
 	listOperand bool
+	// customType is the key of a custom field's type.
+	customType string
+	// epicLink is set for the parent on Data Center. It is the id of the field Epic Link, if the site has that.
+	epicLink string
 }
 
 // fieldTable holds fields by name. It is read-only once it is built.
@@ -62,7 +66,9 @@ func (t fieldTable) ids() (ids []string) {
 		if f.link != nil {
 			f.id = "issuelinks"
 		}
-		ids = append(ids, f.id)
+		if ids = append(ids, f.id); f.epicLink != "" {
+			ids = append(ids, f.epicLink)
+		}
 	}
 	return ids
 }
@@ -152,7 +158,7 @@ func (c *connection) loadCustomFields(ctx context.Context) (fieldTable, error) {
 			if (d.Schema.Type == nounVersion || d.Schema.Items == nounVersion) && f.Kind != connectors.FieldJSON {
 				f = withNoun(f, nounVersion)
 			}
-			f.Custom = true
+			f.Custom, f.customType = true, d.Schema.Custom
 			table[d.ID] = f
 		}
 	}
@@ -195,7 +201,7 @@ func (c *connection) customField(d fieldDefinition) field {
 }
 
 // fields returns the system fields and those of names that exist. Nil means all.
-// It makes no call unless custom or link fields are needed.
+// It makes no call unless custom or link fields are needed, as for the parent on Data Center.
 func (c *connection) fields(ctx context.Context, names []string) (fieldTable, error) {
 	table := maps.Clone(c.systemFields)
 	if names == nil || slices.Contains(names, fieldComment) {
@@ -227,7 +233,18 @@ func (c *connection) fields(ctx context.Context, names []string) (fieldTable, er
 			}
 		}
 	}
-	return table, nil
+	if c.cloud {
+		return table, nil
+	}
+	if names != nil && !slices.Contains(names, fieldParent) {
+		delete(table, fieldParent) // without the Epic Link, it would look empty
+		return table, nil
+	}
+	var err error
+	parent := table[fieldParent]
+	parent.epicLink, err = c.customFieldID(ctx, epicLinkType)
+	table[fieldParent] = parent
+	return table, err
 }
 
 func decodeADF(raw any) (value.Value, error) {

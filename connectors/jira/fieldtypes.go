@@ -39,7 +39,7 @@ func otherField(d fieldDefinition) field {
 		f := d.field(connectors.FieldSet, schema.Set(schema.Codec{Decode: decodeAssetKey, Encode: schema.Member("key").Encode}))
 		f.listOperand = true
 		return f
-	case s.Type == "string", s.Custom == "com.pyxis.greenhopper.jira:gh-epic-link":
+	case s.Type == "string", s.Custom == epicLinkType:
 		return d.field(connectors.FieldText, schema.Codec{Decode: decodeAppText})
 	}
 	return d.field(connectors.FieldJSON, schema.Codec{Decode: decodeAny, Encode: encodeAny})

@@ -283,6 +283,8 @@ type object struct {
 	serviceProject atomic.Bool // see hasCustomers
 
 	statuses    cache.Value[[]issueTypeStatuses]
+	hierarchy   cache.Value[hierarchy]
+	epicIDs     cache.Map[string, string]               // by key; "" for an epic that is hidden
 	screens     cache.Map[string, map[string]fieldMeta] // the create screen of each issue type
 	administers cache.Value[bool]                       // whether the account may suppress notifications
 	created     createdIndex
@@ -311,7 +313,7 @@ func (c *connection) newObject(scope Scope) (*object, error) {
 		issueType: scope.IssueType, filter: strings.TrimSpace(scope.JQL),
 		sets: lists.SortedSet(slices.Concat(standardSets, scope.SetFields)),
 	}
-	cache.SetTTL(metadataTTL, c.env.Now, &o.statuses, &o.screens, &o.administers)
+	cache.SetTTL(metadataTTL, c.env.Now, &o.statuses, &o.hierarchy, &o.epicIDs, &o.screens, &o.administers)
 	switch {
 	case !projectKey.MatchString(o.project):
 		return nil, c.env.BadSetting("scope.project", "want a project key such as OPS, got %q", scope.Project)
@@ -337,8 +339,9 @@ func (o *object) Capabilities() connectors.Capabilities {
 	caps := connectors.Capabilities{
 		Revisions: true, ExactRevisions: true, Correlation: true, Deletes: true, DeleteEvidence: true,
 		History: true, HistoryFields: slices.Clone(o.historyFields), KeepsOldTexts: true,
-		Deltas:     slices.Clone(o.sets),
-		Normalizes: []string{"summary", "description", "environment", string(connectors.Comments), string(connectors.Worklogs)},
+		Deltas: slices.Clone(o.sets),
+		// The type is among these because the parent decides whether an issue is a subtask; see object.fit.
+		Normalizes: []string{"summary", "description", "environment", fieldIssueType, string(connectors.Comments), string(connectors.Worklogs)},
 		Collections: map[connectors.Collection]connectors.CollectionCapabilities{
 			connectors.Comments:    entries,
 			connectors.Worklogs:    entries,

@@ -293,6 +293,9 @@ func (r *reader) record(ctx context.Context, iss *issue) (connectors.Record, err
 	if err := r.setFields(&rec, iss); err != nil {
 		return connectors.Record{}, err
 	}
+	if err := r.setEpic(ctx, &rec, iss); err != nil {
+		return connectors.Record{}, err
+	}
 	if iss.Changelog == nil {
 		return connectors.Record{}, r.Malformed("read issue "+iss.ID, "the response has no changelog")
 	}
@@ -328,6 +331,9 @@ func (r *reader) setFields(rec *connectors.Record, iss *issue) error {
 			if iss.Fields.IssueLinks != nil {
 				rec.Fields[name] = f.link.value(iss.Fields.IssueLinks)
 			}
+			continue
+		}
+		if iss.epicKey(f) != "" { // see setEpic
 			continue
 		}
 		// Jira leaves these two out when they are empty.

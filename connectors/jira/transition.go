@@ -117,9 +117,13 @@ func (o *object) loadStatuses(ctx context.Context) ([]issueTypeStatuses, error) 
 	var types []issueTypeStatuses
 	err := o.get(ctx, op, "project/"+o.project+"/statuses", nil, &types)
 	if httpx.IsNotFound(err) {
-		return nil, o.Rejected(op, "scope.project", "project "+o.project+" does not exist, or the account lacks the Browse projects permission")
+		return nil, o.missingProject(op)
 	}
 	return types, err
+}
+
+func (o *object) missingProject(op string) error {
+	return o.Rejected(op, "scope.project", "project "+o.project+" does not exist, or the account lacks the Browse projects permission")
 }
 
 func statusNames(types []issueTypeStatuses) (names []string) {

@@ -53,6 +53,9 @@ type issueFields struct {
 	Created, Updated timestamp
 	Creator          *user
 	Status           status
+	IssueType        issueType
+	Parent           parentIssue
+	Subtasks         []struct{}
 	Security         *named
 	IssueRestriction struct{ IssueRestrictions map[string]any } // lists by kind, such as "projectrole"
 	IssueLinks       []issueLink

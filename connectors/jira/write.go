@@ -1,7 +1,6 @@
 package jira
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -253,10 +252,10 @@ func (o *object) create(ctx context.Context, w connectors.Write) (connectors.Key
 		}
 	}
 	e.fields["project"] = map[string]string{"key": o.project}
-	if e.fields[fieldIssueType] == nil {
-		e.fields[fieldIssueType] = map[string]string{"name": o.newIssueType()}
+	issueType, err := o.placeNew(ctx, e, w)
+	if err != nil {
+		return "", connectors.NotWritten(err)
 	}
-	issueType := cmp.Or(w.Fields[fieldIssueType].AsText(), o.newIssueType())
 	rest, err := o.splitCreate(ctx, e, issueType)
 	if err != nil {
 		return "", connectors.NotWritten(err)
@@ -266,7 +265,11 @@ func (o *object) create(ctx context.Context, w connectors.Write) (connectors.Key
 	var created struct{ ID string }
 	if err := o.send(ctx, httpx.Post(op, "issue", body), &created); err != nil {
 		o.screens.Delete(issueType) // it may have changed
-		return "", err
+		return "", httpx.Amend(err, func(refusal *connectors.Error) {
+			if refusal.Field != "" && refusal.Field == e.table[fieldParent].epicLink {
+				refusal.Field = fieldParent
+			}
+		})
 	}
 	if !isID(created.ID) {
 		return "", o.Unconfirmed(op, "the response has no id")
@@ -338,12 +341,11 @@ func (o *object) update(ctx context.Context, id string, w connectors.Write) (*co
 	if err != nil {
 		return nil, connectors.NotWritten(err)
 	}
+	if slices.ContainsFunc(e.names(), isPlacement) {
+		return nil, o.updateWithPlacement(ctx, id, w)
+	}
 	if e.query, err = o.quietQuery(ctx, w.Quiet && len(e.names()) > 0); err != nil {
 		return nil, err
-	}
-	if _, has := e.fields[fieldParent]; has && !o.cloud {
-		// Data Center would respond with success and change nothing.
-		return nil, o.Invalid(fieldParent, "Data Center's API cannot change the parent of an issue; move it in Jira")
 	}
 	if !e.needsSteps() {
 		return o.updateFields(ctx, id, e, w.Select)

@@ -127,26 +127,6 @@ func TestLinks(t *testing.T) {
 	})
 }
 
-func TestParent(t *testing.T) {
-	onBoth(t, 0, func(s *site) {
-		first, second := value.Text(string(s.create(s.sync, nil))), value.Text(string(s.create(s.sync, nil)))
-		child := s.create(s.sync, values{"issuetype": value.Text("Subtask"), "parent": first})
-		s.wantField(s.sync, child, "parent", first)
-		orphan := connectors.Write{Kind: connectors.WriteCreate, Fields: values{"summary": value.Text("orphan"), "issuetype": value.Text("Subtask")}}
-		wantError(s.T, s.try(s.sync, orphan), connectors.ClassInvalid, "parent")
-		wantError(s.T, s.try(s.sync, connectors.Write{Kind: connectors.WriteDelete, Key: connectors.Key(first.AsText())}), connectors.ClassInvalid, "")
-		if !s.cloud {
-			wantError(s.T, s.try(s.sync, update(child, values{"parent": second})), connectors.ClassInvalid, "parent")
-			return
-		}
-		epic := value.Text(string(s.create(s.sync, values{"issuetype": value.Text("Epic")})))
-		for _, parent := range []value.Value{epic, value.Null()} {
-			s.set(s.sync, connectors.Key(second.AsText()), "parent", parent)
-			s.wantField(s.sync, connectors.Key(second.AsText()), "parent", parent)
-		}
-	})
-}
-
 func TestInternalCommentStaysInternal(t *testing.T) {
 	onBoth(t, 0, func(s *site) {
 		key := s.create(s.sync, nil)

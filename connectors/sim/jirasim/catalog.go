@@ -58,7 +58,7 @@ var (
 
 	issueTypes = []*item{
 		newIssueType("10001", "Task", 0), newIssueType("10002", "Bug", 0),
-		newIssueType("10000", "Epic", 1), newIssueType("10003", "Subtask", -1),
+		newIssueType("10000", "Epic", 1), newIssueType("10003", "Subtask", -1), newIssueType("10004", "Story", 0),
 	}
 
 	priorities      = newItems("priority", 1, nil, "Highest", "High", "Medium", "Low", "Lowest")

@@ -2,6 +2,7 @@ package jirasim
 
 import (
 	"maps"
+	"reflect"
 
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
@@ -57,7 +58,7 @@ func (s *session) validate(is *issue, req editRequest, screen func(*field) bool)
 		}
 	}
 	if len(problems) == 0 {
-		checkHierarchy(is, e.values, problems)
+		s.checkHierarchy(is, e.values, problems)
 		checkRequestType(e.values, problems)
 	}
 	if len(problems) > 0 {
@@ -78,6 +79,11 @@ func (s *session) applyOperation(e *edit, is *issue, f *field, verb string, v an
 		n, err := s.parseNote(comments, &note{}, req)
 		e.comments = append(e.comments, n)
 		return err
+	case f == epicLinkField && verb == "set":
+		return s.setEpicLink(e, v)
+	case f.id == "parent" && verb == "set" && reflect.DeepEqual(v, object{"none": true}):
+		e.values[f.id] = nil
+		return nil
 	case f.id != "comment" && verb == "set":
 		value, err := s.parseValue(f, is.project, v)
 		e.values[f.id] = value
@@ -100,26 +106,16 @@ func (s *session) applyOperation(e *edit, is *issue, f *field, verb string, v an
 	return invalid("Field with id '%s' and name '%s' does not support operation '%s'", f.id, f.name, verb)
 }
 
-// checkHierarchy enforces that a parent is exactly one level above its child.
-func checkHierarchy(is *issue, values map[string]any, problems map[string]string) {
-	level := values["issuetype"].(*item).hierarchyLevel()
-	parent, _ := values["parent"].(*issue)
-	switch {
-	case is.id != 0 && level != is.level():
-		problems["issuetype"] = "The issue type selected is invalid."
-	case parent == nil && level < 0:
-		problems["issuetype"] = "Issue type is a sub-task but parent issue key or id not specified."
-	case parent != nil && (parent.level() != level+1 || level < 0 && parent.project != is.project):
-		problems["parent"] = "Given parent work item does not belong to appropriate hierarchy."
-	}
-}
-
 // apply stores a validated edit. An edit that changes nothing leaves the update time alone.
 func (s *session) apply(is *issue, e edit) {
 	var items []object
 	for _, f := range s.fields {
+		from, to := is.values[f.id], e.values[f.id]
+		if f.id == "parent" && s.hasEpicLink(is) {
+			f = epicLinkField
+		}
 		if f.id != "resolutiondate" {
-			items = append(items, s.changeItems(f, is.values[f.id], e.values[f.id])...)
+			items = append(items, s.changeItems(f, from, to)...)
 		}
 	}
 	reparent(is, is.values["parent"], e.values["parent"])

@@ -54,7 +54,7 @@ func (is *issue) updated() time.Time {
 	return t
 }
 
-func (is *issue) level() int { return is.values["issuetype"].(*item).hierarchyLevel() }
+func (is *issue) level() int { return is.issueType().hierarchyLevel() }
 
 func (is *issue) subtasks() []*issue {
 	return filter(is.children, func(child *issue) bool { return child.level() < 0 })
@@ -165,6 +165,9 @@ func (s *session) update(is *issue, req editRequest) error {
 	e, err := s.validate(is, req, func(f *field) bool { return s.onEditScreen(f, is) })
 	if err != nil {
 		return err
+	}
+	if s.IgnoreSubtaskEdits && is.level() < 0 {
+		e.values["issuetype"], e.values["parent"] = is.values["issuetype"], is.values["parent"]
 	}
 	s.apply(is, e)
 	return nil

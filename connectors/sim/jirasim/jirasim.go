@@ -11,7 +11,7 @@
 // transitions between all of them. On Cloud, project KAN is team-managed.
 // Project SUP is a service project with a strict workflow:
 // Open, In Progress, Resolved (which requires a resolution) and Closed. Both have
-// the issue types Task, Bug, Epic and Subtask, Jira's five priorities, components,
+// the issue types Task, Bug, Story, Epic and Subtask, Jira's five priorities, components,
 // versions, and custom fields of the common types (see catalog.go). A software project has a Scrum board,
 // at first without sprints (see planning.go). [Site.InstallApps] adds the other field types.
 //
@@ -42,13 +42,14 @@
 // The OAuth sign-in of a user, the scopes of Cloud, dynamic webhooks, webhook retries, the events of links and attachments,
 // the order of comments, the filters of the project search, the later pages of a JQL search
 // (the connector continues after a key instead), the default fields of a search, the media service,
-// a transition within a create, permission schemes, moving and
-// archiving issues, rendered fields, time estimates, Data Center's Epic Link, and
+// a transition within a create, permission schemes, moving issues to
+// another project, archiving them, rendered fields, time estimates, and
 // the audit log, whose records of deleted issues have no documented form. The
 // wording of an error is Jira's only where a recording shows it.
 package jirasim
 
 import (
+	"slices"
 	"time"
 	_ "time/tzdata" // the zones below must load on every machine
 
@@ -129,8 +130,17 @@ type Site struct {
 	PageSize int
 	// DenyAgent takes the Jira Service Management license from the sync account.
 	DenyAgent bool
-	// Withheld lists the keys of permissions that the call mypermissions denies to all accounts.
+	// Withheld lists the keys of permissions that the call mypermissions denies to all accounts. Only a bulk move
+	// enforces them.
 	Withheld []string
+	// OwnWorkflow names the issue types that have a copy of the project's workflow. An edit cannot change an issue from or to them.
+	OwnWorkflow []string
+	// LackedStatus has, by issue type, a status that the project does not list for that type. A move to the type resets that status.
+	LackedStatus map[string]string
+	// IgnoreSubtaskEdits makes an edit succeed without changing the type or the parent of a subtask, as users report of some sites.
+	IgnoreSubtaskEdits bool
+	// MovePolls is how often a bulk move is reported as running before it takes effect.
+	MovePolls int
 	// Public gives anonymous users the permission Browse projects. Only the call that returns a project serves them.
 	Public bool
 
@@ -154,6 +164,7 @@ type Site struct {
 	attachments   map[string]*attachment
 	links         map[string]*link
 	webhooks      []*webhook
+	moves         []*moveTask    // by task ID, from 1
 	counts        map[string]int // of the IDs handed out, by kind
 	usage         map[string]*usage
 	plainTexts    map[string]string // by wiki markup, which is too slow to convert at each call of Tickets
@@ -173,6 +184,8 @@ func newSite(server *simkit.Server, cloud bool) *Site {
 	if cloud {
 		s.apiPath = "/rest/api/3"
 		s.addTeamProject()
+	} else {
+		s.fields = append(slices.Clip(s.fields), epicLinkField, epicNameField)
 	}
 	s.registerRoutes()
 	return s

@@ -19,7 +19,7 @@ var permissions = strings.Fields(`ADMINISTER USER_PICKER ADMINISTER_PROJECTS BRO
 	DELETE_ISSUES TRANSITION_ISSUES RESOLVE_ISSUES CLOSE_ISSUES ASSIGN_ISSUES ASSIGNABLE_USER MODIFY_REPORTER SCHEDULE_ISSUES
 	LINK_ISSUES SET_ISSUE_SECURITY ADD_COMMENTS EDIT_ALL_COMMENTS EDIT_OWN_COMMENTS DELETE_ALL_COMMENTS DELETE_OWN_COMMENTS
 	CREATE_ATTACHMENTS DELETE_ALL_ATTACHMENTS DELETE_OWN_ATTACHMENTS WORK_ON_ISSUES EDIT_ALL_WORKLOGS EDIT_OWN_WORKLOGS
-	DELETE_ALL_WORKLOGS DELETE_OWN_WORKLOGS MANAGE_SPRINTS_PERMISSION`)
+	DELETE_ALL_WORKLOGS DELETE_OWN_WORKLOGS MANAGE_SPRINTS_PERMISSION MOVE_ISSUES BULK_CHANGE`)
 
 // forAdministrators reports whether a permission is one that the connector's page does not ask for, and
 // that the default permission scheme gives only to administrators.
@@ -46,7 +46,7 @@ func myPermissions(c *call) (any, error) {
 			return nil, failField(key, "Unrecognized permission")
 		}
 		scope := "PROJECT"
-		if key == "ADMINISTER" || key == "USER_PICKER" {
+		if key == "ADMINISTER" || key == "USER_PICKER" || key == "BULK_CHANGE" {
 			scope = "GLOBAL"
 		}
 		has := (c.isAdmin() || !forAdministrators(key)) && !slices.Contains(c.Withheld, key)
@@ -100,7 +100,8 @@ func listVersions(c *call, p *project) (any, error) {
 
 func listStatuses(c *call, p *project) (any, error) {
 	return each(issueTypes, func(t *item) object {
-		return object{"self": c.self(t.resource, t.id), "id": t.id, "name": t.name, "subtask": t.hierarchyLevel() < 0, "statuses": each(p.statuses, c.itemJSON)}
+		own := filter(p.statuses, func(status *item) bool { return status.name != c.LackedStatus[t.name] })
+		return object{"self": c.self(t.resource, t.id), "id": t.id, "name": t.name, "subtask": t.hierarchyLevel() < 0, "statuses": each(own, c.itemJSON)}
 	}), nil
 }
 
@@ -114,7 +115,7 @@ func createMetaFields(c *call, p *project) (any, error) {
 	screen := filter(c.fields, func(f *field) bool { return c.onCreateScreen(f, p, issueType) })
 	render := func(f *field) object {
 		o := c.fieldMeta(f, p)
-		maps.Copy(o, object{"fieldId": f.id, "required": f.required || f.id == "parent" && issueType.hierarchyLevel() < 0})
+		maps.Copy(o, object{"fieldId": f.id, "required": f.required || f == epicNameField || f.id == "parent" && issueType.hierarchyLevel() < 0})
 		return o
 	}
 	if !c.cloud { // Data Center names the list "values"

@@ -52,7 +52,7 @@ func (s *session) issueJSON(is *issue, v view) object {
 		values := make(object, len(v.fields))
 		for _, f := range v.fields {
 			// An issue without a parent has no such member. Other empty fields are null.
-			if f.id != "parent" || is.values["parent"] != nil {
+			if f.id != "parent" || is.values["parent"] != nil && !s.hasEpicLink(is) {
 				values[f.id] = s.fieldJSON(is, f, v)
 			}
 		}
@@ -109,6 +109,11 @@ func (s *session) fieldJSON(is *issue, f *field, v view) any {
 	case "worklog":
 		all := s.visibleNotes(is.worklogs)
 		return object{"startAt": 0, "maxResults": 20, "total": len(all), "worklogs": s.notesJSON(worklogs, all[:min(len(all), 20)], false)}
+	case epicLinkField.id:
+		if epic, ok := is.values["parent"].(*issue); ok && s.hasEpicLink(is) {
+			return epic.key
+		}
+		return nil
 	case "attachment":
 		return each(is.attachments, s.attachmentJSON)
 	case "subtasks":

@@ -49,6 +49,10 @@ func (s *Site) registerRoutes() {
 				"GET issue/{issue}/changelog": onIssue(listChangelog),
 				"POST comment/list":           listCommentsByID,
 				"GET attachment/content/{id}": onAttachment(downloadAttachment),
+				"GET bulk/queue/{id}":         getMoveProgress,
+			},
+			write: {
+				"POST bulk/issues/move": submitMove,
 			},
 		}.Register(s.route)
 	} else {

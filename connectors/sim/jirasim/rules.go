@@ -27,6 +27,10 @@ func (s *Site) hasField(f *field, p *project, issueType *item) bool {
 	switch {
 	case !f.onScreen:
 		return false
+	case f == epicLinkField:
+		return issueType.hierarchyLevel() == 0
+	case f == epicNameField:
+		return issueType.hierarchyLevel() == 1
 	case p.teamManaged:
 		return slices.Contains([]string{"summary", "issuetype", "project", "description", "assignee", "reporter", "duedate", "labels", "parent"}, f.id)
 	case f.id == "environment" || f.id == "versions":

@@ -48,18 +48,33 @@ func (s *Site) Choices() map[string][]string {
 	return choices
 }
 
-// Create adds a Task to the default project. In a service project, its reporter is the customer.
+// Create adds an issue to the default project. In a service project, its reporter is the customer. values may
+// also have a "type", which is Task by default, and the Key of a "parent".
 func (s *Site) Create(values map[string]string) (connectors.Key, error) {
 	req, err := s.ticketRequest(values)
 	if err != nil {
 		return "", err
 	}
-	req.Fields["project"], req.Fields["issuetype"] = object{"key": s.home.key}, object{"name": "Task"}
+	c := s.asPerson()
+	issueType, parent, err := c.placementOf(values, issueTypes[0], nil)
+	if err != nil {
+		return "", err
+	}
+	req.Fields["project"], req.Fields["issuetype"] = object{"key": s.home.key}, object{"id": issueType.id}
+	switch {
+	case parent == nil:
+	case s.cloud || issueType.hierarchyLevel() < 0:
+		req.Fields["parent"] = object{"key": parent.key}
+	default:
+		req.Fields[epicLinkField.id] = parent.key
+	}
+	if !s.cloud && issueType.hierarchyLevel() == 1 {
+		req.Fields[epicNameField.id] = values["title"]
+	}
 	if s.home.deskID != "" {
 		req.Fields[requestTypeField.id] = s.requestTypeRef(s.home, s.home.requestTypes[0])
 		req.Fields["reporter"] = object{"accountId": s.customer.accountID, "name": s.customer.name}
 	}
-	c := s.asPerson()
 	is, err := c.create(req)
 	if err != nil {
 		return "", err
@@ -72,7 +87,8 @@ func (s *Site) AddComponent(name string) {
 	s.home.components = append(s.home.components, newItems("component", s.nextID("component"), nil, name)...)
 }
 
-// Edit implements simkit.Tracker.
+// Edit implements simkit.Tracker. values may also have a "type" and the Key of a "parent", or "" for none. They must
+// fit each other afterward, so a Task gets a Story as its parent only together with the type Subtask.
 func (s *Site) Edit(key connectors.Key, values map[string]string) error {
 	return s.asPerson().editTicket(key, values)
 }
@@ -81,6 +97,16 @@ func (s *session) editTicket(key connectors.Key, values map[string]string) error
 	req, err := s.ticketRequest(values)
 	if err != nil {
 		return err
+	}
+	if is := s.visibleIssue(string(key)); is != nil {
+		old, _ := is.values["parent"].(*issue)
+		issueType, parent, err := s.placementOf(values, is.issueType(), old)
+		if err == nil && (issueType != is.issueType() || parent != old) {
+			err = s.move(is, issueType, parent)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return s.submit(key, req, values["status"])
 }
@@ -139,7 +165,7 @@ func (s *session) addComment(key connectors.Key, text string, comment object) er
 	return s.submit(key, editRequest{Update: map[string][]object{"comment": {{"add": comment}}}}, "")
 }
 
-// ticketRequest converts the Tracker's fields, except for the status, which it only validates.
+// ticketRequest converts the Tracker's fields, except for the type, the parent and the status.
 func (s *Site) ticketRequest(values map[string]string) (editRequest, error) {
 	req := editRequest{Fields: object{}}
 	for name, text := range values {
@@ -166,7 +192,7 @@ func (s *Site) ticketRequest(values map[string]string) (editRequest, error) {
 			if u := find(s.users, func(u *user) bool { return u.name == text }); u != nil {
 				req.Fields[name] = object{"accountId": u.accountID, "name": u.name}
 			}
-		case "status":
+		case "status", "type", "parent":
 		default:
 			return req, fmt.Errorf("unknown field %q", name)
 		}

@@ -80,6 +80,8 @@ var undescribed = []string{
 	"POST /rest/agile/1.0/backlog/issue",
 	// Atlassian describes these, but they were trimmed from our copy.
 	"GET /rest/api/3/mypermissions",
+	"POST /rest/api/3/bulk/issues/move",
+	"GET /rest/api/3/bulk/queue/{id}",
 	"GET /rest/api/3/jql/autocompletedata/suggestions",
 	"GET /rest/api/3/project/{project}/components",
 	"GET /rest/api/3/project/{project}/versions",
