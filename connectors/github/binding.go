@@ -12,6 +12,10 @@ const ticketFields = `fields:
   # GitHub hides e-mail addresses. To sync the assignee, map them to logins:
   # assignee: {field: assignee, match_by: email, people: {ana@example.com: ana-on-github}}
   labels: labels
+  type:   # only the repositories of an organization have types
+    field: type
+    map: {task: Task, bug: Bug, feature: Feature, question: {write: Task}, epic: {write: Feature}, subtask: {write: Task}}
+    unmapped: keep
   parent: parent
   resolution:   # GitHub changes it only together with the state
     field: state_reason

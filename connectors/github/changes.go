@@ -287,7 +287,7 @@ func (o *object) pollEvents(ctx context.Context, pos *position, size int) error 
 	for _, e := range events {
 		switch {
 		case eventFields[e.Event] == "" || e.Issue == nil || !o.inScope(e.Issue.Value):
-		case e.Issue.Damaged || eventFields[e.Event] == fieldParent || e.Issue.Value.UpdatedAt.Before(e.CreatedAt): // it may not show the event
+		case e.Issue.Damaged || eventFields[e.Event] == fieldParent || eventFields[e.Event] == fieldType || e.Issue.Value.UpdatedAt.Before(e.CreatedAt): // it may not show the event
 			pos.add(e.Issue.Value.Number)
 		default:
 			pos.addListed(e.Issue.Value)

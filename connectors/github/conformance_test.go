@@ -19,6 +19,7 @@ import (
 var undescribed = []string{
 	"POST /graphql", "POST /api/graphql",
 	"GET /app", "GET /app/installations", "POST /app/installations/{id}/access_tokens",
+	"GET /repos/{owner}/{repo}/issue-types", "GET /orgs/{org}/issue-types",
 	"GET /user/repos", "GET /installation/repositories",
 	"GET /repos/{owner}/{repo}/releases/tags/{tag}", "GET /repos/{owner}/{repo}/releases/assets/{id}",
 	"DELETE /repos/{owner}/{repo}/releases/assets/{id}", "POST /api/uploads/repos/{owner}/{repo}/releases/{id}/assets",

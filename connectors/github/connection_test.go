@@ -76,7 +76,7 @@ func TestApp(t *testing.T) {
 
 func TestPrimaryRateLimit(t *testing.T) {
 	for _, api := range []string{"graphql", "rest"} {
-		w := newWorld(t, setup{quota: 4, options: github.Options{API: api}})
+		w := newWorld(t, setup{quota: 5, options: github.Options{API: api}})
 		key := w.userCreates("t")
 		w.read(key)
 		w.advance(20 * time.Minute)

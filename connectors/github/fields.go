@@ -27,9 +27,10 @@ const (
 	fieldState       = "state"
 	fieldStateReason = "state_reason"
 	fieldTitle       = "title"
+	fieldType        = "type"
 )
 
-// fields returns the fields of an issue, sorted by name.
+// fields returns the fields of an issue, sorted by name. Some repositories lack the type; see object.narrow.
 func (o *object) fields() []connectors.FieldSchema {
 	line := connectors.Syntax{SingleLine: true}
 	return slices.DeleteFunc([]connectors.FieldSchema{
@@ -44,6 +45,7 @@ func (o *object) fields() []connectors.FieldSchema {
 		{Name: fieldState, Label: "Status", Kind: connectors.FieldEnum, Values: []string{"open", "closed"}},
 		{Name: fieldStateReason, Label: "State reason", Kind: connectors.FieldEnum, Values: []string{"completed", "not_planned", "duplicate", "reopened"}},
 		{Name: fieldTitle, Label: "Title", Kind: connectors.FieldText, MaxLength: 256, Syntax: line, Required: true},
+		{Name: fieldType, Label: "Type", Kind: connectors.FieldEnum},
 	}, func(f connectors.FieldSchema) bool { return !o.selects(connectors.Selection{}, f.Name) })
 }
 
@@ -75,6 +77,7 @@ func (o *object) values(is issue, body string) map[string]value.Value {
 		fieldState:       value.Text(is.State),
 		fieldStateReason: schema.Text(is.StateReason),
 		fieldTitle:       schema.Text(is.Title),
+		fieldType:        schema.Text(is.Type.Name),
 	}
 }
 
@@ -118,7 +121,10 @@ func (o *object) Discover(ctx context.Context) (connectors.Schema, error) {
 	if err != nil {
 		return connectors.Schema{}, o.repositoryError(err)
 	}
-	fields := o.fields()
+	fields, err := o.describeTypes(ctx, o.fields())
+	if err != nil {
+		return connectors.Schema{}, err
+	}
 	for i := range fields {
 		if f := &fields[i]; f.Name == fieldMilestone {
 			lookup.Describe(f, fieldMilestone, milestones)

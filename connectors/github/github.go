@@ -8,7 +8,7 @@
 // Rare cases and quirks:
 //   - GitHub changes state_reason only together with state.
 //   - GitHub creates an unknown label, and keeps the spelling of one that differs only in case.
-//   - Only a sweep finds a renamed or deleted label or milestone, a body that is changed and changed back within
+//   - Only a sweep finds a renamed or deleted label, milestone or type, a body that is changed and changed back within
 //     one second, and a change that GitHub lists later than max_staleness.
 //   - A new issue that is closed or has a parent takes several calls. If a later one fails, the issue exists
 //     without that value.
@@ -18,7 +18,7 @@
 //
 // No recording confirms these assumptions:
 //   - that deleting a comment updates its issue
-//   - timelines, sub-issues and GraphQL responses
+//   - timelines, sub-issues, issue types and GraphQL responses
 //
 // Within connectors, it may import connectors and kit/...
 package github
@@ -96,6 +96,7 @@ type object struct {
 
 	targets    cache.Map[int, target]
 	repository cache.Value[repository]
+	types      cache.Value[[]issueType]
 	release    cache.Value[release]
 	created    createdIndex
 }
@@ -127,7 +128,7 @@ func (c *connection) Object(config connectors.ObjectConfig) (connectors.Object, 
 	}
 	o := &object{connection: c, scope: scope, created: createdIndex{lock: make(chan struct{}, 1)}}
 	cache.SetTTL(targetTTL, c.env.Now, &o.targets)
-	cache.SetTTL(metadataTTL, c.env.Now, &o.repository, &o.release)
+	cache.SetTTL(metadataTTL, c.env.Now, &o.repository, &o.types, &o.release)
 	return o, nil
 }
 

@@ -27,9 +27,15 @@ var timelineTypes = []struct{ name, itemType, event, fields string }{
 	{"DemilestonedEvent", "DEMILESTONED_EVENT", "demilestoned", "milestoneTitle"},
 	{"ParentIssueAddedEvent", "PARENT_ISSUE_ADDED_EVENT", "parent_issue_added", parentField},
 	{"ParentIssueRemovedEvent", "PARENT_ISSUE_REMOVED_EVENT", "parent_issue_removed", parentField},
+	{"IssueTypeAddedEvent", "ISSUE_TYPE_ADDED_EVENT", "issue_type_added", typeField},
+	{"IssueTypeChangedEvent", "ISSUE_TYPE_CHANGED_EVENT", "issue_type_changed", typeField + " prevIssueType { name }"},
+	{"IssueTypeRemovedEvent", "ISSUE_TYPE_REMOVED_EVENT", "issue_type_removed", typeField},
 }
 
-const parentField = `parent { number repository { nameWithOwner } }`
+const (
+	parentField = `parent { number repository { nameWithOwner } }`
+	typeField   = `issueType { name }`
+)
 
 // issueFragment returns the fragment "issue" with the selected parts. An issue has
 // at most 100 labels and 10 assignees.
@@ -41,13 +47,16 @@ func (o *object) issueFragment(sel connectors.Selection) string {
 	if o.selects(sel, fieldParent) {
 		b.WriteString("\n " + parentField)
 	}
+	if o.selects(sel, fieldType) {
+		b.WriteString("\n " + typeField)
+	}
 	if o.selectsComments(sel) {
 		b.WriteString("\n comments(first: 100) { pageInfo { hasNextPage } nodes { fullDatabaseId body isMinimized createdAt updatedAt author " + actorFields + " } }")
 	}
 	if o.selectsHistory(sel) {
 		var types, fragments []string
 		for _, t := range timelineTypes {
-			if eventFields[t.event] != fieldParent || o.selects(sel, fieldParent) {
+			if field := eventFields[t.event]; field != fieldParent && field != fieldType || o.selects(sel, field) { // older servers lack these
 				types = append(types, t.itemType)
 				fragments = append(fragments, fmt.Sprintf("\n  ... on %s { id createdAt actor %s %s }", t.name, actorFields, t.fields))
 			}
@@ -95,6 +104,7 @@ type graphIssue struct {
 	Author                         graphActor
 	Milestone                      milestone
 	Parent                         graphReference
+	IssueType                      issueType
 	Labels                         graphList[label]
 	Assignees                      graphList[user]
 	Comments                       graphList[graphComment]
@@ -119,6 +129,7 @@ type graphEvent struct {
 	Label                       label
 	Assignee                    user
 	Parent                      graphReference
+	IssueType, PrevIssueType    issueType
 }
 
 func (g graphIssue) snapshot() snapshot {
@@ -130,7 +141,7 @@ func (g graphIssue) snapshot() snapshot {
 			ID: g.FullDatabaseID, NodeID: g.ID, Number: g.Number, HTMLURL: g.URL, RepositoryURL: "/repos/" + g.Repository.NameWithOwner,
 			ParentURL: fmt.Sprint("/repos/", g.Parent.Repository.NameWithOwner, "/issues/", g.Parent.Number),
 			Title:     g.Title, Body: *g.Body, State: strings.ToLower(g.State), StateReason: strings.ToLower(g.StateReason),
-			User: g.Author.user(), Labels: g.Labels.Nodes, Assignees: g.Assignees.Nodes, Milestone: g.Milestone,
+			User: g.Author.user(), Labels: g.Labels.Nodes, Assignees: g.Assignees.Nodes, Milestone: g.Milestone, Type: g.IssueType,
 			CreatedAt: g.CreatedAt, UpdatedAt: g.UpdatedAt, ClosedAt: g.ClosedAt,
 		},
 		hasComments: g.Comments.complete(), hasEvents: g.TimelineItems.complete(),
@@ -157,6 +168,9 @@ func (g graphEvent) event() event {
 		if t.name == g.Type {
 			e.Event = t.event
 		}
+	}
+	if e.Type, e.OldType = g.IssueType, g.PrevIssueType; e.Event == "issue_type_removed" {
+		e.Type, e.OldType = issueType{}, g.IssueType
 	}
 	return e
 }
@@ -246,6 +260,10 @@ func (o *object) queryIssues(ctx context.Context, keys []connectors.Key, sel con
 // mutateIssue changes the title, body or state of an issue, and returns the record
 // if the response has all of it. input is an UpdateIssueInput.
 func (o *object) mutateIssue(ctx context.Context, op string, input map[string]any, sel connectors.Selection) (*connectors.Record, error) {
+	sel, err := o.narrow(ctx, sel)
+	if err != nil {
+		return nil, connectors.NotWritten(err)
+	}
 	query := "mutation($input: UpdateIssueInput!) { updateIssue(input: $input) { issue { ...issue } } }\n" + o.issueFragment(sel)
 	var data struct{ UpdateIssue struct{ Issue graphIssue } }
 	fieldErrors, err := o.graphQL(ctx, op, query, map[string]any{"input": input}, &data)

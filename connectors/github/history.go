@@ -11,7 +11,7 @@ import (
 
 // historyFields returns the fields that the timeline covers. It lacks the body.
 func historyFields() []string {
-	return []string{fieldAssignee, fieldAssignees, fieldLabels, fieldMilestone, fieldParent, fieldState, fieldStateReason, fieldTitle}
+	return []string{fieldAssignee, fieldAssignees, fieldLabels, fieldMilestone, fieldParent, fieldState, fieldStateReason, fieldTitle, fieldType}
 }
 
 // eventFields maps the timeline events that change a field to that field.
@@ -22,13 +22,14 @@ var eventFields = map[string]string{
 	"assigned": fieldAssignees, "unassigned": fieldAssignees,
 	"milestoned": fieldMilestone, "demilestoned": fieldMilestone,
 	"parent_issue_added": fieldParent, "parent_issue_removed": fieldParent,
+	"issue_type_added": fieldType, "issue_type_changed": fieldType, "issue_type_removed": fieldType,
 }
 
 func (o *object) selectsHistory(sel connectors.Selection) bool {
 	return slices.ContainsFunc(historyFields(), func(name string) bool { return o.selects(sel, name) })
 }
 
-// step is one edit of a field. For all but title and state, delta has the elements
+// step is one edit of a field. For all but title, type and state, delta has the elements
 // that it added and removed; a milestone or a parent counts as a set of one.
 type step struct {
 	event
@@ -114,6 +115,8 @@ func (o *object) history(events []event, current map[string]value.Value, sel con
 		switch s.field {
 		case fieldTitle:
 			add(fieldTitle, schema.Text(s.Rename.From), schema.Text(s.Rename.To))
+		case fieldType:
+			add(fieldType, schema.Text(s.OldType.Name), schema.Text(s.Type.Name))
 		case fieldState:
 			newState, newReason := value.Text("closed"), schema.Text(s.StateReason)
 			if s.Event == "reopened" {

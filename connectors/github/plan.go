@@ -129,6 +129,8 @@ func (o *object) encode(ctx context.Context, p *plan, name string, v value.Value
 		} else if err != nil {
 			return err
 		}
+	case name == fieldType:
+		return o.encodeType(ctx, p, text)
 	case text == "" && name != fieldBody:
 		p.members[name] = nil
 	case name == fieldMilestone:
@@ -155,6 +157,7 @@ func (p *plan) ignoredField(members map[string]any, is issue) string {
 		if name == fieldLabels && !sameSet(members[name], is.labelNames()) ||
 			name == fieldAssignees && !sameSet(members[name], is.logins()) ||
 			name == fieldMilestone && text != is.Milestone.Title ||
+			name == fieldType && !strings.EqualFold(text, is.Type.Name) ||
 			name == fieldState && text != is.State ||
 			name == fieldStateReason && text != "" && text != is.StateReason {
 			return p.fieldOf(name)

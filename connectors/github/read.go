@@ -28,6 +28,20 @@ type snapshot struct {
 
 // Read implements connectors.Source.
 func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
+	narrowed, err := o.narrow(ctx, sel)
+	if err != nil {
+		return slices.Repeat([]connectors.ReadResult{{Err: err}}, len(keys))
+	}
+	results := o.read(ctx, keys, narrowed)
+	for i := range results {
+		if r := &results[i]; r.Record.Fields != nil && sel.HasField(fieldType) && !narrowed.HasField(fieldType) {
+			r.Record.Inapplicable = []string{fieldType}
+		}
+	}
+	return results
+}
+
+func (o *object) read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
 	if !o.usesGraphQL() {
 		return batch.ReadEach(ctx, keys, sel, o.readREST)
 	}
@@ -148,7 +162,9 @@ func (o *object) revision(is issue, sel connectors.Selection) string {
 		state = binary.AppendVarint(state, int64(is.Comments))
 	}
 	values := o.values(is, is.Body)
-	maps.DeleteFunc(values, func(name string, _ value.Value) bool { return !o.selects(sel, name) })
+	maps.DeleteFunc(values, func(name string, v value.Value) bool {
+		return !o.selects(sel, name) || name == fieldType && v.IsNull() // a listing does not narrow its selection
+	})
 	return schema.Digest(value.Map(values).Append(state), 12)
 }
 
@@ -202,8 +218,8 @@ func (o *object) loadRepository(ctx context.Context) (repository, error) {
 	return repo, nil
 }
 
-// lacksPushAccess reports whether GitHub would silently drop labels, assignees
-// and milestones. For an app, the repository does not show its permissions.
+// lacksPushAccess reports whether GitHub would silently drop labels, assignees,
+// milestones and types. For an app, the repository does not show its permissions.
 func (o *object) lacksPushAccess(r repository) bool {
 	return o.env.Auth.Method != connectors.AuthApp && r.Permissions.Pull && !r.Permissions.Push
 }
@@ -224,7 +240,11 @@ func (o *object) Check(ctx context.Context) error {
 		return o.repositoryError(err)
 	}
 	if o.usesGraphQL() {
-		if _, err := o.queryIssues(ctx, []connectors.Key{"1"}, connectors.Selection{}); err != nil {
+		all, err := o.narrow(ctx, connectors.Selection{})
+		if err != nil {
+			return err
+		}
+		if _, err := o.queryIssues(ctx, []connectors.Key{"1"}, all); err != nil {
 			return err
 		}
 	}

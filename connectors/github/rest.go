@@ -52,6 +52,7 @@ type issue struct {
 	Labels        []label
 	Assignees     []user
 	Milestone     milestone
+	Type          issueType
 	Comments      int
 	PullRequest   *struct{} `json:"pull_request"`
 	CreatedAt     time.Time `json:"created_at"`
@@ -99,6 +100,8 @@ type event struct {
 	Label       label
 	Assignee    user
 	Milestone   milestone
+	Type        issueType `json:"issue_type"`
+	OldType     issueType `json:"prev_issue_type"`
 	ParentIssue struct {
 		Number     int
 		Repository repository

@@ -211,7 +211,7 @@ func checkExampleIssue(t *testing.T, issue, comment json.RawMessage) {
 	_, repository, _ := strings.Cut(want.RepositoryURL, "/repos/")
 	o := replayed(t, repository, func(rw http.ResponseWriter, r *http.Request) {
 		switch filepath.Base(r.URL.Path) {
-		case "timeline":
+		case "timeline", "issue-types":
 			_, _ = io.WriteString(rw, "[]")
 		case "comments":
 			_, _ = io.WriteString(rw, "["+string(comment)+"]")

@@ -99,18 +99,21 @@ func (o *object) create(ctx context.Context, w connectors.Write) (connectors.Key
 		maps.DeleteFunc(closing, func(name string, _ any) bool { return name != fieldState && name != fieldStateReason })
 		actions = append(actions, o.patchAction(p, t, closing))
 	}
-	if p.parent != 0 {
-		actions = append(actions, o.parentAction(p, t))
-	}
 	if err := perform(ctx, actions); err != nil {
 		return "", httpx.Ambiguous(err)
+	}
+	if p.parent != 0 {
+		// If GitHub refuses the parent, the caller reads the issue without it, and its update gets the reason.
+		if err := o.parentAction(p, t).run(ctx); err != nil && !httpx.IsInvalid(err) && !httpx.IsDenied(err) {
+			return "", httpx.Ambiguous(err)
+		}
 	}
 	return keyOf(is.Number), nil
 }
 
 // checkPushAccess fails if GitHub would create the issue without some of members.
 func (o *object) checkPushAccess(ctx context.Context, p *plan, members map[string]any) error {
-	for _, name := range []string{fieldLabels, fieldAssignees, fieldMilestone} {
+	for _, name := range []string{fieldLabels, fieldAssignees, fieldMilestone, fieldType} {
 		if members[name] == nil {
 			continue
 		}
@@ -265,6 +268,9 @@ func (o *object) assigneeActions(p *plan, t target) []action {
 	return actions
 }
 
+// subIssueLimits is from https://docs.github.com/issues/tracking-your-work-with-issues/using-issues/adding-sub-issues.
+const subIssueLimits = "in GitHub, a parent can have at most 100 sub-issues, on at most 8 levels, and cannot be below its own sub-issue"
+
 // parentAction reads the issue first: GitHub rejects adding a sub-issue twice, and
 // removes one only by way of its parent.
 func (o *object) parentAction(p *plan, t target) action {
@@ -283,6 +289,9 @@ func (o *object) parentAction(p *plan, t target) action {
 			r.Body = map[string]any{"sub_issue_id": t.id, "replace_parent": true}
 		}
 		_, err = fetch[issue](ctx, o.connection, r)
+		if p.parent != 0 && httpx.IsInvalid(err) {
+			return httpx.Amend(err, func(e *connectors.Error) { e.Message = subIssueLimits + " (" + e.Message + ")" })
+		}
 		return reclassifyNotFound(err, connectors.ClassInvalid, "the parent is gone, or this server has no sub-issues")
 	}}
 }

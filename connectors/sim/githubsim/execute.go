@@ -4,6 +4,7 @@ import (
 	"cmp"
 	_ "embed" // for the schema
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/vektah/gqlparser/v2"
@@ -46,6 +47,9 @@ func (g *GitHub) graphQL(c *call) any {
 	}
 	rejected := func(message string) any {
 		return object{"errors": []graphQLError{{Message: message}}}
+	}
+	if g.types == nil && strings.Contains(request.Query, "issueType") {
+		return rejected("Field 'issueType' doesn't exist on type 'Issue'")
 	}
 	doc, errs := g.parse(request.Query)
 	if errs != nil {

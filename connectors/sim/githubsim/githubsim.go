@@ -4,7 +4,7 @@
 //
 // It is not GitHub. It follows https://docs.github.com/rest and
 // https://docs.github.com/graphql. Where they are silent, it does what is harder
-// for a client: editing a comment or changing a parent leaves the issue's
+// for a client: editing a comment or changing a parent or a type leaves the issue's
 // updated_at alone.
 //
 // Within connectors, it may import connectors, kit/... and simkit.
@@ -69,6 +69,7 @@ type GitHub struct {
 	server *simkit.Server
 	lastID int64
 	users  []*user
+	types  []*issueType // nil on a server without them
 	tokens map[string]token
 	repos  map[string]*repository // by full name in lower case
 	issues map[int64]*issue       // by id, without deleted and transferred ones
@@ -97,6 +98,9 @@ func newGitHub(s *simkit.Server) *GitHub {
 	}
 	g.tokens = map[string]token{
 		SyncToken: {user: g.user(SyncLogin)}, UserToken: {user: g.person()}, ReaderToken: {user: g.user(ReaderLogin)},
+	}
+	for _, name := range []string{"Task", "Bug", "Feature"} {
+		g.AddIssueType(name)
 	}
 	g.AddRepository(Repository)
 	g.AddRepository(CertifyRepository)
@@ -244,11 +248,12 @@ func (g *GitHub) Create(fields map[string]string) (connectors.Key, error) {
 	if invalid != nil {
 		return "", invalid
 	}
-	return is.key(), nil
+	return is.key(), g.editParent(is, fields)
 }
 
 // Edit implements simkit.Tracker. A new description replaces only the visible
-// text, and keeps an HTML comment at its end.
+// text, and keeps an HTML comment at its end. fields may also have a "type" and the
+// Key of a "parent"; "" removes them.
 func (g *GitHub) Edit(key connectors.Key, fields map[string]string) error {
 	is, err := g.lookup(key)
 	if err != nil {
@@ -264,7 +269,7 @@ func (g *GitHub) Edit(key connectors.Key, fields map[string]string) error {
 	if invalid := g.updateIssue(is, g.person(), p); invalid != nil {
 		return invalid
 	}
-	return nil
+	return g.editParent(is, fields)
 }
 
 // Comment implements simkit.Tracker.
@@ -307,6 +312,9 @@ func patchOf(fields map[string]string) (patch, error) {
 			p.Labels = some(simkit.Map(list, strings.TrimSpace))
 		case "assignee":
 			p.Assignees = some(list)
+		case "type":
+			p.Type = some(text)
+		case "parent": // see editParent
 		default:
 			return p, fmt.Errorf("GitHub issues have no field %q", name)
 		}

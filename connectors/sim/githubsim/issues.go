@@ -198,16 +198,13 @@ type subIssueRequest struct {
 }
 
 func (g *GitHub) postSubIssue(c *call, body subIssueRequest) any {
-	child, cycle := g.issues[body.ID], false
-	for above := c.issue; above != nil; above = above.parent {
-		cycle = cycle || above == child
-	}
+	child := g.issues[body.ID]
 	switch {
 	case !c.user.push:
 		return forbidden()
 	case child == nil || child.pullRequest || c.issue.pullRequest:
 		return notFound()
-	case cycle, child.parent == c.issue, child.parent != nil && !body.Replace, len(c.issue.children) >= maxSubIssues:
+	case child.parent == c.issue, child.parent != nil && !body.Replace, !c.issue.canAdopt(child):
 		return unprocessable(fieldError("Issue", "sub_issue_id", "invalid"))
 	}
 	g.setParent(child, c.user, c.issue)

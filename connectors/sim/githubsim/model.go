@@ -22,6 +22,7 @@ const (
 	maxLabels    = 100
 	maxAssignees = 10
 	maxSubIssues = 100
+	maxLevels    = 8
 )
 
 type user struct {
@@ -69,6 +70,7 @@ type issue struct {
 	labels      []*label
 	assignees   []*user
 	milestone   *milestone
+	issueType   *issueType
 	parent      *issue
 	children    []*issue
 	comments    []*comment
@@ -124,6 +126,8 @@ type event struct {
 	assignee *user
 	title    string // of a milestone
 	other    *issue // the parent or the sub-issue
+
+	oldType, newType *issueType
 }
 
 // optional is a JSON member that may be absent. null sets the zero value.
@@ -148,6 +152,7 @@ type patch struct {
 	Milestone optional[int]      `json:"milestone"`
 	Labels    optional[[]string] `json:"labels"`
 	Assignees optional[[]string] `json:"assignees"`
+	Type      optional[string]   `json:"type"`
 }
 
 // validationError is one element of the errors in a 422 response.
@@ -183,6 +188,8 @@ func (g *GitHub) validate(r *repository, p patch) *validationError {
 		return fieldError("Issue", "state_reason", "invalid")
 	case p.Milestone.value < 0 || p.Milestone.value > len(r.milestones):
 		return fieldError("Issue", "milestone", "invalid")
+	case p.Type.value != "" && g.types != nil && g.issueType(p.Type.value) == nil:
+		return fieldError("Issue", "type", "invalid")
 	case len(p.Assignees.value) > maxAssignees,
 		slices.ContainsFunc(p.Assignees.value, func(login string) bool { return !g.canAssign(login) }):
 		return fieldError("Issue", "assignees", "invalid")
@@ -250,6 +257,9 @@ func (g *GitHub) apply(is *issue, by *user, p patch) {
 	}
 	if p.Milestone.set {
 		g.setMilestone(is, by, lists.Find(is.repo.milestones, func(m *milestone) bool { return m.number == p.Milestone.value }))
+	}
+	if p.Type.set {
+		g.setType(is, by, g.issueType(p.Type.value))
 	}
 	if !p.State.set || p.State.value == is.state() {
 		return // the reason is ignored unless the state changes

@@ -1,6 +1,7 @@
 package githubsim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -116,6 +117,7 @@ func (v view) issueNode(is *issue) any {
 		"state": strings.ToUpper(is.state()), "stateReason": simkit.OrNull(strings.ToUpper(is.reason)), "author": actorNode(is.author),
 		"createdAt": timestamp(is.created), "updatedAt": timestamp(is.updated), "closedAt": timestamp(is.closedAt),
 		"parent":    lazy(func() any { return v.issueNode(is.parent) }),
+		"issueType": is.issueType.node(),
 		"labels":    connection("LabelConnection", is.labels, labelNode),
 		"assignees": connection("UserConnection", is.assignees, actorNode),
 		"comments":  connection("IssueCommentConnection", is.comments, commentNode),
@@ -142,6 +144,7 @@ var eventTypes = map[string]string{
 	"milestoned": "MilestonedEvent", "demilestoned": "DemilestonedEvent",
 	"parent_issue_added": "ParentIssueAddedEvent", "parent_issue_removed": "ParentIssueRemovedEvent",
 	"sub_issue_added": "SubIssueAddedEvent", "sub_issue_removed": "SubIssueRemovedEvent",
+	"issue_type_added": "IssueTypeAddedEvent", "issue_type_changed": "IssueTypeChangedEvent", "issue_type_removed": "IssueTypeRemovedEvent",
 }
 
 func (v view) timelineNode(item any) node {
@@ -154,7 +157,7 @@ func (v view) timelineNode(item any) node {
 		"__typename": eventTypes[e.kind], "id": nodeID("E", e.id), "actor": actorNode(e.actor), "createdAt": timestamp(e.at),
 		"previousTitle": e.from, "currentTitle": e.to, "stateReason": simkit.OrNull(strings.ToUpper(e.reason)), "milestoneTitle": e.title,
 		"label": lazy(func() any { return labelNode(e.label) }), "assignee": lazy(func() any { return actorNode(e.assignee) }),
-		"parent": other, "subIssue": other,
+		"parent": other, "subIssue": other, "issueType": cmp.Or(e.newType, e.oldType).node(), "prevIssueType": e.oldType.node(),
 	}
 }
 

@@ -76,6 +76,8 @@ func (g *GitHub) route() {
 				"GET /installation/repositories": g.listInstalledRepositories,
 				"GET " + repo:                    g.getRepository,
 				"GET " + repo + "/milestones":    listMilestones,
+				"GET " + repo + "/issue-types":   g.listIssueTypes,
+				"GET /orgs/{org}/issue-types":    g.listIssueTypes,
 				"GET " + issue:                   getIssue,
 				// ServeMux rejects issues/comments/{id} beside issues/{number}/comments, so one pattern serves both.
 				"GET " + issue + "/{id}":                byLastSegment(getComment, map[string]handler{"comments": listComments, "timeline": listTimeline}),

@@ -126,6 +126,9 @@ func (v view) issue(is *issue) object {
 	if is.milestone != nil {
 		o["milestone"] = v.milestone(is.repo, is.milestone)
 	}
+	if is.issueType != nil {
+		o["type"] = is.issueType.json()
+	}
 	if is.parent != nil {
 		o["parent_issue_url"] = v.issueURL(is.parent)
 	}
@@ -169,6 +172,12 @@ func (v view) event(e *event) object {
 		o["assignee"] = v.user(e.assignee)
 	case "milestoned", "demilestoned":
 		o["milestone"] = object{"title": e.title}
+	case "issue_type_added":
+		o["issue_type"] = e.newType.json()
+	case "issue_type_changed":
+		o["issue_type"], o["prev_issue_type"] = e.newType.json(), e.oldType.json()
+	case "issue_type_removed":
+		o["prev_issue_type"] = e.oldType.json()
 	case "parent_issue_added", "parent_issue_removed":
 		o["parent_issue"] = v.reference(e.other)
 	case "sub_issue_added", "sub_issue_removed":
