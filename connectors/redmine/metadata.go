@@ -22,6 +22,7 @@ type metadata struct {
 	isPublic             bool                                        // the project's setting; see project.isPublic
 	enums                map[string]schema.Index                     // by field
 	categories           map[string]map[connectors.Category][]string // by field
+	closedStatuses       []int
 	activities           schema.Index
 	custom               []customField
 }
@@ -108,6 +109,11 @@ func (p *project) loadMetadata(ctx context.Context) (*metadata, error) {
 		projectID: all.Project.ID, accountID: all.User.ID, activities: all.Project.Activities, custom: all.Project.Custom, isPublic: all.Project.IsPublic,
 		enums:      map[string]schema.Index{fieldStatus: indexOf(all.Statuses), fieldPriority: indexOf(all.Priorities), fieldTracker: all.Project.Trackers},
 		categories: map[string]map[connectors.Category][]string{fieldStatus: statusCategories(all.Statuses), fieldPriority: priorityCategories(all.Priorities)},
+	}
+	for _, s := range all.Statuses {
+		if s.IsClosed {
+			m.closedStatuses = append(m.closedStatuses, s.ID)
+		}
 	}
 	for _, i := range all.Issues {
 		m.custom, m.newestIssue = slices.Concat(i.Custom, m.custom), i.ID

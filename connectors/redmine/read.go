@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // issue is an issue in an API response.
@@ -166,6 +167,11 @@ func (p *project) record(ctx context.Context, i *issue, sel connectors.Selection
 	table := p.table(m, i.Custom)
 	if err := p.readFields(ctx, table, i, &rec); err != nil {
 		return rec, err
+	}
+	for _, c := range m.custom { // each tracker has its own custom fields
+		if _, has := table.Lookup(c.Name); !has && c.Name != p.options.CorrelationField {
+			rec.Inapplicable = lists.Add(rec.Inapplicable, c.Name)
+		}
 	}
 	if err := p.readJournals(ctx, m, table, i, &rec); err != nil {
 		return rec, err

@@ -35,6 +35,8 @@ func TestServer(t *testing.T) {
 	t.Run("invalid values", func(t *testing.T) { testInvalidValues(t, s, p) })
 	t.Run("names", func(t *testing.T) { testNames(t, s, p) })
 	t.Run("workflow", func(t *testing.T) { testWorkflow(t, s) })
+	t.Run("parents", func(t *testing.T) { testParents(t, p) })
+	t.Run("trackers", func(t *testing.T) { testTrackers(t, s) })
 	t.Run("files of notes", func(t *testing.T) { testFilesOfNotes(t, s, p) })
 	t.Run("private and moved", func(t *testing.T) { testPrivateAndMoved(t, s, p) })
 	t.Run("authors and mentions", func(t *testing.T) { testAuthorsAndMentions(t, s) })

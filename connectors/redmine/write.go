@@ -80,7 +80,7 @@ func (p *project) update(ctx context.Context, w connectors.Write) (*connectors.R
 		return nil, connectors.NotWritten(err)
 	}
 	op := "update issue " + string(w.Key)
-	_, table, body, err := p.encode(ctx, w, before.Custom)
+	m, table, body, err := p.encode(ctx, w, before.Custom)
 	if err != nil {
 		return nil, connectors.NotWritten(err)
 	}
@@ -94,10 +94,16 @@ func (p *project) update(ctx context.Context, w connectors.Write) (*connectors.R
 			return nil, p.Rejected(op, field, "Redmine computes this field from the issue's subtasks; if not, list it among the system's independent fields")
 		}
 	}
-	// Redmine 4 does not report the allowed statuses.
-	if status, ok := body["status_id"].(int); ok && status != before.Status.ID && before.Allowed != nil {
+	tracker, setsTracker := body["tracker_id"].(int)
+	status, setsStatus := body["status_id"].(int)
+	switch {
+	case setsTracker && tracker != before.Tracker.ID: // the allowed statuses are those of the old tracker
+		if !setsStatus {
+			body["status_id"] = before.Status.ID // Redmine would replace the old tracker's default status by that of the new one
+		}
+	case setsStatus && status != before.Status.ID && before.Allowed != nil: // Redmine 4 does not report them
 		if _, allowed := before.Allowed.Name(status); !allowed {
-			return nil, p.Rejected(op, fieldStatus, "the workflow does not allow this transition for the account")
+			return nil, p.Rejected(op, fieldStatus, whyStatusIsRefused(m, before, status))
 		}
 	}
 	if err := p.putIssue(ctx, op, w.Key, body); err != nil {
@@ -111,9 +117,37 @@ func (p *project) update(ctx context.Context, w connectors.Write) (*connectors.R
 		return nil, p.Failure(op, connectors.ClassDenied, field, `Redmine ignored the text; the role lacks "Edit issues", or the workflow makes the field read-only`)
 	}
 	if field, ok := table.Unapplied(w, &rec, fieldSubject, fieldDescription); ok {
-		return nil, p.Rejected(op, field, "Redmine ignored the value; the role, tracker or workflow makes the field read-only")
+		return nil, p.Rejected(op, field, whyIgnored(field))
+	}
+	for _, field := range rec.Inapplicable {
+		if !w.Fields[field].IsNull() {
+			return nil, p.Rejected(op, field, "in Redmine, the issue's tracker does not have this field, or the role cannot see it")
+		}
 	}
 	return &rec, nil
+}
+
+// whyStatusIsRefused explains why a status is not among the allowed ones of an issue. Redmine gives no reason.
+func whyStatusIsRefused(m *metadata, i *issue, status int) string {
+	const workflow = "the workflow does not allow this transition for the account"
+	switch closes := slices.Contains(m.closedStatuses, status); {
+	case closes && len(i.Children) > 0:
+		return "in Redmine, an issue cannot be closed while it has open subtasks; if it has none, " + workflow
+	case !closes && slices.Contains(m.closedStatuses, i.Status.ID) && i.doc[fieldParent] != nil:
+		return "in Redmine, a subtask cannot be reopened while its parent is closed; if the parent is open, " + workflow
+	}
+	return workflow
+}
+
+// whyIgnored explains why Redmine accepted an update without changing a field.
+func whyIgnored(field string) string {
+	switch field {
+	case fieldParent:
+		return `Redmine ignored the parent; the issue's tracker has no field "Parent task", or the role of Entente's account lacks "Manage subtasks"`
+	case fieldTracker:
+		return "Redmine ignored the tracker; the project no longer has it, or the role of Entente's account may not use it"
+	}
+	return "Redmine ignored the value; the role, tracker or workflow makes the field read-only"
 }
 
 // ignoredText returns a text field that w changes and that still has its old value. Redmine normalizes white space,
@@ -166,6 +200,10 @@ func withField(err error, table schema.Table) error {
 	}
 	if strings.Contains(e.Message, "Project cannot be blank") { // Redmine ignores a project_id that the account may not use
 		e.Class, e.Message = connectors.ClassDenied, "the account may not add issues to the project: "+e.Message
+		return err
+	}
+	if strings.Contains(e.Message, "closed parent task") { // "An open issue cannot be attached to a closed parent task"
+		e.Field = fieldParent
 		return err
 	}
 	longest := 0
