@@ -73,6 +73,10 @@ type Capabilities struct {
 	// Normalizes lists the fields and collections whose text the system rewrites,
 	// for example by trimming it or changing line endings.
 	Normalizes []string
+	// Substitutes lists the enum fields in which the connector stores the nearest value if a record cannot have the written
+	// one. For example, a task under a story is a subtask in Jira. Writing another field, such as the parent, may change
+	// such a field too. The agent takes the result for the local form of the shared value, and does not send it back.
+	Substitutes []string
 	// Quiet means that a create or an update with Write.Quiet sends no notifications, regardless of
 	// the account's permissions. A system that has no notifications declares it too.
 	Quiet bool

@@ -71,7 +71,7 @@ type Error struct {
 	ForeignKey bool
 	// Unsupported is set with ClassInvalid if the record cannot have the value of Field, and no setting or permission
 	// would change that. An example is an epic whose parent is an epic in Jira. The agent then tells the author of the
-	// change instead of an administrator, so Message is a full sentence for that user.
+	// change instead of an administrator, so Message must make sense to that user.
 	Unsupported bool
 	// Restored is set with ClassCursorExpired if the system may have lost its latest changes, as in a failover or
 	// a restore. Records that an [AbsenceChecker] then lacks are deleted only if an operator agrees.

@@ -35,9 +35,10 @@ type Record struct {
 	// Fields holds the selected fields that the account may see. An empty field is
 	// present and null. A missing field is unknown, not empty.
 	Fields map[string]value.Value
-	// Inapplicable lists the missing fields that this record cannot have, such as one that its type lacks or that
-	// the system computes. "entente verify" takes any other missing field for one that is hidden from the account.
-	Inapplicable []string
+	// Inapplicable lists the missing fields that this record's type lacks. Computed lists the missing fields that the
+	// system derives for this record, as Redmine derives a parent's priority from its subtasks; such a field is
+	// not compared. "entente verify" takes any other missing field for one that is hidden from the account.
+	Inapplicable, Computed []string
 	// Stale lists the Fields whose last change is probably no edit, such as the saving of a copy that was
 	// opened before the agent's write. The agent does not send these values. It writes the shared ones
 	// again, and keeps these as conflicts.

@@ -53,9 +53,6 @@ type FieldSchema struct {
 	// Governed marks a status that a process of the system moves, as with approvals, so that most writes of it are
 	// refused. A ready binding sends it, and shows the other side's status in a note.
 	Governed bool `json:"governed,omitempty"`
-	// Replaces names the field whose place this one takes on the form, as the repro steps of a bug do
-	// for its description. A ready binding uses this field instead.
-	Replaces string `json:"replaces,omitempty"`
 	// Required means that a create must set the field.
 	Required bool `json:"required,omitempty"`
 	// Custom marks a field that an administrator of the system added.

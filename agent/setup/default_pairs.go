@@ -105,6 +105,10 @@ func (c *choices) pairWith(target *choices) {
 		if to == "" || c.find(c.label(from)) != from || problem != nil || slices.Contains(target.local.Irreversible, to) {
 			continue
 		}
+		if own, other := c.local.CategoryOf(from), target.local.CategoryOf(to); name == "status" && own != "" && other != "" &&
+			(own.Broad() == connectors.CategoryDone) != (other.Broad() == connectors.CategoryDone) {
+			continue // Resolved is finished in Jira, but not in Azure DevOps
+		}
 		// A closed ticket needs a pair even if its category has the same counterpart, which would leave a resolved copy as it is.
 		usual, _ := target.before.Put(name, general, nil)
 		if mapping.LabelText(usual.Get(target.local.Name)) == to && !target.hasOtherFinished(to) {

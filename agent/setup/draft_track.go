@@ -20,16 +20,13 @@ const (
 	// trackLabel is the label that shares an issue under the template track-from.
 	trackLabel = "track"
 
-	typesByLabel = `{types: {bug: bug, enhancement: feature, feature: feature, question: question, epic: epic, ` +
+	typesByLabel = `{types: {task: task, bug: bug, enhancement: feature, feature: feature, question: question, epic: epic, ` +
 		`kind/bug: bug, kind/enhancement: feature, kind/feature: feature, "type::bug": bug, "type::feature": feature}}`
 	// resolutionOfLabels is for a system that has no reason for closing. It takes the field of the status, and its value for done.
 	resolutionOfLabels = `record[%q] == %q && it.?value.orValue([]).exists(l, l.matches("(?i)(^|/)(won.?t.?fix|duplicate|invalid)$")) ? "wont_fix" : ""`
-	typeOfLabels       = `it.?value.orValue([]).map(l, l.lowerAscii() in tables.types, tables.types[l.lowerAscii()])[?0].orValue("task")`
-	// typeOfChild is for a system in which only an epic has children of the ordinary types. It leaves the type alone once the
-	// parent is no longer shared.
-	typeOfChild = `linked.parent != null && linked.parent.title == null ? "" : ` +
-		`linked.parent != null && linked.parent.type != "epic" ? "subtask" : it == "subtask" ? "task" : it`
-	notPlanned = `["wont_fix", "duplicate"]`
+	// typeOfLabels takes a list of names that precede the labels.
+	typeOfLabels = `(%s + it.?value.orValue([])).map(l, l.lowerAscii() in tables.types, tables.types[l.lowerAscii()])[?0].orValue("task")`
+	notPlanned   = `["wont_fix", "duplicate"]`
 )
 
 // trackFrom makes the binding of an upstream tracker.
@@ -38,10 +35,14 @@ func (e *templateEditor) trackFrom() {
 	e.set("role", string(model.RoleUpstream))
 	e.remove("fields", "assignee")
 	e.oneWay(mapping.Send)
-	labels := e.local("labels")
+	labels, ownType := e.local("labels"), "[]"
+	if labels != "" && e.has("fields", "type", "default") { // many issues have no type, and their labels say more than the default
+		ownType = fmt.Sprintf("(record[%[1]q] == null ? [] : [record[%[1]q]])", e.local("type"))
+		e.remove("fields", "type")
+	}
 	if labels != "" && e.addRule("type", labels) {
 		e.set("tables", typesByLabel)
-		e.setExpression("type", "read", typeOfLabels)
+		e.setExpression("type", "read", fmt.Sprintf(typeOfLabels, ownType))
 	}
 	if status, canceled := e.canceledStatuses(); len(canceled) > 0 && e.addRule("resolution", status) {
 		e.setExpression("resolution", "read", `string(it.value) in [`+strings.Join(canceled, ", ")+`] ? "wont_fix" : ""`)
@@ -61,9 +62,6 @@ func (e *templateEditor) trackTo() {
 	e.set("role", string(model.RoleTracker))
 	e.remove("fields", "assignee")
 	e.oneWay(mapping.Receive)
-	if e.has("fields", "parent") && e.has("fields", "type", "map", "subtask") && !e.has("fields", "type", "map", "subtask", "write") {
-		e.setExpression("type", "write", typeOfChild)
-	}
 	if f, ok := e.milestoneField(); ok && !f.ReadOnly && e.addRule("milestone", f.Name) && f.Kind == connectors.FieldSet {
 		e.setExpression("milestone", "write", "[it]")
 	}

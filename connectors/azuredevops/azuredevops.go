@@ -208,8 +208,9 @@ func (o *object) Capabilities() connectors.Capabilities {
 		Revisions: true, ExactRevisions: true, Conditional: true, WriteRevision: true,
 		History: true, HistoryFields: slices.Concat(standardFields(), o.scope.HistoryFields), KeepsOldTexts: true,
 		Correlation: true, Deletes: true, DeleteEvidence: true, Quiet: true,
-		Deltas:     []string{"children", "predecessors", "related", "successors"},
-		Normalizes: append(standardTextFields(), fieldTitle, fieldTags, string(connectors.Comments)),
+		Deltas:      []string{"children", "predecessors", "related", "successors"},
+		Substitutes: []string{fieldState},
+		Normalizes:  append(standardTextFields(), fieldTitle, fieldTags, string(connectors.Comments)),
 		Collections: map[connectors.Collection]connectors.CollectionCapabilities{
 			// Everyone who can read a work item can read all its comments, so none is Internal.
 			connectors.Comments: {

@@ -15,6 +15,7 @@ const ticketFields = `fields:
   type:   # only the repositories of an organization have types
     field: type
     map: {task: Task, bug: Bug, feature: Feature, question: {write: Task}, epic: {write: Feature}, subtask: {write: Task}}
+    default: task   # in other trackers, every issue has a type
     unmapped: keep
   parent: parent
   resolution:   # GitHub changes it only together with the state

@@ -290,7 +290,7 @@ func (o *object) parentAction(p *plan, t target) action {
 		}
 		_, err = fetch[issue](ctx, o.connection, r)
 		if p.parent != 0 && httpx.IsInvalid(err) {
-			return httpx.Amend(err, func(e *connectors.Error) { e.Message = subIssueLimits + " (" + e.Message + ")" })
+			return httpx.Amend(err, func(e *connectors.Error) { e.Unsupported, e.Message = true, subIssueLimits+" ("+e.Message+")" })
 		}
 		return reclassifyNotFound(err, connectors.ClassInvalid, "the parent is gone, or this server has no sub-issues")
 	}}

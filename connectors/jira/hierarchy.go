@@ -182,7 +182,7 @@ func (o *object) placeNew(ctx context.Context, e *edit, w connectors.Write) (str
 	}
 	p, problem := o.fit(types, p)
 	if problem != "" {
-		return "", o.Invalid(fieldParent, problem)
+		return "", o.Unsupported(fieldParent, problem)
 	}
 	e.fields[fieldIssueType] = map[string]string{"id": p.issueType.ID}
 	if !o.cloud && ref != "" && p.issueType.Level == levelStandard {
@@ -265,7 +265,7 @@ func (o *object) planRelocation(ctx context.Context, id string, fields map[strin
 	case wanted.parent.ID == id:
 		return nil, o.Invalid(fieldParent, "an issue cannot be its own parent")
 	case problem != "":
-		return nil, o.Invalid(r.blamed, problem)
+		return nil, o.Unsupported(r.blamed, problem)
 	}
 	if r.to.issueType != r.from.issueType && min(r.from.issueType.Level, r.to.issueType.Level) > levelSubtask {
 		r.blamed = fieldIssueType // the parent alone never changes the type between these levels
@@ -287,7 +287,7 @@ func (o *object) checkChildless(ctx context.Context, r *relocation) error {
 		hasChildren = hasChildren || len(page.issues) > 0
 	}
 	if hasChildren {
-		return o.Invalid(r.blamed, fmt.Sprintf("in Jira, an issue with children cannot change its type from %s to %s, as this change requires",
+		return o.Unsupported(r.blamed, fmt.Sprintf("in Jira, an issue with children cannot change its type from %s to %s, as this change requires",
 			r.from.issueType.Name, r.to.issueType.Name))
 	}
 	return nil

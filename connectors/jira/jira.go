@@ -341,7 +341,8 @@ func (o *object) Capabilities() connectors.Capabilities {
 		History: true, HistoryFields: slices.Clone(o.historyFields), KeepsOldTexts: true,
 		Deltas: slices.Clone(o.sets),
 		// The type is among these because the parent decides whether an issue is a subtask; see object.fit.
-		Normalizes: []string{"summary", "description", "environment", fieldIssueType, string(connectors.Comments), string(connectors.Worklogs)},
+		Normalizes:  []string{"summary", "description", "environment", string(connectors.Comments), string(connectors.Worklogs)},
+		Substitutes: []string{fieldIssueType},
 		Collections: map[connectors.Collection]connectors.CollectionCapabilities{
 			connectors.Comments:    entries,
 			connectors.Worklogs:    entries,

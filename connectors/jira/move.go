@@ -29,7 +29,7 @@ func (o *object) move(ctx context.Context, r *relocation) error {
 		}
 	}
 	if !o.cloud {
-		return o.Invalid(r.blamed, "Jira Data Center lets only a person "+what+"; move or convert the issue in Jira")
+		return o.Unsupported(r.blamed, "Jira Data Center lets only a person "+what+"; move or convert the issue in Jira")
 	}
 	types, err := o.statuses.Get(ctx, o.loadStatuses)
 	if err != nil {
@@ -37,7 +37,7 @@ func (o *object) move(ctx context.Context, r *relocation) error {
 	}
 	workflow := lists.Find(types, func(t issueTypeStatuses) bool { return t.ID == r.to.issueType.ID }).Statuses
 	if !slices.ContainsFunc(workflow, func(s status) bool { return s.ID == r.issue.Fields.Status.ID }) { // Jira would reset the status
-		return o.Invalid(r.blamed, "Jira cannot "+what+", because the workflow of the new type lacks the issue's status; move the issue in Jira")
+		return o.Unsupported(r.blamed, "Jira cannot "+what+", because the workflow of the new type lacks the issue's status; move the issue in Jira")
 	}
 	target := strings.TrimSuffix(o.project+","+r.to.issueType.ID+","+r.to.parent.ID, ",")
 	body := map[string]any{"targetToSourcesMapping": map[string]any{target: map[string]any{

@@ -206,7 +206,7 @@ func (p *project) readFields(ctx context.Context, table schema.Table, i *issue, 
 	for _, field := range derivedFields {
 		if p.isDerived(i, field) {
 			delete(rec.Fields, field)
-			rec.Inapplicable = append(rec.Inapplicable, field)
+			rec.Computed = append(rec.Computed, field)
 		}
 	}
 	if i.Assignee != nil {

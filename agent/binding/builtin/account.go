@@ -103,14 +103,6 @@ func (f *fitter) replace(value string, path ...string) {
 
 func (f *fitter) fitRule(name string, rule yamlfile.Node) {
 	locals := localsOf(rule)
-	if i := slices.IndexFunc(f.account.Fields, func(s connectors.FieldSchema) bool { return slices.Equal([]string{s.Replaces}, locals) }); i >= 0 {
-		path := []string{name}
-		if rule.Shape() == yamlfile.Mapping {
-			path = append(path, "field")
-		}
-		f.replace(yamlfile.FormatText(f.account.Fields[i].Name), path...)
-		return
-	}
 	fields := make([]connectors.FieldSchema, len(locals))
 	for i, local := range locals {
 		var ok bool

@@ -86,14 +86,12 @@ func TestBindingIsGeneratedFromAccount(t *testing.T) {
 			},
 		},
 		{
-			name: "a bug", connector: "azuredevops",
+			name: "no status for new work", connector: "azuredevops",
 			fields: []connectors.FieldSchema{
 				text("System.Title"), text("description"), statuses("System.State", "in_progress: Active", "done: Closed, Resolved"),
-				{Name: "Microsoft.VSTS.TCM.ReproSteps", Kind: connectors.FieldRichText, Replaces: "description"},
 				priorities("Microsoft.VSTS.Common.Priority", "1", "2", "3"),
 			},
 			want: map[string]string{
-				"fields/description":  "Microsoft.VSTS.TCM.ReproSteps",
 				"fields/status/map":   "open: {write: Active}; in_progress: Active; done: [Closed, Resolved]",
 				"fields/priority/map": `low: "3"; normal: "2"; high: "1"; urgent: {write: "1"}`,
 			},

@@ -122,6 +122,8 @@ func captureChange(p *Planner, f crdt.Field, observed model.Tuple) {
 			setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedOwnAccount)
 		}
 		closeFieldHold(p, f)
+	case CaptureSubstitute:
+		adoptSubstitute(p, f, observed, c.want)
 	case CaptureStale: // Update writes the pact's value
 		setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedStale)
 		closeHoldIfReverted(p, f)
@@ -172,6 +174,8 @@ type Change struct {
 	Echo       bool // see [Echo]
 	Stopped    bool // it has a user's edit, but also a value that another sync does not pass on
 	Stale      bool // the system suspects that it is no edit, and the binding can write the pact's value again
+	// Substituted means that the agent's write of another field has made the system choose the nearest value.
+	Substituted bool
 }
 
 // CaptureAction is the decision about a [Change].
@@ -184,6 +188,7 @@ const (
 	CaptureAdopt         CaptureAction = "adopt"           // the value represents the pact's version
 	CaptureEcho          CaptureAction = "echo"            // the agent's own write caused the change
 	CaptureStale         CaptureAction = "stale"           // write the pact's value again, and keep this one as a conflict
+	CaptureSubstitute    CaptureAction = "substitute"      // the value is the local form of the shared one
 	CaptureLateWrite     CaptureAction = "late write"      // confirm the write that timed out
 	CaptureNoChange      CaptureAction = "no change"       // close the hold of an earlier edit
 	CaptureIgnore        CaptureAction = "ignore"          // leave holds as they are
@@ -201,6 +206,8 @@ func (c Change) Decide() CaptureAction {
 		return CaptureIgnore // a write-only system is empty after a lost store
 	case c.Unmappable:
 		return CaptureHoldUnmapped
+	case c.Substituted && c.HasValue:
+		return CaptureSubstitute
 	case c.Hidden:
 		return CaptureIgnore
 	case c.OwnPerson && c.HasValue && c.Sends:
@@ -260,7 +267,7 @@ func inspectChange(p *Planner, f crdt.Field, observed model.Tuple) (c change) {
 	c.want = desiredRegister(p, f)
 	c.wanted, c.readable = c.want.readable()
 	c.val = restoreTruncatedEnd(p, f, observed, c.val)
-	c.late, c.Stale = lateWriterOf(p, f, observed), isStale(p, f)
+	c.late, c.Stale, c.Substituted = lateWriterOf(p, f, observed), isStale(p, f), wasSubstituted(p, f)
 	c.LateWrite, c.FreeText, c.Echo = c.late != nil, isFreeText(p, f), isEchoOfOwnWrite(p, f, sh, observed)
 	// A user's unsubscribe is sent even if the pact has one, because an opt-in may already follow that.
 	repeats := c.HasValue && c.Sends && !c.LateWrite && !c.Echo && prevails(p, f, observed)

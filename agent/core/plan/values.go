@@ -130,7 +130,7 @@ func sameDocuments(a, b model.Tuple) bool {
 // normalized form. For example, some systems give every new record the initial status and accept
 // another one only in an update.
 func valueIgnored(p *Planner, f crdt.Field, observed, want model.Tuple) bool {
-	if _, ok := p.Pact.FieldForRegister(f); !ok || isFreeText(p, f) || sameDocuments(observed, want) {
+	if _, ok := p.Pact.FieldForRegister(f); !ok || isFreeText(p, f) || sameDocuments(observed, want) || takesSubstitutes(p, f) {
 		return false
 	}
 	wanted, problem := p.Sys.Binding.Get(f, want)

@@ -302,11 +302,12 @@ func acceptLimitations(t *txn.Txn, rc *plan.Context, differences []verified.Diff
 	return nil
 }
 
-// addUnreadFields adds the mapped fields that the read lacks, unless neither side is known to have a value.
+// addUnreadFields adds the mapped fields that the read lacks, unless the system computes them, or neither side is known to have a value.
 func addUnreadFields(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 	b := rc.Sys.Binding
 	for _, f := range b.Fields() {
-		if model.HasAll(rc.Rec.Fields, b.Locals(f)) {
+		isComputed := slices.ContainsFunc(b.Locals(f), func(local string) bool { return slices.Contains(rc.Rec.Computed, local) })
+		if isComputed || model.HasAll(rc.Rec.Fields, b.Locals(f)) {
 			continue
 		}
 		r, err := t.DesiredRegister(rc.Key(f))
@@ -318,7 +319,7 @@ func addUnreadFields(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 		}
 		d := verified.Difference{Kind: verified.KindField, Field: f, Reason: verified.Unread, Message: "the system does not return the field for this record"}
 		if slices.ContainsFunc(b.Locals(f), func(local string) bool { return slices.Contains(rc.Rec.Inapplicable, local) }) {
-			d.Message = "the record's type lacks the field, or the system computes it"
+			d.Message = "the record's type lacks the field"
 		}
 		v.Differences = append(v.Differences, d)
 	}

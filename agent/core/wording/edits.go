@@ -2,6 +2,8 @@ package wording
 
 import (
 	"github.com/entente-sync/entente/connectors/markup"
+	"unicode"
+	"unicode/utf8"
 )
 
 // Change is something that a user has done to a ticket.
@@ -106,9 +108,12 @@ func Refused(c Change, by Side) Note {
 		paragraph("Your administrator can see the reason, so ask them if it is urgent. You do not need to enter it again."))
 }
 
-// Unsupported describes a change that the other system cannot represent. reason is a sentence from its connector.
-func Unsupported(c Change, by Side, reason string) Note {
-	return Note{paragraph("**%s could not be made %s.** %s Everything else still syncs.", c.subject(), by.place(), markup.Literal(reason))}
+// Unsupported describes a value of a field that the other system cannot represent. reason comes from its connector, as in
+// "in Jira, an issue of type Epic cannot have a parent".
+func Unsupported(field string, by Side, reason string) Note {
+	first, size := utf8.DecodeRuneInString(reason)
+	reason = string(unicode.ToUpper(first)) + reason[size:]
+	return Note{paragraph("**%s could not be set %s.** %s. Everything else still syncs.", markup.Literal(field), by.place(), markup.Literal(reason))}
 }
 
 // Rejection is the reason why a received change cannot be applied, together with advice.

@@ -136,6 +136,15 @@ func Stopped(others []Ticket, tag string) Note {
 	return Note{paragraph("No longer synced with %s, because the tag %s was removed. Add the tag again to resume.", Links(others), quoted(tag))}
 }
 
+// StoppedWithParent is like [Stopped] for a sync in which children follow a shared parent.
+func StoppedWithParent(others []Ticket, tag string) Note {
+	reason := "does not meet the condition for sharing"
+	if tag != "" {
+		reason = "does not have the tag " + quoted(tag)
+	}
+	return Note{paragraph("No longer synced with %s, because this ticket has no shared parent, and %s.", Links(others), reason)}
+}
+
 // Resumed follows [Ended] or [Stopped] when the same pair is synced again.
 func Resumed(others []Ticket) string {
 	return fmt.Sprintf("Synced with %s again, including the comments and changes made meanwhile.", Links(others))

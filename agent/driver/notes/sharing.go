@@ -111,7 +111,11 @@ func (p *planner) planStopped(tx store.Tx, sh *shadow.Record) (*task, error) {
 	t.cause, t.perHour, t.needsFields = "stopped", conflictNotesPerHour, true // a change of the rules can exclude thousands
 	t.compose = func(rec *connectors.Record) (*note, error) {
 		_, tag := binding.MissingLabel(p.binding, rec)
-		return stoppedNote(rec, link.Op.ID(), wording.Stopped(reports.Tickets(others), tag)), nil
+		words := wording.Stopped
+		if binding.SharesChildren(p.binding) {
+			words = wording.StoppedWithParent
+		}
+		return stoppedNote(rec, link.Op.ID(), words(reports.Tickets(others), tag)), nil
 	}
 	return p.ifPending(tx, t)
 }

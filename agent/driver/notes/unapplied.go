@@ -175,7 +175,7 @@ func (p *planner) planRemoteField(tx store.Tx, sh *shadow.Record, h *remoteHold,
 			change := wording.Change{By: nameOf(rec, edit.By), Field: p.label(h.Field), Text: p.showOp(&h.Op)}
 			n := refusedNote(h, change, by)
 			if own.Code == model.CodeUnsupported {
-				n.text = wording.Unsupported(change, by, own.Message)
+				n.text = wording.Unsupported(change.Field, by, own.Message)
 			}
 			return n, nil
 		},

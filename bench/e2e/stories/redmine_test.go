@@ -3,6 +3,7 @@
 package stories
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -115,4 +116,37 @@ func (r redmine) show(t day.Ticket) page {
 		p.files = append(p.files, f.Filename)
 	}
 	return p
+}
+
+func (r redmine) plan(key connectors.Key, v values) {
+	fields := object{}
+	for name, text := range v {
+		switch name {
+		case "title":
+			fields["subject"] = text
+		case "type":
+			fields["tracker_id"] = map[string]int{"Bug": 1, "Feature": 2, "Support": 3}[text]
+		case "parent":
+			fields["parent_issue_id"] = text
+		default:
+			r.t.Fatalf("the field %s cannot be planned in Redmine", name)
+		}
+	}
+	if key != "" {
+		rig.Must(r.t, r.Redmine.Edit(r.t.Context(), r.Redmine.Human, string(key), fields))
+		return
+	}
+	_, err := r.Redmine.Create(r.t.Context(), r.Redmine.Human, fields)
+	rig.Must(r.t, err)
+}
+
+func (r redmine) place(key connectors.Key) (tracker string, parent connectors.Key) {
+	var out struct {
+		Issue struct {
+			Tracker struct{ Name string }
+			Parent  struct{ ID json.Number }
+		}
+	}
+	r.api.get("/issues/"+string(key)+".json", &out)
+	return out.Issue.Tracker.Name, connectors.Key(out.Issue.Parent.ID)
 }

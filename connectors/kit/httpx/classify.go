@@ -191,6 +191,13 @@ func (c *Client) Invalid(field, message string) *connectors.Error {
 	return c.Rejected("write", field, message)
 }
 
+// Unsupported is like [Client.Invalid] for a value that the record cannot have; see connectors.Error.Unsupported.
+func (c *Client) Unsupported(field, message string) *connectors.Error {
+	e := c.Invalid(field, message)
+	e.Unsupported = true
+	return e
+}
+
 // Unavailable returns the error for a failure outside a request, such as a canceled wait or an unreadable
 // Env.State. message and cause are optional, and are not redacted.
 func (c *Client) Unavailable(op, message string, cause error) *connectors.Error {

@@ -1,0 +1,37 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// takesSubstitutes reports whether the system may store the nearest value of f in place of the written one; see
+// connectors.Capabilities.Substitutes.
+func takesSubstitutes(p *Planner, f crdt.Field) bool {
+	all := p.Sys.Capabilities.Substitutes
+	return len(all) > 0 && slices.ContainsFunc(p.Locals(f), func(local string) bool { return slices.Contains(all, local) })
+}
+
+// wasSubstituted reports whether f has changed only as the effect of the agent's write of another field. For example, a
+// task in Jira has become a subtask, because the agent has given it a story as its parent.
+func wasSubstituted(p *Planner, f crdt.Field) bool {
+	if !takesSubstitutes(p, f) || changedByUser(p, p.Locals(f)) {
+		return false
+	}
+	last, changed := lastChangeOf(p, f)
+	return changed && (last.Actor.Self || last.Actor == OwnRule)
+}
+
+// adoptSubstitute accepts the local values after wasSubstituted. If the earlier values were a substitute too, the record may be
+// able to have the pact's value now, like a bug that is no longer under a story. Update then writes that value again.
+func adoptSubstitute(p *Planner, f crdt.Field, observed model.Tuple, want *Register) {
+	sh := p.Shadow.Fields.Get(f)
+	version := sh.Version
+	if !want.IsZero() && !mapsTo(p, f, sh.Observed.Tuple(), want) && !mapsTo(p, f, observed, want) {
+		version = shadow.Version{}
+	}
+	setSynced(p, f, observed, version)
+}
