@@ -43,8 +43,14 @@ func Directions(b *Binding) (sent, received []string) {
 // SendsDeletes reports whether the deletion of a local record may reach the other systems, if the pact allows that.
 func (b *Binding) SendsDeletes() bool {
 	sends := func(r mapping.CollectionRule) bool { return r.Direction != mapping.Receive }
-	return b.direction != mapping.Receive && (slices.ContainsFunc(b.names, b.Sends) || slices.ContainsFunc(b.collections, sends))
+	return b.direction != mapping.Receive && !b.keys.RestoreDeletes && (slices.ContainsFunc(b.names, b.Sends) || slices.ContainsFunc(b.collections, sends))
 }
+
+// RestoresEdits returns the key restore_edits of h.
+func RestoresEdits(h *Header) bool { return h.keys.RestoreEdits }
+
+// RestoresDeletes returns the key restore_deletes of h.
+func RestoresDeletes(h *Header) bool { return h.keys.RestoreDeletes }
 
 // OnDelete returns the policy for records that were deleted elsewhere. The caller must not modify it.
 func (b *Binding) OnDelete() model.DeletePolicy {

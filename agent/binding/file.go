@@ -40,6 +40,9 @@ type file struct {
 	Direction mapping.Direction `yaml:"direction" as:"direction" doc:"direction of the fields that have none: both (default), send or receive. With receive, deletions are not sent either. If nothing is received, the agent changes nothing in the system, except for notes.link_back"`
 	SyncWith  []string          `yaml:"sync_with" doc:"systems of other bindings, for other projects of the same account, that exchange records with this one; by default a record is in only one such project"`
 
+	RestoreEdits   bool `yaml:"restore_edits" doc:"undo a local edit of a field that only receives, by writing the shared value again; by default the edit stays until that value changes. The agent's other systems then also send the defaults of a new record, and send a merge as a deletion"`
+	RestoreDeletes bool `yaml:"restore_deletes" doc:"insert a deleted row again instead of sending its deletion, unless no other system has the record; only for a table; default false"`
+
 	PassThrough *bool `yaml:"pass_through" doc:"true lets changes pass between this sync and the other syncs of the same records, as long as neither sync has a partner; the setup sets it for products, stock and contacts. With false in the rules of either sync, changes stay in this system, and entente verify takes the differences as intended"`
 
 	PassTo []crdt.Pact `yaml:"pass_to" doc:"other pacts of this system through which the records, values, comments and files that arrive through this one may leave, even to a partner, as in a chain of suppliers; by default they stay in this system, unless pass_through applies"`

@@ -252,6 +252,19 @@ func handleObserved(t *txn.Txn, e event.Observed) error {
 	return scan.Ingest(t, &e, read, state.Cause)
 }
 
+// mergeAsDelete reports a record that was merged into another as deleted, if its system has a replica. A duplicate
+// contact that a CRM has merged away thus loses its row. Other events are returned unchanged.
+func mergeAsDelete(t *txn.Txn, ev event.Event) event.Event {
+	e, ok := ev.(event.ReadFailed)
+	if !ok || e.Fault.Class != connectors.ClassNotFound || e.Fault.MergedInto == "" {
+		return ev
+	}
+	if t.PactOf(e.System) == nil || !t.Config.Systems[e.System].HasReplica {
+		return ev
+	}
+	return event.Observed{NowMillis: e.NowMillis, System: e.System, Record: connectors.Record{Key: e.Key, Deleted: true}, ClockAhead: e.ClockAhead}
+}
+
 // handleReadFailed retries or holds a record whose read failed. A record that is not found counts
 // as deleted only if it has a tombstone.
 func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {

@@ -99,7 +99,7 @@ func handleEvent(t *txn.Txn, ev event.Event) error {
 
 // dispatchEvent passes any event except Opened to its handler.
 func dispatchEvent(t *txn.Txn, ev event.Event) error {
-	ev, err := scan.DeferIfPaused(t, ev)
+	ev, err := scan.DeferIfPaused(t, mergeAsDelete(t, ev))
 	if err != nil {
 		return err
 	}

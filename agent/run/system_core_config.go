@@ -141,6 +141,13 @@ func (all bindingIndex) isAmongTables(b *binding.Binding, p *pact.Pact) bool {
 	return !slices.ContainsFunc(others, func(h *binding.Header) bool { return !all.tables[h.System()] })
 }
 
+// hasReplica returns model.System.HasReplica.
+func (all bindingIndex) hasReplica(b *binding.Binding) bool {
+	return slices.ContainsFunc(all.byType[b.Record()], func(h *binding.Header) bool {
+		return h.Pact() == b.Pact() && h.System() != b.System() && binding.RestoresEdits(h)
+	})
+}
+
 // coreSystem returns the core's configuration of a system with the binding b.
 func coreSystem(set *Systems, s *System, b *binding.Binding, all bindingIndex) model.System {
 	c := set.config
@@ -192,6 +199,8 @@ func coreSystem(set *Systems, s *System, b *binding.Binding, all bindingIndex) m
 		Commands: notes.TakesCommands(caps, b.Notes()), LinkFrom: b.Notes().LinkFrom, CommentMark: binding.CommentMark(b), Derived: binding.Derived(b),
 		Role: b.Role(), Addressees: addresseesOf(b, neighbors, c.Site, c.Pact(b.Pact()), set.Configured), KeepsDeletes: !b.SendsDeletes(),
 		AmongTables: all.isAmongTables(b, s.Pact), WithinCompany: all.withinCompany[b.Pact()],
+		RestoresEdits: binding.RestoresEdits(&b.Header), RestoresDeletes: binding.RestoresDeletes(&b.Header) && caps.Table,
+		HasReplica: all.hasReplica(b),
 	}
 }
 

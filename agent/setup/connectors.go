@@ -41,7 +41,7 @@ func (s *Service) describeConnector(spec connectors.Spec) *adminv1.ConnectorInfo
 	info := &adminv1.ConnectorInfo{
 		Name: spec.Name, Title: spec.Title, Summary: spec.Summary, TestedAgainst: spec.TestedAgainst, Objects: spec.Objects,
 		Pacts: builtin.Supported(spec), Scope: describeOptions("", spec.Scope), Preparation: spec.Preparation,
-		Tier: string(spec.Tier), FileHosts: spec.FileHosts, WriteOnly: spec.WriteOnly,
+		Tier: string(spec.Tier), FileHosts: spec.FileHosts, WriteOnly: spec.WriteOnly, DefaultTables: defaultObjects[spec.Name],
 	}
 	info.UntypedColumns, info.Group = hasUntypedColumns(spec), cmp.Or(spec.Group, "Other")
 	info.Database, info.HelpDesk = isDatabase(spec), info.Group == connectors.GroupHelpDesks

@@ -58,6 +58,10 @@ type DraftOptions struct {
 	WithinCompany bool
 	// PassThrough becomes the key pass_through of each binding, unless it is nil.
 	PassThrough *bool
+	// CRM is the connector whose objects the sync keeps as tables, or "". Both sides have it. SendDeletes then lets the
+	// deletion of a row delete its record.
+	CRM         string
+	SendDeletes bool
 	// Prepare means that the database is only prepared or followed, so the listed tables need not exist.
 	Prepare bool
 	// These are optional: the system's name, the only record type to bind, the binding's match

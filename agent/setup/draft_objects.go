@@ -5,13 +5,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // crmObject is a connectors.Object of a system that has many kinds of records with lookups between them.
@@ -20,20 +22,32 @@ type crmObject interface {
 	Identify(context.Context) (name, idField string, err error)
 }
 
+// secondaryLister is a crmObject with fields that a copy should leave out.
+type secondaryLister interface {
+	SecondaryFields(context.Context) ([]string, error)
+}
+
 // objectParts returns a part for each name in the list part.Name. A name is one of the connector's objects, in the
 // singular or the plural, or else the first key of its scope.
 func objectParts(spec connectors.Spec, part config.Part) (parts []config.Part) {
 	for name := range strings.SplitSeq(part.Name, ",") {
 		one := part
-		one.Name = name
-		if i := slices.IndexFunc(spec.Objects, func(object string) bool {
-			return slices.Contains([]string{object, object + "s", strings.TrimSuffix(object, "y") + "ies"}, strings.ToLower(name))
-		}); i >= 0 && part.Object == "" {
-			one.Name, one.Object = "", spec.Objects[i]
+		one.Name = strings.TrimSpace(name)
+		if object := FindObject(spec.Objects, name); object != "" && part.Object == "" {
+			one.Name, one.Object = "", object
 		}
 		parts = append(parts, one)
 	}
 	return parts
+}
+
+// FindObject returns the one of objects that a user means by name, which may be in the plural and in any case. It returns ""
+// if there is none.
+func FindObject(objects []string, name string) string {
+	name = strings.TrimSpace(name)
+	return lists.Find(objects, func(object string) bool {
+		return strings.EqualFold(name, object) || strings.EqualFold(name, english.PluralWord(2, strings.ToLower(object), ""))
+	})
 }
 
 // openObjects sets d.objects to those that the options list, and returns the first. It returns nil if the connection
@@ -87,13 +101,18 @@ func (d *Source) describeObject(ctx context.Context, part config.Part) (o scaffo
 	if o.Name, o.ID, err = s.Object.(crmObject).Identify(ctx); err != nil {
 		return o, &SystemError{err}
 	}
+	if lister, ok := s.Object.(secondaryLister); ok {
+		if o.Secondary, err = lister.SecondaryFields(ctx); err != nil {
+			return o, &SystemError{err}
+		}
+	}
 	return o, nil
 }
 
 // copiesObjects reports whether a new pact has all fields of d.objects. A single object of tickets gets a pact for
-// tickets instead.
+// tickets instead, unless it becomes a table.
 func (d *Source) copiesObjects() bool {
-	return len(d.objects) > 1 || len(d.objects) == 1 && !slices.Contains([]string{"Case", "ticket"}, d.objects[0].Name)
+	return len(d.objects) > 1 || len(d.objects) == 1 && (d.opts.CRM != "" || !slices.Contains([]string{"Case", "ticket"}, d.objects[0].Name))
 }
 
 // bindsObjects reports whether p is a pact for d.objects, as opposed to one that may have a ready binding.
@@ -102,7 +121,7 @@ func (d *Source) bindsObjects(p *pact.Pact) bool {
 		return len(d.objects) > 1
 	}
 	only, _ := p.RecordType(d.objects[0].Record())
-	_, generated := only.Field(crdt.Field(d.objects[0].Connector + "_id"))
+	_, generated := only.Field(scaffold.IDField(d.objects[0].Connector))
 	return generated
 }
 
@@ -113,7 +132,7 @@ func (d *Source) bindObjects(out *Draft, subject *scaffold.System, p *pact.Pact)
 			return optionErrorf("from", "sync %s has no record type %s for %s; it has %s", p.Name, o.Record(), o.Name, strings.Join(binding.TypeNames(p), ", "))
 		}
 		s, view := o.System, p.ViewFor(o.Record())
-		s.CopiesAll = true
+		s.CopiesAll, s.Deletes = true, d.opts.SendDeletes
 		if s.Name, s.Known = subject.Name, o.Locals(d.objects); len(d.objects) > 1 || d.opts.Record == "" && d.opts.System == "" {
 			s.Name = builtin.SystemName(s.Name, view)
 		}

@@ -156,6 +156,9 @@ func (d *Source) locate(p *pact.Pact, choices map[crdt.Type]tables.Choice) ([]*t
 	}
 	for _, place := range places {
 		place.Direction = cmp.Or(place.Direction, d.template.direction)
+		if d.opts.CRM != "" {
+			place.ForeignID = scaffold.IDField(d.opts.CRM)
+		}
 	}
 	return places, nil
 }
@@ -446,7 +449,10 @@ func (d *Source) bindTable(ctx context.Context, s *scaffold.System, place *table
 	}
 	s.SharesNumber = tables.IsCopy(place.View) && len(place.View.Key) == 0
 	s.Schema, s.Capabilities, s.Known = layout.Schema(), capabilities, knownColumns(place, layout, d.role())
-	isCopy := place.View.PrimaryKey || len(d.database.listed) == 0
+	isCopy := place.View.PrimaryKey || len(d.database.listed) == 0 || d.opts.CRM != ""
+	if d.opts.CRM != "" && !place.SendsOnly() {
+		s.RestoresEdits, s.RestoresDeletes = true, !d.opts.SendDeletes
+	}
 	s.Deletes = isCopy && slices.ContainsFunc(place.View.Deletes, func(site crdt.Site) bool { return site != d.role() })
 	d.noteTable(place, layout)
 	return scaffold.New(s, place.View), nil

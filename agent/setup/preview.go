@@ -127,6 +127,9 @@ func (c *proposal) addSamples(ctx context.Context) error {
 	if p.Table != nil && slices.ContainsFunc(headers, func(h *binding.Header) bool { return files.AwaitStart[h.System()] }) {
 		resp.Notes = append(resp.Notes, "Rows sync one by one, so a reader of the other database can briefly see part of a transaction.")
 	}
+	if table := lists.Find(headers, binding.RestoresEdits); table != nil && files.AwaitStart[table.System()] {
+		resp.Notes = append(resp.Notes, describeDeletes(c, !binding.RestoresDeletes(table))...)
+	}
 	if isSaved && !slices.ContainsFunc(resp.Previews, func(p *adminv1.SetupPreview) bool { return p.ReadError != "" }) {
 		c.lastPreview.Store(&storedPreview{resp, adminrpc.CallerFrom(ctx), c.config.Now()})
 	}

@@ -145,7 +145,8 @@ func (c *proposal) steps() []step {
 	case c.req.Start != nil:
 		return []step{c.open, c.start, c.loadFiles}
 	}
-	return []step{c.open, c.accept, c.follow, c.editBindings, c.editFields, c.checkDrafts, c.loadFiles}
+	setDeletes := func(ctx context.Context) error { return editDeletes(ctx, c) }
+	return []step{c.open, c.accept, c.follow, c.editBindings, c.editFields, setDeletes, c.checkDrafts, c.loadFiles}
 }
 
 func (c *proposal) run(ctx context.Context, steps []step) error {

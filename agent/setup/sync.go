@@ -88,6 +88,9 @@ func (c *proposal) readSides(ctx context.Context) error {
 // chooseTerms sets the terms of a new pact, and the roles of the sides.
 func (c *proposal) chooseTerms(ctx context.Context) error {
 	if c.agreement == nil {
+		if chooseObjects(ctx, c); len(c.resp.Problems) > 0 {
+			return nil
+		}
 		if err := c.draftTerms(ctx); err != nil {
 			return err
 		}
@@ -101,6 +104,7 @@ func (c *proposal) chooseTerms(ctx context.Context) error {
 		markCounters(c)
 		addLinkField(c)
 		choosePassing(c)
+		chooseDeletes(c)
 	}
 	return nil
 }
@@ -190,6 +194,10 @@ func (c *proposal) prepareDatabases(ctx context.Context) error {
 	for i, one := range c.sides {
 		if !isDatabase(one.spec) {
 			continue
+		}
+		if err := nameTables(ctx, c, i); err != nil {
+			c.rejectDraft(ctx, i, err)
+			return nil
 		}
 		opts := one.opts
 		opts.Prepare = true

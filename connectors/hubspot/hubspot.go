@@ -49,7 +49,7 @@ type Options struct {
 	Subscription string        `yaml:"subscription" setup:"target" doc:"name or id of the subscription type that the field consent stands for; default Marketing Information"`
 	LegalBasis   string        `yaml:"legal_basis" enum:"CONSENT_WITH_NOTICE,LEGITIMATE_INTEREST_CLIENT,LEGITIMATE_INTEREST_OTHER,LEGITIMATE_INTEREST_PQL,NON_GDPR,PERFORMANCE_OF_CONTRACT" doc:"legal basis that is recorded with a change of consent; required if the account has data privacy settings turned on"`
 	SearchLag    time.Duration `yaml:"search_lag" doc:"longest time that a change may be missing from search results; default 2m"`
-	ArchivePoll  time.Duration `yaml:"archive_poll" doc:"time between two listings of the deleted records; default 10m"`
+	ArchivePoll  time.Duration `yaml:"archive_poll" doc:"longest time between two listings of the deleted records, which is otherwise a minute for each 100 of them; default 10m"`
 	WebhookURL   string        `yaml:"webhook_url" doc:"target URL of the app's webhooks, exactly as entered in HubSpot, which signs it"`
 }
 
@@ -160,8 +160,9 @@ type object struct {
 	seen cache.Map[connectors.Key, seen]
 	// recorded has the sources that recordSource has recently handled.
 	recorded cache.Map[source, struct{}]
-	// archiveListed is the local time, in Unix nanoseconds, of the last listing of deleted records.
-	archiveListed atomic.Int64
+	// archiveDue is the local time, in Unix nanoseconds, of the next listing of deleted records. archivePages counts the
+	// pages of the present one.
+	archiveDue, archivePages atomic.Int64
 }
 
 // seen is what a read has reported about a record.

@@ -161,7 +161,7 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 			}
 		}
 		if page.More = l.Paging.Next.After != "" && len(l.Results) > 0; !page.More && !q.ListsPast() {
-			page.More = o.env.Now().Sub(time.Unix(0, o.archiveListed.Load())) >= o.opts.ArchivePoll
+			page.More = o.env.Now().UnixNano() >= o.archiveDue.Load()
 			p.After, p.Archive = "", page.More
 			p.Archived.Since = cmp.Or(p.Archived.Since, p.Next)
 			p.EndSearchPass()
@@ -169,6 +169,9 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 		return nil
 	})
 }
+
+// archivePageWait is how long each page of a listing of deleted records puts off the next listing, up to Options.ArchivePoll.
+const archivePageWait = time.Minute
 
 // listArchive lists one page of the deleted records, which HubSpot keeps for 90 days and cannot
 // filter by time. The items have no tombstone, because only a read tells a deletion from a merge.
@@ -185,10 +188,12 @@ func (o *object) listArchive(ctx context.Context, q connectors.Query, p *positio
 		}
 	}
 	p.After = l.Paging.Next.After
+	o.archivePages.Add(1)
 	if page.More = p.After != ""; !page.More {
 		p.Archive = false
 		p.Archived.EndPass()
-		o.archiveListed.Store(o.env.Now().UnixNano())
+		wait := min(time.Duration(o.archivePages.Swap(0))*archivePageWait, o.opts.ArchivePoll)
+		o.archiveDue.Store(o.env.Now().Add(wait).UnixNano())
 	}
 	return nil
 }

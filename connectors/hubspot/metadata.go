@@ -19,6 +19,8 @@ import (
 type metadata struct {
 	// table has the properties, without associations and consent.
 	table schema.Table
+	// hidden has the names of HubSpot's own properties that users do not see.
+	hidden []string
 	// correlation is the definition of correlationProperty, or nil.
 	correlation *property
 	// pipelines has those in the scope, and their stages, in display order.
@@ -103,6 +105,19 @@ func (o *object) Identify(context.Context) (name, idField string, err error) {
 	return o.name, propertyID, nil
 }
 
+// SecondaryFields returns the fields that a copy of the whole object should leave out: the properties that HubSpot hides
+// from its users, and the consent, which needs a scope of its own and may cost one call for each contact.
+func (o *object) SecondaryFields(ctx context.Context) ([]string, error) {
+	m, err := o.metadata(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if o.name == typeContact {
+		return append(slices.Clone(m.hidden), fieldConsent), nil
+	}
+	return slices.Clone(m.hidden), nil
+}
+
 // extraFields returns the fields that are not properties. They hide properties of the same name.
 func (t *objectType) extraFields() (fields []connectors.FieldSchema) {
 	fields = lists.Map(t.associations, association.schema)
@@ -141,6 +156,9 @@ func (o *object) loadMetadata(ctx context.Context) (*metadata, error) {
 			m.correlation = &p
 		case !o.isExtra(p.Name):
 			m.table = append(m.table, o.field(m, p))
+			if p.Hidden && p.HubspotDefined {
+				m.hidden = append(m.hidden, p.Name)
+			}
 		}
 	}
 	return m, nil

@@ -23,7 +23,7 @@ type property struct {
 	Name, Label, Type, FieldType, ReferencedObjectType string
 	Description                                        string
 	Options                                            []struct{ Value, Label string }
-	Calculated, HubspotDefined, HasUniqueValue         bool
+	Calculated, HubspotDefined, HasUniqueValue, Hidden bool
 	ModificationMetadata                               struct{ ReadOnlyValue bool }
 }
 

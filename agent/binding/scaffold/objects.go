@@ -17,7 +17,12 @@ type Object struct {
 	Name string
 	// ID is the field that has each record's key.
 	ID string
+	// Secondary lists the fields that a copy leaves out by default, although they may be writable.
+	Secondary []string
 }
+
+// IDField returns the field of a generated pact that has the keys of a connector's records.
+func IDField(connector string) crdt.Field { return crdt.Field(connector + "_id") }
 
 // Record returns the name of the object's record type.
 func (o *Object) Record() crdt.Type {
@@ -54,9 +59,9 @@ func (o *Object) fields(all []Object) (fields []objectField) {
 			continue
 		}
 		f.definition, f.omitted = o.definition(f.local, all)
-		names := []string{strings.TrimSuffix(f.local.Name, "__c"), f.local.Name, fmt.Sprint("field_", i+1)}
+		names := []string{strings.TrimSuffix(strings.TrimSuffix(f.local.Name, "__c"), "__s"), f.local.Name, fmt.Sprint("field_", i+1)}
 		if f.local.Name == o.ID {
-			names[0] = o.Connector + "_id"
+			names[0] = string(IDField(o.Connector))
 		} else if strings.HasPrefix(f.definition, "type: ref") {
 			names = slices.Insert(names, 0, strings.TrimSuffix(names[0], "Id"))
 		}
@@ -79,7 +84,11 @@ func (o *Object) isRedundant(f *connectors.FieldSchema) bool {
 
 // usefulReadOnly lists the standard fields that are shared although the system computes them. The others are mostly
 // statistics, which change all the time.
-var usefulReadOnly = []string{"Name", "CaseNumber", "CreatedDate", "IsClosed", "IsWon", "IsConverted", "createdate", "hs_createdate"}
+var usefulReadOnly = []string{
+	"Name", "CaseNumber", "CreatedDate", "ClosedDate", "IsClosed", "IsWon", "ExpectedRevenue",
+	"IsConverted", "ConvertedDate", "ConvertedAccountId", "ConvertedContactId", "ConvertedOpportunityId",
+	"createdate", "hs_createdate", "hs_email_optout", "hs_is_closed", "hs_is_closed_won",
+}
 
 // definition returns the pact definition of a field, and the reason for omitting it, if any.
 func (o *Object) definition(f *connectors.FieldSchema, all []Object) (definition, omitted string) {
@@ -94,7 +103,9 @@ func (o *Object) definition(f *connectors.FieldSchema, all []Object) (definition
 	case connectors.FieldRefs:
 		return "", "has several records, which a column cannot hold"
 	case connectors.FieldNumber:
-		definition = "type: decimal"
+		if definition = "type: decimal"; f.Name == o.ID {
+			definition = "type: number"
+		}
 	case connectors.FieldBool, connectors.FieldDate, connectors.FieldTime:
 		definition = "type: " + string(f.Kind)
 	case connectors.FieldSet:
@@ -107,10 +118,24 @@ func (o *Object) definition(f *connectors.FieldSchema, all []Object) (definition
 	if sendOnly {
 		definition += ", writers: [" + quote(string(o.Site)) + "]"
 	}
-	if f.ReadOnly && !f.Custom && f.Name != o.ID && !slices.Contains(usefulReadOnly, f.Name) {
+	switch {
+	case f.Name == o.ID || slices.Contains(usefulReadOnly, f.Name):
+	case slices.Contains(o.Secondary, f.Name):
+		omitted = "is rarely needed"
+	case f.ReadOnly && !f.Custom:
 		omitted = "is computed by the system"
 	}
 	return definition, omitted
+}
+
+// Omitted returns the local fields that the pact of NewObjectsPact lacks, except those whose content other fields have.
+func (o *Object) Omitted(all []Object) (names []string) {
+	for _, f := range o.fields(all) {
+		if f.omitted != "" {
+			names = append(names, f.local.Name)
+		}
+	}
+	return names
 }
 
 // NewObjectsPact proposes a pact with one record type for each object. Lookups between the objects become

@@ -38,6 +38,8 @@ type System struct {
 	Known map[crdt.Field]string
 	// Deletes makes the binding apply the deletes of other sites.
 	Deletes bool
+	// RestoresEdits and RestoresDeletes set the keys restore_edits and restore_deletes.
+	RestoresEdits, RestoresDeletes bool
 	// CopiesAll lifts the brake on new local records, which would stop the first load.
 	CopiesAll bool
 	// SharesNumber makes the binding publish the keys of its rows, by which another site can link an existing copy.

@@ -52,6 +52,12 @@ func (b *Binding) write(s *System, p *pact.Pact) []byte {
 	if s.Deletes {
 		out.WriteString("on_delete: delete\n")
 	}
+	if s.RestoresEdits {
+		out.WriteString("restore_edits: true   # undoes an update of a column that only receives\n")
+	}
+	if s.RestoresDeletes {
+		out.WriteString("restore_deletes: true   # a deleted row comes back, and its deletion is not sent\n")
+	}
 	if s.CopiesAll {
 		out.WriteString("brakes: {create_out: none}   # the first load may have any size\n")
 	}

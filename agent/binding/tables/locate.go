@@ -39,6 +39,8 @@ type Place struct {
 	Site crdt.Site
 	// Before is the earlier view under which the table syncs already, or nil. Its sequences then stay as they are.
 	Before *pact.Pact
+	// ForeignID is the field with the id that each record has in another system, or "". A new table gets a unique index for it.
+	ForeignID crdt.Field
 
 	// scope and bound are the scope and the columns of an existing binding, or nil.
 	scope map[string]string

@@ -274,6 +274,9 @@ func (p *planner) defineColumns(place *Place) {
 			t.Unique = append(t.Unique, place.names(fields))
 		}
 	}
+	if place.ForeignID != "" {
+		t.Unique = append(t.Unique, []string{place.Columns[place.ForeignID]})
+	}
 	t.Unique = slices.DeleteFunc(t.Unique, func(columns []string) bool {
 		return len(columns) == 0 || slices.ContainsFunc(columns, func(name string) bool { return t.Column(name) == nil })
 	})
@@ -288,7 +291,7 @@ func (p *planner) limitRowSize(place *Place) {
 	room := 50_000 // the rest is for indexed columns and other types
 	for _, f := range ordered(place.View) {
 		c, length := place.Column(f.Name), 0
-		if c == nil || isIndexed(place.View, f) {
+		if c == nil || isIndexed(place.View, f) || f.Name == place.ForeignID {
 			continue
 		}
 		if _, err := fmt.Sscanf(c.Type, "varchar(%d)", &length); err == nil && 4*length > room {
@@ -370,7 +373,7 @@ func (p *planner) confine(place *Place) {
 func (p *planner) column(place *Place, f *pact.Field) *sqlschema.Column {
 	view := place.View
 	isKey := slices.Contains(view.Key, f.Name)
-	indexed := isIndexed(view, f)
+	indexed := isIndexed(view, f) || f.Name == place.ForeignID
 	c := &sqlschema.Column{Name: place.Columns[f.Name], NotNull: isKey}
 	source, described := SourceType(view, f)
 	if !described {

@@ -13,7 +13,7 @@ import (
 )
 
 // CaptureDelete handles a record that the system reports as deleted. It emits the delete if the
-// pact and the binding permit that, and opens a hold otherwise.
+// pact and the binding permit that. Otherwise it restores the row if the binding asks for that, or else opens a hold.
 func CaptureDelete(p *plan.Planner) {
 	if in := p.OpenWrite(); in != nil && in.Kind == connectors.WriteCreate && !in.MayExist { // deleted before it was read back
 		plan.AdoptCreated(p, in) // the user saw the versions that the create wrote
@@ -36,6 +36,10 @@ func CaptureDelete(p *plan.Planner) {
 	}
 	sends := p.Deletion.Sends
 	if holdDelete(p, &life, sends) {
+		return
+	}
+	if !sends && p.Sys.RestoresDeletes && p.Sys.Creates() {
+		recreateRow(p)
 		return
 	}
 	detach(p)

@@ -95,6 +95,13 @@ type System struct {
 	Addressees []string
 	// KeepsDeletes means that the deletion of a local record is not sent, whatever the pact allows.
 	KeepsDeletes bool
+	// RestoresDeletes means that a deleted row is inserted again. It implies KeepsDeletes.
+	RestoresDeletes bool
+	// RestoresEdits means that a local edit of a field that only receives is undone at once.
+	RestoresEdits bool
+	// HasReplica means that another system of this agent has RestoresEdits for the same records, and so shows them exactly as they
+	// are here. The defaults of a new record are then sent, and a record that is merged into another counts as deleted.
+	HasReplica bool
 	// LinkOnly means that the agent links records in the system, but never creates one.
 	LinkOnly bool
 	// Intake selects the shared records to create. If it is nil, all are, and the system has no peers.

@@ -96,6 +96,10 @@ func captureChange(p *Planner, f crdt.Field, observed model.Tuple) {
 	}
 	c, sh := inspectChange(p, f, observed), p.Shadow.Fields.Get(f)
 	action := c.Decide()
+	if restoresAtOnce(p, f) && (action == CaptureUnsent || action == CaptureHoldUnmapped || action == CaptureIgnore && !isEmpty(observed)) {
+		revertToPactValue(p, f, observed)
+		return
+	}
 	// No hold or brake may delay the write of a value that the edit cannot replace anyway.
 	if (action == CaptureEmit || action == CaptureHoldLateWrite) && isOverruled(p, f, editBase{version: sh.Version}) && !prevails(p, f, observed) {
 		overrule(p, f, observed)

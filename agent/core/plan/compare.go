@@ -173,7 +173,7 @@ func isRestorableEdit(p *Planner, f crdt.Field, observed model.Tuple, r *Registe
 	_, isElement := f.ElementOf()
 	why := p.Shadow.Field(f).Unshared
 	edited := why == shadow.UnsharedOneWay || isElement && why == shadow.UnsharedInitial // an added element has no earlier value
-	if !edited || !isOneWayCopy(p, f) || !KindOf(p.Pact, f).Versioned() {
+	if !edited || !isOneWayCopy(p, f) && !restoresAtOnce(p, f) || !KindOf(p.Pact, f).Versioned() {
 		return false
 	}
 	return !r.IsZero() || len(clearingWrites(p, f, observed)) > 0

@@ -73,9 +73,14 @@ func revertToPactValue(p *Planner, f crdt.Field, observed model.Tuple) {
 	p.Decide(p.Shadow.ID, model.Decision{Field: f, Kind: model.Approved, Code: model.BrakeChangeIn.Code(), Version: want.Op.ID()})
 }
 
-// awaitsClearing reports whether a repair has discarded a value of a one-way copy whose original never had one.
+// restoresAtOnce reports whether a local edit of f is undone as soon as it is read.
+func restoresAtOnce(p *Planner, f crdt.Field) bool {
+	return p.Sys.RestoresEdits && p.Sys.Binding.Receives(f) && !p.Sys.Binding.Sends(f)
+}
+
+// awaitsClearing reports whether the value of a field that only receives was discarded, and its original never had one.
 func awaitsClearing(p *Planner, f crdt.Field) bool {
-	return p.Shadow.Field(f).Unshared == shadow.UnsharedDiscarded && isOneWayCopy(p, f) && sourceRegister(p, f).IsZero()
+	return p.Shadow.Field(f).Unshared == shadow.UnsharedDiscarded && (isOneWayCopy(p, f) || restoresAtOnce(p, f)) && sourceRegister(p, f).IsZero()
 }
 
 // planClearing returns the write that empties f. A write that the system has refused waits for the retry of its hold.

@@ -198,7 +198,7 @@ func addToCreate(p *Planner, f crdt.Field, writes model.Tuple, r *Register) {
 
 // confirmUnsetFields initializes the shadow of the fields that a create did not set. Values that
 // the system filled in are not edits, except for the record's number and URL, which capture emits,
-// those that setBySystem describes, and paired ones. A backfill sends none of those.
+// those that setBySystem describes, and paired ones. A backfill sends none of those. A replica gets all values.
 func confirmUnsetFields(p *Planner, in *Intent) {
 	past := backfilledUntil(p)
 	for _, f := range p.Sys.Binding.Fields() {
@@ -215,7 +215,7 @@ func confirmUnsetFields(p *Planner, in *Intent) {
 		switch confirmed := hasWrittenRevision(p, in) || past > 0 && isPromptReadBack(p, in); {
 		case trace.Complete && (trace.EditedBefore || trace.EditedAfter):
 			observed = InitialValues(p.Rec.History, locals, observed) // Capture finds the edit
-		case (trace.Complete || confirmed) && setBySystem(p, f) && past == 0 && sharesAutomations(p):
+		case (trace.Complete || confirmed) && (setBySystem(p, f) && past == 0 && sharesAutomations(p) || p.Sys.HasReplica):
 			setFirstValue(p, f, observed, shadow.UnsharedDefault)
 			shareIfUnset(p, f, observed)
 			continue

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // What arrived through one sync leaves through another only if the setup says so. The evidence is what the agent has
@@ -178,7 +179,29 @@ func SendsDelete(t *txn.Txn, rc *plan.Context) (bool, error) {
 			return false, nil
 		}
 	}
+	if rc.Shadow != nil && rc.Sys.RestoresDeletes && rc.Sys.WithinCompany && rc.Pact.MayDelete(t.Config.Site) {
+		return isOnlyCopy(t, rc) // such as a row that a CRM has rejected, which must not come back
+	}
 	return t.Config.SendsDeletes(rc.System), nil
+}
+
+// isOnlyCopy reports whether no other system of the agent has the record of rc, or may be creating it.
+func isOnlyCopy(t *txn.Txn, rc *plan.Context) (bool, error) {
+	others := lists.Without(t.SystemsFor(rc.Pact.Name, rc.Pact.Record), func(system string) bool { return system == rc.System })
+	for _, system := range others {
+		sh, err := t.LoadShadow(system, rc.Shadow.ID)
+		if err != nil {
+			return false, err
+		}
+		isWriting, err := intents.WriteOpen(t.Tx, system, rc.Shadow.ID)
+		if err != nil {
+			return false, err
+		}
+		if sh != nil || isWriting {
+			return false, nil
+		}
+	}
+	return len(others) > 0, nil // a system whose rules have an error is not configured, but keeps its records
 }
 
 // Copies returns the local keys of the entries that the agent has added for other syncs. The value is true for those

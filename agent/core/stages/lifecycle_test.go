@@ -102,6 +102,13 @@ func TestDeleteListsObservedVersions(t *testing.T) {
 	}
 }
 
+func TestRestoredRowLosesItsLinkSoThatItIsInsertedAgain(t *testing.T) {
+	p := syncedRecord(given{func(s *facts) { s.Rec.Deleted, s.Sys.RestoresDeletes = true, true }})
+	if unlink := firstAction[plan.Unlink](t, p, sync); unlink.Record != p.ID {
+		t.Errorf("unlinked %v, want %v", unlink.Record, p.ID)
+	}
+}
+
 // Redmine's 404 has no body.
 func TestMissingRecordHasAMessageWithoutTheVendors(t *testing.T) {
 	h := firstAction[plan.OpenHold](t, syncedRecord(given{func(s *facts) { s.Rec = &connectors.Record{Key: "1"} }}), func(p *plan.Planner) {

@@ -72,10 +72,10 @@ func (at *site) rows(recordType string, columns ...string) (rows [][]string) {
 	return rows
 }
 
-// database is an SQLite file, as the company's own application uses it.
+// database is an SQLite file or a database of PostgreSQL, as the company's own application uses it.
 type database struct {
 	t    *testing.T
-	path string
+	path string // of the file
 	db   *sql.DB
 }
 

@@ -63,6 +63,19 @@ func Builtins(systems ...*adminv1.ConnectorInfo) (names []string) {
 	return names
 }
 
+// KindTables takes the place of a built-in pact's name if a database keeps the objects of a CRM as tables.
+const KindTables = "tables"
+
+// FindCRM returns the index of the CRM if one of two systems is a CRM whose objects the other can keep as tables, or else -1.
+// The CRM must be the first side of such a sync.
+func FindCRM(systems ...*adminv1.ConnectorInfo) int {
+	i := slices.IndexFunc(systems, func(c *adminv1.ConnectorInfo) bool { return len(c.DefaultTables) > 0 })
+	if len(systems) != 2 || i < 0 || !systems[1-i].Database {
+		return -1
+	}
+	return i
+}
+
 // maxBackfills is the most systems whose first load gets backfills.
 const maxBackfills = 50
 

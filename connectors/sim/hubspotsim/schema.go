@@ -20,6 +20,7 @@ type property struct {
 	description              string
 	options                  []string
 	readOnly, custom, unique bool
+	hidden                   bool
 }
 
 type pipeline struct {
@@ -74,6 +75,8 @@ func newTypes() map[string]*objectType {
 	for _, t := range []*objectType{
 		{name: Contacts, singular: "contact", typeID: "0-1", modified: "lastmodifieddate", properties: slices.Concat(
 			[]property{{name: "email", kind: "string", fieldType: "text", unique: true}},
+			// A recording shows this property as hidden and writable. Here it does not follow the primary company.
+			[]property{{name: "associatedcompanyid", kind: "number", fieldType: "number", hidden: true}},
 			texts("firstname lastname phone mobilephone jobtitle company website address city state zip country hs_legal_basis"),
 			properties("string", "textarea", "message"), enum("lifecyclestage", lifecycleStages),
 			enum("hs_lead_status", "NEW OPEN IN_PROGRESS OPEN_DEAL UNQUALIFIED ATTEMPTED_TO_CONTACT CONNECTED BAD_TIMING"),
@@ -200,7 +203,7 @@ func (p property) render() object {
 	}
 	return object{
 		"name": p.name, "label": p.name, "description": p.description, "groupName": "information", "type": p.kind, "fieldType": p.fieldType,
-		"options": options, "calculated": false, "hubspotDefined": !p.custom, "hasUniqueValue": p.unique && p.custom,
+		"options": options, "calculated": false, "hidden": p.hidden, "hubspotDefined": !p.custom, "hasUniqueValue": p.unique && p.custom,
 		"modificationMetadata": object{"archivable": p.custom, "readOnlyDefinition": !p.custom, "readOnlyValue": p.readOnly},
 	}
 }

@@ -113,6 +113,26 @@ func (a *Account) SetProperties(objectType string, key connectors.Key, values ma
 	return a.edit(a.find(a.types[objectType], string(key)), values, alice)
 }
 
+// Properties returns the given properties of each record of an object type that is neither deleted nor merged.
+func (a *Account) Properties(objectType string, names ...string) (rows [][]string) {
+	for _, r := range a.types[objectType].records {
+		if r.active() {
+			rows = append(rows, simkit.Map(names, r.get))
+		}
+	}
+	return rows
+}
+
+// Delete moves a record of an object type to the recycle bin, as Alice.
+func (a *Account) Delete(objectType string, key connectors.Key) error {
+	r := a.find(a.types[objectType], string(key))
+	if r == nil {
+		return errNotFound()
+	}
+	a.archive(r, alice)
+	return nil
+}
+
 // Comment implements simkit.Tracker.
 func (a *Account) Comment(key connectors.Key, comment string) error {
 	r := a.find(a.types[Tickets], string(key))

@@ -145,6 +145,22 @@ func (o *Org) Delete(key connectors.Key, purge bool) error {
 	return nil
 }
 
+// Fields returns the given fields of each record of an object that is not deleted, as text. An empty field is "".
+func (o *Org) Fields(sobject string, names ...string) (rows [][]string) {
+	for _, r := range o.table(sobject).rows {
+		if r.deleted() {
+			continue
+		}
+		rows = append(rows, simkit.Map(names, func(name string) string {
+			if r.values[name] == nil {
+				return ""
+			}
+			return fmt.Sprint(r.values[name])
+		}))
+	}
+	return rows
+}
+
 // Merge deletes a record of a standard object in favor of another. It moves no child records.
 func (o *Org) Merge(key, into connectors.Key) error {
 	if err := o.Delete(key, false); err != nil {

@@ -234,7 +234,7 @@ func settingError(c *cobra.Command, name string, p *adminv1.Problem) error {
 	flag, known := map[string]string{
 		"url": "--url" + of, "auth.username": "--username" + of, "auth.client_id": "--client-id" + of,
 		"secret": "--secret-file" + of, "allow_private": "--set " + prefix + "allow_private=true",
-		"template": "--template", "label": "--label", "public": "--public", "name": "--name", "": name, "prepare": name,
+		"template": "--template", "label": "--label", "public": "--public", "name": "--name", "send_deletes": "--send-deletes", "": name, "prepare": name,
 	}[p.Path]
 	if c.Name() == "connect" && p.Path == "name" {
 		flag = name

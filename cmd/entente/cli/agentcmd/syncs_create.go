@@ -36,6 +36,9 @@ of an SQLite file. NAME is a connection from entente sync connect, or else a con
 --url, --secret-file, and --username or --client-id. SCOPE is a project or queue, or a list of tables. A database
 without one syncs all tables.
 
+To keep a CRM as tables that sync both ways, list its objects and name a database, as in salesforce:Account,Contact
+postgres, or hubspot:contacts,companies,deals postgres. A deleted row then comes back, unless you add --send-deletes.
+
 Templates:
   escalate  tickets of the first system that get the label escalate are copied to the second
   mirror    each system gets a copy of every record of the other
@@ -54,7 +57,7 @@ the console or entente pact invite.`,
 	flags := c.Flags()
 	flags.StringVar(&f.template, "template", "", "how the systems work together; see the list above")
 	flags.StringVar(&f.label, "label", "", "share only the tickets that have this label or tag")
-	flags.StringVar(&f.kind, "kind", "", "the records to sync: ticket, contact, catalog, order or event; or fields, for all fields of the first system")
+	flags.StringVar(&f.kind, "kind", "", "the records to sync: ticket, contact, catalog, order or event; tables, for a CRM's objects in a database; or fields, for all fields of the first system")
 	flags.StringVar(&f.name, "name", "", "name of the sync (default: the names of the systems)")
 	flags.StringVar(&f.existing, "existing", "", "also share the existing records: copy them, or ask if both sides have some (default: none, except from databases and files)")
 	flags.StringVar(&f.from, "from", "", "take the fields and rules from this file of entente sync export, instead of a template")
@@ -64,6 +67,7 @@ the console or entente pact invite.`,
 	flags.BoolVar(&f.renumber, "renumber", false, "let each database assign its own ids, and translate the foreign keys")
 	flags.StringSliceVar(&f.counters, "counter", nil, "an integer or decimal column whose changes on both sides add up, such as a balance or stock: `TABLE.COLUMN`")
 	flags.Bool("pass-through", false, passThroughUsage+" (default: for products, stock and contacts)")
+	flags.Bool("send-deletes", false, sendDeletesUsage)
 	flags.Bool("ignore-size", false, "start although the tables seem too large for the disk or a storage limit")
 	flags.BoolVar(&f.try, "try", false, "after the start, take a marked record through the sync, as entente doctor --trial does")
 	flags.Bool("outside", false, display.OutsideUsage)
@@ -156,7 +160,12 @@ func findUnfinished(c *Session, systems []*system) (*display.Sync, error) {
 		return nil, err
 	}
 	for _, s := range all {
-		lacks := func(one *system) bool { return !slices.ContainsFunc(s.Sides, one.is) && !hasTitledScope(c, s, one) }
+		lacks := func(one *system) bool {
+			if listsObjects(systems) { // no binding has the list as its scope
+				return !slices.ContainsFunc(s.Sides, func(side display.Side) bool { return side.Connection.Name == one.side.Connection })
+			}
+			return !slices.ContainsFunc(s.Sides, one.is) && !hasTitledScope(c, s, one)
+		}
 		if len(s.Sides) != len(systems) || !s.Pending() || slices.ContainsFunc(systems, lacks) {
 			continue
 		}
@@ -188,8 +197,15 @@ func (f *syncCreation) change(c *cobra.Command, systems []*system) (*adminv1.Syn
 	if err != nil {
 		return nil, err
 	}
-	if kind != kindFields {
+	crm := display.FindCRM(systems[0].connector, systems[1].connector)
+	if kind == display.KindTables && crm < 0 {
+		return nil, render.Usagef("--kind tables needs Salesforce or HubSpot, and a database")
+	}
+	if kind != kindFields && kind != display.KindTables {
 		req.Builtin = kind
+	}
+	if sends, _ := c.Flags().GetBool("send-deletes"); sends { // the flag exists
+		req.SendDeletes = &sends
 	}
 	if c.Flags().Changed("pass-through") {
 		passes, _ := c.Flags().GetBool("pass-through") // the flag exists
@@ -205,6 +221,9 @@ func (f *syncCreation) change(c *cobra.Command, systems []*system) (*adminv1.Syn
 	for i, s := range systems {
 		s.side.Template, s.side.Label, s.side.Public, s.side.AllFiles = templates[i], f.label, f.public, allFiles
 		req.Sides = append(req.Sides, s.side)
+	}
+	if kind == display.KindTables && crm == 1 {
+		slices.Reverse(req.Sides)
 	}
 	if f.skipStatements {
 		req.Prepare = adminv1.SyncChange_PREPARE_SKIP
@@ -228,12 +247,27 @@ const kindFields = "fields"
 
 const passThroughUsage = "let changes pass between this sync and the other syncs of its systems, while none has a partner"
 
-// chooseKind returns the built-in pact that the command means, or kindFields. It asks if several would fit.
+const sendDeletesUsage = "for a CRM as tables: let the deletion of a row delete its record in the CRM; by default the row comes back"
+
+// listsObjects reports whether one system is a CRM whose scope lists objects, and the other a database without a list of its own tables.
+func listsObjects(systems []*system) bool {
+	i := display.FindCRM(systems[0].connector, systems[1].connector)
+	if i < 0 || systems[i].scope == "" || systems[1-i].scope != "" && !strings.Contains(systems[i].scope, ",") {
+		return false
+	}
+	// The scope of a CRM with a fixed list of objects may be a pipeline instead.
+	objects := systems[i].connector.Objects
+	return len(objects) == 1 || strings.Contains(systems[i].scope, ",") || setup.FindObject(objects, systems[i].scope) != ""
+}
+
+// chooseKind returns the built-in pact that the command means, or else kindFields or display.KindTables. It asks if several would fit.
 func (f *syncCreation) chooseKind(c *cobra.Command, systems []*system) (string, error) {
 	fitting := display.Builtins(systems[0].connector, systems[1].connector)
 	switch {
 	case f.kind != "":
 		return f.kind, nil
+	case f.from == "" && f.label == "" && slices.Contains([]string{"", display.Mirror, display.Copy}, f.template) && listsObjects(systems):
+		return display.KindTables, nil
 	case len(fitting) == 0:
 		return kindFields, nil
 	case len(fitting) == 1, f.from != "": // an exported sync has its own fields
@@ -252,14 +286,20 @@ func (f *syncCreation) chooseKind(c *cobra.Command, systems []*system) (string, 
 		_, summary := builtin.Describe(name)
 		choices += fmt.Sprintf("  %-8s %s\n", name, summary)
 	}
-	choices += fmt.Sprintf("  %-8s Other records, with all their fields in %s.", kindFields, systems[0].connector.Title)
+	last, summary := kindFields, "Other records, with all their fields in "+systems[0].connector.Title+"."
+	if i := display.FindCRM(systems[0].connector, systems[1].connector); i >= 0 {
+		crm := systems[i]
+		last, summary = display.KindTables, fmt.Sprintf("The objects of %s as tables, with their own fields. To choose them, write %s:%s.",
+			crm.connector.Title, crm.side.Connection, strings.Join(crm.connector.DefaultTables, ","))
+	}
+	choices += fmt.Sprintf("  %-8s %s", last, summary)
 	if !render.CanAsk(c) {
 		return "", render.Usagef("%s\nChoose with --kind, as in --kind %s", choices, fitting[0])
 	}
 	c.PrintErrln(choices)
 	answer, err := render.Prompt(c, "Kind:")
-	if answer = strings.ToLower(strings.TrimSpace(answer)); err == nil && answer != kindFields && !slices.Contains(fitting, answer) {
-		err = render.Usagef("choose %s or %s", strings.Join(fitting, ", "), kindFields)
+	if answer = strings.ToLower(strings.TrimSpace(answer)); err == nil && answer != last && !slices.Contains(fitting, answer) {
+		err = render.Usagef("choose %s or %s", strings.Join(fitting, ", "), last)
 	}
 	return answer, err
 }

@@ -58,6 +58,7 @@ never drops one, and shares a new one only if --share names it, as TABLE or TABL
 	flags.StringArrayVar(&f.constants, "on-create", nil, "give new records a value: `SYSTEM:FIELD=VALUE`")
 	flags.StringArrayVarP(&f.files, "file", "f", nil, "replace the binding of the system that this file names; - reads standard input")
 	flags.BoolVar(&f.passThrough, "pass-through", false, passThroughUsage)
+	flags.Bool("send-deletes", false, sendDeletesUsage)
 	flags.BoolVar(&f.follow, "follow", false, "follow the changed tables and columns of the databases")
 	flags.StringSliceVar(&f.tables.Share, "share", nil, "with --follow, the new tables and columns to sync")
 	flags.StringSliceVar(&f.tables.Ignore, "ignore", nil, "with --follow, the tables and columns to leave out and report no more")
@@ -84,6 +85,10 @@ func (f *syncEdit) run(c *cobra.Command, args []string) error {
 	}
 	if f.skipStatements {
 		f.change.Prepare = adminv1.SyncChange_PREPARE_SKIP
+	}
+	if c.Flags().Changed("send-deletes") {
+		sends, _ := c.Flags().GetBool("send-deletes") // the flag exists
+		f.change.SendDeletes = &sends
 	}
 	drafted := len(f.change.Fields)
 	setsPassing := c.Flags().Changed("pass-through")

@@ -31,7 +31,9 @@ type recordsData struct {
 	// HasLabels and HasIDs select the controls for a label and for renumbering.
 	HasLabels, HasIDs bool
 	// MayPass means that changes may pass between the new sync and others by default.
-	MayPass      bool
+	MayPass bool
+	// Objects chooses the objects of a CRM to keep as tables. It has no options unless the systems are a CRM and a database.
+	Objects      web.Field
 	Preparations []*adminv1.Preparation
 	// Counters has the columns that the user can mark as numbers that add up.
 	Counters []web.Option
@@ -79,7 +81,7 @@ func (p *pages) chooseRecords(r *web.Request) (web.Response, error) {
 		form.SetError(err)
 	}
 	for _, problem := range resp.GetProblems() {
-		if slices.Contains([]string{"template", "label", "name", "public", "exported", "counters"}, problem.Path) {
+		if slices.Contains([]string{"template", "label", "name", "public", "exported", "counters", "send_deletes"}, problem.Path) {
 			form.Fail(problem.Path, problem.Message)
 		} else {
 			sides[problem.Side].mark(form, problem)
@@ -152,6 +154,9 @@ func (p *pages) newRecordsForm(r *web.Request) (*recordsData, error) {
 		kinds = []string{builtin.Identify(d.terms)}
 	} else {
 		d.Kind = kindControl(kinds, d.Sides[0].Title)
+		if i := display.FindCRM(systems...); i >= 0 {
+			d.offerTables(d.Sides[i])
+		}
 		d.HasIDs = !slices.ContainsFunc(systems, func(c *adminv1.ConnectorInfo) bool { return !c.Database })
 	}
 	d.MayPass = len(d.Sides) == 2 && (slices.Contains(kinds, "catalog") || slices.Contains(kinds, "contact"))
@@ -195,6 +200,22 @@ func kindControl(builtins []string, first string) web.Field {
 	control.Options = append(control.Options, web.Option{Value: kindFields, Label: "Something else: all fields of " + first})
 	control.Value = control.Options[0].Value
 	return control
+}
+
+// offerTables adds the kind display.KindTables, and the choice of its objects.
+func (d *recordsData) offerTables(crm *scopeForm) {
+	tables := web.Option{Value: display.KindTables, Label: "The objects of " + crm.Title + " as tables"}
+	if crm == d.Sides[0] { // all its fields would be the same
+		d.Kind.Options = d.Kind.Options[:len(d.Kind.Options)-1]
+	}
+	d.Kind.Options = append(d.Kind.Options, tables)
+	d.Objects = web.Field{
+		Name: "objects", Label: "Objects to keep as tables", Type: "checkboxes", Options: web.Options(crm.Connector.Objects...),
+		Help: "Checking one chooses objects as tables. That kind of records otherwise has " + display.Join(crm.Connector.DefaultTables) + ".",
+	}
+	if len(crm.Connector.Objects) == 1 { // its scopes are the objects
+		d.Objects.Options = lists.Without(crm.Basic[0].Options, func(o web.Option) bool { return o.Value == "" })
+	}
 }
 
 // pairControl returns the choice of a template for two of the site's own systems.
@@ -275,8 +296,15 @@ func (d *recordsData) request(form *web.Form) (*adminv1.SyncChange, []*scopeForm
 		Counters: form.Values["counters"], AskCounters: form.Get("counters-shown")+form.Get("prepare") == "",
 		Prepare: adminv1.SyncChange_Prepare(adminv1.SyncChange_Prepare_value[form.Get("prepare")]),
 	}
-	if kind := cmp.Or(form.Get("kind"), d.Kind.Value); kind != kindFields {
+	kind := cmp.Or(form.Get("kind"), d.Kind.Value)
+	if len(form.Values["objects"]) > 0 {
+		kind = display.KindTables
+	}
+	if kind != kindFields && kind != display.KindTables {
 		req.Builtin = kind
+	}
+	if form.Get("send_deletes") == "true" {
+		req.SendDeletes = new(true)
 	}
 	if form.Get("apart") == "true" {
 		req.PassThrough = new(false)
@@ -301,6 +329,15 @@ func (d *recordsData) request(form *web.Form) (*adminv1.SyncChange, []*scopeForm
 		req.Sides = append(req.Sides, side.request(form))
 		req.Sides[i].Template, req.Sides[i].Label = templates[i], form.Get("label")
 		req.Sides[i].Public = form.Get("public") == "true"
+	}
+	if crm := display.FindCRM(lists.Map(sides, func(f *scopeForm) *adminv1.ConnectorInfo { return f.Connector })...); crm >= 0 && kind == display.KindTables {
+		if objects := form.Values["objects"]; len(objects) > 0 {
+			req.Sides[crm].Object, req.Sides[crm].Scope[sides[crm].Connector.Scope[0].Key] = "", strings.Join(objects, ",")
+		}
+		if crm == 1 {
+			slices.Reverse(sides)
+			slices.Reverse(req.Sides)
+		}
 	}
 	return req, sides
 }

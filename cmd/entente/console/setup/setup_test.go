@@ -41,6 +41,8 @@ type fake struct {
 	started  *adminv1.Start
 	accepted *adminv1.AcceptInvitationRequest
 	removed  string
+
+	moreConnectors []*adminv1.ConnectorInfo
 }
 
 func newClient(t *testing.T) (*webtest.Client, *fake) {
@@ -103,10 +105,10 @@ func (f *fake) ListConnections(context.Context, *adminv1.ListConnectionsRequest)
 func (f *fake) ListConnectors(context.Context, *adminv1.ListConnectorsRequest) (*adminv1.ListConnectorsResponse, error) {
 	address, tickets := []*adminv1.ConnectorSetting{{Key: "url", Label: "Address", Required: true}}, []string{builtin.Ticket}
 	auth := []*adminv1.ConnectorAuth{{Method: "basic", Title: "Basic", SecretLabel: "Password"}, {Method: "app", Title: "App", SecretLabel: "Key", SecretIsKey: true}}
-	return &adminv1.ListConnectorsResponse{Connectors: []*adminv1.ConnectorInfo{
+	return &adminv1.ListConnectorsResponse{Connectors: append([]*adminv1.ConnectorInfo{
 		{Name: "jira", Title: "Jira", Group: "Issue trackers", Pacts: tickets, Settings: address, Auth: auth, Scope: []*adminv1.ConnectorSetting{{Key: "project", Label: "Project", Required: true}}},
 		{Name: "zendesk", Title: "Zendesk", Group: "Help desks", HelpDesk: true, Pacts: tickets, Settings: address, Auth: auth},
-	}}, nil
+	}, f.moreConnectors...)}, nil
 }
 
 func (f *fake) SaveConnection(_ context.Context, req *adminv1.SaveConnectionRequest) (*adminv1.SaveConnectionResponse, error) {
@@ -219,6 +221,25 @@ func TestHelpDeskEscalatesByDefault(t *testing.T) {
 	c.Post(path, form...).Want("Run them and continue")
 	f.createResponse = &adminv1.Proposal{Pact: "ops", Notes: []string{hostile}}
 	if c.Post(path, append(form, "prepare", "PREPARE_RUN")...).Want("Know this", "/syncs/ops/fields"); f.created.Prepare != adminv1.SyncChange_PREPARE_RUN {
+		t.Errorf("sent %v", f.created)
+	}
+}
+
+func TestCRMAsTables(t *testing.T) {
+	c, f := newClient(t)
+	f.list.Connections = append(f.list.Connections,
+		&adminv1.ConnectionInfo{Name: "crm", Connector: "hubspot", Title: "HubSpot"}, &adminv1.ConnectionInfo{Name: "db", Connector: "postgres", Title: "PostgreSQL"})
+	f.moreConnectors = []*adminv1.ConnectorInfo{
+		{
+			Name: "hubspot", Title: "HubSpot", Pacts: []string{"contact"}, Scope: []*adminv1.ConnectorSetting{{Key: "pipeline", Label: "Pipeline"}},
+			Objects: []string{"contact", "company", "deal"}, DefaultTables: []string{"company", "contact"},
+		},
+		{Name: "postgres", Title: "PostgreSQL", Database: true, Scope: []*adminv1.ConnectorSetting{{Key: "table", Label: "Table"}}},
+	}
+	const path = "/setup/records?a=db&b=crm"
+	c.Get(path).Want("The objects of HubSpot as tables", `value="deal"`, "Deleting a row deletes its record")
+	c.Post(path, "template", "mirror", "objects", "contact", "objects", "deal", "send_deletes", "true")
+	if crm := f.created.Sides[0]; f.created.Builtin != "" || crm.Connection != "crm" || crm.Scope["pipeline"] != "contact,deal" || !f.created.GetSendDeletes() {
 		t.Errorf("sent %v", f.created)
 	}
 }

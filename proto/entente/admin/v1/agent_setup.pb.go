@@ -417,7 +417,9 @@ type ConnectorInfo struct {
 	// The hosts of the system's files, if a connection reaches only those and its address.
 	FileHosts []string `protobuf:"bytes,17,rep,name=file_hosts,json=fileHosts,proto3" json:"file_hosts,omitempty"`
 	// True if the system only receives, like a chat. It then takes any kind of record.
-	WriteOnly     bool `protobuf:"varint,18,opt,name=write_only,json=writeOnly,proto3" json:"write_only,omitempty"`
+	WriteOnly bool `protobuf:"varint,18,opt,name=write_only,json=writeOnly,proto3" json:"write_only,omitempty"`
+	// For a CRM whose objects a database can keep as tables: those that sync unless the first scope setting lists others.
+	DefaultTables []string `protobuf:"bytes,30,rep,name=default_tables,json=defaultTables,proto3" json:"default_tables,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -576,6 +578,13 @@ func (x *ConnectorInfo) GetWriteOnly() bool {
 		return x.WriteOnly
 	}
 	return false
+}
+
+func (x *ConnectorInfo) GetDefaultTables() []string {
+	if x != nil {
+		return x.DefaultTables
+	}
+	return nil
 }
 
 type ListConnectorsRequest struct {
@@ -1860,7 +1869,8 @@ type SyncChange struct {
 	// They make Propose set Proposal.previews and Proposal.plans.
 	Sample bool `protobuf:"varint,17,opt,name=sample,proto3" json:"sample,omitempty"`
 	Plan   bool `protobuf:"varint,18,opt,name=plan,proto3" json:"plan,omitempty"`
-	// The built-in pact. If it is empty, the pact has the fields of the first side.
+	// The built-in pact. If it is empty, the pact has the fields of the first side. With a CRM as the first side and a
+	// database as the second, each of the CRM's objects then becomes a table; see ConnectorInfo.default_tables.
 	Builtin string `protobuf:"bytes,4,opt,name=builtin,proto3" json:"builtin,omitempty"`
 	// The site that will be invited.
 	Partner string `protobuf:"bytes,5,opt,name=partner,proto3" json:"partner,omitempty"`
@@ -1874,7 +1884,10 @@ type SyncChange struct {
 	AskCounters bool `protobuf:"varint,41,opt,name=ask_counters,json=askCounters,proto3" json:"ask_counters,omitempty"`
 	// Whether changes pass between this sync and the other syncs of the same records, while none has a partner. By
 	// default they do for products, stock and contacts.
-	PassThrough   *bool `protobuf:"varint,42,opt,name=pass_through,json=passThrough,proto3,oneof" json:"pass_through,omitempty"`
+	PassThrough *bool `protobuf:"varint,42,opt,name=pass_through,json=passThrough,proto3,oneof" json:"pass_through,omitempty"`
+	// For a CRM as tables, also in an edit: whether deleting a row deletes its record in the CRM. By default the row
+	// comes back.
+	SendDeletes   *bool `protobuf:"varint,50,opt,name=send_deletes,json=sendDeletes,proto3,oneof" json:"send_deletes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2066,6 +2079,13 @@ func (x *SyncChange) GetAskCounters() bool {
 func (x *SyncChange) GetPassThrough() bool {
 	if x != nil && x.PassThrough != nil {
 		return *x.PassThrough
+	}
+	return false
+}
+
+func (x *SyncChange) GetSendDeletes() bool {
+	if x != nil && x.SendDeletes != nil {
+		return *x.SendDeletes
 	}
 	return false
 }
@@ -3794,7 +3814,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\bsettings\x18\x03 \x03(\v2\".entente.admin.v1.ConnectorSettingR\bsettings\x12!\n" +
 	"\fsecret_label\x18\x04 \x01(\tR\vsecretLabel\x12\"\n" +
 	"\rsecret_is_key\x18\x05 \x01(\bR\vsecretIsKey\x12\x14\n" +
-	"\x05login\x18\x06 \x01(\bR\x05login\"\xe2\x04\n" +
+	"\x05login\x18\x06 \x01(\bR\x05login\"\x89\x05\n" +
 	"\rConnectorInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x18\n" +
@@ -3816,7 +3836,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\n" +
 	"file_hosts\x18\x11 \x03(\tR\tfileHosts\x12\x1d\n" +
 	"\n" +
-	"write_only\x18\x12 \x01(\bR\twriteOnly\"\x17\n" +
+	"write_only\x18\x12 \x01(\bR\twriteOnly\x12%\n" +
+	"\x0edefault_tables\x18\x1e \x03(\tR\rdefaultTables\"\x17\n" +
 	"\x15ListConnectorsRequest\"Y\n" +
 	"\x16ListConnectorsResponse\x12?\n" +
 	"\n" +
@@ -3917,7 +3938,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\n" +
 	"ScopeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9d\b\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd6\b\n" +
 	"\n" +
 	"SyncChange\x121\n" +
 	"\x05sides\x18\x01 \x03(\v2\x1b.entente.admin.v1.SetupSideR\x05sides\x12\x12\n" +
@@ -3945,7 +3966,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\brenumber\x18\a \x01(\bR\brenumber\x12\x1a\n" +
 	"\bcounters\x18( \x03(\tR\bcounters\x12!\n" +
 	"\fask_counters\x18) \x01(\bR\vaskCounters\x12&\n" +
-	"\fpass_through\x18* \x01(\bH\x00R\vpassThrough\x88\x01\x01\"E\n" +
+	"\fpass_through\x18* \x01(\bH\x00R\vpassThrough\x88\x01\x01\x12&\n" +
+	"\fsend_deletes\x182 \x01(\bH\x01R\vsendDeletes\x88\x01\x01\"E\n" +
 	"\aPrepare\x12\x17\n" +
 	"\x13PREPARE_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vPREPARE_RUN\x10\x01\x12\x10\n" +
@@ -3954,7 +3976,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x12REMOVE_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eREMOVE_WAITING\x10\x01\x12\x0f\n" +
 	"\vREMOVE_SYNC\x10\x02B\x0f\n" +
-	"\r_pass_through\"\x9d\x01\n" +
+	"\r_pass_throughB\x0f\n" +
+	"\r_send_deletes\"\x9d\x01\n" +
 	"\vBindingEdit\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1b\n" +
 	"\x06source\x18\x02 \x01(\tH\x00R\x06source\x88\x01\x01\x12\x1b\n" +
