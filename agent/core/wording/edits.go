@@ -2,6 +2,7 @@ package wording
 
 import (
 	"github.com/entente-sync/entente/connectors/markup"
+	"strings"
 	"unicode"
 	"unicode/utf8"
 )
@@ -111,6 +112,7 @@ func Refused(c Change, by Side) Note {
 // Unsupported describes a value of a field that the other system cannot represent. reason comes from its connector, as in
 // "in Jira, an issue of type Epic cannot have a parent".
 func Unsupported(field string, by Side, reason string) Note {
+	reason = strings.TrimPrefix(reason, by.place()+", ")
 	first, size := utf8.DecodeRuneInString(reason)
 	reason = string(unicode.ToUpper(first)) + reason[size:]
 	return Note{paragraph("**%s could not be set %s.** %s. Everything else still syncs.", markup.Literal(field), by.place(), markup.Literal(reason))}
