@@ -42,6 +42,9 @@ type Record struct {
 	// opened before the agent's write. The agent does not send these values. It writes the shared ones
 	// again, and keeps these as conflicts.
 	Stale []string
+	// Uneven lists the Fields that only some of the rows behind this record have, such as the opt-out of a person who is
+	// both a lead and a contact. If such a value is an unsubscribe, the agent writes it again, so that all rows get it.
+	Uneven []string
 	// FieldSerials numbers the object's fields from 1 in the order in which they were added, so
 	// that a field that was removed and added again can be recognized. It is nil if the system does
 	// not report the order. Callers must not modify it.

@@ -114,7 +114,7 @@ func candidates(b *Binding, target crdt.Type, bindings []*Binding) (systems []st
 }
 
 // Siblings returns the systems, sorted, that bind the same object as b to another record type of its
-// pact, as for leads and contacts in one list.
+// pact, as for customers and suppliers in one table.
 func (b *Binding) Siblings(bindings []*Binding) (systems []string) {
 	for _, other := range bindings {
 		sameObject := other.Connection() == b.Connection() && other.Object() == b.Object() && maps.Equal(other.Scope(), b.Scope())

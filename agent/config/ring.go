@@ -121,7 +121,7 @@ func findRing(nodes []ringNode, passes func(from, to *binding.Header) bool) *Rin
 					switch j := slices.IndexFunc(reached, func(a arrival) bool { return a.at.isSameSystem(in) }); {
 					case j < 0:
 						reached = append(reached, arrival{in, route})
-					case !slices.Equal(route, reached[j].route): // one sync may bind the same records as two types, such as leads and contacts
+					case !slices.Equal(route, reached[j].route): // one sync may bind the same records as two types, such as customers and suppliers
 						return &Ring{At: &in.Header, Pacts: lists.SortedSet(append(route, reached[j].route...))}
 					}
 				}

@@ -108,6 +108,10 @@ func (s *Service) addressHelp(spec connectors.Spec) string {
 	return "such as " + example
 }
 
+// NewPeopleKey is the scope setting of a CRM that says whether a new person becomes a lead or a contact. Its first
+// value is the default. The setup always shows it.
+const NewPeopleKey = "new_people"
+
 // acronyms matches the words of a key that a label has in upper case.
 var acronyms = regexp.MustCompile(`\b(api|id|jql|mb|sku|url|wal|wiql)\b`)
 
@@ -120,7 +124,7 @@ func describeOptions(prefix string, prototype any) (all []*adminv1.ConnectorSett
 		label := acronyms.ReplaceAllStringFunc(strings.ReplaceAll(o.Name, "_", " "), strings.ToUpper)
 		all = append(all, &adminv1.ConnectorSetting{
 			Key: prefix + o.Name, Label: strings.ToUpper(label[:1]) + label[1:], Help: o.Doc, Type: o.Type, Required: o.Required, Values: o.Values,
-			Advanced: !o.Required && o.Name != "deployment",
+			Advanced: !o.Required && o.Name != "deployment" && o.Name != NewPeopleKey,
 		})
 	}
 	return all

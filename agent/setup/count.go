@@ -57,9 +57,8 @@ func namesPlace(key string) bool {
 }
 
 // countRecords completes out.Count from a sample. If the system has more records, it reads a larger sample, without
-// comments and files. A table is left to the database's own estimate. The records that one of siblings syncs as another
-// type are not counted, such as the leads among HubSpot's contacts.
-func countRecords(ctx context.Context, out *adminv1.SetupPreview, b *binding.Binding, siblings []*binding.Binding, object connectors.Object, sample service.Sample) {
+// comments and files. A table is left to the database's own estimate.
+func countRecords(ctx context.Context, out *adminv1.SetupPreview, b *binding.Binding, object connectors.Object, sample service.Sample) {
 	count := out.Count
 	count.Total, count.More = uint64(len(sample.Records)+sample.Unread), sample.More
 	// A sample that is short although there is more comes from a system that lists far more records than the scope has.
@@ -78,13 +77,7 @@ func countRecords(ctx context.Context, out *adminv1.SetupPreview, b *binding.Bin
 	}
 	for i := range sample.Records {
 		record := b.WithNumberAndURL(&sample.Records[i])
-		selects := func(b *binding.Binding) bool {
-			matches, _ := b.InScope(record.Fields) // a condition that fails shares nothing
-			return matches
-		}
-		switch matches := selects(b); {
-		case !matches && slices.ContainsFunc(siblings, selects):
-			continue
+		switch matches, _ := b.InScope(record.Fields); { // a condition that fails shares nothing
 		case !matches:
 			count.Unmatched++
 		case b.IsRestricted(record):
@@ -92,19 +85,6 @@ func countRecords(ctx context.Context, out *adminv1.SetupPreview, b *binding.Bin
 		}
 		count.Checked++
 	}
-	if len(sample.Records) > 0 {
-		count.Total = count.Total * count.Checked / uint64(len(sample.Records))
-	}
-}
-
-// siblingsOf returns the valid bindings among results that bind the same records as b to other record types.
-func siblingsOf(b *binding.Binding, results map[*binding.Header]compiled) (siblings []*binding.Binding) {
-	for _, other := range results {
-		if other.binding != nil && len(b.Siblings([]*binding.Binding{other.binding})) > 0 {
-			siblings = append(siblings, other.binding)
-		}
-	}
-	return siblings
 }
 
 // maxNamedScopes limits the choices that an error lists.

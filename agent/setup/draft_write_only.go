@@ -17,7 +17,7 @@ func isChat(spec connectors.Spec) bool { return spec.Group == connectors.GroupCh
 
 // announced has, for each built-in pact with several record types, the types that become messages in a chat. The others
 // are parts of these, like a product's variants, or only their targets, like an order's customer.
-var announced = map[string][]crdt.Type{"contact": {"contact", "lead"}, "catalog": {"product"}, builtin.Order: {"order", "payment", "refund"}}
+var announced = map[string][]crdt.Type{"contact": {"contact"}, "catalog": {"product"}, builtin.Order: {"order", "payment", "refund"}}
 
 // bindWriteOnly adds a binding for each record type of p that a system which only receives should get.
 func (d *Source) bindWriteOnly(out *Draft, subject *scaffold.System, p *pact.Pact) {

@@ -99,7 +99,7 @@ func (c *proposal) addSamples(ctx context.Context) error {
 			out.Count = newCount(ctx, c, spec, b, withinCompany[p.Name])
 		}
 		if err == nil {
-			err = c.sample(ctx, open, pairs, resp, out, b, siblingsOf(b, results))
+			err = c.sample(ctx, open, pairs, resp, out, b)
 		}
 		if err == nil && out.Table && out.Read > 0 && len(out.Sends) > 0 && files.AwaitStart[h.System()] {
 			measureTable(ctx, open, out, b, p.ViewFor(b.Record()))
@@ -195,7 +195,7 @@ func (s *Service) openObject(ctx context.Context, open openSystems, b *binding.B
 // sample reads the first records of a binding's system, and adds them to out, a part of resp. It adds those that
 // continue a pair of an earlier sync to pairs instead.
 func (s *Service) sample(ctx context.Context, open openSystems, pairs formerPairs, resp *adminv1.Proposal, out *adminv1.SetupPreview,
-	b *binding.Binding, siblings []*binding.Binding,
+	b *binding.Binding,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
@@ -224,7 +224,7 @@ func (s *Service) sample(ctx context.Context, open openSystems, pairs formerPair
 	sample, err := service.ReadSample(ctx, source, object.Capabilities(), connectors.Query{Limit: maxRead, Select: selection})
 	records := sample.Records
 	if out.More = sample.More || sample.Unread > 0; err == nil && out.Count != nil {
-		countRecords(ctx, out, b, siblings, object, sample)
+		countRecords(ctx, out, b, object, sample)
 	}
 	ids, links, pairsErr := s.config.FormerPairs(ctx, out.System, lists.Map(records, func(r connectors.Record) connectors.Key { return r.Key }))
 	for i := range records {

@@ -2,15 +2,7 @@ package hubspot
 
 import "github.com/entente-sync/entente/connectors"
 
-// isLead divides HubSpot's one kind of person into the pact's contacts and leads. The stage alone
-// does not make a lead, because it is HubSpot's default.
-const isLead = `it.lifecyclestage in ['lead', 'marketingqualifiedlead'] && it.hs_lead_status != null`
-
-const contactBinding = `# A person is a contact unless they have a Lead Status and one of the two lead stages.
-match: "!(` + isLead + `)"
-on_out_of_scope: keep               # a contact who gets a Lead Status still receives an unsubscribe
-on_create: {lifecyclestage: other}  # HubSpot's default is lead
-fields:
+const contactBinding = `fields:
   email: email
   first_name: firstname
   last_name: lastname
@@ -18,50 +10,15 @@ fields:
   job_title: jobtitle
   address: {parts: {line1: address, city: city, region: state, postal_code: zip, country: country}}
   company: primary_company
-` + consentRule + `tests:
-  - name: a customer is a contact
-    local: {lifecyclestage: customer, email: ada@example.com, consent: unsubscribed}
-    expect: {matches: true, sent: {email: ada@example.com, consent: unsubscribed}}
-  - name: so is a person in the default stage
-    local: {lifecyclestage: lead, hs_lead_status: null}
-    expect: {matches: true}
-  - name: a person with a Lead Status is not
-    local: {lifecyclestage: lead, hs_lead_status: NEW}
-    expect: {matches: false}
-`
-
-const consentRule = `  consent:
+  company_name: company
+  consent:
     field: consent
     map: {subscribed: subscribed, unsubscribed: unsubscribed, pending: {write: not_specified}}
     empty: not_specified
-`
-
-const leadBinding = `match: "` + isLead + `"
-on_create: {lifecyclestage: lead, hs_lead_status: NEW}
-fields:
-  email: email
-  first_name: firstname
-  last_name: lastname
-  phone: phone
-  company_name: company
-  status:
-    field: hs_lead_status
-    map:  # all values of a list are read; the first is written
-      new: [NEW, OPEN]
-      working: [IN_PROGRESS, ATTEMPTED_TO_CONTACT, CONNECTED, OPEN_DEAL]
-      disqualified: [UNQUALIFIED, BAD_TIMING]
-      converted: {write: OPEN_DEAL}
-    with: {converted: {lifecyclestage: salesqualifiedlead}}  # the person becomes a contact
-` + consentRule + `tests:
-  - name: a person without a Lead Status is not a lead
-    local: {lifecyclestage: lead, hs_lead_status: null}
-    expect: {matches: false}
-  - name: a lead that was called is being worked on
-    local: {lifecyclestage: lead, hs_lead_status: CONNECTED}
-    expect: {matches: true, sent: {status: working}}
-  - name: a converted lead leaves this binding
-    receive: {status: converted}
-    expect: {writes: {hs_lead_status: OPEN_DEAL, lifecyclestage: salesqualifiedlead}}
+tests:
+  - name: a person is shared in any lifecycle stage
+    local: {lifecyclestage: lead, email: ada@example.com, consent: unsubscribed}
+    expect: {matches: true, sent: {email: ada@example.com, consent: unsubscribed}}
 `
 
 const companyBinding = `fields:
@@ -103,7 +60,6 @@ func bindings(pact string, _ any) []connectors.ReadyBinding {
 		return []connectors.ReadyBinding{
 			{Record: "contact", Object: typeContact, Body: contactBinding},
 			{Record: "company", Object: typeCompany, Body: companyBinding},
-			{Record: "lead", Object: typeContact, Body: leadBinding},
 		}
 	case "ticket":
 		return []connectors.ReadyBinding{{Object: typeTicket, Scope: map[string]string{"pipeline": "0"}, Body: ticketBinding}}

@@ -15,8 +15,6 @@
 //     recognizes its own changes.
 //   - An OAuth app must have exactly the scopes that the login asks for, and its user needs the permission Edit
 //     Associations.
-//   - A shared contact who gets a Lead Status is shared as a lead too. A lead that moves to a later stage is shared
-//     as a contact, and the partner's lead is not converted.
 //
 // No recording confirms these assumptions:
 //   - property history, unique properties, and reading by a unique value

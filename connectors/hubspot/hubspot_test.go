@@ -270,16 +270,12 @@ func TestEditor(t *testing.T) {
 	s := newSite(t, simkit.Config{})
 	company, err := s.account.CreateRow("contact", "company", texts("name", "Globex"))
 	must(t, err)
-	key, err := s.account.CreateRow("contact", "lead", texts("email", "ada@example.com", "status", "working", "consent", subscribed))
+	key, err := s.account.CreateRow("contact", "contact", texts("email", "ada@example.com", "company_name", "Initech", "consent", subscribed))
 	must(t, err)
-	s.want(key, texts("lifecyclestage", "lead", "hs_lead_status", "IN_PROGRESS", fieldConsent, subscribed))
-	must(t, s.account.EditRow("contact", "lead", key, texts("status", "converted")))
+	s.want(key, texts("lifecyclestage", "lead", "company", "Initech", fieldConsent, subscribed))
 	fields := values{"company": value.Text(string(company)), "address": connectors.Address{City: "Oslo"}.Value()}
 	must(t, s.account.EditRow("contact", "contact", key, fields))
 	s.want(key, texts("primary_company", string(company), "city", "Oslo"))
-	if leads, contacts := s.account.Rows("contact", "lead"), s.account.Rows("contact", "contact"); len(leads) != 0 || len(contacts) != 1 {
-		t.Fatalf("a converted lead is %d leads and %d contacts", len(leads), len(contacts))
-	}
 	wantFields(t, s.account.Rows("contact", "contact")[0].Fields, fields)
 }
 

@@ -21,22 +21,11 @@ import (
 type activity struct {
 	audience
 
-	// Reports name a recipient only by the hash of the address. people translates that without a
+	// Reports name a recipient only by the hash of the address. people translates that to the key without a
 	// call for each one, and is brought up to date from the position next.
 	mu     sync.Mutex
-	people map[string]person
+	people map[string]string
 	next   position
-}
-
-// person is a member as an activity record refers to it.
-type person struct {
-	key    string
-	isLead bool
-}
-
-func personOf(doc member, tags []string) person {
-	status := leadStatusOf(tags)
-	return person{doc.key(), status != "" && status != leadConverted}
 }
 
 // pausePerPage spaces out the listings of a large campaign, whose counts may change with every poll.
@@ -55,7 +44,7 @@ func (o *activity) Discover(context.Context) (connectors.Schema, error) {
 		return f
 	}
 	return schema.Table{
-		ref("campaign", objectCampaign), ref("contact", objectMember), ref("lead", objectMember),
+		ref("campaign", objectCampaign), ref("contact", objectMember),
 		readOnly("status", "", connectors.FieldEnum, "sent", "opened", "clicked", "bounced"),
 	}.Schema(), nil
 }
@@ -172,8 +161,8 @@ func (o *activity) items(ctx context.Context, campaign string, recipients []reci
 	}
 	var items []connectors.Item
 	for _, r := range recipients {
-		if p, ok := o.people[r.EmailID]; ok {
-			rec := activityRecord(campaign, p, r)
+		if contact, ok := o.people[r.EmailID]; ok {
+			rec := activityRecord(campaign, contact, r)
 			items = append(items, connectors.Item{Key: rec.Key, Record: &rec})
 		}
 	}
@@ -185,16 +174,12 @@ func (o *activity) updatePeople(ctx context.Context) error {
 	for at, more := o.next, true; more; {
 		var page []member
 		var err error
-		page, more, err = o.listMembers(ctx, &at, "", []string{"id", "contact_id", "last_changed", "tags", "tags_count"}, maxCount-1)
+		page, more, err = o.listMembers(ctx, &at, "", []string{"id", "contact_id", "last_changed"}, maxCount-1)
 		if err != nil {
 			return err
 		}
 		for _, doc := range page {
-			tags, err := o.allTags(ctx, doc)
-			if err != nil {
-				return err
-			}
-			o.people[doc.text("id")] = personOf(doc, tags)
+			o.people[doc.text("id")] = doc.key()
 		}
 		if o.next = at; !more {
 			o.next = at.nextPass()
@@ -214,10 +199,6 @@ func (o *activity) Read(ctx context.Context, keys []connectors.Key, sel connecto
 		if err != nil {
 			return connectors.Record{}, err
 		}
-		tags, err := o.allTags(ctx, doc)
-		if err != nil {
-			return connectors.Record{}, err
-		}
 		op := "read activity " + string(key)
 		var r recipient
 		err = o.Get(ctx, op, apiPath("reports", campaign, "email-activity", doc.text("id")), nil, &r)
@@ -229,23 +210,19 @@ func (o *activity) Read(ctx context.Context, keys []connectors.Key, sel connecto
 		case r.ListID != o.id:
 			return connectors.Record{}, o.notFound(op)
 		}
-		return activityRecord(campaign, personOf(doc, tags), r), nil
+		return activityRecord(campaign, doc.key(), r), nil
 	})
 }
 
 // activityRecord ranks a click above an open, and both above a bounce, which may have been temporary.
-func activityRecord(campaign string, p person, r recipient) connectors.Record {
+func activityRecord(campaign, contact string, r recipient) connectors.Record {
 	status := "sent"
 	for _, rank := range [][2]string{{"bounce", "bounced"}, {"open", "opened"}, {"click", "clicked"}} {
 		if slices.Contains(r.Activity, struct{ Action string }{rank[0]}) {
 			status = rank[1]
 		}
 	}
-	contact, lead := value.Text(p.key), value.Null()
-	if p.isLead {
-		contact, lead = lead, contact
-	}
-	return connectors.Record{Key: connectors.Key(campaign + "/" + p.key), Fields: map[string]value.Value{
-		"campaign": value.Text(campaign), "contact": contact, "lead": lead, "status": value.Text(status),
+	return connectors.Record{Key: connectors.Key(campaign + "/" + contact), Fields: map[string]value.Value{
+		"campaign": value.Text(campaign), "contact": value.Text(contact), "status": value.Text(status),
 	}}
 }

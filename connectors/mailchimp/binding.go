@@ -2,15 +2,7 @@ package mailchimp
 
 import "github.com/entente-sync/entente/connectors"
 
-const consentRule = `  consent:
-    field: status                 # empty is "non-subscribed": the member gets no marketing e-mail
-    map: {subscribed: subscribed, unsubscribed: unsubscribed, pending: pending}
-    unmapped: keep                # cleaned is a bounce and not an opt-out, so it opens a quiet hold
-`
-
-const contactBinding = `# A member is a contact unless it has the tag of an open or disqualified lead.
-match: '!(it.lead_status in ["new", "working", "disqualified"])'
-fields:
+const contactBinding = `fields:
   email: email_address
   first_name: FNAME
   last_name: LNAME
@@ -19,41 +11,20 @@ fields:
     field: ADDRESS
     parts: {line1: line1, line2: line2, city: city, region: region, postal_code: postal_code, country: country}
   # job_title: JOBTITLE           # after you add such a merge field
+  # company_name: COMPANY         # likewise
   tags: tags
-` + consentRule + `tests:
+  consent:
+    field: status                 # empty is "non-subscribed": the member gets no marketing e-mail
+    map: {subscribed: subscribed, unsubscribed: unsubscribed, pending: pending}
+    unmapped: keep                # cleaned is a bounce and not an opt-out, so it opens a quiet hold
+tests:
   - name: a non-subscribed member is a contact without consent
-    local: {email_address: Ann@Example.com, status: null, lead_status: null}
+    local: {email_address: Ann@Example.com, status: null}
     expect: {matches: true, sent: {email: ann@example.com, consent: null}}
-  - name: a converted lead is a contact
-    local: {lead_status: converted}
-    expect: {matches: true}
-  - name: an open lead is not a contact
-    local: {lead_status: working}
-    expect: {matches: false}
   - name: an unsubscribe is written
     local: {status: subscribed}
     receive: {consent: unsubscribed}
     expect: {writes: {status: unsubscribed}}
-`
-
-const leadBinding = `# A lead is a member with one of the tags "Lead: new", "Lead: working" and "Lead: disqualified".
-match: 'it.lead_status in ["new", "working", "disqualified"]'
-on_create: {lead_status: new}
-fields:
-  email: email_address
-  first_name: FNAME
-  last_name: LNAME
-  phone: PHONE
-  # company_name: COMPANY         # if the audience has this merge field
-  status: lead_status
-` + consentRule + `tests:
-  - name: a member without a lead tag is not a lead
-    local: {lead_status: null}
-    expect: {matches: false}
-  - name: a conversion changes the tag
-    local: {lead_status: working}
-    receive: {status: converted}
-    expect: {matches: true, writes: {lead_status: converted}}
 `
 
 const campaignBinding = `read_only: true
@@ -76,7 +47,6 @@ const membershipBinding = `read_only: true
 fields:
   campaign: campaign
   contact: contact
-  lead: lead
   status: status
 tests:
   - name: a click is sent
@@ -90,7 +60,6 @@ func bindings(pact string, _ any) []connectors.ReadyBinding {
 	}
 	return []connectors.ReadyBinding{
 		{Record: "contact", Object: objectMember, Body: contactBinding},
-		{Record: "lead", Object: objectMember, Body: leadBinding},
 		{Record: "campaign", Object: objectCampaign, Body: campaignBinding},
 		{Record: "membership", Object: objectActivity, Body: membershipBinding},
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/schema"
@@ -16,8 +15,6 @@ const (
 	fieldEmail  = "email_address"
 	fieldStatus = "status"
 	fieldTags   = "tags"
-	// fieldLeadStatus is stored as one of the leadTags, because an audience has no merge field for it.
-	fieldLeadStatus = "lead_status"
 )
 
 // Statuses of a member that the field status does not show.
@@ -27,33 +24,10 @@ const (
 	statusArchived = "archived"
 )
 
-const (
-	leadTagPrefix = "Lead: "
-	leadConverted = "converted"
-	// maxMergeBytes limits the value of a text merge field.
-	maxMergeBytes = 255
-)
+// maxMergeBytes limits the value of a text merge field.
+const maxMergeBytes = 255
 
-var (
-	// leadStatuses is in ascending order of precedence, for a member with several lead tags.
-	leadStatuses     = []string{"new", "working", "disqualified", leadConverted}
-	writableStatuses = []string{"subscribed", "unsubscribed", "pending"}
-)
-
-// isLeadTag ignores case, as Mailchimp does.
-func isLeadTag(tag string) bool {
-	return leadStatusOf([]string{tag}) != ""
-}
-
-// leadStatusOf returns the lead status that tags stand for, or "".
-func leadStatusOf(tags []string) string {
-	for _, status := range slices.Backward(leadStatuses) {
-		if slices.ContainsFunc(tags, func(tag string) bool { return strings.EqualFold(tag, leadTagPrefix+status) }) {
-			return status
-		}
-	}
-	return ""
-}
+var writableStatuses = []string{"subscribed", "unsubscribed", "pending"}
 
 func builtinFields() schema.Table {
 	type fs = connectors.FieldSchema
@@ -64,7 +38,6 @@ func builtinFields() schema.Table {
 			Codec:       schema.Codec{Decode: decodeStatus, Encode: textCodec(writableStatuses).Encode},
 		},
 		{FieldSchema: fs{Name: fieldTags, Label: "Tags", Kind: connectors.FieldSet}},
-		{FieldSchema: fs{Name: fieldLeadStatus, Label: "Lead status", Kind: connectors.FieldEnum, Values: slices.Clone(leadStatuses)}, Codec: textCodec(leadStatuses)},
 		{FieldSchema: fs{Name: "language", Label: "Language", Kind: connectors.FieldText}, Codec: textCodec(nil)},
 		{FieldSchema: fs{Name: "vip", Label: "VIP", Kind: connectors.FieldBool}, Codec: schema.CodecOf(connectors.FieldBool).WithEmpty(false)},
 		{FieldSchema: fs{Name: "member_rating", Label: "Contact rating", Kind: connectors.FieldNumber, ReadOnly: true}},

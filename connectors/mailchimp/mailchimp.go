@@ -11,8 +11,6 @@
 //   - A cleaned member takes no new status or address.
 //   - Adding the address of an archived member would restore its old values, so that record is held.
 //   - Mailchimp sends no webhook for tags, opens or clicks.
-//   - An audience has one member for each address. If the partner has a lead and a contact with the same address,
-//     one of them is held.
 //   - The first load includes the activity of all past campaigns. The agent keeps an index of the audience in
 //     memory for it.
 //
@@ -157,7 +155,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	case objectCampaign:
 		return &campaigns{a}, nil
 	case objectActivity:
-		return &activity{audience: a, people: map[string]person{}}, nil
+		return &activity{audience: a, people: map[string]string{}}, nil
 	}
 	return nil, c.env.BadSetting("object", "want member, campaign or activity, got %q", cfg.Type)
 }

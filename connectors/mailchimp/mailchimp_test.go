@@ -23,12 +23,13 @@ func TestChangedAddressKeepsKey(t *testing.T) {
 	key := a.createRow("contact", texts("email", "ann@example.com", "consent", "subscribed"))
 	a.editRow("contact", key, texts("email", "ann@example.org"))
 	wantFields(t, a, key, texts(fieldEmail, "ann@example.org"))
-	must(t, a.tryUpdate(key, texts(fieldEmail, "ann@example.net", fieldLeadStatus, "new"))) // the tag needs the new address
+	changed := values{fieldEmail: value.Text("ann@example.net"), fieldTags: connectors.SetOf([]string{"new"})}
+	must(t, a.tryUpdate(key, changed)) // the tag needs the new address
 	items := poll(t, a, &connectors.Query{})
 	if len(items) != 1 {
 		t.Fatalf("got %d members, want 1", len(items))
 	}
-	wantValues(t, items[key].Record.Fields, texts(fieldEmail, "ann@example.net", fieldLeadStatus, "new"))
+	wantValues(t, items[key].Record.Fields, changed)
 }
 
 func TestNoConsentIsNotSubscribed(t *testing.T) {
@@ -97,13 +98,13 @@ func TestMergeFields(t *testing.T) {
 	wantFields(t, a, result.Key, cleared)
 }
 
-func TestTagsAndLeadStatus(t *testing.T) {
+func TestTags(t *testing.T) {
 	a := newAccount(t)
 	var tags []string
 	for i := range 60 { // more than a member embeds
 		tags = append(tags, fmt.Sprint("tag ", i))
 	}
-	fields := texts(fieldEmail, "ann@example.com", fieldLeadStatus, "working")
+	fields := texts(fieldEmail, "ann@example.com")
 	fields[fieldTags] = connectors.SetOf(tags)
 	result := a.tryCreate(fields)
 	must(t, result.Err)
@@ -114,14 +115,10 @@ func TestTagsAndLeadStatus(t *testing.T) {
 
 	one := values{fieldTags: connectors.SetOf([]string{"tag 59"})}
 	must(t, a.tryUpdate(result.Key, one))
-	wantFields(t, a, result.Key, texts(fieldLeadStatus, "working"))
-	must(t, a.tryUpdate(result.Key, texts(fieldLeadStatus, "new")))
-	wantFields(t, a, result.Key, texts(fieldLeadStatus, "new"))
 	wantFields(t, a, result.Key, one)
-	wantError(t, a.tryUpdate(result.Key, values{fieldTags: connectors.SetOf([]string{"lead: NEW"})}), connectors.ClassInvalid, fieldTags, "lead_status")
 
 	a.sim.SetFaults(simkit.Fault{Type: simkit.FaultUnauthorized, Pattern: "/tags"})
-	wantError(t, a.tryUpdate(result.Key, texts("FNAME", "Ann", fieldLeadStatus, "converted")), connectors.ClassAmbiguous, "", "")
+	wantError(t, a.tryUpdate(result.Key, values{"FNAME": value.Text("Ann"), fieldTags: connectors.SetOf([]string{"new"})}), connectors.ClassAmbiguous, "", "")
 }
 
 // An edit of a listed member shifts the offsets of the others that have the same timestamp.
@@ -157,12 +154,12 @@ func TestActivity(t *testing.T) {
 	a := newAccount(t)
 	o := a.open(objectActivity, mailchimpsim.DefaultAudience)
 	ann := a.createRow("contact", texts("email", "ann@example.com", "consent", "subscribed"))
-	bob := a.createRow("lead", texts("email", "bob@example.com", "consent", "subscribed"))
+	bob := a.createRow("contact", texts("email", "bob@example.com", "consent", "subscribed"))
 	campaign := string(a.createRow("campaign", texts("name", "Spring", "status", "completed")))
 	want := map[connectors.Key]values{}
 	for _, fields := range []values{
-		texts("campaign", campaign, "contact", string(ann), "lead", "", "status", "sent"),
-		texts("campaign", campaign, "contact", "", "lead", string(bob), "status", "bounced"),
+		texts("campaign", campaign, "contact", string(ann), "status", "sent"),
+		texts("campaign", campaign, "contact", string(bob), "status", "bounced"),
 	} {
 		want[a.createRow("membership", fields)] = fields
 	}

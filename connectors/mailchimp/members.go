@@ -170,11 +170,7 @@ func (a audience) allTags(ctx context.Context, doc member) ([]string, error) {
 
 func (m *members) record(table schema.Table, doc member, tags []string, sel connectors.Selection) (connectors.Record, error) {
 	doc = maps.Clone(doc)
-	ordinary := []any{}
-	for _, tag := range lists.Without(tags, isLeadTag) {
-		ordinary = append(ordinary, tag)
-	}
-	doc[fieldTags], doc[fieldLeadStatus] = ordinary, leadStatusOf(tags)
+	doc[fieldTags] = lists.Map(tags, func(tag string) any { return tag })
 	fields, err := table.Read(m.env.Name, doc, sel)
 	webID, _ := doc["web_id"].(json.Number)
 	return connectors.Record{

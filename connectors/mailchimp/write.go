@@ -13,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const maxTagLength = 100
@@ -44,11 +43,10 @@ func (m *members) Write(ctx context.Context, ws []connectors.Write) []connectors
 // change is a validated create or update.
 type change struct {
 	table schema.Table
-	// body has the fields besides the tags and the lead status.
+	// body has the fields besides the tags.
 	body map[string]any
-	// tags includes the lead tags.
 	tags connectors.Delta
-	// replacesTags means that all ordinary tags besides tags.Add are to be removed.
+	// replacesTags means that all tags besides tags.Add are to be removed.
 	replacesTags bool
 }
 
@@ -78,23 +76,13 @@ func (m *members) prepare(ctx context.Context, w connectors.Write) (c change, er
 	}
 	_, c.replacesTags = w.Fields[fieldTags]
 	c.tags.Add = slices.Concat(connectors.Elements(w.Fields[fieldTags]), w.Deltas[fieldTags].Add)
-	c.tags.Remove = lists.Without(w.Deltas[fieldTags].Remove, isLeadTag)
+	c.tags.Remove = slices.Clone(w.Deltas[fieldTags].Remove)
 	for _, tag := range c.tags.Add {
-		if isLeadTag(tag) || utf8.RuneCountInString(tag) > maxTagLength {
-			return reject(fieldTags, "a tag is longer than 100 characters, or is one of those that store lead_status")
-		}
-	}
-	if status, set := c.body[fieldLeadStatus]; set {
-		for _, s := range leadStatuses {
-			if s == status {
-				c.tags.Add = append(c.tags.Add, leadTagPrefix+s)
-			} else {
-				c.tags.Remove = append(c.tags.Remove, leadTagPrefix+s)
-			}
+		if utf8.RuneCountInString(tag) > maxTagLength {
+			return reject(fieldTags, "a tag is longer than 100 characters")
 		}
 	}
 	delete(c.body, fieldTags)
-	delete(c.body, fieldLeadStatus)
 	return c, nil
 }
 
@@ -165,9 +153,7 @@ func (m *members) update(ctx context.Context, w connectors.Write) (*connectors.R
 		return rec, nil
 	}
 	return nil, httpx.Amend(m.changeTags(ctx, key, c.tags, w.Quiet), func(e *connectors.Error) {
-		switch _, isLead := w.Fields[fieldLeadStatus]; {
-		case e.Class == connectors.ClassInvalid && isLead && !c.replacesTags && len(w.Deltas) == 0:
-			e.Field = fieldLeadStatus
+		switch {
 		case e.Class == connectors.ClassInvalid:
 			e.Field = fieldTags
 		case len(c.body) > 0: // the other fields are written
@@ -191,7 +177,7 @@ func (m *members) prepareClearStatus(ctx context.Context, key string, body map[s
 	return nil
 }
 
-// tagsBesides returns the ordinary tags of a member that are not in keep.
+// tagsBesides returns the tags of a member that are not in keep.
 func (m *members) tagsBesides(ctx context.Context, key string, keep []string) ([]string, error) {
 	doc, err := m.getMember(ctx, key)
 	if err != nil {
@@ -199,7 +185,7 @@ func (m *members) tagsBesides(ctx context.Context, key string, keep []string) ([
 	}
 	tags, err := m.allTags(ctx, doc)
 	return slices.DeleteFunc(tags, func(tag string) bool {
-		return isLeadTag(tag) || slices.ContainsFunc(keep, func(kept string) bool { return strings.EqualFold(kept, tag) })
+		return slices.ContainsFunc(keep, func(kept string) bool { return strings.EqualFold(kept, tag) })
 	}), err
 }
 

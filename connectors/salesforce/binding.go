@@ -27,11 +27,8 @@ const ticketBinding = `fields:
   attachments: {field: attachments}
 `
 
-const consentRule = `  # Salesforce records only an opt-out. A person without one has not thereby given consent.
-  consent: {field: HasOptedOutOfEmail, opt_out: true}
-`
-
-const contactBinding = `match: 'it.Email != null'     # the pact identifies a person by the address
+const contactBinding = `# A person is all the leads and contacts with one address. The fields are those of the contact, if there is one.
+match: 'it.Email != null'     # the pact identifies a person by the address
 on_out_of_scope: keep         # a cleared address opens a hold, and opt-outs still sync
 fields:
   email: Email
@@ -39,10 +36,13 @@ fields:
   last_name: LastName
   phone: Phone
   job_title: Title
-  company: AccountId
+  company: AccountId          # of a contact
+  company_name: Company       # of a lead
   address:
     parts: {line1: MailingStreet, city: MailingCity, region: MailingState, postal_code: MailingPostalCode, country: MailingCountry}
-` + consentRule + `tests:
+  # Salesforce records only an opt-out. A person without one has not thereby given consent.
+  consent: {field: HasOptedOutOfEmail, opt_out: true}
+tests:
   - name: a contact who has not opted out has no consent
     local: {Email: ann@example.com, HasOptedOutOfEmail: false}
     expect: {matches: true, sent: {consent: null}}
@@ -67,28 +67,6 @@ tests:
     expect: {sent: {address: {line1: 1 Main St, city: Boston, region: MA, country: US}}}
 `
 
-const leadBinding = `match: 'it.Email != null'     # the pact identifies a person by the address
-on_out_of_scope: keep         # a cleared address opens a hold, and opt-outs still sync
-fields:
-  email: Email
-  first_name: FirstName
-  last_name: LastName
-  phone: Phone
-  company_name: Company
-  status:
-    field: Status
-    map:                      # the values of a Developer Edition org
-      new: Open - Not Contacted
-      working: Working - Contacted
-      disqualified: Closed - Not Converted
-      converted: Closed - Converted
-    unmapped: hold
-` + consentRule + `tests:
-  - name: a converted lead is sent as converted
-    local: {Email: ann@example.com, Status: Closed - Converted}
-    expect: {sent: {status: converted}}
-`
-
 const campaignBinding = `fields:
   name: Name
   status:
@@ -103,8 +81,7 @@ tests:
 
 const membershipBinding = `fields:
   campaign: CampaignId
-  contact: ContactId
-  lead: LeadId
+  contact: ContactId          # also for a lead
   status:
     field: Status
     map:                      # a new campaign has only the member statuses Sent and Responded
@@ -126,11 +103,10 @@ func bindings(pact string, _ any) []connectors.ReadyBinding {
 		return []connectors.ReadyBinding{{Body: ticketBinding}}
 	case "contact":
 		return []connectors.ReadyBinding{
-			{Record: "contact", Scope: map[string]string{"sobject": "Contact", "not_provided": "LastName"}, Body: contactBinding},
+			{Record: "contact", Scope: map[string]string{"sobject": "Contact", "with_leads": "true", "not_provided": "LastName"}, Body: contactBinding},
 			{Record: "company", Scope: map[string]string{"sobject": "Account"}, Body: companyBinding},
-			{Record: "lead", Scope: map[string]string{"sobject": "Lead", "not_provided": "LastName,Company"}, Body: leadBinding},
 			{Record: "campaign", Scope: map[string]string{"sobject": "Campaign"}, Body: campaignBinding},
-			{Record: "membership", Scope: map[string]string{"sobject": "CampaignMember"}, Body: membershipBinding},
+			{Record: "membership", Scope: map[string]string{"sobject": "CampaignMember", "with_leads": "true"}, Body: membershipBinding},
 		}
 	}
 	return nil

@@ -110,9 +110,6 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 	if err == nil {
 		o.pace.polled(o.env.Now(), len(page.Items) > 0)
 	}
-	if len(page.Items) > 0 {
-		o.wakeLeadFollowers()
-	}
 	return page, err
 }
 

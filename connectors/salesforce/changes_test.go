@@ -182,35 +182,6 @@ func TestIdleQuota(t *testing.T) {
 	}
 }
 
-// Converting a lead creates a contact. If a partner shares the same person before the agent has listed
-// that contact, the agent creates a second one.
-func TestChangedLeadWakesIdleContacts(t *testing.T) {
-	org := newTestOrg(t, 0)
-	conn, err := open(org.env)
-	check(t, err)
-	pollerOf := func(sobject string) *poller {
-		o, err := conn.Object(connectors.ObjectConfig{Scope: Scope{SObject: sobject}})
-		check(t, err)
-		return &poller{t: t, o: o.(*object)}
-	}
-	leads, contacts := pollerOf("Lead"), pollerOf("Contact")
-	notified := 0
-	contacts.o.followLeads(t.Context(), func() { notified++ })
-	for range 2 {
-		leads.poll()
-		contacts.poll()
-		org.advance(time.Hour)
-	}
-	contacts.poll()
-	if !contacts.o.skipsPoll(true) || notified != 0 {
-		t.Fatalf("the contacts are not idle; %d notifications", notified)
-	}
-	org.insert("Lead", map[string]any{"LastName": "McNulty", "Company": "Acme"})
-	if leads.poll(); notified == 0 || contacts.o.skipsPoll(true) {
-		t.Errorf("the contacts are not polled; %d notifications", notified)
-	}
-}
-
 func TestDailyLimit(t *testing.T) {
 	org := newTestOrg(t, 1) // 24 calls
 	key, o := org.insert("Case", nil), org.open(Scope{})

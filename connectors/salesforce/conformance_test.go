@@ -40,13 +40,20 @@ func TestConformance(t *testing.T) {
 		}
 		conformance.Run(t, d)
 	})
-	t.Run("contact", func(t *testing.T) {
-		t.Parallel()
-		d := newDriver(t, bindings("contact", nil)[0].Scope)
-		d.Fields = conformance.Fields{Text: "LastName", Long: "Description", Enum: "LeadSource", EnumValues: [2]string{"Web", "Other"}}
-		d.Scope.UnknownKey = "003Dn9999999999IAA"
-		conformance.Run(t, d)
-	})
+	for _, kind := range []string{"lead", "contact"} {
+		t.Run("people-as-"+kind, func(t *testing.T) {
+			t.Parallel()
+			scope := bindings("contact", nil)[0].Scope
+			if scope["new_people"] = kind; kind == "lead" {
+				scope["external_id_field"] = "Entente_Id__c"
+			}
+			d := newDriver(t, scope)
+			d.Except, d.Scope.Users.DeleteEntry = nil, nil // people have no comments or files
+			d.Fields = conformance.Fields{Text: "LastName", Long: "Description", Enum: "LeadSource", EnumValues: [2]string{"Web", "Other"}}
+			d.Scope.UnknownKey = "003Dn9999999999IAA"
+			conformance.Run(t, d)
+		})
+	}
 	t.Run("custom-object", func(t *testing.T) {
 		t.Parallel()
 		d := newDriver(t, map[string]string{"sobject": "Shipment__c"})
@@ -72,7 +79,7 @@ func newDriver(t *testing.T, scope map[string]string) conformance.Driver {
 	bad := clientCredentials("sync", "wrong-secret")
 	d.Scope.BadAuth = &bad
 	d.Except = map[string]string{"attachment-empty": "Salesforce does not store empty files"}
-	bot := openAs(t, d.Scope.Env, "sync", connectors.Settings[Scope](d.Scope.Object.Scope))
+	bot := openAs(t, d.Scope.Env, "sync", Scope{})
 	d.Scope.Users.DeleteEntry = func(ctx context.Context, _ connectors.Key, c connectors.Collection, id string) (err error) {
 		if c == connectors.Attachments {
 			if id, err = bot.documentOf(ctx, id); err != nil {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
-	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -27,12 +26,11 @@ func TestNotProvided(t *testing.T) {
 	write(t, leads, updating(key, values{"Company": value.Null()}))
 	want("")
 
-	var err error
-	org.Edit(func(e simkit.Editor) {
-		err = e.EditRow("contact", "lead", key, values{"status": value.Text("converted")})
+	org.do(func(o *salesforcesim.Org) error {
+		_, err := o.ConvertLead(key, "")
+		return err
 	})
-	check(t, err)
-	err = connectors.WriteOne(t.Context(), leads, updating(key, values{"Company": value.Text("Acme")})).Err
+	err := connectors.WriteOne(t.Context(), leads, updating(key, values{"Company": value.Text("Acme")})).Err
 	_ = wantError(t, err, connectors.ClassInvalid, "", "edit its contact")
 
 	err = org.open(Scope{SObject: "Lead", NotProvided: []string{"Status"}}).Check(t.Context())

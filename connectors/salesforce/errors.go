@@ -16,6 +16,8 @@ import (
 // covers the last 24 hours, so calls become available gradually and there is no reset.
 const quotaRetry = 10 * time.Minute
 
+const codeConverted = "CANNOT_UPDATE_CONVERTED_LEAD"
+
 // readQuota parses "Sforce-Limit-Info: api-usage=25/5000; per-app-api-usage=...".
 func readQuota(h http.Header) (connectors.Quota, bool) {
 	for part := range strings.FieldsFuncSeq(h.Get("Sforce-Limit-Info"), func(r rune) bool { return r == ';' || r == ',' }) {
@@ -63,7 +65,7 @@ func (a apiError) explain(e *connectors.Error) {
 		e.Class, e.TooLarge = connectors.ClassUnavailable, a.code() == "QUERY_TIMEOUT"
 	case "ENTITY_IS_LOCKED", "INSUFFICIENT_ACCESS", "INSUFFICIENT_ACCESS_OR_READONLY", "INSUFFICIENT_ACCESS_ON_CROSS_REFERENCE_ENTITY":
 		e.Class = connectors.ClassDenied
-	case "CANNOT_UPDATE_CONVERTED_LEAD":
+	case codeConverted:
 		e.Message = "the lead was converted, and Salesforce does not let it change; edit its contact instead (" + a.code() + ")"
 	case "ENTITY_IS_DELETED", "INVALID_CROSS_REFERENCE_KEY":
 		if e.Field == "" { // otherwise the value of a lookup is at fault

@@ -75,7 +75,7 @@ func (r reader) summarize(ctx context.Context, q connectors.Query, items []conne
 	}
 	fields := maps.Clone(r.m.fields)
 	maps.DeleteFunc(fields, func(name string, f *field) bool {
-		return !q.Summarizes(f.FieldSchema) || !q.KeysOnly && !r.sel.HasField(name)
+		return !q.Summarizes(f.FieldSchema) || !q.KeysOnly && !r.sel.HasField(name) || r.members != nil && name == fieldMemberContact
 	})
 	records := make([]*connectors.Record, len(rows))
 	for i, row := range rows {

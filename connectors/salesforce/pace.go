@@ -1,8 +1,6 @@
 package salesforce
 
 import (
-	"context"
-	"strings"
 	"sync"
 	"time"
 )
@@ -57,28 +55,4 @@ func (o *object) skipsPoll(betweenPasses bool) bool {
 	callsPerDay := max(1, quota.Limit*int64(o.opts.IdlePercent)/100/max(1, o.pollers.Load()))
 	now := o.env.Now()
 	return now.Sub(p.active) > activePeriod && now.Sub(p.listed) < 24*time.Hour/time.Duration(callsPerDay)
-}
-
-// followLeads makes a Contact object poll whenever a lead has changed, until ctx ends. Converting a lead
-// creates a contact, and a partner may react to the conversion by sharing the same person as a contact. The
-// agent must have listed the new contact by then, or it would create another.
-func (o *object) followLeads(ctx context.Context, notify func()) {
-	if !strings.EqualFold(o.scope.SObject, "Contact") {
-		return
-	}
-	if _, known := o.leadFollowers.LoadOrStore(o, notify); !known {
-		context.AfterFunc(ctx, func() { o.leadFollowers.Delete(o) })
-	}
-}
-
-// wakeLeadFollowers is called when o has listed a change.
-func (o *object) wakeLeadFollowers() {
-	if !strings.EqualFold(o.scope.SObject, "Lead") {
-		return
-	}
-	o.leadFollowers.Range(func(follower, notify any) bool {
-		follower.(*object).pace.signal()
-		notify.(func())()
-		return true
-	})
 }

@@ -44,6 +44,9 @@ func (r reader) columns() []string {
 			columns = append(columns, f.columnNames()...)
 		}
 	}
+	if r.members != nil {
+		columns = append(columns, r.m.existing(fieldMemberContact, fieldMemberLead)...)
+	}
 	columns = lists.SortedSet(columns)
 	subquery := func(relationship string, childColumns []string, condition string) {
 		if relationship != "" {
@@ -126,6 +129,11 @@ func (r reader) results(ctx context.Context, rows []row) (batch.Records, error) 
 	}
 	if err := r.addNames(ctx, records, rows); err != nil {
 		return nil, err
+	}
+	if r.members != nil && r.sel.HasField(fieldMemberContact) {
+		if err := r.members.setMembers(ctx, records, rows); err != nil {
+			return nil, err
+		}
 	}
 	for _, rec := range records {
 		if !slices.Contains(rec.Partial, connectors.Attachments) {

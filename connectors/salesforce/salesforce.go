@@ -1,6 +1,6 @@
 // Package salesforce syncs the records of any standard or custom Salesforce object.
 //
-// A record's key is its id of 18 characters. Records have no revision: timestamps
+// A record's key is its id of 18 characters; for Scope.WithLeads, see person.go. Records have no revision: timestamps
 // have whole seconds, and comments and files need not change them. Instead, listings
 // carry whole records. Polling finds every change, and Change Data Capture only makes
 // the agent poll sooner. See docs/connectors/salesforce.md for setup and limits.
@@ -14,7 +14,7 @@
 // Rare cases and quirks:
 //   - Picklists are checked against all active values, not those of a record type or a controlling field.
 //   - Salesforce rounds a number to the field's decimal places.
-//   - A campaign member cannot change to another person, or from a lead to a contact.
+//   - A campaign member cannot change to another person.
 //   - An address has one street field, so a partner's line2 is not stored.
 //   - If linking an uploaded file fails, it stays in the library of the account.
 //   - A checkbox that the user may not see restricts nothing, unless restricted_field names it, which stops the
@@ -26,6 +26,7 @@
 //   - FieldDefinition, and listing the links of files with a semi-join
 //   - whether queryAll returns deleted comments and links
 //   - Sforce-Auto-Assign on collections
+//   - the timestamps of a converted lead, and that deleting its contact clears ConvertedContactId
 //   - the download of images in rich text, and the rejection of empty files
 //
 // Within connectors, it may import connectors, kit/..., markup/scan and pubsub.
@@ -38,7 +39,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -62,6 +62,8 @@ type Options struct {
 // Scope selects the records of an object.
 type Scope struct {
 	SObject         string   `yaml:"sobject" doc:"API name of the object, such as Lead or Shipment__c; default Case"`
+	NewPeople       string   `yaml:"new_people" enum:"lead,contact" doc:"in a sync of contacts, what a person becomes whom Salesforce does not have yet; default lead"`
+	WithLeads       bool     `yaml:"with_leads" doc:"for Contact and CampaignMember, treat all leads and contacts with one e-mail address as one person; a sync of contacts sets it"`
 	Where           string   `yaml:"where" doc:"SOQL condition that selects the records, without the word WHERE"`
 	ExternalIDField string   `yaml:"external_id_field" doc:"unique External ID text field of 32 characters that only Entente writes; prevents duplicates"`
 	HistoryFields   []string `yaml:"history_fields" doc:"fields for which history tracking is on"`
@@ -79,6 +81,9 @@ const (
 
 	// holdDuplicates is the value of Scope.DuplicateAlerts that does not accept alerts.
 	holdDuplicates = "hold"
+
+	// newContacts is the value of Scope.NewPeople that creates no leads.
+	newContacts = "contact"
 
 	// batchSize is the limit of an sObject Collections request.
 	batchSize = 200
@@ -135,8 +140,6 @@ type connection struct {
 	pubsubTokens *auth.TokenSource
 	// pollers counts the objects whose Changes method was called.
 	pollers atomic.Int64
-	// leadFollowers maps each watched Contact *object to its func(); see followLeads.
-	leadFollowers sync.Map
 
 	self    cache.Value[identity]
 	users   cache.Map[string, user]   // by id
@@ -196,8 +199,10 @@ type object struct {
 	*connection
 	scope    Scope
 	comments *commentKind
-	meta     cache.Value[*metadata]
-	targets  cache.Map[string, string] // see withScope
+	// members is set for campaign members with Scope.WithLeads.
+	members *people
+	meta    cache.Value[*metadata]
+	targets cache.Map[string, string] // see withScope
 	// seen holds the keys that a Read found in scope, and when.
 	seen cache.Map[connectors.Key, time.Time]
 	pace pacer
@@ -230,15 +235,29 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	if err := validateCondition(scope.Where); err != nil {
 		return nil, c.env.BadSetting("scope.where", "%v", err)
 	}
-	o := &object{connection: c, scope: scope, comments: &feedPosts}
+	o := c.newObject(scope)
+	switch {
+	case !scope.WithLeads:
+	case strings.EqualFold(scope.SObject, "Contact"):
+		return c.newPeople(scope), nil
+	case strings.EqualFold(scope.SObject, "CampaignMember"):
+		o.members = c.newPeople(Scope{})
+	default:
+		return nil, c.env.BadSetting("scope.with_leads", "applies only to the objects Contact and CampaignMember")
+	}
 	switch isCase := strings.EqualFold(scope.SObject, "Case"); {
 	case isCase && (scope.Comments == "" || scope.Comments == "case_comments"):
 		o.comments = &caseComments
 	case scope.Comments != "" && scope.Comments != "feed":
 		return nil, c.env.BadSetting("scope.comments", "want feed, or case_comments if the object is Case")
 	}
-	cache.SetTTL(metadataTTL, c.env.Now, &o.meta, &o.targets)
 	return o, nil
+}
+
+func (c *connection) newObject(scope Scope) *object {
+	o := &object{connection: c, scope: scope, comments: &feedPosts}
+	cache.SetTTL(metadataTTL, c.env.Now, &o.meta, &o.targets)
+	return o
 }
 
 // Capabilities implements connectors.Object.

@@ -26,9 +26,8 @@ const (
 
 // Watch implements connectors.Watcher with Change Data Capture. It does not replay
 // missed events, because polling finds their changes. Without Options.PubSubURL it
-// only reports the changes of leads to contacts; see followLeads.
+// reports nothing.
 func (o *object) Watch(ctx context.Context, notify func()) error {
-	o.followLeads(ctx, notify)
 	if o.pubsubURL == nil {
 		<-ctx.Done()
 		return o.Unavailable(opWatch, "", ctx.Err())

@@ -152,6 +152,11 @@ func (o *object) prepareRecord(ctx context.Context, m *metadata, w connectors.Wr
 	if w.Fields, err = o.resolveNames(ctx, m, w); err != nil {
 		return op, err
 	}
+	if o.members != nil {
+		if err := o.members.resolveMember(ctx, w.Fields); err != nil {
+			return op, err
+		}
+	}
 	if create {
 		if w.Fields, err = o.withScope(ctx, m, w.Fields); err != nil {
 			return op, err

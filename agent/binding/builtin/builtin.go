@@ -83,7 +83,7 @@ func PactWith(builtinName string, extras []string, name crdt.Pact, members ...cr
 func Describe(builtinName string) (title, summary string) {
 	d := map[string][2]string{
 		Ticket:    {"Tickets", "Issues and service requests with status, priority, assignee, comments and attachments."},
-		"contact": {"Contacts", "People, companies, leads and campaigns, with consent to marketing e-mail."},
+		"contact": {"Contacts", "People, including leads, with their companies, campaigns and consent to marketing e-mail."},
 		"catalog": {"Products and stock", "Products, variants, prices, and the stock at each location."},
 		"order":   {"Orders", "Orders with their lines, customers, payments and refunds."},
 		"event":   {"Calendar events", "Events with their times, places and descriptions."},

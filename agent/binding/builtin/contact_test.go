@@ -17,7 +17,7 @@ func TestContactBindingsFitSimulators(t *testing.T) {
 	check(t, err)
 	_, p, err := builtin.Pact("contact", "contact", "acme", "globex")
 	check(t, err)
-	for name, want := range map[string]int{"hubspot": 3, "mailchimp": 4, "salesforce": 5} {
+	for name, want := range map[string]int{"hubspot": 2, "mailchimp": 3, "salesforce": 4} {
 		t.Run(name, func(t *testing.T) {
 			d, _ := simulators.Lookup(name)
 			sim := simkit.New(d, simkit.Config{})

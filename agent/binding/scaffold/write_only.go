@@ -66,7 +66,6 @@ func writeOnlyRule(s *System, f *pact.Field) (keys []string, ok bool) {
 // notForReaders has, by record type, the fields of the built-in pacts that only a system needs.
 var notForReaders = map[crdt.Type][]string{
 	"contact": {"consent"},
-	"lead":    {"consent"},
 	"product": {"handle", "skus", "images", "kind"},
 	"variant": {"image", "tracked"},
 	"order":   {"customer", "tax_included"},
@@ -82,9 +81,8 @@ func chatRule(p *pact.Pact, f *pact.Field, keys []string) (_ []string, ok bool) 
 	if isID(*f) && isOfCRM || f.Type == pact.TypeRefSet || slices.Contains(notForReaders[p.Record], name) {
 		return nil, false
 	}
-	// A lead's company_name and a contact's company get the same name, so that one template fits both.
-	if other, isName := strings.CutSuffix(name, "_name"); isName && hasRecordType(p, other) && !hasField(p, other) {
-		keys[0] = "field: " + quote(other)
+	if reference, isName := strings.CutSuffix(name, "_name"); isName && isReference(p, reference) {
+		return nil, false // the rule of the reference shows it
 	}
 	switch f.Type {
 	case pact.TypeRichText:
@@ -103,7 +101,11 @@ func chatRule(p *pact.Pact, f *pact.Field, keys []string) (_ []string, ok bool) 
 	case pact.TypeRef:
 		target := p.ViewFor(p.Target(f))
 		shown := lists.Find([]string{"name", "title", "email", "sku"}, func(name string) bool { return hasField(target, name) })
-		write := fmt.Sprintf("linked[%[1]q] == null ? null : linked[%[1]q].%[2]s", name, shown)
+		fallback := "null"
+		if hasField(p, name+"_name") { // as for a lead, whose company is only a text
+			fallback = fmt.Sprintf("record[%q]", name+"_name")
+		}
+		write := fmt.Sprintf("linked[%[1]q] == null ? %[3]s : linked[%[1]q].%[2]s", name, shown, fallback)
 		return append(keys, "write: "+quote(write)), shown != "" && target.Record != p.Record
 	}
 	return keys, true
@@ -114,9 +116,9 @@ func hasField(p *pact.Pact, name string) bool {
 	return ok
 }
 
-func hasRecordType(p *pact.Pact, name string) bool {
-	_, ok := p.Whole().RecordType(crdt.Type(name))
-	return ok
+func isReference(p *pact.Pact, name string) bool {
+	f, ok := p.Field(crdt.Field(name))
+	return ok && f.Type == pact.TypeRef && p.Target(f) != p.Record
 }
 
 // inWords returns a name of a pact as a person would write it: "In progress" for in_progress.

@@ -22,7 +22,7 @@ const (
 // HoldOutOfScope holds the shared record id, which cannot be created because p.Rec, which is unlinked
 // and was refused by the gate with a, has its natural key.
 //
-// If a sibling binding syncs p.Rec, as when a lead is a contact here, an unsubscribe of such a
+// If a sibling binding syncs p.Rec, as when one table has two record types, an unsubscribe of such a
 // record is written to it. Other members can write to it through that binding anyway. The hold's
 // Version then names the unsubscribe, so that it is written once and a later opt-in stays.
 func HoldOutOfScope(p *plan.Planner, id crdt.RecordID, a plan.Admission) {

@@ -26,6 +26,10 @@ func (consent) rank(v value.Value) Rank {
 
 // capture also looks at the history of an unchanged field, which may hide an unsubscribe.
 func (consent) capture(p *Planner, f crdt.Field) {
+	if isUnevenUnsubscribe(p, f) {
+		observed, _ := p.Observed(f)
+		SetInMap(&p.unsettled.Reverts, f, observed)
+	}
 	if len(p.Rec.History) == 0 && matchesShadow(p, f, p.Locals(f)) {
 		closeHoldIfReverted(p, f)
 		return
@@ -34,6 +38,16 @@ func (consent) capture(p *Planner, f crdt.Field) {
 		captureHiddenUnsubscribe(p, f, observed)
 		captureValue(p, f, observed)
 	}
+}
+
+// isUnevenUnsubscribe reports whether f has an unsubscribe that some of the rows behind the record lack; see
+// connectors.Record.Uneven.
+func isUnevenUnsubscribe(p *Planner, f crdt.Field) bool {
+	if !slices.ContainsFunc(p.Rec.Uneven, func(name string) bool { return slices.Contains(p.Locals(f), name) }) {
+		return false
+	}
+	observed, ok := p.Observed(f)
+	return ok && p.Sys.Binding.Receives(f) && prevails(p, f, observed)
 }
 
 // discardLocal keeps a user's unsubscribe, which may be newer than the restore.

@@ -45,6 +45,9 @@ func planRevert(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w 
 	if _, held := fieldHold(p, f); held {
 		return w, false
 	}
+	if isUnevenUnsubscribe(p, f) { // the write changes only the rows that lack the value, and each new row needs one
+		return FieldWrite{Before: observed, Writes: p.unsettled.Reverts[f], Version: sh.Version}, true
+	}
 	hold := model.Hold{Field: f, Version: r.Op.ID()}
 	// Other reverts end by themselves; see inspectAutomated.
 	if sh.Reverts >= maxReverts && (!sharesAutomations(p) || isRanked(p, f)) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/entries"
@@ -318,11 +319,26 @@ func addUnreadFields(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 		}
 		d := verified.Difference{Kind: verified.KindField, Field: f, Reason: verified.Unread, Message: "the system does not return the field for this record"}
 		if slices.ContainsFunc(b.Locals(f), func(local string) bool { return slices.Contains(rc.Rec.Inapplicable, local) }) {
+			if hasOtherForm(rc, f) {
+				continue
+			}
 			d.Message = "the record's type lacks the field, or the system computes it"
 		}
 		v.Differences = append(v.Differences, d)
 	}
 	return nil
+}
+
+// hasOtherForm reports whether a record has a reference such as company in place of the text company_name, or the reverse.
+func hasOtherForm(rc *plan.Context, f crdt.Field) bool {
+	reference := crdt.Field(strings.TrimSuffix(string(f), "_name"))
+	other := reference
+	if f == reference {
+		other += "_name"
+	}
+	field, ok := rc.Pact.Field(reference)
+	b := rc.Sys.Binding
+	return ok && field.Type.IsRef() && slices.Contains(b.Fields(), other) && model.HasAll(rc.Rec.Fields, b.Locals(other))
 }
 
 func describeField(t *txn.Txn, rc *plan.Context, from *plan.Difference) (verified.Difference, error) {

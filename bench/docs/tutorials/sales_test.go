@@ -25,11 +25,11 @@ func TestSalesAndMarketing(t *testing.T) {
 			members.Create(page.Fields{"email": "grace@example.com", "consent": "unsubscribed"})
 		},
 		"enter the lead": func() {
-			salesforce.Records("contact.lead").Create(page.Fields{"email": "lee@example.com", "last_name": "Lorch"})
-			mailchimp.Records("contact.lead").Create(page.Fields{"email": "lee@example.com", "consent": "unsubscribed"})
+			contacts.Create(page.Fields{"email": "lee@example.com", "last_name": "Lorch", "company_name": "CUNY"})
+			members.Create(page.Fields{"email": "lee@example.com", "consent": "unsubscribed"})
 		},
 		"the people are linked": func() {
-			salesforce.Records("contact.lead").Await(page.Fields{"last_name": "Lorch", "consent": "unsubscribed"})
+			contacts.Await(page.Fields{"last_name": "Lorch", "consent": "unsubscribed"})
 			members.Await(page.Fields{"last_name": "Lovelace", "phone": "555 0100", "consent": "subscribed"})
 			contacts.Await(page.Fields{"last_name": "Hopper", "consent": "unsubscribed"})
 			alanMember = members.Await(page.Fields{"last_name": "Turing", "consent": ""})
@@ -58,8 +58,8 @@ func TestSalesAndMarketing(t *testing.T) {
 			salesforce.Records("contact.membership").Await(page.Fields{"campaign": copied.Key, "contact": adaContact.Key, "status": "clicked"})
 		},
 	})
-	if a, b := contacts.Rows(), members.Rows(); len(a) != 3 || len(b) != 3 {
-		t.Errorf("want three people in each system, got %v and %v", a, b)
+	if a, b := contacts.Rows(), members.Rows(); len(a) != 4 || len(b) != 4 {
+		t.Errorf("want four people in each system, got %v and %v", a, b)
 	}
 	p.Terminal("main").Await("entente holds", "no holds")
 	checkOperatorCommands(t, p.Terminal("main"), salesforce, adaContact)

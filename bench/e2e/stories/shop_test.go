@@ -81,8 +81,8 @@ func TestLeadsAndOrdersAreAnnouncedInSlack(t *testing.T) {
 	s.run(crm.Agent, "sync", "create", "shopify", "slack:#tickets", "--kind", "order")
 
 	s.day("The week")
-	s.do("Bo Lindqvist of Initech asks for a demo, and becomes a lead.", func() {
-		crm.add("contact.lead", values{"email": "bo@initech.example", "first_name": "Bo", "last_name": "Lindqvist", "company_name": "Initech", "status": "new"})
+	s.do("Bo Lindqvist of Initech asks for a demo, and so becomes a lead in HubSpot.", func() {
+		crm.add("contact.contact", values{"email": "bo@initech.example", "first_name": "Bo", "last_name": "Lindqvist", "company_name": "Initech"})
 	})
 	s.do("A salesperson adds Ada Okafor, who works at the customer Globex.", func() {
 		company := crm.add("contact.company", values{"name": "Globex"})
@@ -91,7 +91,7 @@ func TestLeadsAndOrdersAreAnnouncedInSlack(t *testing.T) {
 		})
 	})
 	s.do("The salesperson calls Bo, and notes the phone number.", func() {
-		crm.change("contact.lead", values{"email": "bo@initech.example"}, values{"status": "working", "phone": "+46 8 555 0100"})
+		crm.change("contact.contact", values{"email": "bo@initech.example"}, values{"phone": "+46 8 555 0100"})
 	})
 	s.do("A customer orders three mugs.", func() {
 		store.add("order.order", values{"lines": "price=14.50 USD, quantity=3, sku=MUG", "payment": "paid"})

@@ -46,7 +46,7 @@ func TestLostStoresWithSeveralRecordTypes(t *testing.T) {
 			}
 			err = errors.Join(
 				p.editBoth(p.lookup(typeContact, ada), [2]fieldMap{{"consent": "unsubscribed"}, {"phone": "555 0100"}}),
-				p.editBoth(p.lookup(typeLead, "kay@example.com"), [2]fieldMap{{"first_name": "Kay"}, {"consent": "unsubscribed"}}),
+				p.editBoth(p.lookup(typeContact, "kay@example.com"), [2]fieldMap{{"first_name": "Kay"}, {"consent": "unsubscribed"}}),
 			)
 			p.start(0, 1)
 			p.must(p.convergeAfter(p.ctx, err))

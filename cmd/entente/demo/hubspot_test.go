@@ -30,44 +30,28 @@ func startWithHubSpot(t *testing.T, other string) *recordPair {
 	return p
 }
 
-// A lead and its contact are one record in HubSpot, and two in Salesforce.
-func TestHubSpotLeadBecomesContact(t *testing.T) {
+func TestConvertedLeadStaysOnePerson(t *testing.T) {
 	t.Parallel()
 	for origin := range 2 {
-		for converter := range 2 {
-			t.Run(fmt.Sprintf("created on side %d, converted on side %d", origin, converter), func(t *testing.T) {
-				t.Parallel()
-				const email = "kay@example.com"
-				p := startWithHubSpot(t, "salesforce")
-				lead := fieldMap{"email": email, "last_name": "McNulty", "company_name": "ENIAC", "status": "new"}
-				if err := p.convergeAfter(t.Context(), p.create(origin, typeLead, lead)); err != nil {
-					t.Fatal(err)
-				}
-				var edits [2]fieldMap
-				edits[converter] = fieldMap{"status": "converted"}
-				if err := p.editBoth(p.lookup(typeLead, email), edits); err != nil {
-					t.Fatal(err)
-				}
-				contact := &userRecord{typ: typeContact, fields: fieldMap{"email": email, "last_name": "McNulty"}}
-				converge := func() error {
-					return await(t.Context(), func() (err error) {
-						for side, s := range p.sides {
-							typ, _ := p.recordType(side, typeContact)
-							s.server.Edit(func(e simkit.Editor) {
-								err = errors.Join(err, compareRecord(contact, typ, p.find(e, typeContact, email)))
-							})
-						}
-						return errors.Join(err, p.checkNoHolds(t.Context()), p.checkIdle(t.Context()))
-					})
-				}
-				if err := converge(); err != nil {
-					t.Fatal(err)
-				}
-				if err := errors.Join(p.editBoth(contact, [2]fieldMap{{"first_name": "Kay"}, {"job_title": "Programmer"}}), converge()); err != nil {
-					t.Fatal(err)
-				}
-			})
-		}
+		t.Run(fmt.Sprintf("created on side %d", origin), func(t *testing.T) {
+			t.Parallel()
+			const email, salesforce = "kay@example.com", 1
+			p := startWithHubSpot(t, "salesforce")
+			lead := fieldMap{"email": email, "last_name": "McNulty", "company_name": "ENIAC"}
+			if err := p.convergeAfter(t.Context(), p.create(origin, typeContact, lead)); err != nil {
+				t.Fatal(err)
+			}
+			kay := p.lookup(typeContact, email)
+			delete(kay.fields, "company_name")
+			kay.fields["company"] = "ENIAC"
+			p.records = append(p.records, &userRecord{typ: typeCompany, fields: fieldMap{"name": "ENIAC"}, origin: salesforce})
+			if err := p.convergeAfter(t.Context(), p.convertLead(salesforce, email, "")); err != nil {
+				t.Fatal(err)
+			}
+			if err := p.convergeAfter(t.Context(), p.editBoth(kay, [2]fieldMap{{"first_name": "Kay"}, {"job_title": "Programmer"}})); err != nil {
+				t.Fatal(err)
+			}
+		})
 	}
 }
 

@@ -61,9 +61,9 @@ func TestMailchimpRules(t *testing.T) {
 	}
 
 	// A lead without the fields that Salesforce requires is converted there, and stays one member.
-	must(edit(mailchimp, typeLead, "kay@example.com", fieldMap{"email": "kay@example.com", "consent": "subscribed"}))
-	must(shows(salesforce, typeLead, fieldMap{"email": "kay@example.com", "last_name": "", "company_name": "", "status": "new"}))
-	must(edit(salesforce, typeLead, "kay@example.com", fieldMap{"status": "converted"}))
+	must(edit(mailchimp, typeContact, "kay@example.com", fieldMap{"email": "kay@example.com", "consent": "subscribed"}))
+	must(shows(salesforce, typeContact, fieldMap{"email": "kay@example.com", "last_name": "", "company_name": ""}))
+	must(p.convertLead(salesforce, "kay@example.com", ""))
 	must(edit(salesforce, typeContact, "kay@example.com", fieldMap{"first_name": "Kay"}))
 	must(shows(mailchimp, typeContact, fieldMap{"email": "kay@example.com", "first_name": "Kay", "last_name": "", "consent": "subscribed"}), holds())
 	must(edit(mailchimp, typeContact, "kay@example.com", fieldMap{"consent": "unsubscribed", "phone": "555 0100"}))

@@ -5,11 +5,15 @@ package demo
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
-	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const lee = "lee@example.com"
@@ -36,80 +40,91 @@ func (p *crmPair) awaitLee(side int, typ string, fields fieldMap) {
 	}))
 }
 
-// awaitHold waits until a side has one hold, which names its local record and contains phrase.
-func (p *crmPair) awaitHold(side int, phrase string) {
-	p.t.Helper()
-	p.must(await(p.ctx, func() error {
-		holds, err := p.api(side).Holds(p.ctx, nil)
-		if len(holds) != 1 || holds[0].Key == "" || !strings.Contains(holds[0].Message, phrase) {
-			return errors.Join(err, fmt.Errorf("got the holds %v, want one with %q", holds, phrase))
-		}
-		return nil
-	}))
-}
-
 func (p *crmPair) awaitNoHolds() {
 	p.t.Helper()
 	p.must(await(p.ctx, func() error { return errors.Join(p.checkNoHolds(p.ctx), p.checkIdle(p.ctx)) }))
 }
 
-// A new person in HubSpot has the stage Lead, but is a contact until they get a Lead Status.
-func TestHubSpotPersonIsLinkedToMember(t *testing.T) {
-	t.Parallel()
-	const hubspot, mailchimp = 0, 1
-	p := startCRMPair(t, "hubspot", "mailchimp")
-	p.stop(hubspot, mailchimp)
-	p.enter(hubspot, typeContact, fieldMap{"last_name": "Lorch", "consent": "subscribed"})
-	p.enter(mailchimp, typeContact, fieldMap{"consent": "subscribed"})
-	p.start(hubspot, mailchimp)
-	p.awaitLee(mailchimp, typeContact, fieldMap{"last_name": "Lorch"})
-	p.awaitNoHolds()
-
-	lead, _ := p.recordType(hubspot, typeLead)
-	var err error
-	p.sides[hubspot].server.Edit(func(e simkit.Editor) {
-		key := p.find(e, typeContact, lee)[0].Key
-
-		err = e.EditRow(lead.Pact, lead.Record, key, map[string]value.Value{"status": value.Text("working")})
+// convertLead converts the first lead with an address in Salesforce, into a contact or else into a new one.
+func (h *Demo) convertLead(side int, email string, into connectors.Key) (err error) {
+	var lead simkit.Row
+	h.sides[side].server.Edit(func(e simkit.Editor) {
+		lead = lists.Find(h.find(e, typeContact, email), func(r simkit.Row) bool { return strings.HasPrefix(string(r.Key), "00Q") })
 	})
-	p.must(err)
-	p.awaitHold(mailchimp, "is a contact here")
-	p.enter(mailchimp, typeContact, fieldMap{"consent": "unsubscribed"})
-	p.awaitLee(hubspot, typeLead, fieldMap{"consent": "unsubscribed"})
-
-	p.enter(hubspot, typeLead, fieldMap{"status": "converted"})
-	p.awaitNoHolds()
+	h.sides[side].server.Use(func(org simkit.Tracker) { _, err = org.(*salesforcesim.Org).ConvertLead(lead.Key, into) })
+	return err
 }
 
-func TestUnsubscribeOfLeadReachesContact(t *testing.T) {
+// awaitRows waits until a side has Lee n times, each with the given consent.
+func (p *crmPair) awaitRows(side, n int, consent string) (rows []simkit.Row) {
+	p.t.Helper()
+	p.must(await(p.ctx, func() error {
+		p.sides[side].server.Edit(func(e simkit.Editor) { rows = p.find(e, typeContact, lee) })
+		if len(rows) != n || slices.ContainsFunc(rows, func(r simkit.Row) bool { return r.Fields["consent"].AsText() != consent }) {
+			return fmt.Errorf("got %v, want %d rows with the consent %q", rows, n, consent)
+		}
+		return p.checkIdle(p.ctx)
+	}))
+	return rows
+}
+
+// The two sides are partners.
+func TestUnsubscribeReachesEveryLeadAndContact(t *testing.T) {
 	t.Parallel()
 	const salesforce, other = 0, 1
 	for _, name := range []string{"mailchimp", "hubspot"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := startCRMPair(t, "salesforce", name)
-			p.enter(other, typeContact, fieldMap{"last_name": "Lorch", "consent": "subscribed"})
-			p.awaitLee(salesforce, typeContact, fieldMap{"last_name": "Lorch"})
-			p.enter(salesforce, typeLead, fieldMap{"last_name": "Other", "company_name": "CUNY"})
-			p.awaitHold(other, "is a contact here")
-
-			p.enter(salesforce, typeLead, fieldMap{"consent": "unsubscribed"})
+			do := func(f func(*salesforcesim.Org) error) {
+				t.Helper()
+				var err error
+				p.sides[salesforce].server.Use(func(org simkit.Tracker) { err = f(org.(*salesforcesim.Org)) })
+				p.must(err)
+			}
+			addLead := func(optOut bool) {
+				do(func(org *salesforcesim.Org) error {
+					_, err := org.Insert("Lead", map[string]any{"Email": lee, "LastName": "Other", "Company": "CUNY", "HasOptedOutOfEmail": optOut})
+					return err
+				})
+			}
+			p.enter(salesforce, typeContact, fieldMap{"last_name": "Lorch"})
+			p.awaitLee(other, typeContact, fieldMap{"last_name": "Lorch"})
+			addLead(true)
 			p.awaitLee(other, typeContact, fieldMap{"last_name": "Lorch", "consent": "unsubscribed"})
-			p.awaitLee(salesforce, typeContact, fieldMap{"consent": "unsubscribed"})
-			p.awaitHold(other, "unsubscribe was applied")
+			for n := 2; n < 6; n++ { // more often than a value is written back over an automation's
+				p.awaitRows(salesforce, n, "unsubscribed")
+				addLead(false)
+			}
+			contact := p.awaitRows(salesforce, 6, "unsubscribed")[0].Key
+			p.must(p.convertLead(salesforce, lee, contact))
 
-			// The same unsubscribe does not undo a later opt-in.
+			// The opt-out of the converted lead does not undo a later opt-in.
+			time.Sleep(6 * time.Second) // until the contact's edits no longer look like a part of the conversion
 			p.enter(other, typeContact, fieldMap{"consent": "subscribed"})
-			p.awaitLee(salesforce, typeContact, fieldMap{"consent": ""})
-			p.enter(salesforce, typeLead, fieldMap{"status": "converted"})
-			p.must(await(p.ctx, func() error { // Salesforce holds the second contact that this creates
-				holds, err := p.api(other).Holds(p.ctx, nil)
-				if len(holds) > 0 {
-					return fmt.Errorf("got the holds %v, want none", holds)
+			p.awaitRows(salesforce, 5, "")
+			p.awaitLee(other, typeContact, fieldMap{"consent": "subscribed"})
+			p.awaitNoHolds()
+
+			// A lead takes the place of the deleted contact.
+			do(func(org *salesforcesim.Org) error { return org.Delete(contact, false) })
+			p.awaitLee(other, typeContact, fieldMap{"last_name": "Other", "consent": "subscribed"})
+			p.enter(other, typeContact, fieldMap{"consent": "unsubscribed"})
+			p.awaitRows(salesforce, 4, "unsubscribed")
+			p.awaitNoHolds()
+
+			// A lead that refuses the opt-out opens one hold.
+			do(func(org *salesforcesim.Org) error {
+				key, err := org.Insert("Lead", map[string]any{"Email": lee, "LastName": "Locked", "Company": "CUNY"})
+				return errors.Join(err, org.Lock(key))
+			})
+			p.must(await(p.ctx, func() error {
+				holds, err := p.api(salesforce).Holds(p.ctx, nil)
+				if len(holds) != 1 || !strings.Contains(holds[0].Message, "which has the same address") {
+					return errors.Join(err, fmt.Errorf("got the holds %v, want one about the locked lead", holds))
 				}
 				return err
 			}))
-			p.awaitLee(other, typeContact, fieldMap{"consent": "subscribed"})
 		})
 	}
 }

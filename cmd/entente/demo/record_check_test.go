@@ -29,7 +29,7 @@ func (p *recordPair) check(t *testing.T) {
 	}{
 		{typeContact, step[*recordPair]{"concurrent edits", editPeople(typeContact)}},
 		{typeContact, step[*recordPair]{"consent", (*recordPair).raceConsent}},
-		{typeLead, step[*recordPair]{"leads", (*recordPair).createLeads}},
+		{typeContact, step[*recordPair]{"leads", (*recordPair).createLeads}},
 		{typeMembership, step[*recordPair]{"campaigns", (*recordPair).createCampaigns}},
 		{typeCustomer, step[*recordPair]{"concurrent edits", editPeople(typeCustomer)}},
 		{typeVariant, step[*recordPair]{"prices", (*recordPair).changePrices}},
@@ -104,9 +104,9 @@ func (p *recordPair) raceConsent(ctx context.Context) (string, error) {
 }
 
 func (p *recordPair) createLeads(ctx context.Context) (string, error) {
-	return "a lead of each side is a lead on the other", p.convergeAfter(ctx,
-		p.create(0, typeLead, fieldMap{"email": "kay@example.com", "last_name": "McNulty", "company_name": "ENIAC"}),
-		p.create(1, typeLead, fieldMap{"email": "jean@example.com", "last_name": "Bartik", "company_name": "UNIVAC"}))
+	return "a lead of each side is one person on the other", p.convergeAfter(ctx,
+		p.create(0, typeContact, fieldMap{"email": "kay@example.com", "last_name": "McNulty", "company_name": "ENIAC"}),
+		p.create(1, typeContact, fieldMap{"email": "jean@example.com", "last_name": "Bartik", "company_name": "UNIVAC"}))
 }
 
 func (p *recordPair) createCampaigns(ctx context.Context) (string, error) {

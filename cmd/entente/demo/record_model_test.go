@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
@@ -79,7 +80,11 @@ func compareRecord(r *userRecord, t simkit.RecordType, rows []simkit.Row) error 
 	for _, name := range t.Fields {
 		text, set := r.fields[name]
 		want, err := simkit.ParseField(name, text)
-		if got := rows[0].Fields[name]; set && (err != nil || !includes(got, want)) {
+		got := rows[0].Fields[name]
+		if got.IsNull() && name == "company" && strings.HasPrefix(string(rows[0].Key), "00Q") { // a lead in Salesforce has only the company's name
+			got = rows[0].Fields["company_name"]
+		}
+		if set && (err != nil || !includes(got, want)) {
 			return fmt.Errorf("%s %s has %s %q, want %q", r.typ, r.id(), name, simkit.FormatField(name, got), text)
 		}
 	}

@@ -18,7 +18,6 @@ import (
 const (
 	typeContact    = contactPact + ".contact"
 	typeCompany    = contactPact + ".company"
-	typeLead       = contactPact + ".lead"
 	typeCampaign   = contactPact + ".campaign"
 	typeMembership = contactPact + ".membership"
 	typeProduct    = catalogPact + ".product"
@@ -30,7 +29,7 @@ const (
 
 // identifyingField names the field that identifies a record in both systems.
 var identifyingField = map[string]string{
-	typeContact: "email", typeCompany: "name", typeLead: "email", typeCampaign: "name", typeMembership: "contact",
+	typeContact: "email", typeCompany: "name", typeCampaign: "name", typeMembership: "contact",
 	typeProduct: "handle", typeVariant: "sku", typeStock: "sku", typeOrder: "note", typeCustomer: "email",
 }
 

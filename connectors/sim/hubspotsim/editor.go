@@ -1,7 +1,6 @@
 package hubspotsim
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -28,19 +27,11 @@ var views = []view{
 	{"company", Companies, map[string]string{"name": "name", "website": "website", "phone": "phone"}, []string{"address"}},
 	{
 		"contact", Contacts,
-		map[string]string{"email": "email", "first_name": "firstname", "last_name": "lastname", "phone": "phone", "job_title": "jobtitle"},
+		map[string]string{
+			"email": "email", "first_name": "firstname", "last_name": "lastname", "phone": "phone", "job_title": "jobtitle", "company_name": "company",
+		},
 		[]string{"address", "company", "consent"},
 	},
-	{
-		"lead", Contacts,
-		map[string]string{"email": "email", "first_name": "firstname", "last_name": "lastname", "phone": "phone", "company_name": "company"},
-		[]string{"status", "consent"},
-	},
-}
-
-// leadStatuses has HubSpot's values for each status of the pact. An edit chooses the first.
-var leadStatuses = map[string][]string{
-	"new": {"NEW", "OPEN"}, "working": {"IN_PROGRESS", "ATTEMPTED_TO_CONTACT", "CONNECTED", "OPEN_DEAL"}, "disqualified": {"UNQUALIFIED", "BAD_TIMING"},
 }
 
 func findView(t simkit.RecordType) view {
@@ -48,12 +39,6 @@ func findView(t simkit.RecordType) view {
 }
 
 func (v view) fields() []string { return append(lists.SortedKeys(v.texts), v.others...) }
-
-func (v view) shows(r *record) bool {
-	stage := r.get("lifecyclestage")
-	isLead := (stage == "lead" || stage == "marketingqualifiedlead") && r.get("hs_lead_status") != ""
-	return r.active() && isLead == (v.record == "lead")
-}
 
 // addressParts returns the parts of an address by property. Contacts have no second line.
 func (v view) addressParts(a *connectors.Address) map[string]*string {
@@ -71,10 +56,10 @@ func recordTypes() (types []simkit.RecordType) {
 	return types
 }
 
-// listRows is Records.List. A person is a contact, unless they have a lead status and a lead stage.
+// listRows is Records.List.
 func (a *Account) listRows(t simkit.RecordType, add simkit.AddRow) {
 	v := findView(t)
-	for _, r := range lists.Filter(a.types[v.objectType].records, v.shows) {
+	for _, r := range lists.Filter(a.types[v.objectType].records, (*record).active) {
 		fields := simkit.Values{}
 		for _, name := range t.Fields {
 			fields[name] = a.show(v, r, name)
@@ -99,12 +84,6 @@ func (a *Account) show(v view, r *record, field string) value.Value {
 		if status := a.subscriber(r.get("email")).status(Marketing); status != notSpecified {
 			return value.Text(strings.ToLower(status))
 		}
-	case "status":
-		for status, local := range leadStatuses {
-			if slices.Contains(local, r.get("hs_lead_status")) {
-				return value.Text(status)
-			}
-		}
 	}
 	return schema.Text(r.get(v.texts[field]))
 }
@@ -125,10 +104,6 @@ func (a *Account) properties(v view, fields simkit.Values) (map[string]string, e
 			ok = s == "" || a.find(a.types[Companies], s) != nil
 		case name == "consent":
 			ok = slices.Contains([]string{"", "subscribed", "unsubscribed"}, s)
-		case name == "status" && s == "converted":
-			values["lifecyclestage"] = "salesqualifiedlead"
-		case name == "status":
-			values["hs_lead_status"], ok = cmp.Or(leadStatuses[s]...), s == "" || leadStatuses[s] != nil
 		default:
 			values[v.texts[name]] = s
 		}
@@ -152,9 +127,6 @@ func (a *Account) saveRow(t simkit.RecordType, key connectors.Key, fields simkit
 			return "", err
 		}
 		return key, a.setOthers(r, fields)
-	}
-	if v.record == "lead" {
-		values["hs_lead_status"] = cmp.Or(values["hs_lead_status"], "NEW")
 	}
 	r, err := a.insert(a.types[v.objectType], input{Properties: values}, alice)
 	if err != nil {

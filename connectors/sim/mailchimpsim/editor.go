@@ -11,15 +11,11 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 type values = map[string]value.Value
 
-const (
-	pactName   = "contact"
-	leadPrefix = "Lead: "
-)
+const pactName = "contact"
 
 var (
 	addressMembers   = simkit.AddressMembers{"addr1", "addr2", "city", "state", "zip", "country"}
@@ -30,31 +26,21 @@ var (
 
 // recordTypes returns the types of the Editor.
 //
-// A lead is a member with a tag such as "Lead: new". A converted lead is a contact too. A change of
-// consent is the person's own, so the API cannot undo an unsubscribe. As in Mailchimp, only the
+// A change of consent is the person's own, so the API cannot undo an unsubscribe. As in Mailchimp, only the
 // address of a subscribed member can change.
 func recordTypes() []simkit.RecordType {
 	return []simkit.RecordType{
 		{Pact: pactName, Record: "contact", Fields: []string{"email", "first_name", "last_name", "phone", "address", "consent", "tags"}},
-		{Pact: pactName, Record: "lead", Fields: []string{"email", "first_name", "last_name", "phone", "status", "consent"}},
 		{Pact: pactName, Record: "campaign", Fields: []string{"name", "status"}, ReadOnly: true},
-		{Pact: pactName, Record: "membership", Fields: []string{"campaign", "contact", "lead", "status"}, ReadOnly: true},
+		{Pact: pactName, Record: "membership", Fields: []string{"campaign", "contact", "status"}, ReadOnly: true},
 	}
 }
-
-func (m *member) leadStatus() string {
-	return strings.TrimPrefix(lists.Find(m.tags, isLeadTag), leadPrefix)
-}
-
-func (m *member) isContact() bool { return m.leadStatus() == "" || m.leadStatus() == "converted" }
-
-func isLeadTag(tag string) bool { return strings.HasPrefix(tag, leadPrefix) }
 
 // listRows is Records.List.
 func (a *Account) listRows(t simkit.RecordType, add simkit.AddRow) {
 	record := t.Record
 	for _, m := range a.audiences[DefaultAudience].members {
-		if m.status != archived && (record == "contact" && m.isContact() || record == "lead" && m.leadStatus() != "") {
+		if m.status != archived && record == "contact" {
 			add(connectors.Key(m.contactID()), m.row())
 		}
 	}
@@ -77,7 +63,7 @@ func (a *Account) listRows(t simkit.RecordType, add simkit.AddRow) {
 }
 
 func (m *member) row() values {
-	fields := values{"email": value.Text(strings.ToLower(m.email)), "status": value.Text(m.leadStatus())}
+	fields := values{"email": value.Text(strings.ToLower(m.email))}
 	if m.status != transactional && m.status != cleaned {
 		fields["consent"] = value.Text(m.status)
 	}
@@ -86,7 +72,7 @@ func (m *member) row() values {
 	}
 	parts, _ := m.merges["ADDRESS"].(object)
 	fields["address"] = addressMembers.Read(parts).Value()
-	fields["tags"] = connectors.SetOf(lists.Without(m.tags, isLeadTag))
+	fields["tags"] = connectors.SetOf(m.tags)
 	return fields
 }
 
@@ -95,11 +81,7 @@ func (c *campaign) keyOf(r *recipient) connectors.Key {
 }
 
 func (c *campaign) row(r *recipient) values {
-	person := "lead"
-	if r.member.isContact() {
-		person = "contact"
-	}
-	fields := values{"campaign": value.Text(c.id()), person: value.Text(r.member.contactID())}
+	fields := values{"campaign": value.Text(c.id()), "contact": value.Text(r.member.contactID())}
 	for status, actions := range activityStatuses {
 		if slices.Equal(actions, r.actions) {
 			fields["status"] = value.Text(status)
@@ -123,9 +105,9 @@ func (a *Account) saveRow(t simkit.RecordType, key connectors.Key, fields values
 		a.campaigns = append(a.campaigns, c)
 		return connectors.Key(c.id()), nil
 	case "membership":
-		c, m := a.findCampaign(fields["campaign"].AsText()), list.find(fields["contact"].AsText()+fields["lead"].AsText())
+		c, m := a.findCampaign(fields["campaign"].AsText()), list.find(fields["contact"].AsText())
 		if c == nil || m == nil || slices.ContainsFunc(c.recipients, func(r *recipient) bool { return r.member == m }) {
-			return "", errors.New("a membership needs a campaign, and either a contact or a lead who is not in it yet")
+			return "", errors.New("a membership needs a campaign, and a contact who is not in it yet")
 		}
 		r := &recipient{member: m}
 		if err := r.edit(fields); err != nil {
@@ -143,9 +125,6 @@ func (a *Account) saveRow(t simkit.RecordType, key connectors.Key, fields values
 	m, err := a.add(list, in)
 	if err != nil {
 		return "", err
-	}
-	if t.Record == "lead" {
-		m.setTag(leadPrefix+"new", true)
 	}
 	m.editTags(fields)
 	return connectors.Key(m.contactID()), nil
@@ -193,10 +172,7 @@ func inputOf(fields values) input {
 
 func (m *member) editTags(fields values) {
 	if tags, set := fields["tags"]; set {
-		m.tags = append(slices.DeleteFunc(m.tags, func(tag string) bool { return !isLeadTag(tag) }), connectors.Elements(tags)...)
-	}
-	if status := fields["status"].AsText(); status != "" {
-		m.tags = append(slices.DeleteFunc(m.tags, isLeadTag), leadPrefix+status)
+		m.tags = connectors.Elements(tags)
 	}
 }
 

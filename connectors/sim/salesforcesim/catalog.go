@@ -124,7 +124,8 @@ func newBusinessTables() []*table {
 			tracked(picklist("Status", "Open - Not Contacted",
 				"Open - Not Contacted", "Working - Contacted", "Closed - Converted", "Closed - Not Converted")),
 			picklist("LeadSource", nil, "Web", "Phone Inquiry", "Partner Referral", "Other"), checkbox("Demo_Booked__c"),
-			phone("Phone"), checkbox("HasOptedOutOfEmail"), readOnly(checkbox("IsConverted")),
+			phone("Phone"), checkbox("HasOptedOutOfEmail"), readOnly(checkbox("IsConverted")), text("Title", 128),
+			readOnly(lookup("ConvertedContactId", "Contact")),
 		})...),
 		newTable("Contact", "003", slices.Concat(personName(), address("Mailing"), []*column{
 			email("Email"),

@@ -131,14 +131,14 @@ func validate(t *table, values object) *apiError {
 	return nil
 }
 
-// validateMember requires one person, who is not in the campaign yet.
+// validateMember requires one person, who is not in the campaign yet. Only a conversion sets both lookups.
 func validateMember(t *table, values object) *apiError {
-	if (values["ContactId"] == nil) == (values["LeadId"] == nil) {
+	if values["ContactId"] == nil && values["LeadId"] == nil || values["Id"] == nil && values["ContactId"] != nil && values["LeadId"] != nil {
 		return badRequest("REQUIRED_FIELD_MISSING", "A campaign member needs either a contact or a lead.")
 	}
 	for _, r := range t.rows {
-		differs := func(name string) bool { return r.values[name] != values[name] }
-		if !r.deleted() && differs("Id") && !slices.ContainsFunc([]string{"CampaignId", "ContactId", "LeadId"}, differs) {
+		same := func(name string) bool { return values[name] != nil && r.values[name] == values[name] }
+		if !r.deleted() && !same("Id") && same("CampaignId") && (same("ContactId") || same("LeadId")) {
 			return badRequest("DUPLICATE_VALUE", "Already a campaign member.")
 		}
 	}

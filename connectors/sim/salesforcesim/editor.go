@@ -3,6 +3,7 @@ package salesforcesim
 import (
 	"fmt"
 	"maps"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/schema"
@@ -33,32 +34,33 @@ var recordTypes = []recordType{
 		"address": "Mailing", "company": "AccountId", "consent": optOut,
 	}},
 	{
-		record: "lead", sobject: "Lead",
-		columns: map[string]string{
-			"email": "Email", "first_name": "FirstName", "last_name": "LastName", "phone": "Phone", "company_name": "Company",
-			"status": "Status", "consent": optOut,
-		},
-		statuses: map[string]string{
-			"new": "Open - Not Contacted", "working": "Working - Contacted", "disqualified": "Closed - Not Converted", "converted": "Closed - Converted",
-		},
-	},
-	{
 		record: "campaign", sobject: "Campaign", columns: map[string]string{"name": "Name", "status": "Status"},
 		statuses: map[string]string{"planned": "Planned", "active": "In Progress", "completed": "Completed"},
 	},
 	{
 		record: "membership", sobject: "CampaignMember",
-		columns:  map[string]string{"campaign": "CampaignId", "contact": "ContactId", "lead": "LeadId", "status": "Status"},
+		columns:  map[string]string{"campaign": "CampaignId", "contact": "ContactId", "status": "Status"},
 		statuses: map[string]string{"sent": "Sent", "clicked": "Responded"},
 	},
 }
 
+// leads is how the record type contact shows an open lead.
+var leads = recordType{record: "contact", sobject: "Lead", columns: map[string]string{
+	"email": "Email", "first_name": "FirstName", "last_name": "LastName", "phone": "Phone", "job_title": "Title",
+	"address": "", "company_name": "Company", "consent": optOut,
+}}
+
 // editor returns the simkit.Editor of an org. Consent is a checkbox, so it is unsubscribed or empty.
-// Editing a lead's status to converted converts the lead, which creates its contact.
+// The record type contact has a row for each contact and each open lead. A new row is a lead if it has a company_name
+// and no company. A row ignores the one of these two fields that its object lacks.
 func (o *Org) editor() simkit.Editor {
 	e := simkit.Records{List: o.listRows, Save: o.saveRow}
 	for _, t := range recordTypes {
-		e.Schema = append(e.Schema, simkit.RecordType{Pact: contactPact, Record: t.record, Fields: lists.SortedKeys(t.columns)})
+		fields := lists.SortedKeys(t.columns)
+		if t.record == leads.record {
+			fields = lists.SortedSet(append(fields, lists.SortedKeys(leads.columns)...))
+		}
+		e.Schema = append(e.Schema, simkit.RecordType{Pact: contactPact, Record: t.record, Fields: fields})
 	}
 	return e
 }
@@ -68,9 +70,15 @@ func findRecordType(record string) recordType {
 }
 
 func (o *Org) listRows(typ simkit.RecordType, add simkit.AddRow) {
-	t := findRecordType(typ.Record)
+	o.listObject(findRecordType(typ.Record), add)
+	if typ.Record == leads.record {
+		o.listObject(leads, add)
+	}
+}
+
+func (o *Org) listObject(t recordType, add simkit.AddRow) {
 	for _, r := range o.table(t.sobject).rows {
-		if r.deleted() {
+		if r.deleted() || r.values["IsConverted"] == true {
 			continue
 		}
 		fields := simkit.Values{}
@@ -91,6 +99,8 @@ func (t recordType) read(r *row, name string) value.Value {
 		return addressColumns(column).Read(r.values).Value()
 	case column == optOut && r.values[column] == true:
 		return value.Text("unsubscribed")
+	case column == "ContactId" && r.text(column) == "":
+		return schema.Text(r.text("LeadId"))
 	case name == "status":
 		for status, local := range t.statuses {
 			if local == r.text(column) {
@@ -107,7 +117,10 @@ func (t recordType) read(r *row, name string) value.Value {
 func (t recordType) input(fields simkit.Values) (object, error) {
 	input := object{}
 	for name, v := range fields {
-		switch column := t.columns[name]; {
+		switch column, known := t.columns[name]; {
+		case !known:
+		case column == "ContactId" && strings.HasPrefix(v.AsText(), "00Q"):
+			input["LeadId"] = v.AsText()
 		case name == "address":
 			a, _ := connectors.AddressOf(v)
 			addressColumns(column).Write(input, a)
@@ -128,6 +141,10 @@ func (t recordType) input(fields simkit.Values) (object, error) {
 
 func (o *Org) saveRow(typ simkit.RecordType, key connectors.Key, fields simkit.Values) (connectors.Key, error) {
 	t := findRecordType(typ.Record)
+	isLead := strings.HasPrefix(string(key), "00Q") || key == "" && fields["company"].IsNull() && !fields["company_name"].IsNull()
+	if isLead && t.record == leads.record {
+		t = leads
+	}
 	if key != "" {
 		return key, o.editRow(t, key, fields)
 	}
@@ -153,17 +170,5 @@ func (o *Org) editRow(t recordType, key connectors.Key, fields simkit.Values) er
 	}
 	// A form sends unchanged values too, also of fields that only a create may set.
 	maps.DeleteFunc(input, func(column string, v any) bool { return v == r.text(column) })
-	if err := o.Update(key, input); err != nil {
-		return err
-	}
-	if t.record != "lead" || fields["status"].AsText() != "converted" {
-		return nil
-	}
-	r.values["IsConverted"] = true
-	contact := object{}
-	for _, column := range []string{"Email", "FirstName", "LastName", "Phone", optOut} {
-		contact[column] = r.values[column]
-	}
-	_, err = o.Insert("Contact", contact)
-	return err
+	return o.Update(key, input)
 }

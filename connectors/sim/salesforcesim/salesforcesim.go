@@ -17,7 +17,7 @@
 // connected app with the client id NAME and the secret "NAME-secret".
 //
 // The Tracker works on cases, and the Editor on the objects of the contact pact.
-// [Org.Insert] and [Org.Update] reach any object.
+// [Org.Insert] and [Org.Update] reach any object, and [Org.ConvertLead] converts a lead.
 // [NewPubSub] serves the change events of the objects given to [Org.EnableChangeEvents].
 //
 // # SOQL

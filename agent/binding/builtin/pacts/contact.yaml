@@ -9,6 +9,7 @@ fields:
   job_title: {type: text}
   address: {type: address}
   company: {type: ref, to: company}
+  company_name: {type: text}  # for a person whose company has no record yet, such as a lead
   consent: {type: consent}  # to marketing e-mail; an unsubscribe beats a concurrent subscribe
   tags: {type: set<text>}
 related:
@@ -19,24 +20,13 @@ related:
       website: {type: text}
       phone: {type: text}
       address: {type: address}
-  lead:
-    key: [email]
-    fields:
-      email: {type: email, required: true}
-      first_name: {type: text}
-      last_name: {type: text}
-      phone: {type: text}
-      company_name: {type: text}
-      status: {type: enum, values: [new, working, disqualified, converted]}
-      consent: {type: consent}
   campaign:
     key: [name]
     fields:
       name: {type: text, required: true}
       status: {type: enum, values: [planned, active, completed]}
-  membership:  # a contact or a lead in a campaign
+  membership:  # a person in a campaign
     fields:
       campaign: {type: ref, to: campaign, required: true}
-      contact: {type: ref, to: contact}
-      lead: {type: ref, to: lead}
+      contact: {type: ref, to: contact, required: true}
       status: {type: enum, values: [sent, opened, clicked, bounced]}

@@ -286,6 +286,11 @@ func (f *syncCreation) create(c *Session, systems []*system) (*display.Sync, err
 			return nil, err
 		}
 	}
+	if req.Builtin == "contact" && req.Exported == nil {
+		if err := askNewPeople(c, systems); err != nil {
+			return nil, err
+		}
+	}
 	resp, err := applyWithCounters(c, req)
 	var printed []string
 	if len(resp.GetPreparations()) > 0 && len(resp.Problems) == 0 {
@@ -311,6 +316,35 @@ func (f *syncCreation) create(c *Session, systems []*system) (*display.Sync, err
 		c.PrintErrf("To keep the syncs apart, run: %s\n", c.CommandLine("sync edit", resp.Pact, "--pass-through=false"))
 	}
 	return display.FindSync(c.Ctx, c.API, resp.Pact)
+}
+
+// askNewPeople asks what a new person becomes in each system that has both leads and contacts. Without a terminal, it
+// names the default.
+func askNewPeople(c *Session, systems []*system) error {
+	for _, s := range systems {
+		setting := lists.FindBy(s.connector.Scope, (*adminv1.ConnectorSetting).GetKey, setup.NewPeopleKey)
+		if len(setting.GetValues()) < 2 || s.side.Scope[setting.Key] != "" || s.side.Template == "copy-from" {
+			continue
+		}
+		usual, other := setting.Values[0], setting.Values[1]
+		if !render.CanAsk(c.Command) {
+			c.PrintErrf("A person whom %s does not have yet becomes a %s there. For a %s, set up the sync with --set %s.scope.%s=%[3]s.\n",
+				s.connector.Title, usual, other, s.side.Connection, setting.Key)
+			continue
+		}
+		answer, err := render.Prompt(c.Command, fmt.Sprintf("Should a person whom %s does not have yet become a %s or a %s? [%[2]s]", s.connector.Title, usual, other))
+		if err != nil {
+			return err
+		}
+		if answer = cmp.Or(strings.ToLower(strings.TrimSpace(answer)), usual); !slices.Contains(setting.Values, answer) {
+			return render.Usagef("choose %s or %s", usual, other)
+		}
+		if s.side.Scope == nil {
+			s.side.Scope = map[string]string{}
+		}
+		s.side.Scope[setting.Key] = answer
+	}
+	return nil
 }
 
 // offerAllFiles says which files of each side stay behind, and asks whether to send them. Without a terminal, they stay.
