@@ -212,14 +212,14 @@ func (l *Poller) noteMissingFields(record *connectors.Record, sel connectors.Sel
 	}
 	var missing []string
 	for _, name := range sel.Fields {
-		if _, ok := record.Fields[name]; !ok {
+		if _, ok := record.Fields[name]; !ok && !slices.Contains(record.Inapplicable, name) {
 			missing = append(missing, name)
 		}
 	}
 	l.missing.Store(&missing)
 }
 
-// MissingFields returns the selected fields that the record read last did not have.
+// MissingFields returns the selected fields that the record read last did not have, although its type can have them.
 // The caller must not change the result.
 func (l *Poller) MissingFields() []string {
 	if missing := l.missing.Load(); missing != nil {

@@ -82,7 +82,7 @@ var kinds = map[string]struct {
 
 	"hubspot-crm":    {contacts, contactsOf("hubspot", "contact", nil)},
 	"mailchimp":      {contacts, contactsOf("mailchimp", "member", map[string]string{"audience": mailchimpAudience})},
-	"salesforce-crm": {contacts, contactsOf("salesforce", "record", map[string]string{"sobject": "Contact"})},
+	"salesforce-crm": {contacts, contactsOf("salesforce", "record", map[string]string{"sobject": "Contact", "with_leads": "true"})},
 	"shopify":        {contacts, contactsOf("shopify", "customer", nil)},
 	"stripe":         {contacts, contactsOf("stripe", "customer", nil)},
 	"woocommerce":    {contacts, contactsOf("woocommerce", "customer", nil)},
