@@ -13,6 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
@@ -75,9 +76,11 @@ func countRecords(ctx context.Context, out *adminv1.SetupPreview, b *binding.Bin
 			sample = larger
 		}
 	}
+	followers := findFollowers(b, sample.Records)
 	for i := range sample.Records {
 		record := b.WithNumberAndURL(&sample.Records[i])
 		switch matches, _ := b.InScope(record.Fields); { // a condition that fails shares nothing
+		case followers[record.Key]:
 		case !matches:
 			count.Unmatched++
 		case b.IsRestricted(record):
@@ -85,6 +88,32 @@ func countRecords(ctx context.Context, out *adminv1.SetupPreview, b *binding.Bin
 		}
 		count.Checked++
 	}
+}
+
+// findFollowers returns the keys of the records that are shared because their parent is.
+func findFollowers(b *binding.Binding, records []connectors.Record) map[connectors.Key]bool {
+	if !binding.SharesChildren(b) {
+		return nil
+	}
+	children, shared := map[connectors.Key][]connectors.Key{}, []connectors.Key{}
+	for i := range records {
+		record := b.WithNumberAndURL(&records[i])
+		if parent, _ := model.PactValue(b, model.Parent, record.Fields); !record.Restricted {
+			children[connectors.Key(parent.AsText())] = append(children[connectors.Key(parent.AsText())], record.Key)
+		}
+		if matches, _ := b.InScope(record.Fields); matches && !b.IsRestricted(record) {
+			shared = append(shared, record.Key)
+		}
+	}
+	followers := map[connectors.Key]bool{}
+	for i := 0; i < len(shared); i++ {
+		for _, child := range children[shared[i]] {
+			if !followers[child] {
+				followers[child], shared = true, append(shared, child)
+			}
+		}
+	}
+	return followers
 }
 
 // maxNamedScopes limits the choices that an error lists.

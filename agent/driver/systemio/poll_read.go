@@ -212,7 +212,7 @@ func (l *Poller) noteMissingFields(record *connectors.Record, sel connectors.Sel
 	}
 	var missing []string
 	for _, name := range sel.Fields {
-		if _, ok := record.Fields[name]; !ok && !slices.Contains(record.Inapplicable, name) {
+		if _, ok := record.Fields[name]; !ok && !slices.Contains(record.Inapplicable, name) && !slices.Contains(record.Computed, name) {
 			missing = append(missing, name)
 		}
 	}

@@ -67,3 +67,25 @@ func TestSetupAsksWhichRecordsTwoCRMsShouldSync(t *testing.T) {
 	in.wantFailure("Choose with --kind", "sync", "create", "hubspot", "salesforce", "--existing", "copy")
 	wantText(t, in.Entente("sync", "ls"), "there are no syncs")
 }
+
+func TestSetupCountsTheChildrenThatFollow(t *testing.T) {
+	t.Parallel()
+	in := start(t, rig.Binary(t), rig.Dir(t))
+	jira, github := day.Simulate(t, "jira", false), day.Simulate(t, "github", false)
+	jira.Sim.Use(func(tracker simkit.Tracker) {
+		for _, label := range []string{"shared", "internal"} {
+			fields := map[string]string{"labels": label}
+			for _, name := range []string{"Epic", "Story", "Subtask"} {
+				fields["title"], fields["type"] = name, name
+				key, err := tracker.Create(fields)
+				must(t, err)
+				fields = map[string]string{"parent": string(key)}
+			}
+		}
+	})
+	jira.ConnectTo(t, in.Server)
+	github.ConnectTo(t, in.Server)
+	out := in.Entente("sync", "create", "jira:"+jira.Scope["project"], "github:"+github.Scope["repository"], "--label", "shared", "--children", "--existing", "copy")
+	wantText(t, out, "Syncs 3 of the 6 issues of ")
+	rig.Until(t, "the epic with its children", func() bool { return len(github.Sim.Tickets()) == 3 })
+}
