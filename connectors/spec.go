@@ -55,6 +55,10 @@ type Spec struct {
 	// only for those of the objects that will be synced.
 	ObjectScopes map[string][]string
 
+	// Covers, unless it is nil, returns the values of the first scope setting whose records a scope includes, separated by
+	// commas. The agent uses it to find the syncs that have the same records. By default it is the setting's own value.
+	Covers func(scope map[string]string) string
+
 	// WriteOnly means that no object is a Source. Such a system has no fields of its own, and takes any kind of record.
 	WriteOnly bool
 

@@ -179,7 +179,15 @@ func neighborOf(spec connectors.Spec, h, other *binding.Header) (binding.Neighbo
 	if h.Pact() == other.Pact() || !sameObject(spec, h, other) {
 		return n, false
 	}
-	if keys := options.Describe(spec.Scope); len(keys) > 0 && !binding.IsQueryKey(keys[0].Name) && !overlap(h.Scope()[keys[0].Name], other.Scope()[keys[0].Name]) {
+	keys := options.Describe(spec.Scope)
+	if len(keys) == 0 || binding.IsQueryKey(keys[0].Name) {
+		return n, true
+	}
+	covers := spec.Covers
+	if covers == nil {
+		covers = func(scope map[string]string) string { return scope[keys[0].Name] }
+	}
+	if !overlap(covers(h.Scope()), covers(other.Scope())) {
 		n.Apart = keys[0].Name
 	}
 	return n, true

@@ -60,3 +60,23 @@ func TestRestoreEndsTheWaitOfABlockedDelete(t *testing.T) {
 	globex.wantNoHolds()
 	globex.want("customer", "anna")
 }
+
+// SQLite enforces no foreign keys by default, so a row can be deleted while others refer to it.
+func TestRestoredRowGetsItsReferrersBack(t *testing.T) {
+	t.Parallel()
+	w, acme, globex := newShops(t, 1)
+	acme.addOrder("1", acme.addCustomer("ana"))
+	w.runUntilIdle()
+	sys := globex.cfg.Systems["customer"]
+	sys.RestoresDeletes, sys.KeepsDeletes = true, true
+	globex.cfg.Systems["customer"] = sys
+	deleted := globex.records("customer")[0].Key
+	w.must(globex.tables["customer"].Delete(deleted))
+	w.runFor(3 * time.Minute)
+	globex.want("customer", "ana")
+	restored := globex.records("customer")[0].Key
+	if got := globex.records("order")[0].Fields["customer"].AsText(); restored == deleted || got != string(restored) {
+		t.Errorf("the order refers to %s; its customer was %s, and is %s", got, deleted, restored)
+	}
+	globex.wantNoHolds()
+}

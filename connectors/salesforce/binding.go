@@ -1,6 +1,11 @@
 package salesforce
 
-import "github.com/entente-sync/entente/connectors"
+import (
+	"cmp"
+	"strings"
+
+	"github.com/entente-sync/entente/connectors"
+)
 
 const ticketBinding = `fields:
   title: {field: Subject, default: (no subject)}
@@ -79,7 +84,8 @@ tests:
     expect: {sent: {status: completed}}
 `
 
-const membershipBinding = `fields:
+const membershipBinding = `match: 'it.ContactId != null'  # it is empty for a person without an address
+fields:
   campaign: CampaignId
   contact: ContactId          # also for a lead
   status:
@@ -110,4 +116,13 @@ func bindings(pact string, _ any) []connectors.ReadyBinding {
 		}
 	}
 	return nil
+}
+
+// coveredObjects is connectors.Spec.Covers.
+func coveredObjects(scope map[string]string) string {
+	name := cmp.Or(scope["sobject"], "Case")
+	if strings.EqualFold(name, "Contact") && scope["with_leads"] == "true" {
+		return "Contact,Lead"
+	}
+	return name
 }

@@ -208,7 +208,8 @@ const (
 	fieldMemberLead    = "LeadId"
 )
 
-// setMembers puts the keys of people into records of campaign members.
+// setMembers puts the keys of people into records of campaign members. It leaves out a person who has no address,
+// and therefore cannot be shared.
 func (o *people) setMembers(ctx context.Context, records []*connectors.Record, rows []row) error {
 	members := map[connectors.Key]connectors.Key{}
 	for _, r := range rows {
@@ -216,12 +217,18 @@ func (o *people) setMembers(ctx context.Context, records []*connectors.Record, r
 			members[r.key()] = connectors.Key(r.text(fieldMemberLead))
 		}
 	}
-	current, err := o.currentKeys(ctx, lists.Map(records, func(rec *connectors.Record) connectors.Key { return members[rec.Key] }))
+	x, err := o.index(ctx, nil, lists.Map(records, func(rec *connectors.Record) connectors.Key { return members[rec.Key] }))
 	if err != nil {
 		return err
 	}
 	for _, rec := range records {
-		rec.Fields[fieldMemberContact] = schema.Text(string(current[members[rec.Key]]))
+		key := members[rec.Key]
+		if p := x.personOf(key); p != nil {
+			if key = p.key(); p.rows[0].address() == "" {
+				key = ""
+			}
+		}
+		rec.Fields[fieldMemberContact] = schema.Text(string(key))
 	}
 	return nil
 }

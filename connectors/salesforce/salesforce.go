@@ -122,6 +122,7 @@ func Spec() connectors.Spec {
 		Auth:     []connectors.AuthMethod{connectors.AuthClientCredentials, connectors.AuthJWTBearer, connectors.AuthToken},
 		OAuth:    connectors.OAuthEndpoint{TokenURL: "/services/oauth2/token", Audience: "https://login.salesforce.com"},
 		Bindings: bindings,
+		Covers:   coveredObjects,
 		Open:     open,
 	}
 }

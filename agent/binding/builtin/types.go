@@ -50,7 +50,15 @@ func addOtherTypes(rows []row, field *connectors.FieldSchema) {
 		}
 	}
 	at := named("task")
-	if at < 0 || len(unknown) == 0 {
+	if at < 0 {
+		return
+	}
+	for _, name := range []string{"subtask", "question"} { // a project that has tasks writes these as tasks
+		if i := named(name); i >= 0 && rows[i].writeOnly && !rows[at].writeOnly && len(rows[at].cells) > 0 {
+			rows[i].cells = rows[at].cells[:1]
+		}
+	}
+	if len(unknown) == 0 {
 		return
 	}
 	if task := &rows[at]; task.writeOnly && len(task.cells) > 0 && reader(task.cells[0][0]) >= 0 {

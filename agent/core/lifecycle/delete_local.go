@@ -39,6 +39,7 @@ func CaptureDelete(p *plan.Planner) {
 		return
 	}
 	if !sends && p.Sys.RestoresDeletes && p.Sys.Creates() {
+		p.Do(plan.RewriteReferrers) // a database without foreign keys still has the rows that refer to this one
 		recreateRow(p)
 		return
 	}

@@ -262,6 +262,8 @@ func applyTask(r *run, task plan.Task) error {
 		return forgetUnlinked(t, system, r.Rec.Key)
 	case plan.ForgetTarget:
 		return refs.ForgetTarget(t, system, r.Rec.Key)
+	case plan.RewriteReferrers:
+		return refs.RewriteReferrers(t, plan.LocalPlace(system, r.Rec.Key))
 	case plan.ReleaseKey:
 		return links.ReleasePrimaryKey(t, system, id)
 	case plan.OfferUniqueValues:

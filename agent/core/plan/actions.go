@@ -269,6 +269,7 @@ const (
 	UnindexUnlinked   // remove the local record from the index of natural keys
 	ForgetUnlinked    // end all waits of the local record, which is gone or out of scope
 	ForgetTarget      // forget the references to the local record, which is gone
+	RewriteReferrers  // have the references to the local record written again, because it is about to get another key
 	ReleaseKey        // queue the rows and records that wait for its primary key
 	OfferUniqueValues // let creates claim its unique values
 	WithdrawOffers    // undo that

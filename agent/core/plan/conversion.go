@@ -31,7 +31,7 @@ func explainValue(p *Planner, f crdt.Field, observed model.Tuple, r *Register) v
 	if unreadable == nil && !isDerived(p, f) && (matches(p, f, val, stored) || !column && isShortened(p, f, val, observed)) {
 		return verified.Converted
 	}
-	if takesSubstitutes(p, f) && p.Shadow.Field(f).Unshared == "" {
+	if unreadable == nil && isSubstitute(p, f, stored, val) && p.Shadow.Field(f).Unshared == "" {
 		return verified.Converted
 	}
 	writes, problem := put(p, f, val, p.Rec.Fields)

@@ -6,6 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 // takesSubstitutes reports whether the system may store the nearest value of f in place of the written one; see
@@ -15,6 +16,13 @@ func takesSubstitutes(p *Planner, f crdt.Field) bool {
 	return len(all) > 0 && slices.ContainsFunc(p.Locals(f), func(local string) bool { return slices.Contains(all, local) })
 }
 
+// isSubstitute reports whether the system may have stored the pact value stored in place of wanted. A status must keep its
+// meaning: a ticket that is still new has not been closed in other words.
+func isSubstitute(p *Planner, f crdt.Field, stored, wanted value.Value) bool {
+	field := p.PactField(f)
+	return takesSubstitutes(p, f) && (!isStatus(p, f) || field.General(stored).Equal(field.General(wanted)))
+}
+
 // wasSubstituted reports whether f has changed only as the effect of the agent's write of another field. For example, a
 // task in Jira has become a subtask, because the agent has given it a story as its parent.
 func wasSubstituted(p *Planner, f crdt.Field) bool {
@@ -22,7 +30,8 @@ func wasSubstituted(p *Planner, f crdt.Field) bool {
 		return false
 	}
 	last, changed := lastChangeOf(p, f)
-	return changed && (last.Actor.Self || last.Actor == OwnRule)
+	// Attribute has checked only the new changes. An older one under the agent's account may be a person's edit that was held.
+	return changed && (last.Actor == OwnRule || last.Actor.Self && len(ownAccountChanges(p, last.Field)) > 0)
 }
 
 // adoptSubstitute accepts the local values after wasSubstituted. If the earlier values were a substitute too, the record may be

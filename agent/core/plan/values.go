@@ -130,7 +130,7 @@ func sameDocuments(a, b model.Tuple) bool {
 // normalized form. For example, some systems give every new record the initial status and accept
 // another one only in an update.
 func valueIgnored(p *Planner, f crdt.Field, observed, want model.Tuple) bool {
-	if _, ok := p.Pact.FieldForRegister(f); !ok || isFreeText(p, f) || sameDocuments(observed, want) || takesSubstitutes(p, f) {
+	if _, ok := p.Pact.FieldForRegister(f); !ok || isFreeText(p, f) || sameDocuments(observed, want) {
 		return false
 	}
 	wanted, problem := p.Sys.Binding.Get(f, want)
@@ -141,7 +141,7 @@ func valueIgnored(p *Planner, f crdt.Field, observed, want model.Tuple) bool {
 	if problem == nil && hasParts(p, f) {
 		return val.IsNull() && !wanted.IsNull() // systems normalize parts, and fill in defaults
 	}
-	return problem != nil && !problem.Keep || problem == nil && !val.Equal(wanted)
+	return problem != nil && !problem.Keep || problem == nil && !val.Equal(wanted) && !isSubstitute(p, f, val, wanted)
 }
 
 // differsInSubstance reports whether two local values of f are texts with other letters or digits, or other dates. No

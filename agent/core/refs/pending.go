@@ -149,9 +149,16 @@ func IsTarget(t *txn.Txn, system string) bool {
 	return t.Referenced(system).ByRef || slices.ContainsFunc(plan.MappedRefs(&t.Env, p, system), func(r plan.MappedRef) bool { return p.Target(r.Ref) == p.Record })
 }
 
-// IsAwaited reports whether a record of another type refers to an unlinked local record.
+// childOrder is the order of a further wait for wait.Linked, which marks its subject as a child of the target.
+const childOrder = 1
+
+// IsAwaited reports whether a child, or a record of another type, refers to an unlinked local record.
 func IsAwaited(t *txn.Txn, system string, key connectors.Key) (bool, error) {
-	return plan.LocalPlace(system, key).Until(wait.Linked).Any(t.Tx, func(subject string) bool { return table.Key(subject).Text(0) != system })
+	until := plan.LocalPlace(system, key).Until(wait.Linked)
+	if children, err := until.From(t.Tx, childOrder, 1); err != nil || len(children) > 0 {
+		return err == nil, err
+	}
+	return until.Any(t.Tx, func(subject string) bool { return table.Key(subject).Text(0) != system })
 }
 
 // ForgetTarget deletes the rows that name a deleted local record as the target of references.

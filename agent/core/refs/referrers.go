@@ -118,6 +118,39 @@ func findReference(t *txn.Txn, referrer, target plan.Place) (none plan.Place, er
 	return none, nil
 }
 
+// RewriteReferrers makes the agent write the ordered references to a deleted local record again. Each write waits until
+// that record has been created anew.
+func RewriteReferrers(t *txn.Txn, target plan.Place) error {
+	var referrers []plan.Place
+	err := table.Referrers.Range(target.System, target.Item.String()).Keys(t.Tx, func(row table.Key) error {
+		referrers = append(referrers, plan.SharedPlace(row.Text(2), row.ID(3)))
+		return nil
+	})
+	for i := 0; err == nil && i < len(referrers); i++ {
+		err = rewriteReferences(t, referrers[i], target)
+	}
+	return err
+}
+
+func rewriteReferences(t *txn.Txn, referrer, target plan.Place) error {
+	sh, err := t.LoadShadow(referrer.System, referrer.ID())
+	if err != nil {
+		return err
+	}
+	p := t.PactOf(referrer.System)
+	if sh == nil || p == nil {
+		return nil
+	}
+	for _, r := range plan.MappedRefs(&t.Env, p, referrer.System) {
+		if field := sh.Fields.Get(r.Field.Name); slices.Contains(orderedTargets(t, referrer.System, r, field.Observed.Tuple().Map()), target) {
+			field.Version = shadow.Version{}
+			sh.Fields.Set(r.Field.Name, field)
+			t.MarkShadowDirty(referrer.System, sh)
+		}
+	}
+	return waits.EnqueueKey(t, referrer.System, sh.Key)
+}
+
 // AddReferrer indexes that a shared record has or had a reference to target.
 func AddReferrer(t *txn.Txn, target, referrer plan.Place) error {
 	row := table.Referrers.At(target.System, target.Item.String(), referrer.System, referrer.Item.Name)

@@ -161,8 +161,8 @@ func Request(t *txn.Txn, r plan.RequestTarget) error {
 	if err := Await(t, target.Until(wait.Linked), r.Referrer); err != nil || !read {
 		return err
 	}
-	if sys := t.Config.Systems[target.System]; r.IsParent && !sys.Manual && !sys.BackfillBefore.IsZero() {
-		if err := shadow.Select(t.Tx, target.System, target.Item.Key()); err != nil {
+	if r.IsParent {
+		if err := target.Until(wait.Linked).At(childOrder, subjectOf(r.Referrer)).Put(t.Tx, nil); err != nil {
 			return err
 		}
 	}
