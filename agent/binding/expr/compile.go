@@ -19,17 +19,17 @@ import (
 	"cel.dev/cel-go/common/cost"
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
-	"cel.dev/cel-go/ext"
 
+	"github.com/entente-sync/entente/connectors/kit/cellimit"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// Limits of an expression. CEL's cost limit bounds time and its memory limit counts elements, so
-// the sizes of the input and the result are limited separately.
+// Limits of an expression. The cost limit bounds its time and, with package cellimit, the sum of its
+// allocations. CEL's memory limit counts the elements of one value.
 const (
-	MaxBytes        = 64 << 10 // of the input, and of the result
+	MaxBytes        = 64 << 10 // of the input, of the result, and of each result of replace, join and format
 	maxCost         = 1_000_000
 	maxMemory       = 4 << 20
 	maxSourceLength = 4096
@@ -57,7 +57,8 @@ var baseEnv = sync.OnceValues(func() (*cel.Env, error) {
 		cel.Variable(Tables, mapType()),
 		declareSum(),
 		cel.OptionalTypes(),
-		ext.Strings(ext.StringsVersion(4)),
+		cellimit.Strings(4),
+		cellimit.Guard(MaxBytes),
 		declareConversion(asList, replaceNull(types.NewRefValList(types.DefaultTypeAdapter, nil))),
 		declareConversion(asText, replaceNull(types.String(""))),
 		declareConversion(withoutNull, dropNulls),
@@ -211,7 +212,7 @@ func newProgram(env *cel.Env, ast *cel.Ast, key string) (*Program, error) {
 		if err != nil {
 			return nil, err
 		}
-		return env.Program(converted, cel.CostLimit(maxCost), cel.MemoryLimit(maxMemory), cel.CustomDecoratorV2(sortMaps))
+		return env.Program(converted, cellimit.Cost(), cel.CostLimit(maxCost), cel.MemoryLimit(maxMemory), cel.CustomDecoratorV2(sortMaps))
 	}
 	run, err := plan(nil)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors/kit/cellimit"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -55,12 +56,12 @@ func (p *Program) Eval(it value.Value) (value.Value, *model.Problem) {
 	if err != nil {
 		return value.Null(), p.explain(err, size)
 	}
+	if cellimit.Size(out, MaxBytes) > MaxBytes {
+		return value.Null(), &model.Problem{Code: CodeSize, Message: fmt.Sprintf("%s: the result has more than %d bytes", p.key, MaxBytes)}
+	}
 	v, err := fromCEL(out, 0)
 	if err != nil {
 		return value.Null(), p.explain(err, size)
-	}
-	if n := sizeOf(v); n > MaxBytes {
-		return value.Null(), &model.Problem{Code: CodeSize, Message: fmt.Sprintf("%s: the result has %d bytes, limit %d", p.key, n, MaxBytes)}
 	}
 	return v, nil
 }
@@ -139,7 +140,7 @@ func (p *Program) explain(err error, size int) *model.Problem {
 		out.Suggestion = p.costReason() + "; use a table or a simpler expression"
 	case strings.Contains(text, "memory limit"):
 		out.Message = fmt.Sprintf("%s: the expression exceeds its memory limit on an input of %d bytes", p.key, size)
-		out.Suggestion = "it may return at most " + maxBytesText
+		out.Suggestion = "its result, and that of each replace, join and format, may have at most " + maxBytesText
 	case strings.HasPrefix(text, "no such key"):
 		out.Message = p.key + ": the expression reads a missing field or key"
 	case strings.HasPrefix(text, "no such overload"):

@@ -19,18 +19,24 @@ import (
 	"cel.dev/cel-go/common/types/traits"
 	"cel.dev/cel-go/ext"
 
+	"github.com/entente-sync/entente/connectors/kit/cellimit"
 	"github.com/entente-sync/entente/connectors/rest/jsonpath"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// maxCost stops an expression that would run for about a second.
-const maxCost = 5_000_000
+const (
+	// maxCost stops an expression that would run for about a second.
+	maxCost = 5_000_000
+	// maxBytes limits the result of an expression, and of each of its calls.
+	maxBytes = 32 << 20
+)
 
 var baseEnv = sync.OnceValues(func() (*cel.Env, error) {
 	overload := func(name string, in, out *cel.Type, f func(ref.Val) ref.Val) cel.EnvOption {
 		return cel.Function(name, cel.Overload("rest_"+name, []*cel.Type{in}, out, cel.UnaryBinding(f)))
 	}
-	return cel.NewEnv(cel.OptionalTypes(), cel.CrossTypeNumericComparisons(true), ext.Strings(), ext.Encoders(), ext.Lists(), ext.Regex(), ext.TwoVarComprehensions(),
+	return cel.NewEnv(cel.OptionalTypes(), cel.CrossTypeNumericComparisons(true), cellimit.Strings(math.MaxUint32),
+		ext.Encoders(), ext.Lists(), ext.Regex(), ext.TwoVarComprehensions(),
 		overload("toHTML", cel.StringType, cel.StringType, func(v ref.Val) ref.Val {
 			return types.String(strings.ReplaceAll(html.EscapeString(fmt.Sprint(v.Value())), "\n", "<br>"))
 		}),
@@ -53,7 +59,8 @@ var baseEnv = sync.OnceValues(func() (*cel.Env, error) {
 				return types.WrapErr(err)
 			}
 			return types.String(b)
-		}))
+		}),
+		cellimit.Guard(maxBytes))
 })
 
 type expression struct {
@@ -86,7 +93,7 @@ func compileExpression(source string, variables []string, uses map[string]bool) 
 			uses[r.Name], e.variables = true, append(e.variables, r.Name)
 		}
 	}
-	e.program, err = env.Program(ast, cel.CostLimit(maxCost))
+	e.program, err = env.Program(ast, cellimit.Cost(), cel.CostLimit(maxCost))
 	return e, err
 }
 
@@ -101,6 +108,9 @@ func (e *expression) eval(vars Vars) (any, error) {
 	out, _, err := e.program.Eval(activation)
 	if err != nil {
 		return nil, e.explain(err, vars)
+	}
+	if cellimit.Size(out, maxBytes) > maxBytes {
+		return nil, e.explain(cellimit.ErrTooLarge, vars)
 	}
 	if optional, ok := out.(*types.Optional); ok && !optional.HasValue() {
 		return Omitted, nil
@@ -122,6 +132,8 @@ func (e *expression) explain(err error, vars Vars) error {
 		reason = "a member is missing"
 	case strings.HasPrefix(err.Error(), "no such overload"):
 		reason = "an operand has the wrong type"
+	case errors.Is(err, cellimit.ErrTooLarge), strings.Contains(err.Error(), "cost limit"):
+		reason = "it needs too much time or memory"
 	}
 	for _, name := range []string{"it", "fields"} {
 		if slices.Contains(e.variables, name) {

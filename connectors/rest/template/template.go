@@ -3,7 +3,7 @@
 // The result of an expression is data. It is never parsed or evaluated again, so it cannot change
 // the structure around it. Errors contain no values.
 //
-// Within connectors, it may import jsonpath.
+// Within connectors, it may import jsonpath and kit/cellimit.
 package template
 
 import (
