@@ -245,6 +245,10 @@ func TestAnOrdinaryWaitIsVisibleAndGreen(t *testing.T) {
 			a.wait(1)
 			a.desk.AmbiguousWrites = []*adminv1.AmbiguousWrite{{Record: "r"}}
 		}, "info system.ambiguous, info system.slow"},
+		"create after a restore": {5 * time.Minute, func(a *agent) {
+			a.wait(1)
+			a.system.AfterRestore, a.system.RestoreUntil = 1, start.Add(5*time.Minute)
+		}, "info system.ambiguous"},
 		"open invitation": {10 * time.Minute, func(a *agent) {
 			a.Status.Pacts, a.Status.Systems, a.Status.StoppedSystems = nil, nil, a.Status.Systems
 			a.report(admin.CodeSystemStopped, health.WaitsForPact)

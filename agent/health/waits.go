@@ -21,6 +21,9 @@ type Waits struct {
 	Unfinished       string
 	UnfinishedSince  time.Time
 	UnfinishedReason string // what it waits for, or ""
+	// AfterRestore counts the records whose creates wait until RestoreUntil, in case the lost store has created them.
+	AfterRestore uint32
+	RestoreUntil time.Time
 }
 
 // A wait is something that is expected to end by itself.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/health"
@@ -60,6 +61,11 @@ func (w *waitWatch) update(t *txn.Txn, s *adminv1.SystemStatus, stopped bool, ou
 	if err != nil {
 		return w.waits, err
 	}
+	records, until, err := intents.WaitingAfterRestore(t.Tx, t.Config, s.System)
+	if err != nil {
+		return w.waits, err
+	}
+	w.waits.AfterRestore, w.waits.RestoreUntil = uint32(records), time.UnixMilli(until)
 	before := w.unfinished
 	w.looked, w.unfinished, w.waits.Unfinished, w.waits.UnfinishedSince = now, map[string]time.Time{}, "", now
 	for _, name := range lists.SortedKeys(reasons) {

@@ -43,6 +43,21 @@ func WaitingWrites(tx store.Tx, cfg *model.Config, system string) ([]WaitingWrit
 	return out, nil
 }
 
+// WaitingAfterRestore returns how many records of a system are not created yet, because a lost store may have created them, and
+// when the last of those waits ends, on the agent's clock.
+func WaitingAfterRestore(tx store.Tx, cfg *model.Config, system string) (records int, untilMillis int64, err error) {
+	open, err := List(tx, system)
+	if err != nil {
+		return 0, 0, err
+	}
+	for _, in := range open {
+		if in.MayExist && in.Key == "" && !in.IsLookupBeforeCreate() {
+			records, untilMillis = records+1, max(untilMillis, plan.AmbiguityDeadline(cfg, system, in))
+		}
+	}
+	return records, untilMillis, nil
+}
+
 func unconfirmedRow(system string, in *plan.Intent) table.Row[*plan.Intent] {
 	return unconfirmedIntents.At(system, table.ID(in.Record), table.Number(uint64(in.ID)))
 }
