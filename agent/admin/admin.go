@@ -38,6 +38,9 @@ const CodeDiskFull = "agent.disk_full"
 // SyncChange.start ends such a pause.
 const ReasonAwaitStart = "its setup is not finished"
 
+// ReasonRestored is the Pause.Reason of a system that has not been resumed since its agent was restored.
+const ReasonRestored = "this installation was restored from a backup"
+
 // NoticeScheduled is the Pause.Notice of a system between two runs of its schedule.
 const NoticeScheduled = "it syncs on a schedule"
 

@@ -29,6 +29,8 @@ type System struct {
 	fileChanged bool
 	// behind means that the pact's feed may have been read without this system.
 	behind bool
+	// isNew means that the system has never run with this store.
+	isNew bool
 	// accountShared means that the log has a warning about edits under the agent's account.
 	accountShared atomic.Bool
 	// incomplete means that a record has lacked some of its comments or files since watchHidden last looked.

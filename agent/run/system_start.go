@@ -5,11 +5,13 @@ import (
 	"sync"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/driver/engine"
 	"github.com/entente-sync/entente/agent/driver/systemio"
+	"github.com/entente-sync/entente/agent/run/datadir"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pactrows"
@@ -21,9 +23,12 @@ const reasonStartedPaused = "Entente was started paused"
 
 // InitialPauses returns the pauses with which the agent starts.
 func (set *Systems) InitialPauses() (all []event.PauseCommand) {
+	isRestored := datadir.IsRestored(set.config.Dir)
 	for _, s := range set.config.Systems {
 		if s.AwaitStart {
 			all = append(all, event.PauseCommand{System: s.Name, By: pausedBySetup, Reason: admin.ReasonAwaitStart})
+		} else if isRestored && set.Running[s.Name].isNew {
+			all = append(all, event.PauseCommand{System: s.Name, By: audit.ByAgent, Reason: admin.ReasonRestored})
 		} else if by := set.config.PausedBy; by != "" && !set.known[s.Name] {
 			all = append(all, event.PauseCommand{System: s.Name, By: by, Reason: reasonStartedPaused})
 		}
@@ -41,6 +46,11 @@ func (set *Systems) CatchUp() error {
 		}
 		set.known[c.Name] = set.known[c.Name] || !c.AwaitStart
 		if err := set.catchUp(set.Running[c.Name], reread); err != nil {
+			return err
+		}
+	}
+	if len(set.stopped) == 0 { // otherwise a system has yet to get its pause
+		if err := datadir.SetRestored(set.config.Dir, false); err != nil {
 			return err
 		}
 	}

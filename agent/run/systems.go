@@ -111,6 +111,11 @@ func (set *Systems) selectSystems(tx store.Tx) error {
 		if s.behind, err = pactrows.IsBehind(tx, c.Name); err != nil {
 			return err
 		}
+		last, err := pactrows.SourceOf(tx, c.Name)
+		if err != nil {
+			return err
+		}
+		s.isNew = last.Pact == ""
 	}
 	set.stopUnresolved()
 	return pactrows.MarkBehind(tx, func(name string) bool { return set.Running[name] == nil })

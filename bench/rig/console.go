@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-var loginLink = regexp.MustCompile(`(http://\S+)/login(?:\?now)?#\S+`)
+var loginLink = regexp.MustCompile(`(https?://\S+)/login(?:\?now)?#\S+`)
 
 // Console is a session in an agent's web console. Its client follows redirects.
 type Console struct {

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // Errors that stop an agent. The text of each is its error code.
@@ -58,6 +59,29 @@ func OpenStore(c *spec.Config) (*store.Badger, error) {
 func HasStore(dir string) bool {
 	_, err := os.Stat(Store(dir))
 	return err == nil
+}
+
+// restoredFile exists from a restore until the store has a pause for each system.
+const restoredFile = "restored"
+
+// IsRestored reports whether each system starts paused when it first runs with the store of a data directory.
+func IsRestored(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, restoredFile))
+	return err == nil
+}
+
+// SetRestored sets the result of [IsRestored] durably.
+func SetRestored(dir string, restored bool) error {
+	path := filepath.Join(dir, restoredFile)
+	if restored {
+		return atomicfile.WriteFile(path, nil)
+	}
+	if err := os.Remove(path); errors.Is(err, os.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return atomicfile.SyncDir(dir)
 }
 
 // CheckSeed fails if the store was created with another recovery key.

@@ -3,6 +3,7 @@ package upcmd
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,15 +31,22 @@ func (u *up) announce(ctx context.Context) error {
 	if file := setup.RecoveryFile(u.path(cmdutil.AgentFile)); file != "" {
 		fmt.Fprintf(u.out, "Move %s off this machine, such as into a password manager.\nWithout it, the backups cannot be restored.\n\n", file)
 	}
-	if u.restoreFrom != "" {
-		fmt.Fprint(u.out, "The backup is restored, and all systems are paused. For each system that entente status lists, check what\n"+
+	isPaused := u.isPausedByRestore(ctx, api)
+	if isPaused {
+		fmt.Fprint(u.out, "The backup is restored. Its systems are paused until you resume them. For each that entente status lists, check what\n"+
 			"would be written with entente binding plan --system NAME. Then run entente agent resume --all.\n"+
 			"Before that, repeat the links that an administrator has made since the backup, and the unlinks of records that take no notes.\n\n")
+		for _, file := range u.missingDatabases() {
+			fmt.Fprintf(u.out, "%s is missing. The backup has no databases or CSV files; put back your own copy.\n\n", file)
+		}
 	}
 	if u.codeText != "" {
 		u.openInvitation(ctx, api)
 	}
-	page := u.firstPage(ctx, api)
+	page := ""
+	if !isPaused { // otherwise its syncs may still be arriving from the hub
+		page = u.firstPage(ctx, api)
+	}
 	if status, err := api.Status(ctx); err == nil && status.Site == defaultSite && page == "/setup" {
 		fmt.Fprint(u.out, "Partners would see you as \""+defaultSite+"\". To sync with another company, rather start in an empty directory with --site YOUR-NAME.\n\n")
 	}
@@ -57,6 +65,15 @@ func (u *up) announce(ctx context.Context) error {
 	return nil
 }
 
+// isPausedByRestore reports whether a system has yet to be resumed after a restore, which an earlier process may have made.
+func (u *up) isPausedByRestore(ctx context.Context, api *admin.API) bool {
+	if u.isRestored || !u.has(restoreFile) {
+		return u.isRestored
+	}
+	status, err := api.Status(ctx)
+	return err == nil && slices.ContainsFunc(status.Systems, func(s *adminv1.SystemStatus) bool { return s.Pause.GetReason() == admin.ReasonRestored })
+}
+
 func (u *up) openInvitation(ctx context.Context, api *admin.API) {
 	switch resp, err := api.OpenInvitation(ctx, &adminv1.OpenInvitationRequest{Code: u.codeText}); {
 	case err == nil:
@@ -68,9 +85,6 @@ func (u *up) openInvitation(ctx context.Context, api *admin.API) {
 
 // firstPage returns the path that the link opens, or "" for the start page.
 func (u *up) firstPage(ctx context.Context, api *admin.API) string {
-	if u.restoreFrom != "" { // its syncs are still arriving from the hub
-		return ""
-	}
 	brief, cancel := context.WithTimeout(ctx, previewTimeout)
 	defer cancel()
 	if _, err := api.PreviewInvitation(brief, &adminv1.PreviewInvitationRequest{}); err == nil || brief.Err() != nil {

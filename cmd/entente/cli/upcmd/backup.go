@@ -1,38 +1,21 @@
 package upcmd
 
 import (
-	"archive/zip"
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
+	"maps"
 	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
-	"filippo.io/age"
-	"github.com/spf13/cobra"
-
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/keys/credentials"
-	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
-	"github.com/entente-sync/entente/cmd/entente/cli/hubcmd"
-	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/console/access"
-	"github.com/entente-sync/entente/connectors/profiles"
-	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/backup"
 	hubconfig "github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
-// The hub makes its own backups, and the agent rebuilds its store from the hub. What remains are the files that
-// people write. They are kept beside the hub's backups, encrypted for the same keys.
+// The hub makes its own backups, and the agent rebuilds its store from the hub. What remains are the settings: the
+// files of listSettings. They are kept beside the hub's backups, encrypted for the same keys.
 
 const (
 	// settingsFile is a ZIP archive, encrypted with age.
@@ -49,12 +32,11 @@ func (u *up) backUpSettings(ctx context.Context) error {
 	if !u.has(hubFile) && !u.has(recipientFile) { // entente agent init has set up the directory
 		return nil
 	}
-	var saved []byte
+	var saved settingsFiles
 	var previous hubBackup
 	for last := false; ; last = !retry.Sleep(ctx, settingsInterval) {
-		archive, err := u.archiveSettings()
-		if err == nil && !bytes.Equal(archive, saved) {
-			err = u.writeSettings(archive)
+		files, err := u.saveSettings(saved)
+		if err == nil && !maps.Equal(files.withoutData(), saved.withoutData()) {
 			previous.next = time.Time{} // the files of a new sync cannot be used without its pact
 		}
 		if err == nil && saved != nil && u.node != nil {
@@ -63,7 +45,7 @@ func (u *up) backUpSettings(ctx context.Context) error {
 		if err != nil {
 			u.log.Warn("cannot back up the settings; trying again in a minute", "error", err)
 		} else {
-			saved = archive
+			saved = files
 		}
 		if last {
 			return nil
@@ -96,39 +78,20 @@ func (u *up) backUpHub(ctx context.Context, previous *hubBackup) error {
 	return nil
 }
 
-// archiveSettings returns a ZIP archive that is the same as long as the files' contents are.
-func (u *up) archiveSettings() ([]byte, error) {
-	var archive bytes.Buffer
-	w, dir := zip.NewWriter(&archive), os.DirFS(u.dir)
-	// The certificates for the hubs of partners save asking them for tokens. The own hub issues a new one.
-	roots := []string{cmdutil.AgentFile, config.BindingsDir, config.SecretsDir, recipientFile, hubFile, hubDir + "/ca", credentials.HubDir(dataDir, "")}
-	roots = append(roots, profiles.Dir, dataDir+"/"+access.AccountsFile)
-	if !u.has(hubFile) {
-		roots = append(roots, credentials.Dir(dataDir))
+// saveSettings writes the backup of the settings, unless its files are as in saved. It returns their present state.
+func (u *up) saveSettings(saved settingsFiles) (settingsFiles, error) {
+	files, err := u.listSettings()
+	if err != nil {
+		return nil, err
 	}
-	for _, root := range roots {
-		err := fs.WalkDir(dir, filepath.ToSlash(root), func(name string, d fs.DirEntry, err error) error {
-			if errors.Is(err, fs.ErrNotExist) || err == nil && d.IsDir() {
-				return nil
-			} else if err != nil {
-				return err
-			}
-			content, err := fs.ReadFile(dir, name)
-			if err != nil {
-				return err
-			}
-			f, err := w.Create(name)
-			if err == nil {
-				_, err = f.Write(content)
-			}
-			return err
-		})
-		if err != nil {
-			return nil, err
-		}
+	if maps.Equal(files, saved) {
+		return saved, nil
 	}
-	err := w.Close()
-	return archive.Bytes(), err
+	archive, err := u.archive(files)
+	if err != nil {
+		return nil, err
+	}
+	return files, u.writeSettings(archive)
 }
 
 // backupKeys returns the public keys for which the settings are encrypted.
@@ -157,84 +120,4 @@ func (u *up) writeSettings(archive []byte) error {
 		return err
 	}
 	return atomicfile.WriteFile(u.path(backupsDir+"/"+settingsFile), encrypted)
-}
-
-// restore writes the settings and the hub's data from the backups. It returns nil if they have no hub.
-func (u *up) restore(c *cobra.Command) (*enrollment, error) {
-	text, err := cmdutil.ReadSecret(c, u.recoveryFile)
-	if err != nil {
-		return nil, render.Usagef("--recovery-key-file: %w", err)
-	}
-	recovery, err := credentials.ParseRecovery(cmdutil.PickKey(text, cmdutil.AgentKeyPrefix))
-	if err != nil {
-		return nil, render.Usagef("--recovery-key-file: %w", err)
-	}
-	identities, err := backup.ParseIdentities([]byte(cmdutil.PickKey(text, cmdutil.BackupKeyPrefix)))
-	if err != nil {
-		return nil, render.Usagef("--recovery-key-file: %w; give the file that entente up wrote", err)
-	}
-	if err := u.extractSettings(identities); err != nil {
-		return nil, render.Usagef("--restore: %w; give a copy of the subdirectory backups, and the recovery file of the same setup", err)
-	}
-	if !u.has(hubFile) {
-		// The agent must rebuild its store, even if the backup is from before it had one.
-		if err := credentials.SetUnused(u.path(dataDir), false); err != nil {
-			return nil, err
-		}
-		return nil, u.finishSetup()
-	}
-	node, err := hubcmd.LoadStoppedNode(u.path(hubFile))
-	if err != nil {
-		return nil, err
-	}
-	// Names sort by time, and only a backup that was read back has a receipt.
-	receipts, _ := fs.Glob(os.DirFS(u.restoreFrom), "*.backup.verified") // the pattern is valid
-	if len(receipts) == 0 {
-		return nil, render.Usagef("--restore: %s has no verified backup of the hub", u.restoreFrom)
-	}
-	file, err := os.Open(filepath.Join(u.restoreFrom, strings.TrimSuffix(slices.Max(receipts), ".verified")))
-	if err != nil {
-		return nil, render.Usagef("--restore: %w", err)
-	}
-	defer file.Close()
-	if _, err := hub.Restore(c.Context(), node, file, identities, false); err != nil {
-		return nil, err
-	}
-	return &enrollment{recovery: &recovery}, nil
-}
-
-func (u *up) extractSettings(identities []age.Identity) error {
-	encrypted, err := os.ReadFile(filepath.Join(u.restoreFrom, settingsFile))
-	if err != nil {
-		return err
-	}
-	plain, err := age.Decrypt(bytes.NewReader(encrypted), identities...)
-	if err != nil {
-		return fmt.Errorf("%s: %w", settingsFile, err)
-	}
-	content, err := io.ReadAll(plain)
-	if err != nil {
-		return fmt.Errorf("%s: %w", settingsFile, err)
-	}
-	archive, err := zip.NewReader(bytes.NewReader(content), int64(len(content)))
-	if err != nil {
-		return fmt.Errorf("%s: %w", settingsFile, err)
-	}
-	if err := atomicfile.MakeDirs(u.dir, config.BindingsDir, backupsDir); err != nil {
-		return err
-	}
-	// As a file system, the archive has no names that lead out of the directory.
-	return fs.WalkDir(archive, ".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		if d.IsDir() {
-			return atomicfile.MakeDirs(u.path(name))
-		}
-		content, err := fs.ReadFile(archive, name)
-		if err != nil {
-			return err
-		}
-		return atomicfile.WriteFile(u.path(name), content)
-	})
 }

@@ -79,7 +79,14 @@ type enrollment struct {
 
 // prepare writes the files of a new or restored setup. It returns nil unless the agent has yet to join its own hub.
 func (u *up) prepare(c *cobra.Command) (*enrollment, error) {
-	if u.has(unfinishedFile) && !datadir.HasStore(u.path(dataDir)) { // other commands may have finished the setup
+	if u.restoreFrom != "" {
+		return u.restore(c)
+	}
+	if u.isUnfinished() {
+		if u.has(restoreFile) {
+			return nil, render.Usagef("a restore into this directory is not finished; run entente up again with --restore and --recovery-key-file, " +
+				"or choose a new directory with --dir")
+		}
 		if err := u.discardSetup(); err != nil {
 			return nil, err
 		}
@@ -95,14 +102,14 @@ func (u *up) prepare(c *cobra.Command) (*enrollment, error) {
 	if err := atomicfile.WriteFile(u.path(unfinishedFile), nil); err != nil {
 		return nil, err
 	}
-	switch {
-	case u.restoreFrom != "":
-		return u.restore(c)
-	case u.code.Token != nil:
+	if u.code.Token != nil {
 		return nil, u.joinPartner(c.Context(), *u.code.Token)
 	}
 	return u.create()
 }
+
+// isUnfinished reports whether a setup or a restore has stopped halfway. Other commands may have finished it.
+func (u *up) isUnfinished() bool { return u.has(unfinishedFile) && !datadir.HasStore(u.path(dataDir)) }
 
 // discardSetup removes the files of an unfinished setup. For another attempt with a code, it keeps the key that was made
 // for it, because the partner's hub may have accepted that key without the answer having arrived.
@@ -111,6 +118,11 @@ func (u *up) discardSetup() error {
 	if u.code.Token == nil || credentials.Exist(u.path(dataDir)) {
 		names = append(names, dataDir)
 	}
+	return u.remove(names...)
+}
+
+// remove deletes files and directories, which need not exist.
+func (u *up) remove(names ...string) error {
 	for _, name := range names {
 		if err := os.RemoveAll(u.path(name)); err != nil {
 			return err
@@ -123,7 +135,7 @@ func (u *up) discardSetup() error {
 func (u *up) checkDirectory() error {
 	if u.has(cmdutil.AgentFile) {
 		if u.restoreFrom != "" {
-			return render.Usagef("--restore: %s exists; choose a new directory with --dir", u.path(cmdutil.AgentFile))
+			return render.Usagef("--restore: %s exists; choose a new directory with --dir, or leave out --restore to start this one", u.path(cmdutil.AgentFile))
 		}
 		return nil
 	}
@@ -272,6 +284,9 @@ func (u *up) join(ctx context.Context, token agenttoken.Token, e *enrollment) er
 
 // finishSetup removes the mark durably. If it came back after a power cut, the next run would discard the agent's keys.
 func (u *up) finishSetup() error {
+	if u.restoreFrom != "" {
+		audit.New(u.path(dataDir), u.log, time.Now).Record(daemon.CurrentUser(), "restored from a backup", "events since that backup are missing from this log")
+	}
 	if err := os.Remove(u.path(unfinishedFile)); err != nil {
 		return err
 	}

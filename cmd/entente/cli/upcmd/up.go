@@ -4,7 +4,7 @@
 // This package only creates those files and starts both programs, so all other commands work on them. A directory that
 // was set up with a partner's code has no hub.
 //
-// Within cmd/entente, it may import agentcmd, cmdutil, console/access, daemon, display, hubcmd and render.
+// Within cmd/entente, it may import agentcmd, cmdutil, daemon, display, hubcmd and render.
 package upcmd
 
 import (
@@ -23,6 +23,7 @@ import (
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/pacts"
+	"github.com/entente-sync/entente/agent/run/datadir"
 	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/hubcmd"
@@ -41,8 +42,10 @@ const (
 	// recipientFile has the public key for the backup of the settings. It is read only if there is no hub.
 	recipientFile = "backups.pub"
 	// unfinishedFile exists while the directory is set up or restored. Nothing has synced by then, so the next start
-	// discards the result.
+	// begins again.
 	unfinishedFile = ".unfinished"
+	// restoreFile has the restoreRecord of a directory that --restore has set up.
+	restoreFile = ".restore"
 )
 
 // The names of a new agent.
@@ -61,6 +64,8 @@ type up struct {
 	paused    bool
 	// install is --install-service, and isService is true in the process that the service manager has started.
 	install, isService bool
+	// isRestored means that some systems had not run since a restore when this process started.
+	isRestored bool
 	// codeText is a partner's invitation code, or empty.
 	codeText string
 	code     pacts.Code
@@ -84,7 +89,8 @@ If a partner has invited you, give its CODE, or - to read that from standard inp
 the invitation. In an empty directory, the agent uses your partner's hub and gets its name from the code.
 
 Every hour, an encrypted backup is written to the subdirectory backups. Copy that to another machine. If
-this one is lost, pass the copy and the recovery file to --restore and --recovery-key-file.`)
+this one is lost, pass the copy and the recovery file to --restore and --recovery-key-file. If
+that fails, correct the cause, and run the same command again.`)
 	c.Args = cobra.ArbitraryArgs // an e-mail program may have wrapped the code
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if err := u.readCode(c, args); err != nil {
@@ -95,9 +101,9 @@ this one is lost, pass the copy and the recovery file to --restore and --recover
 		}
 		u.out, u.isService = c.OutOrStdout(), c.Flag("service").Changed
 		if u.install {
-			return u.installService(c)
+			return u.explainRestore(u.installService(c))
 		}
-		return u.run(c, u.runAgent)
+		return u.explainRestore(u.run(c, u.runAgent))
 	}
 	flags := c.Flags()
 	flags.StringVar(&u.dir, "dir", ".", "directory for the configuration, the data and the backups")
@@ -110,7 +116,6 @@ this one is lost, pass the copy and the recovery file to --restore and --recover
 	flags.StringVar(&u.recoveryFile, "recovery-key-file", "", "with --restore, the recovery file")
 	c.MarkFlagsRequiredTogether("restore", "recovery-key-file")
 	c.MarkFlagsMutuallyExclusive("restore", "site")
-	c.MarkFlagsMutuallyExclusive("restore", "install-service") // the service would not start paused
 	c.MarkFlagsMutuallyExclusive("paused", "install-service")
 	logs.Add(c, "warn")
 	u.record.Add(c)
@@ -163,6 +168,7 @@ func (u *up) run(c *cobra.Command, agent func(context.Context, daemon.OwnHub) er
 	if err != nil {
 		return err
 	}
+	u.isRestored = datadir.IsRestored(u.path(dataDir))
 	if !u.has(hubFile) { // the agent uses another hub
 		return agent(c.Context(), nil)
 	}
@@ -209,7 +215,7 @@ func (u *up) runAgent(ctx context.Context, hub daemon.OwnHub) error {
 		tasks = append(tasks, u.announce)
 	}
 	return agentcmd.RunAgent(ctx, daemon.Options{
-		File: u.path(cmdutil.AgentFile), Paused: u.paused || u.restoreFrom != "", OwnHub: hub, Tasks: tasks,
+		File: u.path(cmdutil.AgentFile), Paused: u.paused, OwnHub: hub, Tasks: tasks,
 		Runtime: config.Runtime{Log: u.log, Recorder: recorder},
 	})
 }
