@@ -82,7 +82,7 @@ func (s *Settings) agentSections(file *settingsFile) []*section {
 		settings: []*adminv1.ConnectorSetting{
 			{
 				Key: "console/oidc/issuer", Label: "Issuer URL", Required: true,
-				Help: "at this identity provider, register a web application with the redirect URI " + s.redirectURL(),
+				Help: "at this identity provider, register a web application with the redirect URI " + s.console.RedirectURL(),
 			},
 			{Key: "console/oidc/client_id", Label: "Client ID", Required: true},
 			{Key: "console/oidc/client_secret_file", Label: "Client secret", Help: "a public client has none", Type: typeSecret},
@@ -90,7 +90,7 @@ func (s *Settings) agentSections(file *settingsFile) []*section {
 			{Key: "console/oidc/viewers", Label: "Viewers", Help: "they can read shared records, and change nothing", Type: "list"},
 			{Key: "console/oidc/groups_claim", Label: "Claim with the groups", Help: "the default is groups"},
 		},
-		roots: []string{"console/oidc"}, receivers: []string{"console/oidc/issuer"},
+		roots: []string{"console/oidc"}, receivers: []string{"console/oidc/issuer"}, test: s.testIssuer,
 	}}
 	return file.attach(append(all, s.webhookSections(file)...))
 }
@@ -184,6 +184,18 @@ func (s *Settings) notificationTest(destination string) func(context.Context) *a
 		}
 		return &adminv1.Problem{Severity: problem.Warning, Message: "the test message was not delivered: " + cause}
 	}
+}
+
+// testIssuer checks the identity provider that was just saved. Only a sign-in can check the client and its secret.
+func (s *Settings) testIssuer(ctx context.Context) *adminv1.Problem {
+	file, err := readSettingsFile(s.agent.config.File, nil)
+	if err == nil {
+		err = s.console.CheckIssuer(ctx, file.get("console/oidc/issuer"))
+	}
+	if err != nil {
+		return &adminv1.Problem{Severity: problem.Warning, Message: "single sign-on does not work yet: " + err.Error()}
+	}
+	return &adminv1.Problem{Severity: problem.Passed, Message: "the identity provider answers. To check the client ID and secret, sign in from another browser"}
 }
 
 // describe returns the section with its current values.

@@ -35,18 +35,25 @@ type OwnHub interface {
 	TestAddress(context.Context) *adminv1.Problem
 }
 
-// Settings implements adminv1.SettingsServiceHandler. It is safe for concurrent use.
-type Settings struct {
-	agent       *Service
-	hub         OwnHub
-	redirectURL func() string
-	downloaded  atomic.Value // the path of the recovery file that was last returned
+// Console is the web console of the agent's process.
+type Console interface {
+	// RedirectURL returns its redirect URI for single sign-on.
+	RedirectURL() string
+	// CheckIssuer returns why an identity provider cannot be used, or nil.
+	CheckIssuer(ctx context.Context, issuer string) error
 }
 
-// NewSettings returns a service that writes through agent. hub may be nil. redirectURL returns the console's
-// redirect URI for single sign-on.
-func NewSettings(agent *Service, hub OwnHub, redirectURL func() string) *Settings {
-	return &Settings{agent: agent, hub: hub, redirectURL: redirectURL}
+// Settings implements adminv1.SettingsServiceHandler. It is safe for concurrent use.
+type Settings struct {
+	agent      *Service
+	hub        OwnHub
+	console    Console
+	downloaded atomic.Value // the path of the recovery file that was last returned
+}
+
+// NewSettings returns a service that writes through agent. hub may be nil.
+func NewSettings(agent *Service, hub OwnHub, console Console) *Settings {
+	return &Settings{agent: agent, hub: hub, console: console}
 }
 
 func (s *Settings) sections() ([]*section, error) {

@@ -1,6 +1,8 @@
 package setup
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -19,9 +21,27 @@ type settingsFixture struct {
 	settings *Settings
 }
 
+// fakeConsole reaches only the identity provider https://id.example.
+type fakeConsole struct{}
+
+func (fakeConsole) RedirectURL() string { return "/login/callback" }
+
+func (fakeConsole) CheckIssuer(_ context.Context, issuer string) error {
+	if issuer != "https://id.example" {
+		return errors.New("no answer")
+	}
+	return nil
+}
+
+func TestIssuerIsTestedWhenSaved(t *testing.T) {
+	f := newSettingsFixture(t)
+	f.wantUpdate("does not work yet: no answer", settingsRequest("oidc", "console/oidc/", "issuer", "https://typo.example", "client_id", "1", "admins", "group:it"))
+	f.wantUpdate("the identity provider answers", settingsRequest("oidc", "console/oidc/", "issuer", "https://id.example"))
+}
+
 func newSettingsFixture(t *testing.T) settingsFixture {
 	f := newFixture(t)
-	return settingsFixture{f, NewSettings(f.Service, nil, func() string { return "/login/callback" })}
+	return settingsFixture{f, NewSettings(f.Service, nil, fakeConsole{})}
 }
 
 // wantUpdate checks that the response or the error contains a text.

@@ -215,9 +215,11 @@ test('an administrator needs no shell after the first start', async (t) => {
 
     await openSettings('Single sign-on');
     await kim.see(origin + '/login/callback');
-    await submit(kim, { Issuer: 'id.acme.example', 'Client ID': 'entente', Administrators: 'group:it' }, 'Save');
+    await submit(kim, { Issuer: 'id.acme.example', 'Client ID': 'entente', Administrators: 'group:it' }, 'Save and test');
     await kim.inspect('settings-oidc');
-    await submit(kim, { Issuer: 'https://id.acme.example' }, 'Save');
+    await submit(kim, { Issuer: 'https://id.acme.example' }, 'Save and test');
+    await kim.see('Single sign-on does not work yet: the provider cannot be reached');
+    await kim.goto('/settings');
     await lee.seeAfterReload('Continue with your company account');
     await kim.inspect('settings');
   });

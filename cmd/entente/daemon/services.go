@@ -22,7 +22,7 @@ func (p *Process) mountServices(mux *http.ServeMux) {
 		WasUsed: p.Supervisor.WasUsed, Hub: p.ownHub, Agent: admin.Bind(adminrpc.NewLocalClient(mux)),
 	})
 	p.files.Handle(mux)
-	settings := setup.NewSettings(p.files, p.ownHub, p.console.RedirectURL)
+	settings := setup.NewSettings(p.files, p.ownHub, p.console)
 	mux.Handle(adminrpc.NoTimeout(adminv1.NewSettingsServiceHandler(settings, adminrpc.HandlerOptions())))
 }
 

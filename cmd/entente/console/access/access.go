@@ -107,6 +107,7 @@ type Server struct {
 	opened          chan struct{} // closed when listener is set
 	ceremonies      *table        // of passkeys
 	accounts        accounts
+	attempts        *attempts // with passwords
 	settings        atomic.Pointer[settings]
 
 	mu       sync.Mutex
@@ -114,9 +115,7 @@ type Server struct {
 	url      *url.URL // set with listener
 	stopped  bool
 	refusals *rate.Limiter
-	omitted  int                 // refusals since the last one that was recorded
-	attempts *rate.Limiter       // with any password
-	failures [4096]*rate.Limiter // see reserveFailure
+	omitted  int // refusals since the last one that was recorded
 }
 
 // settings is the part of the configuration that can change while a server runs.
@@ -130,8 +129,8 @@ func New(config Config, audit AuditFunc, log *slog.Logger) *Server {
 	s := &Server{
 		config: config, audit: audit, log: log, now: time.Now, opened: make(chan struct{}),
 		links: newTable(LinkLifetime, LinkLifetime), sessions: newTable(sessionIdle, sessionLifetime),
-		refusals: rate.NewLimiter(rate.Every(refusalInterval), refusalBurst), attempts: rate.NewLimiter(rate.Every(attemptInterval), attemptBurst),
-		ceremonies: newTable(LinkLifetime, LinkLifetime), accounts: accounts{files: config.Accounts, path: filepath.Join(config.DataDir, AccountsFile)},
+		refusals: rate.NewLimiter(rate.Every(refusalInterval), refusalBurst), attempts: newAttempts(),
+		ceremonies: newTable(LinkLifetime, LinkLifetime), accounts: accounts{files: config.Accounts, path: filepath.Join(config.DataDir, accountsFile)},
 	}
 	s.Update("", config.OIDC)
 	return s
@@ -277,7 +276,11 @@ func (s *Server) Run(ctx context.Context, newSite func() *web.Site) error {
 		BaseContext: func(net.Listener) context.Context { return ctx },
 		ErrorLog:    slog.NewLogLogger(s.log.Handler(), slog.LevelDebug), // failed handshakes of anonymous clients
 	}
-	listener := netutil.LimitListener(s.listener, maxConnections)
+	listener := s.listener
+	if !s.isBehindProxy() {
+		listener = &fairListener{Listener: listener, open: map[string]int{}}
+	}
+	listener = netutil.LimitListener(listener, maxConnections)
 	if s.config.TLS != nil {
 		listener = tls.NewListener(listener, s.config.TLS)
 	}
@@ -323,10 +326,4 @@ func (s *Server) auditRefusal(r *web.Request, by adminrpc.Caller, reason string)
 	s.omitted = 0
 	s.mu.Unlock()
 	s.audit(by.String(), "console login refused", reason, details...)
-}
-
-// clientAddress returns the IP address of the peer, which may be a proxy.
-func clientAddress(r *web.Request) string {
-	host, _, _ := net.SplitHostPort(r.RemoteAddr) // the server has set it
-	return host
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/go-webauthn/webauthn/webauthn"
 )
 
-// AccountsFile is the name of the file with the accounts, in [Config.DataDir].
-const AccountsFile = "accounts.json"
+// accountsFile is the name of the file with the accounts, in [Config.DataDir].
+const accountsFile = "accounts.json"
 
 // Files reads and atomically writes private files, which it may encrypt.
 type Files interface {
@@ -54,7 +54,7 @@ var (
 	errAccountChanged = errors.New("the account has changed in the meantime, so nothing was saved")
 )
 
-// accounts is the content of AccountsFile. It is safe for concurrent use.
+// accounts is the content of accountsFile. It is safe for concurrent use.
 type accounts struct {
 	files Files // nil if the console has no accounts
 	path  string
@@ -120,8 +120,8 @@ func (s *accounts) save(a *account) error {
 	return s.replace(old, *a)
 }
 
-// remember keeps the counters of an account's passkeys, which are stored with the next change. A sign-in writes nothing,
-// so it works on a full disk and causes no backup.
+// remember keeps the counters of an account's passkeys, which are stored with the next change. A sign-in does not write
+// this file, so it works on a full disk.
 func (s *accounts) remember(a account) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

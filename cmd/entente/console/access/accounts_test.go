@@ -116,7 +116,7 @@ func TestPeople(t *testing.T) {
 
 func TestDamagedAccountsAreKept(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, AccountsFile), []byte("[{"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, accountsFile), []byte("[{"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	want(t, start(t, Config{DataDir: dir, Accounts: plainFiles{}}).signedIn(admin).setPassword("kim", password), "cannot be read")

@@ -30,6 +30,7 @@ const (
 	cookieSession = "session"
 	cookieNext    = "next" // the page that needed a login, for a link that is opened afterward
 	cookieAttempt = "oidc"
+	cookieBrowser = "browser" // see rememberBrowser
 )
 
 // pages implements the login pages of a Server whose listener is open.
@@ -166,12 +167,9 @@ func (p pages) redeemCode(r *web.Request, oidc *relyingParty, a attempt) web.Res
 	}
 	g, ok := oidc.grantFor(c)
 	if !ok {
-		reason := "neither the e-mail address nor a group is listed in admins or viewers"
-		if c.verifiedEmail() == "" {
-			reason = "no group is listed in admins or viewers, and the provider has not verified an e-mail address"
-		}
+		reason, message := c.explainRefusal(g.user)
 		p.auditRefusal(r, g.caller(), reason)
-		return backToLogin(a, "The account "+g.user+" has no access to this console. Ask the person who runs Entente to add it.")
+		return backToLogin(a, message)
 	}
 	g.admin = g.admin && !p.config.ViewersOnly
 	return p.startSession(r, g, a.next, "subject", c.text("sub"))

@@ -120,7 +120,7 @@ func (p *relyingParty) identify(ctx context.Context, a attempt, code string) (cl
 	if err := id.Claims(&c); err != nil {
 		return nil, err
 	}
-	if c["email_verified"] == nil || c[p.GroupsClaim] == nil {
+	if c.verification() == nil || c[p.GroupsClaim] == nil {
 		// A provider may return these claims only from its UserInfo endpoint (section 5.4). If that
 		// fails, the user has the role that the ID token alone proves.
 		var more claims
@@ -150,7 +150,7 @@ type claims map[string]any
 
 // complete adds the missing claims from more. An address and its verification stay together.
 func (c claims) complete(more claims, groupsClaim string) {
-	if c["email_verified"] == nil {
+	if c.verification() == nil && more["email_verified"] != nil {
 		c["email"], c["email_verified"] = more["email"], more["email_verified"]
 	}
 	if c[groupsClaim] == nil {
@@ -176,9 +176,53 @@ func (c claims) list(name string) (texts []string) {
 	return texts
 }
 
+// verification returns the claim that says whether the address is verified, or nil. Microsoft Entra ID does not send
+// the standard one. Its optional claim xms_edov says that the owner of the address's domain is verified
+// (https://learn.microsoft.com/entra/identity-platform/optional-claims-reference).
+func (c claims) verification() any {
+	if standard := c["email_verified"]; standard != nil {
+		return standard
+	}
+	return c["xms_edov"]
+}
+
 func (c claims) verifiedEmail() string {
-	if verified, _ := c["email_verified"].(bool); verified || c.text("email_verified") == "true" { // Amazon Cognito sends a string
+	switch c.verification() {
+	case true, "true", "1": // Amazon Cognito sends a string, and Entra ID is reported to do so at times
 		return c.text("email")
 	}
 	return ""
+}
+
+// explainRefusal returns why a user has no role, for the audit log and for that user. Neither text says whether an
+// unverified address is listed.
+func (c claims) explainRefusal(user string) (reason, message string) {
+	const advice = " Ask the person who runs Entente to add your group, or to have the provider send a verified address. " +
+		"In Microsoft Entra ID, that takes the optional claims email and xms_edov."
+	switch email := c.text("email"); {
+	case email == "":
+		return "no group is listed in admins or viewers, and the provider has sent no e-mail address",
+			"Your identity provider has sent no e-mail address for " + user + ", and none of your groups has access." + advice
+	case c.verifiedEmail() == "":
+		return "no group is listed in admins or viewers, and the provider has not verified the e-mail address",
+			"Your identity provider has not confirmed that " + email + " is your address, and none of your groups has access." + advice
+	}
+	return "neither the e-mail address nor a group is listed in admins or viewers",
+		"The account " + user + " has no access to this console. Ask the person who runs Entente to add it."
+}
+
+// CheckIssuer fetches the discovery document of an identity provider. Its error is meant for an administrator, and does
+// not quote the response, because the address may be that of any server in the network.
+func (s *Server) CheckIssuer(ctx context.Context, issuer string) error {
+	_, err := oidc.NewProvider(issuerContext(ctx), issuer)
+	if err == nil {
+		return nil
+	}
+	if e, ok := errors.AsType[*oidc.IssuerMismatchError](err); ok {
+		return fmt.Errorf("the provider gives its issuer URL as %.200q; enter exactly that, with your tenant's ID in place of any placeholder", e.Discovered)
+	}
+	if e, ok := errors.AsType[*url.Error](err); ok {
+		return fmt.Errorf("the provider cannot be reached: %w", e.Err)
+	}
+	return fmt.Errorf("%s/.well-known/openid-configuration is not the description of an OpenID Connect provider; check the issuer URL", strings.TrimSuffix(issuer, "/"))
 }

@@ -1,12 +1,16 @@
 package access
 
 import (
+	"encoding/json"
+	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/golang-jwt/jwt/v5"
 	"github.com/oauth2-proxy/mockoidc"
 
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
@@ -37,16 +41,16 @@ func TestOIDCRoles(t *testing.T) {
 		"vera@acme.example (console OIDC) read-only=true":                            {Email: "vera@acme.example", EmailVerified: true},
 		"ivan (console OIDC) read-only=false":                                        {PreferredUsername: "ivan", Groups: []string{"sales", "it"}},
 		"sam (console OIDC) read-only=true":                                          {PreferredUsername: "sam", Groups: []string{"support"}},
-		"unverified has no access":                                                   {PreferredUsername: "unverified", Email: "kim@acme.example"},
-		"kim@acme.example has no access":                                             {PreferredUsername: "kim@acme.example", Groups: []string{"Kim@acme.example", "IT"}},
+		"not confirmed that kim@acme.example":                                        {PreferredUsername: "unverified", Email: "kim@acme.example"},
+		"no e-mail address for kim@acme.example":                                     {PreferredUsername: "kim@acme.example", Groups: []string{"Kim@acme.example", "IT"}},
 		"\u212aim@acme.example has no access":                                        {Email: "\u212aim@acme.example", EmailVerified: true},
-		"txt.exe has no access":                                                      {PreferredUsername: webtest.Hostile},
+		"txt.exe, and":                                                               {PreferredUsername: webtest.Hostile},
 	} {
 		user.Subject = "s1"
 		m.QueueUser(user)
 		b := c.browser()
 		want(t, b.get("/login/oidc?next=/inbox"), text)
-		if strings.Contains(text, "no access") {
+		if !strings.Contains(text, "read-only") {
 			want(t, b.get("/"), loginPage)
 		}
 	}
@@ -98,11 +102,73 @@ func TestOIDCProviderFailures(t *testing.T) {
 	}
 }
 
+func TestCheckIssuer(t *testing.T) {
+	m, _ := startProvider(t)
+	c := start(t, Config{})
+	check := func(issuer string) string { return fmt.Sprint(c.CheckIssuer(t.Context(), issuer)) }
+	want(t, check(m.Issuer()), "<nil>")
+	want(t, check(m.Issuer()+"/"), `gives its issuer URL as "`+m.Issuer()+`"`)
+	m.QueueError(&mockoidc.ServerError{Code: http.StatusForbidden, Error: "internal detail"})
+	if got := check(m.Issuer()); !strings.Contains(got, "check the issuer URL") || strings.Contains(got, "internal detail") {
+		t.Errorf("for another server: %s", got)
+	}
+	want(t, check("http://127.0.0.1:1"), "cannot be reached")
+}
+
 func TestClaimsFromUserInfo(t *testing.T) {
 	p := &relyingParty{OIDC: configfile.OIDC{GroupsClaim: "roles", Admins: []string{"kim@acme.example"}, Viewers: []string{"group:support"}}}
 	c := claims{"email": "kim@acme.example"}
 	c.complete(claims{"email": "eve@acme.example", "email_verified": "true", "roles": "support"}, "roles")
 	if g, ok := p.grantFor(c); !ok || g.admin || g.user != "eve@acme.example" {
 		t.Errorf("got %+v, %t", g, ok)
+	}
+}
+
+// entraUser has the claims that Microsoft documents for Entra ID. They never include email_verified, and the UserInfo
+// endpoint repeats no optional claim.
+type entraUser struct{ token, info map[string]any }
+
+func (entraUser) ID() string { return "s1" }
+
+func (u entraUser) Userinfo([]string) ([]byte, error) {
+	info := map[string]any{"sub": u.ID(), "email": u.token["email"]}
+	maps.Copy(info, u.info)
+	return json.Marshal(info)
+}
+
+func (u entraUser) Claims(_ []string, base *mockoidc.IDTokenClaims) (jwt.Claims, error) {
+	all := jwt.MapClaims{"preferred_username": "someone"}
+	maps.Copy(all, u.token)
+	text, err := json.Marshal(base)
+	if err != nil {
+		return nil, err
+	}
+	return all, json.Unmarshal(text, &all)
+}
+
+func TestEntraID(t *testing.T) {
+	type object = map[string]any
+	const kim, accepted, refused = "kim@acme.example", "kim@acme.example (console OIDC) read-only=false", "has not confirmed that kim@acme.example"
+	m, config := startProvider(t)
+	c := start(t, Config{OIDC: config})
+	for _, test := range []struct {
+		user entraUser
+		want string
+	}{
+		{entraUser{token: object{"email": kim, "xms_edov": true}}, accepted},
+		{entraUser{token: object{"email": kim, "xms_edov": "1"}}, accepted},
+		{entraUser{token: object{"email": kim}}, refused},
+		{entraUser{token: object{"email": kim, "xms_edov": false}}, refused},
+		{entraUser{token: object{"email": kim, "xms_edov": "0"}}, refused},
+		{entraUser{token: object{"email": kim, "xms_edov": true, "email_verified": false}}, refused},
+		{entraUser{object{"email": "eve@acme.example", "xms_edov": true}, object{"email": kim}}, "eve@acme.example has no access"},
+		{entraUser{object{"xms_edov": true}, object{"email": kim}}, "sent no e-mail address"},
+	} {
+		m.QueueUser(test.user)
+		b := c.browser()
+		want(t, b.get("/login/oidc"), test.want)
+		if test.want != accepted {
+			want(t, b.get("/"), loginPage)
+		}
 	}
 }

@@ -64,7 +64,7 @@ func (p pages) beginCeremony(r *web.Request, a *account) web.Response {
 		return ceremonyError(err)
 	}
 	var options any
-	g := grant{user: clientAddress(r)}
+	g := grant{user: p.clientNetwork(r)}
 	if a == nil {
 		options, g.ceremony, err = party.BeginDiscoverableLogin()
 	} else {

@@ -2,14 +2,18 @@ package access
 
 import (
 	"cmp"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
 	"fmt"
-	"hash/crc32"
+	"net/http"
 	"strings"
 	"time"
 	"unicode/utf8"
 
 	"golang.org/x/crypto/bcrypt"
-	"golang.org/x/time/rate"
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 )
@@ -18,17 +22,15 @@ const (
 	minPasswordRunes = 12
 	maxPasswordBytes = 72 // the limit of bcrypt
 
-	// A name may fail failureBurst times, and then once in each failureInterval.
-	failureInterval = time.Minute
-	failureBurst    = 5
-	// Hashing must leave the processor to syncing.
-	attemptInterval = time.Second
-	attemptBurst    = 20
+	browserLifetime = 365 * 24 * time.Hour
 )
 
 func (a *account) setPassword(password string) error {
 	if utf8.RuneCountInString(password) < minPasswordRunes || len(password) > maxPasswordBytes {
 		return fmt.Errorf("use %d to %d characters", minPasswordRunes, maxPasswordBytes)
+	}
+	if isGuessable(password, a.Name) {
+		return errors.New("this password is too easy to guess. Avoid common passwords, your name, and rows of keys or digits; three unrelated words work well")
 	}
 	hash, err := bcrypt.GenerateFromPassword([]byte(password), bcrypt.DefaultCost)
 	a.Password, a.Initial = string(hash), false
@@ -44,36 +46,40 @@ func (a account) hasPassword(password string) bool {
 	return bcrypt.CompareHashAndPassword([]byte(a.Password), []byte(password)) == nil
 }
 
-// reserveFailure counts an attempt for a key as a failure, until the caller cancels the result. It returns nil if there
-// have been too many. Keys share a fixed number of limiters, so invented names use no memory.
-func (s *Server) reserveFailure(key string, now time.Time) *rate.Reservation {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	i := crc32.ChecksumIEEE([]byte(key)) % uint32(len(s.failures))
-	if s.failures[i] == nil {
-		s.failures[i] = rate.NewLimiter(rate.Every(failureInterval), failureBurst)
-	}
-	if s.failures[i].TokensAt(now) < 1 || !s.attempts.AllowN(now, 1) {
-		return nil
-	}
-	return s.failures[i].ReserveN(now, 1)
-}
-
+// checkPassword signs in with a name and a password. See attempts for its limits.
 func (p pages) checkPassword(r *web.Request) (web.Response, error) {
-	now := p.now()
 	// The audit log gets no unknown name, which may be a password in the wrong field.
 	a, _ := p.accounts.find(named(r.Get("name")))
-	// All spellings of an account's name share its limit, and a reset lifts it.
-	failure := p.reserveFailure(cmp.Or(a.Stamp, strings.ToLower(r.Get("name"))), now)
-	reason := "the name or the password is wrong"
-	switch {
-	case failure == nil:
-		reason = "there were too many attempts. Wait a minute, and try again"
-	case a.hasPassword(r.Values.Get("password")):
-		failure.CancelAt(now)
-		return p.startSession(r, a.grant(viaPassword), p.next(r)), nil
+	// All spellings of an account's name share its limits, and a reset lifts them.
+	by := guesser{name: cmp.Or(a.Stamp, strings.ToLower(r.Get("name"))), client: p.clientNetwork(r)}
+	if id, ok := p.recognizeBrowser(r, a); ok {
+		by.client, by.isKnown = id, true
 	}
-	p.auditRefusal(r, a.grant(viaPassword).caller(), reason)
-	r.Reject(reason)
+	err := p.attempts.try(r.Ctx, by, p.now, func() bool { return a.hasPassword(r.Values.Get("password")) })
+	if err == nil {
+		return withCookies(p.startSession(r, a.grant(viaPassword), p.next(r)), p.rememberBrowser(a)), nil
+	}
+	p.auditRefusal(r, a.grant(viaPassword).caller(), err.Error())
+	r.Reject(err.Error())
 	return p.loginPage(r, r.Form), nil
+}
+
+// rememberBrowser returns a cookie which proves that the browser has had the account's present password. It grants
+// nothing but a limit of its own for wrong passwords.
+func (p pages) rememberBrowser(a account) *http.Cookie {
+	id := rand.Text()
+	return p.newCookie(cookieBrowser, id+"."+a.signBrowser(id), browserLifetime)
+}
+
+// recognizeBrowser returns the ID in the cookie of rememberBrowser, and whether that is valid for the account.
+func (p pages) recognizeBrowser(r *web.Request, a account) (string, bool) {
+	id, signature, _ := strings.Cut(p.cookie(r.Request, cookieBrowser), ".")
+	return id, hmac.Equal([]byte(signature), []byte(a.signBrowser(id))) && a.Password != ""
+}
+
+// signBrowser uses the password's hash as its key, which has a random salt and never leaves the server.
+func (a account) signBrowser(id string) string {
+	mac := hmac.New(sha256.New, []byte(a.Password))
+	mac.Write([]byte(id))
+	return hex.EncodeToString(mac.Sum(nil))
 }

@@ -119,7 +119,7 @@ func (p pages) editOwnAccount(r *web.Request) (web.Response, error) {
 	}
 	p.audit(g.caller().String(), "console "+event, "", "user", a.Name)
 	message := web.Sentence(event) + " Sign in as " + a.Name + " at " + p.url.String() + " from now on."
-	return withCookies(web.Redirect(p.next(r), message), p.replaceSession(r, a.grant(via))), nil
+	return withCookies(web.Redirect(p.next(r), message), p.replaceSession(r, a.grant(via)), p.rememberBrowser(a)), nil
 }
 
 // editPeople lists the accounts, and adds, resets or removes one.
