@@ -7,7 +7,7 @@ import (
 )
 
 func TestMemoryIsBounded(t *testing.T) {
-	const limit = 160 << 20 // maxCost allows 80 MB, and the call that exceeds it still ends
+	const limit = 160 << 20                                  // maxCost allows 80 MB, and the call that exceeds it still ends
 	nested := `[it]` + strings.Repeat(`.map(l, [l, l])`, 13) // it is in this list 8,192 times
 	for _, source := range []string{
 		`it.replace("a", it).size()`,
