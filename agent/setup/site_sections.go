@@ -108,7 +108,7 @@ func (s *Settings) webhookSections(file *settingsFile) []*section {
 	all := []*section{listener}
 	for _, entry := range file.doc.Node("/connections").Entries() {
 		root := "connections/" + entry.Key + "/webhook"
-		if file.get("webhooks/listen") == "" || file.get(root+"/relay") == "true" || !s.hasWebhooks(entry.Key) {
+		if file.effective("webhooks/listen") == "" || file.get(root+"/relay") == "true" || !s.hasWebhooks(entry.Key) {
 			continue
 		}
 		listener.roots = append(listener.roots, root)
@@ -116,7 +116,7 @@ func (s *Settings) webhookSections(file *settingsFile) []*section {
 		if secret := file.get(root + "/secret_file"); secret != "" && !ownSecretFile.MatchString(secret) {
 			listener.locked = "the webhook secret of " + entry.Key + " was not entered here, and could reach a new address. Replace that secret first"
 		}
-		address := strings.TrimSuffix(file.get("webhooks/public_url"), "/") + "/webhooks/" + entry.Key
+		address := strings.TrimSuffix(file.effective("webhooks/public_url"), "/") + "/webhooks/" + entry.Key
 		all = append(all, &section{
 			name: "webhooks-" + entry.Key, title: "Webhooks of " + entry.Key, help: "The system sends them to " + address + ".",
 			settings: []*adminv1.ConnectorSetting{
@@ -245,6 +245,11 @@ func readSettingsFile(path string, check func([]byte) error) (*settingsFile, err
 func (f *settingsFile) get(key string) string {
 	text, _ := lookupPath(f.doc, "/"+key)
 	return text
+}
+
+// effective is like get, but prefers the key's environment variable. Use it only for keys whose values are public.
+func (f *settingsFile) effective(key string) string {
+	return cmp.Or(os.Getenv(configfile.EnvName("/"+key)), f.get(key))
 }
 
 // replace commits the next text of the file, and restores the old one if that cannot take effect.

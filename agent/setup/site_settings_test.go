@@ -84,6 +84,21 @@ func TestSettingsAreTurnedOnAndOff(t *testing.T) {
 	}
 }
 
+// The Helm chart sets the listener in this way.
+func TestWebhooksOfASystemUseAListenerFromTheEnvironment(t *testing.T) {
+	f := newSettingsFixture(t)
+	must(0, f.writeSecret("secrets/jira", "token", nil))
+	text := strings.Replace(string(must(os.ReadFile(f.config.File))), "connections: {}",
+		`connections: {jira: {connector: jira, url: "https://jira.example", auth: {username: a, secret_file: secrets/jira}}}`, 1)
+	must(0, os.WriteFile(f.config.File, []byte(text), 0o600))
+	t.Setenv("ENTENTE_WEBHOOKS_LISTEN", ":8080")
+	t.Setenv("ENTENTE_WEBHOOKS_PUBLIC_URL", "https://hooks.example")
+	f.wantUpdate("generated_secret", settingsRequest("webhooks-jira", "connections/jira/webhook/", "register", "true"))
+	if shown := f.shown().String(); !strings.Contains(shown, "https://hooks.example/webhooks/jira") {
+		t.Errorf("the webhook's address is not shown: %s", shown)
+	}
+}
+
 func TestRefusedSettingsChangeNothing(t *testing.T) {
 	f := newSettingsFixture(t)
 	req := settingsRequest("name", "metadata/", "display_name", `Acme", site: "other`)
