@@ -203,4 +203,34 @@ func TestUpLeavesOtherDirectoriesAlone(t *testing.T) {
 		only(t, dir, "*")
 	}
 	wantRefusal(t, binary, t.TempDir(), "--site", "--site", "Acme Inc.")
+
+	dir := t.TempDir()
+	rig.WriteFile(t, filepath.Join(dir, "backups", "settings.zip.age"), "the only copy")
+	wantRefusal(t, binary, dir, "has the backups of an earlier setup")
+	only(t, dir, "*")
+}
+
+func TestUpJoinsAHubWithAToken(t *testing.T) {
+	t.Parallel()
+	binary, dir, file := rig.Binary(t), rig.Dir(t), filepath.Join(t.TempDir(), "token")
+	wantRefusal(t, binary, dir, "--token-file: cannot open", "--token-file", file)
+	rig.WriteFile(t, file, rig.StartHub(t, binary).Token("acme"))
+	wantRefusal(t, binary, dir, "the token is for a site named acme", "--token-file", file, "--site", "initech")
+	must(t, start(t, binary, dir, "--token-file", file).Stop(time.Minute))
+	if _, err := os.Stat(filepath.Join(dir, "hub")); err == nil {
+		t.Error("the directory has a hub")
+	}
+	must(t, os.Remove(file))
+	wantText(t, start(t, binary, dir, "--token-file", file).Entente("config", "show"), "acme")
+}
+
+// Both the agent and the hub have the keys that these variables set.
+func TestVariablesSetThePortsOfTheAgentOnly(t *testing.T) {
+	metrics, console := rig.FreeAddress(t), rig.FreeAddress(t)
+	t.Setenv("ENTENTE_METRICS", metrics)
+	t.Setenv("ENTENTE_CONSOLE_LISTEN", console)
+	wantText(t, start(t, rig.Binary(t), rig.Dir(t)).output, "http://"+console+"/login")
+	text, err := rig.Get("http://" + metrics + "/metrics")
+	must(t, err)
+	wantText(t, text, `entente_build_info{role="agent"`)
 }

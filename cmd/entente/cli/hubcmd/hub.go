@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +24,7 @@ import (
 	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/proto/adminrpc"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -85,6 +87,9 @@ func OpenNode(ctx context.Context, file string, ownSite crdt.Site, log *slog.Log
 	if err != nil {
 		return nil, err
 	}
+	if ownSite != "" {
+		leavePortsToAgent(loaded)
+	}
 	if err := daemon.ListenHub(loaded); err != nil {
 		return nil, render.EnvironmentError(err)
 	}
@@ -105,6 +110,18 @@ func OpenNode(ctx context.Context, file string, ownSite crdt.Site, log *slog.Log
 	}
 	log.Info("hub node started", "agents", loaded.Config.AgentListener.Addr().String(), "nodes", loaded.Nodes, "admin", loaded.Config.AdminSocket)
 	return n, nil
+}
+
+// leavePortsToAgent turns off the metrics and the console of a hub in an agent's process if environment variables set
+// them. The agent reads the same variables, so both would listen on one port.
+func leavePortsToAgent(h *config.Hub) {
+	isSet := func(at string) bool { return os.Getenv(configfile.EnvName(at)) != "" }
+	if isSet("/metrics") {
+		h.Metrics = ""
+	}
+	if isSet("/console/listen") || isSet("/console/oidc/issuer") {
+		h.Console = configfile.Console{}
+	}
 }
 
 // Run serves the node's metrics and console until ctx ends, and then closes the node.

@@ -92,23 +92,29 @@ func (u *up) prepare(c *cobra.Command) (*enrollment, error) {
 	if err := u.checkNewSite(c); err != nil {
 		return nil, err
 	}
+	if u.restoreFrom == "" && u.has(backupsDir+"/"+settingsFile) {
+		return nil, render.Usagef("%s has the backups of an earlier setup, which a new one would overwrite; restore them with --restore, or move them away",
+			u.path(backupsDir))
+	}
 	if err := atomicfile.WriteFile(u.path(unfinishedFile), nil); err != nil {
 		return nil, err
 	}
 	switch {
 	case u.restoreFrom != "":
 		return u.restore(c)
+	case u.tokenFile != "":
+		return nil, u.joinWithTokenFile(c)
 	case u.code.Token != nil:
-		return nil, u.joinPartner(c.Context(), *u.code.Token)
+		return nil, daemon.ExplainJoin(u.joinOtherHub(c.Context(), *u.code.Token), *u.code.Token)
 	}
 	return u.create()
 }
 
-// discardSetup removes the files of an unfinished setup. For another attempt with a code, it keeps the key that was made
-// for it, because the partner's hub may have accepted that key without the answer having arrived.
+// discardSetup removes the files of an unfinished setup. For another attempt with a code or a token, it keeps the key
+// that was made for it, because the hub may have accepted that key without the answer having arrived.
 func (u *up) discardSetup() error {
 	names := []string{cmdutil.AgentFile, recipientFile, hubDir}
-	if u.code.Token == nil || credentials.Exist(u.path(dataDir)) {
+	if u.code.Token == nil && u.tokenFile == "" || credentials.Exist(u.path(dataDir)) {
 		names = append(names, dataDir)
 	}
 	for _, name := range names {
@@ -219,13 +225,29 @@ func (u *up) createAgent(id identity.Agent, addresses []string) (*enrollment, er
 	return &enrollment{backupKey: key}, atomicfile.WriteFile(u.path(cmdutil.AgentFile), text)
 }
 
-// joinPartner sets up an agent at the hub of a partner's code.
-func (u *up) joinPartner(ctx context.Context, token agenttoken.Token) error {
+// joinWithTokenFile sets up an agent at the hub of --token-file.
+func (u *up) joinWithTokenFile(c *cobra.Command) error {
+	text, err := cmdutil.ReadSecret(c, u.tokenFile)
+	if err != nil {
+		return render.Usagef("--token-file: %w", err)
+	}
+	token, err := agenttoken.Parse(text)
+	if err != nil {
+		return render.Usagef("--token-file: %w", err)
+	}
+	if c.Flag("site").Changed && u.site != string(token.Agent.Site) {
+		return render.Usagef("--site: the token is for a site named %s; use that name, or ask the hub's operator for a token for %s", token.Agent.Site, u.site)
+	}
+	return u.joinOtherHub(c.Context(), token)
+}
+
+// joinOtherHub sets up an agent at the hub of a token, without a hub of its own.
+func (u *up) joinOtherHub(ctx context.Context, token agenttoken.Token) error {
 	e, err := u.createAgent(token.Agent, token.Addresses)
 	if err != nil {
 		return err
 	}
-	return daemon.ExplainJoin(u.join(ctx, token, e), token)
+	return u.join(ctx, token, e)
 }
 
 // joinOwnHub lets the agent join the running hub.

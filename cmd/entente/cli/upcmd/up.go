@@ -2,7 +2,7 @@
 //
 // The directory is that of an ordinary agent. It also has an ordinary hub in the subdirectory hub, and their backups.
 // This package only creates those files and starts both programs, so all other commands work on them. A directory that
-// was set up with a partner's code has no hub.
+// was set up with a partner's code or a hub's token has no hub.
 //
 // Within cmd/entente, it may import agentcmd, cmdutil, console/access, daemon, display, hubcmd and render.
 package upcmd
@@ -64,6 +64,8 @@ type up struct {
 	// codeText is a partner's invitation code, or empty.
 	codeText string
 	code     pacts.Code
+	// tokenFile has a token from a hub's operator. It is read only for a new setup.
+	tokenFile string
 
 	out    io.Writer
 	log    *slog.Logger
@@ -103,6 +105,7 @@ this one is lost, pass the copy and the recovery file to --restore and --recover
 	flags.StringVar(&u.dir, "dir", ".", "directory for the configuration, the data and the backups")
 	flags.StringVar(&u.site, "site", defaultSite, "at the first run, your company's short name, which partners and the bylines of comments show")
 	flags.IntVar(&u.hubPort, "hub-port", 0, "the port of the hub, which is remembered (default: 7443, or another that is free at the first run)")
+	flags.StringVar(&u.tokenFile, "token-file", "", "at the first run, join an existing hub with the token in this file, instead of running a hub")
 	flags.BoolVar(&u.container, "container", false, "at the first run, put the console on port 7490 of all interfaces; publish that only as 127.0.0.1:7490")
 	flags.BoolVar(&u.paused, "paused", false, "start with all systems paused, also those that you add, until entente agent resume --all")
 	flags.BoolVar(&u.install, "install-service", false, "run as a service of systemd or Windows, now and after each restart of the machine")
@@ -124,6 +127,9 @@ func (u *up) readCode(c *cobra.Command, args []string) (err error) {
 	}
 	if u.restoreFrom != "" {
 		return render.Usagef("--restore takes no invitation code; restore first, and then paste the code into the console")
+	}
+	if u.tokenFile != "" {
+		return render.Usagef("--token-file takes no invitation code; start with the token, and then paste the code into the console")
 	}
 	if u.codeText = strings.Join(args, ""); u.codeText == "-" {
 		if u.codeText, err = cmdutil.ReadSecret(c, "-"); err != nil {
