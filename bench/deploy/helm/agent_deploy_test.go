@@ -46,7 +46,27 @@ func TestAgentChartInstalls(t *testing.T) {
 	k.Kubectl("get", "-n", ns, "ingress/agent-webhooks", "servicemonitor/agent", "prometheusrule/agent", "configmap/agent-dashboard")
 	k.CheckPods(ns, renderWholeAgent(t, "--namespace", ns))
 	k.Helm("rollback", "agent", "1", "--namespace", ns)
+
+	// An upgrade cannot exchange the files of the values for those of the console, or the reverse.
+	refuse := func(flags ...string) {
+		out, _ := k.TryHelm(slices.Concat([]string{"upgrade"}, release, flags)...)
+		wantText(t, out, "would start another agent without your syncs")
+	}
+	refuse("--set", "site=acme")
 	k.Helm("uninstall", "agent", "--namespace", ns)
+	wantText(t, k.Helm(slices.Concat([]string{"install"}, release, []string{"--set", "site=acme"})...),
+		"kubectl -n acme exec agent-0 -- entente agent console", "kubectl -n acme port-forward agent-0 7490")
+	refuse(agentValues(t)...)
+	for _, values := range []string{
+		"site=acme",
+		"site=acme,hubToken.existingSecret=token",
+		"site=acme,partners.service.enabled=true,backups.existingClaim=backups,backups.restoreWithSecret=recovery,trustedCAs.existingConfigMap=ca," +
+			"webhooks.enabled=true,webhooks.publicURL=https://hooks.example,console.ingress.enabled=true," + consoleValues,
+	} {
+		k.Helm(slices.Concat([]string{"upgrade"}, release, []string{"--set", values})...)
+		k.CheckPods(ns, deploytest.RenderChart(t, agentChart, "agent", "--namespace", ns, "--set", values))
+	}
+	k.Kubectl("get", "-n", ns, "service/agent-partners", "ingress/agent-console")
 }
 
 // prepareAgentSection provides what the agent's section of the page gets from a hub, Jira and a pod.
@@ -54,12 +74,13 @@ func prepareAgentSection(t *testing.T, p *page.Page) {
 	p.Set("TOKEN", rig.StartHub(t, rig.Binary(t)).Token("acme"))
 	acme := p.Terminal("acme")
 	acme.Write("jira-token", "secret")
+	acme.Write("entente-recovery.txt", "keys")
 	acme.Write("jira.yaml", rig.PairBinding)
 	agentMust(t, os.Symlink(rig.Root(t, "deploy"), filepath.Join(acme.Dir, "deploy")))
 }
 
-// TestAgentChartSyncs follows the agent's section of docs/operate/kubernetes.md and then replaces the
-// pod. The pod is a local process with the rendered command, environment, user and volumes.
+// TestAgentChartSyncs provides the agent's files as values, as in docs/operate/kubernetes.md, and then replaces
+// the pod. The pod is a local process with the rendered command, environment, user and volumes.
 func TestAgentChartSyncs(t *testing.T) {
 	binary := rig.Binary(t)
 	hub := rig.StartHub(t, binary)
@@ -81,6 +102,7 @@ func TestAgentChartSyncs(t *testing.T) {
 		"--set", "config.connections.tracker.options.deployment=datacenter")
 	objects := deploytest.RenderChart(t, agentChart, "agent", values...)
 	pod := startAgentPod(t, binary, objects, secrets)
+	wantText(t, pod.signIn().get("/setup"), "cannot write its configuration")
 	pod.await(pod.container.ReadinessProbe.HTTPGet.Path) // so that helm install --wait works before pairing
 
 	if out, err := pod.try("pact", "invite", "globex", "--from", "tracker:OPS"); err == nil || !strings.Contains(out, "--pact ticket -f -") {
@@ -137,21 +159,25 @@ func TestAgentChartSyncs(t *testing.T) {
 
 // agentPod does for the chart's pod what a kubelet would, on this machine's network.
 type agentPod struct {
-	t            *testing.T
-	dir, metrics string
-	jail         deploytest.Jail
-	process      *rig.Process
-	container    struct {
-		Args         []string
-		Env          []struct{ Name, Value string }
-		VolumeMounts []struct {
-			Name      string
-			MountPath string `yaml:"mountPath"`
-			ReadOnly  bool   `yaml:"readOnly"`
-		} `yaml:"volumeMounts"`
-		StartupProbe   agentProbe `yaml:"startupProbe"`
-		ReadinessProbe agentProbe `yaml:"readinessProbe"`
-	}
+	t           *testing.T
+	dir, binary string
+	// These replace the chart's ports, because the pods share a network.
+	metrics, console, hubPort string
+	jail                      deploytest.Jail
+	process                   *rig.Process
+	container                 agentContainer
+}
+
+type agentContainer struct {
+	Args         []string
+	Env          []struct{ Name, Value string }
+	VolumeMounts []struct {
+		Name      string
+		MountPath string `yaml:"mountPath"`
+		ReadOnly  bool   `yaml:"readOnly"`
+	} `yaml:"volumeMounts"`
+	StartupProbe   agentProbe `yaml:"startupProbe"`
+	ReadinessProbe agentProbe `yaml:"readinessProbe"`
 }
 
 type agentProbe struct {
@@ -161,26 +187,42 @@ type agentProbe struct {
 const imageEntrypoint = "/usr/bin/entente"
 
 func startAgentPod(t *testing.T, binary string, objects deploytest.Objects, secrets map[string]map[string]string) *agentPod {
-	p := &agentPod{t: t, dir: rig.Dir(t), metrics: rig.FreeAddress(t)}
-	set := objects.Find(t, "StatefulSet", "")
+	p := &agentPod{t: t, dir: rig.Dir(t), binary: binary, metrics: rig.FreeAddress(t), console: rig.FreeAddress(t), hubPort: rig.FreePort(t)}
+	p.configure(objects, secrets)
+	p.start()
+	return p
+}
+
+// configure prepares the next start. Volumes that exist keep their data.
+func (p *agentPod) configure(objects deploytest.Objects, secrets map[string]map[string]string) {
+	t, set := p.t, objects.Find(p.t, "StatefulSet", "")
+	p.container = agentContainer{}
 	set.Decode(t, &p.container, "spec", "template", "spec", "containers", 0)
 	set.Decode(t, &p.jail.UID, "spec", "template", "spec", "securityContext", "runAsUser")
 	set.Decode(t, &p.jail.GID, "spec", "template", "spec", "securityContext", "fsGroup")
-	p.jail.Env = []string{"ENTENTE_METRICS=" + p.metrics} // the only change, because the pods share a network
-	for _, v := range p.container.Env {
-		p.jail.Env = append(p.jail.Env, v.Name+"="+v.Value)
+	ports := strings.NewReplacer("=:9444", "="+p.metrics, "=127.0.0.1:7490", "="+p.console, "--hub-port=7443", "--hub-port="+p.hubPort)
+	for i, arg := range p.container.Args {
+		p.container.Args[i] = ports.Replace(arg)
 	}
-	p.jail.Mounts = []deploytest.Mount{{Source: binary, Target: imageEntrypoint, ReadOnly: true}}
+	p.jail.Env = nil
+	if p.container.Args[0] == "agent" { // its port is in the ConfigMap
+		p.jail.Env = []string{"ENTENTE_METRICS=" + p.metrics}
+	}
+	for _, v := range p.container.Env {
+		p.jail.Env = append(p.jail.Env, ports.Replace(v.Name+"="+v.Value))
+	}
+	p.jail.Mounts = []deploytest.Mount{{Source: p.binary, Target: imageEntrypoint, ReadOnly: true}}
 	for _, m := range p.container.VolumeMounts {
 		source := filepath.Join(p.dir, m.Name)
-		agentMust(t, os.Mkdir(source, 0o755))
+		agentMust(t, os.MkdirAll(source, 0o755))
+		if inner, ok := strings.CutPrefix(m.MountPath, "/var/lib/entente/"); ok { // a container runtime creates mount points
+			agentMust(t, os.MkdirAll(filepath.Join(p.dir, "data", inner), 0o755))
+		}
 		agentMust(t, os.Chown(source, 0, p.jail.GID))
 		agentMust(t, os.Chmod(source, 0o775|os.ModeSetgid))
 		p.jail.Mounts = append(p.jail.Mounts, deploytest.Mount{Source: source, Target: m.MountPath, ReadOnly: m.ReadOnly})
 	}
 	p.updateVolumes(objects, secrets)
-	p.start()
-	return p
 }
 
 func (p *agentPod) start() {
@@ -198,10 +240,12 @@ func (p *agentPod) awaitStatus(want string) {
 	})
 }
 
-// updateVolumes writes the volumes of ConfigMaps and Secrets, by name and key.
+// updateVolumes writes the volumes of ConfigMaps and Secrets, by name and key. secrets also has the ConfigMaps that
+// are not part of the chart.
 func (p *agentPod) updateVolumes(objects deploytest.Objects, secrets map[string]map[string]string) {
 	var volumes []struct {
 		Name      string
+		Claim     *struct{}              `yaml:"persistentVolumeClaim"`
 		ConfigMap *struct{ Name string } `yaml:"configMap"`
 		Secret    *struct {
 			Name string      `yaml:"secretName"`
@@ -219,6 +263,9 @@ func (p *agentPod) updateVolumes(objects deploytest.Objects, secrets map[string]
 	}
 	objects.Find(p.t, "StatefulSet", "").Decode(p.t, &volumes, "spec", "template", "spec", "volumes")
 	for _, v := range volumes {
+		if v.Claim != nil {
+			continue
+		}
 		files, mode := map[string]string{}, v.Projected.Mode
 		for _, source := range v.Projected.Sources {
 			for _, item := range source.Secret.Items {
@@ -230,7 +277,9 @@ func (p *agentPod) updateVolumes(objects deploytest.Objects, secrets map[string]
 		}
 		if v.ConfigMap != nil {
 			mode = 0o644
-			if m := objects.Find(p.t, "ConfigMap", v.ConfigMap.Name); m.Get("data") != nil {
+			if given, ok := secrets[v.ConfigMap.Name]; ok {
+				files = given
+			} else if m := objects.Find(p.t, "ConfigMap", v.ConfigMap.Name); m.Get("data") != nil {
 				m.Decode(p.t, &files, "data")
 			}
 		}

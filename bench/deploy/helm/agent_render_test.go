@@ -39,6 +39,7 @@ func renderWholeAgent(t *testing.T, flags ...string) deploytest.Objects {
 func TestAgentChartLint(t *testing.T) {
 	t.Parallel()
 	rig.Run(t, "", rig.Tool(t, "helm"), append([]string{"lint", "--strict", deploytest.Chart(t, agentChart)}, agentValues(t)...)...)
+	rig.Run(t, "", rig.Tool(t, "helm"), "lint", "--strict", deploytest.Chart(t, agentChart), "--set", "site=acme")
 }
 
 func TestAgentChartConfig(t *testing.T) {
@@ -110,12 +111,12 @@ func TestAgentChartConsole(t *testing.T) {
 	}
 }
 
-// A user who starts without values is led from one required setting to the next.
+// A user who provides files is led from one required setting to the next.
 func TestAgentChartRequiredValues(t *testing.T) {
 	t.Parallel()
 	var flags []string
 	for _, step := range []struct{ want, set string }{
-		{"site is not set; use", "site=acme"},
+		{"site is not set; use", "site=acme,bindings.people=kind: People"},
 		{"credentials.existingSecret is not set; run", "credentials.existingSecret=keys"},
 		{"config.hub.addresses is empty; copy", "config.hub.addresses={hub:7443}"},
 		{"config.connections is empty; add", "config.connections.a.connector=jira,config.connections.a.url=https://a"},
@@ -128,6 +129,63 @@ func TestAgentChartRequiredValues(t *testing.T) {
 	deploytest.RenderChart(t, agentChart, "agent", flags...)
 }
 
+// For an agent that is set up in the console, the keys of config become environment variables. The agent must understand each.
+func TestAgentChartOverrides(t *testing.T) {
+	values := filepath.Join(t.TempDir(), "values.yaml")
+	rig.WriteFile(t, values, `
+site: acme
+webhooks: {enabled: true, publicURL: "https://hooks.example"}
+config:
+  spool_bytes: 2147483648
+  notifications: {allow_private: true, slack: {url_file: {secretName: slack, key: url}}}
+  console: {oidc: {issuer: "https://id.example", client_id: "007", admins: [ana@acme.example, "group:it"]}}
+`)
+	var container struct {
+		Env []struct{ Name, Value string }
+	}
+	deploytest.RenderChart(t, agentChart, "agent", "-f", values).Find(t, "StatefulSet", "").Decode(t, &container, "spec", "template", "spec", "containers", 0)
+	path := filepath.Join(t.TempDir(), "agent.yaml")
+	rig.WriteFile(t, path, "apiVersion: entente/v1\nkind: Agent\nmetadata: {site: acme, name: main}\ndir: data\nhub: {addresses: [\"127.0.0.1:7443\"]}\n")
+	for _, v := range container.Env {
+		t.Setenv(v.Name, v.Value)
+	}
+	settings, err := cmdutil.Settings(path, nil)
+	agentMust(t, err)
+	for key, want := range map[string]string{
+		"metrics":                      ":9444",
+		"console.listen":               "127.0.0.1:7490",
+		"console.oidc.client_id":       "007",
+		"console.oidc.admins":          "[ana@acme.example group:it]",
+		"spool_bytes":                  "2147483648",
+		"notifications.allow_private":  "true",
+		"notifications.slack.url_file": "/etc/entente/files/secret/slack/url",
+		"webhooks.listen":              ":8080",
+		"webhooks.public_url":          "https://hooks.example",
+	} {
+		if !slices.ContainsFunc(settings, func(s configfile.Setting) bool { return s.Key == key && fmt.Sprint(s.Value) == want }) {
+			t.Errorf("%s is not %s in %v", key, want, settings)
+		}
+	}
+}
+
+func TestAgentChartBadValuesForTheConsole(t *testing.T) {
+	for set, want := range map[string]string{
+		"config.connections.a.connector=jira,config.connections.a.url=https://a": "to use the console instead, remove config.connections",
+		"config.hub.addresses={hub:7443}":                                        "set hubToken.existingSecret",
+		"partners.service.enabled=true,hubToken.existingSecret=a":                "partners.service.enabled has no hub",
+		"backups.restoreWithSecret=a":                                            "has nothing to restore",
+		"webhooks.enabled=true":                                                  "webhooks.publicURL is not set",
+		`config.console.oidc.issuer=https://a,config.console.oidc.client_id=a,config.console.oidc.admins={group:a\,b}`: "has a comma",
+	} {
+		t.Run(set, func(t *testing.T) {
+			t.Parallel()
+			if _, err := deploytest.TryRenderChart(t, agentChart, "agent", "--set", "site=acme,"+set); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want an error with %q", err, want)
+			}
+		})
+	}
+}
+
 func TestAgentChartBadValues(t *testing.T) {
 	const tracker = "config.connections.tracker."
 	for set, want := range map[string][]string{
@@ -135,6 +193,7 @@ func TestAgentChartBadValues(t *testing.T) {
 		"failover.timeout=30s":                {"failover was removed", "let Kubernetes restart the agent"},
 		"antiAffinity=preferred":              {"antiAffinity was removed", "with affinity"},
 		"config.failover.enabled=true":        {"/config", "'failover' not allowed"},
+		"backups.existingClaim=backups":       {"backups is for an agent that is set up in the console"},
 		"replica=2":                           {"'replica' not allowed"},
 		"config.dir=/data":                    {"/config", "'dir' not allowed"},
 		"config.hubs.east.addresses={e:7443}": {"credentials.hubs.east is not set", "agent join TOKEN --name east"},

@@ -1,25 +1,68 @@
 # The settings of the chart entente-agent. See docs/operate/kubernetes.md.
 #
+# Only site is required. You then connect systems and set up syncs in the console, which keeps them on
+# the pod's volume. To provide the agent's files as values instead, set credentials, config and bindings.
+#
 # No value is a secret. Where the agent expects a file, write a reference to an object in the
 # release's namespace, which the chart mounts:
 #
 #   {secretName: NAME, key: KEY}
 #   {configMapName: NAME, key: KEY}    only for certificates
 
-# The site and the agent's name, as in the hub's token. The site is required.
+# Your company's short name, such as acme. Partners see it, and it cannot be changed later. If you join
+# an existing hub, it is the site in that hub's token.
 site: ""
+
+# For an agent that is set up in the console: hubToken, backups and partners.
+
+hubToken:
+  # A Secret with a token of an existing hub, under the key "token". Only the first start reads it.
+  # By default, the pod runs a hub of its own.
+  existingSecret: ""
+
+backups:
+  # A PersistentVolumeClaim for the encrypted backups. By default, they are on the agent's own volume.
+  existingClaim: ""
+  # Restores that claim's backups to an empty volume. It names a Secret with the recovery file, under the
+  # key "recovery". Remove it right after the restore.
+  restoreWithSecret: ""
+
+# A Service through which the partners that you invite reach the pod's own hub. Enter its address under
+# "Public address" in the console's settings. It must pass on TCP, and must not terminate TLS.
+partners:
+  service:
+    enabled: false
+    type: LoadBalancer
+    port: 7443
+    annotations: {}
+
+# For an agent whose files come from these values: agentName, credentials and bindings.
+
+# The agent's name, as in the hub's token.
 agentName: main
 
 credentials:
-  # The Secret with the files that "entente agent init" wrote to data/credentials. Required.
+  # The Secret with the files that "entente agent init" wrote to data/credentials. With it, the console
+  # cannot change systems or syncs. An upgrade cannot add or remove it.
   existingSecret: ""
   # For each hub in config.hubs, the Secret with the files that "entente agent join" wrote to
   # data/hubs/NAME/credentials, as in {east: acme-east}. A change restarts the pod.
   hubs: {}
 
-# The keys of agent.yaml; see docs/reference/configuration.md. hub.addresses and one connection are
-# required. The chart sets metadata, dir, credentials, admin, metrics, bindings and webhooks.
-# A change needs no restart, unless it changes console, or adds or removes a reference.
+# The text of each binding, by name: --set-file bindings.jira=acme-jira.yaml. People tables and pact
+# files go here too. Each becomes /etc/entente/bindings/NAME.yaml. A change needs no restart.
+bindings: {}
+
+# For both kinds of agents: all other values.
+
+# The keys of agent.yaml; see docs/reference/configuration.md. The chart sets metadata, dir, credentials,
+# admin, metrics, bindings and webhooks.
+#
+# With credentials.existingSecret, hub.addresses and one connection are required. A change needs no
+# restart, unless it changes console, or adds or removes a reference.
+#
+# Without it, these keys override the console's settings, and a change restarts the pod. connections,
+# systems and hubs are not allowed, and console.listen is 127.0.0.1:7490 by default.
 config: {}
 #  console: {listen: "127.0.0.1:7490"}    # for kubectl port-forward; see docs/manual/01-start.md
 #  hub:
@@ -35,9 +78,10 @@ config: {}
 #      ca: {configMapName: acme-ca, key: ca.crt}
 #      allow_private: true
 
-# The text of each binding, by name: --set-file bindings.jira=acme-jira.yaml. People tables and pact
-# files go here too. Each becomes /etc/entente/bindings/NAME.yaml. A change needs no restart.
-bindings: {}
+trustedCAs:
+  # A ConfigMap with the PEM certificates of private CAs. The agent trusts them for all systems, besides
+  # the public CAs. After a change of its content, restart the pod.
+  existingConfigMap: ""
 
 # 1, or 0 to stop the agent. Kubernetes restarts an agent that fails, and a restart loses nothing.
 replicas: 1
@@ -123,6 +167,7 @@ networkPolicy:
   metricsFrom: [{namespaceSelector: {}}]
   webhooksFrom: []
   consoleFrom: []
+  partnersFrom: []
   # Egress rules for the hub, the systems and the proxy. DNS is added. An empty list allows all.
   egress: []
 

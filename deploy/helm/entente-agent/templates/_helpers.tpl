@@ -54,3 +54,35 @@ bindings: [/etc/entente/bindings]
 {{- define "entente-agent.consolePort" -}}
 {{- dig "console" "listen" "" .Values.config | splitList ":" | last -}}
 {{- end -}}
+
+{{/*
+"values" if the chart's values provide the agent's files, which are then read-only. Otherwise "volume":
+the pod runs "entente up", and the console writes the files to the pod's volume.
+*/}}
+{{- define "entente-agent.filesFrom" -}}
+{{- ternary "volume" "values" (empty .Values.credentials.existingSecret) -}}
+{{- end -}}
+
+{{/*
+Writes a container's environment variable for each key in the mapping .node. Such a variable overrides
+the key in agent.yaml. .prefix is the start of the names.
+*/}}
+{{- define "entente-agent.overrides" -}}
+{{- range $key, $value := .node -}}
+  {{- $name := printf "%s_%s" $.prefix (upper $key) -}}
+  {{- if kindIs "map" $value -}}
+    {{- include "entente-agent.overrides" (dict "node" $value "prefix" $name) -}}
+  {{- else -}}
+    {{- if kindIs "slice" $value -}}
+      {{- if contains "," (join "" $value) -}}
+        {{- fail (printf "an item of the list %q in config has a comma, which the variable %s cannot hold; remove the section, and enter it in the console's settings" $key $name) -}}
+      {{- end -}}
+      {{- $value = join "," $value -}}
+    {{- else if not (kindIs "string" $value) -}}
+      {{- $value = toJson $value -}}
+    {{- end -}}
+    {{- /* Kubernetes would expand $(NAME). */ -}}
+    {{- printf "- {name: %s, value: %s}\n" $name ($value | replace "$" "$$" | toJson) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}

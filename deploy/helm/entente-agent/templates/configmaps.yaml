@@ -1,3 +1,4 @@
+{{- if eq (include "entente-agent.filesFrom" .) "values" -}}
 {{- $config := deepCopy .Values.config -}}
 {{- include "entente-agent.resolve" (dict "node" $config "files" dict) -}}
 {{- range $hub, $entry := $config.hubs -}}
@@ -32,4 +33,5 @@ data:
   {{- range $name, $text := . }}
   {{ $name }}.yaml: {{ toJson $text }}
   {{- end }}
+{{- end }}
 {{- end }}

@@ -27,6 +27,12 @@ spec:
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
     {{- end }}
+    {{- if $.Values.partners.service.enabled }}
+    - ports: [{port: partners, protocol: TCP}]
+      {{- with .partnersFrom }}
+      from: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- end }}
   egress:
     {{- with .egress }}
     - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]

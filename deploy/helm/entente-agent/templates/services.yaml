@@ -63,3 +63,24 @@ spec:
               service: {name: {{ $name }}-webhooks, port: {name: webhooks}}
 {{- end }}
 {{- end }}
+{{- with .Values.partners.service }}
+{{- if .enabled }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-partners
+  namespace: {{ $.Release.Namespace | quote }}
+  labels: {{- include "entente-agent.labels" $ | nindent 4 }}
+  {{- with .annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ .type }}
+  # A problem with one system must not keep partners from the hub.
+  publishNotReadyAddresses: true
+  selector: {{- include "entente-agent.selector" $ | nindent 4 }}
+  ports:
+    - {name: partners, port: {{ .port }}, targetPort: partners}
+{{- end }}
+{{- end }}
