@@ -18,6 +18,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -95,7 +96,7 @@ func Open(c Config) (*Agent, error) {
 	if err != nil {
 		return nil, datadir.AddAdvice(&c, err)
 	}
-	c.Hooks.Health = &health.Tracker{}
+	c.Hooks.Health, c.Hooks.Schemas = &health.Tracker{}, &sync.Map{}
 	c.Hooks.Metrics = metrics.NewMetrics(c.Process, c.Hooks.Health.Last)
 	a, err := build(c, db, nil)
 	if err != nil {

@@ -135,6 +135,7 @@ type Supervisor struct {
 	rejected atomic.Pointer[string]
 	resumed  atomic.Bool // whether an operator has resumed all systems, which ends PausedBy
 	health   health.Tracker
+	schemas  sync.Map // see spec.Hooks
 	metrics  *metrics.Metrics
 	// metricsErr is why metrics could not be registered.
 	metricsErr error
@@ -378,7 +379,7 @@ func (s *Supervisor) agentConfig() spec.Config {
 		c.PausedBy = ""
 	}
 	c.AdminSocket, c.Hooks.Reports, c.Hooks.IsOver, c.Hooks.AwaitKeys = "", s.reports, s.config.Pacts.IsOver, s.awaitKeys
-	c.Hooks.Health, c.Hooks.Metrics = &s.health, s.metrics
+	c.Hooks.Health, c.Hooks.Metrics, c.Hooks.Schemas = &s.health, s.metrics, &s.schemas
 	c.Hooks.Terms = s.config.Pacts.Terms
 	ended := s.config.Pacts.Ended()
 	c.Hooks.Ended = lists.Map(lists.SortedKeys(ended), func(name crdt.Pact) model.EndedPact { return model.EndedPact{Name: name, ID: ended[name]} })

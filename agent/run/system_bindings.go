@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/pactrows"
+	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -112,6 +113,9 @@ func (set *Systems) ConfiguredSystems() (all []editor.System) {
 	for _, c := range set.Configured {
 		s := editor.System{Header: c.BindingHeader(), Object: c.Object, Capabilities: c.Capabilities, Pact: set.config.Pact(c.BindingHeader().Pact()), BackfillBefore: c.BackfillBefore}
 		s.Connector, s.Options, s.AwaitStart = c.Connector, c.Options, c.AwaitStart
+		if known, ok := set.config.Hooks.Schemas.Load(c.Name); ok {
+			s.KnownSchema, _ = known.(*connectors.Schema)
+		}
 		if running := set.Running[c.Name]; running != nil {
 			s.Header = &running.Binding.Header
 		} else if !s.Header.HasPact(set.config.Pacts) && set.config.Hooks.Terms != nil {

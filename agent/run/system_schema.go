@@ -59,6 +59,7 @@ func (set *Systems) loadSchema(ctx context.Context, s *System) error {
 	if old := s.Schema.Load(); old != nil {
 		binding.KeepFormerNames(&schema, *old)
 	}
+	set.config.Hooks.Schemas.Store(s.Name, &schema)
 	if old := s.Schema.Swap(&schema); !reflect.DeepEqual(old, &schema) {
 		if err := reconfigureSystem(set, s); err != nil {
 			return err

@@ -21,6 +21,7 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -75,7 +76,7 @@ connections:
 	source, err := setup.OpenSource(t.Context(), opts)
 	must(t, err)
 	defer source.Close()
-	_, p, err := builtin.PactWith(builtin.Ticket, setup.ExtrasFor(builtin.Ticket, opts.Template), "support", "acme", "globex")
+	_, p, err := builtin.PactWith(builtin.Ticket, setup.ExtrasFor(builtin.Ticket, &adminv1.SetupSide{Template: opts.Template}), "support", "acme", "globex")
 	must(t, err)
 	return source.Generate(t.Context(), p, nil)
 }

@@ -61,6 +61,7 @@ type editedSync struct {
 	*fixture
 	api    *admin.API
 	object connectors.Object
+	known  *connectors.Schema
 	file   string
 }
 
@@ -81,7 +82,9 @@ func newEditedSync(t *testing.T) *editedSync {
 
 func (s *editedSync) ConfiguredSystems() (all []editor.System) {
 	for _, c := range s.loaded[len(s.loaded)-1] {
-		all = append(all, editor.System{Header: c.BindingHeader(), Object: s.object, Capabilities: s.object.Capabilities, Pact: s.created[c.BindingHeader().Pact()]})
+		all = append(all, editor.System{
+			Header: c.BindingHeader(), Object: s.object, Capabilities: s.object.Capabilities, Pact: s.created[c.BindingHeader().Pact()], KnownSchema: s.known,
+		})
 	}
 	return all
 }

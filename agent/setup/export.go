@@ -63,11 +63,11 @@ func (c *proposal) exportBinding(ctx context.Context, side *adminv1.SyncExport_S
 	if isDatabase(c.runtime().Specs[h.Connector()]) {
 		return nil
 	}
-	d, err := c.openDraft(ctx, h)
+	d, err := c.config.Agent.EditDraft(ctx, &adminv1.EditDraftRequest{System: h.System(), Source: new(string(source))})
 	if err != nil {
 		return err
 	}
-	if d.SchemaError != "" {
+	if d.SchemaError != "" && len(d.LocalFields) == 0 { // the last known labels will do
 		return adminrpc.Unavailablef(codeSystem, "cannot read the fields of %s: %s", h.System(), d.SchemaError).WithHint("try again when the system is reachable")
 	}
 	for _, f := range d.LocalFields {

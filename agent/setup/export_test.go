@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -47,5 +48,23 @@ func TestRenamedFieldsCannotMakeAnImportNameAFile(t *testing.T) {
 	c.sides = []*side{{file: &generated{schema: connectors.Schema{Fields: []connectors.FieldSchema{{Name: "people", Label: "People"}}}}}}
 	if got, err := c.importBinding(0, h, h); err == nil || !strings.Contains(err.Error(), "must be inline") {
 		t.Errorf("got %v and\n%s", err, got)
+	}
+}
+
+// failingSystem has stopped describing its fields.
+type failingSystem struct{ connectors.Object }
+
+func (failingSystem) Discover(context.Context) (connectors.Schema, error) {
+	return connectors.Schema{}, context.DeadlineExceeded
+}
+
+func TestExportUsesTheLastKnownFields(t *testing.T) {
+	s, req := newEditedSync(t), &adminv1.ExportSyncRequest{Pact: "ops"}
+	known := must(s.object.(connectors.Discoverer).Discover(t.Context()))
+	s.object = failingSystem{s.object}
+	wantCode(t, codeSystem)(s.ExportSync(t.Context(), req))
+	s.known = &known
+	if resp := must(s.ExportSync(t.Context(), req)); len(resp.Exported.Sides) != 1 {
+		t.Errorf("exported %v", resp)
 	}
 }

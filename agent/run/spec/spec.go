@@ -12,6 +12,7 @@ import (
 	"io"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -132,6 +133,9 @@ type Hooks struct {
 	Metrics *metrics.Metrics
 	// Health decides the problems of all agents of the process.
 	Health *health.Tracker
+	// Schemas has the last known *connectors.Schema of each system, by its name. It outlasts the agent, so that
+	// pages have the fields of a slow system after a reload.
+	Schemas *sync.Map
 	// Reports returns the supervisor's part of health.Facts.Reports. It may be nil.
 	Reports func() []*adminv1.Problem
 	// IsOver is run.PactSource.IsOver. It may be nil.

@@ -36,7 +36,7 @@ func (s *Service) GetValueChoices(ctx context.Context, req *adminv1.GetValueChoi
 	if err != nil {
 		return nil, err
 	}
-	d.useSchema(s.schema(ctx, d.system, cacheTime))
+	d.useSchema(s.recentSchema(ctx, d.system))
 	f, t, err := d.openTable(req.Field)
 	if err != nil {
 		return nil, adminrpc.Errorf(adminrpc.Invalid, codeEdit, "%v", err).WithHint("change the field on the page of the sync")

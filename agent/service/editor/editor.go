@@ -7,6 +7,7 @@ package editor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -32,10 +33,12 @@ const codeEdit = "binding.edit"
 const (
 	// cacheTime is how long a system's fields and records are reused, so that typing causes no calls.
 	cacheTime = 30 * time.Second
-	// schemaTimeout is how long an unreachable system may delay the editor.
-	schemaTimeout = 8 * time.Second
-	// briefWait is how long it may delay a page that can do without its fields.
+	// fullWait is how long a slow system may delay a request that needs its fields.
+	fullWait = 8 * time.Second
+	// briefWait is how long it may delay a request that can use the last known fields, or none.
 	briefWait = 2 * time.Second
+	// schemaTimeout limits the reading of the fields, which continues after the request.
+	schemaTimeout = time.Minute
 	// maxEdits limits the edits of one request. Each edit parses the draft again, so maxEditedBytes
 	// also limits the sum of the draft's sizes.
 	maxEdits       = 500
@@ -63,6 +66,8 @@ type System struct {
 	AwaitStart bool
 	Connector  connectors.Spec
 	Options    any
+	// KnownSchema has the fields that this process has last read for syncing, also before a reload. It may be nil.
+	KnownSchema *connectors.Schema
 }
 
 // Service implements adminv1.MappingServiceHandler.
@@ -73,6 +78,7 @@ type Service struct {
 
 	mu      sync.Mutex
 	schemas map[string]cachedSchema  // by system
+	loading map[string]chan struct{} // by system; closed when schemas has the result
 	records map[string]cachedRecords // by system
 }
 
@@ -85,7 +91,10 @@ type cachedSchema struct {
 
 // New returns the service.
 func New(env *service.Env, agent Agent, changes bindingfile.Log) *Service {
-	return &Service{env: env, agent: agent, changes: changes, schemas: map[string]cachedSchema{}, records: map[string]cachedRecords{}}
+	return &Service{
+		env: env, agent: agent, changes: changes,
+		schemas: map[string]cachedSchema{}, loading: map[string]chan struct{}{}, records: map[string]cachedRecords{},
+	}
 }
 
 // ListMappings returns a summary of each system's binding.
@@ -164,46 +173,81 @@ func (s *Service) openFile(name string) (*draft, error) {
 	return d, nil
 }
 
+// cachedSchema returns the last known fields of a system, without calling it.
 func (s *Service) cachedSchema(system System) cachedSchema {
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.schemas[system.Header.System()]
-}
-
-// schema returns the fields of a system. After an error it has the last known ones.
-func (s *Service) schema(ctx context.Context, system System, maxAge time.Duration) cachedSchema {
-	cached := s.cachedSchema(system)
-	discoverer, ok := system.Object.(connectors.Discoverer)
-	if !ok || s.env.Now().Sub(cached.at) < maxAge {
-		return cached
+	cached := s.schemas[system.Header.System()]
+	s.mu.Unlock()
+	if cached.schema == nil && system.KnownSchema != nil {
+		cached.schema, cached.ready = system.KnownSchema, readyBinding(system, s.env.Site, *system.KnownSchema)
 	}
-	// The editor cancels a request at the next keystroke, which is not a failure of the system.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), schemaTimeout)
-	defer cancel()
-	schema, err := discoverer.Discover(ctx)
-	if cached.err, cached.at = err, s.env.Now(); err == nil {
-		cached.schema, cached.ready = &schema, readyBinding(system, s.env.Site, schema)
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.schemas[system.Header.System()] = cached
 	return cached
 }
 
-// lastKnownSchema is like schema for a page that updates itself, and must neither use up the system's quota nor
+// recentSchema returns fields that are at most cacheTime old, or the last known ones if the system is slow or fails.
+func (s *Service) recentSchema(ctx context.Context, system System) cachedSchema {
+	switch cached := s.cachedSchema(system); {
+	case s.env.Now().Sub(cached.at) < cacheTime:
+		return cached
+	case cached.schema != nil:
+		return s.loadSchema(ctx, system, briefWait)
+	}
+	return s.loadSchema(ctx, system, fullWait)
+}
+
+// lastKnownSchema is like recentSchema for a page that updates itself, and must neither use up the system's quota nor
 // hang with it.
 func (s *Service) lastKnownSchema(ctx context.Context, system System) cachedSchema {
-	if cached := s.cachedSchema(system); cached.schema != nil {
+	if cached := s.cachedSchema(system); cached.schema != nil || s.env.Now().Sub(cached.at) < cacheTime {
 		return cached
 	}
-	loaded := make(chan cachedSchema, 1)
-	go func() { loaded <- s.schema(ctx, system, cacheTime) }()
-	select {
-	case cached := <-loaded:
-		return cached
-	case <-time.After(briefWait):
+	return s.loadSchema(ctx, system, briefWait)
+}
+
+var errSlow = errors.New("the system is slow, and has not sent them yet")
+
+// loadSchema reads the fields of a system. If that fails or takes longer than wait, it returns the last known ones.
+func (s *Service) loadSchema(ctx context.Context, system System, wait time.Duration) cachedSchema {
+	discoverer, ok := system.Object.(connectors.Discoverer)
+	if !ok {
 		return cachedSchema{}
 	}
+	select {
+	case <-s.startLoading(ctx, system, discoverer):
+	case <-time.After(wait):
+	}
+	cached := s.cachedSchema(system)
+	if cached.schema == nil && cached.err == nil {
+		cached.err = errSlow
+	}
+	return cached
+}
+
+// startLoading begins to read the fields of a system, unless that is under way. The channel is closed when the result is cached.
+func (s *Service) startLoading(ctx context.Context, system System, discoverer connectors.Discoverer) <-chan struct{} {
+	name := system.Header.System()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if done := s.loading[name]; done != nil {
+		return done
+	}
+	done, cached := make(chan struct{}), s.schemas[name]
+	s.loading[name] = done
+	go func() {
+		defer close(done)
+		// The editor cancels a request at the next keystroke, which is not a failure of the system.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), schemaTimeout)
+		defer cancel()
+		schema, err := discoverer.Discover(ctx)
+		if cached.err, cached.at = err, s.env.Now(); err == nil {
+			cached.schema, cached.ready = &schema, readyBinding(system, s.env.Site, schema)
+		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.schemas[name] = cached
+		delete(s.loading, name)
+	}()
+	return done
 }
 
 // EditDraft applies the edits that it can, and describes the result. It ignores the draft and the
@@ -226,9 +270,9 @@ func (s *Service) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest) 
 	case req.LastKnownFields:
 		d.useSchema(s.lastKnownSchema(ctx, d.system))
 	case req.CurrentFields:
-		d.useSchema(s.schema(ctx, d.system, 0))
+		d.useSchema(s.loadSchema(ctx, d.system, fullWait))
 	default:
-		d.useSchema(s.schema(ctx, d.system, cacheTime))
+		d.useSchema(s.recentSchema(ctx, d.system))
 	}
 	resp := &adminv1.EditDraftResponse{FileSource: d.Text, FileHash: d.file.Hash(), FileDiffers: d.fileDiffers(), PeopleFiles: d.file.People}
 	if resp.Mapping, err = s.summarize(d.system); err != nil {

@@ -202,7 +202,7 @@ func TestConditionsSurviveARoundTrip(t *testing.T) {
 			t.Fatalf("got %v %v, want %v", resp.Trigger, resp.Errors, want)
 		}
 		d, _ := f.openFile("desk")
-		d.useSchema(f.Service.schema(t.Context(), d.system, cacheTime))
+		d.useSchema(f.recentSchema(t.Context(), d.system))
 		d.Text = resp.Source
 		b, _ := f.check(d)
 		if _, problem := b.InScope(record); problem != nil {
