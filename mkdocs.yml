@@ -99,7 +99,7 @@ nav:
       - External program: connectors/external.md
       - Freshdesk: connectors/freshdesk.md
       - Freshservice: connectors/freshservice.md
-      - Gitea and Forgejo: connectors/gitea.md
+      - Gitea: connectors/gitea.md
       - GitHub: connectors/github.md
       - GitLab: connectors/gitlab.md
       - HubSpot: connectors/hubspot.md

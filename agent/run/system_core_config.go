@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
-	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/agent/driver/notes"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/keys/keyring"
@@ -217,14 +217,9 @@ func coreNeighbor(n binding.Neighbor, b *binding.Binding, p *pact.Pact) model.Ne
 	return out
 }
 
-// titleOf returns model.System.Title: the name of the product, or that of the connection if its connector serves any product.
+// titleOf returns model.System.Title.
 func titleOf(s *spec.System) string {
-	switch s.Connector.Name {
-	case "rest", "external", "webhook", "memory", "":
-		return wording.Title(s.BindingHeader().Connection())
-	}
-	title, _, _ := strings.Cut(s.Connector.Title, " and ") // "Gitea and Forgejo"
-	return title
+	return names.Product(s.Connector.Name, s.Connector.Title, s.BindingHeader().Connection())
 }
 
 // CountCreates returns the number of shared records that a running system would create now.
@@ -253,22 +248,22 @@ func addresseesOf(b *binding.Binding, neighbors []model.Neighbor, self crdt.Site
 	if b.Role() != model.RoleDesk || !b.Notes().Commands {
 		return nil
 	}
-	names := []string{string(p.Name)}
+	all := []string{string(p.Name)}
 	for _, site := range p.Members {
 		if site != self {
-			names = append(names, string(site))
+			all = append(all, string(site))
 		}
 	}
 	for _, other := range systems {
 		if len(p.Members) == 1 && other.BindingHeader().Pact() == p.Name && other.Name != b.System() {
 			name, _, _ := strings.Cut(other.Name, model.RouteSeparator)
-			names = append(names, strings.ToLower(name), strings.ToLower(titleOf(&other)))
+			all = append(all, strings.ToLower(name), strings.ToLower(titleOf(&other)))
 		}
 	}
 	if !slices.ContainsFunc(neighbors, func(n model.Neighbor) bool { return n.Role == model.RoleDesk && !n.Apart }) {
-		names = append(names, "")
+		all = append(all, "")
 	}
-	return names
+	return all
 }
 
 // configuredByType returns the current bindings of all systems, by record type. Unless waiting is set, it omits a system

@@ -284,12 +284,15 @@ func (e *Env) describeConflict(tx store.Tx, c *fields.Conflict) (out *adminv1.Co
 	return out, err
 }
 
-// addUsers sets the user of each version that has one in the journal.
+// addUsers sets the user and the system of each version that has them in the journal.
 func addUsers(tx store.Tx, key crdt.Key, c *adminv1.Conflict) error {
 	return journal.Scan(tx, key.Pact, key.Record, 0, func(l journal.Line) error {
 		for _, v := range []*adminv1.FieldVersion{c.Loser, c.Winner, c.Current, c.Resolver} {
 			if v != nil && v.User == "" && v.Op == l.Op.String() {
 				v.User = l.By
+			}
+			if v != nil && l.Kind == journal.Edited && v.Op == l.Op.String() {
+				v.System = l.System
 			}
 		}
 		return nil

@@ -32,7 +32,7 @@ func (l *conflictList) addOverwritten(ctx context.Context) (err error) {
 				key := recordKey(p, o.Record).Sibling(o.Field)
 				listed := !o.Reason.IsRoutine() || l.req.IncludeResolved || l.req.Record != ""
 				if listed && l.matchesField(key, crdt.Field(l.req.Field)) {
-					l.add(fieldSortKey(key)+o.ID(cfg).String(), func() (*adminv1.Conflict, error) { return l.describeOverwritten(l.tx, key, &o) })
+					l.add(fieldSortKey(key)+o.ID(cfg).String(), func() (*adminv1.Conflict, error) { return l.describeOverwritten(l.tx, system, key, &o) })
 				}
 				return ctx.Err()
 			}); err != nil {
@@ -43,15 +43,15 @@ func (l *conflictList) addOverwritten(ctx context.Context) (err error) {
 	return nil
 }
 
-// describeOverwritten returns the API message for an overwritten value of the register key.
-func (s *ConflictService) describeOverwritten(tx store.Tx, key crdt.Key, o *fields.Overwritten) (*adminv1.Conflict, error) {
+// describeOverwritten returns the API message for a value of the register key that was overwritten in system.
+func (s *ConflictService) describeOverwritten(tx store.Tx, system string, key crdt.Key, o *fields.Overwritten) (*adminv1.Conflict, error) {
 	current, _, err := txn.Desired(tx, key)
 	if err != nil {
 		return nil, err
 	}
 	p := s.PactFor(key)
 	loser := Version(o.ID(s.Engine.Core()), 0)
-	loser.At, loser.User = Time(o.AtMillis), o.User
+	loser.At, loser.User, loser.System = Time(o.AtMillis), o.User, system
 	switch {
 	case o.Converted:
 		loser.Value = RegisterValue(p, key, o.Value)

@@ -186,6 +186,9 @@ func (s *HistoryService) addRegister(tx store.Tx, t *timeline, op *crdt.Op, resp
 		if err != nil {
 			return err
 		}
+		if err := addUsers(tx, op.Key, conflict); err != nil {
+			return err
+		}
 		resp.Conflicts = append(resp.Conflicts, conflict)
 	}
 	return nil

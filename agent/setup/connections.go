@@ -89,6 +89,7 @@ func (s *Service) describeConnection(files *config.AgentFiles, name string) (*ad
 		info.FileOnly = reasonEnv
 	}
 	_, info.HasSecret = lookup(files.Document, name, keySecretFile)
+	info.ScopeTitles = knownTitles(files, name, spec)
 	info.UsesLogin = info.Settings[keyMethod] == string(connectors.AuthAuthorizationCode)
 	info.HasLogin = info.UsesLogin && auth.LoginID(connectors.Env{State: stateOf(files, name)}) != ""
 	for _, b := range files.Bindings {
@@ -506,5 +507,8 @@ func (s *Service) RemoveConnection(ctx context.Context, req *adminv1.RemoveConne
 	s.config.Audit.RecordCaller(ctx, "system removed", "", append([]any{"connection", req.Name}, old.details("old ")...)...)
 	secret, _ := lookup(files.Document, req.Name, keySecretFile)
 	s.removeUnusedSecret(secret)
+	if err := stateOf(files, req.Name).Set(stateScopeTitles, nil); err != nil {
+		s.config.Runtime.Log.Warn("cannot delete the names of a removed system's projects", "error", err)
+	}
 	return &adminv1.RemoveConnectionResponse{}, s.logOut(files, req.Name)
 }

@@ -60,6 +60,9 @@ func (s *Service) listScopes(ctx context.Context, connection string) (map[string
 	if err != nil {
 		return nil, adminrpc.Unavailablef(codeSystem, "%s", describeFailure(c.Spec, err)).WithHint("%s", detailOf(err))
 	}
+	if files, err := s.read(); err == nil {
+		rememberTitles(c.Spec, stateOf(files, connection), titles)
+	}
 	return titles, nil
 }
 

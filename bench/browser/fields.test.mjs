@@ -135,7 +135,7 @@ test('adding a field takes 2 screens, and the table of a running sync can be cha
     await tab.see('Unsaved changes');
     await settled();
     await tab.inspect('mapping-routes');
-    await tab.open(tab.link('⇄'));
+    await tab.open(tab.link(/ [⇄→] /));
   });
 
   await t.test('a record is found by its title', async () => {

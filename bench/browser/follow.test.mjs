@@ -16,7 +16,7 @@ test('a sync follows its databases', async (t) => {
 
   const tab = await up.openLink();
   await tab.goto('/'); // the link is older than the sync, and opens the wizard
-  await tab.see('The tables of shop have changed');
+  await tab.see(/The tables of SQLite .*\(shop\) have changed/);
   await tab.inspect('follow-problem');
   await tab.open(tab.link('Follow the databases'));
   await tab.check(tab.field('customers.mail is now customers.email'));

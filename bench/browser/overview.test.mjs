@@ -71,7 +71,7 @@ test('syncs, backfills and hub page', async (t) => {
 
     await acme.open(acme.link('Resume it under Syncs'));
     await acme.open(acme.link(/^Open /));
-    await acme.open(acme.button(`Resume ${pact}`));
+    await acme.open(acme.button(/^Resume Jira/));
     await acme.open(acme.link(/^Existing records/));
     await acme.see('Finished');
   });

@@ -146,7 +146,7 @@ test('the quick start and the common questions can be followed', async (t) => {
       await tab.open(tab.button('Search'));
     };
     await search('1');
-    await tab.open(tab.link('Look it up in zendesk'));
+    await tab.open(tab.link('Look it up in Zendesk'));
     await tab.see('"escalate" in it.tags');
     await tab.picture('manual/not-shared', '#content');
     await search('2');

@@ -32,11 +32,11 @@ test('an administrator finds a record, reads its history and changes it', async 
   await tab.open(tab.link(acme.title));
   const record = tab.page.url();
   for (const number of [acme.number, globex.number]) assert.match(await tab.link(number).getAttribute('rel'), /noopener/);
-  await tab.see('It won against a simultaneous edit at acme');
+  await tab.see('It won against a simultaneous edit in Jira OPS');
   await tab.inspect('record');
 
   await tab.open(tab.link('Timeline of Title'));
-  await tab.see('Lost, from acme');
+  await tab.see('Lost, from Jira OPS');
   await tab.see('Checkout total ignores the discount code');
   await tab.inspect('record-timeline');
 

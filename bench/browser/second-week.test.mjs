@@ -70,7 +70,7 @@ async function wantNoAlarm(tab) {
   await tab.see(/Nothing needs/);
   await tab.goto('/');
   await tab.see('Everything is working');
-  await tab.open(tab.link('⇄'));
+  await tab.open(tab.link(/ [⇄→] /));
   await tab.see('Which records are shared');
   assert.doesNotMatch(await tab.page.locator('main').innerText(), /on both sides/);
 }

@@ -39,7 +39,7 @@ test('one company syncs Zendesk with Jira in 1 command and 5 screens, and contin
   await tab.inspect('setup-5-start');
   assert.deepEqual(await systems.titles('jira'), [], 'a ticket has synced before the start');
   await tab.open(tab.button('Start syncing'));
-  await tab.see(`Zendesk ⇄ Jira ${jira.scope.project}`);
+  await tab.see(`Zendesk → Jira ${jira.scope.project}`);
   assert.equal(tab.screens.length, 5, tab.screens.join(', '));
   assert.equal(up.commands, 1);
 
@@ -64,7 +64,7 @@ test('one company syncs Zendesk with Jira in 1 command and 5 screens, and contin
   await again.goto('/connections');
   await again.see('Connected');
   await again.inspect('connections');
-  await again.open(again.link('Details of jira'));
+  await again.open(again.link('Details of Jira'));
   await again.open(again.link('Replace secret'));
   await again.type(again.field('API token'), jira.secret);
   await again.open(again.button('Test and save'));
@@ -143,7 +143,7 @@ test('a partner joins in 1 command and 3 screens', async (t) => {
   await globex.open(globex.button('Continue'));
   await globex.inspect('setup-invited-3');
   await globex.open(globex.button('Start syncing'));
-  await globex.see('⇄ acme');
+  await globex.see(/⇄ acme|acme →/);
   assert.equal(globex.screens.length, 3, globex.screens.join(', '));
   assert.equal(partner.commands, 1);
 
@@ -214,9 +214,9 @@ test('an interrupted setup has shared nothing, and can be continued or dropped',
     await tab.goto('/setup');
   };
   const mirror = async () => {
-    await tab.press(tab.button('Jira (jira)'));
+    await tab.press(tab.button(/^Jira ?\(connected\)/));
     await tab.button('Change').waitFor();
-    await tab.press(tab.button('ServiceNow (servicenow)'));
+    await tab.press(tab.button(/^ServiceNow ?\(connected\)/));
     await until('both choices', async () => await tab.page.getByRole('searchbox').count() === 0);
     await tab.open(tab.button('Test and continue'));
     await tab.select(tab.field(/^Project/), `(${jira.scope.project})`);
@@ -271,5 +271,5 @@ test('an administrator signs in with OAuth', async (t) => {
   await tab.open(tab.link('Allow'));
   await tab.see('You are signed in');
   await tab.confirm(tab.button('Remove system'));
-  await tab.see('Removed the system servicenow');
+  await tab.see('Removed the system ServiceNow');
 });

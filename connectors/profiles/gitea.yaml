@@ -1,7 +1,7 @@
 apiVersion: entente/v1
 kind: Profile
 name: gitea
-title: Gitea and Forgejo
+title: Gitea
 summary: Issues of a repository on Gitea or Forgejo.
 group: Issue trackers
 address: https://gitea.example.com

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
@@ -61,6 +62,15 @@ type Config struct {
 type agentAPI interface {
 	Status(context.Context) (*adminv1.AgentStatus, error)
 	ListHolds(context.Context, *adminv1.ListHoldsRequest) (*adminv1.ListHoldsResponse, error)
+	Names(context.Context) *names.Names
+}
+
+type agentClient struct{ *admin.API }
+
+// Names ignores errors, because a message with the IDs of systems is better than none.
+func (c agentClient) Names(ctx context.Context) *names.Names {
+	all, _ := names.Load(ctx, c.API)
+	return all
 }
 
 // Run sends notifications until ctx ends. It logs failures and tries again.
@@ -68,7 +78,7 @@ func Run(ctx context.Context, c Config) {
 	var group sync.WaitGroup
 	for name := range c.Destinations {
 		group.Go(func() {
-			w := newWatcher(c, name, admin.NewClient(c.Socket))
+			w := newWatcher(c, name, agentClient{admin.NewClient(c.Socket)})
 			for {
 				retry.Sleep(ctx, cmp.Or(c.Interval, DefaultInterval))
 				err := w.check(ctx, time.Now())
@@ -144,12 +154,21 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// observe reads the agent's state.
+// observe reads the agent's state. Its problems name systems and syncs as the console does.
 func (w *watcher) observe(ctx context.Context, now time.Time) (*observation, error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	status, err := w.agent.Status(ctx)
-	return &observation{now, status}, err
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(status.Problems, deservesNotification) {
+		all := w.agent.Names(ctx)
+		for _, p := range status.Problems {
+			p.Message = all.Message(p)
+		}
+	}
+	return &observation{now, status}, nil
 }
 
 func (w *watcher) deliver(ctx context.Context, e entry) error {

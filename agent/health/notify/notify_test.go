@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/admin/names"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
 )
@@ -28,6 +29,12 @@ type fixture struct {
 }
 
 func (f *fixture) Status(context.Context) (*adminv1.AgentStatus, error) { return f.status, nil }
+
+func (*fixture) Names(context.Context) *names.Names {
+	return names.New("acme", []*adminv1.PactInfo{{Name: "ops"}},
+		[]*adminv1.Mapping{{Pact: "ops", System: "gitea-2", Connection: "gitea", Scope: map[string]string{"repository": "acme/lib"}}},
+		[]*adminv1.ConnectionInfo{{Name: "gitea", Connector: "gitea", Title: "Gitea"}})
+}
 
 // ListHolds takes a hold's field for its cause.
 func (f *fixture) ListHolds(_ context.Context, req *adminv1.ListHoldsRequest) (*adminv1.ListHoldsResponse, error) {
@@ -92,6 +99,12 @@ const (
 	oneHold     = "warning: 1 held (value.unmapped)"
 	holdCleared = "cleared: 1 held (value.unmapped)"
 )
+
+func TestMessagesUseTheNamesOfTheConsole(t *testing.T) {
+	f := newFixture(t)
+	f.set(&adminv1.Problem{Code: "system.slow", Severity: problem.Warning, Subject: "gitea-2", Since: timestamppb.New(noon), Message: "system gitea-2: it is slow"})
+	f.check(5, "warning: Gitea acme/lib: it is slow (system.slow)")
+}
 
 func TestExamplesPreferNumbers(t *testing.T) {
 	holds := []*adminv1.Hold{{Record: "a", Key: "10001", Number: "OPS-12"}, {Record: "b", Key: "7", Number: "#7"}, {Record: "c", Key: "10002"}, {Record: "d"}}

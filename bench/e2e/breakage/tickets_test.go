@@ -138,7 +138,7 @@ func ticketBreakages() []breakage {
 		name: "ServiceNow new mandatory field", systems: serviceNow,
 		inflict: intercept(refuse(http.MethodPost, "/table/incident", http.StatusForbidden,
 			serviceNowError("Operation Failed", "Data Policy Exception: \n\tThe following fields are mandatory: Location"))),
-		want: symptom{code: "create.refused", cause: "system servicenow", detail: "Location"},
+		want: symptom{code: "create.refused", cause: "servicenow", detail: "Location"},
 	}, {
 		name: "ServiceNow journal hidden", systems: serviceNow, inflict: hideTable("sys_journal_field"),
 		want: symptom{code: "system.hidden_entries", cause: "sys_journal_field"},

@@ -158,9 +158,9 @@ func TestSyncCreateConnectsBothSystems(t *testing.T) {
 		args = append(args, "--url", c.Connector+"="+c.Connect[1], c.Connect[4], c.Connector+"="+c.Connect[5], "--secret-file", c.Connector+"="+c.Connector+".txt")
 	}
 	in.wantFailure("Jira does not accept the credentials", append(args, "--secret-file", "jira=zendesk.txt")...)
-	wantText(t, in.Entente(append(args, "--no-start")...), "Zendesk ⇄ Jira OPS, which has not been started")
+	wantText(t, in.Entente(append(args, "--no-start")...), "Zendesk → Jira OPS, which has not been started")
 	wantText(t, in.Entente("sync", "ls"), "not started")
-	wantText(t, in.Entente(args...), "started Zendesk ⇄ Jira OPS", "sync show zendesk-jira\n")
+	wantText(t, in.Entente(args...), "started Zendesk → Jira OPS", "sync show zendesk-jira\n")
 	_, err := desk.System.Create(t.Context(), map[string]string{"title": "private"})
 	must(t, err)
 	key, err := desk.System.Create(t.Context(), map[string]string{"title": "escalated", "labels": "escalate"})

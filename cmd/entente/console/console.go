@@ -24,7 +24,7 @@ import (
 
 // ForAgent returns the console of the agent behind api.
 func ForAgent(api *admin.API, log *slog.Logger) *web.Site {
-	site := web.NewSite(web.Config{Log: log, Frame: agentFrame(api), Nav: []web.NavItem{
+	site := web.NewSite(web.Config{Log: log, Frame: agentFrame(api), Names: agentNames(api), Nav: []web.NavItem{
 		{Label: "Syncs", Path: "/syncs", Icon: "sync", Also: []string{"/", "/mappings", "/partners"}},
 		{Label: "Systems", Path: "/connections", Icon: "connection"},
 		{Label: "Inbox", Path: "/inbox", Icon: "inbox"},

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/syncpage"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -32,13 +33,23 @@ func agentFrame(api *admin.API) func(context.Context) web.Frame {
 		if status.Agent != "main" { // only a site with several agents gives them names
 			detail += " of " + status.Agent
 		}
-		banners := syncpage.Banners(status, time.Now())
+		banners := syncpage.Banners(ctx, status, time.Now())
 		// The reminder waits until there is something to lose.
 		isLinked := slices.ContainsFunc(status.Systems, func(s *adminv1.SystemStatus) bool { return s.Linked > 0 })
 		if user, _ := web.UserFrom(ctx); user.Admin && isLinked && problem.Has(status.Problems, admin.CodeRecoveryFile) {
 			banners = append(banners, web.Banner{Tone: web.ToneInfo, Text: "The recovery file is still beside the backups that it opens.", Link: "/settings", LinkText: "Keep it elsewhere"})
 		}
 		return web.Frame{Name: status.Site, Detail: detail, Counts: navCounts(status, pacts), Banners: banners}
+	}
+}
+
+// agentNames returns the function that provides the names of systems and syncs. Without them, a page shows their IDs.
+func agentNames(api *admin.API) func(context.Context) *names.Names {
+	return func(ctx context.Context) *names.Names {
+		ctx, cancel := context.WithTimeout(ctx, frameTimeout)
+		defer cancel()
+		all, _ := names.Load(ctx, api)
+		return all
 	}
 }
 

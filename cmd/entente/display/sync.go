@@ -5,12 +5,11 @@ import (
 	"context"
 	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Sync is a pact that has not ended, or that still has bindings.
@@ -18,39 +17,21 @@ type Sync struct {
 	// Name is that of the pact.
 	Name string
 	Pact *adminv1.PactInfo
-	// Sides are this site's systems. Those that the name lists come in its order.
+	// Sides are this site's systems. They are in the order of the title.
 	Sides []Side
 	// Partners are the other sites, including the invited ones.
 	Partners []string
+	// Names has the names of all systems and syncs of the agent.
+	Names *names.Names
+
+	title string
 }
 
-// Side is one binding file: a project, or all the record types of a store or database.
-type Side struct {
-	// Title is a name such as "Jira OPS". It differs from that of the sync's other sides.
-	Title      string
-	Connection *adminv1.ConnectionInfo
-	// Mappings has one element for each record type.
-	Mappings []*adminv1.Mapping
-	// Pending means that the side's setup has not been finished, so that it shares nothing.
-	Pending bool
-}
+// Side is one of this site's systems in a sync.
+type Side = names.Side
 
-// Is reports whether the side has the connection of req and, unless its connector c is a database, the project.
-func (s Side) Is(c *adminv1.ConnectorInfo, req *adminv1.SetupSide) bool {
-	return s.Connection.Name == req.Connection && (c.Database || len(c.Scope) == 0 || s.Mappings[0].Scope[c.Scope[0].Key] == req.Scope[c.Scope[0].Key])
-}
-
-// Title returns a name such as "Zendesk Support ⇄ Jira OPS".
-func (s *Sync) Title() string {
-	var names []string
-	for _, side := range s.Sides {
-		names = append(names, side.Title)
-	}
-	if len(names) == 0 {
-		return s.Name
-	}
-	return strings.Join(append(names, s.Partners...), " ⇄ ")
-}
+// Title returns a name such as "Zendesk → Jira OPS".
+func (s *Sync) Title() string { return cmp.Or(s.title, s.Name) }
 
 // Path returns the address of the sync's page in the console.
 func (s *Sync) Path() string { return SyncPath(s.Name) }
@@ -65,24 +46,14 @@ func (s *Sync) Pending() bool {
 
 // ListSyncs returns the agent's syncs, sorted by name.
 func ListSyncs(ctx context.Context, api *admin.API) ([]*Sync, error) {
-	self, err := api.Self(ctx)
-	if err != nil {
-		return nil, err
-	}
-	pacts, err := api.Pacts(ctx)
-	if err != nil {
-		return nil, err
-	}
-	sides, err := listSides(ctx, api)
+	loaded, err := names.Load(ctx, api)
 	if err != nil {
 		return nil, err
 	}
 	var all []*Sync
-	for _, p := range pacts {
-		s := &Sync{Name: p.Name, Pact: p, Sides: sides[p.Name], Partners: partnersOf(p, self.GetSite())}
-		if len(s.Sides) > 0 || !IsOver(p) {
-			s.arrangeSides()
-			all = append(all, s)
+	for _, s := range loaded.Syncs {
+		if len(s.Sides) > 0 || !IsOver(s.Pact) {
+			all = append(all, &Sync{Name: s.Pact.Name, Pact: s.Pact, Sides: s.Sides, Partners: s.Partners, Names: loaded, title: s.Title})
 		}
 	}
 	slices.SortFunc(all, func(a, b *Sync) int { return cmp.Compare(a.Name, b.Name) })
@@ -101,75 +72,6 @@ func FindSync(ctx context.Context, api *admin.API, name string) (*Sync, error) {
 		}
 	}
 	return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no sync %q", name).WithHint("see entente sync ls")
-}
-
-// listSides returns the sides of each pact.
-func listSides(ctx context.Context, api *admin.API) (map[string][]Side, error) {
-	mappings, err := api.ListMappings(ctx, &adminv1.ListMappingsRequest{})
-	if err != nil {
-		return nil, err
-	}
-	connections, err := api.ListConnections(ctx, &adminv1.ListConnectionsRequest{})
-	if err != nil {
-		return nil, err
-	}
-	sides := map[string][]Side{}
-	for _, m := range mappings.Mappings {
-		list := sides[m.Pact]
-		i := slices.IndexFunc(list, func(side Side) bool { return side.takes(m) })
-		if i < 0 {
-			connection := cmp.Or(lists.FindBy(connections.Connections, (*adminv1.ConnectionInfo).GetName, m.Connection),
-				&adminv1.ConnectionInfo{Name: m.Connection, Connector: m.Connector, Title: m.Connection})
-			i, list = len(list), append(list, Side{Connection: connection})
-		}
-		list[i].Mappings = append(list[i].Mappings, m)
-		list[i].Pending = list[i].Pending || m.AwaitStart
-		sides[m.Pact] = list
-	}
-	return sides, nil
-}
-
-// takes reports whether m is a further record type of the side, or a further project of one of its bindings.
-func (s Side) takes(m *adminv1.Mapping) bool {
-	return s.Connection.Name == m.Connection && (s.Mappings[0].File == m.File ||
-		!lists.ContainsBy(s.Mappings, (*adminv1.Mapping).GetRecordType, m.RecordType))
-}
-
-// arrangeSides sorts the sides, and sets their titles.
-func (s *Sync) arrangeSides() {
-	position := func(side Side) uint { return uint(strings.Index("-"+s.Name+"-", "-"+side.Connection.Name+"-")) } // -1 is last
-	slices.SortStableFunc(s.Sides, func(a, b Side) int { return cmp.Compare(position(a), position(b)) })
-	count := map[string]int{}
-	for i := range s.Sides {
-		side := &s.Sides[i]
-		side.Title = strings.TrimSpace(side.Connection.Title + " " + side.scopeName())
-		count[side.Title]++
-	}
-	for i := range s.Sides {
-		if side := &s.Sides[i]; count[side.Title] > 1 {
-			side.Title += " (" + side.Connection.Name + ")"
-		}
-	}
-}
-
-// scopeName returns the project, queue or file of a side that has only one, or "".
-func (s Side) scopeName() string {
-	if len(s.Mappings) > 1 {
-		return ""
-	}
-	scope := s.Mappings[0].Scope
-	return cmp.Or(scope["project"], scope["queue"], scope["repository"], scope["group"], scope["table"], scope["sobject"], scope["file"], scope["calendar"], scope["channel"])
-}
-
-func partnersOf(p *adminv1.PactInfo, self string) []string {
-	sites := slices.Clone(p.Active.GetMembers())
-	if p.Active == nil && len(p.Proposals) > 0 {
-		sites = slices.Clone(p.Proposals[0].Members)
-	}
-	for _, invitation := range p.Invitations {
-		sites = append(sites, invitation.Site)
-	}
-	return Except(lists.SortedSet(sites), []string{self})
 }
 
 // CountLinked returns the number of a pact's records that sync with a system of this site.

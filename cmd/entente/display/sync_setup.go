@@ -129,11 +129,6 @@ func IsBlocked(preview *adminv1.Proposal) bool {
 	return slices.ContainsFunc(preview.Previews, func(p *adminv1.SetupPreview) bool { return len(p.Errors) > 0 })
 }
 
-// Has reports whether a system belongs to the side.
-func (s Side) Has(system string) bool {
-	return lists.ContainsBy(s.Mappings, (*adminv1.Mapping).GetSystem, system)
-}
-
 // Export returns the file of an exported sync, which is JSON. Its sides are in the order of the sync's title, by which
 // users tell two systems of one product apart.
 func Export(ctx context.Context, api *admin.API, sync string) ([]byte, error) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
@@ -48,7 +49,11 @@ func summarizeSync(s *display.Sync, status *adminv1.AgentStatus) syncSummary {
 	problems := lists.Without(status.Problems, func(p *adminv1.Problem) bool {
 		return p.Code == admin.CodeRecoveryFile || len(p.Pacts) > 0 && !slices.Contains(p.Pacts, s.Name)
 	})
-	out.Problems = lists.Map(problems, problem.Line)
+	out.Problems = lists.Map(problems, func(p *adminv1.Problem) string {
+		named := proto.CloneOf(p)
+		named.Message = s.Names.Message(p)
+		return problem.Line(named)
+	})
 	out.Linked = display.CountLinked(status, s.Name)
 	switch out.needsAction = problem.NeedsAction(problems); {
 	case s.Pending():

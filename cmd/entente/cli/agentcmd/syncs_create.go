@@ -439,16 +439,16 @@ func checkSetup(c *Session, s *display.Sync) (*adminv1.Proposal, error) {
 	var failures []string
 	for _, p := range preview.Previews {
 		for _, message := range p.Errors {
-			failures = append(failures, p.System+": "+message)
+			failures = append(failures, s.Names.System(p.System)+": "+message)
 		}
 	}
 	for _, p := range preview.Previews {
 		if p.Unmeasured != "" {
-			c.PrintErrf("! %s: the estimate of the first load lacks this table: %s\n", p.System, render.Printable(p.Unmeasured))
+			c.PrintErrf("! %s: the estimate of the first load lacks this table: %s\n", render.Printable(s.Names.System(p.System)), render.Printable(p.Unmeasured))
 		}
 	}
 	for _, one := range resp.Checks {
-		line := strings.TrimSuffix(one.Subject+": "+one.Message+"; "+one.Remedy, "; ")
+		line := strings.TrimSuffix(s.Names.Subject(one)+": "+s.Names.Message(one)+"; "+one.Remedy, "; ")
 		if one.Severity == problem.Critical {
 			failures = append(failures, line)
 		} else if one.Severity == problem.Warning {
@@ -473,7 +473,7 @@ func (f *syncCreation) runTrial(c *Session, s *display.Sync) error {
 	}
 	var failures []string
 	for _, step := range steps {
-		line := strings.TrimSuffix(cmp.Or(step.Subject, s.Name)+": "+step.Message+"; "+step.Remedy, "; ")
+		line := strings.TrimSuffix(cmp.Or(s.Names.Subject(step), s.Title())+": "+s.Names.Message(step)+"; "+step.Remedy, "; ")
 		c.PrintErrf("trial: %s\n", render.Printable(line))
 		if step.Severity == problem.Critical {
 			failures = append(failures, line)

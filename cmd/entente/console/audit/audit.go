@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -125,10 +126,18 @@ func readDay(form *web.Form, name string, offset time.Duration) *timestamppb.Tim
 type detail struct{ Name, Value string }
 
 // details returns the prominent details of an event, or else all others.
-func details(e *adminv1.AuditEvent, wantProminent bool) (list []detail) {
+func details(n *names.Names, e *adminv1.AuditEvent, wantProminent bool) (list []detail) {
+	nameOf := map[string]func(string) string{"pact": n.Sync, "system": n.System, "connection": n.Connection}
 	for _, key := range lists.SortedKeys(e.Details) {
-		if label, ok := prominent[key]; ok == wantProminent {
-			list = append(list, detail{cmp.Or(label, key), e.Details[key]})
+		label, isProminent := prominent[key]
+		id, name := e.Details[key], e.Details[key]
+		if nameOf[key] != nil {
+			name = nameOf[key](id)
+		}
+		if wantProminent && isProminent {
+			list = append(list, detail{label, name})
+		} else if !wantProminent && (!isProminent || name != id) { // the filter needs the ID of a sync
+			list = append(list, detail{key, id})
 		}
 	}
 	return list

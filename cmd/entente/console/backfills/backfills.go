@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -49,9 +50,9 @@ func (p *pages) list(r *web.Request) (web.Response, error) {
 	data := struct {
 		Jobs       []job
 		HasSystems bool
-	}{HasSystems: len(systemOptions(status)) > 0}
+	}{HasSystems: len(systemOptions(status, web.Names(r.Ctx))) > 0}
 	for _, scan := range all {
-		j, system := describe(scan, status), r.Query("system")
+		j, system := describe(scan, status, web.Names(r.Ctx)), r.Query("system")
 		if (j.IsJob() || j.Open) && (system == "" || system == j.System) { // the result of a check is on the page that started it
 			data.Jobs = append(data.Jobs, j)
 		}
@@ -61,10 +62,10 @@ func (p *pages) list(r *web.Request) (web.Response, error) {
 }
 
 // systemOptions returns the systems whose setup is finished.
-func systemOptions(status *adminv1.AgentStatus) (options []web.Option) {
+func systemOptions(status *adminv1.AgentStatus, n *names.Names) (options []web.Option) {
 	for _, s := range status.Systems {
 		if s.Pause.GetReason() != admin.ReasonAwaitStart {
-			options = append(options, web.Option{Value: s.System, Label: s.System + " (sync " + s.Pact + ")"})
+			options = append(options, web.Option{Value: s.System, Label: n.System(s.System) + " (sync " + n.Sync(s.Pact) + ")"})
 		}
 	}
 	return options
@@ -75,7 +76,7 @@ func (p *pages) showForm(r *web.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.views.Page("new.html", "Sync existing records", systemOptions(status)).WithForm(r.Form), nil
+	return p.views.Page("new.html", "Sync existing records", systemOptions(status, web.Names(r.Ctx))).WithForm(r.Form), nil
 }
 
 // start shows the form, with the values in the query. A POST starts a dry run, unless the form confirms the real job.
@@ -118,9 +119,9 @@ func (p *pages) start(r *web.Request) (web.Response, error) {
 	case !r.Valid():
 		return p.showForm(r)
 	case req.DryRun:
-		return web.Redirect("/backfills", "Started a dry run for "+req.Name+". It changes nothing."), nil
+		return web.Redirect("/backfills", "Started a dry run for "+web.Names(r.Ctx).System(req.Name)+". It changes nothing."), nil
 	}
-	return web.Redirect("/backfills", "Started to sync the existing records of "+req.Name+"."), nil
+	return web.Redirect("/backfills", "Started to sync the existing records of "+web.Names(r.Ctx).System(req.Name)+"."), nil
 }
 
 func (p *pages) setState(r *web.Request) (web.Response, error) {
@@ -142,11 +143,11 @@ func (p *pages) setState(r *web.Request) (web.Response, error) {
 	_, err := p.api.SetScanState(r.Ctx, req)
 	switch {
 	case adminrpc.CodeOf(err) == "job.ended":
-		return web.RedirectWith("/backfills", web.ToneInfo, "The job of "+req.Name+" had already ended."), nil
+		return web.RedirectWith("/backfills", web.ToneInfo, "The job of "+web.Names(r.Ctx).System(req.Name)+" had already ended."), nil
 	case err != nil:
 		return web.RedirectError("/backfills", err), nil
 	}
-	return web.Redirect("/backfills", done+" the job of "+req.Name+"."), nil
+	return web.Redirect("/backfills", done+" the job of "+web.Names(r.Ctx).System(req.Name)+"."), nil
 }
 
 // report returns the counts and warnings of a system's latest job.
@@ -159,7 +160,7 @@ func (p *pages) report(r *web.Request) (web.Response, error) {
 	if scan == nil {
 		return nil, web.NotFoundf("this system has had no such job")
 	}
-	j := describe(scan, nil)
+	j := describe(scan, nil, web.Names(r.Ctx))
 	rows := [][]string{{"system", "job", "state", "started", "filter", "outcome", "records", "description"}}
 	add := func(outcome, records, description string) {
 		rows = append(rows, []string{j.System, j.Title, j.Status, j.Started.AsTime().Format(time.RFC3339), j.Filter, outcome, records, description})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -51,7 +52,7 @@ var kindTitles = map[adminv1.Scan_Kind]string{
 }
 
 // describe returns the view of a job. status may be nil.
-func describe(from *adminv1.Scan, status *adminv1.AgentStatus) job {
+func describe(from *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) job {
 	j := job{Scan: from, Title: kindTitles[from.Kind], Outcomes: outcomes(from.Counts)}
 	if j.DryRun {
 		j.Title += " (dry run)"
@@ -59,7 +60,7 @@ func describe(from *adminv1.Scan, status *adminv1.AgentStatus) job {
 	switch j.State {
 	case adminv1.Scan_STATE_RUNNING:
 		j.Open, j.Status, j.Tone = true, "Running", web.ToneInfo
-		if wait := jobWait(from, status); wait.Text != "" {
+		if wait := jobWait(from, status, n); wait.Text != "" {
 			j.Status, j.Tone, j.Waits = "Waiting", web.ToneWait, []web.Banner{wait}
 		}
 	case adminv1.Scan_STATE_PAUSED:
@@ -100,7 +101,7 @@ func outcomes(n *adminv1.RecordCounts) []outcome {
 }
 
 // jobWait returns why a running job makes no progress, or the zero Banner.
-func jobWait(j *adminv1.Scan, status *adminv1.AgentStatus) web.Banner {
+func jobWait(j *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) web.Banner {
 	connection := "/connections"
 	for _, s := range status.GetSystems() {
 		if s.System == j.System {
@@ -111,15 +112,15 @@ func jobWait(j *adminv1.Scan, status *adminv1.AgentStatus) web.Banner {
 	case "", "job.rate", "verify.awaiting_poll": // these are no stalls
 		return web.Banner{}
 	case "system.throttled":
-		return web.Banner{Tone: web.ToneWait, Text: "Waiting for the API quota of " + j.System + "."}
+		return web.Banner{Tone: web.ToneWait, Text: "Waiting for the API quota of " + n.System(j.System) + "."}
 	case "system.paused":
-		return web.Banner{Tone: web.TonePause, Text: "Waiting because " + j.System + " is paused.", Link: "/syncs", LinkText: "Resume it under Syncs"}
+		return web.Banner{Tone: web.TonePause, Text: "Waiting because " + n.System(j.System) + " is paused.", Link: "/syncs", LinkText: "Resume it under Syncs"}
 	case "hub.catching_up":
 		return web.Banner{Tone: web.ToneWait, Text: "Waiting until Entente has received the latest changes from the hub."}
 	case "system.unauthenticated", "system.denied":
-		return web.Banner{Tone: web.ToneBad, Text: "Waiting because " + j.System + " refuses the account.", Link: connection, LinkText: "Check the system"}
+		return web.Banner{Tone: web.ToneBad, Text: "Waiting because " + n.System(j.System) + " refuses the account.", Link: connection, LinkText: "Check the system"}
 	}
-	return web.Banner{Tone: web.ToneWarn, Text: "Waiting because " + j.System + " does not respond properly. This is retried.", Link: connection, LinkText: "Check the system"}
+	return web.Banner{Tone: web.ToneWarn, Text: "Waiting because " + n.System(j.System) + " does not respond properly. This is retried.", Link: connection, LinkText: "Check the system"}
 }
 
 // recordWaits returns why the records that a job has read may not have reached the partners.

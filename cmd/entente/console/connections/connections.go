@@ -140,7 +140,7 @@ func (p *pages) show(r *web.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.views.Page("show.html", data.Name, data).Live(), nil
+	return p.views.Page("show.html", web.Names(r.Ctx).Connection(data.Name), data).Live(), nil
 }
 
 func (p *pages) test(r *web.Request) (web.Response, error) {
@@ -153,15 +153,16 @@ func (p *pages) test(r *web.Request) (web.Response, error) {
 		return web.RedirectError(data.Path(), err), nil
 	}
 	data.Test = resp.Test
-	return p.views.Page("show.html", data.Name, data), nil
+	return p.views.Page("show.html", web.Names(r.Ctx).Connection(data.Name), data), nil
 }
 
 func (p *pages) remove(r *web.Request) (web.Response, error) {
 	name := r.PathValue("name")
+	title := web.Names(r.Ctx).Connection(name)
 	if _, err := p.api.RemoveConnection(r.Ctx, &adminv1.RemoveConnectionRequest{Name: name, Revision: r.PostFormValue("revision")}); err != nil {
 		return web.RedirectError(pathOf(name), err), nil
 	}
-	return web.Redirect("/connections", "Removed the system "+name+"."), nil
+	return web.Redirect("/connections", "Removed the system "+title+"."), nil
 }
 
 // RedirectURL returns the address to register for an OAuth client. A console that is not on the

@@ -76,9 +76,9 @@ func (p *pages) change(r *web.Request) (web.Response, error) {
 	if err := p.newForm(r, d); err != nil {
 		return nil, err
 	}
-	title := "Edit " + found.Name
+	title := "Edit " + web.Names(r.Ctx).Connection(found.Name)
 	if secretOnly {
-		title = "Replace the secret of " + found.Name
+		title = "Replace the secret of " + web.Names(r.Ctx).Connection(found.Name)
 	}
 	form := r.Submitted()
 	page := p.views.Page("form.html", title, d).WithForm(form)
@@ -112,7 +112,7 @@ func (p *pages) save(r *web.Request, d *formData, form *web.Form, req *adminv1.S
 			form.Reject(problem.Message)
 		}
 	}
-	message = "Saved the system " + req.Name + "."
+	message = "Saved the system " + web.Names(r.Ctx).Connection(req.Name) + "."
 	switch test := resp.GetTest(); {
 	case test.GetSeverity() == problem.Critical:
 		d.Test = test

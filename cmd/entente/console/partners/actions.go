@@ -33,7 +33,7 @@ func (p *pages) leave(r *web.Request, c current) (web.Response, error) {
 	if r.Posted {
 		resp, err := p.api.LeavePact(r.Ctx, &adminv1.LeavePactRequest{Pact: c.Name, Reason: form.Get("reason")})
 		if form.SetError(err); err == nil {
-			return web.Redirect("/syncs", "You have left sync "+c.Name+"."+uploadNote(resp.Pact)), nil
+			return web.Redirect("/syncs", "You have left sync "+web.Names(r.Ctx).Sync(c.Name)+"."+uploadNote(resp.Pact)), nil
 		}
 	}
 	data := confirmation{c, []string{"Syncing stops at once. No other member has to agree.", recordsStay, webhooksEnd}, "Leave the sync"}
@@ -46,7 +46,7 @@ func (p *pages) leave(r *web.Request, c current) (web.Response, error) {
 		data.Consequences = append(data.Consequences, "The other members continue with new keys. To return, you need a new invitation.")
 	}
 	data.Consequences = append(data.Consequences, display.Losses(r.Ctx, p.api, c.Name)...)
-	return p.views.Page("confirm.html", "Leave "+c.Name+"?", data).WithForm(form), nil
+	return p.views.Page("confirm.html", "Leave "+web.Names(r.Ctx).Sync(c.Name)+"?", data).WithForm(form), nil
 }
 
 func (p *pages) remove(r *web.Request, c current) (web.Response, error) {
@@ -73,5 +73,5 @@ func (p *pages) remove(r *web.Request, c current) (web.Response, error) {
 	} else {
 		data.Consequences = append(data.Consequences, "The other remaining members must accept. Until then, "+site+" keeps syncing.")
 	}
-	return p.views.Page("confirm.html", "Remove "+site+" from "+c.Name+"?", data).WithForm(form), nil
+	return p.views.Page("confirm.html", "Remove "+site+" from "+web.Names(r.Ctx).Sync(c.Name)+"?", data).WithForm(form), nil
 }

@@ -29,7 +29,7 @@ func (p *pages) showVersion(r *web.Request, c current) (web.Response, error) {
 		return nil, err
 	}
 	data := map[string]any{"Pact": c, "Version": c.version(i), "Previous": prev, "Changes": changes.Changes}
-	return p.views.Page("version.html", fmt.Sprintf("Version %d of %s", c.History[i].Number, c.Name), data), nil
+	return p.views.Page("version.html", fmt.Sprintf("Version %d of %s", c.History[i].Number, web.Names(r.Ctx).Sync(c.Name)), data), nil
 }
 
 // reviewProposal shows a proposal, and accepts or rejects it. The path has the whole hash, and the page
@@ -78,7 +78,7 @@ func (p *pages) reviewProposal(r *web.Request, c current) (web.Response, error) 
 			return !slices.ContainsFunc(m.Findings, func(f *adminv1.Problem) bool { return !answer.Corrects(m.System, f.Path) })
 		})
 	}
-	return p.views.Page("proposal.html", "Proposed change to "+c.Name, data).WithForm(form), nil
+	return p.views.Page("proposal.html", "Proposed change to "+web.Names(r.Ctx).Sync(c.Name), data).WithForm(form), nil
 }
 
 // outcome describes a pact after this site has signed v. signed is the message while other signatures
@@ -117,7 +117,7 @@ func (p *pages) change(r *web.Request, c current) (web.Response, error) {
 	}
 	form := r.Submitted()
 	data := &changePage{Pact: c, Base: fmt.Sprint(c.Active.Number), YAML: string(pactfile.Format(terms))}
-	page := p.views.Page("change.html", "Change "+c.Name, data).WithForm(form)
+	page := p.views.Page("change.html", "Change "+web.Names(r.Ctx).Sync(c.Name), data).WithForm(form)
 	if !r.Posted {
 		return page, nil
 	}

@@ -90,5 +90,5 @@ func (p *pages) show(r *web.Request, c current) (web.Response, error) {
 	for i := len(c.History) - 1; i >= max(0, len(c.History)-shownVersions); i-- {
 		data.Versions = append(data.Versions, c.version(i))
 	}
-	return p.views.Page("pact.html", "Members and keys of "+c.Name, data).Live(), nil
+	return p.views.Page("pact.html", "Members and keys of "+web.Names(r.Ctx).Sync(c.Name), data).Live(), nil
 }

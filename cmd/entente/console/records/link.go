@@ -52,17 +52,22 @@ func (p *pages) link(r *web.Request) (web.Response, error) {
 	})
 	switch {
 	case adminrpc.CodeOf(err) == "link.unknown_local":
-		r.Fail("local", "the synced part of "+r.Get("system")+" has no record with this number")
+		r.Fail("local", "the synced part of "+web.Names(r.Ctx).System(r.Get("system"))+" has no record with this number")
 	case err != nil:
 		r.SetError(err)
 	case resp.AlreadyDone || resp.State == adminv1.ChangeState_CHANGE_STATE_DONE:
-		summary := display.LinkSummary(&adminv1.ChangeLinkRequest{Record: recordName(shared), Other: local}, resp)
-		return web.Redirect(recordURL(shared.Pact, shared.Record), web.Sentence(summary)), nil
+		return web.Redirect(recordURL(shared.Pact, shared.Record), describeLink(r, recordName(shared), local, resp)), nil
 	default:
 		preview := linkPreview{resp, shared, local, resp.State == adminv1.ChangeState_CHANGE_STATE_STALE}
 		return p.views.Page("link_preview.html", "Link "+local+"?", preview).WithForm(r.Form), nil
 	}
 	return p.linkPage(r)
+}
+
+// describeLink returns the message after a record was linked to other, or unlinked if that is empty.
+func describeLink(r *web.Request, record, other string, resp *adminv1.ChangeLinkResponse) string {
+	resp.System = web.Names(r.Ctx).System(resp.System)
+	return web.Sentence(display.LinkSummary(&adminv1.ChangeLinkRequest{Record: record, Other: other}, resp))
 }
 
 // findShared returns the shared record of a link form. It marks the form unless there is exactly one.
@@ -134,5 +139,5 @@ func (p *pages) unlink(r *web.Request) (web.Response, error) {
 	if r.Get("relink") != "" {
 		next = web.URL("/records/link", "record", id, "pact", pact, "system", system)
 	}
-	return web.Redirect(next, web.Sentence(display.LinkSummary(&adminv1.ChangeLinkRequest{Record: cmp.Or(local, id)}, resp))), nil
+	return web.Redirect(next, describeLink(r, cmp.Or(local, id), "", resp)), nil
 }

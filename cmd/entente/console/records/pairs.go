@@ -1,9 +1,11 @@
 package records
 
 import (
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"strings"
 )
 
 // pairsPage offers the links of a sync as a file, and asks for one. preview is nil until a file has been read.
@@ -25,7 +27,7 @@ func (p *pages) pairsPage(r *web.Request, preview *adminv1.LinkPairsResponse) (w
 		Systems []web.Option
 		Preview *adminv1.LinkPairsResponse
 		Refused bool
-	}{web.Options(systems...), preview, preview.GetState() == adminv1.ChangeState_CHANGE_STATE_REFUSED}).WithForm(r.Form), nil
+	}{web.NamedOptions(systems, web.Names(r.Ctx).System), preview, preview.GetState() == adminv1.ChangeState_CHANGE_STATE_REFUSED}).WithForm(r.Form), nil
 }
 
 func (p *pages) exportPairs(r *web.Request) (web.Response, error) {
@@ -50,9 +52,14 @@ func (p *pages) importPairs(r *web.Request) (web.Response, error) {
 	resp, err := p.api.LinkPairs(r.Ctx, &adminv1.LinkPairsRequest{Pact: r.Get("pact"), System: r.Get("system"), Pairs: pairs, Hash: r.Get("hash")})
 	switch r.SetError(err); {
 	case resp.GetState() == adminv1.ChangeState_CHANGE_STATE_DONE:
-		return web.Redirect("/syncs/"+r.Get("pact"), web.Sentence(display.PairsSummary(resp))), nil
+		return web.Redirect("/syncs/"+r.Get("pact"), web.Sentence(pairsSummary(web.Names(r.Ctx), resp))), nil
 	case resp.GetState() == adminv1.ChangeState_CHANGE_STATE_STALE:
 		r.Reject("the records have changed since the preview, so nothing was linked; check it again")
 	}
 	return p.pairsPage(r, resp)
+}
+
+// pairsSummary is display.PairsSummary with the name of the system in place of its ID.
+func pairsSummary(n *names.Names, resp *adminv1.LinkPairsResponse) string {
+	return n.System(resp.System) + strings.TrimPrefix(display.PairsSummary(resp), resp.System)
 }

@@ -44,7 +44,7 @@ func Register(site *web.Site, api *admin.API) {
 		"recordName": recordName, "recordURL": recordURL, "recordState": recordState, "copyState": copyState, "isLocal": isLocal,
 		"host": host, "clip": clip, "valueText": valueText, "label": label, "meaning": meaning,
 		"holdText": codes.ForHold, "syncCause": syncCause, "stopText": stopText, "changeText": admin.ChangeText, "reasonText": admin.ReasonText,
-		"pairsSummary": display.PairsSummary, "personMatches": display.PersonMatches, "searchGap": display.SearchGap, "copyAction": display.CopyAction, "erasureReport": display.ErasureReport,
+		"pairsSummary": pairsSummary, "personMatches": display.PersonMatches, "searchGap": display.SearchGap, "copyAction": display.CopyAction, "erasureReport": display.ErasureReport,
 	})}
 	site.Handle("GET /records", p.search)
 	site.Handle("GET /records/view", p.view)

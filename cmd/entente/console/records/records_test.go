@@ -244,7 +244,7 @@ func TestChoicesAreShownAsWords(t *testing.T) {
 func TestTimeline(t *testing.T) {
 	c, _ := newClient(t)
 	page := c.Get("/records/timeline?record="+id).Want(
-		"From open to closed", "jira: written and read back", "PUT /issue 204", "0a1b2c3d", "Won, from acme", "waiting",
+		"From open to closed", "jira: written and read back", "PUT /issue 204", "0a1b2c3d", "Won, from jira", "waiting",
 		"jira: a write failed: no permission", "An inbox item was opened (jira)", "time of the poll",
 	).WantNot("internal")
 	if n := strings.Count(page.Body, `name="op"`); n != 1 {

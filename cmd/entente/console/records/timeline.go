@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -26,7 +27,7 @@ type entry struct {
 	IsEdit, CanUndo bool
 	Old             *adminv1.FieldValue
 	// Winner is the version against which the event's version lost a conflict.
-	Winner *adminv1.FieldVersion
+	Winner, Loser *adminv1.FieldVersion
 	// Unidentified means that the edit's person could not be sent.
 	Unidentified bool
 	// Lost means that the edit lost a conflict.
@@ -69,13 +70,13 @@ func (p *pages) timeline(r *web.Request) (web.Response, error) {
 	for _, f := range record.Fields {
 		data.Options = append(data.Options, web.Option{Value: f.Field, Label: label(f.Field)})
 		if f.Field == r.Get("field") {
-			data.Row = new(explain(f))
+			data.Row = new(explain(web.Names(r.Ctx), f))
 		}
 		for _, e := range slices.Concat(f.Parts, []*adminv1.TraceEvent{f.Current}) {
 			undoable[e.GetVersion().GetOp()] = record.KeepsHistory && f.Shape != adminv1.ExplainFieldResponse_SHAPE_COLLECTION
 		}
 	}
-	entries := buildTimeline(trace.Events)
+	entries := buildTimeline(web.Names(r.Ctx), trace.Events)
 	skip, _ := strconv.Atoi(r.Get("page")) // 0 for the first page
 	skip = min(max(skip, 0), len(entries))
 	if data.Entries = entries[skip:]; len(data.Entries) > entriesPerPage {
@@ -89,6 +90,7 @@ func (p *pages) timeline(r *web.Request) (web.Response, error) {
 
 // timelineBuilder folds the events of a trace into entries.
 type timelineBuilder struct {
+	names    *names.Names
 	entries  []*entry
 	versions map[string]*adminv1.FieldVersion // by op
 	edits    map[string]*entry                // by op
@@ -98,10 +100,10 @@ type timelineBuilder struct {
 }
 
 // buildTimeline returns the entries for events, newest first.
-func buildTimeline(events []*adminv1.TraceEvent) []*entry {
+func buildTimeline(n *names.Names, events []*adminv1.TraceEvent) []*entry {
 	b := &timelineBuilder{
 		versions: map[string]*adminv1.FieldVersion{}, edits: map[string]*entry{}, latest: map[[2]string]*entry{},
-		losers: map[string]bool{}, writes: map[uint64][]*write{},
+		names: n, losers: map[string]bool{}, writes: map[uint64][]*write{},
 	}
 	for _, e := range events {
 		if op := e.Version.GetOp(); op != "" && b.versions[op].GetValue() == nil {
@@ -109,6 +111,11 @@ func buildTimeline(events []*adminv1.TraceEvent) []*entry {
 		}
 		if e.Kind == "conflict" {
 			b.losers[e.Version.GetOp()] = true
+		}
+	}
+	for _, e := range events {
+		if v := b.versions[e.Version.GetOp()]; v != nil && e.Kind == "edited" {
+			v.System = e.System
 		}
 	}
 	for _, e := range events {
@@ -127,7 +134,7 @@ func (b *timelineBuilder) add(e *adminv1.TraceEvent) {
 	case e.Kind == "edited", e.Kind == "received", e.Kind == "version":
 		b.addEdit(e)
 	case e.Kind == "undone" && edit != nil:
-		edit.Text, edit.Note = origin(0, e), "By "+e.Note
+		edit.Text, edit.Note = origin(b.names, 0, e), "By "+e.Note
 	case e.Kind == "writing":
 		b.addWrite(e, cmp.Or(edit, b.latest[[2]string{e.Field, e.Part}]))
 	case e.Kind == "called":
@@ -149,7 +156,8 @@ func (b *timelineBuilder) add(e *adminv1.TraceEvent) {
 		edit.Writes = append(edit.Writes, &write{System: e.System, Tone: web.ToneOK, Outcome: display.Event(e.Kind), Revision: e.Binding})
 	case e.Kind == "conflict":
 		winner := cmp.Or(b.versions[e.Base], &adminv1.FieldVersion{Op: e.Base})
-		b.entries = append(b.entries, &entry{Event: e, At: e.At, Tone: web.ToneWarn, Text: "Two sides changed the field at the same time", Winner: winner})
+		loser := cmp.Or(b.versions[e.Version.GetOp()], e.Version)
+		b.entries = append(b.entries, &entry{Event: e, At: e.At, Tone: web.ToneWarn, Text: "Two sides changed the field at the same time", Winner: winner, Loser: loser})
 	default:
 		b.addEvent(e)
 	}
@@ -169,18 +177,18 @@ func (b *timelineBuilder) addEdit(e *adminv1.TraceEvent) {
 		return // Entente's own registers, such as links
 	}
 	edit := &entry{
-		Event: e, At: cmp.Or(e.Version.At, e.At), Tone: web.ToneInfo, IsEdit: !deleted, Text: origin(adminv1.ExplainFieldResponse_SHAPE_SCALAR, e),
+		Event: e, At: cmp.Or(e.Version.At, e.At), Tone: web.ToneInfo, IsEdit: !deleted, Text: origin(b.names, adminv1.ExplainFieldResponse_SHAPE_SCALAR, e),
 		Timing: strings.TrimSpace(display.TimeSource(e) + display.Uncertainty(e)), Lost: b.losers[e.Version.Op],
 	}
 	if e.Code == codeUnidentified {
 		edit.Tone, edit.Unidentified = web.ToneWarn, true
 	}
 	if e.Part != "" && e.Code == "" { // a comment, or an element of a set
-		edit.Text = "Changed " + author(e)
+		edit.Text = "Changed " + author(b.names, e)
 	}
 	place := [2]string{e.Field, e.Part}
 	if deleted {
-		edit.Text = "Deleted " + author(e)
+		edit.Text = "Deleted " + author(b.names, e)
 	} else if previous := b.latest[place]; e.Code == "conflict.restored" && previous != nil {
 		edit.Old = b.versions[previous.Event.Version.Op].Value // its base is the restored value itself
 	} else {
@@ -195,7 +203,7 @@ func (b *timelineBuilder) addEdit(e *adminv1.TraceEvent) {
 // addWrite adds a write to the entry of its edit, which may be nil.
 func (b *timelineBuilder) addWrite(e *adminv1.TraceEvent, edit *entry) {
 	if edit == nil {
-		edit = &entry{Event: e, At: e.At, Text: "Sent to " + e.System, IsEdit: e.Version.GetValue() != nil}
+		edit = &entry{Event: e, At: e.At, Text: "Sent to " + b.names.System(e.System), IsEdit: e.Version.GetValue() != nil}
 		b.entries = append(b.entries, edit)
 		if op := e.Version.GetOp(); op != "" {
 			b.edits[op] = edit
@@ -218,7 +226,7 @@ func (b *timelineBuilder) addEvent(e *adminv1.TraceEvent) {
 		item.Note = cmp.Or(item.Note, meaning(e.Code))
 	}
 	if e.System != "" {
-		item.Text += " (" + e.System + ")"
+		item.Text += " (" + b.names.System(e.System) + ")"
 	}
 	b.entries = append(b.entries, item)
 }

@@ -42,7 +42,7 @@ func (p *pages) undoPage(r *web.Request) (web.Response, error) {
 		Since        string
 		Undos        []*adminv1.Undo
 	}{
-		Pacts: web.Options(names...), Sites: append(web.Options("=Any side"), web.Options(lists.SortedSet(sites)...)...),
+		Pacts: web.NamedOptions(names, web.Names(r.Ctx).Sync), Sites: append(web.Options("=Any side"), web.Options(lists.SortedSet(sites)...)...),
 		Since: time.Now().UTC().Add(-time.Hour).Format(inputTime), Undos: undos[:min(len(undos), maxUndosShown)],
 	}).WithForm(r.Form), nil
 }

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/crdt"
@@ -69,7 +70,7 @@ func (p *pages) view(r *web.Request) (web.Response, error) {
 	v := recordView{ExplainRecordResponse: resp, Holds: resp.Record.Holds[:min(len(resp.Record.Holds), maxHolds)]}
 	var unset []fieldRow
 	for _, f := range resp.Fields {
-		if row := explain(f); row.Since == nil && row.Notes == nil && row.Unidentified == nil {
+		if row := explain(web.Names(r.Ctx), f); row.Since == nil && row.Notes == nil && row.Unidentified == nil {
 			unset = append(unset, row)
 		} else {
 			v.Rows = append(v.Rows, row)
@@ -89,7 +90,7 @@ func (p *pages) viewUnshared(r *web.Request, system, name string) (web.Response,
 	resp, err := p.api.CheckRecord(r.Ctx, &adminv1.CheckRecordRequest{System: system, Record: name})
 	switch {
 	case adminrpc.CodeOf(err) == codeUnknown:
-		message := fmt.Sprintf("The synced part of %s has no record %s.", system, name)
+		message := fmt.Sprintf("The synced part of %s has no record %s.", web.Names(r.Ctx).System(system), name)
 		return web.RedirectWith(web.URL("/records", "q", name), web.ToneInfo, message), nil
 	case err != nil: // not an error page, which would call the system again every few seconds
 		return web.RedirectError(web.URL("/records", "q", name), err), nil
@@ -101,7 +102,7 @@ func (p *pages) viewUnshared(r *web.Request, system, name string) (web.Response,
 }
 
 // explain returns the value of a field and its origin.
-func explain(f *adminv1.ExplainFieldResponse) fieldRow {
+func explain(n *names.Names, f *adminv1.ExplainFieldResponse) fieldRow {
 	row, last := fieldRow{Field: f.Field}, f.Current
 	if last == nil && len(f.Parts) > 0 {
 		last = f.Parts[len(f.Parts)-1]
@@ -119,7 +120,7 @@ func explain(f *adminv1.ExplainFieldResponse) fieldRow {
 			row.Why = "No person has been shared"
 		}
 	} else {
-		row.Why, row.Since = origin(f.Shape, last), last.Version.At
+		row.Why, row.Since = origin(n, f.Shape, last), last.Version.At
 		switch f.Shape {
 		case adminv1.ExplainFieldResponse_SHAPE_SET:
 			row.Value = clip(strings.Join(display.Elements(f), ", "))
@@ -138,7 +139,7 @@ func explain(f *adminv1.ExplainFieldResponse) fieldRow {
 	}
 	for _, c := range f.Conflicts {
 		if c.State == adminv1.Conflict_STATE_OPEN && c.Winner.GetOp() == last.GetVersion().GetOp() {
-			row.Notes = append(row.Notes, "It won against a simultaneous edit at "+c.Loser.Site+".")
+			row.Notes = append(row.Notes, "It won against a simultaneous edit "+placeOf(n, c.Loser.System, c.Loser.Site)+".")
 		}
 	}
 	if f.Pending {
@@ -148,24 +149,24 @@ func explain(f *adminv1.ExplainFieldResponse) fieldRow {
 		switch {
 		case s.State == adminv1.FieldInSystem_STATE_NO_RECORD:
 		case s.Hold.GetField() != "":
-			row.Notes = append(row.Notes, "Waiting in "+s.System+". "+web.Sentence(clip(s.Hold.Message)))
+			row.Notes = append(row.Notes, "Waiting in "+n.System(s.System)+". "+web.Sentence(clip(s.Hold.Message)))
 		case last == nil, s.State == adminv1.FieldInSystem_STATE_CURRENT:
 		case s.Rule == "":
-			row.Notes = append(row.Notes, "The field is not mapped in "+s.System+".")
+			row.Notes = append(row.Notes, "The field is not mapped in "+n.System(s.System)+".")
 		default:
-			row.Notes = append(row.Notes, "The system "+s.System+" "+display.FieldState(s)+".")
+			row.Notes = append(row.Notes, "The system "+n.System(s.System)+" "+display.FieldState(s)+".")
 		}
 	}
 	return row
 }
 
-// origin describes who made an edit and where, such as "Set by ana in jira".
-func origin(shape adminv1.ExplainFieldResponse_Shape, e *adminv1.TraceEvent) string {
+// origin describes who made an edit and where, such as "Set by ana in Jira OPS".
+func origin(n *names.Names, shape adminv1.ExplainFieldResponse_Shape, e *adminv1.TraceEvent) string {
 	switch {
 	case e.Kind == "undone":
 		return "Set back by an undo at " + e.Version.Site
 	case e.Code == codeUnidentified:
-		return "No person was shared after a change " + author(e)
+		return "No person was shared after a change " + author(n, e)
 	case e.Code == "conflict.restored":
 		return "Restored from a conflict at " + e.Version.Site
 	case e.Code == "conflict.merged":
@@ -173,21 +174,26 @@ func origin(shape adminv1.ExplainFieldResponse_Shape, e *adminv1.TraceEvent) str
 	case strings.HasPrefix(e.Code, "conflict."):
 		return "Set by the sync's rule for conflicts at " + e.Version.Site
 	case shape == adminv1.ExplainFieldResponse_SHAPE_SCALAR:
-		return "Set " + author(e)
+		return "Set " + author(n, e)
 	}
-	return "Last changed " + author(e)
+	return "Last changed " + author(n, e)
 }
 
 // author returns "by USER in SYSTEM", or "at SITE" for a partner's edit.
-func author(e *adminv1.TraceEvent) string {
-	place := "at " + e.Version.GetSite()
-	if e.System != "" {
-		place = "in " + e.System
-	}
+func author(n *names.Names, e *adminv1.TraceEvent) string {
+	place := placeOf(n, e.System, e.Version.GetSite())
 	if e.By == "" {
 		return place
 	}
 	return "by " + clip(e.By) + " " + place
+}
+
+// placeOf returns "in SYSTEM", or "at SITE" if system is empty.
+func placeOf(n *names.Names, system, site string) string {
+	if system == "" {
+		return "at " + site
+	}
+	return "in " + n.System(system)
 }
 
 // syncCause is display.SyncCause, with the mapping editor's words in place of files and their keys.
@@ -209,6 +215,8 @@ func (p *pages) sync(r *web.Request) (web.Response, error) {
 	if err != nil {
 		return web.RedirectError(back, err), nil
 	}
+	n := web.Names(r.Ctx)
+	resp.LocalRecord.System, resp.Pact = n.System(resp.LocalRecord.System), n.Sync(resp.Pact) // for the summary
 	tone, message := web.ToneWarn, display.SyncSummary(resp, syncCause(resp))+"."
 	switch {
 	case resp.State == adminv1.SyncRecordResponse_STATE_NOT_SHARED:

@@ -32,7 +32,7 @@ type group struct {
 	Choices []web.Option
 }
 
-func groupsOf(c *display.Catalog, withPartner bool) (all []group) {
+func groupsOf(ctx context.Context, c *display.Catalog, withPartner bool) (all []group) {
 	add := func(title string, choice web.Option) {
 		i := slices.IndexFunc(all, func(g group) bool { return g.Title == title })
 		if i < 0 {
@@ -41,7 +41,7 @@ func groupsOf(c *display.Catalog, withPartner bool) (all []group) {
 		all[i].Choices = append(all[i].Choices, choice)
 	}
 	for _, info := range c.Connections {
-		add("Already connected", web.Option{Value: prefixUse + info.Name, Label: info.Title + " (" + info.Name + ")", Help: info.Settings["url"]})
+		add("Already connected", web.Option{Value: prefixUse + info.Name, Label: web.Names(ctx).Connection(info.Name), Help: info.Settings["url"]})
 	}
 	if withPartner {
 		add("Partners", web.Option{Value: choicePartner, Label: "Another company", Help: "It connects its own system, with a code from you."})
@@ -102,7 +102,7 @@ func newPicker(r *web.Request, c *display.Catalog, form *web.Form, name, title s
 		k.Add(name+".", slices.Concat(k.Connector.Settings, k.Auth.Settings), nil)
 		k.Advanced = slices.Insert(k.Advanced, 0, web.Field{Name: name + ".name", Label: "Name", Help: "How Entente refers to this system. It cannot be changed later."})
 	case k.Connection == nil && !(withPartner && k.IsPartner()):
-		k.Choice, k.Groups = "", groupsOf(c, withPartner)
+		k.Choice, k.Groups = "", groupsOf(r.Ctx, c, withPartner)
 	}
 	return k
 }

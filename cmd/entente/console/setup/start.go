@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -105,7 +106,7 @@ func (p *pages) check(r *web.Request) (web.Response, error) {
 	}
 	for _, c := range resp.Checks {
 		if i := slices.IndexFunc(d.Sync.Sides, func(side display.Side) bool { return side.Has(c.Subject) || c.Subject == "" }); i >= 0 {
-			d.Sides[i].add(c, len(d.Sync.Sides[i].Mappings) > 1)
+			d.Sides[i].add(newCheckLine(d.Sync.Names, c, len(d.Sync.Sides[i].Mappings) > 1))
 		}
 		d.Failed = d.Failed || c.Severity == problem.Critical
 	}
@@ -113,13 +114,14 @@ func (p *pages) check(r *web.Request) (web.Response, error) {
 }
 
 // newCheckLine describes a check. named means that the line begins with the name of its system.
-func newCheckLine(c *adminv1.Problem, named bool) checkLine {
-	line := checkLine{Text: web.Sentence(c.Message), Tone: map[adminv1.Problem_Severity]web.Tone{
+// newCheckLine begins the line with the name of the subject if named is true.
+func newCheckLine(n *names.Names, c *adminv1.Problem, named bool) checkLine {
+	line := checkLine{Text: web.Sentence(n.Message(c)), Tone: map[adminv1.Problem_Severity]web.Tone{
 		problem.Passed: web.ToneOK, problem.Info: web.ToneInfo, problem.Skipped: web.ToneWait,
 		problem.Warning: web.ToneWarn, problem.Critical: web.ToneBad,
 	}[c.Severity]}
 	if named {
-		line.Text = c.Subject + ": " + c.Message
+		line.Text = n.Subject(c) + ": " + n.Message(c)
 	}
 	if !strings.Contains(c.Remedy, "entente ") { // the console has a page for each such command
 		line.Next = web.Sentence(c.Remedy)
@@ -127,9 +129,8 @@ func newCheckLine(c *adminv1.Problem, named bool) checkLine {
 	return line
 }
 
-// add lists a check. named means that the side has several systems.
-func (s *sideData) add(c *adminv1.Problem, named bool) {
-	if line := newCheckLine(c, named); line.Tone == web.ToneWarn || line.Tone == web.ToneBad {
+func (s *sideData) add(line checkLine) {
+	if line.Tone == web.ToneWarn || line.Tone == web.ToneBad {
 		s.Problems = append(s.Problems, line)
 	} else {
 		s.Passed = append(s.Passed, line)
@@ -220,7 +221,7 @@ func (p *pages) dryRun(r *web.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	page := p.views.Page("dry_run.html", "Dry run of "+plan.System, plan)
+	page := p.views.Page("dry_run.html", "Dry run of "+web.Names(r.Ctx).System(plan.System), plan)
 	if plan.State == adminv1.Scan_STATE_RUNNING {
 		page.Live()
 	}

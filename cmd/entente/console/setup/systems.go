@@ -167,7 +167,7 @@ func (p *pages) describeInvitation(r *web.Request, preview *adminv1.PreviewInvit
 		return nil, err
 	}
 	for _, m := range misfits.Misfits {
-		d.Warnings = append(d.Warnings, m.System+" stops syncing until you correct its fields: "+m.Findings[0].Message)
+		d.Warnings = append(d.Warnings, web.Names(r.Ctx).System(m.System)+" stops syncing until you correct its fields: "+m.Findings[0].Message)
 	}
 	return d, nil
 }

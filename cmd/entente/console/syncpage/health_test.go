@@ -191,7 +191,7 @@ func TestStates(t *testing.T) {
 				f.AgentStatus.Systems[0].Pause = &adminv1.Pause{Until: at(3 * time.Hour)}
 				f.report(problem.Info, admin.CodeSystemPaused, "jira")
 			},
-			want: []string{"Syncing is paused", "jira is paused", `action="/resume`}, onPage: []string{"Paused", "Resume tickets"}, wantNot: []string{"/pause"},
+			want: []string{"Syncing is paused", "jira is paused", `action="/resume`}, onPage: []string{"Paused", "Resume Jira OPS ⇄ globex"}, wantNot: []string{"/pause"},
 		},
 		"setup": {
 			change: func(f *fake) {
@@ -230,7 +230,7 @@ func TestStates(t *testing.T) {
 			c.Viewer().Get("/").WantNot(`action="/resume`, `href="/setup`)
 			c.Get("/syncs/tickets").Want(test.onPage...)
 			c.Viewer().Get("/syncs/tickets").WantNot(`action="/resume`, `href="/setup`)
-			banners := Banners(f.AgentStatus, webtest.Now())
+			banners := Banners(t.Context(), f.AgentStatus, webtest.Now())
 			if len(banners) != min(len(test.banner), 1) || len(banners) > 0 && !strings.Contains(banners[0].Text, test.banner) {
 				t.Errorf("banners = %v, want %q", banners, test.banner)
 			}
@@ -258,9 +258,9 @@ func TestPauseOfASyncIsOneProblem(t *testing.T) {
 	}
 	c := f.serve(t)
 	pause(f.AgentStatus.Systems[:2]...)
-	c.Get("/").Want("2 things need", "jira is paused", "jira--kan is paused").WantNot("Resume tickets")
+	c.Get("/").Want("2 things need", "jira is paused", "jira--kan is paused").WantNot("Resume Jira OPS ⇄ globex")
 	pause(f.AgentStatus.Systems[2])
-	c.Get("/").Want("1 thing needs", "Jira OPS ⇄ globex is paused", "is paused by ana", "Resume tickets").WantNot("jira is paused", "jira--kan is", "zendesk is")
+	c.Get("/").Want("1 thing needs", "Jira OPS ⇄ globex is paused", "is paused by ana", "Resume Jira OPS ⇄ globex").WantNot("jira is paused", "jira--kan is", "zendesk is")
 	f.Problems[2].Message += ": upgrade"
 	c.Get("/").Want("3 things need", "zendesk is paused by ana: upgrade")
 }

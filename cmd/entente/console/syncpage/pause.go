@@ -22,12 +22,12 @@ func (p *pages) pausePage(r *web.Request, name string) *web.Page {
 	return p.views.Page("pause.html", "Pause "+p.titleOfSync(r, name), map[string]string{"Name": name, "Back": returnPath(r)})
 }
 
-// titleOfSync returns the title of the sync with a name. It returns any other name, such as a system's, unchanged.
+// titleOfSync returns the title of the sync with a name. Any other name is taken for that of a system.
 func (p *pages) titleOfSync(r *web.Request, name string) string {
 	if s, err := display.FindSync(r.Ctx, p.api, name); err == nil {
 		return s.Title()
 	}
-	return name
+	return web.Names(r.Ctx).System(name)
 }
 
 // returnPath returns the page in the parameter "back", or else the list.

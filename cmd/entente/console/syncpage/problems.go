@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -27,7 +28,8 @@ const codeProposal = "pact.proposal"
 // entry is one of the agent's problems, as the list at the top of the page shows it.
 type entry struct {
 	*adminv1.Problem
-	Title string
+	// Name is that of the subject, and Text the cause as a sentence.
+	Name, Title, Text string
 	// Action labels the link to URL. Both are empty if the console cannot fix the problem.
 	Action, URL string
 	// AdminOnly hides the link from viewers.
@@ -49,9 +51,6 @@ func (e entry) Tone() web.Tone {
 	return web.ToneWait
 }
 
-// Text returns the cause as a sentence.
-func (e entry) Text() string { return web.Sentence(e.Message) }
-
 // affects reports whether the problem concerns a pact.
 func (e entry) affects(pact string) bool {
 	return len(e.Pacts) == 0 && e.Subject == "" || slices.Contains(e.Pacts, pact)
@@ -61,6 +60,7 @@ func (e entry) affects(pact string) bool {
 type snapshot struct {
 	now      time.Time
 	status   *adminv1.AgentStatus
+	names    *names.Names
 	self     *adminv1.PactAgent
 	syncs    []*display.Sync
 	activity []*adminv1.SystemActivity
@@ -73,7 +73,11 @@ func (s *snapshot) problems() (all []entry) {
 	for _, p := range s.status.Problems {
 		isBrief := p.Severity == problem.Info && p.Blocking && s.now.Sub(p.Since.AsTime()) < briefWait
 		if !isBrief && p.Code != admin.CodeNoPact && p.Code != admin.CodeRecoveryFile { // the page and its frame offer to solve these
-			e := entry{Problem: p, Title: titleOf(p)}
+			e := entry{Problem: p, Name: s.names.Subject(p), Text: web.Sentence(s.names.Message(p))}
+			e.Title = titleOf(p, e.Name)
+			if p.Code == admin.CodeSetupUnfinished { // its message only lists the systems
+				e.Text = "Nothing is shared until you start the sync."
+			}
 			s.addLink(&e)
 			all = append(all, e)
 		}
@@ -82,8 +86,8 @@ func (s *snapshot) problems() (all []entry) {
 		all = s.mergePauses(all, sync)
 	}
 	if s.incomplete != nil {
-		all = append(all, entry{Title: "Part of this page could not be loaded", Problem: &adminv1.Problem{
-			Severity: problem.Info, Since: timestamppb.New(s.now), Message: s.incomplete.Error(), Remedy: "Syncs or figures may be missing. This is retried.",
+		all = append(all, entry{Title: "Part of this page could not be loaded", Text: web.Sentence(s.incomplete.Error()), Problem: &adminv1.Problem{
+			Severity: problem.Info, Since: timestamppb.New(s.now), Remedy: "Syncs or figures may be missing. This is retried.",
 		}})
 	}
 	return all
@@ -104,9 +108,10 @@ func (s *snapshot) mergePauses(all []entry, sync *display.Sync) []entry {
 	if systems < 2 || alike != systems {
 		return all
 	}
-	return slices.Insert(slices.DeleteFunc(all, isPause), first, entry{Title: sync.Title() + " is paused", Resume: sync.Name, Problem: &adminv1.Problem{
-		Code: p.Code, Severity: p.Severity, Since: p.Since, Subject: sync.Name, Pacts: p.Pacts, Message: "every system of this sync " + predicate(p), Remedy: p.Remedy,
-	}})
+	return slices.Insert(slices.DeleteFunc(all, isPause), first, entry{
+		Name: sync.Title(), Title: sync.Title() + " is paused", Text: web.Sentence("every system of this sync " + predicate(p)), Resume: sync.Name,
+		Problem: &adminv1.Problem{Code: p.Code, Severity: p.Severity, Since: p.Since, Subject: sync.Name, Pacts: p.Pacts, Remedy: p.Remedy},
+	})
 }
 
 // titles has a headline for each common code. %s stands for the subject, and %i for the instance.
@@ -156,23 +161,23 @@ var titles = map[string]string{
 	admin.CodeSetupUnfinished:     "The setup of %s is not finished",
 }
 
-func titleOf(p *adminv1.Problem) string {
+func titleOf(p *adminv1.Problem, subject string) string {
 	title, known := titles[p.Code]
 	switch {
 	case hasCommand(p, "holds"):
-		return fmt.Sprintf("%s waiting in %s: %s", web.Count(p.Count, "change"), p.Subject, codes.ForHold(p.Code).Title)
+		return fmt.Sprintf("%s waiting in %s: %s", web.Count(p.Count, "change"), subject, codes.ForHold(p.Code).Title)
 	case hasCommand(p, "brakes"):
-		return "A safety check in " + p.Subject + " has stopped changes"
+		return "A safety check in " + subject + " has stopped changes"
 	case hasCommand(p, "sync", "edit"):
-		return "The tables of " + p.Subject + " have changed"
+		return "The tables of " + subject + " have changed"
 	case admin.IsAtLimit(p):
 		return "A storage limit has been reached"
 	case known:
-		return strings.NewReplacer("%s", p.Subject, "%i", p.Instance).Replace(title)
+		return strings.NewReplacer("%s", subject, "%i", p.Instance).Replace(title)
 	case p.Severity == problem.Info:
-		return "A note about " + cmp.Or(p.Subject, "Entente")
+		return "A note about " + cmp.Or(subject, "Entente")
 	}
-	return cmp.Or(p.Subject, "Entente") + " needs your attention"
+	return cmp.Or(subject, "Entente") + " needs your attention"
 }
 
 // hasCommand reports whether the command for a problem is the given one, or one of that group.

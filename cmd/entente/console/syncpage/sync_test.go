@@ -116,7 +116,7 @@ func TestVerification(t *testing.T) {
 	v.Differing = 1
 	c.Get("/syncs/tickets").Want("1,198 tickets in sync, 1 differs.", "OPS-7 in jira")
 	v.State, v.ErrorMessage = adminv1.Scan_STATE_FAILED, webtest.Hostile
-	c.Get("/syncs/tickets").Want("The last verification of jira failed").WantNot("Verified")
+	c.Get("/syncs/tickets").Want("The last verification of Jira OPS failed").WantNot("Verified")
 }
 
 func TestVerificationCountsCopiedRowsOnce(t *testing.T) {

@@ -54,8 +54,11 @@ func Register(site *web.Site, api *admin.API) {
 }
 
 // Banners returns what every page shows for a status: the most urgent reason why changes do not sync, if there is one.
-func Banners(status *adminv1.AgentStatus, now time.Time) []web.Banner {
-	s := &snapshot{now: now, status: status}
+func Banners(ctx context.Context, status *adminv1.AgentStatus, now time.Time) []web.Banner {
+	if problem.Worst(status.Problems) != problem.Critical {
+		return nil
+	}
+	s := &snapshot{now: now, status: status, names: web.Names(ctx)}
 	outages := slices.DeleteFunc(s.problems(), func(e entry) bool { return e.Severity != problem.Critical })
 	if len(outages) == 0 {
 		return nil
@@ -96,7 +99,7 @@ func (p *pages) load(ctx context.Context) (*snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &snapshot{now: p.now(), status: status}
+	s := &snapshot{now: p.now(), status: status, names: web.Names(ctx)}
 	if status.DiskFull { // the other calls would be refused
 		return s, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -22,8 +23,9 @@ type unsynced struct {
 	// Incomplete means that there may be more: the list is full, or a call has failed.
 	Incomplete bool
 
-	api  *admin.API
-	pact string
+	api   *admin.API
+	names *names.Names
+	pact  string
 }
 
 type unsyncedRecord struct {
@@ -35,7 +37,7 @@ type unsyncedRecord struct {
 
 // loadUnsynced returns the list for a sync. scans has its last verifications.
 func (p *pages) loadUnsynced(ctx context.Context, c *card, scans []*adminv1.Scan) *unsynced {
-	u := &unsynced{api: p.api, pact: c.Name}
+	u := &unsynced{api: p.api, names: web.Names(ctx), pact: c.Name}
 	u.addHolds(ctx)
 	u.addConflicts(ctx)
 	u.addDifferences(ctx, scans)
@@ -52,7 +54,7 @@ func (u *unsynced) add(id string, local *adminv1.LocalRecord, field, reason stri
 	r := &unsyncedRecord{id: cmp.Or(id, local.System+":"+local.Key), Name: "A record without a copy here"}
 	r.URL = web.URL("/records/view", "record", cmp.Or(local.Key, id), "system", local.System, "pact", u.pact)
 	if number := cmp.Or(local.Number, local.Key); number != "" {
-		r.Name = number + " in " + local.System
+		r.Name = number + " in " + u.names.System(local.System)
 	}
 	if record := lists.Find(u.Records, func(other *unsyncedRecord) bool { return other.id == r.id }); record != nil {
 		r = record

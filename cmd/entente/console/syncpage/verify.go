@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -50,7 +51,7 @@ func (p *pages) loadVerification(ctx context.Context, s *mapping.Sync) verificat
 			return unavailableVerification(err)
 		}
 	}
-	v := summarizeVerifications(all, pairs)
+	v := summarizeVerifications(all, pairs, s.Names)
 	v.scans = all
 	p.verifications.Store(s.Name, v)
 	return v
@@ -60,7 +61,7 @@ func isRunning(v *adminv1.Scan) bool {
 	return v.State == adminv1.Scan_STATE_RUNNING || v.State == adminv1.Scan_STATE_PAUSED
 }
 
-func summarizeVerifications(all []*adminv1.Scan, pairs *display.Pairs) (v verification) {
+func summarizeVerifications(all []*adminv1.Scan, pairs *display.Pairs, n *names.Names) (v verification) {
 	var done, total uint32
 	var uncompared []string
 	var failure string
@@ -79,9 +80,9 @@ func summarizeVerifications(all []*adminv1.Scan, pairs *display.Pairs) (v verifi
 				v.At = one.Finished
 			}
 		case adminv1.Scan_STATE_FAILED:
-			failure = "The last verification of " + one.System + " failed. " + web.Sentence(one.ErrorMessage)
+			failure = "The last verification of " + n.System(one.System) + " failed. " + web.Sentence(one.ErrorMessage)
 		default:
-			failure = "The last verification of " + one.System + " was canceled."
+			failure = "The last verification of " + n.System(one.System) + " was canceled."
 		}
 	}
 	if v.Text = pairs.String(); len(uncompared) > 0 {

@@ -1,5 +1,5 @@
 // Package web is the kit from which the console's pages are built: routes, the layout, forms and
-// static files. It has no knowledge of agents or hubs.
+// static files. It calls neither agents nor hubs.
 //
 // A section of the console registers its handlers with a [Site]:
 //
@@ -49,6 +49,7 @@
 //
 //	title                 the page's title
 //	admin                 whether the user may make changes
+//	names                 the names to show for IDs: names.System .System, names.Sync .Pact; see [Names]
 //	query NAME            a parameter of the page's URL
 //	withQuery K V ...     the page's URL with parameters replaced; an empty value removes one
 //	url PATH K V ...      a URL with parameters; see [URL]

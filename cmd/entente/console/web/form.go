@@ -106,6 +106,14 @@ type Field struct {
 // Option is one choice of a Field. Help is shown beside a radio button or checkbox.
 type Option struct{ Value, Label, Help string }
 
+// NamedOptions returns an option for each ID, whose label is the result of name.
+func NamedOptions(ids []string, name func(string) string) (options []Option) {
+	for _, id := range ids {
+		options = append(options, Option{Value: id, Label: name(id)})
+	}
+	return options
+}
+
 // Options returns one option for each "value" or "value=Label".
 func Options(items ...string) []Option {
 	options := make([]Option, len(items))

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/entente-sync/entente/agent/admin/names"
 )
 
 // LiveHeader is set on the requests with which a live page updates itself.
@@ -140,6 +142,7 @@ func (p *Page) funcs(r *http.Request) template.FuncMap {
 		"admin":     func() bool { return isAdmin(r) },
 		"query":     func(name string) string { return r.URL.Query().Get(name) },
 		"withQuery": withQuery,
+		"names":     func() *names.Names { return Names(r.Context()) },
 		"form":      func() *Form { return p.form },
 		"formError": func() (template.HTML, error) { return component("formError", p.form.summary()) },
 		"field":     func(first any, rest ...any) (template.HTML, error) { return p.form.render(first, rest) },

@@ -9,8 +9,10 @@ import (
 	"log/slog"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/proto/adminrpc"
 )
 
@@ -27,6 +29,8 @@ type Config struct {
 	Nav []NavItem
 	// Frame is called for each page of a signed-in user. It may be nil.
 	Frame func(context.Context) Frame
+	// Names is called at most once for a request, and only if its page names a system or a sync. It may be nil.
+	Names func(context.Context) *names.Names
 	// Log receives the errors of templates. The default discards them.
 	Log *slog.Logger
 	// Now defaults to time.Now.
@@ -79,6 +83,16 @@ func WithUser(ctx context.Context, user User) context.Context {
 func UserFrom(ctx context.Context) (User, bool) {
 	user, ok := ctx.Value(userKey{}).(User)
 	return user, ok
+}
+
+type namesKey struct{}
+
+// Names returns the names of the systems and syncs for the context of a request. They are loaded at the first call.
+func Names(ctx context.Context) *names.Names {
+	if load, ok := ctx.Value(namesKey{}).(func() *names.Names); ok {
+		return load()
+	}
+	return &names.Names{}
 }
 
 // Handler answers a request. An error is shown as an error page; an *adminrpc.Error selects its
@@ -182,6 +196,9 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err := parseForm(r); err != nil {
 		s.explain(adminrpc.Invalidf("the request is malformed or larger than %d MiB, so nothing was changed", maxBodyBytes>>20)).ServeHTTP(w, r)
 		return
+	}
+	if ctx := r.Context(); s.config.Names != nil {
+		r = r.WithContext(context.WithValue(ctx, namesKey{}, sync.OnceValue(func() *names.Names { return s.config.Names(ctx) })))
 	}
 	s.mux.ServeHTTP(w, r)
 }

@@ -1129,8 +1129,10 @@ type FieldVersion struct {
 	At    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=at,proto3" json:"at,omitempty"`
 	// The user who made the edit. Set only in the conflicts of a single record, and
 	// only if the agent's journal has the user.
-	User          string      `protobuf:"bytes,5,opt,name=user,proto3" json:"user,omitempty"`
-	Value         *FieldValue `protobuf:"bytes,6,opt,name=value,proto3" json:"value,omitempty"`
+	User  string      `protobuf:"bytes,5,opt,name=user,proto3" json:"user,omitempty"`
+	Value *FieldValue `protobuf:"bytes,6,opt,name=value,proto3" json:"value,omitempty"`
+	// The system of this agent in which the edit was made. It is set under the same conditions as user.
+	System        string `protobuf:"bytes,20,opt,name=system,proto3" json:"system,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1205,6 +1207,13 @@ func (x *FieldVersion) GetValue() *FieldValue {
 		return x.Value
 	}
 	return nil
+}
+
+func (x *FieldVersion) GetSystem() string {
+	if x != nil {
+		return x.System
+	}
+	return ""
 }
 
 type Conflict struct {
@@ -3372,14 +3381,15 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fKIND_DELETED\x10\x01\x12\x10\n" +
 	"\fKIND_REMOVED\x10\x02\x12\x16\n" +
-	"\x12KIND_COUNTER_SHARE\x10\x03\"\xbc\x01\n" +
+	"\x12KIND_COUNTER_SHARE\x10\x03\"\xd4\x01\n" +
 	"\fFieldVersion\x12\x0e\n" +
 	"\x02op\x18\x01 \x01(\tR\x02op\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x14\n" +
 	"\x05agent\x18\x03 \x01(\tR\x05agent\x12*\n" +
 	"\x02at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x12\n" +
 	"\x04user\x18\x05 \x01(\tR\x04user\x122\n" +
-	"\x05value\x18\x06 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x05value\"\xc3\x05\n" +
+	"\x05value\x18\x06 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x05value\x12\x16\n" +
+	"\x06system\x18\x14 \x01(\tR\x06system\"\xc3\x05\n" +
 	"\bConflict\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x16\n" +

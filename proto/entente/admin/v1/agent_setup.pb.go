@@ -682,7 +682,10 @@ type ConnectionInfo struct {
 	// The systems whose bindings use the connection.
 	Systems []string `protobuf:"bytes,8,rep,name=systems,proto3" json:"systems,omitempty"`
 	// Why the settings can only be changed in the agent's file, if so.
-	FileOnly      string `protobuf:"bytes,9,opt,name=file_only,json=fileOnly,proto3" json:"file_only,omitempty"`
+	FileOnly string `protobuf:"bytes,9,opt,name=file_only,json=fileOnly,proto3" json:"file_only,omitempty"`
+	// The names of the channels, projects and audiences that the connection's bindings select by an ID, by that ID. A name
+	// is known once the scopes of the connection have been listed.
+	ScopeTitles   map[string]string `protobuf:"bytes,20,rep,name=scope_titles,json=scopeTitles,proto3" json:"scope_titles,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -778,6 +781,13 @@ func (x *ConnectionInfo) GetFileOnly() string {
 		return x.FileOnly
 	}
 	return ""
+}
+
+func (x *ConnectionInfo) GetScopeTitles() map[string]string {
+	if x != nil {
+		return x.ScopeTitles
+	}
+	return nil
 }
 
 type ListConnectionsRequest struct {
@@ -988,9 +998,13 @@ func (x *SaveConnectionRequest) GetSameSystem() bool {
 
 // SaveConnectionResponse means that nothing was saved if it has problems or a failed test.
 type SaveConnectionResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Problems      []*Problem             `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
-	Test          *Problem               `protobuf:"bytes,2,opt,name=test,proto3" json:"test,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Problems []*Problem             `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
+	// The path of a failed test is the key of the setting to correct, or "secret".
+	Test *Problem `protobuf:"bytes,2,opt,name=test,proto3" json:"test,omitempty"`
+	// The project, repository or queue to which the address led, if it was that of a page. It is a value for the
+	// connector's first scope setting.
+	Project       string `protobuf:"bytes,20,opt,name=project,proto3" json:"project,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1037,6 +1051,13 @@ func (x *SaveConnectionResponse) GetTest() *Problem {
 		return x.Test
 	}
 	return nil
+}
+
+func (x *SaveConnectionResponse) GetProject() string {
+	if x != nil {
+		return x.Project
+	}
+	return ""
 }
 
 type TestConnectionRequest struct {
@@ -3638,7 +3659,7 @@ type FieldEdit_Choice struct {
 
 func (x *FieldEdit_Choice) Reset() {
 	*x = FieldEdit_Choice{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[50]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3650,7 +3671,7 @@ func (x *FieldEdit_Choice) String() string {
 func (*FieldEdit_Choice) ProtoMessage() {}
 
 func (x *FieldEdit_Choice) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[50]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3693,7 +3714,7 @@ type Proposal_Text struct {
 
 func (x *Proposal_Text) Reset() {
 	*x = Proposal_Text{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[52]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3705,7 +3726,7 @@ func (x *Proposal_Text) String() string {
 func (*Proposal_Text) ProtoMessage() {}
 
 func (x *Proposal_Text) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[52]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3755,7 +3776,7 @@ type SyncExport_Side struct {
 
 func (x *SyncExport_Side) Reset() {
 	*x = SyncExport_Side{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[54]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3767,7 +3788,7 @@ func (x *SyncExport_Side) String() string {
 func (*SyncExport_Side) ProtoMessage() {}
 
 func (x *SyncExport_Side) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[54]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3851,7 +3872,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x16ListConnectorsResponse\x12?\n" +
 	"\n" +
 	"connectors\x18\x01 \x03(\v2\x1f.entente.admin.v1.ConnectorInfoR\n" +
-	"connectors\"\xf3\x02\n" +
+	"connectors\"\x89\x04\n" +
 	"\x0eConnectionInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\tconnector\x18\x02 \x01(\tR\tconnector\x12\x14\n" +
@@ -3863,8 +3884,12 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"uses_login\x18\x06 \x01(\bR\tusesLogin\x12\x1b\n" +
 	"\thas_login\x18\a \x01(\bR\bhasLogin\x12\x18\n" +
 	"\asystems\x18\b \x03(\tR\asystems\x12\x1b\n" +
-	"\tfile_only\x18\t \x01(\tR\bfileOnly\x1a;\n" +
+	"\tfile_only\x18\t \x01(\tR\bfileOnly\x12T\n" +
+	"\fscope_titles\x18\x14 \x03(\v21.entente.admin.v1.ConnectionInfo.ScopeTitlesEntryR\vscopeTitles\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a>\n" +
+	"\x10ScopeTitlesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x18\n" +
 	"\x16ListConnectionsRequest\"\xaa\x01\n" +
@@ -3884,10 +3909,11 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"sameSystem\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"~\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x98\x01\n" +
 	"\x16SaveConnectionResponse\x125\n" +
 	"\bproblems\x18\x01 \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\x12-\n" +
-	"\x04test\x18\x02 \x01(\v2\x19.entente.admin.v1.ProblemR\x04test\"+\n" +
+	"\x04test\x18\x02 \x01(\v2\x19.entente.admin.v1.ProblemR\x04test\x12\x18\n" +
+	"\aproject\x18\x14 \x01(\tR\aproject\"+\n" +
 	"\x15TestConnectionRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"G\n" +
 	"\x16TestConnectionResponse\x12-\n" +
@@ -4182,7 +4208,7 @@ func file_entente_admin_v1_agent_setup_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_setup_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
 var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
 	(SyncChange_Prepare)(0),               // 0: entente.admin.v1.SyncChange.Prepare
 	(SyncChange_Remove)(0),                // 1: entente.admin.v1.SyncChange.Remove
@@ -4234,21 +4260,22 @@ var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
 	(*GetSetupProgressRequest)(nil),       // 47: entente.admin.v1.GetSetupProgressRequest
 	(*GetSetupProgressResponse)(nil),      // 48: entente.admin.v1.GetSetupProgressResponse
 	nil,                                   // 49: entente.admin.v1.ConnectionInfo.SettingsEntry
-	nil,                                   // 50: entente.admin.v1.SaveConnectionRequest.SettingsEntry
-	nil,                                   // 51: entente.admin.v1.ListColumnsRequest.ScopeEntry
-	nil,                                   // 52: entente.admin.v1.SetupSide.ScopeEntry
-	(*FieldEdit_Choice)(nil),              // 53: entente.admin.v1.FieldEdit.Choice
-	nil,                                   // 54: entente.admin.v1.Follow.RenamesEntry
-	(*Proposal_Text)(nil),                 // 55: entente.admin.v1.Proposal.Text
-	nil,                                   // 56: entente.admin.v1.Proposal.AllFilesOffersEntry
-	(*SyncExport_Side)(nil),               // 57: entente.admin.v1.SyncExport.Side
-	nil,                                   // 58: entente.admin.v1.SyncExport.Side.LabelsEntry
-	(*Problem)(nil),                       // 59: entente.admin.v1.Problem
-	(*PactInvitation)(nil),                // 60: entente.admin.v1.PactInvitation
-	(*DraftEdit)(nil),                     // 61: entente.admin.v1.DraftEdit
-	(*Scan)(nil),                          // 62: entente.admin.v1.Scan
-	(*durationpb.Duration)(nil),           // 63: google.protobuf.Duration
-	(*RecordPreview)(nil),                 // 64: entente.admin.v1.RecordPreview
+	nil,                                   // 50: entente.admin.v1.ConnectionInfo.ScopeTitlesEntry
+	nil,                                   // 51: entente.admin.v1.SaveConnectionRequest.SettingsEntry
+	nil,                                   // 52: entente.admin.v1.ListColumnsRequest.ScopeEntry
+	nil,                                   // 53: entente.admin.v1.SetupSide.ScopeEntry
+	(*FieldEdit_Choice)(nil),              // 54: entente.admin.v1.FieldEdit.Choice
+	nil,                                   // 55: entente.admin.v1.Follow.RenamesEntry
+	(*Proposal_Text)(nil),                 // 56: entente.admin.v1.Proposal.Text
+	nil,                                   // 57: entente.admin.v1.Proposal.AllFilesOffersEntry
+	(*SyncExport_Side)(nil),               // 58: entente.admin.v1.SyncExport.Side
+	nil,                                   // 59: entente.admin.v1.SyncExport.Side.LabelsEntry
+	(*Problem)(nil),                       // 60: entente.admin.v1.Problem
+	(*PactInvitation)(nil),                // 61: entente.admin.v1.PactInvitation
+	(*DraftEdit)(nil),                     // 62: entente.admin.v1.DraftEdit
+	(*Scan)(nil),                          // 63: entente.admin.v1.Scan
+	(*durationpb.Duration)(nil),           // 64: google.protobuf.Duration
+	(*RecordPreview)(nil),                 // 65: entente.admin.v1.RecordPreview
 }
 var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	3,  // 0: entente.admin.v1.ConnectorAuth.settings:type_name -> entente.admin.v1.ConnectorSetting
@@ -4257,82 +4284,83 @@ var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	3,  // 3: entente.admin.v1.ConnectorInfo.scope:type_name -> entente.admin.v1.ConnectorSetting
 	5,  // 4: entente.admin.v1.ListConnectorsResponse.connectors:type_name -> entente.admin.v1.ConnectorInfo
 	49, // 5: entente.admin.v1.ConnectionInfo.settings:type_name -> entente.admin.v1.ConnectionInfo.SettingsEntry
-	8,  // 6: entente.admin.v1.ListConnectionsResponse.connections:type_name -> entente.admin.v1.ConnectionInfo
-	50, // 7: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
-	59, // 8: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.Problem
-	59, // 9: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.Problem
-	59, // 10: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.Problem
-	23, // 11: entente.admin.v1.ListScopesResponse.scopes:type_name -> entente.admin.v1.ScopeChoice
-	51, // 12: entente.admin.v1.ListColumnsRequest.scope:type_name -> entente.admin.v1.ListColumnsRequest.ScopeEntry
-	59, // 13: entente.admin.v1.ListColumnsResponse.problems:type_name -> entente.admin.v1.Problem
-	26, // 14: entente.admin.v1.ListColumnsResponse.columns:type_name -> entente.admin.v1.SourceColumn
-	52, // 15: entente.admin.v1.SetupSide.scope:type_name -> entente.admin.v1.SetupSide.ScopeEntry
-	27, // 16: entente.admin.v1.SyncChange.sides:type_name -> entente.admin.v1.SetupSide
-	0,  // 17: entente.admin.v1.SyncChange.prepare:type_name -> entente.admin.v1.SyncChange.Prepare
-	60, // 18: entente.admin.v1.SyncChange.invitation:type_name -> entente.admin.v1.PactInvitation
-	39, // 19: entente.admin.v1.SyncChange.exported:type_name -> entente.admin.v1.SyncExport
-	29, // 20: entente.admin.v1.SyncChange.bindings:type_name -> entente.admin.v1.BindingEdit
-	30, // 21: entente.admin.v1.SyncChange.fields:type_name -> entente.admin.v1.FieldEdit
-	31, // 22: entente.admin.v1.SyncChange.follow:type_name -> entente.admin.v1.Follow
-	32, // 23: entente.admin.v1.SyncChange.start:type_name -> entente.admin.v1.Start
-	1,  // 24: entente.admin.v1.SyncChange.remove:type_name -> entente.admin.v1.SyncChange.Remove
-	61, // 25: entente.admin.v1.BindingEdit.edits:type_name -> entente.admin.v1.DraftEdit
-	2,  // 26: entente.admin.v1.FieldEdit.kind:type_name -> entente.admin.v1.FieldEdit.Kind
-	53, // 27: entente.admin.v1.FieldEdit.choices:type_name -> entente.admin.v1.FieldEdit.Choice
-	54, // 28: entente.admin.v1.Follow.renames:type_name -> entente.admin.v1.Follow.RenamesEntry
-	59, // 29: entente.admin.v1.Proposal.problems:type_name -> entente.admin.v1.Problem
-	42, // 30: entente.admin.v1.Proposal.preparations:type_name -> entente.admin.v1.Preparation
-	55, // 31: entente.admin.v1.Proposal.files:type_name -> entente.admin.v1.Proposal.Text
-	55, // 32: entente.admin.v1.Proposal.bindings:type_name -> entente.admin.v1.Proposal.Text
-	43, // 33: entente.admin.v1.Proposal.previews:type_name -> entente.admin.v1.SetupPreview
-	62, // 34: entente.admin.v1.Proposal.plans:type_name -> entente.admin.v1.Scan
-	56, // 35: entente.admin.v1.Proposal.all_files_offers:type_name -> entente.admin.v1.Proposal.AllFilesOffersEntry
-	34, // 36: entente.admin.v1.Proposal.load:type_name -> entente.admin.v1.LoadEstimate
-	63, // 37: entente.admin.v1.LoadEstimate.duration:type_name -> google.protobuf.Duration
-	59, // 38: entente.admin.v1.LoadEstimate.shortages:type_name -> entente.admin.v1.Problem
-	28, // 39: entente.admin.v1.ProposeRequest.change:type_name -> entente.admin.v1.SyncChange
-	33, // 40: entente.admin.v1.ProposeResponse.proposal:type_name -> entente.admin.v1.Proposal
-	28, // 41: entente.admin.v1.ApplyRequest.change:type_name -> entente.admin.v1.SyncChange
-	33, // 42: entente.admin.v1.ApplyResponse.proposal:type_name -> entente.admin.v1.Proposal
-	57, // 43: entente.admin.v1.SyncExport.sides:type_name -> entente.admin.v1.SyncExport.Side
-	39, // 44: entente.admin.v1.ExportSyncResponse.exported:type_name -> entente.admin.v1.SyncExport
-	64, // 45: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.RecordPreview
-	44, // 46: entente.admin.v1.SetupPreview.count:type_name -> entente.admin.v1.RecordCount
-	59, // 47: entente.admin.v1.CheckSetupResponse.checks:type_name -> entente.admin.v1.Problem
-	58, // 48: entente.admin.v1.SyncExport.Side.labels:type_name -> entente.admin.v1.SyncExport.Side.LabelsEntry
-	6,  // 49: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
-	9,  // 50: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
-	11, // 51: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
-	13, // 52: entente.admin.v1.SetupService.TestConnection:input_type -> entente.admin.v1.TestConnectionRequest
-	15, // 53: entente.admin.v1.SetupService.RemoveConnection:input_type -> entente.admin.v1.RemoveConnectionRequest
-	17, // 54: entente.admin.v1.SetupService.BeginConnectionLogin:input_type -> entente.admin.v1.BeginConnectionLoginRequest
-	19, // 55: entente.admin.v1.SetupService.FinishConnectionLogin:input_type -> entente.admin.v1.FinishConnectionLoginRequest
-	21, // 56: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
-	24, // 57: entente.admin.v1.SetupService.ListColumns:input_type -> entente.admin.v1.ListColumnsRequest
-	35, // 58: entente.admin.v1.SetupService.Propose:input_type -> entente.admin.v1.ProposeRequest
-	37, // 59: entente.admin.v1.SetupService.Apply:input_type -> entente.admin.v1.ApplyRequest
-	40, // 60: entente.admin.v1.SetupService.ExportSync:input_type -> entente.admin.v1.ExportSyncRequest
-	45, // 61: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
-	47, // 62: entente.admin.v1.SetupService.GetSetupProgress:input_type -> entente.admin.v1.GetSetupProgressRequest
-	7,  // 63: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
-	10, // 64: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
-	12, // 65: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
-	14, // 66: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
-	16, // 67: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
-	18, // 68: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
-	20, // 69: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
-	22, // 70: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
-	25, // 71: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
-	36, // 72: entente.admin.v1.SetupService.Propose:output_type -> entente.admin.v1.ProposeResponse
-	38, // 73: entente.admin.v1.SetupService.Apply:output_type -> entente.admin.v1.ApplyResponse
-	41, // 74: entente.admin.v1.SetupService.ExportSync:output_type -> entente.admin.v1.ExportSyncResponse
-	46, // 75: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
-	48, // 76: entente.admin.v1.SetupService.GetSetupProgress:output_type -> entente.admin.v1.GetSetupProgressResponse
-	63, // [63:77] is the sub-list for method output_type
-	49, // [49:63] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	50, // 6: entente.admin.v1.ConnectionInfo.scope_titles:type_name -> entente.admin.v1.ConnectionInfo.ScopeTitlesEntry
+	8,  // 7: entente.admin.v1.ListConnectionsResponse.connections:type_name -> entente.admin.v1.ConnectionInfo
+	51, // 8: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
+	60, // 9: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.Problem
+	60, // 10: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.Problem
+	60, // 11: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.Problem
+	23, // 12: entente.admin.v1.ListScopesResponse.scopes:type_name -> entente.admin.v1.ScopeChoice
+	52, // 13: entente.admin.v1.ListColumnsRequest.scope:type_name -> entente.admin.v1.ListColumnsRequest.ScopeEntry
+	60, // 14: entente.admin.v1.ListColumnsResponse.problems:type_name -> entente.admin.v1.Problem
+	26, // 15: entente.admin.v1.ListColumnsResponse.columns:type_name -> entente.admin.v1.SourceColumn
+	53, // 16: entente.admin.v1.SetupSide.scope:type_name -> entente.admin.v1.SetupSide.ScopeEntry
+	27, // 17: entente.admin.v1.SyncChange.sides:type_name -> entente.admin.v1.SetupSide
+	0,  // 18: entente.admin.v1.SyncChange.prepare:type_name -> entente.admin.v1.SyncChange.Prepare
+	61, // 19: entente.admin.v1.SyncChange.invitation:type_name -> entente.admin.v1.PactInvitation
+	39, // 20: entente.admin.v1.SyncChange.exported:type_name -> entente.admin.v1.SyncExport
+	29, // 21: entente.admin.v1.SyncChange.bindings:type_name -> entente.admin.v1.BindingEdit
+	30, // 22: entente.admin.v1.SyncChange.fields:type_name -> entente.admin.v1.FieldEdit
+	31, // 23: entente.admin.v1.SyncChange.follow:type_name -> entente.admin.v1.Follow
+	32, // 24: entente.admin.v1.SyncChange.start:type_name -> entente.admin.v1.Start
+	1,  // 25: entente.admin.v1.SyncChange.remove:type_name -> entente.admin.v1.SyncChange.Remove
+	62, // 26: entente.admin.v1.BindingEdit.edits:type_name -> entente.admin.v1.DraftEdit
+	2,  // 27: entente.admin.v1.FieldEdit.kind:type_name -> entente.admin.v1.FieldEdit.Kind
+	54, // 28: entente.admin.v1.FieldEdit.choices:type_name -> entente.admin.v1.FieldEdit.Choice
+	55, // 29: entente.admin.v1.Follow.renames:type_name -> entente.admin.v1.Follow.RenamesEntry
+	60, // 30: entente.admin.v1.Proposal.problems:type_name -> entente.admin.v1.Problem
+	42, // 31: entente.admin.v1.Proposal.preparations:type_name -> entente.admin.v1.Preparation
+	56, // 32: entente.admin.v1.Proposal.files:type_name -> entente.admin.v1.Proposal.Text
+	56, // 33: entente.admin.v1.Proposal.bindings:type_name -> entente.admin.v1.Proposal.Text
+	43, // 34: entente.admin.v1.Proposal.previews:type_name -> entente.admin.v1.SetupPreview
+	63, // 35: entente.admin.v1.Proposal.plans:type_name -> entente.admin.v1.Scan
+	57, // 36: entente.admin.v1.Proposal.all_files_offers:type_name -> entente.admin.v1.Proposal.AllFilesOffersEntry
+	34, // 37: entente.admin.v1.Proposal.load:type_name -> entente.admin.v1.LoadEstimate
+	64, // 38: entente.admin.v1.LoadEstimate.duration:type_name -> google.protobuf.Duration
+	60, // 39: entente.admin.v1.LoadEstimate.shortages:type_name -> entente.admin.v1.Problem
+	28, // 40: entente.admin.v1.ProposeRequest.change:type_name -> entente.admin.v1.SyncChange
+	33, // 41: entente.admin.v1.ProposeResponse.proposal:type_name -> entente.admin.v1.Proposal
+	28, // 42: entente.admin.v1.ApplyRequest.change:type_name -> entente.admin.v1.SyncChange
+	33, // 43: entente.admin.v1.ApplyResponse.proposal:type_name -> entente.admin.v1.Proposal
+	58, // 44: entente.admin.v1.SyncExport.sides:type_name -> entente.admin.v1.SyncExport.Side
+	39, // 45: entente.admin.v1.ExportSyncResponse.exported:type_name -> entente.admin.v1.SyncExport
+	65, // 46: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.RecordPreview
+	44, // 47: entente.admin.v1.SetupPreview.count:type_name -> entente.admin.v1.RecordCount
+	60, // 48: entente.admin.v1.CheckSetupResponse.checks:type_name -> entente.admin.v1.Problem
+	59, // 49: entente.admin.v1.SyncExport.Side.labels:type_name -> entente.admin.v1.SyncExport.Side.LabelsEntry
+	6,  // 50: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
+	9,  // 51: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
+	11, // 52: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
+	13, // 53: entente.admin.v1.SetupService.TestConnection:input_type -> entente.admin.v1.TestConnectionRequest
+	15, // 54: entente.admin.v1.SetupService.RemoveConnection:input_type -> entente.admin.v1.RemoveConnectionRequest
+	17, // 55: entente.admin.v1.SetupService.BeginConnectionLogin:input_type -> entente.admin.v1.BeginConnectionLoginRequest
+	19, // 56: entente.admin.v1.SetupService.FinishConnectionLogin:input_type -> entente.admin.v1.FinishConnectionLoginRequest
+	21, // 57: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
+	24, // 58: entente.admin.v1.SetupService.ListColumns:input_type -> entente.admin.v1.ListColumnsRequest
+	35, // 59: entente.admin.v1.SetupService.Propose:input_type -> entente.admin.v1.ProposeRequest
+	37, // 60: entente.admin.v1.SetupService.Apply:input_type -> entente.admin.v1.ApplyRequest
+	40, // 61: entente.admin.v1.SetupService.ExportSync:input_type -> entente.admin.v1.ExportSyncRequest
+	45, // 62: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
+	47, // 63: entente.admin.v1.SetupService.GetSetupProgress:input_type -> entente.admin.v1.GetSetupProgressRequest
+	7,  // 64: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
+	10, // 65: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
+	12, // 66: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
+	14, // 67: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
+	16, // 68: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
+	18, // 69: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
+	20, // 70: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
+	22, // 71: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
+	25, // 72: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
+	36, // 73: entente.admin.v1.SetupService.Propose:output_type -> entente.admin.v1.ProposeResponse
+	38, // 74: entente.admin.v1.SetupService.Apply:output_type -> entente.admin.v1.ApplyResponse
+	41, // 75: entente.admin.v1.SetupService.ExportSync:output_type -> entente.admin.v1.ExportSyncResponse
+	46, // 76: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
+	48, // 77: entente.admin.v1.SetupService.GetSetupProgress:output_type -> entente.admin.v1.GetSetupProgressResponse
+	64, // [64:78] is the sub-list for method output_type
+	50, // [50:64] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_setup_proto_init() }
@@ -4353,7 +4381,7 @@ func file_entente_admin_v1_agent_setup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_setup_proto_rawDesc), len(file_entente_admin_v1_agent_setup_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   56,
+			NumMessages:   57,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
