@@ -25,6 +25,7 @@ import (
 	"github.com/entente-sync/entente/agent/run/check"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
+	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/connectors/kit/transport"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -115,6 +116,8 @@ type connectionChange struct {
 	spec   connectors.Spec
 	keys   []keyChange
 	secret string // "" keeps the stored one
+	// page is the address as it was entered, or "" if that is the stored one.
+	page string
 	// redirected means that the connection is new, or may reach another server than before.
 	redirected bool
 	// from and to are the targets before and after the change.
@@ -176,7 +179,14 @@ func (s *Service) planChange(files *config.AgentFiles, req *adminv1.SaveConnecti
 	}
 	given := maps.Clone(req.Settings)
 	if text, ok := given["url"]; ok && text != old.Settings["url"] {
-		given["url"] = s.completeAddress(c.spec.Name, text)
+		given["url"] = s.completeAddress(c.spec, text)
+		c.page = text
+	}
+	for key, value := range impliedSettings(c.spec.Name, cmp.Or(c.page, old.Settings[keyURL]), connectors.AuthMethod(method.Method), given[keyUsername]) {
+		// A connection that works without the setting keeps working.
+		if _, hasAddress := given[keyURL]; hasAddress && given[key] == "" && (req.Connector != "" || old.Settings[key] == value) {
+			given[key] = value
+		}
 	}
 	c.from = targetOf(c.spec, old.Settings)
 	next := map[string]string{}
@@ -219,10 +229,19 @@ func (s *Service) planRepeat(files *config.AgentFiles, req *adminv1.SaveConnecti
 	if connector, exists := lookup(files.Document, req.Name, "connector"); !exists || connector != req.Connector {
 		return nil, false
 	}
-	c, err := s.planChange(files, &adminv1.SaveConnectionRequest{Name: req.Name, Settings: req.Settings})
+	spec, settings := s.runtime().Specs[req.Connector], maps.Clone(req.Settings)
+	page := settings[keyURL]
+	if address, _ := lookup(files.Document, req.Name, keyURL); page != "" && IsAddressOf(spec, page, address) {
+		settings[keyURL] = address
+		for key, value := range impliedSettings(spec.Name, page, connectors.AuthMethod(settings[keyMethod]), settings[keyUsername]) {
+			settings[key] = cmp.Or(settings[key], value)
+		}
+	}
+	c, err := s.planChange(files, &adminv1.SaveConnectionRequest{Name: req.Name, Settings: settings})
 	if err != nil || len(c.keys)+len(c.problems) > 0 {
 		return nil, false
 	}
+	c.page = page
 	var stored []byte
 	if name, has := lookup(files.Document, req.Name, keySecretFile); has {
 		if stored, err = files.AtRest.ReadFile(s.path(name)); err != nil {
@@ -294,20 +313,13 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 		}
 		c.set(keySecretFile, name)
 	}
-	next, err := setKeys(files.Source, c.keys...)
-	if err != nil {
-		return nil, invalidFiles(err)
-	}
-	loaded, err := config.CheckAgent(s.config.File, next, s.runtime())
+	next, env, err := s.loadChange(files, c)
 	if err != nil {
 		return explainRejection(c.name, err)
 	}
-	resp, env := &adminv1.SaveConnectionResponse{}, loaded.Envs[c.name]
-	if c.redirected {
-		env.State = &connectors.MemoryState{} // without the stored login
-	}
+	resp := &adminv1.SaveConnectionResponse{}
 	if !req.SkipTest {
-		resp.Test = test(ctx, c.spec, env)
+		next, resp.Test = s.testChange(ctx, files, c, next, env)
 		if s.recordTest(ctx, c.name, c.to, resp.Test); resp.Test.Severity == problem.Critical {
 			if strings.Contains(resp.Test.Detail, "is a private address") { // as netguard reports it
 				c.problems.add(keyAllowPrivate, "the host name leads to a private address; turn this on if the system is in your own network")
@@ -336,7 +348,71 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 		details = append(details, "confirmed as the same system", true)
 	}
 	s.config.Audit.RecordCaller(ctx, "system saved", "", details...)
+	if resp.Test.GetSeverity() == problem.Passed {
+		resp.Project = s.findProject(ctx, c)
+	}
 	return resp, nil
+}
+
+// loadChange returns the text of the agent's file with a change, and what the connection would be opened with.
+func (s *Service) loadChange(files *config.AgentFiles, c *connectionChange) ([]byte, connectors.Env, error) {
+	next, err := setKeys(files.Source, c.keys...)
+	if err != nil {
+		return nil, connectors.Env{}, err
+	}
+	loaded, err := config.CheckAgent(s.config.File, next, s.runtime())
+	if err != nil {
+		return nil, connectors.Env{}, err
+	}
+	env := loaded.Envs[c.name]
+	if c.redirected {
+		env.State = &connectors.MemoryState{} // without the stored login
+	}
+	return next, env, nil
+}
+
+// testChange tests a change with the results of loadChange. If a new address has no API, it may be that of a page, and
+// the first address above it that has one replaces it in c. testChange returns the text of the agent's file for that.
+func (s *Service) testChange(ctx context.Context, files *config.AgentFiles, c *connectionChange, text []byte, env connectors.Env) ([]byte, *adminv1.Problem) {
+	first, err := test(ctx, c.spec, env)
+	if !lacksAPI(err) || c.page == "" || !c.redirected {
+		return text, first
+	}
+	for _, address := range parentAddresses(c.spec.Name, c.to[keyURL]) {
+		other, setting := *c, keyChange{path: settingPath(c.name, keyURL), value: address}
+		other.keys = append(lists.Without(c.keys, func(k keyChange) bool { return slices.Equal(k.path, setting.path) }), setting)
+		otherText, otherEnv, err := s.loadChange(files, &other)
+		if err != nil {
+			break
+		}
+		if result, err := test(ctx, c.spec, otherEnv); !lacksAPI(err) {
+			c.keys, c.to[keyURL] = other.keys, address
+			return otherText, result
+		}
+	}
+	return text, first
+}
+
+// lacksAPI reports whether a test has reached a server, which did not answer as the product's API does. It is false for
+// rejected credentials, because further attempts could lock the account.
+func lacksAPI(err error) bool {
+	e, ok := errors.AsType[*connectors.Error](err)
+	if !ok {
+		return false
+	}
+	return e.Status == http.StatusNotFound || e.Class == connectors.ClassNotFound || e.Class == connectors.ClassMalformed ||
+		e.Class == connectors.ClassInvalid && (e.Status != 0 || e.Field == "" || e.Field == keyURL) ||
+		e.Class == connectors.ClassUnavailable && e.Err == nil && e.Status < http.StatusInternalServerError
+}
+
+// findProject returns SaveConnectionResponse.Project for a saved change.
+func (s *Service) findProject(ctx context.Context, c *connectionChange) string {
+	words, keys := pageWords(c.spec.Name, c.page, c.to[keyURL]), options.Describe(c.spec.Scope)
+	if len(words) == 0 || len(keys) == 0 || !keys[0].Required { // a ticket's page is no reason to sync only its group
+		return ""
+	}
+	titles, _ := s.listScopes(ctx, c.name) // without the list, the user is asked
+	return projectIn(words, keys[0].Name, titles)
 }
 
 // newSecretFile returns an unused name, so that the running agent never sends a new secret to an old address.
@@ -389,7 +465,7 @@ func (s *Service) TestConnection(ctx context.Context, req *adminv1.TestConnectio
 		return nil, err
 	}
 	defer c.Close()
-	result := test(ctx, c.Spec, c.Env)
+	result, _ := test(ctx, c.Spec, c.Env) // the result has the error
 	s.recordTest(ctx, req.Name, targetOf(c.Spec, info.Settings), result)
 	return &adminv1.TestConnectionResponse{Test: result}, nil
 }
@@ -410,15 +486,15 @@ func (s *Service) openConnection(name string) (*config.Connection, *adminv1.Conn
 	return c, info, nil
 }
 
-// test verifies the address and the credentials of a connection.
-func test(ctx context.Context, spec connectors.Spec, env connectors.Env) *adminv1.Problem {
+// test verifies the address and the credentials of a connection. The result is set also if the test fails with an error.
+func test(ctx context.Context, spec connectors.Spec, env connectors.Env) (*adminv1.Problem, error) {
 	skipped := &adminv1.Problem{Severity: problem.Skipped, Message: "the system can be tested once you have signed in"}
 	if env.Auth.Method == connectors.AuthAuthorizationCode && auth.LoginID(env) == "" {
-		return skipped
+		return skipped, nil
 	}
 	conn, err := spec.Open(env)
 	if err != nil {
-		return failedTest(spec, err)
+		return failedTest(spec, env, err), err
 	}
 	defer conn.Close()
 	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
@@ -430,20 +506,20 @@ func test(ctx context.Context, spec connectors.Spec, env connectors.Env) *adminv
 	}
 	switch {
 	case err != nil:
-		return failedTest(spec, err)
+		return failedTest(spec, env, err), err
 	case untested:
 		skipped.Message = spec.Title + " cannot be tested by itself; it is called when you choose the records to sync"
-		return skipped
+		return skipped, nil
 	}
 	message := "the access to " + spec.Title + " works"
 	if env.Auth.Method != connectors.AuthNone {
 		message += ", and the system accepts the credentials"
 	}
-	return &adminv1.Problem{Severity: problem.Passed, Message: message}
+	return &adminv1.Problem{Severity: problem.Passed, Message: message}, nil
 }
 
-func failedTest(spec connectors.Spec, err error) *adminv1.Problem {
-	message := describeFailure(spec, err)
+func failedTest(spec connectors.Spec, env connectors.Env, err error) *adminv1.Problem {
+	message, key := describeFailure(spec, err), keyURL
 	e, _ := errors.AsType[*connectors.Error](err)
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	switch setting, _ := errors.AsType[*transport.Error](err); {
@@ -454,8 +530,18 @@ func failedTest(spec connectors.Spec, err error) *adminv1.Problem {
 		message = spec.Title + " cannot be reached: " + setting.Message
 	case e != nil && e.Class == connectors.ClassUnavailable && e.Message != "" && (e.Err == nil || e.Hint != ""): // the connector knows the cause
 		message = strings.TrimSuffix(spec.Title+" cannot be reached: "+e.Message+"; "+e.Hint, "; ")
+	case e == nil:
+	case e.Class == connectors.ClassInvalid && e.Status == 0 && e.Field != "": // see connectors.BadSetting
+		message, key = message+": "+e.Message, e.Field
+	case lacksAPI(err) && strings.HasPrefix(env.URL, "http"):
+		message = "there is no " + spec.Title + " API at this address; open any page of " + spec.Title + " in your browser, and paste its address"
+	case env.Auth.Method != connectors.AuthNone && (e.Class == connectors.ClassUnauthenticated || e.Class == connectors.ClassDenied):
+		key = keySecret
 	}
-	return &adminv1.Problem{Severity: problem.Critical, Message: message, Detail: detailOf(err)}
+	if key == keySecretFile {
+		key = keySecret
+	}
+	return &adminv1.Problem{Severity: problem.Critical, Path: key, Message: message, Detail: detailOf(err)}
 }
 
 // describeFailure returns what a failed call means, and what to do.

@@ -102,7 +102,10 @@ func (s *Service) addressHelp(spec connectors.Spec) string {
 		"csv":    local + " for the files that you put into " + s.path(filesDir) + " on Entente's machine, or sftp://HOST/DIRECTORY",
 		"sqlite": local + "/NAME.db, after you have put the database into " + s.path(filesDir) + " on Entente's machine",
 	}[spec.Name])
-	if example == "" {
+	switch {
+	case spec.Group != connectors.GroupDatabases && !slices.Contains([]string{"caldav", "webhook", "rest", "external"}, spec.Name):
+		return strings.TrimSuffix("paste the address of any page of "+spec.Title+", or enter one such as "+example, ", or enter one such as ")
+	case example == "":
 		return "the system's base address, without a user name or password"
 	}
 	return "such as " + example
@@ -124,7 +127,7 @@ func describeOptions(prefix string, prototype any) (all []*adminv1.ConnectorSett
 		label := acronyms.ReplaceAllStringFunc(strings.ReplaceAll(o.Name, "_", " "), strings.ToUpper)
 		all = append(all, &adminv1.ConnectorSetting{
 			Key: prefix + o.Name, Label: strings.ToUpper(label[:1]) + label[1:], Help: o.Doc, Type: o.Type, Required: o.Required, Values: o.Values,
-			Advanced: !o.Required && o.Name != "deployment" && o.Name != NewPeopleKey,
+			Advanced: !o.Required && o.Name != NewPeopleKey,
 		})
 	}
 	return all

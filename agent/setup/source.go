@@ -132,7 +132,8 @@ func isReachable(ctx context.Context, opts DraftOptions) bool {
 		return false
 	}
 	defer c.Close()
-	return test(ctx, c.Spec, c.Env).Severity == problem.Passed
+	result, _ := test(ctx, c.Spec, c.Env) // the result has the error
+	return result.Severity == problem.Passed
 }
 
 // invalidScopeKey returns the setting that a finding about the scope means, or "". The finding itself

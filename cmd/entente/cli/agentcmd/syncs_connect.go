@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/all"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -42,7 +43,7 @@ a certificate, a webhook, or an option that runs a program or names a path.`)
 	flags := c.Flags()
 	given := map[string]*string{ // by setting
 		"connector":      flags.String("connector", "", "the product, if NAME is not one; see entente connector ls"),
-		"url":            flags.String("url", "", "address of the system"),
+		"url":            flags.String("url", "", "address of the system, or of any of its pages"),
 		"auth.username":  flags.String("username", "", "user name of its account"),
 		"auth.client_id": flags.String("client-id", "", "OAuth client ID of its account"),
 		"secret_file":    flags.String("secret-file", "", "file with its token or password; - is standard input"),
@@ -163,12 +164,23 @@ func connect(c *Session, arg string, settings map[string]string, mayCreate bool)
 	case known == nil && file == nil:
 		printCautions(c.Command, s.connector, settings)
 		settings["auth.method"] = cmp.Or(settings["auth.method"], fittingMethod(s.connector, settings))
-		err = saveConnection(c, &adminv1.SaveConnectionRequest{Name: name, Connector: connector, Revision: list.Revision}, settings)
-	case known != nil && settings["url"] != "" &&
-		setup.CompleteAddress(connector, settings["url"]) != setup.CompleteAddress(connector, known.Settings["url"]):
+		project, err := saveConnection(c, &adminv1.SaveConnectionRequest{Name: name, Connector: connector, Revision: list.Revision}, settings)
+		if project != "" && s.side.Scope[s.connector.Scope[0].Key] == "" {
+			s.scope, s.side.Scope[s.connector.Scope[0].Key] = project, project
+		}
+		return s, err
+	case known != nil && settings["url"] != "" && !setup.IsAddressOf(specOf(list, connector), settings["url"], known.Settings["url"]):
 		err = render.Usagef("%s is connected to another address; connect this system under a new name, with entente sync connect NAME --connector %s", name, connector)
 	}
 	return s, err
+}
+
+// specOf returns the spec of a connector. If the profiles beside the agent's file cannot be read, it has only the name.
+func specOf(list *display.Catalog, connector string) connectors.Spec {
+	specs, _ := all.SpecsFor(list.File)
+	spec := specs[connector]
+	spec.Name = connector
+	return spec
 }
 
 // printCautions prints what the console shows beside the form of a new system.
@@ -200,14 +212,14 @@ func fittingMethod(c *adminv1.ConnectorInfo, settings map[string]string) string 
 	return c.Auth[0].Method
 }
 
-// saveConnection completes req from the flags, and sends it.
-func saveConnection(c *Session, req *adminv1.SaveConnectionRequest, settings map[string]string) (err error) {
+// saveConnection completes req from the flags, and sends it. It returns the project in the address, or "".
+func saveConnection(c *Session, req *adminv1.SaveConnectionRequest, settings map[string]string) (project string, err error) {
 	if settings["url"] == "" {
-		return render.Usagef("%s is not connected yet; run entente sync connect %[1]s --url ADDRESS --secret-file FILE, with --username USER or --client-id ID", req.Name)
+		return "", render.Usagef("%s is not connected yet; run entente sync connect %[1]s --url ADDRESS --secret-file FILE, with --username USER or --client-id ID", req.Name)
 	}
 	if file := settings["secret_file"]; file != "" {
 		if req.Secret, err = cmdutil.ReadSecret(c.Command, file); err != nil {
-			return render.Usagef("--secret-file: %w", err)
+			return "", render.Usagef("--secret-file: %w", err)
 		}
 	}
 	delete(settings, "secret_file")
@@ -216,13 +228,13 @@ func saveConnection(c *Session, req *adminv1.SaveConnectionRequest, settings map
 	resp, err := c.SaveConnection(c.Ctx, req)
 	switch {
 	case err != nil:
-		return err
+		return "", err
 	case len(resp.Problems) > 0:
-		return settingError(c.Command, req.Name, resp.Problems[0])
+		return "", settingError(c.Command, req.Name, resp.Problems[0])
 	case resp.Test.GetSeverity() == problem.Critical:
-		return render.EnvironmentError(fmt.Errorf("%s (%s); nothing was saved", resp.Test.Message, resp.Test.Detail))
+		return "", render.EnvironmentError(fmt.Errorf("%s (%s); nothing was saved", resp.Test.Message, resp.Test.Detail))
 	}
-	return nil
+	return resp.Project, nil
 }
 
 // settingError names the flag that a problem is about.

@@ -42,6 +42,16 @@ func (f *Fields) Has(name string) bool {
 	return slices.ContainsFunc(slices.Concat(f.Basic, f.Advanced), func(field web.Field) bool { return field.Name == name })
 }
 
+// Mark marks the control of a problem with a connection's settings, or else the whole form. prefix is as in Add, and
+// auth is the way to sign in that the form shows.
+func (f *Fields) Mark(form *web.Form, prefix string, auth *adminv1.ConnectorAuth, p *adminv1.Problem) {
+	if f.Has(prefix+p.Path) || p.Path == "secret" && auth.SecretLabel != "" {
+		form.Fail(prefix+p.Path, p.Message)
+	} else {
+		form.Reject(p.Message)
+	}
+}
+
 // Unfolded reports whether an advanced control has an error in a submitted form.
 func (f *Fields) Unfolded(form *web.Form) bool {
 	return slices.ContainsFunc(f.Advanced, func(field web.Field) bool { return form.FieldError(field.Name) != "" })

@@ -106,17 +106,17 @@ func (p *pages) save(r *web.Request, d *formData, form *web.Form, req *adminv1.S
 	resp, err := p.api.SaveConnection(r.Ctx, req)
 	form.SetError(err)
 	for _, problem := range resp.GetProblems() {
-		if d.Has(problem.Path) || problem.Path == "same_system" || problem.Path == "secret" && d.Auth.SecretLabel != "" {
+		if problem.Path == "same_system" {
 			form.Fail(problem.Path, problem.Message)
 		} else {
-			form.Reject(problem.Message)
+			d.Mark(form, "", d.Auth, problem)
 		}
 	}
 	message = "Saved the system " + web.Names(r.Ctx).Connection(req.Name) + "."
 	switch test := resp.GetTest(); {
 	case test.GetSeverity() == problem.Critical:
 		d.Test = test
-		form.Reject(test.Message)
+		d.Mark(form, "", d.Auth, test)
 	case test != nil:
 		message += " " + web.Sentence(test.Message)
 	}

@@ -152,15 +152,11 @@ func (p *pages) saveConnection(ctx context.Context, k *picker, form *web.Form) b
 	}
 	form.SetError(err)
 	for _, problem := range resp.GetProblems() {
-		if k.Has(prefix+problem.Path) || problem.Path == "secret" && k.Auth.SecretLabel != "" {
-			form.Fail(prefix+problem.Path, problem.Message)
-		} else {
-			form.Reject(problem.Message)
-		}
+		k.Mark(form, prefix, k.Auth, problem)
 	}
 	if resp.GetTest().GetSeverity() == problem.Critical {
 		k.Test = resp.Test
-		form.Fail(k.Name, resp.Test.Message)
+		k.Mark(form, prefix, k.Auth, resp.Test)
 	}
 	if err != nil || len(resp.Problems) > 0 || k.Test != nil {
 		return false
@@ -169,6 +165,7 @@ func (p *pages) saveConnection(ctx context.Context, k *picker, form *web.Form) b
 	k.Connection.HasLogin = lists.FindBy(list.Connections, (*adminv1.ConnectionInfo).GetName, req.Name).GetHasLogin()
 	k.Choice, k.Connector = prefixUse+req.Name, nil
 	form.Values.Set(k.Name, k.Choice)
+	form.Values.Set(prefix+fieldProject, resp.Project)
 	return true
 }
 

@@ -144,6 +144,7 @@ func (p *pages) newRecordsForm(r *web.Request) (*recordsData, error) {
 		if err != nil {
 			return nil, err
 		}
+		side.preselect(r.Query(name + "." + fieldProject))
 		d.Sides, systems = append(d.Sides, side), append(systems, side.Connector)
 	}
 	if len(d.Sides) == 2 && systems[0] == systems[1] {

@@ -24,6 +24,8 @@ const (
 	fieldRecord    = "with-record"
 	fieldSystem    = "with-system"
 	fieldAllFiles  = "all-files"
+	// fieldProject carries the project of a pasted address to the screen that asks for the project.
+	fieldProject = "in-address"
 
 	settingKey  = "key"
 	typesPrefix = "types/"
@@ -104,6 +106,18 @@ func (f *scopeForm) offer(scopes []*adminv1.ScopeChoice) {
 		first.Options = append(first.Options, option)
 	}
 	f.Advanced = slices.Insert(f.Advanced, 0, typed)
+}
+
+// preselect makes a project, which may be empty, the default of the first setting.
+func (f *scopeForm) preselect(project string) {
+	if project == "" || len(f.Basic) == 0 {
+		return
+	}
+	first := &f.Basic[0]
+	first.Value = project
+	if first.Options != nil && !slices.ContainsFunc(first.Options, func(o web.Option) bool { return o.Value == project }) {
+		first.Options = append(first.Options, web.Option{Value: project, Label: project})
+	}
 }
 
 // control returns the name of the control that has the value of a setting, or of a field of SetupSide.

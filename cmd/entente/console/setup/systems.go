@@ -69,7 +69,7 @@ func (p *pages) chooseSystems(r *web.Request) (web.Response, error) {
 		if k.IsPartner() {
 			next = append(next, "partner", readPartner(form))
 		} else if p.connect(r.Ctx, k, form) {
-			next = append(next, k.Name, k.Connection.Name)
+			next = append(next, k.Name, k.Connection.Name, k.Name+"."+fieldProject, form.Get(k.Name+"."+fieldProject))
 		}
 	}
 	if !form.Valid() {
@@ -133,7 +133,8 @@ func (p *pages) acceptInvitation(r *web.Request) (web.Response, error) {
 	if d.Picker == nil {
 		return web.Redirect(display.SyncPath(inv.Pact), "You have accepted the invitation."), nil
 	}
-	return web.Redirect(web.URL("/setup/records", "sync", inv.Pact, "a", d.Picker.Connection.Name, "invited", 1, "theirs", inv.Template), ""), nil
+	project := d.Picker.Name + "." + fieldProject
+	return web.Redirect(web.URL("/setup/records", "sync", inv.Pact, "a", d.Picker.Connection.Name, "invited", 1, "theirs", inv.Template, project, form.Get(project)), ""), nil
 }
 
 func (p *pages) describeInvitation(r *web.Request, preview *adminv1.PreviewInvitationResponse) (*invitationData, error) {
