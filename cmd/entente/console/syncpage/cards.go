@@ -17,8 +17,10 @@ import (
 // card is the summary of one sync.
 type card struct {
 	Name, Title string
-	Tone        web.Tone
-	State       string
+	// Sync is nil if the list of syncs is unavailable.
+	Sync  *display.Sync
+	Tone  web.Tone
+	State string
 	// Note explains why a pact has no figures.
 	Note     string
 	Partners []partner
@@ -87,7 +89,7 @@ func (s *snapshot) cardOf(sync *display.Sync, problems []entry) card {
 	default:
 		c.Tone, c.State, c.Note = web.ToneBad, "Interrupted", "The sync does not run."
 	}
-	c.Title = sync.Title()
+	c.Title, c.Sync = sync.Title(), sync
 	return c
 }
 

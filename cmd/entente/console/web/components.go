@@ -57,11 +57,11 @@ func commonFuncs(now func() time.Time) template.FuncMap {
 	return template.FuncMap{
 		"url": URL, "segment": url.PathEscape, "number": Number, "count": Count, "bytes": Bytes, "sentence": Sentence,
 		"badge": withTone("badge"), "notice": withTone("notice"), "options": Options, "dict": dict, "steps": steps,
-		"externalLink": externalLink,
-		"icon":         func(name any) (template.HTML, error) { return component("icon", name) },
-		"join":         display.Join[string],
-		"at":           func(t any) (template.HTML, error) { return timeElement(t, time.Time{}) },
-		"ago":          func(t any) (template.HTML, error) { return timeElement(t, now()) },
+		"externalLink": externalLink, "tile": tile,
+		"icon": func(name any) (template.HTML, error) { return component("icon", name) },
+		"join": display.Join[string],
+		"at":   func(t any) (template.HTML, error) { return timeElement(t, time.Time{}) },
+		"ago":  func(t any) (template.HTML, error) { return timeElement(t, now()) },
 		"duration": func(d any) (string, error) {
 			switch d := d.(type) {
 			case time.Duration:

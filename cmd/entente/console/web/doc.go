@@ -62,6 +62,7 @@
 //	pager TOKEN           links to the first and next page; they set the parameter "page"
 //	steps N ["invited"]   the wizard's steps, or those of a partner, with step N (from 1) as the current one
 //	icon NAME             a symbol of static/vendor/icons.svg
+//	tile CONNECTOR NAME   the product's logo, or letters of NAME; may be followed by "small" or "large"
 //	badge TONE TEXT       a status with an icon; see [Tone]
 //	notice TONE TEXT      a message in a box
 //	externalLink URL TEXT a link in a new tab, or only the text unless the URL is http or https
