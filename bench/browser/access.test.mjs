@@ -180,7 +180,9 @@ test('an administrator needs no shell after the first start', async (t) => {
     const dana = await up.newTab(origin + '/audit');
     await signIn(dana, 'dana', await kim.page.locator('#initial-password').innerText());
     await dana.see('You still have the password');
-    assert.equal((await dana.page.request.get(origin + '/settings')).status(), 403);
+    assert.equal((await dana.page.request.get(origin + '/settings/address')).status(), 403);
+    await dana.open(dana.link(/^Settings/));
+    assert.deepEqual(await dana.page.locator('#content h2').allTextContents(), ['Audit log']);
     await kim.confirm(kim.button('Remove Dana'));
     await dana.page.reload();
     await dana.field('Password').waitFor();

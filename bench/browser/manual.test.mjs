@@ -55,7 +55,7 @@ test('a ticket syncs, and the screens of the manual show it', async (t) => {
 
   await demo.createTicket('acme', { title: 'Refund for ann@example.org' });
   await demo.awaitTicket('globex', { title: 'Refund for ann@example.org' });
-  await tab.open(tab.link(/^Records/));
+  await tab.open(tab.link('Find a ticket or record'));
   await tab.open(tab.link('Erase a person’s records'));
   await tab.type(tab.field(/mail/), 'ann@example.org');
   await tab.open(tab.button('Find records'));

@@ -141,7 +141,7 @@ test('the quick start and the common questions can be followed', async (t) => {
       await tab.open(tab.link(name));
     };
     const search = async (text) => {
-      await tab.open(tab.link(/^Records/));
+      await tab.open(tab.link('Find a ticket or record'));
       await tab.type(tab.field('Title'), text);
       await tab.open(tab.button('Search'));
     };

@@ -375,7 +375,7 @@ class Tab {
   }
 
   // inspect checks the screen, wide in light colors and narrow in dark ones: no serious or critical finding of
-  // axe, no horizontal scrolling, and no direction override or jargon in its text. name identifies its screenshots.
+  // axe, no horizontal scrolling, no broken word, and no direction override or jargon in its text. name identifies its screenshots.
   async inspect(name) {
     const { page } = this, dir = process.env.SCREENSHOTS;
     await page.waitForLoadState();
@@ -406,6 +406,19 @@ async function findProblems() {
     problems.push(`the page is ${scrollWidth} px wide because of ${wide?.outerHTML.slice(0, 200)}`);
   }
   if (/\p{Bidi_Control}/u.test(document.body.innerText)) problems.push('the text contains a direction-changing character');
+  // A longer word, or one in an address or a code, may have to break.
+  const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), range = document.createRange();
+  while (texts.nextNode()) {
+    const text = texts.currentNode;
+    if (!text.parentElement.checkVisibility() || text.parentElement.closest('textarea, #invitation-code')) continue;
+    for (const { 0: word, index } of text.data.matchAll(/(?<!\S)[\p{sc=Latin}\p{sc=Cyrillic}\p{sc=Greek}]{2,14}(?=[.,:;!?]?(\s|$))/gu)) {
+      range.setStart(text, index);
+      range.setEnd(text, index + word.length);
+      const lines = new Set([...range.getClientRects()].filter((box) => box.width).map((box) => Math.round(box.top)));
+      const isClipped = () => { for (let e = text.parentElement; e; e = e.parentElement) if (getComputedStyle(e).clipPath !== 'none') return true; };
+      if (lines.size > 1 && !isClipped()) problems.push(`the word "${word}" is broken in ${text.parentElement.outerHTML.slice(0, 200)}`);
+    }
+  }
   return problems;
 }
 

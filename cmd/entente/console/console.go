@@ -25,14 +25,12 @@ import (
 // ForAgent returns the console of the agent behind api.
 func ForAgent(api *admin.API, log *slog.Logger) *web.Site {
 	site := web.NewSite(web.Config{Log: log, Frame: agentFrame(api), Names: agentNames(api), Nav: []web.NavItem{
-		{Label: "Syncs", Path: "/syncs", Icon: "sync", Also: []string{"/", "/mappings", "/partners"}},
-		{Label: "Systems", Path: "/connections", Icon: "connection"},
+		{Label: "Syncs", Path: "/syncs", Icon: "sync", Also: []string{"/", "/mappings", "/partners", "/backfills"}},
 		{Label: "Inbox", Path: "/inbox", Icon: "inbox"},
+		{Label: "Systems", Path: "/connections", Icon: "connection"},
 		{Label: "New sync", Path: "/setup", Icon: "plus", AdminOnly: true},
-		{Label: "Records", Path: "/records", Icon: "record", Secondary: true},
-		{Label: "Existing records", Path: "/backfills", Icon: "backfill", Secondary: true},
-		{Label: "Audit log", Path: "/audit", Icon: "audit", Secondary: true},
-		{Label: "Settings", Path: "/settings", Icon: "edit", Secondary: true, AdminOnly: true, Also: []string{"/people"}},
+		{Label: "Find a ticket or record", Path: "/records", Icon: "search", Secondary: true},
+		{Label: "Settings", Path: "/settings", Icon: "settings", Secondary: true, Also: []string{"/people", "/audit"}},
 	}})
 	syncpage.Register(site, api)
 	mapping.Register(site, api)

@@ -29,9 +29,9 @@ func agentFrame(api *admin.API) func(context.Context) web.Frame {
 			return web.Frame{Banners: []web.Banner{{Tone: web.ToneBad, Text: web.ErrorText(err)}}}
 		}
 		pacts, _ := api.Pacts(ctx) // the pages of the syncs report this error
-		detail := "Entente console"
+		detail := "Entente"
 		if status.Agent != "main" { // only a site with several agents gives them names
-			detail += " of " + status.Agent
+			detail += " · " + status.Agent
 		}
 		banners := syncpage.Banners(ctx, status, time.Now())
 		// The reminder waits until there is something to lose.

@@ -67,7 +67,7 @@ func TestProgressAndReasonsForWaiting(t *testing.T) {
 	c.Viewer().Get("/backfills").WantNot("/backfills/state", "/backfills/new")
 	c.Get("/backfills?system=other").Want("Nothing has been started")
 	for code, want := range map[string]string{
-		"job.rate": "Running", "system.throttled": "API quota of jira. Next attempt: in 5 minutes", "system.paused": "jira is paused",
+		"job.rate": "Running", "system.throttled": "API quota of jira. Next attempt: in 5 min", "system.paused": "jira is paused",
 		"hub.catching_up": "from the hub", "system.unauthenticated": "/connections/cloud", "system.unavailable": "does not respond",
 	} {
 		j.WaitCode, j.WaitUntil = code, timestamppb.New(webtest.Now().Add(5*time.Minute))

@@ -69,7 +69,7 @@ func (*fake) ListHubPacts(context.Context, *adminv1.ListHubPactsRequest) (*admin
 func TestPageCombinesAllNodes(t *testing.T) {
 	_, c := serve(t)
 	c.Get("/").Want("The hub is healthy", "Nodes that may fail1", "12 entries behind", "5.0 MB used, 2.0 GB free", "in 100 days",
-		"acme main Online just now 9 seconds", "globex main Offline 60 minutes ago Not subscribed", "All agents Revoked", "Not joined yet", "/?pacts=more",
+		"acme main Online just now 9 seconds", "globex main Offline 1 hour ago Not subscribed", "All agents Revoked", "Not joined yet", "/?pacts=more",
 		"acme, globex", "1.2 MB", "Last success3 hours ago", "2 since the nodes started", "Every 6 hours", "The newest 7", "data-live")
 }
 

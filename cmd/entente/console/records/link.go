@@ -88,7 +88,7 @@ func (p *pages) findShared(r *web.Request) (*adminv1.SharedRecord, error) {
 	case len(list.Records) == 0:
 		r.Fail("shared", "no shared record has this number")
 	case len(list.Records) > 1:
-		r.Fail("shared", "several shared records have this number; search for it under Records, open the right one, and link it there")
+		r.Fail("shared", "several shared records have this number; search for it under “Find a ticket or record”, open the right one, and link it there")
 	default:
 		return list.Records[0], nil
 	}

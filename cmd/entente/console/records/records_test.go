@@ -197,7 +197,7 @@ func TestRecordPage(t *testing.T) {
 	c, _ := newClient(t)
 	c.Get("/records/view?record="+id).Want(
 		`href="https://snow.example/7"`, "Priority: a change could not be synced", "/inbox/conflict?", "Sync now", "1 entry",
-		"Set by ana in jira, 5 minutes ago. It won against a simultaneous edit at globex.", "No side has set this field.", "jira has a different version",
+		"Set by ana in jira, 5 min ago. It won against a simultaneous edit at globex.", "No side has set this field.", "jira has a different version",
 	).WantNot("javascript:")
 	c.Post("/records/sync", "system", "jira", "record", id).Follow().Want("jira: 10 is not shared: the system is paused.")
 }

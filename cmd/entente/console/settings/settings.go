@@ -31,6 +31,9 @@ func Register(site *web.Site, api *admin.API) {
 }
 
 func (p *pages) list(r *web.Request) (web.Response, error) {
+	if !r.Admin { // a viewer gets only the audit log
+		return p.views.Page("list.html", "Settings", &adminv1.GetSettingsResponse{}), nil
+	}
 	all, err := p.api.GetSettings(r.Ctx, &adminv1.GetSettingsRequest{})
 	if err != nil {
 		return nil, err

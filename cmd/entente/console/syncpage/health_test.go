@@ -152,7 +152,7 @@ func TestStates(t *testing.T) {
 		},
 		"wait": {
 			change: func(f *fake) { f.report(problem.Info, "system.throttled", "cloud") },
-			want:   []string{"Everything is working", "cloud is limiting requests", "3 minutes ago"},
+			want:   []string{"Everything is working", "cloud is limiting requests", "3 min ago"},
 		},
 		"stalled writes": {change: func(f *fake) { f.report(problem.Warning, admin.CodeSystemSlow, "jira") }, want: []string{"1 thing needs", "Needs attention", "jira is slow"}},
 		"hub": {

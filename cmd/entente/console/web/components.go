@@ -98,9 +98,12 @@ func timeElement(value any, now time.Time) (template.HTML, error) {
 	if t.IsZero() {
 		return "never", nil
 	}
-	data := struct{ Machine, Absolute, Relative string }{Machine: t.UTC().Format(time.RFC3339), Absolute: t.UTC().Format("Jan 2, 2006, 15:04:05 MST")}
+	data := struct {
+		Machine, Absolute, Relative string
+		IsDate                      bool
+	}{Machine: t.UTC().Format(time.RFC3339), Absolute: t.UTC().Format("Jan 2, 2006, 15:04:05 MST")}
 	if !now.IsZero() {
-		data.Relative = Ago(t, now)
+		data.Relative, data.IsDate = Ago(t, now), now.Sub(t) >= dateAge
 	}
 	return component("time", data)
 }

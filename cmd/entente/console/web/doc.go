@@ -66,7 +66,7 @@
 //	badge TONE TEXT       a status with an icon; see [Tone]
 //	notice TONE TEXT      a message in a box
 //	externalLink URL TEXT a link in a new tab, or only the text unless the URL is http or https
-//	ago T, at T           a time.Time or Timestamp: "5 minutes ago", or date, time and zone
+//	ago T, at T           a time.Time or Timestamp: "9 min ago" or "Dec 22", or date, time and zone
 //	duration D            a time.Duration or Duration: "5 minutes"
 //	number N, bytes N     "12,345", "1.2 MB"
 //	count N NOUN [PLURAL] "1 record", "1,200 records"

@@ -134,16 +134,37 @@ func Duration(d time.Duration) string {
 	return Count(int64(d/day), "day")
 }
 
-// Ago formats t relative to now, such as "5 minutes ago" or "in 2 days".
+// Ago formats t relative to now, such as "9 min ago" or "in 2 days". A time before the last 24 hours is a date in UTC, such
+// as "Dec 22", which has its year if that could be in doubt.
 func Ago(t, now time.Time) string {
 	switch d := now.Sub(t); {
 	case d.Abs() < 5*time.Second:
 		return "just now"
 	case d < 0:
-		return "in " + Duration(d.Abs())
+		return "in " + shortDuration(d.Abs())
+	case d < dateAge:
+		return shortDuration(d) + " ago"
+	case d < yearAge:
+		return t.UTC().Format("Jan 2")
 	default:
-		return Duration(d) + " ago"
+		return t.UTC().Format("Jan 2, 2006")
 	}
+}
+
+// From these ages on, a time is shown as its date, and with its year.
+const (
+	dateAge = 24 * time.Hour
+	yearAge = 300 * dateAge
+)
+
+func shortDuration(d time.Duration) string {
+	switch {
+	case d >= time.Minute && d < time.Hour:
+		return fmt.Sprintf("%d min", d/time.Minute)
+	case d >= time.Hour && d < 2*time.Hour:
+		return "1 hour"
+	}
+	return Duration(d)
 }
 
 // Heading is like [Sentence], but has no final period.

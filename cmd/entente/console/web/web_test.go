@@ -124,7 +124,8 @@ func TestFormats(t *testing.T) {
 	now := webtest.Now()
 	for want, got := range map[string]string{
 		"-123,456": web.Number(-123456), "1,000 people": web.Count(uint32(1000), "person", "people"), "1 hold": web.Count(1, "hold"),
-		"1.5 MB": web.Bytes(1_500_000), "90 minutes ago": web.Ago(now.Add(-90*time.Minute), now), "in 3 days": web.Ago(now.Add(72*time.Hour), now),
+		"1.5 MB": web.Bytes(1_500_000), "1 hour ago": web.Ago(now.Add(-90*time.Minute), now), "in 3 days": web.Ago(now.Add(72*time.Hour), now),
+		"9 min ago": web.Ago(now.Add(-9*time.Minute), now), "Dec 22": web.Ago(now.AddDate(0, 0, -70), now), "Mar 2, 2025": web.Ago(now.AddDate(-1, 0, 0), now),
 		"/a?b=1+%26": web.URL("/a", "b", "1 &", "c", ""),
 	} {
 		if got != want {

@@ -22,7 +22,12 @@ function localizeTimes(root) {
   });
   for (const time of root.querySelectorAll('time[datetime]')) {
     const date = new Date(time.dateTime);
-    if (!isNaN(date)) time[time.title ? 'title' : 'textContent'] = format.format(date);
+    if (isNaN(date)) continue;
+    time[time.title ? 'title' : 'textContent'] = format.format(date);
+    if ('date' in time.dataset) {
+      const year = time.textContent.includes(',') ? 'numeric' : undefined;
+      time.textContent = date.toLocaleDateString('en-US', { year, month: 'short', day: 'numeric' });
+    }
   }
 }
 
