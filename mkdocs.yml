@@ -17,6 +17,7 @@ validation:
 hooks:
   - docs/theme/hooks.py
 exclude_docs: |
+  /docs.go
   /theme/*
   !/theme/extra.css
 

@@ -422,12 +422,12 @@ async function findProblems() {
   return problems;
 }
 
-// findJargon runs in the browser. It checks only an agent's console, and not the hub's page, the tour or a simulator.
+// findJargon runs in the browser. It checks only an agent's console, and not the manual, the hub's page, the tour or a simulator.
 function findJargon(patterns) {
   if (!document.querySelector('#nav a[href="/syncs"]')) return [];
   const prose = (node) => {
     if (node.nodeType !== Node.ELEMENT_NODE) return node.textContent;
-    if (node.matches('pre, textarea, noscript, [translate=no]')) return '';
+    if (node.matches('pre, textarea, noscript, [translate=no], .manual')) return '';
     const labels = ['aria-label', 'data-label', 'data-confirm', 'placeholder'].map((name) => node.getAttribute(name));
     return [...labels, ...[...node.childNodes].map(prose)].join('\n');
   };

@@ -24,7 +24,7 @@ func Areas() []Area {
 		{"connectors", []string{"crdt/value", "proto/platform/lists"}},
 		{"agent", []string{"crdt", "proto", "connectors"}},
 		{"hub", []string{"crdt", "proto"}},
-		{"cmd", []string{"crdt", "proto", "connectors", "agent", "hub", "deploy"}},
+		{"cmd", []string{"crdt", "proto", "connectors", "agent", "hub", "deploy", "docs"}},
 		{"bench", []string{"crdt", "proto", "connectors", "agent", "hub", "cmd", "deploy"}},
 		{"deploy/release", []string{"cmd/entente/cli"}}, // for man pages and completions
 		{"deploy", []string{"crdt", "proto", "connectors", "agent", "hub"}},
@@ -63,7 +63,7 @@ func Restrictions() []Restriction {
 		{"cel.dev/cel-go", []string{"agent/binding/expr", "connectors/kit/cellimit", "connectors/rest/template"}},
 		{"go.yaml.in/yaml/v3", []string{"proto/platform/yamlfile", "connectors/kit/recording"}},
 		{"gopkg.in/dnaeon/go-vcr.v4", []string{"connectors/kit/recordingtest"}},
-		{"github.com/yuin/goldmark", []string{"connectors/markup", "connectors/sim/githubsim"}},
+		{"github.com/yuin/goldmark", []string{"connectors/markup", "connectors/sim/githubsim", "cmd/entente/console/manual"}},
 		{"github.com/vektah/gqlparser", []string{"connectors/github", "connectors/shopify", "connectors/sim/githubsim", "connectors/sim/profilesim", "connectors/sim/shopifysim"}},
 		{"github.com/pkg/sftp", []string{"connectors/csv"}},
 		{"github.com/emersion/go-webdav", []string{"connectors/caldav"}},

@@ -1,8 +1,8 @@
 // Package console assembles the web consoles of an agent and of a hub node. Each section is a
 // subpackage that is built with package web and uses only the admin API.
 //
-// Within cmd/entente, it may import audit, backfills, connections, hubpage, inbox, mapping, partners, records,
-// settings, setup, syncpage and web.
+// Within cmd/entente, it may import audit, backfills, connections, hubpage, inbox, manual, mapping, partners,
+// records, settings, setup, syncpage and web.
 package console
 
 import (
@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/backfills"
 	"github.com/entente-sync/entente/cmd/entente/console/connections"
 	"github.com/entente-sync/entente/cmd/entente/console/inbox"
+	"github.com/entente-sync/entente/cmd/entente/console/manual"
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/partners"
 	"github.com/entente-sync/entente/cmd/entente/console/records"
@@ -24,7 +25,7 @@ import (
 
 // ForAgent returns the console of the agent behind api.
 func ForAgent(api *admin.API, log *slog.Logger) *web.Site {
-	site := web.NewSite(web.Config{Log: log, Frame: agentFrame(api), Names: agentNames(api), Nav: []web.NavItem{
+	site := web.NewSite(web.Config{Log: log, Frame: agentFrame(api), Names: agentNames(api), Manual: manualFor, Nav: []web.NavItem{
 		{Label: "Syncs", Path: "/syncs", Icon: "sync", Also: []string{"/", "/mappings", "/partners", "/backfills"}},
 		{Label: "Inbox", Path: "/inbox", Icon: "inbox"},
 		{Label: "Systems", Path: "/connections", Icon: "connection"},
@@ -42,5 +43,6 @@ func ForAgent(api *admin.API, log *slog.Logger) *web.Site {
 	audit.Register(site, api)
 	records.Register(site, api)
 	settings.Register(site, api)
+	manual.Register(site)
 	return site
 }

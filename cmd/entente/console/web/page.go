@@ -128,6 +128,10 @@ func (p *Page) render(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 				data.Nav = append(data.Nav, navLink{item, isCurrent(item.Path) || slices.ContainsFunc(item.Also, isCurrent)})
 			}
 		}
+		if site.config.Manual != nil {
+			item := NavItem{Label: "Manual", Path: site.config.Manual(r.Pattern), Icon: "book", Secondary: true}
+			data.Nav = append(data.Nav, navLink{item, strings.HasPrefix(r.URL.Path, item.Path)})
+		}
 	}
 	var page bytes.Buffer
 	err = site.layout.ExecuteTemplate(&page, "layout.html", data)

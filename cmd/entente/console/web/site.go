@@ -31,6 +31,8 @@ type Config struct {
 	Frame func(context.Context) Frame
 	// Names is called at most once for a request, and only if its page names a system or a sync. It may be nil.
 	Names func(context.Context) *names.Names
+	// Manual returns the address in the manual for the page that was registered with a pattern. It may be nil.
+	Manual func(pattern string) string
 	// Log receives the errors of templates. The default discards them.
 	Log *slog.Logger
 	// Now defaults to time.Now.
@@ -107,6 +109,7 @@ type Site struct {
 	origins    *http.CrossOriginProtection
 	layout     *template.Template
 	views      *Templates
+	patterns   []string
 	amendFrame func(*http.Request, *Frame)
 }
 
@@ -126,6 +129,9 @@ func NewSite(config Config) *Site {
 
 // AmendFrame lets the server in front of the site change each result of Config.Frame.
 func (s *Site) AmendFrame(amend func(*http.Request, *Frame)) { s.amendFrame = amend }
+
+// Patterns returns those of the registered handlers.
+func (s *Site) Patterns() []string { return s.patterns }
 
 // Now returns the time of the site's clock.
 func (s *Site) Now() time.Time { return s.config.Now() }
@@ -170,6 +176,7 @@ func (s *Site) HandleQuery(pattern string, h Handler) {
 
 // HandlePublic registers a handler that needs no user. Without one, its pages have no navigation.
 func (s *Site) HandlePublic(pattern string, h Handler) {
+	s.patterns = append(s.patterns, pattern)
 	s.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		response, err := h(newRequest(r))
 		if err != nil {

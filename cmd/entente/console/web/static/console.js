@@ -33,7 +33,7 @@ function localizeTimes(root) {
 
 // showConnectionProblem shows a banner, or removes it if text is empty.
 function showConnectionProblem(text) {
-  const region = byId('connection');
+  const region = byId('offline');
   if (region.textContent === text) return;
   region.className = text && 'notice warn';
   region.textContent = text;
