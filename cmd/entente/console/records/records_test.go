@@ -197,7 +197,7 @@ func TestRecordPage(t *testing.T) {
 	c, _ := newClient(t)
 	c.Get("/records/view?record="+id).Want(
 		`href="https://snow.example/7"`, "Priority: a change could not be synced", "/inbox/conflict?", "Sync now", "1 entry",
-		"Set by ana in jira, 5 minutes ago. It won against a simultaneous edit at globex.", "No side has set this field.", "jira has a different version",
+		"Set by ana in jira, 5 min ago. It won against a simultaneous edit at globex.", "No side has set this field.", "jira has a different version",
 	).WantNot("javascript:")
 	c.Post("/records/sync", "system", "jira", "record", id).Follow().Want("jira: 10 is not shared: the system is paused.")
 }
@@ -244,7 +244,7 @@ func TestChoicesAreShownAsWords(t *testing.T) {
 func TestTimeline(t *testing.T) {
 	c, _ := newClient(t)
 	page := c.Get("/records/timeline?record="+id).Want(
-		"From open to closed", "jira: written and read back", "PUT /issue 204", "0a1b2c3d", "Won, from acme", "waiting",
+		"From open to closed", "jira: written and read back", "PUT /issue 204", "0a1b2c3d", "Won, from jira", "waiting",
 		"jira: a write failed: no permission", "An inbox item was opened (jira)", "time of the poll",
 	).WantNot("internal")
 	if n := strings.Count(page.Body, `name="op"`); n != 1 {

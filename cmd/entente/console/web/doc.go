@@ -1,5 +1,5 @@
 // Package web is the kit from which the console's pages are built: routes, the layout, forms and
-// static files. It has no knowledge of agents or hubs.
+// static files. It calls neither agents nor hubs.
 //
 // A section of the console registers its handlers with a [Site]:
 //
@@ -49,6 +49,7 @@
 //
 //	title                 the page's title
 //	admin                 whether the user may make changes
+//	names                 the names to show for IDs: names.System .System, names.Sync .Pact; see [Names]
 //	query NAME            a parameter of the page's URL
 //	withQuery K V ...     the page's URL with parameters replaced; an empty value removes one
 //	url PATH K V ...      a URL with parameters; see [URL]
@@ -61,10 +62,11 @@
 //	pager TOKEN           links to the first and next page; they set the parameter "page"
 //	steps N ["invited"]   the wizard's steps, or those of a partner, with step N (from 1) as the current one
 //	icon NAME             a symbol of static/vendor/icons.svg
+//	tile CONNECTOR NAME   the product's logo, or letters of NAME; may be followed by "small" or "large"
 //	badge TONE TEXT       a status with an icon; see [Tone]
 //	notice TONE TEXT      a message in a box
 //	externalLink URL TEXT a link in a new tab, or only the text unless the URL is http or https
-//	ago T, at T           a time.Time or Timestamp: "5 minutes ago", or date, time and zone
+//	ago T, at T           a time.Time or Timestamp: "9 min ago" or "Dec 22", or date, time and zone
 //	duration D            a time.Duration or Duration: "5 minutes"
 //	number N, bytes N     "12,345", "1.2 MB"
 //	count N NOUN [PLURAL] "1 record", "1,200 records"

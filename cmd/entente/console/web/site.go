@@ -9,8 +9,10 @@ import (
 	"log/slog"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/proto/adminrpc"
 )
 
@@ -27,6 +29,10 @@ type Config struct {
 	Nav []NavItem
 	// Frame is called for each page of a signed-in user. It may be nil.
 	Frame func(context.Context) Frame
+	// Names is called at most once for a request, and only if its page names a system or a sync. It may be nil.
+	Names func(context.Context) *names.Names
+	// Manual returns the address in the manual for the page that was registered with a pattern. It may be nil.
+	Manual func(pattern string) string
 	// Log receives the errors of templates. The default discards them.
 	Log *slog.Logger
 	// Now defaults to time.Now.
@@ -81,6 +87,16 @@ func UserFrom(ctx context.Context) (User, bool) {
 	return user, ok
 }
 
+type namesKey struct{}
+
+// Names returns the names of the systems and syncs for the context of a request. They are loaded at the first call.
+func Names(ctx context.Context) *names.Names {
+	if load, ok := ctx.Value(namesKey{}).(func() *names.Names); ok {
+		return load()
+	}
+	return &names.Names{}
+}
+
 // Handler answers a request. An error is shown as an error page; an *adminrpc.Error selects its
 // status and hint.
 type Handler func(*Request) (Response, error)
@@ -93,6 +109,7 @@ type Site struct {
 	origins    *http.CrossOriginProtection
 	layout     *template.Template
 	views      *Templates
+	patterns   []string
 	amendFrame func(*http.Request, *Frame)
 }
 
@@ -112,6 +129,9 @@ func NewSite(config Config) *Site {
 
 // AmendFrame lets the server in front of the site change each result of Config.Frame.
 func (s *Site) AmendFrame(amend func(*http.Request, *Frame)) { s.amendFrame = amend }
+
+// Patterns returns those of the registered handlers.
+func (s *Site) Patterns() []string { return s.patterns }
 
 // Now returns the time of the site's clock.
 func (s *Site) Now() time.Time { return s.config.Now() }
@@ -156,6 +176,7 @@ func (s *Site) HandleQuery(pattern string, h Handler) {
 
 // HandlePublic registers a handler that needs no user. Without one, its pages have no navigation.
 func (s *Site) HandlePublic(pattern string, h Handler) {
+	s.patterns = append(s.patterns, pattern)
 	s.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		response, err := h(newRequest(r))
 		if err != nil {
@@ -182,6 +203,9 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err := parseForm(r); err != nil {
 		s.explain(adminrpc.Invalidf("the request is malformed or larger than %d MiB, so nothing was changed", maxBodyBytes>>20)).ServeHTTP(w, r)
 		return
+	}
+	if ctx := r.Context(); s.config.Names != nil {
+		r = r.WithContext(context.WithValue(ctx, namesKey{}, sync.OnceValue(func() *names.Names { return s.config.Names(ctx) })))
 	}
 	s.mux.ServeHTTP(w, r)
 }
