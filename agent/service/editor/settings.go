@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/scaffold"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -44,12 +43,18 @@ func (d *draft) takesNotes() bool {
 	return d.comments().Add && !d.isOn("read_only") && !d.isOn("write_only")
 }
 
+// selectsSome reports whether the system shares some of its own records, but not all.
+func selectsSome(d *draft) bool {
+	match := d.text("match")
+	return match != "" && match != "false" || d.isOn("manual") && d.text("role") != "team"
+}
+
 // switches returns the state of each switch that fits the system, or is on.
 func (d *draft) switches() map[string]bool {
 	all, notes := map[string]bool{}, d.takesNotes()
 	for key, fits := range map[string]bool{
 		"manual": !d.isOn("write_only"), "notes/links": notes, "notes/edits": notes,
-		"share_children": d.has("fields", model.Parent) && (d.has("match") || d.isOn("manual")),
+		"share_children": d.has("fields", "parent") && selectsSome(d),
 		"notes/commands": notes && d.comments().RecognizesInternal(), "notes/public": notes && !d.comments().Internal,
 	} {
 		if on := d.isOn(strings.Split(key, "/")...); on || fits {
@@ -64,7 +69,13 @@ func (d *draft) setSwitch(key string, on bool) error {
 		d.set(strconv.FormatBool(on), key)
 		return nil
 	}
-	if _, fits := d.switches()[key]; !fits {
+	switch _, fits := d.switches()[key]; {
+	case fits:
+	case key == "share_children" && (!on || !selectsSome(d)): // "entente sync edit" sets it for all systems of a sync
+		return nil
+	case key == "share_children":
+		return errors.New("children cannot follow their parents yet; first add the parent to the fields of the sync")
+	default:
 		return errors.New("this system has no such setting")
 	}
 	value := ""

@@ -89,3 +89,22 @@ func TestSetupCountsTheChildrenThatFollow(t *testing.T) {
 	wantText(t, out, "Syncs 3 of the 6 issues of ")
 	rig.Until(t, "the epic with its children", func() bool { return len(github.Sim.Tickets()) == 3 })
 }
+
+func TestChildrenFollowInARunningSync(t *testing.T) {
+	t.Parallel()
+	in := start(t, rig.Binary(t), rig.Dir(t))
+	jira, github := day.Simulate(t, "jira", false), day.Simulate(t, "github", false)
+	jira.Sim.Use(func(tracker simkit.Tracker) {
+		epic, err := tracker.Create(map[string]string{"title": "Epic", "type": "Epic", "labels": "shared"})
+		must(t, err)
+		_, err = tracker.Create(map[string]string{"title": "Story", "type": "Story", "parent": string(epic)})
+		must(t, err)
+	})
+	jira.ConnectTo(t, in.Server)
+	github.ConnectTo(t, in.Server)
+	in.Entente("sync", "create", "jira:"+jira.Scope["project"], "github:"+github.Scope["repository"],
+		"--template", "copy", "--label", "shared", "--existing", "copy", "--name", "epics")
+	rig.Until(t, "the epic", func() bool { return len(github.Sim.Tickets()) == 1 })
+	in.Entente("sync", "edit", "epics", "--children", "--yes")
+	rig.Until(t, "its story", func() bool { return len(github.Sim.Tickets()) == 2 })
+}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/rogpeppe/go-internal/diff"
@@ -26,10 +25,9 @@ type syncEdit struct {
 	agents                                                                selector
 	change                                                                adminv1.SyncChange
 	tables                                                                adminv1.Follow
-	dryRun, remove, follow, skipStatements, passThrough                   bool
+	dryRun, remove, follow, skipStatements                                bool
 	field, record, direction, draft                                       string
 	addFields, uses, pairs, addValues, options, matches, constants, files []string
-	children                                                              map[string]string
 }
 
 func newSyncEdit() *cobra.Command {
@@ -58,8 +56,8 @@ never drops one, and shares a new one only if --share names it, as TABLE or TABL
 	flags.StringArrayVar(&f.matches, "match", nil, "share only the records that meet a condition: `SYSTEM:EXPRESSION`")
 	flags.StringArrayVar(&f.constants, "on-create", nil, "give new records a value: `SYSTEM:FIELD=VALUE`")
 	flags.StringArrayVarP(&f.files, "file", "f", nil, "replace the binding of the system that this file names; - reads standard input")
-	flags.StringToStringVar(&f.children, "children", nil, "whether a system also shares the children of its shared tickets: `SYSTEM=true` or SYSTEM=false")
-	flags.BoolVar(&f.passThrough, "pass-through", false, passThroughUsage)
+	flags.Bool("children", false, display.ChildrenUsage)
+	flags.Bool("pass-through", false, passThroughUsage)
 	flags.Bool("send-deletes", false, sendDeletesUsage)
 	flags.BoolVar(&f.follow, "follow", false, "follow the changed tables and columns of the databases")
 	flags.StringSliceVar(&f.tables.Share, "share", nil, "with --follow, the new tables and columns to sync")
@@ -93,8 +91,8 @@ func (f *syncEdit) run(c *cobra.Command, args []string) error {
 		f.change.SendDeletes = &sends
 	}
 	drafted := len(f.change.Fields)
-	setsPassing := c.Flags().Changed("pass-through")
-	if f.addFieldEdits(); !setsPassing && proto.Equal(&f.change, &adminv1.SyncChange{Reason: f.change.Reason}) {
+	switches := changedSwitches(c)
+	if f.addFieldEdits(); len(switches) == 0 && proto.Equal(&f.change, &adminv1.SyncChange{Reason: f.change.Reason}) {
 		return render.Usagef("name a change, such as --add-field; see entente sync edit --help")
 	}
 	if f.field == "" && len(f.change.Fields) > drafted+len(f.addFields) {
@@ -104,24 +102,34 @@ func (f *syncEdit) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if f.change.Pact = args[0]; setsPassing {
-		if err := f.addPassingEdits(agent); err != nil {
+	if f.change.Pact = args[0]; len(switches) > 0 {
+		if err := f.editEachBinding(agent, switches); err != nil {
 			return err
 		}
 	}
 	return changeSync(agent, &f.change, f.dryRun)
 }
 
-// addPassingEdits sets the key pass_through in each binding of the sync.
-func (f *syncEdit) addPassingEdits(agent *Session) error {
+// changedSwitches returns the edits for the flags that apply to all systems of a sync.
+func changedSwitches(c *cobra.Command) (edits []*adminv1.DraftEdit) {
+	keys := map[string]string{"pass-through": "pass_through", "children": "share_children"}
+	for _, name := range lists.SortedKeys(keys) {
+		if flag := c.Flag(name); flag.Changed {
+			edits = append(edits, &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_SWITCH, Key: keys[name], Value: flag.Value.String()})
+		}
+	}
+	return edits
+}
+
+// editEachBinding adds the edits to each binding of the sync.
+func (f *syncEdit) editEachBinding(agent *Session, edits []*adminv1.DraftEdit) error {
 	s, err := display.FindSync(agent.Ctx, agent.API, f.change.Pact)
 	if err != nil {
 		return err
 	}
-	edit := &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_SWITCH, Key: "pass_through", Value: strconv.FormatBool(f.passThrough)}
 	for _, side := range s.Sides {
 		for _, m := range side.Mappings {
-			f.change.Bindings = append(f.change.Bindings, &adminv1.BindingEdit{System: m.System, Edits: []*adminv1.DraftEdit{edit}})
+			f.change.Bindings = append(f.change.Bindings, &adminv1.BindingEdit{System: m.System, Edits: edits})
 		}
 	}
 	return nil
@@ -193,12 +201,6 @@ func (f *syncEdit) addBindingEdits(c *cobra.Command) error {
 	}
 	for _, text := range f.matches {
 		add(adminv1.DraftEdit_KIND_MATCH, text)
-	}
-	for _, system := range lists.SortedKeys(f.children) {
-		if value := f.children[system]; value != "true" && value != "false" {
-			return fmt.Errorf("--children: write %s=true or %[1]s=false", system)
-		}
-		add(adminv1.DraftEdit_KIND_SWITCH, system+":"+f.children[system]).Key = "share_children"
 	}
 	for _, text := range f.constants {
 		e := add(adminv1.DraftEdit_KIND_CREATE_VALUE, text)
