@@ -109,3 +109,34 @@ func TestNewChildBringsItsOldParent(t *testing.T) {
 	globex.wantTitles("epic", "new story", "printer")
 	globex.wantField(globex.counterpart(acme, story), "parent", string(globex.counterpart(acme, epic)))
 }
+
+func TestChildOfACopyStopsWithTheOriginal(t *testing.T) {
+	t.Parallel()
+	w, acme, globex := newFollowingWorld(t)
+	globex.setScope(func(map[string]value.Value) bool { return false })
+	sys := globex.cfg.Systems["desk"]
+	sys.ChildrenFollow = true
+	globex.cfg.Systems["desk"] = sys
+	epic := acme.addTicket("epic", "")
+	acme.edit(epic, "status", "open")
+	w.runUntilIdle()
+	epicCopy := globex.counterpart(acme, epic)
+	story := globex.addTicket("story", epicCopy)
+	w.runUntilIdle()
+	storyCopy := acme.counterpart(globex, story)
+
+	acme.edit(epic, "status", "done")
+	w.runUntilIdle()
+	globex.edit(story, "title", "secret story")
+	globex.addTicket("second story", epicCopy)
+	w.runUntilIdle()
+	acme.addTicket("task", storyCopy)
+	w.runUntilIdle()
+	acme.wantTitles("epic", "printer", "story", "task")
+	globex.wantTitles("epic", "printer", "second story", "secret story")
+
+	acme.edit(epic, "status", "open")
+	w.runUntilIdle()
+	acme.wantTitles("epic", "printer", "second story", "secret story", "task")
+	globex.wantTitles("epic", "printer", "second story", "secret story", "task")
+}

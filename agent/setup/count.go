@@ -14,11 +14,13 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Counting the records of one system ends at either of these limits. The result is then an estimate.
@@ -131,12 +133,28 @@ func (s *Service) resolveScope(ctx context.Context, one *side) (rejected problem
 		part.Name = value
 		return nil
 	}
+	rejected.add(keys[0].Name, "%s has no %s %q that its account can use; it has %s", one.spec.Title, keys[0].Name, part.Name, nameScopes(titles))
+	return rejected
+}
+
+// offerScopes adds the choices to the problem of a side that lacks its project, queue or list.
+func (s *Service) offerScopes(ctx context.Context, one *side, rejected problems) {
+	keys := options.Describe(one.spec.Scope)
+	if len(keys) == 0 || rejected[0].Path != keys[0].Name || rejected[0].Message != requiredMessage {
+		return
+	}
+	if titles, _ := s.listScopes(ctx, one.opts.Part.Connection); len(titles) > 0 { // otherwise the problem stays as it is
+		rejected[0].Message = fmt.Sprintf("name the %s; %s has %s", keys[0].Name, one.spec.Title, nameScopes(titles))
+	}
+}
+
+// nameScopes lists a result of connectors.ScopeLister in a sentence.
+func nameScopes(titles map[string]string) string {
 	names := lists.Map(lists.SortedKeys(titles), func(value string) string { return cmp.Or(titles[value], value) })
 	if more := len(names) - maxNamedScopes; more > 0 {
 		names = append(names[:maxNamedScopes], fmt.Sprintf("%d more", more))
 	}
-	rejected.add(keys[0].Name, "%s has no %s %q that its account can use; it has %s", one.spec.Title, keys[0].Name, part.Name, english.OxfordWordSeries(names, "and"))
-	return rejected
+	return english.OxfordWordSeries(names, "and")
 }
 
 // FindScope returns the value of the scope that has name as its value, or else as its title. titles is a result of
@@ -158,8 +176,10 @@ func FindScope(titles map[string]string, name string) (value string, found bool)
 // scopes cannot prove that, because it may be incomplete, and a system may accept other spellings.
 func isUnknownScope(ctx context.Context, one *side, key string) bool {
 	system, err := OpenSystem(ctx, one.opts.AgentFile, one.opts.Part, one.opts.Runtime)
-	if err != nil {
-		return false // the later steps explain it
+	if err != nil { // the later steps explain any other failure
+		return slices.ContainsFunc(run.FindingsOf(err), func(f yamlfile.Finding) bool {
+			return f.Code == "config.scope" && invalidScopeKey(one.opts, key, f.Message) == key
+		})
 	}
 	defer system.Close()
 	checker, canCheck := system.Object.(connectors.Checker)

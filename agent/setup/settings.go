@@ -55,7 +55,7 @@ func textOf(n yamlfile.Node) string {
 func parseSetting(setting *adminv1.ConnectorSetting, text string) (value any, problem string) {
 	switch {
 	case text == "" && setting.Required:
-		return nil, "this field is required"
+		return nil, requiredMessage
 	case text == "":
 		return nil, ""
 	case len(text) > maxSettingBytes || strings.ContainsFunc(text, unicode.IsControl):
@@ -150,3 +150,6 @@ func (s *Service) checkFileKind(connector, address string) string {
 	}
 	return ""
 }
+
+// requiredMessage is the problem of a required setting that is empty.
+const requiredMessage = "this field is required"

@@ -74,6 +74,8 @@ func (c *proposal) readSides(ctx context.Context) error {
 		var rejected problems
 		if one.opts, rejected = c.draftOptions(one.spec, requested); len(rejected) == 0 {
 			rejected = c.resolveScope(ctx, one)
+		} else {
+			c.offerScopes(ctx, one, rejected)
 		}
 		if len(rejected) == 0 {
 			_, rejected = readHeader(ctx, one.spec, one.opts)

@@ -35,7 +35,7 @@ type Options struct {
 
 // Scope selects the channel and the wording of its messages.
 type Scope struct {
-	Channel string `yaml:"channel,required" doc:"ID of the channel, such as C0123456789; the app must be a member"`
+	Channel string `yaml:"channel,required" doc:"ID of the channel, such as C0123456789, which the setup finds by its name; the app must be a member"`
 	Message string `yaml:"message" doc:"template of the message for a new record, such as *{name}* booked a demo; default: the kind of record and its name, a list of its fields, and its address"`
 	Update  string `yaml:"update" doc:"template of the thread reply for a change, where {$changes} lists the changed fields; default {$changes}"`
 }

@@ -37,7 +37,9 @@ func Coerce(t pact.FieldType, v value.Value) (value.Value, *model.Problem) {
 	if v.IsNull() {
 		return v, nil
 	}
-	if k := literal.KindOf(v); k != "" {
+	if k := literal.KindOf(v); k != "" && t == pact.TypeMoney {
+		return value.Null(), typeProblem(v, t)
+	} else if k != "" {
 		return value.Null(), &model.Problem{
 			Code: CodeType, Message: fmt.Sprintf("cannot convert this SQL %s to %s without changing it", k, t),
 			Suggestion: "change the value; between databases, have the sync's terms copy the field exactly",
@@ -125,6 +127,9 @@ func decodeCounter(r *Rule, v value.Value) (value.Value, *model.Problem) {
 }
 
 func typeProblem(v value.Value, t pact.FieldType) *model.Problem {
+	if t == pact.TypeMoney {
+		return &model.Problem{Code: CodeType, Message: `an amount of money needs its currency, as in {"amount": "14.50", "currency": "USD"}`, Suggestion: "correct the value"}
+	}
 	return &model.Problem{Code: CodeType, Message: fmt.Sprintf("cannot convert %s to %s", v.Kind(), t)}
 }
 

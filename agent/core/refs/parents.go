@@ -69,7 +69,7 @@ func uncreatedParent(t *txn.Txn, child plan.Place) (*dependency, error) {
 // without a parent, and in any other system.
 type Following struct {
 	Parent connectors.Key
-	// IsShared means that the parent is linked, and neither restricted, out of scope nor deleted.
+	// IsShared means that the parent is linked and not deleted, and that no system has restricted it or taken it out of scope.
 	IsShared bool
 }
 
@@ -88,7 +88,15 @@ func FollowingOf(t *txn.Txn, system string, fields map[string]value.Value) (f Fo
 
 func isSharedParent(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	sh, err := t.ShadowByKey(system, key)
-	return sh != nil && sh.State() == shadow.Synced && !sh.IsFollower(), err
+	if err != nil {
+		return false, err
+	}
+	if sh == nil || sh.State() != shadow.Synced || sh.IsFollower() {
+		return false, nil
+	}
+	// The copy of an epic stays linked when its original loses the label.
+	end, err := txn.SharingEnd(t, plan.RegisterKey(t.PactOf(system), sh.ID, ""), system)
+	return end == nil, err
 }
 
 // until returns the event that changes the scope of the children.

@@ -73,14 +73,9 @@ func (at *site) place(t day.Ticket) (typ string, parent connectors.Key) {
 	if p, ok := at.system.(planner); ok {
 		return p.place(t.Key)
 	}
-	typ, parent = t.Fields["type"], connectors.Key(t.Fields["parent"])
 	at.Sim.Use(func(tracker simkit.Tracker) {
-		if h, ok := tracker.(interface {
-			Type(connectors.Key) string
-			Parent(connectors.Key) connectors.Key
-		}); ok {
-			typ, parent = h.Type(t.Key), h.Parent(t.Key)
-		}
+		backlog := tracker.(simkit.Backlog)
+		typ, parent = backlog.Type(t.Key), backlog.Parent(t.Key)
 	})
 	return typ, parent
 }

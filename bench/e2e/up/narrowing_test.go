@@ -108,3 +108,14 @@ func TestChildrenFollowInARunningSync(t *testing.T) {
 	in.Entente("sync", "edit", "epics", "--children", "--yes")
 	rig.Until(t, "its story", func() bool { return len(github.Sim.Tickets()) == 2 })
 }
+
+func TestSetupListsTheChannels(t *testing.T) {
+	t.Parallel()
+	in := start(t, rig.Binary(t), rig.Dir(t))
+	day.Simulate(t, "hubspot", false).ConnectTo(t, in.Server)
+	day.Simulate(t, "slack", false).ConnectTo(t, in.Server)
+	for _, chat := range []string{"slack", "slack:#leads"} {
+		out, _ := in.Try("sync", "create", "hubspot", chat, "--kind", "contact")
+		wantText(t, out, "#tickets")
+	}
+}

@@ -19,6 +19,7 @@ import (
 	settings "github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/simulators"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -168,14 +169,15 @@ func (s *Simulator) Describe(out io.Writer) error {
 
 If you follow the quick start or a tutorial, continue there.
 
-To add this system to an existing agent, save its token:
+To add this system to a running Entente, save its token, and connect it:
 
   (umask 077; echo %s > %s)
+  %[12]s
 
-Add this to agent.yaml:
+In "entente sync create", it is then %[13]s. If you keep the configuration in files, add this to agent.yaml instead:
 
   connections:
-    %s:
+    %[8]s:
       connector: %[8]s
       url: %[2]s
       auth: %[9]s
@@ -185,8 +187,24 @@ Offer a pact to a partner's site, which also writes your binding:
 %[11]s
 Press Ctrl-C to stop.
 `, s.spec.Title, s.URL(), page, describeAuth(d.SyncAuth), describeAuth(d.UserAuth),
-		d.SyncAuth.Secret.Reveal(), tokenFile, d.Connector, formatAuth(connectionOf(d, s.URL()), tokenFile), options, invites.String())
+		d.SyncAuth.Secret.Reveal(), tokenFile, d.Connector, formatAuth(connectionOf(d, s.URL()), tokenFile), options, invites.String(),
+		connectCommand(connectionOf(d, s.URL()), tokenFile), from)
 	return err
+}
+
+// connectCommand returns the command that connects a running agent to a simulator.
+func connectCommand(c tourConnection, tokenFile string) string {
+	words := []string{"entente sync connect", c.Name, "--url", c.URL, "--auth", c.Method, "--secret-file", tokenFile}
+	if c.Username != "" {
+		words = append(words, "--username", c.Username)
+	}
+	if c.ClientID != "" {
+		words = append(words, "--client-id", c.ClientID, "--token-url", c.TokenURL)
+	}
+	for _, key := range lists.SortedKeys(c.Options) {
+		words = append(words, "--option", key+"="+c.Options[key])
+	}
+	return strings.Join(words, " ")
 }
 
 func describeAuth(a connectors.Auth) string {

@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // trackerFields maps the fields of a simkit.Ticket to reference names.
@@ -53,6 +54,30 @@ func (o *Organization) Tickets() (tickets []simkit.Ticket) {
 		tickets = append(tickets, t)
 	}
 	return tickets
+}
+
+// TicketTypes implements simkit.Backlog.
+func (o *Organization) TicketTypes() []string {
+	p := o.trackerProject()
+	names := []string{p.requirementType().name}
+	for _, t := range p.types {
+		if !t.hidden && t != p.requirementType() {
+			names = append(names, t.name)
+		}
+	}
+	return names
+}
+
+// Type implements simkit.Backlog.
+func (o *Organization) Type(key connectors.Key) string { return o.fieldOf(key, "type") }
+
+// Parent implements simkit.Backlog.
+func (o *Organization) Parent(key connectors.Key) connectors.Key {
+	return connectors.Key(o.fieldOf(key, "parent"))
+}
+
+func (o *Organization) fieldOf(key connectors.Key, name string) string {
+	return lists.Find(o.Tickets(), func(t simkit.Ticket) bool { return t.Key == key }).Fields[name]
 }
 
 // Choices implements simkit.Tracker. An assignee is a sign-in name, and the statuses are those of the backlog's type.

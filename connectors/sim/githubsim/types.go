@@ -102,6 +102,14 @@ func (g *GitHub) editParent(is *issue, fields map[string]string) error {
 	return nil
 }
 
+// TicketTypes implements simkit.Backlog.
+func (g *GitHub) TicketTypes() (names []string) {
+	for _, t := range g.types {
+		names = append(names, t.name)
+	}
+	return names
+}
+
 // Type returns the name of an issue's type, or "".
 func (g *GitHub) Type(key connectors.Key) string {
 	if is, err := g.lookup(key); err == nil && is.issueType != nil {

@@ -159,6 +159,14 @@ func getMoveProgress(c *call) (any, error) {
 	return object{"taskId": c.PathValue("id"), "status": "COMPLETE", "progressPercent": 100, "failedAccessibleIssues": task.failed}, nil
 }
 
+// TicketTypes implements simkit.Backlog. In a service project, the request type decides the type.
+func (s *Site) TicketTypes() []string {
+	if s.home.deskID != "" {
+		return nil
+	}
+	return each(issueTypes, func(it *item) string { return it.name })
+}
+
 // Type returns the name of an issue's type.
 func (s *Site) Type(key connectors.Key) string { return s.byRef[string(key)].issueType().name }
 

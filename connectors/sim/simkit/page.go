@@ -34,6 +34,18 @@ type pageData struct {
 	HasNotes  bool
 	HasPortal bool
 	HasEditor bool
+	// These are set for a Backlog. Type and Parent are those of Selected.
+	Types  []string
+	Type   string
+	Parent connectors.Key
+}
+
+// A Backlog is a Tracker whose Create and Edit also take the fields "type" and "parent". A parent is a key, or "" for none.
+type Backlog interface {
+	// TicketTypes returns the names of the types, the usual one first.
+	TicketTypes() []string
+	Type(key connectors.Key) string
+	Parent(key connectors.Key) connectors.Key
 }
 
 func (s *Server) handlePage() {
@@ -59,9 +71,15 @@ func (s *Server) showPage(w http.ResponseWriter, r *http.Request) {
 		data.Tickets, data.Choices = t.Tickets(), t.Choices()
 		_, data.HasNotes = t.(NoteTaker)
 		_, data.HasPortal = t.(Portal)
+		exists := slices.ContainsFunc(data.Tickets, func(t Ticket) bool { return t.Key == key })
 		keeper, ok := t.(FileKeeper)
-		if data.HasFiles = ok; ok && slices.ContainsFunc(data.Tickets, func(t Ticket) bool { return t.Key == key }) {
+		if data.HasFiles = ok; ok && exists {
 			data.Files = keeper.Files(key)
+		}
+		if backlog, ok := t.(Backlog); ok {
+			if data.Types = backlog.TicketTypes(); exists {
+				data.Type, data.Parent = backlog.Type(key), backlog.Parent(key)
+			}
 		}
 	})
 	slices.Reverse(data.Tickets)
@@ -116,7 +134,7 @@ func formFile(r *http.Request) (*File, error) {
 // FormFields returns the fields for Tracker.Edit in a posted form. It omits a field that equals
 // "was.FIELD", the value that the form was loaded with, so that a stale form does not undo a synced edit.
 func FormFields(r *http.Request) map[string]string {
-	return changedFields(r, "title", "description", "labels", "status", "priority", "assignee", "group")
+	return changedFields(r, "title", "description", "labels", "status", "priority", "assignee", "group", "type", "parent")
 }
 
 func changedFields(r *http.Request, names ...string) map[string]string {
