@@ -35,13 +35,17 @@ type Record struct {
 	// Fields holds the selected fields that the account may see. An empty field is
 	// present and null. A missing field is unknown, not empty.
 	Fields map[string]value.Value
-	// Inapplicable lists the missing fields that this record cannot have, such as one that its type lacks or that
-	// the system computes. "entente verify" takes any other missing field for one that is hidden from the account.
-	Inapplicable []string
+	// Inapplicable lists the missing fields that this record's type lacks. Computed lists the missing fields that the
+	// system derives for this record, as Redmine derives a parent's priority from its subtasks; such a field is
+	// not compared. "entente verify" takes any other missing field for one that is hidden from the account.
+	Inapplicable, Computed []string
 	// Stale lists the Fields whose last change is probably no edit, such as the saving of a copy that was
 	// opened before the agent's write. The agent does not send these values. It writes the shared ones
 	// again, and keeps these as conflicts.
 	Stale []string
+	// Uneven lists the Fields that only some of the rows behind this record have, such as the opt-out of a person who is
+	// both a lead and a contact. If such a value is an unsubscribe, the agent writes it again, so that all rows get it.
+	Uneven []string
 	// FieldSerials numbers the object's fields from 1 in the order in which they were added, so
 	// that a field that was removed and added again can be recognized. It is nil if the system does
 	// not report the order. Callers must not modify it.

@@ -18,6 +18,7 @@ type file struct {
 	System        systemFile             `yaml:"system,required" doc:"system to sync"`
 	Match         yamlfile.Node          `yaml:"match" as:"expression" doc:"selects the records to share; it.NAME is a local field; default: all records"`
 	OnOutOfScope  string                 `yaml:"on_out_of_scope" as:"on_out_of_scope" doc:"action when a shared record no longer satisfies match: detach (default) stops syncing it and deletes nothing, keep continues to sync it"`
+	ShareChildren bool                   `yaml:"share_children" doc:"also share a record while its parent is shared, such as the stories and tasks of a labeled epic. A restricted child is never shared for this reason. The field parent must be sent; default false"`
 	OnDelete      yamlfile.Node          `yaml:"on_delete" as:"on_delete" doc:"action when a record is deleted in another system, if the pact syncs deletes: hold (default), ignore, delete, or a mapping with a comment to add and fields to set"`
 	OnCreate      yamlfile.Node          `yaml:"on_create" as:"locals" doc:"extra local fields to set on every record that the agent creates"`
 	OnChange      yamlfile.Node          `yaml:"on_change" as:"on_change" doc:"notes to add when another system changes a field; the first one that applies to the new value is added once, and is never sent"`
@@ -39,6 +40,9 @@ type file struct {
 	Routes    yamlfile.Node     `yaml:"routes" as:"routes" doc:"further projects or queues that the binding covers, and the new records that go to each. The first route whose when is true applies; other records go to system.scope"`
 	Direction mapping.Direction `yaml:"direction" as:"direction" doc:"direction of the fields that have none: both (default), send or receive. With receive, deletions are not sent either. If nothing is received, the agent changes nothing in the system, except for notes.link_back"`
 	SyncWith  []string          `yaml:"sync_with" doc:"systems of other bindings, for other projects of the same account, that exchange records with this one; by default a record is in only one such project"`
+
+	RestoreEdits   bool `yaml:"restore_edits" doc:"undo a local edit of a field that only receives, by writing the shared value again; by default the edit stays until that value changes. The agent's other systems then also send the defaults of a new record, and send a merge as a deletion"`
+	RestoreDeletes bool `yaml:"restore_deletes" doc:"insert a deleted row again instead of sending its deletion, unless no other system has the record; only for a table; default false"`
 
 	PassThrough *bool `yaml:"pass_through" doc:"true lets changes pass between this sync and the other syncs of the same records, as long as neither sync has a partner; the setup sets it for products, stock and contacts. With false in the rules of either sync, changes stay in this system, and entente verify takes the differences as intended"`
 

@@ -145,7 +145,7 @@ func absorbConflictHolds(conflicts []*inboxEntry, held *inboxEntry) bool {
 // loadConflict returns nil if the conflict record is malformed.
 func (v *inboxView) loadConflict(ref *conflictRef) (*adminv1.Conflict, crdt.Key, error) {
 	if ref.overwritten != nil {
-		c, err := v.describeOverwritten(v.tx, ref.key, ref.overwritten)
+		c, err := v.describeOverwritten(v.tx, ref.overwritten.System, ref.key, ref.overwritten)
 		return c, ref.key, err
 	}
 	r, err := inbox.Register(v.tx, ref.key)

@@ -41,7 +41,7 @@ func (s *Service) describeConnector(spec connectors.Spec) *adminv1.ConnectorInfo
 	info := &adminv1.ConnectorInfo{
 		Name: spec.Name, Title: spec.Title, Summary: spec.Summary, TestedAgainst: spec.TestedAgainst, Objects: spec.Objects,
 		Pacts: builtin.Supported(spec), Scope: describeOptions("", spec.Scope), Preparation: spec.Preparation,
-		Tier: string(spec.Tier), FileHosts: spec.FileHosts, WriteOnly: spec.WriteOnly,
+		Tier: string(spec.Tier), FileHosts: spec.FileHosts, WriteOnly: spec.WriteOnly, DefaultTables: defaultObjects[spec.Name],
 	}
 	info.UntypedColumns, info.Group = hasUntypedColumns(spec), cmp.Or(spec.Group, "Other")
 	info.Database, info.HelpDesk = isDatabase(spec), info.Group == connectors.GroupHelpDesks
@@ -102,11 +102,18 @@ func (s *Service) addressHelp(spec connectors.Spec) string {
 		"csv":    local + " for the files that you put into " + s.path(filesDir) + " on Entente's machine, or sftp://HOST/DIRECTORY",
 		"sqlite": local + "/NAME.db, after you have put the database into " + s.path(filesDir) + " on Entente's machine",
 	}[spec.Name])
-	if example == "" {
+	switch {
+	case spec.Group != connectors.GroupDatabases && !slices.Contains([]string{"caldav", "webhook", "rest", "external"}, spec.Name):
+		return strings.TrimSuffix("paste the address of any page of "+spec.Title+", or enter one such as "+example, ", or enter one such as ")
+	case example == "":
 		return "the system's base address, without a user name or password"
 	}
 	return "such as " + example
 }
+
+// NewPeopleKey is the scope setting of a CRM that says whether a new person becomes a lead or a contact. Its first
+// value is the default. The setup always shows it.
+const NewPeopleKey = "new_people"
 
 // acronyms matches the words of a key that a label has in upper case.
 var acronyms = regexp.MustCompile(`\b(api|id|jql|mb|sku|url|wal|wiql)\b`)
@@ -120,7 +127,7 @@ func describeOptions(prefix string, prototype any) (all []*adminv1.ConnectorSett
 		label := acronyms.ReplaceAllStringFunc(strings.ReplaceAll(o.Name, "_", " "), strings.ToUpper)
 		all = append(all, &adminv1.ConnectorSetting{
 			Key: prefix + o.Name, Label: strings.ToUpper(label[:1]) + label[1:], Help: o.Doc, Type: o.Type, Required: o.Required, Values: o.Values,
-			Advanced: !o.Required && o.Name != "deployment",
+			Advanced: !o.Required && o.Name != NewPeopleKey,
 		})
 	}
 	return all

@@ -13,11 +13,14 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Counting the records of one system ends at either of these limits. The result is then an estimate.
@@ -57,9 +60,8 @@ func namesPlace(key string) bool {
 }
 
 // countRecords completes out.Count from a sample. If the system has more records, it reads a larger sample, without
-// comments and files. A table is left to the database's own estimate. The records that one of siblings syncs as another
-// type are not counted, such as the leads among HubSpot's contacts.
-func countRecords(ctx context.Context, out *adminv1.SetupPreview, b *binding.Binding, siblings []*binding.Binding, object connectors.Object, sample service.Sample) {
+// comments and files. A table is left to the database's own estimate.
+func countRecords(ctx context.Context, out *adminv1.SetupPreview, b *binding.Binding, object connectors.Object, sample service.Sample) {
 	count := out.Count
 	count.Total, count.More = uint64(len(sample.Records)+sample.Unread), sample.More
 	// A sample that is short although there is more comes from a system that lists far more records than the scope has.
@@ -76,15 +78,11 @@ func countRecords(ctx context.Context, out *adminv1.SetupPreview, b *binding.Bin
 			sample = larger
 		}
 	}
+	followers := findFollowers(b, sample.Records)
 	for i := range sample.Records {
 		record := b.WithNumberAndURL(&sample.Records[i])
-		selects := func(b *binding.Binding) bool {
-			matches, _ := b.InScope(record.Fields) // a condition that fails shares nothing
-			return matches
-		}
-		switch matches := selects(b); {
-		case !matches && slices.ContainsFunc(siblings, selects):
-			continue
+		switch matches, _ := b.InScope(record.Fields); { // a condition that fails shares nothing
+		case followers[record.Key]:
 		case !matches:
 			count.Unmatched++
 		case b.IsRestricted(record):
@@ -92,19 +90,32 @@ func countRecords(ctx context.Context, out *adminv1.SetupPreview, b *binding.Bin
 		}
 		count.Checked++
 	}
-	if len(sample.Records) > 0 {
-		count.Total = count.Total * count.Checked / uint64(len(sample.Records))
-	}
 }
 
-// siblingsOf returns the valid bindings among results that bind the same records as b to other record types.
-func siblingsOf(b *binding.Binding, results map[*binding.Header]compiled) (siblings []*binding.Binding) {
-	for _, other := range results {
-		if other.binding != nil && len(b.Siblings([]*binding.Binding{other.binding})) > 0 {
-			siblings = append(siblings, other.binding)
+// findFollowers returns the keys of the records that are shared because their parent is.
+func findFollowers(b *binding.Binding, records []connectors.Record) map[connectors.Key]bool {
+	if !binding.SharesChildren(b) {
+		return nil
+	}
+	children, shared := map[connectors.Key][]connectors.Key{}, []connectors.Key{}
+	for i := range records {
+		record := b.WithNumberAndURL(&records[i])
+		if parent, _ := model.PactValue(b, model.Parent, record.Fields); !record.Restricted {
+			children[connectors.Key(parent.AsText())] = append(children[connectors.Key(parent.AsText())], record.Key)
+		}
+		if matches, _ := b.InScope(record.Fields); matches && !b.IsRestricted(record) {
+			shared = append(shared, record.Key)
 		}
 	}
-	return siblings
+	followers := map[connectors.Key]bool{}
+	for i := 0; i < len(shared); i++ {
+		for _, child := range children[shared[i]] {
+			if !followers[child] {
+				followers[child], shared = true, append(shared, child)
+			}
+		}
+	}
+	return followers
 }
 
 // maxNamedScopes limits the choices that an error lists.
@@ -122,12 +133,28 @@ func (s *Service) resolveScope(ctx context.Context, one *side) (rejected problem
 		part.Name = value
 		return nil
 	}
+	rejected.add(keys[0].Name, "%s has no %s %q that its account can use; it has %s", one.spec.Title, keys[0].Name, part.Name, nameScopes(titles))
+	return rejected
+}
+
+// offerScopes adds the choices to the problem of a side that lacks its project, queue or list.
+func (s *Service) offerScopes(ctx context.Context, one *side, rejected problems) {
+	keys := options.Describe(one.spec.Scope)
+	if len(keys) == 0 || rejected[0].Path != keys[0].Name || rejected[0].Message != requiredMessage {
+		return
+	}
+	if titles, _ := s.listScopes(ctx, one.opts.Part.Connection); len(titles) > 0 { // otherwise the problem stays as it is
+		rejected[0].Message = fmt.Sprintf("name the %s; %s has %s", keys[0].Name, one.spec.Title, nameScopes(titles))
+	}
+}
+
+// nameScopes lists a result of connectors.ScopeLister in a sentence.
+func nameScopes(titles map[string]string) string {
 	names := lists.Map(lists.SortedKeys(titles), func(value string) string { return cmp.Or(titles[value], value) })
 	if more := len(names) - maxNamedScopes; more > 0 {
 		names = append(names[:maxNamedScopes], fmt.Sprintf("%d more", more))
 	}
-	rejected.add(keys[0].Name, "%s has no %s %q that its account can use; it has %s", one.spec.Title, keys[0].Name, part.Name, english.OxfordWordSeries(names, "and"))
-	return rejected
+	return english.OxfordWordSeries(names, "and")
 }
 
 // FindScope returns the value of the scope that has name as its value, or else as its title. titles is a result of
@@ -149,8 +176,10 @@ func FindScope(titles map[string]string, name string) (value string, found bool)
 // scopes cannot prove that, because it may be incomplete, and a system may accept other spellings.
 func isUnknownScope(ctx context.Context, one *side, key string) bool {
 	system, err := OpenSystem(ctx, one.opts.AgentFile, one.opts.Part, one.opts.Runtime)
-	if err != nil {
-		return false // the later steps explain it
+	if err != nil { // the later steps explain any other failure
+		return slices.ContainsFunc(run.FindingsOf(err), func(f yamlfile.Finding) bool {
+			return f.Code == "config.scope" && invalidScopeKey(one.opts, key, f.Message) == key
+		})
 	}
 	defer system.Close()
 	checker, canCheck := system.Object.(connectors.Checker)

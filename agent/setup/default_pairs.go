@@ -18,13 +18,13 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// pairEqualNames pairs the statuses and priorities that have the same name in both systems of a site's own sync. All
+// pairEqualNames pairs the statuses, priorities and types that have the same name in both systems of a site's own sync. All
 // others keep the counterpart of their category.
 func (c *proposal) pairEqualNames(context.Context) error {
 	if len(c.sides) != 2 || len(c.terms.Members) != 1 || builtin.Identify(c.terms) != builtin.Ticket {
 		return nil
 	}
-	for _, name := range []crdt.Field{"status", "priority"} {
+	for _, name := range []crdt.Field{"status", "priority", "type"} {
 		f, ok := c.terms.Field(name)
 		if !ok {
 			continue
@@ -104,6 +104,10 @@ func (c *choices) pairWith(target *choices) {
 		general, problem := c.read(from)
 		if to == "" || c.find(c.label(from)) != from || problem != nil || slices.Contains(target.local.Irreversible, to) {
 			continue
+		}
+		if own, other := c.local.CategoryOf(from), target.local.CategoryOf(to); name == "status" && own != "" && other != "" &&
+			(own.Broad() == connectors.CategoryDone) != (other.Broad() == connectors.CategoryDone) {
+			continue // Resolved is finished in Jira, but not in Azure DevOps
 		}
 		// A closed ticket needs a pair even if its category has the same counterpart, which would leave a resolved copy as it is.
 		usual, _ := target.before.Put(name, general, nil)

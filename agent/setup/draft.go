@@ -45,6 +45,8 @@ type DraftOptions struct {
 	Public bool
 	// AllFiles sets the key all_files, so that the files are sent which no shared text shows.
 	AllFiles bool
+	// ShareChildren sets the key share_children, if the binding shares only some of its records.
+	ShareChildren bool
 	// Role is the member of the pact whose part the system takes. The default is the agent's site. The second of a
 	// site's own databases takes a partner's, so that it gets tables, grants and a range of ids as a partner's would.
 	Role crdt.Site
@@ -58,6 +60,10 @@ type DraftOptions struct {
 	WithinCompany bool
 	// PassThrough becomes the key pass_through of each binding, unless it is nil.
 	PassThrough *bool
+	// CRM is the connector whose objects the sync keeps as tables, or "". Both sides have it. SendDeletes then lets the
+	// deletion of a row delete its record.
+	CRM         string
+	SendDeletes bool
 	// Prepare means that the database is only prepared or followed, so the listed tables need not exist.
 	Prepare bool
 	// These are optional: the system's name, the only record type to bind, the binding's match

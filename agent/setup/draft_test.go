@@ -21,6 +21,7 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -75,7 +76,7 @@ connections:
 	source, err := setup.OpenSource(t.Context(), opts)
 	must(t, err)
 	defer source.Close()
-	_, p, err := builtin.PactWith(builtin.Ticket, setup.ExtrasFor(builtin.Ticket, opts.Template), "support", "acme", "globex")
+	_, p, err := builtin.PactWith(builtin.Ticket, setup.ExtrasFor(builtin.Ticket, &adminv1.SetupSide{Template: opts.Template}), "support", "acme", "globex")
 	must(t, err)
 	return source.Generate(t.Context(), p, nil)
 }
@@ -92,8 +93,12 @@ func TestTicketBindingNeedsNoEdit(t *testing.T) {
 		{system: jirasim.Cloud(), name: jirasim.StrictProject, lines: []string{"done: [Resolved, Closed]"}},
 		{system: jirasim.TeamManaged(), name: jirasim.TeamManaged().Scope["project"], warning: `"priority" is not on the create and edit screens`},
 		{
-			system: azuredevopssim.Services(), name: azuredevopssim.AgileProject, scope: map[string]string{"type": "Bug"},
-			lines: []string{"description: Microsoft.VSTS.TCM.ReproSteps", "open: New", "in_progress: Active", "done: [Resolved, Closed]"},
+			system: azuredevopssim.Services(), name: azuredevopssim.AgileProject,
+			lines: []string{"open: New", "in_progress: [Active, Resolved]", "done: [Closed, Removed]"},
+		},
+		{
+			system: azuredevopssim.Services(), name: azuredevopssim.ScrumProject,
+			lines: []string{"open: [New, Approved, To Do]", "in_progress: [Committed, Open, In Progress]", "done: [Done, Closed, Removed]"},
 		},
 		{system: hubspotsim.Definition(), name: "76001", lines: []string{`scope: {pipeline: "76001"}`, `done: "76003"  # Settled`}},
 		{system: salesforcesim.Definition(), lines: []string{"in_progress: [Working, Escalated, On Hold]"}},

@@ -82,7 +82,7 @@ func (s *Settings) agentSections(file *settingsFile) []*section {
 		settings: []*adminv1.ConnectorSetting{
 			{
 				Key: "console/oidc/issuer", Label: "Issuer URL", Required: true,
-				Help: "at this identity provider, register a web application with the redirect URI " + s.redirectURL(),
+				Help: "at this identity provider, register a web application with the redirect URI " + s.console.RedirectURL(),
 			},
 			{Key: "console/oidc/client_id", Label: "Client ID", Required: true},
 			{Key: "console/oidc/client_secret_file", Label: "Client secret", Help: "a public client has none", Type: typeSecret},
@@ -90,7 +90,7 @@ func (s *Settings) agentSections(file *settingsFile) []*section {
 			{Key: "console/oidc/viewers", Label: "Viewers", Help: "they can read shared records, and change nothing", Type: "list"},
 			{Key: "console/oidc/groups_claim", Label: "Claim with the groups", Help: "the default is groups"},
 		},
-		roots: []string{"console/oidc"}, receivers: []string{"console/oidc/issuer"},
+		roots: []string{"console/oidc"}, receivers: []string{"console/oidc/issuer"}, test: s.testIssuer,
 	}}
 	return file.attach(append(all, s.webhookSections(file)...))
 }
@@ -108,7 +108,7 @@ func (s *Settings) webhookSections(file *settingsFile) []*section {
 	all := []*section{listener}
 	for _, entry := range file.doc.Node("/connections").Entries() {
 		root := "connections/" + entry.Key + "/webhook"
-		if file.get("webhooks/listen") == "" || file.get(root+"/relay") == "true" || !s.hasWebhooks(entry.Key) {
+		if file.effective("webhooks/listen") == "" || file.get(root+"/relay") == "true" || !s.hasWebhooks(entry.Key) {
 			continue
 		}
 		listener.roots = append(listener.roots, root)
@@ -116,7 +116,7 @@ func (s *Settings) webhookSections(file *settingsFile) []*section {
 		if secret := file.get(root + "/secret_file"); secret != "" && !ownSecretFile.MatchString(secret) {
 			listener.locked = "the webhook secret of " + entry.Key + " was not entered here, and could reach a new address. Replace that secret first"
 		}
-		address := strings.TrimSuffix(file.get("webhooks/public_url"), "/") + "/webhooks/" + entry.Key
+		address := strings.TrimSuffix(file.effective("webhooks/public_url"), "/") + "/webhooks/" + entry.Key
 		all = append(all, &section{
 			name: "webhooks-" + entry.Key, title: "Webhooks of " + entry.Key, help: "The system sends them to " + address + ".",
 			settings: []*adminv1.ConnectorSetting{
@@ -186,6 +186,18 @@ func (s *Settings) notificationTest(destination string) func(context.Context) *a
 	}
 }
 
+// testIssuer checks the identity provider that was just saved. Only a sign-in can check the client and its secret.
+func (s *Settings) testIssuer(ctx context.Context) *adminv1.Problem {
+	file, err := readSettingsFile(s.agent.config.File, nil)
+	if err == nil {
+		err = s.console.CheckIssuer(ctx, file.get("console/oidc/issuer"))
+	}
+	if err != nil {
+		return &adminv1.Problem{Severity: problem.Warning, Message: "single sign-on does not work yet: " + err.Error()}
+	}
+	return &adminv1.Problem{Severity: problem.Passed, Message: "the identity provider answers. To check the client ID and secret, sign in from another browser"}
+}
+
 // describe returns the section with its current values.
 func (sec *section) describe() *adminv1.SettingsSection {
 	out := &adminv1.SettingsSection{
@@ -245,6 +257,11 @@ func readSettingsFile(path string, check func([]byte) error) (*settingsFile, err
 func (f *settingsFile) get(key string) string {
 	text, _ := lookupPath(f.doc, "/"+key)
 	return text
+}
+
+// effective is like get, but prefers the key's environment variable. Use it only for keys whose values are public.
+func (f *settingsFile) effective(key string) string {
+	return cmp.Or(os.Getenv(configfile.EnvName("/"+key)), f.get(key))
 }
 
 // replace commits the next text of the file, and restores the old one if that cannot take effect.

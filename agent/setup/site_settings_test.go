@@ -1,6 +1,8 @@
 package setup
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -19,9 +21,27 @@ type settingsFixture struct {
 	settings *Settings
 }
 
+// fakeConsole reaches only the identity provider https://id.example.
+type fakeConsole struct{}
+
+func (fakeConsole) RedirectURL() string { return "/login/callback" }
+
+func (fakeConsole) CheckIssuer(_ context.Context, issuer string) error {
+	if issuer != "https://id.example" {
+		return errors.New("no answer")
+	}
+	return nil
+}
+
+func TestIssuerIsTestedWhenSaved(t *testing.T) {
+	f := newSettingsFixture(t)
+	f.wantUpdate("does not work yet: no answer", settingsRequest("oidc", "console/oidc/", "issuer", "https://typo.example", "client_id", "1", "admins", "group:it"))
+	f.wantUpdate("the identity provider answers", settingsRequest("oidc", "console/oidc/", "issuer", "https://id.example"))
+}
+
 func newSettingsFixture(t *testing.T) settingsFixture {
 	f := newFixture(t)
-	return settingsFixture{f, NewSettings(f.Service, nil, func() string { return "/login/callback" })}
+	return settingsFixture{f, NewSettings(f.Service, nil, fakeConsole{})}
 }
 
 // wantUpdate checks that the response or the error contains a text.
@@ -81,6 +101,21 @@ func TestSettingsAreTurnedOnAndOff(t *testing.T) {
 	}
 	if after := f.onDisk(); after != before {
 		t.Errorf("after turning all off:\n%s\nwant:\n%s", after, before)
+	}
+}
+
+// The Helm chart sets the listener in this way.
+func TestWebhooksOfASystemUseAListenerFromTheEnvironment(t *testing.T) {
+	f := newSettingsFixture(t)
+	must(0, f.writeSecret("secrets/jira", "token", nil))
+	text := strings.Replace(string(must(os.ReadFile(f.config.File))), "connections: {}",
+		`connections: {jira: {connector: jira, url: "https://jira.example", auth: {username: a, secret_file: secrets/jira}}}`, 1)
+	must(0, os.WriteFile(f.config.File, []byte(text), 0o600))
+	t.Setenv("ENTENTE_WEBHOOKS_LISTEN", ":8080")
+	t.Setenv("ENTENTE_WEBHOOKS_PUBLIC_URL", "https://hooks.example")
+	f.wantUpdate("generated_secret", settingsRequest("webhooks-jira", "connections/jira/webhook/", "register", "true"))
+	if shown := f.shown().String(); !strings.Contains(shown, "https://hooks.example/webhooks/jira") {
+		t.Errorf("the webhook's address is not shown: %s", shown)
 	}
 }
 

@@ -95,7 +95,7 @@ func explainDraft(ctx context.Context, spec connectors.Spec, opts DraftOptions, 
 	switch e, isOption := errors.AsType[*OptionError](err); {
 	case isOption:
 		message, _, _ := strings.Cut(e.Message, commandAdvice)
-		all.add(map[string]string{"from": first, "record": "record", "template": "template", "label": "label", "public": "public", "match": "match"}[e.Option], "%s", message)
+		all.add(map[string]string{"from": first, "record": "record", "template": "template", "label": "label", "children": "children", "public": "public", "match": "match"}[e.Option], "%s", message)
 	case known && cause.Message != "" && strings.HasPrefix(cause.Field, "scope."):
 		all.add(strings.TrimPrefix(cause.Field, "scope."), "%s", cause.Message)
 	case known && cause.Message != "" && cause.Class == connectors.ClassUnavailable && cause.Status == 0 && isReachable(ctx, opts):
@@ -132,7 +132,8 @@ func isReachable(ctx context.Context, opts DraftOptions) bool {
 		return false
 	}
 	defer c.Close()
-	return test(ctx, c.Spec, c.Env).Severity == problem.Passed
+	result, _ := test(ctx, c.Spec, c.Env) // the result has the error
+	return result.Severity == problem.Passed
 }
 
 // invalidScopeKey returns the setting that a finding about the scope means, or "". The finding itself

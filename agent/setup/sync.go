@@ -74,6 +74,8 @@ func (c *proposal) readSides(ctx context.Context) error {
 		var rejected problems
 		if one.opts, rejected = c.draftOptions(one.spec, requested); len(rejected) == 0 {
 			rejected = c.resolveScope(ctx, one)
+		} else {
+			c.offerScopes(ctx, one, rejected)
 		}
 		if len(rejected) == 0 {
 			_, rejected = readHeader(ctx, one.spec, one.opts)
@@ -88,6 +90,9 @@ func (c *proposal) readSides(ctx context.Context) error {
 // chooseTerms sets the terms of a new pact, and the roles of the sides.
 func (c *proposal) chooseTerms(ctx context.Context) error {
 	if c.agreement == nil {
+		if chooseObjects(ctx, c); len(c.resp.Problems) > 0 {
+			return nil
+		}
 		if err := c.draftTerms(ctx); err != nil {
 			return err
 		}
@@ -101,6 +106,7 @@ func (c *proposal) chooseTerms(ctx context.Context) error {
 		markCounters(c)
 		addLinkField(c)
 		choosePassing(c)
+		chooseDeletes(c)
 	}
 	return nil
 }
@@ -118,7 +124,8 @@ func (c *proposal) draftTerms(ctx context.Context) error {
 	}
 	if c.req.Builtin != "" {
 		var err error
-		if _, c.terms, err = builtin.PactWith(c.req.Builtin, ExtrasFor(c.req.Builtin, c.sides[0].opts.Template), name, c.files.Site); err != nil {
+		extras := ExtrasFor(c.req.Builtin, c.req.Sides[0], lists.Map(c.sides, func(one *side) connectors.Spec { return one.spec })...)
+		if _, c.terms, err = builtin.PactWith(c.req.Builtin, extras, name, c.files.Site); err != nil {
 			return adminrpc.Invalidf("%v", err)
 		}
 		return nil
@@ -190,6 +197,10 @@ func (c *proposal) prepareDatabases(ctx context.Context) error {
 	for i, one := range c.sides {
 		if !isDatabase(one.spec) {
 			continue
+		}
+		if err := nameTables(ctx, c, i); err != nil {
+			c.rejectDraft(ctx, i, err)
+			return nil
 		}
 		opts := one.opts
 		opts.Prepare = true

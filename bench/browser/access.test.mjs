@@ -180,7 +180,9 @@ test('an administrator needs no shell after the first start', async (t) => {
     const dana = await up.newTab(origin + '/audit');
     await signIn(dana, 'dana', await kim.page.locator('#initial-password').innerText());
     await dana.see('You still have the password');
-    assert.equal((await dana.page.request.get(origin + '/settings')).status(), 403);
+    assert.equal((await dana.page.request.get(origin + '/settings/address')).status(), 403);
+    await dana.open(dana.link(/^Settings/));
+    assert.deepEqual(await dana.page.locator('#content h2').allTextContents(), ['Audit log']);
     await kim.confirm(kim.button('Remove Dana'));
     await dana.page.reload();
     await dana.field('Password').waitFor();
@@ -215,9 +217,11 @@ test('an administrator needs no shell after the first start', async (t) => {
 
     await openSettings('Single sign-on');
     await kim.see(origin + '/login/callback');
-    await submit(kim, { Issuer: 'id.acme.example', 'Client ID': 'entente', Administrators: 'group:it' }, 'Save');
+    await submit(kim, { Issuer: 'id.acme.example', 'Client ID': 'entente', Administrators: 'group:it' }, 'Save and test');
     await kim.inspect('settings-oidc');
-    await submit(kim, { Issuer: 'https://id.acme.example' }, 'Save');
+    await submit(kim, { Issuer: 'https://id.acme.example' }, 'Save and test');
+    await kim.see('Single sign-on does not work yet: the provider cannot be reached');
+    await kim.goto('/settings');
     await lee.seeAfterReload('Continue with your company account');
     await kim.inspect('settings');
   });

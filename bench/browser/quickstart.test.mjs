@@ -141,12 +141,12 @@ test('the quick start and the common questions can be followed', async (t) => {
       await tab.open(tab.link(name));
     };
     const search = async (text) => {
-      await tab.open(tab.link(/^Records/));
+      await tab.open(tab.link('Find a ticket or record'));
       await tab.type(tab.field('Title'), text);
       await tab.open(tab.button('Search'));
     };
     await search('1');
-    await tab.open(tab.link('Look it up in zendesk'));
+    await tab.open(tab.link('Look it up in Zendesk'));
     await tab.see('"escalate" in it.tags');
     await tab.picture('manual/not-shared', '#content');
     await search('2');

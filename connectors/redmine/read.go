@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // issue is an issue in an API response.
@@ -167,6 +168,11 @@ func (p *project) record(ctx context.Context, i *issue, sel connectors.Selection
 	if err := p.readFields(ctx, table, i, &rec); err != nil {
 		return rec, err
 	}
+	for _, c := range m.custom { // each tracker has its own custom fields
+		if _, has := table.Lookup(c.Name); !has && c.Name != p.options.CorrelationField {
+			rec.Inapplicable = lists.Add(rec.Inapplicable, c.Name)
+		}
+	}
 	if err := p.readJournals(ctx, m, table, i, &rec); err != nil {
 		return rec, err
 	}
@@ -200,7 +206,7 @@ func (p *project) readFields(ctx context.Context, table schema.Table, i *issue, 
 	for _, field := range derivedFields {
 		if p.isDerived(i, field) {
 			delete(rec.Fields, field)
-			rec.Inapplicable = append(rec.Inapplicable, field)
+			rec.Computed = append(rec.Computed, field)
 		}
 	}
 	if i.Assignee != nil {

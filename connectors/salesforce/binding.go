@@ -1,6 +1,11 @@
 package salesforce
 
-import "github.com/entente-sync/entente/connectors"
+import (
+	"cmp"
+	"strings"
+
+	"github.com/entente-sync/entente/connectors"
+)
 
 const ticketBinding = `fields:
   title: {field: Subject, default: (no subject)}
@@ -27,11 +32,8 @@ const ticketBinding = `fields:
   attachments: {field: attachments}
 `
 
-const consentRule = `  # Salesforce records only an opt-out. A person without one has not thereby given consent.
-  consent: {field: HasOptedOutOfEmail, opt_out: true}
-`
-
-const contactBinding = `match: 'it.Email != null'     # the pact identifies a person by the address
+const contactBinding = `# A person is all the leads and contacts with one address. The fields are those of the contact, if there is one.
+match: 'it.Email != null'     # the pact identifies a person by the address
 on_out_of_scope: keep         # a cleared address opens a hold, and opt-outs still sync
 fields:
   email: Email
@@ -39,10 +41,13 @@ fields:
   last_name: LastName
   phone: Phone
   job_title: Title
-  company: AccountId
+  company: AccountId          # of a contact
+  company_name: Company       # of a lead
   address:
     parts: {line1: MailingStreet, city: MailingCity, region: MailingState, postal_code: MailingPostalCode, country: MailingCountry}
-` + consentRule + `tests:
+  # Salesforce records only an opt-out. A person without one has not thereby given consent.
+  consent: {field: HasOptedOutOfEmail, opt_out: true}
+tests:
   - name: a contact who has not opted out has no consent
     local: {Email: ann@example.com, HasOptedOutOfEmail: false}
     expect: {matches: true, sent: {consent: null}}
@@ -67,28 +72,6 @@ tests:
     expect: {sent: {address: {line1: 1 Main St, city: Boston, region: MA, country: US}}}
 `
 
-const leadBinding = `match: 'it.Email != null'     # the pact identifies a person by the address
-on_out_of_scope: keep         # a cleared address opens a hold, and opt-outs still sync
-fields:
-  email: Email
-  first_name: FirstName
-  last_name: LastName
-  phone: Phone
-  company_name: Company
-  status:
-    field: Status
-    map:                      # the values of a Developer Edition org
-      new: Open - Not Contacted
-      working: Working - Contacted
-      disqualified: Closed - Not Converted
-      converted: Closed - Converted
-    unmapped: hold
-` + consentRule + `tests:
-  - name: a converted lead is sent as converted
-    local: {Email: ann@example.com, Status: Closed - Converted}
-    expect: {sent: {status: converted}}
-`
-
 const campaignBinding = `fields:
   name: Name
   status:
@@ -101,10 +84,10 @@ tests:
     expect: {sent: {status: completed}}
 `
 
-const membershipBinding = `fields:
+const membershipBinding = `match: 'it.ContactId != null'  # it is empty for a person without an address
+fields:
   campaign: CampaignId
-  contact: ContactId
-  lead: LeadId
+  contact: ContactId          # also for a lead
   status:
     field: Status
     map:                      # a new campaign has only the member statuses Sent and Responded
@@ -126,12 +109,20 @@ func bindings(pact string, _ any) []connectors.ReadyBinding {
 		return []connectors.ReadyBinding{{Body: ticketBinding}}
 	case "contact":
 		return []connectors.ReadyBinding{
-			{Record: "contact", Scope: map[string]string{"sobject": "Contact", "not_provided": "LastName"}, Body: contactBinding},
+			{Record: "contact", Scope: map[string]string{"sobject": "Contact", "with_leads": "true", "not_provided": "LastName"}, Body: contactBinding},
 			{Record: "company", Scope: map[string]string{"sobject": "Account"}, Body: companyBinding},
-			{Record: "lead", Scope: map[string]string{"sobject": "Lead", "not_provided": "LastName,Company"}, Body: leadBinding},
 			{Record: "campaign", Scope: map[string]string{"sobject": "Campaign"}, Body: campaignBinding},
-			{Record: "membership", Scope: map[string]string{"sobject": "CampaignMember"}, Body: membershipBinding},
+			{Record: "membership", Scope: map[string]string{"sobject": "CampaignMember", "with_leads": "true"}, Body: membershipBinding},
 		}
 	}
 	return nil
+}
+
+// coveredObjects is connectors.Spec.Covers.
+func coveredObjects(scope map[string]string) string {
+	name := cmp.Or(scope["sobject"], "Case")
+	if strings.EqualFold(name, "Contact") && scope["with_leads"] == "true" {
+		return "Contact,Lead"
+	}
+	return name
 }

@@ -105,7 +105,7 @@ func applyAction(r *run, action plan.Action) error {
 	case plan.AwaitListing:
 		return links.AwaitListing(t, a)
 	case plan.RequestTarget:
-		return refs.Request(t, a.Target, a.Referrer)
+		return refs.Request(t, a)
 	case plan.AwaitHub:
 		return fields.AwaitHub(t, r.KeyOf(id, ""), a.Op)
 	case plan.AwaitDecision:
@@ -262,6 +262,8 @@ func applyTask(r *run, task plan.Task) error {
 		return forgetUnlinked(t, system, r.Rec.Key)
 	case plan.ForgetTarget:
 		return refs.ForgetTarget(t, system, r.Rec.Key)
+	case plan.RewriteReferrers:
+		return refs.RewriteReferrers(t, plan.LocalPlace(system, r.Rec.Key))
 	case plan.ReleaseKey:
 		return links.ReleasePrimaryKey(t, system, id)
 	case plan.OfferUniqueValues:

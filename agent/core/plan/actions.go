@@ -103,8 +103,12 @@ type (
 		SinceMillis int64
 		Referrer    Place
 	}
-	// RequestTarget queues a record once a local one is shared, and has that one read.
-	RequestTarget struct{ Target, Referrer Place }
+	// RequestTarget has the local record Target read, and queues Referrer once Target is shared. If Target is the
+	// parent of Referrer, it is shared even if it is older than the sync, provided that it meets the binding's condition.
+	RequestTarget struct {
+		Target, Referrer Place
+		IsParent         bool
+	}
 	// AwaitHub has the record read again when the hub has decided about one of its ops.
 	AwaitHub struct{ Op crdt.OpID }
 	// AwaitDecision lists an existing record until the system has decided between copying and linking.
@@ -265,6 +269,7 @@ const (
 	UnindexUnlinked   // remove the local record from the index of natural keys
 	ForgetUnlinked    // end all waits of the local record, which is gone or out of scope
 	ForgetTarget      // forget the references to the local record, which is gone
+	RewriteReferrers  // have the references to the local record written again, because it is about to get another key
 	ReleaseKey        // queue the rows and records that wait for its primary key
 	OfferUniqueValues // let creates claim its unique values
 	WithdrawOffers    // undo that

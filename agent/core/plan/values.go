@@ -141,7 +141,7 @@ func valueIgnored(p *Planner, f crdt.Field, observed, want model.Tuple) bool {
 	if problem == nil && hasParts(p, f) {
 		return val.IsNull() && !wanted.IsNull() // systems normalize parts, and fill in defaults
 	}
-	return problem != nil && !problem.Keep || problem == nil && !val.Equal(wanted)
+	return problem != nil && !problem.Keep || problem == nil && !val.Equal(wanted) && !isSubstitute(p, f, val, wanted)
 }
 
 // differsInSubstance reports whether two local values of f are texts with other letters or digits, or other dates. No

@@ -2,6 +2,9 @@ package wording
 
 import (
 	"github.com/entente-sync/entente/connectors/markup"
+	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 // Change is something that a user has done to a ticket.
@@ -104,6 +107,15 @@ func Refused(c Change, by Side) Note {
 	}
 	return c.note(paragraph("**%s did not reach %s,** which did not accept it.", c.subject(), by),
 		paragraph("Your administrator can see the reason, so ask them if it is urgent. You do not need to enter it again."))
+}
+
+// Unsupported describes a value of a field that the other system cannot represent. reason comes from its connector, as in
+// "in Jira, an issue of type Epic cannot have a parent".
+func Unsupported(field string, by Side, reason string) Note {
+	reason = strings.TrimPrefix(reason, by.place()+", ")
+	first, size := utf8.DecodeRuneInString(reason)
+	reason = string(unicode.ToUpper(first)) + reason[size:]
+	return Note{paragraph("**%s could not be set %s.** %s. Everything else still syncs.", markup.Literal(field), by.place(), markup.Literal(reason))}
 }
 
 // Rejection is the reason why a received change cannot be applied, together with advice.

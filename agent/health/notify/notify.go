@@ -22,6 +22,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/inboxtext"
+	"github.com/entente-sync/entente/agent/admin/names"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/retry"
@@ -59,6 +60,15 @@ type Config struct {
 type agentAPI interface {
 	Status(context.Context) (*adminv1.AgentStatus, error)
 	GetInboxItem(context.Context, *adminv1.GetInboxItemRequest) (*adminv1.GetInboxItemResponse, error)
+	Names(context.Context) *names.Names
+}
+
+type agentClient struct{ *admin.API }
+
+// Names ignores errors, because a message with the IDs of systems is better than none.
+func (c agentClient) Names(ctx context.Context) *names.Names {
+	all, _ := names.Load(ctx, c.API)
+	return all
 }
 
 // Run sends notifications until ctx ends. It logs failures and tries again.
@@ -66,7 +76,7 @@ func Run(ctx context.Context, c Config) {
 	var group sync.WaitGroup
 	for name := range c.Destinations {
 		group.Go(func() {
-			w := newWatcher(c, name, admin.NewClient(c.Socket))
+			w := newWatcher(c, name, agentClient{admin.NewClient(c.Socket)})
 			for {
 				retry.Sleep(ctx, cmp.Or(c.Interval, DefaultInterval))
 				err := w.check(ctx, time.Now())
@@ -142,7 +152,7 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// observe reads the agent's state.
+// observe reads the agent's state. Its problems name systems and syncs as the console does.
 func (w *watcher) observe(ctx context.Context, now time.Time) (*observation, error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
@@ -164,6 +174,7 @@ func (w *watcher) deliver(ctx context.Context, e *entry) error {
 	} else { // the inbox does not list it, or the disk is full
 		w.log.Debug("cannot get the inbox item for a notification", "error", err)
 	}
+	item.Subject = w.agent.Names(ctx).Subject(e.asListed())
 	text := inboxtext.Of(item)
 	e.Headline = oneLine(text.Headline)
 	return w.sender.Send(ctx, w.config.message(*e, text, examples(page.GetRecords())))

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
 )
@@ -42,6 +43,12 @@ func (f *fixture) GetInboxItem(_ context.Context, req *adminv1.GetInboxItemReque
 
 func numbered(number string) *adminv1.InboxRecord {
 	return &adminv1.InboxRecord{Record: "a", Title: "private title", Copies: []*adminv1.InboxCopy{{Number: number}}}
+}
+
+func (*fixture) Names(context.Context) *names.Names {
+	return names.New("acme", []*adminv1.PactInfo{{Name: "ops"}},
+		[]*adminv1.Mapping{{Pact: "ops", System: "gitea-2", Connection: "gitea", Scope: map[string]string{"repository": "acme/lib"}}},
+		[]*adminv1.ConnectionInfo{{Name: "gitea", Connector: "gitea", Title: "Gitea"}})
 }
 
 func (f *fixture) Send(_ context.Context, m Message) error {
@@ -100,6 +107,12 @@ const (
 	oneHold     = "warning: No priority in Jira is paired with a value from the other side"
 	holdCleared = "cleared: No priority in Jira is paired with a value from the other side"
 )
+
+func TestMessagesUseTheNamesOfTheConsole(t *testing.T) {
+	f := newFixture(t)
+	f.set(&adminv1.Problem{Code: "system.slow", Severity: problem.Warning, Subject: "gitea-2", Since: timestamppb.New(noon), Message: "system gitea-2: it is slow"})
+	f.check(5, "warning: Gitea acme/lib is slow to respond")
+}
 
 func TestExamplesPreferNumbers(t *testing.T) {
 	records := []*adminv1.InboxRecord{numbered("OPS-12"), numbered("#7"), numbered("10002"), {Record: "d"}}

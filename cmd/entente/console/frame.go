@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/syncpage"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -27,9 +28,9 @@ func agentFrame(api *admin.API) func(context.Context) web.Frame {
 		if err != nil {
 			return web.Frame{Banners: []web.Banner{{Tone: web.ToneBad, Text: web.ErrorText(err)}}}
 		}
-		detail := "Entente console"
+		detail := "Entente"
 		if status.Agent != "main" { // only a site with several agents gives them names
-			detail += " of " + status.Agent
+			detail += " · " + status.Agent
 		}
 		items := syncpage.LoadInbox(ctx, api, status)
 		banners := syncpage.Banners(status, items)
@@ -39,5 +40,15 @@ func agentFrame(api *admin.API) func(context.Context) web.Frame {
 			banners = append(banners, web.Banner{Tone: web.ToneInfo, Text: "The recovery file is still beside the backups that it opens.", Link: "/settings", LinkText: "Keep it elsewhere"})
 		}
 		return web.Frame{Name: status.Site, Detail: detail, Counts: map[string]int{"/inbox": len(items)}, Banners: banners}
+	}
+}
+
+// agentNames returns the function that provides the names of systems and syncs. Without them, a page shows their IDs.
+func agentNames(api *admin.API) func(context.Context) *names.Names {
+	return func(ctx context.Context) *names.Names {
+		ctx, cancel := context.WithTimeout(ctx, frameTimeout)
+		defer cancel()
+		all, _ := names.Load(ctx, api)
+		return all
 	}
 }

@@ -63,6 +63,19 @@ func Builtins(systems ...*adminv1.ConnectorInfo) (names []string) {
 	return names
 }
 
+// KindTables takes the place of a built-in pact's name if a database keeps the objects of a CRM as tables.
+const KindTables = "tables"
+
+// FindCRM returns the index of the CRM if one of two systems is a CRM whose objects the other can keep as tables, or else -1.
+// The CRM must be the first side of such a sync.
+func FindCRM(systems ...*adminv1.ConnectorInfo) int {
+	i := slices.IndexFunc(systems, func(c *adminv1.ConnectorInfo) bool { return len(c.DefaultTables) > 0 })
+	if len(systems) != 2 || i < 0 || !systems[1-i].Database {
+		return -1
+	}
+	return i
+}
+
 // maxBackfills is the most systems whose first load gets backfills.
 const maxBackfills = 50
 
@@ -114,11 +127,6 @@ func IsUntimed(preview *adminv1.Proposal) bool {
 // IsBlocked reports whether a setup cannot be started, because a binding has an error.
 func IsBlocked(preview *adminv1.Proposal) bool {
 	return slices.ContainsFunc(preview.Previews, func(p *adminv1.SetupPreview) bool { return len(p.Errors) > 0 })
-}
-
-// Has reports whether a system belongs to the side.
-func (s Side) Has(system string) bool {
-	return lists.ContainsBy(s.Mappings, (*adminv1.Mapping).GetSystem, system)
 }
 
 // Export returns the file of an exported sync, which is JSON. Its sides are in the order of the sync's title, by which

@@ -79,7 +79,14 @@ type enrollment struct {
 
 // prepare writes the files of a new or restored setup. It returns nil unless the agent has yet to join its own hub.
 func (u *up) prepare(c *cobra.Command) (*enrollment, error) {
-	if u.has(unfinishedFile) && !datadir.HasStore(u.path(dataDir)) { // other commands may have finished the setup
+	if u.restoreFrom != "" {
+		return u.restore(c)
+	}
+	if u.isUnfinished() {
+		if u.has(restoreFile) {
+			return nil, render.Usagef("a restore into this directory is not finished; run entente up again with --restore and --recovery-key-file, " +
+				"or choose a new directory with --dir")
+		}
 		if err := u.discardSetup(); err != nil {
 			return nil, err
 		}
@@ -92,25 +99,37 @@ func (u *up) prepare(c *cobra.Command) (*enrollment, error) {
 	if err := u.checkNewSite(c); err != nil {
 		return nil, err
 	}
+	if u.has(backupsDir + "/" + settingsFile) {
+		return nil, render.Usagef("%s has the backups of an earlier setup, which a new one would overwrite; restore them with --restore, or move them away",
+			u.path(backupsDir))
+	}
 	if err := atomicfile.WriteFile(u.path(unfinishedFile), nil); err != nil {
 		return nil, err
 	}
 	switch {
-	case u.restoreFrom != "":
-		return u.restore(c)
+	case u.tokenFile != "":
+		return nil, u.joinWithTokenFile(c)
 	case u.code.Token != nil:
-		return nil, u.joinPartner(c.Context(), *u.code.Token)
+		return nil, daemon.ExplainJoin(u.joinOtherHub(c.Context(), *u.code.Token), *u.code.Token)
 	}
 	return u.create()
 }
 
-// discardSetup removes the files of an unfinished setup. For another attempt with a code, it keeps the key that was made
-// for it, because the partner's hub may have accepted that key without the answer having arrived.
+// isUnfinished reports whether a setup or a restore has stopped halfway. Other commands may have finished it.
+func (u *up) isUnfinished() bool { return u.has(unfinishedFile) && !datadir.HasStore(u.path(dataDir)) }
+
+// discardSetup removes the files of an unfinished setup. For another attempt with a code or a token, it keeps the key
+// that was made for it, because the hub may have accepted that key without the answer having arrived.
 func (u *up) discardSetup() error {
 	names := []string{cmdutil.AgentFile, recipientFile, hubDir}
-	if u.code.Token == nil || credentials.Exist(u.path(dataDir)) {
+	if u.code.Token == nil && u.tokenFile == "" || credentials.Exist(u.path(dataDir)) {
 		names = append(names, dataDir)
 	}
+	return u.remove(names...)
+}
+
+// remove deletes files and directories, which need not exist.
+func (u *up) remove(names ...string) error {
 	for _, name := range names {
 		if err := os.RemoveAll(u.path(name)); err != nil {
 			return err
@@ -123,7 +142,7 @@ func (u *up) discardSetup() error {
 func (u *up) checkDirectory() error {
 	if u.has(cmdutil.AgentFile) {
 		if u.restoreFrom != "" {
-			return render.Usagef("--restore: %s exists; choose a new directory with --dir", u.path(cmdutil.AgentFile))
+			return render.Usagef("--restore: %s exists; choose a new directory with --dir, or leave out --restore to start this one", u.path(cmdutil.AgentFile))
 		}
 		return nil
 	}
@@ -219,13 +238,29 @@ func (u *up) createAgent(id identity.Agent, addresses []string) (*enrollment, er
 	return &enrollment{backupKey: key}, atomicfile.WriteFile(u.path(cmdutil.AgentFile), text)
 }
 
-// joinPartner sets up an agent at the hub of a partner's code.
-func (u *up) joinPartner(ctx context.Context, token agenttoken.Token) error {
+// joinWithTokenFile sets up an agent at the hub of --token-file.
+func (u *up) joinWithTokenFile(c *cobra.Command) error {
+	text, err := cmdutil.ReadSecret(c, u.tokenFile)
+	if err != nil {
+		return render.Usagef("--token-file: %w", err)
+	}
+	token, err := agenttoken.Parse(text)
+	if err != nil {
+		return render.Usagef("--token-file: %w", err)
+	}
+	if c.Flag("site").Changed && u.site != string(token.Agent.Site) {
+		return render.Usagef("--site: the token is for a site named %s; use that name, or ask the hub's operator for a token for %s", token.Agent.Site, u.site)
+	}
+	return u.joinOtherHub(c.Context(), token)
+}
+
+// joinOtherHub sets up an agent at the hub of a token, without a hub of its own.
+func (u *up) joinOtherHub(ctx context.Context, token agenttoken.Token) error {
 	e, err := u.createAgent(token.Agent, token.Addresses)
 	if err != nil {
 		return err
 	}
-	return daemon.ExplainJoin(u.join(ctx, token, e), token)
+	return u.join(ctx, token, e)
 }
 
 // joinOwnHub lets the agent join the running hub.
@@ -272,6 +307,9 @@ func (u *up) join(ctx context.Context, token agenttoken.Token, e *enrollment) er
 
 // finishSetup removes the mark durably. If it came back after a power cut, the next run would discard the agent's keys.
 func (u *up) finishSetup() error {
+	if u.restoreFrom != "" {
+		audit.New(u.path(dataDir), u.log, time.Now).Record(daemon.CurrentUser(), "restored from a backup", "events since that backup are missing from this log")
+	}
 	if err := os.Remove(u.path(unfinishedFile)); err != nil {
 		return err
 	}

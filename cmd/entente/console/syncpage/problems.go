@@ -8,10 +8,12 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/inboxtext"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -25,6 +27,8 @@ const briefWait = 10 * time.Second
 // entry is an item of the inbox or one of the agent's other problems, as the list at the top of the page shows it.
 type entry struct {
 	*adminv1.Problem
+	// Name is that of the subject.
+	Name string
 	// Title and Text are the headline and its effect.
 	Title, Text string
 	// InInbox means that the entry has no technical details of its own.
@@ -59,6 +63,7 @@ func (e entry) affects(pact string) bool {
 type snapshot struct {
 	now      time.Time
 	status   *adminv1.AgentStatus
+	names    *names.Names
 	self     *adminv1.PactAgent
 	syncs    []*display.Sync
 	activity []*adminv1.SystemActivity
@@ -94,8 +99,8 @@ func (s *snapshot) problems() (all []entry) {
 	for _, p := range s.status.Problems {
 		isBrief := p.Severity == problem.Info && p.Blocking && s.now.Sub(p.Since.AsTime()) < briefWait
 		if !isBrief && !admin.IsInInbox(p) && p.Code != admin.CodeNoPact && p.Code != admin.CodeRecoveryFile { // the page and its frame offer to solve these
-			text := inboxtext.OfProblem(p)
-			e := entry{Problem: p, Title: text.Headline, Text: strings.TrimSpace(inboxtext.Pause(s.pauseOf(p)) + " " + text.Effect)}
+			text := inboxtext.OfProblem(named(p, s.names))
+			e := entry{Problem: p, Name: s.names.Subject(p), Title: text.Headline, Text: strings.TrimSpace(inboxtext.Pause(s.pauseOf(p)) + " " + text.Effect)}
 			addLink(&e)
 			all = append(all, e)
 		}
@@ -138,9 +143,16 @@ func (s *snapshot) mergePauses(all []entry, sync *display.Sync) []entry {
 	if systems < 2 || alike != systems {
 		return all
 	}
-	return slices.Insert(slices.DeleteFunc(all, isPause), first, entry{Title: sync.Title() + " is paused", Text: p.Text, Resume: sync.Name, Problem: &adminv1.Problem{
+	return slices.Insert(slices.DeleteFunc(all, isPause), first, entry{Name: sync.Title(), Title: sync.Title() + " is paused", Text: p.Text, Resume: sync.Name, Problem: &adminv1.Problem{
 		Code: p.Code, Severity: p.Severity, Since: p.Since, Subject: sync.Name, Pacts: p.Pacts, Message: "every system of this sync " + predicate(p), Remedy: p.Remedy,
 	}})
+}
+
+// named returns a copy of p that has the display name of its subject.
+func named(p *adminv1.Problem, all *names.Names) *adminv1.Problem {
+	copied := proto.CloneOf(p)
+	copied.Subject = all.Subject(p)
+	return copied
 }
 
 // addLink adds the page that ends a state, or shows more about it.

@@ -92,7 +92,7 @@ func (p *pages) load(ctx context.Context) (*snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &snapshot{now: p.now(), status: status, inbox: LoadInbox(ctx, p.api, status)}
+	s := &snapshot{now: p.now(), status: status, names: web.Names(ctx), inbox: LoadInbox(ctx, p.api, status)}
 	if status.DiskFull { // the other calls would be refused
 		return s, nil
 	}

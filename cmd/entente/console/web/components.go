@@ -57,11 +57,11 @@ func commonFuncs(now func() time.Time) template.FuncMap {
 	return template.FuncMap{
 		"url": URL, "segment": url.PathEscape, "number": Number, "count": Count, "bytes": Bytes, "sentence": Sentence,
 		"badge": withTone("badge"), "notice": withTone("notice"), "options": Options, "dict": dict, "steps": steps,
-		"externalLink": externalLink,
-		"icon":         func(name any) (template.HTML, error) { return component("icon", name) },
-		"join":         display.Join[string],
-		"at":           func(t any) (template.HTML, error) { return timeElement(t, time.Time{}) },
-		"ago":          func(t any) (template.HTML, error) { return timeElement(t, now()) },
+		"externalLink": externalLink, "tile": tile,
+		"icon": func(name any) (template.HTML, error) { return component("icon", name) },
+		"join": display.Join[string],
+		"at":   func(t any) (template.HTML, error) { return timeElement(t, time.Time{}) },
+		"ago":  func(t any) (template.HTML, error) { return timeElement(t, now()) },
 		"duration": func(d any) (string, error) {
 			switch d := d.(type) {
 			case time.Duration:
@@ -98,9 +98,12 @@ func timeElement(value any, now time.Time) (template.HTML, error) {
 	if t.IsZero() {
 		return "never", nil
 	}
-	data := struct{ Machine, Absolute, Relative string }{Machine: t.UTC().Format(time.RFC3339), Absolute: t.UTC().Format("Jan 2, 2006, 15:04:05 MST")}
+	data := struct {
+		Machine, Absolute, Relative string
+		IsDate                      bool
+	}{Machine: t.UTC().Format(time.RFC3339), Absolute: t.UTC().Format("Jan 2, 2006, 15:04:05 MST")}
 	if !now.IsZero() {
-		data.Relative = Ago(t, now)
+		data.Relative, data.IsDate = Ago(t, now), now.Sub(t) >= dateAge
 	}
 	return component("time", data)
 }

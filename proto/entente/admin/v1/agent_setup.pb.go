@@ -417,7 +417,9 @@ type ConnectorInfo struct {
 	// The hosts of the system's files, if a connection reaches only those and its address.
 	FileHosts []string `protobuf:"bytes,17,rep,name=file_hosts,json=fileHosts,proto3" json:"file_hosts,omitempty"`
 	// True if the system only receives, like a chat. It then takes any kind of record.
-	WriteOnly     bool `protobuf:"varint,18,opt,name=write_only,json=writeOnly,proto3" json:"write_only,omitempty"`
+	WriteOnly bool `protobuf:"varint,18,opt,name=write_only,json=writeOnly,proto3" json:"write_only,omitempty"`
+	// For a CRM whose objects a database can keep as tables: those that sync unless the first scope setting lists others.
+	DefaultTables []string `protobuf:"bytes,30,rep,name=default_tables,json=defaultTables,proto3" json:"default_tables,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -578,6 +580,13 @@ func (x *ConnectorInfo) GetWriteOnly() bool {
 	return false
 }
 
+func (x *ConnectorInfo) GetDefaultTables() []string {
+	if x != nil {
+		return x.DefaultTables
+	}
+	return nil
+}
+
 type ListConnectorsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -673,7 +682,10 @@ type ConnectionInfo struct {
 	// The systems whose bindings use the connection.
 	Systems []string `protobuf:"bytes,8,rep,name=systems,proto3" json:"systems,omitempty"`
 	// Why the settings can only be changed in the agent's file, if so.
-	FileOnly      string `protobuf:"bytes,9,opt,name=file_only,json=fileOnly,proto3" json:"file_only,omitempty"`
+	FileOnly string `protobuf:"bytes,9,opt,name=file_only,json=fileOnly,proto3" json:"file_only,omitempty"`
+	// The names of the channels, projects and audiences that the connection's bindings select by an ID, by that ID. A name
+	// is known once the scopes of the connection have been listed.
+	ScopeTitles   map[string]string `protobuf:"bytes,20,rep,name=scope_titles,json=scopeTitles,proto3" json:"scope_titles,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -769,6 +781,13 @@ func (x *ConnectionInfo) GetFileOnly() string {
 		return x.FileOnly
 	}
 	return ""
+}
+
+func (x *ConnectionInfo) GetScopeTitles() map[string]string {
+	if x != nil {
+		return x.ScopeTitles
+	}
+	return nil
 }
 
 type ListConnectionsRequest struct {
@@ -979,9 +998,13 @@ func (x *SaveConnectionRequest) GetSameSystem() bool {
 
 // SaveConnectionResponse means that nothing was saved if it has problems or a failed test.
 type SaveConnectionResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Problems      []*Problem             `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
-	Test          *Problem               `protobuf:"bytes,2,opt,name=test,proto3" json:"test,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Problems []*Problem             `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
+	// The path of a failed test is the key of the setting to correct, or "secret".
+	Test *Problem `protobuf:"bytes,2,opt,name=test,proto3" json:"test,omitempty"`
+	// The project, repository or queue to which the address led, if it was that of a page. It is a value for the
+	// connector's first scope setting.
+	Project       string `protobuf:"bytes,20,opt,name=project,proto3" json:"project,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1028,6 +1051,13 @@ func (x *SaveConnectionResponse) GetTest() *Problem {
 		return x.Test
 	}
 	return nil
+}
+
+func (x *SaveConnectionResponse) GetProject() string {
+	if x != nil {
+		return x.Project
+	}
+	return ""
 }
 
 type TestConnectionRequest struct {
@@ -1714,7 +1744,9 @@ type SetupSide struct {
 	// The agent may write to this side although the public can read it.
 	Public bool `protobuf:"varint,8,opt,name=public,proto3" json:"public,omitempty"`
 	// The side also sends the files that no shared comment or description shows, whoever can read them on the other side.
-	AllFiles      bool `protobuf:"varint,11,opt,name=all_files,json=allFiles,proto3" json:"all_files,omitempty"`
+	AllFiles bool `protobuf:"varint,11,opt,name=all_files,json=allFiles,proto3" json:"all_files,omitempty"`
+	// If the side shares only some tickets, it also shares the children of a shared ticket, unless they are restricted.
+	ShareChildren bool `protobuf:"varint,15,opt,name=share_children,json=shareChildren,proto3" json:"share_children,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1826,6 +1858,13 @@ func (x *SetupSide) GetAllFiles() bool {
 	return false
 }
 
+func (x *SetupSide) GetShareChildren() bool {
+	if x != nil {
+		return x.ShareChildren
+	}
+	return false
+}
+
 // SyncChange is a sync with edits. A new sync is an edit of an empty one.
 type SyncChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1860,7 +1899,8 @@ type SyncChange struct {
 	// They make Propose set Proposal.previews and Proposal.plans.
 	Sample bool `protobuf:"varint,17,opt,name=sample,proto3" json:"sample,omitempty"`
 	Plan   bool `protobuf:"varint,18,opt,name=plan,proto3" json:"plan,omitempty"`
-	// The built-in pact. If it is empty, the pact has the fields of the first side.
+	// The built-in pact. If it is empty, the pact has the fields of the first side. With a CRM as the first side and a
+	// database as the second, each of the CRM's objects then becomes a table; see ConnectorInfo.default_tables.
 	Builtin string `protobuf:"bytes,4,opt,name=builtin,proto3" json:"builtin,omitempty"`
 	// The site that will be invited.
 	Partner string `protobuf:"bytes,5,opt,name=partner,proto3" json:"partner,omitempty"`
@@ -1874,7 +1914,10 @@ type SyncChange struct {
 	AskCounters bool `protobuf:"varint,41,opt,name=ask_counters,json=askCounters,proto3" json:"ask_counters,omitempty"`
 	// Whether changes pass between this sync and the other syncs of the same records, while none has a partner. By
 	// default they do for products, stock and contacts.
-	PassThrough   *bool `protobuf:"varint,42,opt,name=pass_through,json=passThrough,proto3,oneof" json:"pass_through,omitempty"`
+	PassThrough *bool `protobuf:"varint,42,opt,name=pass_through,json=passThrough,proto3,oneof" json:"pass_through,omitempty"`
+	// For a CRM as tables, also in an edit: whether deleting a row deletes its record in the CRM. By default the row
+	// comes back.
+	SendDeletes   *bool `protobuf:"varint,50,opt,name=send_deletes,json=sendDeletes,proto3,oneof" json:"send_deletes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2066,6 +2109,13 @@ func (x *SyncChange) GetAskCounters() bool {
 func (x *SyncChange) GetPassThrough() bool {
 	if x != nil && x.PassThrough != nil {
 		return *x.PassThrough
+	}
+	return false
+}
+
+func (x *SyncChange) GetSendDeletes() bool {
+	if x != nil && x.SendDeletes != nil {
+		return *x.SendDeletes
 	}
 	return false
 }
@@ -3609,7 +3659,7 @@ type FieldEdit_Choice struct {
 
 func (x *FieldEdit_Choice) Reset() {
 	*x = FieldEdit_Choice{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[50]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3621,7 +3671,7 @@ func (x *FieldEdit_Choice) String() string {
 func (*FieldEdit_Choice) ProtoMessage() {}
 
 func (x *FieldEdit_Choice) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[50]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3664,7 +3714,7 @@ type Proposal_Text struct {
 
 func (x *Proposal_Text) Reset() {
 	*x = Proposal_Text{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[52]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3676,7 +3726,7 @@ func (x *Proposal_Text) String() string {
 func (*Proposal_Text) ProtoMessage() {}
 
 func (x *Proposal_Text) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[52]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3726,7 +3776,7 @@ type SyncExport_Side struct {
 
 func (x *SyncExport_Side) Reset() {
 	*x = SyncExport_Side{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[54]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3738,7 +3788,7 @@ func (x *SyncExport_Side) String() string {
 func (*SyncExport_Side) ProtoMessage() {}
 
 func (x *SyncExport_Side) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[54]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3794,7 +3844,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\bsettings\x18\x03 \x03(\v2\".entente.admin.v1.ConnectorSettingR\bsettings\x12!\n" +
 	"\fsecret_label\x18\x04 \x01(\tR\vsecretLabel\x12\"\n" +
 	"\rsecret_is_key\x18\x05 \x01(\bR\vsecretIsKey\x12\x14\n" +
-	"\x05login\x18\x06 \x01(\bR\x05login\"\xe2\x04\n" +
+	"\x05login\x18\x06 \x01(\bR\x05login\"\x89\x05\n" +
 	"\rConnectorInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x18\n" +
@@ -3816,12 +3866,13 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\n" +
 	"file_hosts\x18\x11 \x03(\tR\tfileHosts\x12\x1d\n" +
 	"\n" +
-	"write_only\x18\x12 \x01(\bR\twriteOnly\"\x17\n" +
+	"write_only\x18\x12 \x01(\bR\twriteOnly\x12%\n" +
+	"\x0edefault_tables\x18\x1e \x03(\tR\rdefaultTables\"\x17\n" +
 	"\x15ListConnectorsRequest\"Y\n" +
 	"\x16ListConnectorsResponse\x12?\n" +
 	"\n" +
 	"connectors\x18\x01 \x03(\v2\x1f.entente.admin.v1.ConnectorInfoR\n" +
-	"connectors\"\xf3\x02\n" +
+	"connectors\"\x89\x04\n" +
 	"\x0eConnectionInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\tconnector\x18\x02 \x01(\tR\tconnector\x12\x14\n" +
@@ -3833,8 +3884,12 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"uses_login\x18\x06 \x01(\bR\tusesLogin\x12\x1b\n" +
 	"\thas_login\x18\a \x01(\bR\bhasLogin\x12\x18\n" +
 	"\asystems\x18\b \x03(\tR\asystems\x12\x1b\n" +
-	"\tfile_only\x18\t \x01(\tR\bfileOnly\x1a;\n" +
+	"\tfile_only\x18\t \x01(\tR\bfileOnly\x12T\n" +
+	"\fscope_titles\x18\x14 \x03(\v21.entente.admin.v1.ConnectionInfo.ScopeTitlesEntryR\vscopeTitles\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a>\n" +
+	"\x10ScopeTitlesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x18\n" +
 	"\x16ListConnectionsRequest\"\xaa\x01\n" +
@@ -3854,10 +3909,11 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"sameSystem\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"~\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x98\x01\n" +
 	"\x16SaveConnectionResponse\x125\n" +
 	"\bproblems\x18\x01 \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\x12-\n" +
-	"\x04test\x18\x02 \x01(\v2\x19.entente.admin.v1.ProblemR\x04test\"+\n" +
+	"\x04test\x18\x02 \x01(\v2\x19.entente.admin.v1.ProblemR\x04test\x12\x18\n" +
+	"\aproject\x18\x14 \x01(\tR\aproject\"+\n" +
 	"\x15TestConnectionRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"G\n" +
 	"\x16TestConnectionResponse\x12-\n" +
@@ -3898,7 +3954,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\acolumns\x18\x02 \x03(\v2\x1e.entente.admin.v1.SourceColumnR\acolumns\"8\n" +
 	"\fSourceColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05field\x18\x02 \x01(\tR\x05field\"\x84\x03\n" +
+	"\x05field\x18\x02 \x01(\tR\x05field\"\xab\x03\n" +
 	"\tSetupSide\x12\x1e\n" +
 	"\n" +
 	"connection\x18\x01 \x01(\tR\n" +
@@ -3913,11 +3969,12 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	" \x01(\tR\bexisting\x12\x14\n" +
 	"\x05label\x18\a \x01(\tR\x05label\x12\x16\n" +
 	"\x06public\x18\b \x01(\bR\x06public\x12\x1b\n" +
-	"\tall_files\x18\v \x01(\bR\ballFiles\x1a8\n" +
+	"\tall_files\x18\v \x01(\bR\ballFiles\x12%\n" +
+	"\x0eshare_children\x18\x0f \x01(\bR\rshareChildren\x1a8\n" +
 	"\n" +
 	"ScopeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9d\b\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd6\b\n" +
 	"\n" +
 	"SyncChange\x121\n" +
 	"\x05sides\x18\x01 \x03(\v2\x1b.entente.admin.v1.SetupSideR\x05sides\x12\x12\n" +
@@ -3945,7 +4002,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\brenumber\x18\a \x01(\bR\brenumber\x12\x1a\n" +
 	"\bcounters\x18( \x03(\tR\bcounters\x12!\n" +
 	"\fask_counters\x18) \x01(\bR\vaskCounters\x12&\n" +
-	"\fpass_through\x18* \x01(\bH\x00R\vpassThrough\x88\x01\x01\"E\n" +
+	"\fpass_through\x18* \x01(\bH\x00R\vpassThrough\x88\x01\x01\x12&\n" +
+	"\fsend_deletes\x182 \x01(\bH\x01R\vsendDeletes\x88\x01\x01\"E\n" +
 	"\aPrepare\x12\x17\n" +
 	"\x13PREPARE_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vPREPARE_RUN\x10\x01\x12\x10\n" +
@@ -3954,7 +4012,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x12REMOVE_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eREMOVE_WAITING\x10\x01\x12\x0f\n" +
 	"\vREMOVE_SYNC\x10\x02B\x0f\n" +
-	"\r_pass_through\"\x9d\x01\n" +
+	"\r_pass_throughB\x0f\n" +
+	"\r_send_deletes\"\x9d\x01\n" +
 	"\vBindingEdit\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1b\n" +
 	"\x06source\x18\x02 \x01(\tH\x00R\x06source\x88\x01\x01\x12\x1b\n" +
@@ -4149,7 +4208,7 @@ func file_entente_admin_v1_agent_setup_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_setup_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
 var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
 	(SyncChange_Prepare)(0),               // 0: entente.admin.v1.SyncChange.Prepare
 	(SyncChange_Remove)(0),                // 1: entente.admin.v1.SyncChange.Remove
@@ -4201,21 +4260,22 @@ var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
 	(*GetSetupProgressRequest)(nil),       // 47: entente.admin.v1.GetSetupProgressRequest
 	(*GetSetupProgressResponse)(nil),      // 48: entente.admin.v1.GetSetupProgressResponse
 	nil,                                   // 49: entente.admin.v1.ConnectionInfo.SettingsEntry
-	nil,                                   // 50: entente.admin.v1.SaveConnectionRequest.SettingsEntry
-	nil,                                   // 51: entente.admin.v1.ListColumnsRequest.ScopeEntry
-	nil,                                   // 52: entente.admin.v1.SetupSide.ScopeEntry
-	(*FieldEdit_Choice)(nil),              // 53: entente.admin.v1.FieldEdit.Choice
-	nil,                                   // 54: entente.admin.v1.Follow.RenamesEntry
-	(*Proposal_Text)(nil),                 // 55: entente.admin.v1.Proposal.Text
-	nil,                                   // 56: entente.admin.v1.Proposal.AllFilesOffersEntry
-	(*SyncExport_Side)(nil),               // 57: entente.admin.v1.SyncExport.Side
-	nil,                                   // 58: entente.admin.v1.SyncExport.Side.LabelsEntry
-	(*Problem)(nil),                       // 59: entente.admin.v1.Problem
-	(*PactInvitation)(nil),                // 60: entente.admin.v1.PactInvitation
-	(*DraftEdit)(nil),                     // 61: entente.admin.v1.DraftEdit
-	(*Scan)(nil),                          // 62: entente.admin.v1.Scan
-	(*durationpb.Duration)(nil),           // 63: google.protobuf.Duration
-	(*RecordPreview)(nil),                 // 64: entente.admin.v1.RecordPreview
+	nil,                                   // 50: entente.admin.v1.ConnectionInfo.ScopeTitlesEntry
+	nil,                                   // 51: entente.admin.v1.SaveConnectionRequest.SettingsEntry
+	nil,                                   // 52: entente.admin.v1.ListColumnsRequest.ScopeEntry
+	nil,                                   // 53: entente.admin.v1.SetupSide.ScopeEntry
+	(*FieldEdit_Choice)(nil),              // 54: entente.admin.v1.FieldEdit.Choice
+	nil,                                   // 55: entente.admin.v1.Follow.RenamesEntry
+	(*Proposal_Text)(nil),                 // 56: entente.admin.v1.Proposal.Text
+	nil,                                   // 57: entente.admin.v1.Proposal.AllFilesOffersEntry
+	(*SyncExport_Side)(nil),               // 58: entente.admin.v1.SyncExport.Side
+	nil,                                   // 59: entente.admin.v1.SyncExport.Side.LabelsEntry
+	(*Problem)(nil),                       // 60: entente.admin.v1.Problem
+	(*PactInvitation)(nil),                // 61: entente.admin.v1.PactInvitation
+	(*DraftEdit)(nil),                     // 62: entente.admin.v1.DraftEdit
+	(*Scan)(nil),                          // 63: entente.admin.v1.Scan
+	(*durationpb.Duration)(nil),           // 64: google.protobuf.Duration
+	(*RecordPreview)(nil),                 // 65: entente.admin.v1.RecordPreview
 }
 var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	3,  // 0: entente.admin.v1.ConnectorAuth.settings:type_name -> entente.admin.v1.ConnectorSetting
@@ -4224,82 +4284,83 @@ var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	3,  // 3: entente.admin.v1.ConnectorInfo.scope:type_name -> entente.admin.v1.ConnectorSetting
 	5,  // 4: entente.admin.v1.ListConnectorsResponse.connectors:type_name -> entente.admin.v1.ConnectorInfo
 	49, // 5: entente.admin.v1.ConnectionInfo.settings:type_name -> entente.admin.v1.ConnectionInfo.SettingsEntry
-	8,  // 6: entente.admin.v1.ListConnectionsResponse.connections:type_name -> entente.admin.v1.ConnectionInfo
-	50, // 7: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
-	59, // 8: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.Problem
-	59, // 9: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.Problem
-	59, // 10: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.Problem
-	23, // 11: entente.admin.v1.ListScopesResponse.scopes:type_name -> entente.admin.v1.ScopeChoice
-	51, // 12: entente.admin.v1.ListColumnsRequest.scope:type_name -> entente.admin.v1.ListColumnsRequest.ScopeEntry
-	59, // 13: entente.admin.v1.ListColumnsResponse.problems:type_name -> entente.admin.v1.Problem
-	26, // 14: entente.admin.v1.ListColumnsResponse.columns:type_name -> entente.admin.v1.SourceColumn
-	52, // 15: entente.admin.v1.SetupSide.scope:type_name -> entente.admin.v1.SetupSide.ScopeEntry
-	27, // 16: entente.admin.v1.SyncChange.sides:type_name -> entente.admin.v1.SetupSide
-	0,  // 17: entente.admin.v1.SyncChange.prepare:type_name -> entente.admin.v1.SyncChange.Prepare
-	60, // 18: entente.admin.v1.SyncChange.invitation:type_name -> entente.admin.v1.PactInvitation
-	39, // 19: entente.admin.v1.SyncChange.exported:type_name -> entente.admin.v1.SyncExport
-	29, // 20: entente.admin.v1.SyncChange.bindings:type_name -> entente.admin.v1.BindingEdit
-	30, // 21: entente.admin.v1.SyncChange.fields:type_name -> entente.admin.v1.FieldEdit
-	31, // 22: entente.admin.v1.SyncChange.follow:type_name -> entente.admin.v1.Follow
-	32, // 23: entente.admin.v1.SyncChange.start:type_name -> entente.admin.v1.Start
-	1,  // 24: entente.admin.v1.SyncChange.remove:type_name -> entente.admin.v1.SyncChange.Remove
-	61, // 25: entente.admin.v1.BindingEdit.edits:type_name -> entente.admin.v1.DraftEdit
-	2,  // 26: entente.admin.v1.FieldEdit.kind:type_name -> entente.admin.v1.FieldEdit.Kind
-	53, // 27: entente.admin.v1.FieldEdit.choices:type_name -> entente.admin.v1.FieldEdit.Choice
-	54, // 28: entente.admin.v1.Follow.renames:type_name -> entente.admin.v1.Follow.RenamesEntry
-	59, // 29: entente.admin.v1.Proposal.problems:type_name -> entente.admin.v1.Problem
-	42, // 30: entente.admin.v1.Proposal.preparations:type_name -> entente.admin.v1.Preparation
-	55, // 31: entente.admin.v1.Proposal.files:type_name -> entente.admin.v1.Proposal.Text
-	55, // 32: entente.admin.v1.Proposal.bindings:type_name -> entente.admin.v1.Proposal.Text
-	43, // 33: entente.admin.v1.Proposal.previews:type_name -> entente.admin.v1.SetupPreview
-	62, // 34: entente.admin.v1.Proposal.plans:type_name -> entente.admin.v1.Scan
-	56, // 35: entente.admin.v1.Proposal.all_files_offers:type_name -> entente.admin.v1.Proposal.AllFilesOffersEntry
-	34, // 36: entente.admin.v1.Proposal.load:type_name -> entente.admin.v1.LoadEstimate
-	63, // 37: entente.admin.v1.LoadEstimate.duration:type_name -> google.protobuf.Duration
-	59, // 38: entente.admin.v1.LoadEstimate.shortages:type_name -> entente.admin.v1.Problem
-	28, // 39: entente.admin.v1.ProposeRequest.change:type_name -> entente.admin.v1.SyncChange
-	33, // 40: entente.admin.v1.ProposeResponse.proposal:type_name -> entente.admin.v1.Proposal
-	28, // 41: entente.admin.v1.ApplyRequest.change:type_name -> entente.admin.v1.SyncChange
-	33, // 42: entente.admin.v1.ApplyResponse.proposal:type_name -> entente.admin.v1.Proposal
-	57, // 43: entente.admin.v1.SyncExport.sides:type_name -> entente.admin.v1.SyncExport.Side
-	39, // 44: entente.admin.v1.ExportSyncResponse.exported:type_name -> entente.admin.v1.SyncExport
-	64, // 45: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.RecordPreview
-	44, // 46: entente.admin.v1.SetupPreview.count:type_name -> entente.admin.v1.RecordCount
-	59, // 47: entente.admin.v1.CheckSetupResponse.checks:type_name -> entente.admin.v1.Problem
-	58, // 48: entente.admin.v1.SyncExport.Side.labels:type_name -> entente.admin.v1.SyncExport.Side.LabelsEntry
-	6,  // 49: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
-	9,  // 50: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
-	11, // 51: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
-	13, // 52: entente.admin.v1.SetupService.TestConnection:input_type -> entente.admin.v1.TestConnectionRequest
-	15, // 53: entente.admin.v1.SetupService.RemoveConnection:input_type -> entente.admin.v1.RemoveConnectionRequest
-	17, // 54: entente.admin.v1.SetupService.BeginConnectionLogin:input_type -> entente.admin.v1.BeginConnectionLoginRequest
-	19, // 55: entente.admin.v1.SetupService.FinishConnectionLogin:input_type -> entente.admin.v1.FinishConnectionLoginRequest
-	21, // 56: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
-	24, // 57: entente.admin.v1.SetupService.ListColumns:input_type -> entente.admin.v1.ListColumnsRequest
-	35, // 58: entente.admin.v1.SetupService.Propose:input_type -> entente.admin.v1.ProposeRequest
-	37, // 59: entente.admin.v1.SetupService.Apply:input_type -> entente.admin.v1.ApplyRequest
-	40, // 60: entente.admin.v1.SetupService.ExportSync:input_type -> entente.admin.v1.ExportSyncRequest
-	45, // 61: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
-	47, // 62: entente.admin.v1.SetupService.GetSetupProgress:input_type -> entente.admin.v1.GetSetupProgressRequest
-	7,  // 63: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
-	10, // 64: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
-	12, // 65: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
-	14, // 66: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
-	16, // 67: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
-	18, // 68: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
-	20, // 69: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
-	22, // 70: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
-	25, // 71: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
-	36, // 72: entente.admin.v1.SetupService.Propose:output_type -> entente.admin.v1.ProposeResponse
-	38, // 73: entente.admin.v1.SetupService.Apply:output_type -> entente.admin.v1.ApplyResponse
-	41, // 74: entente.admin.v1.SetupService.ExportSync:output_type -> entente.admin.v1.ExportSyncResponse
-	46, // 75: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
-	48, // 76: entente.admin.v1.SetupService.GetSetupProgress:output_type -> entente.admin.v1.GetSetupProgressResponse
-	63, // [63:77] is the sub-list for method output_type
-	49, // [49:63] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	50, // 6: entente.admin.v1.ConnectionInfo.scope_titles:type_name -> entente.admin.v1.ConnectionInfo.ScopeTitlesEntry
+	8,  // 7: entente.admin.v1.ListConnectionsResponse.connections:type_name -> entente.admin.v1.ConnectionInfo
+	51, // 8: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
+	60, // 9: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.Problem
+	60, // 10: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.Problem
+	60, // 11: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.Problem
+	23, // 12: entente.admin.v1.ListScopesResponse.scopes:type_name -> entente.admin.v1.ScopeChoice
+	52, // 13: entente.admin.v1.ListColumnsRequest.scope:type_name -> entente.admin.v1.ListColumnsRequest.ScopeEntry
+	60, // 14: entente.admin.v1.ListColumnsResponse.problems:type_name -> entente.admin.v1.Problem
+	26, // 15: entente.admin.v1.ListColumnsResponse.columns:type_name -> entente.admin.v1.SourceColumn
+	53, // 16: entente.admin.v1.SetupSide.scope:type_name -> entente.admin.v1.SetupSide.ScopeEntry
+	27, // 17: entente.admin.v1.SyncChange.sides:type_name -> entente.admin.v1.SetupSide
+	0,  // 18: entente.admin.v1.SyncChange.prepare:type_name -> entente.admin.v1.SyncChange.Prepare
+	61, // 19: entente.admin.v1.SyncChange.invitation:type_name -> entente.admin.v1.PactInvitation
+	39, // 20: entente.admin.v1.SyncChange.exported:type_name -> entente.admin.v1.SyncExport
+	29, // 21: entente.admin.v1.SyncChange.bindings:type_name -> entente.admin.v1.BindingEdit
+	30, // 22: entente.admin.v1.SyncChange.fields:type_name -> entente.admin.v1.FieldEdit
+	31, // 23: entente.admin.v1.SyncChange.follow:type_name -> entente.admin.v1.Follow
+	32, // 24: entente.admin.v1.SyncChange.start:type_name -> entente.admin.v1.Start
+	1,  // 25: entente.admin.v1.SyncChange.remove:type_name -> entente.admin.v1.SyncChange.Remove
+	62, // 26: entente.admin.v1.BindingEdit.edits:type_name -> entente.admin.v1.DraftEdit
+	2,  // 27: entente.admin.v1.FieldEdit.kind:type_name -> entente.admin.v1.FieldEdit.Kind
+	54, // 28: entente.admin.v1.FieldEdit.choices:type_name -> entente.admin.v1.FieldEdit.Choice
+	55, // 29: entente.admin.v1.Follow.renames:type_name -> entente.admin.v1.Follow.RenamesEntry
+	60, // 30: entente.admin.v1.Proposal.problems:type_name -> entente.admin.v1.Problem
+	42, // 31: entente.admin.v1.Proposal.preparations:type_name -> entente.admin.v1.Preparation
+	56, // 32: entente.admin.v1.Proposal.files:type_name -> entente.admin.v1.Proposal.Text
+	56, // 33: entente.admin.v1.Proposal.bindings:type_name -> entente.admin.v1.Proposal.Text
+	43, // 34: entente.admin.v1.Proposal.previews:type_name -> entente.admin.v1.SetupPreview
+	63, // 35: entente.admin.v1.Proposal.plans:type_name -> entente.admin.v1.Scan
+	57, // 36: entente.admin.v1.Proposal.all_files_offers:type_name -> entente.admin.v1.Proposal.AllFilesOffersEntry
+	34, // 37: entente.admin.v1.Proposal.load:type_name -> entente.admin.v1.LoadEstimate
+	64, // 38: entente.admin.v1.LoadEstimate.duration:type_name -> google.protobuf.Duration
+	60, // 39: entente.admin.v1.LoadEstimate.shortages:type_name -> entente.admin.v1.Problem
+	28, // 40: entente.admin.v1.ProposeRequest.change:type_name -> entente.admin.v1.SyncChange
+	33, // 41: entente.admin.v1.ProposeResponse.proposal:type_name -> entente.admin.v1.Proposal
+	28, // 42: entente.admin.v1.ApplyRequest.change:type_name -> entente.admin.v1.SyncChange
+	33, // 43: entente.admin.v1.ApplyResponse.proposal:type_name -> entente.admin.v1.Proposal
+	58, // 44: entente.admin.v1.SyncExport.sides:type_name -> entente.admin.v1.SyncExport.Side
+	39, // 45: entente.admin.v1.ExportSyncResponse.exported:type_name -> entente.admin.v1.SyncExport
+	65, // 46: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.RecordPreview
+	44, // 47: entente.admin.v1.SetupPreview.count:type_name -> entente.admin.v1.RecordCount
+	60, // 48: entente.admin.v1.CheckSetupResponse.checks:type_name -> entente.admin.v1.Problem
+	59, // 49: entente.admin.v1.SyncExport.Side.labels:type_name -> entente.admin.v1.SyncExport.Side.LabelsEntry
+	6,  // 50: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
+	9,  // 51: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
+	11, // 52: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
+	13, // 53: entente.admin.v1.SetupService.TestConnection:input_type -> entente.admin.v1.TestConnectionRequest
+	15, // 54: entente.admin.v1.SetupService.RemoveConnection:input_type -> entente.admin.v1.RemoveConnectionRequest
+	17, // 55: entente.admin.v1.SetupService.BeginConnectionLogin:input_type -> entente.admin.v1.BeginConnectionLoginRequest
+	19, // 56: entente.admin.v1.SetupService.FinishConnectionLogin:input_type -> entente.admin.v1.FinishConnectionLoginRequest
+	21, // 57: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
+	24, // 58: entente.admin.v1.SetupService.ListColumns:input_type -> entente.admin.v1.ListColumnsRequest
+	35, // 59: entente.admin.v1.SetupService.Propose:input_type -> entente.admin.v1.ProposeRequest
+	37, // 60: entente.admin.v1.SetupService.Apply:input_type -> entente.admin.v1.ApplyRequest
+	40, // 61: entente.admin.v1.SetupService.ExportSync:input_type -> entente.admin.v1.ExportSyncRequest
+	45, // 62: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
+	47, // 63: entente.admin.v1.SetupService.GetSetupProgress:input_type -> entente.admin.v1.GetSetupProgressRequest
+	7,  // 64: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
+	10, // 65: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
+	12, // 66: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
+	14, // 67: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
+	16, // 68: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
+	18, // 69: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
+	20, // 70: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
+	22, // 71: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
+	25, // 72: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
+	36, // 73: entente.admin.v1.SetupService.Propose:output_type -> entente.admin.v1.ProposeResponse
+	38, // 74: entente.admin.v1.SetupService.Apply:output_type -> entente.admin.v1.ApplyResponse
+	41, // 75: entente.admin.v1.SetupService.ExportSync:output_type -> entente.admin.v1.ExportSyncResponse
+	46, // 76: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
+	48, // 77: entente.admin.v1.SetupService.GetSetupProgress:output_type -> entente.admin.v1.GetSetupProgressResponse
+	64, // [64:78] is the sub-list for method output_type
+	50, // [50:64] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_setup_proto_init() }
@@ -4320,7 +4381,7 @@ func file_entente_admin_v1_agent_setup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_setup_proto_rawDesc), len(file_entente_admin_v1_agent_setup_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   56,
+			NumMessages:   57,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
