@@ -99,7 +99,7 @@ func (u *up) prepare(c *cobra.Command) (*enrollment, error) {
 	if err := u.checkNewSite(c); err != nil {
 		return nil, err
 	}
-	if u.has(backupsDir+"/"+settingsFile) {
+	if u.has(backupsDir + "/" + settingsFile) {
 		return nil, render.Usagef("%s has the backups of an earlier setup, which a new one would overwrite; restore them with --restore, or move them away",
 			u.path(backupsDir))
 	}
