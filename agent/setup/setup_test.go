@@ -449,7 +449,7 @@ func TestSetupWaitsUntilItIsStarted(t *testing.T) {
 	create := func(project string) *adminv1.Proposal {
 		return f.create("jira", map[string]string{"project": project})
 	}
-	wantProblem(t, create("").Problems, "project", "required")
+	wantProblem(t, create("").Problems, "project", "name the project; Jira has ")
 	wantProblem(t, create("NOPE").Problems, "project", `Jira has no project "NOPE" that its account can use; it has `)
 	create(jirasim.Project)
 	wantProblem(t, create(jirasim.Project).Problems, "", "has the same records")

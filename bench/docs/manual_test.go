@@ -36,7 +36,7 @@ func readAll(t *testing.T, patterns ...string) string {
 
 // In the manual, bold text that is no sentence names something on a screen.
 func TestManualLabelsExist(t *testing.T) {
-	console := readAll(t, "cmd/entente/console/*/*.html", "cmd/entente/console/*/*.go")
+	console := readAll(t, "cmd/entente/console/*/*.html", "cmd/entente/console/*/*.go", "agent/admin/inboxtext/actions.go")
 	for _, m := range regexp.MustCompile(`\*\*([^*]+)\*\*`).FindAllStringSubmatch(readAll(t, "docs/manual/*.md"), -1) {
 		if label := m[1]; label == strings.TrimRight(label, ".,") && !strings.Contains(console, label) {
 			t.Errorf("the console has no text %q", label)

@@ -18,8 +18,8 @@ import (
 )
 
 func idleConsole() *web.Site {
-	agent := frameAgent{status: &adminv1.AgentStatus{}}
-	return ForAgent(&admin.API{AgentServiceClient: agent, PactServiceClient: agent}, slog.New(slog.DiscardHandler))
+	agent := frameAgent{status: &adminv1.AgentStatus{Problems: []*adminv1.Problem{{Code: admin.CodeSystemSlow}}}}
+	return ForAgent(&admin.API{AgentServiceClient: agent, InboxServiceClient: agent}, slog.New(slog.DiscardHandler))
 }
 
 func get(t *testing.T, site *web.Site, path string) *httptest.ResponseRecorder {
