@@ -36,11 +36,12 @@ func (o *object) loadRoles(ctx context.Context) (typeRoles, error) {
 	var roles typeRoles
 	for _, c := range categories {
 		names := lists.Map(c.WorkItemTypes, func(t struct{ Name string }) string { return t.Name })
-		switch strings.TrimPrefix(c.ReferenceName, "Microsoft.") {
-		case "RequirementCategory":
+		switch c.ReferenceName {
+		case "Microsoft.RequirementCategory":
 			roles.requirements = append([]string{c.DefaultWorkItemType.Name}, names...)
-		case "HiddenCategory", "TestCaseCategory", "TestPlanCategory", "TestSuiteCategory", "SharedStepCategory", "SharedParameterCategory",
-			"CodeReviewRequestCategory", "CodeReviewResponseCategory", "FeedbackRequestCategory", "FeedbackResponseCategory":
+		case "Microsoft.HiddenCategory", "Microsoft.TestCaseCategory", "Microsoft.TestPlanCategory", "Microsoft.TestSuiteCategory",
+			"Microsoft.SharedStepCategory", "Microsoft.SharedParameterCategory", "Microsoft.CodeReviewRequestCategory",
+			"Microsoft.CodeReviewResponseCategory", "Microsoft.FeedbackRequestCategory", "Microsoft.FeedbackResponseCategory":
 			roles.excluded = lists.SortedSet(append(roles.excluded, names...))
 		}
 	}

@@ -10,8 +10,11 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/mailchimpsim"
+	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // TestMailchimpRules follows people through the cases in which Mailchimp and Salesforce differ.
@@ -81,4 +84,14 @@ func TestMailchimpRules(t *testing.T) {
 	})
 	must(err, holds("compliance state", "looks fake", "cleaned"))
 	must(shows(salesforce, typeContact, fieldMap{"email": "jean@example.com", "consent": ""}))
+}
+
+// convertLead converts the first lead with an address in Salesforce, into a contact or else into a new one.
+func (h *Demo) convertLead(side int, email string, into connectors.Key) (err error) {
+	var lead simkit.Row
+	h.sides[side].server.Edit(func(e simkit.Editor) {
+		lead = lists.Find(h.find(e, typeContact, email), func(r simkit.Row) bool { return strings.HasPrefix(string(r.Key), "00Q") })
+	})
+	h.sides[side].server.Use(func(org simkit.Tracker) { _, err = org.(*salesforcesim.Org).ConvertLead(lead.Key, into) })
+	return err
 }

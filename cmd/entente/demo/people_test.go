@@ -10,10 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const lee = "lee@example.com"
@@ -43,16 +41,6 @@ func (p *crmPair) awaitLee(side int, typ string, fields fieldMap) {
 func (p *crmPair) awaitNoHolds() {
 	p.t.Helper()
 	p.must(await(p.ctx, func() error { return errors.Join(p.checkNoHolds(p.ctx), p.checkIdle(p.ctx)) }))
-}
-
-// convertLead converts the first lead with an address in Salesforce, into a contact or else into a new one.
-func (h *Demo) convertLead(side int, email string, into connectors.Key) (err error) {
-	var lead simkit.Row
-	h.sides[side].server.Edit(func(e simkit.Editor) {
-		lead = lists.Find(h.find(e, typeContact, email), func(r simkit.Row) bool { return strings.HasPrefix(string(r.Key), "00Q") })
-	})
-	h.sides[side].server.Use(func(org simkit.Tracker) { _, err = org.(*salesforcesim.Org).ConvertLead(lead.Key, into) })
-	return err
 }
 
 // awaitRows waits until a side has Lee n times, each with the given consent.
