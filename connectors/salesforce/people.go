@@ -170,7 +170,7 @@ func (o *people) Watch(ctx context.Context, notify func()) error {
 	}
 	err := <-ended
 	cancel()
-	<-ended
+	_ = <-ended // the first result explains why watching has stopped
 	return err
 }
 

@@ -61,11 +61,13 @@ func TestTitlesOfSyncs(t *testing.T) {
 		{twoJiras, []string{"s a jira mirror ticket project=OPS", "s b jira-2 mirror ticket project=IT"}, "Jira OPS ⇄ Jira IT"},
 		{twoJiras, []string{"s a jira mirror ticket project=OPS", "s b jira-2 mirror ticket project=OPS"}, "Jira OPS (a.atlassian.net) ⇄ Jira OPS (b.atlassian.net)"},
 		{
-			usual, []string{"s a jira mirror ticket =", "s b zendesk mirror ticket =", "t c jira mirror contact =", "t d zendesk mirror contact ="},
+			usual,
+			[]string{"s a jira mirror ticket =", "s b zendesk mirror ticket =", "t c jira mirror contact =", "t d zendesk mirror contact ="},
 			"Jira ⇄ Zendesk (ticket); Jira ⇄ Zendesk (contact)",
 		},
 		{
-			usual, []string{"s a jira mirror ticket =", "s b zendesk mirror ticket =", "t c jira mirror ticket =", "t d zendesk mirror ticket ="},
+			usual,
+			[]string{"s a jira mirror ticket =", "s b zendesk mirror ticket =", "t c jira mirror ticket =", "t d zendesk mirror ticket ="},
 			"Jira ⇄ Zendesk (s); Jira ⇄ Zendesk (t)",
 		},
 	} {

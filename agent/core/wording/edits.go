@@ -1,10 +1,11 @@
 package wording
 
 import (
-	"github.com/entente-sync/entente/connectors/markup"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/entente-sync/entente/connectors/markup"
 )
 
 // Change is something that a user has done to a ticket.

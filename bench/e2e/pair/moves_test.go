@@ -159,7 +159,7 @@ func (p fixture) testMove(t *testing.T) {
 	must(t, p.RT.Comment(p.ctx, p.RT.Human, ticket.Key, "written meanwhile", false))
 	held := func() bool { return p.isHeld(pair.Globex, ticket.Key, "record.missing_elsewhere") }
 	p.await(t, "holds at both sites", func() bool { return held() && p.isHeld(pair.Acme, issue.Key, "record.not_found") })
-	p.wantOutput(t, pair.Globex, "inbox resolve record.missing_elsewhere retry --record "+string(ticket.Key))
+	p.wantOutput(t, pair.Globex, "inbox resolve record.missing_elsewhere retry --record "+ticket.Key)
 	p.wantOutput(t, pair.Globex, "inbox --all -o wide", "record.missing_elsewhere")
 
 	must(t, p.Redmine.Edit(p.ctx, p.Redmine.Human, issue.Key, map[string]any{"project_id": p.Redmine.Project}))

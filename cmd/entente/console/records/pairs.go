@@ -1,11 +1,12 @@
 package records
 
 import (
+	"strings"
+
 	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"strings"
 )
 
 // pairsPage offers the links of a sync as a file, and asks for one. preview is nil until a file has been read.
