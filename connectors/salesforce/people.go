@@ -164,14 +164,14 @@ func (o *people) CheckWrites(ctx context.Context, needs connectors.Needs) (unche
 // Watch implements connectors.Watcher. It ends when either subscription does.
 func (o *people) Watch(ctx context.Context, notify func()) error {
 	ctx, cancel := context.WithCancel(ctx)
-	ended := make(chan error)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel()
+	ended := make(chan error, len(o.parts()))
 	for _, part := range o.parts() {
-		go func() { ended <- part.Watch(ctx, notify) }()
+		watching.Go(func() { ended <- part.Watch(ctx, notify) })
 	}
-	err := <-ended
-	cancel()
-	_ = <-ended // the first result explains why watching has stopped
-	return err
+	return <-ended
 }
 
 // Read implements connectors.Source.

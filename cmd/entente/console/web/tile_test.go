@@ -25,8 +25,10 @@ func TestEachTileHasItsColorAndLogo(t *testing.T) {
 
 func TestTiles(t *testing.T) {
 	for _, c := range [][3]string{
-		{"jira", "Jira OPS", "logos.svg#jira"}, {"servicenow", "ServiceNow", `data-letters="SN"`},
-		{`"><x`, "<tracker>", `data-letters="Tr"`}, {"", "яндекс", `data-letters="Ян"`},
+		{"jira", "Jira OPS", "logos.svg#jira"},
+		{"servicenow", "ServiceNow", `data-letters="SN"`},
+		{`"><x`, "<tracker>", `data-letters="Tr"`},
+		{"", "яндекс", `data-letters="Ян"`},
 	} {
 		if got, err := tile(c[0], c[1]); !strings.Contains(string(got), c[2]) || strings.Contains(string(got), "<x") || strings.Contains(string(got), "style") {
 			t.Errorf("%s: got %s and %v, want %s", c[1], got, err, c[2])
