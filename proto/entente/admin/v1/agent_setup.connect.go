@@ -60,6 +60,9 @@ const (
 	SetupServiceListColumnsProcedure = "/entente.admin.v1.SetupService/ListColumns"
 	// SetupServiceProposeProcedure is the fully-qualified name of the SetupService's Propose RPC.
 	SetupServiceProposeProcedure = "/entente.admin.v1.SetupService/Propose"
+	// SetupServicePreviewCopyProcedure is the fully-qualified name of the SetupService's PreviewCopy
+	// RPC.
+	SetupServicePreviewCopyProcedure = "/entente.admin.v1.SetupService/PreviewCopy"
 	// SetupServiceApplyProcedure is the fully-qualified name of the SetupService's Apply RPC.
 	SetupServiceApplyProcedure = "/entente.admin.v1.SetupService/Apply"
 	// SetupServiceExportSyncProcedure is the fully-qualified name of the SetupService's ExportSync RPC.
@@ -94,6 +97,9 @@ type SetupServiceClient interface {
 	// Propose returns the files, the problems and a preview of a change, without making it. A read-only caller may
 	// set only SyncChange.pact and SyncChange.sample.
 	Propose(context.Context, *ProposeRequest) (*ProposeResponse, error)
+	// PreviewCopy shows what a sync that has not been started would make of one record. It writes nothing, and refuses
+	// read-only callers.
+	PreviewCopy(context.Context, *PreviewCopyRequest) (*PreviewCopyResponse, error)
 	// Apply makes a change completely, or not at all if the proposal has problems or preparations. Database statements
 	// run first, and stay in any case. A change that needs a new version of the pact takes effect together with it.
 	Apply(context.Context, *ApplyRequest) (*ApplyResponse, error)
@@ -181,6 +187,13 @@ func NewSetupServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
+		previewCopy: connect.NewClient[PreviewCopyRequest, PreviewCopyResponse](
+			httpClient,
+			baseURL+SetupServicePreviewCopyProcedure,
+			connect.WithSchema(setupServiceMethods.ByName("PreviewCopy")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
 		apply: connect.NewClient[ApplyRequest, ApplyResponse](
 			httpClient,
 			baseURL+SetupServiceApplyProcedure,
@@ -222,6 +235,7 @@ type setupServiceClient struct {
 	listScopes            *connect.Client[ListScopesRequest, ListScopesResponse]
 	listColumns           *connect.Client[ListColumnsRequest, ListColumnsResponse]
 	propose               *connect.Client[ProposeRequest, ProposeResponse]
+	previewCopy           *connect.Client[PreviewCopyRequest, PreviewCopyResponse]
 	apply                 *connect.Client[ApplyRequest, ApplyResponse]
 	exportSync            *connect.Client[ExportSyncRequest, ExportSyncResponse]
 	checkSetup            *connect.Client[CheckSetupRequest, CheckSetupResponse]
@@ -318,6 +332,15 @@ func (c *setupServiceClient) Propose(ctx context.Context, req *ProposeRequest) (
 	return nil, err
 }
 
+// PreviewCopy calls entente.admin.v1.SetupService.PreviewCopy.
+func (c *setupServiceClient) PreviewCopy(ctx context.Context, req *PreviewCopyRequest) (*PreviewCopyResponse, error) {
+	response, err := c.previewCopy.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // Apply calls entente.admin.v1.SetupService.Apply.
 func (c *setupServiceClient) Apply(ctx context.Context, req *ApplyRequest) (*ApplyResponse, error) {
 	response, err := c.apply.CallUnary(ctx, connect.NewRequest(req))
@@ -377,6 +400,9 @@ type SetupServiceHandler interface {
 	// Propose returns the files, the problems and a preview of a change, without making it. A read-only caller may
 	// set only SyncChange.pact and SyncChange.sample.
 	Propose(context.Context, *ProposeRequest) (*ProposeResponse, error)
+	// PreviewCopy shows what a sync that has not been started would make of one record. It writes nothing, and refuses
+	// read-only callers.
+	PreviewCopy(context.Context, *PreviewCopyRequest) (*PreviewCopyResponse, error)
 	// Apply makes a change completely, or not at all if the proposal has problems or preparations. Database statements
 	// run first, and stay in any case. A change that needs a new version of the pact takes effect together with it.
 	Apply(context.Context, *ApplyRequest) (*ApplyResponse, error)
@@ -460,6 +486,13 @@ func NewSetupServiceHandler(svc SetupServiceHandler, opts ...connect.HandlerOpti
 		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
+	setupServicePreviewCopyHandler := connect.NewUnaryHandlerSimple(
+		SetupServicePreviewCopyProcedure,
+		svc.PreviewCopy,
+		connect.WithSchema(setupServiceMethods.ByName("PreviewCopy")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
 	setupServiceApplyHandler := connect.NewUnaryHandlerSimple(
 		SetupServiceApplyProcedure,
 		svc.Apply,
@@ -508,6 +541,8 @@ func NewSetupServiceHandler(svc SetupServiceHandler, opts ...connect.HandlerOpti
 			setupServiceListColumnsHandler.ServeHTTP(w, r)
 		case SetupServiceProposeProcedure:
 			setupServiceProposeHandler.ServeHTTP(w, r)
+		case SetupServicePreviewCopyProcedure:
+			setupServicePreviewCopyHandler.ServeHTTP(w, r)
 		case SetupServiceApplyProcedure:
 			setupServiceApplyHandler.ServeHTTP(w, r)
 		case SetupServiceExportSyncProcedure:
@@ -563,6 +598,10 @@ func (UnimplementedSetupServiceHandler) ListColumns(context.Context, *ListColumn
 
 func (UnimplementedSetupServiceHandler) Propose(context.Context, *ProposeRequest) (*ProposeResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.Propose is not implemented"))
+}
+
+func (UnimplementedSetupServiceHandler) PreviewCopy(context.Context, *PreviewCopyRequest) (*PreviewCopyResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.PreviewCopy is not implemented"))
 }
 
 func (UnimplementedSetupServiceHandler) Apply(context.Context, *ApplyRequest) (*ApplyResponse, error) {

@@ -3829,7 +3829,7 @@ var File_entente_admin_v1_agent_setup_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_setup.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_mapping.proto\x1a\"entente/admin/v1/agent_pacts.proto\x1a\"entente/admin/v1/agent_scans.proto\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\"\xb2\x01\n" +
+	"\"entente/admin/v1/agent_setup.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_mapping.proto\x1a\"entente/admin/v1/agent_pacts.proto\x1a$entente/admin/v1/agent_preview.proto\x1a\"entente/admin/v1/agent_scans.proto\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\"\xb2\x01\n" +
 	"\x10ConnectorSetting\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05label\x18\x02 \x01(\tR\x05label\x12\x12\n" +
@@ -4175,7 +4175,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\aoutside\x18\x02 \x03(\tR\aoutside\"\x19\n" +
 	"\x17GetSetupProgressRequest\".\n" +
 	"\x18GetSetupProgressResponse\x12\x12\n" +
-	"\x04step\x18\x01 \x01(\tR\x04step2\x90\v\n" +
+	"\x04step\x18\x01 \x01(\tR\x04step2\xf1\v\n" +
 	"\fSetupService\x12h\n" +
 	"\x0eListConnectors\x12'.entente.admin.v1.ListConnectorsRequest\x1a(.entente.admin.v1.ListConnectorsResponse\"\x03\x90\x02\x01\x12k\n" +
 	"\x0fListConnections\x12(.entente.admin.v1.ListConnectionsRequest\x1a).entente.admin.v1.ListConnectionsResponse\"\x03\x90\x02\x01\x12c\n" +
@@ -4187,7 +4187,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\n" +
 	"ListScopes\x12#.entente.admin.v1.ListScopesRequest\x1a$.entente.admin.v1.ListScopesResponse\"\x03\x90\x02\x01\x12_\n" +
 	"\vListColumns\x12$.entente.admin.v1.ListColumnsRequest\x1a%.entente.admin.v1.ListColumnsResponse\"\x03\x90\x02\x01\x12S\n" +
-	"\aPropose\x12 .entente.admin.v1.ProposeRequest\x1a!.entente.admin.v1.ProposeResponse\"\x03\x90\x02\x01\x12H\n" +
+	"\aPropose\x12 .entente.admin.v1.ProposeRequest\x1a!.entente.admin.v1.ProposeResponse\"\x03\x90\x02\x01\x12_\n" +
+	"\vPreviewCopy\x12$.entente.admin.v1.PreviewCopyRequest\x1a%.entente.admin.v1.PreviewCopyResponse\"\x03\x90\x02\x01\x12H\n" +
 	"\x05Apply\x12\x1e.entente.admin.v1.ApplyRequest\x1a\x1f.entente.admin.v1.ApplyResponse\x12\\\n" +
 	"\n" +
 	"ExportSync\x12#.entente.admin.v1.ExportSyncRequest\x1a$.entente.admin.v1.ExportSyncResponse\"\x03\x90\x02\x01\x12W\n" +
@@ -4276,6 +4277,8 @@ var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
 	(*Scan)(nil),                          // 63: entente.admin.v1.Scan
 	(*durationpb.Duration)(nil),           // 64: google.protobuf.Duration
 	(*RecordPreview)(nil),                 // 65: entente.admin.v1.RecordPreview
+	(*PreviewCopyRequest)(nil),            // 66: entente.admin.v1.PreviewCopyRequest
+	(*PreviewCopyResponse)(nil),           // 67: entente.admin.v1.PreviewCopyResponse
 }
 var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	3,  // 0: entente.admin.v1.ConnectorAuth.settings:type_name -> entente.admin.v1.ConnectorSetting
@@ -4338,26 +4341,28 @@ var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	21, // 57: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
 	24, // 58: entente.admin.v1.SetupService.ListColumns:input_type -> entente.admin.v1.ListColumnsRequest
 	35, // 59: entente.admin.v1.SetupService.Propose:input_type -> entente.admin.v1.ProposeRequest
-	37, // 60: entente.admin.v1.SetupService.Apply:input_type -> entente.admin.v1.ApplyRequest
-	40, // 61: entente.admin.v1.SetupService.ExportSync:input_type -> entente.admin.v1.ExportSyncRequest
-	45, // 62: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
-	47, // 63: entente.admin.v1.SetupService.GetSetupProgress:input_type -> entente.admin.v1.GetSetupProgressRequest
-	7,  // 64: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
-	10, // 65: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
-	12, // 66: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
-	14, // 67: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
-	16, // 68: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
-	18, // 69: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
-	20, // 70: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
-	22, // 71: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
-	25, // 72: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
-	36, // 73: entente.admin.v1.SetupService.Propose:output_type -> entente.admin.v1.ProposeResponse
-	38, // 74: entente.admin.v1.SetupService.Apply:output_type -> entente.admin.v1.ApplyResponse
-	41, // 75: entente.admin.v1.SetupService.ExportSync:output_type -> entente.admin.v1.ExportSyncResponse
-	46, // 76: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
-	48, // 77: entente.admin.v1.SetupService.GetSetupProgress:output_type -> entente.admin.v1.GetSetupProgressResponse
-	64, // [64:78] is the sub-list for method output_type
-	50, // [50:64] is the sub-list for method input_type
+	66, // 60: entente.admin.v1.SetupService.PreviewCopy:input_type -> entente.admin.v1.PreviewCopyRequest
+	37, // 61: entente.admin.v1.SetupService.Apply:input_type -> entente.admin.v1.ApplyRequest
+	40, // 62: entente.admin.v1.SetupService.ExportSync:input_type -> entente.admin.v1.ExportSyncRequest
+	45, // 63: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
+	47, // 64: entente.admin.v1.SetupService.GetSetupProgress:input_type -> entente.admin.v1.GetSetupProgressRequest
+	7,  // 65: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
+	10, // 66: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
+	12, // 67: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
+	14, // 68: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
+	16, // 69: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
+	18, // 70: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
+	20, // 71: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
+	22, // 72: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
+	25, // 73: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
+	36, // 74: entente.admin.v1.SetupService.Propose:output_type -> entente.admin.v1.ProposeResponse
+	67, // 75: entente.admin.v1.SetupService.PreviewCopy:output_type -> entente.admin.v1.PreviewCopyResponse
+	38, // 76: entente.admin.v1.SetupService.Apply:output_type -> entente.admin.v1.ApplyResponse
+	41, // 77: entente.admin.v1.SetupService.ExportSync:output_type -> entente.admin.v1.ExportSyncResponse
+	46, // 78: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
+	48, // 79: entente.admin.v1.SetupService.GetSetupProgress:output_type -> entente.admin.v1.GetSetupProgressResponse
+	65, // [65:80] is the sub-list for method output_type
+	50, // [50:65] is the sub-list for method input_type
 	50, // [50:50] is the sub-list for extension type_name
 	50, // [50:50] is the sub-list for extension extendee
 	0,  // [0:50] is the sub-list for field type_name
@@ -4370,6 +4375,7 @@ func file_entente_admin_v1_agent_setup_proto_init() {
 	}
 	file_entente_admin_v1_agent_mapping_proto_init()
 	file_entente_admin_v1_agent_pacts_proto_init()
+	file_entente_admin_v1_agent_preview_proto_init()
 	file_entente_admin_v1_agent_scans_proto_init()
 	file_entente_admin_v1_common_proto_init()
 	file_entente_admin_v1_agent_setup_proto_msgTypes[25].OneofWrappers = []any{}
