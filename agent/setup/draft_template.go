@@ -81,6 +81,10 @@ func Templates() []Template {
 				}
 			},
 		},
+		{
+			Name: "busy-from", Summary: "a calendar: share only the times of its events, and receive nothing", direction: mapping.Send,
+			apply: (*templateEditor).shareBusyTimes,
+		},
 		{Name: "track-from", Summary: "an upstream tracker: share the labeled issues, and receive nothing", forTickets: true, apply: (*templateEditor).trackFrom},
 		{Name: "track-to", Summary: "follow the upstream issues, and share nothing", forTickets: true, sharesNone: true, apply: (*templateEditor).trackTo},
 		{
@@ -104,7 +108,7 @@ func Templates() []Template {
 func Counterpart(theirs string) string {
 	return map[string]string{
 		"provider": "customer", "customer": "provider", "escalate-from": "escalate-to", "escalate-to": "escalate-from",
-		"copy-from": "copy-to", "copy-to": "copy-from", "mirror": "mirror", "track-from": "track-to", "track-to": "track-from",
+		"copy-from": "copy-to", "busy-from": "copy-to", "copy-to": "copy-from", "mirror": "mirror", "track-from": "track-to", "track-to": "track-from",
 		"track-linked-from": "track-linked-to", "track-linked-to": "track-linked-from",
 	}[theirs]
 }
@@ -273,6 +277,25 @@ func (e *templateEditor) shareAll() {
 	if e.label != "" {
 		e.shareByLabel(e.label)
 	}
+}
+
+// shareBusyTimes lets each event leave as "Busy", with nothing but its times. Private events leave too, because their
+// times would otherwise look free.
+func (e *templateEditor) shareBusyTimes() {
+	if builtin.Identify(e.terms) != "event" {
+		e.err = optionErrorf("template", "busy times work only for calendars")
+		return
+	}
+	const title = `{field: title, read: 'has(it.value) ? dyn("Busy") : null'}`
+	e.update(yamlfile.Set(e.text(), title, "fields", "title"))
+	e.update(yamlfile.Set(e.text(), title, "fields", "exceptions", "items", "title"))
+	for _, field := range []string{"description", "location", "other"} {
+		e.remove("fields", field)
+		e.remove("fields", "exceptions", "items", field) // a changed occurrence has texts of its own
+	}
+	e.remove("fields", "organizer")
+	e.remove("fields", "attendees")
+	e.set("share_restricted", "true")
 }
 
 // keepInternal keeps the team's entries from the ticket's requester. A system that only staff read needs no precaution,

@@ -1,7 +1,7 @@
 // One company changes the field table of its own two systems while they sync.
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { connect, startSystems, startUp, until } from './rig.mjs';
+import { chooseJob, connect, startSystems, startUp, until } from './rig.mjs';
 
 test('adding a field takes 2 screens, and the table of a running sync can be changed', async (t) => {
   const systems = await startSystems(t, 'zendesk', 'jira'), { zendesk, jira } = systems.accounts;
@@ -24,20 +24,18 @@ test('adding a field takes 2 screens, and the table of a running sync can be cha
     await settled();
   };
 
+  await chooseJob(tab, 'Sync something else');
   await connect(tab, 'Zendesk', zendesk);
   await connect(tab, 'Jira', jira);
-  await tab.open(tab.button('Test and continue'));
   await tab.select(tab.field(/^Project/), `(${jira.scope.project})`);
-  await tab.check(tab.field('Mirror'));
-  await tab.open(tab.button('Continue'));
+  await tab.check(tab.field('Both ways'));
+  await tab.open(tab.button('Show a preview'));
 
-  // The wizard's third screen has the same table. Both fields belong to an extra, which brings its value map.
+  // A field can be added before the start. Both fields belong to an extra, which brings its value map.
   await addField('Type', 'Issue type');
   await tab.open(tab.button('Add the field'));
-  await row(/^problem corresponds to Bug/);
+  await tab.page.getByLabel('Type: Both ways').waitFor();
   await tab.inspect('fields-setup');
-  await tab.open(tab.button('Continue'));
-  await tab.open(tab.link(/^Continue$/));
   await tab.open(tab.button('Start syncing'));
 
   const key = await systems.write('zendesk', { title: 'Printer jams' });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import test from 'node:test';
-import { connect, startSimulator, startUp } from './rig.mjs';
+import { chooseJob, connect, enterAccount, startSimulator, startUp } from './rig.mjs';
 
 const quickstart = fs.readFileSync(new URL('../../docs/quickstart.md', import.meta.url), 'utf8');
 const cells = (row) => [...quickstart.match(new RegExp(`^\\| \\*\\*${row}.*`, 'm'))[0].matchAll(/`(.*?)`/g)].map((m) => m[1]);
@@ -13,17 +13,16 @@ test('pasted pages lead to a sync with one name, and each page to the manual', a
   const [[clientID, username], [clientSecret, token]] = [cells('Client ID'), cells('Client secret')];
   const up = await startUp(t, '--site', 'acme'), tab = await up.openLink();
 
+  await chooseJob(tab, 'Escalate tickets to developers');
   await connect(tab, 'Zendesk', { url: `${zendesk}/agent/tickets/5`, 'client-id': clientID, secret: clientSecret });
-  await connect(tab, 'Jira', { url: 'http://127.0.0.1:1', username, secret: token });
-  await tab.press(tab.button('Test and continue'));
+  await enterAccount(tab, 'Jira', { url: 'http://127.0.0.1:1', username, secret: token });
+  await tab.press(tab.button('Connect Jira'));
   await tab.see('Jira cannot be reached');
   assert.equal(await tab.field(/^Address/).getAttribute('aria-invalid'), 'true');
   await tab.type(tab.field(/^Address/), `${jira}/jira/software/c/projects/OPS/boards/14?selectedIssue=OPS-87`);
-  await tab.open(tab.button('Test and continue'));
+  await tab.press(tab.button('Connect Jira'));
   assert.equal(await tab.field(/^Project/).inputValue(), 'OPS');
-  await tab.open(tab.button('Continue'));
-  await tab.open(tab.button('Continue'));
-  await tab.open(tab.link(/^Continue$/));
+  await tab.open(tab.button('Show a preview'));
   await tab.open(tab.button('Start syncing'));
   await tab.see('Zendesk → Jira OPS');
 

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import test from 'node:test';
-import { connect, startSimulator, startUp, until } from './rig.mjs';
+import { chooseJob, connect, enterAccount, startSimulator, startUp, until } from './rig.mjs';
 
 const read = (name) => fs.readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8');
 
@@ -87,27 +87,7 @@ test('the quick start and the common questions can be followed', async (t) => {
   const [[clientID, username], [clientSecret, token]] = [cells('Client ID'), cells('Client secret')];
   await tab.page.setViewportSize({ width: 1100, height: 840 });
 
-  await connect(tab, 'Zendesk', { url: zendesk.url, 'client-id': clientID, secret: clientSecret });
-  await connect(tab, 'Jira', { url: jira.url, username, secret: token });
-  await reader.look(tab, 'systems', '#content');
-  await tab.open(tab.button('Test and continue'));
-  editFile(up, 'agent.yaml', /^ {4}connector:/gm, '    poll: 1s\n    idle_poll: 1s\n$&'); // saves the waits of the default interval
-
-  await tab.select(tab.field(/^Project/), '(OPS)');
-  await reader.look(tab, 'records', '#content');
-  await tab.press(tab.page.getByText('Use the rules of a tested sync'));
-  await tab.picture('manual/tested-rules', 'details[open]');
-  await tab.open(tab.button('Continue'));
-  await reader.look(tab, 'fields', '#content');
-  await tab.open(tab.button('Continue'));
-  await tab.see('Would be shared');
-  await reader.look(tab, 'check', '#content');
-  await tab.open(tab.link(/^Continue$/));
-  await reader.look(tab, 'start', '#content');
-  await tab.open(tab.button('Start syncing'));
-  const syncPage = new URL(tab.page.url()).pathname, title = 'Export is slow';
-
-  const desk = await up.newTab(`${zendesk.url}/_sim/`);
+  const desk = await up.newTab(`${zendesk.url}/_sim/`), title = 'Export is slow';
   [zendesk.tab, jira.tab] = [desk, desk];
   await zendesk.create('Reset my password');
   await zendesk.create(title);
@@ -115,6 +95,25 @@ test('the quick start and the common questions can be followed', async (t) => {
   await zendesk.edit(title, { comment: 'It takes ten minutes' });
   await zendesk.edit(title, { file: 'export.log' });
   await zendesk.edit(title, { labels: 'escalate' });
+  await reader.look(desk);
+
+  await reader.look(tab, 'jobs', '#content');
+  await chooseJob(tab, 'Escalate tickets to developers');
+  await connect(tab, 'Zendesk', { url: zendesk.url, 'client-id': clientID, secret: clientSecret });
+  await enterAccount(tab, 'Jira', { url: jira.url, username, secret: token });
+  await reader.look(tab, 'systems', '#content');
+  await tab.press(tab.button('Connect Jira'));
+  await tab.select(tab.field(/^Project/), '(OPS)');
+  editFile(up, 'agent.yaml', /^ {4}connector:/gm, '    poll: 1s\n    idle_poll: 1s\n$&'); // saves the waits of the default interval
+  await reader.look(tab);
+  await tab.press(tab.page.getByText('More options'));
+  await tab.picture('manual/tested-rules', '#tested-rules');
+  await tab.open(tab.button('Show a preview'));
+  await tab.see('It takes ten minutes');
+  await reader.look(tab, 'preview', '#content');
+  await tab.open(tab.button('Start syncing'));
+  const syncPage = new URL(tab.page.url()).pathname;
+
   await jira.await('It takes ten minutes');
   await until('the file in Jira', async () => {
     await jira.open(title);

@@ -209,6 +209,9 @@ export async function startSystems(t, ...names) {
     accounts, titles,
     tickets: async (name) => await call(name) ?? [],
     write: (name, fields) => call(name, { method: 'POST', body: new URLSearchParams(fields) }),
+    // These are for other records than tickets. type is like "contact.contact", or the name of a calendar or a table.
+    add: (name, type, fields) => call(`${name}/${type}`, { method: 'POST', body: new URLSearchParams(fields) }),
+    records: async (name, type) => JSON.stringify(await call(`${name}/${type}`)),
     awaitTitle: (name, title) => until(`${title} in ${name}`, async () => (await titles(name)).includes(title)),
   };
 }
@@ -227,20 +230,46 @@ export async function startSimulator(t, ...args) {
   return output.match(/http:\S+/)[0];
 }
 
-// connect picks a product in the wizard's first picker that has no choice yet, and fills in its account.
-export async function connect(tab, product, { url, username, secret, 'client-id': clientID }) {
-  const search = tab.page.getByRole('searchbox').first();
-  await tab.type(search, product.toLowerCase());
-  await tab.press(tab.button(new RegExp(`^${product}$`)));
-  const picker = tab.page.getByRole('region', { name: product, exact: true }).last();
-  if (username && product.startsWith('Jira')) { // its first method is the service account
-    await tab.press(picker.getByRole('button', { name: 'Cloud: e-mail address and API token' }));
-    await picker.getByLabel('E-mail address').waitFor();
+// chooseJob opens the second step of the setup for the job with a title.
+export async function chooseJob(tab, title) {
+  if (new URL(tab.page.url()).pathname !== '/setup') await tab.open(tab.link('New sync'));
+  await tab.open(tab.link(title));
+}
+
+// pick presses the button of a product, or of a connected system, in the first place that has no system yet. It returns that place.
+export async function pick(tab, name) {
+  const open = tab.page.getByRole('region', { name: /^Choose your/ }).first();
+  const picker = tab.page.locator(`[aria-labelledby=${await open.getAttribute('aria-labelledby')}]`);
+  const button = picker.getByRole('button', { name }).first();
+  if (!await button.count()) await tab.press(picker.locator('summary'));
+  await tab.press(button);
+  await picker.getByRole('button', { name: /^Change/ }).waitFor();
+  return picker;
+}
+
+// enterAccount picks a product and fills in its account. It returns the product's place.
+export async function enterAccount(tab, product, { url, username, secret, 'client-id': clientID }) {
+  const picker = await pick(tab, new RegExp(`^${product}$`));
+  const field = (label) => picker.getByLabel(label).filter({ visible: true }).first();
+  const user = /^(User name|E-mail address)/, needed = username ? user : clientID && 'Client ID';
+  if (needed && !await field(needed).count()) { // the account does not use the recommended way
+    await tab.press(picker.getByText('Other ways to sign in'));
+    await tab.press(picker.getByRole('button', { name: username ? /e-mail address and|^User name/ : 'OAuth client' }).first());
+    await field(needed).waitFor();
   }
-  await tab.type(picker.getByLabel('Address', { exact: true }), url);
-  if (username) await tab.type(picker.getByLabel(/User name|E-mail address/), username);
-  if (clientID) await tab.type(picker.getByLabel('Client ID'), clientID);
-  await tab.type(picker.locator('input[type=password]'), secret);
+  await tab.type(field(/^Address/), url);
+  if (needed) await tab.type(field(needed), username || clientID);
+  if (secret) await tab.type(picker.locator('input[type=password]'), secret);
+  return picker;
+}
+
+// connect is like enterAccount, and also connects the product.
+export async function connect(tab, product, account) {
+  const picker = await enterAccount(tab, product, account), done = picker.locator('.badge.ok');
+  await tab.press(picker.getByRole('button', { name: `Connect ${product}` }));
+  await done.or(tab.page.getByRole('alert')).first().waitFor();
+  assert.ok(await done.count(), await tab.page.locator('#content').innerText());
+  return picker;
 }
 
 // Tab is one user's browser tab. Its methods reach each control with the Tab key.

@@ -3,25 +3,21 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import test from 'node:test';
-import { connect, startSystems, startUp, until } from './rig.mjs';
+import { chooseJob, connect, startSystems, startUp, until } from './rig.mjs';
 
 const password = 'correct horse battery';
 
-// finishSetup goes from the wizard's first screen, on which both systems are chosen, to the page of the running sync.
+// finishSetup goes from the setup's second step, in which both systems are connected, to the page of the running sync.
 async function finishSetup(tab, { redmine, rt }, exported) {
-  await tab.open(tab.button(/continue$/i));
   await tab.select(tab.field(/^Project/), redmine.scope.project);
   await tab.select(tab.field(/^Queue/), rt.scope.queue);
   if (exported) {
-    await tab.press(tab.page.getByText('Use the rules of a tested sync'));
-    await tab.field('Exported rules').setInputFiles(exported);
+    await tab.press(tab.page.getByText('More options'));
+    await tab.field('Use the rules of a tested sync').setInputFiles(exported);
   }
   await tab.inspect('week-records');
-  await tab.open(tab.button('Continue'));
-  await tab.inspect('week-fields');
-  await tab.open(tab.button('Continue'));
-  await tab.inspect('week-check');
-  await tab.open(tab.link(/^Continue$/));
+  await tab.open(tab.button('Show a preview'));
+  await tab.inspect('week-preview');
   await tab.open(tab.button('Start syncing'));
   await tab.see('The sync has started');
 }
@@ -105,6 +101,7 @@ test('the second week needs no shell, and neither duplicates nor loses anything'
     await tab.inspect(`week-after-${step}`);
   };
 
+  await chooseJob(tab, 'Escalate tickets to developers');
   await connect(tab, 'Request Tracker', systems.accounts.rt);
   await connect(tab, 'Redmine', systems.accounts.redmine);
   await finishSetup(tab, systems.accounts);
@@ -165,7 +162,7 @@ test('the second week needs no shell, and neither duplicates nor loses anything'
   await tab.open(tab.link('Remove the sync'));
   await tab.open(tab.button('Remove the sync'));
   await staff.discuss('Printer jams');
-  await tab.goto('/setup?a=rt&b=redmine');
+  await tab.goto('/setup/connect?job=escalate&a=rt&b=redmine');
   await finishSetup(tab, systems.accounts);
   await checkAfter('recreate', 'Printer jams');
 
@@ -188,7 +185,7 @@ test('the second week needs no shell, and neither duplicates nor loses anything'
   await checkAfter('restore', 'Scanner hums');
 
   const production = await startSystems(t, 'redmine', 'rt'), others = new Staff(production);
-  await tab.goto('/setup');
+  await chooseJob(tab, 'Escalate tickets to developers');
   await connect(tab, 'Request Tracker', production.accounts.rt);
   await connect(tab, 'Redmine', production.accounts.redmine);
   await finishSetup(tab, production.accounts, exported);

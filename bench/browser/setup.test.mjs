@@ -1,49 +1,63 @@
-// From the bare binary to a synced ticket: "entente up", the wizard, and the pages of the connections.
+// From the bare binary to a synced ticket: "entente up", the three steps of the setup, and the pages of the connections.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http from 'node:http';
 import test from 'node:test';
-import { connect, hostile, startSystems, startUp, until } from './rig.mjs';
+import { chooseJob, connect, enterAccount, hostile, pick, startSystems, startUp } from './rig.mjs';
 
-test('one company syncs Zendesk with Jira in 1 command and 5 screens, and continues after kill -9', async (t) => {
+async function openTrial(tab) {
+  await tab.open(tab.page.locator('#content').getByRole('link', { name: 'Settings' }));
+  await tab.open(tab.link('Run a trial'));
+}
+
+// sendToPartner takes the first two steps for a sync of a Jira project with a partner.
+async function sendToPartner(tab, jira, partner, way) {
+  await chooseJob(tab, 'Work with another company');
+  await connect(tab, 'Jira', jira);
+  await tab.select(tab.field(/^Project/), `(${jira.scope.project})`);
+  await tab.type(tab.field('Short name of the company'), partner);
+  if (way) await tab.check(tab.field(way));
+  await tab.inspect('setup-2-partner');
+  await tab.open(tab.button('Show a preview'));
+}
+
+test('one company escalates from Zendesk to Jira in 1 command and 3 screens, and continues after kill -9', async (t) => {
   const systems = await startSystems(t, 'zendesk', 'jira'), { zendesk, jira } = systems.accounts;
-  await systems.write('zendesk', { title: hostile, labels: 'escalate' });
+  const old = await systems.write('zendesk', { title: hostile, description: hostile, priority: 'urgent', labels: 'escalate' });
+  await systems.write('zendesk', { key: old, comment: 'I get the same error.' });
+  await systems.write('zendesk', { key: old, note: 'Globex renews in March.' });
   const up = await startUp(t), tab = await up.openLink();
 
-  await tab.see('Help desks');
-  await tab.inspect('setup-1-systems');
+  await tab.inspect('setup-1-jobs');
+  await chooseJob(tab, 'Escalate tickets to developers');
+  await tab.inspect('setup-2-products');
   await connect(tab, 'Zendesk', zendesk);
-  await connect(tab, 'Jira', { ...jira, username: 'nobody@example.com' });
-  await tab.inspect('setup-1-accounts');
-  await tab.press(tab.button('Test and continue'));
+  await enterAccount(tab, 'Jira', { ...jira, username: 'nobody@example.com' });
+  await tab.inspect('setup-2-account');
+  await tab.press(tab.button('Connect Jira'));
   await tab.see('does not accept the credentials');
   assert.ok(!(await tab.page.content()).includes(jira.secret), 'the page contains the secret');
-  await tab.inspect('setup-1-refused');
+  await tab.inspect('setup-2-refused');
   await tab.type(tab.field(/User name|E-mail address/), jira.username);
-  await tab.open(tab.button('Test and continue'));
-
-  assert.ok(await tab.field('Escalate from Zendesk to Jira').isChecked());
+  await tab.page.keyboard.press('Enter');
   await tab.select(tab.field(/^Project/), `(${jira.scope.project})`);
-  await tab.inspect('setup-2-records');
-  await tab.open(tab.button('Continue'));
+  await tab.inspect('setup-2-connected');
+  await tab.open(tab.button('Show a preview'));
 
-  await tab.see('Shares all records where Tags include “escalate”');
-  await tab.see('Changes arrive as notes');
-  await tab.inspect('setup-3-fields');
-  await tab.open(tab.button('Continue'));
-
-  await tab.see('Would be shared');
-  await tab.inspect('setup-4-check');
-  await tab.open(tab.link(/^Continue$/));
-
-  await tab.inspect('setup-5-start');
+  for (const text of ['your tickets will look in Jira', 'Highest', 'Internal notes and their files stay in Zendesk', 'gets the label escalate']) await tab.see(text);
+  await tab.inspect('setup-3-preview');
+  await tab.press(tab.page.getByLabel(/^Priority: To Jira/));
+  await tab.inspect('setup-3-arrow');
+  await tab.press(tab.button('Don’t sync'));
+  await tab.page.getByText('Highest').waitFor({ state: 'detached' });
+  await tab.check(tab.field('Copy each when it changes'));
   assert.deepEqual(await systems.titles('jira'), [], 'a ticket has synced before the start');
   await tab.open(tab.button('Start syncing'));
   await tab.see(`Zendesk → Jira ${jira.scope.project}`);
-  assert.equal(tab.screens.length, 5, tab.screens.join(', '));
+  assert.equal(tab.screens.length, 3, tab.screens.join(', '));
   assert.equal(up.commands, 1);
 
-  await tab.open(tab.link('Run a trial'));
+  await openTrial(tab);
   await tab.press(tab.button('Run the trial'));
   await tab.see('No step of the trial has failed');
   await tab.inspect('setup-trial');
@@ -79,29 +93,24 @@ test('one company syncs Zendesk with Jira in 1 command and 5 screens, and contin
   assert.ok(!up.output.includes(jira.secret), 'the log contains the secret');
 });
 
-test('one company syncs a real Redmine with a real Request Tracker in 1 command and 5 screens', async (t) => {
+test('one company escalates from a real Request Tracker to a real Redmine in 1 command and 3 screens', async (t) => {
   const systems = await startSystems(t, 'redmine', 'rt'), { redmine, rt } = systems.accounts;
   const up = await startUp(t), tab = await up.openLink();
-  await connect(tab, 'Redmine', redmine);
+  await chooseJob(tab, 'Escalate tickets to developers');
   await connect(tab, 'Request Tracker', rt);
-  await tab.see('named EntenteKey, of the type “Enter one value”');
-  await tab.inspect('setup-1-preparation');
-  await tab.open(tab.button('Test and continue'));
+  await connect(tab, 'Redmine', redmine);
   await tab.select(tab.field(/^Project/), redmine.scope.project);
   await tab.select(tab.field(/^Queue/), rt.scope.queue);
-  await tab.open(tab.button('Continue'));
-  await tab.open(tab.button('Continue'));
-  await tab.see('Would be shared');
-  await tab.inspect('setup-4-check-real');
-  await tab.open(tab.link(/^Continue$/));
+  await tab.open(tab.button('Show a preview'));
+  await tab.see('an internal note with /escalate');
+  await tab.inspect('setup-3-real');
   await tab.open(tab.button('Start syncing'));
   await tab.see('The sync has started');
-  await tab.see('only on request, such as /escalate');
   await tab.inspect('sync-real');
-  assert.equal(tab.screens.length, 5, tab.screens.join(', '));
+  assert.equal(tab.screens.length, 3, tab.screens.join(', '));
   assert.equal(up.commands, 1);
 
-  await tab.open(tab.link('Run a trial'));
+  await openTrial(tab);
   await tab.press(tab.button('Run the trial'));
   await tab.see('No step of the trial has failed');
 
@@ -120,27 +129,23 @@ test('a partner joins in 1 command and 3 screens', async (t) => {
   const systems = await startSystems(t, 'jira', 'servicenow'), { jira, servicenow } = systems.accounts;
   await systems.write('servicenow', { title: 'Private' });
   const inviter = await startUp(t, '--site', 'acme'), acme = await inviter.openLink();
-  await connect(acme, 'Jira', jira);
-  await acme.press(acme.button('Another company'));
-  await acme.type(acme.field('Short name of the company'), 'Globex');
-  await acme.open(acme.button('Test and continue'));
-  await acme.select(acme.field(/^Project/), `(${jira.scope.project})`);
-  await acme.inspect('setup-2-partner');
-  await acme.open(acme.button('Continue'));
-  await acme.open(acme.button('Continue'));
-  await acme.open(acme.link(/^Continue$/));
-  await acme.open(acme.button('Start syncing'));
+  const example = await systems.write('jira', { title: 'Scanner hums', description: 'Since Monday.' });
+  await systems.write('jira', { key: example, comment: 'We have ordered a new one.' });
+  await sendToPartner(acme, jira, 'Globex');
+  for (const text of ['exactly what globex will get', 'We have ordered a new one.', 'only an example']) await acme.see(text);
+  await acme.inspect('setup-3-partner');
+  await acme.open(acme.button('Start and invite globex'));
   await acme.type(acme.field('Public address'), '127.0.0.1');
   await acme.open(acme.button('Create the code'));
   const code = (await acme.page.locator('#invitation-code').innerText()).trim();
 
   const partner = await startUp(t, code), globex = await partner.openLink();
   await globex.see('Invitation from acme');
-  await connect(globex, 'ServiceNow', servicenow);
   await globex.inspect('setup-invited-1');
   await globex.open(globex.button('Accept and continue'));
+  await connect(globex, 'ServiceNow', servicenow);
   await globex.inspect('setup-invited-2');
-  await globex.open(globex.button('Continue'));
+  await globex.open(globex.button('Show a preview'));
   await globex.inspect('setup-invited-3');
   await globex.open(globex.button('Start syncing'));
   await globex.see(/⇄ acme|acme →/);
@@ -149,7 +154,8 @@ test('a partner joins in 1 command and 3 screens', async (t) => {
 
   await systems.write('jira', { title: 'Printer jams', labels: 'escalate' });
   await systems.awaitTitle('servicenow', 'Printer jams');
-  assert.deepEqual(await systems.titles('jira'), ['Printer jams']);
+  assert.deepEqual(await systems.titles('jira'), ['Scanner hums', 'Printer jams']);
+  assert.deepEqual(await systems.titles('servicenow'), ['Private', 'Printer jams']);
   assert.ok(!(inviter.output + partner.output).includes(code), 'a log contains the code');
 });
 
@@ -157,28 +163,19 @@ test('a provider adds customers without a warning, and gets their requests with 
   const systems = await startSystems(t, 'jira', 'servicenow'), { jira, servicenow } = systems.accounts;
   const acme = await (await startUp(t, '--site', 'acme')).openLink();
   for (const customer of ['initech', 'globex']) {
-    await acme.goto('/setup');
-    await connect(acme, 'Jira', jira);
-    await acme.press(acme.button('Another company'));
-    await acme.type(acme.field('Short name of the company'), customer);
-    await acme.open(acme.button('Test and continue'));
-    await acme.select(acme.field(/^Project/), `(${jira.scope.project})`);
-    await acme.check(acme.field('We are their provider'));
-    await acme.open(acme.button('Continue'));
-    await acme.see(`Shares all records where Labels include “${customer}”`);
-    await acme.open(acme.button('Continue'));
-    await acme.inspect('setup-4-provider');
-    assert.deepEqual(await acme.page.locator('.notice.warn').allInnerTexts(), []);
-    await acme.open(acme.link(/^Continue$/));
-    await acme.open(acme.button('Start syncing'));
+    await sendToPartner(acme, jira, customer, 'We are their provider');
+    await acme.see(`gets the label ${customer} is copied`);
+    await acme.inspect('setup-3-provider');
+    assert.deepEqual(await acme.page.locator('.notice.warn, .checks .warn').allInnerTexts(), []);
+    await acme.open(acme.button(`Start and invite ${customer}`));
   }
   await acme.type(acme.field('Public address'), '127.0.0.1');
   await acme.open(acme.button('Create the code'));
   const globex = await (await startUp(t, (await acme.page.locator('#invitation-code').innerText()).trim())).openLink();
-  await connect(globex, 'ServiceNow', servicenow);
   await globex.open(globex.button('Accept and continue'));
+  await connect(globex, 'ServiceNow', servicenow);
   assert.ok(await globex.field('We are their customer').isChecked());
-  await globex.open(globex.button('Continue'));
+  await globex.open(globex.button('Show a preview'));
   await globex.open(globex.button('Start syncing'));
   await globex.see('Up to date');
 
@@ -203,9 +200,10 @@ test('an interrupted setup has shared nothing, and can be continued or dropped',
   await systems.write('servicenow', { title: 'Scanner hums' });
   const up = await startUp(t);
   let tab = await up.openLink();
+  await chooseJob(tab, 'Sync something else');
+  await tab.inspect('setup-2-any');
   await connect(tab, 'Jira', jira);
   await connect(tab, 'ServiceNow', servicenow);
-  await tab.open(tab.button('Test and continue'));
   const interrupt = async () => {
     await tab.page.close();
     await up.kill();
@@ -214,14 +212,13 @@ test('an interrupted setup has shared nothing, and can be continued or dropped',
     await tab.goto('/setup');
   };
   const mirror = async () => {
-    await tab.press(tab.button(/^Jira ?\(connected\)/));
-    await tab.button('Change').waitFor();
-    await tab.press(tab.button(/^ServiceNow ?\(connected\)/));
-    await until('both choices', async () => await tab.page.getByRole('searchbox').count() === 0);
-    await tab.open(tab.button('Test and continue'));
+    await chooseJob(tab, 'Sync something else');
+    await pick(tab, /^Jira Connected/);
+    await pick(tab, /^ServiceNow Connected/);
     await tab.select(tab.field(/^Project/), `(${jira.scope.project})`);
-    await tab.check(tab.field('Mirror'));
-    await tab.open(tab.button('Continue'));
+    await tab.check(tab.field('Both ways'));
+    await tab.inspect('setup-2-choices');
+    await tab.open(tab.button('Show a preview'));
   };
   await interrupt();
   await mirror();
@@ -230,18 +227,14 @@ test('an interrupted setup has shared nothing, and can be continued or dropped',
   await tab.confirm(tab.button('Discard setup'));
   await tab.see('Discarded the setup');
   await mirror();
-  await tab.open(tab.button('Continue'));
+  await tab.open(tab.link('Back'));
+  await tab.open(tab.button('Show a preview'));
+  await tab.inspect('setup-begun');
+  await tab.open(tab.button('Begin again'));
   await interrupt();
   await tab.open(tab.link(/^Continue with Jira/));
-  await tab.open(tab.button('Continue'));
-  await tab.press(tab.page.getByText('further check').first());
-  await tab.open(tab.button('Run a full dry run'));
-  await tab.see('Waiting for a decision');
-  await tab.inspect('setup-dry-run');
-  await tab.open(tab.link('Back to the check'));
-  await tab.open(tab.link(/^Continue$/));
   assert.deepEqual([await systems.titles('jira'), await systems.titles('servicenow')], [['Printer jams'], ['Scanner hums']]);
-  await tab.check(tab.field('Existing records too'));
+  await tab.check(tab.field('Copy them now'));
   await tab.open(tab.button('Start syncing'));
   await systems.awaitTitle('servicenow', 'Printer jams');
   await systems.awaitTitle('jira', 'Scanner hums');
@@ -258,18 +251,24 @@ test('an administrator signs in with OAuth', async (t) => {
   t.after(() => vendor.close());
   await once(vendor, 'listening');
   const tab = await (await startUp(t)).openLink();
-  await tab.press(tab.button(/^ServiceNow$/));
+  await chooseJob(tab, 'Escalate tickets to developers');
+  await pick(tab, /^ServiceNow$/);
+  await tab.press(tab.page.getByText('Other ways to sign in'));
   await tab.press(tab.button('Sign in with ServiceNow'));
   await tab.type(tab.field('Client ID'), 'entente');
   await tab.type(tab.field('Address'), `http://127.0.0.1:${vendor.address().port}`);
   await tab.press(tab.page.getByText('Advanced settings'));
   await tab.type(tab.field('Authorization URL'), `http://localhost:${vendor.address().port}/authorize`);
   await tab.inspect('setup-oauth');
-  await tab.press(tab.button('Test and continue'));
-  await tab.see('Sign in to continue');
-  await tab.open(tab.button('Sign in with ServiceNow'));
-  await tab.open(tab.link('Allow'));
-  await tab.see('You are signed in');
+  await tab.press(tab.button('Connect ServiceNow'));
+  await tab.see('The sign-in opens in a new tab');
+  const [login] = await Promise.all([tab.page.context().waitForEvent('page'), tab.press(tab.button('Sign in with ServiceNow'))]);
+  await login.getByRole('link', { name: 'Allow' }).click();
+  await login.getByText('You are signed in').waitFor();
+  await login.close();
+  await tab.press(tab.button('I have signed in'));
+  await tab.page.locator('.picker .badge.ok').waitFor();
+  await tab.goto('/connections/servicenow');
   await tab.confirm(tab.button('Remove system'));
   await tab.see('Removed the system ServiceNow');
 });

@@ -158,9 +158,9 @@ func (e *escalation) setUp(b *browser) {
 	for side, c := range map[string]*day.Company{"a": e.desk, "b": e.team} {
 		form = append(form, side, "new:"+c.Connector, side+".method", c.Connect[3], side+".url", c.Connect[1], side+".secret", c.Secret)
 	}
-	const records, start = "/setup/records?a=zendesk&b=jira", "/setup/start?sync=acme-zendesk-jira"
-	b.submit("/setup", records, form...)
-	b.submit(records, "/syncs/acme-zendesk-jira/", "template", "escalate", "b.project", e.team.Scope["project"])
+	const connect, start = "/setup/connect?job=escalate", "/setup/preview?sync=acme-zendesk-jira"
+	wantText(e.t, b.post(connect, form...), "Show a preview")
+	b.submit(connect, "/setup/preview?", "a", "use:zendesk", "b", "use:jira", "b.project", e.team.Scope["project"])
 	_, rest, _ := strings.Cut(b.get(start), `name="revision" value="`)
 	revision, _, _ := strings.Cut(rest, `"`)
 	b.submit(start, "/syncs/acme-zendesk-jira", "revision", revision)

@@ -276,10 +276,8 @@ func TestRecreatedSyncWithAPartnerAdoptsItsPairs(t *testing.T) {
 	e.in.Entente("sync", "rm", "ticket", "--yes")
 	e.talk(crash, "between")
 	const sync = "acme-jira-globex"
-	wantText(t, e.in.post("/setup/records?a=jira&partner=globex", "template", "mirror", "a.project", "OPS"), sync)
-	_, revision, _ := strings.Cut(e.in.post("/setup/start?sync="+sync), `name="revision" value="`)
-	revision, _, _ = strings.Cut(revision, `"`)
-	wantText(t, e.in.post("/setup/start?partner=globex&sync="+sync, "revision", revision), "/invite?partner=globex")
+	wantText(t, e.in.post("/setup/connect?job=partner", "a", "use:jira", "partner", "globex", "template", "mirror", "a.project", "OPS"), sync)
+	wantText(t, e.in.post("/setup/preview?partner=globex&sync="+sync, "revision", e.in.revision(sync)), "/invite?partner=globex")
 	e.talk(crash, "invited")
 	time.Sleep(10 * time.Second)
 	code, _, _ = strings.Cut(rig.InvitationCode(e.in.post("/syncs/"+sync+"/invite", "partner", "globex")), "<")

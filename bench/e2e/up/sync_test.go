@@ -189,16 +189,25 @@ func TestSyncCreateConnectsBothSystems(t *testing.T) {
 	})
 }
 
+// revision opens the preview of a sync, and returns the revision that its start needs.
+func (in *instance) revision(sync string) string {
+	in.t.Helper()
+	_, rest, _ := strings.Cut(in.read(in.console.Get(in.console.URL+"/setup/preview?sync="+sync)), `name="revision" value="`)
+	revision, _, _ := strings.Cut(rest, `"`)
+	return revision
+}
+
 func TestWizardSharesADatabaseWithAPartner(t *testing.T) {
 	t.Parallel()
 	binary := rig.Binary(t)
-	// setUp takes the second screen, and returns the revision on the last.
-	setUp := func(in *instance, query, sync string) string {
-		wantText(t, in.post("/setup/records?"+query, "template", "mirror"), "Run them and continue")
-		in.post("/setup/records?"+query, "template", "mirror", "prepare", "PREPARE_RUN")
-		_, rest, _ := strings.Cut(in.post("/setup/start?sync="+sync), `name="revision" value="`)
-		revision, _, _ := strings.Cut(rest, `"`)
-		return revision
+	// setUp takes the second step, and returns the revision on the preview.
+	setUp := func(in *instance, query, sync string, system []string) string {
+		path := "/setup/connect?" + query
+		wantText(t, in.post(path, system...), "Show a preview")
+		form := []string{"a", "use:sqlite", "partner", "globex", "template", "mirror"}
+		wantText(t, in.post(path, form...), "Run them and continue")
+		wantText(t, in.post(path, append(form, "prepare", "PREPARE_RUN")...), "/setup/preview?")
+		return in.revision(sync)
 	}
 	connect := func(in *instance, statements string) (database, []string) {
 		path := filepath.Join(in.Dir, "files", "shop.db")
@@ -208,9 +217,9 @@ func TestWizardSharesADatabaseWithAPartner(t *testing.T) {
 	}
 	inviter := start(t, binary, rig.Dir(t), "--site", "acme")
 	first, form := connect(inviter, shopSchema)
-	wantText(t, inviter.post("/setup", append(form, "b", "partner", "partner", "globex")...), "/setup/records?a=sqlite&partner=globex")
 	const sync = "acme-sqlite-globex"
-	wantText(t, inviter.post("/setup/start?partner=globex&sync="+sync, "revision", setUp(inviter, "a=sqlite&partner=globex", sync)), "/invite?partner=globex")
+	revision := setUp(inviter, "job=partner", sync, form)
+	wantText(t, inviter.post("/setup/preview?partner=globex&sync="+sync, "revision", revision), "/invite?partner=globex")
 	page := inviter.post("/syncs/"+sync+"/invite", "partner", "globex")
 	code, _, _ := strings.Cut(rig.InvitationCode(page), "<")
 
@@ -218,9 +227,9 @@ func TestWizardSharesADatabaseWithAPartner(t *testing.T) {
 	second, form := connect(partner, "VACUUM")
 	_, hash, _ := strings.Cut(partner.post("/setup/invitation"), `name="hash" value="`)
 	hash, _, _ = strings.Cut(hash, `"`)
-	wantText(t, partner.post("/setup/invitation", append(form, "hash", hash)...), "/setup/records?")
+	wantText(t, partner.post("/setup/invitation", "hash", hash), "/setup/connect?")
 	partner.awaitActive(sync)
-	wantText(t, partner.post("/setup/start?sync="+sync, "revision", setUp(partner, "a=sqlite&sync="+sync, sync)), "/syncs/"+sync)
+	wantText(t, partner.post("/setup/preview?sync="+sync, "revision", setUp(partner, "sync="+sync, sync, form)), "/syncs/"+sync)
 	editBoth(first, second)
 }
 

@@ -140,3 +140,15 @@ func describeUnmatched(condition string, isOne bool) string {
 	}
 	return text
 }
+
+// DescribeTrigger returns a sentence that says how staff share one of the counted records, such as "Any ticket that
+// gets the label escalate is copied." It returns "" if staff need not do anything. c may be nil.
+func DescribeTrigger(c *adminv1.RecordCount) string {
+	if m := labelCondition.FindStringSubmatch(c.GetCondition()); m != nil {
+		return fmt.Sprintf("Any %s that gets the label %s is copied.", c.Noun, m[1])
+	}
+	if c.GetManual() {
+		return fmt.Sprintf("Any %s that gets an internal note with /escalate is copied.", c.Noun)
+	}
+	return ""
+}

@@ -24,13 +24,15 @@ const (
 	Track    = "track"
 	// TrackLinked is Track with a link in the upstream issue.
 	TrackLinked = "track-linked"
+	// Busy is Copy for a calendar of which only the times may be seen.
+	Busy = "busy"
 )
 
 // FindTemplate returns the setup.Template of the first system and of the second, and whether the name is known.
 func FindTemplate(name string) ([2]string, bool) {
 	sides, ok := map[string][2]string{
 		Escalate: {"escalate-from", "escalate-to"}, Mirror: {"mirror", "mirror"}, Copy: {"copy-from", "copy-to"},
-		Track: {"track-from", "track-to"}, TrackLinked: {"track-linked-from", "track-linked-to"},
+		Track: {"track-from", "track-to"}, TrackLinked: {"track-linked-from", "track-linked-to"}, Busy: {"busy-from", "copy-to"},
 	}[name]
 	return sides, ok
 }

@@ -3,6 +3,7 @@ package setup
 import (
 	"cmp"
 	"context"
+	"io/fs"
 	"maps"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/docs"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/problem"
@@ -28,104 +30,150 @@ var groupOrder = []string{connectors.GroupHelpDesks, connectors.GroupTrackers, c
 
 // group is a part of a picker's list.
 type group struct {
-	Title   string
-	Choices []web.Option
+	Title    string
+	Products []product
 }
 
-func groupsOf(ctx context.Context, c *display.Catalog, withPartner bool) (all []group) {
-	add := func(title string, choice web.Option) {
-		i := slices.IndexFunc(all, func(g group) bool { return g.Title == title })
-		if i < 0 {
-			i, all = len(all), append(all, group{Title: title})
-		}
-		all[i].Choices = append(all[i].Choices, choice)
-	}
-	for _, info := range c.Connections {
-		add("Already connected", web.Option{Value: prefixUse + info.Name, Label: web.Names(ctx).Connection(info.Name), Help: info.Settings["url"]})
-	}
-	if withPartner {
-		add("Partners", web.Option{Value: choicePartner, Label: "Another company", Help: "It connects its own system, with a code from you."})
-	}
-	rank := func(info *adminv1.ConnectorInfo) uint { return uint(slices.Index(groupOrder, info.Group)) } // -1 is last
-	for _, info := range slices.SortedStableFunc(slices.Values(c.Connectors), func(a, b *adminv1.ConnectorInfo) int { return cmp.Compare(rank(a), rank(b)) }) {
-		if info.FileOnly == "" {
-			choice := web.Option{Value: prefixNew + info.Name, Label: info.Title, Help: "Tested on a " + info.Tier}
-			if info.Tier == string(connectors.TierExperimental) {
-				choice.Label, choice.Help = info.Title+" (experimental)", "Not tested on a real server or a simulator"
-			}
-			add(info.Group, choice)
-		}
-	}
-	return all
-}
+// product is one of a picker's buttons. Remark is a small line under the Label.
+type product struct{ Value, Connector, Label, Remark string }
 
 // picker is the part of a form in which a user chooses one system, and connects it. Its state is in the form: the choice
 // under Name, and the settings under Name and a period.
 type picker struct {
+	// Fields are those of a new connection.
 	connections.Fields
-	Name, Title, Choice string
-	// Groups is set until there is a choice.
-	Groups []group
-	// Connection is set for a saved connection, and the next two for a new one.
-	Connection *adminv1.ConnectionInfo
+	slot
+	Name, Choice string
+	// Title is the name of the system, or something like "your help desk" while there is no choice.
+	Title string
+	// Suggested and Others are set while there is no choice.
+	Suggested []product
+	Others    []group
+	// Connector is set for every system, Auth for a new connection, and Connection for a saved one.
 	Connector  *adminv1.ConnectorInfo
 	Auth       *adminv1.ConnectorAuth
+	Connection *adminv1.ConnectionInfo
+	// Scope is set once the system can be used.
+	Scope *scopeForm
 	// Test is the test that has kept a new connection from being saved.
 	Test        *adminv1.Problem
 	RedirectURL string
-	Focus       bool
+	// IsFixed means that the job leaves no other choice, and Focus that the picker gets the keyboard's focus.
+	IsFixed, Focus bool
+
+	mayBePartner bool
 }
 
 // applyPick carries out the button that has submitted a form, if that is a picker's, and returns the name of the picker.
+// It forgets the answers that depend on the choice.
 func applyPick(form *web.Form) string {
 	key, value, ok := strings.Cut(form.Get("pick"), "=")
 	if !ok {
 		return ""
 	}
-	maps.DeleteFunc(form.Values, func(name string, _ []string) bool { return strings.HasPrefix(name, key+".") })
+	maps.DeleteFunc(form.Values, func(name string, _ []string) bool {
+		return strings.HasPrefix(name, key+".") || slices.Contains([]string{"kind", "template", "objects"}, name)
+	})
 	form.Values.Set(key, value)
 	name, _, _ := strings.Cut(key, ".")
 	return name
 }
 
-func newPicker(r *web.Request, c *display.Catalog, form *web.Form, name, title string, withPartner bool) *picker {
-	k := &picker{Name: name, Title: title, Choice: form.Get(name), RedirectURL: connections.RedirectURL(r)}
+// newPicker returns the picker for the job's slot with the given index.
+func newPicker(r *web.Request, c *display.Catalog, form *web.Form, name string, j *job, index int) *picker {
+	k := &picker{slot: j.Slots[index], Name: name, Choice: form.Get(name), RedirectURL: connections.RedirectURL(r), mayBePartner: index == 1}
+	if k.IsFixed = j.Name == jobPartner && index == 1; k.IsFixed {
+		k.Choice = choicePartner
+	}
 	if connection, ok := strings.CutPrefix(k.Choice, prefixUse); ok {
 		k.Connection = c.Connection(connection)
-	}
-	if connector, ok := strings.CutPrefix(k.Choice, prefixNew); ok {
+		k.Connector = c.Connector(k.Connection.GetConnector())
+	} else if connector, ok := strings.CutPrefix(k.Choice, prefixNew); ok {
 		k.Connector = c.Connector(connector)
 	}
 	switch {
-	case k.Connector != nil:
+	case k.Connector == nil && !k.IsPartner():
+		k.Choice, k.Connection = "", nil
+	case k.Connector != nil && k.Connection == nil:
 		k.Auth = connections.FindAuth(k.Connector, form.Get(name+".method"))
 		k.Add(name+".", slices.Concat(k.Connector.Settings, k.Auth.Settings), nil)
-		k.Advanced = slices.Insert(k.Advanced, 0, web.Field{Name: name + ".name", Label: "Name", Help: "How Entente refers to this system. It cannot be changed later."})
-	case k.Connection == nil && !(withPartner && k.IsPartner()):
-		k.Choice, k.Groups = "", groupsOf(r.Ctx, c, withPartner)
+		k.Advanced = slices.Insert(k.Advanced, 0, web.Field{Name: name + ".name", Label: "Short name", Help: "For commands and files. It cannot be changed later."})
 	}
 	return k
 }
 
+// describe sets the picker's title, and its buttons if there is no choice yet.
+func (k *picker) describe(ctx context.Context, c *display.Catalog) {
+	switch {
+	case k.Connection != nil:
+		k.Title = web.Names(ctx).Connection(k.Connection.Name)
+	case k.Connector != nil:
+		k.Title = k.Connector.Title
+	case k.IsPartner():
+		k.Title = "your partner"
+	default:
+		k.Title = "your " + k.Noun
+		k.listProducts(ctx, c)
+	}
+}
+
+// listProducts puts the connected systems first, then the job's examples, and the experimental connectors last.
+func (k *picker) listProducts(ctx context.Context, c *display.Catalog) {
+	add := func(isSuggested bool, title string, p product) {
+		if isSuggested {
+			k.Suggested = append(k.Suggested, p)
+			return
+		}
+		i := slices.IndexFunc(k.Others, func(g group) bool { return g.Title == title })
+		if i < 0 {
+			i, k.Others = len(k.Others), append(k.Others, group{Title: title})
+		}
+		k.Others[i].Products = append(k.Others[i].Products, p)
+	}
+	for _, info := range c.Connections {
+		add(k.suggests(c.Connector(info.Connector)), "Already connected", product{prefixUse + info.Name, info.Connector, web.Names(ctx).Connection(info.Name), "Connected"})
+	}
+	if k.mayBePartner {
+		add(false, "Partners", product{Value: choicePartner, Label: "Another company"})
+	}
+	isExperimental := func(info *adminv1.ConnectorInfo) bool { return info.Tier == string(connectors.TierExperimental) }
+	position := func(list []string, name string) uint { return uint(slices.Index(list, name)) } // -1 is last
+	sorted := slices.SortedStableFunc(slices.Values(c.Connectors), func(a, b *adminv1.ConnectorInfo) int {
+		return cmp.Or(cmp.Compare(position(k.Examples, a.Name), position(k.Examples, b.Name)), cmp.Compare(position(groupOrder, a.Group), position(groupOrder, b.Group)))
+	})
+	for _, info := range slices.Concat(lists.Without(sorted, isExperimental), lists.Filter(sorted, isExperimental)) {
+		p := product{Value: prefixNew + info.Name, Connector: info.Name, Label: info.Title}
+		if isExperimental(info) {
+			p.Remark = "Experimental"
+		}
+		if info.FileOnly == "" {
+			add(k.suggests(info), info.Group, p)
+		}
+	}
+}
+
 // IsPartner reports whether the choice is another company.
-func (k *picker) IsPartner() bool { return k.Choice == choicePartner }
+func (k *picker) IsPartner() bool { return k.mayBePartner && k.Choice == choicePartner }
 
 // NeedsLogin reports whether the user must sign in to the chosen connection.
 func (k *picker) NeedsLogin() bool { return k.Connection.GetUsesLogin() && !k.Connection.HasLogin }
 
-// connect saves a new connection, and reports whether the picker's system can be used. Otherwise it marks the form.
-func (p *pages) connect(ctx context.Context, k *picker, form *web.Form) bool {
-	switch {
-	case k.Choice == "":
-		form.Fail(k.Name, "choose a system")
-		return false
-	case k.Connector != nil && !p.saveConnection(ctx, k, form):
-		return false
-	case k.NeedsLogin():
-		form.Fail(k.Name, "sign in to continue")
-		return false
+// IsReady reports whether the choice is a partner, or a system that can be used.
+func (k *picker) IsReady() bool { return k.IsPartner() || k.Connection != nil && !k.NeedsLogin() }
+
+// Manual returns the address of the page about the picker's product, or "" if the manual has none.
+func (k *picker) Manual() string {
+	if _, err := fs.Stat(docs.Files, "connectors/"+k.Connector.Name+".md"); err != nil {
+		return ""
 	}
-	return true
+	return "/docs/connectors/" + k.Connector.Name
+}
+
+// wantsConnection reports whether a posted form asks to save the picker's new connection. The Enter key asks that for
+// each picker that has an address.
+func (k *picker) wantsConnection(form *web.Form) bool {
+	pressed := form.Get("connect")
+	return k.Auth != nil && form.Get("pick") == "" && (pressed == k.Name || pressed == "" && form.Get(k.Name+".url") != "")
 }
 
 // saveConnection replaces the picker's new connection with a saved one, or else marks the form.
@@ -161,9 +209,12 @@ func (p *pages) saveConnection(ctx context.Context, k *picker, form *web.Form) b
 	if err != nil || len(resp.Problems) > 0 || k.Test != nil {
 		return false
 	}
-	k.Connection = &adminv1.ConnectionInfo{Name: req.Name, Title: k.Connector.Title, Settings: req.Settings, UsesLogin: k.Auth.Login}
-	k.Connection.HasLogin = lists.FindBy(list.Connections, (*adminv1.ConnectionInfo).GetName, req.Name).GetHasLogin()
-	k.Choice, k.Connector = prefixUse+req.Name, nil
+	if list, err = p.api.ListConnections(ctx, &adminv1.ListConnectionsRequest{}); err != nil {
+		form.SetError(err)
+		return false
+	}
+	k.Connection = lists.FindBy(list.Connections, (*adminv1.ConnectionInfo).GetName, req.Name)
+	k.Choice, k.Auth = prefixUse+req.Name, nil
 	form.Values.Set(k.Name, k.Choice)
 	form.Values.Set(prefix+fieldProject, resp.Project)
 	return true

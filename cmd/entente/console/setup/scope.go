@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/console/connections"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -24,7 +25,7 @@ const (
 	fieldRecord    = "with-record"
 	fieldSystem    = "with-system"
 	fieldAllFiles  = "all-files"
-	// fieldProject carries the project of a pasted address to the screen that asks for the project.
+	// fieldProject has the project of a pasted address, which is then the default.
 	fieldProject = "in-address"
 
 	settingKey  = "key"
@@ -47,22 +48,22 @@ type scopeForm struct {
 	Columns   []web.Field
 	ColumnsOf string
 
-	api *admin.API
+	// objects chooses the objects of a CRM to keep as tables.
+	objects web.Field
+	api     *admin.API
 }
 
-// newScopeForm returns the form for a connection. terms is the pact to join, or nil.
-func (p *pages) newScopeForm(ctx context.Context, c *display.Catalog, prefix, connection string, terms *pact.Pact) (*scopeForm, error) {
-	f := &scopeForm{Prefix: prefix, Connection: c.Connection(connection), api: p.api}
-	if f.Connector = c.Connector(f.Connection.GetConnector()); f.Connector == nil {
-		return nil, web.NotFoundf("there is no system %q", connection)
-	}
-	f.Title = f.Connector.Title
+// newScopeForm returns the form for a picker's connection. terms is the pact to join, or nil.
+func (p *pages) newScopeForm(ctx context.Context, k *picker, terms *pact.Pact) *scopeForm {
+	prefix := k.Name + "."
+	f := &scopeForm{Prefix: prefix, Title: k.Title, Connection: k.Connection, Connector: k.Connector, api: p.api}
 	if f.Add(prefix, f.Connector.Scope, nil); len(f.Basic) > 0 {
-		resp, err := p.api.ListScopes(ctx, &adminv1.ListScopesRequest{Connection: connection})
+		resp, err := p.api.ListScopes(ctx, &adminv1.ListScopesRequest{Connection: f.Connection.Name})
 		if err != nil {
 			f.ListError = web.ErrorText(err)
 		}
 		f.offer(resp.GetScopes())
+		f.offerObjects(resp.GetScopes())
 	}
 	if terms != nil && len(terms.Related) > 0 {
 		options := append(web.Options("=All that fit"), web.Options(display.RecordTypes(terms)...)...)
@@ -75,17 +76,53 @@ func (p *pages) newScopeForm(ctx context.Context, c *display.Catalog, prefix, co
 		})
 	}
 	f.Advanced = append(f.Advanced, web.Field{Name: prefix + fieldSystem, Label: "Short name", Help: "How commands and files refer to these records."})
-	return f, nil
+	return f
+}
+
+// offerObjects sets f.objects, with the usual objects first.
+func (f *scopeForm) offerObjects(scopes []*adminv1.ScopeChoice) {
+	names := f.Connector.Objects
+	if len(names) == 1 { // the scopes are the objects
+		names = lists.Map(scopes, (*adminv1.ScopeChoice).GetValue)
+	}
+	names = slices.Concat(f.Connector.DefaultTables, display.Except(names, f.Connector.DefaultTables))
+	f.objects = web.Field{Name: "objects", Label: "Which objects should become tables?", Type: "checkboxes", Options: web.Options(names...)}
+}
+
+// foldUnused moves the settings that mean nothing for these kinds of records to the advanced ones. kinds is nil while they
+// are unknown. isFirst is true for the first system of a new sync, whose tables are those of the sync.
+func (f *scopeForm) foldUnused(kinds []string, isFirst bool) {
+	has := func(kind string) bool { return slices.Contains(kinds, kind) }
+	isUnused := func(field web.Field) bool {
+		switch key := strings.TrimPrefix(field.Name, f.Prefix); {
+		case key == setup.NewPeopleKey:
+			return !has("contact")
+		case key != f.Connector.Scope[0].Key:
+			return false
+		case f.Connector.Database:
+			return !isFirst || !has(kindFields)
+		}
+		return len(f.Connector.DefaultTables) > 0 && !has(kindFields) // a CRM's object or pipeline
+	}
+	f.Basic, f.Advanced = lists.Without(f.Basic, isUnused), slices.Concat(lists.Filter(f.Basic, isUnused), f.Advanced)
+}
+
+// project returns the value of the first setting in a submitted form, unless that is a list of tables.
+func (f *scopeForm) project(form *web.Form) string {
+	if len(f.Connector.Scope) == 0 || f.Connector.Database {
+		return ""
+	}
+	return form.Get(f.control(form, f.Connector.Scope[0].Key))
 }
 
 // offer turns the first setting into a list. A value that is not listed can still be typed.
 func (f *scopeForm) offer(scopes []*adminv1.ScopeChoice) {
 	first := &f.Basic[0]
-	typed := web.Field{Name: f.Prefix + fieldTyped, Label: "Another " + strings.ToLower(first.Label), Help: "Replaces the choice above. " + first.Help}
+	typed := web.Field{Name: f.Prefix + fieldTyped, Label: "Another " + strings.ToLower(first.Label), Help: "For one that is not in the list. " + first.Help}
 	switch {
 	case f.Connector.Database:
-		first.Label, first.Type, first.Help = "Tables", "checkboxes", "Check none for all tables. Those that only the other side has are created here."
-		typed.Help = "Replaces the choice above. List tables with commas, and add child tables with a plus: customers,orders+order_lines."
+		first.Label, first.Type, first.Help = "Tables", "checkboxes", "If you check none, all tables sync."
+		typed.Help = "Replaces the checked tables. List tables with commas, and add child tables with a plus: customers,orders+order_lines."
 	case len(scopes) == 0:
 		return
 	case first.Required:

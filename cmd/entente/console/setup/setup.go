@@ -1,8 +1,8 @@
-// Package setup serves the console's wizard for a new sync, except for its third screen, which is the sync's table of
-// fields.
+// Package setup serves the three steps in which a user sets up a sync: choose a job, connect the systems, and preview
+// and start.
 //
-// The first screen saves connections, and the second creates the pact and the bindings, which share nothing before the
-// start. The wizard itself stores nothing, so it can be left and continued at any point.
+// The second step saves the connections, and then creates the pact and the bindings. They share nothing before the
+// start, so the setup can be left and continued at any point.
 //
 // Within cmd/entente, it may import connections, display and web.
 package setup
@@ -12,6 +12,7 @@ import (
 	"html/template"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -25,26 +26,26 @@ var files embed.FS
 type pages struct {
 	api   *admin.API
 	views *web.Templates
+	// notes has, by the name of a sync that waits for its start, the []string of notes with which it was created. The
+	// agent reports them only once, and the preview shows them.
+	notes sync.Map
 }
 
 // Register adds the pages to a site.
 func Register(site *web.Site, api *admin.API) {
 	p := &pages{api: api, views: site.Parse(files, template.FuncMap{
-		"columns": columns, "sent": sent, "notification": admin.NotificationText, "agentName": display.AgentName,
+		"agentName": display.AgentName, "markdown": renderMarkdown,
 		"words": func(fingerprint string) []string { return strings.Fields(display.Words(fingerprint)) },
 	})}
 	for path, screen := range map[string]web.Handler{
-		"/setup": p.chooseSystems, "/setup/invitation": p.acceptInvitation, "/setup/records": p.chooseRecords,
-		"/setup/start": p.start,
+		"/setup/invitation": p.acceptInvitation, "/setup/connect": p.connectSystems, "/setup/preview": p.preview,
 	} {
 		site.Handle("GET "+path, p.ifPossible(screen))
 		site.Handle("POST "+path, screen)
 	}
-	site.Handle("GET /setup/check", p.ifPossible(p.check))
+	site.Handle("GET /setup", p.ifPossible(p.chooseJob))
 	site.Handle("GET /setup/progress", p.progress)
 	site.HandlePage("/setup/trial", p.trial)
-	site.Handle("POST /setup/dry-run", p.startDryRun)
-	site.Handle("GET /setup/dry-run", p.dryRun)
 	site.Handle("POST /setup/discard", p.discard)
 }
 
@@ -87,14 +88,10 @@ func (p *pages) discard(r *web.Request) (web.Response, error) {
 	if err != nil {
 		return web.RedirectError("/setup", err), nil
 	}
+	p.notes.Delete(s.Name)
 	return web.Redirect("/setup", "Discarded the setup of "+s.Title()+". Your systems stay connected."), nil
 }
 
 func wasStarted(s *display.Sync) bool {
 	return slices.ContainsFunc(s.Sides, func(side display.Side) bool { return !side.Pending })
-}
-
-// fieldsScreen returns the address of the third screen.
-func fieldsScreen(s *display.Sync, partner string) string {
-	return web.URL(s.Path()+"/fields", "setup", 1, "partner", partner)
 }

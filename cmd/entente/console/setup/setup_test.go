@@ -2,6 +2,8 @@ package setup
 
 import (
 	"context"
+	"net/url"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/problem"
 )
 
@@ -31,13 +34,13 @@ type fake struct {
 	list     *adminv1.ListConnectionsResponse
 	mappings []*adminv1.Mapping
 	previews []*adminv1.SetupPreview
-	plan     *adminv1.Scan
+	example  *adminv1.PreviewCopyResponse
 	load     *adminv1.LoadEstimate
 	// The answers to the next requests.
 	saveResponse   *adminv1.SaveConnectionResponse
 	createResponse *adminv1.Proposal
 	// The last requests.
-	created  *adminv1.SyncChange
+	created  *adminv1.SyncChange // or edited
 	started  *adminv1.Start
 	accepted *adminv1.AcceptInvitationRequest
 	removed  string
@@ -59,6 +62,9 @@ func newClient(t *testing.T) (*webtest.Client, *fake) {
 		previews: []*adminv1.SetupPreview{
 			{System: "desk", Read: 3, Shared: 2, Sends: []string{"title"}, Count: &adminv1.RecordCount{Noun: "ticket", Total: 3, Checked: 3, Unmatched: 1}},
 			{System: "jira", Read: 1},
+		},
+		example: &adminv1.PreviewCopyResponse{
+			Examples: 2, Original: &adminv1.PreviewedRecord{System: "desk", Noun: "ticket", Number: hostile}, Copy: &adminv1.PreviewedRecord{System: "jira"},
 		},
 	}
 	c := webtest.New(t)
@@ -117,6 +123,9 @@ func (f *fake) SaveConnection(_ context.Context, req *adminv1.SaveConnectionRequ
 			return &adminv1.SaveConnectionResponse{Problems: []*adminv1.Problem{{Path: "name", Message: "taken"}}}, nil
 		}
 	}
+	if f.saveResponse.Test == nil && !lists.ContainsBy(f.list.Connections, (*adminv1.ConnectionInfo).GetName, req.Name) {
+		f.list.Connections = append(f.list.Connections, &adminv1.ConnectionInfo{Name: req.Name, Connector: req.Connector, Title: req.Connector})
+	}
 	return f.saveResponse, nil
 }
 
@@ -158,12 +167,21 @@ func (f *fake) CheckSetup(_ context.Context, req *adminv1.CheckSetupRequest) (*a
 	return &adminv1.CheckSetupResponse{Checks: []*adminv1.Problem{check}}, nil
 }
 
-func (f *fake) StartPlan(context.Context, *adminv1.StartPlanRequest) (*adminv1.StartPlanResponse, error) {
-	return &adminv1.StartPlanResponse{Plan: f.plan}, nil
+func (f *fake) PreviewCopy(context.Context, *adminv1.PreviewCopyRequest) (*adminv1.PreviewCopyResponse, error) {
+	if f.example == nil {
+		return nil, adminrpc.Invalidf("%s", hostile)
+	}
+	return f.example, nil
 }
 
-func (f *fake) ListScans(context.Context, *adminv1.ListScansRequest) (*adminv1.ListScansResponse, error) {
-	return &adminv1.ListScansResponse{Scans: []*adminv1.Scan{f.plan}}, nil
+// wantPreview fails unless the next page is the preview of the sync ops. It returns that page's parameters.
+func wantPreview(t *testing.T, r *webtest.Result) url.Values {
+	t.Helper()
+	next, err := url.Parse(r.Header.Get("Location"))
+	if err != nil || next.Path != "/setup/preview" || next.Query().Get("sync") != "ops" {
+		t.Fatalf("the next page is %q, want the preview: %s", next, r.Text)
+	}
+	return next.Query()
 }
 
 func wantLocation(t *testing.T, r *webtest.Result, want string) {
@@ -173,55 +191,112 @@ func wantLocation(t *testing.T, r *webtest.Result, want string) {
 	}
 }
 
-func TestSystems(t *testing.T) {
-	c, f := newClient(t)
-	c.Get("/setup").Want("Continue where you left off", "Zendesk ⇄ Jira", "Help desks", "a=use:jira", "b=partner").WantNot("a=partner")
-	c.Post("/setup").Want("Choose a system.")
-	c.Post("/setup", "a", "new:zendesk", "a.url", "https://old.example", "pick", "a=new:jira").Want("Password").WantNot("old.example")
-	c.Post("/setup", "a", "new:jira", "a.url", "https://kept.example", "pick", "a.method=app").Want("<textarea", "kept.example")
-	wantLocation(t, c.Post("/setup", "a", "new:jira", "b", "use:desk"), "/setup/records?a=jira-2&b=desk")
-	wantLocation(t, c.Post("/setup", "a", "use:jira", "b", "partner", "partner", "Globex Ltd"), "/setup/records?a=jira&partner=globex-ltd")
-	wantLocation(t, c.Get("/setup?system=jira"), "/syncs/ops/fields?setup=1")
+// both is the part of a form in which Zendesk and Jira are connected.
+func both(more ...string) []string {
+	return append([]string{"a", "use:desk", "b", "use:jira", "b.project", "OPS"}, more...)
+}
 
-	f.saveResponse.Test = &adminv1.Problem{Severity: problem.Critical, Message: "it is down", Detail: hostile}
-	c.Post("/setup", "a", "new:jira", "a.secret", "hunter2", "b", "new:zendesk", "b.method", "app", "b.secret", "hunter2").Want("It is down.").WantNot("hunter2")
+func TestJobs(t *testing.T) {
+	c, f := newClient(t)
+	page := c.Get("/setup").Want("Zendesk ⇄ Jira", "Escalate tickets to developers", "Your CRM as SQL tables", "job=switch", "/setup/code")
+	if n := strings.Count(page.Body, "job-card"); n != 10 {
+		t.Errorf("%d cards, want 10", n)
+	}
+	c.Get("/setup?a=jira").Want("b=jira&amp;job=escalate", "a=jira&amp;job=trackers")
+	wantLocation(t, c.Get("/setup?system=jira"), "/setup/preview?sync=ops")
 	c.Post("/setup/discard", "sync", "ops").Follow().Want("Discarded")
 	if f.removed != "ops" {
 		t.Errorf("removed %q", f.removed)
 	}
+	for _, j := range jobs() {
+		c.Get("/setup/connect?job="+j.Name).Want(j.Heading).WantNot("{a}", "{b}", "Show a preview")
+		c.Get("/setup/connect?a=desk&b=jira&job="+j.Name).Want("Show a preview").WantNot("{a}", "{b}")
+	}
+}
+
+func TestSystemsAreConnectedOneAtATime(t *testing.T) {
+	c, f := newClient(t)
+	const path = "/setup/connect?job=escalate"
+	c.Get(path).Want("from your help desk to your tracker", "a=use:desk", "a=new:zendesk", "b=partner").WantNot("a=partner")
+	c.Post(path, "a", "new:zendesk", "a.url", "https://old.example", "pick", "a=new:jira").Want("Password", "Other ways to sign in").WantNot("old.example")
+	c.Post(path, "a", "new:jira", "a.url", "https://kept.example", "pick", "a.method=app").Want("<textarea", "kept.example")
+	c.Post(path, "a", "new:zendesk", "b", "new:jira", "b.url", "https://half.example", "connect", "a").Want(`value="use:zendesk"`, "Connect Jira").WantNot("Show a preview")
+	f.saveResponse.Project = "OPS"
+	if c.Post(path, "a", "use:desk", "b", "new:jira", "b.url", "https://jira.example").Want(`value="use:jira-2"`, `<option value="OPS" selected`, "Show a preview"); f.created != nil {
+		t.Errorf("created the sync before the user has seen its choices: %v", f.created)
+	}
+
+	f.saveResponse.Test = &adminv1.Problem{Severity: problem.Critical, Message: "it is down", Detail: hostile}
+	c.Post(path, "a", "new:jira", "a.secret", "hunter2", "b", "new:zendesk", "b.method", "app", "b.secret", "hunter2", "connect", "a").Want("It is down.").WantNot("hunter2")
 }
 
 func TestSubmittingASystemAgainAddsNoConnection(t *testing.T) {
 	c, _ := newClient(t)
-	wantLocation(t, c.Post("/setup", "a", "new:jira", "a.secret", "secret of jira", "b", "new:zendesk", "b.secret", "secret of desk"), "/setup/records?a=jira&b=desk")
-	wantLocation(t, c.Post("/setup", "a", "new:jira", "a.secret", "secret of jira", "b", "new:jira", "b.secret", "secret of jira"), "/setup/records?a=jira&b=jira-2")
+	const path = "/setup/connect?job=trackers"
+	c.Post(path, "a", "new:jira", "a.secret", "secret of jira", "connect", "a").Want(`value="use:jira"`)
+	c.Post(path, "a", "use:jira", "b", "new:jira", "b.secret", "secret of jira", "connect", "b").Want(`value="use:jira-2"`)
 }
 
 func TestNoFormIfItCannotBeSaved(t *testing.T) {
 	c, f := newClient(t)
-	for _, path := range []string{"/setup", "/setup/invitation", "/setup/records?a=jira&b=desk", "/setup/check?sync=ops", "/setup/start?sync=ops"} {
-		c.Viewer().Get(path).Want("Only an administrator").WantNot("Continue")
+	for _, path := range []string{"/setup", "/setup/invitation", "/setup/connect?a=jira&b=desk", "/setup/preview?sync=ops"} {
+		f.list.ReadOnly = false
+		c.Viewer().Get(path).Want("Only an administrator").WantNot("<form method=\"post\" action=\"/setup")
 		f.list.ReadOnly = true
-		c.Get(path).Want("cannot write").WantNot("Continue")
+		c.Get(path).Want("cannot write").WantNot("<form method=\"post\" action=\"/setup")
+	}
+	if c.Viewer().Post("/setup/preview?sync=ops", "direction", "send"); f.created != nil {
+		t.Errorf("a viewer has sent %v", f.created)
+	}
+}
+
+func TestJobPicksTheTemplate(t *testing.T) {
+	for _, c := range []struct{ job, template, first, second string }{
+		{"escalate", "", "desk escalate-from", "jira escalate-to"},
+		{"trackers", "", "desk mirror", "jira mirror"},
+		{"trackers", "copy-reversed", "jira copy-from", "desk copy-to"},
+		{"track", "", "desk track-from", "jira track-to"},
+		{"other", "", "desk escalate-from", "jira escalate-to"},
+	} {
+		client, f := newClient(t)
+		wantPreview(t, client.Post("/setup/connect?job="+c.job, both("template", c.template)...))
+		got := lists.Map(f.created.Sides, func(s *adminv1.SetupSide) string { return s.Connection + " " + s.Template })
+		if f.created.Builtin != "ticket" || got[0] != c.first || got[1] != c.second {
+			t.Errorf("%s sent %v", c.job, f.created)
+		}
 	}
 }
 
 func TestHelpDeskEscalatesByDefault(t *testing.T) {
+	c, _ := newClient(t)
+	c.Get("/setup/connect?a=jira&b=desk").Want(`value="escalate-reversed" checked`, "Escalate from Zendesk to Jira").WantNot("Escalate from Jira")
+}
+
+func TestAgentsAnswersAreShownInPlace(t *testing.T) {
 	c, f := newClient(t)
-	const path = "/setup/records?a=jira&b=desk"
-	c.Get(path).Want(`value="escalate-reversed" checked`, "Escalate from Zendesk to Jira", `<option value="OPS" selected`).WantNot("Escalate from Jira")
-	form := []string{"template", "escalate-reversed", "a.project", "OPS"}
-	wantLocation(t, c.Post(path, form...), "/syncs/ops/fields?setup=1")
-	if sides := f.created.Sides; f.created.Builtin != "ticket" || sides[0].Connection != "desk" || sides[0].Template != "escalate-from" || sides[1].Scope["project"] != "OPS" {
+	const path = "/setup/connect?job=escalate"
+	c.Post(path, both("template", "mirror")...).Want("Choose how the systems work together.")
+	f.createResponse = &adminv1.Proposal{Problems: []*adminv1.Problem{{Side: 1, Path: "project", Message: "no such project"}}}
+	c.Post(path, both("b.by-name", "NOPE")...).Want("No such project.", `value="NOPE"`, `class="fold" open`)
+	f.createResponse = &adminv1.Proposal{Preparations: []*adminv1.Preparation{{Connection: "db", Sql: hostile}}}
+	c.Post(path, both()...).Want("Run them and continue")
+	c.Post(path, both("back", "true")...).WantNot("Run them and continue")
+	f.createResponse = &adminv1.Proposal{Pact: "ops", Notes: []string{"desk: the table logs is left out", hostile}}
+	page := c.Post(path, both("prepare", "PREPARE_RUN")...)
+	if page.Follow().Want("Zendesk: the table logs is left out."); f.created.Prepare != adminv1.SyncChange_PREPARE_RUN {
 		t.Errorf("sent %v", f.created)
 	}
-	f.createResponse = &adminv1.Proposal{Problems: []*adminv1.Problem{{Side: 1, Path: "project", Message: "no such project"}}}
-	c.Post(path, append(form, "a.by-name", "NOPE")...).Want("No such project.", `value="NOPE"`, `class="fold" open`)
-	f.createResponse = &adminv1.Proposal{Preparations: []*adminv1.Preparation{{Connection: "db", Sql: hostile}}}
-	c.Post(path, form...).Want("Run them and continue")
-	f.createResponse = &adminv1.Proposal{Pact: "ops", Notes: []string{hostile}}
-	if c.Post(path, append(form, "prepare", "PREPARE_RUN")...).Want("Know this", "/syncs/ops/fields"); f.created.Prepare != adminv1.SyncChange_PREPARE_RUN {
-		t.Errorf("sent %v", f.created)
+	c.Get(wantPreview(t, page).Get("back")).Want("from Zendesk to Jira", `<option value="OPS" selected`)
+}
+
+func TestPartner(t *testing.T) {
+	c, f := newClient(t)
+	const path = "/setup/connect?job=partner"
+	c.Get(path+"&a=jira").Want(`value="escalate-from" checked`, "We are their provider", "Other ways to work together")
+	c.Post(path, "a", "use:jira").Want("This field is required.")
+	next := wantPreview(t, c.Post(path, "a", "use:jira", "partner", "Globex Ltd", "template", "copy-to"))
+	if next.Get("partner") != "globex-ltd" || f.created.Partner != "globex-ltd" || len(f.created.Sides) != 1 || f.created.Sides[0].Template != "copy-to" {
+		t.Errorf("sent %v, and went on with %v", f.created, next)
 	}
 }
 
@@ -236,9 +311,8 @@ func TestCRMAsTables(t *testing.T) {
 		},
 		{Name: "postgres", Title: "PostgreSQL", Database: true, Scope: []*adminv1.ConnectorSetting{{Key: "table", Label: "Table"}}},
 	}
-	const path = "/setup/records?a=db&b=crm"
-	c.Get(path).Want("The objects of HubSpot as tables", `value="deal"`, "Deleting a row deletes its record")
-	c.Post(path, "template", "mirror", "objects", "contact", "objects", "deal", "send_deletes", "true")
+	c.Get("/setup/connect?job=tables&a=crm&b=db").Want(`value="company" checked`, `value="deal">`, "Deleting a row deletes its record")
+	c.Post("/setup/connect?job=other", "a", "use:db", "b", "use:crm", "kind", "tables", "objects", "contact", "objects", "deal", "send_deletes", "true")
 	if crm := f.created.Sides[0]; f.created.Builtin != "" || crm.Connection != "crm" || crm.Scope["pipeline"] != "contact,deal" || !f.created.GetSendDeletes() {
 		t.Errorf("sent %v", f.created)
 	}
@@ -251,38 +325,65 @@ func TestInvitation(t *testing.T) {
 	title.Conflict, title.Default, title.Writers = pact.Prefer("globex"), hostile, []crdt.Site{"globex"}
 	f.terms.Limits.HistoryDays, f.terms.Deletes, f.terms.Unencrypted = pact.HistoryDaysMax, []crdt.Site{"globex"}, true
 	c.Get("/setup/invitation").Want("Invitation from globex", "the edit of globex wins", "for 36525 days", "Deletes by globex", "Encryption is off", `value="h1"`)
-	if c.Post("/setup/invitation", "hash", "h0").Want("Choose a system."); f.accepted != nil {
-		t.Error("accepted without a system")
-	}
-	const next = "/setup/records?a=jira&invited=1&sync=ops"
-	if wantLocation(t, c.Post("/setup/invitation", "hash", "h0", "a", "use:jira"), next); f.accepted.GetHash() != "h0" {
+	if wantLocation(t, c.Post("/setup/invitation", "hash", "h0"), "/setup/connect?sync=ops"); f.accepted.GetHash() != "h0" {
 		t.Errorf("accepted %v, want the hash that was shown", f.accepted)
 	}
+	const next = "/setup/connect?sync=ops&a=jira"
 	c.Get(next).Want(`value="escalate-to" checked`)
-	c.Get(next+"&theirs=copy-from").Want(`value="copy-to" checked`, "This matches the choice")
-	c.Get(next + "&theirs=track-linked-from").Want(`value="track-linked-to" checked`)
-	c.Get(next + "&theirs=track-linked-to").Want(`value="track-linked-from" checked`)
-	c.Get(next + "&theirs=unknown").Want(`value="escalate-to" checked`)
-	wantLocation(t, c.Post(next, "template", "escalate-to"), "/setup/check?invited=1&sync=ops")
+	for theirs, ours := range map[string]string{
+		"copy-from": "copy-to", "track-linked-from": "track-linked-to", "track-linked-to": "track-linked-from", "unknown": "escalate-to",
+	} {
+		c.Get(next + "&theirs=" + theirs).Want(`value="` + ours + `" checked`)
+	}
+	if wantPreview(t, c.Post(next, "a", "use:jira")); f.created.Pact != "ops" || f.created.Builtin != "" || f.created.Sides[0].Template != "escalate-to" {
+		t.Errorf("sent %v", f.created)
+	}
 }
 
-func TestCheck(t *testing.T) {
+func TestPreview(t *testing.T) {
 	c, f := newClient(t)
-	const path = "/setup/check?sync=ops"
-	f.previews[0].Samples = []*adminv1.RecordPreview{{Record: hostile, Fields: []*adminv1.FieldPreview{{Field: "title", Sent: hostile}, {Field: "priority", SendProblem: hostile, Held: true}}}}
-	c.Get(path).Want("1 problem", "/setup/start?sync=ops").WantNot("entente doctor", "Start syncing", "anyway")
-	c.Get(path+"&invited=1").Want("Start syncing", `value="r1"`)
-	f.previews[1].Errors = []string{hostile}
-	c.Get(path).Want("must be corrected").WantNot("/setup/start")
-
-	f.plan = &adminv1.Scan{Id: "1", System: "jira", State: adminv1.Scan_STATE_RUNNING}
-	c.Post("/setup/dry-run?sync=ops", "system", "jira").Follow().Want("Reading the records", "data-live", path)
-	f.plan.State, f.plan.Outcome = adminv1.Scan_STATE_DONE, &adminv1.PlanOutcome{
-		Incoming: &adminv1.PlanTotals{Creates: 1200}, Warnings: []*adminv1.NotificationWarning{{Site: "globex", Advice: hostile}},
+	const path = "/setup/preview?sync=ops"
+	formatted := &adminv1.PreviewValue{
+		Label: "Description", Form: adminv1.PreviewValue_FORM_MARKDOWN,
+		Text: "# Steps\n\n**Billing** [fails](https://evil.example) ![shot](https://evil.example/a.png) <https://evil.example/b>\n\na|b\n-|-\n1|2\n\n" + hostile,
 	}
-	c.Get("/setup/dry-run?plan=1").Want("Created in jira", "1,200")
-	f.plan.State, f.plan.ErrorMessage = adminv1.Scan_STATE_FAILED, hostile
-	c.Get("/setup/dry-run?plan=1").Want("did not finish")
+	f.example.Copy.Type, f.example.Copy.TypeField = "Bug", "issuetype"
+	f.example.Copy.Types = []*adminv1.ValueChoice{{Value: "Bug", Label: "Bug"}, {Value: "Task", Label: hostile}}
+	f.example.Rows = []*adminv1.PreviewRow{
+		{Field: "description", Original: formatted, Copy: formatted, Direction: "send", Directions: []string{"send", "both"}},
+		{
+			Field: "priority", Direction: "both", Directions: []string{"both"}, Removable: true,
+			Original: &adminv1.PreviewValue{Label: hostile, Choices: []string{"Urgent"}}, Copy: &adminv1.PreviewValue{Choices: []string{"Highest", hostile}},
+		},
+		{
+			Kind: adminv1.PreviewRow_KIND_COMMENT, Stays: adminv1.PreviewRow_STAYS_INTERNAL,
+			Original: &adminv1.PreviewValue{Author: "Elif Patel", Internal: true, Text: hostile},
+		},
+	}
+	page := c.Get(path).Want("your tickets will look in Jira", "<strong>Billing</strong>", "Highest", "Internal note by Elif Patel", "stay in Zendesk", "Example 1 of 2", "example=2")
+	page.WantNot(`="https://evil.example`, `value="receive"`, "entente doctor")
+	if n := strings.Count(page.Body, `value="none"`); n != 1 {
+		t.Errorf("offers to remove %d fields, want 1", n)
+	}
+	c.Get(path + "&example=2").WantNot("example=3")
+
+	c.Post(path, "system", "desk", "field", "description", "direction", "both").Want("Start syncing")
+	if e := f.created.Fields[0]; f.started != nil || e.Kind != adminv1.FieldEdit_KIND_DIRECTION || e.Direction != "both" || e.Choices[0].System != "desk" {
+		t.Errorf("sent %v and %v", f.created, f.started)
+	}
+	if c.Post(path, "system", "desk", "field", "priority", "direction", "none"); f.created.Fields[0].Kind != adminv1.FieldEdit_KIND_REMOVE {
+		t.Errorf("sent %v", f.created)
+	}
+	if c.Post(path, "system", "jira", "field", "issuetype", "type", "Task"); f.created.Bindings[0].Edits[0].Value != "Task" {
+		t.Errorf("sent %v", f.created)
+	}
+
+	f.example.Copy = &adminv1.PreviewedRecord{}
+	c.Get(path).Want("exactly what globex will get", "Sent to globex")
+	f.example = nil
+	c.Get(path).Want("could not read a record", "Technical details", "Start syncing")
+	f.previews[1].Errors = []string{hostile}
+	c.Get(path).Want("do not fit Jira").WantNot("Start syncing")
 }
 
 func TestTrialAsksBeforeItReachesAPartner(t *testing.T) {
@@ -291,53 +392,56 @@ func TestTrialAsksBeforeItReachesAPartner(t *testing.T) {
 	c.Get(path).Want("Run the trial").WantNot(`name="outside"`)
 	c.Post(path).Want("would reach globex", `name="outside"`)
 	c.Post(path, "outside", "true").Want("The trial has failed").WantNot("entente doctor")
-	c.Post("/setup/start?sync=ops", "revision", "r1", "trial", "true").Want("would reach globex")
 }
 
 func TestStart(t *testing.T) {
 	c, f := newClient(t)
-	const path = "/setup/start?sync=ops"
-	c.Get(path).Want("Syncs 2 of the 3 tickets of Zendesk", `value="later" checked`).WantNot("the same records")
-	c.Post(path, "revision", "r0", "existing", "copy").Want("The file has changed.", `value="copy" checked`)
-	f.previews[1].Shared = 1
-	c.Get(path).Want("the same records")
-	for answer, want := range map[string][2]bool{"later": {false, false}, "copy": {true, true}, "decide": {true, false}} {
-		if wantLocation(t, c.Post(path, "revision", "r1", "existing", answer), "/syncs/ops"); [2]bool{f.started.Existing, f.started.Distinct} != want {
+	const path = "/setup/preview?sync=ops"
+	c.Get(path).Want("Syncs 2 of the 3 tickets of Zendesk", `value="copy" checked`)
+	c.Get(path + "&job=switch").Want(`value="match" checked`)
+	c.Post(path, "revision", "r0", "existing", "later").Want("The file has changed.", `value="later" checked`)
+	f.previews[1].Shared = 1 // copying could now duplicate records
+	c.Get(path).Want(`value="later" checked`)
+	for answer, want := range map[string]bool{"later": false, "copy": true} {
+		if wantLocation(t, c.Post(path, "revision", "r1", "existing", answer), "/syncs/ops"); f.started.Existing != want || f.started.Distinct != want {
 			t.Errorf("%s sent %v", answer, f.started)
 		}
 	}
+	f.started = nil
+	if wantLocation(t, c.Post(path, "revision", "r1", "existing", "match"), "/setup/match?sync=ops"); f.started != nil {
+		t.Errorf("started before the records were matched: %v", f.started)
+	}
 	f.previews[0].Untimed = true
-	c.Get(path).Want("All existing records", `value="decide" checked`).WantNot("Only from now on")
-	f.mappings = f.mappings[:1]
+	c.Get(path).Want(`value="match" checked`).WantNot(`value="later"`)
+	f.mappings, f.previews[0].Untimed = f.mappings[:1], false
+	c.Get(path+"&partner=globex").Want(`value="later" checked`, "Start and invite globex")
 	wantLocation(t, c.Post(path+"&partner=globex", "revision", "r1"), "/syncs/ops/invite?partner=globex")
 }
 
-func TestSecondScreenIsSubmittedAgain(t *testing.T) {
+func TestSecondStepIsSubmittedAgain(t *testing.T) {
 	c, f := newClient(t)
 	f.terms.Members, f.mappings[1].Scope = []crdt.Site{"acme"}, map[string]string{"project": "OPS"}
-	const path = "/setup/records?a=jira&b=desk"
-	form := []string{"template", "mirror", "a.project", "OPS"}
-	if c.Post(path, form...).Want("You have already begun", "/syncs/ops/fields?setup=1", `name="replace" value="ops"`); f.created != nil {
+	const path = "/setup/connect?job=trackers"
+	if c.Post(path, both()...).Want("You have already begun", "/setup/preview?", `name="replace" value="ops"`); f.created != nil {
 		t.Fatalf("created a second sync: %v", f.created)
 	}
-	if c.Post(path, "template", "mirror", "a.project", "DEV", "replace", "ops"); f.created == nil || f.removed != "" {
+	if c.Post(path, both("b.by-name", "DEV", "replace", "ops")...); f.created == nil || f.removed != "" {
 		t.Errorf("for another project, created %v and removed %q", f.created, f.removed)
 	}
-	if wantLocation(t, c.Post(path, append(form, "replace", "ops")...), "/syncs/ops/fields?setup=1"); f.removed != "ops" {
+	if wantPreview(t, c.Post(path, both("replace", "ops")...)); f.removed != "ops" {
 		t.Errorf("removed %q", f.removed)
 	}
 }
 
 func TestNumbersThatAddUpAreChosenBeforeTheSyncIsCreated(t *testing.T) {
 	c, f := newClient(t)
-	const path = "/setup/records?a=jira&b=desk"
-	form := []string{"template", "mirror", "a.project", "OPS"}
+	const path = "/setup/connect?job=databases"
 	f.createResponse = &adminv1.Proposal{PossibleCounters: []string{"accounts.balance", hostile}}
-	if c.Post(path, form...).Want("Which numbers add up?", `value="accounts.balance"`, "counters-shown"); !f.created.AskCounters {
+	if c.Post(path, both()...).Want("Which numbers add up?", `value="accounts.balance"`, "counters-shown"); !f.created.AskCounters {
 		t.Errorf("sent %v", f.created)
 	}
 	f.createResponse = &adminv1.Proposal{Pact: "ops"}
-	wantLocation(t, c.Post(path, append(form, "counters-shown", "true", "counters", "accounts.balance")...), "/syncs/ops/fields?setup=1")
+	wantPreview(t, c.Post(path, both("counters-shown", "true", "counters", "accounts.balance")...))
 	if f.created.AskCounters || len(f.created.Counters) != 1 {
 		t.Errorf("sent %v", f.created)
 	}
@@ -345,7 +449,7 @@ func TestNumbersThatAddUpAreChosenBeforeTheSyncIsCreated(t *testing.T) {
 
 func TestTablesThatDoNotFitNeedAConfirmation(t *testing.T) {
 	c, f := newClient(t)
-	const path = "/setup/start?sync=ops"
+	const path = "/setup/preview?sync=ops"
 	f.load = &adminv1.LoadEstimate{
 		Rows: 2_000_000, Duration: durationpb.New(28 * time.Minute), DiskBytes: 9e9, FreeBytes: 5e9,
 		Shortages: []*adminv1.Problem{{Message: hostile, Remedy: "Enlarge the disk."}},

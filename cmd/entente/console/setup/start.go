@@ -1,229 +1,151 @@
 package setup
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
-	"github.com/entente-sync/entente/proto/problem"
 )
-
-// maxColumns limits the fields in the table of sample records.
-const maxColumns = 4
 
 // The answers about existing records.
 const (
-	existingLater  = "later"
-	existingCopy   = "copy"
-	existingDecide = "decide"
+	existingCopy  = "copy"
+	existingLater = "later"
+	existingMatch = "match"
 )
 
-// columns returns the fields that the samples have values for, beginning with those that name a record.
-func columns(p *adminv1.SetupPreview) (names []string) {
-	for _, name := range slices.Concat([]string{"title", "name", "email", "sku", "status", "priority"}, p.Sends) {
-		if !slices.Contains(names, name) && slices.ContainsFunc(p.Samples, func(s *adminv1.RecordPreview) bool { return sent(s, name) != "" }) {
-			names = append(names, name)
-		}
-	}
-	return names[:min(len(names), maxColumns)]
+// startBar is the end of the preview: how many records the sync covers, what to do with those that exist, and the
+// button that starts the sync.
+type startBar struct {
+	Proposal *adminv1.Proposal
+	// Counts says how many records the sync covers, and why the others stay. Trigger says how staff share one, or is "".
+	Counts  []string
+	Trigger string
+	// Existing has no options if no answer would make a difference.
+	Existing web.Field
+	// Estimate is the time and space of the first load, if tables have rows.
+	Estimate string
+	// Invites is the partner who gets a code after the start, or "".
+	Invites string
 }
 
-// sent returns the value that a sample sends for a field, on one line.
-func sent(sample *adminv1.RecordPreview, field string) string {
-	f := lists.FindBy(sample.Fields, (*adminv1.FieldPreview).GetField, field)
-	return strings.Join(strings.Fields(f.GetSent()), " ")
-}
-
-// setupData describes a sync that has not been started.
-type setupData struct {
-	Sync    *display.Sync
-	Preview *adminv1.Proposal
-	Sides   []*sideData
-	// Blocked means that a mapping has an error, and Failed that a check has failed.
-	Blocked, Failed, Untimed bool
-	// FieldsScreen is the address of the third screen.
-	FieldsScreen string
-}
-
-type sideData struct {
-	Title    string
-	Previews []*adminv1.SetupPreview
-	// Read, Shared and Created are the sums of the previews, and More is true if one is.
-	Read, Shared, Created uint32
-	More                  bool
-	// Problems need attention, and Passed do not.
-	Problems, Passed []checkLine
-}
-
-type checkLine struct {
-	Tone       web.Tone
-	Text, Next string
-}
-
-// loadSetup returns nil and the page to show instead if the sync has no waiting systems.
-func (p *pages) loadSetup(r *web.Request) (*setupData, web.Response, error) {
-	s, err := display.FindSync(r.Ctx, p.api, r.Query("sync"))
-	switch {
-	case err != nil:
-		return nil, nil, err
-	case len(s.Sides) == 0:
-		return nil, web.Redirect(web.URL("/setup", "sync", s.Name), ""), nil
-	case !s.Pending():
-		return nil, web.RedirectWith(s.Path(), web.ToneInfo, "This sync has already been started."), nil
-	}
-	d := &setupData{Sync: s, FieldsScreen: fieldsScreen(s, r.Query("partner"))}
-	if d.Preview, err = p.api.ProposeChange(r.Ctx, &adminv1.SyncChange{Pact: s.Name, Sample: true}); err != nil {
-		return nil, nil, err
-	}
-	d.Blocked, d.Untimed = display.IsBlocked(d.Preview), display.IsUntimed(d.Preview)
-	for _, side := range s.Sides {
-		one := &sideData{Title: side.Title}
-		for _, preview := range d.Preview.Previews {
-			if side.Has(preview.System) {
-				one.Previews, one.More = append(one.Previews, preview), one.More || preview.More
-				one.Read, one.Shared, one.Created = one.Read+preview.Read, one.Shared+preview.Shared, one.Created+preview.GetCreated()
-			}
-		}
-		d.Sides = append(d.Sides, one)
-	}
-	return d, nil, nil
-}
-
-// check is the fourth screen, and an invited partner's last.
-func (p *pages) check(r *web.Request) (web.Response, error) {
-	d, instead, err := p.loadSetup(r)
-	if d == nil {
-		return instead, err
-	}
-	resp, err := p.api.CheckSetup(r.Ctx, &adminv1.CheckSetupRequest{Pact: d.Sync.Name})
+func (p *pages) newStartBar(r *web.Request, s *display.Sync) (*startBar, error) {
+	proposal, err := p.api.ProposeChange(r.Ctx, &adminv1.SyncChange{Pact: s.Name, Sample: true})
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range resp.Checks {
-		if i := slices.IndexFunc(d.Sync.Sides, func(side display.Side) bool { return side.Has(c.Subject) || c.Subject == "" }); i >= 0 {
-			d.Sides[i].add(newCheckLine(d.Sync.Names, c, len(d.Sync.Sides[i].Mappings) > 1))
-		}
-		d.Failed = d.Failed || c.Severity == problem.Critical
+	terms, _, err := p.terms(r.Ctx, s.Name)
+	if err != nil {
+		return nil, err
 	}
-	return p.views.Page("check.html", "Check "+d.Sync.Title(), d), nil
+	catalog, err := display.LoadCatalog(r.Ctx, p.api)
+	if err != nil {
+		return nil, err
+	}
+	bar := &startBar{Proposal: proposal}
+	if len(s.Sides)+len(s.Partners) == 1 {
+		bar.Invites = cmp.Or(r.Query("partner"), "your partner")
+	}
+	if proposal.Load != nil {
+		bar.Estimate = admin.DescribeEstimate(proposal.Load)
+	}
+	// The team behind a desk shares an issue of its own only on request, which is not worth a sentence here.
+	counted := lists.Without(proposal.Previews, func(p *adminv1.SetupPreview) bool {
+		return slices.ContainsFunc(s.Sides, func(side display.Side) bool { return side.Has(p.System) && side.Mappings[0].Template == "escalate-to" })
+	})
+	bar.Counts = display.DescribeCounts(s, &adminv1.Proposal{Previews: counted})
+	for _, p := range counted {
+		bar.Trigger = cmp.Or(bar.Trigger, display.DescribeTrigger(p.Count))
+	}
+	isChat := slices.ContainsFunc(s.Sides, func(side display.Side) bool { return catalog.Connector(side.Connection.GetConnector()).GetWriteOnly() })
+	bar.Existing = existingControl(s, proposal, len(terms.Key) > 0, isChat)
+	if r.Query("job") == jobSwitch && web.HasOption(bar.Existing.Options, existingMatch) {
+		bar.Existing.Value = existingMatch
+	}
+	return bar, nil
 }
 
-// newCheckLine describes a check. named means that the line begins with the name of its system.
-// newCheckLine begins the line with the name of the subject if named is true.
-func newCheckLine(n *names.Names, c *adminv1.Problem, named bool) checkLine {
-	line := checkLine{Text: web.Sentence(n.Message(c)), Tone: map[adminv1.Problem_Severity]web.Tone{
-		problem.Passed: web.ToneOK, problem.Info: web.ToneInfo, problem.Skipped: web.ToneWait,
-		problem.Warning: web.ToneWarn, problem.Critical: web.ToneBad,
-	}[c.Severity]}
-	if named {
-		line.Text = n.Subject(c) + ": " + n.Message(c)
-	}
-	if !strings.Contains(c.Remedy, "entente ") { // the console has a page for each such command
-		line.Next = web.Sentence(c.Remedy)
-	}
-	return line
-}
-
-func (s *sideData) add(line checkLine) {
-	if line.Tone == web.ToneWarn || line.Tone == web.ToneBad {
-		s.Problems = append(s.Problems, line)
-	} else {
-		s.Passed = append(s.Passed, line)
-	}
-}
-
-// Choices returns the possible answers about existing records, beginning with the default. It returns none if no
-// answer would make a difference.
-func (d *setupData) Choices() []web.Option {
-	sharing := 0
-	for _, side := range d.Sides {
-		if side.Shared > 0 || side.More && slices.ContainsFunc(side.Previews, func(p *adminv1.SetupPreview) bool { return len(p.Sends) > 0 }) {
+// existingControl returns the question about the records that exist already. By default they are copied now, unless
+// that could duplicate records, flood a chat, or send old tickets to a partner. hasKey means that records are matched by a
+// key, such as an e-mail address.
+func existingControl(s *display.Sync, proposal *adminv1.Proposal, hasKey, isChat bool) web.Field {
+	var sharing, filled int // the numbers of sides that would share existing records, and that have any
+	for _, side := range s.Sides {
+		previews := lists.Filter(proposal.Previews, func(p *adminv1.SetupPreview) bool { return side.Has(p.System) })
+		if slices.ContainsFunc(previews, func(p *adminv1.SetupPreview) bool {
+			return p.Shared > 0 || p.More && len(p.Sends) > 0 && !p.Count.GetManual()
+		}) {
 			sharing++
 		}
+		if slices.ContainsFunc(previews, func(p *adminv1.SetupPreview) bool { return p.Read > 0 }) {
+			filled++
+		}
 	}
-	later := web.Option{Value: existingLater, Label: "Only from now on", Help: "A record is shared when it is created or next changed. You can share the older ones later."}
-	all := web.Option{Value: existingCopy, Label: "Existing records too", Help: "That includes closed ones. The other system may send an e-mail for each."}
-	decide := web.Option{
-		Value: existingDecide, Label: "Both sides may have the same records",
-		Help: "Choose this if they were synced or copied before. Records with the same key are linked. For others, the inbox lets you link them instead of copying them.",
+	hasPartner := len(s.Sides) == 1
+	now := web.Option{Value: existingCopy, Label: "Copy them now", Help: "The usual e-mails are sent for each."}
+	later := web.Option{Value: existingLater, Label: "Copy each when it changes", Help: "Nothing is copied right now."}
+	switch {
+	case isChat:
+		now.Label, now.Help = "Post them all now", "Each becomes a message."
+		later.Label, later.Help = "Post each when it changes", "Nothing is posted right now."
+	case hasKey:
+		now.Label, now.Help = "Sync them now", "Those that both sides have are matched."
+	case sharing == 0:
+		later.Label, later.Help = "Start fresh", "Nothing was synced between them before."
 	}
-	switch mayOverlap := sharing > 1 || sharing == 1 && len(d.Sync.Sides) == 1; {
-	case sharing == 0, d.Untimed && !mayOverlap:
+	control := web.Field{Name: "existing", Label: "What about the records that exist already?", Type: "radio", Value: existingLater}
+	if sharing > 0 {
+		control.Options = append(control.Options, now)
+		if !isChat && (hasKey || sharing == 1) && (!hasPartner || proposal.Load != nil) {
+			control.Value = existingCopy
+		}
+	}
+	mayHaveCopies := !hasKey && !isChat && filled == len(s.Sides)
+	if !display.IsUntimed(proposal) && (sharing > 0 || mayHaveCopies) {
+		control.Options = append(control.Options, later)
+	}
+	if mayHaveCopies {
+		control.Options = append(control.Options, web.Option{Value: existingMatch, Label: "Some are already on both sides", Help: "Match them first."})
+	}
+	if len(control.Options) > 0 && !web.HasOption(control.Options, control.Value) {
+		control.Value = control.Options[len(control.Options)-1].Value
+	}
+	return control
+}
+
+// IsBlocked reports whether the sync cannot be started, because its rules have an error.
+func (b *startBar) IsBlocked() bool { return display.IsBlocked(b.Proposal) }
+
+// start starts the sync, and returns the next page. It returns nil after it has marked the form.
+func (p *pages) start(r *web.Request, s *display.Sync, bar *startBar) web.Response {
+	answer := r.Get("existing")
+	if answer == existingMatch {
+		return web.Redirect(web.URL("/setup/match", "sync", s.Name, "partner", r.Query("partner")), "")
+	}
+	start := &adminv1.Start{Distinct: answer == existingCopy, Existing: answer == existingCopy || display.IsUntimed(bar.Proposal)}
+	if start.Existing && len(bar.Proposal.Load.GetShortages()) > 0 && r.Get("ignore-size") == "" {
+		r.Fail("ignore-size", "the tables do not fit; make room first, or confirm this")
 		return nil
-	case d.Untimed:
-		all.Label, all.Help = "The two sides have different records", "Each side gets the other's."
-		return []web.Option{decide, all}
-	case mayOverlap:
-		return []web.Option{later, all, decide}
 	}
-	return []web.Option{later, all}
+	applied, err := display.StartSync(r.Ctx, p.api, bar.Proposal, r.Get("revision"), start)
+	if r.SetError(err); err != nil {
+		return nil
+	}
+	return p.started(r, s, applied)
 }
 
-// Counts says how many records the sync covers, and why the others stay.
-func (d *setupData) Counts() []string { return display.DescribeCounts(d.Sync, d.Preview) }
-
-// Estimate describes the time and space of the first load. It returns "" unless tables have rows.
-func (d *setupData) Estimate() string {
-	if d.Preview.Load == nil {
-		return ""
+// started returns the page that follows the start of a sync.
+func (p *pages) started(r *web.Request, s *display.Sync, applied *adminv1.Proposal) web.Response {
+	p.notes.Delete(s.Name)
+	switch {
+	case len(s.Sides)+len(s.Partners) == 1:
+		return web.Redirect(web.URL(s.Path()+"/invite", "partner", r.Query("partner")), "")
+	case !applied.PactActive:
+		return web.Redirect(s.Path(), "The setup is complete. Syncing begins as soon as both sides have confirmed the invitation.")
 	}
-	return admin.DescribeEstimate(d.Preview.Load)
-}
-
-// start is the last screen.
-func (p *pages) start(r *web.Request) (web.Response, error) {
-	d, instead, err := p.loadSetup(r)
-	if d == nil {
-		return instead, err
-	}
-	form := r.Submitted()
-	page := p.views.Page("start.html", "Start "+d.Sync.Title(), d).WithForm(form)
-	if !r.Posted {
-		return page, nil
-	}
-	answer := form.Get("existing")
-	start := &adminv1.Start{Distinct: answer == existingCopy, Existing: d.Untimed || answer == existingCopy || answer == existingDecide}
-	if start.Existing && len(d.Preview.Load.GetShortages()) > 0 && form.Get("ignore-size") == "" {
-		form.Fail("ignore-size", "the tables do not fit; make room first, or confirm this")
-		return page, nil
-	}
-	resp, err := display.StartSync(r.Ctx, p.api, d.Preview, form.Get("revision"), start)
-	switch form.SetError(err); {
-	case err != nil:
-		return page, nil
-	case len(d.Sync.Sides)+len(d.Sync.Partners) == 1:
-		return web.Redirect(web.URL(d.Sync.Path()+"/invite", "partner", r.Query("partner")), ""), nil
-	case !resp.PactActive:
-		return web.Redirect(d.Sync.Path(), "The setup is complete. Syncing begins as soon as both sides have confirmed the invitation."), nil
-	case form.Get("trial") != "":
-		return p.trial(r)
-	}
-	return web.Redirect(d.Sync.Path(), "The sync has started."), nil
-}
-
-func (p *pages) startDryRun(r *web.Request) (web.Response, error) {
-	back := r.URL.Query()
-	resp, err := p.api.StartPlan(r.Ctx, &adminv1.StartPlanRequest{System: r.PostFormValue("system")})
-	if err != nil {
-		return web.RedirectError("/setup/check?"+back.Encode(), err), nil
-	}
-	back.Set("plan", resp.Plan.Id)
-	return web.Redirect("/setup/dry-run?"+back.Encode(), ""), nil
-}
-
-func (p *pages) dryRun(r *web.Request) (web.Response, error) {
-	plan, err := p.api.Scan(r.Ctx, r.Query("plan"))
-	if err != nil {
-		return nil, err
-	}
-	page := p.views.Page("dry_run.html", "Dry run of "+web.Names(r.Ctx).System(plan.System), plan)
-	if plan.State == adminv1.Scan_STATE_RUNNING {
-		page.Live()
-	}
-	return page, nil
+	return web.Redirect(s.Path(), "The sync has started.")
 }

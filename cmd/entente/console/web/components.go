@@ -123,9 +123,9 @@ func steps(current int, invited ...string) (template.HTML, error) {
 		Done, Current bool
 	}
 	var all []step
-	labels := []string{"Systems", "Records", "Fields", "Check", "Start"}
+	labels := []string{"Choose", "Connect", "Preview and start"}
 	if len(invited) > 0 {
-		labels = []string{"Invitation", "Records", "Check and start"}
+		labels[0] = "Invitation"
 	}
 	for i, label := range labels {
 		all = append(all, step{Number: i + 1, Label: label, Done: i+1 < current, Current: i+1 == current})
