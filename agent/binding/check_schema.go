@@ -68,7 +68,7 @@ func (b Checks) CheckWrites(c connectors.Capabilities) []Finding {
 	}
 	for _, name := range b.names {
 		r := b.fields[name]
-		safe := c.Conditional || slices.Contains(c.Deltas, r.Locals[0])
+		safe := KeepsConcurrentEdits(c, r.Locals[0])
 		if r.Field.Type == pact.TypeCounter && c.History && (c.HistoryFields == nil || slices.Contains(c.HistoryFields, r.Locals[0])) {
 			safe = true
 		}
@@ -82,6 +82,11 @@ func (b Checks) CheckWrites(c connectors.Capabilities) []Finding {
 		}
 	}
 	return yamlfile.Sort(append(out, b.checkPeopleSupport(c)...))
+}
+
+// KeepsConcurrentEdits reports whether a system can update a set or a counter without overwriting a user's edit.
+func KeepsConcurrentEdits(c connectors.Capabilities, local string) bool {
+	return c.Conditional || slices.Contains(c.Deltas, local)
 }
 
 type schemaCheck struct {

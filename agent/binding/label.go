@@ -6,6 +6,13 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
+// WithoutMatch returns a copy of b that selects every record.
+func WithoutMatch(b *Binding) *Binding {
+	out := *b
+	out.match = nil
+	return &out
+}
+
 // MissingLabel returns a local set field, and an element of it that would make rec satisfy the match. field is ""
 // if rec satisfies it already, or if no label that the match names is enough.
 func MissingLabel(b *Binding, rec *connectors.Record) (field, label string) {

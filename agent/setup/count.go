@@ -18,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
+	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -31,27 +32,35 @@ const (
 
 // newCount returns the parts of a binding's count that need none of its records. withinCompany means that this agent
 // also has the sync's other side.
-func newCount(ctx context.Context, c *proposal, spec connectors.Spec, b *binding.Binding, withinCompany bool) *adminv1.RecordCount {
-	count := &adminv1.RecordCount{Noun: service.NounOf(c.terms.ViewFor(b.Record())), Condition: b.Match(), Manual: b.Manual()}
-	object := b.Object()
+func (s sampler) newCount(ctx context.Context, b *binding.Binding, withinCompany bool) *adminv1.RecordCount {
+	specs := s.runtime().Specs
+	count := &adminv1.RecordCount{Noun: nounOf(specs, b, s.terms.ViewFor(b.Record())), Condition: b.Match(), Manual: b.Manual()}
+	count.Unwanted = withinCompany && !slices.ContainsFunc(s.bindingsOfPact(), func(h *binding.Header) bool {
+		return h.System() != b.System() && h.RecordIn(s.terms) == b.Record()
+	})
+	if keys := options.Describe(specs[b.Connector()].Scope); len(keys) > 0 && namesPlace(keys[0].Name) && b.Scope()[keys[0].Name] != "" {
+		value := b.Scope()[keys[0].Name]
+		titles, _ := recall(ctx, s, b, "scopes", func(ctx context.Context, _ connectors.Object) (map[string]string, error) {
+			return s.listScopes(ctx, b.Connection())
+		}) // the value itself will do
+		count.Place = strings.ToValidUTF8(cmp.Or(titles[value], value), "?")
+	}
+	return count
+}
+
+// nounOf returns what the users of a binding's system call one record. view is that of the binding's record type.
+func nounOf(specs map[string]connectors.Spec, b *binding.Binding, view *pact.Pact) string {
+	spec, object := specs[b.Connector()], b.Object()
 	if object == "" && len(spec.Objects) > 0 {
 		object = spec.Objects[0]
 	}
 	switch {
 	case isDatabase(spec):
-		count.Noun = "row"
-	case b.Record() == builtin.Ticket && object != "record" && object != "":
-		count.Noun = strings.Replace(strings.TrimSuffix(object, "s"), "workitem", "work item", 1) // a profile may have "issues"
+		return "row"
+	case isChat(spec), b.Record() == builtin.Ticket && object != "record" && object != "":
+		return strings.Replace(strings.TrimSuffix(object, "s"), "workitem", "work item", 1) // a profile may have "issues"
 	}
-	count.Unwanted = withinCompany && !slices.ContainsFunc(c.bindingsOfPact(), func(h *binding.Header) bool {
-		return h.System() != b.System() && h.RecordIn(c.terms) == b.Record()
-	})
-	if keys := options.Describe(spec.Scope); len(keys) > 0 && namesPlace(keys[0].Name) && b.Scope()[keys[0].Name] != "" {
-		value := b.Scope()[keys[0].Name]
-		titles, _ := c.listScopes(ctx, b.Connection()) // the value itself will do
-		count.Place = strings.ToValidUTF8(cmp.Or(titles[value], value), "?")
-	}
-	return count
+	return service.NounOf(view)
 }
 
 // namesPlace reports whether a connector's first scope setting selects a project, queue or list, as opposed to a kind of record.
@@ -59,25 +68,9 @@ func namesPlace(key string) bool {
 	return key != "table" && key != "sobject" && !binding.IsQueryKey(key)
 }
 
-// countRecords completes out.Count from a sample. If the system has more records, it reads a larger sample, without
-// comments and files. A table is left to the database's own estimate.
-func countRecords(ctx context.Context, out *adminv1.SetupPreview, b *binding.Binding, object connectors.Object, sample service.Sample) {
-	count := out.Count
+// countRecords completes count from a sample.
+func countRecords(count *adminv1.RecordCount, b *binding.Binding, sample service.Sample) {
 	count.Total, count.More = uint64(len(sample.Records)+sample.Unread), sample.More
-	// A sample that is short although there is more comes from a system that lists far more records than the scope has.
-	if out.More && !out.Table && count.Total >= maxRead {
-		ctx, cancel := context.WithTimeout(ctx, countTime)
-		defer cancel()
-		selection := connectors.Selection{Fields: b.Selection().Fields, Paths: b.Selection().Paths, Collections: []connectors.Collection{}}
-		// After an error, which is mostly the end of countTime, the records until then still improve the estimate.
-		larger, _ := service.ReadSample(ctx, object.(connectors.Source), object.Capabilities(), connectors.Query{Limit: maxCounted, Select: selection})
-		if total := uint64(len(larger.Records) + larger.Unread); total > count.Total || !larger.More {
-			count.Total, count.More = total, larger.More
-		}
-		if len(larger.Records) > len(sample.Records) {
-			sample = larger
-		}
-	}
 	followers := findFollowers(b, sample.Records)
 	for i := range sample.Records {
 		record := b.WithNumberAndURL(&sample.Records[i])

@@ -8,6 +8,11 @@
 // Within agent, it may import agent, admin/..., binding/..., core/..., health/..., keys/..., run/..., service/...,
 // store/shadow, config and fieldtable.
 //
+// # The preview
+//
+// [Service.PreviewCopy] shows one record beside its future copy. It has no rules of its own: a run.DryRun makes the copy,
+// and an edit is offered if the steps of Apply accept it.
+//
 // # The first binding
 //
 // [Source.Generate] generates the first binding of a system, for "entente binding init" and for the

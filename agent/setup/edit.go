@@ -63,7 +63,9 @@ func (c *proposal) openDraft(ctx context.Context, h *binding.Header) (*draft, er
 	if err != nil {
 		return nil, err
 	}
-	first, err := c.config.Agent.EditDraft(ctx, &adminv1.EditDraftRequest{System: h.System(), Source: new(file.Source()), Terms: c.version.GetDocument(), CurrentFields: true})
+	first, err := c.config.Agent.EditDraft(ctx, &adminv1.EditDraftRequest{
+		System: h.System(), Source: new(file.Source()), Terms: c.version.GetDocument(), CurrentFields: true, LastKnownFields: c.usesKnownFields,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +81,9 @@ func (c *proposal) editDraft(ctx context.Context, d *draft, source string, edits
 			return err
 		}
 	}
-	d.EditDraftResponse, err = c.config.Agent.EditDraft(ctx, &adminv1.EditDraftRequest{System: system, Source: &source, Edits: edits, Terms: c.version.GetDocument()})
+	d.EditDraftResponse, err = c.config.Agent.EditDraft(ctx, &adminv1.EditDraftRequest{
+		System: system, Source: &source, Edits: edits, Terms: c.version.GetDocument(), LastKnownFields: c.usesKnownFields,
+	})
 	if err != nil {
 		return err
 	}

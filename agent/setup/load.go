@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -53,10 +54,10 @@ func (m spaceModel) bytesFor(s tableSize) int64 {
 }
 
 // measureTable adds the size of a sampled table to out, or else the reason why that is unknown.
-func measureTable(ctx context.Context, open openSystems, out *adminv1.SetupPreview, b *binding.Binding, view *pact.Pact) {
-	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
-	defer cancel()
-	size, err := measure(ctx, open["/"+b.Connection()].Connection().(sqlschema.Database), b, view, out.Sends)
+func (s sampler) measureTable(ctx context.Context, out *adminv1.SetupPreview, b *binding.Binding) {
+	size, err := recall(ctx, s, b, fmt.Sprint("size", out.Sends), func(ctx context.Context, _ connectors.Object) (tableSize, error) {
+		return measure(ctx, s.opened["/"+b.Connection()].Connection().(sqlschema.Database), b, s.terms.ViewFor(b.Record()), out.Sends)
+	})
 	if err != nil {
 		out.Unmeasured = detailOf(err)
 	}

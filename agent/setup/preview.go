@@ -6,11 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/config"
-	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/editor"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
@@ -55,26 +53,21 @@ func (c *proposal) addPlans(ctx context.Context) error {
 	return nil
 }
 
-// addSamples applies the waiting and the edited bindings to some records. A read-only caller gets no values, because
-// they may not be shared.
+// addSamples applies the waiting and the edited bindings to some records. Only an edited binding gets examples with
+// values; [Service.PreviewCopy] shows those of a waiting one.
 func (c *proposal) addSamples(ctx context.Context) error {
 	files, p, resp := c.files, c.terms, c.resp
 	headers := slices.DeleteFunc(c.bindingsOfPact(), func(h *binding.Header) bool {
 		return !files.AwaitStart[h.System()] && (!c.drafts[h.System()].isEdited() || len(resp.Plans) > 0)
 	})
-	isSaved := len(c.texts) == 0 && len(headers) > 0
-	if recent := c.recentPreview(ctx, resp.Revision); isSaved && recent != nil && recent.PactActive == resp.PactActive {
-		resp.Previews, resp.Warnings, resp.Notes = recent.Previews, recent.Warnings, recent.Notes
-		return nil
-	}
 	results := compile(files, p)
 	// Counting is slow with many tables, and a pact has no records before a partner or a started system shares some.
 	mayHaveRecords := len(p.Members) > 1 || len(headers) < len(results)
 	timeouts := map[string]error{} // by connection, so that a system that hangs is awaited only once
-	open, pairs := openSystems{}, formerPairs{}
+	s, pairs := newSampler(c), formerPairs{}
 	withinCompany := binding.WithinCompany(files.Bindings, knownPacts(c))
 	ctx = sqlkit.WithMemo(ctx)
-	defer open.close()
+	defer s.close()
 	for i, h := range headers {
 		reportStep(ctx, "reading sample %d of %d", i+1, len(headers))
 		spec := c.runtime().Specs[h.Connector()]
@@ -96,13 +89,13 @@ func (c *proposal) addSamples(ctx context.Context) error {
 		}
 		err := timeouts[h.Connection()]
 		if err == nil && len(out.Sends) > 0 && files.AwaitStart[h.System()] && !b.KeyOnly() {
-			out.Count = newCount(ctx, c, spec, b, withinCompany[p.Name])
+			out.Count = s.newCount(ctx, b, withinCompany[p.Name])
 		}
 		if err == nil {
-			err = c.sample(ctx, open, pairs, resp, out, b)
+			err = s.sample(ctx, pairs, out, b)
 		}
 		if err == nil && out.Table && out.Read > 0 && len(out.Sends) > 0 && files.AwaitStart[h.System()] {
-			measureTable(ctx, open, out, b, p.ViewFor(b.Record()))
+			s.measureTable(ctx, out, b)
 			if count := out.Count; count.GetMore() && out.Rows > count.Total {
 				count.Total, count.More = out.Rows, false
 			}
@@ -113,11 +106,11 @@ func (c *proposal) addSamples(ctx context.Context) error {
 		if err != nil {
 			out.ReadError, out.Count = describeFailure(spec, err)+" ("+detailOf(err)+")", nil
 		}
-		if adminrpc.CallerFrom(ctx).ReadOnly {
+		if !c.drafts[h.System()].isEdited() { // also for a read-only caller, who cannot edit
 			out.Samples = nil
 		}
 		for _, sample := range out.Samples {
-			if len(c.req.Fields) > 0 && c.drafts[h.System()].isEdited() {
+			if len(c.req.Fields) > 0 {
 				sample.Fields = slices.DeleteFunc(sample.Fields, c.drafts[h.System()].keepsRule)
 			}
 			c.config.Audit.RecordRead(adminrpc.CallerFrom(ctx).String(), "setup preview", h.System(), sample.Record)
@@ -130,29 +123,7 @@ func (c *proposal) addSamples(ctx context.Context) error {
 	if table := lists.Find(headers, binding.RestoresEdits); table != nil && files.AwaitStart[table.System()] {
 		resp.Notes = append(resp.Notes, describeDeletes(c, !binding.RestoresDeletes(table))...)
 	}
-	if isSaved && !slices.ContainsFunc(resp.Previews, func(p *adminv1.SetupPreview) bool { return p.ReadError != "" }) {
-		c.lastPreview.Store(&storedPreview{resp, adminrpc.CallerFrom(ctx), c.config.Now()})
-	}
 	return nil
-}
-
-// previewLifetime is how long a preview is reused. The last screens of the wizard would otherwise use up the quota of
-// a system such as Zendesk, which allows ten listings a minute.
-const previewLifetime = 2 * time.Minute
-
-type storedPreview struct {
-	resp   *adminv1.Proposal
-	caller adminrpc.Caller
-	at     time.Time
-}
-
-// recentPreview returns the caller's preview of a revision, or nil. The result must not be modified.
-func (s *Service) recentPreview(ctx context.Context, revision string) *adminv1.Proposal {
-	p := s.lastPreview.Load()
-	if p == nil || p.resp.Revision != revision || p.caller != adminrpc.CallerFrom(ctx) || s.config.Now().Sub(p.at) >= previewLifetime {
-		return nil
-	}
-	return p.resp
 }
 
 func describeDirections(out *adminv1.SetupPreview, b *binding.Binding, p *pact.Pact, site crdt.Site) {
@@ -165,49 +136,15 @@ func describeDirections(out *adminv1.SetupPreview, b *binding.Binding, p *pact.P
 	}
 }
 
-// openSystems has the systems that a request has opened. The tables of a database share one.
-type openSystems map[string]*config.System
-
-func (open openSystems) close() {
-	for _, system := range open {
-		_ = system.Close() // it has only been read
-	}
-}
-
-// openObject returns the loaded object of a binding, which is valid until open is closed.
-func (s *Service) openObject(ctx context.Context, open openSystems, b *binding.Binding) (connectors.Object, error) {
-	key := b.System()
-	if isDatabase(s.runtime().Specs[b.Connector()]) { // each has one type of object
-		key = "/" + b.Connection()
-	}
-	if system := open[key]; system != nil {
-		object, err := system.OpenScope(b.Scope())
-		if err != nil {
-			return nil, err
-		}
-		return connectors.Load(ctx, object)
-	}
-	system, err := OpenSystem(ctx, s.config.File, config.PartOf(b), s.runtime())
-	if err != nil {
-		return nil, err
-	}
-	open[key] = system
-	return system.Object, nil
-}
-
-// sample reads the first records of a binding's system, and adds them to out, a part of resp. It adds those that
+// sample reads the first records of a binding's system, and adds them to out, a part of s.resp. It adds those that
 // continue a pair of an earlier sync to pairs instead.
-func (s *Service) sample(ctx context.Context, open openSystems, pairs formerPairs, resp *adminv1.Proposal, out *adminv1.SetupPreview,
-	b *binding.Binding,
-) error {
-	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
-	defer cancel()
-	object, err := s.openObject(ctx, open, b)
+func (s sampler) sample(ctx context.Context, pairs formerPairs, out *adminv1.SetupPreview, b *binding.Binding) error {
+	system, err := s.describe(ctx, b)
 	if err != nil {
 		return err
 	}
-	source, ok := object.(connectors.Source)
-	if !ok {
+	object, resp := system.object, s.resp
+	if _, ok := object.(connectors.Source); !ok {
 		return nil
 	}
 	for _, rule := range b.CollectionRules() {
@@ -218,16 +155,12 @@ func (s *Service) sample(ctx context.Context, open openSystems, pairs formerPair
 			resp.Warnings = append(resp.Warnings, "Before you share the "+string(rule.Name)+" of "+out.System+": "+notice+".")
 		}
 	}
-	b, findings, err := Fit(ctx, b, object)
-	if err != nil {
-		return err
-	}
+	b, findings := fit(b, object, system.schema)
 	out.Warnings = lists.Map(yamlfile.Errors(findings), describeFinding)
-	selection := connectors.Selection{Fields: b.Selection().Fields, Paths: b.Selection().Paths}
-	sample, err := service.ReadSample(ctx, source, object.Capabilities(), connectors.Query{Limit: maxRead, Select: selection})
+	sample, err := s.list(ctx, system, maxRead)
 	records := sample.Records
 	if out.More = sample.More || sample.Unread > 0; err == nil && out.Count != nil {
-		countRecords(ctx, out, b, object, sample)
+		countRecords(out.Count, b, s.enlarge(ctx, system, sample))
 	}
 	ids, links, pairsErr := s.config.FormerPairs(ctx, out.System, lists.Map(records, func(r connectors.Record) connectors.Key { return r.Key }))
 	for i := range records {
@@ -295,13 +228,19 @@ func (d *draft) keepsRule(f *adminv1.FieldPreview) bool {
 
 // Fit returns b with the text formats and limits of its system's object, and the differences between the two.
 func Fit(ctx context.Context, b *binding.Binding, object connectors.Object) (_ *binding.Binding, findings []yamlfile.Finding, err error) {
-	var schema connectors.Schema
-	if d, ok := object.(connectors.Discoverer); ok {
-		if schema, err = d.Discover(ctx); err != nil {
-			return nil, nil, err
-		}
+	schema, err := schemaOf(ctx, object)
+	if err != nil {
+		return nil, nil, err
+	}
+	b, findings = fit(b, object, schema)
+	return b, findings, nil
+}
+
+// fit is like [Fit] for an object whose schema is known.
+func fit(b *binding.Binding, object connectors.Object, schema connectors.Schema) (_ *binding.Binding, findings []yamlfile.Finding) {
+	if _, ok := object.(connectors.Discoverer); ok {
 		findings = b.Checks().CheckSchema(schema)
 	}
 	findings = append(findings, b.Checks().CheckWrites(object.Capabilities())...)
-	return b.ForSystem(schema, object.Capabilities()), yamlfile.Sort(findings), nil
+	return b.ForSystem(schema, object.Capabilities()), yamlfile.Sort(findings)
 }

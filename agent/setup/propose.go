@@ -37,6 +37,7 @@ type proposal struct {
 	applying, isSaved bool
 	hasMemo           bool // the steps have a sqlkit.WithMemo, and no statement has run since
 	awaitsCounters    bool // the user has yet to choose from resp.PossibleCounters
+	usesKnownFields   bool // the drafts have the last known fields of their systems, which are not called
 	// files has the present bindings, and after the step loadFiles the new ones.
 	files *config.AgentFiles
 

@@ -22,6 +22,7 @@ import (
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/cache"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -81,12 +82,16 @@ type Service struct {
 	mu     sync.Mutex              // held during a change
 	logins map[string]pendingLogin // by OAuth state
 
-	lastPreview atomic.Pointer[storedPreview]
+	recentReads cache.Map[string, any] // see recall
 	progress    atomic.Pointer[adminv1.GetSetupProgressResponse]
 }
 
 // New returns a service. It does no I/O.
-func New(c Config) *Service { return &Service{config: c, logins: map[string]pendingLogin{}} }
+func New(c Config) *Service {
+	s := &Service{config: c, logins: map[string]pendingLogin{}}
+	cache.SetTTL(previewLifetime, func() time.Time { return s.config.Now() }, &s.recentReads)
+	return s
+}
 
 // Handle adds the service to the handlers of an admin socket.
 func (s *Service) Handle(mux *http.ServeMux) {

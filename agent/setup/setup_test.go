@@ -466,13 +466,14 @@ func TestSetupWaitsUntilItIsStarted(t *testing.T) {
 	wantCode(t, codeInUse)(f.RemoveConnection(ctx, &adminv1.RemoveConnectionRequest{Name: "jira", Revision: f.list().Revision}))
 
 	preview := must(f.propose(ctx, &adminv1.SyncChange{Sample: true, Pact: "ticket"}))
-	if p := preview.Previews[0]; p.Shared != 2 || len(p.Errors) > 0 || !strings.Contains(p.String(), "Printer jams") || !slices.Contains(p.Sends, "comments") {
+	if p := preview.Previews[0]; p.Shared != 2 || len(p.Errors) > 0 || len(p.Samples) > 0 || !slices.Contains(p.Sends, "comments") {
 		t.Errorf("preview: %v", preview)
 	}
 	viewer := adminrpc.WithCaller(ctx, adminrpc.Caller{ReadOnly: true})
 	if p := must(f.propose(viewer, &adminv1.SyncChange{Sample: true, Pact: "ticket"})).Previews[0]; p.Shared != 2 || len(p.Samples) > 0 {
 		t.Errorf("a viewer's preview: %v", p)
 	}
+	wantCode(t, adminrpc.CodeReadOnly)(f.PreviewCopy(viewer, &adminv1.PreviewCopyRequest{Pact: "ticket"}))
 	wantCode(t, adminrpc.CodeReadOnly)(f.ListScopes(viewer, &adminv1.ListScopesRequest{Connection: "jira"}))
 	wantCode(t, adminrpc.CodeStale)(f.apply(ctx, &adminv1.SyncChange{Pact: "ticket", Revision: "stale", Start: &adminv1.Start{}}))
 	must(f.apply(ctx, &adminv1.SyncChange{Pact: "ticket", Revision: preview.Revision, Start: &adminv1.Start{}}))

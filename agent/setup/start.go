@@ -23,14 +23,18 @@ import (
 // revision covers everything that decides what a preview shows: the pact, the bindings as they were
 // read, and their connections. A replaced secret or login counts, because it may select another account.
 func (c *proposal) revision() string {
-	files, all := c.files, append(c.terms.Encode(), c.agreement.OwnProposal().GetDocument()...)
+	all := append(c.terms.Encode(), c.agreement.OwnProposal().GetDocument()...)
 	for _, h := range c.bindingsOfPact() {
 		_, text := h.Source()
-		connection := files.Document.Node(yamlfile.Join("/connections", h.Connection()))
-		login := auth.LoginID(connectors.Env{State: stateOf(files, h.Connection())})
-		all = appendNode(fmt.Appendf(all, "%q%q", text, login), connection)
+		all = appendAccount(fmt.Appendf(all, "%q", text), c.files, h.Connection())
 	}
 	return revisionOf(all)
+}
+
+// appendAccount appends the login and the settings of a connection.
+func appendAccount(out []byte, files *config.AgentFiles, connection string) []byte {
+	login := auth.LoginID(connectors.Env{State: stateOf(files, connection)})
+	return appendNode(fmt.Appendf(out, "%q", login), files.Document.Node(yamlfile.Join("/connections", connection)))
 }
 
 // appendNode appends the paths and values of all scalars in n.
@@ -88,6 +92,19 @@ func compile(files *config.AgentFiles, p *pact.Pact) map[*binding.Header]compile
 	return results
 }
 
+// compileAll returns the bindings of some headers of a pact, or the first error in them.
+func compileAll(files *config.AgentFiles, p *pact.Pact, headers []*binding.Header) (all []*binding.Binding, err error) {
+	results := compile(files, p)
+	for _, h := range headers {
+		if results[h].binding == nil {
+			return nil, adminrpc.Refusedf(codeInvalid, "the rules of %s have an error: %s", h.System(), describeFinding(results[h].findings[0])).
+				WithHint("correct it, and try again")
+		}
+		all = append(all, results[h].binding)
+	}
+	return all, nil
+}
+
 // start lets the waiting systems sync.
 func (c *proposal) start(ctx context.Context) error {
 	headers, err := waitingBindings(c.files, c.req.Pact)
@@ -97,12 +114,10 @@ func (c *proposal) start(ctx context.Context) error {
 	if c.req.Revision == "" { // nobody has seen what it would share
 		return bindingfile.ErrStale()
 	}
-	results := compile(c.files, c.terms)
+	if _, err := compileAll(c.files, c.terms, headers); err != nil {
+		return err
+	}
 	for _, h := range headers {
-		if results[h].binding == nil {
-			return adminrpc.Refusedf(codeInvalid, "the rules of %s have an error: %s", h.System(), describeFinding(results[h].findings[0])).
-				WithHint("correct it, and start again")
-		}
 		var before string
 		if !c.req.Start.Existing {
 			before = c.config.Now().UTC().Format(time.RFC3339)

@@ -173,6 +173,9 @@ func (m *metadata) stateFor(t itemType, name string) string {
 	return name
 }
 
+// DefaultType returns the type of a work item whose create has none, for the setup's preview. Discover must have succeeded.
+func (o *object) DefaultType() string { return o.metadata.Peek().types[0].Name }
+
 // fitToType returns the fields of a create or an update as the work item's type needs them. The result has the type
 // only for a create or a change of type. It has a state of that type, and the type's own field for the description.
 func (o *object) fitToType(ctx context.Context, w connectors.Write, current itemState) (map[string]value.Value, error) {

@@ -55,6 +55,9 @@ func (o *object) newIssueType() string {
 	return types[i].Name
 }
 
+// DefaultType returns the type of an issue whose create has none, for the setup's preview.
+func (o *object) DefaultType() string { return o.newIssueType() }
+
 // needsScreen reports whether Jira accepts the field only if the create or edit screen has it.
 func (f field) needsScreen() bool {
 	isOrdinary := f.id == f.Name && f.link == nil && !f.ReadOnly

@@ -121,6 +121,15 @@ func (p *project) loadMetadata(ctx context.Context) (*metadata, error) {
 	return m, nil
 }
 
+// DefaultType returns the tracker of an issue whose create has none, for the setup's preview. Redmine takes the project's
+// first, unless the account's role may not use that. Discover must have succeeded.
+func (p *project) DefaultType() string {
+	if trackers := p.metadata.Peek().enums[fieldTracker]; len(trackers) > 0 {
+		return trackers[0].Name
+	}
+	return ""
+}
+
 // covers reports whether m has the current names of the issue's enum values.
 func (m *metadata) covers(i *issue) bool {
 	return slices.Contains(m.enums[fieldStatus], i.Status) && slices.Contains(m.enums[fieldPriority], i.Priority) &&

@@ -69,11 +69,7 @@ func (c *channel) create(ctx context.Context, w connectors.Write) (connectors.Ke
 			return w.Key, c.announceChanges(ctx, w)
 		}
 	}
-	names := slices.DeleteFunc(lists.SortedKeys(w.Fields), func(name string) bool { return isEmpty(w.Fields[name]) })
-	message := defaultMessage(w.Fields)
-	if len(c.message) > 0 {
-		message = c.message.render(w.Fields, names)
-	}
+	message, names := c.compose(w.Fields)
 	form := message.form(eventRecord, marker{ID: w.Correlation, Fields: digests(w.Fields, names)})
 	ts, err := c.post(ctx, w.Correlation, form, started)
 	if err != nil {
@@ -85,6 +81,21 @@ func (c *channel) create(ctx context.Context, w connectors.Write) (connectors.Ke
 		c.index.roots[w.Correlation] = ts
 	}
 	return c.key(ts), nil
+}
+
+// compose returns the message for a new record, and the names of its fields that are not empty.
+func (c *channel) compose(fields map[string]value.Value) (message *content, names []string) {
+	names = slices.DeleteFunc(lists.SortedKeys(fields), func(name string) bool { return isEmpty(fields[name]) })
+	if len(c.message) > 0 {
+		return c.message.render(fields, names), names
+	}
+	return defaultMessage(fields), names
+}
+
+// Message returns the words of the message for a new record, for the setup's preview.
+func (c *channel) Message(fields map[string]value.Value) string {
+	message, _ := c.compose(fields)
+	return message.text()
 }
 
 // announceChanges replies with the fields of w whose values the thread has not announced yet.

@@ -67,7 +67,7 @@ type Config struct {
 	// Pacts are the active versions of this site's pacts. Each syncs only while the hub has the same one.
 	Pacts []*pact.Pact
 	// Keyring holds the keys of the pacts; see agent.Agent.SetKeyring. If it is nil, ops are neither
-	// encrypted nor signed, which only tests and benchmarks use.
+	// encrypted nor signed, which only dry runs, tests and benchmarks use.
 	Keyring *keyring.Keyring
 	Systems []System
 	// Connections are the accounts that the systems use. Close closes them.

@@ -34,7 +34,9 @@ type draft struct {
 	file      *bindingfile.File
 	schema    *connectors.Schema // nil if it is unknown
 	schemaErr error
-	ready     *draft // the connector's ready binding, which may be empty
+	// offered has the fields of schema. Those that no rule could write are read-only.
+	offered []connectors.FieldSchema
+	ready   *draft // the connector's ready binding, which may be empty
 
 	parsed string // the source of root
 	root   yamlfile.Node
@@ -47,6 +49,17 @@ var errCustom = errors.New("this rule can be changed only in the YAML")
 
 func (d *draft) useSchema(c cachedSchema) {
 	d.schema, d.schemaErr, d.ready = c.schema, c.err, draftOf(c.ready)
+	if c.schema == nil {
+		return
+	}
+	// A set that cannot be updated safely can only be sent. A sync of tables is exempt, because it carries a set as a list.
+	d.offered = slices.Clone(c.schema.Fields)
+	caps, isExact := d.system.Capabilities(), slices.ContainsFunc(d.pact.Fields, func(f pact.Field) bool { return f.Exact })
+	for i, f := range d.offered {
+		if (f.Kind == connectors.FieldSet || f.Kind == connectors.FieldRefs) && !isExact && !binding.KeepsConcurrentEdits(caps, f.Name) {
+			d.offered[i].ReadOnly = true
+		}
+	}
 }
 
 // useTerms makes the draft one for an encoded version of its pact, unless document is empty.
@@ -140,16 +153,8 @@ func (d *draft) rank(name crdt.Field) int {
 	return slices.Index([]bool{f.Required || slices.Contains(d.pact.Key, name), f.Type == pact.TypeRichText, f.Type == pact.TypeEnum, !f.Type.IsCollection(), true}, true)
 }
 
-// localFields returns the system's fields, if they are known.
-func (d *draft) localFields() []connectors.FieldSchema {
-	if d.schema == nil {
-		return nil
-	}
-	return d.schema.Fields
-}
-
 func (d *draft) local(name string) *connectors.FieldSchema {
-	return localIn(connectors.Schema{Fields: d.localFields()}, name)
+	return localIn(connectors.Schema{Fields: d.offered}, name)
 }
 
 // localIn returns a field of a system. An unknown one has only its name.
@@ -195,7 +200,7 @@ func (d *draft) suggestions() []scaffold.Match {
 		used = append(used, d.locals(string(f.Name))...)
 		return d.has("fields", string(f.Name))
 	})
-	free := lists.Without(d.localFields(), func(f connectors.FieldSchema) bool { return slices.Contains(used, f.Name) })
+	free := lists.Without(d.offered, func(f connectors.FieldSchema) bool { return slices.Contains(used, f.Name) })
 	all := scaffold.Suggest(&scaffold.System{Schema: connectors.Schema{Fields: free}, Capabilities: d.system.Object.Capabilities()}, unmapped)
 	// Two uncertain matches may want the same local field, and a read-only one cannot receive.
 	return slices.DeleteFunc(all, func(m scaffold.Match) bool {
@@ -403,7 +408,7 @@ func (d *draft) describe(resp *adminv1.EditDraftResponse) {
 		return
 	}
 	extras := d.extras()
-	for _, f := range d.localFields() {
+	for _, f := range d.offered {
 		local := describeField(&f)
 		local.Extra = extras[f.Name]
 		resp.LocalFields = append(resp.LocalFields, local)
@@ -439,7 +444,7 @@ func (d *draft) describeRule(f *pact.Field) *adminv1.FieldRule {
 	if caps := d.system.Object.Capabilities(); rule.Collection && caps.Has(binding.CollectionOf(f.Type)) {
 		rule.CompatibleFields = []string{string(binding.CollectionOf(f.Type))}
 	}
-	for _, local := range d.localFields() {
+	for _, local := range d.offered {
 		if !rule.Collection && d.isCompatible(f, &local) {
 			rule.CompatibleFields = append(rule.CompatibleFields, local.Name)
 		}

@@ -115,7 +115,7 @@ func (s *Service) try(d *draft, b *binding.Binding, r *connectors.Record, incomi
 	}
 	trial := checks.TryRecord(r, received)
 	slices.SortStableFunc(trial.Fields, func(a, b binding.Trial) int { return cmp.Compare(d.rank(a.Field), d.rank(b.Field)) })
-	resp := Describe(trial, connectors.Schema{Fields: d.localFields()})
+	resp := Describe(trial, connectors.Schema{Fields: d.offered})
 	return resp, s.env.Store.View(func(tx store.Tx) error {
 		sh, err := service.LinkedShadow(tx, b.System(), r.Key)
 		if err != nil {

@@ -5,8 +5,10 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // secondVersion returns the fixture's pact with further lines.
@@ -73,5 +75,20 @@ on_change:
 	}
 	if resp := f.edit(&source, &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_ROUTES}, &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_NOTES}); resp.Source != document {
 		t.Errorf("removing all left\n%s", resp.Source)
+	}
+}
+
+func TestASetThatCannotBeUpdatedSafelyIsNotOffered(t *testing.T) {
+	for _, isSafe := range []bool{true, false} {
+		f := newFixture(t)
+		f.system.Capabilities = func() connectors.Capabilities { return connectors.Capabilities{Conditional: isSafe} }
+		source := head + "system: {name: desk}\nfields: {title: title}\n"
+		tags := lists.FindBy(f.edit(&source).Rules, (*adminv1.FieldRule).GetField, "tags")
+		if (tags.Suggestion != "") != isSafe || (len(tags.CompatibleFields) > 0) != isSafe {
+			t.Errorf("safe updates: %t: the editor suggests %q, and offers %q", isSafe, tags.Suggestion, tags.CompatibleFields)
+		}
+		if accepted := f.edit(&source, &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_ACCEPT_SUGGESTION, Field: "tags"}); len(accepted.Errors) > 0 {
+			t.Errorf("safe updates: %t: the suggestion has the errors %v", isSafe, accepted.Errors)
+		}
 	}
 }

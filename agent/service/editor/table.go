@@ -314,7 +314,7 @@ func (d *draft) addWaitingConstants(status, local string) error {
 		return nil
 	}
 	stock := builtin.StockTicketRules(d.system.Connector, d.system.Options)
-	constants := builtin.WaitingConstants(stock, connectors.Schema{Fields: d.localFields()}, local)
+	constants := builtin.WaitingConstants(stock, connectors.Schema{Fields: d.offered}, local)
 	for _, name := range lists.SortedKeys(constants) {
 		if err := d.setConstant("status", status, name, constants[name]); err != nil {
 			return err
