@@ -151,7 +151,8 @@ func (s sampler) sample(ctx context.Context, pairs formerPairs, out *adminv1.Set
 		if notice := rule.UnstoredNotice(object.Capabilities()); notice != "" {
 			resp.Warnings = append(resp.Warnings, "In "+out.System+", "+notice+".")
 		}
-		if notice := rule.InternalNotice(object.Capabilities()); notice != "" && slices.Contains(out.Sends, string(rule.Name)) {
+		// Within one company, everybody who gets a comment is a colleague.
+		if notice := rule.InternalNotice(object.Capabilities()); notice != "" && len(s.bindingsOfPact()) == 1 && slices.Contains(out.Sends, string(rule.Name)) {
 			resp.Warnings = append(resp.Warnings, "Before you share the "+string(rule.Name)+" of "+out.System+": "+notice+".")
 		}
 	}

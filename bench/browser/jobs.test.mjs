@@ -114,7 +114,7 @@ test('databases and files, with a real PostgreSQL', async (t) => {
   await runStatements(tab, 'databases');
   await preview(tab, 'databases', 'Müller & Söhne');
   await start(tab);
-  await arrives('postgres', 'customers', '山田商事');
+  await arrives('postgres', 'customer', '山田商事');
 });
 
 test('post to a chat', async (t) => {

@@ -5,6 +5,7 @@
 //   TEST_SYSTEMS_BINARY  the test binary of the directory systems (required by startSystems; make e2e SUITE=browser builds it)
 //   CHROMIUM             the browser; by default chromium or google-chrome on the PATH
 //   SCREENSHOTS          a directory for pictures of every screen; by default none are taken
+//   WAIT_MS              the limit of every wait, in milliseconds; lower it to see failures sooner
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,7 +17,7 @@ import axe from 'axe-core';
 import { chromium } from 'playwright-core';
 
 // The limit of every wait. It is generous, because a busy machine must not fail a test.
-const timeout = 90_000;
+const timeout = Number(process.env.WAIT_MS ?? 90_000);
 
 // Text that a partner might send: a formula, script, markup and a direction override.
 export const hostile = '=1+1 "><script>alert(1)</script><img src=x onerror=alert(2)> \u202Etxt.exe';
@@ -248,17 +249,18 @@ export async function pick(tab, name) {
 }
 
 // enterAccount picks a product and fills in its account. It returns the product's place.
-export async function enterAccount(tab, product, { url, username, secret, 'client-id': clientID }) {
+export async function enterAccount(tab, product, { url, auth, username, secret, 'client-id': clientID }) {
   const picker = await pick(tab, new RegExp(`^${product}$`));
   const field = (label) => picker.getByLabel(label).filter({ visible: true }).first();
-  const user = /^(User name|E-mail address)/, needed = username ? user : clientID && 'Client ID';
-  if (needed && !await field(needed).count()) { // the account does not use the recommended way
+  const method = auth ?? (username ? 'basic' : clientID && 'oauth2_client_credentials'), other = picker.locator(`button[value$=".method=${method}"]`);
+  if (await other.count()) { // the account does not use the recommended way
     await tab.press(picker.getByText('Other ways to sign in'));
-    await tab.press(picker.getByRole('button', { name: username ? /e-mail address and|^User name/ : 'OAuth client' }).first());
-    await field(needed).waitFor();
+    await tab.press(other);
+    await other.waitFor({ state: 'detached' });
   }
   await tab.type(field(/^Address/), url);
-  if (needed) await tab.type(field(needed), username || clientID);
+  if (username) await tab.type(field(/^(User name|E-mail address)/), username);
+  if (clientID) await tab.type(field('Client ID'), clientID);
   if (secret) await tab.type(picker.locator('input[type=password]'), secret);
   return picker;
 }
@@ -411,7 +413,7 @@ class Tab {
     await page.evaluate(() => document.fonts.ready);
     if (!await page.evaluate(() => 'axe' in window)) await page.evaluate(axe.source);
     const problems = [];
-    for (const [width, colorScheme, checked] of [[360, 'light'], [360, 'dark', true], [1280, 'dark'], [1280, 'light', true]]) {
+    for (const [width, colorScheme, checked] of [[390, 'light'], [360, 'dark', true], [1280, 'dark'], [1280, 'light', true]]) {
       if (!checked && !dir) continue;
       await page.setViewportSize({ width, height: 800 });
       await page.emulateMedia({ colorScheme });

@@ -90,7 +90,7 @@ func (p *pages) connectSystems(r *web.Request) (web.Response, error) {
 		}
 		k := newPicker(r, c, form, name, d.Job, i)
 		isFinal = isFinal && k.IsReady()
-		if r.Posted && k.wantsConnection(form) && p.saveConnection(r.Ctx, k, form) {
+		if r.Posted && k.wantsConnection(form) && p.saveConnection(r.Ctx, c, k, form) {
 			focus = map[string]string{"a": "b", "b": "ready"}[name]
 		}
 		d.Pickers = append(d.Pickers, k)

@@ -176,15 +176,11 @@ func (k *picker) wantsConnection(form *web.Form) bool {
 	return k.Auth != nil && form.Get("pick") == "" && (pressed == k.Name || pressed == "" && form.Get(k.Name+".url") != "")
 }
 
-// saveConnection replaces the picker's new connection with a saved one, or else marks the form.
-func (p *pages) saveConnection(ctx context.Context, k *picker, form *web.Form) bool {
+// saveConnection replaces the picker's new connection with a saved one, which it adds to c, or else marks the form.
+func (p *pages) saveConnection(ctx context.Context, c *display.Catalog, k *picker, form *web.Form) bool {
 	prefix := k.Name + "."
-	list, err := p.api.ListConnections(ctx, &adminv1.ListConnectionsRequest{})
-	if form.SetError(err); err != nil {
-		return false
-	}
 	req := &adminv1.SaveConnectionRequest{
-		Connector: k.Connector.Name, Revision: list.Revision,
+		Connector: k.Connector.Name, Revision: c.Revision,
 		Secret: form.Values.Get(prefix + "secret"), Settings: map[string]string{"auth.method": k.Auth.Method},
 	}
 	for _, s := range slices.Concat(k.Connector.Settings, k.Auth.Settings) {
@@ -192,7 +188,8 @@ func (p *pages) saveConnection(ctx context.Context, k *picker, form *web.Form) b
 	}
 	// The agent accepts a name that is taken only if that connection has the same settings and secret.
 	var resp *adminv1.SaveConnectionResponse
-	for _, req.Name = range k.names(list.Connections, form) {
+	var err error
+	for _, req.Name = range k.names(c.Connections, form) {
 		resp, err = p.api.SaveConnection(ctx, req)
 		if !lists.ContainsBy(resp.GetProblems(), (*adminv1.Problem).GetPath, "name") {
 			break
@@ -209,11 +206,12 @@ func (p *pages) saveConnection(ctx context.Context, k *picker, form *web.Form) b
 	if err != nil || len(resp.Problems) > 0 || k.Test != nil {
 		return false
 	}
-	if list, err = p.api.ListConnections(ctx, &adminv1.ListConnectionsRequest{}); err != nil {
-		form.SetError(err)
+	list, err := p.api.ListConnections(ctx, &adminv1.ListConnectionsRequest{})
+	if form.SetError(err); err != nil {
 		return false
 	}
-	k.Connection = lists.FindBy(list.Connections, (*adminv1.ConnectionInfo).GetName, req.Name)
+	c.ListConnectionsResponse = list
+	k.Connection = c.Connection(req.Name)
 	k.Choice, k.Auth = prefixUse+req.Name, nil
 	form.Values.Set(k.Name, k.Choice)
 	form.Values.Set(prefix+fieldProject, resp.Project)

@@ -20,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // directionNone is the value of the button that stops syncing a field.
@@ -32,6 +33,8 @@ type previewData struct {
 	Sync *display.Sync
 	// From and To are the sides of the original and of its copy. To has only a title if it is a partner's.
 	From, To display.Side
+	// EmptyRows are the fields that sync, but have no value in this example. They are not in Rows.
+	EmptyRows []*adminv1.PreviewRow
 	// Back is the address of the second step, or "" if the user has not come from there.
 	Back string
 	// Example counts from 1.
@@ -74,6 +77,7 @@ func (p *pages) preview(r *web.Request) (web.Response, error) {
 		d.PreviewCopyResponse, d.Failure = &adminv1.PreviewCopyResponse{}, web.ErrorText(err)
 	}
 	d.From, d.To = d.sideOf(d.Original, r), d.sideOf(d.Copy, r)
+	d.arrangeRows()
 	if r.Header.Get("HX-Request") == "" { // otherwise the page keeps the checks that it has
 		if err := p.addChecks(r.Ctx, d); err != nil {
 			return nil, err
@@ -112,6 +116,23 @@ func (d *previewData) sideOf(record *adminv1.PreviewedRecord, r *web.Request) di
 	return display.Side{Title: cmp.Or(display.Join(d.Sync.Partners), r.Query("partner"), "your partner")}
 }
 
+// maxEmptyRows is the most empty fields that are shown among the others.
+const maxEmptyRows = 2
+
+// arrangeRows puts a chat's message first, and folds the empty fields away if there are many.
+func (d *previewData) arrangeRows() {
+	if isMessage := func(row *adminv1.PreviewRow) bool { return row.Field == "" && row.Kind == adminv1.PreviewRow_KIND_FIELD }; d.isChat {
+		d.Rows = slices.Concat(lists.Filter(d.Rows, isMessage), lists.Without(d.Rows, isMessage))
+	}
+	isEmpty := func(row *adminv1.PreviewRow) bool {
+		return row.Kind == adminv1.PreviewRow_KIND_FIELD && !row.ReturnsAsNote && row.Original.GetText()+row.Copy.GetText() == "" &&
+			len(row.Original.GetChoices())+len(row.Copy.GetChoices()) == 0
+	}
+	if empty := lists.Filter(d.Rows, isEmpty); d.Examples > 0 && len(empty) > maxEmptyRows && len(empty) < len(d.Rows) {
+		d.Rows, d.EmptyRows = lists.Without(d.Rows, isEmpty), empty
+	}
+}
+
 func (d *previewData) title() string {
 	switch {
 	case d.Examples == 0:
@@ -122,8 +143,8 @@ func (d *previewData) title() string {
 	return "Here’s how your " + english.PluralWord(0, d.Original.Noun, "") + " will look in " + d.To.Title
 }
 
-// addChecks runs the checks of the sync's systems, and sets d.Failed and d.Notes. Warnings about who can read a
-// comment need an answer only if a partner is involved.
+// addChecks runs the checks of the sync's systems, and sets d.Failed and d.Notes. The agent's warnings are about what
+// may leave, so they need attention only if a partner is involved.
 func (p *pages) addChecks(ctx context.Context, d *previewData) error {
 	resp, err := p.api.CheckSetup(ctx, &adminv1.CheckSetupRequest{Pact: d.Sync.Name})
 	if err != nil {
@@ -138,7 +159,7 @@ func (p *pages) addChecks(ctx context.Context, d *previewData) error {
 		d.Notes = append(d.Notes, checkLine{Tone: web.ToneInfo, Text: web.Sentence(note)})
 	}
 	for _, warning := range d.Proposal.Warnings {
-		if line := (checkLine{Tone: web.ToneWarn, Text: warning}); len(d.Sync.Sides) == 1 {
+		if line := (checkLine{Tone: web.ToneWarn, Text: withNames(d.Sync.Names, warning)}); len(d.Sync.Sides) == 1 {
 			d.Failed = append(d.Failed, line)
 		} else {
 			d.Notes = append(d.Notes, line)
@@ -152,6 +173,17 @@ func (p *pages) addChecks(ctx context.Context, d *previewData) error {
 		}
 	}
 	return nil
+}
+
+// mentionedID matches the places in which the agent's warnings have the ID of a system or a sync.
+var mentionedID = regexp.MustCompile(`(^|\b(?:[Ii]n|of|through|to) )([\w.-]*\w)`)
+
+// withNames returns a warning with display names in place of IDs.
+func withNames(n *names.Names, warning string) string {
+	return mentionedID.ReplaceAllStringFunc(warning, func(words string) string {
+		match := mentionedID.FindStringSubmatch(words)
+		return match[1] + n.Sync(n.System(match[2]))
+	})
 }
 
 // checkLine is the result of a check. Next is what to do about it, and may be empty.

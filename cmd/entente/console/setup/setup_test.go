@@ -10,7 +10,9 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -68,7 +70,12 @@ func newClient(t *testing.T) (*webtest.Client, *fake) {
 		},
 	}
 	c := webtest.New(t)
-	Register(c.Site, &admin.API{SetupServiceClient: f, BindingServiceClient: f, ScanServiceClient: f, MappingServiceClient: f, PactServiceClient: f})
+	api := &admin.API{SetupServiceClient: f, BindingServiceClient: f, ScanServiceClient: f, MappingServiceClient: f, PactServiceClient: f}
+	c.Site = web.NewSite(web.Config{Now: webtest.Now, Names: func(ctx context.Context) *names.Names {
+		loaded, _ := names.Load(ctx, api) // the fake does not fail
+		return loaded
+	}})
+	Register(c.Site, api)
 	return c, f
 }
 
@@ -379,7 +386,7 @@ func TestPreview(t *testing.T) {
 	}
 
 	f.example.Copy = &adminv1.PreviewedRecord{}
-	c.Get(path).Want("exactly what globex will get", "Sent to globex")
+	c.Get(path+"&partner=globex").Want("exactly what globex will get", "Sent to globex")
 	f.example = nil
 	c.Get(path).Want("could not read a record", "Technical details", "Start syncing")
 	f.previews[1].Errors = []string{hostile}

@@ -31,6 +31,8 @@ type startBar struct {
 	Estimate string
 	// Invites is the partner who gets a code after the start, or "".
 	Invites string
+
+	isChat bool // one of the systems only receives
 }
 
 func (p *pages) newStartBar(r *web.Request, s *display.Sync) (*startBar, error) {
@@ -61,8 +63,8 @@ func (p *pages) newStartBar(r *web.Request, s *display.Sync) (*startBar, error) 
 	for _, p := range counted {
 		bar.Trigger = cmp.Or(bar.Trigger, display.DescribeTrigger(p.Count))
 	}
-	isChat := slices.ContainsFunc(s.Sides, func(side display.Side) bool { return catalog.Connector(side.Connection.GetConnector()).GetWriteOnly() })
-	bar.Existing = existingControl(s, proposal, len(terms.Key) > 0, isChat)
+	bar.isChat = slices.ContainsFunc(s.Sides, func(side display.Side) bool { return catalog.Connector(side.Connection.GetConnector()).GetWriteOnly() })
+	bar.Existing = existingControl(s, proposal, len(terms.Key) > 0, bar.isChat)
 	if r.Query("job") == jobSwitch && web.HasOption(bar.Existing.Options, existingMatch) {
 		bar.Existing.Value = existingMatch
 	}
@@ -86,7 +88,7 @@ func existingControl(s *display.Sync, proposal *adminv1.Proposal, hasKey, isChat
 		}
 	}
 	hasPartner := len(s.Sides) == 1
-	now := web.Option{Value: existingCopy, Label: "Copy them now", Help: "The usual e-mails are sent for each."}
+	now := web.Option{Value: existingCopy, Label: "Copy them now", Help: "People may get an e-mail for each."}
 	later := web.Option{Value: existingLater, Label: "Copy each when it changes", Help: "Nothing is copied right now."}
 	switch {
 	case isChat:
@@ -94,6 +96,7 @@ func existingControl(s *display.Sync, proposal *adminv1.Proposal, hasKey, isChat
 		later.Label, later.Help = "Post each when it changes", "Nothing is posted right now."
 	case hasKey:
 		now.Label, now.Help = "Sync them now", "Those that both sides have are matched."
+		later.Label = "Sync each when it changes"
 	case sharing == 0:
 		later.Label, later.Help = "Start fresh", "Nothing was synced between them before."
 	}

@@ -70,7 +70,7 @@ func pairWays(j *job, a, b *picker, kind string) []web.Option {
 		names = append([]string{usual}, names...)
 	}
 	texts := map[string][2]string{
-		display.Mirror:      {"Both ways", "Each side gets the other’s records and edits."},
+		display.Mirror:      {"Both ways", "You can edit on either side."},
 		display.Copy:        {"Only from {a} to {b}", "Nothing is written to {a}."},
 		display.Escalate:    {"Escalate from {a} to {b}", "Only tagged tickets are copied. Answers come back as internal notes."},
 		display.Track:       {"Only follow", "Nothing is written to {a}."},
