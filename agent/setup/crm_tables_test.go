@@ -76,3 +76,21 @@ func TestDeletesGoToTheCRMOnlyIfChosen(t *testing.T) {
 	got := must(newCRMFixture(t).propose(t.Context(), &adminv1.SyncChange{Builtin: "contact", SendDeletes: new(true), Sides: crmSides("hubspot", "", "")}))
 	wantProblem(t, got.Problems, keySendDeletes, "only a sync that keeps a CRM as tables")
 }
+
+func TestPeopleAndPlainContactsDoNotGoToTwoPartners(t *testing.T) {
+	t.Parallel()
+	f := newCRMFixture(t)
+	f.createNew(&adminv1.SyncChange{Builtin: "contact", Partner: "globex"}, &adminv1.SetupSide{Connection: "salesforce"})
+	propose := func(change *adminv1.SyncChange) []*adminv1.Problem {
+		return must(f.Propose(t.Context(), &adminv1.ProposeRequest{Change: change})).Proposal.Problems
+	}
+	wantProblem(t, propose(&adminv1.SyncChange{Partner: "initech", Sides: crmSides("salesforce", "Contact", "")[:1]}), "sobject", "could reach the other")
+	for name, change := range map[string]*adminv1.SyncChange{
+		"people for another partner": {Builtin: "contact", Partner: "initech", Sides: []*adminv1.SetupSide{{Connection: "salesforce"}}},
+		"the company's own tables":   {Sides: crmSides("salesforce", "Contact", ""), Prepare: adminv1.SyncChange_PREPARE_RUN},
+	} {
+		if problems := propose(change); len(problems) > 0 {
+			t.Errorf("%s: %v", name, problems)
+		}
+	}
+}
