@@ -283,11 +283,11 @@ func (t *trial) awaitCopies(ctx context.Context) (copies []*side) {
 		if slices.Contains(missing, s) {
 			t.reportMissing(ctx, t.origin, s, "copy")
 		} else if s.rec.Key == "" {
-			t.skip(s, "all steps, because the records of %s are not copied here", t.origin.Name)
+			t.skip(s, "all steps, because the records of system %s are not copied here", t.origin.Name)
 		} else if err := s.read(ctx); err != nil {
 			t.report(s, problem.Critical, adviceFor(err), "the copy cannot be read: %v", err)
 		} else {
-			t.report(s, problem.Passed, "", "the copy of %s arrived from %s as %s", nameOf(&t.origin.rec), t.origin.Name, nameOf(&s.rec))
+			t.report(s, problem.Passed, "", "the copy of %s arrived from system %s as %s", nameOf(&t.origin.rec), t.origin.Name, nameOf(&s.rec))
 			copies = append(copies, s)
 		}
 	}
@@ -305,12 +305,12 @@ func (t *trial) awaitCopies(ctx context.Context) (copies []*side) {
 // reportMissing reports a change that has not arrived, with the holds that may explain that.
 func (t *trial) reportMissing(ctx context.Context, from, to *side, what string) {
 	t.report(to, problem.Critical, "for more about the cause, see the timeline of record "+t.record,
-		"the %s did not arrive from %s within a minute%s", what, from.Name, describeHolds(t.explain(ctx).GetHolds()))
+		"the %s did not arrive from system %s within a minute%s", what, from.Name, describeHolds(t.explain(ctx).GetHolds()))
 }
 
 func describeHolds(holds []*adminv1.Hold) (text string) {
 	for _, h := range holds {
-		text += fmt.Sprintf("; %s has stopped %s: %s: %s", h.System, cmp.Or(h.Field, "a change"), h.Code, strings.TrimSuffix(h.Message, "."))
+		text += fmt.Sprintf("; system %s has stopped %s: %s: %s", h.System, cmp.Or(h.Field, "a change"), h.Code, strings.TrimSuffix(h.Message, "."))
 	}
 	return text
 }
@@ -357,7 +357,7 @@ func (t *trial) try(ctx context.Context, from *side, others []*side, kinds ...ch
 		pending = slices.DeleteFunc(pending, func(a arrival) bool {
 			arrived := a.hasArrived(ctx, a.to)
 			if arrived {
-				t.report(a.to, problem.Passed, "", "the %s arrived from %s", a.name, from.Name)
+				t.report(a.to, problem.Passed, "", "the %s arrived from system %s", a.name, from.Name)
 			}
 			return arrived
 		})
@@ -424,7 +424,7 @@ func (t *trial) cleanUp(ctx context.Context) {
 		case !syncsDelete || !s.isTable() || !s.b.OnDelete().Delete:
 			t.remove(ctx, s)
 		case await(ctx, func() bool { return connectors.ClassOf(s.read(ctx)) == connectors.ClassNotFound || s.rec.Deleted }):
-			t.report(s, problem.Passed, "", "the deletion arrived from %s", t.origin.Name)
+			t.report(s, problem.Passed, "", "the deletion arrived from system %s", t.origin.Name)
 		default:
 			t.reportMissing(ctx, t.origin, s, "deletion")
 			t.remove(ctx, s)

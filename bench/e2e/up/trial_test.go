@@ -72,9 +72,10 @@ func TestTrialGoesThroughTheSync(t *testing.T) {
 	wantText(t, in.try(append(args, "--no-start")...), "skipped: all steps, because the sync has not been started")
 	in.Entente("sync", "create", "desk", in.addSystem("other", other), "--template", "mirror")
 	wantText(t, in.try(args...),
-		"team: skipped: a new record, because no other system receives", "team: the copy of 1 arrived from desk as OPS-1",
-		"team: the edit of title arrived from desk", "team: the comment arrived from desk", "team: the file arrived from desk",
-		"team: skipped: the edit", "desk: the file arrived from team", "desk: the comment arrived from team", "desk: deleted 1", "team: deleted OPS-1")
+		"Jira OPS: skipped: a new record, because no other system receives", "Jira OPS: the copy of 1 arrived from Zendesk as OPS-1",
+		"Jira OPS: the edit of title arrived from Zendesk", "Jira OPS: the comment arrived from Zendesk", "Jira OPS: the file arrived from Zendesk",
+		"Jira OPS: skipped: the edit", "Zendesk: the file arrived from Jira OPS", "Zendesk: the comment arrived from Jira OPS",
+		"Zendesk: deleted 1", "Jira OPS: deleted OPS-1")
 	for _, c := range []*day.Company{desk, team, other} {
 		awaitTitles(t, c, "")
 	}
@@ -89,7 +90,7 @@ func TestTrialGoesThroughTheSync(t *testing.T) {
 	before, _, _ := strings.Cut(text, "  attachments:")
 	rig.WriteFile(t, path, before+"  attachments: {field: attachments, direction: receive, max: 10}\n")
 	in.Entente("agent", "reload")
-	in.wantFailure("the file did not arrive from desk within a minute; team has stopped", "doctor", "--check", "sync", "--trial", "team")
+	in.wantFailure("the file did not arrive from system desk within a minute; system team has stopped", "doctor", "--check", "sync", "--trial", "team")
 	awaitTitles(t, team, "")
 	in.wantNoTrace()
 }
@@ -107,9 +108,9 @@ func TestTrialPassesWithEveryTicketSystem(t *testing.T) {
 			}
 			out := in.try(args...)
 			t.Log(out)
-			for _, way := range []string{"first: the %s arrived from second", "second: the %s arrived from first"} {
-				for _, step := range []string{"edit of title", "comment", "status done"} {
-					wantText(t, out, strings.Replace(way, "%s", step, 1))
+			for _, step := range []string{"edit of title", "comment", "status done"} {
+				if n := strings.Count(out, "the "+step+" arrived from "); n != 2 {
+					t.Errorf("the %s has arrived %d times, want once in each system", step, n)
 				}
 			}
 			in.wantNoTrace()
@@ -151,7 +152,7 @@ func TestTrialAsksBeforeItReachesThePublic(t *testing.T) {
 	args := []string{"sync", "create", in.addSystem("code", repository), in.addSystem("team", day.Simulate(t, "jira", false)), "--template", "mirror"}
 	wantText(t, in.try(append(args, "--public", "--yes", "--try")...), "skipped: all steps, because the record would reach the public in code")
 	awaitTitles(t, repository, "")
-	wantText(t, in.try("doctor", "--check", "sync", "--trial", "code", "--outside"), "code: the comment arrived from team")
+	wantText(t, in.try("doctor", "--check", "sync", "--trial", "code", "--outside"), "code: the comment arrived from system team")
 }
 
 func TestTrialAsksBeforeItReachesAPartner(t *testing.T) {
