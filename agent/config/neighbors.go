@@ -109,7 +109,7 @@ func describeNeighbors(h, other *binding.Header) string {
 // SharesRecords reports whether two bindings of one connection sync the same local records with different pacts.
 // spec is their connector.
 func SharesRecords(spec connectors.Spec, h, other *binding.Header) bool {
-	n, ok := NeighborOf(spec, h, other)
+	n, ok := neighborOf(spec, h, other)
 	return ok && n.Apart == "" && h.Connection() == other.Connection() && !h.KeyOnly() && !other.KeyOnly()
 }
 
@@ -173,8 +173,8 @@ func (r *reader) checkDuplicates(in *agentFile, bindings map[string]bindingRef, 
 	}
 }
 
-// NeighborOf reports whether other binds the same object as h to another pact, if both use one system.
-func NeighborOf(spec connectors.Spec, h, other *binding.Header) (binding.Neighbor, bool) {
+// neighborOf reports whether other binds the same object as h to another pact, if both use one system.
+func neighborOf(spec connectors.Spec, h, other *binding.Header) (binding.Neighbor, bool) {
 	n := binding.Neighbor{Header: other}
 	if h.Pact() == other.Pact() || !sameObject(spec, h, other) {
 		return n, false
@@ -218,7 +218,7 @@ func setNeighbors(in *agentFile, systems []agent.System, active []*pact.Pact, rt
 			if s.Connection != other.Connection && (mine.URL == "" || mine.address() != theirs.address()) {
 				continue
 			}
-			if n, ok := NeighborOf(spec, s.Header, other.Header); ok {
+			if n, ok := neighborOf(spec, s.Header, other.Header); ok {
 				s.Neighbors = append(s.Neighbors, n)
 			}
 			if more := ChainWarnings(spec, s.Header, []*binding.Header{other.Header}, withinCompany); len(more) > 0 {

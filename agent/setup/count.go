@@ -18,7 +18,6 @@ import (
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
-	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -33,12 +32,11 @@ const (
 // newCount returns the parts of a binding's count that need none of its records. withinCompany means that this agent
 // also has the sync's other side.
 func (s sampler) newCount(ctx context.Context, b *binding.Binding, withinCompany bool) *adminv1.RecordCount {
-	specs := s.runtime().Specs
-	count := &adminv1.RecordCount{Noun: nounOf(specs, b, s.terms.ViewFor(b.Record())), Condition: b.Match(), Manual: b.Manual()}
+	count := &adminv1.RecordCount{Noun: s.nounOf(b), Condition: b.Match(), Manual: b.Manual()}
 	count.Unwanted = withinCompany && !slices.ContainsFunc(s.bindingsOfPact(), func(h *binding.Header) bool {
 		return h.System() != b.System() && h.RecordIn(s.terms) == b.Record()
 	})
-	if keys := options.Describe(specs[b.Connector()].Scope); len(keys) > 0 && namesPlace(keys[0].Name) && b.Scope()[keys[0].Name] != "" {
+	if keys := options.Describe(s.specOf(b).Scope); len(keys) > 0 && namesPlace(keys[0].Name) && b.Scope()[keys[0].Name] != "" {
 		value := b.Scope()[keys[0].Name]
 		titles, _ := recall(ctx, s, b, "scopes", func(ctx context.Context, _ connectors.Object) (map[string]string, error) {
 			return s.listScopes(ctx, b.Connection())
@@ -48,9 +46,9 @@ func (s sampler) newCount(ctx context.Context, b *binding.Binding, withinCompany
 	return count
 }
 
-// nounOf returns what the users of a binding's system call one record. view is that of the binding's record type.
-func nounOf(specs map[string]connectors.Spec, b *binding.Binding, view *pact.Pact) string {
-	spec, object := specs[b.Connector()], b.Object()
+// nounOf returns what the users of a binding's system call one record.
+func (s sampler) nounOf(b *binding.Binding) string {
+	spec, object := s.specOf(b), b.Object()
 	if object == "" && len(spec.Objects) > 0 {
 		object = spec.Objects[0]
 	}
@@ -60,7 +58,7 @@ func nounOf(specs map[string]connectors.Spec, b *binding.Binding, view *pact.Pac
 	case isChat(spec), b.Record() == builtin.Ticket && object != "record" && object != "":
 		return strings.Replace(strings.TrimSuffix(object, "s"), "workitem", "work item", 1) // a profile may have "issues"
 	}
-	return service.NounOf(view)
+	return service.NounOf(s.terms.ViewFor(b.Record()))
 }
 
 // namesPlace reports whether a connector's first scope setting selects a project, queue or list, as opposed to a kind of record.

@@ -58,7 +58,7 @@ func (s *Service) listScopes(ctx context.Context, connection string) (map[string
 	defer cancel()
 	titles, err := lister.ListScopes(ctx)
 	if err != nil {
-		return nil, adminrpc.Unavailablef(codeSystem, "%s", describeFailure(c.Spec, err)).WithHint("%s", detailOf(err))
+		return nil, unavailable(c.Spec, err)
 	}
 	if files, err := s.read(); err == nil {
 		rememberTitles(c.Spec, stateOf(files, connection), titles)

@@ -64,7 +64,7 @@ func (c *proposal) openDraft(ctx context.Context, h *binding.Header) (*draft, er
 		return nil, err
 	}
 	first, err := c.config.Agent.EditDraft(ctx, &adminv1.EditDraftRequest{
-		System: h.System(), Source: new(file.Source()), Terms: c.version.GetDocument(), CurrentFields: true, LastKnownFields: c.usesKnownFields,
+		System: h.System(), Source: new(file.Source()), Terms: c.version.GetDocument(), CurrentFields: true, LastKnownFields: c.isPreview,
 	})
 	if err != nil {
 		return nil, err
@@ -82,7 +82,7 @@ func (c *proposal) editDraft(ctx context.Context, d *draft, source string, edits
 		}
 	}
 	d.EditDraftResponse, err = c.config.Agent.EditDraft(ctx, &adminv1.EditDraftRequest{
-		System: system, Source: &source, Edits: edits, Terms: c.version.GetDocument(), LastKnownFields: c.usesKnownFields,
+		System: system, Source: &source, Edits: edits, Terms: c.version.GetDocument(), LastKnownFields: c.isPreview, CheckOnly: c.isPreview,
 	})
 	if err != nil {
 		return err

@@ -70,7 +70,7 @@ func (c *proposal) addSamples(ctx context.Context) error {
 	defer s.close()
 	for i, h := range headers {
 		reportStep(ctx, "reading sample %d of %d", i+1, len(headers))
-		spec := c.runtime().Specs[h.Connector()]
+		spec := s.specs[h.Connector()]
 		resp.Warnings = append(resp.Warnings, config.ChainWarnings(spec, h, files.Bindings, withinCompany)...)
 		out := &adminv1.SetupPreview{System: h.System(), RecordType: string(h.RecordIn(p)), Table: isDatabase(spec)}
 		resp.Previews = append(resp.Previews, out)

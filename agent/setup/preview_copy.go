@@ -10,7 +10,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/agent/run/spec"
@@ -33,7 +32,9 @@ type copyPreview struct {
 	systems []*sampledSystem
 	preview *adminv1.PreviewCopyResponse
 
-	outcome *run.Outcome
+	// edits has a row with the possible edits of each kind of column in a wide table.
+	edits  map[string]*adminv1.PreviewRow
+	dryRun run.DryRun
 	// shared is the record as it leaves the site. With a partner, copy is the same.
 	original, shared, copy *shownRecord
 }
@@ -53,12 +54,9 @@ func (s *Service) PreviewCopy(ctx context.Context, req *adminv1.PreviewCopyReque
 	if err != nil {
 		return nil, err
 	}
-	if _, err := waitingBindings(files, req.Pact); err != nil {
-		return nil, err
-	}
-	p := &copyPreview{sampler: newSampler(s.newProposal(files, &adminv1.SyncChange{Pact: req.Pact})), preview: &adminv1.PreviewCopyResponse{}, outcome: &run.Outcome{}}
+	p := &copyPreview{sampler: newSampler(s.newProposal(files, &adminv1.SyncChange{Pact: req.Pact})), preview: &adminv1.PreviewCopyResponse{}}
 	defer p.close()
-	p.usesKnownFields, ctx = true, sqlkit.WithMemo(ctx)
+	p.isPreview, p.edits, ctx = true, map[string]*adminv1.PreviewRow{}, sqlkit.WithMemo(ctx)
 	show := func(ctx context.Context) error { return p.show(ctx, int(req.Example)) }
 	if err := p.run(ctx, []step{p.open, p.describeSystems, show, p.addRows}); err != nil {
 		return nil, err
@@ -68,6 +66,9 @@ func (s *Service) PreviewCopy(ctx context.Context, req *adminv1.PreviewCopyReque
 
 // describeSystems sets p.systems.
 func (p *copyPreview) describeSystems(ctx context.Context) error {
+	if _, err := waitingBindings(p.files, p.req.Pact); err != nil {
+		return err
+	}
 	bindings, err := compileAll(p.files, p.terms, p.bindingsOfPact())
 	if err != nil {
 		return err
@@ -75,22 +76,22 @@ func (p *copyPreview) describeSystems(ctx context.Context) error {
 	for _, b := range bindings {
 		system, err := p.describe(ctx, b)
 		if err != nil {
-			return p.explain(b, err)
+			return unavailable(p.specOf(b), err)
 		}
 		p.systems = append(p.systems, system)
 	}
 	mainType := append(announced[builtin.Identify(p.terms)], p.terms.Record)[0]
 	position := func(s *sampledSystem) uint { return uint(strings.Index("-"+p.req.Pact+"-", "-"+s.Connection()+"-")) } // as in the sync's title
-	rank := func(s *sampledSystem) int { return slices.Index([]bool{s.Record() == mainType, true}, true) }
+	p.systems = moveToFront(p.systems, func(s *sampledSystem) bool { return s.Record() == mainType })
 	slices.SortStableFunc(p.systems, func(a, b *sampledSystem) int {
-		return cmp.Or(cmp.Compare(position(a), position(b)), cmp.Compare(a.File(), b.File()), rank(a)-rank(b))
+		return cmp.Or(cmp.Compare(position(a), position(b)), cmp.Compare(a.File(), b.File()))
 	})
 	return nil
 }
 
-// explain returns the error for a failed call to a system.
-func (p *copyPreview) explain(b *binding.Binding, err error) error {
-	return adminrpc.Unavailablef(codeSystem, "%s", describeFailure(p.runtime().Specs[b.Connector()], err)).WithHint("%s", detailOf(err))
+// moveToFront returns a list that begins with the items for which isFirst is true, and otherwise has the same order.
+func moveToFront[T any](list []T, isFirst func(T) bool) []T {
+	return append(lists.Filter(list, isFirst), lists.Without(list, isFirst)...)
 }
 
 // hasPartner reports whether the sync's other side is another company, which may not have joined yet.
@@ -116,9 +117,9 @@ func (p *copyPreview) findExamples(ctx context.Context) (selected []example, err
 		}
 		sample, err := p.list(ctx, s, maxRead)
 		if err != nil {
-			return nil, p.explain(s.Binding, err)
+			return nil, unavailable(p.specOf(s.Binding), err)
 		}
-		b := s.ForSystem(s.schema, s.object.Capabilities())
+		b := s.fitted
 		for _, rec := range p.enlarge(ctx, s, sample).Records {
 			switch matches, _ := b.InScope(b.WithNumberAndURL(&rec).Fields); { // a condition that fails selects nothing
 			case rec.Restricted:
@@ -132,16 +133,19 @@ func (p *copyPreview) findExamples(ctx context.Context) (selected []example, err
 	if len(selected) == 0 {
 		selected, p.preview.NotSelected = others, len(others) > 0
 	}
-	for i, e := range selected[:min(len(selected), maxSearched)] {
-		if len(e.system.CollectionRules()) == 0 {
-			break
-		}
-		if rec, err := p.readRecord(ctx, e.system, e.key, e.system.selection); err == nil && len(rec.Comments()) > 0 {
-			selected[0], selected[i] = e, selected[0]
-			break
-		}
+	if i := slices.IndexFunc(selected[:min(len(selected), maxSearched)], func(e example) bool { return p.hasComments(ctx, e) }); i > 0 {
+		selected[0], selected[i] = selected[i], selected[0]
 	}
 	return selected, nil
+}
+
+// hasComments reports whether an example has comments. It is false if they cannot be read.
+func (p *copyPreview) hasComments(ctx context.Context, e example) bool {
+	if len(e.system.CollectionRules()) == 0 {
+		return false
+	}
+	rec, _ := p.readRecord(ctx, e.system, e.key, e.system.selection)
+	return len(rec.Comments()) > 0
 }
 
 // show sets p.original to one of the examples, and finds out what the sync would make of it. Without examples, p.original has no values.
@@ -157,7 +161,7 @@ func (p *copyPreview) show(ctx context.Context, index int) error {
 	e := examples[min(index, len(examples)-1)] // an edit of the condition may have left fewer
 	rec, err := p.readRecord(ctx, e.system, e.key, e.system.selection)
 	if err != nil {
-		return p.explain(e.system.Binding, err)
+		return unavailable(p.specOf(e.system.Binding), err)
 	}
 	if rec.Restricted { // since it was listed
 		p.original = showRecord(e.system, connectors.Record{})
@@ -167,8 +171,7 @@ func (p *copyPreview) show(ctx context.Context, index int) error {
 	rec.Fields, rec.Children = merged(whole.Fields, rec.Fields), merged(whole.Children, rec.Children)
 	p.original = showRecord(e.system, rec)
 	p.config.Audit.RecordRead(adminrpc.CallerFrom(ctx).String(), "setup preview", e.system.System(), cmp.Or(rec.Number, string(e.key)))
-	p.outcome, err = p.newDryRun(ctx).Share(ctx, e.system.System(), e.key)
-	return err
+	return p.share(ctx, e)
 }
 
 // merged returns a new map with the members of both. Those of b take precedence.
@@ -182,35 +185,28 @@ func (p *copyPreview) system(name string) *sampledSystem {
 	return lists.FindBy(p.systems, (*sampledSystem).System, name)
 }
 
-// newDryRun returns a dry run of the whole sync.
-func (p *copyPreview) newDryRun(ctx context.Context) *run.DryRun {
-	d := &run.DryRun{
-		Config:  spec.Config{Site: p.files.Site, Name: p.files.Agent, Pacts: []*pact.Pact{p.terms}, Now: p.config.Now},
-		Schemas: map[string]*connectors.Schema{},
-		Read: func(name string, key connectors.Key) (connectors.Record, error) {
-			return p.readRecord(ctx, p.system(name), key, p.system(name).selection)
-		},
-	}
-	specs := p.runtime().Specs
+// share takes an example through a dry run of the whole sync.
+func (p *copyPreview) share(ctx context.Context, e example) error {
+	d := &p.dryRun
+	d.Config, d.Schemas = spec.Config{Site: p.files.Site, Name: p.files.Agent, Pacts: []*pact.Pact{p.terms}}, map[string]*connectors.Schema{}
 	for _, s := range p.systems {
-		system := spec.System{Name: s.System(), Connection: s.Connection(), Connector: specs[s.Connector()], Object: s.object, Binding: s.Binding}
-		if p.preview.NotSelected && s == p.original.sampledSystem {
-			system.Binding = binding.WithoutMatch(s.Binding)
+		b := s.Binding
+		if p.preview.NotSelected && s == e.system {
+			b = binding.WithoutMatch(b)
 		}
-		for _, h := range lists.FilterBy(p.files.Bindings, (*binding.Header).Connection, s.Connection()) {
-			if n, ok := config.NeighborOf(system.Connector, &s.Header, h); ok {
-				system.Neighbors = append(system.Neighbors, n)
-			}
-		}
-		d.Config.Systems, d.Schemas[s.System()] = append(d.Config.Systems, system), &s.schema
+		d.Config.Systems = append(d.Config.Systems, spec.System{Name: s.System(), Connection: s.Connection(), Connector: p.specOf(b), Object: s.object, Binding: b})
+		d.Schemas[s.System()] = &s.schema
 	}
-	return d
+	d.Fetch = func(name string, key connectors.Key) (connectors.Record, error) {
+		return p.readRecord(ctx, p.system(name), key, p.system(name).selection)
+	}
+	return d.Share(e.system.System(), e.key)
 }
 
 // canSave reports whether Apply would accept edits. It runs the same steps, on copies of the drafts.
 func (p *copyPreview) canSave(ctx context.Context, edits *adminv1.SyncChange) bool {
 	c := p.newProposal(p.files, edits)
-	c.agreement, c.terms, c.usesKnownFields = p.agreement, p.terms, true
+	c.agreement, c.terms, c.isPreview = p.agreement, p.terms, true
 	for system, d := range p.drafts {
 		c.drafts[system] = new(*d)
 	}

@@ -27,6 +27,8 @@ import (
 const (
 	// maxEntryRows limits the rows for the comments that are copied, and those for the comments that stay. It applies to files too.
 	maxEntryRows = 3
+	// maxTriedFields is the most fields for which every edit is tried.
+	maxTriedFields = 20
 	// maxShownLength limits the text of a value, in characters.
 	maxShownLength = 4000
 )
@@ -44,7 +46,7 @@ type shownRecord struct {
 }
 
 func showRecord(s *sampledSystem, rec connectors.Record) *shownRecord {
-	rules := s.ForSystem(s.schema, s.object.Capabilities()).ForRecord(&rec).(*binding.Binding)
+	rules := s.fitted.ForRecord(&rec).(*binding.Binding)
 	return &shownRecord{sampledSystem: s, record: *s.WithNumberAndURL(&rec), rules: rules, inRows: map[string]bool{}}
 }
 
@@ -53,17 +55,17 @@ func showRecord(s *sampledSystem, rec connectors.Record) *shownRecord {
 func (p *copyPreview) showShared(view *pact.Pact) *shownRecord {
 	r := &shownRecord{sampledSystem: &sampledSystem{}, inRows: map[string]bool{}}
 	texts := map[string][]string{}
-	for _, op := range p.outcome.Ops {
+	for _, op := range p.dryRun.Ops {
 		v, _ := crdt.OpenPlain(op.Value) // only a link is sealed, which no partner can read
 		switch f, isField := view.FieldForKey(op.Key); {
-		case isField && partOf(v, "parent").Equal(value.Bytes(p.outcome.ID[:])):
+		case isField && partOf(v, "parent").Equal(value.Bytes(p.dryRun.ID[:])):
 			c, author := binding.CollectionOf(f.Type), partOf(v, "author")
 			e := connectors.Entry{Key: op.Key.Record.String(), Body: partOf(v, "body").AsText(), Name: partOf(v, "name").AsText(), Internal: partOf(v, "internal").AsBool()}
 			e.Author.Name = strings.TrimSpace(partOf(author, "name").AsText() + " " + partOf(author, "email").AsText())
 			r.record.SetEntries(c, append(r.record.Children[c], e))
-		case op.Key.Field == service.TitleField(p.terms.ViewFor(op.Key.Type)) && op.Key.Record != p.outcome.ID:
+		case op.Key.Field == service.TitleField(p.terms.ViewFor(op.Key.Type)) && op.Key.Record != p.dryRun.ID:
 			r.titles = append(r.titles, op.Key.Record.String(), v.AsText())
-		case op.Key.Record != p.outcome.ID, v.IsNull():
+		case op.Key.Record != p.dryRun.ID, v.IsNull():
 		case op.Key.Field == crdt.NumberField(p.files.Site, p.original.System()):
 			n, _ := model.ParseNumber(v, nil)
 			for label, text := range map[string]string{"Number": n.Number, "Link": n.URL, "System": n.Title, "Requester": n.Requester} {
@@ -127,11 +129,6 @@ func (r *shownRecord) texts(locals ...string) (texts []string) {
 	return texts
 }
 
-// statusField returns the field with the status of a ticket. It has no name if there is none.
-func (r *shownRecord) statusField() connectors.FieldSchema {
-	return lists.Find(r.schema.Fields, func(f connectors.FieldSchema) bool { return len(f.Categories[connectors.CategoryOpen]) > 0 })
-}
-
 // value returns the record's value for a cell of the field table.
 func (r *shownRecord) value(cell fieldtable.Cell, form adminv1.PreviewValue_Form) *adminv1.PreviewValue {
 	f, label, locals := cell.Field, cell.Label, cell.Rule.GetLocalFields()
@@ -139,7 +136,7 @@ func (r *shownRecord) value(cell fieldtable.Cell, form adminv1.PreviewValue_Form
 	case r.rules == nil:
 		locals = []string{string(f.Name)}
 	case label == "": // a status that only arrives as a note
-		label, locals = r.statusField().Label, []string{r.statusField().Name}
+		label, locals = fieldtable.Label(cell.Draft.LocalFields, cell.Rule.Suggestion), []string{cell.Rule.Suggestion}
 	case label[0] == '$':
 		label = ""
 	}
@@ -182,30 +179,28 @@ type messenger interface {
 
 // addRows completes the response.
 func (p *copyPreview) addRows(ctx context.Context) error {
-	out, original, specs := p.preview, p.original, p.runtime().Specs
+	out, original := p.preview, p.original
 	choices := []*adminv1.FieldEdit_Choice{{System: original.Systems()[0]}}
 	t, err := p.table(ctx, string(original.Record()), choices)
 	if err != nil {
 		return err
 	}
 	ticket := wording.NewTicket(wording.Side{}, cmp.Or(original.record.Number, string(original.record.Key)), original.record.URL)
-	out.Original = &adminv1.PreviewedRecord{System: choices[0].System, Noun: nounOf(specs, original.Binding, t.Terms), Number: ticket.ShownNumber(), Url: ticket.URL}
+	out.Original = &adminv1.PreviewedRecord{System: choices[0].System, Noun: p.nounOf(original.Binding), Number: ticket.ShownNumber(), Url: ticket.URL}
 	p.shared = p.showShared(t.Terms)
 	p.copy, out.Copy = p.shared, &adminv1.PreviewedRecord{Noun: service.NounOf(t.Terms)}
 	other := len(t.Columns) - 1
-	if target := p.system(cmp.Or(p.outcome.System, t.Columns[other].System)); target != nil && !p.hasPartner() {
-		p.copy, other = showRecord(target, p.outcome.Copy), slices.IndexFunc(t.Columns, func(c *fieldtable.Column) bool { return c.System == target.Systems()[0] })
-		p.copy.titles, out.Copy.System, out.Copy.Noun = p.shared.titles, target.System(), nounOf(specs, target.Binding, t.Terms)
+	if target := p.system(cmp.Or(p.dryRun.System, t.Columns[other].System)); target != nil && !p.hasPartner() {
+		p.copy, other = showRecord(target, p.dryRun.Copy), slices.IndexFunc(t.Columns, func(c *fieldtable.Column) bool { return c.System == target.Systems()[0] })
+		p.copy.titles, out.Copy.System, out.Copy.Noun = p.shared.titles, target.System(), p.nounOf(target.Binding)
 	}
 	for _, row := range t.Rows() {
 		p.addRow(ctx, t.Terms, fieldtable.Pair{Left: row.Cells[0], Right: row.Cells[other]})
 	}
 	p.addType(ctx, t.Columns[other])
 	p.addOwnValues()
-	rank := func(row *adminv1.PreviewRow) int {
-		return slices.Index([]bool{row.Original.GetForm() == adminv1.PreviewValue_FORM_TITLE, true}, true)
-	}
-	slices.SortStableFunc(out.Rows, func(a, b *adminv1.PreviewRow) int { return cmp.Or(int(a.Kind-b.Kind), rank(a)-rank(b)) })
+	out.Rows = moveToFront(out.Rows, func(row *adminv1.PreviewRow) bool { return row.Original.GetForm() == adminv1.PreviewValue_FORM_TITLE })
+	slices.SortStableFunc(out.Rows, func(a, b *adminv1.PreviewRow) int { return int(a.Kind - b.Kind) })
 	p.addUnsynced()
 	return nil
 }
@@ -219,7 +214,8 @@ func (p *copyPreview) addRow(ctx context.Context, view *pact.Pact, pair fieldtab
 	})
 	switch {
 	case pair.Flow() != fieldtable.None:
-		p.addEdits(ctx, row, pair)
+		row.Direction, _ = pair.Flow().Directions()
+		p.addEdits(ctx, row, view, pair)
 	case row.ReturnsAsNote:
 		row.Directions = []string{row.Direction}
 	default:
@@ -245,13 +241,13 @@ func (p *copyPreview) addRow(ctx context.Context, view *pact.Pact, pair fieldtab
 	if titles := p.shared.texts(row.Field); f.Type.IsRef() && len(titles) > 0 {
 		row.Original = newPreviewValue(row.Original.Label, form, titles...)
 	}
-	switch status := p.copy.statusField(); {
+	switch status, _ := p.copy.schema.Field(pair.Right.Local().Name); {
 	case !isBlank(row.Copy), p.preview.Examples == 0:
 	case !pair.Flows():
-		if open := status.Categories[connectors.CategoryOpen]; f.Name == "status" && len(open) == 1 {
+		if open := status.Categories[connectors.CategoryOpen]; len(open) == 1 {
 			row.Copy.Choices = []string{cmp.Or(status.ValueLabels[open[0]], open[0])}
 		}
-	case slices.ContainsFunc(p.outcome.Holds, func(h model.Hold) bool { return h.PactField() == f.Name && !h.Quiet }):
+	case slices.ContainsFunc(p.dryRun.Holds, func(h model.Hold) bool { return h.PactField() == f.Name && !h.Quiet }):
 		row.Stays = adminv1.PreviewRow_STAYS_NO_MATCH
 	case !isBlank(row.Original):
 		row.Stays = adminv1.PreviewRow_STAYS_RULE
@@ -259,14 +255,25 @@ func (p *copyPreview) addRow(ctx context.Context, view *pact.Pact, pair fieldtab
 	p.preview.Rows = append(p.preview.Rows, row)
 }
 
-// addEdits sets the direction of a row, and the edits of it that can be saved.
-func (p *copyPreview) addEdits(ctx context.Context, row *adminv1.PreviewRow, pair fieldtable.Pair) {
+// addEdits sets the edits of a row that can be saved. Trying each takes too long in a wide table, so there one column
+// stands for all that have the same constraints and the same rule.
+func (p *copyPreview) addEdits(ctx context.Context, row *adminv1.PreviewRow, view *pact.Pact, pair fieldtable.Pair) {
+	if f := pair.Left.Field; len(view.Fields) > maxTriedFields {
+		kind := fmt.Sprint(f.Required, f.Writers, f.To, f.Type.IsSet(), f.Type == pact.TypeCounter, slices.Contains(view.Key, f.Name), pair.Flow(), pair.Choices())
+		for _, cell := range []fieldtable.Cell{pair.Left, pair.Right} {
+			kind += fmt.Sprint(cell.Local().Required, cell.Rule.GetOtherKeys())
+		}
+		if tried := p.edits[kind]; tried != nil {
+			row.Directions, row.Removable = tried.Directions, tried.Removable
+			return
+		}
+		p.edits[kind] = row
+	}
 	canSave := func(kind adminv1.FieldEdit_Kind, direction string) bool {
 		return p.canSave(ctx, &adminv1.SyncChange{Fields: []*adminv1.FieldEdit{{
 			Kind: kind, Record: row.RecordType, Field: row.Field, Direction: direction, Choices: []*adminv1.FieldEdit_Choice{{System: pair.Left.System}},
 		}}})
 	}
-	row.Direction, _ = pair.Flow().Directions()
 	for _, flow := range lists.Add(pair.Choices(), pair.Flow()) {
 		if direction, _ := flow.Directions(); flow == pair.Flow() || canSave(adminv1.FieldEdit_KIND_DIRECTION, direction) {
 			row.Directions = append(row.Directions, direction)
@@ -306,7 +313,7 @@ func (p *copyPreview) addEntries(empty *adminv1.PreviewRow, c connectors.Collect
 		}
 	}
 	for _, e := range p.original.record.Children[c] {
-		link, _ := p.outcome.Entries.At(c, e.Key)
+		link, _ := p.dryRun.Entries.At(c, e.Key)
 		add(e, link.Child.String())
 	}
 	for _, e := range p.copy.record.Children[c] {
@@ -344,11 +351,16 @@ func (p *copyPreview) addOwnValues() {
 // system keeps by itself, such as the time of the last change.
 func (p *copyPreview) addUnsynced() {
 	original, whole, out := p.original, p.original.record, p.preview
+	var synced []string // two fields may have one label, such as a reference by its name and by its id
 	for _, f := range original.schema.Fields {
-		if !original.inRows[f.Name] && !f.ReadOnly && !model.IsEmpty(whole.Fields[f.Name]) && len(textsOf(whole.Fields[f.Name])) > 0 {
-			out.UnsyncedFields = lists.Add(out.UnsyncedFields, cmp.Or(f.Label, fieldtable.Words(f.Name)))
+		switch label := cmp.Or(f.Label, fieldtable.Words(f.Name)); {
+		case original.inRows[f.Name]:
+			synced = append(synced, label)
+		case !f.ReadOnly && !model.IsEmpty(whole.Fields[f.Name]) && len(textsOf(whole.Fields[f.Name])) > 0:
+			out.UnsyncedFields = lists.Add(out.UnsyncedFields, label)
 		}
 	}
+	out.UnsyncedFields = lists.Without(out.UnsyncedFields, func(label string) bool { return slices.Contains(synced, label) })
 	for _, c := range lists.SortedKeys(whole.Children) {
 		if !original.inRows[string(c)] && len(whole.Children[c]) > 0 {
 			out.UnsyncedFields = append(out.UnsyncedFields, fieldtable.Words(string(c)))

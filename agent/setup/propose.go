@@ -37,7 +37,8 @@ type proposal struct {
 	applying, isSaved bool
 	hasMemo           bool // the steps have a sqlkit.WithMemo, and no statement has run since
 	awaitsCounters    bool // the user has yet to choose from resp.PossibleCounters
-	usesKnownFields   bool // the drafts have the last known fields of their systems, which are not called
+	// isPreview means that the drafts have the last known fields of their systems, and that one edit is only checked.
+	isPreview bool
 	// files has the present bindings, and after the step loadFiles the new ones.
 	files *config.AgentFiles
 

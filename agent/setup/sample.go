@@ -20,11 +20,16 @@ const previewLifetime = 2 * time.Minute
 // sampler reads from the systems for one request. It opens a system only if Service.recentReads lacks the answer.
 type sampler struct {
 	*proposal
+	specs map[string]connectors.Spec
 	// opened has the systems to close. The tables of a database share one.
 	opened map[string]*config.System
 }
 
-func newSampler(c *proposal) sampler { return sampler{c, map[string]*config.System{}} }
+func newSampler(c *proposal) sampler {
+	return sampler{c, c.runtime().Specs, map[string]*config.System{}}
+}
+
+func (s sampler) specOf(b *binding.Binding) connectors.Spec { return s.specs[b.Connector()] }
 
 func (s sampler) close() {
 	for _, system := range s.opened {
@@ -38,7 +43,7 @@ func (s sampler) openObject(ctx context.Context, b *binding.Binding) (connectors
 	if system := s.opened[key]; system != nil {
 		return system.Object, nil
 	}
-	if isDatabase(s.runtime().Specs[b.Connector()]) { // each has one type of object
+	if isDatabase(s.specOf(b)) { // each has one type of object
 		key = "/" + b.Connection()
 	}
 	if system := s.opened[key]; system != nil {
@@ -84,6 +89,8 @@ func (s sampler) keyOf(b *binding.Binding, subject string) string {
 // sampledSystem is a binding with what is known about its system.
 type sampledSystem struct {
 	*binding.Binding
+	// fitted is the binding with the text formats and limits of the system.
+	fitted *binding.Binding
 	// object may be closed, so it must not be asked for anything that needs its system.
 	object connectors.Object
 	schema connectors.Schema
@@ -105,8 +112,11 @@ func (s sampler) describe(ctx context.Context, b *binding.Binding) (*sampledSyst
 		schema, err := schemaOf(ctx, object)
 		return sampledSystem{object: object, schema: schema, selection: b.Selection()}, err
 	})
-	system.Binding = b
-	return &system, err
+	if err != nil {
+		return nil, err
+	}
+	system.Binding, system.fitted = b, b.ForSystem(system.schema, system.object.Capabilities())
+	return &system, nil
 }
 
 // schemaOf returns the fields of an object, or none if it cannot describe them.
@@ -124,31 +134,29 @@ func (s sampler) list(ctx context.Context, system *sampledSystem, limit int) (se
 		Fields: system.selection.Fields, Paths: system.selection.Paths, Collections: binding.ReadEntries(system.Binding),
 	}}
 	return recall(ctx, s, system.Binding, fmt.Sprint(q), func(ctx context.Context, object connectors.Object) (service.Sample, error) {
-		if limit == maxRead {
-			return service.ReadSample(ctx, object.(connectors.Source), object.Capabilities(), q)
+		if limit == maxCounted {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, countTime)
+			defer cancel()
 		}
-		ctx, cancel := context.WithTimeout(ctx, countTime)
-		defer cancel()
-		// After an error, which is mostly the end of countTime, the records until then still improve the estimate.
-		sample, _ := service.ReadSample(ctx, object.(connectors.Source), object.Capabilities(), q)
-		return sample, nil
+		sample, err := service.ReadSample(ctx, object.(connectors.Source), object.Capabilities(), q)
+		if limit == maxCounted { // after an error, which is mostly the end of countTime, the records until then improve the estimate
+			err = nil
+		}
+		return sample, err
 	})
 }
 
 // enlarge returns a larger sample if the system has more records than its first one. A table is left to the database's own estimate.
 func (s sampler) enlarge(ctx context.Context, system *sampledSystem, first service.Sample) service.Sample {
 	// A sample that is short although there is more comes from a system that lists far more records than the scope has.
-	if !first.More && first.Unread == 0 || isDatabase(s.runtime().Specs[system.Connector()]) || len(first.Records)+first.Unread < maxRead {
+	if !first.More && first.Unread == 0 || isDatabase(s.specOf(system.Binding)) || len(first.Records)+first.Unread < maxRead {
 		return first
 	}
-	larger, err := s.list(ctx, system, maxCounted)
-	if err != nil || larger.More && len(larger.Records)+larger.Unread <= len(first.Records)+first.Unread {
-		return first
+	if larger, _ := s.list(ctx, system, maxCounted); len(larger.Records) > len(first.Records) || !larger.More && len(larger.Records)+larger.Unread > 0 {
+		return larger
 	}
-	if len(larger.Records) < len(first.Records) {
-		larger.Records, larger.Unread = first.Records, len(larger.Records)+larger.Unread-len(first.Records)
-	}
-	return larger
+	return first
 }
 
 // readRecord reads one record.

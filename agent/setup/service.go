@@ -145,6 +145,11 @@ func invalidFiles(cause any) error {
 		WithHint("ask the person who runs Entente to correct the file")
 }
 
+// unavailable returns the error for a failed call to a system.
+func unavailable(spec connectors.Spec, err error) error {
+	return adminrpc.Unavailablef(codeSystem, "%s", describeFailure(spec, err)).WithHint("%s", detailOf(err))
+}
+
 func notFoundf(format string, args ...any) *adminrpc.Error {
 	return adminrpc.NotFoundf(adminrpc.CodeNotFound, format, args...)
 }

@@ -400,7 +400,7 @@ func scalarText(n yamlfile.Node) string {
 
 // describe sets the parts of resp that follow from the draft's text and the system's fields.
 func (d *draft) describe(resp *adminv1.EditDraftResponse) {
-	resp.Source, resp.Malformed = d.Text, d.node().Shape() != yamlfile.Mapping
+	resp.Malformed = d.node().Shape() != yamlfile.Mapping
 	if d.schemaErr != nil {
 		resp.SchemaError = strings.ToValidUTF8(d.schemaErr.Error(), "?")
 	}

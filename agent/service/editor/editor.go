@@ -292,7 +292,9 @@ func (s *Service) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest) 
 	b, findings := s.check(d)
 	resp.Compiles = b != nil
 	resp.Errors, resp.Warnings = problem.InFiles(yamlfile.Errors(findings)), problem.InFiles(yamlfile.Warnings(findings))
-	d.describe(resp)
+	if resp.Source = d.Text; !req.CheckOnly {
+		d.describe(resp)
+	}
 	if req.Preview != nil {
 		if resp.Preview, err = s.preview(ctx, d, b, req.Preview); err != nil {
 			resp.PreviewError = strings.ToValidUTF8(err.Error(), "?")

@@ -1,6 +1,7 @@
 package stories
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -87,7 +88,8 @@ func TestPreviewOfAContact(t *testing.T) {
 	w.start()
 	w.settle()
 	arrived := arrivedRecord(t, sales, "contact.contact")
-	arrived["company"] = sales.labels("company", "name")[arrived["company"]]
+	arrived["company"], arrived["company_name"] = arrived["company_name"], ""          // a new person is a lead, which has only the name of its company
+	arrived["consent"] = map[string]string{"unsubscribed": "true"}[arrived["consent"]] // the checkbox Email Opt Out
 	wantSame(t, copyIn(t, p), arrived)
 	wantSame(t, copyIn(t, company), arrivedRecord(t, sales, "contact.company"))
 }
@@ -104,8 +106,32 @@ func TestPreviewOfAProduct(t *testing.T) {
 	}
 	w.start()
 	w.settle()
+	var products []struct {
+		Name, Slug, Status, SKU, Description string
+		Price                                string `json:"regular_price"`
+		Stock                                int    `json:"stock_quantity"`
+		Tracked                              bool   `json:"manage_stock"`
+		Virtual, Purchasable                 bool
+	}
+	newClient(other, "Authorization", basicAuth(other.Sim.Definition.UserAuth)).get("/wp-json/wc/v3/products", &products)
+	if len(products) != 1 {
+		t.Fatalf("WooCommerce has %d products, want the copy", len(products))
+	}
+	// A simple product is its own variant, and has its stock.
+	mug := products[0]
+	arrived := map[string]map[string]string{
+		"product": {
+			"title": mug.Name, "handle": mug.Slug, "status": mug.Status, "description": mug.Description, "skus": mug.SKU,
+			"kind": map[bool]string{false: "goods"}[mug.Virtual],
+		},
+		"variant": {
+			"title": mug.Name, "product": mug.Name, "sku": mug.SKU, "price": strings.TrimSuffix(mug.Price, "0") + " USD",
+			"tracked": fmt.Sprint(mug.Tracked), "virtual": fmt.Sprint(mug.Virtual), "availability": map[bool]string{true: "available"}[mug.Purchasable],
+		},
+		"stock": {"variant": mug.Name, "sku": mug.SKU, "location": "default", "available": fmt.Sprint(mug.Stock)},
+	}
 	for _, p := range previews {
-		wantSame(t, copyIn(t, p), arrivedRecord(t, other, "catalog."+p.Rows[0].RecordType))
+		wantSame(t, copyIn(t, p), arrived[p.Rows[0].RecordType])
 	}
 }
 
@@ -129,6 +155,24 @@ func TestPreviewOfRowsInNewTables(t *testing.T) {
 	}
 }
 
+func TestPreviewOfAWideTable(t *testing.T) {
+	s, agent := newStory(t, ""), rig.Up(t, binary, "--site", "acme")
+	columns := "id INTEGER PRIMARY KEY"
+	for i := range 100 {
+		columns += fmt.Sprintf(", c%d %s", i, []string{"TEXT", "REAL", "INTEGER NOT NULL DEFAULT 0"}[i%3])
+	}
+	connectDatabase(t, agent, "shop", "CREATE TABLE wide ("+columns+", name TEXT NOT NULL); INSERT INTO wide (name) VALUES ('Mug')")
+	connectDatabase(t, agent, "reports", "")
+	w := s.setUp(agent.API(), &adminv1.SyncChange{}, &adminv1.SetupSide{Connection: "shop"}, &adminv1.SetupSide{Connection: "reports"})
+	w.preview(0)
+	p := w.preview(0)
+	if len(p.Rows) != 102 || rowOf(t, p, "id").Removable || rowOf(t, p, "name").Removable || !rowOf(t, p, "c99").Removable {
+		t.Error("want a row for each column, and only the optional ones to be removable")
+	}
+	p.Rows = []*adminv1.PreviewRow{rowOf(t, p, "c98"), rowOf(t, p, "c99")}
+	w.checkOffers(p)
+}
+
 func TestPreviewOfACRMAsTables(t *testing.T) {
 	s, crm := newStory(t, ""), newSimulatedSite(t, "salesforce")
 	use(crm, func(org *salesforcesim.Org) error {
@@ -139,10 +183,12 @@ func TestPreviewOfACRMAsTables(t *testing.T) {
 	db := connectDatabase(t, crm.Agent, "app", "")
 	w := s.setUp(crm.API, &adminv1.SyncChange{}, &adminv1.SetupSide{Connection: "salesforce", Scope: map[string]string{"": "Account,Contact"}}, &adminv1.SetupSide{Connection: "app"})
 	p := w.preview(0)
-	w.preview(0)
 	w.start()
 	w.settle()
-	wantSame(t, copyIn(t, p), arrivedRow(t, db, "SELECT * FROM account"))
+	arrived := arrivedRow(t, db, "SELECT * FROM account")
+	arrived["confidential"] = map[string]string{"0": "false", "1": "true"}[arrived["confidential"]] // SQLite has no booleans
+	delete(arrived, "id")                                                                           // the database assigns it
+	wantSame(t, copyIn(t, p), arrived)
 }
 
 func TestPreviewOfALineOfACSVFile(t *testing.T) {
@@ -160,7 +206,9 @@ func TestPreviewOfALineOfACSVFile(t *testing.T) {
 	}
 	w.start()
 	w.settle()
-	wantSame(t, copyIn(t, p), arrivedRecord(t, crm, "contact.contact"))
+	arrived := arrivedRecord(t, crm, "contact.contact")
+	arrived["Consent to marketing e-mail"] = map[string]string{"": "not_specified"}[arrived["consent"]] // HubSpot's word for none
+	wantSame(t, copyIn(t, p), arrived)
 }
 
 func TestPreviewOfAMessageInAChat(t *testing.T) {

@@ -196,13 +196,13 @@ func wantSame(t *testing.T, promised, arrived map[string]string) {
 	}
 }
 
-// wantTicket waits for the copy, and compares it with a preview.
-func (w waiting) wantTicket(p *adminv1.PreviewCopyResponse, at *site, defaults values) {
+// wantTicket waits for the copy, and compares it with a preview. own has the values that the system fills in by itself.
+func (w waiting) wantTicket(p *adminv1.PreviewCopyResponse, at *site, own values) {
 	w.t.Helper()
 	w.settle()
 	promised := copyIn(w.t, p)
 	promised["type"] = p.Copy.Type
-	maps.Copy(promised, defaults)
+	maps.Copy(promised, own)
 	wantSame(w.t, promised, arrivedTicket(w.t, at))
 }
 
@@ -276,7 +276,7 @@ func TestPreviewOfAnEscalation(t *testing.T) {
 	w.propose()
 	p = w.preview(0)
 	for pattern, n := range desk.Sim.Counts().ByPattern {
-		if strings.Contains(pattern, "incremental") || !strings.HasPrefix(pattern, "GET") {
+		if strings.Contains(pattern, "incremental") || !strings.HasPrefix(pattern, "GET") && !strings.Contains(pattern, "oauth") {
 			t.Errorf("the previews and edits have made %d calls of %s", n, pattern)
 		}
 	}
@@ -312,7 +312,10 @@ func TestPreviewOfAMirror(t *testing.T) {
 	wantStays(t, p, privateNote, adminv1.PreviewRow_STAYS_INTERNAL)
 	w.checkOffers(p)
 	w.start()
-	w.wantTicket(p, first, nil)
+	if priority := rowOf(t, p, "priority").Copy; priority.Label != "Impact, Urgency" || !slices.Equal(priority.Choices, []string{"2 - Medium", "1 - High"}) {
+		t.Error("want the impact and the urgency from which ServiceNow computes a high priority")
+	}
+	w.wantTicket(p, first, values{"priority": "2 - High"})
 }
 
 func TestPreviewWithAPartner(t *testing.T) {

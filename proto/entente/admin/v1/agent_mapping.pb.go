@@ -497,7 +497,9 @@ type EditDraftRequest struct {
 	// Read the fields of the system now.
 	CurrentFields bool `protobuf:"varint,6,opt,name=current_fields,json=currentFields,proto3" json:"current_fields,omitempty"`
 	// Also try the edited draft on a record. For a read-only caller, the active binding is tried.
-	Preview       *PreviewQuery `protobuf:"bytes,7,opt,name=preview,proto3" json:"preview,omitempty"`
+	Preview *PreviewQuery `protobuf:"bytes,7,opt,name=preview,proto3" json:"preview,omitempty"`
+	// Only check the edited draft. The response then has its text and its problems, but does not describe its rules.
+	CheckOnly     bool `protobuf:"varint,8,opt,name=check_only,json=checkOnly,proto3" json:"check_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -579,6 +581,13 @@ func (x *EditDraftRequest) GetPreview() *PreviewQuery {
 		return x.Preview
 	}
 	return nil
+}
+
+func (x *EditDraftRequest) GetCheckOnly() bool {
+	if x != nil {
+		return x.CheckOnly
+	}
+	return false
 }
 
 type EditDraftResponse struct {
@@ -2013,7 +2022,7 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x15\n" +
 	"\x13ListMappingsRequest\"M\n" +
 	"\x14ListMappingsResponse\x125\n" +
-	"\bmappings\x18\x01 \x03(\v2\x19.entente.admin.v1.MappingR\bmappings\"\xa8\x02\n" +
+	"\bmappings\x18\x01 \x03(\v2\x19.entente.admin.v1.MappingR\bmappings\"\xc7\x02\n" +
 	"\x10EditDraftRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1b\n" +
 	"\x06source\x18\x02 \x01(\tH\x00R\x06source\x88\x01\x01\x121\n" +
@@ -2021,7 +2030,9 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\x05terms\x18\x04 \x01(\fR\x05terms\x12*\n" +
 	"\x11last_known_fields\x18\x05 \x01(\bR\x0flastKnownFields\x12%\n" +
 	"\x0ecurrent_fields\x18\x06 \x01(\bR\rcurrentFields\x128\n" +
-	"\apreview\x18\a \x01(\v2\x1e.entente.admin.v1.PreviewQueryR\apreviewB\t\n" +
+	"\apreview\x18\a \x01(\v2\x1e.entente.admin.v1.PreviewQueryR\apreview\x12\x1d\n" +
+	"\n" +
+	"check_only\x18\b \x01(\bR\tcheckOnlyB\t\n" +
 	"\a_source\"\xd6\v\n" +
 	"\x11EditDraftResponse\x123\n" +
 	"\amapping\x18\x01 \x01(\v2\x19.entente.admin.v1.MappingR\amapping\x12\x16\n" +

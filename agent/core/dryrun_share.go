@@ -1,0 +1,114 @@
+package core
+
+import (
+	"crypto/sha256"
+	"math"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// dryRunTime is how far the clock of DryRunShare advances. It covers the wait of a new file for its comment.
+const dryRunTime = model.FileWait + time.Minute
+
+// DryRunSystems stands in for the systems in [DryRunShare].
+type DryRunSystems interface {
+	// Read returns a record with the effects of the writes so far.
+	Read(system string, key connectors.Key) (connectors.Record, error)
+	// Write pretends to perform a write. It returns the record as it would be afterward.
+	Write(w *effect.Write) (connectors.Receipt, *connectors.Record)
+}
+
+// DryRunShare starts a new agent on the empty store tx, shares one record, and steps until nothing is left to do. It plays
+// a hub that accepts every op, and returns those ops. The systems seem to have only the records that are asked for, and no
+// file is downloaded. A read that fails ends the run, unless its record was not found.
+func DryRunShare(tx store.Tx, cfg *model.Config, systems DryRunSystems, req event.SyncRequested) ([]crdt.Op, error) {
+	now, wake := req.NowMillis, int64(math.MaxInt64)
+	events := []event.Event{event.Opened{NowMillis: now}, event.Handshake{NowMillis: now, Pact: cfg.PactOf(req.System).Name, Epoch: 1}}
+	for _, system := range cfg.SystemNames() {
+		events = append(events, event.Listed{NowMillis: now, System: system})
+	}
+	hub := dryRunHub{tx: tx}
+	for events = append(events, req); len(events) > 0; events = events[1:] {
+		effects, err := Step(tx, cfg, events[0])
+		if err != nil {
+			return nil, err
+		}
+		for _, eff := range effects {
+			var answers []event.Event
+			switch e := eff.(type) {
+			case effect.Wake:
+				wake = min(wake, max(e.AtMillis, now+time.Second.Milliseconds()))
+			case effect.Publish:
+				answers, err = hub.accept(e.Pact, now)
+			default:
+				answers, err = answerCall(systems, e, now)
+			}
+			if err != nil {
+				return nil, err
+			}
+			events = append(events, answers...)
+		}
+		if len(events) == 1 && wake <= req.NowMillis+dryRunTime.Milliseconds() {
+			events, now, wake = append(events, event.Woken{NowMillis: wake}), wake, math.MaxInt64
+		}
+	}
+	return hub.ops, nil
+}
+
+// answerCall returns the event that a driver would send for an effect, if any.
+func answerCall(systems DryRunSystems, eff effect.Effect, now int64) ([]event.Event, error) {
+	switch e := eff.(type) {
+	case effect.Read:
+		rec, err := systems.Read(e.System, e.Key)
+		if connectors.ClassOf(err) == connectors.ClassNotFound {
+			return []event.Event{event.ReadFailed{NowMillis: now, System: e.System, Key: e.Key, Fault: *model.FaultOf(err)}}, nil
+		}
+		return []event.Event{event.Observed{NowMillis: now, System: e.System, Record: rec}}, err
+	case effect.Write:
+		receipt, rec := systems.Write(&e)
+		return []event.Event{event.Written{NowMillis: now, System: e.System, Intent: e.Intent, Receipt: receipt, Record: rec}}, nil
+	case effect.ReadAttachment:
+		rec, err := systems.Read(e.System, e.Key)
+		read := event.AttachmentRead{NowMillis: now, System: e.System, Key: e.Key, Attachment: e.Attachment, Sum: sha256.Sum256([]byte(e.Attachment))}
+		for _, file := range rec.Attachments() {
+			if file.Key == e.Attachment {
+				read.Bytes = file.Bytes
+			}
+		}
+		return []event.Event{read}, err
+	case effect.FetchAttachment:
+		return []event.Event{event.AttachmentFetched{NowMillis: now, System: e.System, Entry: e.Entry, Parent: e.Parent}}, nil
+	}
+	return nil, nil
+}
+
+// dryRunHub is the hub of a single agent, which cannot have conflicts.
+type dryRunHub struct {
+	tx   store.Tx
+	ops  []crdt.Op
+	next uint64 // the position in the outbox that follows ops
+}
+
+// accept returns the acknowledgment of the outbox's new ops, and their batch of the feed.
+func (h *dryRunHub) accept(name crdt.Pact, now int64) ([]event.Event, error) {
+	entries, err := outbox.Unacked(h.tx, name, h.next, math.MaxInt)
+	if len(entries) == 0 {
+		return nil, err
+	}
+	acked, feed := event.Acked{NowMillis: now, Pact: name, Epoch: 1}, event.FeedBatch{NowMillis: now, Pact: name}
+	for _, e := range entries {
+		h.ops, h.next = append(h.ops, e.Op), e.Position+1
+		feed.Head = crdt.Offset(len(h.ops))
+		feed.Cursor = crdt.Position{Epoch: 1, Offset: feed.Head}
+		feed.Entries = append(feed.Entries, crdt.NewRegister(e.Op, feed.Cursor))
+		acked.Results = append(acked.Results, event.OpResult{Op: e.Op.ID(), Outcome: event.OutcomeApplied, Offset: feed.Head})
+	}
+	return []event.Event{acked, feed}, nil
+}
