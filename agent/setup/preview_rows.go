@@ -16,10 +16,10 @@ import (
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/readable"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/crdt/value/literal"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -54,7 +54,7 @@ func showRecord(s *sampledSystem, rec connectors.Record) *shownRecord {
 // values, and the parts of the record's number.
 func (p *copyPreview) showShared(view *pact.Pact) *shownRecord {
 	r := &shownRecord{sampledSystem: &sampledSystem{}, inRows: map[string]bool{}}
-	texts := map[string][]string{}
+	texts, inFull := map[string][]string{}, func(v value.Value) string { return service.Value(v).Text }
 	for _, op := range p.dryRun.Ops {
 		v, _ := crdt.OpenPlain(op.Value) // only a link is sealed, which no partner can read
 		switch f, isField := view.FieldForKey(op.Key); {
@@ -75,8 +75,10 @@ func (p *copyPreview) showShared(view *pact.Pact) *shownRecord {
 			texts[string(f.Name)] = []string{fieldtable.Words(f.ValueName(v.AsText()))}
 		case isField && f.Type == pact.TypeCounter:
 			texts[string(f.Name)] = []string{strings.TrimPrefix(service.RegisterValue(view, op.Key, v).Text, "+")}
+		case isField && f.Type.IsRef() && v.Kind() == value.KindBytes:
+			texts[string(f.Name)] = []string{inFull(v)}
 		case isField:
-			texts[string(f.Name)] = append(texts[string(f.Name)], textsOf(v)...)
+			texts[string(f.Name)] = append(texts[string(f.Name)], textsOf(v, inFull)...)
 		}
 	}
 	r.record.Fields = map[string]value.Value{}
@@ -92,14 +94,19 @@ func partOf(v value.Value, name string) value.Value {
 	return part
 }
 
-// textsOf returns a value as text, or the elements of a list. It leaves out what is empty.
-func textsOf(v value.Value) (texts []string) {
+// textsOf returns a value as text, or the elements of a list. It leaves out what is empty. describe writes an element
+// that has several parts, such as an address.
+func textsOf(v value.Value, describe func(value.Value) string) (texts []string) {
 	if v.Kind() != value.KindList {
 		v = value.List(v)
 	}
 	for i := range v.Len() {
-		if shown := service.Value(literal.Plain(v.At(i))); !shown.Empty && shown.Text != "" {
-			texts = append(texts, shown.Text)
+		text := mapping.StatusText(v.At(i))
+		if v.At(i).Kind() == value.KindMap {
+			text = describe(v.At(i))
+		}
+		if text != "" {
+			texts = append(texts, text)
 		}
 	}
 	return texts
@@ -121,7 +128,7 @@ func isBlank(v *adminv1.PreviewValue) bool { return v.GetText() == "" && len(v.G
 func (r *shownRecord) texts(locals ...string) (texts []string) {
 	for _, name := range locals {
 		field, _ := r.schema.Field(name)
-		for _, text := range textsOf(r.record.Fields[name]) {
+		for _, text := range textsOf(r.record.Fields[name], readable.Text) {
 			texts = append(texts, cmp.Or(field.ValueLabels[text], r.record.People[text].Name, strings.NewReplacer(r.titles...).Replace(text)))
 		}
 		r.inRows[name] = true
@@ -136,7 +143,9 @@ func (r *shownRecord) value(cell fieldtable.Cell, form adminv1.PreviewValue_Form
 	case r.rules == nil:
 		locals = []string{string(f.Name)}
 	case label == "": // a status that only arrives as a note
-		label, locals = fieldtable.Label(cell.Draft.LocalFields, cell.Rule.Suggestion), []string{cell.Rule.Suggestion}
+		namesake, _ := r.schema.Field(string(f.Name))
+		locals = []string{cmp.Or(namesake.Name, cell.Rule.Suggestion)}
+		label = fieldtable.Label(cell.Draft.LocalFields, locals[0])
 	case label[0] == '$':
 		label = ""
 	}
@@ -252,7 +261,9 @@ func (p *copyPreview) addRow(ctx context.Context, view *pact.Pact, pair fieldtab
 	case !isBlank(row.Original):
 		row.Stays = adminv1.PreviewRow_STAYS_RULE
 	}
-	p.preview.Rows = append(p.preview.Rows, row)
+	if f.Name != "time_zones" || p.hasPartner() { // an event's definitions of its zones mean nothing to a reader
+		p.preview.Rows = append(p.preview.Rows, row)
+	}
 }
 
 // addEdits sets the edits of a row that can be saved. Trying each takes too long in a wide table, so there one column
@@ -341,7 +352,7 @@ func (p *copyPreview) addOwnValues() {
 		return
 	}
 	for _, name := range lists.SortedKeys(fields) {
-		if field, _ := p.copy.schema.Field(name); !p.copy.inRows[name] && name[0] != '$' && len(textsOf(fields[name])) > 0 {
+		if field, _ := p.copy.schema.Field(name); !p.copy.inRows[name] && name[0] != '$' && readable.Text(fields[name]) != "" {
 			add(cmp.Or(field.Label, fieldtable.Words(name)), p.copy.texts(name)...)
 		}
 	}
@@ -356,7 +367,7 @@ func (p *copyPreview) addUnsynced() {
 		switch label := cmp.Or(f.Label, fieldtable.Words(f.Name)); {
 		case original.inRows[f.Name]:
 			synced = append(synced, label)
-		case !f.ReadOnly && !model.IsEmpty(whole.Fields[f.Name]) && len(textsOf(whole.Fields[f.Name])) > 0:
+		case !f.ReadOnly && !model.IsEmpty(whole.Fields[f.Name]) && readable.Text(whole.Fields[f.Name]) != "":
 			out.UnsyncedFields = lists.Add(out.UnsyncedFields, label)
 		}
 	}

@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
-	"unicode"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/readable"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -37,7 +36,7 @@ var headlineFields = [][]string{
 // headline returns the name of a record, and the fields that it is made of. The name is "" if no field has one.
 func headline(fields map[string]value.Value) (name string, used []string) {
 	for _, names := range headlineFields {
-		if name = joinFilled(" ", lists.Map(names, func(name string) string { return display(fields[name]) })...); name != "" {
+		if name = readable.JoinFilled(" ", lists.Map(names, func(name string) string { return readable.Text(fields[name]) })...); name != "" {
 			return name, names
 		}
 	}
@@ -55,7 +54,7 @@ func headline(fields map[string]value.Value) (name string, used []string) {
 func defaultMessage(fields map[string]value.Value) *content {
 	c := &content{}
 	name, used := headline(fields)
-	c.addText(clip(joinFilled(": ", display(fields[fieldRecordType]), name), maxValueLength), true)
+	c.addText(clip(readable.JoinFilled(": ", readable.Text(fields[fieldRecordType]), name), maxValueLength), true)
 	listed := lists.Without(lists.SortedKeys(fields), func(name string) bool {
 		v := fields[name]
 		amount, _, _ := connectors.SplitMoney(v)
@@ -65,7 +64,7 @@ func defaultMessage(fields map[string]value.Value) *content {
 		c.addText("\n", false)
 	}
 	c.addList(fields, listed)
-	if address := display(fields[fieldURL]); address != "" { // it is its own label, so that nobody can disguise a link
+	if address := readable.Text(fields[fieldURL]); address != "" { // it is its own label, so that nobody can disguise a link
 		c.addText("\n", false)
 		c.addLink(address, address, false)
 	}
@@ -75,7 +74,7 @@ func defaultMessage(fields map[string]value.Value) *content {
 // addList adds a line for each named field. The title comes first, and long values last.
 func (c *content) addList(fields map[string]value.Value, names []string) {
 	rank := func(name string) int {
-		switch text := display(fields[name]); {
+		switch text := readable.Text(fields[name]); {
 		case name == "title":
 			return 0
 		case len(text) > 80 || strings.Contains(text, "\n"):
@@ -88,113 +87,9 @@ func (c *content) addList(fields map[string]value.Value, names []string) {
 		if i > 0 {
 			c.addText("\n", false)
 		}
-		c.addText(label(name)+": ", true)
-		c.addText(cmp.Or(clip(display(fields[name]), maxValueLength), emptyText), false)
+		c.addText(readable.Label(name)+": ", true)
+		c.addText(cmp.Or(clip(readable.Text(fields[name]), maxValueLength), emptyText), false)
 	}
 }
 
-// label returns the name of a field in words: "Job title" for job_title.
-func label(name string) string {
-	letters := []rune(strings.ReplaceAll(name, "_", " "))
-	switch {
-	case name == "sku" || name == fieldURL:
-		return strings.ToUpper(name)
-	case len(letters) > 0:
-		letters[0] = unicode.ToUpper(letters[0])
-	}
-	return string(letters)
-}
-
-func isEmpty(v value.Value) bool { return display(v) == "" }
-
-// display returns a value as a person would write it.
-func display(v value.Value) string {
-	switch v.Kind() {
-	case value.KindNull:
-		return ""
-	case value.KindText:
-		return v.AsText()
-	case value.KindBool:
-		return map[bool]string{true: "yes", false: "no"}[v.AsBool()]
-	case value.KindTime:
-		return v.AsTime().Format("2006-01-02 15:04 UTC")
-	case value.KindList:
-		return displayList(v)
-	case value.KindMap:
-		return displayMap(v)
-	default:
-		return v.String()
-	}
-}
-
-// displayList returns the elements of a set in order, or items such as the lines of an order.
-func displayList(v value.Value) string {
-	texts := make([]string, v.Len())
-	for i := range texts {
-		texts[i] = display(v.At(i))
-	}
-	if v.Len() > 0 && v.At(0).Kind() == value.KindMap {
-		return strings.Join(texts, "; ")
-	}
-	slices.Sort(texts) // a set has no order
-	return strings.Join(texts, ", ")
-}
-
-// displayMap returns an amount of money, an address, the times of an event, the line of an order, or else all members.
-func displayMap(v value.Value) string {
-	member := func(name string) string {
-		m, _ := v.Get(name)
-		return display(m)
-	}
-	if amount, currency, ok := connectors.SplitMoney(v); ok {
-		if _, fraction, _ := strings.Cut(amount, "."); len(fraction) == 1 {
-			amount += "0"
-		}
-		return amount + " " + currency
-	}
-	if a, ok := connectors.AddressOf(v); ok {
-		return joinFilled(", ", a.Name, a.Company, a.Line1, a.Line2, joinFilled(" ", a.PostalCode, a.City), a.Region, a.Country, a.Phone)
-	}
-	if member("start") != "" {
-		return displaySchedule(member("start"), member("end"), member("recurrence") != "")
-	}
-	if item := cmp.Or(member("title"), member("sku")); item != "" && member("quantity") != "" {
-		if options := member("options"); !strings.Contains(item, options) {
-			item += " (" + options + ")"
-		}
-		return joinFilled(" at ", member("quantity")+" × "+item, member("price"))
-	}
-	if member("email") != "" { // an attendee
-		return cmp.Or(member("name"), member("email"))
-	}
-	return strings.Join(lists.Map(v.Keys(), func(name string) string { return label(name) + " " + member(name) }), ", ")
-}
-
-// displaySchedule formats the times of an event, which are dates or look like 2027-01-04T09:00:00[Europe/Berlin].
-func displaySchedule(start, end string, repeats bool) string {
-	parse := func(text string) (t time.Time, zone string, ok bool) {
-		local, zone, _ := strings.Cut(strings.TrimSuffix(text, "]"), "[")
-		if utc, isUTC := strings.CutSuffix(local, "Z"); isUTC {
-			local, zone = utc, "UTC"
-		}
-		t, err := time.Parse("2006-01-02T15:04:05", local)
-		return t, zone, err == nil
-	}
-	text := start
-	if from, zone, ok := parse(start); ok {
-		text = from.Format("2006-01-02 15:04")
-		if to, endZone, ok := parse(end); ok && endZone == zone {
-			text += " to " + strings.TrimPrefix(to.Format("2006-01-02 15:04"), from.Format("2006-01-02 "))
-		}
-		text = joinFilled(" ", text, zone)
-	}
-	if repeats {
-		text += ", repeats"
-	}
-	return text
-}
-
-// joinFilled joins the texts that are not empty.
-func joinFilled(separator string, texts ...string) string {
-	return strings.Join(lists.Without(texts, func(text string) bool { return text == "" }), separator)
-}
+func isEmpty(v value.Value) bool { return readable.Text(v) == "" }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/entente-sync/entente/connectors/kit/readable"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -125,9 +126,9 @@ func (t template) render(fields map[string]value.Value, changed []string) *conte
 			c.addList(fields, changed)
 		case p.field == fieldName:
 			name, _ := headline(fields)
-			c.addText(clip(cmp.Or(display(fields[fieldName]), name), maxValueLength), p.bold)
+			c.addText(clip(cmp.Or(readable.Text(fields[fieldName]), name), maxValueLength), p.bold)
 		case p.field != "":
-			c.addText(clip(display(fields[p.field]), maxValueLength), p.bold)
+			c.addText(clip(readable.Text(fields[p.field]), maxValueLength), p.bold)
 		default:
 			c.addText(p.text, p.bold)
 		}
@@ -143,9 +144,9 @@ func (t template) url(fields map[string]value.Value) string {
 		case p.field == "":
 			b.WriteString(p.text)
 		case i == 0:
-			b.WriteString(display(fields[p.field]))
+			b.WriteString(readable.Text(fields[p.field]))
 		default:
-			b.WriteString(strings.ReplaceAll(url.QueryEscape(display(fields[p.field])), "+", "%20"))
+			b.WriteString(strings.ReplaceAll(url.QueryEscape(readable.Text(fields[p.field])), "+", "%20"))
 		}
 	}
 	return b.String()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
+	"github.com/entente-sync/entente/connectors/kit/readable"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -192,7 +193,7 @@ func digest(v value.Value) string {
 	if isEmpty(v) {
 		return ""
 	}
-	return schema.Digest([]byte(display(v)), 8)
+	return schema.Digest([]byte(readable.Text(v)), 8)
 }
 
 func digests(fields map[string]value.Value, names []string) string {

@@ -108,10 +108,10 @@ func TestPreviewOfAProduct(t *testing.T) {
 	w.settle()
 	var products []struct {
 		Name, Slug, Status, SKU, Description string
-		Price                                string `json:"regular_price"`
-		Stock                                int    `json:"stock_quantity"`
-		Tracked                              bool   `json:"manage_stock"`
-		Virtual, Purchasable                 bool
+		Price                                float64 `json:"regular_price,string"`
+		Stock                                int     `json:"stock_quantity"`
+		Tracked                              bool    `json:"manage_stock"`
+		Virtual                              bool
 	}
 	newClient(other, "Authorization", basicAuth(other.Sim.Definition.UserAuth)).get("/wp-json/wc/v3/products", &products)
 	if len(products) != 1 {
@@ -125,8 +125,8 @@ func TestPreviewOfAProduct(t *testing.T) {
 			"kind": map[bool]string{false: "goods"}[mug.Virtual],
 		},
 		"variant": {
-			"title": mug.Name, "product": mug.Name, "sku": mug.SKU, "price": strings.TrimSuffix(mug.Price, "0") + " USD",
-			"tracked": fmt.Sprint(mug.Tracked), "virtual": fmt.Sprint(mug.Virtual), "availability": map[bool]string{true: "available"}[mug.Purchasable],
+			"title": mug.Name, "product": mug.Name, "sku": mug.SKU, "price": fmt.Sprintf("%.2f USD", mug.Price),
+			"tracked": fmt.Sprint(mug.Tracked), "virtual": fmt.Sprint(mug.Virtual), "availability": map[string]string{"publish": "available"}[mug.Status],
 		},
 		"stock": {"variant": mug.Name, "sku": mug.SKU, "location": "default", "available": fmt.Sprint(mug.Stock)},
 	}

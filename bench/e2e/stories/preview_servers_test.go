@@ -3,7 +3,10 @@
 package stories
 
 import (
+	"cmp"
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,7 +26,6 @@ func TestPreviewFromGiteaToRedmine(t *testing.T) {
 	s.startHub("acme", first, second)
 	w := s.setUp(first.API, &adminv1.SyncChange{Builtin: "ticket"}, first.side("mirror"), second.side("mirror"))
 	p := w.preview(0)
-	w.preview(0)
 	w.checkOffers(p)
 	if lists.ContainsBy(p.Rows, (*adminv1.PreviewRow).GetField, "labels") || !strings.Contains(strings.Join(p.UnsyncedFields, ","), "Labels") {
 		t.Error("want the labels among the fields that do not sync")
@@ -57,6 +59,23 @@ func TestPreviewOfAnEvent(t *testing.T) {
 	w.checkOffers(p)
 	w.start()
 	w.settle()
-	t.Log(workshop.Entries())
-	wantSame(t, copyIn(t, p), nil)
+	entries := slices.Collect(maps.Values(workshop.Entries()))
+	if len(entries) != 1 {
+		t.Fatalf("the workshop has %d events, want the copy", len(entries))
+	}
+	_, event, _ := strings.Cut(entries[0], "BEGIN:VEVENT\n")
+	event, _, _ = strings.Cut(event, "\nEND:VEVENT")
+	arrived := map[string]string{}
+	for line := range strings.SplitSeq(event, "\n") {
+		property, text, _ := strings.Cut(line, ":")
+		arrived[cmp.Or(map[string]string{"SUMMARY": "title"}[property], strings.ToLower(property))] = text
+	}
+	promised := copyIn(t, p)
+	if promised["schedule"] == "2027-01-11 09:00 to 10:00 Europe/Berlin, repeats" {
+		delete(promised, "schedule")
+		maps.Copy(promised, values{"dtstart;tzid=europe/berlin": "20270111T090000", "dtend;tzid=europe/berlin": "20270111T100000", "rrule": "FREQ=WEEKLY"})
+	}
+	// No calendar shows these.
+	maps.DeleteFunc(arrived, func(name, _ string) bool { return name == "dtstamp" || strings.HasPrefix(name, "x-entente") })
+	wantSame(t, promised, arrived)
 }

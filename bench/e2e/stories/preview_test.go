@@ -362,6 +362,32 @@ func TestPreviewWithAPartner(t *testing.T) {
 	wantSame(t, promised, arrivedTicket(t, team))
 }
 
+func TestPreviewOfALongTicketInALargeDesk(t *testing.T) {
+	s, desk, team := newStory(t, ""), newZendesk(t), newJira(t).site
+	for i := range 120 { // more than the first sample
+		desk.system.create(fmt.Sprint("Question ", i), message{text: "Hello", byCustomer: true})
+	}
+	export := s.fillDesk(desk)
+	desk.setLabel(export.keys[desk], "escalate", true)
+	for i := range 4 {
+		desk.system.post(export.keys[desk], message{text: fmt.Sprint("Reply ", i)})
+		desk.system.post(export.keys[desk], message{text: fmt.Sprint("Note ", i), internal: true})
+	}
+	s.startHub("acme", desk, team)
+	w := s.setUp(desk.API, &adminv1.SyncChange{Builtin: "ticket"}, desk.side("escalate-from"), team.side("escalate-to"))
+	w.save(&adminv1.SyncChange{Bindings: []*adminv1.BindingEdit{{
+		System: "zendesk", Edits: []*adminv1.DraftEdit{{Kind: adminv1.DraftEdit_KIND_SEND_VALUE, Field: "priority", Key: "urgent"}},
+	}}})
+	p := w.preview(7)
+	if p.Examples != 1 || p.NotSelected || p.MoreCopied != 3 || p.MoreStaying != 2 {
+		t.Error("want the only escalated ticket, with three of its six replies and three of its five notes")
+	}
+	wantStays(t, p, "Note 0", adminv1.PreviewRow_STAYS_INTERNAL)
+	if priority := rowOf(t, p, "priority"); priority.Stays != adminv1.PreviewRow_STAYS_NO_MATCH || len(priority.Copy.Choices) > 0 {
+		t.Error("want no counterpart for the priority")
+	}
+}
+
 func TestPreviewSkipsRestrictedRecords(t *testing.T) {
 	s, first, second := newStory(t, ""), newJira(t), newSiteOf(t, day.Simulate(t, "servicenow", false))
 	issue := s.open(first.site, "The CEO's laptop has malware", "Keep this quiet.")
