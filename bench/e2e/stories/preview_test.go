@@ -196,13 +196,13 @@ func wantSame(t *testing.T, promised, arrived map[string]string) {
 	}
 }
 
-// wantTicket waits for the copy, and compares it with a preview.
-func (w waiting) wantTicket(p *adminv1.PreviewCopyResponse, at *site, defaults values) {
+// wantTicket waits for the copy, and compares it with a preview. own has the values that the system fills in by itself.
+func (w waiting) wantTicket(p *adminv1.PreviewCopyResponse, at *site, own values) {
 	w.t.Helper()
 	w.settle()
 	promised := copyIn(w.t, p)
 	promised["type"] = p.Copy.Type
-	maps.Copy(promised, defaults)
+	maps.Copy(promised, own)
 	wantSame(w.t, promised, arrivedTicket(w.t, at))
 }
 
@@ -276,7 +276,7 @@ func TestPreviewOfAnEscalation(t *testing.T) {
 	w.propose()
 	p = w.preview(0)
 	for pattern, n := range desk.Sim.Counts().ByPattern {
-		if strings.Contains(pattern, "incremental") || !strings.HasPrefix(pattern, "GET") {
+		if strings.Contains(pattern, "incremental") || !strings.HasPrefix(pattern, "GET") && !strings.Contains(pattern, "oauth") {
 			t.Errorf("the previews and edits have made %d calls of %s", n, pattern)
 		}
 	}
@@ -312,7 +312,10 @@ func TestPreviewOfAMirror(t *testing.T) {
 	wantStays(t, p, privateNote, adminv1.PreviewRow_STAYS_INTERNAL)
 	w.checkOffers(p)
 	w.start()
-	w.wantTicket(p, first, nil)
+	if priority := rowOf(t, p, "priority").Copy; priority.Label != "Impact, Urgency" || !slices.Equal(priority.Choices, []string{"2 - Medium", "1 - High"}) {
+		t.Error("want the impact and the urgency from which ServiceNow computes a high priority")
+	}
+	w.wantTicket(p, first, values{"priority": "2 - High"})
 }
 
 func TestPreviewWithAPartner(t *testing.T) {
@@ -357,6 +360,32 @@ func TestPreviewWithAPartner(t *testing.T) {
 		}
 	}
 	wantSame(t, promised, arrivedTicket(t, team))
+}
+
+func TestPreviewOfALongTicketInALargeDesk(t *testing.T) {
+	s, desk, team := newStory(t, ""), newZendesk(t), newJira(t).site
+	for i := range 120 { // more than the first sample
+		desk.system.create(fmt.Sprint("Question ", i), message{text: "Hello", byCustomer: true})
+	}
+	export := s.fillDesk(desk)
+	desk.setLabel(export.keys[desk], "escalate", true)
+	for i := range 4 {
+		desk.system.post(export.keys[desk], message{text: fmt.Sprint("Reply ", i)})
+		desk.system.post(export.keys[desk], message{text: fmt.Sprint("Note ", i), internal: true})
+	}
+	s.startHub("acme", desk, team)
+	w := s.setUp(desk.API, &adminv1.SyncChange{Builtin: "ticket"}, desk.side("escalate-from"), team.side("escalate-to"))
+	w.save(&adminv1.SyncChange{Bindings: []*adminv1.BindingEdit{{
+		System: "zendesk", Edits: []*adminv1.DraftEdit{{Kind: adminv1.DraftEdit_KIND_SEND_VALUE, Field: "priority", Key: "urgent"}},
+	}}})
+	p := w.preview(7)
+	if p.Examples != 1 || p.NotSelected || p.MoreCopied != 3 || p.MoreStaying != 2 {
+		t.Error("want the only escalated ticket, with three of its six replies and three of its five notes")
+	}
+	wantStays(t, p, "Note 0", adminv1.PreviewRow_STAYS_INTERNAL)
+	if priority := rowOf(t, p, "priority"); priority.Stays != adminv1.PreviewRow_STAYS_NO_MATCH || len(priority.Copy.Choices) > 0 {
+		t.Error("want no counterpart for the priority")
+	}
 }
 
 func TestPreviewSkipsRestrictedRecords(t *testing.T) {
