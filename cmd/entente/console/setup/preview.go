@@ -19,8 +19,8 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/problem"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // directionNone is the value of the button that stops syncing a field.
@@ -121,7 +121,9 @@ const maxEmptyRows = 2
 
 // arrangeRows puts a chat's message first, and folds the empty fields away if there are many.
 func (d *previewData) arrangeRows() {
-	if isMessage := func(row *adminv1.PreviewRow) bool { return row.Field == "" && row.Kind == adminv1.PreviewRow_KIND_FIELD }; d.isChat {
+	if isMessage := func(row *adminv1.PreviewRow) bool {
+		return row.Field == "" && row.Kind == adminv1.PreviewRow_KIND_FIELD
+	}; d.isChat {
 		d.Rows = slices.Concat(lists.Filter(d.Rows, isMessage), lists.Without(d.Rows, isMessage))
 	}
 	isEmpty := func(row *adminv1.PreviewRow) bool {
