@@ -28,7 +28,7 @@ type pairCounter struct {
 }
 
 func (pairCounter) LinkPairs(_ context.Context, req *adminv1.LinkPairsRequest) (*adminv1.LinkPairsResponse, error) {
-	return &adminv1.LinkPairsResponse{UnpairedLocal: uint32(len(req.Pairs))}, nil
+	return &adminv1.LinkPairsResponse{Local: &adminv1.PairedSide{Unpaired: uint32(len(req.Pairs))}}, nil
 }
 
 // The request is plain JSON, as curl or a browser would send it.

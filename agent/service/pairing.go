@@ -14,10 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/pipeline"
 	coreplan "github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/reports"
-	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -34,11 +31,15 @@ const (
 	codeAmbiguous = "link.ambiguous"
 )
 
+// ErrNoNumbers means that no partner has published the number of a record.
+var ErrNoNumbers = errors.New("no partner has shared the numbers of its records")
+
 // pairingRow is one pair.
 type pairingRow struct {
 	*adminv1.LinkPairResult
-	// Command links the pair. Its Key or Record is zero if that side was not found.
-	Command event.PairCommand
+	// local and other are nil unless the pair names exactly one record on that side.
+	local, other *pairable
+	command      event.PairCommand
 }
 
 func (r *pairingRow) fail(code, format string, args ...any) {
@@ -54,151 +55,120 @@ type planner struct {
 	// others are the agent's systems in which the partner's number may name a record that is not shared yet.
 	others []*System
 
-	partners map[string][]crdt.RecordID // by normalized number and URL
-	systems  map[string]string          // the shadow.SystemName for each key of partners
-	rows     []pairingRow
+	local, other pairIndex
+	rows         []*pairingRow
 }
 
-// plan reads the system, sets p.rows and describes them. Errors are the connector's, the store's,
-// the context's, reports.ErrFeedBehind, [ErrNoNumbers] and [ErrNoField].
+// isSample reports whether the request only asks for the fields.
+func (p *planner) isSample() bool { return p.Field == "" && len(p.Pairs) == 0 }
+
+// plan reads both sides, sets p.rows and describes them. Errors are the systems', the store's,
+// the context's, reports.ErrFeedBehind and [ErrNoNumbers].
 func (p *planner) plan(ctx context.Context) (*adminv1.LinkPairsResponse, error) {
-	if err := p.indexPartners(); err != nil {
+	if err := p.indexOtherSide(ctx); err != nil {
 		return nil, err
 	}
-	keys, err := listKeys(ctx, p.system.Source)
-	if err != nil {
+	if err := p.indexSystem(ctx, p.system, &p.local); err != nil {
 		return nil, err
 	}
 	if p.Field != "" {
-		err = p.matchField(ctx, keys)
+		p.matchField()
 	} else {
-		err = p.matchPairs(ctx, keys)
+		p.matchPairs()
 	}
-	if err != nil {
+	if err := p.checkRows(ctx); err != nil {
 		return nil, err
 	}
 	rejectDuplicates(p.rows)
-	return p.describe(keys)
+	return p.describe(), nil
 }
 
-func (p *planner) indexPartners() error {
-	numbers, err := Read(p.env, func(tx store.Tx) ([]reports.Number, error) {
-		return reports.Numbers(tx, txn.Keys(txn.New(tx, p.config, 0)), p.config.PactOf(p.system.Name))
+// addRow adds the row of a pair. locals are the records that its local name fits.
+func (p *planner) addRow(pair *adminv1.LinkPair, locals []*pairable) {
+	row, others := &pairingRow{LinkPairResult: &adminv1.LinkPairResult{Pair: pair}}, p.other.find(pair.Partner)
+	if len(locals) == 1 {
+		row.local, row.Local = locals[0], locals[0].PairedRecord
+	}
+	if len(others) == 1 {
+		row.other, row.Partner = others[0], others[0].PairedRecord
+	}
+	switch {
+	case len(locals) == 0:
+		row.fail(codeLocal, "system %s has no record with this number among those that the sync covers", p.system.Name)
+	case len(others) == 0:
+		row.fail(codePartner, "the other side has not shared a record with this number")
+	case len(locals)+len(others) > 2:
+		row.fail(codeAmbiguous, "%d records have this number; use the URL", max(len(locals), len(others)))
+	}
+	p.rows = append(p.rows, row)
+}
+
+// checkRows calls check for the rows that have both records. It reads the local record of those whose other record is shared already.
+func (p *planner) checkRows(ctx context.Context) error {
+	unread := map[connectors.Key][]*pairingRow{}
+	for _, row := range p.rows {
+		if row.Code != "" {
+			continue
+		}
+		if err := p.check(row, nil); err != nil {
+			return err
+		}
+		if row.other.shared && !row.local.shared {
+			unread[row.local.key] = append(unread[row.local.key], row)
+		}
+	}
+	return readRecordsOf(ctx, p.system, lists.SortedKeys(unread), connectors.Selection{}, func(rec *connectors.Record) error {
+		for _, row := range unread[rec.Key] {
+			if err := p.check(row, rec); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// check sets the command of a row, and tries it. rec is the local record with its entries, or nil.
+func (p *planner) check(row *pairingRow, rec *connectors.Record) error {
+	// Only the original has to meet its system's condition, so the two change places if the other record does not.
+	copied, original := row.local, row.other
+	if !original.shared && !copied.shared && original.verdict == coreplan.NoMatch && !row.Pair.Follows {
+		copied, original = original, copied
+	}
+	e := event.PairCommand{NowMillis: p.env.Now().UnixMilli(), System: copied.system, Key: copied.key, Record: original.id, SinceMillis: Millis(p.Since)}
+	if row.Pair.Follows {
+		e.Follow = shadow.SystemName(original.site, original.system)
+	}
+	if !original.shared {
+		e.OtherSystem, e.OtherKey, e.ByAgent = original.system, original.key, original.isCopy || copied.isCopy
+		if original.verdict != coreplan.Admitted {
+			row.fail(codePartner, "%s does not share this record: it does not meet the sync's condition, is restricted, or belongs to another sync", original.system)
+			return nil
+		}
+	}
+	if rec != nil {
+		e.ClockAhead, e.Entries = systemio.ClockOffset(p.system.Source), map[connectors.Collection][]connectors.Entry{}
+		for collection, entries := range rec.Children {
+			for _, c := range entries { // without their texts, because a plan holds all records
+				e.Entries[collection] = append(e.Entries[collection], connectors.Entry{Key: c.Key, At: c.At})
+			}
+		}
+	}
+	dryRun, err := Read(p.env, func(tx store.Tx) (core.DryRunResult, error) {
+		return core.DryRunCommand(tx, p.config, e, e.System, rec, e.ClockAhead)
 	})
 	if err != nil {
 		return err
 	}
-	p.partners, p.systems = map[string][]crdt.RecordID{}, map[string]string{}
-	for _, n := range numbers {
-		if n.Site == p.config.Site && n.System == p.system.Name || !isPartner(p.Partner, n.Site, n.System) {
-			continue
-		}
-		for _, name := range []string{NormalizeNumber(n.Number), NormalizeNumber(n.URL)} {
-			if name != "" && !slices.Contains(p.partners[name], n.Record) {
-				p.partners[name], p.systems[name] = append(p.partners[name], n.Record), shadow.SystemName(n.Site, n.System)
-			}
-		}
-	}
-	if len(p.partners)+len(p.others) == 0 {
-		return ErrNoNumbers
-	}
-	return nil
-}
-
-// resolve returns the row of a pair whose local record is rec.
-func (p *planner) resolve(ctx context.Context, pair *adminv1.LinkPair, rec *connectors.Record) (pairingRow, error) {
-	row := pairingRow{LinkPairResult: &adminv1.LinkPairResult{Pair: pair}, Command: p.command(rec)}
-	ids := p.partners[NormalizeNumber(pair.Partner)]
-	if len(ids) == 0 {
-		var err error
-		if ids, err = p.findOwn(ctx, &row, rec); err != nil || row.Code != "" {
-			return row, err
-		}
-	}
-	if len(ids) == 0 {
-		row.fail(codePartner, "the other side has not shared a record with this number")
-		return row, nil
-	}
-	if len(ids) > 1 {
-		row.fail(codeAmbiguous, "%d records have this number; use the URL", len(ids))
-		return row, nil
-	}
-	row.Command.Record = ids[0]
-	if pair.Follows {
-		row.Command.Follow = p.systems[NormalizeNumber(pair.Partner)]
-	}
-	dryRun, err := Read(p.env, func(tx store.Tx) (core.DryRunResult, error) {
-		return core.DryRunCommand(tx, p.config, row.Command, p.system.Name, rec, row.Command.ClockAhead)
-	})
-	if err != nil {
-		return row, err
-	}
-	row.AlreadyDone, row.ChangedFields = dryRun.Result.AlreadyDone, changedFields(&dryRun)
+	row.command, row.AlreadyDone, row.ChangedFields = e, dryRun.Result.AlreadyDone, changedFields(&dryRun)
 	if refusal := dryRun.Result.Refusal; refusal.Code != "" {
 		row.fail(refusal.Code, "%s", refusal.Message)
 	}
-	return row, nil
+	return nil
 }
 
 // isPartner reports whether adminv1.LinkPairsRequest.Partner selects a system.
 func isPartner(partner string, site crdt.Site, system string) bool {
 	return partner == "" || partner == string(site) || partner == string(site)+"/"+system
-}
-
-// findOwn returns the IDs of the records in p.others that have the partner's number of a row, and completes its command. local is
-// the row's local record.
-func (p *planner) findOwn(ctx context.Context, row *pairingRow, local *connectors.Record) (ids []crdt.RecordID, err error) {
-	isCopy := func(rec *connectors.Record) bool { return rec.CreatedBy.Self && rec.Correlation != "" }
-	number, address := splitAddress(row.Pair.Partner)
-	for _, other := range p.others {
-		var rec *connectors.Record
-		err := Retry(ctx, func() (err error) {
-			rec, err = LookUpRecord(ctx, other.Source, number, nil, connectors.Selection{})
-			if errors.Is(err, ErrNoMatch) || errors.Is(err, ErrTooManyMatches) {
-				return nil
-			}
-			return err
-		})
-		if err != nil {
-			return nil, err
-		}
-		if rec == nil || address != "" && rec.URL != address {
-			continue
-		}
-		p.systems[NormalizeNumber(row.Pair.Partner)] = shadow.SystemName(p.config.Site, other.Name)
-		err = p.env.Store.View(func(tx store.Tx) error {
-			t, err := txn.NewDryRun(tx, p.config, row.Command.NowMillis)
-			if err != nil {
-				return err
-			}
-			id, linked, err := t.RecordByKey(other.Name, rec.Key)
-			if ids = append(ids, cmp.Or(id, t.RecordID(other.Name, rec.Key))); linked {
-				return err
-			}
-			row.Command.OtherSystem, row.Command.OtherKey, row.Command.ByAgent = other.Name, rec.Key, isCopy(rec) || isCopy(local)
-			if coreplan.Admit(pipeline.NewContext(t, other.Name, rec, coreplan.ReadInfo{}), coreplan.Claim{}).Verdict != coreplan.Admitted {
-				row.fail(codePartner, "%s does not share this record: it does not meet the sync's condition, is restricted, or belongs to another sync", other.Name)
-			}
-			return cmp.Or(err, t.Err())
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return ids, nil
-}
-
-// command returns the command for a local record, without the partner's record.
-func (p *planner) command(rec *connectors.Record) event.PairCommand {
-	e := event.PairCommand{NowMillis: p.env.Now().UnixMilli(), System: p.system.Name, Key: rec.Key, Entries: map[connectors.Collection][]connectors.Entry{}}
-	e.SinceMillis = Millis(p.Since)
-	e.ClockAhead = systemio.ClockOffset(p.system.Source)
-	for collection, entries := range rec.Children {
-		for _, c := range entries { // without their texts, because a plan holds all records
-			e.Entries[collection] = append(e.Entries[collection], connectors.Entry{Key: c.Key, At: c.At})
-		}
-	}
-	return e
 }
 
 func changedFields(dryRun *core.DryRunResult) []string {
@@ -216,62 +186,64 @@ func changedFields(dryRun *core.DryRunResult) []string {
 }
 
 // rejectDuplicates fails the pairs that share a record with a different pair.
-func rejectDuplicates(rows []pairingRow) {
-	byKey, byRecord := map[connectors.Key]*pairingRow{}, map[crdt.RecordID]*pairingRow{}
-	for i := range rows {
-		row := &rows[i]
-		if row.Command.Key == "" || row.Command.Record.IsZero() {
+func rejectDuplicates(rows []*pairingRow) {
+	byLocal, byRecord := map[*pairable][]*pairingRow{}, map[crdt.RecordID][]*pairingRow{}
+	for _, row := range rows {
+		if row.local == nil || row.other == nil {
 			continue
 		}
-		rivals := []*pairingRow{byKey[row.Command.Key]}
-		if byKey[row.Command.Key] = row; !row.Pair.Follows { // a record may have many followers
-			rivals, byRecord[row.Command.Record] = append(rivals, byRecord[row.Command.Record]), row
+		byLocal[row.local] = append(byLocal[row.local], row)
+		if !row.Pair.Follows { // a record may have many followers
+			byRecord[row.other.id] = append(byRecord[row.other.id], row)
 		}
-		for _, other := range rivals {
-			if other == nil || other.Command.Key == row.Command.Key && other.Command.Record == row.Command.Record && other.Pair.Follows == row.Pair.Follows {
-				continue
-			}
-			for _, both := range [][2]*pairingRow{{row, other}, {other, row}} {
-				if !both[0].AlreadyDone {
-					both[0].fail(codeAmbiguous, "one of the two records is also in the pair %s, %s", both[1].Pair.Local, both[1].Pair.Partner)
-				}
-			}
+	}
+	for _, row := range rows {
+		if row.local == nil || row.other == nil || row.AlreadyDone {
+			continue
+		}
+		differs := func(r *pairingRow) bool {
+			return r.local != row.local || r.other.id != row.other.id || r.Pair.Follows != row.Pair.Follows
+		}
+		rival := lists.Find(byLocal[row.local], differs)
+		if rival == nil && !row.Pair.Follows {
+			rival = lists.Find(byRecord[row.other.id], differs)
+		}
+		if rival != nil {
+			row.fail(codeAmbiguous, "one of the two records is also in the pair %s, %s", rival.Pair.Local, rival.Pair.Partner)
 		}
 	}
 }
 
-// describe returns the rows, and the numbers of records that stay unlinked.
-func (p *planner) describe(keys []connectors.Key) (*adminv1.LinkPairsResponse, error) {
+// describe sets the outcome of each record that a row names, and returns the rows and the totals.
+func (p *planner) describe() *adminv1.LinkPairsResponse {
 	resp := &adminv1.LinkPairsResponse{System: p.system.Name, Hash: p.hash()}
-	local, partner := map[connectors.Key]bool{}, map[crdt.RecordID]bool{}
-	for _, key := range keys {
-		local[key] = true
-	}
-	for _, ids := range p.partners {
-		for _, id := range ids {
-			partner[id] = true
-		}
-	}
 	for _, row := range p.rows {
 		resp.Results = append(resp.Results, row.LinkPairResult)
-		delete(local, row.Command.Key)
-		delete(partner, row.Command.Record)
-	}
-	err := p.env.Store.View(func(tx store.Tx) error {
-		for _, key := range keys {
-			id, linked, err := shadow.ByKey(tx, p.system.Name, key)
-			if err != nil {
-				return err
-			}
-			if linked {
-				delete(local, key)
-				delete(partner, id)
+		if row.local != nil && row.other != nil && row.other.shared {
+			row.local.counterpart = row.other.id
+		}
+		for _, rec := range []*pairable{row.local, row.other} {
+			switch {
+			case rec == nil:
+			case row.Code == "":
+				rec.outcome = paired
+			case rec.outcome != paired && (rec.key != "" || row.local != nil): // only the mark of a local record keeps a partner's out
+				rec.outcome = excluded
 			}
 		}
-		return nil
-	})
-	resp.UnpairedLocal, resp.UnpairedPartner = uint32(len(local)), uint32(len(partner))
-	return resp, err
+	}
+	resp.Local, resp.Partner = p.local.count(), p.other.count()
+	resp.Local.System, resp.Local.Noun, resp.Partner.Noun = p.system.Name, p.system.noun(), NounOf(p.system.Pact)
+	if len(p.others) > 0 {
+		resp.Partner.System, resp.Partner.Noun = p.others[0].Name, p.others[0].noun()
+	}
+	if p.isSample() {
+		resp.Fields = p.local.listFields(p.system, &p.other)
+		for _, other := range p.others {
+			resp.Fields = append(resp.Fields, p.other.listFields(other, &p.local)...)
+		}
+	}
+	return resp
 }
 
 // hash identifies the pairs and their problems. It leaves out field differences, so
@@ -280,7 +252,8 @@ func (p *planner) hash() string {
 	h := sha256.New()
 	fmt.Fprintln(h, Millis(p.Since))
 	for _, row := range p.rows {
-		fmt.Fprintf(h, "%q %q %q %s %s\n", row.Command.System, row.Command.Follow, row.Command.Key, row.Command.Record, row.Code)
+		e := &row.command
+		fmt.Fprintf(h, "%q %q %q %s %q %q %s\n", e.System, e.Follow, e.Key, e.Record, row.Pair.Local, row.Pair.Partner, row.Code)
 	}
 	return hex.EncodeToString(h.Sum(nil)[:8])
 }

@@ -1,11 +1,11 @@
 package service
 
 import (
-	"bytes"
-	"context"
-	"errors"
+	"cmp"
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
@@ -13,123 +13,125 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-var (
-	// ErrNoNumbers means that no partner has published the number of a record.
-	ErrNoNumbers = errors.New("no partner has shared the numbers of its records")
-	// ErrNoField means that no local record has a value in Request.Field.
-	ErrNoField = errors.New("no local record has a value in this field")
-)
-
-// readBatch is the number of records in memory at once.
-const readBatch = 50
-
-// matchField makes a row for every record whose field holds a partner's number.
-func (p *planner) matchField(ctx context.Context, keys []connectors.Key) error {
-	err := p.read(ctx, keys, func(rec *connectors.Record) (bool, error) {
-		partner := textOf(rec.Fields[p.Field])
-		if NormalizeNumber(partner) == "" {
-			return false, nil
-		}
-		row, err := p.resolve(ctx, &adminv1.LinkPair{Local: numberOf(rec), Partner: partner}, rec)
-		p.rows = append(p.rows, row)
-		return false, err
-	})
-	if err == nil && len(p.rows) == 0 {
-		return ErrNoField
-	}
-	return err
+// mentionPatterns find a record's name in a text, the clearest first. The last is only for plain texts such as titles, because a
+// description may mention any record in passing.
+var mentionPatterns = []*regexp.Regexp{
+	regexp.MustCompile(`^\s*(\S+)\s*$`),                          // the whole value
+	regexp.MustCompile(`(https?://[^\s"'<>|\\)\]]*[[:alnum:]])`), // a link in any markup, as in Unito's footer
+	regexp.MustCompile(`\[([\w#-]+)\\?\]`),                       // [OPS-12], which Markdown may escape
+	regexp.MustCompile(`(#\d+|\b[[:alpha:]]\w*-?\d+)\b`),         // #12, OPS-12 or INC0010012
 }
 
+// findMentions returns the names in a value that look like those of the records in x. The records need not exist.
+func (x *pairIndex) findMentions(v value.Value, kind connectors.FieldKind) (names []string) {
+	text, patterns := textOf(v), mentionPatterns
+	if x.find(text) != nil { // it may be a key
+		return []string{strings.TrimSpace(text)}
+	}
+	if kind != connectors.FieldText {
+		patterns = patterns[:len(patterns)-1]
+	}
+	for i := 0; i < len(patterns) && names == nil; i++ {
+		for _, match := range patterns[i].FindAllStringSubmatch(text, -1) {
+			if shape := nameShape(match[1]); shape != "" && x.shapes[shape] {
+				names = lists.Add(names, match[1])
+			}
+		}
+	}
+	return names
+}
+
+// textOf returns a text in its markup, or a number. It returns "" for the integer 0, which many systems have in an empty field.
 func textOf(v value.Value) string {
-	if v.Kind() == value.KindInt {
+	if v.AsInt() != 0 {
 		return strconv.FormatInt(v.AsInt(), 10)
 	}
-	return v.AsText()
+	formatted, _, _ := connectors.SplitFormatted(v)
+	return cmp.Or(formatted, v.AsText(), v.AsDecimal())
 }
 
-// matchPairs makes a row for every requested pair. The local name is a record's number
-// or URL, or else its key. Reading stops once every number has been found.
-func (p *planner) matchPairs(ctx context.Context, keys []connectors.Key) error {
-	unmatched := map[string][]int{} // indexes of rows, by local name
-	p.rows = make([]pairingRow, len(p.Pairs))
+// matchField makes a row for each mention in the requested field. Of several in one record, only those with its title count, if any has that.
+func (p *planner) matchField() {
+	for _, rec := range p.local.all {
+		names := lists.Filter(rec.mentions, func(name string) bool { return slices.ContainsFunc(p.other.find(name), rec.hasTitleOf) })
+		if len(names) == 0 {
+			names = rec.mentions
+		}
+		for _, name := range names {
+			p.addRow(&adminv1.LinkPair{Local: rec.Number, Partner: name}, []*pairable{rec})
+		}
+	}
+}
+
+// listFields returns the fields of a system that can hold a name, and counts their mentions of other in the sample x. A plain number
+// counts only if its record has the same title, because it may be an estimate or a customer's ID.
+func (x *pairIndex) listFields(system *System, other *pairIndex) (fields []*adminv1.PairField) {
+	for _, f := range schemaOf(system).Fields {
+		if f.Kind != connectors.FieldText && f.Kind != connectors.FieldRichText && f.Kind != connectors.FieldNumber {
+			continue
+		}
+		field := &adminv1.PairField{System: system.Name, Name: f.Name, Label: cmp.Or(f.Label, f.Name)}
+		for _, rec := range x.all {
+			isClear := func(name string) bool {
+				return nameShape(name) != "0" || slices.ContainsFunc(other.find(name), rec.hasTitleOf)
+			}
+			if rec.system == system.Name && slices.ContainsFunc(other.findMentions(rec.fields[f.Name], f.Kind), isClear) {
+				field.Mentions++
+			}
+		}
+		fields = append(fields, field)
+	}
+	return fields
+}
+
+// matchPairs makes a row for every requested pair.
+func (p *planner) matchPairs() {
+	columns := p.findColumns()
 	for i, pair := range p.Pairs {
-		p.rows[i].LinkPairResult = &adminv1.LinkPairResult{Pair: pair}
-		p.rows[i].fail(codeLocal, "system %s has no record with this number among those that the sync covers", p.system.Name)
-		unmatched[NormalizeNumber(pair.Local)] = append(unmatched[NormalizeNumber(pair.Local)], i)
-	}
-	// In many systems the key is the number.
-	var named, others []connectors.Key
-	for _, key := range keys {
-		if unmatched[NormalizeNumber(string(key))] != nil {
-			named = append(named, key)
-		} else {
-			others = append(others, key)
-		}
-	}
-	return p.read(ctx, append(named, others...), func(rec *connectors.Record) (done bool, err error) {
-		number, url := NormalizeNumber(numberOf(rec)), NormalizeNumber(rec.URL)
-		for _, i := range slices.Concat(unmatched[number], unmatched[url], unmatched[NormalizeNumber(string(rec.Key))]) {
-			if p.rows[i], err = p.resolve(ctx, p.Pairs[i], rec); err != nil {
-				return false, err
-			}
-		}
-		delete(unmatched, number)
-		delete(unmatched, url)
-		return len(unmatched) == 0, nil
-	})
-}
-
-// listKeys returns the sorted keys of all records in scope.
-func listKeys(ctx context.Context, source connectors.Source) ([]connectors.Key, error) {
-	var keys []connectors.Key
-	var cursor connectors.Cursor
-	for more := true; more; {
-		var page connectors.Page
-		err := Retry(ctx, func() (err error) {
-			page, err = source.Scan(ctx, connectors.Query{Cursor: cursor, KeysOnly: true})
-			return err
-		})
-		if err != nil {
-			return nil, err
-		}
-		for _, item := range page.Items {
-			if item.Deleted == nil {
-				keys = append(keys, item.Key)
-			}
-		}
-		more, cursor = page.More && !bytes.Equal(page.Next, cursor), page.Next
-	}
-	return lists.SortedSet(keys), nil
-}
-
-// read calls visit for each record that still exists, until visit reports that it is done.
-func (p *planner) read(ctx context.Context, keys []connectors.Key, visit func(*connectors.Record) (done bool, err error)) error {
-	for batch := range slices.Chunk(keys, readBatch) {
-		var results []connectors.ReadResult
-		err := Retry(ctx, func() error {
-			results = p.system.Source.Read(ctx, batch, connectors.Selection{})
-			for i := range results {
-				if err := results[i].Err; err != nil && connectors.ClassOf(err) != connectors.ClassNotFound {
-					return err
-				}
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-		for i := range results {
-			if results[i].Err != nil || results[i].Record.Deleted {
+		if len(pair.Cells) > 0 {
+			if len(pair.Cells) <= max(columns[0], columns[1]) {
 				continue
 			}
-			done, err := visit(&results[i].Record)
-			if err != nil {
-				return err
+			pair = &adminv1.LinkPair{Line: pair.Line, Local: pair.Cells[columns[0]], Partner: pair.Cells[columns[1]], Follows: pair.Follows}
+			isHeader := i == 0 && !strings.ContainsAny(pair.Local, "0123456789") && p.local.find(pair.Local) == nil
+			if isHeader || pair.Local == "" || pair.Partner == "" {
+				continue
 			}
-			if done {
-				return nil
+		}
+		p.addRow(pair, p.local.find(pair.Local))
+	}
+}
+
+// titleWeight is what a pair with equal titles counts for findColumns. If both systems have plain numbers, only the titles
+// show which column is whose.
+const titleWeight = 10
+
+// findColumns returns the columns of the local records and of the others: those that name the most pairs, or else the first two.
+// A record counts once, because a column such as the number of votes has the same few numbers in every line.
+func (p *planner) findColumns() [2]int {
+	type use struct {
+		columns [2]int
+		record  *pairable
+	}
+	best, scores, counted := [2]int{0, 1}, map[[2]int]int{}, map[use]bool{}
+	for _, pair := range p.Pairs {
+		for i, name := range pair.Cells {
+			for _, local := range p.local.find(name) {
+				for j, otherName := range pair.Cells {
+					others, columns := p.other.find(otherName), [2]int{i, j}
+					if i == j || others == nil || counted[use{columns, local}] || counted[use{columns, others[0]}] {
+						continue
+					}
+					counted[use{columns, local}], counted[use{columns, others[0]}] = true, true
+					if scores[columns]++; local.hasTitleOf(others[0]) {
+						scores[columns] += titleWeight
+					}
+					if scores[columns] > scores[best] {
+						best = columns
+					}
+				}
 			}
 		}
 	}
-	return nil
+	return best
 }

@@ -26,8 +26,8 @@ func (s *RecordService) LinkPairs(ctx context.Context, req *adminv1.LinkPairsReq
 	}
 	system, err := s.pairedSystem(req.System, req.Pact)
 	switch {
-	case (len(req.Pairs) == 0) == (req.Field == ""):
-		return nil, adminrpc.Invalidf("either pairs or a field is required")
+	case len(req.Pairs) > 0 && req.Field != "":
+		return nil, adminrpc.Invalidf("give either pairs or a field")
 	case req.Since.AsTime().After(s.Now()):
 		return nil, adminrpc.Invalidf("--since is in the future")
 	case err != nil:
@@ -41,16 +41,19 @@ func (s *RecordService) LinkPairs(ctx context.Context, req *adminv1.LinkPairsReq
 	p := &planner{LinkPairsRequest: req, env: s.Env, system: system, config: s.DryRunConfig(nil), others: others}
 	resp, err := p.plan(connectors.WithPriority(ctx, connectors.PriorityBackfill))
 	if err != nil {
-		return nil, pairingError(system.Name, req.Field, err)
+		return nil, pairingError(err)
+	}
+	if p.isSample() {
+		return resp, nil
 	}
 	if resp.Paused, err = Read(s.Env, system.IsPaused); err != nil {
 		return nil, err
 	}
-	if !req.Partial && slices.ContainsFunc(p.rows, func(row pairingRow) bool { return row.Code != "" }) {
+	if !req.Partial && slices.ContainsFunc(p.rows, func(row *pairingRow) bool { return row.Code != "" }) {
 		resp.State = adminv1.ChangeState_CHANGE_STATE_REFUSED
 	} else if resp.State = changeState(req.Hash, resp.Hash); resp.State == adminv1.ChangeState_CHANGE_STATE_DONE {
 		s.Audit(ctx, "linking pairs", req.Reason, "system", system.Name, "pairs", len(p.rows))
-		err = s.applyPairs(ctx, p.rows)
+		err = s.applyPairs(ctx, p)
 	}
 	return resp, err
 }
@@ -107,43 +110,43 @@ func (s *RecordService) ListPairs(ctx context.Context, req *adminv1.ListPairsReq
 
 // applyPairs links the valid pairs. It excludes the records of an invalid pair, which
 // would otherwise be created on the other side a second time.
-func (s *RecordService) applyPairs(ctx context.Context, rows []pairingRow) error {
-	for _, row := range rows {
+func (s *RecordService) applyPairs(ctx context.Context, p *planner) error {
+	for _, row := range p.rows {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if row.Command.Key == "" || row.AlreadyDone {
+		if row.Code != "" || row.AlreadyDone {
 			continue
 		}
 		result, err := s.Command(func(now int64) event.Event {
-			if row.Code != "" {
-				return event.ExcludeCommand{NowMillis: now, System: row.Command.System, Key: row.Command.Key, Record: row.Command.Record}
-			}
-			row.Command.NowMillis = now
-			return row.Command
+			row.command.NowMillis = now
+			return row.command
 		})
 		if err != nil {
 			return err
 		}
-		if result.Refusal.Code != "" {
-			row.Code, row.Message = result.Refusal.Code, result.Refusal.Message
+		row.Code, row.Message = result.Refusal.Code, result.Refusal.Message
+	}
+	for _, rec := range slices.Concat(p.local.all, p.other.all) {
+		if rec.outcome != excluded || rec.key == "" {
+			continue
+		}
+		if _, err := s.Command(func(now int64) event.Event {
+			return event.ExcludeCommand{NowMillis: now, System: rec.system, Key: rec.key, Record: rec.counterpart}
+		}); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func pairingError(system, field string, err error) error {
-	switch _, fromSystem := errors.AsType[*connectors.Error](err); {
+func pairingError(err error) error {
+	switch {
 	case errors.Is(err, ErrNoNumbers):
 		return adminrpc.Refusedf("link.no_numbers", "%v", err).
 			WithHint("the partner must set share_number: true in its binding and run its agent unpaused; check --partner if you gave it")
-	case errors.Is(err, ErrNoField):
-		return adminrpc.Refusedf(adminrpc.CodeInvalid, "no record of system %s has a value in field %q", system, field).
-			WithHint("use the name of the local field, as in a binding")
 	case errors.Is(err, reports.ErrFeedBehind):
 		return adminrpc.Unavailablef(adminrpc.CodeBusy, "%v", err).WithHint("try again in a moment, or check the hub connection with: entente status")
-	case fromSystem:
-		return readError(system, err)
 	}
 	return err
 }

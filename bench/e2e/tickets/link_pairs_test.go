@@ -102,7 +102,7 @@ func TestLinkPairsCreatesNothing(t *testing.T) {
 	r.Hash = planned.Hash
 	s.applyAndSync(r)
 	again := s.dryRun(r, "", "", "")
-	if !again.Results[0].AlreadyDone || again.UnpairedLocal+again.UnpairedPartner != 0 {
+	if !again.Results[0].AlreadyDone || again.Local.Unpaired+again.Partner.Unpaired != 0 {
 		t.Errorf("repeated request: %+v", again)
 	}
 }

@@ -3,12 +3,9 @@
 package up_test
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"mime/multipart"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -232,10 +229,9 @@ func (e *escalation) move() {
 
 	e.talk(leak, "moving")
 	e.install(e.in.binary, "--paused")
-	wantText(e.T, e.in.upload(links+"999,999\n"), "9 to link", "Line 11", "Correct or remove")
-	_, hash, _ := strings.Cut(e.in.upload(links), `name="hash" value="`)
-	hash, _, _ = strings.Cut(hash, `"`)
-	wantText(e.T, e.in.post("/records/links", "pact", "desk-team", "system", "desk", "file", links, "hash", hash), "/syncs/desk-team")
+	const match = "/setup/match?sync=desk-team"
+	wantText(e.T, e.in.upload(match, links+"999,999\n"), "Link 9 pairs", "Line 11")
+	wantText(e.T, e.in.submit(match, e.in.upload(match, links)), "/syncs/desk-team")
 	e.in.Entente("agent", "resume", "--all")
 	must(e, e.team.System.Comment(e.Context(), stall.issue, "New report", false))
 	e.await(e.desk, 2, "Old report", "New report")
@@ -243,17 +239,6 @@ func (e *escalation) move() {
 	e.await(e.team, 8, "title:")
 	rig.WriteFile(e, filepath.Join(e.in.Dir, "links.csv"), links)
 	wantText(e.T, e.in.Entente("record", "link", "--system", "desk", "--file", "links.csv"), "9 already linked")
-}
-
-// upload returns the console's preview of a file of links.
-func (in *instance) upload(links string) string {
-	var body bytes.Buffer
-	form := multipart.NewWriter(&body)
-	file, err := form.CreateFormFile("file", "links.csv")
-	must(in.t, err)
-	_, err = io.WriteString(file, links)
-	must(in.t, errors.Join(err, form.WriteField("pact", "desk-team"), form.WriteField("system", "desk"), form.Close()))
-	return in.read(in.console.Post(in.console.URL+"/records/links", form.FormDataContentType(), &body))
 }
 
 func TestRecreatedSyncWithAPartnerAdoptsItsPairs(t *testing.T) {

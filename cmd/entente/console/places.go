@@ -39,6 +39,7 @@ var places = map[string]string{
 	"/setup":                     "manual/03-first-sync",
 	"/setup/code":                "manual/04-partner#accept-an-invitation",
 	"/setup/invitation":          "manual/04-partner#accept-an-invitation",
+	"/setup/match":               "manual/06-existing-records#switch-from-another-sync-tool",
 	"/setup/trial":               "manual/11-test-to-production#try-the-sync",
 	"/syncs":                     "manual/01-start#find-your-way",
 	"/syncs/{name}/invite":       "manual/04-partner#invite-a-partner",

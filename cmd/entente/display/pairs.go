@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // followerKind marks a follower in the optional third column.
@@ -27,41 +28,29 @@ func PairRows(pairs []*adminv1.LinkPair) [][]string {
 	return rows
 }
 
-// ParsePairs reads CSV (RFC 4180). It also accepts what spreadsheets write: a byte order
-// mark, and semicolons or tabs between the columns.
+// ParsePairs reads the lines of a CSV file (RFC 4180), among whose cells the agent finds the pairs. It also accepts what
+// spreadsheets write: a byte order mark, and semicolons or tabs between the columns.
 func ParsePairs(name string, text []byte) ([]*adminv1.LinkPair, error) {
 	text = bytes.ToValidUTF8(bytes.TrimPrefix(text, []byte("\ufeff")), []byte("\uFFFD"))
 	reader := csv.NewReader(bytes.NewReader(text))
 	reader.FieldsPerRecord = -1
-	if i := bytes.IndexAny(text, ",;\t"); i >= 0 {
-		reader.Comma = rune(text[i])
+	i := bytes.IndexAny(text, ",;\t")
+	if i < 0 {
+		return nil, fmt.Errorf("%s needs two columns, with the numbers of the two records of each pair", name)
 	}
+	reader.Comma = rune(text[i])
 	var pairs []*adminv1.LinkPair
-	for first := true; ; first = false {
+	for {
 		row, err := reader.Read()
 		if errors.Is(err, io.EOF) {
-			break
+			return pairs, nil
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		line, _ := reader.FieldPos(0)
-		follows := len(row) == 3 && row[2] == followerKind
-		if len(row) == 3 && (follows || row[2] == "" || first && row[2] == "kind") {
-			row = row[:2]
-		}
-		if len(row) != 2 || strings.TrimSpace(row[0]) == "" || strings.TrimSpace(row[1]) == "" {
-			return nil, fmt.Errorf("%s:%d: want two columns: your record's number, then the partner's", name, line)
-		}
-		pair := &adminv1.LinkPair{Line: uint32(line), Local: strings.TrimSpace(row[0]), Partner: strings.TrimSpace(row[1]), Follows: follows}
-		if !first || !strings.EqualFold(pair.Local, "local") || !strings.EqualFold(pair.Partner, "partner") {
-			pairs = append(pairs, pair)
-		}
+		pairs = append(pairs, &adminv1.LinkPair{Line: uint32(line), Cells: lists.Map(row, strings.TrimSpace), Follows: len(row) == 3 && row[2] == followerKind})
 	}
-	if len(pairs) == 0 {
-		return nil, fmt.Errorf("%s has no pairs", name)
-	}
-	return pairs, nil
 }
 
 // PairsSummary counts the pairs of a preview or a result, in one line.

@@ -17,10 +17,9 @@ import (
 
 const linkPairsHelp = `
 
-With --file or --match-field, link many records that another tool has synced, without creating anything. Run this on an agent
-that was started with --paused, after any partner has shared its records. The file is CSV with two columns: the number or URL of
-your record, then that of the partner's. An optional first line reads local,partner. Existing comments and attachments are not
-copied again. --export prints such a file. See
+With --file or --match-field, link many records that another tool has synced, without creating anything. Do that before the sync
+starts. The file is CSV, with the numbers, URLs or IDs of a pair in any two columns of a line. Existing comments and attachments
+are not copied again. --export prints such a file. See
 ` + render.RepositoryURL + `docs/manual/06-existing-records.md for the steps.`
 
 // pairLinker holds the flags of the bulk form of entente record link.
@@ -57,12 +56,8 @@ func (p *pairLinker) checkArgs(c *cobra.Command, args []string) error {
 func (p *pairLinker) run(c *cobra.Command, common *linker) error {
 	p.req.System, p.req.Pact, p.req.Hash, p.req.Reason = common.req.System, common.req.Pact, common.req.Hash, common.req.Reason
 	if p.file != "" {
-		text, err := os.ReadFile(p.file)
-		if err != nil {
-			return render.UsageError(err)
-		}
-		if p.req.Pairs, err = display.ParsePairs(p.file, text); err != nil {
-			return render.UsageError(err)
+		if err := readPairs(p.file, &p.req); err != nil {
+			return err
 		}
 	}
 	agent, err := common.agents.session()
@@ -77,6 +72,46 @@ func (p *pairLinker) run(c *cobra.Command, common *linker) error {
 		return err
 	}
 	return reportChange(c, display.PairsSummary(resp), resp, resp.State, resp.Hash, func(w *render.Text) { writePairs(w, agent, p.file, resp) })
+}
+
+// readPairs sets req.Pairs to the lines of a file.
+func readPairs(file string, req *adminv1.LinkPairsRequest) error {
+	text, err := os.ReadFile(file)
+	if err == nil {
+		req.Pairs, err = display.ParsePairs(file, text)
+	}
+	if err != nil {
+		return render.UsageError(err)
+	}
+	return nil
+}
+
+// linkBeforeStart shows the pairs of a sync that has not been started, and links them if the user agrees. source is a file or
+// SYSTEM:FIELD.
+func linkBeforeStart(c *Session, s *display.Sync, source string) error {
+	req := &adminv1.LinkPairsRequest{Pact: s.Name, System: s.Sides[0].Mappings[0].System, Partial: true}
+	connection, field, _ := strings.Cut(source, ":")
+	if i := slices.IndexFunc(s.Sides, func(side display.Side) bool { return side.Connection.Name == connection }); i >= 0 && field != "" {
+		req.System, req.Field = s.Sides[i].Mappings[0].System, field
+	} else if err := readPairs(source, req); err != nil {
+		return err
+	}
+	resp, err := c.LinkPairs(c.Ctx, req)
+	if err != nil {
+		return err
+	}
+	writePairs(render.NewText(c.ErrOrStderr()), c, source, resp)
+	if resp.Local.Paired == 0 {
+		return render.Usagef("--pairs: %s names no pair, so nothing was started", source)
+	}
+	if err := render.Confirm(c.Command, "The records of pairs with a problem stay out of the sync. Is the old tool turned off, so that it can start?"); err != nil {
+		return err
+	}
+	req.Hash = resp.Hash
+	if resp, err = c.LinkPairs(c.Ctx, req); err == nil && resp.State != adminv1.ChangeState_CHANGE_STATE_DONE {
+		return render.Usagef("the pairs have changed meanwhile, so nothing was started; run this command again")
+	}
+	return err
 }
 
 // writeLinks prints the pairs of a system as CSV.
@@ -112,10 +147,10 @@ func writePairs(w *render.Text, agent *Session, file string, resp *adminv1.LinkP
 		w.Row(render.Clip(&r.Pair.Local), render.Clip(&r.Pair.Partner), note)
 	}
 	fmt.Fprintln(w, display.PairsSummary(resp))
-	if resp.UnpairedLocal+resp.UnpairedPartner > 0 {
-		fmt.Fprintf(w, "in no pair: %d of your records and %d of the partner's; they will sync as new records\n", resp.UnpairedLocal, resp.UnpairedPartner)
+	if resp.Local.Unpaired+resp.Partner.Unpaired > 0 {
+		fmt.Fprintf(w, "in no pair: %d of your records and %d of the partner's; they will sync as new records\n", resp.Local.Unpaired, resp.Partner.Unpaired)
 	}
-	if resp.UnpairedPartner > 0 && slices.ContainsFunc(resp.Results, func(r *adminv1.LinkPairResult) bool { return r.Code != "" }) {
+	if resp.Partner.Unpaired > 0 && slices.ContainsFunc(resp.Results, func(r *adminv1.LinkPairResult) bool { return r.Code != "" }) {
 		fmt.Fprintln(w, "warning: if a pair above has a mistyped number, correct it before you resume, or the partner's record is duplicated here")
 	}
 	if resp.State == adminv1.ChangeState_CHANGE_STATE_REFUSED {

@@ -23,7 +23,7 @@ import (
 // syncCreation is one run of "sync create".
 type syncCreation struct {
 	accounts
-	template, label, kind, name, existing, from                      string
+	template, label, kind, name, existing, from, pairs               string
 	renumber, try, noStart, skipStatements, public, dryRun, children bool
 	counters                                                         []string
 }
@@ -61,6 +61,7 @@ the console or entente pact invite.`,
 	flags.StringVar(&f.kind, "kind", "", "the records to sync: ticket, contact, catalog, order or event; tables, for a CRM's objects in a database; or fields, for all fields of the first system")
 	flags.StringVar(&f.name, "name", "", "name of the sync (default: the names of the systems)")
 	flags.StringVar(&f.existing, "existing", "", "also share the existing records: copy them, or ask if both sides have some (default: none, except from databases and files)")
+	flags.StringVar(&f.pairs, "pairs", "", "first link the records that another tool has synced, and copy the others: a CSV file, or SYSTEM:FIELD for a field with the other side's number")
 	flags.StringVar(&f.from, "from", "", "take the fields and rules from this file of entente sync export, instead of a template")
 	cmdutil.AddDryRunFlag(c, &f.dryRun, "show the files, and what does not fit, without creating the sync")
 	flags.BoolVar(&f.public, "public", false, "write to a system even if everybody can read it, as with a public repository")
@@ -131,6 +132,12 @@ func (f *syncCreation) run(c *Session, args []string) error {
 	}
 	if err := confirmSize(c, s, preview.Load); err != nil {
 		return err
+	}
+	if f.pairs != "" {
+		if err := linkBeforeStart(c, s, f.pairs); err != nil {
+			return err
+		}
+		f.existing = "copy"
 	}
 	req := &adminv1.Start{Distinct: f.existing == "copy"}
 	req.Existing = f.existing != "" || display.IsUntimed(preview) || slices.ContainsFunc(systems, func(s *system) bool { return s.connector.Database })

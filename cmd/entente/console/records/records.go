@@ -45,14 +45,14 @@ func Register(site *web.Site, api *admin.API) {
 		"recordName": recordName, "recordURL": recordURL, "recordState": recordState, "copyState": copyState, "isLocal": isLocal,
 		"host": host, "clip": clip, "valueText": valueText, "label": label, "meaning": meaning,
 		"holdText": inboxtext.OfHold, "syncCause": syncCause, "stopText": stopText, "changeText": admin.ChangeText, "reasonText": admin.ReasonText,
-		"pairsSummary": pairsSummary, "personMatches": display.PersonMatches, "searchGap": display.SearchGap, "copyAction": display.CopyAction, "erasureReport": display.ErasureReport,
+		"personMatches": display.PersonMatches, "searchGap": display.SearchGap, "copyAction": display.CopyAction, "erasureReport": display.ErasureReport,
 	})}
 	site.Handle("GET /records", p.search)
 	site.Handle("GET /records/view", p.view)
 	site.Handle("GET /records/timeline", p.timeline)
 	site.Handle("POST /records/sync", p.sync)
 	site.HandlePage("/records/link", p.link)
-	site.HandlePage("/records/links", p.importPairs)
+	site.Handle("GET /records/links", openMatching)
 	site.Handle("GET /records/links.csv", p.exportPairs)
 	site.Handle("POST /records/unlink", p.unlink)
 	site.HandlePage("/records/undo", p.undo)
@@ -208,4 +208,18 @@ func words(name string) string {
 func meaning(code string) string {
 	entry, _ := codes.Lookup(code) // a newer agent may have more codes
 	return cmp.Or(entry.Meaning, code)
+}
+
+// openMatching leads to the page that matches the records of a sync, and exports its links.
+func openMatching(r *web.Request) (web.Response, error) {
+	return web.Redirect(web.URL("/setup/match", "sync", r.Get("pact")), ""), nil
+}
+
+func (p *pages) exportPairs(r *web.Request) (web.Response, error) {
+	system := r.Get("system")
+	resp, err := p.api.ListPairs(r.Ctx, &adminv1.ListPairsRequest{System: system})
+	if err != nil {
+		return nil, err
+	}
+	return web.CSV("links-"+system+".csv", display.PairRows(resp.Pairs)), nil
 }

@@ -42,6 +42,7 @@ func Register(site *web.Site, api *admin.API) {
 	}
 	site.Handle("GET /setup/check", p.ifPossible(p.check))
 	site.Handle("GET /setup/progress", p.progress)
+	site.HandlePage("/setup/match", p.match)
 	site.HandlePage("/setup/trial", p.trial)
 	site.Handle("POST /setup/dry-run", p.startDryRun)
 	site.Handle("GET /setup/dry-run", p.dryRun)

@@ -903,7 +903,7 @@ func (x *LinkFieldChange) GetValue() *FieldValue {
 	return nil
 }
 
-// LinkPairsRequest needs exactly one of pairs and field.
+// LinkPairsRequest has either pairs or a field. With neither, the response only has the sides and their fields.
 type LinkPairsRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	System string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
@@ -911,7 +911,7 @@ type LinkPairsRequest struct {
 	// A site, or "SITE/SYSTEM". Empty means any other system of the pact.
 	Partner string      `protobuf:"bytes,3,opt,name=partner,proto3" json:"partner,omitempty"`
 	Pairs   []*LinkPair `protobuf:"bytes,4,rep,name=pairs,proto3" json:"pairs,omitempty"`
-	// A local field that holds the partner's number or URL.
+	// A local field that has the partner's number or URL: alone, as a link, in brackets, or as a word of a plain text.
 	Field string `protobuf:"bytes,5,opt,name=field,proto3" json:"field,omitempty"`
 	// When the previous tool stopped. Comments, attachments and worklogs made since then
 	// are synced. By default only future ones are.
@@ -1018,7 +1018,7 @@ func (x *LinkPairsRequest) GetReason() string {
 	return ""
 }
 
-// LinkPair names two records by their numbers or URLs.
+// LinkPair names two records by their numbers, URLs or keys.
 type LinkPair struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The line in the user's file, if there is a file.
@@ -1026,7 +1026,10 @@ type LinkPair struct {
 	Local   string `protobuf:"bytes,2,opt,name=local,proto3" json:"local,omitempty"`
 	Partner string `protobuf:"bytes,3,opt,name=partner,proto3" json:"partner,omitempty"`
 	// True if the local record only follows the other one.
-	Follows       bool `protobuf:"varint,4,opt,name=follows,proto3" json:"follows,omitempty"`
+	Follows bool `protobuf:"varint,4,opt,name=follows,proto3" json:"follows,omitempty"`
+	// The cells of a line, in place of local and partner. The agent picks the two columns that name the most pairs, and
+	// leaves out a header and the lines that have nothing in one of them.
+	Cells         []string `protobuf:"bytes,5,rep,name=cells,proto3" json:"cells,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1089,6 +1092,74 @@ func (x *LinkPair) GetFollows() bool {
 	return false
 }
 
+func (x *LinkPair) GetCells() []string {
+	if x != nil {
+		return x.Cells
+	}
+	return nil
+}
+
+// PairedRecord is one record of a pair.
+type PairedRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        string                 `protobuf:"bytes,1,opt,name=number,proto3" json:"number,omitempty"`
+	Url           string                 `protobuf:"bytes,2,opt,name=url,proto3" json:"url,omitempty"`
+	Title         string                 `protobuf:"bytes,3,opt,name=title,proto3" json:"title,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PairedRecord) Reset() {
+	*x = PairedRecord{}
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PairedRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PairedRecord) ProtoMessage() {}
+
+func (x *PairedRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PairedRecord.ProtoReflect.Descriptor instead.
+func (*PairedRecord) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *PairedRecord) GetNumber() string {
+	if x != nil {
+		return x.Number
+	}
+	return ""
+}
+
+func (x *PairedRecord) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+func (x *PairedRecord) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
 type LinkPairResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Pair  *LinkPair              `protobuf:"bytes,1,opt,name=pair,proto3" json:"pair,omitempty"`
@@ -1097,15 +1168,18 @@ type LinkPairResult struct {
 	// The fields that linking changes, on either side.
 	ChangedFields []string `protobuf:"bytes,3,rep,name=changed_fields,json=changedFields,proto3" json:"changed_fields,omitempty"`
 	// Why the pair cannot be linked. Empty if it can.
-	Code          string `protobuf:"bytes,4,opt,name=code,proto3" json:"code,omitempty"`
-	Message       string `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	Code    string `protobuf:"bytes,4,opt,name=code,proto3" json:"code,omitempty"`
+	Message string `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	// Each is set if the pair names exactly one record on that side.
+	Local         *PairedRecord `protobuf:"bytes,6,opt,name=local,proto3" json:"local,omitempty"`
+	Partner       *PairedRecord `protobuf:"bytes,7,opt,name=partner,proto3" json:"partner,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LinkPairResult) Reset() {
 	*x = LinkPairResult{}
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1117,7 +1191,7 @@ func (x *LinkPairResult) String() string {
 func (*LinkPairResult) ProtoMessage() {}
 
 func (x *LinkPairResult) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1130,7 +1204,7 @@ func (x *LinkPairResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkPairResult.ProtoReflect.Descriptor instead.
 func (*LinkPairResult) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{10}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LinkPairResult) GetPair() *LinkPair {
@@ -1168,6 +1242,171 @@ func (x *LinkPairResult) GetMessage() string {
 	return ""
 }
 
+func (x *LinkPairResult) GetLocal() *PairedRecord {
+	if x != nil {
+		return x.Local
+	}
+	return nil
+}
+
+func (x *LinkPairResult) GetPartner() *PairedRecord {
+	if x != nil {
+		return x.Partner
+	}
+	return nil
+}
+
+// PairedSide counts the records on one side of the pairs.
+type PairedSide struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty for the records of a partner.
+	System string `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
+	// What users call one record, such as "issue".
+	Noun   string `protobuf:"bytes,2,opt,name=noun,proto3" json:"noun,omitempty"`
+	Paired uint32 `protobuf:"varint,3,opt,name=paired,proto3" json:"paired,omitempty"`
+	// The unlinked records that no pair names, and that the sync is going to copy to the other side.
+	Unpaired uint32 `protobuf:"varint,4,opt,name=unpaired,proto3" json:"unpaired,omitempty"`
+	// The unlinked records that only pairs with a problem name. With partial, they are kept out of the sync.
+	Excluded      uint32 `protobuf:"varint,5,opt,name=excluded,proto3" json:"excluded,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PairedSide) Reset() {
+	*x = PairedSide{}
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PairedSide) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PairedSide) ProtoMessage() {}
+
+func (x *PairedSide) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PairedSide.ProtoReflect.Descriptor instead.
+func (*PairedSide) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *PairedSide) GetSystem() string {
+	if x != nil {
+		return x.System
+	}
+	return ""
+}
+
+func (x *PairedSide) GetNoun() string {
+	if x != nil {
+		return x.Noun
+	}
+	return ""
+}
+
+func (x *PairedSide) GetPaired() uint32 {
+	if x != nil {
+		return x.Paired
+	}
+	return 0
+}
+
+func (x *PairedSide) GetUnpaired() uint32 {
+	if x != nil {
+		return x.Unpaired
+	}
+	return 0
+}
+
+func (x *PairedSide) GetExcluded() uint32 {
+	if x != nil {
+		return x.Excluded
+	}
+	return 0
+}
+
+// PairField is a field that can hold the other side's number.
+type PairField struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	System string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
+	Name   string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Label  string                 `protobuf:"bytes,3,opt,name=label,proto3" json:"label,omitempty"`
+	// How many of the first records clearly name a record of the other side in this field.
+	Mentions      uint32 `protobuf:"varint,4,opt,name=mentions,proto3" json:"mentions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PairField) Reset() {
+	*x = PairField{}
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PairField) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PairField) ProtoMessage() {}
+
+func (x *PairField) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PairField.ProtoReflect.Descriptor instead.
+func (*PairField) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *PairField) GetSystem() string {
+	if x != nil {
+		return x.System
+	}
+	return ""
+}
+
+func (x *PairField) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *PairField) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *PairField) GetMentions() uint32 {
+	if x != nil {
+		return x.Mentions
+	}
+	return 0
+}
+
 type LinkPairsResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	System string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
@@ -1176,17 +1415,17 @@ type LinkPairsResponse struct {
 	State   ChangeState       `protobuf:"varint,3,opt,name=state,proto3,enum=entente.admin.v1.ChangeState" json:"state,omitempty"`
 	Hash    string            `protobuf:"bytes,4,opt,name=hash,proto3" json:"hash,omitempty"`
 	Results []*LinkPairResult `protobuf:"bytes,5,rep,name=results,proto3" json:"results,omitempty"`
-	// The numbers of unlinked records that no pair names. Once the system syncs, they
-	// may be created on the other side.
-	UnpairedLocal   uint32 `protobuf:"varint,6,opt,name=unpaired_local,json=unpairedLocal,proto3" json:"unpaired_local,omitempty"`
-	UnpairedPartner uint32 `protobuf:"varint,7,opt,name=unpaired_partner,json=unpairedPartner,proto3" json:"unpaired_partner,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	Local   *PairedSide       `protobuf:"bytes,6,opt,name=local,proto3" json:"local,omitempty"`
+	Partner *PairedSide       `protobuf:"bytes,7,opt,name=partner,proto3" json:"partner,omitempty"`
+	// Only for a request without pairs and field: the fields of both sides, unless one is a partner's.
+	Fields        []*PairField `protobuf:"bytes,8,rep,name=fields,proto3" json:"fields,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LinkPairsResponse) Reset() {
 	*x = LinkPairsResponse{}
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1198,7 +1437,7 @@ func (x *LinkPairsResponse) String() string {
 func (*LinkPairsResponse) ProtoMessage() {}
 
 func (x *LinkPairsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1211,7 +1450,7 @@ func (x *LinkPairsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkPairsResponse.ProtoReflect.Descriptor instead.
 func (*LinkPairsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{11}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *LinkPairsResponse) GetSystem() string {
@@ -1249,18 +1488,25 @@ func (x *LinkPairsResponse) GetResults() []*LinkPairResult {
 	return nil
 }
 
-func (x *LinkPairsResponse) GetUnpairedLocal() uint32 {
+func (x *LinkPairsResponse) GetLocal() *PairedSide {
 	if x != nil {
-		return x.UnpairedLocal
+		return x.Local
 	}
-	return 0
+	return nil
 }
 
-func (x *LinkPairsResponse) GetUnpairedPartner() uint32 {
+func (x *LinkPairsResponse) GetPartner() *PairedSide {
 	if x != nil {
-		return x.UnpairedPartner
+		return x.Partner
 	}
-	return 0
+	return nil
+}
+
+func (x *LinkPairsResponse) GetFields() []*PairField {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
 }
 
 // The fields are as in LinkPairsRequest.
@@ -1275,7 +1521,7 @@ type ListPairsRequest struct {
 
 func (x *ListPairsRequest) Reset() {
 	*x = ListPairsRequest{}
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1287,7 +1533,7 @@ func (x *ListPairsRequest) String() string {
 func (*ListPairsRequest) ProtoMessage() {}
 
 func (x *ListPairsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1300,7 +1546,7 @@ func (x *ListPairsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPairsRequest.ProtoReflect.Descriptor instead.
 func (*ListPairsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{12}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListPairsRequest) GetSystem() string {
@@ -1333,7 +1579,7 @@ type ListPairsResponse struct {
 
 func (x *ListPairsResponse) Reset() {
 	*x = ListPairsResponse{}
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1345,7 +1591,7 @@ func (x *ListPairsResponse) String() string {
 func (*ListPairsResponse) ProtoMessage() {}
 
 func (x *ListPairsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1358,7 +1604,7 @@ func (x *ListPairsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPairsResponse.ProtoReflect.Descriptor instead.
 func (*ListPairsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{13}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListPairsResponse) GetPairs() []*LinkPair {
@@ -1463,26 +1709,46 @@ const file_entente_admin_v1_agent_records_proto_rawDesc = "" +
 	"\x05since\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x18\n" +
 	"\apartial\x18\a \x01(\bR\apartial\x12\x12\n" +
 	"\x04hash\x18\b \x01(\tR\x04hash\x12\x16\n" +
-	"\x06reason\x18\t \x01(\tR\x06reason\"h\n" +
+	"\x06reason\x18\t \x01(\tR\x06reason\"~\n" +
 	"\bLinkPair\x12\x12\n" +
 	"\x04line\x18\x01 \x01(\rR\x04line\x12\x14\n" +
 	"\x05local\x18\x02 \x01(\tR\x05local\x12\x18\n" +
 	"\apartner\x18\x03 \x01(\tR\apartner\x12\x18\n" +
-	"\afollows\x18\x04 \x01(\bR\afollows\"\xb8\x01\n" +
+	"\afollows\x18\x04 \x01(\bR\afollows\x12\x14\n" +
+	"\x05cells\x18\x05 \x03(\tR\x05cells\"N\n" +
+	"\fPairedRecord\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\tR\x06number\x12\x10\n" +
+	"\x03url\x18\x02 \x01(\tR\x03url\x12\x14\n" +
+	"\x05title\x18\x03 \x01(\tR\x05title\"\xa8\x02\n" +
 	"\x0eLinkPairResult\x12.\n" +
 	"\x04pair\x18\x01 \x01(\v2\x1a.entente.admin.v1.LinkPairR\x04pair\x12!\n" +
 	"\falready_done\x18\x02 \x01(\bR\valreadyDone\x12%\n" +
 	"\x0echanged_fields\x18\x03 \x03(\tR\rchangedFields\x12\x12\n" +
 	"\x04code\x18\x04 \x01(\tR\x04code\x12\x18\n" +
-	"\amessage\x18\x05 \x01(\tR\amessage\"\x9a\x02\n" +
+	"\amessage\x18\x05 \x01(\tR\amessage\x124\n" +
+	"\x05local\x18\x06 \x01(\v2\x1e.entente.admin.v1.PairedRecordR\x05local\x128\n" +
+	"\apartner\x18\a \x01(\v2\x1e.entente.admin.v1.PairedRecordR\apartner\"\x88\x01\n" +
+	"\n" +
+	"PairedSide\x12\x16\n" +
+	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
+	"\x04noun\x18\x02 \x01(\tR\x04noun\x12\x16\n" +
+	"\x06paired\x18\x03 \x01(\rR\x06paired\x12\x1a\n" +
+	"\bunpaired\x18\x04 \x01(\rR\bunpaired\x12\x1a\n" +
+	"\bexcluded\x18\x05 \x01(\rR\bexcluded\"i\n" +
+	"\tPairField\x12\x16\n" +
+	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05label\x18\x03 \x01(\tR\x05label\x12\x1a\n" +
+	"\bmentions\x18\x04 \x01(\rR\bmentions\"\xe9\x02\n" +
 	"\x11LinkPairsResponse\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x16\n" +
 	"\x06paused\x18\x02 \x01(\bR\x06paused\x123\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x1d.entente.admin.v1.ChangeStateR\x05state\x12\x12\n" +
 	"\x04hash\x18\x04 \x01(\tR\x04hash\x12:\n" +
-	"\aresults\x18\x05 \x03(\v2 .entente.admin.v1.LinkPairResultR\aresults\x12%\n" +
-	"\x0eunpaired_local\x18\x06 \x01(\rR\runpairedLocal\x12)\n" +
-	"\x10unpaired_partner\x18\a \x01(\rR\x0funpairedPartner\"X\n" +
+	"\aresults\x18\x05 \x03(\v2 .entente.admin.v1.LinkPairResultR\aresults\x122\n" +
+	"\x05local\x18\x06 \x01(\v2\x1c.entente.admin.v1.PairedSideR\x05local\x126\n" +
+	"\apartner\x18\a \x01(\v2\x1c.entente.admin.v1.PairedSideR\apartner\x123\n" +
+	"\x06fields\x18\b \x03(\v2\x1b.entente.admin.v1.PairFieldR\x06fields\"X\n" +
 	"\x10ListPairsRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x18\n" +
@@ -1519,7 +1785,7 @@ func file_entente_admin_v1_agent_records_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_records_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_entente_admin_v1_agent_records_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_entente_admin_v1_agent_records_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_entente_admin_v1_agent_records_proto_goTypes = []any{
 	(LinkAction)(0),               // 0: entente.admin.v1.LinkAction
 	(SyncRecordResponse_State)(0), // 1: entente.admin.v1.SyncRecordResponse.State
@@ -1534,52 +1800,60 @@ var file_entente_admin_v1_agent_records_proto_goTypes = []any{
 	(*LinkFieldChange)(nil),       // 10: entente.admin.v1.LinkFieldChange
 	(*LinkPairsRequest)(nil),      // 11: entente.admin.v1.LinkPairsRequest
 	(*LinkPair)(nil),              // 12: entente.admin.v1.LinkPair
-	(*LinkPairResult)(nil),        // 13: entente.admin.v1.LinkPairResult
-	(*LinkPairsResponse)(nil),     // 14: entente.admin.v1.LinkPairsResponse
-	(*ListPairsRequest)(nil),      // 15: entente.admin.v1.ListPairsRequest
-	(*ListPairsResponse)(nil),     // 16: entente.admin.v1.ListPairsResponse
-	(*durationpb.Duration)(nil),   // 17: google.protobuf.Duration
-	(*LocalRecord)(nil),           // 18: entente.admin.v1.LocalRecord
-	(*Hold)(nil),                  // 19: entente.admin.v1.Hold
-	(ChangeState)(0),              // 20: entente.admin.v1.ChangeState
-	(*FieldValue)(nil),            // 21: entente.admin.v1.FieldValue
-	(*timestamppb.Timestamp)(nil), // 22: google.protobuf.Timestamp
+	(*PairedRecord)(nil),          // 13: entente.admin.v1.PairedRecord
+	(*LinkPairResult)(nil),        // 14: entente.admin.v1.LinkPairResult
+	(*PairedSide)(nil),            // 15: entente.admin.v1.PairedSide
+	(*PairField)(nil),             // 16: entente.admin.v1.PairField
+	(*LinkPairsResponse)(nil),     // 17: entente.admin.v1.LinkPairsResponse
+	(*ListPairsRequest)(nil),      // 18: entente.admin.v1.ListPairsRequest
+	(*ListPairsResponse)(nil),     // 19: entente.admin.v1.ListPairsResponse
+	(*durationpb.Duration)(nil),   // 20: google.protobuf.Duration
+	(*LocalRecord)(nil),           // 21: entente.admin.v1.LocalRecord
+	(*Hold)(nil),                  // 22: entente.admin.v1.Hold
+	(ChangeState)(0),              // 23: entente.admin.v1.ChangeState
+	(*FieldValue)(nil),            // 24: entente.admin.v1.FieldValue
+	(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_agent_records_proto_depIdxs = []int32{
 	6,  // 0: entente.admin.v1.CheckRecordResponse.result:type_name -> entente.admin.v1.SyncRecordResponse
-	17, // 1: entente.admin.v1.SyncRecordRequest.wait:type_name -> google.protobuf.Duration
-	18, // 2: entente.admin.v1.SyncRecordResponse.local_record:type_name -> entente.admin.v1.LocalRecord
+	20, // 1: entente.admin.v1.SyncRecordRequest.wait:type_name -> google.protobuf.Duration
+	21, // 2: entente.admin.v1.SyncRecordResponse.local_record:type_name -> entente.admin.v1.LocalRecord
 	1,  // 3: entente.admin.v1.SyncRecordResponse.state:type_name -> entente.admin.v1.SyncRecordResponse.State
 	2,  // 4: entente.admin.v1.SyncRecordResponse.cause:type_name -> entente.admin.v1.SyncRecordResponse.Cause
-	19, // 5: entente.admin.v1.SyncRecordResponse.holds:type_name -> entente.admin.v1.Hold
+	22, // 5: entente.admin.v1.SyncRecordResponse.holds:type_name -> entente.admin.v1.Hold
 	7,  // 6: entente.admin.v1.SyncRecordResponse.copies:type_name -> entente.admin.v1.RecordCopy
 	0,  // 7: entente.admin.v1.ChangeLinkRequest.action:type_name -> entente.admin.v1.LinkAction
 	0,  // 8: entente.admin.v1.ChangeLinkResponse.action:type_name -> entente.admin.v1.LinkAction
-	20, // 9: entente.admin.v1.ChangeLinkResponse.state:type_name -> entente.admin.v1.ChangeState
+	23, // 9: entente.admin.v1.ChangeLinkResponse.state:type_name -> entente.admin.v1.ChangeState
 	10, // 10: entente.admin.v1.ChangeLinkResponse.changes:type_name -> entente.admin.v1.LinkFieldChange
-	18, // 11: entente.admin.v1.ChangeLinkResponse.followers:type_name -> entente.admin.v1.LocalRecord
-	21, // 12: entente.admin.v1.LinkFieldChange.value:type_name -> entente.admin.v1.FieldValue
+	21, // 11: entente.admin.v1.ChangeLinkResponse.followers:type_name -> entente.admin.v1.LocalRecord
+	24, // 12: entente.admin.v1.LinkFieldChange.value:type_name -> entente.admin.v1.FieldValue
 	12, // 13: entente.admin.v1.LinkPairsRequest.pairs:type_name -> entente.admin.v1.LinkPair
-	22, // 14: entente.admin.v1.LinkPairsRequest.since:type_name -> google.protobuf.Timestamp
+	25, // 14: entente.admin.v1.LinkPairsRequest.since:type_name -> google.protobuf.Timestamp
 	12, // 15: entente.admin.v1.LinkPairResult.pair:type_name -> entente.admin.v1.LinkPair
-	20, // 16: entente.admin.v1.LinkPairsResponse.state:type_name -> entente.admin.v1.ChangeState
-	13, // 17: entente.admin.v1.LinkPairsResponse.results:type_name -> entente.admin.v1.LinkPairResult
-	12, // 18: entente.admin.v1.ListPairsResponse.pairs:type_name -> entente.admin.v1.LinkPair
-	3,  // 19: entente.admin.v1.RecordService.CheckRecord:input_type -> entente.admin.v1.CheckRecordRequest
-	5,  // 20: entente.admin.v1.RecordService.SyncRecord:input_type -> entente.admin.v1.SyncRecordRequest
-	8,  // 21: entente.admin.v1.RecordService.ChangeLink:input_type -> entente.admin.v1.ChangeLinkRequest
-	11, // 22: entente.admin.v1.RecordService.LinkPairs:input_type -> entente.admin.v1.LinkPairsRequest
-	15, // 23: entente.admin.v1.RecordService.ListPairs:input_type -> entente.admin.v1.ListPairsRequest
-	4,  // 24: entente.admin.v1.RecordService.CheckRecord:output_type -> entente.admin.v1.CheckRecordResponse
-	6,  // 25: entente.admin.v1.RecordService.SyncRecord:output_type -> entente.admin.v1.SyncRecordResponse
-	9,  // 26: entente.admin.v1.RecordService.ChangeLink:output_type -> entente.admin.v1.ChangeLinkResponse
-	14, // 27: entente.admin.v1.RecordService.LinkPairs:output_type -> entente.admin.v1.LinkPairsResponse
-	16, // 28: entente.admin.v1.RecordService.ListPairs:output_type -> entente.admin.v1.ListPairsResponse
-	24, // [24:29] is the sub-list for method output_type
-	19, // [19:24] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	13, // 16: entente.admin.v1.LinkPairResult.local:type_name -> entente.admin.v1.PairedRecord
+	13, // 17: entente.admin.v1.LinkPairResult.partner:type_name -> entente.admin.v1.PairedRecord
+	23, // 18: entente.admin.v1.LinkPairsResponse.state:type_name -> entente.admin.v1.ChangeState
+	14, // 19: entente.admin.v1.LinkPairsResponse.results:type_name -> entente.admin.v1.LinkPairResult
+	15, // 20: entente.admin.v1.LinkPairsResponse.local:type_name -> entente.admin.v1.PairedSide
+	15, // 21: entente.admin.v1.LinkPairsResponse.partner:type_name -> entente.admin.v1.PairedSide
+	16, // 22: entente.admin.v1.LinkPairsResponse.fields:type_name -> entente.admin.v1.PairField
+	12, // 23: entente.admin.v1.ListPairsResponse.pairs:type_name -> entente.admin.v1.LinkPair
+	3,  // 24: entente.admin.v1.RecordService.CheckRecord:input_type -> entente.admin.v1.CheckRecordRequest
+	5,  // 25: entente.admin.v1.RecordService.SyncRecord:input_type -> entente.admin.v1.SyncRecordRequest
+	8,  // 26: entente.admin.v1.RecordService.ChangeLink:input_type -> entente.admin.v1.ChangeLinkRequest
+	11, // 27: entente.admin.v1.RecordService.LinkPairs:input_type -> entente.admin.v1.LinkPairsRequest
+	18, // 28: entente.admin.v1.RecordService.ListPairs:input_type -> entente.admin.v1.ListPairsRequest
+	4,  // 29: entente.admin.v1.RecordService.CheckRecord:output_type -> entente.admin.v1.CheckRecordResponse
+	6,  // 30: entente.admin.v1.RecordService.SyncRecord:output_type -> entente.admin.v1.SyncRecordResponse
+	9,  // 31: entente.admin.v1.RecordService.ChangeLink:output_type -> entente.admin.v1.ChangeLinkResponse
+	17, // 32: entente.admin.v1.RecordService.LinkPairs:output_type -> entente.admin.v1.LinkPairsResponse
+	19, // 33: entente.admin.v1.RecordService.ListPairs:output_type -> entente.admin.v1.ListPairsResponse
+	29, // [29:34] is the sub-list for method output_type
+	24, // [24:29] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_records_proto_init() }
@@ -1595,7 +1869,7 @@ func file_entente_admin_v1_agent_records_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_records_proto_rawDesc), len(file_entente_admin_v1_agent_records_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   14,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
