@@ -45,6 +45,7 @@ func Register(site *web.Site, api *admin.API) {
 	}
 	site.Handle("GET /setup", p.ifPossible(p.chooseJob))
 	site.Handle("GET /setup/progress", p.progress)
+	site.HandlePage("/setup/match", p.match)
 	site.HandlePage("/setup/trial", p.trial)
 	site.Handle("POST /setup/discard", p.discard)
 }
