@@ -146,7 +146,7 @@ func (p *pages) describe(r *web.Request, d *connectData, c *display.Catalog, for
 	}
 	a, b := d.Pickers[0], d.Pickers[len(d.Pickers)-1]
 	if a != b && a.Title == b.Title {
-		a.Title, b.Title = "the first "+a.Title, "the second "+b.Title
+		a.Title, b.Title = "the "+a.Noun, "the "+b.Noun
 	}
 	d.Plan = systemNames(a.Title, b.Title).Replace(d.Job.plan)
 	kinds := d.Job.kinds

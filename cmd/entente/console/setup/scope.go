@@ -65,6 +65,11 @@ func (p *pages) newScopeForm(ctx context.Context, k *picker, terms *pact.Pact) *
 		f.offer(resp.GetScopes())
 		f.offerObjects(resp.GetScopes())
 	}
+	if i := slices.IndexFunc(f.Basic, func(field web.Field) bool { return field.Name == prefix+setup.NewPeopleKey }); i >= 0 {
+		people := &f.Basic[i]
+		people.Label, people.Help = "New people", "What a person becomes whom "+f.Title+" does not have yet."
+		people.Options = web.Options("=Become leads", "contact=Become contacts")
+	}
 	if terms != nil && len(terms.Related) > 0 {
 		options := append(web.Options("=All that fit"), web.Options(display.RecordTypes(terms)...)...)
 		f.Advanced = append(f.Advanced, web.Field{Name: prefix + fieldRecord, Label: "Record types", Options: options})

@@ -138,17 +138,6 @@ func (p *pages) start(r *web.Request, s *display.Sync, bar *startBar) web.Respon
 	if r.SetError(err); err != nil {
 		return nil
 	}
-	return p.started(r, s, applied)
-}
-
-// started returns the page that follows the start of a sync.
-func (p *pages) started(r *web.Request, s *display.Sync, applied *adminv1.Proposal) web.Response {
 	p.notes.Delete(s.Name)
-	switch {
-	case len(s.Sides)+len(s.Partners) == 1:
-		return web.Redirect(web.URL(s.Path()+"/invite", "partner", r.Query("partner")), "")
-	case !applied.PactActive:
-		return web.Redirect(s.Path(), "The setup is complete. Syncing begins as soon as both sides have confirmed the invitation.")
-	}
-	return web.Redirect(s.Path(), "The sync has started.")
+	return p.started(r, s, applied)
 }
