@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -30,9 +29,6 @@ const (
 	codePartner   = "link.unknown_partner"
 	codeAmbiguous = "link.ambiguous"
 )
-
-// ErrNoNumbers means that no partner has published the number of a record.
-var ErrNoNumbers = errors.New("no partner has shared the numbers of its records")
 
 // pairingRow is one pair.
 type pairingRow struct {
@@ -62,8 +58,7 @@ type planner struct {
 // isSample reports whether the request only asks for the fields.
 func (p *planner) isSample() bool { return p.Field == "" && len(p.Pairs) == 0 }
 
-// plan reads both sides, sets p.rows and describes them. Errors are the systems', the store's,
-// the context's, reports.ErrFeedBehind and [ErrNoNumbers].
+// plan reads both sides, sets p.rows and describes them.
 func (p *planner) plan(ctx context.Context) (*adminv1.LinkPairsResponse, error) {
 	if err := p.indexOtherSide(ctx); err != nil {
 		return nil, err
@@ -187,29 +182,22 @@ func changedFields(dryRun *core.DryRunResult) []string {
 
 // rejectDuplicates fails the pairs that share a record with a different pair.
 func rejectDuplicates(rows []*pairingRow) {
+	rows = lists.Filter(rows, func(row *pairingRow) bool { return row.local != nil && row.other != nil })
 	byLocal, byRecord := map[*pairable][]*pairingRow{}, map[crdt.RecordID][]*pairingRow{}
 	for _, row := range rows {
-		if row.local == nil || row.other == nil {
-			continue
-		}
 		byLocal[row.local] = append(byLocal[row.local], row)
 		if !row.Pair.Follows { // a record may have many followers
 			byRecord[row.other.id] = append(byRecord[row.other.id], row)
 		}
 	}
-	for _, row := range rows {
-		if row.local == nil || row.other == nil || row.AlreadyDone {
-			continue
-		}
-		differs := func(r *pairingRow) bool {
-			return r.local != row.local || r.other.id != row.other.id || r.Pair.Follows != row.Pair.Follows
-		}
-		rival := lists.Find(byLocal[row.local], differs)
-		if rival == nil && !row.Pair.Follows {
-			rival = lists.Find(byRecord[row.other.id], differs)
-		}
-		if rival != nil {
-			row.fail(codeAmbiguous, "one of the two records is also in the pair %s, %s", rival.Pair.Local, rival.Pair.Partner)
+	for _, group := range slices.AppendSeq(slices.Collect(maps.Values(byLocal)), maps.Values(byRecord)) {
+		for _, row := range group {
+			rival := lists.Find(group, func(r *pairingRow) bool {
+				return r.local != row.local || r.other.id != row.other.id || r.Pair.Follows != row.Pair.Follows
+			})
+			if rival != nil && !row.AlreadyDone {
+				row.fail(codeAmbiguous, "one of the two records is also in the pair %s, %s", rival.Pair.Local, rival.Pair.Partner)
+			}
 		}
 	}
 }
@@ -252,8 +240,7 @@ func (p *planner) hash() string {
 	h := sha256.New()
 	fmt.Fprintln(h, Millis(p.Since))
 	for _, row := range p.rows {
-		e := &row.command
-		fmt.Fprintf(h, "%q %q %q %s %q %q %s\n", e.System, e.Follow, e.Key, e.Record, row.Pair.Local, row.Pair.Partner, row.Code)
+		fmt.Fprintf(h, "%q %q %q %s %s\n", row.command.Follow, row.Pair.Local, row.Pair.Partner, row.command.Record, row.Code)
 	}
 	return hex.EncodeToString(h.Sum(nil)[:8])
 }

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	coreplan "github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/reports"
@@ -17,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -151,27 +154,37 @@ func (p *planner) indexOtherSide(ctx context.Context) error {
 		}
 		return nil
 	})
+	if errors.Is(err, reports.ErrFeedBehind) {
+		return adminrpc.Unavailablef(adminrpc.CodeBusy, "%v", err).WithHint("try again in a moment, or check the hub connection with: entente status")
+	}
 	if err == nil && len(p.other.all)+len(p.others) == 0 {
-		return ErrNoNumbers
+		return adminrpc.Refusedf("link.no_numbers", "no partner has shared the numbers of its records").
+			WithHint("the partner must set share_number: true in its binding and run its agent unpaused; check --partner if you gave it")
 	}
 	return err
 }
 
-// indexSystem adds the records of one of the agent's systems to x. For a sample, it stops after a page with records.
+// indexSystem adds the records of one of the agent's systems to x, or a sample of them.
 func (p *planner) indexSystem(ctx context.Context, system *System, x *pairIndex) error {
-	query := connectors.Query{Select: connectors.Selection{Paths: system.Binding.Selection().Paths, Collections: []connectors.Collection{}}}
-	if p.isSample() {
-		query.Limit = usualPage
+	b := system.Binding
+	query := connectors.Query{
+		Select:    connectors.Selection{Paths: b.Selection().Paths, Collections: []connectors.Collection{}},
+		Summarize: slices.Concat(binding.MatchFields(b), b.Locals(TitleField(system.Pact)), []string{p.Field}),
 	}
-	seen := map[connectors.Key]bool{}
+	seen, last := map[connectors.Key]bool{}, &connectors.Record{}
 	add := func(rec *connectors.Record) error {
 		if seen[rec.Key] || rec.Deleted {
 			return nil
 		}
-		seen[rec.Key] = true
+		seen[rec.Key], last = true, rec
 		return p.env.Store.View(func(tx store.Tx) error { return p.indexRecord(tx, system, rec, x) })
 	}
-	for more := true; more && (!p.isSample() || len(seen) == 0); {
+	if p.isSample() {
+		query.Limit = usualPage
+		sample, _ := ReadSample(ctx, system.Source, system.Capabilities(), query) // it only serves to suggest a field
+		return errors.Join(lists.Map(sample.Records, func(rec connectors.Record) error { return add(&rec) })...)
+	}
+	for more := true; more; {
 		var page connectors.Page
 		err := Retry(ctx, func() (err error) {
 			page, err = system.Source.Scan(ctx, query)
@@ -180,22 +193,41 @@ func (p *planner) indexSystem(ctx context.Context, system *System, x *pairIndex)
 		if err != nil {
 			return readError(system.Name, err)
 		}
-		var unread []connectors.Key
-		for _, item := range page.Items {
-			if item.Record != nil {
-				if err := add(item.Record); err != nil {
-					return err
+		for items := range slices.Chunk(page.Items, readBatch) {
+			var unread []connectors.Key
+			for _, item := range items {
+				if rec := cmp.Or(item.Record, p.outline(system, item, last)); rec != nil {
+					if err := add(rec); err != nil {
+						return err
+					}
+				} else if item.Deleted == nil {
+					unread = append(unread, item.Key)
 				}
-			} else if item.Deleted == nil {
-				unread = append(unread, item.Key)
 			}
-		}
-		if err := readRecordsOf(ctx, system, unread, query.Select, add); err != nil {
-			return err
+			if err := readRecordsOf(ctx, system, unread, query.Select, add); err != nil {
+				return err
+			}
 		}
 		more, query.Cursor = page.More && !bytes.Equal(page.Next, query.Cursor), page.Next
 	}
 	return nil
+}
+
+// outline returns a listed record as far as its summary shows it, or nil if it must be read. That saves a call for each ticket of a
+// desk that was never escalated. It needs a system whose numbers are its keys and the ends of its URLs, which example must show.
+func (p *planner) outline(system *System, item connectors.Item, example *connectors.Record) *connectors.Record {
+	excludes := p.config.Systems[system.Name].Excludes
+	address, ok := strings.CutSuffix(example.URL, "/"+string(example.Key))
+	if !ok || NormalizeNumber(numberOf(example)) != string(example.Key) {
+		return nil
+	}
+	if item.Summary == nil || !item.Summary.Foreign || excludes == nil || !excludes(item.Summary.Fields) {
+		return nil
+	}
+	if _, has := item.Summary.Fields[p.Field]; !has && p.Field != "" && system == p.system {
+		return nil
+	}
+	return &connectors.Record{Key: item.Key, URL: address + "/" + string(item.Key), Fields: item.Summary.Fields}
 }
 
 // indexRecord adds a record of one of the agent's systems to x.
@@ -214,8 +246,12 @@ func (p *planner) indexRecord(tx store.Tx, system *System, rec *connectors.Recor
 		verdict: coreplan.Admit(pipeline.NewContext(t, system.Name, rec, coreplan.ReadInfo{}), coreplan.Claim{}).Verdict,
 		isCopy:  rec.CreatedBy.Self && rec.Correlation != "",
 	}
-	title := strings.Join(lists.Map(system.Binding.Locals(TitleField(system.Pact)), func(name string) string { return textOf(rec.Fields[name]) }), " ")
-	r.Title = strings.ToValidUTF8(title, "\uFFFD")
+	if nameShape(r.Number) == "0" {
+		r.Number = "#" + NormalizeNumber(r.Number)
+	}
+	if names := system.Binding.Locals(TitleField(system.Pact)); len(names) > 0 {
+		r.Title = strings.ToValidUTF8(rec.Fields[names[0]].AsText(), "?")
+	}
 	if !linked && r.verdict == coreplan.Admitted && !system.Binding.Manual() {
 		r.outcome = unpaired
 	}

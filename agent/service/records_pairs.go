@@ -3,7 +3,6 @@ package service
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/event"
@@ -41,7 +40,7 @@ func (s *RecordService) LinkPairs(ctx context.Context, req *adminv1.LinkPairsReq
 	p := &planner{LinkPairsRequest: req, env: s.Env, system: system, config: s.DryRunConfig(nil), others: others}
 	resp, err := p.plan(connectors.WithPriority(ctx, connectors.PriorityBackfill))
 	if err != nil {
-		return nil, pairingError(err)
+		return nil, err
 	}
 	if p.isSample() {
 		return resp, nil
@@ -138,15 +137,4 @@ func (s *RecordService) applyPairs(ctx context.Context, p *planner) error {
 		}
 	}
 	return nil
-}
-
-func pairingError(err error) error {
-	switch {
-	case errors.Is(err, ErrNoNumbers):
-		return adminrpc.Refusedf("link.no_numbers", "%v", err).
-			WithHint("the partner must set share_number: true in its binding and run its agent unpaused; check --partner if you gave it")
-	case errors.Is(err, reports.ErrFeedBehind):
-		return adminrpc.Unavailablef(adminrpc.CodeBusy, "%v", err).WithHint("try again in a moment, or check the hub connection with: entente status")
-	}
-	return err
 }

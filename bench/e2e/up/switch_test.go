@@ -142,23 +142,32 @@ func (in *instance) get(path string) string { return in.read(in.console.Get(in.c
 const matchPage = "/setup/match?sync=desk-team"
 
 func TestSwitchByTheLinkInADescription(t *testing.T) {
+	const unescalated = 80
 	s := newSwitchover(t)
 	s.addPair("Tagged", "escalate", unitoByline)
+	for range unescalated {
+		s.create(s.desk, "title", "Private")
+	}
 	s.addPair("Not tagged", "", unitoByline)
 	s.create(s.desk, "title", "New escalation", "labels", "escalate")
-	s.create(s.desk, "title", "Private")
 	s.create(s.team, "title", "Refactor", "description", "Not for ticket #1 or https://example.com/agent/tickets/1")
 	in := s.prepare("--no-start")
 	before := fmt.Sprint(s.contents(s.desk), s.contents(s.team))
 
 	wantText(t, in.get(matchPage), `<option value="team:description" selected>`)
+	s.desk.Sim.ResetCounts()
 	page := in.post(matchPage, "field", "team:description")
+	for pattern, calls := range s.desk.Sim.Counts().ByPattern {
+		if calls >= unescalated {
+			t.Errorf("the count has read the tickets that are not escalated: %d times %s", calls, pattern)
+		}
+	}
 	wantText(t, page, "2 of 3 tickets are already in Jira OPS", "1 is not, and will be copied", "Not tagged")
 	if after := fmt.Sprint(s.contents(s.desk), s.contents(s.team)); after != before {
 		t.Errorf("the preview has changed\n%s to\n%s", before, after)
 	}
 	wantText(t, in.submit(matchPage, page), "/syncs/desk-team")
-	s.wantSynced(4, 4, in)
+	s.wantSynced(3+unescalated, 4, in)
 	if replaced := rig.Conflicts(t, in.API()); strings.Count(replaced, "description") != 2 {
 		t.Errorf("the two descriptions with a footer were not kept:\n%s", replaced)
 	}
@@ -203,6 +212,19 @@ func TestSwitchByFileSurvivesACrash(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+func TestSwitchLeavesTheOthersUntilTheyChange(t *testing.T) {
+	s := newSwitchover(t)
+	s.addPair("Crash", "", exalateByline)
+	s.create(s.team, "title", "Old and closed")
+	s.create(s.desk, "title", "Hang", "description", "Tracked in "+s.team.Connect[1]+"/browse/OPS-3.")
+	s.create(s.team, "title", "Hang")
+	in := s.prepare("--no-start", "--template", "mirror")
+	wantText(t, in.post(matchPage, "field", "desk:description"), "1 of 2 tickets is already in Jira OPS", "OPS-3")
+	page := in.upload(matchPage, fmt.Sprintf("%s,OPS-1", s.tickets[0]))
+	wantText(t, in.submit(matchPage, page, "later", "true"), "/syncs/desk-team")
+	s.wantSynced(2, 3, in)
 }
 
 func TestSwitchWithOneCommand(t *testing.T) {
