@@ -46,13 +46,13 @@ func (s *Service) markOutdated(r *replica, info *adminv1.PactInfo) *adminv1.Pact
 	if l := s.linkLocked(r.Hub); l.cutOff && !r.isOver() {
 		info.Notices = append(info.Notices, &adminv1.PactNotice{
 			Code:    string(wire.ReasonAgentRevoked),
-			Message: "the hub has revoked this installation, so this is the last state that it has seen; the members may have removed it since",
+			Message: "the sync server has revoked this installation, so this is the last state that it has seen; the members may have removed it since",
 		})
 	} else if s.config.Hub != nil && !r.isOver() && (l.watchErr != nil || !l.isSynced()) {
 		info.Connecting = l.watchErr == nil
 		info.Notices = append(info.Notices, &adminv1.PactNotice{
 			Code:    string(wire.ReasonHubUnreachable),
-			Message: "Entente cannot reach the hub, so proposals and newer versions may be missing; this is retried",
+			Message: "Entente cannot reach the sync server, so proposals and newer versions may be missing; this is retried",
 		})
 	}
 	return info

@@ -19,6 +19,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/engine"
 	"github.com/entente-sync/entente/agent/driver/transfer"
@@ -276,6 +277,7 @@ func (s *Supervisor) newAdminHandler() http.Handler {
 	outer := http.NewServeMux()
 	outer.Handle("/", mux)
 	outer.Handle(admin.FixHandler(mux))
+	outer.Handle(names.InboxHandler(mux))
 	return adminrpc.WithDiagnostics(outer, s)
 }
 

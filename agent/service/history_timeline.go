@@ -200,6 +200,10 @@ func (t *timeline) describe(e *timelineEvent) *adminv1.TraceEvent {
 	}
 	if op, ok := t.ops[e.Op]; ok {
 		out.Version, out.By = t.env.OpVersion(t.pact, &op), cmp.Or(e.By, t.env.EntryAuthor(t.pact, &op))
+		if IsEntry(t.pact, op.Key) {
+			content, _ := t.env.Keyring().Open(&op) // an unreadable entry has no author
+			out.Author = authorName(content)
+		}
 	} else if !e.Op.IsZero() {
 		out.Version = Version(e.Op, e.Stamp)
 	}

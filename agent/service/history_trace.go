@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -81,6 +82,11 @@ func (s *HistoryService) TraceRecord(ctx context.Context, req *adminv1.TraceReco
 		}
 		if resp.Unapplied, err = s.unapplied(tx, key); err != nil {
 			return err
+		}
+		if req.CopyFields {
+			if resp.CopyFields, err = t.copyFields(tx, key, adminrpc.CallerFrom(ctx).ReadOnly); err != nil {
+				return err
+			}
 		}
 		resp.LocalRecords, err = s.LocalRecords(tx, key)
 		return err

@@ -200,11 +200,11 @@ func (v *inboxView) addSystem(e *inboxEntry, name string) {
 		}
 		return
 	}
-	e.Pacts, e.Noun = lists.Add(slices.Clone(e.Pacts), string(system.Pact.Name)), system.noun()
+	e.Pacts, e.Noun = lists.Add(slices.Clone(e.Pacts), string(system.Pact.Name)), system.Noun()
 	others := v.partners(system.Pact.Name)
 	for _, s := range v.counterparts(system) {
-		if other := v.describeSystem(s.Name); !lists.ContainsBy(others, (*adminv1.InboxSystem).GetTitle, other.Title) {
-			others = append(others, other)
+		if !lists.ContainsBy(others, (*adminv1.InboxSystem).GetConnection, s.Connection) { // the routes of a binding are one side
+			others = append(others, v.describeSystem(s.Name))
 		}
 	}
 	if len(others) == 1 {
@@ -218,7 +218,7 @@ func (v *inboxView) addPact(e *inboxEntry, name crdt.Pact) {
 	if partners := v.partners(name); len(partners) == 1 {
 		e.Other = partners[0]
 	}
-	if nouns := lists.SortedSet(lists.Map(v.SystemsOf(name), (*System).noun)); len(nouns) == 1 {
+	if nouns := lists.SortedSet(lists.Map(v.SystemsOf(name), (*System).Noun)); len(nouns) == 1 {
 		e.Noun = nouns[0]
 	} else if p := v.Pact(name); len(p.Views()) == 1 {
 		e.Noun = NounOf(p)
@@ -240,28 +240,18 @@ func (e *Env) counterparts(system *System) []*System {
 	return lists.Without(e.systemsLike(system), func(s *System) bool { return s == system || slices.Contains(peers, s.Name) })
 }
 
-// describeSystem names a system by its product, and also by its connection if the sync has that product twice.
+// describeSystem names a system by its product. Only the process knows all connections, so names.InboxHandler replaces that
+// with the display name.
 func (e *Env) describeSystem(name string) *adminv1.InboxSystem {
 	system := e.System(name)
 	if system == nil {
 		return &adminv1.InboxSystem{Name: name, Title: name}
 	}
-	configs := e.Engine.Core().Systems
-	out := &adminv1.InboxSystem{Name: name, Connection: system.Connection, Title: cmp.Or(configs[name].Title, name)}
-	for _, other := range e.counterparts(system) {
-		switch {
-		case configs[other.Name].Title != configs[name].Title:
-		case other.Connection != system.Connection:
-			out.Title = configs[name].Title + " (" + system.Connection + ")"
-		default:
-			out.Title = configs[name].Title + " (" + name + ")"
-		}
-	}
-	return out
+	return &adminv1.InboxSystem{Name: name, Connection: system.Connection, Title: cmp.Or(e.Engine.Core().Systems[name].Title, name)}
 }
 
-// noun returns what the users of a system call one of its records.
-func (s *System) noun() string {
+// Noun returns what the users of a system call one of its records.
+func (s *System) Noun() string {
 	if noun := NounOf(s.Pact); noun != "ticket" {
 		return noun
 	}

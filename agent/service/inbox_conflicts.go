@@ -207,7 +207,7 @@ func (v *inboxView) describeChoice(ref *conflictRef) (*adminv1.InboxRecord, erro
 func (v *inboxView) addAuthors(key crdt.Key, byOp map[string]*adminv1.InboxValue) error {
 	return journal.Scan(v.tx, key.Pact, key.Record, 0, func(l journal.Line) error {
 		if edit := byOp[l.Op.String()]; edit != nil && l.Kind == journal.Edited && l.System != "" {
-			edit.Author, edit.Origin = cmp.Or(edit.Author, l.By), v.describeSystem(l.System).Title
+			edit.Author, edit.Origin = cmp.Or(edit.Author, l.By), l.System
 		}
 		return nil
 	})

@@ -305,7 +305,7 @@ func (v *inboxView) heldLocalValue(system *System, h *model.Hold) (*adminv1.Inbo
 	if !shared {
 		v.unshared[h.System] = append(v.unshared[h.System], string(h.Key))
 	}
-	out := &adminv1.InboxValue{Text: h.Value, Key: h.Value, Origin: v.describeSystem(h.System).Title}
+	out := &adminv1.InboxValue{Text: h.Value, Key: h.Value, Origin: h.System}
 	if locals := system.Binding.Locals(h.PactField()); len(locals) > 0 {
 		out.Text = cmp.Or(localSchema(system, locals[0]).ValueLabels[h.Value], h.Value)
 	}
@@ -316,10 +316,8 @@ func (v *inboxView) heldLocalValue(system *System, h *model.Hold) (*adminv1.Inbo
 func (v *inboxView) describeOp(p *pact.Pact, op *crdt.Op) *adminv1.InboxValue {
 	out := v.describeVersion(v.OpVersion(p, op))
 	if content, err := v.Keyring().Open(op); err == nil && out != nil && IsEntry(p, op.Key) {
-		author, _ := content.Get("author")
-		name, _ := author.Get("name")
 		size, _ := content.Get("bytes")
-		out.Author, out.Bytes = cmp.Or(name.AsText(), v.EntryAuthor(p, op)), size.AsInt()
+		out.Author, out.Bytes = cmp.Or(authorName(content), v.EntryAuthor(p, op)), size.AsInt()
 	}
 	return out
 }

@@ -151,9 +151,15 @@ func (e *Env) EntryAuthor(p *pact.Pact, op *crdt.Op) string {
 		return ""
 	}
 	author, _ := v.Get("author")
-	name, _ := author.Get("name")
 	email, _ := author.Get("email")
-	return cmp.Or(email.AsText(), name.AsText())
+	return cmp.Or(email.AsText(), authorName(v))
+}
+
+// authorName returns the name of the author in the content of an entry, or "".
+func authorName(entry value.Value) string {
+	author, _ := entry.Get("author")
+	name, _ := author.Get("name")
+	return name.AsText()
 }
 
 // NameRefs replaces record IDs in the values of a field with references, also inside items, by the

@@ -161,7 +161,7 @@ func (s *Settings) hubSections(file *settingsFile) []*section {
 		})
 	}
 	return file.attach(append(all, &section{
-		name: admin.SectionStorage, title: "Storage limit", help: "What each company may store in the hub on this machine.",
+		name: admin.SectionStorage, title: "Storage limit", help: "What each company may store in the sync server on this machine.",
 		settings: []*adminv1.ConnectorSetting{{
 			Key: "limits/site_stored_bytes", Label: "Bytes for each company", Type: "integer",
 			Help: "such as 20000000000 for 20 GB. It then applies to you too. Without it, only the disk limits you, and each partner gets a sixteenth of the disk",

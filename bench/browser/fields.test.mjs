@@ -39,6 +39,7 @@ test('adding a field takes 2 screens, and the table of a running sync can be cha
   await tab.open(tab.button('Continue'));
   await tab.open(tab.link(/^Continue$/));
   await tab.open(tab.button('Start syncing'));
+  await tab.open(tab.link('Fields and rules'));
 
   const key = await systems.write('zendesk', { title: 'Printer jams' });
   await systems.awaitTitle('jira', 'Printer jams');
@@ -139,12 +140,12 @@ test('adding a field takes 2 screens, and the table of a running sync can be cha
   });
 
   await t.test('a record is found by its title', async () => {
-    await tab.open(tab.link('Find a record'));
-    await tab.type(tab.field('Title'), 'JAMS printer');
+    await tab.open(tab.link(/^Tickets$/));
+    await tab.type(tab.field('Title, number or link'), 'JAMS printer');
     await tab.open(tab.button('Search'));
-    await tab.see('1 record found');
-    await tab.open(tab.link(/^Syncs/));
-    await tab.open(tab.link(/^Open /));
+    await tab.see('1 ticket found');
+    await tab.open(tab.page.getByRole('navigation', { name: 'This sync' }).getByRole('link', { name: 'Settings' }));
+    await tab.inspect('sync-settings');
   });
 
   await t.test('the sync gets a schedule, and is removed', async () => {

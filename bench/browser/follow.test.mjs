@@ -17,7 +17,7 @@ test('a sync follows its databases', async (t) => {
   const tab = await up.openLink();
   await tab.goto('/'); // the link is older than the sync, and opens the wizard
   await tab.see(/^The tables of .* have changed/);
-  await tab.open(tab.link(/^Resolve.*The tables of/));
+  await tab.open(tab.link(/^See what to do.*The tables of/));
   await tab.inspect('follow-problem');
   await tab.open(tab.link('Follow the databases'));
   await tab.check(tab.field('customers.mail is now customers.email'));

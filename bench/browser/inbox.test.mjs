@@ -94,7 +94,7 @@ test('the inbox resolves each kind of item in place', async (t) => {
     await tab.open(tab.link(/^Open /));
     await tab.see(headline);
     await tab.inspect('sync-with-item');
-    await tab.open(tab.link(/^Resolve/));
+    await tab.open(tab.page.locator('#problems').getByRole('link').first());
     await tab.inspect('inbox-pair');
     await resolve(tab, async () => {
       await tab.open(tab.button('Save and retry 1 issue'));

@@ -37,6 +37,8 @@ test('a ticket syncs, and the screens of the manual show it', async (t) => {
   await tab.see('Everything is working');
   await tab.picture('manual/syncs');
   await tab.open(tab.link(/^Open /));
+  await tab.open(tab.link('Fields and rules'));
+  await tab.picture('manual/fields');
   await tab.open(tab.link('Add a field'));
   await tab.select(tab.field(/^Field in/), 'Due');
   await tab.page.locator('form[data-draft]:not([data-pending])').waitFor();
@@ -52,6 +54,9 @@ test('a ticket syncs, and the screens of the manual show it', async (t) => {
   await tab.goto('/inbox');
   await tab.open(tab.link(/is paired with “Lowest”/));
   await tab.picture('manual/waiting', content);
+  await tab.open(tab.page.locator('.inbox-records').getByRole('link').first());
+  await tab.see('Waiting');
+  await tab.picture('manual/ticket', '#content > :is(header, table)');
 
   await demo.createTicket('acme', { title: 'Refund for ann@example.org' });
   await demo.awaitTicket('globex', { title: 'Refund for ann@example.org' });

@@ -18,6 +18,7 @@ test('edit, review, apply and roll back a mapping', async (t) => {
   const settled = () => tab.page.locator('#editor:not([data-pending])').waitFor();
   const preview = (text) => tab.page.locator('#preview').getByText(text).first().waitFor();
   await tab.open(tab.link(/^Open /));
+  await tab.open(tab.link('Fields and rules'));
   await tab.open(tab.link(/^Rules of/));
 
   // The preview finds a record by its title, and shows what the value table does with it.

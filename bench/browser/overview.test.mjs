@@ -12,7 +12,11 @@ test('syncs, backfills and hub page', async (t) => {
   const acme = await demo.signIn('acme');
   const pact = (await acme.link(/^Open /).getAttribute('href')).split('/').at(-1);
   const number = async (locator) => Number((await locator.innerText()).replace(/\D/g, ''));
-  const linked = () => number(acme.page.locator('dt:text("Linked records") + dd'));
+  const linked = () => number(acme.page.locator('.sync-list p'));
+  const openExisting = async () => {
+    await acme.open(acme.link(/^Issues$/));
+    await acme.open(acme.link('Existing issues'));
+  };
   let tickets;
 
   await t.test('the pages show an edit without a reload', async () => {
@@ -25,14 +29,17 @@ test('syncs, backfills and hub page', async (t) => {
     await acme.see('Everything is working');
     await acme.inspect('syncs');
     await acme.open(acme.link(/^Open /));
-    await until('the chart to count the new ticket', async () => await number(acme.page.locator('.key.received')) > 0);
+    await acme.see(/^[1-9]\d* changes in 24 hours/);
+    await acme.see(/^INC\d+ at globex was copied as OPS-\d+\.$/);
+    await acme.inspect('sync-partner');
+    await acme.open(acme.link(/^Issues$/));
     await acme.open(acme.button('Verify now'));
     await acme.see(`${tickets} tickets in sync.`);
-    await acme.inspect('sync-partner');
+    await acme.inspect('sync-records');
   });
 
   await t.test('a dry run has a report', async () => {
-    await acme.open(acme.link(/^Existing records/));
+    await openExisting();
     await acme.open(acme.link('Sync existing records'));
     await acme.type(acme.field('Only records that match'), 'it.nonsense ==');
     await acme.open(acme.button('Start dry run'));
@@ -57,7 +64,7 @@ test('syncs, backfills and hub page', async (t) => {
     await acme.open(acme.button('Pause syncing'));
     await acme.see('Paused by');
 
-    await acme.open(acme.link(/^Existing records/));
+    await openExisting();
     await acme.confirm(acme.button('Sync these records'));
     await acme.see(/Waiting because .* is paused/);
     await acme.inspect('backfill-waiting');
@@ -72,7 +79,7 @@ test('syncs, backfills and hub page', async (t) => {
     await acme.open(acme.link('Resume it under Syncs'));
     await acme.open(acme.link(/^Open /));
     await acme.open(acme.button(/^Resume Jira/));
-    await acme.open(acme.link(/^Existing records/));
+    await openExisting();
     await acme.see('Finished');
   });
 

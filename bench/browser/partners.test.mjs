@@ -9,6 +9,11 @@ test('partners change a pact, pause it and leave it', async (t) => {
   await acme.open(acme.link(/^Open /));
   await globex.open(globex.link(/^Open /));
   const sync = new URL(acme.page.url()).pathname;
+  const openMembers = async (tab) => {
+    await tab.goto(`${sync}/settings`);
+    await tab.open(tab.link('Members and keys'));
+  };
+  for (const tab of [acme, globex]) await tab.open(tab.link('Fields and rules'));
 
   // Two fields in a row make one proposal, and the sync keeps running until it is accepted.
   for (const field of ['External ID', 'Cost']) {
@@ -38,7 +43,7 @@ test('partners change a pact, pause it and leave it', async (t) => {
   await acme.page.getByRole('row', { name: /Cost Both ways Cost/ }).waitFor();
 
   // This proposal would stop both systems. It is withdrawn while the partner reads it.
-  await acme.open(acme.link('Members and keys'));
+  await openMembers(acme);
   await acme.open(acme.link('Edit as YAML'));
   await acme.type(acme.field('The terms'), (await acme.field('The terms').inputValue()).replace(/^ {2}priority:.*\n/m, ''));
   await acme.inspect('partners-change');
@@ -69,11 +74,11 @@ test('partners change a pact, pause it and leave it', async (t) => {
   await acme.open(acme.button('Resume'));
   await demo.awaitTicket('globex', { title: 'During the pause' });
 
-  await acme.open(acme.link('Members and keys'));
+  await openMembers(acme);
   await acme.confirm(acme.button('Replace keys'));
   await acme.see('encrypted with new keys');
   await acme.inspect('partners-pact');
-  await globex.open(globex.link('Members and keys'));
+  await openMembers(globex);
   await globex.open(globex.link('Leave the sync'));
   await globex.see('The sync ends permanently');
   await globex.type(globex.field('Reason'), 'The contract has ended');

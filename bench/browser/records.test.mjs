@@ -32,33 +32,32 @@ test('an administrator finds a record, reads its history and changes it', async 
   await tab.open(tab.link(acme.title));
   const record = tab.page.url();
   for (const number of [acme.number, globex.number]) assert.match(await tab.link(number).getAttribute('rel'), /noopener/);
-  await tab.see('It won against a simultaneous edit in Jira OPS');
+  await tab.see('Both sides changed the summary at once. The edit in Jira OPS was replaced.');
   await tab.inspect('record');
 
-  await tab.open(tab.link('Timeline of Title'));
-  await tab.see('Lost, from Jira OPS');
+  await tab.open(tab.link('Show all'));
   await tab.see('Checkout total ignores the discount code');
   await tab.inspect('record-timeline');
 
   await tab.goto(record);
-  await tab.open(tab.link('Compare and choose'));
+  await tab.open(tab.link('Choose a title'));
   await tab.check(tab.field('Checkout total ignores the discount code'));
   await tab.open(tab.button('Use this title on both sides'));
   await tab.goto(record);
   await demo.awaitTicket('globex', { key: globex.key, title: 'Checkout total ignores the discount code' });
-  await tab.see('Restored from a conflict');
+  await tab.see('The summary that had been replaced was restored.');
 
   await demo.editTicket('globex', globex.key, { title: 'A mistake' });
   await demo.awaitTicket('acme', { key: acme.key, title: 'A mistake' });
-  await tab.open(tab.link('Timeline of Title'));
+  await tab.open(tab.link('Show all'));
   await tab.open(tab.button('Undo this edit'));
   await tab.see('1 field of 1 can be reverted');
   await tab.inspect('record-undo-preview');
   await tab.open(tab.button('Revert 1 field'));
   await demo.awaitTicket('globex', { key: globex.key, title: 'Checkout total ignores the discount code' });
 
-  await tab.open(tab.button('Sync now'));
-  await tab.see(`${acme.number} was refreshed`);
+  await tab.open(tab.button('Check now'));
+  await tab.see('Checked Jira OPS.');
 
   await submitUntil(tab, 'is now unlinked', async () => {
     await tab.open(tab.button('Unlink'));
@@ -107,10 +106,10 @@ test('hostile text is inert, and a stale undo is refused', async (t) => {
   await search(tab, number);
   await inspect('records-hostile');
   await tab.open(tab.link('=1+1'));
-  await tab.see('Last changed by =1+1');
+  await tab.see(/=1\+1 .*’s comment on/);
   const record = tab.page.url();
   await inspect('record-hostile');
-  await tab.open(tab.link(/^Timeline$/));
+  await tab.open(tab.link('Show all'));
   await inspect('record-timeline-hostile');
   await tab.goto(record);
   await tab.open(tab.button('Unlink'));
@@ -142,7 +141,11 @@ test('an administrator erases a record', async (t) => {
   const demo = await startDemo(t);
   await demo.createTicket('globex', { title: 'Call kim@customer.example' });
   await demo.awaitTicket('acme', { title: 'Call kim@customer.example' });
-  const tab = await demo.signIn('acme', { path: '/records/person' });
+  const tab = await demo.signIn('acme');
+  await tab.open(tab.link(/^Open /));
+  const sync = tab.page.url();
+  await tab.see('Call kim@customer.example');
+  await tab.goto('/records/person');
   await tab.type(tab.field('E-mail address'), 'kim@customer.example');
   await tab.open(tab.button('Find records'));
   await tab.see('1 record found');
@@ -153,4 +156,9 @@ test('an administrator erases a record', async (t) => {
   await tab.goto('/records/erasures');
   await tab.seeAfterReload('has dropped the record');
   await tab.inspect('records-erasures');
+  for (const page of ['', '/activity', '/records']) {
+    await tab.goto(sync + page);
+    await tab.see('Fields and rules');
+    assert.doesNotMatch(await tab.page.content(), /kim@customer/, `the erased title is on ${sync + page}`);
+  }
 });

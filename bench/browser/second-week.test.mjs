@@ -71,8 +71,9 @@ async function wantNoAlarm(tab) {
   await tab.goto('/');
   await tab.see('Everything is working');
   await tab.open(tab.link(/ [⇄→] /));
-  await tab.see('Which records are shared');
   assert.doesNotMatch(await tab.page.locator('main').innerText(), /on both sides/);
+  await tab.open(tab.link('Fields and rules'));
+  await tab.see(/Which \w+ are shared/);
 }
 
 test('the second week needs no shell, and neither duplicates nor loses anything', async (t) => {
@@ -159,9 +160,11 @@ test('the second week needs no shell, and neither duplicates nor loses anything'
   await (await download).saveAs(exported);
   for (const text of [rt.secret, rt.url, redmine.secret, redmine.url]) assert.ok(!fs.readFileSync(exported, 'utf8').includes(text), 'the export has an account');
 
-  await tab.open(tab.link('Export or import links'));
+  await tab.open(tab.link(/^Tickets$/));
+  await tab.open(tab.link('Export or import pairs'));
   await tab.inspect('week-links');
   await tab.page.goBack();
+  await tab.open(tab.page.getByRole('navigation', { name: 'This sync' }).getByRole('link', { name: 'Settings' }));
   await tab.open(tab.link('Remove the sync'));
   await tab.open(tab.button('Remove the sync'));
   await staff.discuss('Printer jams');
@@ -181,6 +184,7 @@ test('the second week needs no shell, and neither duplicates nor loses anything'
   await staff.check();
   await up.kill();
   await signIn(await startUp(t, '--restore', backups, '--recovery-key-file', recovery));
+  await tab.see('Restored from a backup.');
   await tab.inspect('week-restored');
   await tab.open(tab.button(/^Resume/));
   await staff.escalate('Screen flickers');

@@ -44,10 +44,10 @@ test('the tour notices what the user does, and does the rest on request', async 
   await tab.inspect('tour-conflict');
   await tab.open(tab.button('Do it for me'));
 
-  await tab.see('Cause a hold');
+  await tab.see('Make a change wait');
   await edit(tab, atAcme, 'Acme', 'Priority', 'Lowest');
-  await tab.see('Fix the hold in the inbox');
-  await tab.see('Has a hold');
+  await tab.see('Fix it in the inbox');
+  await tab.see('Needs you');
   await tab.open(tab.button('Do it for me'));
   await tab.see('You have finished the tour');
   await tab.see('To connect your own systems, run entente up');

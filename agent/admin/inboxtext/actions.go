@@ -164,7 +164,7 @@ func Copies(item *adminv1.InboxItem, r *adminv1.InboxRecord) string {
 		switch present := Excerpt(c.Present.GetText(), maxQuoted); {
 		case c.Present == nil || !isTarget || item.Kind == adminv1.InboxItem_KIND_CONFLICT || present == r.Title:
 		case present == "":
-			part += " has no " + fieldNoun(r.Field)
+			part += " has no " + FieldNoun(r.Field)
 		default:
 			part += " still has “" + present + "”"
 		}
@@ -179,7 +179,7 @@ const maxWaiting = 300
 // Waiting describes the change of a record, as in "Status: Closed" or "export.har (48 MB)". It is empty if
 // nothing is known about it.
 func Waiting(r *adminv1.InboxRecord) string {
-	v, label := r.Waiting, Capitalize(fieldNoun(r.Field))
+	v, label := r.Waiting, Capitalize(FieldNoun(r.Field))
 	text := Excerpt(v.GetText(), maxWaiting)
 	switch fieldType := pact.FieldType(r.Field.GetType()); {
 	case v.GetDeleted():
@@ -234,6 +234,8 @@ func Pause(p *adminv1.Pause) string {
 	switch {
 	case p.GetNotice() == admin.NoticeScheduled:
 		return "It syncs on a schedule."
+	case p.GetReason() == admin.ReasonRestored:
+		return "Restored from a backup."
 	case p.GetBy() != "" && why != "":
 		return "Paused by " + p.By + ": “" + why + "”."
 	case p.GetBy() != "":

@@ -39,6 +39,8 @@ type Text struct {
 	Effect, Advice string
 	// First is the action to offer first, or 0 if the item has none to recommend.
 	First adminv1.InboxAction
+	// Button labels a link to the item, as in "Choose a title".
+	Button string
 }
 
 // line is a line of words.txt.
@@ -73,7 +75,24 @@ func Of(item *adminv1.InboxItem) Text {
 	} else if len(item.Actions) > 0 && item.Actions[0] != admin.Acknowledge && item.Kind != adminv1.InboxItem_KIND_APPROVAL { // neither answer is the safe one
 		text.First = item.Actions[0]
 	}
+	text.Button = buttonFor(item)
 	return text
+}
+
+func buttonFor(item *adminv1.InboxItem) string {
+	switch {
+	case item.Kind == adminv1.InboxItem_KIND_CREDENTIALS:
+		return "Sign in again"
+	case item.Kind == adminv1.InboxItem_KIND_PROPOSAL:
+		return "Review the change"
+	case item.Kind == adminv1.InboxItem_KIND_APPROVAL:
+		return "Decide"
+	case item.Kind == adminv1.InboxItem_KIND_CONFLICT, slices.Contains(item.Actions, admin.Pair):
+		return "Choose " + some(1, FieldNoun(item.Field))
+	case pact.FieldType(item.Field.GetType()).IsCollection() && item.Changes == 1:
+		return "See the " + FieldNoun(item.Field)
+	}
+	return "See what to do"
 }
 
 // OfProblem returns the wording of a problem, for a caller that cannot get its item.
@@ -210,7 +229,7 @@ func expand(name string, item *adminv1.InboxItem) (text string, isName bool) {
 	case "instance":
 		return item.Instance, true
 	case "field":
-		return fieldNoun(item.Field), false
+		return FieldNoun(item.Field), false
 	case "noun":
 		return noun, false
 	case "nouns":
@@ -220,7 +239,7 @@ func expand(name string, item *adminv1.InboxItem) (text string, isName bool) {
 	case "count":
 		return Count(item.Records, noun), false
 	case "entries":
-		return some(item.Changes, fieldNoun(item.Field)), false
+		return some(item.Changes, FieldNoun(item.Field)), false
 	case "changes":
 		return Count(item.Changes, "change"), false
 	case "missing":
@@ -236,8 +255,8 @@ func pick(n uint32, one, several string) string {
 	return several
 }
 
-// fieldNoun returns the label of a field, or the word for one entry of a collection.
-func fieldNoun(f *adminv1.InboxField) string {
+// FieldNoun returns the label of a field, or the word for one entry of a collection.
+func FieldNoun(f *adminv1.InboxField) string {
 	switch pact.FieldType(f.GetType()) {
 	case pact.TypeComments:
 		return "comment"

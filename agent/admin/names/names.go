@@ -58,6 +58,14 @@ func (s Side) Has(system string) bool {
 	return lists.ContainsBy(s.Mappings, (*adminv1.Mapping).GetSystem, system)
 }
 
+// Noun returns what the side's users call one of its records, such as "issue". That is "record" if it has several kinds.
+func (s Side) Noun() string {
+	if nouns := lists.SortedSet(lists.Map(s.Mappings, (*adminv1.Mapping).GetNoun)); len(nouns) == 1 && nouns[0] != "" {
+		return nouns[0]
+	}
+	return "record"
+}
+
 // Load returns the names of the agent behind api. After an error the result knows no name, but is not nil.
 func Load(ctx context.Context, api *admin.API) (*Names, error) {
 	self, err := api.Self(ctx)
@@ -122,6 +130,16 @@ func (n *Names) SyncOf(system string) string {
 		}
 	}
 	return ""
+}
+
+// Side returns the side that has a system. That of an unknown system has its ID as the title.
+func (n *Names) Side(system string) Side {
+	for _, s := range n.Syncs {
+		if i := slices.IndexFunc(s.Sides, func(side Side) bool { return side.Has(system) }); i >= 0 {
+			return s.Sides[i]
+		}
+	}
+	return Side{Title: system, Mappings: []*adminv1.Mapping{{System: system}}}
 }
 
 // Author returns where a version was made: in which of this site's systems, or else at which site.

@@ -463,11 +463,12 @@ func (t *trial) remove(ctx context.Context, s *side) bool {
 		t.report(s, problem.Passed, "", "deleted %s", nameOf(&s.rec))
 		return true
 	}
-	state := ""
 	if s.object != nil && s.close(ctx) == nil {
-		state = ", which is closed"
+		t.report(s, problem.Passed, "", "closed the test record %s, because it could not be deleted", nameOf(&s.rec))
+		return false
 	}
-	t.report(s, problem.Warning, "delete it if you like: "+cmp.Or(s.rec.URL, nameOf(&s.rec)), "left %s%s: %v", nameOf(&s.rec), state, err)
+	t.report(s, problem.Warning, "delete it if you like: "+cmp.Or(s.rec.URL, nameOf(&s.rec)), "could neither delete nor close the test record %s", nameOf(&s.rec))
+	t.steps[len(t.steps)-1].Detail = err.Error()
 	return false
 }
 

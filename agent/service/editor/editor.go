@@ -123,6 +123,7 @@ func (s *Service) summarize(system System) (*adminv1.Mapping, error) {
 	if running == nil {
 		return m, nil
 	}
+	m.Noun = running.Noun()
 	return m, s.env.Store.View(func(tx store.Tx) error {
 		state, err := journal.BindingStateOf(tx, m.System)
 		if err != nil {

@@ -79,7 +79,7 @@ func newObserver(s *scene, name string, server *rig.Server, role string, status 
 
 // newAgentObserver must be called before the agent starts, because it sets up its notifications.
 func newAgentObserver(s *scene, at *site) *observer {
-	o := newObserver(s, at.name, at.agent, "agent", "status")
+	o := newObserver(s, at.name, at.agent, "agent", "status", "--details")
 	api := admin.NewClient(filepath.Join(at.agent.Dir, "data", "admin.sock"))
 	o.problems = func() ([]*adminv1.Problem, error) {
 		status, err := api.Status(s.Context())
@@ -245,6 +245,7 @@ var (
 	loginLink = regexp.MustCompile(`(http://\S+)/login#\S+`)
 	// consoleEntry matches a red or yellow entry of an agent's page or a hub's.
 	consoleEntry = regexp.MustCompile(`(?s)<li>\s*<span class="mark (?:bad|warn)">.*?</li>|<div class="notice (?:bad|warn)">.*?</div>`)
+	itemLink     = regexp.MustCompile(`/inbox/[0-9a-f]{8}`)
 	// tag captures a tooltip, which is where an agent's page has a problem's code.
 	tag = regexp.MustCompile(`<[^>]*?(?: title="([^"]*)")?>`)
 )
@@ -270,9 +271,23 @@ func (o *observer) readConsole(role string) (entries []string, err error) {
 		err = fmt.Errorf("%s, and not the overview: %s", resp.Status, strings.Join(strings.Fields(tag.ReplaceAllString(string(page), " ")), " "))
 	}
 	for _, entry := range consoleEntry.FindAllString(string(page), -1) {
+		if link := itemLink.FindString(entry); link != "" { // the item has the cause, under Technical details
+			item, itemErr := o.readPage(link)
+			entry, err = entry+item, errors.Join(err, itemErr)
+		}
 		entries = append(entries, html.UnescapeString(strings.Join(strings.Fields(tag.ReplaceAllString(entry, " $1 ")), " ")))
 	}
 	return entries, err
+}
+
+func (o *observer) readPage(path string) (string, error) {
+	resp, err := o.console.Get(o.consoleURL + path)
+	if err != nil {
+		return "", err
+	}
+	defer resp.Body.Close()
+	page, err := io.ReadAll(resp.Body)
+	return string(page), err
 }
 
 // mailbox receives an agent's notifications, and keeps those that no later one has cleared.

@@ -118,10 +118,10 @@ func (k *console) byID(id string) *html.Node {
 	return nil
 }
 
-// sync opens the page of the sync.
+// sync opens the fields and rules of the sync.
 func (k *console) sync() *console {
 	k.t.Helper()
-	return k.load("/syncs/ticket", nil)
+	return k.load("/syncs/ticket/fields", nil)
 }
 
 func (k *console) follow(link string) *console {

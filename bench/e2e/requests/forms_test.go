@@ -306,7 +306,7 @@ func receivingForms(f *forms) {
 		return string(text)
 	}}
 	f.request(20, func() {
-		team.sync().follow("Schedule of").pick("Sync", "Once a day").pick("At", "2:00").pick("Days", "from Monday to Friday").enter("Time zone", "Europe/Berlin").save("Save")
+		team.load("/syncs/ticket/settings", nil).follow("Schedule of").pick("Sync", "Once a day").pick("At", "2:00").pick("Days", "from Monday to Friday").enter("Time zone", "Europe/Berlin").save("Save")
 	}, schedule)
 }
 

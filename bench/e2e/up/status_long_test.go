@@ -270,7 +270,7 @@ func TestStatusPairsSurviveRenamesAndCorrections(t *testing.T) {
 		t.Errorf("a rename was taken for an edit: %s", out)
 	}
 	rig.Eventually(t, "the current names", func() error {
-		if page := l.read(l.console.Get(l.console.URL + "/syncs/bugs")); !strings.Contains(page, "Shipped") || strings.Contains(page, "has no value") {
+		if page := l.read(l.console.Get(l.console.URL + "/syncs/bugs/fields")); !strings.Contains(page, "Shipped") || strings.Contains(page, "has no value") {
 			return errors.New(page)
 		}
 		return nil

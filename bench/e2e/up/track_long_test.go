@@ -91,7 +91,7 @@ func TestTrackedIssueFollowsItsSource(t *testing.T) {
 	l.awaitGreen()
 	wantText(t, l.github(http.MethodGet, "/1", ""), `"comments":0`)
 	for path, want := range map[string]string{
-		"/syncs/bugs": "Tracks the upstream issues", "/syncs/bugs/fields/edit?field=status": "In Review", "/setup/records?a=desk&b=team": "Track issues of GitHub in Jira",
+		"/syncs/bugs/fields": "Tracks the upstream issues", "/syncs/bugs/fields/edit?field=status": "In Review", "/setup/records?a=desk&b=team": "Track issues of GitHub in Jira",
 	} {
 		wantText(t, l.read(l.console.Get(l.console.URL+path)), want)
 	}

@@ -1,7 +1,7 @@
 // Package console assembles the web consoles of an agent and of a hub node. Each section is a
 // subpackage that is built with package web and uses only the admin API.
 //
-// Within cmd/entente, it may import audit, backfills, connections, hubpage, inbox, manual, mapping, partners,
+// Within cmd/entente, it may import audit, backfills, connections, display, hubpage, inbox, manual, mapping, partners,
 // records, settings, setup, syncpage and web.
 package console
 

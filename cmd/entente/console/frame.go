@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/syncpage"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
 )
@@ -32,7 +33,7 @@ func agentFrame(api *admin.API) func(context.Context) web.Frame {
 		if status.Agent != "main" { // only a site with several agents gives them names
 			detail += " · " + status.Agent
 		}
-		items := syncpage.LoadInbox(ctx, api, status)
+		items := display.LoadInbox(ctx, api, status)
 		banners := syncpage.Banners(status, items)
 		// The reminder waits until there is something to lose.
 		isLinked := slices.ContainsFunc(status.Systems, func(s *adminv1.SystemStatus) bool { return s.Linked > 0 })

@@ -42,12 +42,15 @@ var places = map[string]string{
 	"/setup/trial":               "manual/11-test-to-production#try-the-sync",
 	"/syncs":                     "manual/01-start#find-your-way",
 	"/syncs/{name}/invite":       "manual/04-partner#invite-a-partner",
-	"/syncs/{sync}":              "manual/07-change-a-sync",
+	"/syncs/{sync}":              "manual/01-start#find-your-way",
+	"/syncs/{sync}/fields":       "manual/07-change-a-sync",
 	"/syncs/{sync}/fields/edit":  "manual/07-change-a-sync#edit-or-remove-a-field",
 	"/syncs/{sync}/fields/new":   "manual/07-change-a-sync#add-a-field",
 	"/syncs/{sync}/follow":       "manual/05-databases#follow-a-migration",
+	"/syncs/{sync}/records":      "manual/06-existing-records",
 	"/syncs/{sync}/remove":       "manual/07-change-a-sync#pause-schedule-or-remove-a-sync",
 	"/syncs/{sync}/schedule":     "manual/07-change-a-sync#pause-schedule-or-remove-a-sync",
+	"/syncs/{sync}/settings":     "manual/07-change-a-sync#pause-schedule-or-remove-a-sync",
 }
 
 // placeOf returns the entry of places for a pattern of http.ServeMux, and whether there is one.

@@ -179,7 +179,7 @@ func (h *Demo) ticketHints() []string {
 		"Select a ticket's title to open it in its simulator.",
 	}
 	if len(unsynced) > 0 {
-		hints = append(hints, "Not synced, because a system has no default mapping: "+strings.Join(unsynced, ", ")+".")
+		hints = append(hints, "Not synced by default: "+strings.Join(unsynced, ", ")+".")
 	}
 	return hints
 }

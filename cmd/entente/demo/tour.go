@@ -23,6 +23,6 @@ func (h *Demo) serveTour() error {
 // Describe prints the address of the start page.
 func (h *Demo) Describe(out io.Writer) error {
 	_, err := fmt.Fprintf(out, "Open %s/ to see both systems and both consoles.\n"+
-		"The hub and the agents are real; the two systems are simulators. Press Ctrl-C to stop.\n", h.URL)
+		"Entente is real; the two systems are simulators. Press Ctrl-C to stop.\n", h.URL)
 	return err
 }

@@ -118,13 +118,13 @@ func (v *sideView) readAgent(ctx context.Context) {
 	v.Holds = status.GetHolds()
 	switch {
 	case err != nil:
-		v.Tone, v.State = web.ToneBad, "The agent does not answer"
+		v.Tone, v.State = web.ToneBad, "Entente does not answer"
 	case !v.Syncing:
 		v.Tone, v.State = web.ToneWait, "Not syncing yet"
 	case v.Paused:
 		v.Tone, v.State = web.TonePause, "Paused"
 	case v.Holds > 0:
-		v.Tone, v.State = web.ToneWarn, "Has a hold"
+		v.Tone, v.State = web.ToneWarn, "Needs you"
 	case !status.Ready:
 		v.Tone, v.State = web.ToneWait, "Waiting"
 	default:

@@ -49,7 +49,7 @@ func (s *server) steps() []tourStep {
 		tourStep{"conflict", "Conflict", s.hasConflict, s.causeConflict},
 		tourStep{"restore", "Restore", s.hasResolvedConflict, s.restore})
 	if s.Gap != nil {
-		all = append(all, tourStep{"hold", "Hold", s.hasHold, s.causeHold}, tourStep{"fix", "Fix", s.hasFixedHold, s.fix})
+		all = append(all, tourStep{"hold", "Waiting", s.hasHold, s.causeHold}, tourStep{"fix", "Fix", s.hasFixedHold, s.fix})
 	}
 	return all
 }
@@ -314,7 +314,7 @@ func (s *server) causeHold(ctx context.Context) error {
 	if _, err := side.save(ctx, key, fieldMap{"priority": s.Gap.Value}, ""); err != nil {
 		return err
 	}
-	return awaitStep(ctx, "the hold, which needs a priority without a mapping", func() bool {
+	return awaitStep(ctx, "the change to wait, which needs a priority without a counterpart", func() bool {
 		holds, _ := s.unmapped(ctx)
 		return lists.ContainsBy(holds, (*adminv1.Hold).GetKey, string(key))
 	})
@@ -327,12 +327,12 @@ func (s *server) fix(ctx context.Context) error {
 		return err
 	}
 	if len(holds) == 0 {
-		return errors.New("there is no hold; cause one first")
+		return errors.New("no change waits; do the previous step first")
 	}
 	change := admin.AddValue(holds[0].System, holds[0].Field, true, s.Gap.Value, s.Gap.MapsTo)
 	change.Reason = reason
 	if _, err := s.side(s.Gap.Site).api.ApplyChange(ctx, change); err != nil {
 		return err
 	}
-	return awaitStep(ctx, "the hold to clear", func() bool { return s.hasFixedHold(ctx) })
+	return awaitStep(ctx, "the priority to arrive", func() bool { return s.hasFixedHold(ctx) })
 }

@@ -145,7 +145,7 @@ func CheckCanceled(info *adminv1.PactInfo, inv *adminv1.PactInvitation) (warning
 		}
 	}
 	if info.GetUploadPending() || CheckHub(info) != nil {
-		return "the hub does not have this change yet, so if " + inv.Site + " has accepted already, the other members can still admit it", nil
+		return "the sync server does not have this change yet, so if " + inv.Site + " has accepted already, the other members can still admit it", nil
 	}
 	return "", nil
 }

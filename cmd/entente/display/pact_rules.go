@@ -9,7 +9,7 @@ import (
 )
 
 // Unencrypted is the warning about a pact without encryption, which Rules leaves out.
-const Unencrypted = "encryption is off, so the hub's operator can read all shared data."
+const Unencrypted = "encryption is off, so the sync server's operator can read all shared data."
 
 // PactRules returns sentences about the terms of p that concern no single field.
 func PactRules(p *pact.Pact) (rules []string) {
@@ -77,21 +77,21 @@ func ExplainPact(p *pact.Pact, key string) []string {
 	case key == "former_members":
 		s.add(len(p.Former) > 0, "The changes of these former members stay valid: %s.", Join(p.Former))
 	case key == "encryption":
-		s.add(!p.Unencrypted, "Values are encrypted end to end; the hub cannot read them.")
-		s.add(p.Unencrypted, "The hub's operator can read all shared data.")
+		s.add(!p.Unencrypted, "Values are encrypted end to end; the sync server cannot read them.")
+		s.add(p.Unencrypted, "The sync server's operator can read all shared data.")
 	}
 	return s
 }
 
 func explainLimits(l pact.Limits) (s sentences) {
-	s.add(l.HistoryDays <= 0, "The hub keeps no history of replaced values.")
-	s.add(l.HistoryDays > 0, "The hub keeps replaced values for %s, and the members can read them.", Count(l.HistoryDays, "day"))
+	s.add(l.HistoryDays <= 0, "The sync server keeps no history of replaced values.")
+	s.add(l.HistoryDays > 0, "The sync server keeps replaced values for %s, and the members can read them.", Count(l.HistoryDays, "day"))
 	s.add(l.OpsPerSecond > 0, "Each member can send at most %s per second.", Count(l.OpsPerSecond, "change"))
 	s.add(l.BytesPerSecond > 0, "Each member can send at most %s per second.", size(int64(l.BytesPerSecond)))
 	s.add(l.Records > 0, "The sync has room for %s, including comments and attachments.", Count(l.Records, "record"))
 	s.add(l.Registers > 0, "The sync has room for %s.", Count(l.Registers, "field value"))
-	s.add(l.StoredBytes > 0, "All members together can store at most %s at the hub.", size(l.StoredBytes))
-	s.add(l.MemberStoredBytes > 0, "Each member can store at most %s at the hub.", size(l.MemberStoredBytes))
+	s.add(l.StoredBytes > 0, "All members together can store at most %s on the sync server.", size(l.StoredBytes))
+	s.add(l.MemberStoredBytes > 0, "Each member can store at most %s on the sync server.", size(l.MemberStoredBytes))
 	return s
 }
 

@@ -13,7 +13,7 @@ import (
 const MaxErasures = 1000
 
 // ErasureEffect describes what every erasure does.
-const ErasureEffect = "The hub and every member delete the values, comments, files, conflicts and history. This cannot be undone."
+const ErasureEffect = "The sync server and every member delete the values, comments, files, conflicts and history. This cannot be undone."
 
 var emailAddress = regexp.MustCompile(`\S@\w`)
 
@@ -50,7 +50,7 @@ func SearchGap(g *adminv1.SearchGap) string {
 	case adminv1.SearchGap_KIND_SYSTEM:
 		return "not all records of system " + g.Subject + " could be read (" + cmp.Or(g.Code, "it is stopped") + "); correct that and search again"
 	case adminv1.SearchGap_KIND_HISTORY:
-		return "the hub did not return the earlier values of sync " + g.Subject + " (" + g.Code + "); search again later"
+		return "the sync server did not return the earlier values of sync " + g.Subject + " (" + g.Code + "); search again later"
 	case adminv1.SearchGap_KIND_FEED:
 		return "Entente has not received all changes of sync " + g.Subject + "; search again later"
 	case adminv1.SearchGap_KIND_SEALED:

@@ -54,6 +54,27 @@ func (s *Sync) Path() string { return SyncPath(s.Name) }
 // SyncPath is [Sync.Path] for the sync with a name.
 func SyncPath(name string) string { return "/syncs/" + url.PathEscape(name) }
 
+// Noun returns what the users of the sync's first system call one record, such as "ticket".
+func (s *Sync) Noun() string {
+	if len(s.Sides) == 0 {
+		return "record"
+	}
+	return s.Sides[0].Noun()
+}
+
+// FieldsPath returns the page of the console to which a change of the sync's fields or rules returns. Until the sync
+// starts, that is its preview. partner is the company that the setup is about to invite, or "".
+func (s *Sync) FieldsPath(partner string) string {
+	if !s.Pending() {
+		return s.Path() + "/fields"
+	}
+	path := "/setup/preview?sync=" + url.QueryEscape(s.Name)
+	if partner != "" {
+		path += "&partner=" + url.QueryEscape(partner)
+	}
+	return path
+}
+
 // Pending reports whether the sync lacks a side, or has one whose setup has not been finished.
 func (s *Sync) Pending() bool {
 	return len(s.Sides) == 0 || slices.ContainsFunc(s.Sides, func(side Side) bool { return side.Pending })

@@ -23,10 +23,14 @@ import (
 
 func newStatus() *cobra.Command {
 	var every time.Duration
-	c := newQuery("status", "Show whether each agent is syncing, and if not, why",
-		`Show the state of each agent and its systems. Below the table is the agent's list of problems, each with
-its cause, code, start and remedy. A problem is critical if changes do not sync, a warning if somebody should
-act, and info if it is an ordinary wait. The console, notifications and metrics show the same list.
+	c := newQuery("status", "Show whether the syncs are running, and what needs you",
+		`Show what the console's first page says: whether anything is wrong, each sync with its state and its
+records, and what needs you. entente inbox has the fixes.
+
+With --details, show the figures of each agent and its systems instead. Below the table is the agent's list
+of problems, each with its cause, code, start and remedy. A problem is critical if changes do not sync, a
+warning if somebody should act, and info if it is an ordinary wait. --json, -o nagios and the metrics have
+the same list.
 
   READY      whether edits can sync now; a pause or a hold does not count against it
   HUB        connected, disconnected, or reachable if the hub responds but none of the pacts can run
@@ -43,7 +47,7 @@ has not applied are a problem; entente inbox lists them.
 
 The tables of a sync share one line, and a problem that many of them have is shown for the first few.
 
-With -o wide, each table has its own lines, and DETACHED counts the records that were linked but no
+-o wide adds to --details. Each table has its own lines, and DETACHED counts the records that were linked but no
 longer sync. Further lines give a digest of all that the agent has received in each pact, and tell when
 each partner's agent had the same. That checks the hub, not the systems. If you suspect the hub, compare
 the digest with your partner's by phone while nobody edits.`,
@@ -61,6 +65,7 @@ the digest with your partner's by phone while nobody edits.`,
 	render.AddExitCodeFlag(c, "an agent has a warning or a critical problem")
 	render.AllowNagios(c)
 	c.Flags().DurationVar(&every, "watch", 0, "repeat at this interval, such as 2s, until interrupted")
+	c.Flags().Bool("details", false, "show the engine's figures and messages, for operators")
 	c.MarkFlagsMutuallyExclusive("watch", "exit-code")
 	return c
 }
@@ -73,6 +78,16 @@ func showStatus(agents *selector) error {
 	}
 	needsAction := func(s *adminv1.AgentStatus) bool { return problem.NeedsAction(s.Problems) }
 	return showList(c, statuses.items, "no agents", needsAction, func(w *render.Text) {
+		if details, _ := c.Flags().GetBool("details"); !details && !render.Wide(c) { // the flag exists
+			for i, status := range statuses.items {
+				if len(statuses.items) > 1 {
+					fmt.Fprintf(w, "%s%s: ", strings.Repeat("\n", min(i, 1)), status.Site)
+				}
+				agent := statuses.agents[i]
+				writeOverview(w, agent, display.LoadOverview(agent.Ctx, agent.API, status, time.Now()))
+			}
+			return
+		}
 		if !render.Wide(c) {
 			for _, status := range statuses.items {
 				foldTables(status)
@@ -88,6 +103,26 @@ func showStatus(agents *selector) error {
 			}
 		}
 	})
+}
+
+// writeOverview prints what the console's first page says, and the command for the most urgent next step.
+func writeOverview(w *render.Text, agent *Session, o *display.Overview) {
+	render.Linef(w, "%s", strings.TrimSpace(o.Verdict.Text+". "+o.Verdict.Reason))
+	for _, s := range o.Syncs {
+		summary := strings.TrimSuffix(s.Summary+", "+s.Needs, ", ")
+		w.Row("  "+s.Title(), s.Text, strings.TrimSpace(summary+". "+s.Reason))
+	}
+	for _, n := range o.Notices {
+		render.Linef(w, "- %s", render.OneLine(strings.TrimSpace(n.Headline+". "+n.Subtitle)))
+	}
+	if len(o.Notices) == 0 {
+		return
+	}
+	if first := o.Notices[0]; first.Severity > adminv1.InboxItem_SEVERITY_NONE {
+		render.Next(w, agent.CommandLine("inbox show", first.Id))
+	} else if first.Resume != "" {
+		render.Next(w, agent.CommandLine("sync resume", first.Resume))
+	}
 }
 
 const (

@@ -1,6 +1,6 @@
 // Package backfills is the console's section for scans: their progress, pausing and canceling them, and starting a backfill.
 //
-// Within cmd/entente, it may import web.
+// Within cmd/entente, it may import display and web.
 package backfills
 
 import (
@@ -53,7 +53,9 @@ func (p *pages) list(r *web.Request) (web.Response, error) {
 	}{HasSystems: len(systemOptions(status, web.Names(r.Ctx))) > 0}
 	for _, scan := range all {
 		j, system := describe(scan, status, web.Names(r.Ctx)), r.Query("system")
-		if (j.IsJob() || j.Open) && (system == "" || system == j.System) { // the result of a check is on the page that started it
+		isEmpty := j.Kind == adminv1.Scan_KIND_REBIND && j.Total == 0 // every saved change of rules starts one
+		isSelected := (system == "" || system == j.System) && (r.Query("pact") == "" || r.Query("pact") == j.Pact)
+		if (j.IsJob() || j.Open) && !isEmpty && isSelected { // the result of a check is on the page that started it
 			data.Jobs = append(data.Jobs, j)
 		}
 	}
@@ -65,7 +67,7 @@ func (p *pages) list(r *web.Request) (web.Response, error) {
 func systemOptions(status *adminv1.AgentStatus, n *names.Names) (options []web.Option) {
 	for _, s := range status.Systems {
 		if s.Pause.GetReason() != admin.ReasonAwaitStart {
-			options = append(options, web.Option{Value: s.System, Label: n.System(s.System) + " (sync " + n.Sync(s.Pact) + ")"})
+			options = append(options, web.Option{Value: s.System, Label: n.System(s.System) + " (" + n.Sync(s.Pact) + ")"})
 		}
 	}
 	return options

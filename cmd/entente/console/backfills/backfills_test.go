@@ -68,14 +68,14 @@ func TestProgressAndReasonsForWaiting(t *testing.T) {
 	c.Get("/backfills?system=other").Want("Nothing has been started")
 	for code, want := range map[string]string{
 		"job.rate": "Running", "system.throttled": "API quota of jira. Next attempt: in 5 min", "system.paused": "jira is paused",
-		"hub.catching_up": "from the hub", "system.unauthenticated": "/connections/cloud", "system.unavailable": "does not respond",
+		"hub.catching_up": "from the other side", "system.unauthenticated": "/connections/cloud", "system.unavailable": "does not respond",
 	} {
 		j.WaitCode, j.WaitUntil = code, timestamppb.New(webtest.Now().Add(5*time.Minute))
 		c.Get("/backfills").Want(want)
 	}
 	f.status.Hub.Connected, f.status.Systems[0].ActiveBrakes = false, []string{"create_out"}
 	f.status.Pacts[0].Outbox, f.status.Pacts[0].Partners = 1, []*adminv1.PartnerStatus{{Site: "globex"}}
-	c.Get("/backfills").Want("over the hourly limit", "hub is reachable again", "globex is not syncing")
+	c.Get("/backfills").Want("over the hourly limit", "sync server is reachable again", "globex is not syncing")
 }
 
 func TestDryRunComesFirst(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -46,17 +47,9 @@ type outcome struct {
 	Count       uint32
 }
 
-var kindTitles = map[adminv1.Scan_Kind]string{
-	adminv1.Scan_KIND_BACKFILL: "Initial sync", adminv1.Scan_KIND_RESYNC: "Resync", adminv1.Scan_KIND_REBIND: "Update after a change of rules",
-	adminv1.Scan_KIND_VERIFY: "Verification", adminv1.Scan_KIND_PLAN: "Check of changed rules",
-}
-
 // describe returns the view of a job. status may be nil.
 func describe(from *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) job {
-	j := job{Scan: from, Title: kindTitles[from.Kind], Outcomes: outcomes(from.Counts)}
-	if j.DryRun {
-		j.Title += " (dry run)"
-	}
+	j := job{Scan: from, Title: display.JobTitle(n, from), Outcomes: outcomes(from.Counts)}
 	switch j.State {
 	case adminv1.Scan_STATE_RUNNING:
 		j.Open, j.Status, j.Tone = true, "Running", web.ToneInfo
@@ -68,7 +61,7 @@ func describe(from *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) j
 	case adminv1.Scan_STATE_DONE:
 		j.Status, j.Tone, j.Ready = "Finished", web.ToneOK, j.DryRun && j.Kind == adminv1.Scan_KIND_BACKFILL
 	case adminv1.Scan_STATE_FAILED:
-		j.Status, j.Tone, j.Waits = "Failed", web.ToneBad, []web.Banner{{Tone: web.ToneBad, Text: web.Sentence(j.ErrorMessage)}}
+		j.Status, j.Tone, j.Waits = "Failed", web.ToneBad, []web.Banner{{Tone: web.ToneBad, Text: "It has stopped with an error."}}
 	default:
 		j.Status, j.Tone = "Canceled", web.TonePause
 	}
@@ -90,7 +83,7 @@ func describe(from *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) j
 
 func outcomes(n *adminv1.RecordCounts) []outcome {
 	return []outcome{
-		{"New", "Shared with your partners for the first time", n.GetShared()},
+		{"New", "Shared for the first time", n.GetShared()},
 		{"Linked", "Matched to a record that is already shared", n.GetLinked()},
 		{"Changed", "Already shared, with differences", n.GetChanged()},
 		{"Unchanged", "Already in sync", n.GetUnchanged()},
@@ -116,7 +109,7 @@ func jobWait(j *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) web.B
 	case "system.paused":
 		return web.Banner{Tone: web.TonePause, Text: "Waiting because " + n.System(j.System) + " is paused.", Link: "/syncs", LinkText: "Resume it under Syncs"}
 	case "hub.catching_up":
-		return web.Banner{Tone: web.ToneWait, Text: "Waiting until Entente has received the latest changes from the hub."}
+		return web.Banner{Tone: web.ToneWait, Text: "Waiting until Entente has received the latest changes from the other side."}
 	case "system.unauthenticated", "system.denied":
 		return web.Banner{Tone: web.ToneBad, Text: "Waiting because " + n.System(j.System) + " refuses the account.", Link: connection, LinkText: "Check the system"}
 	}
@@ -140,7 +133,7 @@ func recordWaits(j *job, status *adminv1.AgentStatus) (waits []web.Banner) {
 		return waits
 	}
 	if hub := admin.HubNamed(status, pact.Hub); !hub.GetConnected() && !hub.GetConnecting() && pact.Outbox > 0 {
-		waits = append(waits, web.Banner{Tone: web.ToneWait, Text: "The records are sent when the hub is reachable again."})
+		waits = append(waits, web.Banner{Tone: web.ToneWait, Text: "The records are sent when the sync server is reachable again."})
 	}
 	for _, partner := range pact.Partners {
 		if !partner.Syncing && j.Open {

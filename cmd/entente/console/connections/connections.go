@@ -60,7 +60,7 @@ func (c connection) Address() string { return c.Settings["url"] }
 
 func pathOf(name string) string { return "/connections/" + url.PathEscape(name) }
 
-func assess(info *adminv1.ConnectionInfo, status *adminv1.AgentStatus) connection {
+func assess(info *adminv1.ConnectionInfo, title string, status *adminv1.AgentStatus) connection {
 	c := connection{ConnectionInfo: info, Tone: web.ToneWait, State: "Not syncing yet"}
 	c.Status = lists.FindBy(status.Connections, (*adminv1.ConnectionStatus).GetConnection, info.Name)
 	if len(info.Systems) == 0 {
@@ -71,7 +71,7 @@ func assess(info *adminv1.ConnectionInfo, status *adminv1.AgentStatus) connectio
 		case s.Connection != info.Name:
 		case !s.Up:
 			c.Tone, c.State, c.Failure = web.ToneBad, "Unreachable", s.LastFailure
-			c.Advice = "Entente keeps trying, and no change is lost. Check that " + info.Title + " is running and that the address is correct."
+			c.Advice = "Entente keeps trying, and no change is lost. Check that " + title + " is running and that the address is correct."
 		case c.Tone == web.ToneWait && s.LastPoll != nil:
 			c.Tone, c.State = web.ToneOK, "Connected"
 		}
@@ -79,10 +79,10 @@ func assess(info *adminv1.ConnectionInfo, status *adminv1.AgentStatus) connectio
 	switch failure := c.Status.GetAuthFailure(); {
 	case info.UsesLogin && (!info.HasLogin || failure != nil):
 		c.Tone, c.State, c.Failure = web.ToneBad, "Sign-in needed", failure
-		c.Advice = "Nothing syncs with " + info.Title + " until an administrator signs in."
+		c.Advice = "Nothing syncs with " + title + " until an administrator signs in."
 	case failure != nil:
 		c.Tone, c.State, c.Failure = web.ToneBad, "Credentials rejected", failure
-		c.Advice = "Nothing syncs with " + info.Title + " until you replace the password or token. No change is lost."
+		c.Advice = "Nothing syncs with " + title + " until you replace the password or token. No change is lost."
 	}
 	return c
 }
@@ -103,7 +103,7 @@ func (p *pages) load(ctx context.Context) (listData, error) {
 	}
 	data := listData{ListConnectionsResponse: resp}
 	for _, info := range resp.Connections {
-		data.All = append(data.All, assess(info, status))
+		data.All = append(data.All, assess(info, web.Names(ctx).Connection(info.Name), status))
 	}
 	return data, nil
 }

@@ -51,12 +51,9 @@ func pathOf(r *web.Request, id string) string {
 
 // row is an item in the list.
 type row struct {
-	*adminv1.InboxItem
-	inboxtext.Text
-	// Subtitle is the line below the headline.
-	Subtitle, Sync, URL, Icon string
-	Tone                      web.Tone
-	Current                   bool
+	display.Notice
+	Sync    string
+	Current bool
 }
 
 type pageData struct {
@@ -96,7 +93,7 @@ func (p *pages) render(r *web.Request, preview *adminv1.ChangeLinkResponse) (web
 		return nil, err
 	}
 	for _, item := range list.Items {
-		one := describe(item, syncs)
+		one := row{Notice: display.DescribeItem(item), Sync: display.SyncTitles(syncs, item.Pacts)}
 		one.URL, one.Current = pathOf(r, item.Id), data.Item != nil && item.Id == data.Item.Id
 		data.Rows = append(data.Rows, one)
 	}
@@ -107,33 +104,8 @@ func (p *pages) render(r *web.Request, preview *adminv1.ChangeLinkResponse) (web
 	return page, nil
 }
 
-func describe(item *adminv1.InboxItem, syncs []*display.Sync) row {
-	one := row{InboxItem: item, Text: inboxtext.Of(item), Sync: display.SyncTitles(syncs, item.Pacts), Tone: web.ToneWarn, Icon: "warn"}
-	if one.Subtitle = one.Effect; item.Records == 1 && item.Example.GetTitle() != "" {
-		one.Subtitle = item.Example.Title
-	}
-	switch item.Kind {
-	case adminv1.InboxItem_KIND_CREDENTIALS:
-		one.Icon = "lock"
-	case adminv1.InboxItem_KIND_CONFLICT:
-		one.Icon = "edit"
-	case adminv1.InboxItem_KIND_PROPOSAL, adminv1.InboxItem_KIND_UNAPPLIED:
-		one.Icon = "partner"
-	case adminv1.InboxItem_KIND_APPROVAL:
-		if one.Icon = "pause"; strings.Contains(item.Code, "delete") {
-			one.Icon = "trash"
-		}
-	}
-	switch item.Severity {
-	case adminv1.InboxItem_SEVERITY_STOPPED:
-		one.Tone = web.ToneBad
-	case adminv1.InboxItem_SEVERITY_NONE:
-		one.Tone = web.ToneWait
-	}
-	return one
-}
-
-// resolve carries out the action "do", for the whole item or for the record "record".
+// resolve carries out the action "do", for the whole item or for the record "record". The page of a record passes
+// itself as "back".
 func (p *pages) resolve(r *web.Request) (web.Response, error) {
 	id, all := r.PathValue("id"), r.Query("all") != ""
 	req := &adminv1.ResolveInboxItemRequest{
@@ -146,7 +118,7 @@ func (p *pages) resolve(r *web.Request) (web.Response, error) {
 	}
 	before, err := p.api.GetInboxItem(r.Ctx, &adminv1.GetInboxItemRequest{Id: id, All: all, Records: req.Records, PageSize: 1, Offline: true})
 	if adminrpc.CodeOf(err) == admin.CodeNoItem {
-		return web.RedirectWith(pathOf(r, ""), web.ToneInfo, "That item had been resolved already."), nil
+		return web.RedirectWith(r.Back(pathOf(r, "")), web.ToneInfo, "That item had been resolved already."), nil
 	}
 	if err != nil {
 		return nil, err
@@ -178,7 +150,7 @@ func (p *pages) resolve(r *web.Request) (web.Response, error) {
 	if _, err := p.api.FindItems(r.Ctx, id, all); err != nil || record == nil {
 		id = ""
 	}
-	return web.Redirect(pathOf(r, id), done), nil
+	return web.Redirect(r.Back(pathOf(r, id)), done), nil
 }
 
 // readFix adds the pairs of the form to req, and marks what an action lacks.

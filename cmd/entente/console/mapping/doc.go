@@ -7,7 +7,8 @@
 // The package serves the forms that change the field table of a sync: one to add a field, one to edit a field,
 // and one to add a value to it.
 //
-// Each returns to the page in the parameter "back", which is the wizard's while the sync is being set up.
+// Each returns to the page in the parameter "back", or else to the table. Until the sync starts, it returns to the
+// setup's preview instead, with the parameter "partner".
 //
 // # The editor of a binding
 //

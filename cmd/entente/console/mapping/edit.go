@@ -22,7 +22,7 @@ type editor struct {
 	*adminv1.EditDraftResponse
 	// Hash is that of the file that the draft started from.
 	Hash string
-	// Back is the page to return to, which is the wizard's during a setup, or "".
+	// Back is the page to return to, which is the preview during a setup, or "".
 	Back     string
 	Place    place
 	ReadOnly bool
@@ -97,6 +97,9 @@ func isRemoved(form *web.Form, item string) bool { return form.Has("action", "re
 func (p *pages) load(r *web.Request) (*editor, error) {
 	req := &adminv1.EditDraftRequest{System: r.PathValue("system")}
 	e := &editor{Back: r.Back(""), Record: r.Get("record"), NewValue: r.Values.Get("new-value"), Chosen: map[string]string{}}
+	if e.Place = p.locate(r, req.System); e.Place.Pending {
+		e.Back = r.Back(e.Place.Path)
+	}
 	if r.Posted && r.Values.Has("source") {
 		req.Source, req.Edits, e.Hash = new(r.Values.Get("source")), readEdits(r.Form), r.Get("hash")
 	}
@@ -150,7 +153,7 @@ func (p *pages) edit(r *web.Request) (web.Response, error) {
 
 // show returns the editor, with problem above it unless that is nil.
 func (p *pages) show(r *web.Request, e *editor, problem error) web.Response {
-	if e.Place = p.locate(r.Ctx, e.Mapping.System); e.Tab == tabRoutes && !e.ReadOnly {
+	if e.Tab == tabRoutes && !e.ReadOnly {
 		e.scopes = p.listScopes(r.Ctx, e.Mapping)
 	}
 	form := &web.Form{}

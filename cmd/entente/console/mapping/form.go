@@ -28,7 +28,7 @@ func (p *pages) withTarget(h func(*web.Request, target) (web.Response, error)) w
 			return nil, err
 		}
 		query := r.URL.Query()
-		return h(r, target{Sync: s, Record: query.Get("type"), Field: query.Get("field"), Back: r.Back(s.Path())})
+		return h(r, target{Sync: s, Record: query.Get("type"), Field: query.Get("field"), Back: r.Back(s.FieldsPath(query.Get("partner")))})
 	}
 }
 

@@ -39,7 +39,7 @@ func newAddForm(t target, table *fieldtable.Table, action, button string) *addFo
 	}
 	for _, c := range table.Own() {
 		if c.Draft.SchemaError != "" {
-			data.Notes = append(data.Notes, "The fields of "+c.Title+" cannot be loaded, so its list may be incomplete: "+c.Draft.SchemaError)
+			data.Notes = append(data.Notes, "The fields of "+c.Title+" cannot be loaded, so its list may be incomplete.")
 		}
 	}
 	return data

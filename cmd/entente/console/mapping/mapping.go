@@ -1,7 +1,6 @@
 package mapping
 
 import (
-	"context"
 	"embed"
 	"html/template"
 	"net/url"
@@ -51,15 +50,17 @@ func pathOf(system string) string { return "/mappings/" + url.PathEscape(system)
 type place struct {
 	// Title names the system, and Sync its sync, whose page is at Path.
 	Title, Sync, Path string
+	// Pending means that the sync has not been started.
+	Pending bool
 }
 
 // locate falls back to the system's name if the syncs are unavailable.
-func (p *pages) locate(ctx context.Context, system string) place {
-	all, _ := display.ListSyncs(ctx, p.api)
+func (p *pages) locate(r *web.Request, system string) place {
+	all, _ := display.ListSyncs(r.Ctx, p.api)
 	for _, s := range all {
 		for _, side := range s.Sides {
 			if side.Has(system) {
-				return place{Title: side.Title, Sync: s.Title(), Path: s.Path()}
+				return place{Title: side.Title, Sync: s.Title(), Path: s.FieldsPath(r.Query("partner")), Pending: s.Pending()}
 			}
 		}
 	}

@@ -94,7 +94,7 @@ func (p *pages) startReview(r *web.Request, v *review) (web.Response, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.Title, v.Comparisons = p.locate(r.Ctx, b.Name).Title, append(v.Comparisons, c)
+		c.Title, v.Comparisons = p.locate(r, b.Name).Title, append(v.Comparisons, c)
 	}
 	return p.showReview(r, v), nil
 }
@@ -160,7 +160,7 @@ func (p *pages) pollReview(r *web.Request, v *review) (web.Response, error) {
 func (p *pages) showReview(r *web.Request, v *review) web.Response {
 	v.Titles = map[string]string{}
 	for _, e := range v.Change.Bindings {
-		v.Titles[e.System] = p.locate(r.Ctx, e.System).Title
+		v.Titles[e.System] = p.locate(r, e.System).Title
 	}
 	return p.views.Page("review.html", "Review the change", v)
 }
@@ -228,5 +228,5 @@ func (p *pages) history(r *web.Request) (web.Response, error) {
 			h.ReadOnly = m.ReadOnly
 		}
 	}
-	return p.views.Page("history.html", "History of "+p.locate(r.Ctx, h.System).Title, h), nil
+	return p.views.Page("history.html", "History of "+p.locate(r, h.System).Title, h), nil
 }

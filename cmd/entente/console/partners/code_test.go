@@ -90,7 +90,7 @@ func TestInviteAtASeparateHub(t *testing.T) {
 	c.Get(path + "?partner=acme").Want("your own name")
 	c.Get(path+"?partner=Initech").Want("gets all records that are still shared", "a token from its operator", "title").WantNot("Public address")
 	c.Post(path, "partner", "initech", "fingerprint", "12").Want("64 characters")
-	c.Post(path, "partner", "initech", "ttl", "24h").Want(secretCode, display.Words(acmeStatus.Fingerprint), "not through the hub's operator").WantNot("data-live")
+	c.Post(path, "partner", "initech", "ttl", "24h").Want(secretCode, display.Words(acmeStatus.Fingerprint), "not through the operator").WantNot("data-live")
 	if len(a.created) != 1 || a.created[0].Pact != "ops" || a.created[0].Ttl.AsDuration().Hours() != 24 || a.canceled != nil {
 		t.Errorf("created %v and canceled %v", a.created, a.canceled)
 	}

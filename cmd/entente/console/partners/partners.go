@@ -102,5 +102,5 @@ func uploadNote(info *adminv1.PactInfo) string {
 	if !info.GetUploadPending() {
 		return ""
 	}
-	return " The hub does not have this change yet; it is sent again automatically."
+	return " The sync server does not have this change yet; it is sent again automatically."
 }

@@ -294,12 +294,12 @@ func TestLeaveRemoveAndRotate(t *testing.T) {
 	}
 	c.Post("/partners/ops/rotate").Follow().Want("new keys")
 	only[*adminv1.RotatePactKeysRequest](t, a)
-	c.Post("/partners/ops/leave").Follow().Want("You have left", "The hub does not have this change yet")
+	c.Post("/partners/ops/leave").Follow().Want("You have left", "The sync server does not have this change yet")
 	only[*adminv1.LeavePactRequest](t, a)
 	a.info.Active.Members = append(a.info.Active.Members, "initech")
 	c.Get(remove + "1").Want("must accept").WantNot("permanently")
-	a.err = adminrpc.Errorf(adminrpc.Unavailable, "hub.unreachable", "the hub is down").WithHint("check with entente pact show")
-	c.Post(remove+"1", "reason", "contract ended").Want("The hub is down", "contract ended", "try again").WantNot("entente pact")
+	a.err = adminrpc.Errorf(adminrpc.Unavailable, "hub.unreachable", "the server is down").WithHint("check with entente pact show")
+	c.Post(remove+"1", "reason", "contract ended").Want("The server is down", "contract ended", "try again").WantNot("entente pact")
 }
 
 func TestCancelInvitation(t *testing.T) {

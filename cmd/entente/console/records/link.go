@@ -56,7 +56,7 @@ func (p *pages) link(r *web.Request) (web.Response, error) {
 	case err != nil:
 		r.SetError(err)
 	case resp.AlreadyDone || resp.State == adminv1.ChangeState_CHANGE_STATE_DONE:
-		return web.Redirect(recordURL(shared.Pact, shared.Record), describeLink(r, recordName(shared), local, resp)), nil
+		return web.Redirect(display.RecordPath(shared.Pact, shared.Record), describeLink(r, cmp.Or(display.Number(cmp.Or(shared.Copies...)), display.RecordTitle(shared)), local, resp)), nil
 	default:
 		preview := linkPreview{resp, shared, local, resp.State == adminv1.ChangeState_CHANGE_STATE_STALE}
 		return p.views.Page("link_preview.html", "Link "+local+"?", preview).WithForm(r.Form), nil
@@ -118,7 +118,7 @@ func (p *pages) unlink(r *web.Request) (web.Response, error) {
 	}
 	local := ""
 	for _, c := range record.Record.Copies {
-		if isLocal(c) && c.System == system {
+		if display.IsLocal(c) && c.System == system {
 			local = c.Number
 		}
 	}
@@ -129,13 +129,13 @@ func (p *pages) unlink(r *web.Request) (web.Response, error) {
 	}
 	resp, err := p.api.ChangeLink(r.Ctx, req)
 	if err != nil {
-		return web.RedirectError(recordURL(pact, id), err), nil
+		return web.RedirectError(display.RecordPath(pact, id), err), nil
 	}
 	if resp.State != adminv1.ChangeState_CHANGE_STATE_DONE {
 		preview := linkPreview{resp, record.Record, local, stale || resp.State == adminv1.ChangeState_CHANGE_STATE_STALE}
 		return p.views.Page("unlink.html", "Unlink "+local+"?", preview).WithForm(r.Form), nil
 	}
-	next := recordURL(pact, id)
+	next := display.RecordPath(pact, id)
 	if r.Get("relink") != "" {
 		next = web.URL("/records/link", "record", id, "pact", pact, "system", system)
 	}

@@ -28,6 +28,7 @@ type fakeAgent struct {
 	adminv1.HistoryServiceClient
 	adminv1.PactServiceClient
 	adminv1.RecordServiceClient
+	adminv1.InboxServiceClient
 
 	eraser  fakeEraser
 	changes []string
@@ -43,7 +44,7 @@ func newClient(t *testing.T) (*webtest.Client, *fakeAgent) {
 	c, f := webtest.New(t), &fakeAgent{}
 	Register(c.Site, &admin.API{
 		AgentServiceClient: f, ConflictServiceClient: f, HistoryServiceClient: f, PactServiceClient: f, RecordServiceClient: f, UndoServiceClient: f,
-		ErasureServiceClient: &f.eraser,
+		ErasureServiceClient: &f.eraser, InboxServiceClient: f,
 	})
 	return c, f
 }
@@ -55,7 +56,7 @@ func version(op, site, text string) *adminv1.FieldVersion {
 func sharedRecord() *adminv1.SharedRecord {
 	return &adminv1.SharedRecord{
 		Pact: "ops", Record: id, Title: hostile, Conflicts: 1, Changed: timestamppb.New(webtest.Now()),
-		Holds: []*adminv1.Hold{{System: "jira", Field: "priority", Message: hostile}},
+		Holds: []*adminv1.Hold{{System: "jira", Field: "files", Item: "0a1b2c3d", Message: hostile}},
 		Copies: []*adminv1.SystemCopy{
 			{Site: "acme", System: "jira", Key: "10", Number: "OPS-1", State: adminv1.SystemCopy_STATE_SYNCING, Url: "javascript:alert(1)"},
 			{Site: "globex", System: "snow", Number: "INC-7", Url: "https://snow.example/7"},
@@ -92,7 +93,11 @@ func (f *fakeAgent) ExplainRecord(_ context.Context, req *adminv1.ExplainRecordR
 	return &adminv1.ExplainRecordResponse{Record: sharedRecord(), KeepsHistory: true, Fields: []*adminv1.ExplainFieldResponse{
 		{
 			Field: "status", Shape: adminv1.ExplainFieldResponse_SHAPE_SCALAR, Current: &adminv1.TraceEvent{Version: current, By: "ana", System: "jira"},
-			Conflicts: []*adminv1.Conflict{{Field: "status", State: adminv1.Conflict_STATE_OPEN, Loser: version("2", "globex", hostile), Winner: current, Current: current}},
+			Systems: []*adminv1.FieldInSystem{{System: "jira", State: adminv1.FieldInSystem_STATE_CURRENT}},
+		},
+		{
+			Field: "priority", Current: &adminv1.TraceEvent{Version: version("7", "globex", "urgent")},
+			Systems: []*adminv1.FieldInSystem{{System: "jira", State: adminv1.FieldInSystem_STATE_DIFFERENT}},
 		},
 		{Field: "due_date", Shape: adminv1.ExplainFieldResponse_SHAPE_SCALAR},
 		{
@@ -104,7 +109,12 @@ func (f *fakeAgent) ExplainRecord(_ context.Context, req *adminv1.ExplainRecordR
 
 func (*fakeAgent) TraceRecord(context.Context, *adminv1.TraceRecordRequest) (*adminv1.TraceRecordResponse, error) {
 	first := version("1", "globex", "open")
-	return &adminv1.TraceRecordResponse{JournalRetention: durationpb.New(720 * time.Hour), Events: []*adminv1.TraceEvent{
+	return &adminv1.TraceRecordResponse{JournalRetention: durationpb.New(720 * time.Hour), CopyFields: []*adminv1.FieldInCopy{
+		{System: "jira", Field: "status", Type: "enum", Label: "State", Value: &adminv1.FieldValue{Text: "Done"}, Op: "3", Sends: true, Receives: true},
+		{System: "jira", Field: "priority", Type: "enum", Label: "Urgency", Value: &adminv1.FieldValue{Text: "High"}, Unshared: "overwritten.one_way", Receives: true},
+		{System: "jira", Field: "comments", Type: "comments", Label: "comments", Sends: true, Receives: true},
+		{System: "jira", Field: "assignee", Type: "person", Label: "Assignee", Sends: true},
+	}, Events: []*adminv1.TraceEvent{
 		{Kind: "received", Field: "~number/globex/snow", Version: version("0", "globex", "internal")},
 		{Kind: "received", Field: "status", Version: first},
 		{Kind: "writing", Field: "status", System: "jira", Version: first, Write: 1, Binding: "0a1b2c3d"},
@@ -119,6 +129,16 @@ func (*fakeAgent) TraceRecord(context.Context, *adminv1.TraceRecordRequest) (*ad
 		{Kind: "held", System: "jira", Code: "record.denied"},
 		{Kind: "edited", Field: "assignee", System: "jira", By: "ana", Version: version("6", "acme", ""), Code: "person.unidentified"},
 	}}, nil
+}
+
+func (*fakeAgent) GetInboxItem(_ context.Context, req *adminv1.GetInboxItemRequest) (*adminv1.GetInboxItemResponse, error) {
+	file, actions := &adminv1.InboxField{Name: "files", Type: "attachments"}, []adminv1.InboxAction{admin.Retry, admin.Skip}
+	return &adminv1.GetInboxItemResponse{
+		Item: &adminv1.InboxItem{
+			Id: req.Id, Kind: adminv1.InboxItem_KIND_CHANGE, Code: "attachment.size", System: &adminv1.InboxSystem{Name: "jira", Title: "Jira OPS"}, Field: file, Actions: actions,
+		},
+		Records: []*adminv1.InboxRecord{{Id: "change", Field: file, Waiting: &adminv1.InboxValue{Text: "trace.har", Bytes: 48e6}, Actions: actions}},
+	}, nil
 }
 
 func (*fakeAgent) CheckRecord(_ context.Context, req *adminv1.CheckRecordRequest) (*adminv1.CheckRecordResponse, error) {
@@ -186,7 +206,7 @@ func (f *fakeAgent) wantChanges(t *testing.T, want string) {
 
 func TestSearch(t *testing.T) {
 	c, _ := newClient(t)
-	c.Get("/records").Want("Recently changed", "OPS-1 jira", "INC-7 globex", "1 stopped change", "page=older")
+	c.Get("/records").Want("Recently changed", "OPS-1 jira", "INC-7 globex", "Needs you", "page=older")
 	c.Get("/records/view?record=INC-7").Follow().Want("1 record found")
 	c.Get("/records?q=OPS-2").Want("No shared record has the number", "Enter words of the title", "Look it up in jira")
 	c.Get("/records/view?record=OPS-2&system=jira").Want("It was unlinked or excluded.", "Link it again").WantNot("Share now")
@@ -195,11 +215,21 @@ func TestSearch(t *testing.T) {
 
 func TestRecordPage(t *testing.T) {
 	c, _ := newClient(t)
-	c.Get("/records/view?record="+id).Want(
-		`href="https://snow.example/7"`, "A change could not be written to", "Compare and choose", "Sync now", "1 entry",
-		"Set by ana in jira, 5 min ago. It won against a simultaneous edit at globex.", "No side has set this field.", "jira has a different version",
-	).WantNot("javascript:")
-	c.Post("/records/sync", "system", "jira", "record", id).Follow().Want("jira: 10 is not shared: the system is paused.")
+	page := c.Get("/records/view?record="+id).Want(
+		`href="https://snow.example/7"`, "Check now", "Unlink", "Raise the size limit", `action="/inbox/0a1b2c3d?back=%2Frecords%2Fview`, `value="retry"`, `value="skip"`,
+	).WantNot("javascript:", "Due date")
+	rest := page.Text
+	for _, text := range []string{
+		"File A file is too large to be copied to Jira OPS.", "Waiting", "File trace.har (48 MB)", "Comments The latest change has not arrived.", "Syncing",
+		"Urgency High Changes here don’t sync back.", "Differs", "Priority urgent", "State Done", "In sync", "Status closed",
+	} {
+		var found bool
+		if _, rest, found = strings.Cut(rest, text); !found {
+			t.Fatalf("%q is missing or out of order: %s", text, page.Text)
+		}
+	}
+	c.Viewer().Get("/records/view?record="+id).Want("View in the inbox").WantNot(`name="do"`, "Check now", "Unlink", "Erase")
+	c.Post("/records/sync", "system", "jira", "record", id).Follow().Want("It does not sync with jira: the system is paused.")
 }
 
 func TestUnsharedRecordShowsTheCondition(t *testing.T) {
@@ -210,47 +240,33 @@ func TestUnsharedRecordShowsTheCondition(t *testing.T) {
 func TestPartnerNoLongerSyncs(t *testing.T) {
 	c, f := newClient(t)
 	f.record = &adminv1.SharedRecord{Pact: "ops", Record: id, Copies: sharedRecord().Copies}
-	c.Get("/records").Want("Syncing")
+	c.Get("/records").Want("In sync")
 	for stop, reason := range map[adminv1.SystemCopy_Stop]string{
-		adminv1.SystemCopy_STOP_OUT_OF_SCOPE: "is no longer selected", adminv1.SystemCopy_STOP_MISSING: "was deleted, moved",
+		adminv1.SystemCopy_STOP_OUT_OF_SCOPE: "globex no longer shares it", adminv1.SystemCopy_STOP_MISSING: "was deleted, moved",
 	} {
 		f.record.Copies[1].Stop = stop
-		c.Get("/records").Want("Not syncing with globex").WantNot("Syncing")
-		c.Get("/records/view?record="+id).Want(reason, "Your edits do not reach").WantNot("Syncing")
+		c.Get("/records").WantNot("In sync")
+		c.Get("/records/view?record="+id).Want(reason, "do not reach").WantNot("In sync")
 	}
 }
 
 func TestUnidentifiedPerson(t *testing.T) {
-	const reason, options = "could not be identified", `href="/mappings/jira?field=assignee"`
 	c, f := newClient(t)
-	c.Get("/records/timeline?record="+id).Want(reason, options)
 	f.record, f.fields = sharedRecord(), []*adminv1.ExplainFieldResponse{{
 		Field: "assignee", Shape: adminv1.ExplainFieldResponse_SHAPE_SCALAR,
 		Systems: []*adminv1.FieldInSystem{{System: "jira", UnidentifiedPerson: true}},
 	}}
-	c.Get("/records/view?record="+id).Want(reason, options).WantNot("No side has set")
-	f.fields[0].Systems, f.fields[0].Current = nil, &adminv1.TraceEvent{Version: version("6", "acme", ""), By: "ana", System: "jira", Code: "person.unidentified"}
-	c.Get("/records/view?record="+id).Want(reason, options).WantNot("Set by ana")
-}
-
-func TestChoicesAreShownAsWords(t *testing.T) {
-	for want, v := range map[string]*adminv1.FieldValue{"In progress": {Text: "in_progress", Choice: true}, "a_b": {Text: "a_b"}} {
-		if got := valueText(v); got != want {
-			t.Errorf("valueText(%v) = %q, want %q", v, got, want)
-		}
-	}
+	c.Get("/records/view?record="+id).Want("Entente cannot identify this person", "Separate")
 }
 
 func TestTimeline(t *testing.T) {
 	c, _ := newClient(t)
-	page := c.Get("/records/timeline?record="+id).Want(
-		"From open to closed", "jira: written and read back", "PUT /issue 204", "0a1b2c3d", "Won, from jira", "waiting",
-		"jira: a write failed: no permission", "An inbox item was opened (jira)", "time of the poll",
-	).WantNot("internal")
+	page := c.Get("/records/timeline?record="+id).Want("ana changed the state of OPS-1 to Done.", "The edit in globex was replaced.", "PUT /issue 204", "0a1b2c3d").WantNot("internal")
 	if n := strings.Count(page.Body, `name="op"`); n != 1 {
 		t.Errorf("%d edits can be undone, want only the current status", n)
 	}
-	c.Get("/records/timeline?field=status&page=999&record="+id).Want("Set by ana in jira", "No events")
+	c.Viewer().Get("/records/timeline?record=" + id).WantNot("no permission")
+	c.Get("/records/timeline?field=status&page=999&record=" + id).Want("Nothing has changed")
 }
 
 func TestRelinkNeedsTwoConfirmations(t *testing.T) {

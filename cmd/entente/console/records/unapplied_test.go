@@ -16,5 +16,5 @@ func TestUnappliedChanges(t *testing.T) {
 		Partner: "globex", Pact: "ops", Record: id, Number: "OPS-1", Field: "priority",
 		Reason: adminv1.UnappliedReason_UNAPPLIED_REASON_WRITES_FAILING, Since: timestamppb.New(webtest.Now().Add(-5 * time.Minute)),
 	}}
-	c.Get("/records/view?record="+id).Want("Not applied by a partner", "system are failing")
+	c.Get("/records/view?record="+id).Want("globex has not applied", "system are failing")
 }

@@ -55,7 +55,7 @@ func (p *pages) undo(r *web.Request) (web.Response, error) {
 	}
 	req, back := readUndo(r.Form), "/records/undo"
 	if req.Op != "" {
-		back = recordURL(req.Pact, req.Record)
+		back = display.RecordPath(req.Pact, req.Record)
 	}
 	if !r.Valid() {
 		return p.undoPage(r)

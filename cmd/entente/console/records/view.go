@@ -3,12 +3,14 @@ package records
 import (
 	"cmp"
 	"fmt"
-	"strings"
+	"slices"
+	"strconv"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
 	"google.golang.org/protobuf/types/known/durationpb"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -19,28 +21,91 @@ import (
 )
 
 const (
-	// syncWait is how long the button "Sync now" waits for the outcome.
+	// syncWait is how long the button "Check now" waits for the outcome in one system.
 	syncWait = 15 * time.Second
-	maxHolds = 10
+	// maxWaiting limits the items of the inbox on a record's page, and the changes of each.
+	maxWaiting = 5
+	// A record's page has its latest sentences, and its history has pages of more.
+	latestSentences  = 5
+	sentencesPerPage = 50
 )
 
+// recordView is the data of view.html and timeline.html.
 type recordView struct {
 	*adminv1.ExplainRecordResponse
-	Rows      []fieldRow
-	Holds     []*adminv1.Hold
-	Conflicts []*adminv1.Conflict
+	Trace   *adminv1.TraceRecordResponse
+	State   display.State
+	Noun    string
+	Sides   []side
+	Rows    []row
+	History []display.Sentence
+	// Undoable means that the history offers to undo edits.
+	Undoable bool
 }
 
-// fieldRow is a field with the answer to "why is it so?".
-type fieldRow struct {
-	Field, Value string
-	// Why is a sentence that Since completes, if it is set.
-	Why   string
-	Since *timestamppb.Timestamp
-	// Notes are sentences about conflicts and about systems that lack the value.
-	Notes []string
-	// Unidentified are the systems whose person could not be sent.
-	Unidentified []string
+// side is a column of the comparison. A partner's has the shared values, because its own stay with it.
+type side struct {
+	*adminv1.SystemCopy
+	Title, Connector string
+}
+
+// Linked returns the sides that are records of the agent's own systems.
+func (v *recordView) Linked() []side {
+	return lists.Filter(v.Sides, func(s side) bool { return s.Key != "" })
+}
+
+// Last returns the linked side that "Unlink" detaches, which is the copy in a sync with one direction. It may be nil.
+func (v *recordView) Last() *side {
+	if linked := v.Linked(); len(linked) > 0 {
+		return &linked[len(linked)-1]
+	}
+	return nil
+}
+
+// CanUndo reports whether an op is the current version of a field that an undo can set back.
+func (v *recordView) CanUndo(op string) bool {
+	isCurrent := func(e *adminv1.TraceEvent) bool { return e.GetVersion().GetOp() == op }
+	return op != "" && v.KeepsHistory && slices.ContainsFunc(v.Fields, func(f *adminv1.ExplainFieldResponse) bool {
+		return isCurrent(f.Current) || slices.ContainsFunc(f.Parts, isCurrent)
+	})
+}
+
+// load returns a record with its history. field limits the history to one field, unless it is "".
+func (p *pages) load(r *web.Request, req *adminv1.ExplainRecordRequest, field string) (*recordView, error) {
+	resp, err := p.api.ExplainRecord(r.Ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	record, n := resp.Record, web.Names(r.Ctx)
+	trace, err := p.api.TraceRecord(r.Ctx, &adminv1.TraceRecordRequest{Pact: record.Pact, Record: record.Record, Field: field, CopyFields: true})
+	if err != nil {
+		return nil, err
+	}
+	v := &recordView{ExplainRecordResponse: resp, Trace: trace, State: display.RecordState(n, record), Sides: sidesOf(n, record), History: display.History(n, record, trace)}
+	v.Noun = n.Side(cmp.Or(record.Copies...).GetSystem()).Noun()
+	return v, nil
+}
+
+// sidesOf returns the copies of a record in the order of its sync's title. It adds the partners that have shared no number.
+func sidesOf(n *names.Names, record *adminv1.SharedRecord) (sides []side) {
+	sync := cmp.Or(lists.Find(n.Syncs, func(s *names.Sync) bool { return s.Pact.Name == record.Pact }), &names.Sync{})
+	for _, c := range record.Copies {
+		s := side{SystemCopy: c, Title: display.Place(n, c)}
+		if display.IsLocal(c) {
+			s.Connector = n.Side(c.System).Connection.GetConnector()
+		}
+		sides = append(sides, s)
+	}
+	position := func(s side) uint { // a partner's is -1, and thus the last
+		return uint(slices.IndexFunc(sync.Sides, func(own names.Side) bool { return s.Connector != "" && own.Has(s.System) }))
+	}
+	slices.SortStableFunc(sides, func(a, b side) int { return cmp.Compare(position(a), position(b)) })
+	for _, partner := range sync.Partners {
+		if !lists.ContainsBy(record.Copies, (*adminv1.SystemCopy).GetSite, partner) {
+			sides = append(sides, side{SystemCopy: &adminv1.SystemCopy{Site: partner}, Title: partner})
+		}
+	}
+	return sides
 }
 
 func (p *pages) view(r *web.Request) (web.Response, error) {
@@ -49,7 +114,7 @@ func (p *pages) view(r *web.Request) (web.Response, error) {
 	if _, err := crdt.ParseRecordID(name); err != nil && system != "" {
 		req.Record = system + ":" + name
 	}
-	resp, err := p.api.ExplainRecord(r.Ctx, req)
+	v, err := p.load(r, req, "")
 	switch code := adminrpc.CodeOf(err); {
 	case code == codeUnknown && system != "":
 		return p.viewUnshared(r, system, name)
@@ -58,8 +123,8 @@ func (p *pages) view(r *web.Request) (web.Response, error) {
 	case err != nil:
 		return nil, err
 	}
-	if resp.Record.Title == "" { // an erased record has no values
-		erased, err := p.api.ListErasures(r.Ctx, &adminv1.ListErasuresRequest{Pact: resp.Record.Pact, Records: []string{resp.Record.Record}})
+	if v.Record.Title == "" { // an erased record has no values
+		erased, err := p.api.ListErasures(r.Ctx, &adminv1.ListErasuresRequest{Pact: v.Record.Pact, Records: []string{v.Record.Record}})
 		if err != nil {
 			return nil, err
 		}
@@ -67,22 +132,73 @@ func (p *pages) view(r *web.Request) (web.Response, error) {
 			return p.views.Page("erasures.html", "This record was erased", erased).Live(), nil
 		}
 	}
-	v := recordView{ExplainRecordResponse: resp, Holds: resp.Record.Holds[:min(len(resp.Record.Holds), maxHolds)]}
-	var unset []fieldRow
-	for _, f := range resp.Fields {
-		if row := explain(web.Names(r.Ctx), f); row.Since == nil && row.Notes == nil && row.Unidentified == nil {
-			unset = append(unset, row)
-		} else {
-			v.Rows = append(v.Rows, row)
+	if err := p.addRows(r, v); err != nil {
+		return nil, err
+	}
+	v.History = v.History[:min(len(v.History), latestSentences)]
+	return p.views.Page("view.html", display.RecordTitle(v.Record), v).Live(), nil
+}
+
+// addRows compares the sides, and puts the differences first.
+func (p *pages) addRows(r *web.Request, v *recordView) error {
+	waiting := map[string][]string{} // the records and entries of each item of the inbox
+	for _, h := range lists.Filter(v.Record.Holds, display.NeedsPerson) {
+		waiting[h.Item] = lists.Add(waiting[h.Item], cmp.Or(h.Key, h.Record))
+	}
+	for _, f := range v.Fields {
+		if one, isShown := compare(v.Sides, f, v.Trace.CopyFields); isShown {
+			v.Rows = append(v.Rows, one)
 		}
-		for _, c := range f.Conflicts {
-			if c.State == adminv1.Conflict_STATE_OPEN {
-				v.Conflicts = append(v.Conflicts, c)
-			}
+		for _, c := range lists.FilterBy(f.Conflicts, (*adminv1.Conflict).GetState, adminv1.Conflict_STATE_OPEN) {
+			waiting[c.Item] = []string{v.Record.Record}
 		}
 	}
-	v.Rows = append(v.Rows, unset...)
-	return p.views.Page("view.html", recordName(resp.Record), v).Live(), nil
+	for _, id := range lists.SortedKeys(waiting)[:min(len(waiting), maxWaiting)] {
+		resp, err := p.api.GetInboxItem(r.Ctx, &adminv1.GetInboxItemRequest{Id: id, Records: waiting[id], PageSize: maxWaiting, Offline: true})
+		if adminrpc.CodeOf(err) == admin.CodeNoItem || len(v.Sides) == 0 {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		resp.Item.Records, resp.Item.Changes, resp.Item.Values = 1, 1, nil // the words are about this record alone
+		for _, change := range lists.FilterBy(resp.Records, (*adminv1.InboxRecord).GetDecision, 0) {
+			if change.Waiting.GetKey() != "" {
+				resp.Item.Values = []*adminv1.InboxValue{change.Waiting}
+			}
+			v.addWaiting(resp.Item, change)
+		}
+	}
+	slices.SortStableFunc(v.Rows, func(a, b row) int { return cmp.Compare(b.Verdict, a.Verdict) })
+	if v.State.Tone == "ok" && (len(v.Unapplied) > 0 || len(v.Rows) > 0 && v.Rows[0].Verdict == verdictOnItsWay) {
+		v.State = display.State{Tone: "info", Text: "Syncing"}
+	}
+	return nil
+}
+
+// timeline shows the whole history of a record, or of the field in the parameter "field".
+func (p *pages) timeline(r *web.Request) (web.Response, error) {
+	v, err := p.load(r, &adminv1.ExplainRecordRequest{Pact: r.Get("pact"), Record: r.Get("record")}, r.Get("field"))
+	if err != nil {
+		return nil, err
+	}
+	data := struct {
+		*recordView
+		Options []web.Option
+		Next    string
+	}{recordView: v, Options: web.Options("=All fields")}
+	for _, f := range v.Fields {
+		data.Options = append(data.Options, web.Option{Value: f.Field, Label: label(f.Field)})
+	}
+	v.Undoable = true
+	skip, _ := strconv.Atoi(r.Get("page")) // 0 for the first page
+	skip = min(max(skip, 0), len(v.History))
+	if v.History = v.History[skip:]; len(v.History) > sentencesPerPage {
+		v.History, data.Next = v.History[:sentencesPerPage], strconv.Itoa(skip+sentencesPerPage)
+	}
+	const maxDetails = 500
+	v.Trace.Events = v.Trace.Events[max(0, len(v.Trace.Events)-maxDetails):]
+	return p.views.Page("timeline.html", "History of "+display.RecordTitle(v.Record), data).WithForm(r.Form), nil
 }
 
 // viewUnshared reads a record that is not linked from its system, and shows why it is not shared.
@@ -95,137 +211,43 @@ func (p *pages) viewUnshared(r *web.Request, system, name string) (web.Response,
 	case err != nil: // not an error page, which would call the system again every few seconds
 		return web.RedirectError(web.URL("/records", "q", name), err), nil
 	case resp.LinkedTo != "":
-		return web.Redirect(recordURL(resp.Result.Pact, resp.LinkedTo), ""), nil
+		return web.Redirect(display.RecordPath(resp.Result.Pact, resp.LinkedTo), ""), nil
 	}
 	local := resp.Result.LocalRecord
 	return p.views.Page("unshared.html", cmp.Or(local.Number, local.Key), resp), nil
-}
-
-// explain returns the value of a field and its origin.
-func explain(n *names.Names, f *adminv1.ExplainFieldResponse) fieldRow {
-	row, last := fieldRow{Field: f.Field}, f.Current
-	if last == nil && len(f.Parts) > 0 {
-		last = f.Parts[len(f.Parts)-1]
-	}
-	for _, s := range f.Systems {
-		if s.UnidentifiedPerson {
-			row.Unidentified = append(row.Unidentified, s.System)
-		}
-	}
-	if last.GetCode() == codeUnidentified {
-		row.Unidentified = lists.Add(row.Unidentified, last.System)
-	}
-	if last == nil {
-		if row.Why = "No side has set this field"; row.Unidentified != nil {
-			row.Why = "No person has been shared"
-		}
-	} else {
-		row.Why, row.Since = origin(n, f.Shape, last), last.Version.At
-		switch f.Shape {
-		case adminv1.ExplainFieldResponse_SHAPE_SET:
-			row.Value = clip(strings.Join(display.Elements(f), ", "))
-		case adminv1.ExplainFieldResponse_SHAPE_COLLECTION:
-			row.Value = web.Count(len(f.Parts), "entry", "entries")
-		case adminv1.ExplainFieldResponse_SHAPE_COUNTER:
-			if row.Value = "(total unknown)"; f.CounterTotal != nil {
-				whole, _, _ := strings.Cut(*f.CounterTotal, ".")
-				row.Value = web.Number(whole) + strings.TrimPrefix(*f.CounterTotal, whole)
-			}
-		default:
-			if row.Value = valueText(last.Version.Value); last.Version.Value == nil {
-				row.Value = "(cannot be decrypted)"
-			}
-		}
-	}
-	for _, c := range f.Conflicts {
-		if c.State == adminv1.Conflict_STATE_OPEN && c.Winner.GetOp() == last.GetVersion().GetOp() {
-			row.Notes = append(row.Notes, "It won against a simultaneous edit "+placeOf(n, c.Loser.System, c.Loser.Site)+".")
-		}
-	}
-	if f.Pending {
-		row.Notes = append(row.Notes, "The hub has not confirmed the edit yet.")
-	}
-	for _, s := range f.Systems {
-		switch {
-		case s.State == adminv1.FieldInSystem_STATE_NO_RECORD:
-		case s.Hold.GetField() != "":
-			row.Notes = append(row.Notes, "Waiting in "+n.System(s.System)+". "+web.Sentence(clip(s.Hold.Message)))
-		case last == nil, s.State == adminv1.FieldInSystem_STATE_CURRENT:
-		case s.Rule == "":
-			row.Notes = append(row.Notes, "The field is not mapped in "+n.System(s.System)+".")
-		default:
-			row.Notes = append(row.Notes, "The system "+n.System(s.System)+" "+display.FieldState(s)+".")
-		}
-	}
-	return row
-}
-
-// origin describes who made an edit and where, such as "Set by ana in Jira OPS".
-func origin(n *names.Names, shape adminv1.ExplainFieldResponse_Shape, e *adminv1.TraceEvent) string {
-	switch {
-	case e.Kind == "undone":
-		return "Set back by an undo at " + e.Version.Site
-	case e.Code == codeUnidentified:
-		return "No person was shared after a change " + author(n, e)
-	case e.Code == "conflict.restored":
-		return "Restored from a conflict at " + e.Version.Site
-	case e.Code == "conflict.merged":
-		return "Merged from two simultaneous edits at " + e.Version.Site
-	case strings.HasPrefix(e.Code, "conflict."):
-		return "Set by the sync's rule for conflicts at " + e.Version.Site
-	case shape == adminv1.ExplainFieldResponse_SHAPE_SCALAR:
-		return "Set " + author(n, e)
-	}
-	return "Last changed " + author(n, e)
-}
-
-// author returns "by USER in SYSTEM", or "at SITE" for a partner's edit.
-func author(n *names.Names, e *adminv1.TraceEvent) string {
-	place := placeOf(n, e.System, e.Version.GetSite())
-	if e.By == "" {
-		return place
-	}
-	return "by " + clip(e.By) + " " + place
-}
-
-// placeOf returns "in SYSTEM", or "at SITE" if system is empty.
-func placeOf(n *names.Names, system, site string) string {
-	if system == "" {
-		return "at " + site
-	}
-	return "in " + n.System(system)
 }
 
 // syncCause is display.SyncCause, with the mapping editor's words in place of files and their keys.
 func syncCause(r *adminv1.SyncRecordResponse) string {
 	const condition = "the condition under “Records to share”"
 	return cmp.Or(map[adminv1.SyncRecordResponse_Cause]string{
-		adminv1.SyncRecordResponse_CAUSE_NO_MATCH:     "it does not meet " + condition + ": " + clip(r.Match),
-		adminv1.SyncRecordResponse_CAUSE_MATCH_FAILED: condition + " cannot be evaluated for it: " + r.MatchError,
-		adminv1.SyncRecordResponse_CAUSE_OUT_OF_SCOPE: "it no longer meets " + condition + ", or is restricted",
-		adminv1.SyncRecordResponse_CAUSE_RESTRICTED:   "it is restricted in its system; lift the restriction, or let the rules share restricted records",
-		adminv1.SyncRecordResponse_CAUSE_NO_FIELDS:    "the rules send no field",
+		adminv1.SyncRecordResponse_CAUSE_NO_MATCH:        "it does not meet " + condition + ": " + clip(r.Match),
+		adminv1.SyncRecordResponse_CAUSE_MATCH_FAILED:    condition + " fails on it",
+		adminv1.SyncRecordResponse_CAUSE_OUT_OF_SCOPE:    "it no longer meets " + condition + ", or is restricted",
+		adminv1.SyncRecordResponse_CAUSE_RESTRICTED:      "it is restricted in its system; lift the restriction, or let the rules share restricted records",
+		adminv1.SyncRecordResponse_CAUSE_HUB_UNREACHABLE: "Entente cannot reach its sync server, and continues when that is back",
+		adminv1.SyncRecordResponse_CAUSE_NO_FIELDS:       "the rules send no field",
 	}[r.Cause], display.SyncCause(r))
 }
 
+// sync reads a record in each system of the form, and shares it if it is not shared yet.
 func (p *pages) sync(r *web.Request) (web.Response, error) {
-	req := &adminv1.SyncRecordRequest{System: r.Get("system"), Record: r.Get("record"), Wait: durationpb.New(syncWait)}
-	back := web.URL("/records/view", "record", req.Record, "system", req.System)
-	resp, err := p.api.SyncRecord(r.Ctx, req)
-	if err != nil {
-		return web.RedirectError(back, err), nil
+	back := web.URL("/records/view", "record", r.Get("record"), "system", r.Get("system"))
+	var checked []string
+	for _, system := range r.Values["system"] {
+		resp, err := p.api.SyncRecord(r.Ctx, &adminv1.SyncRecordRequest{System: system, Record: r.Get("record"), Wait: durationpb.New(syncWait)})
+		title := web.Names(r.Ctx).System(system)
+		switch {
+		case err != nil:
+			return web.RedirectError(back, err), nil
+		case resp.State == adminv1.SyncRecordResponse_STATE_SHARED:
+			return web.Redirect(back, "It is shared now."), nil
+		case resp.State == adminv1.SyncRecordResponse_STATE_PENDING:
+			return web.RedirectWith(back, web.ToneWait, "It is not synced with "+title+" yet: "+syncCause(resp)+"."), nil
+		case resp.State == adminv1.SyncRecordResponse_STATE_NOT_SHARED:
+			return web.RedirectWith(back, web.ToneWarn, "It does not sync with "+title+": "+syncCause(resp)+"."), nil
+		}
+		checked = append(checked, title)
 	}
-	n := web.Names(r.Ctx)
-	resp.LocalRecord.System, resp.Pact = n.System(resp.LocalRecord.System), n.Sync(resp.Pact) // for the summary
-	tone, message := web.ToneWarn, display.SyncSummary(resp, syncCause(resp))+"."
-	switch {
-	case resp.State == adminv1.SyncRecordResponse_STATE_NOT_SHARED:
-	case resp.State == adminv1.SyncRecordResponse_STATE_PENDING:
-		tone = web.ToneWait
-	case len(resp.Holds) > 0:
-		message += " It has " + web.Count(len(resp.Holds), "hold") + "."
-	default:
-		tone = web.ToneOK
-	}
-	return web.RedirectWith(back, tone, message), nil
+	return web.Redirect(back, "Checked "+english.WordSeries(checked, "and")+"."), nil
 }

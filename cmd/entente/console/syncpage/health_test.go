@@ -3,6 +3,7 @@ package syncpage
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/problem"
@@ -25,10 +27,13 @@ type fake struct {
 	adminv1.ScanServiceClient
 	webtest.Systems
 	adminv1.InboxServiceClient
-	items []*adminv1.InboxItem // besides those of the problems
+	adminv1.HistoryServiceClient
+	records []*adminv1.SharedRecord
+	jobs    []*adminv1.Scan
+	items   []*adminv1.InboxItem // besides those of the problems
 	*adminv1.AgentStatus
 	pact    *adminv1.PactInfo
-	err     error // of GetActivity and PauseSystems
+	err     error // of ListScans and PauseSystems
 	paused  *adminv1.PauseSystemsRequest
 	resumed string
 
@@ -72,7 +77,7 @@ func (f *fake) serve(t *testing.T) *webtest.Client {
 	c := webtest.New(t)
 	Register(c.Site, &admin.API{
 		AgentServiceClient: f, PactServiceClient: f, ActivityServiceClient: f, MappingServiceClient: f, SetupServiceClient: f, ScanServiceClient: f,
-		InboxServiceClient: f, ErasureServiceClient: f,
+		InboxServiceClient: f, ErasureServiceClient: f, HistoryServiceClient: f,
 	})
 	return c
 }
@@ -101,7 +106,15 @@ func (f *fake) GetActivity(context.Context, *adminv1.GetActivityRequest) (*admin
 	hours := []*adminv1.ActivityHour{{Start: at(-2 * time.Hour), Sent: 2000, Written: 1}, {Start: at(-time.Hour)}}
 	return &adminv1.GetActivityResponse{Systems: []*adminv1.SystemActivity{
 		{Pact: "tickets", Hours: hours, LastChange: at(-2 * time.Hour)}, {Pact: "tickets", Hours: hours}, {Pact: "other", Hours: hours},
-	}}, f.err
+	}}, nil
+}
+
+func (f *fake) ListRecords(_ context.Context, req *adminv1.ListRecordsRequest) (*adminv1.ListRecordsResponse, error) {
+	return &adminv1.ListRecordsResponse{Records: f.records[:min(len(f.records), int(req.PageSize))]}, nil
+}
+
+func (f *fake) TraceRecord(context.Context, *adminv1.TraceRecordRequest) (*adminv1.TraceRecordResponse, error) {
+	return &adminv1.TraceRecordResponse{Events: []*adminv1.TraceEvent{{Kind: "shared", System: "jira", At: at(-9 * time.Minute)}}}, nil
 }
 
 func (f *fake) PauseSystems(_ context.Context, req *adminv1.PauseSystemsRequest) (*adminv1.PauseSystemsResponse, error) {
@@ -116,10 +129,53 @@ func (f *fake) ResumeSystems(_ context.Context, req *adminv1.ResumeSystemsReques
 
 func TestIdleAgentIsHealthy(t *testing.T) {
 	c := newFake().serve(t)
-	c.Get("/").Want("Everything is working", "Jira OPS ⇄ globex", "Up to date", "1,200", "2 hours ago", `href="/syncs/tickets"`, "data-live").WantNot(`id="problems"`)
-	c.Get("/syncs/tickets").Want("Jira OPS ⇄ globex", "Up to date", "1,200", "2 hours ago", "Only sends", "25% of the API quota", "Online",
-		"4,000 sent", "2 received", `y="0" height="100"`, `y="97" height="3"`, "/pause?back=%2Fsyncs%2Ftickets&amp;name=tickets", "data-live").WantNot(`id="problems"`, "Unknown")
-	c.Viewer().Get("/syncs/tickets").WantNot("/pause", "/remove", "/schedule", "/verify", "/fields/new")
+	c.Get("/").Want("Everything is working", "Jira OPS ⇄ globex", "Running", "1,200 issues in sync.", `href="/syncs/tickets"`, "data-live").WantNot(`id="problems"`)
+	c.Get("/syncs/tickets").Want("Jira OPS ⇄ globex", "Running", "1,200 issues in sync", "Checked Jira OPS 1 min ago.", "4,002 changes in 24 hours",
+		`y="0" width="5" height="30"`, `y="27" width="5" height="3"`, "/pause?back=%2Fsyncs%2Ftickets&amp;name=tickets", ">Issues<", "data-live").WantNot(`id="problems"`)
+	c.Get("/syncs/tickets/settings").Want("Members and keys", "/setup/trial?sync=tickets", "/schedule", "/remove")
+	for _, tab := range []string{"", "/activity", "/records", "/fields", "/settings"} {
+		c.Viewer().Get("/syncs/tickets"+tab).Want("Fields and rules").WantNot("/pause", "/remove", "/schedule", "/verify", "/fields/new", "/export", "/trial")
+	}
+}
+
+func TestSyncWithoutAPartnerHasNoMembers(t *testing.T) {
+	f := newFake()
+	f.pact.Active.Members = []string{"acme"}
+	f.serve(t).Get("/syncs/tickets/settings").Want("Remove the sync").WantNot("Members and keys", "/partners")
+}
+
+func TestActivityFitsOnOneScreen(t *testing.T) {
+	f := newFake()
+	for i := range 30 {
+		f.records = append(f.records, &adminv1.SharedRecord{Pact: "tickets", Record: fmt.Sprint(i), Title: webtest.Hostile, Copies: []*adminv1.SystemCopy{
+			{System: "jira", Number: "OPS-7", State: adminv1.SystemCopy_STATE_SYNCING}, {Site: "globex", Number: "4821"},
+		}})
+	}
+	c := f.serve(t)
+	rows := func(path string) int {
+		page := c.Get(path).Want("OPS-7 was shared, and is #4821 at globex.", "9 min ago")
+		return strings.Count(page.Body, "<li")
+	}
+	idle := rows("/syncs/tickets")
+	for i := range 9 {
+		f.items = append(f.items, &adminv1.InboxItem{Id: fmt.Sprint(i), Severity: adminv1.InboxItem_SEVERITY_ACT, Pacts: []string{"tickets"}, Records: 1, Example: &adminv1.InboxRecord{Record: "1"}})
+	}
+	if busy, earlier := rows("/syncs/tickets"), rows("/syncs/tickets/activity"); busy != idle || earlier <= idle {
+		t.Errorf("the page has %d rows, with nine items %d, and the earlier activity %d", idle, busy, earlier)
+	}
+	c.Get("/syncs/tickets").Want("1,191 issues in sync, 9 need you", "See the rest in the inbox")
+	c.Get("/syncs/tickets/records").Want("Recently changed", "OPS-7", "In sync", "/records/links?pact=tickets", "/backfills?pact=tickets")
+}
+
+func TestProgressOfAJob(t *testing.T) {
+	f := newFake()
+	job := &adminv1.Scan{Pact: "tickets", System: "jira", Kind: adminv1.Scan_KIND_REBIND, State: adminv1.Scan_STATE_RUNNING}
+	f.jobs = []*adminv1.Scan{job}
+	f.report(problem.Info, admin.CodeJobRunning, "jira")
+	c := f.serve(t)
+	c.Get("/syncs/tickets").Want("1,200 issues in sync").WantNot("<progress", `id="problems"`)
+	job.Done, job.Total, job.Counts = 12, 36, &adminv1.RecordCounts{Shared: 12}
+	c.Get("/syncs/tickets").Want("Copying 36 issues", "12 done", `max="36" value="12"`)
 }
 
 func TestRecordInTwoSystemsCountsOnce(t *testing.T) {
@@ -154,31 +210,31 @@ func TestStates(t *testing.T) {
 				p := f.report(problem.Info, admin.CodeFeedBehind, "tickets")
 				f.Pacts[0].Head, p.Blocking, p.Since = 9, true, at(0)
 			},
-			want: []string{"Everything is working", "Syncing"}, wantNot: []string{`id="problems"`},
+			want: []string{"Everything is working", "Running"}, wantNot: []string{`id="problems"`},
 		},
 		"wait": {
 			change: func(f *fake) { f.report(problem.Info, "system.throttled", "cloud") },
-			want:   []string{"Everything is working", "cloud is limiting requests", "3 min ago"},
+			want:   []string{"Everything is working", "Jira is limiting requests"},
 		},
-		"stalled writes": {change: func(f *fake) { f.report(problem.Warning, admin.CodeSystemSlow, "jira") }, want: []string{"1 thing needs", "Needs attention", "jira is slow"}},
+		"stalled writes": {change: func(f *fake) { f.report(problem.Warning, admin.CodeSystemSlow, "jira") }, want: []string{"1 thing needs", "Running", "is slow"}},
 		"hub": {
 			change: func(f *fake) {
 				f.report(problem.Critical, admin.CodeHubDisconnected, "").Pacts, f.Hub.Connected = nil, false
 			},
-			want: []string{"Syncing is interrupted", "1 thing needs", "1,200"}, onPage: []string{"globex Unknown", "cannot reach its sync server"}, banner: "cannot reach its sync server",
+			want: []string{"Syncing has stopped", "1 thing needs", "1,200 issues linked"}, onPage: []string{"Stopped", "cannot reach its sync server"}, banner: "cannot reach its sync server",
 		},
 		"connecting": {
 			change: func(f *fake) {
 				p := f.report(problem.Info, admin.CodeHubDisconnected, "")
 				f.Hub.Connected, f.Hub.Connecting, p.Blocking, p.Since = false, true, true, at(0)
 			},
-			want: []string{"Connecting to the hub"}, wantNot: []string{"cannot reach", "nterrupted", `id="problems"`, "Up to date"},
+			want: []string{"Running"}, wantNot: []string{"cannot reach", "Stopped", `id="problems"`},
 		},
 		"hub without pacts": {
 			change: func(f *fake) {
 				f.report(problem.Warning, admin.CodeHubDisconnected, "east").Pacts, f.FurtherHubs = nil, []*adminv1.UplinkStatus{{Name: "east"}}
 			},
-			want: []string{"Not connected to hub east", "Up to date"}, onPage: []string{"Online"},
+			want: []string{"east: not connected", "Running"},
 		},
 		"credentials": {
 			change: func(f *fake) { f.report(problem.Critical, admin.CodeAuthFailed, "cloud") },
@@ -186,25 +242,26 @@ func TestStates(t *testing.T) {
 		},
 		"system down": {
 			change: func(f *fake) { f.report(problem.Critical, "system.unavailable", "cloud").Remedy = "Switch it on." },
-			want:   []string{"1 thing needs", "Interrupted", "This sync has stopped."}, wantNot: []string{"Switch it on."}, banner: "cannot reach cloud",
+			want:   []string{"1 thing needs", "Stopped", "This sync has stopped."}, wantNot: []string{"Switch it on."}, banner: "cannot reach cloud",
 		},
 		"disk": {
 			change: func(f *fake) { f.report(problem.Critical, admin.CodeDiskFull, ""); f.DiskFull = true },
-			want:   []string{"1 thing needs"}, wantNot: []string{"Linked records"}, banner: "disk is full",
+			want:   []string{"1 thing needs"}, wantNot: []string{"in sync", "/inbox/"}, banner: "disk is full",
 		},
 		"paused": {
 			change: func(f *fake) {
 				f.AgentStatus.Systems[0].Pause = &adminv1.Pause{Until: at(3 * time.Hour)}
 				f.report(problem.Info, admin.CodeSystemPaused, "jira")
 			},
-			want: []string{"Syncing is paused", "jira is paused", `action="/resume`}, onPage: []string{"Paused", "Resume Jira OPS ⇄ globex"}, wantNot: []string{"/pause"},
+			want: []string{"A sync is paused", "Jira OPS ⇄ globex is paused", `action="/resume`}, onPage: []string{"Paused", `action="/resume`}, wantNot: []string{"/pause"},
 		},
 		"setup": {
 			change: func(f *fake) {
 				f.AgentStatus.Systems[0].Pause = &adminv1.Pause{Reason: admin.ReasonAwaitStart}
 				f.report(problem.Warning, admin.CodeSetupUnfinished, "jira")
+				f.Drafts[0].Mapping.AwaitStart = true
 			},
-			want: []string{"/setup?sync=tickets", "Not started"}, wantNot: []string{"/resume"},
+			want: []string{"/setup/preview?sync=tickets", "Not started"}, onPage: []string{"/setup/preview?sync=tickets"}, wantNot: []string{"/resume"},
 		},
 		"stopped": {
 			change: func(f *fake) { f.report(problem.Critical, admin.CodeSystemStopped, "jira") },
@@ -215,7 +272,7 @@ func TestStates(t *testing.T) {
 			change: func(f *fake) {
 				f.report(problem.Info, admin.CodePartnerOffline, "tickets", "pact").Instance, f.Pacts[0].Partners[0].Connected = "globex", false
 			},
-			want: []string{"Waiting for a partner", "globex is offline", `href="/partners/tickets">View members`},
+			want: []string{"Waiting for a partner", "globex is offline"},
 		},
 		"inbox": {
 			change: func(f *fake) {
@@ -227,7 +284,7 @@ func TestStates(t *testing.T) {
 			want: []string{"1 thing needs", "10,000 issues are waiting.", `href="/inbox/0a1b2c3d"`}, onPage: []string{"Jira refused to create 10,000 issues"},
 		},
 		"unknown code": {change: func(f *fake) { f.report(problem.Warning, "new.code", "jira") }, want: []string{"jira needs your attention"}},
-		"failed call":  {change: func(f *fake) { f.err = errors.New("broken") }, want: []string{"could not be loaded", "1,200"}},
+		"failed call":  {change: func(f *fake) { f.err = errors.New("broken") }, want: []string{"may be missing", "1,200"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFake()
@@ -237,7 +294,7 @@ func TestStates(t *testing.T) {
 			c.Viewer().Get("/").WantNot(`action="/resume`, `href="/setup`)
 			c.Get("/syncs/tickets").Want(test.onPage...)
 			c.Viewer().Get("/syncs/tickets").WantNot(`action="/resume`, `href="/setup`)
-			banners := Banners(f.AgentStatus, LoadInbox(t.Context(), &admin.API{InboxServiceClient: f}, f.AgentStatus))
+			banners := Banners(f.AgentStatus, display.LoadInbox(t.Context(), &admin.API{InboxServiceClient: f}, f.AgentStatus))
 			if len(banners) != min(len(test.banner), 1) || len(banners) > 0 && !strings.Contains(banners[0].Text, test.banner) {
 				t.Errorf("banners = %v, want %q", banners, test.banner)
 			}
@@ -249,7 +306,6 @@ func TestViewersDoNotSeeTheDetail(t *testing.T) {
 	f := newFake()
 	f.report(problem.Info, "ref.waiting", "jira").Detail = "a private value"
 	c := f.serve(t)
-	c.Get("/").Want("a private value")
 	c.Viewer().Get("/").WantNot("a private value")
 	c.Viewer().Get("/syncs/tickets").WantNot("a private value")
 }
@@ -265,11 +321,11 @@ func TestPauseOfASyncIsOneProblem(t *testing.T) {
 	}
 	c := f.serve(t)
 	pause(f.AgentStatus.Systems[:2]...)
-	c.Get("/").Want("2 things need", "jira is paused", "jira--kan is paused").WantNot("Resume Jira OPS ⇄ globex")
+	c.Get("/").Want("Jira OPS is paused", "Partly paused")
 	pause(f.AgentStatus.Systems[2])
-	c.Get("/").Want("1 thing needs", "Jira OPS ⇄ globex is paused", "is paused by ana", "Resume Jira OPS ⇄ globex").WantNot("jira is paused", "jira--kan is", "zendesk is")
-	f.Problems[2].Message += ": upgrade"
-	c.Get("/").Want("3 things need", "zendesk is paused by ana: upgrade")
+	c.Get("/").Want("Jira OPS ⇄ globex is paused", "Paused by ana.").WantNot("Jira OPS is paused", "zendesk")
+	f.AgentStatus.Systems[0].Pause = &adminv1.Pause{By: "agent", Reason: admin.ReasonRestored}
+	c.Get("/").Want("Restored from a backup.").WantNot("Paused by")
 }
 
 func TestPauseAndResume(t *testing.T) {

@@ -124,17 +124,17 @@ func (p *pages) schedule(r *web.Request, s *mapping.Sync) (web.Response, error) 
 	if connection == nil {
 		return nil, web.NotFoundf("the sync %s has no such system", s.Name)
 	}
-	chosen := parseSchedule(connection.Settings["schedule"])
+	chosen, title := parseSchedule(connection.Settings["schedule"]), s.Names.Connection(connection.Name)
 	if r.Posted {
 		chosen = readSchedule(r.Form, chosen)
 	}
 	if r.Posted && r.Get("save") != "" {
 		if p.saveSchedule(r, connection, chosen); r.Valid() {
-			return web.Redirect(s.Path(), "Saved the schedule of "+connection.Title+"."), nil
+			return web.Redirect(s.Path()+"/settings", "Saved the schedule of "+title+"."), nil
 		}
 	}
 	data := map[string]any{"Sync": s, "Connection": connection, "Controls": chosen.controls(connection.Settings)}
-	return p.views.Page("schedule.html", "Schedule of "+connection.Title, data).WithForm(r.Form), nil
+	return p.views.Page("schedule.html", "Schedule of "+title, data).WithForm(r.Form), nil
 }
 
 // saveSchedule saves a schedule, or marks the form.

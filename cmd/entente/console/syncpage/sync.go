@@ -2,11 +2,9 @@ package syncpage
 
 import (
 	"cmp"
-	"net/url"
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -32,14 +30,54 @@ func (p *pages) withSync(h func(*web.Request, *mapping.Sync) (web.Response, erro
 	}
 }
 
-// fields is the data of the template "fields".
-type fields struct {
+// tab has what every tab of a sync shows.
+type tab struct {
 	*mapping.Sync
+	// Current names the tab.
+	Current string
+	State   *display.SyncState
+	Notices []display.Notice
+
+	status *adminv1.AgentStatus
+}
+
+func (p *pages) withTab(name string, h func(*web.Request, *tab) (web.Response, error)) web.Handler {
+	return p.withSync(func(r *web.Request, s *mapping.Sync) (web.Response, error) {
+		status, err := p.api.Status(r.Ctx)
+		if err != nil {
+			return nil, err
+		}
+		overview := display.LoadOverview(r.Ctx, p.api, status, p.now())
+		state := lists.Find(overview.Syncs, func(one *display.SyncState) bool { return one.Name == s.Name })
+		return h(r, &tab{Sync: s, Current: name, State: cmp.Or(state, &display.SyncState{Sync: s.Sync}), Notices: overview.NoticesOf(s.Name), status: status})
+	})
+}
+
+func (p *pages) showRecords(r *web.Request, t *tab) (web.Response, error) {
+	list, err := p.listRecords(r, t, pageSize)
+	if err != nil {
+		return nil, err
+	}
+	v := p.loadVerification(r.Ctx, t.Sync)
+	if n := display.CountTableConflicts(t.status, t.Name); n > 0 && v.Tone == web.ToneOK {
+		v.Tone, v.Text = web.ToneWarn, v.Text+" "+display.DescribeTableConflicts(n)
+	}
+	return p.views.Page("records.html", t.Title(), map[string]any{"Tab": t, "List": list, "Verification": v}).WithForm(r.Form).Live(), nil
+}
+
+func (p *pages) showSettings(_ *web.Request, t *tab) (web.Response, error) {
+	return p.views.Page("settings.html", t.Title(), t).Live(), nil
+}
+
+// fields is the data of fields.html.
+type fields struct {
+	*tab
+	Changes     []proposal
 	RecordTypes []string
 	Tables      []table
 	// Types lists the record types if the page shows only one of several.
 	Types []web.Option
-	// Back is the page that the forms return to, or "" for that of the sync.
+	// Back is the page that the forms return to, or "" for this one.
 	Back string
 }
 
@@ -50,8 +88,15 @@ type table struct {
 	Record, Problem string
 }
 
-// AllRows returns the rows that sync or could, and those that are proposed.
-func (t table) AllRows() []fieldtable.Row { return append(t.Rows(), t.proposed...) }
+// AllRows returns the rows that sync, and those that are proposed. "Add a field" lists the others.
+func (t table) AllRows() []fieldtable.Row {
+	return append(lists.Filter(t.Rows(), syncs), t.proposed...)
+}
+
+// syncs reports whether a field reaches another side, as a value or as a note.
+func syncs(row fieldtable.Row) bool {
+	return len(lists.Filter(row.Cells, func(c fieldtable.Cell) bool { return c.Label != "" || getsNotes(c) })) > 1
+}
 
 // Lines returns the first values of a row that has two cells.
 func (table) Lines(row fieldtable.Row) []fieldtable.Line {
@@ -73,16 +118,20 @@ func getsNotes(c fieldtable.Cell) bool {
 // Span returns the number of the table's HTML columns.
 func (t table) Span() int { return 2 * len(t.Columns) }
 
-func loadFields(r *web.Request, s *mapping.Sync, lastKnown bool) fields {
+func (p *pages) showFields(r *web.Request, t *tab) (web.Response, error) {
+	s := t.Sync
 	records := display.RecordTypes(s.Terms)
-	f := fields{Sync: s, RecordTypes: records}
+	f := fields{tab: t, RecordTypes: records, Changes: describeProposals(s)}
+	if s.Pending() {
+		f.Back = s.FieldsPath(r.Query("partner"))
+	}
 	if len(records) > maxTables {
 		f.Types = web.Options(records...)
 		records = []string{records[max(0, slices.Index(records, r.Query("type")))]}
 	}
 	for _, record := range records {
 		one := table{Record: record}
-		switch loaded, err := s.Table(r.Ctx, mapping.Query{Record: record, LastKnown: lastKnown}); {
+		switch loaded, err := s.Table(r.Ctx, mapping.Query{Record: record, LastKnown: true}); {
 		case err != nil:
 			one.Problem = web.ErrorText(err)
 		case len(loaded.Own()) == 0 && len(s.Sides) > 0 && len(records) > 1: // none of the systems has such records
@@ -92,76 +141,13 @@ func loadFields(r *web.Request, s *mapping.Sync, lastKnown bool) fields {
 		}
 		f.Tables = append(f.Tables, one)
 	}
-	return f
-}
-
-// checkFields is the wizard's third screen. It passes its parameters on to the next one.
-func (p *pages) checkFields(r *web.Request, s *mapping.Sync) (web.Response, error) {
-	query := r.URL.Query()
-	if query.Get("setup") == "" || !r.Admin {
-		return web.Redirect(s.Path(), ""), nil
-	}
-	data := struct {
-		Fields     fields
-		Next, Keep url.Values
-	}{Fields: loadFields(r, s, false), Next: r.URL.Query(), Keep: query}
-	data.Fields.Back = r.URL.RequestURI()
-	data.Keep.Del("type")
-	data.Next.Del("type")
-	data.Next.Del("setup")
-	data.Next.Set("sync", s.Name)
-	return p.views.Page("setup.html", "Check the fields", data), nil
-}
-
-// syncData is the data of sync.html.
-type syncData struct {
-	*mapping.Sync
-	Card         card
-	Problems     []entry
-	Changes      []proposal
-	Verification verification
-	Fields       fields
-	Systems      []side
+	return p.views.Page("fields.html", s.Title(), f).Live(), nil
 }
 
 // proposal is a change of the pact that is open, or one of this site that a partner has rejected.
 type proposal struct {
 	*adminv1.PactVersion
 	Summary string
-}
-
-// side is one of the site's systems.
-type side struct {
-	display.Side
-	Running []system
-	// Schedule describes the connection's schedule, or is "".
-	Schedule string
-}
-
-// HasOneType reports whether the side has one binding, perhaps with routes to further projects.
-func (s side) HasOneType() bool {
-	return !slices.ContainsFunc(s.Mappings, func(m *adminv1.Mapping) bool { return m.RecordType != s.Mappings[0].RecordType })
-}
-
-func (p *pages) show(r *web.Request, s *mapping.Sync) (web.Response, error) {
-	snapshot, err := p.load(r.Ctx)
-	if err != nil {
-		return nil, err
-	}
-	problems := snapshot.problems()
-	data := syncData{Sync: s, Card: snapshot.cardOf(s.Sync, problems), Changes: describeProposals(s), Fields: loadFields(r, s, true)}
-	data.Problems = slices.DeleteFunc(problems, func(e entry) bool { return !e.affects(s.Name) || e.Code == admin.CodeProposal })
-	if data.Card.Note == "" {
-		data.Verification = p.loadVerification(r.Ctx, s)
-		if n := display.CountTableConflicts(snapshot.status, s.Name); n > 0 && data.Verification.Tone == web.ToneOK {
-			data.Verification.Tone, data.Verification.Text = web.ToneWarn, data.Verification.Text+" "+display.DescribeTableConflicts(n)
-		}
-	}
-	for _, one := range s.Sides {
-		running := lists.Filter(data.Card.Systems, func(row system) bool { return one.Has(row.System) })
-		data.Systems = append(data.Systems, side{Side: one, Running: running, Schedule: describeSchedule(one.Connection.Settings)})
-	}
-	return p.views.Page("sync.html", s.Title(), data).Live(), nil
 }
 
 func describeProposals(s *mapping.Sync) (all []proposal) {

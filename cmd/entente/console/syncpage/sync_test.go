@@ -3,6 +3,7 @@ package syncpage
 import (
 	"context"
 	"net/http"
+	"net/url"
 	"testing"
 	"time"
 
@@ -20,7 +21,7 @@ func jiraSystem() webtest.Systems {
 	return webtest.Systems{
 		Connections: []*adminv1.ConnectionInfo{{Name: "cloud", Title: "Jira", Settings: map[string]string{}}},
 		Drafts: []*adminv1.EditDraftResponse{{
-			Mapping:     &adminv1.Mapping{System: "jira", Connection: "cloud", Pact: "tickets", RecordType: "ticket", Scope: map[string]string{"project": "OPS"}},
+			Mapping:     &adminv1.Mapping{System: "jira", Connection: "cloud", Pact: "tickets", RecordType: "ticket", Noun: "issue", Scope: map[string]string{"project": "OPS"}},
 			LocalFields: []*adminv1.LocalField{{Name: "summary", Label: webtest.Hostile}, {Name: "cf_1", Label: "External ID"}},
 			Rules: []*adminv1.FieldRule{
 				{Field: "title", Source: "x", LocalFields: []string{"summary"}, Directions: []string{"both"}, Keys: map[string]string{"direction": "send"}},
@@ -38,7 +39,10 @@ func (f *fake) GetPact(context.Context, *adminv1.GetPactRequest) (*adminv1.GetPa
 	return &adminv1.GetPactResponse{Pact: f.pact, Self: &adminv1.PactAgent{Site: "acme"}}, nil
 }
 
-func (f *fake) ListScans(context.Context, *adminv1.ListScansRequest) (*adminv1.ListScansResponse, error) {
+func (f *fake) ListScans(_ context.Context, req *adminv1.ListScansRequest) (*adminv1.ListScansResponse, error) {
+	if req.Name == "" {
+		return &adminv1.ListScansResponse{Scans: f.jobs}, f.err
+	}
 	return proto.CloneOf(&adminv1.ListScansResponse{Scans: f.verifications}), nil
 }
 
@@ -71,18 +75,19 @@ func (f *fake) SaveConnection(_ context.Context, req *adminv1.SaveConnectionRequ
 func TestFieldTable(t *testing.T) {
 	f := newFake()
 	c := f.serve(t)
-	c.Get("/syncs/tickets").Want("Agreed with globex", "Only from Jira OPS", "To Do corresponds to Open", "Backlog becomes Open", "Not mapped comes from In progress, Done",
-		"Not synced", "/syncs/tickets/fields/new", "/syncs/tickets/fields/edit?field=status")
+	c.Get("/syncs/tickets/fields").Want("Agreed with globex", "Only from Jira OPS", "To Do corresponds to Open", "Backlog becomes Open", "Not mapped comes from In progress, Done",
+		"/syncs/tickets/fields/new", "/syncs/tickets/fields/edit?field=status").WantNot("Not synced", "field=priority")
 	c.Get("/syncs/other").Want("There is no sync")
 	f.Drafts[0].Mapping.ReadOnly = "Entente cannot write the file of these rules"
-	c.Get("/syncs/tickets").WantNot("Add a field")
+	c.Get("/syncs/tickets/fields").WantNot("Add a field")
 }
 
-func TestThirdScreenPassesItsParametersOn(t *testing.T) {
-	c := newFake().serve(t)
-	c.Get("/syncs/tickets/fields?setup=1&partner=initech").Want("Setup steps", "Continue", `action="/setup/check"`, `name="sync" value="tickets"`,
-		`name="partner" value="initech"`, "/fields/new?back=%2Fsyncs%2Ftickets%2Ffields%3Fsetup%3D1%26partner%3Dinitech").WantNot("data-live")
-	c.Viewer().Get("/syncs/tickets/fields?setup=1").Follow().WantNot("Continue")
+func TestFieldsOfASyncThatHasNotStartedLeadBackToItsPreview(t *testing.T) {
+	f := newFake()
+	f.Drafts[0].Mapping.AwaitStart = true
+	back := "back=" + url.QueryEscape("/setup/preview?sync=tickets&partner=initech")
+	f.serve(t).Get("/syncs/tickets/fields?partner=initech").Want("/fields/new?"+back, "/mappings/jira?"+back, `href="/setup/preview?sync=tickets&amp;partner=initech"`).
+		WantNot("Setup steps")
 }
 
 func TestProposals(t *testing.T) {
@@ -95,28 +100,28 @@ func TestProposals(t *testing.T) {
 	v := &adminv1.PactVersion{Number: 2, Hash: "h2", Document: terms.Encode(), Members: f.pact.Active.Members, Proposer: "globex", NeedsAcceptance: true}
 	f.pact.Proposals = []*adminv1.PactVersion{v}
 	c := f.serve(t)
-	c.Get("/syncs/tickets").Want("globex proposes to add the field Zone", `href="/partners/tickets/proposals/h2">Review the change`)
+	c.Get("/syncs/tickets/fields").Want("globex proposes to add the field Zone", `href="/partners/tickets/proposals/h2">Review the change`)
 
 	v.Proposer, v.NeedsAcceptance, v.Missing = "acme", false, []string{"globex"}
 	f.Drafts[0].Rules = append(f.Drafts[0].Rules, &adminv1.FieldRule{Field: "zone", Source: "x", LocalFields: []string{"cf_1"}})
-	c.Get("/syncs/tickets").Want("The sync keeps running", "External ID", "Zone Waiting for an answer")
+	c.Get("/syncs/tickets/fields").Want("The sync keeps running", "External ID", "Zone Waiting for an answer")
 
 	v.Rejection = &adminv1.PactRejection{Signature: &adminv1.PactSignature{Signer: &adminv1.PactAgent{Site: "globex"}}, Reason: webtest.Hostile}
-	c.Get("/syncs/tickets").Want("Your proposal to add the field Zone was rejected by globex").WantNot("External ID")
+	c.Get("/syncs/tickets/fields").Want("Your proposal to add the field Zone was rejected by globex").WantNot("External ID")
 }
 
 func TestVerification(t *testing.T) {
 	f := newFake()
 	c := f.serve(t)
-	c.Get("/syncs/tickets").Want("Not verified yet", "Verify now")
+	c.Get("/syncs/tickets/records").Want("Not verified yet", "Verify now")
 	c.Post("/syncs/tickets/verify").Follow().Want("Verifying: 0% done").WantNot("Verify now")
 	v := f.verifications[0]
 	v.State, v.Finished, v.Equal, v.Noun = adminv1.Scan_STATE_DONE, at(-3*time.Hour), 1198, "ticket"
-	c.Get("/syncs/tickets").Want("Verified 3 hours ago. 1,198 tickets in sync.")
+	c.Get("/syncs/tickets/records").Want("Verified 3 hours ago. 1,198 tickets in sync.")
 	v.Differing = 1
-	c.Get("/syncs/tickets").Want("1,198 tickets in sync, 1 differs.")
+	c.Get("/syncs/tickets/records").Want("1,198 tickets in sync, 1 differs.")
 	v.State, v.ErrorMessage = adminv1.Scan_STATE_FAILED, webtest.Hostile
-	c.Get("/syncs/tickets").Want("The last verification of Jira OPS failed").WantNot("Verified")
+	c.Get("/syncs/tickets/records").Want("The last verification of Jira OPS failed").WantNot("Verified ")
 }
 
 func TestVerificationCountsCopiedRowsOnce(t *testing.T) {
@@ -127,7 +132,7 @@ func TestVerificationCountsCopiedRowsOnce(t *testing.T) {
 	}
 	c := f.serve(t)
 	for range 2 {
-		c.Get("/syncs/tickets").Want("Verified 3 hours ago. 99 rows in sync, 1 differs.")
+		c.Get("/syncs/tickets/records").Want("Verified 3 hours ago. 99 rows in sync, 1 differs.")
 	}
 	if f.findingReads != 2 {
 		t.Errorf("the findings were read %d times, want once for each table", f.findingReads)

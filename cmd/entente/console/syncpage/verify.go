@@ -24,12 +24,14 @@ type verification struct {
 	// At is when the oldest of them finished, or nil.
 	At      *timestamppb.Timestamp
 	Running bool
+	// Details has the agent's messages about what has failed or was not compared.
+	Details []string
 	// scans has the verification of each system.
 	scans []*adminv1.Scan
 }
 
 func unavailableVerification(err error) verification {
-	return verification{Tone: web.ToneWait, Text: "The last verification is unavailable. " + web.ErrorText(err)}
+	return verification{Tone: web.ToneWait, Text: "The last verification is unavailable.", Details: []string{web.ErrorText(err)}}
 }
 
 // loadVerification reuses a summary until the scans change, because the page refreshes itself, and counting reads all findings.
@@ -80,24 +82,22 @@ func summarizeVerifications(all []*adminv1.Scan, pairs *display.Pairs, n *names.
 				v.At = one.Finished
 			}
 		case adminv1.Scan_STATE_FAILED:
-			failure = "The last verification of " + n.System(one.System) + " failed. " + web.Sentence(one.ErrorMessage)
+			failure, v.Details = "The last verification of "+n.System(one.System)+" failed.", append(v.Details, one.ErrorMessage)
 		default:
 			failure = "The last verification of " + n.System(one.System) + " was canceled."
 		}
 	}
 	if v.Text = pairs.String(); len(uncompared) > 0 {
-		v.Text += " Not compared: " + strings.Join(uncompared, "; ") + "."
+		v.Text, v.Details = v.Text+" Not everything was compared.", append(v.Details, uncompared...)
 	}
 	switch {
 	case len(all) == 0:
-		v.Tone, v.Text = web.ToneWait, "Not verified yet. A verification compares every shared record, and changes nothing."
+		v.Tone, v.Text = web.ToneWait, "Not verified yet. Verifying compares both sides, and changes nothing."
 	case v.Running:
 		v.Tone, v.Text, v.At = web.ToneInfo, "Verifying: "+web.Number(100*uint64(done)/uint64(max(total, 1)))+"% done.", nil
 	case failure != "":
 		v.Tone, v.Text, v.At = web.ToneWarn, failure, nil
-	case pairs.Differing+pairs.Missing > 0:
-		v.Tone = web.ToneBad
-	case pairs.Unreadable > 0, len(uncompared) > 0:
+	case pairs.Differing+pairs.Missing+pairs.Unreadable > 0, len(uncompared) > 0:
 		v.Tone = web.ToneWarn
 	case pairs.Waiting > 0:
 		v.Tone = web.ToneInfo
@@ -109,7 +109,7 @@ func summarizeVerifications(all []*adminv1.Scan, pairs *display.Pairs, n *names.
 
 func (p *pages) verify(r *web.Request, s *mapping.Sync) (web.Response, error) {
 	if _, err := p.api.StartScan(r.Ctx, &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_VERIFY, Name: s.Name}); err != nil {
-		return web.RedirectError(s.Path(), err), nil
+		return web.RedirectError(s.Path()+"/records", err), nil
 	}
-	return web.Redirect(s.Path(), ""), nil
+	return web.Redirect(s.Path()+"/records", ""), nil
 }

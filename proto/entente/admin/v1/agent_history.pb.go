@@ -366,7 +366,7 @@ func (x TraceRecordResponse_History) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TraceRecordResponse_History.Descriptor instead.
 func (TraceRecordResponse_History) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{15, 0}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{16, 0}
 }
 
 type ExplainFieldResponse_Shape int32
@@ -421,7 +421,7 @@ func (x ExplainFieldResponse_Shape) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ExplainFieldResponse_Shape.Descriptor instead.
 func (ExplainFieldResponse_Shape) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{17, 0}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{18, 0}
 }
 
 // The result of comparing the last observed value with the current version.
@@ -482,7 +482,7 @@ func (x FieldInSystem_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FieldInSystem_State.Descriptor instead.
 func (FieldInSystem_State) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{18, 0}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{19, 0}
 }
 
 // LocalRecord identifies the copy of a shared record in one of the agent's systems.
@@ -1559,7 +1559,9 @@ type TraceEvent struct {
 	Code  string `protobuf:"bytes,14,opt,name=code,proto3" json:"code,omitempty"`
 	Note  string `protobuf:"bytes,15,opt,name=note,proto3" json:"note,omitempty"`
 	// True if the version marks a record or an entry as live or deleted.
-	Lifecycle     bool `protobuf:"varint,16,opt,name=lifecycle,proto3" json:"lifecycle,omitempty"`
+	Lifecycle bool `protobuf:"varint,16,opt,name=lifecycle,proto3" json:"lifecycle,omitempty"`
+	// The name of the person who wrote a comment or another entry, if the entry has one.
+	Author        string `protobuf:"bytes,17,opt,name=author,proto3" json:"author,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1706,6 +1708,157 @@ func (x *TraceEvent) GetLifecycle() bool {
 	return false
 }
 
+func (x *TraceEvent) GetAuthor() string {
+	if x != nil {
+		return x.Author
+	}
+	return ""
+}
+
+// FieldInCopy is a field as one of the agent's systems shows it.
+type FieldInCopy struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	System string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
+	// The pact's field, and its type, such as "enum" or "comments".
+	Field string `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`
+	Type  string `protobuf:"bytes,3,opt,name=type,proto3" json:"type,omitempty"`
+	// The field's label in the system, or else its name.
+	Label string `protobuf:"bytes,4,opt,name=label,proto3" json:"label,omitempty"`
+	// The value when the record was last read, with at most 2,000 characters. A rich text is in the pact's markup. It is
+	// unset for a set, a counter, a reference and a collection, and for a record that is no longer shared. A read-only
+	// caller gets only a choice that was shared, because a rule may share less of a text than the system has.
+	Value *FieldValue `protobuf:"bytes,5,opt,name=value,proto3" json:"value,omitempty"`
+	// The op that the value represents. Empty if the value was not shared.
+	Op string `protobuf:"bytes,6,opt,name=op,proto3" json:"op,omitempty"`
+	// Why the value was not shared, such as "overwritten.one_way", or empty.
+	Unshared string `protobuf:"bytes,7,opt,name=unshared,proto3" json:"unshared,omitempty"`
+	// Both are false if the system does not sync the field.
+	Sends    bool `protobuf:"varint,8,opt,name=sends,proto3" json:"sends,omitempty"`
+	Receives bool `protobuf:"varint,9,opt,name=receives,proto3" json:"receives,omitempty"`
+	// True if the system gets a note when the field changes.
+	Noted bool `protobuf:"varint,10,opt,name=noted,proto3" json:"noted,omitempty"`
+	// The TraceEvent.part of each entry that the system has, if the field is a collection.
+	Entries []string `protobuf:"bytes,11,rep,name=entries,proto3" json:"entries,omitempty"`
+	// True if the system gets every entry as an internal one.
+	Hides         bool `protobuf:"varint,12,opt,name=hides,proto3" json:"hides,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FieldInCopy) Reset() {
+	*x = FieldInCopy{}
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FieldInCopy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FieldInCopy) ProtoMessage() {}
+
+func (x *FieldInCopy) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FieldInCopy.ProtoReflect.Descriptor instead.
+func (*FieldInCopy) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *FieldInCopy) GetSystem() string {
+	if x != nil {
+		return x.System
+	}
+	return ""
+}
+
+func (x *FieldInCopy) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *FieldInCopy) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *FieldInCopy) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *FieldInCopy) GetValue() *FieldValue {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+func (x *FieldInCopy) GetOp() string {
+	if x != nil {
+		return x.Op
+	}
+	return ""
+}
+
+func (x *FieldInCopy) GetUnshared() string {
+	if x != nil {
+		return x.Unshared
+	}
+	return ""
+}
+
+func (x *FieldInCopy) GetSends() bool {
+	if x != nil {
+		return x.Sends
+	}
+	return false
+}
+
+func (x *FieldInCopy) GetReceives() bool {
+	if x != nil {
+		return x.Receives
+	}
+	return false
+}
+
+func (x *FieldInCopy) GetNoted() bool {
+	if x != nil {
+		return x.Noted
+	}
+	return false
+}
+
+func (x *FieldInCopy) GetEntries() []string {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *FieldInCopy) GetHides() bool {
+	if x != nil {
+		return x.Hides
+	}
+	return false
+}
+
 // PastField is the version of a field at an earlier time.
 type PastField struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1721,7 +1874,7 @@ type PastField struct {
 
 func (x *PastField) Reset() {
 	*x = PastField{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1733,7 +1886,7 @@ func (x *PastField) String() string {
 func (*PastField) ProtoMessage() {}
 
 func (x *PastField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1746,7 +1899,7 @@ func (x *PastField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastField.ProtoReflect.Descriptor instead.
 func (*PastField) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{13}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PastField) GetField() string {
@@ -1785,14 +1938,16 @@ type TraceRecordRequest struct {
 	Field string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
 	Since *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=since,proto3" json:"since,omitempty"`
 	// If set, the response has the record's fields at this time.
-	AsOf          *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=as_of,json=asOf,proto3" json:"as_of,omitempty"`
+	AsOf *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=as_of,json=asOf,proto3" json:"as_of,omitempty"`
+	// Also return the fields of the record's copies.
+	CopyFields    bool `protobuf:"varint,6,opt,name=copy_fields,json=copyFields,proto3" json:"copy_fields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TraceRecordRequest) Reset() {
 	*x = TraceRecordRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1804,7 +1959,7 @@ func (x *TraceRecordRequest) String() string {
 func (*TraceRecordRequest) ProtoMessage() {}
 
 func (x *TraceRecordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1817,7 +1972,7 @@ func (x *TraceRecordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRecordRequest.ProtoReflect.Descriptor instead.
 func (*TraceRecordRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{14}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TraceRecordRequest) GetPact() string {
@@ -1855,6 +2010,13 @@ func (x *TraceRecordRequest) GetAsOf() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *TraceRecordRequest) GetCopyFields() bool {
+	if x != nil {
+		return x.CopyFields
+	}
+	return false
+}
+
 type TraceRecordResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Site         string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
@@ -1869,14 +2031,16 @@ type TraceRecordResponse struct {
 	History          TraceRecordResponse_History `protobuf:"varint,8,opt,name=history,proto3,enum=entente.admin.v1.TraceRecordResponse_History" json:"history,omitempty"`
 	HistoryError     string                      `protobuf:"bytes,9,opt,name=history_error,json=historyError,proto3" json:"history_error,omitempty"`
 	// This agent's changes of the record or field that partners have not applied.
-	Unapplied     []*UnappliedChange `protobuf:"bytes,10,rep,name=unapplied,proto3" json:"unapplied,omitempty"`
+	Unapplied []*UnappliedChange `protobuf:"bytes,10,rep,name=unapplied,proto3" json:"unapplied,omitempty"`
+	// Each field in each of the agent's systems, if the request asks for them.
+	CopyFields    []*FieldInCopy `protobuf:"bytes,11,rep,name=copy_fields,json=copyFields,proto3" json:"copy_fields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TraceRecordResponse) Reset() {
 	*x = TraceRecordResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1888,7 +2052,7 @@ func (x *TraceRecordResponse) String() string {
 func (*TraceRecordResponse) ProtoMessage() {}
 
 func (x *TraceRecordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1901,7 +2065,7 @@ func (x *TraceRecordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRecordResponse.ProtoReflect.Descriptor instead.
 func (*TraceRecordResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{15}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TraceRecordResponse) GetSite() string {
@@ -1974,6 +2138,13 @@ func (x *TraceRecordResponse) GetUnapplied() []*UnappliedChange {
 	return nil
 }
 
+func (x *TraceRecordResponse) GetCopyFields() []*FieldInCopy {
+	if x != nil {
+		return x.CopyFields
+	}
+	return nil
+}
+
 type ExplainFieldRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Pact          string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
@@ -1985,7 +2156,7 @@ type ExplainFieldRequest struct {
 
 func (x *ExplainFieldRequest) Reset() {
 	*x = ExplainFieldRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1997,7 +2168,7 @@ func (x *ExplainFieldRequest) String() string {
 func (*ExplainFieldRequest) ProtoMessage() {}
 
 func (x *ExplainFieldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2010,7 +2181,7 @@ func (x *ExplainFieldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainFieldRequest.ProtoReflect.Descriptor instead.
 func (*ExplainFieldRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{16}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ExplainFieldRequest) GetPact() string {
@@ -2061,7 +2232,7 @@ type ExplainFieldResponse struct {
 
 func (x *ExplainFieldResponse) Reset() {
 	*x = ExplainFieldResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2073,7 +2244,7 @@ func (x *ExplainFieldResponse) String() string {
 func (*ExplainFieldResponse) ProtoMessage() {}
 
 func (x *ExplainFieldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2086,7 +2257,7 @@ func (x *ExplainFieldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainFieldResponse.ProtoReflect.Descriptor instead.
 func (*ExplainFieldResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{17}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ExplainFieldResponse) GetSite() string {
@@ -2201,7 +2372,7 @@ type FieldInSystem struct {
 
 func (x *FieldInSystem) Reset() {
 	*x = FieldInSystem{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2213,7 +2384,7 @@ func (x *FieldInSystem) String() string {
 func (*FieldInSystem) ProtoMessage() {}
 
 func (x *FieldInSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2226,7 +2397,7 @@ func (x *FieldInSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldInSystem.ProtoReflect.Descriptor instead.
 func (*FieldInSystem) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{18}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FieldInSystem) GetSystem() string {
@@ -2315,7 +2486,7 @@ type UndoEditsRequest struct {
 
 func (x *UndoEditsRequest) Reset() {
 	*x = UndoEditsRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2327,7 +2498,7 @@ func (x *UndoEditsRequest) String() string {
 func (*UndoEditsRequest) ProtoMessage() {}
 
 func (x *UndoEditsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2340,7 +2511,7 @@ func (x *UndoEditsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoEditsRequest.ProtoReflect.Descriptor instead.
 func (*UndoEditsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{19}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UndoEditsRequest) GetPact() string {
@@ -2450,7 +2621,7 @@ type UndoEditsResponse struct {
 
 func (x *UndoEditsResponse) Reset() {
 	*x = UndoEditsResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2462,7 +2633,7 @@ func (x *UndoEditsResponse) String() string {
 func (*UndoEditsResponse) ProtoMessage() {}
 
 func (x *UndoEditsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2475,7 +2646,7 @@ func (x *UndoEditsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoEditsResponse.ProtoReflect.Descriptor instead.
 func (*UndoEditsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{20}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UndoEditsResponse) GetSite() string {
@@ -2539,7 +2710,7 @@ type UndoField struct {
 
 func (x *UndoField) Reset() {
 	*x = UndoField{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2551,7 +2722,7 @@ func (x *UndoField) String() string {
 func (*UndoField) ProtoMessage() {}
 
 func (x *UndoField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2564,7 +2735,7 @@ func (x *UndoField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoField.ProtoReflect.Descriptor instead.
 func (*UndoField) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{21}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UndoField) GetRecord() string {
@@ -2634,7 +2805,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2646,7 +2817,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2659,7 +2830,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{22}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Undo) GetSite() string {
@@ -2728,7 +2899,7 @@ type ListUndosRequest struct {
 
 func (x *ListUndosRequest) Reset() {
 	*x = ListUndosRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2740,7 +2911,7 @@ func (x *ListUndosRequest) String() string {
 func (*ListUndosRequest) ProtoMessage() {}
 
 func (x *ListUndosRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2753,7 +2924,7 @@ func (x *ListUndosRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUndosRequest.ProtoReflect.Descriptor instead.
 func (*ListUndosRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{23}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListUndosRequest) GetPageSize() int32 {
@@ -2780,7 +2951,7 @@ type ListUndosResponse struct {
 
 func (x *ListUndosResponse) Reset() {
 	*x = ListUndosResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2792,7 +2963,7 @@ func (x *ListUndosResponse) String() string {
 func (*ListUndosResponse) ProtoMessage() {}
 
 func (x *ListUndosResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2805,7 +2976,7 @@ func (x *ListUndosResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUndosResponse.ProtoReflect.Descriptor instead.
 func (*ListUndosResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{24}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListUndosResponse) GetUndos() []*Undo {
@@ -2941,7 +3112,7 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x10include_resolved\x18\x06 \x01(\bR\x0fincludeResolved\"y\n" +
 	"\x15ListConflictsResponse\x128\n" +
 	"\tconflicts\x18\x01 \x03(\v2\x1a.entente.admin.v1.ConflictR\tconflicts\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xcf\x03\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xe7\x03\n" +
 	"\n" +
 	"TraceEvent\x12*\n" +
 	"\x02at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x12\n" +
@@ -2960,18 +3131,35 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x05write\x18\r \x01(\x04R\x05write\x12\x12\n" +
 	"\x04code\x18\x0e \x01(\tR\x04code\x12\x12\n" +
 	"\x04note\x18\x0f \x01(\tR\x04note\x12\x1c\n" +
-	"\tlifecycle\x18\x10 \x01(\bR\tlifecycle\"\xa1\x01\n" +
+	"\tlifecycle\x18\x10 \x01(\bR\tlifecycle\x12\x16\n" +
+	"\x06author\x18\x11 \x01(\tR\x06author\"\xbd\x02\n" +
+	"\vFieldInCopy\x12\x16\n" +
+	"\x06system\x18\x01 \x01(\tR\x06system\x12\x14\n" +
+	"\x05field\x18\x02 \x01(\tR\x05field\x12\x12\n" +
+	"\x04type\x18\x03 \x01(\tR\x04type\x12\x14\n" +
+	"\x05label\x18\x04 \x01(\tR\x05label\x122\n" +
+	"\x05value\x18\x05 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x05value\x12\x0e\n" +
+	"\x02op\x18\x06 \x01(\tR\x02op\x12\x1a\n" +
+	"\bunshared\x18\a \x01(\tR\bunshared\x12\x14\n" +
+	"\x05sends\x18\b \x01(\bR\x05sends\x12\x1a\n" +
+	"\breceives\x18\t \x01(\bR\breceives\x12\x14\n" +
+	"\x05noted\x18\n" +
+	" \x01(\bR\x05noted\x12\x18\n" +
+	"\aentries\x18\v \x03(\tR\aentries\x12\x14\n" +
+	"\x05hides\x18\f \x01(\bR\x05hides\"\xa1\x01\n" +
 	"\tPastField\x12\x14\n" +
 	"\x05field\x18\x01 \x01(\tR\x05field\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\tR\x04part\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x128\n" +
-	"\aversion\x18\x04 \x01(\v2\x1e.entente.admin.v1.FieldVersionR\aversion\"\xb9\x01\n" +
+	"\aversion\x18\x04 \x01(\v2\x1e.entente.admin.v1.FieldVersionR\aversion\"\xda\x01\n" +
 	"\x12TraceRecordRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
 	"\x05field\x18\x03 \x01(\tR\x05field\x120\n" +
 	"\x05since\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12/\n" +
-	"\x05as_of\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x04asOf\"\xf4\x04\n" +
+	"\x05as_of\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x04asOf\x12\x1f\n" +
+	"\vcopy_fields\x18\x06 \x01(\bR\n" +
+	"copyFields\"\xb4\x05\n" +
 	"\x13TraceRecordResponse\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x16\n" +
@@ -2983,7 +3171,9 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\ahistory\x18\b \x01(\x0e2-.entente.admin.v1.TraceRecordResponse.HistoryR\ahistory\x12#\n" +
 	"\rhistory_error\x18\t \x01(\tR\fhistoryError\x12?\n" +
 	"\tunapplied\x18\n" +
-	" \x03(\v2!.entente.admin.v1.UnappliedChangeR\tunapplied\"{\n" +
+	" \x03(\v2!.entente.admin.v1.UnappliedChangeR\tunapplied\x12>\n" +
+	"\vcopy_fields\x18\v \x03(\v2\x1d.entente.admin.v1.FieldInCopyR\n" +
+	"copyFields\"{\n" +
 	"\aHistory\x12\x17\n" +
 	"\x13HISTORY_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10HISTORY_INCLUDED\x10\x01\x12\x14\n" +
@@ -3111,7 +3301,7 @@ func file_entente_admin_v1_agent_history_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_history_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_entente_admin_v1_agent_history_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_entente_admin_v1_agent_history_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_entente_admin_v1_agent_history_proto_goTypes = []any{
 	(ChangeState)(0),                 // 0: entente.admin.v1.ChangeState
 	(SystemCopy_State)(0),            // 1: entente.admin.v1.SystemCopy.State
@@ -3134,36 +3324,37 @@ var file_entente_admin_v1_agent_history_proto_goTypes = []any{
 	(*ListConflictsRequest)(nil),     // 18: entente.admin.v1.ListConflictsRequest
 	(*ListConflictsResponse)(nil),    // 19: entente.admin.v1.ListConflictsResponse
 	(*TraceEvent)(nil),               // 20: entente.admin.v1.TraceEvent
-	(*PastField)(nil),                // 21: entente.admin.v1.PastField
-	(*TraceRecordRequest)(nil),       // 22: entente.admin.v1.TraceRecordRequest
-	(*TraceRecordResponse)(nil),      // 23: entente.admin.v1.TraceRecordResponse
-	(*ExplainFieldRequest)(nil),      // 24: entente.admin.v1.ExplainFieldRequest
-	(*ExplainFieldResponse)(nil),     // 25: entente.admin.v1.ExplainFieldResponse
-	(*FieldInSystem)(nil),            // 26: entente.admin.v1.FieldInSystem
-	(*UndoEditsRequest)(nil),         // 27: entente.admin.v1.UndoEditsRequest
-	(*UndoEditsResponse)(nil),        // 28: entente.admin.v1.UndoEditsResponse
-	(*UndoField)(nil),                // 29: entente.admin.v1.UndoField
-	(*Undo)(nil),                     // 30: entente.admin.v1.Undo
-	(*ListUndosRequest)(nil),         // 31: entente.admin.v1.ListUndosRequest
-	(*ListUndosResponse)(nil),        // 32: entente.admin.v1.ListUndosResponse
-	(*timestamppb.Timestamp)(nil),    // 33: google.protobuf.Timestamp
-	(*Hold)(nil),                     // 34: entente.admin.v1.Hold
-	(*UnappliedChange)(nil),          // 35: entente.admin.v1.UnappliedChange
-	(*durationpb.Duration)(nil),      // 36: google.protobuf.Duration
+	(*FieldInCopy)(nil),              // 21: entente.admin.v1.FieldInCopy
+	(*PastField)(nil),                // 22: entente.admin.v1.PastField
+	(*TraceRecordRequest)(nil),       // 23: entente.admin.v1.TraceRecordRequest
+	(*TraceRecordResponse)(nil),      // 24: entente.admin.v1.TraceRecordResponse
+	(*ExplainFieldRequest)(nil),      // 25: entente.admin.v1.ExplainFieldRequest
+	(*ExplainFieldResponse)(nil),     // 26: entente.admin.v1.ExplainFieldResponse
+	(*FieldInSystem)(nil),            // 27: entente.admin.v1.FieldInSystem
+	(*UndoEditsRequest)(nil),         // 28: entente.admin.v1.UndoEditsRequest
+	(*UndoEditsResponse)(nil),        // 29: entente.admin.v1.UndoEditsResponse
+	(*UndoField)(nil),                // 30: entente.admin.v1.UndoField
+	(*Undo)(nil),                     // 31: entente.admin.v1.Undo
+	(*ListUndosRequest)(nil),         // 32: entente.admin.v1.ListUndosRequest
+	(*ListUndosResponse)(nil),        // 33: entente.admin.v1.ListUndosResponse
+	(*timestamppb.Timestamp)(nil),    // 34: google.protobuf.Timestamp
+	(*Hold)(nil),                     // 35: entente.admin.v1.Hold
+	(*UnappliedChange)(nil),          // 36: entente.admin.v1.UnappliedChange
+	(*durationpb.Duration)(nil),      // 37: google.protobuf.Duration
 }
 var file_entente_admin_v1_agent_history_proto_depIdxs = []int32{
 	10, // 0: entente.admin.v1.SharedRecord.copies:type_name -> entente.admin.v1.SystemCopy
-	33, // 1: entente.admin.v1.SharedRecord.changed:type_name -> google.protobuf.Timestamp
-	34, // 2: entente.admin.v1.SharedRecord.holds:type_name -> entente.admin.v1.Hold
+	34, // 1: entente.admin.v1.SharedRecord.changed:type_name -> google.protobuf.Timestamp
+	35, // 2: entente.admin.v1.SharedRecord.holds:type_name -> entente.admin.v1.Hold
 	8,  // 3: entente.admin.v1.SharedRecord.followers:type_name -> entente.admin.v1.LocalRecord
 	1,  // 4: entente.admin.v1.SystemCopy.state:type_name -> entente.admin.v1.SystemCopy.State
 	2,  // 5: entente.admin.v1.SystemCopy.stop:type_name -> entente.admin.v1.SystemCopy.Stop
 	9,  // 6: entente.admin.v1.ListRecordsResponse.records:type_name -> entente.admin.v1.SharedRecord
 	9,  // 7: entente.admin.v1.ExplainRecordResponse.record:type_name -> entente.admin.v1.SharedRecord
-	25, // 8: entente.admin.v1.ExplainRecordResponse.fields:type_name -> entente.admin.v1.ExplainFieldResponse
-	35, // 9: entente.admin.v1.ExplainRecordResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
+	26, // 8: entente.admin.v1.ExplainRecordResponse.fields:type_name -> entente.admin.v1.ExplainFieldResponse
+	36, // 9: entente.admin.v1.ExplainRecordResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
 	3,  // 10: entente.admin.v1.FieldValue.kind:type_name -> entente.admin.v1.FieldValue.Kind
-	33, // 11: entente.admin.v1.FieldVersion.at:type_name -> google.protobuf.Timestamp
+	34, // 11: entente.admin.v1.FieldVersion.at:type_name -> google.protobuf.Timestamp
 	15, // 12: entente.admin.v1.FieldVersion.value:type_name -> entente.admin.v1.FieldValue
 	8,  // 13: entente.admin.v1.Conflict.local_records:type_name -> entente.admin.v1.LocalRecord
 	4,  // 14: entente.admin.v1.Conflict.state:type_name -> entente.admin.v1.Conflict.State
@@ -3172,58 +3363,60 @@ var file_entente_admin_v1_agent_history_proto_depIdxs = []int32{
 	16, // 17: entente.admin.v1.Conflict.current:type_name -> entente.admin.v1.FieldVersion
 	16, // 18: entente.admin.v1.Conflict.resolver:type_name -> entente.admin.v1.FieldVersion
 	17, // 19: entente.admin.v1.ListConflictsResponse.conflicts:type_name -> entente.admin.v1.Conflict
-	33, // 20: entente.admin.v1.TraceEvent.at:type_name -> google.protobuf.Timestamp
+	34, // 20: entente.admin.v1.TraceEvent.at:type_name -> google.protobuf.Timestamp
 	16, // 21: entente.admin.v1.TraceEvent.version:type_name -> entente.admin.v1.FieldVersion
-	36, // 22: entente.admin.v1.TraceEvent.uncertainty:type_name -> google.protobuf.Duration
-	33, // 23: entente.admin.v1.PastField.since:type_name -> google.protobuf.Timestamp
-	16, // 24: entente.admin.v1.PastField.version:type_name -> entente.admin.v1.FieldVersion
-	33, // 25: entente.admin.v1.TraceRecordRequest.since:type_name -> google.protobuf.Timestamp
-	33, // 26: entente.admin.v1.TraceRecordRequest.as_of:type_name -> google.protobuf.Timestamp
-	8,  // 27: entente.admin.v1.TraceRecordResponse.local_records:type_name -> entente.admin.v1.LocalRecord
-	20, // 28: entente.admin.v1.TraceRecordResponse.events:type_name -> entente.admin.v1.TraceEvent
-	21, // 29: entente.admin.v1.TraceRecordResponse.past:type_name -> entente.admin.v1.PastField
-	36, // 30: entente.admin.v1.TraceRecordResponse.journal_retention:type_name -> google.protobuf.Duration
-	5,  // 31: entente.admin.v1.TraceRecordResponse.history:type_name -> entente.admin.v1.TraceRecordResponse.History
-	35, // 32: entente.admin.v1.TraceRecordResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
-	8,  // 33: entente.admin.v1.ExplainFieldResponse.local_records:type_name -> entente.admin.v1.LocalRecord
-	6,  // 34: entente.admin.v1.ExplainFieldResponse.shape:type_name -> entente.admin.v1.ExplainFieldResponse.Shape
-	20, // 35: entente.admin.v1.ExplainFieldResponse.current:type_name -> entente.admin.v1.TraceEvent
-	20, // 36: entente.admin.v1.ExplainFieldResponse.parts:type_name -> entente.admin.v1.TraceEvent
-	17, // 37: entente.admin.v1.ExplainFieldResponse.conflicts:type_name -> entente.admin.v1.Conflict
-	26, // 38: entente.admin.v1.ExplainFieldResponse.systems:type_name -> entente.admin.v1.FieldInSystem
-	35, // 39: entente.admin.v1.ExplainFieldResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
-	7,  // 40: entente.admin.v1.FieldInSystem.state:type_name -> entente.admin.v1.FieldInSystem.State
-	34, // 41: entente.admin.v1.FieldInSystem.hold:type_name -> entente.admin.v1.Hold
-	20, // 42: entente.admin.v1.FieldInSystem.last_event:type_name -> entente.admin.v1.TraceEvent
-	20, // 43: entente.admin.v1.FieldInSystem.last_call:type_name -> entente.admin.v1.TraceEvent
-	33, // 44: entente.admin.v1.UndoEditsRequest.since:type_name -> google.protobuf.Timestamp
-	33, // 45: entente.admin.v1.UndoEditsRequest.until:type_name -> google.protobuf.Timestamp
-	0,  // 46: entente.admin.v1.UndoEditsResponse.state:type_name -> entente.admin.v1.ChangeState
-	29, // 47: entente.admin.v1.UndoEditsResponse.fields:type_name -> entente.admin.v1.UndoField
-	8,  // 48: entente.admin.v1.UndoField.local_records:type_name -> entente.admin.v1.LocalRecord
-	16, // 49: entente.admin.v1.UndoField.current:type_name -> entente.admin.v1.FieldVersion
-	15, // 50: entente.admin.v1.UndoField.previous:type_name -> entente.admin.v1.FieldValue
-	33, // 51: entente.admin.v1.Undo.at:type_name -> google.protobuf.Timestamp
-	30, // 52: entente.admin.v1.ListUndosResponse.undos:type_name -> entente.admin.v1.Undo
-	18, // 53: entente.admin.v1.ConflictService.ListConflicts:input_type -> entente.admin.v1.ListConflictsRequest
-	11, // 54: entente.admin.v1.HistoryService.ListRecords:input_type -> entente.admin.v1.ListRecordsRequest
-	13, // 55: entente.admin.v1.HistoryService.ExplainRecord:input_type -> entente.admin.v1.ExplainRecordRequest
-	22, // 56: entente.admin.v1.HistoryService.TraceRecord:input_type -> entente.admin.v1.TraceRecordRequest
-	24, // 57: entente.admin.v1.HistoryService.ExplainField:input_type -> entente.admin.v1.ExplainFieldRequest
-	27, // 58: entente.admin.v1.UndoService.UndoEdits:input_type -> entente.admin.v1.UndoEditsRequest
-	31, // 59: entente.admin.v1.UndoService.ListUndos:input_type -> entente.admin.v1.ListUndosRequest
-	19, // 60: entente.admin.v1.ConflictService.ListConflicts:output_type -> entente.admin.v1.ListConflictsResponse
-	12, // 61: entente.admin.v1.HistoryService.ListRecords:output_type -> entente.admin.v1.ListRecordsResponse
-	14, // 62: entente.admin.v1.HistoryService.ExplainRecord:output_type -> entente.admin.v1.ExplainRecordResponse
-	23, // 63: entente.admin.v1.HistoryService.TraceRecord:output_type -> entente.admin.v1.TraceRecordResponse
-	25, // 64: entente.admin.v1.HistoryService.ExplainField:output_type -> entente.admin.v1.ExplainFieldResponse
-	28, // 65: entente.admin.v1.UndoService.UndoEdits:output_type -> entente.admin.v1.UndoEditsResponse
-	32, // 66: entente.admin.v1.UndoService.ListUndos:output_type -> entente.admin.v1.ListUndosResponse
-	60, // [60:67] is the sub-list for method output_type
-	53, // [53:60] is the sub-list for method input_type
-	53, // [53:53] is the sub-list for extension type_name
-	53, // [53:53] is the sub-list for extension extendee
-	0,  // [0:53] is the sub-list for field type_name
+	37, // 22: entente.admin.v1.TraceEvent.uncertainty:type_name -> google.protobuf.Duration
+	15, // 23: entente.admin.v1.FieldInCopy.value:type_name -> entente.admin.v1.FieldValue
+	34, // 24: entente.admin.v1.PastField.since:type_name -> google.protobuf.Timestamp
+	16, // 25: entente.admin.v1.PastField.version:type_name -> entente.admin.v1.FieldVersion
+	34, // 26: entente.admin.v1.TraceRecordRequest.since:type_name -> google.protobuf.Timestamp
+	34, // 27: entente.admin.v1.TraceRecordRequest.as_of:type_name -> google.protobuf.Timestamp
+	8,  // 28: entente.admin.v1.TraceRecordResponse.local_records:type_name -> entente.admin.v1.LocalRecord
+	20, // 29: entente.admin.v1.TraceRecordResponse.events:type_name -> entente.admin.v1.TraceEvent
+	22, // 30: entente.admin.v1.TraceRecordResponse.past:type_name -> entente.admin.v1.PastField
+	37, // 31: entente.admin.v1.TraceRecordResponse.journal_retention:type_name -> google.protobuf.Duration
+	5,  // 32: entente.admin.v1.TraceRecordResponse.history:type_name -> entente.admin.v1.TraceRecordResponse.History
+	36, // 33: entente.admin.v1.TraceRecordResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
+	21, // 34: entente.admin.v1.TraceRecordResponse.copy_fields:type_name -> entente.admin.v1.FieldInCopy
+	8,  // 35: entente.admin.v1.ExplainFieldResponse.local_records:type_name -> entente.admin.v1.LocalRecord
+	6,  // 36: entente.admin.v1.ExplainFieldResponse.shape:type_name -> entente.admin.v1.ExplainFieldResponse.Shape
+	20, // 37: entente.admin.v1.ExplainFieldResponse.current:type_name -> entente.admin.v1.TraceEvent
+	20, // 38: entente.admin.v1.ExplainFieldResponse.parts:type_name -> entente.admin.v1.TraceEvent
+	17, // 39: entente.admin.v1.ExplainFieldResponse.conflicts:type_name -> entente.admin.v1.Conflict
+	27, // 40: entente.admin.v1.ExplainFieldResponse.systems:type_name -> entente.admin.v1.FieldInSystem
+	36, // 41: entente.admin.v1.ExplainFieldResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
+	7,  // 42: entente.admin.v1.FieldInSystem.state:type_name -> entente.admin.v1.FieldInSystem.State
+	35, // 43: entente.admin.v1.FieldInSystem.hold:type_name -> entente.admin.v1.Hold
+	20, // 44: entente.admin.v1.FieldInSystem.last_event:type_name -> entente.admin.v1.TraceEvent
+	20, // 45: entente.admin.v1.FieldInSystem.last_call:type_name -> entente.admin.v1.TraceEvent
+	34, // 46: entente.admin.v1.UndoEditsRequest.since:type_name -> google.protobuf.Timestamp
+	34, // 47: entente.admin.v1.UndoEditsRequest.until:type_name -> google.protobuf.Timestamp
+	0,  // 48: entente.admin.v1.UndoEditsResponse.state:type_name -> entente.admin.v1.ChangeState
+	30, // 49: entente.admin.v1.UndoEditsResponse.fields:type_name -> entente.admin.v1.UndoField
+	8,  // 50: entente.admin.v1.UndoField.local_records:type_name -> entente.admin.v1.LocalRecord
+	16, // 51: entente.admin.v1.UndoField.current:type_name -> entente.admin.v1.FieldVersion
+	15, // 52: entente.admin.v1.UndoField.previous:type_name -> entente.admin.v1.FieldValue
+	34, // 53: entente.admin.v1.Undo.at:type_name -> google.protobuf.Timestamp
+	31, // 54: entente.admin.v1.ListUndosResponse.undos:type_name -> entente.admin.v1.Undo
+	18, // 55: entente.admin.v1.ConflictService.ListConflicts:input_type -> entente.admin.v1.ListConflictsRequest
+	11, // 56: entente.admin.v1.HistoryService.ListRecords:input_type -> entente.admin.v1.ListRecordsRequest
+	13, // 57: entente.admin.v1.HistoryService.ExplainRecord:input_type -> entente.admin.v1.ExplainRecordRequest
+	23, // 58: entente.admin.v1.HistoryService.TraceRecord:input_type -> entente.admin.v1.TraceRecordRequest
+	25, // 59: entente.admin.v1.HistoryService.ExplainField:input_type -> entente.admin.v1.ExplainFieldRequest
+	28, // 60: entente.admin.v1.UndoService.UndoEdits:input_type -> entente.admin.v1.UndoEditsRequest
+	32, // 61: entente.admin.v1.UndoService.ListUndos:input_type -> entente.admin.v1.ListUndosRequest
+	19, // 62: entente.admin.v1.ConflictService.ListConflicts:output_type -> entente.admin.v1.ListConflictsResponse
+	12, // 63: entente.admin.v1.HistoryService.ListRecords:output_type -> entente.admin.v1.ListRecordsResponse
+	14, // 64: entente.admin.v1.HistoryService.ExplainRecord:output_type -> entente.admin.v1.ExplainRecordResponse
+	24, // 65: entente.admin.v1.HistoryService.TraceRecord:output_type -> entente.admin.v1.TraceRecordResponse
+	26, // 66: entente.admin.v1.HistoryService.ExplainField:output_type -> entente.admin.v1.ExplainFieldResponse
+	29, // 67: entente.admin.v1.UndoService.UndoEdits:output_type -> entente.admin.v1.UndoEditsResponse
+	33, // 68: entente.admin.v1.UndoService.ListUndos:output_type -> entente.admin.v1.ListUndosResponse
+	62, // [62:69] is the sub-list for method output_type
+	55, // [55:62] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_history_proto_init() }
@@ -3233,14 +3426,14 @@ func file_entente_admin_v1_agent_history_proto_init() {
 	}
 	file_entente_admin_v1_agent_holds_proto_init()
 	file_entente_admin_v1_agent_summary_proto_init()
-	file_entente_admin_v1_agent_history_proto_msgTypes[17].OneofWrappers = []any{}
+	file_entente_admin_v1_agent_history_proto_msgTypes[18].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_history_proto_rawDesc), len(file_entente_admin_v1_agent_history_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   25,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

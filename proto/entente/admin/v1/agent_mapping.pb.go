@@ -269,7 +269,9 @@ type Mapping struct {
 	// Why changes cannot be saved, if so, such as "Entente cannot write the file of these rules".
 	ReadOnly string `protobuf:"bytes,14,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	// The template that the binding's role and direction correspond to, such as "escalate-from".
-	Template      string `protobuf:"bytes,30,opt,name=template,proto3" json:"template,omitempty"`
+	Template string `protobuf:"bytes,30,opt,name=template,proto3" json:"template,omitempty"`
+	// What the system's users call one record, such as "issue" or "row". Empty if the system is stopped.
+	Noun          string `protobuf:"bytes,31,opt,name=noun,proto3" json:"noun,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -398,6 +400,13 @@ func (x *Mapping) GetReadOnly() string {
 func (x *Mapping) GetTemplate() string {
 	if x != nil {
 		return x.Template
+	}
+	return ""
+}
+
+func (x *Mapping) GetNoun() string {
+	if x != nil {
+		return x.Noun
 	}
 	return ""
 }
@@ -1985,7 +1994,7 @@ var File_entente_admin_v1_agent_mapping_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\n" +
-	"$entente/admin/v1/agent_mapping.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\"\xe3\x03\n" +
+	"$entente/admin/v1/agent_mapping.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\"\xf7\x03\n" +
 	"\aMapping\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1e\n" +
 	"\n" +
@@ -2006,7 +2015,8 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\vawait_start\x18\x0f \x01(\bR\n" +
 	"awaitStart\x12\x1b\n" +
 	"\tread_only\x18\x0e \x01(\tR\breadOnly\x12\x1a\n" +
-	"\btemplate\x18\x1e \x01(\tR\btemplate\x1a8\n" +
+	"\btemplate\x18\x1e \x01(\tR\btemplate\x12\x12\n" +
+	"\x04noun\x18\x1f \x01(\tR\x04noun\x1a8\n" +
 	"\n" +
 	"ScopeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -1,0 +1,311 @@
+package display
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	"github.com/dustin/go-humanize/english"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/inboxtext"
+	"github.com/entente-sync/entente/agent/admin/names"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
+)
+
+// briefWait is how long a wait such as that for the feed stays unmentioned. A page would otherwise jump with every change.
+const briefWait = 10 * time.Second
+
+// Overview is what the console's first page and "entente status" say.
+type Overview struct {
+	// Verdict answers whether anything is wrong. It has no tone if nothing is set up.
+	Verdict State
+	// Notices has the items of the inbox, followed by the pauses and the waits.
+	Notices []Notice
+	Syncs   []*SyncState
+}
+
+// Notice is an item of the inbox, a pause or a wait, as one line of a list.
+type Notice struct {
+	*adminv1.InboxItem
+	Headline, Subtitle, Tone, Icon string
+	// Button labels the link to URL, which is a page of the console. Both may be empty.
+	Button, URL string
+	// Resume is the name of the sync that a button resumes, or "".
+	Resume string
+}
+
+// Affects reports whether the notice concerns a sync.
+func (n Notice) Affects(sync string) bool {
+	return len(n.Pacts) == 0 && n.Subject == "" || slices.Contains(n.Pacts, sync)
+}
+
+// SyncState is a sync with its state and its figures.
+type SyncState struct {
+	*Sync
+	State
+	// Summary is a headline such as "212 tickets in sync", and Needs its end, such as "2 need you", or "".
+	Summary, Needs string
+	// Done and Total are the progress of a load of existing records. Total is 0 if none is running.
+	Done, Total uint64
+	// Checked is when all systems of the sync had last been polled, or nil.
+	Checked *timestamppb.Timestamp
+	// CanPause and CanResume mean that one of the systems runs, or is paused.
+	CanPause, CanResume bool
+}
+
+// LoadInbox returns the items that need a person. If the inbox is unavailable, as with a full disk, it takes them from the status.
+func LoadInbox(ctx context.Context, api *admin.API, status *adminv1.AgentStatus) []*adminv1.InboxItem {
+	items, err := api.Inbox(ctx)
+	if err != nil {
+		return lists.Map(lists.Filter(status.Problems, admin.IsInInbox), admin.ProblemItem)
+	}
+	return items
+}
+
+// LoadOverview describes the agent that has a status. If a call fails, the overview has a notice about that.
+func LoadOverview(ctx context.Context, api *admin.API, status *adminv1.AgentStatus, now time.Time) *Overview {
+	o := &Overview{Notices: lists.Map(LoadInbox(ctx, api, status), DescribeItem)}
+	needs := len(o.Notices)
+	if status.DiskFull && needs > 0 { // the other calls would be refused, and so would the inbox's page
+		first := &o.Notices[0]
+		first.Subtitle, first.URL = first.Subtitle+" "+inboxtext.Of(first.InboxItem).Advice, ""
+		o.judge(needs)
+		return o
+	}
+	syncs, syncsErr := ListSyncs(ctx, api)
+	jobs, jobsErr := api.Jobs(ctx)
+	n := &names.Names{}
+	for _, s := range syncs {
+		n = s.Names
+		o.addPause(s, lists.FilterBy(status.Systems, (*adminv1.SystemStatus).GetPact, s.Name))
+	}
+	for _, p := range status.Problems {
+		isBrief := p.Blocking && now.Sub(p.Since.AsTime()) < briefWait
+		isShownElsewhere := slices.Contains([]string{
+			admin.CodeNoPact, admin.CodeRecoveryFile, admin.CodeSystemPaused, admin.CodeSetupUnfinished, admin.CodeJobRunning, admin.CodeFirstLoad,
+		}, p.Code)
+		if !isBrief && !isShownElsewhere && !admin.IsInInbox(p) {
+			o.addWait(p, n, status)
+		}
+	}
+	if err := errors.Join(syncsErr, jobsErr); err != nil {
+		o.Notices = append(o.Notices, Notice{
+			InboxItem: &adminv1.InboxItem{Message: err.Error()}, Headline: "Syncs or figures may be missing", Subtitle: "Entente could not load them.", Tone: "wait", Icon: "wait",
+		})
+	}
+	for _, s := range syncs {
+		o.Syncs = append(o.Syncs, describeSync(s, status, o.NoticesOf(s.Name), jobs))
+	}
+	o.judge(needs)
+	return o
+}
+
+// NoticesOf returns the notices that concern a sync.
+func (o *Overview) NoticesOf(sync string) []Notice {
+	return lists.Filter(o.Notices, func(n Notice) bool { return n.Affects(sync) })
+}
+
+// DescribeItem returns the line for an item of the inbox.
+func DescribeItem(item *adminv1.InboxItem) Notice {
+	text := inboxtext.Of(item)
+	n := Notice{InboxItem: item, Headline: text.Headline, Subtitle: text.Effect, Tone: "warn", Icon: "warn", Button: text.Button, URL: "/inbox/" + item.Id}
+	if item.Records == 1 && item.Example.GetTitle() != "" {
+		n.Subtitle = item.Example.Title
+	}
+	switch item.Kind {
+	case adminv1.InboxItem_KIND_CREDENTIALS:
+		n.Icon = "lock"
+	case adminv1.InboxItem_KIND_CONFLICT:
+		n.Icon = "edit"
+	case adminv1.InboxItem_KIND_PROPOSAL, adminv1.InboxItem_KIND_UNAPPLIED:
+		n.Icon = "partner"
+	case adminv1.InboxItem_KIND_APPROVAL:
+		if n.Icon = "pause"; strings.Contains(item.Code, "delete") {
+			n.Icon = "trash"
+		}
+	}
+	if item.Code == admin.CodeProposal {
+		n.URL = "/partners/" + url.PathEscape(cmp.Or(item.Pacts...)) + "/proposals/" + url.PathEscape(item.Instance)
+	}
+	switch item.Severity {
+	case adminv1.InboxItem_SEVERITY_STOPPED:
+		n.Tone = "bad"
+	case adminv1.InboxItem_SEVERITY_NONE:
+		n.Tone = "wait"
+	}
+	return n
+}
+
+// addWait adds a problem for which nobody has to act.
+func (o *Overview) addWait(p *adminv1.Problem, all *names.Names, status *adminv1.AgentStatus) {
+	item := admin.ProblemItem(p)
+	item.Subject = all.Subject(p)
+	n := DescribeItem(item)
+	n.Icon, n.URL = "wait", ""
+	switch {
+	case p.Code == admin.CodePartnerPaused:
+		pauses := lists.FindBy(status.Pacts, (*adminv1.PactStatus).GetPact, p.Subject).GetPartnerPauses()
+		n.Subtitle += " " + inboxtext.Pause(lists.Find(pauses, func(pause *adminv1.Pause) bool { return pause.Site+"/"+pause.System == p.Instance }))
+	case p.Code == admin.CodePartnerUnapplied:
+		n.Button, n.URL = "Show the changes", "/inbox/"+item.Id+"?all=1"
+	case p.Code == admin.CodeSystemStopped && p.Instance == "ended": // the state of the sync says so
+		return
+	}
+	o.Notices = append(o.Notices, n)
+}
+
+// addPause adds one notice for the paused systems of a sync, if it has any.
+func (o *Overview) addPause(s *Sync, systems []*adminv1.SystemStatus) {
+	paused := lists.Filter(systems, isPaused)
+	if len(paused) == 0 {
+		return
+	}
+	n := Notice{
+		InboxItem: &adminv1.InboxItem{Pacts: []string{s.Name}}, Tone: "pause", Icon: "pause", Resume: s.Name,
+		Headline: s.Title() + " is paused", Subtitle: strings.TrimSpace(inboxtext.Pause(paused[0].Pause) + " Changes wait on both sides."),
+	}
+	if len(paused) < len(systems) {
+		n.Headline = s.Names.Side(paused[0].System).Title + " is paused"
+	}
+	o.Notices = append(o.Notices, n)
+}
+
+// isPaused reports whether a system has a pause that Resume ends.
+func isPaused(s *adminv1.SystemStatus) bool {
+	return s.Pause != nil && s.Pause.Reason != admin.ReasonAwaitStart
+}
+
+// judge sets the verdict. needs is the number of the inbox's items.
+func (o *Overview) judge(needs int) {
+	attention := english.Plural(needs, "thing needs", "things need") + " you"
+	idle := lists.Find(o.Syncs, func(s *SyncState) bool { return s.Tone == "pause" || s.Tone == "wait" })
+	switch {
+	case needs > 0 && o.Notices[0].Tone == "bad":
+		o.Verdict = State{"bad", "Syncing has stopped", attention + "."}
+	case needs > 0:
+		o.Verdict = State{Tone: "warn", Text: attention}
+	case len(o.Syncs)+len(o.Notices) == 0:
+		o.Verdict.Text = "Nothing syncs yet"
+	case idle != nil && idle.Tone == "pause":
+		o.Verdict = State{Tone: "pause", Text: "A sync is paused"}
+	case idle != nil && idle.Pending():
+		o.Verdict = State{Tone: "wait", Text: "A sync waits for its start"}
+	case idle != nil:
+		o.Verdict = State{Tone: "wait", Text: "Waiting for a partner"}
+	default:
+		o.Verdict = State{"ok", "Everything is working", "Nothing needs you."}
+	}
+}
+
+func describeSync(s *Sync, status *adminv1.AgentStatus, notices []Notice, jobs []*adminv1.Scan) *SyncState {
+	out, pact := &SyncState{Sync: s}, lists.FindBy(status.Pacts, (*adminv1.PactStatus).GetPact, s.Name)
+	waiting := pact.GetOutbox()
+	for _, system := range lists.FilterBy(status.Systems, (*adminv1.SystemStatus).GetPact, s.Name) {
+		out.CanPause, out.CanResume, waiting = out.CanPause || system.Pause == nil, out.CanResume || isPaused(system), waiting+system.PendingWrites
+		if system.LastPoll != nil && (out.Checked == nil || system.LastPoll.AsTime().Before(out.Checked.AsTime())) {
+			out.Checked = system.LastPoll
+		}
+	}
+	out.State = out.judge(pact != nil, notices)
+	out.count(CountLinked(status, s.Name), notices)
+	if waiting > 0 && out.Reason == "" && out.Tone == "ok" {
+		out.Reason = "Changes are on their way."
+	}
+	for _, job := range jobs {
+		if job.Pact == s.Name && job.State == adminv1.Scan_STATE_RUNNING && job.Total > 0 && !job.DryRun && out.Tone == "ok" {
+			out.Summary, out.Done, out.Total = JobTitle(s.Names, job), uint64(job.Done), uint64(job.Total)
+			out.Reason = humanize.Comma(int64(job.Done)) + " done. New edits go first."
+		}
+	}
+	if load := pact.GetFirstLoad(); load != nil {
+		out.Summary, out.Done, out.Total = "Copying the existing rows", load.Done, load.Total
+		out.Reason = admin.DescribeFirstLoad(load) + ". You can keep writing to the tables."
+	}
+	return out
+}
+
+// judge returns the state of a sync. isLoaded means that the agent has a status for its pact.
+func (s *SyncState) judge(isLoaded bool, notices []Notice) State {
+	waitsForPartner := func(n Notice) bool {
+		return n.Code == admin.CodePartnerOffline || n.Code == admin.CodePartnerPaused || n.Code == admin.CodePartnerNotSyncing
+	}
+	switch state := s.Pact.State; {
+	case IsOver(s.Pact):
+		return State{"info", "Ended", "This sync has ended. The records stay in your systems."}
+	case len(notices) > 0 && notices[0].Tone == "bad":
+		return State{Tone: "bad", Text: "Stopped"}
+	case s.Pending():
+		return State{"wait", "Not started", "Nothing is shared until you start the sync."}
+	case state == adminv1.PactState_PACT_STATE_INVITED:
+		return State{"wait", "Waiting for partner", "Syncing begins when your partner accepts the invitation."}
+	case state == adminv1.PactState_PACT_STATE_PENDING, state == adminv1.PactState_PACT_STATE_WAITING_FOR_KEYS:
+		return State{"wait", "Waiting for partner", "Syncing begins when your partner has confirmed that you joined."}
+	case !isLoaded && state == adminv1.PactState_PACT_STATE_ACTIVE:
+		return State{"info", "Starting", "Entente is applying a change."}
+	case !isLoaded:
+		return State{Tone: "bad", Text: "Stopped"}
+	case s.CanResume && s.CanPause:
+		return State{Tone: "pause", Text: "Partly paused"}
+	case s.CanResume:
+		return State{Tone: "pause", Text: "Paused"}
+	case slices.ContainsFunc(notices, waitsForPartner):
+		return State{Tone: "wait", Text: "Waiting for partner"}
+	}
+	return State{Tone: "ok", Text: "Running"}
+}
+
+// count sets the summary. Only a running sync can tell that its records are in sync.
+func (s *SyncState) count(linked uint32, notices []Notice) {
+	var needs uint32
+	inSync := linked
+	for _, n := range notices {
+		if n.Tone != "warn" {
+			continue
+		}
+		needs += n.Records
+		if n.Example.GetRecord() != "" || n.Kind == adminv1.InboxItem_KIND_DIFFERENCE { // others may not be shared yet
+			inSync -= min(inSync, n.Records)
+		}
+	}
+	switch {
+	case linked == 0:
+		s.Summary = "No " + english.PluralWord(0, s.Noun(), "") + " yet"
+	case s.Tone == "ok":
+		s.Summary = inboxtext.Count(inSync, s.Noun()) + " in sync"
+	default:
+		s.Summary = inboxtext.Count(linked, s.Noun()) + " linked"
+	}
+	if needs > 0 {
+		s.Needs = humanize.Comma(int64(needs)) + english.PluralWord(int(needs), " needs you", " need you")
+	}
+}
+
+// JobTitle says what a scan of a system does or did, as in "Copying 36 issues". The first load of a sync is a job of the same
+// kind as that after a change of its rules, so only its outcomes tell them apart.
+func JobTitle(n *names.Names, job *adminv1.Scan) string {
+	verbs := [2]string{"Checking ", "Checked "}
+	switch {
+	case job.DryRun:
+		verbs = [2]string{"Dry run over ", "Dry run over "}
+	case job.Kind == adminv1.Scan_KIND_BACKFILL, job.Counts.GetShared() > 0:
+		verbs = [2]string{"Copying ", "Synced "}
+	case job.Kind == adminv1.Scan_KIND_VERIFY:
+		verbs[0] = "Verifying "
+	}
+	verb, noun := verbs[0], n.Side(job.System).Noun()
+	if job.State == adminv1.Scan_STATE_DONE {
+		verb = verbs[1]
+	}
+	if job.Total == 0 {
+		return verb + "the existing " + english.PluralWord(0, noun, "")
+	}
+	return verb + inboxtext.Count(job.Total-min(job.Total, job.Counts.GetSkipped()), noun)
+}
