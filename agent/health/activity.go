@@ -31,7 +31,6 @@ type Hour struct {
 }
 
 type system struct {
-	Last  time.Time           `json:"last"`
 	Hours [ActivityHours]Hour `json:"hours"` // indexed by the hour of the day in UTC
 }
 
@@ -69,7 +68,7 @@ func (c *Activity) Add(name string, now time.Time, sent, written uint64) {
 	defer c.mu.Unlock()
 	s := c.systems[name]
 	h := s.hour(start)
-	s.Last, s.Hours[start.Hour()] = now, Hour{start, h.Sent + sent, h.Written + written}
+	s.Hours[start.Hour()] = Hour{start, h.Sent + sent, h.Written + written}
 	c.systems[name], c.changed = s, true
 }
 
@@ -81,16 +80,15 @@ func (s *system) hour(start time.Time) Hour {
 	return Hour{Start: start}
 }
 
-// Recent returns a system's counts, oldest first and ending with the hour of now, and the time of its
-// last change, which is zero if there has been none.
-func (c *Activity) Recent(name string, now time.Time) (hours [ActivityHours]Hour, last time.Time) {
+// Recent returns a system's counts, oldest first and ending with the hour of now.
+func (c *Activity) Recent(name string, now time.Time) (hours [ActivityHours]Hour) {
 	c.mu.Lock()
 	s := c.systems[name]
 	c.mu.Unlock()
 	for i := range hours {
 		hours[i] = s.hour(now.UTC().Truncate(time.Hour).Add(time.Duration(i+1-ActivityHours) * time.Hour))
 	}
-	return hours, s.Last
+	return hours
 }
 
 // Run saves the counts once a minute until ctx ends.

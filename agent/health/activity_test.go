@@ -26,15 +26,12 @@ func TestCountsSurviveRestartAndExpire(t *testing.T) {
 	c = LoadActivity(dir, discard)
 	now := noon.Add(59 * time.Minute).In(time.FixedZone("India", 19800))
 	c.Add("jira", now, 1, 1)
-	hours, last := c.Recent("jira", now)
+	hours := c.Recent("jira", now)
 	for i, got := range hours {
 		want := map[int]Hour{0: {Written: 7}, ActivityHours - 1: {Sent: 2, Written: 1}}[i]
 		if start := noon.Add(time.Duration(i-23) * time.Hour); !got.Start.Equal(start) || got.Sent != want.Sent || got.Written != want.Written {
 			t.Errorf("hour %d = %+v, want %d sent and %d written at %s", i, got, want.Sent, want.Written, start)
 		}
-	}
-	if !last.Equal(now) {
-		t.Errorf("last change = %s, want %s", last, now)
 	}
 }
 
@@ -46,7 +43,7 @@ func TestDamagedFileStartsAtZero(t *testing.T) {
 		}
 		c := LoadActivity(dir, discard)
 		c.Add("jira", noon, 1, 0)
-		if hours, _ := c.Recent("jira", noon); hours[ActivityHours-1].Sent != 1 {
+		if hours := c.Recent("jira", noon); hours[ActivityHours-1].Sent != 1 {
 			t.Errorf("with file %q: current hour = %+v, want 1 sent", text, hours[ActivityHours-1])
 		}
 	}

@@ -3,8 +3,10 @@ package service
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -30,12 +32,12 @@ func (t *timeline) copyFields(tx store.Tx, key crdt.Key, readOnly bool) (all []*
 			f := &t.pact.Fields[i]
 			name := string(f.Name)
 			out := &adminv1.FieldInCopy{
-				System: system.Name, Field: name, Type: string(f.Type), Label: spaced(name), Entries: entries[f.Name],
+				System: system.Name, Field: name, Type: string(f.Type), Label: spaced(strings.Replace(name, model.StatusName, "status", 1)), Entries: entries[f.Name],
 				Sends: slices.Contains(sent, name), Receives: slices.Contains(received, name),
 				Noted: slices.ContainsFunc(binding.OnChange(system.Binding), func(n binding.ChangeNote) bool { return n.Field == f.Name }),
 			}
 			if locals := system.Binding.Locals(f.Name); len(locals) > 0 {
-				out.Label = cmp.Or(localSchema(system, locals[0]).Label, out.Label)
+				out.Label = spaced(cmp.Or(localSchema(system, locals[0]).Label, locals[0]))
 			}
 			if rule := collectionOf(system, describeField(system, f.Name)); rule != nil {
 				out.Hides = rule.Hides()
@@ -74,7 +76,7 @@ func addLocalValue(out *adminv1.FieldInCopy, system *System, f *pact.Field, loca
 	case local.Observed == "", len(f.Refs()) > 0, readOnly && (!isChoice || out.Unshared != ""):
 		return
 	case f.Type == pact.TypeRichText, f.Type == pact.TypePerson: // the system has markup, or the ID of an account
-		shared, _ := system.Binding.Get(f.Name, local.Observed.Tuple()) // a value that cannot be converted is null
+		shared, _ := system.adaptedBinding().Get(f.Name, local.Observed.Tuple()) // a value that cannot be converted is null
 		if shared.IsNull() {
 			return
 		}

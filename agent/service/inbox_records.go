@@ -219,7 +219,7 @@ func localText(system *System, field crdt.Field, values model.Tuple) string {
 	for _, name := range system.Binding.Locals(field) {
 		if local := byName[name]; !local.IsNull() {
 			text := Value(local).Text
-			parts = append(parts, cmp.Or(localSchema(system, name).ValueLabels[text], text))
+			parts = lists.Add(parts, cmp.Or(localSchema(system, name).ValueLabels[text], text)) // a status and its resolution may both be Done
 		}
 	}
 	return strings.Join(parts, " / ")

@@ -194,5 +194,5 @@ func (s *ScanService) rewindFeeds(ctx context.Context, systems []*System) error 
 }
 
 func notFound(kind, name string) error {
-	return adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no %s %q", kind, name).WithHint("use a name from: entente status")
+	return adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no %s %q", kind, name).WithHint("use a name from: entente status --details")
 }

@@ -12,9 +12,8 @@ import (
 func (s *StatusService) GetActivity(context.Context, *adminv1.GetActivityRequest) (*adminv1.GetActivityResponse, error) {
 	resp, now := &adminv1.GetActivityResponse{}, s.Now()
 	for _, system := range s.Systems {
-		hours, last := s.Activity.Recent(system.Name, now)
-		one := &adminv1.SystemActivity{System: system.Name, Pact: string(system.Pact.Name), LastChange: optionalTime(last)}
-		for _, h := range hours {
+		one := &adminv1.SystemActivity{System: system.Name, Pact: string(system.Pact.Name)}
+		for _, h := range s.Activity.Recent(system.Name, now) {
 			one.Hours = append(one.Hours, &adminv1.ActivityHour{Start: timestamppb.New(h.Start), Sent: h.Sent, Written: h.Written})
 		}
 		resp.Systems = append(resp.Systems, one)

@@ -80,7 +80,7 @@ func (s *UndoService) parseSelection(req *adminv1.UndoEditsRequest) (*selection,
 		pactName = s.Pacts[0].Name
 	}
 	if sel.pact = s.Pact(pactName); sel.pact == nil {
-		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "the agent has no pact %q", pactName).WithHint("add --pact with a name from: entente status")
+		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "the agent has no pact %q", pactName).WithHint("add --pact with a name from: entente status --details")
 	}
 	if err := CheckFieldFilter(req.Field, sel.pact); err != nil {
 		return nil, err

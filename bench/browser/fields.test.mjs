@@ -31,15 +31,17 @@ test('adding a field takes 2 screens, and the table of a running sync can be cha
   await tab.check(tab.field('Mirror'));
   await tab.open(tab.button('Continue'));
 
-  // The wizard's third screen has the same table. Both fields belong to an extra, which brings its value map.
+  // Until the sync starts, its field pages lead back to the preview. Both fields belong to an extra, which brings its value map.
+  const sync = new URL(tab.page.url()).searchParams.get('sync');
+  await tab.goto(`/syncs/${sync}/fields`);
+  await tab.inspect('fields-setup');
   await addField('Type', 'Issue type');
   await tab.open(tab.button('Add the field'));
-  await row(/^problem corresponds to Bug/);
-  await tab.inspect('fields-setup');
-  await tab.open(tab.button('Continue'));
-  await tab.open(tab.link(/^Continue$/));
-  await tab.open(tab.button('Start syncing'));
+  assert.equal(new URL(tab.page.url()).pathname, '/setup/preview');
+  await tab.open(tab.button(/^Start/));
   await tab.open(tab.link('Fields and rules'));
+  await row(/^problem corresponds to Bug/);
+  assert.doesNotMatch(await tab.page.locator('main').innerText(), /Not synced/);
 
   const key = await systems.write('zendesk', { title: 'Printer jams' });
   await systems.awaitTitle('jira', 'Printer jams');

@@ -156,7 +156,7 @@ test('an administrator erases a record', async (t) => {
   await tab.goto('/records/erasures');
   await tab.seeAfterReload('has dropped the record');
   await tab.inspect('records-erasures');
-  for (const page of ['', '/activity', '/records']) {
+  for (const page of ['', '?earlier=1', '/records']) {
     await tab.goto(sync + page);
     await tab.see('Fields and rules');
     assert.doesNotMatch(await tab.page.content(), /kim@customer/, `the erased title is on ${sync + page}`);

@@ -18,11 +18,8 @@ async function finishSetup(tab, { redmine, rt }, exported) {
   }
   await tab.inspect('week-records');
   await tab.open(tab.button('Continue'));
-  await tab.inspect('week-fields');
-  await tab.open(tab.button('Continue'));
-  await tab.inspect('week-check');
-  await tab.open(tab.link(/^Continue$/));
-  await tab.open(tab.button('Start syncing'));
+  await tab.inspect('week-preview');
+  await tab.open(tab.button(/^Start/));
   await tab.see('The sync has started');
 }
 

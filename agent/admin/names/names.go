@@ -142,11 +142,6 @@ func (n *Names) Side(system string) Side {
 	return Side{Title: system, Mappings: []*adminv1.Mapping{{System: system}}}
 }
 
-// Author returns where a version was made: in which of this site's systems, or else at which site.
-func (n *Names) Author(v *adminv1.FieldVersion) string {
-	return cmp.Or(n.System(v.GetSystem()), v.GetSite())
-}
-
 // Subject returns the name of what a problem or the result of a check is about.
 func (n *Names) Subject(p *adminv1.Problem) string {
 	if isAboutConnection(p) {

@@ -98,8 +98,8 @@ func TestConnectionsOfOneProductAreToldApart(t *testing.T) {
 func TestTablesOfTwoDatabases(t *testing.T) {
 	n := namesOf([]string{"mysql mysql mysql://db/shop", "mysql-2 mysql mysql://db/copy"},
 		"s a mysql mirror orders table=orders", "s b mysql mirror items table=items", "s c mysql-2 mirror orders table=orders", "s d mysql-2 mirror items table=items")
-	got := []string{n.Sync("s"), n.System("a"), n.Author(&adminv1.FieldVersion{Site: "acme", System: "c"}), n.Author(&adminv1.FieldVersion{Site: "globex"})}
-	if want := []string{"MySQL (shop) ⇄ MySQL (copy)", "MySQL orders (shop)", "MySQL orders (copy)", "globex"}; !slices.Equal(got, want) {
+	got := []string{n.Sync("s"), n.System("a"), n.System("c"), n.Side("c").Title}
+	if want := []string{"MySQL (shop) ⇄ MySQL (copy)", "MySQL orders (shop)", "MySQL orders (copy)", "MySQL (copy)"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -138,7 +138,7 @@ func (e *endpoint) countRejected(r *rejection) {
 	e.lastRejection = &adminv1.CallFailure{At: timestamppb.Now(), Code: "webhook." + r.cause, Message: r.message}
 	e.mu.Unlock()
 	e.logLimit.Do(func() {
-		e.log.Warn("webhook delivery rejected; entente status counts further ones", "cause", r.cause, "detail", r.message)
+		e.log.Warn("webhook delivery rejected; entente status --details counts further ones", "cause", r.cause, "detail", r.message)
 	})
 }
 

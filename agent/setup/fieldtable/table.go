@@ -164,6 +164,16 @@ func (t *Table) cell(c *Column, f *pact.Field) Cell {
 	return cell
 }
 
+// Syncs reports whether the field reaches another side, as a value or as a note.
+func (r Row) Syncs() bool {
+	return len(lists.Filter(r.Cells, func(c Cell) bool { return c.Label != "" || c.GetsNotes() })) > 1
+}
+
+// GetsNotes reports whether the cell's system gets a note when the other side changes the field.
+func (c Cell) GetsNotes() bool {
+	return lists.ContainsBy(c.Draft.GetNotes(), (*adminv1.DraftNote).GetField, string(c.Field.Name))
+}
+
 // Name returns the name by which users know the field.
 func (r Row) Name() string {
 	if last := r.Cells[len(r.Cells)-1]; last.Rule == nil {

@@ -233,7 +233,7 @@ func (p *agentPod) start() {
 func (p *agentPod) awaitStatus(want string) {
 	p.t.Helper()
 	rig.Eventually(p.t, want+" in the status", func() error {
-		if out, _ := p.try("status"); !strings.Contains(out, want) {
+		if out, _ := p.try("status", "--details"); !strings.Contains(out, want) {
 			return errors.New(out)
 		}
 		return nil

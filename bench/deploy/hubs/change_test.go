@@ -46,7 +46,7 @@ func TestSyncWithAPartnerChangesHubs(t *testing.T) {
 	talk.comment("between")
 	create("tickets-2", "--hub", "east")
 	talk.await()
-	await(t, acme, "pact tickets-2 is on hub east", "status")
+	await(t, acme, "pact tickets-2 is on hub east", "status", "--details")
 	west.Entente("hub", "erase", "tickets", "--yes")
 
 	// The sync needs the first hub no more, not even at a start.
@@ -55,7 +55,7 @@ func TestSyncWithAPartnerChangesHubs(t *testing.T) {
 	acme.Start()
 	talk.comment("outage")
 	talk.await()
-	await(t, acme, "not connected to hub default", "status")
+	await(t, acme, "not connected to hub default", "status", "--details")
 	metrics, err := rig.Get("http://" + acme.Metrics + "/metrics")
 	if want := `entente_agent_joined_hub_connected{hub="default"} 0`; !strings.Contains(metrics, want) {
 		t.Errorf("the metrics lack %s (%v)", want, err)
@@ -96,7 +96,7 @@ func startWithoutBinding(t *testing.T, agent *rig.Server) {
 	t.Helper()
 	rig.Must(t, os.Remove(filepath.Join(agent.Dir, "bindings", "tracker.yaml")))
 	agent.Start()
-	await(t, agent, " connected ", "status")
+	await(t, agent, " connected ", "status", "--details")
 }
 
 // replaceFirstHub restarts an agent with hub as its only one. The agent has joined that hub under the name east.
@@ -107,7 +107,7 @@ func replaceFirstHub(t *testing.T, agent *rig.Server, site string, hub *rig.Serv
 	agent.Write("agent.yaml", strings.Replace(file, "hubs:\n  east:\n", "hub:\n", 1))
 	agent.Entente("agent", "init", hub.Token(site), "--rejoin")
 	agent.Start()
-	await(t, agent, " connected ", "status")
+	await(t, agent, " connected ", "status", "--details")
 }
 
 // conversation is a ticket from each of two systems, and the comments that each ticket and each copy must have once.
@@ -168,7 +168,7 @@ func (c *conversation) verify(agents ...*rig.Server) {
 		agent.Entente("verify")
 		await(c.t, agent, "Nothing needs you", "inbox", "--all", "--kind=change,approval", "-o=wide")
 		await(c.t, agent, "Nothing needs you", "inbox", "--kind=conflict")
-		c.t.Log(agent.Entente("status"))
+		c.t.Log(agent.Entente("status", "--details"))
 	}
 	c.await()
 }

@@ -58,7 +58,7 @@ func TestAdministratorGuides(t *testing.T) {
 // awaitIdle waits until neither agent has an op to send, or a read or write to make.
 func (d *demo) awaitIdle() {
 	for _, flag := range []string{"", d.globex} {
-		d.terminal.Await("entente status"+flag, `(?m)connected +\S+ +\S+ +0 +\d+ +\w+ +\d+ +0 +0 +\d+$`)
+		d.terminal.Await("entente status --details"+flag, `(?m)connected +\S+ +\S+ +0 +\d+ +\w+ +\d+ +0 +0 +\d+$`)
 	}
 }
 
@@ -77,7 +77,7 @@ func (d *demo) runHoldsAndBrakes() {
 			acme, globex := d.page.DemoSides(d.terminal.Process("entente dev"))
 			d.pair = pair{d.page.SystemAt(acme.Connection.URL), d.page.SystemAt(globex.Connection.URL)}
 			d.globex = " --socket " + globex.Socket
-			d.terminal.Await("entente status", `(?m)(connected .* 4 +0 +0 +0$(?s:.*)){2}`)
+			d.terminal.Await("entente status --details", `(?m)(connected .* 4 +0 +0 +0$(?s:.*)){2}`)
 			selectContext(d.terminal, "demo", acme.Socket)
 		},
 		"two tickets get the priority Lowest": func() {
@@ -98,7 +98,7 @@ func (d *demo) runHoldsAndBrakes() {
 		},
 		"the tickets are shared": func() {
 			d.awaitNone("change,approval --all")
-			d.terminal.Await("entente status"+d.globex, `servicenow +52 +0 +0 `)
+			d.terminal.Await("entente status --details"+d.globex, `servicenow +52 +0 +0 `)
 		},
 	})
 }
@@ -117,7 +117,7 @@ func (d *demo) runConflictsAndUndo() {
 		"both sides edit the title": func() {
 			d.terminal.Run("entente agent pause jira")
 			d.edit("OPS-1", "title", "Export is slow (Acme)")
-			d.terminal.Await("entente status", "jira is paused")
+			d.terminal.Await("entente status --details", "jira is paused")
 			time.Sleep(time.Second) // the resolution of ServiceNow's times, so that its edit is the later one
 			d.desk.Edit(d.desk.Await("Export times out"), page.Fields{"title": "Export is slow (Globex)"})
 			d.terminal.Await("entente record why OPS-1 title", `is "Export is slow \(Globex\)"`)

@@ -96,10 +96,10 @@ func runAgentPage(t *testing.T, p *page.Page) {
 				sockets = append(sockets, socket)
 			}
 			selectContext(acme, "all", sockets...)
-			acme.Await("entente status --context all", `globex +main`)
+			acme.Await("entente status --details --context all", `globex +main`)
 		},
 		"paused": func() {
-			acme.Await("entente status", `info: system tracker is paused by .* until .*: new fields \(system.paused`)
+			acme.Await("entente status --details", `info: system tracker is paused by .* until .*: new fields \(system.paused`)
 			acme.Run("entente agent resume tracker")
 		},
 		"a finished job":    func() { acme.Run("entente backfill resync tracker OPS-1 --wait") },

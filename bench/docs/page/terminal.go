@@ -183,7 +183,7 @@ func (p *Process) Start() {
 		}
 		cmd.Env = append(cmd.Env, t.pollSettings(file)...)
 		ready = func() bool {
-			status, _ := t.Try("entente status -f " + file) // it fails while the agent is not ready
+			status, _ := t.Try("entente status --details -f " + file) // it fails while the agent is not ready
 			return strings.Contains(status, " connected ")
 		}
 	case strings.HasPrefix(p.Command, "entente dev"), strings.HasPrefix(p.Command, "entente up"):

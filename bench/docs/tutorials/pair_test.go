@@ -47,7 +47,7 @@ func TestPairWithAPartner(t *testing.T) {
 		"version 1 syncs": func() {
 			serviceNow.Create(page.Fields{"title": "Login fails"})
 			jira.Await("Login fails")
-			globex.Await("entente status", `ticket@1 (?s:.*)pact\.proposal`)
+			globex.Await("entente status --details", `ticket@1 (?s:.*)pact\.proposal`)
 		},
 		"due date syncs": func() {
 			acme.Await("entente audit", `reloaded +files=\S*acme-jira.yaml`)
@@ -79,12 +79,12 @@ func TestPairWithAPartner(t *testing.T) {
 			awaitNewKeys(p, oldKeys) // records the keys that initech has
 		},
 		"the keys rotate": func() {
-			initech.Await("entente status", "agent.revoked")
+			initech.Await("entente status --details", "agent.revoked")
 			awaitNewKeys(p, oldKeys)
 		},
 		"the removal is proposed": func() { globex.Await("entente pact list", "version 4 waits for globex") },
 		"initech gets nothing newer": func() {
-			acme.Await("entente status", "ticket@4")
+			acme.Await("entente status --details", "ticket@4")
 			awaitNewKeys(p, oldKeys)
 			jira.Create(page.Fields{"title": "Newer: from Acme"})
 			serviceNow.Edit(serviceNow.Await("Export is slow"), page.Fields{"comment": "Newer: from Globex"})

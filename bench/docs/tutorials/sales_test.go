@@ -88,9 +88,9 @@ func checkOperatorCommands(t *testing.T, sales *page.Terminal, salesforce page.S
 	confirm("entente record undo --site acme --since 1h --record Engines --field website")
 	companies.Await(page.Fields{"name": "Engines", "website": ""})
 	confirm("entente record unlink Engines")
-	sales.Await("entente status", `salesforce-crm-company +1 `)
+	sales.Await("entente status --details", `salesforce-crm-company +1 `)
 	confirm("entente record link Engines " + engines.Key)
-	sales.Await("entente status", `salesforce-crm-company +2 `)
+	sales.Await("entente status --details", `salesforce-crm-company +2 `)
 	sales.Await("entente backfill resync salesforce-crm-company --wait", "2/2")
 
 	// A new version adds a record type, which no site has to bind.
@@ -98,7 +98,7 @@ func checkOperatorCommands(t *testing.T, sales *page.Terminal, salesforce page.S
 		"\nmerge: {grant: [acme]}\nrelated:\n  deal: {fields: {amount: {type: money}, company: {type: ref, to: company}}}\n", 1)
 	sales.Write("contact.yaml", document)
 	sales.Run("entente pact propose contact.yaml --yes")
-	sales.Await("entente status", "yes .* crm@2")
+	sales.Await("entente status --details", "yes .* crm@2")
 	sales.Await("entente record merge Engines countess@example.com", "type company cannot be merged with one of type contact")
 	confirm("entente record merge Engines " + duplicate.Key)
 	sales.Await("entente inbox --all --kind change,approval -o wide", "salesforce-crm-company +record.merged")

@@ -105,7 +105,7 @@ func TestHistoricalLoad(t *testing.T) {
 	}
 	p.Run(page.Hooks{
 		"nothing is copied": func() {
-			p.Terminal("main").Await("entente status", ` yes .* jira +0 +0 .*\s+servicenow +0 +0 `)
+			p.Terminal("main").Await("entente status --details", ` yes .* jira +0 +0 .*\s+servicenow +0 +0 `)
 			checkTickets(t, serviceNow, 0)
 		},
 		"the open issues arrive": func() { arrive("To Do", 1) },

@@ -197,7 +197,7 @@ func awaitEqual(t *testing.T, stage string, tables []*table, a, b *site) {
 		}
 		if time.Since(progress) > patience {
 			t.Fatalf("%s: %d of %d cells differ\n%s\n%.6000s\n%.6000s", stage, c.differing, c.cells, strings.Join(c.examples, "\n"),
-				a.reportHolds()+a.report("status"), b.reportHolds()+b.report("status"))
+				a.reportHolds()+a.report("status", "--details"), b.reportHolds()+b.report("status", "--details"))
 		}
 		time.Sleep(max(300*time.Millisecond, 2*time.Since(compared)))
 	}
@@ -208,7 +208,7 @@ func (s *site) await(what, want string, get func() string) {
 	s.t.Helper()
 	for began := time.Now(); get() != want; time.Sleep(500 * time.Millisecond) {
 		if time.Since(began) > patience {
-			s.t.Fatalf("site %s: %s: got %q, want %q\n%s", s.name, what, get(), want, s.reportHolds()+s.report("status"))
+			s.t.Fatalf("site %s: %s: got %q, want %q\n%s", s.name, what, get(), want, s.reportHolds()+s.report("status", "--details"))
 		}
 	}
 }

@@ -267,10 +267,10 @@ func TestFailoverAsksOnlyAboutMissedDeletes(t *testing.T) {
 			forEachFailover(t, onOneAgent, func(f *failover) {
 				f.miss(`DELETE FROM orders WHERE id IN (1, 2); UPDATE orders SET here = 'missed' WHERE id = 5`, `DELETE FROM orders WHERE id IN (3, 4)`)
 				f.a.exec(`UPDATE orders SET here = 'later' WHERE id IN (2, 6)`)
-				f.a.awaitOutput("lacks 3 synced changes", 1, "status")
+				f.a.awaitOutput("lacks 3 synced changes", 1, "status", "--details")
 				f.a.exec(`UPDATE orders SET here = 'later' WHERE id = 4`)
 				f.awaitCounts(map[string]int{"here = 'later'": 3, "here = 'missed'": 1})
-				f.a.awaitOutput("lacks 2 synced changes", 1, "status")
+				f.a.awaitOutput("lacks 2 synced changes", 1, "status", "--details")
 				f.a.entente("inbox", "resolve", "brake.restored", answer)
 				f.awaitCounts(map[string]int{"id = 1": rows, "id = 3": rows})
 				f.wantInSync()
@@ -286,12 +286,12 @@ func TestNoAnswerAboutAMassChangeUndoesLaterWrites(t *testing.T) {
 			forEachFailover(t, onOneAgent, func(f *failover) {
 				f.miss(`UPDATE orders SET here = 'missed'`, `SELECT`)
 				f.a.exec(`UPDATE orders SET here = 'later' WHERE id = 1; UPDATE orders SET there = 'later' WHERE id = 5`)
-				f.a.awaitOutput("lacks 199 synced changes", 1, "status")
+				f.a.awaitOutput("lacks 199 synced changes", 1, "status", "--details")
 				f.a.exec(`UPDATE orders SET here = 'later' WHERE id = 2; DELETE FROM orders WHERE id = 4`)
 				f.b.exec(`UPDATE orders SET here = 'later' WHERE id = 3; UPDATE orders SET there = 'later' WHERE id = 6`)
 				later := map[string]int{"here = 'later'": 3, "there = 'later'": 2, "id = 4": 0}
 				f.awaitCounts(later)
-				f.a.awaitOutput("lacks 196 synced changes", 1, "status")
+				f.a.awaitOutput("lacks 196 synced changes", 1, "status", "--details")
 				f.a.entente("inbox", "resolve", "brake.restored", answer)
 				f.awaitCounts(map[string]int{"here = 'missed'": missed})
 				awaitEqual(f.t, "after the answer", f.tables, f.a, f.b)
@@ -350,7 +350,7 @@ func TestIDsThatAFailoverUsesTwiceKeepBothRows(t *testing.T) {
 			f.t.Fatal("the server has used no id twice")
 		}
 		f.a.agent.Up()
-		f.a.awaitOutput(fmt.Sprint(len(reused), " stopped changes: this id was used twice"), 1, "status")
+		f.a.awaitOutput(fmt.Sprint(len(reused), " stopped changes: this id was used twice"), 1, "status", "--details")
 		f.a.awaitOrders(50-len(reused), "here = 'before'")
 		f.a.awaitOrders(50, "here = 'after'")
 		f.b.awaitOrders(50, "here = 'before'")

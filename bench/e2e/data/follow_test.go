@@ -39,7 +39,7 @@ func follow(at, other *site, args ...string) string {
 	if at.agent == other.agent {
 		return out
 	}
-	other.await("the proposal", "true", func() string { return fmt.Sprint(strings.Contains(other.report("status"), "pact.proposal")) })
+	other.await("the proposal", "true", func() string { return fmt.Sprint(strings.Contains(other.report("status", "--details"), "pact.proposal")) })
 	return out + withStatements(other, at, "pact", "accept", "shop")
 }
 
@@ -139,7 +139,7 @@ func migrateBothSides(t *testing.T, a, b *site) {
 		INSERT INTO notes (customer_id, body) VALUES (1, 'early'); DELETE FROM labels WHERE id = 1; INSERT INTO labels VALUES (4, 'd')`)
 	b.exec("UPDATE customers SET city = 'Oslo' WHERE id = 2; UPDATE labels SET word = 'bb' WHERE id = 2")
 	a.await("the only remedy", "true", func() string { // a poll during the migration may fail once
-		status := a.report("status")
+		status := a.report("status", "--details")
 		return fmt.Sprint(strings.Contains(status, "notes (new)") && strings.Contains(status, "sync edit shop --follow") && !strings.Contains(status, "binding"))
 	})
 	wantText(t, a.entente("sync", "edit", "shop", "--follow", "--dry-run"), "--rename customers.mail=customers.email", "--rename tags=labels", "not shared: ")

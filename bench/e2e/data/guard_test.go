@@ -27,9 +27,9 @@ func TestMassEditTowardAPartner(t *testing.T) {
 	a.exec("UPDATE scores SET y = 1 WHERE id = 7")
 	b.awaitCount(1, "scores WHERE y = 1")
 	b.awaitCount(rows, "scores WHERE x = 0")
-	a.awaitOutput("allow them from now on", 1, "status")
+	a.awaitOutput("allow them from now on", 1, "status", "--details")
 	if *transcript {
-		t.Log(a.report("status"), a.reportHolds())
+		t.Log(a.report("status", "--details"), a.reportHolds())
 	}
 	a.exec("UPDATE scores SET x = 0")
 	a.awaitBrakes()
@@ -99,7 +99,7 @@ func TestOnlyRealLoopsAreStopped(t *testing.T) {
 	}
 	a.awaitBrakes("crossed sync_loop 1", "same sync_loop 1")
 	if *transcript {
-		t.Log(a.report("status"), a.reportHolds())
+		t.Log(a.report("status", "--details"), a.reportHolds())
 	}
 	before := a.contents(tables, false)["same"]
 	for _, stop := range stops {

@@ -135,8 +135,8 @@ func TestStagingTableReplacesATable(t *testing.T) {
 		awaitEqual(t, "first load", tables, a, b)
 		a.administer(`BEGIN; CREATE TABLE staging (LIKE t INCLUDING ALL); INSERT INTO staging TABLE t; UPDATE staging SET v = 'new' WHERE id = 1;
 			DROP TABLE t; ALTER TABLE staging RENAME TO t; COMMIT`)
-		a.awaitOutput("ALTER PUBLICATION", 1, "status")
-		status := a.report("status")
+		a.awaitOutput("ALTER PUBLICATION", 1, "status", "--details")
+		status := a.report("status", "--details")
 		if *transcript {
 			t.Log(status)
 		}
@@ -174,7 +174,7 @@ func TestKeptWALIsReported(t *testing.T) {
 	a.entente("agent", "resume", "shop")
 	b.awaitRow("t WHERE id = 2")
 	const warning = "of WAL for the replication slot; at 96 MB the slot is dropped"
-	wantNoText(t, a.report("status"), warning)
+	wantNoText(t, a.report("status", "--details"), warning)
 
 	// An open transaction does.
 	tx, err := a.db.BeginTx(t.Context(), nil)
@@ -185,7 +185,7 @@ func TestKeptWALIsReported(t *testing.T) {
 	for range 4 { // each ends a segment of 16 MB
 		a.exec("SELECT pg_logical_emit_message(false, 'test', ''), pg_switch_wal()")
 	}
-	a.awaitOutput(warning, 1, "status")
+	a.awaitOutput(warning, 1, "status", "--details")
 	text, err := rig.Get("http://" + a.agent.Metrics + "/metrics")
 	must(t, err)
 	metrics, err := rig.ParseMetrics(text)

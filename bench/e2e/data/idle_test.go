@@ -33,7 +33,7 @@ func (s *site) awaitCount(n int, from string) {
 		if now := s.number("SELECT count(*) FROM %s", from); now != last {
 			last, progress = now, time.Now()
 		} else if time.Since(progress) > patience {
-			s.t.Fatalf("%s has %d of %d rows\n%.6000s", from, last, n, s.reportHolds()+s.report("status"))
+			s.t.Fatalf("%s has %d of %d rows\n%.6000s", from, last, n, s.reportHolds()+s.report("status", "--details"))
 		}
 	}
 }
@@ -76,7 +76,7 @@ func TestIdleTablesAreCheckedTogether(t *testing.T) {
 				return "fewer than tables"
 			})
 			source.administer("ALTER TABLE t7 ADD COLUMN extra_column integer;")
-			source.awaitOutput("extra_column", 1, "status")
+			source.awaitOutput("extra_column", 1, "status", "--details")
 			source.exec("INSERT INTO t3 VALUES (3, 1, 'third')")
 			target.awaitCount(3, "t3")
 		})

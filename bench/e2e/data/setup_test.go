@@ -78,7 +78,7 @@ func TestSourceOfACopyIsOnlyRead(t *testing.T) {
 		a.exec("INSERT INTO t (v) VALUES ('d'); UPDATE t SET v = 'e' WHERE id = 1; DELETE FROM t WHERE id = 2")
 		b.awaitRow("(SELECT count(*) n FROM t WHERE (id, v) IN ((1, 'e'), (3, 'c'), (4, 'd'))) x WHERE n = 3 AND (SELECT count(*) FROM t) = 4")
 		wantText(t, a.entente("doctor"), " 0 warnings")
-		wantNoText(t, a.report("status"), "warning")
+		wantNoText(t, a.report("status", "--details"), "warning")
 		for _, s := range []*site{a, b} {
 			if script := s.entente("binding", "prepare", "--from", s.name, "--pact", "shop"); script != "" {
 				t.Errorf("binding prepare wants more of %s:\n%s", s.name, script)

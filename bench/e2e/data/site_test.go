@@ -232,7 +232,7 @@ func (s *site) awaitLinked(rows int) {
 			linked, progress = now, time.Now()
 		}
 		if time.Since(progress) > patience {
-			s.t.Fatalf("site %s has linked %d of %d rows\n%.6000s", s.name, linked, rows, s.reportHolds()+s.report("status"))
+			s.t.Fatalf("site %s has linked %d of %d rows\n%.6000s", s.name, linked, rows, s.reportHolds()+s.report("status", "--details"))
 		}
 	}
 	s.t.Logf("site %s has linked %d rows, after %.0f s", s.name, rows, time.Since(began).Seconds())

@@ -81,7 +81,7 @@ func TestTablesThatExceedTheQuota(t *testing.T) {
 
 		a.entente("sync", "create", a.name, b.name, "--ignore-size")
 		a.await("one warning", "quota.site_storage", a.warnings)
-		output = a.report("status")
+		output = a.report("status", "--details")
 		t.Log(output)
 		wantText(t, output, limit)
 		if status := a.status(); status.Holds > 0 || slices.ContainsFunc(status.Systems, func(s *adminv1.SystemStatus) bool { return s.Job != nil }) {
@@ -123,7 +123,7 @@ func TestEstimateAndProgressOfALargeTable(t *testing.T) {
 			t.Errorf("the estimate is %d rows, want about %d", n, rows)
 		}
 		a.entente("sync", "create", a.name, b.name, "--ignore-size")
-		a.await("the progress", "true", func() string { return fmt.Sprint(loadProgress.MatchString(a.report("status"))) })
+		a.await("the progress", "true", func() string { return fmt.Sprint(loadProgress.MatchString(a.report("status", "--details"))) })
 	})
 }
 

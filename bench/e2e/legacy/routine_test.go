@@ -65,7 +65,7 @@ func TestRoutineWork(t *testing.T) {
 	globex.Run("entente binding init --from mysql --pact shop")
 
 	sql(acme, "INSERT INTO sale (sku, n) VALUES ('A', 1)")
-	globex.Await("entente status", `nothing is written to table sale, because its triggers \(sell\)`)
+	globex.Await("entente status --details", `nothing is written to table sale, because its triggers \(sell\)`)
 	globex.Run(prepareGlobex)
 	for n := 2; n <= 10; n++ {
 		await("SELECT count(*), (SELECT qty FROM stock) FROM sale", fmt.Sprint(n-1, " ", 101-n))
@@ -84,7 +84,7 @@ func TestRoutineWork(t *testing.T) {
 	sql(acme, `ALTER TYPE mood ADD VALUE 'sad'; ALTER TABLE seat ADD price int NOT NULL DEFAULT 7;
 		CREATE TABLE tag (id serial PRIMARY KEY, sku varchar(10) REFERENCES stock); INSERT INTO tag (sku) VALUES ('A')`)
 	for _, warning := range []string{"seat.price .new", "stock.mood .other allowed values", "tag .new"} {
-		acme.Await("entente status", warning)
+		acme.Await("entente status --details", warning)
 	}
 	const statements = ` --dry-run 2>&1 | sed -n '/needs these statements/,/^$/p' | `
 	acme.Run("entente sync edit shop --follow --share '*'" + statements + "psql shop -v ON_ERROR_STOP=1")

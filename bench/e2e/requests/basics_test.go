@@ -41,7 +41,7 @@ func TestRequest20Schedule(t *testing.T) {
 		s.start()
 		old := s.globex.await("Old ticket")
 		rig.Eventually(s, "the end of the first run", func() error {
-			if out := s.acme.Agent.Entente("status"); !strings.Contains(out, "globex syncs jira on a schedule") {
+			if out := s.acme.Agent.Entente("status", "--details"); !strings.Contains(out, "globex syncs jira on a schedule") {
 				return errors.New(out)
 			}
 			return nil

@@ -43,7 +43,7 @@ func newTappedRelay(t *testing.T, simulator string) *tappedRelay {
 
 func (r *tappedRelay) awaitRegistration() {
 	r.await("the webhook", func() bool {
-		status, _ := r.acme.try("status")
+		status, _ := r.acme.try("status", "--details")
 		return strings.Contains(status, ": registered")
 	})
 }

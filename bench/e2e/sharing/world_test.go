@@ -74,7 +74,7 @@ func (w *world) await(what string, done func() bool) {
 	for deadline := time.Now().Add(timeout); !done(); time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			for _, s := range w.sites {
-				status, _ := s.try("status")
+				status, _ := s.try("status", "--details")
 				w.Logf("%s has %s\nholds: %v\n%s", s.name, s.content(), s.holds(), status)
 			}
 			w.Fatalf("timed out waiting for %s", what)

@@ -60,7 +60,7 @@ func TestUpNeedsOneGigabyteAndReportsItsHub(t *testing.T) {
 	in, _, _, _, _ := pairUp(t, dir)
 	awaitBackup(t, dir)
 	t.Log("in use:", rig.Run(t, dir, "du", "-sh", "."))
-	if status := in.Entente("status"); strings.Contains(status, "disk") {
+	if status := in.Entente("status", "--details"); strings.Contains(status, "disk") {
 		t.Errorf("the status mentions the disk:\n%s", status)
 	}
 

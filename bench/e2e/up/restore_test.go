@@ -176,7 +176,7 @@ func TestStatusExplainsTheWaitAfterARestore(t *testing.T) {
 	in.awaitPauses(1, 1)
 	in.Entente("agent", "resume", "--all")
 	rig.Eventually(t, "the explanation", func() error {
-		if status, _ := in.Try("status"); !strings.Contains(status, "1 record will be created after") || strings.Contains(status, "check the load") {
+		if status, _ := in.Try("status", "--details"); !strings.Contains(status, "1 record will be created after") || strings.Contains(status, "check the load") {
 			return errors.New(status)
 		}
 		return nil

@@ -182,7 +182,7 @@ func TestSyncCreateConnectsBothSystems(t *testing.T) {
 	must(t, err)
 	rig.WriteFile(t, files[0], string(text)+"routes: [{scope: {project: KAN}}]\n")
 	rig.Eventually(t, "the route's warning", func() error {
-		if out, _ := in.Try("status"); !strings.Contains(out, `local field "priority" is not on`) {
+		if out, _ := in.Try("status", "--details"); !strings.Contains(out, `local field "priority" is not on`) {
 			return errors.New(out)
 		}
 		return nil

@@ -78,7 +78,7 @@ func (r *round) checkHealth() {
 	must(r, err)
 	for _, p := range status.Problems {
 		if p.Severity == problem.Critical || p.Severity == problem.Warning && (p.Blocking || status.Holds > 0) {
-			out, _ := r.up.Try("status")
+			out, _ := r.up.Try("status", "--details")
 			r.Fatalf("Entente needs attention:\n%s", out)
 		}
 	}

@@ -31,6 +31,9 @@ type Sentence struct {
 	Stuck bool
 	// Op identifies the edit, if it was one.
 	Op string
+
+	// subject is the label of the field.
+	subject string
 }
 
 // eventWords has the wording of the events that are no ordinary edits, by their code or else by their kind.
@@ -76,14 +79,13 @@ func History(n *names.Names, record *adminv1.SharedRecord, trace *adminv1.TraceR
 	for _, e := range trace.GetEvents() {
 		isFirstValue := e.Kind != "version" && e.Base == "" && !s.isEntry(e) && !e.At.AsTime().After(begun.AsTime())
 		one := s.describe(e, isFirstValue)
-		// The elements of a set, and the fields that a system keeps in one, are edited together.
-		isRepeated := len(all) > 0 && all[len(all)-1].Text == one.Text && all[len(all)-1].Quote == one.Quote && all[len(all)-1].At.AsTime().Equal(one.At.AsTime())
+		// The elements of a set are edited together, and so are the fields that a system keeps in one.
+		last := len(all) - 1
+		isRepeated := last >= 0 && one.Op != "" && all[last].subject == one.subject && all[last].From == one.From && all[last].At.AsTime().Equal(e.At.AsTime())
 		if one.Text != "" && !isRepeated {
 			all = append(all, one)
 		}
 	}
-	// Events are in the order in which the agent saw them, but an edit is shown at the time when it was made.
-	slices.SortStableFunc(all, func(a, b Sentence) int { return a.At.AsTime().Compare(b.At.AsTime()) })
 	slices.Reverse(all)
 	return all
 }
@@ -103,7 +105,6 @@ func (s *story) describe(e *adminv1.TraceEvent, isFirstValue bool) Sentence {
 			text = ""
 		}
 	case "edited", "received", "version":
-		one.At = cmp.Or(e.Version.GetAt(), e.At)
 		switch {
 		case value.GetKind() == adminv1.FieldValue_KIND_DELETED && !s.isEntry(e):
 			text = "{from} was deleted."
@@ -119,14 +120,15 @@ func (s *story) describe(e *adminv1.TraceEvent, isFirstValue bool) Sentence {
 	case "undone":
 		one.Op = e.Version.GetOp()
 	}
-	if from, ok := strings.CutPrefix(text, "{from}"); ok {
-		text = "{From}" + from
-	}
+	one.subject = s.label(e, one.From)
 	// Values and names are replaced in one pass, so that their own braces mean nothing.
 	one.Text = strings.NewReplacer(
-		"{from}", s.refer(one.From), "{From}", s.beginWith(one.From), "{to}", s.refer(one.To), "{place}", Place(s.names, one.From), "{target}", Place(s.names, one.To),
-		"{field}", s.label(e, one.From), "{who}", person(e), "{value}", s.valueIn(one.From, e), "{result}", s.valueIn(one.To, e),
+		"{from}", s.refer(one.From), "{to}", s.refer(one.To), "{place}", Place(s.names, one.From),
+		"{field}", one.subject, "{who}", person(e), "{value}", s.valueIn(one.From, e), "{result}", s.valueIn(one.To, e),
 	).Replace(text)
+	if strings.HasPrefix(one.Text, "the copy") {
+		one.Text = inboxtext.Capitalize(one.Text)
+	}
 	return one
 }
 
@@ -141,9 +143,8 @@ func (s *story) describeCreation(e *adminv1.TraceEvent, one *Sentence) string {
 		if one.To = s.other(one.From); one.To.GetNumber() == "" {
 			return "{from} was shared."
 		}
-		return "{from} was shared, and is {to}."
 	}
-	if side := s.names.Side(one.From.System); IsLocal(one.From) && side.Mappings[0].Template == "escalate-from" {
+	if IsLocal(one.From) && s.names.Side(one.From.System).Mappings[0].Template == "escalate-from" {
 		return "{from} was escalated as {to}."
 	}
 	return "{from} was copied as {to}."
@@ -195,7 +196,7 @@ func (s *story) describeEdit(e *adminv1.TraceEvent, one *Sentence) string {
 		return text + ", which has not reached {to}."
 	case written == nil:
 		return text + "."
-	case result != "" && result != value:
+	case result != "" && !strings.EqualFold(result, value):
 		return text + ", so {to} now has {result}."
 	}
 	return text + ", and {to} was updated."
@@ -248,14 +249,6 @@ func (s *story) refer(c *adminv1.SystemCopy) string {
 	}
 }
 
-// beginWith is like refer, for the beginning of a sentence.
-func (s *story) beginWith(c *adminv1.SystemCopy) string {
-	if c.Number == "" {
-		return inboxtext.Capitalize(s.refer(c))
-	}
-	return s.refer(c)
-}
-
 // label returns the name of an event's field within a sentence, as the system of c has it.
 func (s *story) label(e *adminv1.TraceEvent, c *adminv1.SystemCopy) string {
 	f := cmp.Or(s.field(c.System, e.Field), s.field("", e.Field))
@@ -278,7 +271,7 @@ func (s *story) valueIn(c *adminv1.SystemCopy, e *adminv1.TraceEvent) string {
 	switch {
 	case text == "", fieldType == pact.TypeRichText, e.Part != "" && fieldType != pact.TypeAttachments:
 		return ""
-	case fieldType == pact.TypeEnum:
+	case fieldType == pact.TypeEnum, e.Field == "status_name":
 		return text
 	}
 	return "“" + text + "”"

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin/names"
+	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -23,8 +24,8 @@ func TestHistory(t *testing.T) {
 		{System: "team", Field: "title", Type: "text", Label: "Summary"},
 		{System: "desk", Field: "priority", Type: "enum", Label: "Priority", Op: "p2", Value: &adminv1.FieldValue{Text: "Urgent"}},
 		{System: "team", Field: "priority", Type: "enum", Label: "Priority", Op: "p2", Value: &adminv1.FieldValue{Text: "Highest"}},
-		{System: "desk", Field: "comments", Type: "comments", Entries: []string{"c1"}, Hides: true},
-		{System: "team", Field: "files", Type: "attachments"},
+		{System: "desk", Field: "comments", Type: string(pact.TypeComments), Entries: []string{"c1"}, Hides: true},
+		{System: "team", Field: "files", Type: string(pact.TypeAttachments)},
 	}}
 	version := func(op, text string) *adminv1.FieldVersion {
 		if text == "" { // it was replaced since

@@ -42,11 +42,6 @@ type Notice struct {
 	Resume string
 }
 
-// Affects reports whether the notice concerns a sync.
-func (n Notice) Affects(sync string) bool {
-	return len(n.Pacts) == 0 && n.Subject == "" || slices.Contains(n.Pacts, sync)
-}
-
 // SyncState is a sync with its state and its figures.
 type SyncState struct {
 	*Sync
@@ -110,7 +105,7 @@ func LoadOverview(ctx context.Context, api *admin.API, status *adminv1.AgentStat
 
 // NoticesOf returns the notices that concern a sync.
 func (o *Overview) NoticesOf(sync string) []Notice {
-	return lists.Filter(o.Notices, func(n Notice) bool { return n.Affects(sync) })
+	return lists.Filter(o.Notices, func(n Notice) bool { return len(n.Pacts) == 0 && n.Subject == "" || slices.Contains(n.Pacts, sync) })
 }
 
 // DescribeItem returns the line for an item of the inbox.
@@ -265,13 +260,15 @@ func (s *SyncState) judge(isLoaded bool, notices []Notice) State {
 // count sets the summary. Only a running sync can tell that its records are in sync.
 func (s *SyncState) count(linked uint32, notices []Notice) {
 	var needs uint32
-	inSync := linked
+	inSync, counted := linked, map[string]bool{}
 	for _, n := range notices {
-		if n.Tone != "warn" {
+		id := n.Example.GetRecord()
+		if n.Tone != "warn" || n.Records == 1 && counted[id] { // the record of an item is known only if it is the oldest
 			continue
 		}
+		counted[id] = id != ""
 		needs += n.Records
-		if n.Example.GetRecord() != "" || n.Kind == adminv1.InboxItem_KIND_DIFFERENCE { // others may not be shared yet
+		if id != "" || n.Kind == adminv1.InboxItem_KIND_DIFFERENCE { // others may not be shared yet
 			inSync -= min(inSync, n.Records)
 		}
 	}
@@ -291,18 +288,14 @@ func (s *SyncState) count(linked uint32, notices []Notice) {
 // JobTitle says what a scan of a system does or did, as in "Copying 36 issues". The first load of a sync is a job of the same
 // kind as that after a change of its rules, so only its outcomes tell them apart.
 func JobTitle(n *names.Names, job *adminv1.Scan) string {
-	verbs := [2]string{"Checking ", "Checked "}
+	verb, noun := "Checking ", n.Side(job.System).Noun()
 	switch {
 	case job.DryRun:
-		verbs = [2]string{"Dry run over ", "Dry run over "}
+		verb = "Dry run over "
+	case job.State == adminv1.Scan_STATE_DONE:
+		verb = "Synced "
 	case job.Kind == adminv1.Scan_KIND_BACKFILL, job.Counts.GetShared() > 0:
-		verbs = [2]string{"Copying ", "Synced "}
-	case job.Kind == adminv1.Scan_KIND_VERIFY:
-		verbs[0] = "Verifying "
-	}
-	verb, noun := verbs[0], n.Side(job.System).Noun()
-	if job.State == adminv1.Scan_STATE_DONE {
-		verb = verbs[1]
+		verb = "Copying "
 	}
 	if job.Total == 0 {
 		return verb + "the existing " + english.PluralWord(0, noun, "")

@@ -22,7 +22,7 @@ var agentOverview = row{"Is it syncing?", []panel{
 		queries: []query{{"Hub", `min(entente_agent_hub_connected{SCOPE})`}},
 	},
 	{
-		title: "Critical problems", description: "Reasons why changes do not sync, by code. entente status shows the cause and the remedy.",
+		title: "Critical problems", description: "Reasons why changes do not sync, by code. entente status --details shows the cause and the remedy.",
 		unit: "none", colors: above(1, "red"),
 		queries: []query{{"{{code}}", `sum by (code) (entente_problem{SCOPE, severity="critical"}) or on () 0 * max(entente_agent_info{SCOPE})`}},
 	},

@@ -39,10 +39,6 @@ func Register(site *web.Site, api *admin.API) {
 }
 
 func (p *pages) list(r *web.Request) (web.Response, error) {
-	status, err := p.api.Status(r.Ctx)
-	if err != nil {
-		return nil, err
-	}
 	all, err := p.api.Scans(r.Ctx, &adminv1.ListScansRequest{})
 	if err != nil {
 		return nil, err
@@ -50,9 +46,9 @@ func (p *pages) list(r *web.Request) (web.Response, error) {
 	data := struct {
 		Jobs       []job
 		HasSystems bool
-	}{HasSystems: len(systemOptions(status, web.Names(r.Ctx))) > 0}
+	}{HasSystems: len(systemOptions(web.Names(r.Ctx))) > 0}
 	for _, scan := range all {
-		j, system := describe(scan, status, web.Names(r.Ctx)), r.Query("system")
+		j, system := describe(scan, web.Names(r.Ctx)), r.Query("system")
 		isEmpty := j.Kind == adminv1.Scan_KIND_REBIND && j.Total == 0 // every saved change of rules starts one
 		isSelected := (system == "" || system == j.System) && (r.Query("pact") == "" || r.Query("pact") == j.Pact)
 		if (j.IsJob() || j.Open) && !isEmpty && isSelected { // the result of a check is on the page that started it
@@ -64,21 +60,21 @@ func (p *pages) list(r *web.Request) (web.Response, error) {
 }
 
 // systemOptions returns the systems whose setup is finished.
-func systemOptions(status *adminv1.AgentStatus, n *names.Names) (options []web.Option) {
-	for _, s := range status.Systems {
-		if s.Pause.GetReason() != admin.ReasonAwaitStart {
-			options = append(options, web.Option{Value: s.System, Label: n.System(s.System) + " (" + n.Sync(s.Pact) + ")"})
+func systemOptions(n *names.Names) (options []web.Option) {
+	for _, s := range n.Syncs {
+		for _, side := range s.Sides {
+			for _, m := range side.Mappings {
+				if !m.AwaitStart && !m.Stopped {
+					options = append(options, web.Option{Value: m.System, Label: n.System(m.System) + " (" + s.Title + ")"})
+				}
+			}
 		}
 	}
 	return options
 }
 
 func (p *pages) showForm(r *web.Request) (web.Response, error) {
-	status, err := p.api.Status(r.Ctx)
-	if err != nil {
-		return nil, err
-	}
-	return p.views.Page("new.html", "Sync existing records", systemOptions(status, web.Names(r.Ctx))).WithForm(r.Form), nil
+	return p.views.Page("new.html", "Sync existing records", systemOptions(web.Names(r.Ctx))).WithForm(r.Form), nil
 }
 
 // start shows the form, with the values in the query. A POST starts a dry run, unless the form confirms the real job.
@@ -162,7 +158,7 @@ func (p *pages) report(r *web.Request) (web.Response, error) {
 	if scan == nil {
 		return nil, web.NotFoundf("this system has had no such job")
 	}
-	j := describe(scan, nil, web.Names(r.Ctx))
+	j := describe(scan, web.Names(r.Ctx))
 	rows := [][]string{{"system", "job", "state", "started", "filter", "outcome", "records", "description"}}
 	add := func(outcome, records, description string) {
 		rows = append(rows, []string{j.System, j.Title, j.Status, j.Started.AsTime().Format(time.RFC3339), j.Filter, outcome, records, description})

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -31,6 +32,7 @@ func serve(t *testing.T, jobs ...*adminv1.Scan) (*fake, *webtest.Client) {
 		Hub: &adminv1.UplinkStatus{Connected: true}, Pacts: []*adminv1.PactStatus{{Pact: "tickets"}},
 		Systems: []*adminv1.SystemStatus{{System: "jira", Pact: "tickets", Connection: "cloud"}, {System: "draft", Pause: &adminv1.Pause{Reason: admin.ReasonAwaitStart}}},
 	}}, webtest.New(t)
+	c.Names = names.New("acme", []*adminv1.PactInfo{{Name: "tickets"}}, []*adminv1.Mapping{{System: "jira", Connection: "cloud", Pact: "tickets"}}, []*adminv1.ConnectionInfo{{Name: "cloud", Title: "jira"}})
 	Register(c.Site, &admin.API{AgentServiceClient: f, ScanServiceClient: f})
 	return f, c
 }
@@ -62,7 +64,7 @@ func runningJob() *adminv1.Scan {
 
 func TestProgressAndReasonsForWaiting(t *testing.T) {
 	j := runningJob()
-	f, c := serve(t, j)
+	_, c := serve(t, j)
 	c.Get("/backfills").Want("Running", "1,500 of 100,000 records", "12.5 records a second", "3 hours left", `max="100000" value="1500"`, "data-live")
 	c.Viewer().Get("/backfills").WantNot("/backfills/state", "/backfills/new")
 	c.Get("/backfills?system=other").Want("Nothing has been started")
@@ -73,14 +75,11 @@ func TestProgressAndReasonsForWaiting(t *testing.T) {
 		j.WaitCode, j.WaitUntil = code, timestamppb.New(webtest.Now().Add(5*time.Minute))
 		c.Get("/backfills").Want(want)
 	}
-	f.status.Hub.Connected, f.status.Systems[0].ActiveBrakes = false, []string{"create_out"}
-	f.status.Pacts[0].Outbox, f.status.Pacts[0].Partners = 1, []*adminv1.PartnerStatus{{Site: "globex"}}
-	c.Get("/backfills").Want("over the hourly limit", "sync server is reachable again", "globex is not syncing")
 }
 
 func TestDryRunComesFirst(t *testing.T) {
 	f, c := serve(t)
-	c.Get("/backfills/new?rate=7").Want("jira (sync tickets)", `value="7"`).WantNot("draft")
+	c.Get("/backfills/new?rate=7").Want("jira (jira)", `value="7"`).WantNot("draft")
 	c.Post("/backfills/new", "system", "jira", "since", "yesterday", "rate", "-1").Want("date in the past", "whole number", `value="yesterday"`)
 	if r := c.Viewer().Post("/backfills/new", "system", "jira"); r.Status != http.StatusForbidden || f.started != nil {
 		t.Fatalf("a viewer got status %d; invalid requests started %v", r.Status, f.started)
@@ -122,9 +121,10 @@ func TestPauseResumeAndCancel(t *testing.T) {
 
 func TestChecksAreListedWhileTheyRun(t *testing.T) {
 	running, done := runningJob(), runningJob()
+	running.Counts = nil
 	running.Kind, done.Kind, done.State = adminv1.Scan_KIND_VERIFY, adminv1.Scan_KIND_PLAN, adminv1.Scan_STATE_DONE
 	_, c := serve(t, running, done)
-	if page := c.Get("/backfills").Text; !strings.Contains(page, "jira: Verification") || strings.Contains(page, "mapping change") {
+	if page := c.Get("/backfills").Text; !strings.Contains(page, "jira: Checking 100,000 records") || strings.Contains(page, "mapping change") {
 		t.Error(page)
 	}
 }

@@ -24,7 +24,7 @@ type job struct {
 	// SinceValue and RateValue are the job's settings as the form accepts them.
 	SinceValue, RateValue string
 	Outcomes              []outcome
-	// Waits explains what delays the job or its records, and Cautions what the real job would cause.
+	// Waits explains what delays the job, and Cautions what the real job would cause.
 	Waits    []web.Banner
 	Cautions []string
 }
@@ -47,13 +47,13 @@ type outcome struct {
 	Count       uint32
 }
 
-// describe returns the view of a job. status may be nil.
-func describe(from *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) job {
+// describe returns the view of a job.
+func describe(from *adminv1.Scan, n *names.Names) job {
 	j := job{Scan: from, Title: display.JobTitle(n, from), Outcomes: outcomes(from.Counts)}
 	switch j.State {
 	case adminv1.Scan_STATE_RUNNING:
 		j.Open, j.Status, j.Tone = true, "Running", web.ToneInfo
-		if wait := jobWait(from, status, n); wait.Text != "" {
+		if wait := jobWait(from, n); wait.Text != "" {
 			j.Status, j.Tone, j.Waits = "Waiting", web.ToneWait, []web.Banner{wait}
 		}
 	case adminv1.Scan_STATE_PAUSED:
@@ -64,9 +64,6 @@ func describe(from *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) j
 		j.Status, j.Tone, j.Waits = "Failed", web.ToneBad, []web.Banner{{Tone: web.ToneBad, Text: "It has stopped with an error."}}
 	default:
 		j.Status, j.Tone = "Canceled", web.TonePause
-	}
-	if j.IsJob() && !j.DryRun {
-		j.Waits = append(j.Waits, recordWaits(&j, status)...)
 	}
 	if j.Since != nil {
 		j.SinceValue = strings.TrimSuffix(j.Since.AsTime().Format(time.RFC3339Nano), "T00:00:00Z")
@@ -94,13 +91,8 @@ func outcomes(n *adminv1.RecordCounts) []outcome {
 }
 
 // jobWait returns why a running job makes no progress, or the zero Banner.
-func jobWait(j *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) web.Banner {
-	connection := "/connections"
-	for _, s := range status.GetSystems() {
-		if s.System == j.System {
-			connection += "/" + url.PathEscape(s.Connection)
-		}
-	}
+func jobWait(j *adminv1.Scan, n *names.Names) web.Banner {
+	connection := "/connections/" + url.PathEscape(n.Side(j.System).Connection.GetName())
 	switch j.WaitCode {
 	case "", "job.rate", "verify.awaiting_poll": // these are no stalls
 		return web.Banner{}
@@ -114,31 +106,4 @@ func jobWait(j *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) web.B
 		return web.Banner{Tone: web.ToneBad, Text: "Waiting because " + n.System(j.System) + " refuses the account.", Link: connection, LinkText: "Check the system"}
 	}
 	return web.Banner{Tone: web.ToneWarn, Text: "Waiting because " + n.System(j.System) + " does not respond properly. This is retried.", Link: connection, LinkText: "Check the system"}
-}
-
-// recordWaits returns why the records that a job has read may not have reached the partners.
-func recordWaits(j *job, status *adminv1.AgentStatus) (waits []web.Banner) {
-	inbox := web.URL("/inbox", "pact", j.Pact)
-	for _, s := range status.GetSystems() {
-		switch {
-		case s.System != j.System || j.Counts.GetHeld() == 0:
-		case len(s.ActiveBrakes) > 0:
-			waits = append(waits, web.Banner{Tone: web.ToneWarn, Text: "Records over the hourly limit wait for your approval.", Link: inbox, LinkText: "Review them"})
-		case s.Holds > 0:
-			waits = append(waits, web.Banner{Tone: web.ToneWarn, Text: "Some records could not sync.", Link: inbox, LinkText: "Fix them in the inbox"})
-		}
-	}
-	pact := lists.FindBy(status.GetPacts(), (*adminv1.PactStatus).GetPact, j.Pact)
-	if pact == nil {
-		return waits
-	}
-	if hub := admin.HubNamed(status, pact.Hub); !hub.GetConnected() && !hub.GetConnecting() && pact.Outbox > 0 {
-		waits = append(waits, web.Banner{Tone: web.ToneWait, Text: "The records are sent when the sync server is reachable again."})
-	}
-	for _, partner := range pact.Partners {
-		if !partner.Syncing && j.Open {
-			waits = append(waits, web.Banner{Tone: web.ToneWait, Text: partner.Site + " is not syncing, and receives the records when it is back."})
-		}
-	}
-	return waits
 }

@@ -152,7 +152,7 @@ func TestSave(t *testing.T) {
 func TestLogin(t *testing.T) {
 	c, f := newClient(t)
 	f.list.Connections[0].UsesLogin = true
-	c.Get("/connections/jira").Want("Sign-in needed", "Sign in with Jira")
+	c.Get("/connections/jira").Want("Sign-in needed", "Sign in with jira")
 	if got := c.Post("/connections/jira/login").Header.Get("Location"); got != "https://vendor.example/?back=https://example.com/oauth/callback" {
 		t.Errorf("the login leads to %q", got)
 	}

@@ -13,6 +13,8 @@ import (
 // addForm is the data of add.html.
 type addForm struct {
 	target
+	// Rows has the fields that the sync knows but does not sync.
+	Rows []fieldtable.Row
 	// Lists has the controls of each system.
 	Lists [][]web.Field
 	// Flow is nil if the direction is not the user's choice.
@@ -51,6 +53,7 @@ func (p *pages) addField(r *web.Request, t target) (web.Response, error) {
 		return nil, err
 	}
 	data := newAddForm(t, table, "new", "Add the field")
+	data.Rows = lists.Without(table.Rows(), fieldtable.Row.Syncs)
 	saving := r.Posted && r.Get("save") != ""
 	data.Intro = "Choose a field of each system. The sync keeps running, and the values that your records have already are synced too."
 	if len(table.Own()) == 1 {

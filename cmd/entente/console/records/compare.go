@@ -82,6 +82,8 @@ func compare(sides []side, f *adminv1.ExplainFieldResponse, copies []*adminv1.Fi
 		}
 		r.Cells, r.Verdict, isShown = append(r.Cells, c), max(r.Verdict, v), isShown || c.Value != "" || v > verdictSame && c.Reason == unidentified
 	}
+	// The name of the status repeats the status, unless it is all that a side gets.
+	isShown = isShown && (f.Field != "status_name" || r.Verdict == verdictSeparate)
 	return r, isShown && syncing >= min(len(sides), 2)
 }
 
@@ -176,8 +178,8 @@ func (v *recordView) addWaiting(item *adminv1.InboxItem, change *adminv1.InboxRe
 		f.Button, f.CanRetry = text.Button, f.CanRetry && retry.Warning == ""
 	}
 	r.Verdict, r.Cells[source].Reason, r.Cells[target].Reason, r.Cells[target].Fix = verdictWaiting, "", text.Headline+".", f
-	if v.State.Reason == "" {
-		v.State.Reason = strings.TrimSpace(text.Headline + ". " + text.Advice)
+	if text.Advice != "" {
+		v.State.Reason = text.Headline + ". " + text.Advice
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -68,8 +69,8 @@ func TestErasureNeedsAnAdministratorsConfirmation(t *testing.T) {
 func TestPageOfErasedRecordShowsTheProgress(t *testing.T) {
 	c, f := newClient(t)
 	f.record = &adminv1.SharedRecord{Pact: "ops", Record: id}
-	c.Get(recordURL("ops", id)).Want("Erase…")
-	c.Viewer().Get(recordURL("ops", id)).WantNot("Erase…")
+	c.Get(display.RecordPath("ops", id)).Want("Erase…")
+	c.Viewer().Get(display.RecordPath("ops", id)).WantNot("Erase…")
 	f.eraser.erased = &adminv1.EraseRecordsRequest{}
-	c.Get(recordURL("ops", id)).Want("This record was erased", "no report yet")
+	c.Get(display.RecordPath("ops", id)).Want("This record was erased", "no report yet")
 }

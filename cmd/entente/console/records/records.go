@@ -9,7 +9,6 @@ import (
 	"embed"
 	"fmt"
 	"html/template"
-	"net/url"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
@@ -41,7 +40,7 @@ type pages struct {
 func Register(site *web.Site, api *admin.API) {
 	p := &pages{api: api, views: site.Parse(files, template.FuncMap{
 		"recordTitle": display.RecordTitle, "recordURL": display.RecordPath, "recordState": display.RecordState, "recordNumber": display.Number, "place": display.Place,
-		"host": host, "clip": clip, "valueText": display.ValueText, "label": label, "meaning": meaning, "event": display.Event, "holdText": inboxtext.OfHold,
+		"clip": clip, "valueText": display.ValueText, "label": label, "meaning": meaning, "event": display.Event, "holdText": inboxtext.OfHold,
 		"syncCause": syncCause, "changeText": admin.ChangeText, "reasonText": admin.ReasonText,
 		"pairsSummary": pairsSummary, "personMatches": display.PersonMatches, "searchGap": display.SearchGap, "copyAction": display.CopyAction, "erasureReport": display.ErasureReport,
 	})}
@@ -66,28 +65,7 @@ func (p *pages) search(r *web.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := struct {
-		*adminv1.ListRecordsResponse
-		Query   string
-		Systems []*adminv1.SystemStatus
-	}{ListRecordsResponse: list, Query: r.Get("q")}
-	if len(list.Records) == 0 || data.Query != "" {
-		status, err := p.api.Status(r.Ctx)
-		if err != nil {
-			return nil, err
-		}
-		data.Systems = status.Systems
-	}
-	return p.views.Page("search.html", "Records", data).WithForm(r.Form), nil
-}
-
-// host returns the host of an address, or "".
-func host(address string) string {
-	u, err := url.Parse(address)
-	if err != nil {
-		return ""
-	}
-	return u.Host
+	return p.views.Page("search.html", "Records", list).WithForm(r.Form), nil
 }
 
 func clip(text string) string {

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -42,6 +43,7 @@ type fakeAgent struct {
 
 func newClient(t *testing.T) (*webtest.Client, *fakeAgent) {
 	c, f := webtest.New(t), &fakeAgent{}
+	c.Names = names.New("acme", []*adminv1.PactInfo{{Name: "ops"}}, []*adminv1.Mapping{{System: "jira", Connection: "cloud", Pact: "ops"}}, []*adminv1.ConnectionInfo{{Name: "cloud", Title: "jira"}})
 	Register(c.Site, &admin.API{
 		AgentServiceClient: f, ConflictServiceClient: f, HistoryServiceClient: f, PactServiceClient: f, RecordServiceClient: f, UndoServiceClient: f,
 		ErasureServiceClient: &f.eraser, InboxServiceClient: f,
@@ -112,7 +114,7 @@ func (*fakeAgent) TraceRecord(context.Context, *adminv1.TraceRecordRequest) (*ad
 	return &adminv1.TraceRecordResponse{JournalRetention: durationpb.New(720 * time.Hour), CopyFields: []*adminv1.FieldInCopy{
 		{System: "jira", Field: "status", Type: "enum", Label: "State", Value: &adminv1.FieldValue{Text: "Done"}, Op: "3", Sends: true, Receives: true},
 		{System: "jira", Field: "priority", Type: "enum", Label: "Urgency", Value: &adminv1.FieldValue{Text: "High"}, Unshared: "overwritten.one_way", Receives: true},
-		{System: "jira", Field: "comments", Type: "comments", Label: "comments", Sends: true, Receives: true},
+		{System: "jira", Field: "comments", Type: "collection<comment>", Label: "comments", Sends: true, Receives: true},
 		{System: "jira", Field: "assignee", Type: "person", Label: "Assignee", Sends: true},
 	}, Events: []*adminv1.TraceEvent{
 		{Kind: "received", Field: "~number/globex/snow", Version: version("0", "globex", "internal")},
@@ -132,7 +134,7 @@ func (*fakeAgent) TraceRecord(context.Context, *adminv1.TraceRecordRequest) (*ad
 }
 
 func (*fakeAgent) GetInboxItem(_ context.Context, req *adminv1.GetInboxItemRequest) (*adminv1.GetInboxItemResponse, error) {
-	file, actions := &adminv1.InboxField{Name: "files", Type: "attachments"}, []adminv1.InboxAction{admin.Retry, admin.Skip}
+	file, actions := &adminv1.InboxField{Name: "files", Type: "collection<attachment>"}, []adminv1.InboxAction{admin.Retry, admin.Skip}
 	return &adminv1.GetInboxItemResponse{
 		Item: &adminv1.InboxItem{
 			Id: req.Id, Kind: adminv1.InboxItem_KIND_CHANGE, Code: "attachment.size", System: &adminv1.InboxSystem{Name: "jira", Title: "Jira OPS"}, Field: file, Actions: actions,
@@ -266,7 +268,7 @@ func TestTimeline(t *testing.T) {
 		t.Errorf("%d edits can be undone, want only the current status", n)
 	}
 	c.Viewer().Get("/records/timeline?record=" + id).WantNot("no permission")
-	c.Get("/records/timeline?field=status&page=999&record=" + id).Want("Nothing has changed")
+	c.Get("/records/timeline?field=status&record=" + id).Want("to Done")
 }
 
 func TestRelinkNeedsTwoConfirmations(t *testing.T) {
@@ -288,7 +290,7 @@ func TestRelinkNeedsTwoConfirmations(t *testing.T) {
 
 func TestUndoNeedsACurrentPreview(t *testing.T) {
 	c, f := newClient(t)
-	c.Get("/records/undo").Want("Any side", "globex", "3 fields in ops")
+	c.Get("/records/undo").Want("Any side", "globex", "3 fields in jira")
 	c.Post("/records/undo", "since", "soon", "user", "ana").Want("Enter a date and a time", `value="ana"`)
 	c.Post("/records/undo", "since", "2026-03-02T10:00", "until", "2026-03-02T09:00").Want("The end must be later")
 	c.Post("/records/undo", "since", "2026-03-02T10:00").Want("1 field of 2 can be reverted", "does not revert comments", `value="2026-03-02T10:00"`).WantNot("null")

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/dustin/go-humanize/english"
@@ -25,9 +24,9 @@ const (
 	syncWait = 15 * time.Second
 	// maxWaiting limits the items of the inbox on a record's page, and the changes of each.
 	maxWaiting = 5
-	// A record's page has its latest sentences, and its history has pages of more.
-	latestSentences  = 5
-	sentencesPerPage = 50
+	// A record's page has its latest sentences, and its history at most maxEvents.
+	latestSentences = 5
+	maxEvents       = 500
 )
 
 // recordView is the data of view.html and timeline.html.
@@ -49,17 +48,10 @@ type side struct {
 	Title, Connector string
 }
 
-// Linked returns the sides that are records of the agent's own systems.
+// Linked returns the sides that are records of the agent's own systems. "Unlink" detaches the last, which is the copy in a
+// sync with one direction.
 func (v *recordView) Linked() []side {
 	return lists.Filter(v.Sides, func(s side) bool { return s.Key != "" })
-}
-
-// Last returns the linked side that "Unlink" detaches, which is the copy in a sync with one direction. It may be nil.
-func (v *recordView) Last() *side {
-	if linked := v.Linked(); len(linked) > 0 {
-		return &linked[len(linked)-1]
-	}
-	return nil
 }
 
 // CanUndo reports whether an op is the current version of a field that an undo can set back.
@@ -82,7 +74,7 @@ func (p *pages) load(r *web.Request, req *adminv1.ExplainRecordRequest, field st
 		return nil, err
 	}
 	v := &recordView{ExplainRecordResponse: resp, Trace: trace, State: display.RecordState(n, record), Sides: sidesOf(n, record), History: display.History(n, record, trace)}
-	v.Noun = n.Side(cmp.Or(record.Copies...).GetSystem()).Noun()
+	v.Noun = n.Side(cmp.Or(v.Sides...).GetSystem()).Noun()
 	return v, nil
 }
 
@@ -145,6 +137,7 @@ func (p *pages) addRows(r *web.Request, v *recordView) error {
 	for _, h := range lists.Filter(v.Record.Holds, display.NeedsPerson) {
 		waiting[h.Item] = lists.Add(waiting[h.Item], cmp.Or(h.Key, h.Record))
 	}
+	slices.SortStableFunc(v.Fields, func(a, b *adminv1.ExplainFieldResponse) int { return cmp.Compare(readingOrder(a), readingOrder(b)) })
 	for _, f := range v.Fields {
 		if one, isShown := compare(v.Sides, f, v.Trace.CopyFields); isShown {
 			v.Rows = append(v.Rows, one)
@@ -176,29 +169,23 @@ func (p *pages) addRows(r *web.Request, v *recordView) error {
 	return nil
 }
 
+// readingOrder puts the title first, and the comments and files last.
+func readingOrder(f *adminv1.ExplainFieldResponse) adminv1.ExplainFieldResponse_Shape {
+	if f.Field == "title" {
+		return 0
+	}
+	return f.Shape
+}
+
 // timeline shows the whole history of a record, or of the field in the parameter "field".
 func (p *pages) timeline(r *web.Request) (web.Response, error) {
 	v, err := p.load(r, &adminv1.ExplainRecordRequest{Pact: r.Get("pact"), Record: r.Get("record")}, r.Get("field"))
 	if err != nil {
 		return nil, err
 	}
-	data := struct {
-		*recordView
-		Options []web.Option
-		Next    string
-	}{recordView: v, Options: web.Options("=All fields")}
-	for _, f := range v.Fields {
-		data.Options = append(data.Options, web.Option{Value: f.Field, Label: label(f.Field)})
-	}
-	v.Undoable = true
-	skip, _ := strconv.Atoi(r.Get("page")) // 0 for the first page
-	skip = min(max(skip, 0), len(v.History))
-	if v.History = v.History[skip:]; len(v.History) > sentencesPerPage {
-		v.History, data.Next = v.History[:sentencesPerPage], strconv.Itoa(skip+sentencesPerPage)
-	}
-	const maxDetails = 500
-	v.Trace.Events = v.Trace.Events[max(0, len(v.Trace.Events)-maxDetails):]
-	return p.views.Page("timeline.html", "History of "+display.RecordTitle(v.Record), data).WithForm(r.Form), nil
+	v.History, v.Undoable = v.History[:min(len(v.History), maxEvents)], true
+	v.Trace.Events = v.Trace.Events[max(0, len(v.Trace.Events)-maxEvents):]
+	return p.views.Page("timeline.html", "History", v), nil
 }
 
 // viewUnshared reads a record that is not linked from its system, and shows why it is not shared.

@@ -12,7 +12,7 @@ import (
 
 const (
 	// screenRows is the number of notices and events that fit on one screen. The template "notices" shows at most maxNotices, and a link to the others.
-	screenRows = 7
+	screenRows = 6
 	maxNotices = 3
 	pageSize   = 25
 	// The height of the chart, and that of its lowest bar, in pixels.
@@ -39,20 +39,15 @@ func (p *pages) showActivity(r *web.Request, t *tab) (web.Response, error) {
 		Bars    []bar
 		Changes uint64
 		Events  []event
+		Next    string
 	}{tab: t}
 	data.Bars, data.Changes = newChart(lists.FilterBy(activity.Systems, (*adminv1.SystemActivity).GetPact, t.Name), len(t.Partners) > 0)
-	if data.Events, _, err = p.loadEvents(r, t, screenRows-min(len(t.Notices), maxNotices+1)); err != nil {
-		return nil, err
+	if r.Query("earlier") != "" {
+		data.Events, data.Next, err = p.loadEvents(r, t, pageSize)
+		return p.views.Page("earlier.html", t.Title(), data), err
 	}
-	return p.views.Page("activity.html", t.Title(), data).Live(), nil
-}
-
-func (p *pages) showEarlierActivity(r *web.Request, t *tab) (web.Response, error) {
-	events, next, err := p.loadEvents(r, t, pageSize)
-	if err != nil {
-		return nil, err
-	}
-	return p.views.Page("earlier.html", t.Title(), map[string]any{"Tab": t, "Events": events, "Next": next}), nil
+	data.Events, _, err = p.loadEvents(r, t, screenRows-min(len(t.Notices), maxNotices+1))
+	return p.views.Page("activity.html", t.Title(), data).Live(), err
 }
 
 // listRecords returns a page of the sync's records that changed last, or of those that the parameter "q" finds.

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -75,10 +76,12 @@ func (f *fake) ListErasures(context.Context, *adminv1.ListErasuresRequest) (*adm
 
 func (f *fake) serve(t *testing.T) *webtest.Client {
 	c := webtest.New(t)
-	Register(c.Site, &admin.API{
+	api := &admin.API{
 		AgentServiceClient: f, PactServiceClient: f, ActivityServiceClient: f, MappingServiceClient: f, SetupServiceClient: f, ScanServiceClient: f,
 		InboxServiceClient: f, ErasureServiceClient: f, HistoryServiceClient: f,
-	})
+	}
+	c.Names, _ = names.Load(t.Context(), api)
+	Register(c.Site, api)
 	return c
 }
 
@@ -105,7 +108,7 @@ func (f *fake) ListPacts(context.Context, *adminv1.ListPactsRequest) (*adminv1.L
 func (f *fake) GetActivity(context.Context, *adminv1.GetActivityRequest) (*adminv1.GetActivityResponse, error) {
 	hours := []*adminv1.ActivityHour{{Start: at(-2 * time.Hour), Sent: 2000, Written: 1}, {Start: at(-time.Hour)}}
 	return &adminv1.GetActivityResponse{Systems: []*adminv1.SystemActivity{
-		{Pact: "tickets", Hours: hours, LastChange: at(-2 * time.Hour)}, {Pact: "tickets", Hours: hours}, {Pact: "other", Hours: hours},
+		{Pact: "tickets", Hours: hours}, {Pact: "tickets", Hours: hours}, {Pact: "other", Hours: hours},
 	}}, nil
 }
 
@@ -133,7 +136,7 @@ func TestIdleAgentIsHealthy(t *testing.T) {
 	c.Get("/syncs/tickets").Want("Jira OPS ⇄ globex", "Running", "1,200 issues in sync", "Checked Jira OPS 1 min ago.", "4,002 changes in 24 hours",
 		`y="0" width="5" height="30"`, `y="27" width="5" height="3"`, "/pause?back=%2Fsyncs%2Ftickets&amp;name=tickets", ">Issues<", "data-live").WantNot(`id="problems"`)
 	c.Get("/syncs/tickets/settings").Want("Members and keys", "/setup/trial?sync=tickets", "/schedule", "/remove")
-	for _, tab := range []string{"", "/activity", "/records", "/fields", "/settings"} {
+	for _, tab := range []string{"", "?earlier=1", "/records", "/fields", "/settings"} {
 		c.Viewer().Get("/syncs/tickets"+tab).Want("Fields and rules").WantNot("/pause", "/remove", "/schedule", "/verify", "/fields/new", "/export", "/trial")
 	}
 }
@@ -153,14 +156,14 @@ func TestActivityFitsOnOneScreen(t *testing.T) {
 	}
 	c := f.serve(t)
 	rows := func(path string) int {
-		page := c.Get(path).Want("OPS-7 was shared, and is #4821 at globex.", "9 min ago")
+		page := c.Get(path).Want("OPS-7 was copied as #4821 at globex.", "9 min ago")
 		return strings.Count(page.Body, "<li")
 	}
 	idle := rows("/syncs/tickets")
 	for i := range 9 {
-		f.items = append(f.items, &adminv1.InboxItem{Id: fmt.Sprint(i), Severity: adminv1.InboxItem_SEVERITY_ACT, Pacts: []string{"tickets"}, Records: 1, Example: &adminv1.InboxRecord{Record: "1"}})
+		f.items = append(f.items, &adminv1.InboxItem{Id: fmt.Sprint(i), Severity: adminv1.InboxItem_SEVERITY_ACT, Pacts: []string{"tickets"}, Records: 1, Example: &adminv1.InboxRecord{Record: fmt.Sprint(i)}})
 	}
-	if busy, earlier := rows("/syncs/tickets"), rows("/syncs/tickets/activity"); busy != idle || earlier <= idle {
+	if busy, earlier := rows("/syncs/tickets"), rows("/syncs/tickets?earlier=1"); busy != idle || earlier <= idle {
 		t.Errorf("the page has %d rows, with nine items %d, and the earlier activity %d", idle, busy, earlier)
 	}
 	c.Get("/syncs/tickets").Want("1,191 issues in sync, 9 need you", "See the rest in the inbox")
@@ -342,7 +345,7 @@ func TestPauseAndResume(t *testing.T) {
 	if p := f.paused; p.Name != "tickets" || p.Reason != "upgrade" || p.Notice != "back at four" || !p.Until.AsTime().Equal(at(4*time.Hour).AsTime()) {
 		t.Errorf("request = %v", p)
 	}
-	if c.Post("/resume", "name", "jira").Follow().Want("Resumed jira."); f.resumed != "jira" {
+	if c.Post("/resume", "name", "jira").Follow().Want("Resumed Jira OPS."); f.resumed != "jira" {
 		t.Errorf("resumed %q", f.resumed)
 	}
 	f.err = errors.New("the notice is too long")

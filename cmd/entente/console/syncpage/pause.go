@@ -6,7 +6,6 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
-	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -19,15 +18,13 @@ func (p *pages) askPause(r *web.Request) (web.Response, error) {
 }
 
 func (p *pages) pausePage(r *web.Request, name string) *web.Page {
-	return p.views.Page("pause.html", "Pause "+p.titleOfSync(r, name), map[string]string{"Name": name, "Back": returnPath(r)})
+	return p.views.Page("pause.html", "Pause "+titleOf(r, name), map[string]string{"Name": name, "Back": returnPath(r)})
 }
 
-// titleOfSync returns the title of the sync with a name. Any other name is taken for that of a system.
-func (p *pages) titleOfSync(r *web.Request, name string) string {
-	if s, err := display.FindSync(r.Ctx, p.api, name); err == nil {
-		return s.Title()
-	}
-	return web.Names(r.Ctx).System(name)
+// titleOf returns the display name of a sync or a system.
+func titleOf(r *web.Request, name string) string {
+	n := web.Names(r.Ctx)
+	return n.System(n.Sync(name))
 }
 
 // returnPath returns the page in the parameter "back", or else the list.
@@ -50,7 +47,7 @@ func (p *pages) pause(r *web.Request) (web.Response, error) {
 	if !r.Valid() {
 		return p.pausePage(r, req.Name).WithForm(r.Form), nil
 	}
-	return web.Redirect(returnPath(r), "Paused "+p.titleOfSync(r, req.Name)+"."), nil
+	return web.Redirect(returnPath(r), "Paused "+titleOf(r, req.Name)+"."), nil
 }
 
 func (p *pages) resume(r *web.Request) (web.Response, error) {
@@ -61,5 +58,5 @@ func (p *pages) resume(r *web.Request) (web.Response, error) {
 	if _, err := p.api.ResumeSystems(r.Ctx, &adminv1.ResumeSystemsRequest{Name: name}); err != nil {
 		return web.RedirectError(returnPath(r), err), nil
 	}
-	return web.Redirect(returnPath(r), "Resumed "+p.titleOfSync(r, name)+". The changes that were made meanwhile sync now."), nil
+	return web.Redirect(returnPath(r), "Resumed "+titleOf(r, name)+". The changes that were made meanwhile sync now."), nil
 }

@@ -90,12 +90,7 @@ type table struct {
 
 // AllRows returns the rows that sync, and those that are proposed. "Add a field" lists the others.
 func (t table) AllRows() []fieldtable.Row {
-	return append(lists.Filter(t.Rows(), syncs), t.proposed...)
-}
-
-// syncs reports whether a field reaches another side, as a value or as a note.
-func syncs(row fieldtable.Row) bool {
-	return len(lists.Filter(row.Cells, func(c fieldtable.Cell) bool { return c.Label != "" || getsNotes(c) })) > 1
+	return append(lists.Filter(t.Rows(), fieldtable.Row.Syncs), t.proposed...)
 }
 
 // Lines returns the first values of a row that has two cells.
@@ -108,11 +103,6 @@ func (table) Lines(row fieldtable.Row) []fieldtable.Line {
 		return append(lines[:maxLines-1], fieldtable.Line{Left: "…", Right: "…"})
 	}
 	return lines
-}
-
-// getsNotes reports whether a cell's system gets a note when the other side changes the field.
-func getsNotes(c fieldtable.Cell) bool {
-	return lists.ContainsBy(c.Draft.GetNotes(), (*adminv1.DraftNote).GetField, string(c.Field.Name))
 }
 
 // Span returns the number of the table's HTML columns.

@@ -35,14 +35,13 @@ type pages struct {
 // Register adds the section's pages to site.
 func Register(site *web.Site, api *admin.API) {
 	p := &pages{api: api, views: site.Parse(files, template.FuncMap{
-		"sharing": mapping.Sharing, "getsNotes": getsNotes, "words": fieldtable.Words, "progress": display.Progress, "aloud": display.Words,
+		"sharing": mapping.Sharing, "words": fieldtable.Words, "progress": display.Progress, "aloud": display.Words,
 		"plural": plural, "schedule": describeSchedule, "place": display.Place, "recordNumber": display.Number,
 		"recordTitle": display.RecordTitle, "recordURL": display.RecordPath, "recordState": display.RecordState,
 	}), now: site.Now}
 	site.Handle("GET /{$}", p.list)
 	site.Handle("GET /syncs", p.list)
 	site.Handle("GET /syncs/{sync}", p.withTab("Activity", p.showActivity))
-	site.Handle("GET /syncs/{sync}/activity", p.withTab("Activity", p.showEarlierActivity))
 	site.Handle("GET /syncs/{sync}/records", p.withTab("Records", p.showRecords))
 	site.Handle("GET /syncs/{sync}/fields", p.withTab("Fields", p.showFields))
 	site.Handle("GET /syncs/{sync}/settings", p.withTab("Settings", p.showSettings))

@@ -7,10 +7,11 @@ import (
 	"strings"
 	"time"
 	"unicode"
-	"unicode/utf8"
 
+	"github.com/dustin/go-humanize"
 	"golang.org/x/net/html"
 
+	"github.com/entente-sync/entente/agent/admin/inboxtext"
 	"github.com/entente-sync/entente/cmd/entente/display"
 )
 
@@ -70,12 +71,7 @@ func inertCell(text string) string { return display.InertCell(revealControls(tex
 
 // Sentence capitalizes text and ends it with a period, unless it is empty or has an ending.
 func Sentence(text string) string {
-	first, size := utf8.DecodeRuneInString(text)
-	if size == 0 {
-		return ""
-	}
-	text = string(unicode.ToUpper(first)) + text[size:]
-	if strings.ContainsAny(text[len(text)-1:], ".!?") {
+	if text = inboxtext.Capitalize(text); text == "" || strings.ContainsAny(text[len(text)-1:], ".!?") {
 		return text
 	}
 	return text + "."
@@ -105,17 +101,8 @@ func Count(n any, noun string, plural ...string) string {
 
 // Bytes formats a size, an integer of any type, in decimal units, such as "1.2 MB".
 func Bytes(n any) string {
-	size, _ := strconv.ParseFloat(fmt.Sprint(n), 64)
-	unit := ""
-	for _, next := range []string{"kB", "MB", "GB", "TB"} {
-		if size >= 1000 {
-			size, unit = size/1000, next
-		}
-	}
-	if unit == "" {
-		return Count(n, "byte")
-	}
-	return fmt.Sprintf("%.1f %s", size, unit)
+	size, _ := strconv.ParseUint(fmt.Sprint(n), 10, 64) // no size is negative
+	return humanize.Bytes(size)
 }
 
 // Duration formats d in one unit, such as "5 minutes".

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/net/html"
 
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/proto/adminrpc"
 )
@@ -27,6 +28,8 @@ func Now() time.Time { return time.Date(2026, time.March, 2, 12, 0, 0, 0, time.U
 type Client struct {
 	// Site has no handlers at first.
 	Site *web.Site
+	// Names has the names of systems and syncs on the site's pages. It knows none at first.
+	Names *names.Names
 	// ForOperators turns the check for [Jargon] off, for the page of a hub.
 	ForOperators bool
 
@@ -36,7 +39,9 @@ type Client struct {
 
 // New returns an administrator's client of a new site.
 func New(t testing.TB) *Client {
-	return &Client{Site: web.NewSite(web.Config{Now: Now}), t: t, user: web.User{Name: "alice", Admin: true}}
+	c := &Client{Names: &names.Names{}, t: t, user: web.User{Name: "alice", Admin: true}}
+	c.Site = web.NewSite(web.Config{Now: Now, Names: func(context.Context) *names.Names { return c.Names }})
+	return c
 }
 
 // Viewer returns a viewer's client of the same site.

@@ -14,7 +14,7 @@ groups:
           summary: An agent reports a problem.
           description: >-
             Agent {{ $labels.instance }} reports {{ $labels.code }}{{ with $labels.subject }} for {{ . }}{{ end }}.
-            `entente status` shows the cause and the remedy.
+            `entente status --details` shows the cause and the remedy.
           runbook_url: https://github.com/entente-sync/entente/blob/main/docs/operate/monitoring.md#ententeagentproblem
 
   - name: entente-agent-process

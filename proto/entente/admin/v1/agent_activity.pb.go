@@ -108,9 +108,7 @@ type SystemActivity struct {
 	System string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
 	Pact   string                 `protobuf:"bytes,2,opt,name=pact,proto3" json:"pact,omitempty"`
 	// 24 hours in UTC, oldest first. The last is the current hour.
-	Hours []*ActivityHour `protobuf:"bytes,3,rep,name=hours,proto3" json:"hours,omitempty"`
-	// When the last change was counted. Unset if there has been none.
-	LastChange    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=last_change,json=lastChange,proto3" json:"last_change,omitempty"`
+	Hours         []*ActivityHour `protobuf:"bytes,3,rep,name=hours,proto3" json:"hours,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -162,13 +160,6 @@ func (x *SystemActivity) GetPact() string {
 func (x *SystemActivity) GetHours() []*ActivityHour {
 	if x != nil {
 		return x.Hours
-	}
-	return nil
-}
-
-func (x *SystemActivity) GetLastChange() *timestamppb.Timestamp {
-	if x != nil {
-		return x.LastChange
 	}
 	return nil
 }
@@ -242,13 +233,11 @@ const file_entente_admin_v1_agent_activity_proto_rawDesc = "" +
 	"%entente/admin/v1/agent_activity.proto\x12\x10entente.admin.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x14\n" +
 	"\x12GetActivityRequest\"Q\n" +
 	"\x13GetActivityResponse\x12:\n" +
-	"\asystems\x18\x01 \x03(\v2 .entente.admin.v1.SystemActivityR\asystems\"\xaf\x01\n" +
+	"\asystems\x18\x01 \x03(\v2 .entente.admin.v1.SystemActivityR\asystems\"\x85\x01\n" +
 	"\x0eSystemActivity\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x124\n" +
-	"\x05hours\x18\x03 \x03(\v2\x1e.entente.admin.v1.ActivityHourR\x05hours\x12;\n" +
-	"\vlast_change\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"lastChange\"n\n" +
+	"\x05hours\x18\x03 \x03(\v2\x1e.entente.admin.v1.ActivityHourR\x05hoursJ\x04\b\x04\x10\x05R\vlast_change\"n\n" +
 	"\fActivityHour\x120\n" +
 	"\x05start\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05start\x12\x12\n" +
 	"\x04sent\x18\x02 \x01(\x04R\x04sent\x12\x18\n" +
@@ -279,15 +268,14 @@ var file_entente_admin_v1_agent_activity_proto_goTypes = []any{
 var file_entente_admin_v1_agent_activity_proto_depIdxs = []int32{
 	2, // 0: entente.admin.v1.GetActivityResponse.systems:type_name -> entente.admin.v1.SystemActivity
 	3, // 1: entente.admin.v1.SystemActivity.hours:type_name -> entente.admin.v1.ActivityHour
-	4, // 2: entente.admin.v1.SystemActivity.last_change:type_name -> google.protobuf.Timestamp
-	4, // 3: entente.admin.v1.ActivityHour.start:type_name -> google.protobuf.Timestamp
-	0, // 4: entente.admin.v1.ActivityService.GetActivity:input_type -> entente.admin.v1.GetActivityRequest
-	1, // 5: entente.admin.v1.ActivityService.GetActivity:output_type -> entente.admin.v1.GetActivityResponse
-	5, // [5:6] is the sub-list for method output_type
-	4, // [4:5] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	4, // 2: entente.admin.v1.ActivityHour.start:type_name -> google.protobuf.Timestamp
+	0, // 3: entente.admin.v1.ActivityService.GetActivity:input_type -> entente.admin.v1.GetActivityRequest
+	1, // 4: entente.admin.v1.ActivityService.GetActivity:output_type -> entente.admin.v1.GetActivityResponse
+	4, // [4:5] is the sub-list for method output_type
+	3, // [3:4] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_activity_proto_init() }

@@ -1719,7 +1719,7 @@ func (x *TraceEvent) GetAuthor() string {
 type FieldInCopy struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	System string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
-	// The pact's field, and its type, such as "enum" or "comments".
+	// The pact's field, and its type, such as "enum" or "collection<comment>".
 	Field string `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`
 	Type  string `protobuf:"bytes,3,opt,name=type,proto3" json:"type,omitempty"`
 	// The field's label in the system, or else its name.
