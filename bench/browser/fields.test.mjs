@@ -31,12 +31,17 @@ test('adding a field takes 2 screens, and the table of a running sync can be cha
   await tab.check(tab.field('Both ways'));
   await tab.open(tab.button('Show a preview'));
 
-  // A field can be added before the start. Both fields belong to an extra, which brings its value map.
+  // Until the sync starts, its field pages lead back to the preview. Both fields belong to an extra, which brings its value map.
+  const sync = new URL(tab.page.url()).searchParams.get('sync');
+  await tab.goto(`/syncs/${sync}/fields`);
+  await tab.inspect('fields-setup');
   await addField('Type', 'Issue type');
   await tab.open(tab.button('Add the field'));
-  await tab.page.getByLabel('Type: Both ways').waitFor();
-  await tab.inspect('fields-setup');
-  await tab.open(tab.button('Start syncing'));
+  assert.equal(new URL(tab.page.url()).pathname, '/setup/preview');
+  await tab.open(tab.button(/^Start/));
+  await tab.open(tab.link('Fields and rules'));
+  await row(/^problem corresponds to Bug/);
+  assert.doesNotMatch(await tab.page.locator('main').innerText(), /Not synced/);
 
   const key = await systems.write('zendesk', { title: 'Printer jams' });
   await systems.awaitTitle('jira', 'Printer jams');
@@ -137,12 +142,12 @@ test('adding a field takes 2 screens, and the table of a running sync can be cha
   });
 
   await t.test('a record is found by its title', async () => {
-    await tab.open(tab.link('Find a record'));
-    await tab.type(tab.field('Title'), 'JAMS printer');
+    await tab.open(tab.link(/^Tickets$/));
+    await tab.type(tab.field('Title, number or link'), 'JAMS printer');
     await tab.open(tab.button('Search'));
-    await tab.see('1 record found');
-    await tab.open(tab.link(/^Syncs/));
-    await tab.open(tab.link(/^Open /));
+    await tab.see('1 ticket found');
+    await tab.open(tab.page.getByRole('navigation', { name: 'This sync' }).getByRole('link', { name: 'Settings' }));
+    await tab.inspect('sync-settings');
   });
 
   await t.test('the sync gets a schedule, and is removed', async () => {

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -23,7 +24,7 @@ type job struct {
 	// SinceValue and RateValue are the job's settings as the form accepts them.
 	SinceValue, RateValue string
 	Outcomes              []outcome
-	// Waits explains what delays the job or its records, and Cautions what the real job would cause.
+	// Waits explains what delays the job, and Cautions what the real job would cause.
 	Waits    []web.Banner
 	Cautions []string
 }
@@ -46,21 +47,13 @@ type outcome struct {
 	Count       uint32
 }
 
-var kindTitles = map[adminv1.Scan_Kind]string{
-	adminv1.Scan_KIND_BACKFILL: "Initial sync", adminv1.Scan_KIND_RESYNC: "Resync", adminv1.Scan_KIND_REBIND: "Update after a change of rules",
-	adminv1.Scan_KIND_VERIFY: "Verification", adminv1.Scan_KIND_PLAN: "Check of changed rules",
-}
-
-// describe returns the view of a job. status may be nil.
-func describe(from *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) job {
-	j := job{Scan: from, Title: kindTitles[from.Kind], Outcomes: outcomes(from.Counts)}
-	if j.DryRun {
-		j.Title += " (dry run)"
-	}
+// describe returns the view of a job.
+func describe(from *adminv1.Scan, n *names.Names) job {
+	j := job{Scan: from, Title: display.JobTitle(n, from), Outcomes: outcomes(from.Counts)}
 	switch j.State {
 	case adminv1.Scan_STATE_RUNNING:
 		j.Open, j.Status, j.Tone = true, "Running", web.ToneInfo
-		if wait := jobWait(from, status, n); wait.Text != "" {
+		if wait := jobWait(from, n); wait.Text != "" {
 			j.Status, j.Tone, j.Waits = "Waiting", web.ToneWait, []web.Banner{wait}
 		}
 	case adminv1.Scan_STATE_PAUSED:
@@ -68,12 +61,9 @@ func describe(from *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) j
 	case adminv1.Scan_STATE_DONE:
 		j.Status, j.Tone, j.Ready = "Finished", web.ToneOK, j.DryRun && j.Kind == adminv1.Scan_KIND_BACKFILL
 	case adminv1.Scan_STATE_FAILED:
-		j.Status, j.Tone, j.Waits = "Failed", web.ToneBad, []web.Banner{{Tone: web.ToneBad, Text: web.Sentence(j.ErrorMessage)}}
+		j.Status, j.Tone, j.Waits = "Failed", web.ToneBad, []web.Banner{{Tone: web.ToneBad, Text: "It has stopped with an error."}}
 	default:
 		j.Status, j.Tone = "Canceled", web.TonePause
-	}
-	if j.IsJob() && !j.DryRun {
-		j.Waits = append(j.Waits, recordWaits(&j, status)...)
 	}
 	if j.Since != nil {
 		j.SinceValue = strings.TrimSuffix(j.Since.AsTime().Format(time.RFC3339Nano), "T00:00:00Z")
@@ -90,7 +80,7 @@ func describe(from *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) j
 
 func outcomes(n *adminv1.RecordCounts) []outcome {
 	return []outcome{
-		{"New", "Shared with your partners for the first time", n.GetShared()},
+		{"New", "Shared for the first time", n.GetShared()},
 		{"Linked", "Matched to a record that is already shared", n.GetLinked()},
 		{"Changed", "Already shared, with differences", n.GetChanged()},
 		{"Unchanged", "Already in sync", n.GetUnchanged()},
@@ -101,13 +91,8 @@ func outcomes(n *adminv1.RecordCounts) []outcome {
 }
 
 // jobWait returns why a running job makes no progress, or the zero Banner.
-func jobWait(j *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) web.Banner {
-	connection := "/connections"
-	for _, s := range status.GetSystems() {
-		if s.System == j.System {
-			connection += "/" + url.PathEscape(s.Connection)
-		}
-	}
+func jobWait(j *adminv1.Scan, n *names.Names) web.Banner {
+	connection := "/connections/" + url.PathEscape(n.Side(j.System).Connection.GetName())
 	switch j.WaitCode {
 	case "", "job.rate", "verify.awaiting_poll": // these are no stalls
 		return web.Banner{}
@@ -116,36 +101,9 @@ func jobWait(j *adminv1.Scan, status *adminv1.AgentStatus, n *names.Names) web.B
 	case "system.paused":
 		return web.Banner{Tone: web.TonePause, Text: "Waiting because " + n.System(j.System) + " is paused.", Link: "/syncs", LinkText: "Resume it under Syncs"}
 	case "hub.catching_up":
-		return web.Banner{Tone: web.ToneWait, Text: "Waiting until Entente has received the latest changes from the hub."}
+		return web.Banner{Tone: web.ToneWait, Text: "Waiting until Entente has received the latest changes from the other side."}
 	case "system.unauthenticated", "system.denied":
 		return web.Banner{Tone: web.ToneBad, Text: "Waiting because " + n.System(j.System) + " refuses the account.", Link: connection, LinkText: "Check the system"}
 	}
 	return web.Banner{Tone: web.ToneWarn, Text: "Waiting because " + n.System(j.System) + " does not respond properly. This is retried.", Link: connection, LinkText: "Check the system"}
-}
-
-// recordWaits returns why the records that a job has read may not have reached the partners.
-func recordWaits(j *job, status *adminv1.AgentStatus) (waits []web.Banner) {
-	inbox := web.URL("/inbox", "pact", j.Pact)
-	for _, s := range status.GetSystems() {
-		switch {
-		case s.System != j.System || j.Counts.GetHeld() == 0:
-		case len(s.ActiveBrakes) > 0:
-			waits = append(waits, web.Banner{Tone: web.ToneWarn, Text: "Records over the hourly limit wait for your approval.", Link: inbox, LinkText: "Review them"})
-		case s.Holds > 0:
-			waits = append(waits, web.Banner{Tone: web.ToneWarn, Text: "Some records could not sync.", Link: inbox, LinkText: "Fix them in the inbox"})
-		}
-	}
-	pact := lists.FindBy(status.GetPacts(), (*adminv1.PactStatus).GetPact, j.Pact)
-	if pact == nil {
-		return waits
-	}
-	if hub := admin.HubNamed(status, pact.Hub); !hub.GetConnected() && !hub.GetConnecting() && pact.Outbox > 0 {
-		waits = append(waits, web.Banner{Tone: web.ToneWait, Text: "The records are sent when the hub is reachable again."})
-	}
-	for _, partner := range pact.Partners {
-		if !partner.Syncing && j.Open {
-			waits = append(waits, web.Banner{Tone: web.ToneWait, Text: partner.Site + " is not syncing, and receives the records when it is back."})
-		}
-	}
-	return waits
 }
