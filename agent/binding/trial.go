@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Trial is the result of mapping one field of a record in both directions.
@@ -119,24 +118,4 @@ func (b *Binding) UnmappedFields() []crdt.Field {
 	return out
 }
 
-// ParseLocal parses local field values, written like the local key of a test case.
-func ParseLocal(name string, src []byte) (map[string]value.Value, []Finding) {
-	doc, findings := yamlfile.Parse(name, src)
-	if doc == nil {
-		return nil, findings
-	}
-	l := &loader{doc: doc}
-	out := l.values(doc.Root())
-	return out, doc.Findings()
-}
 
-// ParseReceived parses pact values, written like the receive key of a test case.
-func (b Checks) ParseReceived(name string, src []byte) (map[crdt.Field]value.Value, []Finding) {
-	doc, findings := yamlfile.Parse(name, src)
-	if doc == nil {
-		return nil, findings
-	}
-	l := &loader{doc: doc, pact: b.pact, b: b.Binding}
-	out := l.pactValues(doc.Root())
-	return out, doc.Findings()
-}

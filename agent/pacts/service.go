@@ -182,10 +182,6 @@ func (s *Service) Problems() (all []*adminv1.Problem) {
 	for _, r := range s.all() {
 		name := string(r.name)
 		for _, n := range r.notices {
-			verb := "show"
-			if n.Code == codeProposal {
-				verb = "diff"
-			}
 			all = append(all, &adminv1.Problem{
 				Code: n.Code, Subject: name, Instance: n.Subject, Pacts: []string{name}, Blocking: n.isProblem,
 				Message: "sync " + name + ": " + n.Message, Command: []string{"pact", verb, name},

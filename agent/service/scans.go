@@ -173,11 +173,11 @@ func scanRefusal(r effect.Refusal, system string) error {
 	case effect.RefusedJobRunning:
 		return RefusalError(r, "wait for the job to end, or run: entente backfill cancel "+system)
 	case effect.RefusedPlanRunning:
-		return RefusalError(r, "wait for it, or cancel it; see entente binding plan ls")
+		return RefusalError(r, "wait for it, or run: entente sync plan --cancel "+system)
 	case effect.RefusedVerifyReplaced:
 		return RefusalError(r, "run entente verify again")
 	}
-	return RefusalError(r, "entente backfill status")
+	return RefusalError(r, "entente sync show "+system)
 }
 
 // SetScanState pauses, resumes or cancels the selected scans. A job is selected by its system, and must not have ended.
@@ -209,7 +209,7 @@ func (s *ScanService) SetScanState(ctx context.Context, req *adminv1.SetScanStat
 	if !oneJob {
 		selected = lists.Filter(selected, isOpen)
 	} else if len(selected) == 0 {
-		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "the system has no job").WithHint("entente backfill status")
+		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "the system has no job").WithHint("entente sync show %s", req.Name)
 	}
 	resp := &adminv1.SetScanStateResponse{}
 	for _, one := range selected {

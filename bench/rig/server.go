@@ -121,7 +121,7 @@ func Up(tb testing.TB, binary string, args ...string) *Server {
 	return s
 }
 
-// Up runs "entente up" until the test ends. It returns the output once that has the console's link. A new hub gets a
+// Up runs [UpCommand] until the test ends. It returns the output once that has the console's link. A new hub gets a
 // free port, because tests that run in parallel would race for the default one.
 func (s *Server) Up(args ...string) (output string) {
 	s.tb.Helper()
@@ -130,7 +130,7 @@ func (s *Server) Up(args ...string) (output string) {
 		args = append([]string{"--hub-port", FreePort(s.tb)}, args...)
 	}
 	earlier := len(s.Log())
-	s.launch(append([]string{"up"}, args...))
+	s.launch(UpCommand(args))
 	s.waitFor(func() error {
 		if output = s.Log()[earlier:]; !loginLink.MatchString(output) {
 			return fmt.Errorf("entente up has printed no link:\n%s", output)
@@ -138,6 +138,14 @@ func (s *Server) Up(args ...string) (output string) {
 		return nil
 	})
 	return output
+}
+
+// UpCommand returns the arguments that run "entente up" with args, or "entente restore" if one of them is "restore".
+func UpCommand(args []string) []string {
+	if i := slices.Index(args, "restore"); i >= 0 {
+		return slices.Concat(args[i:], args[:i])
+	}
+	return append([]string{"up"}, args...)
 }
 
 func (s *Server) launch(args []string) {

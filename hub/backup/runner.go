@@ -145,7 +145,7 @@ func (r *Runner) RunExtra(ctx context.Context) error {
 	r.writing.Lock()
 	defer r.writing.Unlock()
 	s, now := r.scheduler(), r.Now()
-	created, err := s.create(ctx, s.name(now), now)
+	created, err := s.create(ctx, FileName(s.Hub, now), now)
 	if r.record(created, err); err != nil {
 		return err
 	}

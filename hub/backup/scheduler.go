@@ -85,7 +85,7 @@ func (s *Scheduler) RunOnce(ctx context.Context, now time.Time) (newest *Info, e
 		return nil, err
 	}
 	existing := s.parseListing(names)
-	due := s.name(now.Truncate(s.Interval))
+	due := FileName(s.Hub, now.Truncate(s.Interval))
 	if i := slices.IndexFunc(existing, func(e listEntry) bool { return e.verified }); i >= 0 {
 		if newest, err = s.readReceipt(ctx, &existing[i]); err != nil {
 			return nil, err
@@ -245,8 +245,9 @@ const (
 	receiptSuffix = ".verified"
 )
 
-func (s *Scheduler) name(at time.Time) string {
-	return s.Hub.String() + "-" + at.UTC().Format(nameTime) + nameSuffix
+// FileName returns the name of a hub's backup that was made at a time.
+func FileName(hub command.HubID, at time.Time) string {
+	return hub.String() + "-" + at.UTC().Format(nameTime) + nameSuffix
 }
 
 // listEntry describes the files of one period at the destination.

@@ -37,6 +37,14 @@ type Sync struct {
 	Partners []string
 }
 
+// Systems returns the IDs of the sync's systems.
+func (s *Sync) Systems() (ids []string) {
+	for _, side := range s.Sides {
+		ids = append(ids, lists.Map(side.Mappings, (*adminv1.Mapping).GetSystem)...)
+	}
+	return ids
+}
+
 // Side is one binding file: a project, or all the record types of a store or database.
 type Side struct {
 	// Title is a name such as "Jira OPS". The same project has the same title in each of its syncs.
@@ -113,6 +121,26 @@ func (n *Names) System(id string) string { return cmp.Or(n.systems[id], id) }
 // Sync returns a name such as "Zendesk → Jira OPS". The arrow points from the side on which records begin to the one
 // that gets copies, and is ⇄ if they begin on both.
 func (n *Names) Sync(id string) string { return cmp.Or(n.syncs[id], id) }
+
+// ID returns the ID of the sync, or else of the system, that has the given display name. Since arrows are hard to type, only
+// letters and digits count, in any case: "zendesk jira ops" finds "Zendesk → Jira OPS". It returns name unchanged if
+// nothing has it, or if several do.
+func (n *Names) ID(name string) string {
+	for _, isEqual := range []func(a, b string) bool{strings.EqualFold, hasSameWords} {
+		for _, titles := range []map[string]string{n.syncs, n.systems} {
+			if ids := lists.Filter(lists.SortedKeys(titles), func(id string) bool { return isEqual(titles[id], name) }); len(ids) == 1 {
+				return ids[0]
+			}
+		}
+	}
+	return name
+}
+
+var word = regexp.MustCompile(`[\pL\pN]+`)
+
+func hasSameWords(a, b string) bool {
+	return slices.EqualFunc(word.FindAllString(a, -1), word.FindAllString(b, -1), strings.EqualFold)
+}
 
 // SyncOf returns the name of a system's sync, or "".
 func (n *Names) SyncOf(system string) string {

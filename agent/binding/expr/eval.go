@@ -132,7 +132,7 @@ func (p *Program) explain(err error, size int) *model.Problem {
 	text := err.Error()
 	out := &model.Problem{
 		Code: CodeExpression, Message: p.key + ": the expression failed on this value",
-		Suggestion: "run entente binding try on the record; check optional fields with has()",
+		Suggestion: "check optional fields with has(), and try the record in a case for entente config test",
 	}
 	switch {
 	case strings.Contains(text, "cost limit"):

@@ -66,7 +66,7 @@ func testOlderDataIsRefusedUntouched(t *testing.T, r release) {
 		{"up", "up", "data/store/FORMAT", `^\d+`, "1", "up --dir DIR"},
 		{"up", "up", "data/pacts/*.json", `"format":\d+`, `"format":1`, "up --dir DIR"},
 		{"up", "up", "hub/data/data/state/CURRENT", `^\d+`, "1", "up --dir DIR"},
-		{"up", "up", "backups/*.backup", backupFormat, olderBackup, "up --dir NEW --restore backups --recovery-key-file " + recoveryFile},
+		{"up", "up", "backups/*.backup", backupFormat, olderBackup, "restore backups --dir NEW --recovery-key-file " + recoveryFile},
 		{"pair", "acme", "data/store/FORMAT", `^\d+`, "1", "agent run"},
 		{"pair", "hub", "data/data/state/CURRENT", `^\d+`, "1", "hub run"},
 		{"pair", "hub", plainBackup, backupFormat, olderBackup, "hub backup verify " + plainBackup},

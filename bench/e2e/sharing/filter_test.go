@@ -95,12 +95,11 @@ func TestHostileReadsOfUnsharedRecordsAreAudited(t *testing.T) {
 		_, err = acme.api.CheckRecord(t.Context(), &adminv1.CheckRecordRequest{System: "jira", Record: number})
 		w.must(err)
 	}
-	acme.Entente("binding", "try", "-f", file, string(private))
 	acme.write("all.yaml", strings.Replace(acme.read(file), "Outage", "Salaries", 1))
 	_, _ = acme.try("binding", "plan", "-f", "all.yaml") // the exit status reports that there are changes
 
 	log := acme.Entente("audit", "-o", "jsonl")
-	for _, event := range []string{"OPS-1.*rules preview", "OPS-1.*record lookup", "OPS-1.*binding try", "all.*dry run of rules"} {
+	for _, event := range []string{"OPS-1.*rules preview", "OPS-1.*record lookup", "all.*dry run of rules"} {
 		if n := len(regexp.MustCompile(event).FindAllString(log, -1)); n != 1 {
 			t.Errorf("%d events match %q, want 1:\n%s", n, event, log)
 		}

@@ -103,7 +103,7 @@ func wantText(t *testing.T, got string, wants ...string) {
 // wantRefusal checks that "entente up" fails with the message, and prints no invitation code.
 func wantRefusal(t *testing.T, binary, dir, message string, flags ...string) {
 	t.Helper()
-	out, err := rig.Try(t, dir, binary, append([]string{"up"}, flags...)...)
+	out, err := rig.Try(t, dir, binary, rig.UpCommand(flags)...)
 	if err == nil || strings.Count(out, message) != 1 || strings.Contains(out, "entente-invite-") {
 		t.Errorf("entente up: %v, want %q once:\n%s", err, message, out)
 	}

@@ -17,9 +17,10 @@ import (
 )
 
 func newConfig() *cobra.Command {
-	return cmdutil.NewGroup("config", "Validate and inspect configuration files",
-		`Validate and inspect the YAML files of agents, hub nodes, pacts and bindings. These commands need no
-running agent.`,
+	return cmdutil.NewGroup("config", "Write, validate and test configuration files",
+		`Write, validate and test the YAML files of agents, hub nodes, pacts and bindings. A pact defines the shared
+fields of a sync, and a binding maps them to one system. These commands need no running agent. To put a changed
+file into effect, use entente sync plan and entente sync apply.`,
 		append(authoring.ConfigCommands(), newConfigShow())...)
 }
 

@@ -37,7 +37,7 @@ func (f *devFlags) open(ctx context.Context) (*demo.Demo, error) {
 func newDev() *cobra.Command {
 	var f devFlags
 	var logs cmdutil.LogFlags
-	c := cmdutil.NewCommand("dev", "Run a demo: a hub, two agents and two simulated systems",
+	c := cmdutil.NewCommand("dev", "Run a demo with two simulated systems",
 		`Run a hub and two companies, Acme and Globex, in this process, on loopback. Each has a system, and an agent
 with its console. Acme's system is called the tracker, and Globex's the desk. The command prints the address of
 a start page with both systems, links to the consoles and a guided tour.

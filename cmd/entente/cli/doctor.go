@@ -23,7 +23,7 @@ func newDoctor() *cobra.Command {
 	var checks, trial []string
 	var strict bool
 	var record cmdutil.RecordFlag
-	c := cmdutil.NewCommand("doctor", "Diagnose an agent or hub node",
+	c := cmdutil.NewCommand("doctor", "Check the setup and the connections, and name what to fix",
 		`Diagnose an agent or hub node, and show who must fix each problem. Run it before the first sync, and whenever
 something fails. Without --trial, nothing is changed, and the agent or node need not be running.
 

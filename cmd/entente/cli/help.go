@@ -22,9 +22,17 @@ Exit codes: 0 success; 1 failure; 2 invalid usage, file or request; 3 unreachabl
 // addHelp adds the examples and the list of exit codes to the help of every command.
 func addHelp(root *cobra.Command) {
 	// "entente help" works, but only --help is advertised.
-	root.SetHelpCommandGroupID("Other")
+	root.SetHelpCommandGroupID(root.Groups()[0].ID)
 	usage := strings.ReplaceAll(root.UsageTemplate(), `(or .IsAvailableCommand (eq .Name "help"))`, ".IsAvailableCommand")
 	root.SetUsageTemplate(strings.TrimRight(usage, "\n") + "\n" + exitCodes)
+	help := root.HelpFunc()
+	root.SetHelpFunc(func(c *cobra.Command, args []string) {
+		if err := checkRemoved(c, c.Flags().Args()); err != nil {
+			c.PrintErrln(err)
+		} else {
+			help(c, args)
+		}
+	})
 	for line := range strings.Lines(exampleLines) {
 		c, _, err := root.Find(strings.Fields(line)[1:])
 		cobra.CheckErr(err) // a test checks every example
@@ -36,6 +44,7 @@ func addHelp(root *cobra.Command) {
 	for _, c := range root.Commands() {
 		groupExamples(c)
 	}
+	root.Example = "  entente up\n  entente sync create zendesk jira:OPS\n  entente inbox"
 }
 
 // groupExamples gives a command without examples the first one of each subcommand.

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
 	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
@@ -23,6 +24,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/pactcmd"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/cli/upcmd"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -48,15 +50,12 @@ func newRoot(streams Streams) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "entente",
 		Short: "Two-way sync for business systems across companies",
-		Long: `Entente syncs tickets and other records in both directions between the systems of different companies.
+		Long: `Entente syncs tickets and other records between your systems, or with a partner's. What cannot sync waits in
+the inbox.
 
-Each company (a site) runs an agent next to its own systems. Agents exchange changes through a hub. A pact
-defines the shared fields, and each site's binding maps them to its own system.
-
-To sync your own systems, run entente up. To see a demo that needs no accounts, run entente dev.
+To begin, run entente up, and open the link that it prints. To see a demo that needs no accounts, run entente dev.
 See ` + render.RepositoryURL + "docs/index.md for the documentation.",
-		Example:       "  entente dev",
-		Version:       readVersion().String(),
+				Version:       readVersion().String(),
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          cobra.NoArgs,
@@ -69,18 +68,29 @@ See ` + render.RepositoryURL + "docs/index.md for the documentation.",
 	root.SetErr(streams.Err)
 	root.CompletionOptions.DisableDefaultCmd = true // replaced by newCompletion
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		// An unknown subcommand makes its flags unknown too.
-		if args := c.Flags().Args(); c.HasAvailableSubCommands() && len(args) > 0 {
+		if flag, ok := errors.AsType[*pflag.NotExistError](err); ok {
+			if err := checkRemoved(c, []string{"--" + flag.GetSpecifiedName()}); err != nil {
+				return err
+			}
+		}
+		args := c.Flags().Args() // an unknown subcommand makes its flags unknown too
+		if err := checkRemoved(c, args); err != nil {
+			return err
+		}
+		if c.HasAvailableSubCommands() && len(args) > 0 {
 			err = fmt.Errorf("unknown command %q for %q%s", args[0], c.CommandPath(), suggestCommand(c, args))
 		}
 		return render.Usagef("%w; see %s --help", err, c.CommandPath())
 	})
 	addCommands(root)
 	addHelp(root)
-	agentcmd.CompleteNames(root)
+	agentcmd.AcceptNames(root)
 	markUsageErrors(root)
 	return root
 }
+
+// The help lists commands in the order in which they are added, which begins with what a new user needs.
+func init() { cobra.EnableCommandSorting = false }
 
 // addCommands builds the command tree.
 func addCommands(root *cobra.Command) {
@@ -88,52 +98,33 @@ func addCommands(root *cobra.Command) {
 	agent.AddCommand(newHealth("agent", cmdutil.AgentFile))
 	hub := hubcmd.New()
 	hub.AddCommand(hubcmd.NewCert(), newHealth("hub node", cmdutil.HubFile))
-	binding := agentcmd.NewBinding()
-	binding.AddCommand(authoring.BindingCommands()...)
 	pact := pactcmd.New()
 	pact.AddCommand(authoring.NewPactInit())
 
-	addGroup(root, "Try and run", upcmd.New(), agentcmd.NewSync(), newDev(), agent, hub)
-	addGroup(root, "Configure", pact, binding, authoring.NewConnector(), newConfig())
-	addGroup(root, "Operate", agentcmd.OperationCommands()...)
-	addGroup(root, "Troubleshoot", newDoctor(), newExplain(), agentcmd.NewMCP(), newDebug())
-	addGroup(root, "Other", newCompletion(), newVersion())
+	cmdutil.AddGroup(root, "Everyday commands",
+		upcmd.New(), agentcmd.NewConsole(), agentcmd.NewStatus(), agentcmd.NewInbox(), pactcmd.NewSync(), agentcmd.NewRecord(),
+		agentcmd.NewVerify(), newDoctor(), newExplain(), upcmd.NewBackup(), upcmd.NewRestore(), newDev())
+	cmdutil.AddGroup(root, "For operators",
+		agent, hub, newConfig(), pact, authoring.NewConnector(), agentcmd.NewAudit(), agentcmd.NewMCP(), newDebug(), newCompletion(), newVersion())
 }
 
-func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
-	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
-	for _, c := range commands {
-		c.GroupID = title
-		root.AddCommand(c)
-	}
-}
 
-// successors has the command that took the place of each removed one. Both are without "entente".
-var successors = map[string]string{
-	"holds":            "inbox",
-	"brakes":           "inbox",
-	"conflicts":        "inbox",
-	"record unapplied": "inbox --all --kind unapplied",
-}
 
-// suggestCommand returns a hint for an unknown subcommand of c: its successor, a command of that name
-// under another noun, or one with a similar name.
+// suggestCommand returns a hint for an unknown subcommand of c: a command of that name
+// elsewhere, or one with a similar name.
 func suggestCommand(c *cobra.Command, args []string) string {
 	if !c.HasAvailableSubCommands() || len(args) == 0 {
 		return ""
-	}
-	if next, ok := successors[strings.TrimPrefix(c.CommandPath()+" "+args[0], "entente ")]; ok {
-		return "; it was replaced by " + strconv.Quote("entente "+next)
 	}
 	var verbs, nested []string
 	for _, sub := range c.Commands() {
 		if sub.IsAvailableCommand() {
 			verbs = append(verbs, sub.Name())
 		}
-		for _, verb := range sub.Commands() {
-			if verb.Name() == args[0] {
-				nested = append(nested, strconv.Quote(verb.CommandPath()))
-			}
+	}
+	for _, parent := range append([]*cobra.Command{c.Root()}, c.Commands()...) {
+		if verb := lists.FindBy(parent.Commands(), (*cobra.Command).Name, args[0]); verb != nil {
+			nested = append(nested, strconv.Quote(verb.CommandPath()))
 		}
 	}
 	if len(nested) > 0 {
@@ -162,6 +153,9 @@ func describeArgsError(c *cobra.Command, args []string, err error) error {
 func markUsageErrors(c *cobra.Command) {
 	if check := c.Args; check != nil {
 		c.Args = func(c *cobra.Command, args []string) error {
+			if err := checkRemoved(c, args); err != nil {
+				return err
+			}
 			err := render.CheckOutputFlag(c)
 			if err == nil {
 				err = describeArgsError(c, args, check(c, args))

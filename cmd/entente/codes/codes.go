@@ -113,7 +113,7 @@ var nextSteps = map[wire.Reason]string{
 	wire.ReasonPactNotListed:     "After a disk loss, join again with the recovery key. Otherwise ask another agent of this site for an invitation, or after --rekey a partner for one with --replace.",
 	wire.ReasonPactEnded:         "Delete its data with entente pact erase. To sync again, create a new pact with entente pact invite.",
 	wire.ReasonPactErased:        "To sync again, create a pact with another name: entente pact invite",
-	wire.ReasonPactVersion:       "See what has changed with entente pact diff PACT VERSION. If it is the field's type, edit the value again at a site that has it.",
+	wire.ReasonPactVersion:       "See what has changed with entente sync show -o wide. If it is the field's type, edit the value again at a site that has it.",
 	wire.ReasonReseedUnneeded:    "Nothing, unless the hub was restored from a backup; then tell its operator.",
 	wire.ReasonAuthorForged:      "Check that the data directory is this agent's own. In a reseed, a partner's change had no valid signature: tell the hub's operator.",
 }

@@ -48,7 +48,7 @@ and exits.`)
 	}
 	cmdutil.AddAgentFileFlag(c, &file)
 	c.Flags().BoolVar(&takeOver, "take-over", false, "resume work after another copy of this agent took over; the other copy stops")
-	c.Flags().BoolVar(&paused, "paused", false, "start with all systems paused, to preview with entente binding plan --system")
+	c.Flags().BoolVar(&paused, "paused", false, "start with all systems paused, to preview with entente sync plan")
 	logs.Add(c, "info")
 	record.Add(c)
 	return c

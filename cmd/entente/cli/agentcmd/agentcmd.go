@@ -16,23 +16,21 @@ import (
 
 // NewAgent returns "entente agent".
 func NewAgent() *cobra.Command {
-	return cmdutil.NewGroup("agent", "Set up, run and pause an agent",
-		"Set up, run and pause an agent. An agent runs at one site and syncs that site's systems with the hub.",
-		newAgentInit(), newAgentJoin(), newAgentEncrypt(), WithServiceFlag(newAgentRun()), newService(), newConsole(), newReload(), newPause(), newResume(), newAuthLogin(all.SpecsFor), newTestNotifications())
+	return cmdutil.NewGroup("agent", "Set up and run an agent without entente up",
+		"Set up and run an agent without entente up. An agent runs at one site and syncs that site's systems with the hub.",
+		newAgentInit(), newAgentJoin(), newAgentEncrypt(), WithServiceFlag(newAgentRun()), newService(), newReload(), newAuthLogin(all.SpecsFor), newTestNotifications())
 }
 
-// NewBinding returns "entente binding".
-func NewBinding() *cobra.Command {
-	return cmdutil.NewGroup("binding", "Create, test, plan and apply bindings",
-		`Create, test, plan and apply bindings. A binding maps the fields of one of your systems to the fields of a
-pact. It is private to your site.`,
-		newPlan(), newApply(), newBindingList(), newBindingShow(), newBindingRollback())
+// NewStatus returns "entente status".
+func NewStatus() *cobra.Command {
+	c := newStatus()
+	c.Short = "Show whether everything syncs, and if not, why"
+	return c
 }
 
-// OperationCommands returns the top-level commands for daily operation.
-func OperationCommands() []*cobra.Command {
-	record := cmdutil.NewGroup("record", "Trace, sync, link and erase records, merge duplicate records, and undo edits",
+// NewRecord returns "entente record".
+func NewRecord() *cobra.Command {
+	return cmdutil.NewGroup("record", "Trace, link, merge or erase a record, and undo edits",
 		"Trace, sync, link and erase records, merge duplicate records, and undo edits. A record is one synced item, such as a ticket.",
 		newTrace(), newWhy(), newSync(), newLink(), newUnlink(), newMerge(), newUndo(), newErase())
-	return []*cobra.Command{newStatus(), newInbox(), newVerify(), record, newBackfill(), newAudit()}
 }

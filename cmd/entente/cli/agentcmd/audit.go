@@ -10,7 +10,8 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-func newAudit() *cobra.Command {
+// NewAudit returns "entente audit".
+func NewAudit() *cobra.Command {
 	req := &adminv1.ListAuditEventsRequest{}
 	c := NewCommand("audit", "Show who accepted, changed, paused, released or revoked what",
 		`Show the agent's audit log, oldest first. It has the actions of this site's operators, the partners' changes to
@@ -35,6 +36,6 @@ file audit.jsonl from the agent's data directory.`,
 	flags := c.Flags()
 	flags.Var(pastTime(&req.Since), "since", "only events at or after a date (2026-01-31), a time (RFC 3339) or a duration ago (30d)")
 	flags.Var(pastTime(&req.Until), "until", "only events up to a date, a time or a duration ago")
-	flags.StringVar(&req.Pact, "pact", "", "only events about this pact")
+	flags.StringVar(&req.Pact, "sync", "", "only events about this sync")
 	return c
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/service"
-	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -145,31 +144,20 @@ func withRequest[Req, T any](call func(*admin.API, context.Context, Req) (T, err
 	return func(api *admin.API, ctx context.Context) (T, error) { return call(api, ctx, req) }
 }
 
-// querySystem is like query, but keeps only the items of the system that args[0] names, if any.
-func querySystem[T interface{ GetSystem() string }](f *selector, args []string, list func(*admin.API, context.Context) ([]T, error)) (listing[T], error) {
-	system := cmdutil.OptionalArg(args, 0)
-	if err := f.checkName("system", system); err != nil {
-		return listing[T]{}, err
-	}
-	return query(f, func(api *admin.API, ctx context.Context) ([]T, error) {
-		items, err := list(api, ctx)
-		return slices.DeleteFunc(items, func(item T) bool { return system != "" && item.GetSystem() != system }), err
-	})
-}
 
-// names returns the sorted names of the agents' systems or pacts. kind is "system" or "pact".
+// names returns the sorted names of the agents' systems or syncs. kind is "system" or "sync".
 func (f *selector) names(kind string) ([]string, error) {
 	statuses, err := queryOne(f, (*admin.API).Status)
 	var names []string
 	for _, status := range statuses.items {
 		for _, s := range status.Systems {
-			names = append(names, map[string]string{"system": s.System, "pact": s.Pact}[kind])
+			names = append(names, map[string]string{"system": s.System, "sync": s.Pact}[kind])
 		}
 	}
 	return lists.SortedSet(names), err
 }
 
-// checkName fails if a filter names a system or pact that no agent has, because an
+// checkName fails if a filter names a system or sync that no agent has, because an
 // empty list would suggest that all is well. An empty name is accepted.
 func (f *selector) checkName(kind, name string) error {
 	if name == "" {

@@ -9,12 +9,13 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-func newConsole() *cobra.Command {
+// NewConsole returns "entente console".
+func NewConsole() *cobra.Command {
 	var role string
 	req := &adminv1.CreateLoginLinkRequest{}
 	roles := map[string]adminv1.ConsoleRole{"admin": adminv1.ConsoleRole_CONSOLE_ROLE_ADMIN, "viewer": adminv1.ConsoleRole_CONSOLE_ROLE_VIEWER}
-	c := NewCommand("console", "Print a login link for the agent's web console",
-		"Print a link that signs you in to the web console of a running agent.\n\n"+cmdutil.ConsoleHelp,
+	c := NewCommand("console", "Print a link that signs you in to the web console",
+		"Print a link that signs you in to the web console. Entente must be running.\n\n"+cmdutil.ConsoleHelp,
 		func(c *Session, _ []string) error { return cmdutil.PrintLoginLink(c.Command, c, req) })
 	c.PreRunE = func(*cobra.Command, []string) error {
 		if req.Role = roles[role]; req.Role == adminv1.ConsoleRole_CONSOLE_ROLE_UNSPECIFIED {

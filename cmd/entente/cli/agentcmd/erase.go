@@ -36,7 +36,7 @@ type erasure struct {
 
 func newErase() *cobra.Command {
 	var f eraseFlags
-	c := NewCommand("erase RECORD... | --email ADDRESS", "Erase records from the hub and from every agent",
+	c := NewCommand("erase RECORD... | --email ADDRESS", "Erase records from Entente, also at your partners",
 		`Erase records from the hub and from every member's agent, with their comments, files, conflicts and history. This
 cannot be undone. RECORD is a ticket number, local key or record ID. --email selects the records that contain a
 person's address, and reads all linked records from your systems for that. The command shows what will happen
@@ -55,7 +55,7 @@ operator gets a task. The exit code is 1 if the search fails in part or a found 
 	cmdutil.AddReasonFlag(c, &f.reason)
 	flags := c.Flags()
 	flags.StringVar(&f.search.Email, "email", "", "erase the records that contain this e-mail address, which is not logged")
-	flags.StringVar(&f.search.Pact, "pact", "", "only records of this pact")
+	flags.StringVar(&f.search.Pact, "sync", "", "only records of this sync")
 	flags.BoolVar(&f.search.SkipSystems, "skip-systems", false, "with --email, do not read your systems; misses addresses that are not shared")
 	flags.BoolVar(&f.deleteLocal, "delete-local", false, "also delete the records in your own systems, instead of opening a task for each")
 	cmdutil.AddDryRunFlag(c, &f.dryRun, "only show what would be erased")
@@ -211,7 +211,7 @@ func (e *erasure) write(w io.Writer) {
 
 func newErasureList() *cobra.Command {
 	req := &adminv1.ListErasuresRequest{Limit: math.MaxInt32}
-	c := newQuery("ls [ID...]", "Show each site's progress with erasures",
+	c := newQuery("list [ID...]", "Show each site's progress with erasures",
 		`List the erasures by all sites, or those of the records with the given IDs, with the report of each agent. An erasure
 is complete when every agent has erased its data, and each copy is deleted or was kept by its operator.`,
 		func(agents *selector, args []string) error {
@@ -230,7 +230,7 @@ is complete when every agent has erased its data, and each copy is deleted or wa
 			})
 		}, "record")
 	c.Args = cobra.ArbitraryArgs
-	c.Flags().StringVar(&req.Pact, "pact", "", "only erasures in this pact")
+	c.Flags().StringVar(&req.Pact, "sync", "", "only erasures in this sync")
 	c.Flags().BoolVar(&req.Incomplete, "incomplete", false, "only erasures that are not complete")
 	render.AddExitCodeFlag(c, "an erasure is not complete")
 	return c

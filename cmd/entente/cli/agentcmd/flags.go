@@ -29,7 +29,7 @@ const (
 )
 
 func addPactFlag(c *cobra.Command, pact *string) {
-	c.Flags().StringVar(pact, "pact", "", "the record's pact, if RECORD is ambiguous")
+	c.Flags().StringVar(pact, "sync", "", "the record's sync, if RECORD is ambiguous")
 }
 
 func addConfirmFlag(c *cobra.Command, hash *string) {

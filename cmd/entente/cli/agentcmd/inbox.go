@@ -26,7 +26,8 @@ const (
 
 var itemKinds = []string{"change", "approval", "conflict", "credentials", "proposal", "difference", "unapplied", "problem"}
 
-func newInbox() *cobra.Command {
+// NewInbox returns "entente inbox".
+func NewInbox() *cobra.Command {
 	req := &adminv1.ListInboxRequest{}
 	var kindList string
 	c := newQuery("inbox", "List what needs you, and resolve it",
@@ -40,7 +41,7 @@ With -o wide, the list also has the technical details.`,
 					return render.Usagef("no kind %q (known: %s)", kind, strings.Join(itemKinds, ", "))
 				}
 			}
-			if err := agents.checkName("pact", req.Pact); err != nil {
+			if err := agents.checkName("sync", req.Pact); err != nil {
 				return err
 			}
 			items, err := query(agents, func(api *admin.API, ctx context.Context) ([]*adminv1.InboxItem, error) {

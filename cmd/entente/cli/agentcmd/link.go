@@ -18,7 +18,7 @@ type linker struct {
 	req    adminv1.ChangeLinkRequest
 }
 
-// newCommand returns a command without flags, because link must define its own -f first.
+// newCommand returns a command without flags.
 func (l *linker) newCommand(action adminv1.LinkAction, use, short, long string) *cobra.Command {
 	l.req.Action = action
 	c := cmdutil.NewCommand(use, short, long+"\n"+previewHelp+"\n"+recordHelp)
@@ -31,7 +31,7 @@ func (l *linker) addFlags(c *cobra.Command) {
 	addPactFlag(c, &l.req.Pact)
 	addConfirmFlag(c, &l.req.Hash)
 	cmdutil.AddReasonFlag(c, &l.req.Reason)
-	c.Flags().StringVar(&l.req.System, "system", "", "the local system, if the pact has several")
+	c.Flags().StringVar(&l.req.System, "system", "", "the local system, if the sync has several")
 }
 
 func newLink() *cobra.Command {
@@ -57,7 +57,7 @@ unlink.`)
 	}
 	pairs.addFlags(c)
 	c.Flags().BoolVar(&follow, "follow", false, "make LOCAL a follower of RECORD")
-	c.MarkFlagsMutuallyExclusive("follow", "file", "match-field", "export")
+	c.MarkFlagsMutuallyExclusive("follow", "pairs", "match-field", "export")
 	l.addFlags(c)
 	return c
 }

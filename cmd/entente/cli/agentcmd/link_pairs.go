@@ -17,7 +17,7 @@ import (
 
 const linkPairsHelp = `
 
-With --file or --match-field, link many records that another tool has synced, without creating anything. Run this on an agent
+With --pairs or --match-field, link many records that another tool has synced, without creating anything. Run this on an agent
 that was started with --paused, after any partner has shared its records. The file is CSV with two columns: the number or URL of
 your record, then that of the partner's. An optional first line reads local,partner. Existing comments and attachments are not
 copied again. --export prints such a file. See
@@ -32,12 +32,12 @@ type pairLinker struct {
 
 func (p *pairLinker) addFlags(c *cobra.Command) {
 	flags := c.Flags()
-	flags.StringVarP(&p.file, "file", "f", "", "CSV file of pairs to link")
+	flags.StringVar(&p.file, "pairs", "", "CSV file of pairs to link")
 	flags.StringVar(&p.req.Field, "match-field", "", "local field that holds the partner's number or URL")
 	flags.StringVar(&p.req.Partner, "partner", "", "site, or site/system, whose numbers the pairs use (default: any)")
 	flags.Var(pastTime(&p.req.Since), "since", "also sync comments and attachments made since this time, such as 2026-03-01T18:00:00Z")
 	flags.BoolVar(&p.req.Partial, "partial", false, "link the valid pairs, and keep the local records of the others out of the sync")
-	flags.BoolVar(&p.export, "export", false, "print the linked pairs as CSV, in the form that --file takes")
+	flags.BoolVar(&p.export, "export", false, "print the linked pairs as CSV, in the form that --pairs takes")
 }
 
 func (p *pairLinker) selected() bool { return p.file != "" || p.req.Field != "" || p.export }
@@ -47,8 +47,10 @@ func (p *pairLinker) checkArgs(c *cobra.Command, args []string) error {
 	switch {
 	case p.selected():
 		return cobra.ExactArgs(0)(c, args)
+	case strings.HasSuffix(c.Flag("file").Value.String(), ".csv"):
+		return errors.New("--file selects the configuration; give the CSV file with --pairs")
 	case p.req.Partner != "" || p.req.Since != nil || p.req.Partial:
-		return errors.New("--partner, --since and --partial need --file or --match-field")
+		return errors.New("--partner, --since and --partial need --pairs or --match-field")
 	}
 	return cobra.ExactArgs(2)(c, args)
 }

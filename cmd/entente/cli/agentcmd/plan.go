@@ -7,12 +7,14 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -25,85 +27,112 @@ import (
 // maxStdinBindingBytes limits a binding that is read from standard input.
 const maxStdinBindingBytes = 1 << 20
 
-func newPlan() *cobra.Command {
+// ProposeFunc proposes the new version of a pact that a file has, or with dryRun only shows it.
+type ProposeFunc func(c *Session, file, reason string, dryRun bool) error
+
+func newPlan(propose ProposeFunc) *cobra.Command {
 	var p planner
-	c := cmdutil.NewCommand("plan -f FILE | --system SYSTEM", "Preview the effect of a binding change on live data",
-		`Preview the effect of a changed binding on live data, without writing anything. The agent reads the system's
-records, simulates a sync with both the active and the new binding, and shows the differences. Pass the
-printed hash to entente binding apply.
-For a paused system, the plan shows everything that would happen on resuming. If the system offers its own dry
-run, each write is validated with it.`)
-	c.RunE = p.run
-	p.addFileFlag(c)
+	var cancel bool
+	c := NewCommand("plan FILE|SYSTEM|SYNC", "Preview what a changed file, or the end of a pause, would do",
+		`Preview the effect of a changed file, without writing anything. FILE has the rules of a system (kind: Binding), or the
+terms of a sync (kind: Pact). For rules, Entente reads the system's records, simulates a sync with the active and
+with the new rules, and shows the differences. - reads rules from standard input.
+
+Without a file, show everything that would happen if a paused system were resumed. If the system offers its own dry
+run, each write is validated with it.`,
+		func(c *Session, args []string) (err error) {
+			switch info, err := os.Stat(args[0]); {
+			case isPactFile(args[0]):
+				return propose(c, args[0], "", true)
+			case args[0] == "-", filepath.Ext(args[0]) == ".yaml", err == nil && !info.IsDir():
+				return p.runFile(c, args[0])
+			}
+			if p.req.System, err = c.systemID(args[0]); err != nil {
+				return err
+			}
+			if cancel {
+				return cancelScan(c, adminv1.Scan_KIND_PLAN, p.req.System)
+			}
+			return p.run(c)
+		})
 	p.addFlags(c)
-	c.Flags().StringVar(&p.req.System, "system", "", "plan this system's active binding; with -f, select its binding in a file that has several")
-	c.MarkFlagsOneRequired("file", "system")
 	c.Flags().Uint32Var(&p.req.Sample, "sample", 0, "plan only this many records, evenly spread; such a plan cannot be applied (0: all)")
+	c.Flags().BoolVar(&cancel, "cancel", false, "cancel the running plan of SYSTEM")
 	render.AddExitCodeFlag(c, "the plan has changes")
-	c.AddCommand(newPlanList(), newPlanCancel())
 	return c
 }
 
-func newApply() *cobra.Command {
-	var p planner
-	c := cmdutil.NewCommand("apply -f FILE --confirm HASH", "Activate a binding change that you have planned",
-		`Activate a changed binding. Preview it first with entente binding plan, then run this command with the hash that
-the preview prints. The agent plans the change again. If the result differs, nothing is applied and the new plan
-is shown. Otherwise the agent writes it to its binding file, and resyncs all records in the background.`)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if p.change.Confirmed == "" { // it would apply the binding unconditionally
-			return render.Usagef("--confirm needs the hash printed by entente binding plan")
-		}
-		p.applies = true
-		return p.run(c, args)
-	}
-	p.addFileFlag(c)
+func newApply(propose ProposeFunc) *cobra.Command {
+	p := planner{applies: true}
+	c := NewCommand("apply FILE", "Put a changed file into effect",
+		`Show the effect of a changed file, as entente sync plan does, and put the file into effect if you agree.
+
+New rules (kind: Binding) replace the system's file, and all records are compared under them in the background. With
+--confirm and the hash that the plan has printed, nothing is applied if the effect has changed since.
+
+New terms (kind: Pact) are proposed to your partners, and take effect when all have accepted them. The version in the
+file must be the active one or the next. To add a partner, use entente sync invite --add-member.
+
+To get a file to edit, use entente sync export with --rules or --terms.`,
+		func(c *Session, args []string) error {
+			switch isPact := isPactFile(args[0]); {
+			case c.Flags().Changed("confirm") && (isPact || p.change.Confirmed == ""):
+				return render.Usagef("--confirm takes the hash that entente sync plan prints for a file of rules")
+			case isPact:
+				return propose(c, args[0], p.change.Reason, false)
+			}
+			return p.runFile(c, args[0])
+		})
 	p.addFlags(c)
-	cmdutil.AddReasonFlag(c, &p.change.Reason)
-	c.Flags().StringVar(&p.req.System, "system", "", "select this system's binding in a file that has several")
-	c.Flags().StringVar(&p.change.Confirmed, "confirm", "", "hash printed by entente binding plan")
-	cmdutil.RequireFlag(c, "confirm")
-	cmdutil.RequireFlag(c, "file")
+	addConfirmFlag(c, &p.change.Confirmed)
+	cmdutil.AddYesFlag(c)
+	c.Flags().StringVar(&p.change.Reason, "reason", "", "reason to record in the audit log; your partners can read that of new terms")
 	return c
 }
+
+// isPactFile reports whether a path is that of a regular file with a pact. It does not read a pipe, which would drain it.
+func isPactFile(path string) bool {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	source, _ := os.ReadFile(path) // reading it as rules reports the error
+	return pactKind.Match(source)
+}
+
+var pactKind = regexp.MustCompile(`(?m)^kind: *["']?Pact\b`)
 
 // planner holds the flags of the commands that run a plan.
 type planner struct {
-	agents   selector
 	req      adminv1.StartPlanRequest
-	selected string // the value of --system if there is also a file
+	selected string // the value of --system
 	version  uint32 // to roll back to, or 0
 	applies  bool
 	change   adminv1.SyncChange
 }
 
-func (p *planner) addFileFlag(c *cobra.Command) {
-	c.Flags().StringVarP(&p.req.File, "file", "f", "", "file with the new binding; - reads standard input")
-}
 
 func (p *planner) addFlags(c *cobra.Command) {
-	p.agents.addFlags(c)
+	c.Flags().StringVar(&p.selected, "system", "", "select this system's rules in a file that has several")
 	addRateFlag(c, &p.req.Rate)
 }
 
+// runFile is like run for the binding in a file.
+func (p *planner) runFile(c *Session, file string) error {
+	source, err := readBinding(c.InOrStdin(), file, p.selected)
+	if err != nil {
+		return render.UsageError(err)
+	}
+	p.req.File, p.req.Source = file, string(source)
+	return p.run(c)
+}
+
 // run starts a plan, shows its progress and prints the outcome.
-func (p *planner) run(c *cobra.Command, _ []string) error {
-	if p.req.File != "" && p.version == 0 {
-		source, err := readBinding(c.InOrStdin(), p.req.File, p.req.System)
-		if err != nil {
-			return render.UsageError(err)
-		}
-		p.req.Source, p.selected, p.req.System = string(source), p.req.System, ""
-	}
-	agent, err := p.agents.session()
+func (p *planner) run(c *Session) error {
+	started, err := c.StartPlan(c.Ctx, &p.req)
 	if err != nil {
 		return err
 	}
-	started, err := agent.StartPlan(c.Context(), &p.req)
-	if err != nil {
-		return err
-	}
-	plan, err := p.finish(agent, started.Plan)
+	plan, err := p.finish(c, started.Plan)
 	if err != nil {
 		return err
 	}
@@ -114,10 +143,10 @@ func (p *planner) run(c *cobra.Command, _ []string) error {
 	case adminv1.Scan_STATE_STALE:
 		exitCode = render.ExitInvalid
 	}
-	if err := report(c, planSummary(plan), plan, exitCode, func(w *render.Text) { p.writePlan(w, agent, plan) }); err != nil {
+	if err := report(c.Command, planSummary(plan), plan, exitCode, func(w *render.Text) { p.writePlan(w, c, plan) }); err != nil {
 		return err
 	}
-	return render.ExitIfFound(c, len(plan.Outcome.Effects) > 0)
+	return render.ExitIfFound(c.Command, len(plan.Outcome.Effects) > 0)
 }
 
 // readBinding returns the text of a binding, with the files that it refers to inlined. system selects
@@ -143,7 +172,7 @@ func readBinding(stdin io.Reader, file, system string) (source []byte, err error
 	return source, nil
 }
 
-// finish waits for a plan, and applies its binding if the command is to and the plan has the confirmed hash.
+// finish waits for a plan, and applies its binding if the command is to and the user has confirmed the plan.
 func (p *planner) finish(c *Session, plan *adminv1.Scan) (*adminv1.Scan, error) {
 	if p.applies {
 		p.change.Bindings = []*adminv1.BindingEdit{{System: plan.System, Source: &p.req.Source}}
@@ -161,6 +190,16 @@ func (p *planner) finish(c *Session, plan *adminv1.Scan) (*adminv1.Scan, error) 
 	if plan = plans[0]; !p.applies || plan.State != adminv1.Scan_STATE_DONE {
 		return plan, nil
 	}
+	if yes, _ := c.Flags().GetBool("yes"); !yes && p.change.Confirmed == "" && p.version == 0 {
+		preview := render.NewText(c.ErrOrStderr())
+		writeOutcome(preview, c.Names(), plan)
+		if err := preview.Flush(); err != nil {
+			return nil, err
+		}
+		if err := c.Confirm("Apply these rules?"); err != nil {
+			return nil, err
+		}
+	}
 	if p.change.Confirmed = cmp.Or(p.change.Confirmed, plan.Hash); p.change.Confirmed != plan.Hash {
 		plan.State = adminv1.Scan_STATE_STALE
 		return plan, nil
@@ -168,7 +207,7 @@ func (p *planner) finish(c *Session, plan *adminv1.Scan) (*adminv1.Scan, error) 
 	if _, err := c.ApplyChange(c.Ctx, &p.change); err != nil {
 		return nil, err
 	}
-	active, err := findVersion(&p.agents, plan.System, 0, 0)
+	active, err := findVersion(c, plan.System, 0, 0)
 	plan.State, plan.Version = adminv1.Scan_STATE_APPLIED, active.GetNumber()
 	return plan, err
 }
@@ -189,7 +228,7 @@ func planSummary(p *adminv1.Scan) string {
 		return enumName(p.State) + prefixed(": ", p.ErrorMessage)
 	}
 	n := p.Outcome.Counts
-	text := fmt.Sprintf("%s: %d unchanged, %d changed, %d newly shared, %d linked, %d held, %d skipped",
+	text := fmt.Sprintf("%s: %d unchanged, %d changed, %d newly shared, %d linked, %d in the inbox, %d skipped",
 		display.Count(p.Done, "record"), n.Unchanged, n.Changed, n.Shared, n.Linked, n.Held, n.Skipped)
 	if n.Failed > 0 {
 		text += fmt.Sprintf(", %d unreadable", n.Failed)
@@ -201,27 +240,22 @@ func planSummary(p *adminv1.Scan) string {
 }
 
 func (p *planner) writePlan(w *render.Text, agent *Session, plan *adminv1.Scan) {
-	fmt.Fprintf(w, "%s: system %s, binding %s -> %s%s\n", plan.Site, plan.System, plan.ActiveRevision, plan.CandidateRevision,
-		prefixed(", changed: ", strings.Join(plan.Changed, ", ")))
-	fmt.Fprintln(w, planSummary(plan))
-	if plan.Outcome != nil {
-		writeOutcome(w, plan)
-	}
-	apply := agent.CommandLine("binding apply", "-f", p.req.File, "--confirm", plan.Hash)
+	writeOutcome(w, agent.Names(), plan)
+	apply := agent.CommandLine("sync apply", p.req.File, "--confirm", plan.Hash)
 	if p.selected != "" {
 		apply += " --system " + render.Quote(p.selected)
 	}
 	if p.version != 0 {
-		apply = agent.CommandLine("binding rollback", plan.System, "--to", fmt.Sprint(p.version), "--confirm", plan.Hash)
+		apply = agent.CommandLine("sync rollback", plan.System, "--to", fmt.Sprint(p.version), "--confirm", plan.Hash)
 	}
 	switch plan.State {
 	case adminv1.Scan_STATE_APPLIED:
 		fmt.Fprintf(w, "applied as version %d; all records are now being compared under it\n", plan.Version)
-		fmt.Fprintln(w, "to revert:", agent.CommandLine("binding rollback", plan.System))
-		render.Next(w, agent.CommandLine("backfill status", plan.System))
+		fmt.Fprintln(w, "to revert:", agent.CommandLine("sync rollback", plan.System))
+		render.Next(w, agent.CommandLine("sync show", plan.System))
 		return
 	case adminv1.Scan_STATE_STALE:
-		fmt.Fprintln(w, "not applied: the records, the pact or the active binding changed since the plan with that hash")
+		fmt.Fprintln(w, "not applied: the records, the terms or the active rules changed since the plan with that hash")
 		render.Next(w, apply)
 		return
 	}
@@ -229,39 +263,43 @@ func (p *planner) writePlan(w *render.Text, agent *Session, plan *adminv1.Scan) 
 	switch {
 	case plan.State != adminv1.Scan_STATE_DONE:
 	case plan.Sample > 0:
-		fmt.Fprintln(w, "this is a sample; plan all records before you apply the binding")
+		fmt.Fprintln(w, "this is a sample; plan all records before you apply the rules")
 	case plan.ActiveRevision == plan.CandidateRevision && plan.Paused:
 		render.Next(w, agent.CommandLine("agent resume", plan.System))
 	case plan.ActiveRevision == plan.CandidateRevision && p.req.System == "" && p.version == 0:
-		fmt.Fprintln(w, "this binding is already active; a saved binding file applies by itself, so plan a copy, or set manual_reload in the agent's file")
+		fmt.Fprintln(w, "these rules are already active; a saved file of rules applies by itself, so plan a copy, or set manual_reload in agent.yaml")
 	case p.req.System == "":
 		render.Next(w, apply)
 	}
 }
 
-func writeOutcome(w *render.Text, plan *adminv1.Scan) {
-	outcome := plan.Outcome
+func writeOutcome(w *render.Text, titles *names.Names, plan *adminv1.Scan) {
+	outcome, system := plan.Outcome, render.OneLine(titles.System(plan.System))
+	fmt.Fprintf(w, "%s: rules %s -> %s%s\n%s\n", system, plan.ActiveRevision, plan.CandidateRevision, prefixed(", changed: ", strings.Join(plan.Changed, ", ")), planSummary(plan))
+	if outcome == nil {
+		return
+	}
 	if plan.Paused {
-		fmt.Fprintf(w, "%s is paused, so the plan shows everything that happens when it resumes\n", plan.System)
+		fmt.Fprintf(w, "%s is paused, so the plan shows everything that happens when it resumes\n", system)
 	}
 	if len(outcome.Effects) > 0 {
 		verb := "would"
 		if plan.State == adminv1.Scan_STATE_APPLIED {
 			verb = "will"
 		}
-		fmt.Fprintf(w, "in %s: %s %s%s\n", plan.System, verb, describeTotals(outcome.Incoming), describeHolds(outcome))
-		fmt.Fprintf(w, "at the other sites: %s %s\n", verb, describeTotals(outcome.Outgoing))
+		fmt.Fprintf(w, "in %s: %s %s%s\n", system, verb, describeTotals(outcome.Incoming), describeHolds(outcome))
+		fmt.Fprintf(w, "on the other side: %s %s\n", verb, describeTotals(outcome.Outgoing))
 		w.Row("  COUNT", "FIELD", "EFFECT", "EXAMPLES")
 	}
 	for _, e := range outcome.Effects {
 		w.Row(fmt.Sprint("  ", e.Count), render.OrDash(e.Field), admin.PlanActionText(e.Action)+prefixed(": ", e.Action.Code), describeExamples(e.Examples, e.Count))
 	}
 	if outcome.ValidatedWrites > 0 {
-		fmt.Fprintf(w, "%s validated %s with its own dry run\n", plan.System, display.Count(outcome.ValidatedWrites, "write"))
+		fmt.Fprintf(w, "%s validated %s with its own dry run\n", system, display.Count(outcome.ValidatedWrites, "write"))
 	}
 	writeWarnings(w, outcome.Warnings)
 	for _, problem := range plan.Problems {
-		fmt.Fprintln(w, "note: the agent is not ready, so changes from other sites may be missing:", render.OneLine(problem.Message))
+		fmt.Fprintln(w, "note: Entente is not ready, so changes from the other side may be missing:", render.OneLine(problem.Message))
 	}
 }
 
@@ -284,7 +322,7 @@ func describeHolds(outcome *adminv1.PlanOutcome) (text string) {
 		holds[code] += n
 	}
 	for _, code := range lists.SortedKeys(holds) {
-		text += fmt.Sprintf(", hold %d (%s)", holds[code], code)
+		text += fmt.Sprintf(", put %d in the inbox (%s)", holds[code], code)
 	}
 	return text
 }
@@ -306,31 +344,4 @@ func describeExamples(examples []*adminv1.PlanExample, total uint32) string {
 	return strings.Join(texts, "; ")
 }
 
-func newPlanList() *cobra.Command {
-	return newQuery("ls", "List the latest plan of each system",
-		"List the latest plan of each system, and its progress. A plan continues after a restart.",
-		func(agents *selector, _ []string) error {
-			plans, err := query(agents, (*admin.API).Plans)
-			if err != nil {
-				return err
-			}
-			return render.Show(agents.cmd, plans.items, func(w *render.Text) {
-				w.Row("SITE", "ID", "SYSTEM", "STATE", "READ", "FROM", "TO", "HASH", "STARTED")
-				for _, p := range plans.items {
-					w.Row(p.Site, p.Id, p.System, enumName(p.State), fmt.Sprintf("%d/%d", p.Done, p.Total),
-						p.ActiveRevision, p.CandidateRevision, render.OrDash(p.Hash), dateTime(p.Started))
-				}
-			})
-		}, "id")
-}
 
-func newPlanCancel() *cobra.Command {
-	return NewCommand("cancel ID", "Cancel a running plan",
-		"Cancel a running plan. This has no effect on any data, because plans do not write.",
-		func(c *Session, args []string) error {
-			if _, err := c.SetScanState(c.Ctx, &adminv1.SetScanStateRequest{State: adminv1.Scan_STATE_CANCELED, Id: args[0]}); err != nil {
-				return err
-			}
-			return c.Done("canceled plan "+args[0], c.CommandLine("binding plan ls"), nil)
-		})
-}

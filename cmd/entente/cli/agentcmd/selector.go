@@ -19,8 +19,7 @@ type selector struct {
 	context cmdutil.ContextFlag
 }
 
-// add adds the flags to c. Unless c already uses -f for another file, -f is a
-// synonym for --agent.
+// add adds the flags to c.
 func (f *selector) add(c *cobra.Command) {
 	f.cmd = c
 	c.Flags().StringVar(&f.agent, "agent", "", "the agent's configuration file or directory (default: ./"+cmdutil.AgentFile+", the selected context, or entente dev)")
@@ -30,12 +29,9 @@ func (f *selector) add(c *cobra.Command) {
 	for _, flag := range selectors {
 		render.MarkSelector(c, "agent", flag, flag)
 	}
-	if c.Flags().Lookup("file") == nil {
-		c.Flags().StringVarP(&f.agent, "file", "f", "", "same as --agent")
-		render.MarkSelector(c, "agent", "file", "agent")
-		selectors = append(selectors, "file")
-	}
-	c.MarkFlagsMutuallyExclusive(selectors...)
+	c.Flags().StringVarP(&f.agent, "file", "f", "", "same as --agent")
+	render.MarkSelector(c, "agent", "file", "agent")
+	c.MarkFlagsMutuallyExclusive(append(selectors, "file")...)
 }
 
 // sockets returns the admin sockets of the selected agents. In order of precedence,

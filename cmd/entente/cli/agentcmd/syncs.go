@@ -10,23 +10,36 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/problem"
 )
 
-// NewSync returns "entente sync".
-func NewSync() *cobra.Command {
-	return cmdutil.NewGroup("sync", "Create, change and remove syncs without a browser",
-		`Create, change and remove syncs without a browser. A sync is a pact together with your bindings for it. These
-commands need a running agent, such as that of entente up, and write its ordinary files.`,
-		newSyncConnect(), newSyncCreate(), newSyncEdit(), newSyncExport(), newSyncList(), newSyncShow(), newSyncRemove())
+// PartnerCommands are the parts of "entente sync" that deal with pacts, which package pactcmd implements.
+type PartnerCommands struct {
+	Invite, Accept, Reject, Remove *cobra.Command
+	Propose                        ProposeFunc
+	// Write prints the members of a sync, and what they have yet to accept. self is this agent.
+	Write func(c *Session, w *render.Text, info *adminv1.PactInfo, self *adminv1.PactAgent)
 }
 
-// syncSummary is the structured output of "sync ls", and a part of that of "sync show".
+// NewSync returns "entente sync".
+func NewSync(partner PartnerCommands) *cobra.Command {
+	c := cmdutil.NewGroup("sync", "Create, change, pause and remove syncs, and invite partners",
+		`Create, change, pause and remove syncs, and invite partners. Entente must be running. Name a sync or a system as the
+console shows it, such as "Zendesk → Jira OPS" or "zendesk jira ops", or by the short name that entente sync list prints.`)
+	cmdutil.AddGroup(c, "Your syncs", newSyncList(), newSyncShow(partner), newSyncConnect(), newSyncCreate(), newSyncEdit(), newLoad(), newPause(), newResume(), partner.Remove)
+	cmdutil.AddGroup(c, "With a partner", partner.Invite, partner.Accept, partner.Reject)
+	cmdutil.AddGroup(c, "With files", newSyncExport(), newPlan(partner.Propose), newApply(partner.Propose), newRollback())
+	return c
+}
+
+// syncSummary is the structured output of "sync list", and a part of that of "sync show".
 type syncSummary struct {
 	Name  string `json:"name"`
 	Title string `json:"title"`
@@ -35,6 +48,8 @@ type syncSummary struct {
 	Linked   uint32   `json:"linked"`
 	Files    []string `json:"files"`
 	Problems []string `json:"problems,omitempty"`
+	// Open has a phrase for each invitation and proposed change that somebody has yet to accept.
+	Open []string `json:"open,omitempty"`
 
 	needsAction bool
 }
@@ -55,10 +70,21 @@ func summarizeSync(s *display.Sync, status *adminv1.AgentStatus) syncSummary {
 		return problem.Line(named)
 	})
 	out.Linked = display.CountLinked(status, s.Name)
+	for _, v := range s.Pact.Proposals {
+		if v.Rejection == nil {
+			out.Open = append(out.Open, fmt.Sprintf("version %d waits for %s", v.Number, display.Join(v.Missing)))
+		}
+	}
+	for _, inv := range s.Pact.Invitations {
+		out.Open = append(out.Open, inv.Site+" is invited")
+	}
+	isActive := s.Pact.State == adminv1.PactState_PACT_STATE_ACTIVE
 	switch out.needsAction = problem.NeedsAction(problems); {
-	case s.Pending():
+	case display.IsOutdated(s.Pact):
+		out.State = "revoked"
+	case s.Pending() && (isActive || len(s.Partners) == 0):
 		out.State = "not started"
-	case s.Pact.State != adminv1.PactState_PACT_STATE_ACTIVE:
+	case !isActive:
 		out.State = display.StateName(s.Pact.State)
 	case problem.Worst(problems) == problem.Critical:
 		out.State = "interrupted"
@@ -88,29 +114,47 @@ func listSyncs(api *admin.API, ctx context.Context) (summaries []syncSummary, er
 }
 
 func newSyncList() *cobra.Command {
-	c := newQuery("ls", "List the syncs and their state",
-		"List the syncs, with their systems, their state and the number of records that they have linked.",
+	c := newQuery("list", "List the syncs and their state",
+		`List the syncs, with their state, the number of records that they have linked, and what a partner or you have yet
+to accept. With -o wide, also print your fingerprint, which a partner may want to compare.`,
 		func(agents *selector, _ []string) error {
 			all, err := query(agents, listSyncs)
 			if err != nil {
 				return err
 			}
 			needsAction := func(s syncSummary) bool { return s.needsAction }
-			return showList(agents.cmd, all.items, "there are no syncs; create one with entente sync create", needsAction, func(w *render.Text) {
-				w.Row("NAME", "STATE", "RECORDS", "SYSTEMS")
+			var fingerprints listing[*adminv1.PactAgent]
+			if render.Wide(agents.cmd) {
+				if fingerprints, err = queryOne(agents, (*admin.API).Self); err != nil {
+					return err
+				}
+			}
+			err = render.Show(agents.cmd, all.items, func(w *render.Text) {
+				if len(all.items) == 0 {
+					fmt.Fprintln(w, "there are no syncs; create one with entente sync create or entente sync invite")
+				} else {
+					w.Row("SYNC", "SHORT NAME", "STATE", "RECORDS", "TO ACCEPT")
+				}
 				for _, s := range all.items {
-					w.Row(s.Name, s.State, s.Linked, s.Title)
+					w.Row(s.Title, s.Name, s.State, s.Linked, render.OrDash(strings.Join(s.Open, "; ")))
+				}
+				for _, self := range fingerprints.items {
+					fmt.Fprintf(w, "you are %s, with the fingerprint %s\nread aloud: %s\n", display.AgentName(self), self.Fingerprint, display.Words(self.Fingerprint))
 				}
 				if i := slices.IndexFunc(all.items, needsAction); i >= 0 {
 					render.Next(w, all.agents[i].CommandLine("sync show", all.items[i].Name))
 				}
 			})
+			if err != nil {
+				return err
+			}
+			return render.ExitIfFound(agents.cmd, slices.ContainsFunc(all.items, needsAction))
 		}, "name")
 	render.AddExitCodeFlag(c, "a sync needs attention")
 	return c
 }
 
-// syncDetails is the structured output of "sync show".
+// syncDetails is the part "sync" in the structured output of "sync show".
 type syncDetails struct {
 	syncSummary
 	// Verified has a line for the latest verification, if there has been one.
@@ -118,6 +162,10 @@ type syncDetails struct {
 	// Columns names the sides, and then the shared record if there is a partner.
 	Columns []string    `json:"columns"`
 	Fields  []syncField `json:"fields"`
+
+	// loads has the latest load of each system, and the plans that are running.
+	loads    []*adminv1.Scan
+	versions []*adminv1.BindingVersion
 }
 
 // syncField is one field of the pact.
@@ -137,8 +185,11 @@ func (f *syncField) arrow() string {
 	return map[[2]bool]string{{true, true}: "<->", {true, false}: "->", {false, true}: "<-"}[[2]bool{sends(0) && receives(1), sends(1) && receives(0)}]
 }
 
-func describeSync(ctx context.Context, api *admin.API, name string) (*syncDetails, error) {
-	s, err := display.FindSync(ctx, api, name)
+func describeSync(ctx context.Context, api *admin.API, titles *names.Names, info *adminv1.PactInfo) (*syncDetails, error) {
+	s, err := display.FindSync(ctx, api, info.Name)
+	if display.IsOver(info) && adminrpc.CodeOf(err) == adminrpc.CodeNotFound { // only its data is left
+		s, err = &display.Sync{Name: info.Name, Pact: info, Names: titles}, nil
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -147,8 +198,10 @@ func describeSync(ctx context.Context, api *admin.API, name string) (*syncDetail
 		return nil, err
 	}
 	d := &syncDetails{syncSummary: summarizeSync(s, status), Verified: []string{}}
-	if err := d.addVerified(ctx, api, s.Name); err != nil {
-		return nil, err
+	if slices.ContainsFunc(status.Systems, func(system *adminv1.SystemStatus) bool { return system.Pact == s.Name }) {
+		if err := d.addHistory(ctx, api, s); err != nil {
+			return nil, err
+		}
 	}
 	for i, side := range s.Sides {
 		d.Columns = append(d.Columns, side.Title)
@@ -157,8 +210,9 @@ func describeSync(ctx context.Context, api *admin.API, name string) (*syncDetail
 				continue
 			}
 			resp, err := api.EditDraft(ctx, &adminv1.EditDraftRequest{System: m.System})
-			if err != nil {
-				return nil, err
+			if err != nil { // the rest is all the more needed while a system is down
+				d.Problems = append(d.Problems, fmt.Sprintf("the fields of %s cannot be shown: %v", titles.System(m.System), err))
+				continue
 			}
 			d.addRules(resp, i, len(s.Sides), slices.ContainsFunc(side.Mappings, func(other *adminv1.Mapping) bool { return other.RecordType != m.RecordType }))
 		}
@@ -167,6 +221,25 @@ func describeSync(ctx context.Context, api *admin.API, name string) (*syncDetail
 		d.Columns = append(d.Columns, "Shared")
 	}
 	return d, nil
+}
+
+// addHistory adds the loads, the versions and the verifications of a sync that has a running system.
+func (d *syncDetails) addHistory(ctx context.Context, api *admin.API, s *display.Sync) error {
+	scans, err := api.Scans(ctx, &adminv1.ListScansRequest{Name: s.Name})
+	if err != nil {
+		return err
+	}
+	d.loads = lists.Filter(scans, func(one *adminv1.Scan) bool {
+		return one.Kind != adminv1.Scan_KIND_VERIFY && (one.Kind != adminv1.Scan_KIND_PLAN || isOpen(one))
+	})
+	versions, err := api.Bindings(ctx)
+	if err != nil {
+		return err
+	}
+	d.versions = lists.Filter(versions, func(v *adminv1.BindingVersion) bool {
+		return slices.ContainsFunc(s.Sides, func(side display.Side) bool { return side.Has(v.System) })
+	})
+	return d.addVerified(ctx, api, s.Name)
 }
 
 // addVerified adds the result of the last verifications of a pact's systems, with the time of the oldest.
@@ -213,7 +286,7 @@ func (d *syncDetails) addRules(binding *adminv1.EditDraftResponse, side, sides i
 	}
 }
 
-func (d *syncDetails) write(w *render.Text) {
+func (d *syncDetails) write(w *render.Text, titles *names.Names) {
 	render.Linef(w, "%s: %s, %s linked", d.Title, d.State, display.Count(d.Linked, "record"))
 	for _, line := range d.Problems {
 		render.Linef(w, "! %s", line)
@@ -224,7 +297,11 @@ func (d *syncDetails) write(w *render.Text) {
 	for _, line := range d.Verified {
 		fmt.Fprintln(w, "verified: "+line)
 	}
-	render.Linef(w, "files: %s", strings.Join(d.Files, ", "))
+	render.Linef(w, "files: %s", render.OrDash(strings.Join(d.Files, ", ")))
+	if len(d.loads) > 0 {
+		fmt.Fprintln(w)
+		writeJobs(w, titles, d.loads)
+	}
 	if len(d.Fields) == 0 {
 		return
 	}
@@ -243,52 +320,30 @@ func (d *syncDetails) write(w *render.Text) {
 	}
 }
 
-func newSyncShow() *cobra.Command {
-	return NewCommand("show NAME", "Show the health and the fields of a sync",
-		"Show the problems of a sync, its last verification, its files, and the fields of both sides. NAME is as in entente sync ls.",
+func newSyncShow(partner PartnerCommands) *cobra.Command {
+	return NewCommand("show [SYNC|SYSTEM]", "Show the state, the fields and the partners of a sync",
+		`Show the problems of a sync, its last verification, the progress of its loads, and the fields of both sides. With a
+partner, also show the fingerprints, the invitations, and what a proposed version would change. With -o wide, add
+the shared terms, and the earlier versions of the terms and the rules. SYNC may be left out if there is only one.`,
 		func(c *Session, args []string) error {
-			d, err := describeSync(c.Ctx, c.API, args[0])
+			resp, err := c.GetPact(c.Ctx, &adminv1.GetPactRequest{Pact: c.SyncID(cmdutil.OptionalArg(args, 0))})
 			if err != nil {
 				return err
 			}
-			return render.Show(c.Command, d, d.write)
+			titles := c.Names()
+			d, err := describeSync(c.Ctx, c.API, titles, resp.Pact)
+			if err != nil {
+				return err
+			}
+			return render.Show(c.Command, render.Object{"sync": d, "loads": d.loads, "versions": d.versions, "terms": resp.Pact}, func(w *render.Text) {
+				d.write(w, titles)
+				if render.Wide(c.Command) && len(d.versions) > 0 {
+					fmt.Fprintln(w)
+					writeVersions(w, titles, d.versions)
+				}
+				partner.Write(c, w, resp.Pact, resp.Self)
+			})
 		})
 }
 
-func newSyncRemove() *cobra.Command {
-	req := &adminv1.SyncChange{Remove: adminv1.SyncChange_REMOVE_SYNC}
-	c := NewCommand("rm NAME", "End a sync, and delete its bindings",
-		`End a sync for good, and delete its binding files and the agent's history of its records. The records stay in their
-systems, and the connections in the agent's file. A new sync needs another name, and adopts the links between
-the records if it has the same systems and partners. To stop only for a while, use
-entente agent pause.`,
-		func(c *Session, args []string) error {
-			s, err := display.FindSync(c.Ctx, c.API, args[0])
-			if err != nil {
-				return err
-			}
-			losses, err := c.ConfirmEnd(s.Name, "End the sync "+render.OneLine(s.Title())+" for good?")
-			if err != nil {
-				return err
-			}
-			req.Pact = s.Name
-			if _, err := c.ApplyChange(c.Ctx, req); err != nil {
-				return err
-			}
-			return c.Done("removed the sync "+s.Title()+"; its records stay in their systems"+losses, "", nil)
-		})
-	cmdutil.AddReasonFlag(c, &req.Reason)
-	cmdutil.AddYesFlag(c)
-	return c
-}
 
-// ConfirmEnd asks before a pact stops syncing for good. It returns [display.Losses] for the result, each after a newline.
-func (c *Session) ConfirmEnd(name, question string) (losses string, err error) {
-	if err := c.Confirm(strings.Join(append(display.Losses(c.Ctx, c.API, name), question), "\n")); err != nil {
-		return "", err
-	}
-	for _, loss := range display.Losses(c.Ctx, c.API, name) { // the agent has kept syncing meanwhile
-		losses += "\n" + loss
-	}
-	return losses, nil
-}

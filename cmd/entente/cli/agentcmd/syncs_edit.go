@@ -11,13 +11,13 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/admin/names"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
-	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // syncEdit is one run of "sync edit".
@@ -27,18 +27,18 @@ type syncEdit struct {
 	tables                                                                adminv1.Follow
 	dryRun, remove, follow, skipStatements                                bool
 	field, record, direction, draft                                       string
-	addFields, uses, pairs, addValues, options, matches, constants, files []string
+	addFields, uses, pairs, addValues, options, matches, constants []string
 }
 
 func newSyncEdit() *cobra.Command {
 	var f syncEdit
-	c := cmdutil.NewCommand("edit NAME", "Change the fields and rules of a sync",
+	c := cmdutil.NewCommand("edit SYNC", "Change the fields and rules of a sync",
 		`Show a change of a sync and its effect on the records, and then make it in all systems at once. If records would
 change, ask first. A change that a partner must accept takes effect when it does.
 
 SYSTEM is the name of a system or of its connection. Its fields and values can also be given by their labels. With a
 partner, --add-field and --add-value take only your system, and --map takes an agreed value without SYSTEM. For all other
-rules, edit the output of entente binding show, and pass it with --file.
+rules, edit the output of entente sync export --rules, and pass it to entente sync apply.
 
 After a migration, --follow finds the new, renamed, widened and dropped columns and tables of the sync's databases. It
 never drops one, and shares a new one only if --share names it, as TABLE or TABLE.COLUMN, or as '*' for all.`)
@@ -55,7 +55,6 @@ never drops one, and shares a new one only if --share names it, as TABLE or TABL
 	flags.StringArrayVar(&f.options, "option", nil, "set a key of the field's rule: `SYSTEM:KEY=VALUE`")
 	flags.StringArrayVar(&f.matches, "match", nil, "share only the records that meet a condition: `SYSTEM:EXPRESSION`")
 	flags.StringArrayVar(&f.constants, "on-create", nil, "give new records a value: `SYSTEM:FIELD=VALUE`")
-	flags.StringArrayVarP(&f.files, "file", "f", nil, "replace the binding of the system that this file names; - reads standard input")
 	flags.Bool("children", false, display.ChildrenUsage)
 	flags.Bool("pass-through", false, passThroughUsage)
 	flags.Bool("send-deletes", false, sendDeletesUsage)
@@ -77,9 +76,7 @@ func (f *syncEdit) run(c *cobra.Command, args []string) error {
 	if err := addDraft(&f.change, f.draft); err != nil {
 		return err
 	}
-	if err := f.addBindingEdits(c); err != nil {
-		return render.UsageError(err)
-	}
+	f.addBindingEdits()
 	if f.follow || proto.Size(&f.tables) > 0 {
 		f.change.Follow = &f.tables
 	}
@@ -181,18 +178,7 @@ func (f *syncEdit) addFieldEdits() {
 	}
 }
 
-func (f *syncEdit) addBindingEdits(c *cobra.Command) error {
-	for _, file := range f.files {
-		source, err := readBinding(c.InOrStdin(), file, "")
-		if err != nil {
-			return err
-		}
-		h, findings := binding.LoadHeader(file, source, binding.Sources{})
-		if h == nil {
-			return yamlfile.Err(findings)
-		}
-		f.change.Bindings = append(f.change.Bindings, &adminv1.BindingEdit{System: h.System(), Source: new(string(source))})
-	}
+func (f *syncEdit) addBindingEdits() {
 	add := func(kind adminv1.DraftEdit_Kind, text string) *adminv1.DraftEdit {
 		choice := parseChoice(text)
 		e := &adminv1.DraftEdit{Kind: kind, Value: choice.Value}
@@ -206,7 +192,6 @@ func (f *syncEdit) addBindingEdits(c *cobra.Command) error {
 		e := add(adminv1.DraftEdit_KIND_CREATE_VALUE, text)
 		e.Key, e.Value, _ = strings.Cut(e.Value, "=")
 	}
-	return nil
 }
 
 // changeSync shows the proposal for a change, and applies it unless dryRun is set.
@@ -222,13 +207,14 @@ func changeSync(c *Session, change *adminv1.SyncChange, dryRun bool) error {
 	if scan := lists.Find(proposal.Plans, func(p *adminv1.Scan) bool { return p.State != adminv1.Scan_STATE_DONE }); scan != nil {
 		return fmt.Errorf("nothing was changed, because the check of the records of %s has ended as %s", scan.System, planSummary(scan))
 	}
+	titles := c.Names()
 	if dryRun {
 		return render.Report(c.Command, render.Result{OK: true, Summary: "nothing was changed", Result: proposal}, render.ExitDone, func(w *render.Text) {
-			writeProposal(w, proposal)
+			writeProposal(w, titles, proposal)
 		})
 	}
 	preview := render.NewText(c.ErrOrStderr())
-	writeProposal(preview, proposal)
+	writeProposal(preview, titles, proposal)
 	if err := preview.Flush(); err != nil {
 		return err
 	}
@@ -245,14 +231,14 @@ func changeSync(c *Session, change *adminv1.SyncChange, dryRun bool) error {
 	if err != nil {
 		return err
 	}
-	summary := "changed " + change.Pact
+	summary := "changed " + titles.Sync(change.Pact)
 	switch {
 	case len(applied.Preparations) > 0:
 		return errors.New("nothing was changed, because a database has changed in the meantime; run the command again")
 	case len(applied.WaitingFor) > 0:
 		summary = "proposed the change to " + display.Join(applied.WaitingFor) + "; it takes effect when it is accepted"
 	case len(applied.Files)+len(applied.Changes)+len(proposal.Preparations) == 0 && change.Accept == "":
-		summary = change.Pact + " needs no change"
+		summary = titles.Sync(change.Pact) + " needs no change"
 		if len(proposal.Warnings) > 0 {
 			summary += " other than what the warnings ask for"
 		}
@@ -260,19 +246,18 @@ func changeSync(c *Session, change *adminv1.SyncChange, dryRun bool) error {
 	return c.Done(summary, c.CommandLine("sync show", change.Pact), map[string]any{"name": change.Pact, "waiting_for": applied.WaitingFor})
 }
 
-func writeProposal(w *render.Text, proposal *adminv1.Proposal) {
+func writeProposal(w *render.Text, titles *names.Names, proposal *adminv1.Proposal) {
 	for _, file := range proposal.Files {
 		fmt.Fprint(w, render.Printable(string(diff.Diff(file.Name, []byte(file.Before), file.Name, []byte(file.After)))))
 	}
 	for _, plan := range proposal.Plans {
-		fmt.Fprintf(w, "%s: %s\n", plan.System, planSummary(plan))
+		writeOutcome(w, titles, plan)
 		if plan.Outcome.GetCounts().GetSkipped() > 0 && slices.Contains(plan.Changed, "match") {
 			fmt.Fprintln(w, "A record that is older than the sync is skipped until its next edit, even if it meets the condition; entente record sync shares one now.")
 		}
-		writeOutcome(w, plan)
 	}
 	for _, p := range proposal.Previews {
-		fmt.Fprintf(w, "%s: of %s, %d would be shared, and %d held\n", p.System, display.Count(p.Read, "sampled record"), p.Shared, p.Held)
+		fmt.Fprintf(w, "%s: of %s, %d would be shared, and %d would wait in the inbox\n", titles.System(p.System), display.Count(p.Read, "sampled record"), p.Shared, p.Held)
 		for _, sample := range p.Samples {
 			for _, f := range sample.Fields {
 				if f.Held || len(proposal.Changes) > 0 { // a change of the pact has no plan with examples
@@ -282,7 +267,7 @@ func writeProposal(w *render.Text, proposal *adminv1.Proposal) {
 		}
 		for _, line := range slices.Concat(p.Errors, p.Warnings, []string{p.ReadError}) {
 			if line != "" {
-				render.Linef(w, "! %s: %s", p.System, line)
+				render.Linef(w, "! %s: %s", titles.System(p.System), line)
 			}
 		}
 	}
@@ -291,15 +276,26 @@ func writeProposal(w *render.Text, proposal *adminv1.Proposal) {
 
 func newSyncExport() *cobra.Command {
 	var agents selector
-	c := cmdutil.NewCommand("export NAME", "Print the fields and rules of a sync, to use them for other systems",
+	var rules, terms bool
+	var version uint32
+	c := cmdutil.NewCommand("export [SYNC|SYSTEM]", "Print the fields and rules of a sync, to reuse or edit them",
 		`Print the fields and rules of a sync, for entente sync create --from. The output has no addresses, accounts,
-secrets or records. It does have the names and e-mail addresses in the rules' tables of people.`)
+secrets or records. It does have the names and e-mail addresses in the rules' tables of people.
+
+With --rules or --terms, print one YAML file instead, which you can edit and pass to entente sync apply.`)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		agent, err := agents.session()
 		if err != nil {
 			return err
 		}
-		content, err := display.Export(c.Context(), agent.API, args[0])
+		var content []byte
+		if name := cmdutil.OptionalArg(args, 0); rules || version > 0 {
+			var v *adminv1.BindingVersion
+			v, err = findVersion(agent, name, version, 0)
+			content = []byte(v.GetSource())
+		} else {
+			content, err = exportSync(agent, name, terms)
+		}
 		if err != nil {
 			return err
 		}
@@ -307,5 +303,27 @@ secrets or records. It does have the names and e-mail addresses in the rules' ta
 		return err
 	}
 	agents.add(c)
+	c.Flags().BoolVar(&rules, "rules", false, "print the rules of SYSTEM (kind: Binding)")
+	c.Flags().Uint32Var(&version, "version", 0, "with --rules, an earlier version; entente sync show -o wide lists them")
+	c.Flags().BoolVar(&terms, "terms", false, "print the shared fields and terms (kind: Pact)")
+	c.MarkFlagsMutuallyExclusive("rules", "terms")
 	return c
+}
+
+// exportSync returns a whole sync, or only its pact. name may be empty if there is only one sync.
+func exportSync(c *Session, name string, onlyPact bool) ([]byte, error) {
+	resp, err := c.GetPact(c.Ctx, &adminv1.GetPactRequest{Pact: c.SyncID(name)})
+	switch {
+	case err != nil:
+		return nil, err
+	case !onlyPact:
+		return display.Export(c.Ctx, c.API, resp.Pact.Name)
+	case resp.Pact.Active == nil:
+		return nil, render.Usagef("%s, so it has no terms yet", display.DescribeState(resp.Pact))
+	}
+	terms, err := display.Terms(resp.Pact.Active)
+	if err != nil {
+		return nil, err
+	}
+	return pactfile.Format(terms), nil // Format escapes control characters
 }

@@ -14,7 +14,7 @@ import (
 
 func newUndo() *cobra.Command {
 	req := &adminv1.UndoEditsRequest{}
-	c := NewCommand("undo", "Revert the edits of a site, user or binding revision",
+	c := NewCommand("undo", "Revert the edits of a partner, a user or a version of the rules",
 		`Revert the edits that a site, user or binding revision made in a period. Each field gets its previous value
 back as a new edit, unless it has been edited again since. Creations and deletions of records are not
 reverted. The pact's limits.history_days must be above 0. To revert an undo itself, pass its ID to --id.
@@ -49,7 +49,7 @@ reverted. The pact's limits.history_days must be above 0. To revert an undo itse
 	flags.StringVar(&req.User, "user", "", "only edits by this user, as named in this agent's system")
 	flags.StringVar(&req.Binding, "binding-revision", "", "only edits made with this binding revision, as listed by entente binding ls")
 	flags.Uint32Var(&req.Undo, "id", 0, "revert the undo with this ID, as listed by entente record undo ls")
-	flags.StringVar(&req.Pact, "pact", "", "only edits in this pact; required if the agent has several")
+	flags.StringVar(&req.Pact, "sync", "", "only edits in this sync; required if there are several")
 	flags.StringVar(&req.Record, "record", "", "only edits of this record: its ticket number (OPS-12), local key (10042) or record ID")
 	flags.StringVar(&req.Field, "field", "", "only edits of this field")
 	c.AddCommand(newUndoList())
@@ -57,7 +57,7 @@ reverted. The pact's limits.history_days must be above 0. To revert an undo itse
 }
 
 func newUndoList() *cobra.Command {
-	return newQuery("ls", "List earlier undos",
+	return newQuery("list", "List earlier undos",
 		"List earlier undos with their ID, operator and reason.",
 		func(agents *selector, _ []string) error {
 			undos, err := query(agents, (*admin.API).Undos)

@@ -25,9 +25,10 @@ type verifier struct {
 	all, last, repair, cancel bool
 }
 
-func newVerify() *cobra.Command {
+// NewVerify returns "entente verify".
+func NewVerify() *cobra.Command {
 	var v verifier
-	c := cmdutil.NewCommand("verify [SYSTEM|PACT]", "Compare systems with the shared records, and list every difference",
+	c := cmdutil.NewCommand("verify [SYNC|SYSTEM]", "Compare the records of your systems, and list every difference",
 		`Read all records of a system afresh and compare them with the shared records. Count the pairs that are in
 sync, which means that they are what the rules produce. List each differing field and reference, and each missing or
 extra record, comment and file, with its reason and remedy. Nothing is changed without --repair.

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
@@ -33,8 +32,6 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// systemTimeout limits a command's direct calls to a system.
-const systemTimeout = 30 * time.Second
 
 // runtimeFor returns what the commands that work without a running agent need to open the agent's file.
 func runtimeFor(file string) (config.Runtime, error) {
@@ -43,7 +40,7 @@ func runtimeFor(file string) (config.Runtime, error) {
 		return config.Runtime{}, err
 	}
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) && file == cmdutil.AgentFile {
-		return config.Runtime{}, render.Usagef("there is no %s in this directory; select the agent's configuration with --agent", file)
+		return config.Runtime{}, render.Usagef("there is no %s in this directory; select the agent's configuration with -f", file)
 	}
 	return config.Runtime{Specs: specs, Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(), Software: cmdutil.Software()}, nil
 }
@@ -87,22 +84,22 @@ func AddTemplateFlags(c *cobra.Command, o *setup.DraftOptions) {
 	c.Flags().BoolVar(&o.ShareChildren, "children", false, display.ChildrenUsage)
 	c.Flags().BoolVar(&o.AllFiles, "all-files", false, display.AllFilesUsage)
 	c.Flags().BoolVar(&o.Public, "public", false, "write to the system even if everybody can read it, as with a public repository")
-	c.Flags().StringVar(&o.Template, "template", "", "which records the binding shares and receives; see the list above (default mirror; pact accept matches the inviter's)")
-	c.Long += "\n\nTemplates, of which each site chooses its own:"
+	c.Flags().StringVar(&o.Template, "template", "", "which records your system shares and receives; see the list above (default mirror; sync accept matches the inviter's)")
+	c.Long += "\n\nTemplates, of which each side chooses its own:"
 	var names []string
 	for _, t := range setup.Templates() {
 		c.Long += fmt.Sprintf("\n  %-14s %s", t.Name, t.Summary)
 		names = append(names, t.Name)
 	}
-	c.Long += "\nA template only sets ordinary keys of the binding."
+	c.Long += "\nA template only sets ordinary rules, which you can change later."
 	_ = c.RegisterFlagCompletionFunc("template", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 }
 
 // ExistingUsage describes the flag --existing.
-const ExistingUsage = "if both sites have records and there is no key: copy them to each other, or link them (default: a hold asks)"
+const ExistingUsage = "if both sides have records and there is no key: copy them to each other, or link them (default: the inbox asks)"
 
 // ScopeUsage describes the flag --scope.
-const ScopeUsage = "further key of the binding's scope as `KEY=VALUE`, such as delimiter=';' or types/price=decimal; may be repeated"
+const ScopeUsage = "further setting of the scope as `KEY=VALUE`, such as delimiter=';' or types/price=decimal; may be repeated"
 
 // parseScope parses the values of --scope.
 func parseScope(settings []string) (map[string]string, error) {
@@ -156,7 +153,7 @@ func newBindingInit() *cobra.Command {
 	flags.StringVar(&f.Existing, "existing", "", ExistingUsage)
 	flags.StringSliceVar(&f.LinkBy, "link-by", nil, "with --existing link, the pact fields that must be equal (default: the primary key or number)")
 	flags.StringVar(&f.OnInitialSync, "on-initial-sync", "", "whose values win if existing records differ: 'prefer SITE', newest or hold (default: hold for rows with a primary key, otherwise newest)")
-	flags.StringVarP(&f.File, "file", "f", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml, where the agent's file expects it)")
+	flags.StringVar(&f.File, "save", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml, where the agent's file expects it)")
 	flags.BoolVar(&f.force, "force", false, "overwrite existing files")
 	flags.BoolP("yes", "y", false, "do not ask for confirmation after a warning, such as that another pact syncs the same records")
 	render.AddOutputFlag(c)
@@ -229,7 +226,7 @@ func (f *initFlags) run(c *cobra.Command, _ []string) error {
 	}
 	if f.File != "-" {
 		if err := bindingfile.CheckWritableDir(filepath.Dir(f.File)); err != nil {
-			return render.Usagef("%w; choose another file with -f, or print the binding with -f -", err)
+			return render.Usagef("%w; choose another file with --save, or print the binding with --save -", err)
 		}
 		files[f.File] = out.Text
 	}
@@ -293,7 +290,7 @@ func (f *initFlags) loadPact(s *setup.Source) (p *pact.Pact, proposed []byte, er
 func writeNewFiles(files map[string][]byte, force bool) error {
 	for _, name := range lists.SortedKeys(files) {
 		if _, err := os.Stat(name); !force && !errors.Is(err, fs.ErrNotExist) {
-			return render.Usagef("%s exists; choose another file with -f, or overwrite it with --force", name)
+			return render.Usagef("%s exists; choose another file with --save, or overwrite it with --force", name)
 		}
 	}
 	for _, name := range lists.SortedKeys(files) {

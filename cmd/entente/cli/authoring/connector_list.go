@@ -37,7 +37,7 @@ type connectorInfo struct {
 }
 
 func newConnectorList() *cobra.Command {
-	c := cmdutil.NewCommand("ls [NAME]", "List the connectors, their settings, and what they were tested against",
+	c := cmdutil.NewCommand("list [NAME]", "List the connectors, their settings, and what they were tested against",
 		"List the connectors. Each entry shows the record types that it syncs (objects), its authentication methods, the\n"+
 			"settings of a connection (options) and those that select records, such as a project (scope), the built-in pacts\n"+
 			"for which entente binding init can write a complete mapping (ready bindings), and what it was tested against.\n"+

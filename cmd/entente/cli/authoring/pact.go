@@ -48,7 +48,7 @@ func NewPactInit() *cobra.Command {
 	flags.StringSliceVar(&members, "members", nil, "sites that share the pact, separated by commas")
 	flags.StringSliceVar(&extras, "with", nil, "what else the ticket pact shares: "+strings.Join(builtin.ExtraNames(builtin.Ticket), ", "))
 	flags.StringVar(&name, "name", "", "name of the pact (default BUILTIN)")
-	flags.StringVarP(&file, "file", "f", "", "file to write; - prints the pact (default NAME.yaml)")
+	flags.StringVar(&file, "save", "", "file to write; - prints the pact (default NAME.yaml)")
 	flags.BoolVar(&force, "force", false, "overwrite an existing file")
 	render.AddOutputFlag(c)
 	cmdutil.RequireFlag(c, "members")

@@ -16,11 +16,10 @@ func AddAgentFileFlag(c *cobra.Command, file *string) {
 	c.Flags().VarP((*agentFileValue)(file), "file", "f", "the agent's configuration file, or its directory")
 }
 
-// AddAgentFlag is like AddAgentFileFlag for a command that uses -f for another
-// file. The flag is named --agent.
+// AddAgentFlag is like AddAgentFileFlag, and also adds the synonym --agent, which the commands that call an agent have too.
 func AddAgentFlag(c *cobra.Command, file *string) {
-	*file = DefaultFile(AgentFile)
-	c.Flags().Var((*agentFileValue)(file), "agent", "the agent's configuration file, or its directory")
+	AddAgentFileFlag(c, file)
+	c.Flags().Var((*agentFileValue)(file), "agent", "same as -f")
 }
 
 // agentFileValue is a flag value that resolves a directory to its agent.yaml.

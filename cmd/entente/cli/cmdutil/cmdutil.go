@@ -58,6 +58,15 @@ func NewGroup(use, short, long string, subcommands ...*cobra.Command) *cobra.Com
 	return c
 }
 
+// AddGroup adds commands to parent, whose help lists them under a title.
+func AddGroup(parent *cobra.Command, title string, commands ...*cobra.Command) {
+	parent.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, c := range commands {
+		c.GroupID = title
+		parent.AddCommand(c)
+	}
+}
+
 // RequireFlag marks an existing flag as required.
 func RequireFlag(c *cobra.Command, flag string) { cobra.CheckErr(c.MarkFlagRequired(flag)) }
 

@@ -33,11 +33,11 @@ type acceptFlags struct {
 
 func newAccept() *cobra.Command {
 	var f acceptFlags
-	c := newCommand("accept CODE | PACT", "Accept an invitation or a proposed version",
-		`With an invitation code, show what the pact would share and in which direction, and join it if you agree. To read
+	c := newCommand("accept CODE|SYNC", "Accept an invitation, or a partner's proposed change",
+		`With an invitation code, show what the sync would share and in which direction, and join it if you agree. To read
 the code from standard input, give - and --yes.
 
-With the name of a pact, show what the proposed version changes, and sign it if you agree. It takes effect when
+With the name of a sync, show what the proposed version changes, and sign it if you agree. It takes effect when
 every member has signed it. Until then, the previous version keeps syncing.`,
 		func(s *session, args []string) error {
 			switch {
@@ -59,11 +59,11 @@ every member has signed it. Until then, the previous version keeps syncing.`,
 		return cobra.ExactArgs(1)(c, args)
 	}
 	flags := c.Flags()
-	flags.StringVar(&f.fingerprint, "fingerprint", "", "accept only if the inviter, or the agent that a proposal adds, has this fingerprint")
+	flags.StringVar(&f.fingerprint, "fingerprint", "", "accept only if the inviter, or the installation that a proposal adds, has this fingerprint")
 	flags.StringVar(&f.hash, "confirm", "", "accept without asking, but only the invitation or proposal with this hash")
 	cmdutil.AddDryRunFlag(c, &f.dryRun, "only show what would be accepted")
 	flags.StringVar(&f.codeFile, "code-file", "", "file with the invitation code, instead of the argument")
-	cmdutil.AddIfNeededFlag(c, "this agent has joined with the code already")
+	cmdutil.AddIfNeededFlag(c, "you have joined with the code already")
 	f.binding.add(c)
 	cmdutil.AddYesFlag(c)
 	cmdutil.AddReasonFlag(c, &f.reason)
@@ -104,7 +104,7 @@ func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 	preview, err := f.preview(s, code)
 	if adminrpc.CodeOf(err) == "invite.accepted" {
 		if cmdutil.IfNeeded(s.Command) {
-			return s.Done("this agent has joined with this code already, so nothing was changed", "", nil)
+			return s.Done("you have joined with this code already, so nothing was changed", "", nil)
 		}
 		return f.withBindingHint(s, err)
 	}
@@ -129,7 +129,7 @@ func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 		return err
 	}
 	w := render.NewText(s.previewOutput())
-	fmt.Fprintf(w, "%s invites %s to pact %s (invitation hash %s), with the members %s.\n\n",
+	fmt.Fprintf(w, "%s invites %s to the sync %s (invitation hash %s), with the members %s.\n\n",
 		display.AgentName(inv.Inviter.GetSigner()), inv.Site, inv.Pact, short(inv.Hash), display.Join(terms.Members))
 	if warning := display.OwnSiteWarning(inv); warning != "" {
 		fmt.Fprintf(w, "WARNING: %s\n\n", warning)
@@ -155,7 +155,7 @@ func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 		next := s.CommandLine("pact accept", slices.Concat(source, []string{"--confirm", short(inv.Hash)}, f.binding.Args())...)
 		return s.Done("preview only: nothing was changed", next, inv)
 	}
-	if err := f.confirm(s, "Join pact "+inv.Pact+"?"); err != nil {
+	if err := f.confirm(s, "Accept the invitation?"); err != nil {
 		return err
 	}
 	resp, err := s.AcceptInvitation(s.Ctx, &adminv1.AcceptInvitationRequest{Code: code, Fingerprint: f.fingerprint, Hash: cmp.Or(f.hash, inv.Hash), Reason: f.reason})
@@ -168,7 +168,7 @@ func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 		next = ""
 	}
 	info := s.awaitActive(resp.Pact, terms.Version)
-	return s.Done(strings.TrimSpace(note+"\n"+describeOutcome(info, preview.Self, terms.Version)), next, info)
+	return s.Done(strings.TrimSpace(note+"\n"+s.describeOutcome(info, preview.Self, terms.Version)), next, info)
 }
 
 // withBindingHint adds the commands that write the missing bindings to the error for a code that this
@@ -177,7 +177,7 @@ func (f *acceptFlags) withBindingHint(s *session, used error) error {
 	pacts, _ := s.Pacts(s.Ctx) // without them, the error has no hint
 	for _, p := range pacts {
 		if p.State == adminv1.PactState_PACT_STATE_ACTIVE && s.lacksBinding(p.Name) {
-			used = fmt.Errorf("%w; to write the binding of pact %s, run %s", used, p.Name, f.binding.initCommand(s, p.Name))
+			used = fmt.Errorf("%w; to add your system to the sync %s, run %s", used, p.Name, f.binding.initCommand(s, p.Name))
 		}
 	}
 	return used
@@ -187,11 +187,11 @@ func (f *acceptFlags) acceptProposal(s *session, name string) error {
 	info, self, err := s.get(name)
 	switch hasBinding := len(f.binding.Args()) > 0; {
 	case adminrpc.CodeOf(err) == "pact.no_match" && (hasBinding || f.fingerprint != ""):
-		return render.Usagef("%q is neither a pact of this agent nor an invitation code; copy the whole code", name)
+		return render.Usagef("%q is neither a sync nor an invitation code; copy the whole code", name)
 	case err != nil:
 		return err
 	case hasBinding:
-		return render.Usagef("--from and its related flags apply only to an invitation code; to write the binding of pact %s, run %s", name, f.binding.initCommand(s, name))
+		return render.Usagef("--from and its related flags apply only to an invitation code; to add your system to the sync %s, run %s", name, f.binding.initCommand(s, name))
 	}
 	proposal, err := selectProposal(info, f.hash, "--confirm HASH", (*adminv1.PactVersion).GetNeedsAcceptance)
 	if err != nil {
@@ -220,7 +220,7 @@ func (f *acceptFlags) acceptProposal(s *session, name string) error {
 	if f.dryRun {
 		return s.Done("preview only: nothing was changed", s.CommandLine("pact accept", name, "--confirm", short(proposal.Hash)), d)
 	}
-	if err := f.confirm(s, fmt.Sprintf("Sign version %d of pact %s?", proposal.Number, name)); err != nil {
+	if err := f.confirm(s, fmt.Sprintf("Accept version %d?", proposal.Number)); err != nil {
 		return err
 	}
 	if change != nil {
@@ -230,7 +230,7 @@ func (f *acceptFlags) acceptProposal(s *session, name string) error {
 	if err != nil {
 		return err
 	}
-	return s.Done(describeOutcome(resp.Pact, self, proposal.Number), "", resp.Pact)
+	return s.Done(s.describeOutcome(resp.Pact, self, proposal.Number), "", resp.Pact)
 }
 
 // previewTables prints what a proposal means for the site's databases, and returns the change that accepts it.
@@ -260,7 +260,7 @@ func applyTables(s *session, change *adminv1.SyncChange, version uint32) error {
 	if err != nil {
 		return err
 	}
-	return s.Done(describeOutcome(info, self, version), "", info)
+	return s.Done(s.describeOutcome(info, self, version), "", info)
 }
 
 // checkNewAgents returns an error unless the only key that a proposal adds has the given fingerprint.
@@ -277,12 +277,12 @@ func checkNewAgents(active, proposal *adminv1.PactVersion, fingerprint string) e
 		return lists.ContainsBy(active.GetAgents(), (*adminv1.PactAgent).GetFingerprint, a.Fingerprint)
 	})
 	if len(added) == 0 {
-		return render.Usagef("version %d adds no agent, so --fingerprint does not apply", proposal.Number)
+		return render.Usagef("version %d adds no installation, so --fingerprint does not apply", proposal.Number)
 	}
 	for _, a := range added {
 		if a.Fingerprint != want.String() {
 			return adminrpc.Refusedf("invite.fingerprint", "version %d adds %s with the fingerprint %s, not the expected one", proposal.Number, display.AgentName(a), a.Fingerprint).
-				WithHint("do not accept; compare the fingerprint with that site again")
+				WithHint("do not accept; compare the fingerprint with that partner again")
 		}
 	}
 	return nil
@@ -302,13 +302,13 @@ func selectProposal(info *adminv1.PactInfo, prefix, usage string, eligible func(
 	})
 	switch {
 	case len(found) > 1:
-		return nil, render.Usagef("pact %s has %d open proposals; compare them with entente pact diff, and choose one with %s", info.Name, len(found), usage)
+		return nil, render.Usagef("sync %s has %d open proposals; compare them with entente sync show, and choose one with %s", info.Name, len(found), usage)
 	case len(found) == 0 && display.CheckHub(info) != nil:
 		return nil, display.CheckHub(info)
 	case len(found) == 0 && prefix != "":
-		return nil, render.Usagef("pact %s has no proposal %s; it may have taken effect or been replaced; see entente pact show", info.Name, prefix)
+		return nil, render.Usagef("sync %s has no proposal %s; it may have taken effect or been replaced; see entente pact show", info.Name, prefix)
 	case len(found) == 0:
-		return nil, render.Usagef("pact %s has no proposal that waits for this site; see entente pact show", info.Name)
+		return nil, render.Usagef("sync %s has no proposal that waits for you; see entente pact show", info.Name)
 	}
 	return found[0], nil
 }

@@ -33,10 +33,10 @@ type bindingFlags struct {
 
 func (f *bindingFlags) add(c *cobra.Command) {
 	flags := c.Flags()
-	flags.StringVar(&f.From, "from", "", "also write a binding for this connection and project, queue or table, such as jira:OPS; for a whole database, use entente binding prepare and entente binding init instead")
+	flags.StringVar(&f.From, "from", "", "your system and its project, queue or table, such as jira:OPS; for a whole database, use entente binding prepare and entente binding init instead")
 	flags.StringArrayVar(&f.Scope, "scope", nil, "with --from, a "+authoring.ScopeUsage)
-	flags.StringVar(&f.Record, "record", "", "with --from, bind only this record type of the pact")
-	flags.StringVar(&f.System, "system", "", "with --from, the name of the synced system, if several bindings share the connection")
+	flags.StringVar(&f.Record, "record", "", "with --from, sync only this record type")
+	flags.StringVar(&f.System, "system", "", "with --from, a short name for the system, if several syncs use its connection")
 	flags.StringVar(&f.Match, "match", "", "with --from, "+authoring.MatchUsage)
 	flags.StringVar(&f.Existing, "existing", "", "with --from, "+authoring.ExistingUsage)
 	authoring.AddTemplateFlags(c, &f.DraftOptions)
@@ -73,7 +73,7 @@ func (f *bindingFlags) prepare(s *session, terms *pact.Pact, invited []*adminv1.
 	f.change.Sides, f.change.Invitation = []*adminv1.SetupSide{side}, &adminv1.PactInvitation{Document: terms.Encode(), Agents: invited}
 	proposal, err := s.ProposeChange(s.Ctx, &f.change)
 	if code := adminrpc.CodeOf(err); code == "config.read_only" || code == "config.invalid" {
-		return nil, render.Usagef("--from: %v; nothing was signed. Leave out --from, and afterward print the binding with %s -f -", err, f.InitCommand(string(terms.Name)))
+		return nil, render.Usagef("--from: %v; nothing was signed. Leave out --from, and afterward print the rules with %s --save -", err, f.InitCommand(string(terms.Name)))
 	}
 	if problems := proposal.GetProblems(); len(problems) > 0 {
 		return nil, render.Usagef("%s: %s", strings.TrimSuffix(f.From+": "+problems[0].Path, ": "), problems[0].Message)
@@ -85,11 +85,11 @@ func (f *bindingFlags) prepare(s *session, terms *pact.Pact, invited []*adminv1.
 // of its side effects, such as the e-mail that the first load may cause.
 func (f *bindingFlags) writeSends(w io.Writer, b *adminv1.Proposal) {
 	if b == nil {
-		fmt.Fprintln(w, "Your binding decides what leaves your site. It also sends the existing records in its scope.")
+		fmt.Fprintln(w, "Your rules decide what leaves your company. They also send the existing records that they select.")
 		fmt.Fprintln(w, "Your system may e-mail its users for each record and comment that is copied into it; entente doctor tells you.")
 		return
 	}
-	fmt.Fprintf(w, "From %s, your binding will send:\n", f.From)
+	fmt.Fprintf(w, "From %s, you will send:\n", f.From)
 	for _, item := range b.Sends {
 		fmt.Fprintf(w, "  - %s\n", item)
 	}
@@ -160,17 +160,17 @@ func (s *session) describesTables(name string) bool {
 func (f *bindingFlags) install(s *session, b *adminv1.Proposal, pactName string) string {
 	if b == nil && s.lacksBinding(pactName) {
 		if s.describesTables(pactName) {
-			return "nothing syncs until the pact has a binding; for a database, run the SQL of entente binding prepare --from CONNECTION --pact " +
+			return "nothing syncs until you add a system; for a database, run the SQL of entente binding prepare --from CONNECTION --pact " +
 				pactName + ", and then entente binding init with the same flags"
 		}
-		return "nothing syncs until the pact has a binding; write one with " + f.initCommand(s, pactName)
+		return "nothing syncs until you add a system, in the console or with " + f.initCommand(s, pactName)
 	}
 	if b == nil {
 		return ""
 	}
 	applied, err := s.ApplyChange(s.Ctx, &f.change)
 	if err != nil {
-		return fmt.Sprintf("the binding was not written: %v; write it with %s", err, f.initCommand(s, pactName))
+		return fmt.Sprintf("the rules were not written: %v; write them with %s", err, f.initCommand(s, pactName))
 	}
 	dir, err := os.Getwd()
 	if err != nil {

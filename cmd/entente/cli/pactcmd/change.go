@@ -7,76 +7,68 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-func newPropose() *cobra.Command {
-	req := &adminv1.ProposePactRequest{}
-	c := newCommand("propose FILE", "Propose a new version of a pact",
-		`Propose and sign a new version of a pact. To get a file to edit, run entente pact show --document. The version
-number in the file must be the active one or the next. The version takes effect when every member has accepted
-it, and until then the previous one keeps syncing. The command asks first if the version removes a member, stops
-one of your systems, or stops existing values from syncing. To add a member, use entente pact invite --add-member.`,
-		func(s *session, args []string) error {
-			terms, err := loadFile(args[0])
-			if err != nil {
-				return err
-			}
-			before, self, err := s.get(string(terms.Name))
-			if err != nil {
-				return err
-			}
-			if err := s.checkCurrent(args[0], terms, before); err != nil {
-				return err
-			}
-			req.Document, req.BaseVersion = terms.Encode(), before.Active.GetNumber()
-			preview, err := s.ProposePact(s.Ctx, &adminv1.ProposePactRequest{Document: req.Document, Reason: req.Reason, DryRun: true})
-			if err != nil {
-				return err
-			}
-			d, err := differenceOf(before.History, before.Active, preview.Proposal)
-			if err != nil {
-				return err
-			}
-			d.heading = fmt.Sprintf("%s, compared with version %d", args[0], d.From) // the hash changes with the time of signing
-			d.write(s.previewOutput())
-			disruptive := s.writeConsequences(s.previewOutput(), before.Active, preview.Proposal)
-			if req.DryRun {
-				return s.Done("preview only: nothing was proposed", "", preview)
-			}
-			if disruptive || len(d.Warnings) > 0 {
-				if err := s.Confirm(fmt.Sprintf("Sign version %d of pact %s?", d.To, d.Pact)); err != nil {
-					return err
-				}
-			}
-			resp, err := s.ProposePact(s.Ctx, req)
-			if err != nil {
-				return err
-			}
-			return s.Done(describeOutcome(resp.Pact, self, resp.Proposal.Number), "", resp)
-		})
-	cmdutil.AddDryRunFlag(c, &req.DryRun, "only check the file and show what it changes")
-	cmdutil.AddYesFlag(c)
-	addSharedReasonFlag(c, &req.Reason)
-	return c
-}
-
-// reportProposal prints what a proposal changes in the pact as it was before, and then the summary.
-func (s *session) reportProposal(before *adminv1.PactInfo, proposal *adminv1.PactVersion, summary string, result any) error {
-	d, err := differenceOf(before.History, before.Active, proposal)
+// propose implements agentcmd.ProposeFunc. It asks first if the version removes a member, stops a system, or keeps existing
+// values from syncing.
+func propose(c *agentcmd.Session, file, reason string, dryRun bool) error {
+	s := &session{c}
+	terms, err := loadFile(file)
 	if err != nil {
 		return err
 	}
-	return render.Report(s.Command, render.Result{OK: true, Summary: summary, Result: result}, render.ExitFailed, func(w *render.Text) { d.write(w) })
+	before, self, err := s.get(string(terms.Name))
+	if err != nil {
+		return err
+	}
+	if err := s.checkCurrent(file, terms, before); err != nil {
+		return err
+	}
+	req := &adminv1.ProposePactRequest{Document: terms.Encode(), Reason: reason, DryRun: true}
+	preview, err := s.ProposePact(s.Ctx, req)
+	if adminrpc.CodeOf(err) == "pact.unchanged" {
+		return s.Done("these terms are already active, so nothing was proposed", "", nil)
+	}
+	if err != nil {
+		return err
+	}
+	d, err := differenceOf(before.History, before.Active, preview.Proposal)
+	if err != nil {
+		return err
+	}
+	d.heading = fmt.Sprintf("%s, compared with version %d", file, d.From) // the hash changes with the time of signing
+	d.write(s.previewOutput())
+	disruptive := s.writeConsequences(s.previewOutput(), before.Active, preview.Proposal)
+	if dryRun {
+		if err := s.Done("preview only: nothing was proposed", s.CommandLine("sync apply", file), preview); err != nil {
+			return err
+		}
+		return render.ExitIfFound(s.Command, true)
+	}
+	if disruptive || len(d.Warnings) > 0 {
+		if err := s.Confirm(fmt.Sprintf("Propose version %d?", d.To)); err != nil {
+			return err
+		}
+	}
+	req.DryRun, req.BaseVersion = false, before.Active.GetNumber()
+	resp, err := s.ProposePact(s.Ctx, req)
+	if err != nil {
+		return err
+	}
+	return s.Done(s.describeOutcome(resp.Pact, self, resp.Proposal.Number), "", resp)
 }
+
 
 func newReject() *cobra.Command {
 	req := &adminv1.RejectProposalRequest{}
-	c := newCommand("reject PACT [HASH]", "Reject or withdraw a proposed version",
-		`Reject a proposed version, or withdraw one that this site has signed. The active version keeps syncing. HASH
+	c := newCommand("reject SYNC [HASH]", "Reject a partner's proposed change, or withdraw yours",
+		`Reject a proposed version, or withdraw one that you have signed. The active version keeps syncing. HASH
 selects the proposal if there are several.`,
 		func(s *session, args []string) error {
 			info, _, err := s.get(args[0])
@@ -92,97 +84,127 @@ selects the proposal if there are several.`,
 			if err != nil {
 				return err
 			}
-			return s.Done(fmt.Sprintf("rejected version %d (%s) of pact %s", proposal.Number, short(proposal.Hash), info.Name), "", resp.Pact)
+			return s.Done(fmt.Sprintf("rejected version %d (%s) of %s", proposal.Number, short(proposal.Hash), s.title(info.Name)), "", resp.Pact)
 		})
 	addSharedReasonFlag(c, &req.Reason)
 	return c
 }
 
-func newLeave() *cobra.Command {
-	req := &adminv1.LeavePactRequest{}
-	c := newCommand("leave PACT", "Leave a pact at once",
-		`Leave a pact. Syncing stops at once, and no other member has to agree. The records in every system stay as they
-are. The remaining members replace their keys, and if only one remains, the pact ends. To return, you need a new
-invitation. To stop syncing for a while, use entente agent pause instead.
-The agent deletes the webhooks that it has registered only for this pact. Delete those that you have created by hand.`,
-		func(s *session, args []string) error {
-			req.Pact = args[0]
-			return s.leave(req)
-		})
+
+
+// removal holds the flags of "sync remove".
+type removal struct {
+	partners  []string
+	keepFiles bool
+	reason    string
+}
+
+func newRemove() *cobra.Command {
+	var r removal
+	c := newCommand("remove SYNC", "End a sync, or remove a partner from it",
+		`End your part in a sync at once, and delete its rules and its history. No partner has to agree. The records stay in
+their systems. Entente deletes the webhooks that it has registered only for this sync. A new sync needs another
+name, and adopts the links between the records if it has the same systems and partners. To stop only for a while,
+use entente sync pause.
+
+With --partner, propose to remove that partner instead. Only the remaining members must accept, if they are at least
+half of all. Removing one of your own installations needs nobody else. Whoever is removed keeps what it has received,
+and can decrypt nothing that is written afterward. If only one member remains, the sync ends.`,
+		r.run)
+	c.Flags().StringArrayVar(&r.partners, "partner", nil, "remove only this partner, or this installation, such as acme/lab; may be repeated")
+	c.Flags().BoolVar(&r.keepFiles, "keep-files", false, "end the sync, but keep the files of its rules, and its history until entente pact erase")
+	c.MarkFlagsMutuallyExclusive("partner", "keep-files")
 	cmdutil.AddYesFlag(c)
-	addSharedReasonFlag(c, &req.Reason)
+	addSharedReasonFlag(c, &r.reason)
 	return c
 }
 
-func (s *session) leave(req *adminv1.LeavePactRequest) error {
-	info, _, err := s.get(req.Pact)
+func (r *removal) run(s *session, args []string) error {
+	if args[0] == "" { // it would select the only sync
+		return render.Usagef("name the sync to remove")
+	}
+	info, self, err := s.get(args[0])
 	if err != nil {
 		return err
 	}
-	question, next := "Leave pact "+info.Name+"? To return, you need a new invitation.", ""
-	if display.EndsWithout(info, 1) {
-		question, next = "Leave pact "+info.Name+"? That ends it permanently.", s.CommandLine("pact erase", info.Name)
+	if len(r.partners) > 0 {
+		return r.removePartners(s, info, self)
 	}
-	losses, err := s.ConfirmEnd(info.Name, question)
+	title := s.title(info.Name)
+	losses, err := s.confirmEnd(info.Name, "End the sync "+title+" for good?")
 	if err != nil {
 		return err
 	}
 	webhooks := s.usesWebhooks(info.Name)
-	resp, err := s.LeavePact(s.Ctx, req)
+	if !r.keepFiles {
+		_, err := s.ApplyChange(s.Ctx, &adminv1.SyncChange{Pact: info.Name, Remove: adminv1.SyncChange_REMOVE_SYNC, Reason: r.reason})
+		if err == nil {
+			return s.Done("removed the sync "+title+"; its records stay in their systems"+losses+s.webhookNote(info.Name, webhooks), "", nil)
+		}
+		if adminrpc.CodeOf(err) != "config.read_only" { // read-only files must not keep anybody in a sync
+			return err
+		}
+	}
+	resp, err := s.LeavePact(s.Ctx, &adminv1.LeavePactRequest{Pact: info.Name, Reason: r.reason})
 	if err != nil {
 		return err
 	}
-	return s.Done("left pact "+info.Name+uploadNote(resp.Pact)+losses+s.webhookNote(info.Name, webhooks), next, resp.Pact)
+	next := s.CommandLine("pact erase", info.Name)
+	if !display.EndsWithout(info, 1) {
+		next += " --local"
+	}
+	summary := "left the sync " + title + "; the files of its rules are still there, and so is its history"
+	return s.Done(summary+uploadNote(resp.Pact)+losses+s.webhookNote(info.Name, webhooks), next, resp.Pact)
 }
 
-func newRemove() *cobra.Command {
-	req := &adminv1.RemoveFromPactRequest{}
-	c := newCommand("remove PACT SITE... | PACT SITE/AGENT", "Remove members or an agent from a pact",
-		`Propose to remove members from a pact. Only the remaining members must accept, if they are at least half of all.
-Removing one of your own site's agents needs no other site. The removed party keeps what it has received, and can
-decrypt nothing that is written afterward. If only one member remains, the pact ends.`,
-		func(s *session, args []string) error {
-			before, self, err := s.get(args[0])
-			if err != nil {
-				return err
-			}
-			req.Pact, req.Sites = before.Name, args[1:]
-			if slices.ContainsFunc(req.Sites, func(name string) bool { return strings.Contains(name, "/") }) {
-				if len(req.Sites) > 1 {
-					return render.Usagef("name either sites or a single agent")
-				}
-				req.Sites, req.Agent = nil, args[1]
-			}
-			question := fmt.Sprintf("Remove %s from pact %s?", display.Join(args[1:]), before.Name)
-			var losses string
-			if len(req.Sites) > 0 && display.EndsWithout(before, len(req.Sites)) {
-				losses, err = s.ConfirmEnd(before.Name, question+" That ends it permanently.")
-			} else {
-				err = s.Confirm(question)
-			}
-			if err != nil {
-				return err
-			}
-			webhooks := s.usesWebhooks(before.Name)
-			resp, err := s.RemoveFromPact(s.Ctx, req)
-			if err != nil {
-				return err
-			}
-			summary := describeOutcome(resp.Pact, self, resp.Proposal.Number)
-			if resp.Pact.State != adminv1.PactState_PACT_STATE_ACTIVE { // else it syncs until the others have accepted
-				summary += losses + s.webhookNote(before.Name, webhooks)
-			}
-			return s.reportProposal(before, resp.Proposal, summary, resp)
-		})
-	c.Args = cobra.MinimumNArgs(2)
-	cmdutil.AddYesFlag(c)
-	addSharedReasonFlag(c, &req.Reason)
-	return c
+func (r *removal) removePartners(s *session, before *adminv1.PactInfo, self *adminv1.PactAgent) (err error) {
+	req := &adminv1.RemoveFromPactRequest{Pact: before.Name, Sites: r.partners, Reason: r.reason}
+	if slices.ContainsFunc(req.Sites, func(name string) bool { return strings.Contains(name, "/") }) {
+		if len(req.Sites) > 1 {
+			return render.Usagef("name either partners or a single installation")
+		}
+		req.Sites, req.Agent = nil, r.partners[0]
+	}
+	question := fmt.Sprintf("Remove %s from %s?", display.Join(r.partners), s.title(before.Name))
+	var losses string
+	if len(req.Sites) > 0 && display.EndsWithout(before, len(req.Sites)) {
+		losses, err = s.confirmEnd(before.Name, question+" That ends it for good.")
+	} else {
+		err = s.Confirm(question)
+	}
+	if err != nil {
+		return err
+	}
+	webhooks := s.usesWebhooks(before.Name)
+	resp, err := s.RemoveFromPact(s.Ctx, req)
+	if err != nil {
+		return err
+	}
+	summary := s.describeOutcome(resp.Pact, self, resp.Proposal.Number)
+	if resp.Pact.State != adminv1.PactState_PACT_STATE_ACTIVE { // else it syncs until the others have accepted
+		summary += losses + s.webhookNote(before.Name, webhooks)
+	}
+	d, err := differenceOf(before.History, before.Active, resp.Proposal)
+	if err != nil {
+		return err
+	}
+	return render.Report(s.Command, render.Result{OK: true, Summary: summary, Result: resp}, render.ExitFailed, func(w *render.Text) { d.write(w) })
+}
+
+// confirmEnd asks before a pact stops syncing for good. It returns [display.Losses] for the result, each after a newline.
+func (s *session) confirmEnd(name, question string) (losses string, err error) {
+	if err := s.Confirm(strings.Join(append(display.Losses(s.Ctx, s.API, name), question), "\n")); err != nil {
+		return "", err
+	}
+	for _, loss := range display.Losses(s.Ctx, s.API, name) { // the agent has kept syncing meanwhile
+		losses += "\n" + loss
+	}
+	return losses, nil
 }
 
 func newRotate() *cobra.Command {
 	req := &adminv1.RotatePactKeysRequest{}
-	c := newCommand("rotate PACT", "Replace the keys with which this agent encrypts",
+	c := newCommand("rotate SYNC", "Replace the keys with which this agent encrypts",
 		`Replace the keys with which this agent encrypts its changes in a pact. Existing data is not encrypted again. The
 agent also does this by itself every 90 days, and whenever a member leaves, is removed or is revoked.`,
 		func(s *session, args []string) error {
@@ -199,7 +221,7 @@ agent also does this by itself every 90 days, and whenever a member leaves, is r
 
 func newTrust() *cobra.Command {
 	req := &adminv1.RestoreTrustRequest{}
-	c := newCommand("trust PACT FINGERPRINT", "Share keys again with an agent that was revoked by mistake",
+	c := newCommand("trust SYNC FINGERPRINT", "Share keys again with an agent that was revoked by mistake",
 		`Once the hub has revoked an agent, this agent gives it no new keys, even if the hub admits it again. If the
 revocation was a mistake and the agent's keys are safe, this command undoes that. Confirm the fingerprint with
 the partner first. If the keys were stolen, use entente pact invite --replace instead.`,
@@ -218,7 +240,7 @@ the partner first. If the keys were stolen, use entente pact invite --replace in
 func newErase() *cobra.Command {
 	req := &adminv1.ErasePactRequest{}
 	var localOnly bool
-	c := newCommand("erase PACT", "Erase the data of a pact that has ended",
+	c := newCommand("erase SYNC", "Erase the data of a pact that has ended",
 		`Make the hub delete all data and keys of a pact that has ended, and delete this agent's copy. The records in your
 systems, the partners' copies, and the hub's earlier backups stay. The pact's name cannot be used again.
 If you have left a pact that others continue, delete your copy with --local. The command lists any webhook

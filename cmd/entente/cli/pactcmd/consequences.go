@@ -34,10 +34,10 @@ func writeMemberChanges(w io.Writer, active, next *adminv1.PactVersion) (removes
 func (s *session) warnOfMisfits(w io.Writer, document []byte) bool {
 	resp, err := s.CheckPactBindings(s.Ctx, &adminv1.CheckPactBindingsRequest{Document: document})
 	if err != nil {
-		render.Linef(w, "WARNING: cannot check whether your bindings fit this version: %s", err.Error())
+		render.Linef(w, "WARNING: cannot check whether your rules fit this version: %s", err.Error())
 	}
 	for _, m := range resp.GetMisfits() {
-		fmt.Fprintf(w, "WARNING: with this version, system %s stops syncing until you correct its binding:\n", m.System)
+		fmt.Fprintf(w, "WARNING: with this version, %s stops syncing until you correct its rules:\n", render.OneLine(s.Names().System(m.System)))
 		for _, f := range m.Findings {
 			finding := problem.AsFinding(f)
 			finding.File = shorten(f.File)
@@ -51,9 +51,9 @@ func (s *session) warnOfMisfits(w io.Writer, document []byte) bool {
 // agent no longer knows which systems an erased pact has synced.
 func warnOfDuplicates(w io.Writer, pacts []*adminv1.PactInfo, name string) {
 	if over := display.EarlierPacts(pacts, name); len(over) > 0 {
-		fmt.Fprintf(w, "WARNING: this agent has synced before, in pact %s. With the same partner and systems, its records sync again.\n"+
-			"If either agent was installed anew since, they are DUPLICATED instead. To prevent that, the accepting site\n"+
-			"starts its agent with --paused before it accepts, and links the records: see\n%sdocs/manual/06-existing-records.md\n", display.Join(over), render.RepositoryURL)
+		fmt.Fprintf(w, "WARNING: you have synced before, in the sync %s. With the same partner and systems, its records sync again.\n"+
+			"If either side has installed Entente anew since, they are DUPLICATED instead. To prevent that, the accepting side\n"+
+			"starts Entente with --paused before it accepts, and links the records: see\n%sdocs/manual/06-existing-records.md\n", display.Join(over), render.RepositoryURL)
 	}
 }
 
@@ -61,8 +61,8 @@ func warnOfDuplicates(w io.Writer, pacts []*adminv1.PactInfo, name string) {
 // would otherwise undo.
 func (s *session) checkCurrent(file string, terms *pact.Pact, info *adminv1.PactInfo) error {
 	if !display.IsCurrent(terms, info) {
-		return render.Usagef("%s has version %d, but version %d of pact %s is active, so the file may undo other changes; get a current file with %s, and repeat your edits in it",
-			file, terms.Version, info.Active.Number, info.Name, s.CommandLine("pact show", info.Name, "--document"))
+		return render.Usagef("%s has version %d, but version %d of sync %s is active, so the file may undo other changes; get a current file with %s, and repeat your edits in it",
+			file, terms.Version, info.Active.Number, info.Name, s.CommandLine("sync export", info.Name, "--terms"))
 	}
 	return nil
 }

@@ -31,33 +31,44 @@ type inviteFlags struct {
 	binding    bindingFlags
 	save       cmdutil.SaveFlag
 	addMember  bool
+	cancel     bool
 	mayRename  bool // the pact's name is only that of a built-in pact
 }
 
 func newInvite() *cobra.Command {
 	var f inviteFlags
-	c := newCommand("invite SITE", "Invite a site to a new or existing pact",
-		`Invite a site to a pact, and print the code that it needs to accept. Give the code to the partner directly, and not
-through the hub's operator: it proves to each of you that the other's keys are genuine. It works once.
-Under entente up, the code also admits the partner to your hub, so that it only needs to run entente up CODE.
+	c := newCommand("invite PARTNER", "Invite a partner to a sync",
+		`Invite a partner, and print the code that it needs to accept. PARTNER is that company's short name. Send it the code
+directly: the code proves to each of you that the other's keys are genuine. It works once. Under entente up, the
+partner only needs to run entente up CODE.
 
-Each partner gets a new pact, which takes effect when it accepts. --pact is a pact file or a built-in pact
-(`+strings.Join(builtin.Names(), ", ")+`).
+Each partner gets a new sync, which starts when it accepts. --pact chooses what is shared: a file of terms, or one of
+`+strings.Join(builtin.Names(), ", ")+`.
 
-With --add-member, the site joins one of this agent's pacts instead, and gets the records of all its members. They
-must accept too.
+With --add-member, the partner joins one of your syncs instead, and gets the records of all its members. They must
+accept too.
 
-To add a second agent to your own site, give your site as SITE. To replace the keys of a member that has run
+With --cancel, the code stops working. Name the partner or the sync, followed by the ID from entente sync show if there
+are several invitations. If the partner has accepted and waits for other members, your signature is withdrawn.
+
+To add a second installation of your own, give your own name as PARTNER. To replace the keys of a partner that has run
 entente agent init --rekey with its recovery key, add --replace.`,
 		f.run)
+	c.Args = func(c *cobra.Command, args []string) error {
+		if f.cancel {
+			return cobra.RangeArgs(1, 2)(c, args)
+		}
+		return cobra.ExactArgs(1)(c, args)
+	}
 	flags := c.Flags()
-	flags.StringVar(&f.pact, "pact", "", "built-in pact, pact file or existing pact (default: "+builtin.Ticket+", or the agent's only pact where an existing one is needed)")
-	flags.BoolVar(&f.addMember, "add-member", false, "add the site to an existing pact, whose records it then gets from all members")
-	flags.StringVar(&f.name, "name", "", "create a new pact with this name, which must be unique at the hub (default: that of --pact, or a free variant of a built-in name)")
+	flags.BoolVar(&f.cancel, "cancel", false, "cancel the invitation, or dismiss the notice about one that has lapsed")
+	flags.StringVar(&f.pact, "pact", "", "the kind of records, a file of terms, or an existing sync (default: "+builtin.Ticket+", or the only sync where an existing one is needed)")
+	flags.BoolVar(&f.addMember, "add-member", false, "add the partner to an existing sync, whose records it then gets from all members")
+	flags.StringVar(&f.name, "name", "", "short name of the new sync (default: that of --pact, or a free variant of it)")
 	flags.DurationVar(&f.ttl, "ttl", 72*time.Hour, "how long the code is valid, at most 720h")
-	flags.StringVar(&f.request.Fingerprint, "fingerprint", "", "admit only the agent with this fingerprint, even if another has the code")
-	flags.BoolVar(&f.request.Replace, "replace", false, "the invited agent replaces all agents of SITE")
-	flags.StringVar(&f.request.Hub, "hub", "", "put a new pact on this hub, as named with entente agent join (default: the first hub)")
+	flags.StringVar(&f.request.Fingerprint, "fingerprint", "", "admit only the installation with this fingerprint, even if another has the code")
+	flags.BoolVar(&f.request.Replace, "replace", false, "the invited installation replaces all others of PARTNER")
+	flags.StringVar(&f.request.Hub, "hub", "", "put a new sync on this hub, as named with entente agent join (default: the first hub)")
 	flags.StringVar(&f.hubAddress, "hub-address", "", "under entente up, open the hub to other machines, which reach it at this HOST or HOST:PORT; it is remembered")
 	c.MarkFlagsMutuallyExclusive("add-member", "name")
 	c.MarkFlagsMutuallyExclusive("hub", "hub-address")
@@ -70,6 +81,9 @@ entente agent init --rekey with its recovery key, add --replace.`,
 }
 
 func (f *inviteFlags) run(s *session, args []string) error {
+	if f.cancel {
+		return s.cancel(&adminv1.CancelInvitationRequest{Pact: args[0], Id: cmdutil.OptionalArg(args, 1), Reason: f.request.Reason})
+	}
 	site, err := crdt.ParseSite(args[0])
 	if err != nil {
 		return render.UsageError(err)
@@ -104,7 +118,7 @@ func (f *inviteFlags) run(s *session, args []string) error {
 	}
 	if f.save.Path != "" {
 		if err := f.save.Write(code); err != nil {
-			return fmt.Errorf("%w; cancel the invitation with %s, and invite again", err, s.CommandLine("pact cancel", inv.Pact, inv.Id))
+			return fmt.Errorf("%w; cancel the invitation with %s, and invite again", err, s.CommandLine("sync invite", "--cancel", inv.Pact, inv.Id))
 		}
 		resp.Code, code = "", "(in "+f.save.Path+")"
 	}
@@ -116,13 +130,14 @@ func (f *inviteFlags) run(s *session, args []string) error {
 	if err != nil {
 		return err
 	}
-	note, summary := f.binding.install(s, binding, inv.Pact), fmt.Sprintf("invited %s to pact %s", inv.Site, inv.Pact)
+	note := f.binding.install(s, binding, inv.Pact)
+	summary := fmt.Sprintf("invited %s to the sync %s (short name %s)", inv.Site, s.title(inv.Pact), inv.Pact)
 	if terms.Name != wanted {
-		why := fmt.Sprintf("the name %s is taken at this hub, so the pact is", wanted)
+		why := fmt.Sprintf("the name %s is taken, so the sync is", wanted)
 		if isWithOthers(pacts, wanted, inv.Site) {
-			why = fmt.Sprintf("pact %s is not with %s, so this is a separate pact,", wanted, inv.Site)
+			why = fmt.Sprintf("sync %s is not with %s, so this is a separate sync,", wanted, inv.Site)
 		} else if files := bound[wanted]; binding != nil && len(files) > 0 {
-			why = fmt.Sprintf("%s is bound to pact %s, so this is a separate pact,", files[0], wanted)
+			why = fmt.Sprintf("%s belongs to sync %s, so this is a separate sync,", files[0], wanted)
 		}
 		note = strings.TrimSpace(fmt.Sprintf("%s named %s; use that name in later commands\n%s", why, terms.Name, note))
 	}
@@ -130,7 +145,7 @@ func (f *inviteFlags) run(s *session, args []string) error {
 	if offered.Version == 1 {
 		warnOfDuplicates(&warning, pacts, inv.Pact)
 		for _, file := range bound[offered.Name] {
-			fmt.Fprintf(&warning, "%s will get the records of the existing binding %s\n", inv.Site, file)
+			fmt.Fprintf(&warning, "%s will get the records that the existing rules in %s select\n", inv.Site, file)
 		}
 	} else if !isWith(pacts, offered.Name, inv.Site) {
 		fmt.Fprintln(&warning, display.NewMember(inv.Site))
@@ -183,13 +198,13 @@ func (f *inviteFlags) create(s *session, terms *pact.Pact, pacts []*adminv1.Pact
 	var refusal error
 	for _, terms.Name = range names {
 		if !f.needsActivePact(self) && isWithOthers(pacts, terms.Name, f.request.Site) {
-			refusal = render.Usagef("%s is not a member of pact %s. To keep it apart from the other partners, invite it to a new pact, with a built-in pact "+
-				"or a file as --pact and a new --name. To share all records of pact %[2]s with it, add --add-member", f.request.Site, terms.Name)
+			refusal = render.Usagef("%s is not a member of sync %s. To keep it apart from the other partners, invite it to a new sync, with a kind of records "+
+				"or a file as --pact and a new --name. To share all records of sync %[2]s with it, add --add-member", f.request.Site, terms.Name)
 			continue
 		}
 		// After an invitation has expired, only its binding is left of the pact.
 		if files := bound[terms.Name]; f.mayRename && f.binding.From != "" && len(files) > 0 && !isWith(pacts, terms.Name, f.request.Site) {
-			refusal = render.Usagef("%s is bound to pact %s; choose another --name", files[0], terms.Name)
+			refusal = render.Usagef("%s belongs to sync %s; choose another --name", files[0], terms.Name)
 			continue
 		}
 		binding, err := f.binding.prepare(s, terms, nil)
@@ -197,7 +212,7 @@ func (f *inviteFlags) create(s *session, terms *pact.Pact, pacts []*adminv1.Pact
 			return nil, nil, err
 		}
 		if !warned && authoring.PrintWarnings(s.Command, binding.GetWarnings()) {
-			if err := s.Confirm("Invite " + f.request.Site + " with this binding?"); err != nil {
+			if err := s.Confirm("Invite " + f.request.Site + " with these rules?"); err != nil {
 				return nil, nil, err
 			}
 			warned = true
@@ -256,7 +271,7 @@ func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, 
 		f.pact = cmp.Or(f.pact, builtin.Ticket)
 	}
 	if f.pact == "" && f.name == "" && len(pacts) > 1 {
-		return nil, render.Usagef("the agent has %d pacts; choose one with --pact", len(pacts))
+		return nil, render.Usagef("there are %d syncs; choose one with --pact", len(pacts))
 	}
 	// The first pact made from a built-in one has its name, but the next partner must not land in it.
 	isTemplate := !f.needsActivePact(string(self)) && slices.Contains(builtin.Names(), f.pact)
@@ -271,14 +286,14 @@ func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, 
 			return nil, err
 		}
 	case self == invited:
-		return nil, render.Usagef("%s is this agent's own site, and a new pact needs a partner; to add an agent to an existing pact, give its name with --pact", self)
+		return nil, render.Usagef("%s is your own name, and a new sync needs a partner; to add an installation to an existing sync, give its name with --pact", self)
 	default:
 		extras, err := f.binding.extras(s, source)
 		if err != nil {
 			return nil, err
 		}
 		if _, terms, err = builtin.PactWith(source, extras, crdt.Pact(source), self, invited); err != nil {
-			return nil, render.Usagef("--pact is not an active pact of this agent or a file, and there is %w", err)
+			return nil, render.Usagef("--pact is neither an active sync nor a file, and there is %w", err)
 		}
 		f.mayRename = f.name == "" && !f.request.Replace
 	}
@@ -287,37 +302,35 @@ func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, 
 	}
 	switch info := lists.FindBy(pacts, (*adminv1.PactInfo).GetName, string(terms.Name)); {
 	case f.addMember && info == nil:
-		return nil, render.Usagef("--add-member: this agent has no active pact %s; see %s", terms.Name, s.CommandLine("pact list"))
+		return nil, render.Usagef("--add-member: there is no active sync %s; see %s", terms.Name, s.CommandLine("pact list"))
 	case f.needsActivePact(string(self)) && info != nil && isFile(f.pact):
 		return terms, s.checkCurrent(f.pact, terms, info)
 	}
 	return terms, nil
 }
 
-func newCancel() *cobra.Command {
-	req := &adminv1.CancelInvitationRequest{}
-	c := newCommand("cancel PACT [INVITATION]", "Cancel an invitation",
-		`Cancel an invitation, so that its code no longer works. INVITATION is the ID that entente pact show prints. It may
-be left out if this site has only one open invitation to the pact. For an invitation that has lapsed, the command
-dismisses the notice. If the site has accepted and waits for other members, this site's signature is withdrawn.`,
-		func(s *session, args []string) error {
-			req.Pact, req.Id = args[0], cmdutil.OptionalArg(args, 1)
-			return s.cancel(req)
-		})
-	cmdutil.AddReasonFlag(c, &req.Reason)
-	return c
-}
 
+// cancel cancels an invitation. req.Pact may also be a display name, or a site that has only one invitation.
 func (s *session) cancel(req *adminv1.CancelInvitationRequest) error {
+	titles := s.Names()
+	var invitations []*adminv1.PactInvitation
+	for _, sync := range titles.Syncs {
+		invitations = append(invitations, lists.FilterBy(sync.Pact.Invitations, (*adminv1.PactInvitation).GetSite, req.Pact)...)
+	}
+	if req.Id == "" && len(invitations) == 1 {
+		req.Pact, req.Id = invitations[0].Pact, invitations[0].Id
+	} else if titles.Sync(req.Pact) == req.Pact {
+		req.Pact = titles.ID(req.Pact)
+	}
 	resp, err := s.CancelInvitation(s.Ctx, req)
 	if err != nil {
 		return err
 	}
 	inv := resp.Invitation
 	if inv == nil {
-		return s.Done("dismissed the notice about the lapsed invitation to pact "+req.Pact, "", nil)
+		return s.Done("dismissed the notice about the lapsed invitation to "+render.OneLine(titles.Sync(req.Pact)), "", nil)
 	}
-	summary := fmt.Sprintf("canceled the invitation of %s to pact %s", inv.Site, inv.Pact)
+	summary := fmt.Sprintf("canceled the invitation of %s to %s", inv.Site, render.OneLine(titles.Sync(inv.Pact)))
 	info, _, _ := s.get(inv.Pact) // nil if the pact consisted only of the invitation
 	warning, err := display.CheckCanceled(info, inv)
 	if err != nil {
@@ -328,7 +341,7 @@ func (s *session) cancel(req *adminv1.CancelInvitationRequest) error {
 	}
 	for _, a := range info.GetActive().GetAgents() {
 		if a.Site == inv.Site && a.Revoked {
-			summary += fmt.Sprintf("\nagent %s stays revoked and gets no new keys; if its keys are safe, run: %s", display.AgentName(a), s.CommandLine("pact trust", inv.Pact, a.Fingerprint))
+			summary += fmt.Sprintf("\n%s stays revoked and gets no new keys; if its keys are safe, run: %s", display.AgentName(a), s.CommandLine("pact trust", inv.Pact, a.Fingerprint))
 		}
 	}
 	return s.Done(summary, "", inv)

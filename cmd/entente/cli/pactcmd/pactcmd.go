@@ -1,5 +1,5 @@
-// Package pactcmd implements the subcommands of "entente pact" that call a running agent: inviting
-// and joining, proposing and accepting versions, leaving and erasing.
+// Package pactcmd implements the subcommands of "entente sync" and "entente pact" that deal with a running agent's
+// pacts: inviting and joining, proposing and accepting versions, leaving and erasing.
 //
 // The text of a pact, and every comment and reason, may come from a partner. It is printed only
 // through render.Printable or render.Text.Row.
@@ -28,23 +28,29 @@ import (
 
 // New returns "entente pact".
 func New() *cobra.Command {
-	return cmdutil.NewGroup("pact", "Invite partners, and agree on what is shared",
-		`Invite partners, and agree on what is shared. A pact lists the sites that sync and the fields that they share. Each
-version takes effect when all members have signed it. Except for init, these commands need a running agent.`,
-		newInvite(), newAccept(), newCancel(), newList(), newShow(), newDiff(), newPropose(), newReject(),
-		newLeave(), newRemove(), newRotate(), newTrust(), newErase())
+	return cmdutil.NewGroup("pact", "Manage the keys and the stored data of a sync",
+		`Manage the keys and the stored data of a sync. Its pact is the signed list of the sites that sync and the fields that
+they share. Except for init, these commands need a running agent. To invite, accept or leave, use entente sync.`,
+		newRotate(), newTrust(), newErase())
+}
+
+// NewSync returns "entente sync".
+func NewSync() *cobra.Command {
+	return agentcmd.NewSync(agentcmd.PartnerCommands{
+		Invite: newInvite(), Accept: newAccept(), Reject: newReject(), Remove: newRemove(), Propose: propose, Write: writePartners,
+	})
 }
 
 // session is one run of a command, with its agent.
 type session struct{ *agentcmd.Session }
 
 // newCommand is agentcmd.NewCommand with a session of this package.
-func newCommand(use, short, long string, run func(s *session, args []string) error, nameKeys ...string) *cobra.Command {
-	return agentcmd.NewCommand(use, short, long, func(s *agentcmd.Session, args []string) error { return run(&session{s}, args) }, nameKeys...)
+func newCommand(use, short, long string, run func(s *session, args []string) error) *cobra.Command {
+	return agentcmd.NewCommand(use, short, long, func(s *agentcmd.Session, args []string) error { return run(&session{s}, args) })
 }
 
 func addSharedReasonFlag(c *cobra.Command, reason *string) {
-	c.Flags().StringVar(reason, "reason", "", "reason to record in the audit log; the other members and the hub can read it too")
+	c.Flags().StringVar(reason, "reason", "", "reason to record in the audit log; your partners and the hub's operator can read it too")
 }
 
 // get returns a pact and this agent. name may be empty if the agent has only one pact.
@@ -52,6 +58,9 @@ func (s *session) get(name string) (*adminv1.PactInfo, *adminv1.PactAgent, error
 	resp, err := s.GetPact(s.Ctx, &adminv1.GetPactRequest{Pact: name})
 	return resp.GetPact(), resp.GetSelf(), err
 }
+
+// title returns the display name of a sync, which has the names of partners.
+func (s *session) title(name string) string { return render.OneLine(s.Names().Sync(name)) }
 
 // activationWait is how long a command waits for a version that needs only automatic steps, such as
 // the inviter's signature and the exchange of keys.

@@ -64,13 +64,13 @@ func writeSharing(w *render.Text, p *pact.Pact, site crdt.Site) {
 }
 
 func writeAgents(w *render.Text, agents []*adminv1.PactAgent, self *adminv1.PactAgent) {
-	w.Row("AGENT", "FINGERPRINT", "NOTE")
+	w.Row("MEMBER", "FINGERPRINT", "NOTE")
 	for _, a := range agents {
 		note := ""
 		if a.Revoked {
-			note = "revoked at the hub"
+			note = "revoked"
 		} else if a.Fingerprint == self.GetFingerprint() {
-			note = "this agent"
+			note = "you"
 		}
 		w.Row(display.AgentName(a), a.Fingerprint, note)
 	}
@@ -119,14 +119,15 @@ func describeProgress(v *adminv1.PactVersion) string {
 }
 
 // describeOutcome summarizes a pact after this agent has signed the version with the given number.
-func describeOutcome(info *adminv1.PactInfo, self *adminv1.PactAgent, number uint32) string {
-	summary := display.DescribeState(info)
+func (s *session) describeOutcome(info *adminv1.PactInfo, self *adminv1.PactAgent, number uint32) string {
+	title, state := s.title(info.Name), strings.TrimPrefix(display.DescribeState(info), "sync "+info.Name)
+	summary := title + state
 	if info.GetActive().GetNumber() >= number {
-		summary = fmt.Sprintf("version %d of pact %s has taken effect; the pact%s", number, info.Name, strings.TrimPrefix(summary, "sync "+info.Name))
+		summary = fmt.Sprintf("version %d of %s has taken effect; the sync%s", number, title, state)
 	}
 	for _, v := range info.Proposals {
 		if v.Number == number && v.Rejection == nil && signedBy(v, self) {
-			summary = fmt.Sprintf("signed version %d (%s) of pact %s; %s", number, short(v.Hash), info.Name, describeProgress(v))
+			summary = fmt.Sprintf("signed version %d (%s) of %s; %s", number, short(v.Hash), title, describeProgress(v))
 		}
 	}
 	return summary + uploadNote(info)
@@ -136,7 +137,7 @@ func uploadNote(info *adminv1.PactInfo) string {
 	if !info.GetUploadPending() {
 		return ""
 	}
-	return "\nthe hub does not have this change yet; the agent keeps sending it"
+	return "\nyour partners cannot get this change yet; Entente keeps sending it"
 }
 
 func signedBy(v *adminv1.PactVersion, agent *adminv1.PactAgent) bool {

@@ -28,7 +28,7 @@ func (s *session) usesWebhooks(pact string) bool {
 // webhookNote waits until the agent has tried to delete the webhooks of a pact that has ended. It returns
 // the outcome as lines that each start with a newline. used is the earlier result of usesWebhooks.
 func (s *session) webhookNote(pact string, used bool) string {
-	const unknown = "\nrun entente status to see whether a webhook of the pact is left"
+	const unknown = "\nrun entente status to see whether a webhook of the sync is left"
 	for deadline := time.Now().Add(webhookWait); ; {
 		status, err := s.Status(s.Ctx)
 		if err != nil {
@@ -43,7 +43,7 @@ func (s *session) webhookNote(pact string, used bool) string {
 		}
 		switch {
 		case !pending && used && note == "":
-			return "\nthe registered webhooks that no other binding needs are deleted; delete any that you created by hand for this pact"
+			return "\nthe registered webhooks that no other sync needs are deleted; delete any that you created by hand for this sync"
 		case !pending:
 			return note
 		case time.Now().After(deadline) || !retry.Sleep(s.Ctx, 100*time.Millisecond):

@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"time"
+
+	"filippo.io/age"
 
 	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/hub/backup"
@@ -91,24 +94,26 @@ func (u *up) saveSettings(saved settingsFiles) (settingsFiles, error) {
 	if err != nil {
 		return nil, err
 	}
-	return files, u.writeSettings(archive)
+	return files, u.writeSettings(archive, u.path(backupsDir))
 }
 
-// backupKeys returns the public keys for which the settings are encrypted.
-func (u *up) backupKeys() ([]byte, error) {
+// recipients returns the public keys for which the backups are encrypted.
+func (u *up) recipients() (_ []age.Recipient, err error) {
+	var keys []byte
 	if u.has(hubFile) {
-		keys, _, err := hubconfig.HubRecipients(u.path(hubFile))
-		return keys, err
+		keys, _, err = hubconfig.HubRecipients(u.path(hubFile))
+	} else {
+		keys, err = os.ReadFile(u.path(recipientFile))
 	}
-	return os.ReadFile(u.path(recipientFile))
+	if err != nil {
+		return nil, err
+	}
+	return backup.ParseRecipients(keys)
 }
 
-func (u *up) writeSettings(archive []byte) error {
-	keys, err := u.backupKeys()
-	if err != nil {
-		return err
-	}
-	recipients, err := backup.ParseRecipients(keys)
+// writeSettings encrypts an archive, and writes it to the directory to.
+func (u *up) writeSettings(archive []byte, to string) error {
+	recipients, err := u.recipients()
 	if err != nil {
 		return err
 	}
@@ -116,8 +121,8 @@ func (u *up) writeSettings(archive []byte) error {
 	if err != nil {
 		return fmt.Errorf("%s: backup.recipients: %w", u.path(hubFile), err)
 	}
-	if err := atomicfile.MakeDirs(u.dir, backupsDir); err != nil {
+	if err := atomicfile.MakeDirs(to); err != nil {
 		return err
 	}
-	return atomicfile.WriteFile(u.path(backupsDir+"/"+settingsFile), encrypted)
+	return atomicfile.WriteFile(filepath.Join(to, settingsFile), encrypted)
 }

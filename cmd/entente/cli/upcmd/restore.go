@@ -38,7 +38,7 @@ type restoreRecord struct {
 	Files []string `json:"files"`
 }
 
-// source is the backup that --restore and --recovery-key-file name.
+// source is the backup that the command names.
 type source struct {
 	restoreRecord
 	settings   *zip.Reader
@@ -99,7 +99,7 @@ func (u *up) openSource(c *cobra.Command) (*source, error) {
 		return nil, render.Usagef("--recovery-key-file: %w; give the file that entente up wrote", err)
 	}
 	if err := s.readSettings(filepath.Join(u.restoreFrom, settingsFile)); err != nil {
-		return nil, render.Usagef("--restore: %w; give a copy of the subdirectory backups, and the recovery file of the same setup", err)
+		return nil, render.Usagef("cannot read the backup: %w; give a copy of the subdirectory backups, and the recovery file of the same setup", err)
 	}
 	if !slices.Contains(s.Files, hubFile) {
 		return s, nil
@@ -107,7 +107,7 @@ func (u *up) openSource(c *cobra.Command) (*source, error) {
 	// Names sort by time, and only a backup that was read back has a receipt.
 	receipts, _ := fs.Glob(os.DirFS(u.restoreFrom), "*.backup.verified") // the pattern is valid
 	if len(receipts) == 0 {
-		return nil, render.Usagef("--restore: %s has no verified backup of the hub", u.restoreFrom)
+		return nil, render.Usagef("%s has no verified backup of the hub", u.restoreFrom)
 	}
 	s.hubBackup = filepath.Join(u.restoreFrom, strings.TrimSuffix(slices.Max(receipts), ".verified"))
 	return s, nil
@@ -217,7 +217,7 @@ func (u *up) restoreHub(c *cobra.Command, from *source) error {
 	}
 	file, err := os.Open(from.hubBackup)
 	if err != nil {
-		return render.Usagef("--restore: %w; copy that file too, or delete its receipt %s.verified to use an earlier backup", err, filepath.Base(from.hubBackup))
+		return render.Usagef("%w; copy that file too, or delete its receipt %s.verified to use an earlier backup", err, filepath.Base(from.hubBackup))
 	}
 	defer file.Close()
 	_, err = hub.Restore(c.Context(), node, file, from.identities, false)

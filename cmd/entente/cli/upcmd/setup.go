@@ -84,7 +84,7 @@ func (u *up) prepare(c *cobra.Command) (*enrollment, error) {
 	}
 	if u.isUnfinished() {
 		if u.has(restoreFile) {
-			return nil, render.Usagef("a restore into this directory is not finished; run entente up again with --restore and --recovery-key-file, " +
+			return nil, render.Usagef("a restore into this directory is not finished; run entente restore again, " +
 				"or choose a new directory with --dir")
 		}
 		if err := u.discardSetup(); err != nil {
@@ -100,7 +100,7 @@ func (u *up) prepare(c *cobra.Command) (*enrollment, error) {
 		return nil, err
 	}
 	if u.has(backupsDir + "/" + settingsFile) {
-		return nil, render.Usagef("%s has the backups of an earlier setup, which a new one would overwrite; restore them with --restore, or move them away",
+		return nil, render.Usagef("%s has the backups of an earlier setup, which a new one would overwrite; restore them with entente restore, or move them away",
 			u.path(backupsDir))
 	}
 	if err := atomicfile.WriteFile(u.path(unfinishedFile), nil); err != nil {
@@ -142,7 +142,7 @@ func (u *up) remove(names ...string) error {
 func (u *up) checkDirectory() error {
 	if u.has(cmdutil.AgentFile) {
 		if u.restoreFrom != "" {
-			return render.Usagef("--restore: %s exists; choose a new directory with --dir, or leave out --restore to start this one", u.path(cmdutil.AgentFile))
+			return render.Usagef("%s exists; choose a new directory with --dir, or start this one with entente up", u.path(cmdutil.AgentFile))
 		}
 		return nil
 	}

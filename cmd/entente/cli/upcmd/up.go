@@ -1,4 +1,5 @@
-// Package upcmd implements "entente up", which runs a hub of one node, an agent and its console from one directory.
+// Package upcmd implements "entente up", which runs a hub of one node, an agent and its console from one directory, and
+// "entente backup" and "entente restore" for that directory.
 //
 // The directory is that of an ordinary agent. It also has an ordinary hub in the subdirectory hub, and their backups.
 // This package only creates those files and starts both programs, so all other commands work on them. A directory that
@@ -44,7 +45,7 @@ const (
 	// unfinishedFile exists while the directory is set up or restored. Nothing has synced by then, so the next start
 	// begins again.
 	unfinishedFile = ".unfinished"
-	// restoreFile has the restoreRecord of a directory that --restore has set up.
+	// restoreFile has the restoreRecord of a directory that "entente restore" has set up.
 	restoreFile = ".restore"
 )
 
@@ -81,23 +82,51 @@ type up struct {
 // New returns "entente up".
 func New() *cobra.Command {
 	var u up
-	var logs cmdutil.LogFlags
 	c := cmdutil.NewCommand("up [CODE]", "Run Entente on this machine, and print the link to its console",
-		`Run a hub, an agent and the web console in one process, and print the link to the console. They listen
-only on this machine. The first run sets up the directory, and writes a recovery file for you to keep.
-Later runs continue. The other commands work in the same directory.
+		`Run Entente, and print the link to its web console. It listens only on this machine. The first run sets up the
+directory, and writes a recovery file for you to keep. Later runs continue. The other commands work in the same
+directory.
 
 If a partner has invited you, give its CODE, or - to read that from standard input. The link then opens
-the invitation. In an empty directory, the agent uses your partner's hub and gets its name from the code.
+the invitation. In an empty directory, Entente connects to your partner's, and gets your name from the code.
 
 Every hour, an encrypted backup is written to the subdirectory backups. Copy that to another machine. If
-this one is lost, pass the copy and the recovery file to --restore and --recovery-key-file. If
-that fails, correct the cause, and run the same command again.`)
+this one is lost, pass the copy and the recovery file to entente restore.`)
 	c.Args = cobra.ArbitraryArgs // an e-mail program may have wrapped the code
-	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if err := u.readCode(c, args); err != nil {
-			return err
-		}
+	c.PreRunE = u.readCode
+	u.addCommon(c)
+	flags := c.Flags()
+	flags.StringVar(&u.site, "site", defaultSite, "at the first run, your company's short name, which partners and the bylines of comments show")
+	flags.StringVar(&u.tokenFile, "token-file", "", "at the first run, join an existing hub with the token in this file, instead of running a hub")
+	flags.BoolVar(&u.container, "container", false, "at the first run, put the console on port 7490 of all interfaces; publish that only as 127.0.0.1:7490")
+	flags.BoolVar(&u.paused, "paused", false, "start with all systems paused, also those that you add, until entente sync resume --all")
+	c.MarkFlagsMutuallyExclusive("paused", "install-service")
+	return agentcmd.WithServiceFlag(c)
+}
+
+// NewRestore returns "entente restore".
+func NewRestore() *cobra.Command {
+	var u up
+	c := cmdutil.NewCommand("restore BACKUPS --recovery-key-file FILE", "Set up Entente from a backup, and run it",
+		`Set up a new directory from a backup, and then run Entente as entente up does. BACKUPS is a copy of the subdirectory
+backups, or a result of entente backup. Make sure that the old installation is stopped. Each system stays paused until
+you resume it. If the restore fails, correct the cause, and run the same command again.
+
+For a separately operated hub, use entente hub backup restore.`)
+	c.PreRunE = func(_ *cobra.Command, args []string) error {
+		u.restoreFrom = filepath.Clean(args[0])
+		return nil
+	}
+	u.addCommon(c)
+	c.Flags().StringVar(&u.recoveryFile, "recovery-key-file", "", "the recovery file that the first run of entente up wrote")
+	cmdutil.RequireFlag(c, "recovery-key-file")
+	return agentcmd.WithServiceFlag(c)
+}
+
+// addCommon makes c run Entente, and adds the flags for that.
+func (u *up) addCommon(c *cobra.Command) {
+	var logs cmdutil.LogFlags
+	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		if u.log, err = logs.Logger(c.ErrOrStderr()); err != nil {
 			return err
 		}
@@ -109,29 +138,16 @@ that fails, correct the cause, and run the same command again.`)
 	}
 	flags := c.Flags()
 	flags.StringVar(&u.dir, "dir", ".", "directory for the configuration, the data and the backups")
-	flags.StringVar(&u.site, "site", defaultSite, "at the first run, your company's short name, which partners and the bylines of comments show")
-	flags.IntVar(&u.hubPort, "hub-port", 0, "the port of the hub, which is remembered (default: 7443, or another that is free at the first run)")
-	flags.StringVar(&u.tokenFile, "token-file", "", "at the first run, join an existing hub with the token in this file, instead of running a hub")
-	flags.BoolVar(&u.container, "container", false, "at the first run, put the console on port 7490 of all interfaces; publish that only as 127.0.0.1:7490")
-	flags.BoolVar(&u.paused, "paused", false, "start with all systems paused, also those that you add, until entente agent resume --all")
+	flags.IntVar(&u.hubPort, "hub-port", 0, "the port for partners, which is remembered (default: 7443, or another that is free at the first run)")
 	flags.BoolVar(&u.install, "install-service", false, "run as a service of systemd or Windows, now and after each restart of the machine")
-	flags.StringVar(&u.restoreFrom, "restore", "", "set up a new directory from this copy of the subdirectory backups; all systems start paused")
-	flags.StringVar(&u.recoveryFile, "recovery-key-file", "", "with --restore, the recovery file")
-	c.MarkFlagsRequiredTogether("restore", "recovery-key-file")
-	c.MarkFlagsMutuallyExclusive("restore", "site")
-	c.MarkFlagsMutuallyExclusive("paused", "install-service")
 	logs.Add(c, "warn")
 	u.record.Add(c)
 	c.MarkFlagsMutuallyExclusive("record-http", "install-service")
-	return agentcmd.WithServiceFlag(c)
 }
 
 func (u *up) readCode(c *cobra.Command, args []string) (err error) {
 	if len(args) == 0 {
 		return nil
-	}
-	if u.restoreFrom != "" {
-		return render.Usagef("--restore takes no invitation code; restore first, and then paste the code into the console")
 	}
 	if u.tokenFile != "" {
 		return render.Usagef("--token-file takes no invitation code; start with the token, and then paste the code into the console")

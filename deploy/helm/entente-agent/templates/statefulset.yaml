@@ -49,20 +49,21 @@ spec:
             - {name: ENTENTE_CONFIG, value: /etc/entente/agent/agent.yaml}
           {{- else }}
           args:
+            {{- if .Values.backups.restoreWithSecret }}
+            - restore
+            - /var/lib/entente/backups
+            - --recovery-key-file=/etc/entente/restore/recovery
+            {{- else }}
             - up
+            - {{ printf "--site=%s" .Values.site | quote }}
+            {{- if .Values.hubToken.existingSecret }}
+            - --token-file=/etc/entente/hub-token/token
+            {{- end }}
+            {{- end }}
             - --dir=/var/lib/entente
             - --hub-port=7443
             # A service prints no login link, with which any reader of the log could sign in.
             - --service={{ $name }}
-            {{- if .Values.backups.restoreWithSecret }}
-            - --restore=/var/lib/entente/backups
-            - --recovery-key-file=/etc/entente/restore/recovery
-            {{- else }}
-            - {{ printf "--site=%s" .Values.site | quote }}
-            {{- end }}
-            {{- if .Values.hubToken.existingSecret }}
-            - --token-file=/etc/entente/hub-token/token
-            {{- end }}
           env:
             - {name: ENTENTE_CONFIG, value: /var/lib/entente/agent.yaml}
             # A restore needs a temporary directory, and /tmp is read-only.

@@ -1729,7 +1729,7 @@ func (x *SourceColumn) GetField() string {
 type SetupSide struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Connection string                 `protobuf:"bytes,1,opt,name=connection,proto3" json:"connection,omitempty"`
-	// By ConnectorSetting.key. For a database, the first setting may list tables as `entente binding
+	// By ConnectorSetting.key. For a database, the first setting may list tables as `entente config
 	// init` accepts them. The empty key stands for that of the first setting.
 	Scope map[string]string `protobuf:"bytes,2,rep,name=scope,proto3" json:"scope,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// These are optional, and as the flags of `entente binding init`.

@@ -1,0 +1,71 @@
+package agentcmd
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/admin/names"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
+)
+
+func writeVersions(w *render.Text, titles *names.Names, versions []*adminv1.BindingVersion) {
+	w.Row("RULES OF", "VERSION", "REVISION", "ACTIVE", "APPLIED", "BY", "PLAN", "FILE", "REASON")
+	for _, v := range versions {
+		w.Row(titles.System(v.System), v.Number, v.Revision, render.YesNo(v.Active), dateTime(v.At),
+			cmp.Or(v.By, "(file)"), render.OrDash(v.Plan), v.File, render.OrDash(v.Reason))
+	}
+}
+
+
+func newRollback() *cobra.Command {
+	var p planner
+	var dryRun bool
+	c := NewCommand("rollback SYSTEM|SYNC", "Return to an earlier version of a system's rules",
+		`Return to the previous version of a system's rules, or to the one given by --to, and show the effect on the records.
+entente sync show -o wide lists the versions. To check the effect first, use --dry-run, which prints the command that
+goes on only if the effect is still the same. The file of the rules is rewritten.`,
+		func(c *Session, args []string) error {
+			v, err := findVersion(c, args[0], p.version, 1)
+			if err != nil {
+				return err
+			}
+			p.req.File, p.req.Source, p.version, p.applies = v.File, v.Source, v.Number, !dryRun
+			return p.run(c)
+		})
+	addRateFlag(c, &p.req.Rate)
+	cmdutil.AddReasonFlag(c, &p.change.Reason)
+	addConfirmFlag(c, &p.change.Confirmed)
+	c.Flags().Uint32Var(&p.version, "to", 0, "version to return to (default: the previous one)")
+	cmdutil.AddDryRunFlag(c, &dryRun, "show the effect without changing anything")
+	return c
+}
+
+// findVersion returns a version of a system's binding. For the number 0, it is the one that is age before the active one.
+func findVersion(c *Session, id string, number uint32, age int) (*adminv1.BindingVersion, error) {
+	system, err := c.systemID(id)
+	if err != nil {
+		return nil, err
+	}
+	all, err := c.Bindings(c.Ctx)
+	if err != nil {
+		return nil, err
+	}
+	versions := lists.FilterBy(all, (*adminv1.BindingVersion).GetSystem, system)
+	if len(versions) == 0 {
+		return nil, render.Usagef("there is no system %q; see entente sync list", id)
+	}
+	i, name := slices.IndexFunc(versions, func(v *adminv1.BindingVersion) bool { return v.Number == number }), fmt.Sprint("version ", number)
+	if number == 0 {
+		i, name = slices.IndexFunc(versions, (*adminv1.BindingVersion).GetActive)-age, "earlier version"
+	}
+	if i < 0 {
+		return nil, render.Usagef("the rules of %s have no %s; see %s", c.Names().System(system), name, c.CommandLine("sync show", system, "-o", "wide"))
+	}
+	return versions[i], nil
+}
