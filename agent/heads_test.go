@@ -57,7 +57,7 @@ func TestHostileHeadsRaiseAlarms(t *testing.T) {
 	s.deliver(a, s.op(globex, "globex", headKey("globex"), value.Text("nonsense")))
 	wantAlarm("the head of globex/main is malformed")
 	s.deliver(a, s.op(globex, "globex", headKey("globex"), value.Map(parts)))
-	wantAlarm("either the hub or globex/main is at fault; run entente backfill resync tickets")
+	wantAlarm("either the hub or globex/main is at fault; run entente sync load --again tickets")
 	a.stop()
 	if log := s.log.String(); !strings.Contains(log, "code=feed.withheld partner=globex/main") {
 		t.Errorf("the log lacks the alarm:\n%s", log)

@@ -17,7 +17,7 @@ type Spec struct {
 	Name string
 	// Title is the product's name: "Jira".
 	Title string
-	// Summary is one sentence for "entente connector ls".
+	// Summary is one sentence for "entente connector list".
 	Summary string
 	// Group is the kind of product, under which the console lists it. It may be empty.
 	Group string

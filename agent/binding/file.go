@@ -27,11 +27,11 @@ type file struct {
 	LinkBy        []crdt.Field           `yaml:"link_by" doc:"with on_existing: link, the pact fields that must be equal; default: the primary key or number of the records"`
 	OnAutomation  model.AutomationPolicy `yaml:"on_automation" as:"on_automation" doc:"action when a rule or bot of the system changes a field: share (default) sends it as an edit, local keeps it in this system, revert writes the previous value back"`
 	Intro         bool                   `yaml:"intro" doc:"begin the description of each new copy with a line that names its requester and its original; that line is never synced; default false"`
-	ShareNumber   bool                   `yaml:"share_number" doc:"let the other members see each record's number and URL in this system, and the name of a ticket's requester if comments are sent; entente record link --file needs them"`
+	ShareNumber   bool                   `yaml:"share_number" doc:"let the other members see each record's number and URL in this system, and the name of a ticket's requester if comments are sent; entente record link --pairs needs them"`
 	Brakes        yamlfile.Node          `yaml:"brakes" as:"brakes" doc:"hourly limits; changes beyond a limit are held for an operator. A table has no default limits. Unless delete_out is set, it needs approval when it is emptied"`
 	Fields        yamlfile.Node          `yaml:"fields,required" as:"fields" doc:"one rule per pact field: the name of a local field, or a mapping with these keys"`
 	Tables        yamlfile.Node          `yaml:"tables" as:"tables" doc:"lookup tables and lists, which every expression can read as tables.NAME"`
-	Tests         yamlfile.Node          `yaml:"tests" as:"tests" doc:"test cases for entente binding test"`
+	Tests         yamlfile.Node          `yaml:"tests" as:"tests" doc:"test cases for entente config test"`
 
 	Create     *bool             `yaml:"create" doc:"false makes the binding link-only: it links records by their natural key, but never creates one in this system; default true"`
 	References map[string]string `yaml:"references" doc:"for each record type that this binding refers to, the name of the system that has those records; default: the one whose binding has the same pact and connection"`

@@ -117,5 +117,3 @@ func (b *Binding) UnmappedFields() []crdt.Field {
 	}
 	return out
 }
-
-

@@ -76,7 +76,7 @@ type agentFile struct {
 
 	Notifications *notificationsFile `yaml:"notifications" doc:"where to notify administrators of holds, brakes, alarms and paused connections; see docs/manual/15-notifications-and-webhooks.md"`
 
-	Console *configfile.ConsoleSection `yaml:"console" doc:"the web console; default: on loopback, once it has accounts or entente agent console starts it; see docs/manual/01-start.md"`
+	Console *configfile.ConsoleSection `yaml:"console" doc:"the web console; default: on loopback, once it has accounts or entente console starts it; see docs/manual/01-start.md"`
 }
 
 // RemovedKeys implements yamlfile.HasRemovedKeys.

@@ -115,13 +115,13 @@ func (t *AgentTemplate) Text() []byte {
 	}
 	w.text(1, "websocket_ca", t.WebSocketCA, "CA of a proxy or load balancer that terminates TLS")
 	w.WriteString("\n# Each *.yaml file in this directory maps the fields of one system to a pact.\nbindings: [" + BindingsDir + "]\n\n" +
-		"# Accounts on your business systems. To list the connectors, run: entente connector ls\n")
+		"# Accounts on your business systems. To list the connectors, run: entente connector list\n")
 	if t.Connection == nil {
 		w.WriteString("connections: {}\n" + exampleConnection)
 	} else {
 		t.Connection.write(&w)
 	}
-	w.WriteString("\n# A fixed address for the web console. To sign in, with or without it, run: entente agent console\n" +
+	w.WriteString("\n# A fixed address for the web console. To sign in, with or without it, run: entente console\n" +
 		"# console: {listen: \"127.0.0.1:7490\"}\n")
 	w.WriteString("\n# The address of /metrics for Prometheus, /healthz and /readyz. It has no authentication.\n")
 	if t.Metrics == "" {

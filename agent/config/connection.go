@@ -28,7 +28,7 @@ func ConnectionPrototype() any { return connectionFile{} }
 // connectionFile is one connection in the agent's file. The admin API can set each key with a single value, unless the
 // key has the tag `setup:"file"`.
 type connectionFile struct {
-	Connector string        `yaml:"connector,required" as:"connector" doc:"connector to use; see entente connector ls"`
+	Connector string        `yaml:"connector,required" as:"connector" doc:"connector to use; see entente connector list"`
 	URL       string        `yaml:"url,required" doc:"base address of the system, without credentials"`
 	Auth      *authFile     `yaml:"auth" doc:"credentials of the account that the agent uses"`
 	Options   yamlfile.Node `yaml:"options" as:"options" doc:"settings of the connector; see its page in docs/connectors"`
@@ -48,13 +48,13 @@ type connectionFile struct {
 	Schedule    string        `yaml:"schedule" doc:"sync only at these times, in cron syntax, such as 0 2 * * MON-FRI; by default all the time; see docs/manual/07-change-a-sync.md"`
 	TimeZone    string        `yaml:"time_zone" doc:"time zone of schedule, such as Europe/Berlin; default UTC"`
 	Sweep       time.Duration `yaml:"sweep" doc:"time between sweeps, which compare all records to find missed changes; default 24h"`
-	Before      string        `yaml:"backfill_before" doc:"date (2026-01-31, UTC): records last changed before it are shared only by entente backfill; by default all records are shared"`
+	Before      string        `yaml:"backfill_before" doc:"date (2026-01-31, UTC): records last changed before it are shared only by entente sync load; by default all records are shared"`
 
 	AmbiguousWait time.Duration `yaml:"ambiguous_wait" doc:"time that a create, comment, worklog or attachment gets to appear after a timeout or a gateway error, before it is sent again; only that record waits; default 2m, and never less than 5s"`
 }
 
 type authFile struct {
-	Method     connectors.AuthMethod `yaml:"method" as:"auth_method" doc:"authentication method; default: the first that entente connector ls shows for the connector, or basic if that needs a client_id and only a username is given"`
+	Method     connectors.AuthMethod `yaml:"method" as:"auth_method" doc:"authentication method; default: the first that entente connector list shows for the connector, or basic if that needs a client_id and only a username is given"`
 	Username   string                `yaml:"username" doc:"user name for basic; subject for oauth2_jwt_bearer"`
 	ClientID   string                `yaml:"client_id" doc:"OAuth client id, JWT issuer, or id of the app"`
 	SecretFile string                `yaml:"secret_file" doc:"file with the token, password, client secret or private key; changes apply without a restart"`

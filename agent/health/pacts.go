@@ -28,7 +28,7 @@ func (l *list) addPacts() {
 		case at.Refused != "":
 			l.add(aboutPact(p, &adminv1.Problem{
 				Code: admin.CodePactRefused, Severity: problem.Critical, Blocking: true, Message: "refused: " + at.Refused,
-				Remedy: "Nothing syncs. Check the sync's state, or ask the hub's operator.", Command: []string{"pact", "show", p.Pact},
+				Remedy: "Nothing syncs. Check the sync's state, or ask the hub's operator.", Command: []string{"sync", "show", p.Pact},
 			}))
 		case up.Connected:
 			l.addSending(p, &at)
@@ -145,7 +145,7 @@ func (l *list) addStorage(pact *adminv1.PactStatus) {
 		}
 		if m.Dropping {
 			l.add(aboutPact(pact, &adminv1.Problem{
-				Code: admin.CodeOverLimit, Severity: problem.Warning, Instance: m.Site, Command: []string{"pact", "show", pact.Pact},
+				Code: admin.CodeOverLimit, Severity: problem.Warning, Instance: m.Site, Command: []string{"sync", "show", pact.Pact},
 				Message: fmt.Sprintf("%s has reached Entente's limit of %d bytes, and its changes are dropped", m.Site, m.LimitBytes),
 				Remedy:  "Its changes do not sync until the limit is raised or records are deleted.",
 			}))
@@ -163,7 +163,7 @@ func (l *list) addFull(pact *adminv1.PactStatus, m *adminv1.MemberStorage) {
 	if m.HubRefusal == quota.CodeSite {
 		p.Subject, p.Instance, p.Pacts = m.Site, pact.Hub, []string{pact.Pact}
 	} else {
-		aboutPact(pact, p).Command = []string{"pact", "show", pact.Pact}
+		aboutPact(pact, p).Command = []string{"sync", "show", pact.Pact}
 	}
 	if first := lists.Find(l.all, func(o *adminv1.Problem) bool {
 		return o.Code == p.Code && o.Subject == p.Subject && o.Instance == p.Instance

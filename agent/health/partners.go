@@ -14,7 +14,7 @@ const partnerGrace = time.Minute
 
 // addPartners lists the other members of a pact that do not sync, according to the hub.
 func (l *list) addPartners(pact *adminv1.PactStatus) {
-	show := []string{"pact", "show", pact.Pact}
+	show := []string{"sync", "show", pact.Pact}
 	for _, pause := range pact.PartnerPauses {
 		p := &adminv1.Problem{
 			Code: admin.CodePartnerPaused, Severity: problem.Warning, Since: pause.Since, Instance: pause.Site + "/" + pause.System, Command: show,

@@ -298,7 +298,7 @@ func (l *list) addPause(s *adminv1.SystemStatus) {
 	p := &adminv1.Problem{
 		Code: admin.CodeSystemPaused, Severity: problem.Warning, Since: s.Pause.Since, Subject: s.System, Pacts: []string{s.Pact},
 		Message: "system " + s.System + " is paused" + describePause(s.Pause),
-		Remedy:  "Changes wait on both sides until it is resumed.", Command: []string{"agent", "resume", s.System},
+		Remedy:  "Changes wait on both sides until it is resumed.", Command: []string{"sync", "resume", s.System},
 	}
 	if s.Pause.Until != nil { // it cannot be forgotten
 		p.Severity = problem.Info
@@ -336,7 +336,7 @@ func (l *list) addJob(s *adminv1.SystemStatus) {
 	p := aboutSystem(s, &adminv1.Problem{
 		Code: admin.CodeJobRunning, Severity: problem.Info, Instance: progress, // so that the wait starts anew with each step
 		Message: "the sync of existing records has done " + progress + " records",
-		Remedy:  "Live edits go first. It uses only a part of the API quota, and may wait for that.", Command: []string{"backfill", "status", s.System},
+		Remedy:  "Live edits go first. It uses only a part of the API quota, and may wait for that.", Command: []string{"sync", "show", s.System},
 	})
 	if l.isOverdue(wait{since: l.Now.Add(-l.age(p)), system: s}) {
 		p.Severity = problem.Warning

@@ -26,9 +26,9 @@ func (s *Service) find(name string) (*replica, error) {
 	case name != "":
 		return nil, errUnknown(crdt.Pact(name))
 	case len(matches) == 0:
-		return nil, adminrpc.NotFoundf(codeNoMatch, "this agent has no pact").WithHint("create one with entente pact invite, or join one with entente pact accept")
+		return nil, adminrpc.NotFoundf(codeNoMatch, "this agent has no pact").WithHint("create one with entente sync invite, or join one with entente sync accept")
 	}
-	return nil, adminrpc.NotFoundf(codeNoMatch, "this agent has %d pacts", len(matches)).WithHint("give a name from entente pact list")
+	return nil, adminrpc.NotFoundf(codeNoMatch, "this agent has %d pacts", len(matches)).WithHint("give a name from entente sync list")
 }
 
 // command makes a change that takes effect without the hub, and then tries once to upload it.
@@ -50,7 +50,7 @@ func (r *replica) checkChangeable() error {
 	case adminv1.PactState_PACT_STATE_ACTIVE, adminv1.PactState_PACT_STATE_WAITING_FOR_KEYS:
 		return nil
 	default:
-		return r.stateError("is in the state %q", stateName(r.state)).WithHint("see entente pact show")
+		return r.stateError("is in the state %q", stateName(r.state)).WithHint("see entente sync show")
 	}
 }
 
@@ -161,7 +161,7 @@ func (r *replica) findProposal(prefix string) (*ledger.Version, error) {
 		return strings.HasPrefix(hex.EncodeToString(v.Hash[:]), strings.ToLower(prefix))
 	})
 	if len(matches) != 1 {
-		return nil, adminrpc.NotFoundf(codeNoMatch, "%d open proposals for sync %s match %q", len(matches), r.name, prefix).WithHint("give a hash from entente pact show")
+		return nil, adminrpc.NotFoundf(codeNoMatch, "%d open proposals for sync %s match %q", len(matches), r.name, prefix).WithHint("give a hash from entente sync show")
 	}
 	return matches[0], nil
 }
@@ -283,7 +283,7 @@ func (r *replica) draftRemoval(req *adminv1.RemoveFromPactRequest) (ledger.Draft
 	for _, name := range req.Sites {
 		switch site := crdt.Site(name); {
 		case site == r.self.Site:
-			return ledger.Draft{}, adminrpc.Invalidf("%s is this site; use entente pact leave", site)
+			return ledger.Draft{}, adminrpc.Invalidf("%s is this site; use entente sync remove", site)
 		case !active.Pact.IsMember(site):
 			return ledger.Draft{}, r.stateError("has no member %q", site)
 		default:
@@ -338,7 +338,7 @@ func (s *Service) RestoreTrust(ctx context.Context, req *adminv1.RestoreTrustReq
 	r, err := s.command(ctx, req.Pact, func(r *replica, caller string) error {
 		i := slices.IndexFunc(r.Revoked, func(k ledger.PublicKey) bool { return k.Fingerprint() == fingerprint })
 		if i < 0 {
-			return r.stateError("has no revoked agent with this fingerprint").WithHint("see entente pact show")
+			return r.stateError("has no revoked agent with this fingerprint").WithHint("see entente sync show")
 		}
 		key := r.Revoked[i]
 		if isCovered(s.linkLocked(r.Hub).revoked, key) { // s.mu is held

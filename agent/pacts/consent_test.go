@@ -47,7 +47,7 @@ func TestCancelAfterTheSiteHasJoined(t *testing.T) {
 	w, acme, globex, _ := confirmedReply(t)
 	expectCode(t, globex.acceptLast(), "")
 	w.settle()
-	if err := acme.cancel(); err == nil || !strings.Contains(err.Error(), "entente pact remove ops initech") {
+	if err := acme.cancel(); err == nil || !strings.Contains(err.Error(), "entente sync remove ops --partner initech") {
 		t.Errorf("cancel = %v", err)
 	}
 }
@@ -60,7 +60,7 @@ func TestCanceledInvitationTakesEffectFirst(t *testing.T) {
 	acme.offline = false
 	w.settle()
 	acme.expect(active, 2, codeNoConsent, codeRevoked)
-	acme.expectNotice("entente pact remove ops initech")
+	acme.expectNotice("entente sync remove ops --partner initech")
 	if initech.couldUnwrap(acme, acme.currentKey()) {
 		t.Error("the site has the inviter's current key")
 	}

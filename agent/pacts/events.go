@@ -127,7 +127,7 @@ func removeCommand(v *ledger.Version, key ledger.PublicKey) string {
 	if len(v.AgentsOf(key.Site)) == 1 {
 		party = string(key.Site)
 	}
-	return fmt.Sprintf("entente pact remove %s %s", v.Pact.Name, party)
+	return fmt.Sprintf("entente sync remove %s --partner %s", v.Pact.Name, party)
 }
 
 // reportVersion reports the changes of members and agents that this agent has not signed.

@@ -327,7 +327,7 @@ func (s *Service) CancelInvitation(ctx context.Context, req *adminv1.CancelInvit
 			return err
 		}
 		if len(matches) != 1 {
-			return adminrpc.NotFoundf(codeNoMatch, "%d open invitations to sync %s match", len(matches), r.name).WithHint("give an ID from entente pact show")
+			return adminrpc.NotFoundf(codeNoMatch, "%d open invitations to sync %s match", len(matches), r.name).WithHint("give an ID from entente sync show")
 		}
 		inv := matches[0]
 		if inv.Signer != r.self {

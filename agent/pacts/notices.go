@@ -136,12 +136,12 @@ func (l *noticeList) addState(r *replica) {
 	case r.state == adminv1.PactState_PACT_STATE_NOT_LISTED && listsOtherKeys(r):
 		l.add(string(wire.ReasonPactNotListed), "", "it lists other keys for this agent than its own (fingerprint %s), so it does not sync. If the disk was lost, join again with the recovery key: "+
 			"move the data directory away, and run entente agent init TOKEN --recovery-key-file FILE --replace-keys. "+
-			"After entente agent init --rekey, ask a partner to run entente pact invite %s --pact %s --replace. "+
+			"After entente agent init --rekey, ask a partner to run entente sync invite %s --pact %s --replace. "+
 			"Without the recovery key, join as a new member with another site name", r.self.Fingerprint(), r.self.Site, r.name)
 		(*l)[len(*l)-1].isProblem = true
 	case r.state == adminv1.PactState_PACT_STATE_NOT_LISTED:
 		l.add(string(wire.ReasonPactNotListed), "", "this agent's keys (fingerprint %s) are not in the pact, so it does not sync; ask another agent of this site for an invitation "+
-			"(entente pact invite %s --pact %s)", r.self.Fingerprint(), r.self.Site, r.name)
+			"(entente sync invite %s --pact %s)", r.self.Fingerprint(), r.self.Site, r.name)
 	case r.state == adminv1.PactState_PACT_STATE_PENDING && r.hasView:
 		if v := r.view.Proposal(r.Reply.Hash); v != nil && v.Rejection != nil {
 			l.add(ledger.ErrRejected.Error(), "", "%s has rejected your acceptance (%q); ask for a new invitation, or leave the sync", v.Rejection.Signer.Site, v.Rejection.Reason)
@@ -175,7 +175,7 @@ func (l *noticeList) addKeys(r *replica) {
 	active := r.chain.Active()
 	for _, key := range r.Revoked {
 		if active.Lists(key) {
-			l.add(codeRevoked, key.Name(), "agent %s is revoked and gets no new keys; remove it (entente pact remove), or replace its keys (entente pact invite %s --pact %s --replace). "+
+			l.add(codeRevoked, key.Name(), "agent %s is revoked and gets no new keys; remove it (entente sync remove --partner), or replace its keys (entente sync invite %s --pact %s --replace). "+
 				"If the revocation was a mistake, use entente pact trust", key.Name(), key.Site, r.name)
 		}
 	}

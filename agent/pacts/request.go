@@ -28,7 +28,7 @@ const (
 )
 
 func errUnknown(name crdt.Pact) error {
-	return adminrpc.NotFoundf(codeNoMatch, "there is no sync %q", name).WithHint("see entente pact list")
+	return adminrpc.NotFoundf(codeNoMatch, "there is no sync %q", name).WithHint("see entente sync list")
 }
 
 func errNameTaken(format string, name crdt.Pact) error {

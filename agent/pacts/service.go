@@ -184,7 +184,7 @@ func (s *Service) Problems() (all []*adminv1.Problem) {
 		for _, n := range r.notices {
 			all = append(all, &adminv1.Problem{
 				Code: n.Code, Subject: name, Instance: n.Subject, Pacts: []string{name}, Blocking: n.isProblem,
-				Message: "sync " + name + ": " + n.Message, Command: []string{"pact", verb, name},
+				Message: "sync " + name + ": " + n.Message, Command: []string{"sync", "show", name},
 			})
 		}
 	}

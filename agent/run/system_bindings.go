@@ -84,7 +84,7 @@ func (set *Systems) Problems() (all []*adminv1.Problem) {
 		command := []string{"explain", code}
 		if h := s.header; set.config.Hooks.IsOver != nil && set.config.Hooks.IsOver(h.Pact()) {
 			code, why = health.PactIsOver, fmt.Sprintf("sync %s has ended, and can be removed", h.Pact())
-			command = []string{"sync", "rm", string(h.Pact())}
+			command = []string{"sync", "remove", string(h.Pact())}
 		}
 		all = append(all, &adminv1.Problem{
 			Code: admin.CodeSystemStopped, Subject: s.name, Instance: code, Pacts: []string{string(s.header.Pact())}, Message: "system " + s.name + " is stopped: " + why,

@@ -84,7 +84,7 @@ func (s *ScanService) scansOf(systems []*System, kind adminv1.Scan_Kind, id stri
 	})
 	if err == nil && id != "" && len(all) == 0 {
 		err = adminrpc.NotFoundf(adminrpc.CodeNotFound, "the agent has no plan or other scan %q; it keeps only the last of each kind in a system", id).
-			WithHint("entente binding plan ls")
+			WithHint("entente sync show")
 	}
 	return all, err
 }
@@ -171,7 +171,7 @@ func (e *Env) scanCommand(system string, build func(nowMillis int64) event.Event
 func scanRefusal(r effect.Refusal, system string) error {
 	switch r.Code {
 	case effect.RefusedJobRunning:
-		return RefusalError(r, "wait for the job to end, or run: entente backfill cancel "+system)
+		return RefusalError(r, "wait for the job to end, or run: entente sync load --cancel "+system)
 	case effect.RefusedPlanRunning:
 		return RefusalError(r, "wait for it, or run: entente sync plan --cancel "+system)
 	case effect.RefusedVerifyReplaced:

@@ -34,7 +34,7 @@ func (s *StatusService) addHeads(tx store.Tx, p *pact.Pact, status *adminv1.Pact
 // describeAlarm returns the finding, who may be at fault, and the remedy.
 func describeAlarm(name crdt.Pact, a *reports.Alarm) string {
 	fault := "either the hub or " + a.Partner + " is at fault"
-	reread := fmt.Sprintf("run entente backfill resync %s to read the feed again", name)
+	reread := fmt.Sprintf("run entente sync load --again %s to read the feed again", name)
 	switch a.Code {
 	case reports.CodeWithheld:
 		return fmt.Sprintf("%s reports changes that the hub never sent to Entente; %s; %s, and ask both if this alarm stays", a.Partner, fault, reread)

@@ -22,7 +22,7 @@ const maxKeyWaits = 1000
 func (s *StatusService) keyWait(tx store.Tx, name crdt.Pact) (*adminv1.Problem, error) {
 	p := &adminv1.Problem{
 		Code: admin.CodeKeyMissing, Subject: string(name), Pacts: []string{string(name)},
-		Remedy: "Check that the other members are online.", Command: []string{"pact", "show", string(name)},
+		Remedy: "Check that the other members are online.", Command: []string{"sync", "show", string(name)},
 	}
 	if !s.Keyring().HasCurrentKeys(name) {
 		p.Message = fmt.Sprintf("sync %s: Entente has no current encryption key, so nothing syncs until one arrives", name)

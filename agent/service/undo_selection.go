@@ -53,7 +53,7 @@ func (s *UndoService) parseSelection(req *adminv1.UndoEditsRequest) (*selection,
 	case req.Undo != 0:
 		u, err := Read(s.Env, func(tx store.Tx) (journal.Undo, error) { return journal.GetUndo(tx, uint64(req.Undo)) })
 		if errors.Is(err, journal.ErrUnknownUndo) {
-			return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no undo with ID %d", req.Undo).WithHint("entente record undo ls")
+			return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no undo with ID %d", req.Undo).WithHint("entente record undo list")
 		}
 		if err != nil {
 			return nil, err

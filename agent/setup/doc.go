@@ -10,7 +10,7 @@
 //
 // # The first binding
 //
-// [Source.Generate] generates the first binding of a system, for "entente binding init" and for the
+// [Source.Generate] generates the first binding of a system, for "entente config init" and for the
 // console's setup. It uses the connector's ready binding for a built-in pact, and otherwise matches
 // fields by name and type. It reads the system, and writes nothing.
 //

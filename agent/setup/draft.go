@@ -71,7 +71,7 @@ type DraftOptions struct {
 	System, Record, Match, File string
 }
 
-// commandAdvice begins the end of a message that only "entente binding init" shows.
+// commandAdvice begins the end of a message that only "entente config init" shows.
 const commandAdvice = "; on the command line, "
 
 // setupAdvice begins the advice for missing tables. It does not apply to an invitation, which prepares no database.

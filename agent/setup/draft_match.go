@@ -19,7 +19,7 @@ func addMatch(b *scaffold.Binding, expression string, schema connectors.Schema, 
 	}
 	if len(yamlfile.Split(b.Text)) > 1 || bytes.Contains(b.Text, []byte("\nmatch:")) {
 		return optionErrorf("", "--match does not apply to a file with several bindings, or to a ready binding that has a match; "+
-			"print it with entente binding init -f -, and edit match in each binding")
+			"print it with entente config init --save -, and edit match in each binding")
 	}
 	setKey(b, "match", strconv.Quote(expression))
 	compiled, findings := binding.Load("", b.Text, p)

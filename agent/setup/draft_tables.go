@@ -493,8 +493,8 @@ func (d *Source) checkExist(places []*tables.Place, p *pact.Pact) error {
 		return nil
 	}
 	return optionErrorf("from", "%s", strings.TrimSuffix(fmt.Sprintf("the database lacks the tables %s"+setupAdvice+
-		commandAdvice+"create them with entente binding prepare --from %s --pact %s, "+
-		"list the tables to bind as %[2]s:TYPE=TABLE,..., or generate a pact for your own tables with entente binding init --from %[2]s --new-pact FILE; %[4]s", strings.Join(missing, ", "), d.Name, p.Name, d.database.schema.Hidden), "; "))
+		commandAdvice+"create them with entente config prepare --from %s --pact %s, "+
+		"list the tables to bind as %[2]s:TYPE=TABLE,..., or generate a pact for your own tables with entente config init --from %[2]s --new-pact FILE; %[4]s", strings.Join(missing, ", "), d.Name, p.Name, d.database.schema.Hidden), "; "))
 }
 
 // knownColumns returns the scaffold.System.Known of a place. A column that this database computes too is left out.

@@ -27,15 +27,15 @@ func (c *proposal) bindInvitation(ctx context.Context) error {
 	switch {
 	case err != nil:
 		if missing, _, ok := strings.Cut(err.Error(), setupAdvice); ok {
-			return adminrpc.Invalidf("%s, and --from creates none; leave it out, and afterward run entente binding prepare and entente binding init. "+
-				"To offer your own tables instead, run entente binding init --new-pact FILE, and invite with --pact FILE and without --from", missing)
+			return adminrpc.Invalidf("%s, and --from creates none; leave it out, and afterward run entente config prepare and entente config init. "+
+				"To offer your own tables instead, run entente config init --new-pact FILE, and invite with --pact FILE and without --from", missing)
 		}
 		c.rejectDraft(ctx, 0, err)
 		return nil
 	case g.Duplicate != "":
 		return adminrpc.Invalidf("%s already syncs the same records with pact %s; %s", g.Duplicate, c.terms.Name, config.DuplicateAdvice)
 	case g.isTaken(c.files.Bindings):
-		return adminrpc.Invalidf("%s or its system exists; leave out --from to keep it, remove its ended sync with entente sync rm, or name a further system with --system", g.File)
+		return adminrpc.Invalidf("%s or its system exists; leave out --from to keep it, remove its ended sync with entente sync remove, or name a further system with --system", g.File)
 	}
 	if err := c.list(g); err != nil {
 		return err
@@ -86,7 +86,7 @@ func (r *Draft) Summary() string {
 	if !r.Ready {
 		return r.matchSummary()
 	}
-	lines := []string{"wrote the ready binding to " + r.File}
+	lines := []string{"wrote the rules to " + r.File}
 	var unbound []string
 	for _, m := range r.Matches {
 		if !m.Certain {
@@ -125,7 +125,7 @@ func (r *Draft) matchSummary() string {
 	}
 	summary := fmt.Sprintf("%s binds %d of %d fields%s", r.File, certain, len(r.Matches), unresolved.String())
 	if len(r.Guessed) > 0 {
-		summary += fmt.Sprintf("\nits record type is %s, the pact's first; for another, delete the file and run entente binding init with --record %s",
+		summary += fmt.Sprintf("\nits record type is %s, the pact's first; for another, delete the file and run entente config init with --record %s",
 			r.Guessed[0], strings.Join(r.Guessed[1:], " or "))
 	}
 	if unresolved.Len() > 0 {

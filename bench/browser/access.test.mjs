@@ -242,7 +242,7 @@ test('an administrator needs no shell after the first start', async (t) => {
   await t.test('accounts and settings survive a restore', async (t) => {
     up.child.kill('SIGINT');
     await up.exited;
-    const restored = await startUp(t, '--restore', path.join(up.dir, 'backups'), '--recovery-key-file', recovery);
+    const restored = await startUp(t, 'restore', path.join(up.dir, 'backups'), '--recovery-key-file', recovery);
     const audit = new URL('/audit', restored.link).href;
     await kim.page.goto(audit);
     await signIn(kim, 'kim', password);

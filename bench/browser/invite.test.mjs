@@ -19,7 +19,7 @@ const entente = (up, ...args) => execFileSync(process.env.TEST_ENTENTE_BINARY, a
 
 test('the inviter checks its address, and a running agent joins with the pasted code', async (t) => {
   const inviter = await start(t, 'acme'), acme = await inviter.openLink();
-  const lost = entente(inviter, 'pact', 'invite', 'globex', '--name', 'tickets').match(/entente-invite-\S+/)[0];
+  const lost = entente(inviter, 'sync', 'invite', 'globex', '--name', 'tickets').match(/entente-invite-\S+/)[0];
   await acme.goto('/syncs/tickets/invite?partner=globex');
   await acme.see('accepts no other machine');
   await acme.open(acme.button('Create the code'));
@@ -49,7 +49,7 @@ test('the inviter checks its address, and a running agent joins with the pasted 
   await globex.see(words);
 
   // To Globex, Acme's hub is one that somebody else operates.
-  entente(partner, 'pact', 'accept', code, '--yes');
+  entente(partner, 'sync', 'accept', code, '--yes');
   await globex.goto('/syncs/tickets/invite');
   await globex.inspect('invite-partner');
   await globex.type(globex.field('Partner\'s name'), 'initech');

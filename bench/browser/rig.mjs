@@ -153,10 +153,10 @@ class Up {
 
   constructor(browser) { this.browser = browser; }
 
-  // run starts "entente up" in the directory, and waits for its link.
+  // run starts "entente up" in the directory, or "entente restore" if args begin with that, and waits for its link.
   async run(...args) {
     const binary = process.env.TEST_ENTENTE_BINARY ?? assert.fail('set TEST_ENTENTE_BINARY, or run make e2e SUITE=browser');
-    const child = spawn(binary, ['up', ...args], { cwd: this.dir }), before = this.output.length;
+    const child = spawn(binary, args[0] === 'restore' ? args : ['up', ...args], { cwd: this.dir }), before = this.output.length;
     Object.assign(this, { child, exited: once(child, 'exit'), commands: this.commands + 1 });
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => { this.output += data; });
     const link = () => this.output.slice(before).match(/^ {2}(http\S+)\n/m)?.[1];

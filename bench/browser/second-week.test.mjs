@@ -180,7 +180,7 @@ test('the second week needs no shell, and neither duplicates nor loses anything'
   await staff.discuss('Scanner hums');
   await staff.check();
   await up.kill();
-  await signIn(await startUp(t, '--restore', backups, '--recovery-key-file', recovery));
+  await signIn(await startUp(t, 'restore', backups, '--recovery-key-file', recovery));
   await tab.inspect('week-restored');
   await tab.open(tab.button(/^Resume/));
   await staff.escalate('Screen flickers');

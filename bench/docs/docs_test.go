@@ -96,13 +96,13 @@ func TestExamples(t *testing.T) {
 		}
 	}
 	examples := filepath.Join(root, "deploy", "examples", "bindings")
-	for _, verb := range []string{"config lint", "binding test"} {
+	for _, verb := range []string{"config lint", "config test"} {
 		var out bytes.Buffer
 		code := cli.Run(t.Context(), append(strings.Fields(verb), filepath.Join(root, "docs")+"/...", examples+"/...", builtins), cli.Streams{Out: &out, Err: &out})
 		if code != 0 {
 			t.Errorf("entente %s docs/... exited with %d:\n%s", verb, code, out.String())
 		}
-		if verb == "binding test" && !regexp.MustCompile(`\d{2,} cases of \d{2,} bindings: 0 failed`).Match(out.Bytes()) {
+		if verb == "config test" && !regexp.MustCompile(`\d{2,} cases of \d{2,} bindings: 0 failed`).Match(out.Bytes()) {
 			t.Errorf("too few cases ran:\n%s", out.String())
 		}
 	}

@@ -21,7 +21,7 @@ type Console struct {
 	FirstPage string
 }
 
-// SignIn uses the link in the output of "entente up" or "entente agent console". transport may be nil.
+// SignIn uses the link in the output of "entente up" or "entente console". transport may be nil.
 func SignIn(transport http.RoundTripper, output string) (*Console, error) {
 	link := loginLink.FindStringSubmatch(output)
 	if link == nil {

@@ -126,7 +126,7 @@ func Up(tb testing.TB, binary string, args ...string) *Server {
 func (s *Server) Up(args ...string) (output string) {
 	s.tb.Helper()
 	_, err := os.Stat(filepath.Join(s.Dir, "agent.yaml"))
-	if err != nil && !slices.Contains(args, "--hub-port") && !slices.Contains(args, "--restore") && InvitationCode(strings.Join(args, " ")) == "" {
+	if err != nil && !slices.Contains(args, "--hub-port") && !slices.Contains(args, "restore") && InvitationCode(strings.Join(args, " ")) == "" {
 		args = append([]string{"--hub-port", FreePort(s.tb)}, args...)
 	}
 	earlier := len(s.Log())
@@ -315,12 +315,12 @@ func (p *Pair) MakePact() {
 	acme, globex := p.Acme.Agent, p.Globex.Agent
 	for _, agent := range []*Server{acme, globex} {
 		agent.waitFor(func() error {
-			_, err := agent.Exec(p.tb.Context(), "pact", "list")
+			_, err := agent.Exec(p.tb.Context(), "sync", "list")
 			return err
 		})
 	}
 	acme.Write("pact.yaml", PairPact)
-	globex.Entente("pact", "accept", InvitationCode(acme.Entente("pact", "invite", "globex", "--pact", "pact.yaml")), "--yes")
+	globex.Entente("sync", "accept", InvitationCode(acme.Entente("sync", "invite", "globex", "--pact", "pact.yaml")), "--yes")
 	acme.Await("/readyz")
 	globex.Await("/readyz")
 }

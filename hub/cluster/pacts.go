@@ -75,7 +75,7 @@ func (m *Manager) EraseHubPact(ctx context.Context, req *adminv1.EraseHubPactReq
 			WithHint("check the name with entente hub pacts")
 	case string(wire.ReasonLedgerNotEnded):
 		return nil, adminrpc.Refusedf(string(wire.ReasonLedgerNotEnded), "pact %s is still in use; nothing was erased", name).
-			WithHint("its members can end it with entente pact leave; or revoke all of them with entente hub revoke SITE")
+			WithHint("its members can end it with entente sync remove; or revoke all of them with entente hub revoke SITE")
 	default:
 		if err != nil {
 			return nil, err

@@ -104,7 +104,7 @@ func storageRules(f *Facts) (found []finding) {
 				fix("The site's status names the limit. Its members raise that of a pact, and you raise limits.site_stored_bytes."), s.Pact))
 		case s.Limit > 0 && s.Bytes > s.Limit/10*9:
 			found = append(found, inPact(find(code, problem.Info, string(s.Site), "site %s uses more than 90%% of its storage limit in pact %s", s.Site, s.Pact).
-				fix("The members raise the limit with entente pact propose, or the site shares fewer records."), s.Pact))
+				fix("The members raise the limit with entente sync apply, or the site shares fewer records."), s.Pact))
 		}
 	}
 	return found

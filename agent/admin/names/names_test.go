@@ -126,7 +126,7 @@ func TestIDOfADisplayName(t *testing.T) {
 	n := namesOf(usual, "s a jira escalate-to ticket project=OPS", "s b zendesk escalate-from ticket =", "partner c jira mirror ticket project=OPS")
 	for name, want := range map[string]string{
 		"Zendesk → Jira OPS": "s", "zendesk -> jira ops": "s", "Jira OPS globex": "partner", "Zendesk": "b",
-		"Jira OPS": "Jira OPS", // it is a system of both syncs
+		"Jira OPS":     "Jira OPS", // it is a system of both syncs
 		"Zendesk Jira": "Zendesk Jira", "a": "a",
 	} {
 		if got := n.ID(name); got != want {

@@ -31,8 +31,8 @@ const Ticket = "ticket"
 // Order is the name of the built-in pact for orders, their customers and their payments.
 const Order = "order"
 
-const pactHeader = `# The fields that the members share. Offer them to a partner with "entente pact invite",
-# or as a new version with "entente pact propose".
+const pactHeader = `# The fields that the members share. Offer them to a partner with "entente sync invite",
+# or as a new version with "entente sync apply".
 apiVersion: entente/v1
 kind: Pact
 metadata: {name: %s, version: 1}

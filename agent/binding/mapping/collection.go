@@ -242,6 +242,22 @@ func BylineInput(author, side, when string) value.Value {
 	})
 }
 
+// Try reports whether a local entry is sent, and the reason if it is not.
+func (r CollectionRule) Try(e connectors.Entry) (sent bool, reason string) {
+	switch sends, p := r.Sends(e); {
+	case p != nil:
+		return false, p.Message
+	case r.Direction == Receive:
+		return false, "the field is only received"
+	case !sends && e.Internal && !r.SendInternal:
+		return false, "it is internal"
+	case !sends:
+		return false, "the send expression excludes it"
+	case r.Local == connectors.Attachments && e.Bytes > r.MaxBytes:
+		return false, fmt.Sprintf("it is larger than max (%d bytes)", r.MaxBytes)
+	}
+	return true, ""
+}
 
 // InternalNotice returns a clause for a user who is about to share the collection, if the system does
 // not have both internal and public entries. Otherwise it returns "".

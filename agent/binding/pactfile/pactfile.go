@@ -38,7 +38,7 @@ type file struct {
 	Limits     limits           `yaml:"limits" doc:"limits for this pact; default: the hub's limits"`
 	Fields     map[string]field `yaml:"fields,required" doc:"definitions of the shared fields, by name"`
 
-	Table *table `yaml:"table" doc:"SQL table from which the record type was generated, for entente binding prepare and entente binding init at the other sites"`
+	Table *table `yaml:"table" doc:"SQL table from which the record type was generated, for entente config prepare and entente config init at the other sites"`
 
 	Related map[string]recordType `yaml:"related" doc:"further record types, by name, such as the company of a contact"`
 }
@@ -53,7 +53,7 @@ type recordType struct {
 	PrimaryKey []crdt.Field     `yaml:"primary_key" doc:"instead of key: the primary key of this record type"`
 	Fields     map[string]field `yaml:"fields,required" doc:"definitions of its fields, as under the top-level key fields"`
 
-	Table *table `yaml:"table" doc:"SQL table from which the record type was generated, for entente binding prepare and entente binding init at the other sites"`
+	Table *table `yaml:"table" doc:"SQL table from which the record type was generated, for entente config prepare and entente config init at the other sites"`
 }
 
 type limits struct {

@@ -90,7 +90,7 @@ func FindDrift(p *pact.Pact, s *sqlschema.Schema, bindings []*binding.Binding, a
 	if len(out.Bound) == 0 {
 		return out
 	}
-	places, _ := Locate(p, s, choices) // binding prepare explains a name that cannot be used
+	places, _ := Locate(p, s, choices) // config prepare explains a name that cannot be used
 	for _, place := range places {
 		if place.View.Table != nil && taken[place.Table.Name] != p.Name && !slices.Contains(unshared, place.Table.Name) {
 			out.Unbound, taken[place.Table.Name] = append(out.Unbound, place), p.Name

@@ -173,6 +173,7 @@ func (l *Loop) LastContactUnix() int64 { return l.lastContactUnix.Load() }
 // only if the engine, the store or a task fails.
 func (l *Loop) Run(ctx context.Context) error {
 	backoff := retry.Backoff{Min: 200 * time.Millisecond, Max: 15 * time.Second}
+	started := l.config.Now()
 	for ctx.Err() == nil {
 		began := l.config.Now()
 		err := l.session(ctx)
@@ -208,7 +209,11 @@ func (l *Loop) Run(ctx context.Context) error {
 				s.Refusal, s.RefusedAt = reason, l.config.Now()
 			}
 		})
-		l.config.Log.Warn("session with the hub ended; reconnecting", "error", err, "wait", wait)
+		level := slog.LevelWarn
+		if wire.ReasonOf(err) == wire.ReasonLeaderNone && began.Sub(started) < electionGrace {
+			level = slog.LevelInfo
+		}
+		l.config.Log.Log(ctx, level, "session with the hub ended; reconnecting", "error", err, "wait", wait)
 		l.sleep(ctx, wait)
 		if err := l.runTask(); err != nil {
 			return err
@@ -216,6 +221,9 @@ func (l *Loop) Run(ctx context.Context) error {
 	}
 	return nil
 }
+
+// electionGrace is how long a hub that starts together with the agent may take to elect its leader.
+const electionGrace = 10 * time.Second
 
 // isRevoked reports whether the hub has refused this agent's key, in a call or, as the dialer reports
 // for an expired certificate, in a renewal.

@@ -127,11 +127,11 @@ func TestEachPactNoticeIsOneMessage(t *testing.T) {
 	f := newFixture(t)
 	f.set(&adminv1.Problem{
 		Code: "pact.agents_changed", Severity: problem.Info, Announce: true, Subject: "ops", Instance: "a", Since: timestamppb.New(noon),
-		Message: "a new\nagent", Command: []string{"pact", "show", "ops"},
+		Message: "a new\nagent", Command: []string{"sync", "show", "ops"},
 	})
 	f.check(5, title)
 	if want := "The installations in this sync have changed. Syncing continues.\nSince: 2026-03-01 12:00 UTC\n" +
-		"Technical details: a new agent (pact.agents_changed)\nRun: entente pact show ops --socket /run/a.sock"; f.attempts[0].Text != want {
+		"Technical details: a new agent (pact.agents_changed)\nRun: entente sync show ops --socket /run/a.sock"; f.attempts[0].Text != want {
 		t.Errorf("text = %q, want %q", f.attempts[0].Text, want)
 	}
 	f.status.Problems[0].Instance = "b"

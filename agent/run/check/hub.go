@@ -84,7 +84,7 @@ func handshakeAdvice(err error) string {
 
 // pactAdvice returns the next step when the hub does not serve a pact as this site has it.
 func pactAdvice(reason wire.Reason) string {
-	const ifRunning = "; if it is running, see entente pact show"
+	const ifRunning = "; if it is running, see entente sync show"
 	switch reason {
 	case wire.ReasonPactUnknown:
 		return "start the agent, which uploads the pact" + ifRunning

@@ -39,15 +39,15 @@ func TestBundleHasNoCanaries(t *testing.T) {
 		return nil
 	})
 	copied := string(globex.System.Tickets()["canary title"][0].Key)
-	await(t, acme.Agent, "", "agent", "pause", "tracker", "--reason", "canary reason")
+	await(t, acme.Agent, "", "sync", "pause", "tracker", "--reason", "canary reason")
 	acme.System.Edit(key, "title", "canary at acme")
 	globex.System.Edit(copied, "title", "canary at globex")
 	await(t, globex.Agent, "canary at globex", "record", "trace", copied)
-	await(t, acme.Agent, "", "agent", "resume", "tracker")
+	await(t, acme.Agent, "", "sync", "resume", "tracker")
 	await(t, acme.Agent, "canary at", "inbox", "--json")
 	acme.System.Edit(key, "priority", "Highest")
 	await(t, acme.Agent, "Highest", "inbox", "--all", "--json")
-	await(t, acme.Agent, "", "agent", "pause", "tracker", "--reason", "canary reason")
+	await(t, acme.Agent, "", "sync", "pause", "tracker", "--reason", "canary reason")
 	rig.WriteFile(t, filepath.Join(globex.Agent.Dir, "bindings", "tracker.yaml"), strings.Replace(rig.PairBinding, "new: To Do", "canary: To Do", 1))
 	await(t, globex.Agent, "canary", "agent", "reload")
 

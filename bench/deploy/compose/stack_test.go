@@ -68,7 +68,7 @@ func (e *engine) runContainer() {
 		e.Await(`test "$(sqlite3 -readonly sync/copy.db 'SELECT group_concat(name) FROM customers')" = ` + want)
 	}
 	e.Sh(`mkdir sync; sqlite3 sync/shop.db "CREATE TABLE customers (id INTEGER PRIMARY KEY, name TEXT); INSERT INTO customers VALUES (1, 'Ana')"; ` + run)
-	rig.CheckConsoleCanEdit(e.t, e.Client(), e.Await("docker logs sync 2>&1 | grep /login >/dev/null; docker exec sync entente agent console"))
+	rig.CheckConsoleCanEdit(e.t, e.Client(), e.Await("docker logs sync 2>&1 | grep /login >/dev/null; docker exec sync entente console"))
 	e.Sh("docker exec sync entente sync create shop.db copy.db --yes")
 	awaitNames("Ana")
 	const stop = `docker stop sync; test "$(docker wait sync)" = 0; docker rm sync; `
@@ -127,7 +127,7 @@ func (e *engine) runStack(release deploytest.Release) {
 	}
 	t.Log(e.Sh(compose + "exec acme entente status; docker compose exec hub1 entente hub members"))
 	for site, system := range map[string]string{"acme": "tracker", "globex": "desk"} {
-		rig.CheckConsoleCanEdit(t, e.Client(), e.Sh(compose+"exec "+site+" entente agent console"), system)
+		rig.CheckConsoleCanEdit(t, e.Client(), e.Sh(compose+"exec "+site+" entente console"), system)
 	}
 
 	e.Sh(compose + "stop hub1")

@@ -61,9 +61,9 @@ func TestPackageSurvivesPowerCutsAndAnUpgrade(t *testing.T) {
 	m.wantVersion(current)
 	m.awaitProgress("the upgrade")
 	m.Sh("sudo systemctl reload entente-agent")
-	rig.CheckConsoleCanEdit(t, m.Client(), m.Sh(packaged+"agent console"))
+	rig.CheckConsoleCanEdit(t, m.Client(), m.Sh(packaged+"console"))
 	m.Sh("sudo systemctl kill --signal=KILL entente-agent entente-hub; systemctl --user kill --signal=KILL entente")
-	m.Await(packaged + "pact list; " + single + "pact list")
+	m.Await(packaged + "sync list; " + single + "sync list")
 	m.awaitProgress("killing the services")
 	m.cutPower()
 

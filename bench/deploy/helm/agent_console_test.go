@@ -131,7 +131,7 @@ func TestPodIsRestoredFromTheClaimOfBackups(t *testing.T) {
 	pod.configure(renderForConsole(t, claim), nil)
 	pod.start()
 	pod.awaitStatus("paused")
-	pod.exec("agent", "resume", "--all")
+	pod.exec("sync", "resume", "--all")
 	s.escalate("after the restore")
 }
 
@@ -201,7 +201,7 @@ func (p *agentPod) visit() *browser {
 // signIn follows the chart's notes.
 func (p *agentPod) signIn() *browser {
 	p.t.Helper()
-	console, err := rig.SignIn(nil, p.exec("agent", "console"))
+	console, err := rig.SignIn(nil, p.exec("console"))
 	agentMust(p.t, err)
 	console.CheckRedirect = rig.KeepRedirects
 	return &browser{p.t, console}

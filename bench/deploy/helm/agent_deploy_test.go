@@ -23,7 +23,7 @@ func TestAgentChartInstalls(t *testing.T) {
 	k.InstallMonitoringCRDs()
 	ns := k.Namespace("acme")
 	release := []string{"agent", deploytest.Chart(t, agentChart), "--namespace", ns}
-	if notes := k.Helm(slices.Concat([]string{"install"}, release, agentValues(t))...); !strings.Contains(notes, "kubectl -n acme exec agent-0 -- entente pact invite") {
+	if notes := k.Helm(slices.Concat([]string{"install"}, release, agentValues(t))...); !strings.Contains(notes, "kubectl -n acme exec agent-0 -- entente sync invite") {
 		t.Errorf("the notes do not explain pairing:\n%s", notes)
 	}
 	k.CheckPods(ns, deploytest.RenderChart(t, agentChart, "agent", agentValues(t, "--namespace", ns)...))
@@ -55,7 +55,7 @@ func TestAgentChartInstalls(t *testing.T) {
 	refuse("--set", "site=acme")
 	k.Helm("uninstall", "agent", "--namespace", ns)
 	wantText(t, k.Helm(slices.Concat([]string{"install"}, release, []string{"--set", "site=acme"})...),
-		"kubectl -n acme exec agent-0 -- entente agent console", "kubectl -n acme port-forward agent-0 7490")
+		"kubectl -n acme exec agent-0 -- entente console", "kubectl -n acme port-forward agent-0 7490")
 	refuse(agentValues(t)...)
 	for _, values := range []string{
 		"site=acme",
@@ -105,15 +105,15 @@ func TestAgentChartSyncs(t *testing.T) {
 	wantText(t, pod.signIn().get("/setup"), "cannot write its configuration")
 	pod.await(pod.container.ReadinessProbe.HTTPGet.Path) // so that helm install --wait works before pairing
 
-	if out, err := pod.try("pact", "invite", "globex", "--from", "tracker:OPS"); err == nil || !strings.Contains(out, "--pact ticket -f -") {
+	if out, err := pod.try("sync", "invite", "globex", "--from", "tracker:OPS"); err == nil || !strings.Contains(out, "--pact ticket -f -") {
 		t.Fatalf("--from with read-only bindings: %v: %s", err, out)
 	}
-	code := rig.InvitationCode(pod.exec("pact", "invite", "globex"))
+	code := rig.InvitationCode(pod.exec("sync", "invite", "globex"))
 	agentMust(t, os.Remove(filepath.Join(globex.Agent.Dir, "bindings", "tracker.yaml")))
-	globex.Agent.Entente("pact", "accept", code, "--from", "tracker:OPS", "--yes")
+	globex.Agent.Entente("sync", "accept", code, "--from", "tracker:OPS", "--yes")
 	var binding string
 	rig.Eventually(t, "an active pact", func() (err error) {
-		binding, err = pod.try("binding", "init", "--from", "tracker:OPS", "--pact", "ticket", "-f", "-")
+		binding, err = pod.try("config", "init", "--from", "tracker:OPS", "--pact", "ticket", "--save", "-")
 		return err
 	})
 	file := filepath.Join(t.TempDir(), "binding.yaml")
@@ -135,11 +135,11 @@ func TestAgentChartSyncs(t *testing.T) {
 	pod.await(pod.container.ReadinessProbe.HTTPGet.Path)
 
 	// A rolling update stops the pod before it starts the next one on the same volume.
-	pod.exec("agent", "pause", "tracker", "--reason", "month end")
+	pod.exec("sync", "pause", "tracker", "--reason", "month end")
 	agentMust(t, pod.process.Stop(rig.Timeout))
 	pod.start()
 	pod.awaitStatus("month end")
-	pod.exec("agent", "resume", "tracker")
+	pod.exec("sync", "resume", "tracker")
 	syncs("after the rolling update")
 
 	// The node fails, and the pod is rescheduled with its volume.

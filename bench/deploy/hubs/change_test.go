@@ -27,8 +27,8 @@ func TestSyncWithAPartnerChangesHubs(t *testing.T) {
 	startWithoutBinding(t, globex)
 	create := func(name string, flags ...string) {
 		from := []string{"--from", "tracker:OPS", "--template", "mirror", "--existing", "copy", "--yes"}
-		code := rig.InvitationCode(acme.Entente(slices.Concat([]string{"pact", "invite", "globex", "--name", name}, flags, from)...))
-		globex.Entente(append([]string{"pact", "accept", code}, from...)...)
+		code := rig.InvitationCode(acme.Entente(slices.Concat([]string{"sync", "invite", "globex", "--name", name}, flags, from)...))
+		globex.Entente(append([]string{"sync", "accept", code}, from...)...)
 	}
 	create("tickets")
 	talk := newConversation(t, pair.Acme.System, pair.Globex.System)
@@ -41,8 +41,8 @@ func TestSyncWithAPartnerChangesHubs(t *testing.T) {
 			t.Errorf("entente doctor has not reached both hubs:\n%s", out)
 		}
 	}
-	acme.Entente("sync", "rm", "tickets", "--yes")
-	globex.Entente("sync", "rm", "tickets", "--yes")
+	acme.Entente("sync", "remove", "tickets", "--yes")
+	globex.Entente("sync", "remove", "tickets", "--yes")
 	talk.comment("between")
 	create("tickets-2", "--hub", "east")
 	talk.await()
@@ -81,7 +81,7 @@ func TestSyncWithoutAPartnerChangesHubs(t *testing.T) {
 	talk := newConversation(t, pair.Acme.System, pair.Globex.System)
 
 	acme.Entente("agent", "join", east.Token("acme"), "--name", "east")
-	acme.Entente("sync", "rm", "tickets", "--yes")
+	acme.Entente("sync", "remove", "tickets", "--yes")
 	rig.Must(t, west.Kill())
 	talk.comment("between")
 	replaceFirstHub(t, acme, "acme", east)

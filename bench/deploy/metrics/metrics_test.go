@@ -109,7 +109,7 @@ func TestMetricsShowHoldsPausesConflictsAndBackfills(t *testing.T) {
 	acme.is(lagCount, 3)
 
 	// A change that waits for a pause is no lag.
-	acme.Entente("agent", "pause", "--all", "--notice", "maintenance")
+	acme.Entente("sync", "pause", "--all", "--notice", "maintenance")
 	acme.is("system_paused"+ofTracker, 1)
 	globex.is(`partner_paused{pact="tickets",partner="acme"}`, 1)
 	p.Acme.System.Edit(string(p.Acme.System.Tickets()["printer"][0].Key), "description", "acme's edit")
@@ -117,7 +117,7 @@ func TestMetricsShowHoldsPausesConflictsAndBackfills(t *testing.T) {
 	globex.is(`events_total{kind="edited",system="tracker"}`, 2)
 	time.Sleep(3 * time.Second) // lets the age grow, if it wrongly does
 	acme.is("pending_oldest_age_seconds"+ofTracker, 0)
-	acme.Entente("agent", "resume", "--all")
+	acme.Entente("sync", "resume", "--all")
 	acme.is("conflicts_total"+ofPact, 1)
 	acme.is("conflicts_open"+ofPact, 1)
 
@@ -126,7 +126,7 @@ func TestMetricsShowHoldsPausesConflictsAndBackfills(t *testing.T) {
 	globex.is("holds", 1)
 	globex.is("pending_oldest_age_seconds"+ofTracker, 0)
 
-	acme.Entente("backfill", "start", "tracker")
+	acme.Entente("sync", "load", "tracker")
 	acme.is(`backfill_records{pact="tickets",state="done",system="tracker"}`, 1)
 	acme.is("backfill_running"+ofTracker, 0)
 

@@ -86,8 +86,8 @@ func TestChartsRunInPods(t *testing.T) {
 	pair := rig.NewPair(t, binary, func(site string) string { return c.entente("hub-0", "hub", "token", "create", "--site", site) })
 	c.installAgent(pair.Acme, earlier)
 	pair.Globex.Agent.Start()
-	invitation := c.entente("agent-0", "pact", "invite", "globex", "--pact", "/etc/entente/bindings/pact.yaml")
-	pair.Globex.Agent.Entente("pact", "accept", rig.InvitationCode(invitation), "--yes")
+	invitation := c.entente("agent-0", "sync", "invite", "globex", "--pact", "/etc/entente/bindings/pact.yaml")
+	pair.Globex.Agent.Entente("sync", "accept", rig.InvitationCode(invitation), "--yes")
 	c.awaitPods("agent")
 
 	proxy := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(*httputil.ProxyRequest) {}, Transport: c.node.Client().Transport})
@@ -118,7 +118,7 @@ func TestChartsRunInPods(t *testing.T) {
 	c.write("jira.yaml", cloudBinding)
 	c.release("agent", current, "--set-file", "bindings.jira=jira.yaml")
 	pair.Acme.System.Edit("OPS-1", "priority", "Highest") // not mapped
-	c.entente("agent-0", "backfill", "start", "tracker", "--wait")
+	c.entente("agent-0", "sync", "load", "tracker", "--wait")
 	for _, role := range roles {
 		c.node.Eventually("data on the "+role+"'s dashboard", func() error { return p.show(readDashboard(t, role), "") })
 	}

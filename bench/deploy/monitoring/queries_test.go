@@ -37,7 +37,7 @@ func TestDashboardQueriesReturnData(t *testing.T) {
 	load := rig.StartLoad(t, acme.System, globex.System, 500*time.Millisecond)
 	load.AwaitProgress(8)
 	load.Verify()
-	acme.Agent.Entente("backfill", "start", "tracker", "--wait")
+	acme.Agent.Entente("sync", "load", "tracker", "--wait")
 	plain.checkQuiet()
 
 	ours := acme.System.Create("Disputed")
@@ -51,13 +51,13 @@ func TestDashboardQueriesReturnData(t *testing.T) {
 		return nil
 	})
 	for _, site := range []rig.Site{acme, globex} {
-		site.Agent.Entente("agent", "pause", "--all", "--notice", "test")
+		site.Agent.Entente("sync", "pause", "--all", "--notice", "test")
 	}
 	acme.System.Edit(ours, "title", "Ours")
 	globex.System.Edit(theirs, "title", "Theirs")
 	acme.System.Edit(ours, "priority", "Highest") // not mapped
 	for _, site := range []rig.Site{acme, globex} {
-		site.Agent.Entente("agent", "resume", "--all")
+		site.Agent.Entente("sync", "resume", "--all")
 	}
 	for _, expr := range []string{
 		"entente_agent_holds > 0", "entente_agent_conflicts_open > 0", "entente_agent_conflicts_total > 0",

@@ -144,7 +144,7 @@ func (m *machine) firstRun() {
 		t.Fatalf("the page starts %d services, want 2", len(stops))
 	}
 	m.sh("sudo -u entente-agent " + m.setting("entente-agent", "ExecReload"))
-	rig.CheckConsoleCanEdit(t, &http.Client{}, m.sh("sudo -u entente-agent entente agent console -f /etc/entente/agent/agent.yaml"))
+	rig.CheckConsoleCanEdit(t, &http.Client{}, m.sh("sudo -u entente-agent entente console -f /etc/entente/agent/agent.yaml"))
 	m.sh("if sudo -u entente-hub ls /var/lib/entente/agent; then exit 1; fi")
 	stops[1]()
 	stops[0]()

@@ -135,8 +135,8 @@ func TestWindowsService(t *testing.T) {
 	globex.Start()
 	acme.Command = w.command
 	rig.WriteFile(t, filepath.Join(dir, "pact.yaml"), rig.PairPact)
-	invitation := rig.InvitationCode(acme.Entente("pact", "invite", "globex", "--pact", "pact.yaml"))
-	globex.Entente("pact", "accept", invitation, "--yes")
+	invitation := rig.InvitationCode(acme.Entente("sync", "invite", "globex", "--pact", "pact.yaml"))
+	globex.Entente("sync", "accept", invitation, "--yes")
 	globex.Await("/readyz")
 	load := rig.StartLoad(t, pair.Acme.System, pair.Globex.System, 200*time.Millisecond)
 	load.AwaitProgress(10)
@@ -154,7 +154,7 @@ func TestWindowsService(t *testing.T) {
 	load.Verify()
 
 	w.expect(dir, 0, "acme", "status")
-	w.expect(dir, 0, `http://127.0.0.1:\d+/login#`, "agent console")
+	w.expect(dir, 0, `http://127.0.0.1:\d+/login#`, "console")
 	w.expect(dir, 0, `\w\\\w+ \(socket\)`, "audit")
 	w.expect(dir, 0, "MiB free", "doctor --check store")
 	w.expect(dir, 0, `^wrote bundle.zip\s*$`, "debug bundle bundle.zip")

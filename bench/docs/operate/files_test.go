@@ -20,11 +20,7 @@ func selectContext(terminal *page.Terminal, name string, sockets ...string) {
 func TestWriteABinding(t *testing.T) {
 	t.Parallel()
 	p := page.New(t, "docs/manual/20-configuration-files.md")
-	p.Run(page.Hooks{
-		"an urgent ticket with an internal comment": func() {
-			p.System("7811").Create(page.Fields{"title": "Export is slow", "priority": "Highest", "comment": "Ask legal first", "internal": "1"})
-		},
-	})
+	p.Run(nil)
 	p.Next("bench/docs/operate/testdata/two-projects.md")
 	p.Run(nil)
 }

@@ -115,13 +115,13 @@ func (d *demo) runConflictsAndUndo() {
 	}
 	d.page.Run(page.Hooks{
 		"both sides edit the title": func() {
-			d.terminal.Run("entente agent pause jira")
+			d.terminal.Run("entente sync pause jira")
 			d.edit("OPS-1", "title", "Export is slow (Acme)")
 			d.terminal.Await("entente status", "jira is paused")
 			time.Sleep(time.Second) // the resolution of ServiceNow's times, so that its edit is the later one
 			d.desk.Edit(d.desk.Await("Export times out"), page.Fields{"title": "Export is slow (Globex)"})
 			d.terminal.Await("entente record why OPS-1 title", `is "Export is slow \(Globex\)"`)
-			d.terminal.Run("entente agent resume jira")
+			d.terminal.Run("entente sync resume jira")
 			awaitAtBothSites("on both sides at once")
 			awaitTitle("Export is slow (Globex)")
 		},
@@ -136,7 +136,7 @@ func (d *demo) runConflictsAndUndo() {
 
 func (d *demo) runChangeABinding() {
 	awaitRebind := func() {
-		d.terminal.Await("entente backfill status jira", `rebind +done`)
+		d.terminal.Await("entente sync show jira", `update +done`)
 		d.awaitIdle()
 	}
 	d.page.Run(page.Hooks{

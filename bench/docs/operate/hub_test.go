@@ -100,9 +100,9 @@ func runAgentPage(t *testing.T, p *page.Page) {
 		},
 		"paused": func() {
 			acme.Await("entente status", `info: system tracker is paused by .* until .*: new fields \(system.paused`)
-			acme.Run("entente agent resume tracker")
+			acme.Run("entente sync resume tracker")
 		},
-		"a finished job":    func() { acme.Run("entente backfill resync tracker OPS-1 --wait") },
+		"a finished job":    func() { acme.Run("entente sync load tracker --again --wait") },
 		"the job is listed": func() { p.Find(`"kind": ?"KIND_RESYNC"`) },
 	})
 }

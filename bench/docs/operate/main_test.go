@@ -44,8 +44,8 @@ func startPair(t *testing.T, p *page.Page) pair {
 		site.Start("entente dev system --connector jira-datacenter --listen " + address)
 		site.Start("entente agent run")
 	}
-	code := find(t, p.Terminal("acme").Run("entente pact invite globex --pact pact.yaml"), `entente-invite-\w+`)
-	p.Terminal("globex").Run("entente pact accept --yes " + code)
+	code := find(t, p.Terminal("acme").Run("entente sync invite globex --pact pact.yaml"), `entente-invite-\w+`)
+	p.Terminal("globex").Run("entente sync accept --yes " + code)
 	return pair{systems[0], systems[1]}
 }
 

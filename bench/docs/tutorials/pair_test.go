@@ -63,8 +63,8 @@ func TestPairWithAPartner(t *testing.T) {
 			checkSetup(t, initech)
 			jira.Create(page.Fields{"title": "Report is empty"})
 			serviceNow.Await("Report is empty")
-			globex.Await("entente pact list", "version 3 waits for globex")
-			initech.Await("entente pact list", "ticket +pending")
+			globex.Await("entente sync list", "version 3 waits for globex")
+			initech.Await("entente sync list", "ticket +pending")
 			if tickets, keys := salesforce.Tickets(), keys(initech); len(tickets)+len(keys) > 0 {
 				t.Errorf("before all have accepted, initech has the tickets %v and the keys %v", tickets, keys)
 			}
@@ -82,7 +82,7 @@ func TestPairWithAPartner(t *testing.T) {
 			initech.Await("entente status", "agent.revoked")
 			awaitNewKeys(p, oldKeys)
 		},
-		"the removal is proposed": func() { globex.Await("entente pact list", "version 4 waits for globex") },
+		"the removal is proposed": func() { globex.Await("entente sync list", "version 4 waits for globex") },
 		"initech gets nothing newer": func() {
 			acme.Await("entente status", "ticket@4")
 			awaitNewKeys(p, oldKeys)
@@ -111,7 +111,7 @@ func TestPairWithAPartner(t *testing.T) {
 
 // keys returns the IDs of the keys with which a site encrypts.
 func keys(site *page.Terminal) (ids []string) {
-	for _, m := range regexp.MustCompile(`encrypts values with key (\S+),`).FindAllStringSubmatch(site.Run("entente pact show"), -1) {
+	for _, m := range regexp.MustCompile(`encrypts values with key (\S+),`).FindAllStringSubmatch(site.Run("entente sync show -o wide"), -1) {
 		ids = append(ids, m[1])
 	}
 	return ids

@@ -91,13 +91,13 @@ func checkOperatorCommands(t *testing.T, sales *page.Terminal, salesforce page.S
 	sales.Await("entente status", `salesforce-crm-company +1 `)
 	confirm("entente record link Engines " + engines.Key)
 	sales.Await("entente status", `salesforce-crm-company +2 `)
-	sales.Await("entente backfill resync salesforce-crm-company --wait", "2/2")
+	sales.Await("entente sync load --again salesforce-crm-company --wait", "2/2")
 
 	// A new version adds a record type, which no site has to bind.
-	document := strings.Replace(sales.Run("entente pact show --document"), "\nrelated:\n",
+	document := strings.Replace(sales.Run("entente sync export --terms"), "\nrelated:\n",
 		"\nmerge: {grant: [acme]}\nrelated:\n  deal: {fields: {amount: {type: money}, company: {type: ref, to: company}}}\n", 1)
 	sales.Write("contact.yaml", document)
-	sales.Run("entente pact propose contact.yaml --yes")
+	sales.Run("entente sync apply contact.yaml --yes")
 	sales.Await("entente status", "yes .* crm@2")
 	sales.Await("entente record merge Engines countess@example.com", "type company cannot be merged with one of type contact")
 	confirm("entente record merge Engines " + duplicate.Key)

@@ -105,10 +105,10 @@ func (db *database) exec(statements string) {
 	}
 }
 
-// prepare runs the script of "binding prepare".
+// prepare runs the script of "config prepare".
 func (db *database) prepare(own *site, pact string) {
 	cmd := exec.CommandContext(db.scene.Context(), db.psql, "-q", "-v", "ON_ERROR_STOP=1", db.url("postgres@"))
-	cmd.Stdin = strings.NewReader(own.agent.Entente("binding", "prepare", "--from", "postgres", "--pact", pact))
+	cmd.Stdin = strings.NewReader(own.agent.Entente("config", "prepare", "--from", "postgres", "--pact", pact))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		db.scene.Fatalf("psql: %v: %s", err, out)
 	}
@@ -122,15 +122,15 @@ func (db *database) connection() (connector, secret string, flags []string) {
 
 func (db *database) invite(own *site, partner string) string {
 	file := db.pact() + ".yaml"
-	own.agent.Entente("binding", "init", "--from", "postgres", "--new-pact", file, "--partner", partner)
+	own.agent.Entente("config", "init", "--from", "postgres", "--new-pact", file, "--partner", partner)
 	db.prepare(own, file)
-	return own.agent.Entente("pact", "invite", partner, "--pact", file)
+	return own.agent.Entente("sync", "invite", partner, "--pact", file)
 }
 
 func (db *database) accept(own *site, code string) {
-	own.agent.Entente("pact", "accept", code, "--yes")
+	own.agent.Entente("sync", "accept", code, "--yes")
 	db.prepare(own, db.pact())
-	own.agent.Entente("binding", "init", "--from", "postgres", "--pact", db.pact())
+	own.agent.Entente("config", "init", "--from", "postgres", "--pact", db.pact())
 }
 
 // column returns the name of the table's nth column, or "". The application follows changes of the table.

@@ -37,8 +37,8 @@ func processBreakages() []breakage {
 	}, {
 		name: "partner paused", systems: systems,
 		inflict: func(s *scene) func() {
-			s.far.agent.Entente("agent", "pause", "--all")
-			return func() { s.far.agent.Entente("agent", "resume", "--all") }
+			s.far.agent.Entente("sync", "pause", "--all")
+			return func() { s.far.agent.Entente("sync", "resume", "--all") }
 		},
 		want: symptom{code: "partner.not_syncing", cause: "paused"},
 	}, {

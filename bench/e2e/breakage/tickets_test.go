@@ -257,11 +257,11 @@ func (p ticketPact) run(own *site, args ...string) string {
 }
 
 func (p ticketPact) invite(own *site, partner string) string {
-	return p.run(own, "pact", "invite", partner, "--pact", "ticket", "--existing", "copy")
+	return p.run(own, "sync", "invite", partner, "--pact", "ticket", "--existing", "copy")
 }
 
 func (p ticketPact) accept(own *site, code string) {
-	p.run(own, "pact", "accept", code, "--existing", "copy")
+	p.run(own, "sync", "accept", code, "--existing", "copy")
 }
 
 // ticketLine returns a line of system.contents.

@@ -105,7 +105,7 @@ func writeBackupAndTokens(t *testing.T, hub, agent *rig.Server) {
 	hub.Entente("hub", "backup", "save", encryptedBackup, "--recipients", "recipients.txt")
 	rig.WriteFile(t, filepath.Join(hub.Dir, tokenFile), hub.Token("initech"))
 	rig.WriteFile(t, filepath.Join(agent.Dir, "offer.yaml"), strings.NewReplacer("name: tickets", "name: offer", "globex", "initech").Replace(rig.PairPact))
-	agent.Entente("pact", "invite", "initech", "--pact", "offer.yaml", "--save", filepath.Join(hub.Dir, invitationFile))
+	agent.Entente("sync", "invite", "initech", "--pact", "offer.yaml", "--save", filepath.Join(hub.Dir, invitationFile))
 }
 
 // openPair unpacks the hub and the agents, and moves them to free ports. It starts only the ticket systems.
@@ -150,7 +150,7 @@ func testPairContinues(t *testing.T, r release) {
 	wantText(t, p.acme.Agent.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"), "value.unmapped")
 	wantText(t, p.acme.Agent.Entente("audit"), "join")
 	p.checkSyncs(t)
-	wantText(t, p.acme.Agent.Entente("pact", "list"), "tickets")
+	wantText(t, p.acme.Agent.Entente("sync", "list"), "tickets")
 }
 
 // The plain backup lacks later edits, which the agents must upload again.

@@ -115,7 +115,7 @@ func testYAMLLoads(t *testing.T, r release) {
 	dir := r.unpack(t, "yaml")
 	for _, files := range []string{"kinds", "example"} {
 		rig.Run(t, filepath.Join(dir, files), r.binary, "config", "lint", "./...")
-		wantText(t, rig.Run(t, filepath.Join(dir, files), r.binary, "binding", "test", "./..."), ": 0 failed")
+		wantText(t, rig.Run(t, filepath.Join(dir, files), r.binary, "config", "test", "./..."), ": 0 failed")
 	}
 	// The command gets as far as the socket that the selected context names.
 	out, _ := rig.Try(t, dir, "env", "XDG_CONFIG_HOME="+filepath.Join(dir, "kinds"), r.binary, "status")

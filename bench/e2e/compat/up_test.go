@@ -74,8 +74,8 @@ func testUpContinues(t *testing.T, r release) {
 
 func testUpRestores(t *testing.T, r release) {
 	old := filepath.Join(r.unpack(t, "up"), "up")
-	up := startUp(t, r, rig.Dir(t), databasesIn(old), "--restore", filepath.Join(old, "backups"), "--recovery-key-file", filepath.Join(old, recoveryFile))
-	awaitOutput(t, up, "resumed", "agent", "resume", "shop-copy")
+	up := startUp(t, r, rig.Dir(t), databasesIn(old), "restore", filepath.Join(old, "backups"), "--recovery-key-file", filepath.Join(old, recoveryFile))
+	awaitOutput(t, up, "resumed", "sync", "resume", "shop-copy")
 	checkDatabasesSync(t, up, old)
 }
 

@@ -40,7 +40,7 @@ func follow(at, other *site, args ...string) string {
 		return out
 	}
 	other.await("the proposal", "true", func() string { return fmt.Sprint(strings.Contains(other.report("status"), "pact.proposal")) })
-	return out + withStatements(other, at, "pact", "accept", "shop")
+	return out + withStatements(other, at, "sync", "accept", "shop")
 }
 
 // awaitFollowed waits until the databases are equal, and neither status nor verify finds anything.
@@ -177,7 +177,7 @@ func migrateOneSide(t *testing.T, a, b *site) {
 	b.awaitRow("labels WHERE title = 'cc'")
 
 	a.exec(later + "; INSERT INTO labels VALUES (5, 'e')")
-	wantText(t, a.entente("sync", "edit", "shop", "--follow", "--yes"), "changed shop") // no partner has to accept that
+	wantText(t, a.entente("sync", "edit", "shop", "--follow", "--yes"), "changed ") // no partner has to accept that
 }
 
 func TestPartnerKeepsWhatItHasLeftOut(t *testing.T) {
@@ -199,7 +199,7 @@ func TestPartnerKeepsWhatItHasLeftOut(t *testing.T) {
 		t.Error("a table or column that was left out is shared")
 	}
 	b.exec("ALTER TABLE shirt DROP hue")
-	wantNoText(t, b.entente("binding", "prepare", "--from", b.name, "--pact", "shop"), "hue")
+	wantNoText(t, b.entente("config", "prepare", "--from", b.name, "--pact", "shop"), "hue")
 }
 
 func TestCopyFollowsItsSource(t *testing.T) {

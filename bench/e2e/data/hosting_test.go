@@ -168,10 +168,10 @@ func TestKeptWALIsReported(t *testing.T) {
 	a.agent.Up()
 
 	// A pause does not hold the slot back.
-	a.entente("agent", "pause", "shop")
+	a.entente("sync", "pause", "shop")
 	a.exec("INSERT INTO t VALUES (2)")
 	a.awaitRow("pg_replication_slots WHERE confirmed_flush_lsn >= '" + *a.query("SELECT pg_current_wal_lsn()")[0][0] + "'")
-	a.entente("agent", "resume", "shop")
+	a.entente("sync", "resume", "shop")
 	b.awaitRow("t WHERE id = 2")
 	const warning = "of WAL for the replication slot; at 96 MB the slot is dropped"
 	wantNoText(t, a.report("status"), warning)

@@ -80,8 +80,8 @@ func TestSourceOfACopyIsOnlyRead(t *testing.T) {
 		wantText(t, a.entente("doctor"), " 0 warnings")
 		wantNoText(t, a.report("status"), "warning")
 		for _, s := range []*site{a, b} {
-			if script := s.entente("binding", "prepare", "--from", s.name, "--pact", "shop"); script != "" {
-				t.Errorf("binding prepare wants more of %s:\n%s", s.name, script)
+			if script := s.entente("config", "prepare", "--from", s.name, "--pact", "shop"); script != "" {
+				t.Errorf("config prepare wants more of %s:\n%s", s.name, script)
 			}
 		}
 	})
@@ -118,7 +118,7 @@ func TestSecondSetupStartsTheSyncOfABusySource(t *testing.T) {
 		}
 		wantNoText(t, a.entente("doctor"), "the ids")
 
-		a.entente("sync", "rm", "shop", "--yes")
+		a.entente("sync", "remove", "shop", "--yes")
 		wantNoText(t, a.agent.Entente("sync", "create", a.name, b.name), "needs these statements")
 	})
 }

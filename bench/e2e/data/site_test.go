@@ -169,13 +169,13 @@ func asPartners(a, b *site, scope string) {
 	a.t.Helper()
 	a.install()
 	b.install()
-	a.entente("binding", "init", "--from", a.name+scope, "--new-pact", "shop.yaml", "--partner", b.name)
+	a.entente("config", "init", "--from", a.name+scope, "--new-pact", "shop.yaml", "--partner", b.name)
 	if a.db != nil {
-		a.administer(a.entente("binding", "prepare", "--from", a.name, "--pact", "shop.yaml"))
+		a.administer(a.entente("config", "prepare", "--from", a.name, "--pact", "shop.yaml"))
 	}
-	b.entente("pact", "accept", rig.InvitationCode(a.entente("pact", "invite", b.name, "--pact", "shop.yaml")), "--yes")
-	b.administer(b.entente("binding", "prepare", "--from", b.name, "--pact", "shop"))
-	b.entente("binding", "init", "--from", b.name, "--pact", "shop")
+	b.entente("sync", "accept", rig.InvitationCode(a.entente("sync", "invite", b.name, "--pact", "shop.yaml")), "--yes")
+	b.administer(b.entente("config", "prepare", "--from", b.name, "--pact", "shop"))
+	b.entente("config", "init", "--from", b.name, "--pact", "shop")
 }
 
 // onOneAgent is the setup of docs/manual/05-databases.md for production.

@@ -259,9 +259,9 @@ func TestConflictsBetweenDatabasesAreAWarning(t *testing.T) {
 		_, output := createSync(a, b, a.name, b.name)
 		wantText(t, output, "--counter TABLE.COLUMN. Not marked: accounts.balance, accounts.fee\n")
 		a.awaitLinked(2 * accounts)
-		a.entente("agent", "pause", "shop") // so that the transfers are concurrent on any machine
+		a.entente("sync", "pause", "shop") // so that the transfers are concurrent on any machine
 		transferOnBothSides(a, b, wholeBalance, 50)
-		a.entente("agent", "resume", "shop")
+		a.entente("sync", "resume", "shop")
 		a.await("the warning", admin.CodeConflictsOpen, a.warnings)
 		output, err := a.agent.Try("status", "--exit-code")
 		if t.Log(output); err == nil {

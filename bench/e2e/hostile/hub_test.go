@@ -125,7 +125,7 @@ func TestHostileHubHidesAnEdit(t *testing.T) {
 			hub.editFeed(c.edit)
 			before := globex.tickets()
 			acme.edit(t, "Printer", "summary", value.Text(c.name))
-			globex.awaitStatus(t, "feed.withheld", "acme/main", "entente backfill resync")
+			globex.awaitStatus(t, "feed.withheld", "acme/main", "entente sync load --again")
 			w.probe(t)
 			globex.awaitTickets(t, before...)
 
@@ -157,7 +157,7 @@ func TestHostileOperator(t *testing.T) {
 		umbrella := w.startSite("umbrella")
 		entry, asUmbrella := addReader(w.ledger(), umbrella.creds.Identity()), umbrella.steal()
 		wantRefusal(t, asUmbrella.pacts.Append(t.Context(), pactName, entry), "pact.not_member", "invitation")
-		wantRefusal(t, acme.impersonate().pacts.Append(t.Context(), pactName, entry), "ledger.signature", "entente pact show")
+		wantRefusal(t, acme.impersonate().pacts.Append(t.Context(), pactName, entry), "ledger.signature", "entente sync show")
 		wantRefusal(t, errorOf(must(asUmbrella.Subscribe(t.Context(), pactName, crdt.Position{})).Recv()), "pact.not_member", "invitation")
 		if pacts := must(umbrella.Pacts(t.Context())); len(pacts)+len(umbrella.desk.Keys()) > 0 {
 			t.Errorf("umbrella has the pacts %v and the tickets %q", pacts, umbrella.tickets())

@@ -128,7 +128,7 @@ func TestHostilePartnerCannotKeepAPactAlive(t *testing.T) {
 	w := newWorld(t, 1, "")
 	acme, site := w.pair()
 	ctx, erase := t.Context(), &adminv1.ErasePactRequest{Hub: true, Local: true}
-	wantRefusal(t, errorOf(site.ErasePact(ctx, erase)), "ledger.not_ended", "entente pact leave")
+	wantRefusal(t, errorOf(site.ErasePact(ctx, erase)), "ledger.not_ended", "entente sync remove")
 	globex := site.turnHostile()
 	summary := globex.field("Printer", "summary")
 
@@ -138,7 +138,7 @@ func TestHostilePartnerCannotKeepAPactAlive(t *testing.T) {
 	wantRefusal(t, globex.publish(globex.write(summary, "forged")), "pact.ended", "entente pact erase")
 
 	must(acme.ErasePact(ctx, erase))
-	wantRefusal(t, errorOf(must(globex.Subscribe(ctx, pactName, crdt.Position{})).Recv()), "pact.erased", "entente pact invite")
+	wantRefusal(t, errorOf(must(globex.Subscribe(ctx, pactName, crdt.Position{})).Recv()), "pact.erased", "entente sync invite")
 	if _, err := w.hub.Leader().Hub().State().Pact(pactName); err == nil || len(w.ledger().Keys) > 0 {
 		t.Error("the hub still has the pact's registers or keys")
 	}

@@ -70,7 +70,7 @@ func TestHostileRevokedAgentIsCutOffWithinFiveSeconds(t *testing.T) {
 		wantRefusal(t, w.publishOnNewConnection(thief, initech.creds, op), "agent.revoked", "--rekey")
 		initech.edit(t, "Printer", "summary", value.Text("after the revocation"))
 		initech.awaitStatus(t, "agent.revoked", "initech/main", "entente agent init TOKEN --rekey")
-		acme.awaitStatus(t, "pact.revoked", "initech/main", "entente pact remove")
+		acme.awaitStatus(t, "pact.revoked", "initech/main", "entente sync remove --partner")
 	})
 	if got := initech.tickets(); len(initech.desk.Keys()) != 2 || got[0] != "Printer|after the revocation|100|red|checked" {
 		t.Errorf("the revoked site has %d tickets: %q", len(initech.desk.Keys()), got)
@@ -239,7 +239,7 @@ func TestHostileThiefIsLockedOutByNewKeys(t *testing.T) {
 			}
 			globex.join(credentials.JoinRekey, &stolen.Recovery)
 			globex.start()
-			globex.awaitStatus(t, "pact.not_listed", globex.fingerprint(), "entente pact invite globex --pact tickets --replace")
+			globex.awaitStatus(t, "pact.not_listed", globex.fingerprint(), "entente sync invite globex --pact tickets --replace")
 			wantRefusal(t, w.publishOnNewConnection(thief, stolen, op), "agent.revoked", "--rekey")
 
 			want := editBoth(t, acme, globex)
@@ -250,7 +250,7 @@ func TestHostileThiefIsLockedOutByNewKeys(t *testing.T) {
 				}
 			})
 			acme.start()
-			acme.awaitStatus(t, "pact.revoked", "globex/main", "entente pact invite globex --pact tickets --replace")
+			acme.awaitStatus(t, "pact.revoked", "globex/main", "entente sync invite globex --pact tickets --replace")
 			await(t, func() error {
 				if n := must(acme.Status(t.Context())).Systems[0].Linked; n != 4 {
 					return fmt.Errorf("acme has shared %d tickets", n)

@@ -167,7 +167,7 @@ func (s *site) accept(code string) error {
 	return errorOf(s.AcceptInvitation(s.ctx(), &adminv1.AcceptInvitationRequest{Code: code}))
 }
 
-// awaitPact waits until "entente pact show" satisfies ok.
+// awaitPact waits until "entente sync show" satisfies ok.
 func (s *site) awaitPact(t *testing.T, what string, ok func(*adminv1.PactInfo) bool) (info *adminv1.PactInfo) {
 	t.Helper()
 	await(t, func() error {

@@ -199,7 +199,7 @@ connections:
 `, name, agent.Metrics, hubSection.Find(written), connector, url, user, options))
 		agent.Start()
 		rig.Eventually(t, "the agent's admin API", func() error {
-			_, err := rig.Try(t, agent.Dir, binary, "pact", "list")
+			_, err := rig.Try(t, agent.Dir, binary, "sync", "list")
 			return err
 		})
 		return &site{t: t, name: name, postgres: connector == "postgres", db: db, agent: agent}
@@ -211,7 +211,7 @@ connections:
 	}
 	w.old.other, w.new.other = w.new, w.old
 	rig.WriteFile(t, filepath.Join(w.old.agent.Dir, "pact.yaml"), strings.Replace(pact, "KEY", c.orderKey, 1))
-	w.new.agent.Entente("pact", "accept", rig.InvitationCode(w.old.agent.Entente("pact", "invite", "new", "--pact", "pact.yaml")), "--yes")
+	w.new.agent.Entente("sync", "accept", rig.InvitationCode(w.old.agent.Entente("sync", "invite", "new", "--pact", "pact.yaml")), "--yes")
 	w.old.agent.Await("/readyz")
 	w.new.agent.Await("/readyz")
 	return w

@@ -52,17 +52,17 @@ func TestRoutineWork(t *testing.T) {
 			return nil
 		})
 	}
-	const prepareAcme, prepareGlobex = "entente binding prepare --from postgres --pact shop.yaml | psql shop -v ON_ERROR_STOP=1",
-		"entente binding prepare --from mysql --pact shop | mysql shop"
+	const prepareAcme, prepareGlobex = "entente config prepare --from postgres --pact shop.yaml | psql shop -v ON_ERROR_STOP=1",
+		"entente config prepare --from mysql --pact shop | mysql shop"
 
 	sql(acme, routinePostgres)
-	acme.Run("entente binding init --from postgres --new-pact shop.yaml --partner globex")
+	acme.Run("entente config init --from postgres --new-pact shop.yaml --partner globex")
 	acme.Run(prepareAcme)
-	code := rig.InvitationCode(acme.Run("entente pact invite globex --pact shop.yaml"))
-	globex.Run("entente pact accept --yes " + code)
+	code := rig.InvitationCode(acme.Run("entente sync invite globex --pact shop.yaml"))
+	globex.Run("entente sync accept --yes " + code)
 	globex.Run(prepareGlobex)
 	sql(globex, routineMySQL)
-	globex.Run("entente binding init --from mysql --pact shop")
+	globex.Run("entente config init --from mysql --pact shop")
 
 	sql(acme, "INSERT INTO sale (sku, n) VALUES ('A', 1)")
 	globex.Await("entente status", `nothing is written to table sale, because its triggers \(sell\)`)
@@ -89,18 +89,18 @@ func TestRoutineWork(t *testing.T) {
 	const statements = ` --dry-run 2>&1 | sed -n '/needs these statements/,/^$/p' | `
 	acme.Run("entente sync edit shop --follow --share '*'" + statements + "psql shop -v ON_ERROR_STOP=1")
 	acme.Run("entente sync edit shop --follow --share '*' --yes")
-	globex.Await("entente pact accept shop --dry-run", "share seat.price")
-	globex.Run("entente pact accept shop" + statements + "mysql shop")
-	globex.Await("entente pact accept shop --yes", "has taken effect")
+	globex.Await("entente sync accept shop --dry-run", "share seat.price")
+	globex.Run("entente sync accept shop" + statements + "mysql shop")
+	globex.Await("entente sync accept shop --yes", "has taken effect")
 	sql(acme, "UPDATE stock SET mood = 'sad'")
 	await("SELECT sum(price), (SELECT mood FROM stock), (SELECT sku FROM tag) FROM seat", "1400 sad A")
 
 	// The other direction.
 	sql(globex, "ALTER TABLE seat ADD note varchar(20) DEFAULT 'from globex', ADD secret int")
 	globex.Run("entente sync edit shop --follow --share seat.note --ignore seat.secret --yes")
-	acme.Await("entente pact accept shop --dry-run", "share seat.note")
-	acme.Run("entente pact accept shop" + statements + "psql shop -v ON_ERROR_STOP=1")
-	acme.Await("entente pact accept shop --yes", "has taken effect")
+	acme.Await("entente sync accept shop --dry-run", "share seat.note")
+	acme.Run("entente sync accept shop" + statements + "psql shop -v ON_ERROR_STOP=1")
+	acme.Await("entente sync accept shop --yes", "has taken effect")
 	sql(acme, "UPDATE seat SET price = 8 WHERE id = 2")
 	await("SELECT price FROM seat WHERE id = 2", "8")
 	await("SELECT count(*) FROM seat WHERE note = 'from globex'", "200")

@@ -80,9 +80,9 @@ func (p fixture) testBackfill(t *testing.T) {
 	waitIdle(p.ctx, t, p.Pair)
 
 	const sixWrites = "each of about 6 writes (1 record, 3 comments, 2 files)"
-	p.wantOutput(t, pair.Acme, "backfill start redmine --dry-run --wait", "warning: globex/rt cannot suppress", sixWrites, "Scrips")
-	p.wantOutput(t, pair.Globex, "backfill start rt --dry-run --wait", "warning: acme/redmine cannot suppress", "each of about 2 writes", "Email notifications")
-	p.wantOutput(t, pair.Globex, "backfill start rt --wait", "done")
+	p.wantOutput(t, pair.Acme, "sync load redmine --dry-run --wait", "warning: globex/rt cannot suppress", sixWrites, "Scrips")
+	p.wantOutput(t, pair.Globex, "sync load rt --dry-run --wait", "warning: acme/redmine cannot suppress", "each of about 2 writes", "Email notifications")
+	p.wantOutput(t, pair.Globex, "sync load rt --wait", "done")
 	p.synced(t, "old ticket")
 	mails, err := p.Redmine.MailsSent()
 	must(t, err)
@@ -90,14 +90,14 @@ func (p fixture) testBackfill(t *testing.T) {
 		t.Errorf("Redmine sent %d e-mails, want 3: for the issue, its status and the note", mails)
 	}
 
-	p.wantOutput(t, pair.Globex, "agent pause rt")
-	p.wantOutput(t, pair.Acme, "backfill start redmine --wait", "done")
+	p.wantOutput(t, pair.Globex, "sync pause rt")
+	p.wantOutput(t, pair.Acme, "sync load redmine --wait", "done")
 	p.await(t, "the whole issue in globex's plan", func() bool {
-		out, _ := exec.CommandContext(p.ctx, p.Binary, "binding", "plan", "--system", "rt", "--socket", p.Socket(pair.Globex)).Output()
+		out, _ := exec.CommandContext(p.ctx, p.Binary, "sync", "plan", "rt", "--socket", p.Socket(pair.Globex)).Output()
 		return strings.Contains(string(out), sixWrites)
 	})
-	p.wantOutput(t, pair.Globex, "binding plan --system rt", "warning: globex/rt cannot suppress", sixWrites)
-	p.wantOutput(t, pair.Globex, "agent resume rt")
+	p.wantOutput(t, pair.Globex, "sync plan rt", "warning: globex/rt cannot suppress", sixWrites)
+	p.wantOutput(t, pair.Globex, "sync resume rt")
 	_, ticket := p.synced(t, "old issue")
 	p.await(t, "the files", func() bool {
 		files, _ := p.RT.Files(p.ctx, p.RT.Human, ticket.Key)

@@ -64,7 +64,7 @@ func TestWalkThrough(t *testing.T) {
 		},
 		"the priority drops": func() {
 			awaitTicket("Router down", rt50)
-			shell.Await("entente backfill status redmine --json", `"state": "STATE_DONE"`)
+			shell.Await("entente sync show redmine", `update +done`)
 		},
 		"the priority is back": func() { awaitTicket("Router down", rt100) },
 	})

@@ -164,26 +164,26 @@ func (s *system) from(side string) []string {
 	return args
 }
 
-// invite returns what "entente pact invite" prints. A table has no built-in pact, and gets one of its own.
+// invite returns what "entente sync invite" prints. A table has no built-in pact, and gets one of its own.
 func (s *system) invite(partner, side string) (out string) {
 	if s.has(rows) || s.connector == "csv" {
-		s.site.entente(append([]string{"binding", "init", "--new-pact", "items.yaml", "--partner", partner}, s.from(side)...)...)
+		s.site.entente(append([]string{"config", "init", "--new-pact", "items.yaml", "--partner", partner}, s.from(side)...)...)
 		s.prepare("items.yaml", side)
-		return s.site.entente("pact", "invite", partner, "--pact", "items.yaml")
+		return s.site.entente("sync", "invite", partner, "--pact", "items.yaml")
 	}
-	out = s.site.entente(append([]string{"pact", "invite", partner, "--pact", s.pact()}, s.from(side)...)...)
+	out = s.site.entente(append([]string{"sync", "invite", partner, "--pact", s.pact()}, s.from(side)...)...)
 	s.setup += out
 	return out
 }
 
 func (s *system) accept(code, side string) {
 	if !s.has(rows) {
-		s.setup = s.site.entente(append([]string{"pact", "accept", code}, s.from(side)...)...)
+		s.setup = s.site.entente(append([]string{"sync", "accept", code}, s.from(side)...)...)
 		return
 	}
-	s.site.entente("pact", "accept", code, "--yes")
+	s.site.entente("sync", "accept", code, "--yes")
 	s.prepare("items", side)
-	s.setup = s.site.entente(append([]string{"binding", "init", "--pact", "items"}, s.from(side)...)...)
+	s.setup = s.site.entente(append([]string{"config", "init", "--pact", "items"}, s.from(side)...)...)
 }
 
 // prepare runs the statements that a database needs for a pact.
@@ -191,7 +191,7 @@ func (s *system) prepare(pact, side string) {
 	if !s.has(rows) {
 		return
 	}
-	args := []string{"binding", "prepare", "--from", s.name, "--pact", pact, "--apply"}
+	args := []string{"config", "prepare", "--from", s.name, "--pact", pact, "--apply"}
 	if side != mirrored.name {
 		args = append(args, "--template", side)
 	}

@@ -28,7 +28,7 @@ type console struct {
 }
 
 func (c *site) signIn() *console {
-	session, err := rig.SignIn(nil, c.Agent.Entente("agent", "console"))
+	session, err := rig.SignIn(nil, c.Agent.Entente("console"))
 	c.setup.must(err)
 	k := &console{t: c.setup.T, client: session.Client, url: &url.URL{}}
 	return k.load(session.URL+session.FirstPage, nil)

@@ -70,12 +70,12 @@ func TestRequest04AddFieldLater(t *testing.T) {
 		s.settle()
 
 		file := filepath.Join(s.acme.Agent.Dir, "proposal.yaml")
-		rig.WriteFile(s, file, s.acme.Agent.Entente("pact", "show", "--document"))
+		rig.WriteFile(s, file, s.acme.Agent.Entente("sync", "export", "--terms"))
 		s.addPactRecipe("later-pact")
 		s.merge(file, s.pact)
-		s.acme.Agent.Entente("pact", "propose", file, "--yes")
+		s.acme.Agent.Entente("sync", "apply", file, "--yes")
 		s.settle()
-		s.globex.Agent.Entente("pact", "accept", "ticket", "--yes")
+		s.globex.Agent.Entente("sync", "accept", "ticket", "--yes")
 		s.settle()
 		for _, c := range []*site{s.acme, s.globex} {
 			path, _ := c.Binding(s.T)

@@ -61,7 +61,7 @@ func (f *forms) inBinding(c *site, recipe string, replace ...string) wish {
 
 func (f *forms) pactHas(text string) wish {
 	text = regexp.MustCompile(`writer: (\w+)`).ReplaceAllString(text, "writers: [$1]")
-	return wish{recipe: text, read: func() string { return f.acme.Agent.Entente("pact", "show", "--document") }}
+	return wish{recipe: text, read: func() string { return f.acme.Agent.Entente("sync", "export", "--terms") }}
 }
 
 func (f *forms) inPact(recipe string, replace ...string) wish {

@@ -60,7 +60,7 @@ type site struct {
 	*day.Company
 	setup *setup
 	name  string
-	// initFlags are further flags of "binding init".
+	// initFlags are further flags of "config init".
 	initFlags []string
 	// binding and connection have the recipes for the binding, and for the connection in the agent's file.
 	binding, connection []string
@@ -137,7 +137,7 @@ func (s *setup) start() {
 		c.Join(s.T, hub, c.name)
 		c.Agent.Entente("pact", "init", "ticket", "--members", "acme,globex", "--with="+s.extras)
 		s.merge(filepath.Join(c.Agent.Dir, "ticket.yaml"), s.pact)
-		args := append([]string{"binding", "init", "--from", c.Connector, "--pact", "ticket.yaml", "--existing", "copy", "--yes"}, c.initFlags...)
+		args := append([]string{"config", "init", "--from", c.Connector, "--pact", "ticket.yaml", "--existing", "copy", "--yes"}, c.initFlags...)
 		for key, value := range c.Scope {
 			args = append(args, "--scope", key+"="+value)
 		}
@@ -151,8 +151,8 @@ func (s *setup) start() {
 		c.Agent.Entente("config", "lint", "ticket.yaml", path)
 		c.Agent.Entente("agent", "reload")
 	}
-	code := rig.InvitationCode(s.acme.Agent.Entente("pact", "invite", "globex", "--pact", "ticket.yaml", "--yes"))
-	s.globex.Agent.Entente("pact", "accept", code, "--yes")
+	code := rig.InvitationCode(s.acme.Agent.Entente("sync", "invite", "globex", "--pact", "ticket.yaml", "--yes"))
+	s.globex.Agent.Entente("sync", "accept", code, "--yes")
 	s.settle()
 }
 

@@ -32,7 +32,7 @@ func TestOwnProfile(t *testing.T) {
 			t.Fatalf("entente %s does not print %q: %v\n%s", strings.Join(args, " "), want, err, out)
 		}
 	}
-	run("experimental", "connector", "ls", "tracker")
+	run("experimental", "connector", "list", "tracker")
 	for name, c := range map[string]*day.Company{"tracker": redmine, "gitea": gitea} {
 		rig.WriteFile(t, filepath.Join(agent.Dir, "token"), c.Secret)
 		run("connected "+name, "sync", "connect", name, "--url", c.Connect[1], "--secret-file", "token")
@@ -64,7 +64,7 @@ func TestOwnProfile(t *testing.T) {
 	rig.WriteFile(t, file, strings.Replace(profile, "created: created_on", "created: made_on", 1))
 	run(`options.resources.issues.created: no member "made_on" in {`, "doctor")
 	rig.WriteFile(t, file, strings.Replace(profile, "by: offset", "by: offsets", 1))
-	run(`unknown value "offsets"`, "connector", "ls")
+	run(`unknown value "offsets"`, "connector", "list")
 	run(`unknown value "offsets"`, "agent", "reload")
 
 	rig.WriteFile(t, file, strings.Replace(profile, "text: notes", `text: "${it.notes} by the new profile"`, 1))

@@ -73,7 +73,7 @@ func TestHostileCopyOfAnEncryptedDirectoryOpensNothing(t *testing.T) {
 	ticket := acme.create("Outage")
 	globex.awaitTicket("Outage")
 	w.await("the encryption of a changed token", func() bool { return acme.read("secrets/jira") != token })
-	acme.Entente("pact", "invite", "initech", "--pact", "support", "--add-member", "--yes")
+	acme.Entente("sync", "invite", "initech", "--pact", "support", "--add-member", "--yes")
 	acme.Entente("doctor")
 	acme.stop()
 	if found := acme.filesWithSecrets(token); len(found) > 0 {

@@ -310,12 +310,12 @@ func TestHostileSecondPactKeepsNoErasedTicket(t *testing.T) {
 	key := string(acme.create(erasedMark))
 	globex.awaitTicket(erasedMark)
 	initech.awaitTicket(erasedMark)
-	if plan := acme.Entente("record", "erase", key, "--pact", "support", "--dry-run"); !strings.Contains(plan, "also shared in pact other") {
+	if plan := acme.Entente("record", "erase", key, "--sync", "support", "--dry-run"); !strings.Contains(plan, "also shared in pact other") {
 		t.Errorf("the plan for one pact has no warning:\n%s", plan)
 	}
 	acme.Entente("record", "erase", key, "--yes")
 	w.await("the reports in both pacts", func() bool {
-		out, _ := acme.try("record", "erase", "ls")
+		out, _ := acme.try("record", "erase", "list")
 		return strings.Count(out, "has erased its data") == 4
 	})
 	for _, s := range w.sites {

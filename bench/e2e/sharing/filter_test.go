@@ -85,7 +85,7 @@ func TestHostileReadsOfUnsharedRecordsAreAudited(t *testing.T) {
 	w := newWorld(t)
 	acme, globex := w.join("acme", "jira"), w.join("globex", "zendesk")
 	globex.accept(acme.invite(globex, "support", "--match", `it.summary == "Outage"`))
-	private := acme.create("Salaries")
+	acme.create("Salaries")
 	acme.create("Outage")
 	globex.awaitTicket("Outage")
 	file := acme.bindingFile("support")
@@ -96,7 +96,7 @@ func TestHostileReadsOfUnsharedRecordsAreAudited(t *testing.T) {
 		w.must(err)
 	}
 	acme.write("all.yaml", strings.Replace(acme.read(file), "Outage", "Salaries", 1))
-	_, _ = acme.try("binding", "plan", "-f", "all.yaml") // the exit status reports that there are changes
+	_, _ = acme.try("sync", "plan", "all.yaml") // the exit status reports that there are changes
 
 	log := acme.Entente("audit", "-o", "jsonl")
 	for _, event := range []string{"OPS-1.*rules preview", "OPS-1.*record lookup", "all.*dry run of rules"} {

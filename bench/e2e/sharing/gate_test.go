@@ -137,8 +137,8 @@ func TestHostileFormerPartnerRegainsNoAccess(t *testing.T) {
 	oldCopy := globex.awaitTicket("Contract")
 	acme.flush(ticket, globex)
 	id := globex.sharedID(oldCopy)
-	acme.Entente("pact", "leave", "first", "--yes")
-	w.await("the end of the pact", func() bool { return strings.Contains(globex.Entente("pact", "list"), "ended") })
+	acme.Entente("sync", "remove", "first", "--keep-files", "--yes")
+	w.await("the end of the pact", func() bool { return strings.Contains(globex.Entente("sync", "list"), "ended") })
 	for _, s := range w.sites {
 		s.Entente("pact", "erase", "first", "--local", "--yes")
 		w.must(os.Remove(filepath.Join(s.Dir, s.bindingFile("first"))))

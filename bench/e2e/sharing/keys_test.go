@@ -31,7 +31,7 @@ func (s *site) mustRefuse(text string, args ...string) {
 // inviteNewKeys returns the code with which a partner replaces its keys in the pact support.
 func (s *site) inviteNewKeys(partner *site) string {
 	s.w.Helper()
-	return rig.InvitationCode(s.Entente("pact", "invite", partner.name, "--pact", "support", "--replace", "--yes"))
+	return rig.InvitationCode(s.Entente("sync", "invite", partner.name, "--pact", "support", "--replace", "--yes"))
 }
 
 func TestHostilePartnerCannotReplaceKeysButTheirOwnerCan(t *testing.T) {
@@ -47,10 +47,10 @@ func TestHostilePartnerCannotReplaceKeysButTheirOwnerCan(t *testing.T) {
 	fake.Entente("agent", "init", w.hub.Token("acme"), "--replace-keys", "--metrics", fake.Metrics)
 	fake.Start()
 	w.await("the impostor's connection", func() bool {
-		out, _ := fake.try("pact", "list")
+		out, _ := fake.try("sync", "list")
 		return strings.Contains(out, "support")
 	})
-	fake.mustRefuse("ledger.succession", "pact", "accept", globex.inviteNewKeys(fake), "--yes")
+	fake.mustRefuse("ledger.succession", "sync", "accept", globex.inviteNewKeys(fake), "--yes")
 	fake.stop()
 
 	// Nothing in Acme's directory makes new keys.
@@ -61,7 +61,7 @@ func TestHostilePartnerCannotReplaceKeysButTheirOwnerCan(t *testing.T) {
 	w.must(os.RemoveAll(filepath.Join(acme.Dir, "data")))
 	acme.Entente("agent", "init", token, "--rekey", "--recovery-key-file", acme.recoveryKey)
 	acme.start()
-	acme.Entente("pact", "accept", globex.inviteNewKeys(acme), "--yes")
+	acme.Entente("sync", "accept", globex.inviteNewKeys(acme), "--yes")
 	globex.flush(theirs, acme)
 	acme.flush(ticket, globex)
 	if a, g := len(acme.tickets()), len(globex.tickets()); a != 1 || g != 1 {
@@ -132,8 +132,8 @@ func TestHostileNamesakeInAnotherPactIsPointedOut(t *testing.T) {
 	w := newWorld(t)
 	acme, globex, initech := w.join("acme", "jira"), w.join("globex", "jira"), w.join("initech", "jira")
 	initech.accept(acme.invite(initech, "support"))
-	initech.Entente("pact", "accept", globex.invite(initech, "hosting"), "--yes")
-	acme.Entente("pact", "leave", "support", "--yes")
+	initech.Entente("sync", "accept", globex.invite(initech, "hosting"), "--yes")
+	acme.Entente("sync", "remove", "support", "--keep-files", "--yes")
 	acme.stop()
 
 	fake := rig.NewServer(w, binary, "agent")
@@ -142,14 +142,14 @@ func TestHostileNamesakeInAnotherPactIsPointedOut(t *testing.T) {
 	fake.Await("/readyz")
 	mustWarn := func(codeOrPact string) {
 		t.Helper()
-		if out := initech.Entente("pact", "accept", codeOrPact, "--dry-run"); !strings.Contains(out, "not those that you know for acme from sync support") {
+		if out := initech.Entente("sync", "accept", codeOrPact, "--dry-run"); !strings.Contains(out, "not those that you know for acme from sync support") {
 			t.Errorf("no warning about the keys:\n%s", out)
 		}
 	}
-	mustWarn(rig.InvitationCode(fake.Entente("pact", "invite", "initech", "--pact", "ticket", "--name", "support2", "--yes")))
-	fake.Entente("pact", "accept", rig.InvitationCode(globex.Entente("pact", "invite", "acme", "--pact", "hosting", "--add-member", "--yes")), "--yes")
+	mustWarn(rig.InvitationCode(fake.Entente("sync", "invite", "initech", "--pact", "ticket", "--name", "support2", "--yes")))
+	fake.Entente("sync", "accept", rig.InvitationCode(globex.Entente("sync", "invite", "acme", "--pact", "hosting", "--add-member", "--yes")), "--yes")
 	w.await("the proposal", func() bool {
-		_, err := initech.try("pact", "accept", "hosting", "--dry-run")
+		_, err := initech.try("sync", "accept", "hosting", "--dry-run")
 		return err == nil
 	})
 	mustWarn("hosting")

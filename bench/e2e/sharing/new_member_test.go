@@ -20,9 +20,9 @@ import (
 // admitThird adds initech to the pact support of two sites.
 func admitThird(inviter, partner *site) *site {
 	initech := inviter.w.join("initech", "jira")
-	initech.accept(rig.InvitationCode(inviter.Entente("pact", "invite", "initech", "--pact", "support", "--add-member", "--yes")))
+	initech.accept(rig.InvitationCode(inviter.Entente("sync", "invite", "initech", "--pact", "support", "--add-member", "--yes")))
 	inviter.w.await("the partner's consent", func() bool {
-		out, _ := partner.try("pact", "accept", "support", "--yes")
+		out, _ := partner.try("sync", "accept", "support", "--yes")
 		return strings.Contains(out, "has taken effect")
 	})
 	return initech

@@ -62,7 +62,7 @@ func TestHostilePartnerKeepsNoRecordOfErasedPerson(t *testing.T) {
 		t.Fatalf("erased %v, want 4 records", done)
 	}
 	w.await("the reports of both agents", func() bool {
-		out, _ := acme.try("record", "erase", "ls")
+		out, _ := acme.try("record", "erase", "list")
 		return strings.Count(out, "has erased its data") == 8
 	})
 	acme.flush(other, globex)
@@ -96,7 +96,7 @@ func TestAuthorIsFoundInTheLocalSystem(t *testing.T) {
 func TestCustomersOrdersAreFound(t *testing.T) {
 	w := newWorld(t)
 	acme, globex := w.join("acme", "shopify"), w.join("globex", "jira")
-	globex.Entente("pact", "accept", acme.invite(globex, "orders", "--pact", "order"), "--yes")
+	globex.Entente("sync", "accept", acme.invite(globex, "orders", "--pact", "order"), "--yes")
 	price, _ := connectors.Money("5", "USD")
 	lines := connectors.Items([]map[string]value.Value{{"title": value.Text("Mug"), "quantity": value.Int(1), "price": price}})
 	acme.sim.Edit(func(e simkit.Editor) {

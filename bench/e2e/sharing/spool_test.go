@@ -83,7 +83,7 @@ func TestHostilePartnerAttachesNoFileByItsHash(t *testing.T) {
 	globex.start()
 	w.await("the upload", func() bool { return acme.hasContract(copied) })
 	w.await("the deletion of the delivered file", func() bool { return globex.spooledFiles() == 0 && acme.spooledFiles() == 1 })
-	acme.Entente("pact", "leave", "initech", "--yes")
+	acme.Entente("sync", "remove", "initech", "--keep-files", "--yes")
 	w.await("the deletion of the ended pact's file", func() bool { return acme.spooledFiles() == 0 })
 }
 

@@ -66,8 +66,8 @@ func TestHostileHubReadsNoTicketInWebhooks(t *testing.T) {
 			if got := r.deliveries(); len(got) == 0 || strings.Contains(strings.Join(got, ""), "Layoffs") {
 				t.Errorf("the hub got %.100q, want webhooks without the unshared ticket", got)
 			}
-			if out := r.acme.Entente("pact", "leave", "support", "--yes"); !strings.Contains(out, "webhooks") {
-				t.Errorf("pact leave does not mention the webhook:\n%s", out)
+			if out := r.acme.Entente("sync", "remove", "support", "--keep-files", "--yes"); !strings.Contains(out, "webhooks") {
+				t.Errorf("sync remove does not mention the webhook:\n%s", out)
 			}
 			r.acme.stop()
 			if got := r.deliveries(); len(got) > 0 {
@@ -83,7 +83,7 @@ func TestHostileHubLosesWebhookThatEndedWhileAgentWasStopped(t *testing.T) {
 		r.acme.write("agent.yaml", regexp.MustCompile(pattern).ReplaceAllString(r.acme.read("agent.yaml"), ""))
 	}
 	for name, end := range map[string]func(*tappedRelay){
-		"removed":    func(r *tappedRelay) { r.globex.Entente("pact", "remove", "support", "acme", "--yes") },
+		"removed":    func(r *tappedRelay) { r.globex.Entente("sync", "remove", "support", "--partner", "acme", "--yes") },
 		"turned off": func(r *tappedRelay) { editConfig(r, `(?m)^ +webhook:.*\n`) },
 		"connection deleted": func(r *tappedRelay) {
 			r.must(os.Remove(filepath.Join(r.acme.Dir, r.acme.bindingFile("support"))))
@@ -111,7 +111,7 @@ func TestHostileHubLosesWebhookFromBeforeADiskLoss(t *testing.T) {
 	r.acme.Entente("agent", "init", r.hub.Token("acme"), "--recovery-key-file", r.acme.recoveryKey)
 	r.acme.start()
 	r.awaitRegistration()
-	r.acme.Entente("pact", "leave", "support", "--yes")
+	r.acme.Entente("sync", "remove", "support", "--keep-files", "--yes")
 	if got := r.deliveries(); len(got) > 0 {
 		t.Errorf("the hub got %d webhooks after the pact had ended", len(got))
 	}

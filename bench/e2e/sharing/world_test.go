@@ -234,14 +234,14 @@ func (s *site) bind(flags []string) []string {
 // built-in pact ticket unless flags has --pact.
 func (s *site) invite(partner *site, pact string, flags ...string) string {
 	s.w.Helper()
-	args := []string{"pact", "invite", partner.name, "--pact", "ticket", "--name", pact, "--yes"}
+	args := []string{"sync", "invite", partner.name, "--pact", "ticket", "--name", pact, "--yes"}
 	return rig.InvitationCode(s.Entente(append(args, s.bind(flags)...)...))
 }
 
 // accept joins a pact and binds it. It returns the command's output.
 func (s *site) accept(code string, flags ...string) string {
 	s.w.Helper()
-	return s.Entente(append([]string{"pact", "accept", code, "--yes"}, s.bind(flags)...)...)
+	return s.Entente(append([]string{"sync", "accept", code, "--yes"}, s.bind(flags)...)...)
 }
 
 // holds returns all holds, including quiet ones, or nil while the agent does not respond.

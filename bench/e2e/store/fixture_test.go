@@ -136,7 +136,7 @@ connections:
 `, site, agent.Metrics, hubSection.Find(written), connector, url, yamlfile.FormatMapping(auth), yamlfile.FormatMapping(options), choose(realStores == "", "250ms", "5s")))
 	agent.Start()
 	rig.Eventually(t, "the agent's admin API", func() error {
-		_, err := rig.Try(t, agent.Dir, binary, "pact", "list")
+		_, err := rig.Try(t, agent.Dir, binary, "sync", "list")
 		return err
 	})
 	return agent
@@ -158,12 +158,12 @@ func joinWarehouse(t *testing.T, hub *rig.Server, site string, db *pgtest.Databa
 // and a warehouse those of the example.
 func agree(t *testing.T, store *rig.Server, connector string, partner *rig.Server, partnerSite, partnerConnector string) {
 	for _, pact := range []string{"catalog", "order"} {
-		code := rig.InvitationCode(store.Entente("pact", "invite", partnerSite, "--pact", pact, "--from", connector))
-		partner.Entente("pact", "accept", code, "--yes")
+		code := rig.InvitationCode(store.Entente("sync", "invite", partnerSite, "--pact", pact, "--from", connector))
+		partner.Entente("sync", "accept", code, "--yes")
 		if file := "bindings/" + pact + ".yaml"; partnerConnector == "postgres" {
 			rig.WriteFile(t, filepath.Join(partner.Dir, file), exampleFile(t, file))
 		} else {
-			partner.Entente("binding", "init", "--from", partnerConnector, "--pact", pact)
+			partner.Entente("config", "init", "--from", partnerConnector, "--pact", pact)
 		}
 	}
 	partner.Entente("agent", "reload")

@@ -136,7 +136,7 @@ func (s *story) retitleAtOnce(c *topic, first *site, firstTitle string, second *
 	each := func(command string) {
 		for _, system := range s.status(second).Systems {
 			if system.Connection == second.Connector {
-				second.Agent.Entente("agent", command, system.System)
+				second.Agent.Entente("sync", command, system.System)
 			}
 		}
 	}

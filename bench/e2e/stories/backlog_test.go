@@ -191,7 +191,7 @@ func TestEpicTakesItsChildrenToAPartner(t *testing.T) {
 	use(own, func(j *jirasim.Site) error { return j.RestrictToRole(restricted) })
 	s.startHub("acme", own)
 	s.account.WriteString("\n")
-	s.tell("Acme invites Globex with `entente pact invite globex --pact ticket --from jira:OPS --template customer --children`, and Globex accepts.")
+	s.tell("Acme invites Globex with `entente sync invite globex --pact ticket --from jira:OPS --template customer --children`, and Globex accepts.")
 	s.invite(own, "customer", "globex", contractor, "--children")
 	s.do("Acme gives the epic “Mobile app” the label globex. One of its bugs has a security level.", func() {
 		own.setLabel(own.keyOf("Mobile app"), "globex", true)

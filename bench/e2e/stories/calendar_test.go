@@ -80,7 +80,7 @@ func TestTwoCalendarsStayTheSame(t *testing.T) {
 
 	s.section("A difference that nobody has chosen")
 	s.account.WriteString("\nSomebody pauses the sync and forgets it. The office then renames the planning.\n")
-	agent.Entente("agent", "pause", "--all")
+	agent.Entente("sync", "pause", "--all")
 	edit(office, "planning", "Weekly planning", "Monday meeting")
 	s.run(agent, "verify")
 	s.compare(s.account.String())

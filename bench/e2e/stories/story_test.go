@@ -84,10 +84,10 @@ func (s *story) syncOwn(template string, first, second *site) {
 // invite syncs a system with that of a new partner, which joins with the invitation and takes the matching template.
 func (s *story) invite(from *site, template, partner string, to *site, flags ...string) {
 	from.sharesAll = template == "copy-from"
-	args := []string{"pact", "invite", partner, "--pact", "ticket", "--from", from.nameAndScope(), "--template", template, "--yes"}
+	args := []string{"sync", "invite", partner, "--pact", "ticket", "--from", from.nameAndScope(), "--template", template, "--yes"}
 	code := rig.InvitationCode(from.Agent.Entente(append(args, flags...)...))
 	s.connect(rig.Up(s.t, binary, code), partner, to)
-	to.Agent.Entente("pact", "accept", code, "--from", to.nameAndScope(), "--yes")
+	to.Agent.Entente("sync", "accept", code, "--from", to.nameAndScope(), "--yes")
 	s.settle()
 }
 

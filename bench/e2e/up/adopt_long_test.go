@@ -148,7 +148,7 @@ func (e *escalation) recreate() pair {
 	e.settle()
 	notes := e.countNotes()
 
-	e.in.Entente("sync", "rm", "desk-team", "--yes")
+	e.in.Entente("sync", "remove", "desk-team", "--yes")
 	e.talk(crash, "between")
 	e.in.Entente(e.create...)
 	must(e, e.desk.System.Comment(e.Context(), ended.ticket, "Confidential", false))
@@ -157,7 +157,7 @@ func (e *escalation) recreate() pair {
 	e.settle()
 	wantText(e.T, rig.Conflicts(e.T, e.in.API()), "no conflicts")
 
-	e.in.Entente("sync", "rm", "desk-team-2", "--yes")
+	e.in.Entente("sync", "remove", "desk-team-2", "--yes")
 	must(e, e.team.System.Edit(e.Context(), crash.issue, map[string]string{"title": "Renamed"}))
 	e.in.Entente(e.create...)
 	e.talk(crash, "after")
@@ -180,10 +180,10 @@ func (e *escalation) backUp() string {
 
 // startRestored restores the installation that was in dir, and resumes a sync.
 func (e *escalation) startRestored(dir, backups, sync string) {
-	e.in = start(e.T, e.in.binary, rig.Dir(e), "--restore", backups, "--recovery-key-file", only(e.T, dir, "entente-recovery-*"))
+	e.in = start(e.T, e.in.binary, rig.Dir(e), "restore", backups, "--recovery-key-file", only(e.T, dir, "entente-recovery-*"))
 	e.in.awaitActive(sync)
 	rig.Eventually(e, "the resumed sync", func() error {
-		_, err := e.in.Try("agent", "resume", sync)
+		_, err := e.in.Try("sync", "resume", sync)
 		return err
 	})
 }
@@ -236,13 +236,13 @@ func (e *escalation) move() {
 	_, hash, _ := strings.Cut(e.in.upload(links), `name="hash" value="`)
 	hash, _, _ = strings.Cut(hash, `"`)
 	wantText(e.T, e.in.post("/records/links", "pact", "desk-team", "system", "desk", "file", links, "hash", hash), "/syncs/desk-team")
-	e.in.Entente("agent", "resume", "--all")
+	e.in.Entente("sync", "resume", "--all")
 	must(e, e.team.System.Comment(e.Context(), stall.issue, "New report", false))
 	e.await(e.desk, 2, "Old report", "New report")
 	e.settle()
 	e.await(e.team, 8, "title:")
 	rig.WriteFile(e, filepath.Join(e.in.Dir, "links.csv"), links)
-	wantText(e.T, e.in.Entente("record", "link", "--system", "desk", "--file", "links.csv"), "9 already linked")
+	wantText(e.T, e.in.Entente("record", "link", "--system", "desk", "--pairs", "links.csv"), "9 already linked")
 }
 
 // upload returns the console's preview of a file of links.
@@ -273,7 +273,7 @@ func TestRecreatedSyncWithAPartnerAdoptsItsPairs(t *testing.T) {
 	e.settle()
 
 	// The wizard starts the sync before the partner is invited, who has not removed the old one.
-	e.in.Entente("sync", "rm", "ticket", "--yes")
+	e.in.Entente("sync", "remove", "ticket", "--yes")
 	e.talk(crash, "between")
 	const sync = "acme-jira-globex"
 	wantText(t, e.in.post("/setup/records?a=jira&partner=globex", "template", "mirror", "a.project", "OPS"), sync)
@@ -325,12 +325,12 @@ func TestBackupFollowsAdoption(t *testing.T) {
 	e.install(rig.Binary(t))
 	crash := e.escalate("Crash")
 	e.settle()
-	e.in.Entente("sync", "rm", "desk-team", "--yes")
+	e.in.Entente("sync", "remove", "desk-team", "--yes")
 	must(t, e.in.Stop(time.Minute))
 	e.in = start(t, e.in.binary, e.in.Dir, "--paused")
 	e.in.Entente(e.create...)
 	e.backUp() // the settings do not change any more
-	e.in.Entente("agent", "resume", "--all")
+	e.in.Entente("sync", "resume", "--all")
 	e.talk(crash, "adopted")
 	e.settle()
 	dir, backups := e.in.Dir, e.backUp()
@@ -371,8 +371,8 @@ func TestRecreatedSyncWithAPartnerKeepsItsStatuses(t *testing.T) {
 				return all
 			}
 			before := statuses()
-			e.in.Entente("sync", "rm", "ticket", "--yes")
-			partner.Entente("sync", "rm", "ticket", "--yes")
+			e.in.Entente("sync", "remove", "ticket", "--yes")
+			partner.Entente("sync", "remove", "ticket", "--yes")
 			e.team.Pact("accept", rig.InvitationCode(e.desk.Pact("invite", "globex", "--name", "again", "--system", "desk")), "--system", "team")
 			e.talk(pairs[1], "after")
 			if after := statuses(); !slices.Equal(before, after) {
@@ -391,7 +391,7 @@ func TestRowDeletedBetweenTwoSyncsStaysDeleted(t *testing.T) {
 	in.Entente("sync", "create", "shop.db", "copy.db", "--yes")
 	copied := openSQLite(t, filepath.Join(dir, "copy.db"))
 	copied.await("1:Zoë:- 2:Ana:gift 3:Ana:late")
-	in.Entente("sync", "rm", "shop-copy", "--yes")
+	in.Entente("sync", "remove", "shop-copy", "--yes")
 	shop.run("DELETE FROM orders WHERE id = 3")
 	copied.run("DELETE FROM orders WHERE id = 2; INSERT INTO orders VALUES (9, 1, 'new')")
 	in.Entente("sync", "create", "shop.db", "copy.db", "--yes")
@@ -438,7 +438,7 @@ func TestCommentDeletedBetweenTwoSyncsLosesItsCopy(t *testing.T) {
 	e.talk(crash, "before")
 	e.await(team, 1, "Regretted")
 	e.settle()
-	l.Entente("sync", "rm", "bugs", "--yes")
+	l.Entente("sync", "remove", "bugs", "--yes")
 	jira(http.MethodDelete, "/"+comment.ID, "")
 	l.Entente("sync", "create", "desk:OPS", "team:OPS", "--template", "mirror")
 	e.await(team, 0, "Regretted")
@@ -450,7 +450,7 @@ func TestKilledRemovalIsFinished(t *testing.T) {
 	l := startLinked(t, "mirror", day.Simulate(t, "zendesk", false), day.Simulate(t, "jira", false))
 	marker, done := filepath.Join(l.Dir, "data", "removal.json"), make(chan error, 1)
 	go func() {
-		_, err := l.Try("sync", "rm", "bugs", "--yes")
+		_, err := l.Try("sync", "remove", "bugs", "--yes")
 		done <- err
 	}()
 	for _, err := os.Stat(marker); err != nil && len(done) == 0; _, err = os.Stat(marker) {
@@ -468,7 +468,7 @@ func TestKilledRemovalIsFinished(t *testing.T) {
 		}
 		return nil
 	})
-	if out := in.Entente("sync", "ls"); strings.Contains(out, "bugs") {
+	if out := in.Entente("sync", "list"); strings.Contains(out, "bugs") {
 		t.Error(out)
 	}
 }
@@ -488,7 +488,7 @@ func TestKeptCopyOfAnErasedTicketStaysOutOfTheNextSync(t *testing.T) {
 	})
 	teamItem := regexp.MustCompile(`(?m)^(\w+) .* team +record.erased`).FindStringSubmatch(l.Entente("inbox", "-o=wide"))[1]
 	l.Entente("inbox", "resolve", teamItem, "skip") // the desk's task stays open
-	wantText(t, l.Entente("sync", "rm", "bugs", "--yes"), "1 erasure")
+	wantText(t, l.Entente("sync", "remove", "bugs", "--yes"), "1 erasure")
 
 	l.Entente("sync", "create", "desk:OPS", "team:incident", "--template", "mirror", "--existing", "copy", "--yes")
 	_, err = l.desk.System.Create(t.Context(), map[string]string{"title": "Later"})

@@ -22,7 +22,7 @@ import (
 // invite offers a new pact to a site, and returns the code.
 func (in *instance) invite(site, name string, flags ...string) string {
 	in.t.Helper()
-	return rig.InvitationCode(in.Entente(append([]string{"pact", "invite", site, "--name", name}, flags...)...))
+	return rig.InvitationCode(in.Entente(append([]string{"sync", "invite", site, "--name", name}, flags...)...))
 }
 
 func (in *instance) awaitActive(name string) {
@@ -77,7 +77,7 @@ func TestPartnerNeedsOneCommand(t *testing.T) {
 	}
 	partner.awaitActive("ticket")
 	partner.connect(globex)
-	partner.Entente("binding", "init", "--pact", "ticket", "--from", "jira", "--scope", "project="+globex.Scope["project"], "--existing", "copy")
+	partner.Entente("config", "init", "--pact", "ticket", "--from", "jira", "--scope", "project="+globex.Scope["project"], "--existing", "copy")
 	awaitTitles(t, globex, "first")
 	inviter.wantSecret(code)
 	partner.wantSecret(code)
@@ -88,9 +88,9 @@ func TestPartnerNeedsOneCommand(t *testing.T) {
 	// The partner's backup is enough to replace its disk, without a word to the inviter.
 	must(t, partner.Stop(time.Minute))
 	must(t, acme.System.Edit(t.Context(), key, map[string]string{"title": "second"}))
-	partner = start(t, binary, rig.Dir(t), "--restore", filepath.Join(dir, "backups"), "--recovery-key-file", only(t, dir, "entente-recovery-*"))
+	partner = start(t, binary, rig.Dir(t), "restore", filepath.Join(dir, "backups"), "--recovery-key-file", only(t, dir, "entente-recovery-*"))
 	rig.Eventually(t, "the resumed system", func() error {
-		_, err := partner.Try("agent", "resume", "jira")
+		_, err := partner.Try("sync", "resume", "jira")
 		return err
 	})
 	awaitTitles(t, globex, "second")
@@ -114,7 +114,7 @@ func TestRunningAgentJoinsByPasting(t *testing.T) {
 	expired := inviter.invite("hooli", "expired", "--ttl", "1s")
 	expiry := time.Now().Add(time.Second)
 	canceled := inviter.invite("local", "canceled")
-	inviter.Entente("pact", "cancel", "canceled")
+	inviter.Entente("sync", "invite", "--cancel", "canceled")
 	wantText(t, paste(canceled), "has expired, was canceled, or was replaced", "for a new code")
 	if text := partner.Read("agent.yaml"); strings.Contains(text, "hubs:") {
 		t.Errorf("a refused code has changed the agent's file:\n%s", text)
@@ -128,8 +128,8 @@ func TestRunningAgentJoinsByPasting(t *testing.T) {
 			t.Fatalf("pasting leads to %s", got)
 		}
 	}
-	preview := partner.Entente("pact", "accept", code, "--yes")
-	words := regexp.MustCompile(`read aloud: (.*)`).FindStringSubmatch(inviter.Entente("pact", "list"))[1]
+	preview := partner.Entente("sync", "accept", code, "--yes")
+	words := regexp.MustCompile(`read aloud: (.*)`).FindStringSubmatch(inviter.Entente("sync", "list", "-o", "wide"))[1]
 	wantText(t, preview, "acme/main: "+words)
 	partner.awaitActive("first")
 	wantText(t, paste(code), "already joined sync first")
@@ -143,7 +143,7 @@ func TestRunningAgentJoinsByPasting(t *testing.T) {
 
 	awaitBackup(t, partner.Dir)
 	must(t, partner.Stop(time.Minute))
-	restored := start(t, binary, rig.Dir(t), "--restore", filepath.Join(partner.Dir, "backups"), "--recovery-key-file", only(t, partner.Dir, "entente-recovery-*"))
+	restored := start(t, binary, rig.Dir(t), "restore", filepath.Join(partner.Dir, "backups"), "--recovery-key-file", only(t, partner.Dir, "entente-recovery-*"))
 	restored.awaitActive("first")
 }
 
@@ -187,7 +187,7 @@ func TestHubAddress(t *testing.T) {
 	port = rig.FreePort(t)
 	in = start(t, binary, dir, "--hub-port", port)
 	wantOpen(true)
-	wantText(t, in.Entente("pact", "invite", "hooli", "--name", "third"), "reach your hub at hub.invalid:")
+	wantText(t, in.Entente("sync", "invite", "hooli", "--name", "third"), "reach your hub at hub.invalid:")
 	wantText(t, check(""), "has no public address")
 	wantOpen(false)
 }

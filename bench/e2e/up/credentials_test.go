@@ -65,7 +65,7 @@ func TestServiceAccountSyncsWithServiceKey(t *testing.T) {
 	// The disk is lost.
 	awaitBackup(t, dir)
 	must(t, in.Stop(time.Minute))
-	in = start(t, binary, rig.Dir(t), "--restore", backups, "--recovery-key-file", only(t, dir, "entente-recovery-*"))
+	in = start(t, binary, rig.Dir(t), "restore", backups, "--recovery-key-file", only(t, dir, "entente-recovery-*"))
 	rig.Eventually(t, "the restored systems", func() error {
 		status, err := in.API().Status(t.Context())
 		if err != nil || len(status.Systems) < 2 {
@@ -73,7 +73,7 @@ func TestServiceAccountSyncsWithServiceKey(t *testing.T) {
 		}
 		return nil
 	})
-	in.Entente("agent", "resume", "--all")
+	in.Entente("sync", "resume", "--all")
 	must(t, desk.System.Comment(t.Context(), key, "It works again.", false))
 	must(t, team.System.Comment(t.Context(), issue, "Glad to hear it.", false))
 	awaitComments(t, team, "It works again.")

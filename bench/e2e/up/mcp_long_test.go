@@ -99,7 +99,9 @@ func (a *assistant) wantMeaning(code, meaning string) {
 
 // setupState returns all that a change of the setup would alter.
 func (in *instance) setupState() string {
-	state := in.Read("agent.yaml") + in.Entente("binding", "ls", "--json")
+	versions, err := in.API().Bindings(in.t.Context())
+	must(in.t, err)
+	state := in.Read("agent.yaml") + strings.Repeat("a version of a binding\n", len(versions))
 	files, _ := filepath.Glob(filepath.Join(in.Dir, "bindings", "*")) // the pattern is valid
 	for _, file := range files {
 		state += in.Read(filepath.Join("bindings", filepath.Base(file)))
@@ -195,10 +197,10 @@ func TestAssistantFindsFiveFaults(t *testing.T) {
 	a.find("get_rules", fmt.Sprintf(`"system":%q`, teamSystem), `\{"from":\{"value":"Lowest"[^}]*\}\}`)
 
 	// 4. Somebody has paused Jira.
-	in.Entente("agent", "pause", teamSystem, "--reason", marker)
+	in.Entente("sync", "pause", teamSystem, "--reason", marker)
 	a.find("explain_record", healthy, `"system":"`+teamSystem+`", ?"state":"STATE_PAUSED"`)
 	a.readAll(deskSystem, refused)
-	in.Entente("agent", "resume", teamSystem)
+	in.Entente("sync", "resume", teamSystem)
 
 	// 5. Jira's token was revoked.
 	isRevoked.Store(true)

@@ -53,7 +53,7 @@ func TestFormerPartnersTicketReachesNoOtherPartner(t *testing.T) {
 	e.await(e.desk, 1, "tulip", "Rewritten")
 	theirs := e.tickets(e.desk)[1].Key
 
-	wantText(t, e.in.Entente("sync", "rm", "globex", "--yes"), "1 record came from globex")
+	wantText(t, e.in.Entente("sync", "remove", "globex", "--yes"), "1 record came from globex")
 	must(t, e.desk.System.Edit(t.Context(), theirs, map[string]string{"status": "Done"}))
 	rig.Eventually(t, "a hold that names the former partner", func() error {
 		if out := e.in.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"); !strings.Contains(out, "it came from globex") {
@@ -83,7 +83,7 @@ func excludedPair(t *testing.T) (*escalation, pair) {
 	excluded := pair{e.tickets(desk)[1].Key, e.tickets(team)[1].Key}
 	must(t, desk.System.Comment(t.Context(), excluded.ticket, "Meanwhile", false))
 	e.flush(e.tickets(desk)[0].Key, team, "Condition")
-	l.Entente("sync", "rm", "bugs", "--yes")
+	l.Entente("sync", "remove", "bugs", "--yes")
 	return e, excluded
 }
 

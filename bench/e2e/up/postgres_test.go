@@ -46,10 +46,10 @@ func TestOwnPostgreSQLDatabasesKeepTheirIDsApart(t *testing.T) {
 	for _, db := range databases {
 		db.await("1:Zoë:urgent 4:Zoë:eu 9:Anna:new 1000000000:Zoë:us")
 	}
-	wantText(t, in.Entente("sync", "ls"), "syncing")
+	wantText(t, in.Entente("sync", "list"), "syncing")
 
 	// A slot that nobody reads would make the server keep its WAL.
-	in.Entente("sync", "rm", "eu-us", "--yes")
+	in.Entente("sync", "remove", "eu-us", "--yes")
 	var slots int
 	must(t, databases["eu"].QueryRowContext(t.Context(), "SELECT count(*) FROM pg_replication_slots").Scan(&slots))
 	if slots > 0 {

@@ -61,7 +61,7 @@ func loseMachine(t *testing.T, binary string, change func(*instance)) lostMachin
 		must(t, os.CopyFS(filepath.Join(safe, name), os.DirFS(filepath.Join(dir, name))))
 	}
 	must(t, os.RemoveAll(dir))
-	return lostMachine{filepath.Join(safe, "files"), []string{"--restore", filepath.Join(safe, "backups"), "--recovery-key-file", filepath.Join(safe, "recovery.txt")}}
+	return lostMachine{filepath.Join(safe, "files"), []string{"restore", filepath.Join(safe, "backups"), "--recovery-key-file", filepath.Join(safe, "recovery.txt")}}
 }
 
 // publishConsole follows the manual. Any key pair will do, so it takes that of the hub's node.
@@ -90,10 +90,10 @@ func TestBackupHasWhatARestoreNeeds(t *testing.T) {
 
 	in := newMachine(t, binary)
 	must(t, os.CopyFS(filepath.Join(in.Dir, "files"), os.DirFS(lost.files)))
-	wantText(t, in.Up(lost.flags...), "https://127.0.0.1", "systems are paused")
+	wantText(t, in.Up(lost.flags...), "https://127.0.0.1", "stays paused until you resume it")
 	in.awaitPauses(4, 4)
 	wantText(t, in.Entente("audit"), "configuration reloaded", "restored from a backup")
-	in.Entente("agent", "resume", "--all")
+	in.Entente("sync", "resume", "--all")
 	openSQLite(t, filepath.Join(in.Dir, "files", "shop.db")).run("UPDATE customers SET name = 'Anna' WHERE id = 1")
 	openSQLite(t, filepath.Join(in.Dir, "files", "copy.db")).await("1:Zoë:- 2:Anna:gift 3:Anna:late")
 }
@@ -122,22 +122,22 @@ func TestFailedRestoreIsRepeatedAndStaysPaused(t *testing.T) {
 	wantRefusal(t, binary, in.Dir, "console.crt", lost.flags...)
 	wantRefusal(t, binary, in.Dir, "run the same command again", lost.flags...)
 	in.Write("agent.yaml", strings.Replace(in.Read("agent.yaml"), cert, cert+".moved", 1))
-	wantText(t, in.Up(lost.flags...), "systems are paused", filepath.Join(in.Dir, "files", "shop.db")+" is missing")
+	wantText(t, in.Up(lost.flags...), "stays paused until you resume it", filepath.Join(in.Dir, "files", "shop.db")+" is missing")
 
 	// The databases come back only now, so their systems first run in a process without the flags.
 	must(t, in.Kill())
 	must(t, os.CopyFS(filepath.Join(in.Dir, "files"), os.DirFS(lost.files)))
-	wantText(t, in.Up(), "entente agent resume --all")
+	wantText(t, in.Up(), "entente sync resume --all")
 	in.awaitPauses(4, 4)
 
 	// A system that was resumed is not paused again, also not by the first command.
 	status, err := in.API().Status(t.Context())
 	must(t, err)
-	in.Entente("agent", "resume", status.Systems[0].System)
+	in.Entente("sync", "resume", status.Systems[0].System)
 	must(t, in.Stop(time.Minute))
 	in.Up(lost.flags...)
 	in.awaitPauses(4, 3)
-	in.Entente("agent", "resume", "--all")
+	in.Entente("sync", "resume", "--all")
 	must(t, in.Stop(time.Minute))
 	if output := in.Up(); strings.Contains(output, "paused") {
 		t.Errorf("after all systems were resumed:\n%s", output)
@@ -159,7 +159,7 @@ func TestStatusExplainsTheWaitAfterARestore(t *testing.T) {
 	must(t, err)
 	globex.Pact("accept", rig.InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket")))
 	awaitTitles(t, globex, "first")
-	in.Entente("agent", "pause", "jira")
+	in.Entente("sync", "pause", "jira")
 	_, err = globex.System.Create(t.Context(), map[string]string{"title": "second"})
 	must(t, err)
 	rig.Eventually(t, "the partner's ticket", func() error {
@@ -172,9 +172,9 @@ func TestStatusExplainsTheWaitAfterARestore(t *testing.T) {
 	awaitBackup(t, dir)
 	must(t, in.Stop(time.Minute))
 
-	in = start(t, binary, rig.Dir(t), "--restore", filepath.Join(dir, "backups"), "--recovery-key-file", only(t, dir, "entente-recovery-*"))
+	in = start(t, binary, rig.Dir(t), "restore", filepath.Join(dir, "backups"), "--recovery-key-file", only(t, dir, "entente-recovery-*"))
 	in.awaitPauses(1, 1)
-	in.Entente("agent", "resume", "--all")
+	in.Entente("sync", "resume", "--all")
 	rig.Eventually(t, "the explanation", func() error {
 		if status, _ := in.Try("status"); !strings.Contains(status, "1 record will be created after") || strings.Contains(status, "check the load") {
 			return errors.New(status)

@@ -299,7 +299,7 @@ func TestStatusPairsSurviveRenamesAndCorrections(t *testing.T) {
 		l.edit("--field", "status", "--map", "desk:"+step.status+"=team:"+step.target)
 		l.await(team, "status:"+step.target)
 	}
-	if out := l.Entente("pact", "show", "bugs"); strings.Contains(out, "Rejected") || strings.Contains(out, "Resolved") {
+	if out := l.Entente("sync", "export", "bugs", "--terms"); strings.Contains(out, "Rejected") || strings.Contains(out, "Resolved") {
 		t.Errorf("the pact has a pair: %s", out)
 	}
 }
@@ -364,7 +364,7 @@ func TestRecreatedSyncLeavesAPairedStatus(t *testing.T) {
 	must(t, err)
 	l.move(team, "Done", desk, "status:open")
 	rig.WriteFile(t, filepath.Join(l.Dir, "rules.json"), l.Entente("sync", "export", "bugs"))
-	l.Entente("sync", "rm", "bugs", "--yes")
+	l.Entente("sync", "remove", "bugs", "--yes")
 	l.Entente("sync", "create", "desk", "team:"+team.Scope["project"], "--from", "rules.json")
 	must(t, desk.System.Comment(t.Context(), key, "Still linked", false))
 	l.await(team, "Still linked")
@@ -375,11 +375,11 @@ func TestCustomerAcceptsItsProviderAndANewStatus(t *testing.T) {
 	t.Parallel()
 	provider := start(t, rig.Binary(t), rig.Dir(t), "--site", "acme")
 	desk, team := day.Simulate(t, "zendesk", false), day.Simulate(t, "jsm", false)
-	code := rig.InvitationCode(provider.Entente("pact", "invite", "globex", "--from", provider.addSystem("desk", desk), "--template", "provider", "--name", "bugs", "--yes"))
+	code := rig.InvitationCode(provider.Entente("sync", "invite", "globex", "--from", provider.addSystem("desk", desk), "--template", "provider", "--name", "bugs", "--yes"))
 	l := linked{start(t, provider.binary, rig.Dir(t), code), desk, team}
 	_, err := team.System.Create(t.Context(), map[string]string{"title": "Private"})
 	must(t, err)
-	l.Entente("pact", "accept", code, "--from", l.addSystem("team", team), "--yes")
+	l.Entente("sync", "accept", code, "--from", l.addSystem("team", team), "--yes")
 	_, err = desk.System.Create(t.Context(), map[string]string{"title": linkedTitle, "labels": "globex"})
 	must(t, err)
 	l.await(team, "")
@@ -387,7 +387,7 @@ func TestCustomerAcceptsItsProviderAndANewStatus(t *testing.T) {
 	provider.Entente("sync", "edit", "bugs", "--field", "status", "--add-value", "desk:pending", "--yes")
 	var hash []string
 	rig.Eventually(t, "the proposal", func() error {
-		out, _ := l.Try("pact", "accept", "bugs", "--dry-run")
+		out, _ := l.Try("sync", "accept", "bugs", "--dry-run")
 		if hash = regexp.MustCompile(`--confirm (\w+)`).FindStringSubmatch(out); hash == nil {
 			return errors.New(out)
 		}

@@ -88,15 +88,15 @@ func TestTwoSQLiteFilesNeedOneMoreCommand(t *testing.T) {
 	editBoth(shop, copied)
 
 	in.wantFailure("already sync in shop-copy", "sync", "create", "copy.db", "shop.db", "--yes")
-	wantText(t, in.Entente("sync", "ls"), "shop-copy", "syncing")
+	wantText(t, in.Entente("sync", "list"), "shop-copy", "syncing")
 	wantText(t, in.Entente("doctor", "--check", "binding"), "its ids cannot be kept apart")
 	wantText(t, strings.Join(strings.Fields(in.Entente("sync", "show", "shop-copy")), " "), "customer.name name <-> name")
 
 	// A hold ends with its sync.
-	in.Entente("agent", "pause", "shop-copy")
+	in.Entente("sync", "pause", "shop-copy")
 	shop.run("INSERT INTO customers VALUES (8, 'Ben')")
 	copied.run("INSERT INTO customers VALUES (8, 'Cy')")
-	in.Entente("agent", "resume", "shop-copy")
+	in.Entente("sync", "resume", "shop-copy")
 	countHolds := func() uint32 {
 		status, err := in.API().Status(t.Context())
 		must(t, err)
@@ -108,10 +108,10 @@ func TestTwoSQLiteFilesNeedOneMoreCommand(t *testing.T) {
 		}
 		return nil
 	})
-	if in.Entente("sync", "rm", "shop-copy", "--yes"); countHolds() > 0 {
+	if in.Entente("sync", "remove", "shop-copy", "--yes"); countHolds() > 0 {
 		t.Error("the hold has outlived its sync")
 	}
-	wantText(t, in.Entente("sync", "ls"), "there are no syncs")
+	wantText(t, in.Entente("sync", "list"), "there are no syncs")
 	shop.await("1:Zoë:urgent 9:Anna:new")
 }
 
@@ -128,17 +128,17 @@ func TestNewSyncIsInTheBackup(t *testing.T) {
 	copied.await("1:Zoë:- 2:Ana:gift 3:Ana:late")
 	must(t, in.Stop(time.Minute))
 
-	in = start(t, binary, rig.Dir(t), "--restore", filepath.Join(dir, "backups"), "--recovery-key-file", only(t, dir, "entente-recovery-*"))
-	wantText(t, in.output, "entente binding plan --system NAME", "entente agent resume --all")
+	in = start(t, binary, rig.Dir(t), "restore", filepath.Join(dir, "backups"), "--recovery-key-file", only(t, dir, "entente-recovery-*"))
+	wantText(t, in.output, "choose Resume", "entente sync resume --all")
 	rig.Eventually(t, "the plan", func() error {
 		status, err := in.API().Status(t.Context())
 		if err != nil || len(status.Systems) < 4 {
 			return errors.Join(err, errors.New("systems are missing"))
 		}
-		_, err = in.Try("binding", "plan", "--system", status.Systems[0].System)
+		_, err = in.Try("sync", "plan", status.Systems[0].System)
 		return err
 	})
-	in.Entente("agent", "resume", "--all")
+	in.Entente("sync", "resume", "--all")
 	editBoth(shop, copied)
 
 	// The pause of the restore has ended, also for later syncs.
@@ -159,7 +159,7 @@ func TestSyncCreateConnectsBothSystems(t *testing.T) {
 	}
 	in.wantFailure("Jira does not accept the credentials", append(args, "--secret-file", "jira=zendesk.txt")...)
 	wantText(t, in.Entente(append(args, "--no-start")...), "Zendesk → Jira OPS, which has not been started")
-	wantText(t, in.Entente("sync", "ls"), "not started")
+	wantText(t, in.Entente("sync", "list"), "not started")
 	wantText(t, in.Entente(args...), "started Zendesk → Jira OPS", "sync show zendesk-jira\n")
 	_, err := desk.System.Create(t.Context(), map[string]string{"title": "private"})
 	must(t, err)
@@ -322,19 +322,19 @@ func TestRowsWithOneKeyArriveAfterOneGetsAnother(t *testing.T) {
 	first := openSQLite(t, filepath.Join(acme.Dir, "shop.db"))
 	first.run(shopSchema)
 	acme.Entente("sync", "connect", "shop.db")
-	acme.Entente("binding", "init", "--from", "shop", "--new-pact", "shop.yaml", "--partner", "globex")
-	first.run(acme.Entente("binding", "prepare", "--from", "shop", "--pact", "shop.yaml"))
+	acme.Entente("config", "init", "--from", "shop", "--new-pact", "shop.yaml", "--partner", "globex")
+	first.run(acme.Entente("config", "prepare", "--from", "shop", "--pact", "shop.yaml"))
 	globex := start(t, binary, rig.Dir(t), "--site", "globex")
 	second := openSQLite(t, filepath.Join(globex.Dir, "shop.db"))
 	second.run("VACUUM")
 	globex.Entente("sync", "connect", "shop.db")
-	invitation := acme.Entente("pact", "invite", "globex", "--pact", "shop.yaml")
+	invitation := acme.Entente("sync", "invite", "globex", "--pact", "shop.yaml")
 	if strings.Contains(invitation, "nothing syncs") {
 		t.Errorf("the binding is not recognized:\n%s", invitation)
 	}
-	globex.Entente("pact", "accept", "--yes", rig.InvitationCode(invitation))
-	second.run(globex.Entente("binding", "prepare", "--from", "shop", "--pact", "shop"))
-	globex.Entente("binding", "init", "--from", "shop", "--pact", "shop")
+	globex.Entente("sync", "accept", "--yes", rig.InvitationCode(invitation))
+	second.run(globex.Entente("config", "prepare", "--from", "shop", "--pact", "shop"))
+	globex.Entente("config", "init", "--from", "shop", "--pact", "shop")
 	second.await("1:Zoë:- 2:Ana:gift 3:Ana:late")
 
 	first.run("INSERT INTO orders (customer_id, note) VALUES (1, 'first')")

@@ -165,7 +165,7 @@ func TestTrialAsksBeforeItReachesAPartner(t *testing.T) {
 	must(t, err)
 	partner.awaitActive("ticket")
 	partner.connect(globex)
-	partner.Entente("binding", "init", "--pact", "ticket", "--from", "jira", "--scope", "project="+globex.Scope["project"], "--existing", "copy")
+	partner.Entente("config", "init", "--pact", "ticket", "--from", "jira", "--scope", "project="+globex.Scope["project"], "--existing", "copy")
 	_, err = globex.System.Create(t.Context(), map[string]string{"title": "first"})
 	must(t, err)
 	awaitTitles(t, acme, "first")

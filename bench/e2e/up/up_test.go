@@ -179,14 +179,14 @@ func TestUpSurvivesACrashAndALostDisk(t *testing.T) {
 	acme.Agent.Entente("hub", "backup", "verify", backups[0], "--identity", recovery)
 	acme.Agent.Entente("hub", "cert", "renew", "--dir", "hub/ca", "--root-key-file", recovery)
 
-	restore := []string{"--restore", filepath.Join(dir, "backups"), "--recovery-key-file", recovery}
+	restore := []string{"restore", filepath.Join(dir, "backups"), "--recovery-key-file", recovery}
 	wantRefusal(t, binary, dir, "choose a new directory", restore...)
 	acme.Agent = rig.NewServer(t, binary, "agent")
-	wantRefusal(t, binary, acme.Agent.Dir, "give a copy of the subdirectory backups", "--restore", dir, "--recovery-key-file", recovery)
+	wantRefusal(t, binary, acme.Agent.Dir, "give a copy of the subdirectory backups", "restore", dir, "--recovery-key-file", recovery)
 	must(t, acme.System.Edit(t.Context(), key, map[string]string{"title": "third"}))
 	start(t, binary, acme.Agent.Dir, restore...)
 	rig.Eventually(t, "the resumed system", func() error {
-		_, err := rig.Try(t, acme.Agent.Dir, binary, "agent", "resume", "jira")
+		_, err := rig.Try(t, acme.Agent.Dir, binary, "sync", "resume", "jira")
 		return err
 	})
 	awaitTitles(t, globex, "third")

@@ -124,11 +124,11 @@ func startDatabases(t *testing.T, hub *rig.Server) *scene {
 	t.Helper()
 	a, b := startDatabase(t, hub, "acme"), startDatabase(t, hub, "globex")
 	a.administer(shopSchema)
-	a.agent.Entente("binding", "init", "--from", "postgres", "--new-pact", "shop.yaml", "--partner", "globex")
-	a.administer(a.agent.Entente("binding", "prepare", "--from", "postgres", "--pact", "shop.yaml"))
-	b.agent.Entente("pact", "accept", rig.InvitationCode(a.agent.Entente("pact", "invite", "globex", "--pact", "shop.yaml")), "--yes")
-	b.administer(b.agent.Entente("binding", "prepare", "--from", "postgres", "--pact", "shop"))
-	b.agent.Entente("binding", "init", "--from", "postgres", "--pact", "shop")
+	a.agent.Entente("config", "init", "--from", "postgres", "--new-pact", "shop.yaml", "--partner", "globex")
+	a.administer(a.agent.Entente("config", "prepare", "--from", "postgres", "--pact", "shop.yaml"))
+	b.agent.Entente("sync", "accept", rig.InvitationCode(a.agent.Entente("sync", "invite", "globex", "--pact", "shop.yaml")), "--yes")
+	b.administer(b.agent.Entente("config", "prepare", "--from", "postgres", "--pact", "shop"))
+	b.agent.Entente("config", "init", "--from", "postgres", "--pact", "shop")
 	rig.Eventually(t, "the first load", func() error {
 		if copied := b.orders(); !maps.Equal(copied, a.orders()) {
 			return fmt.Errorf("%d rows", len(copied))

@@ -228,7 +228,7 @@ func pair(t *testing.T, hub *rig.Server, trackers [2]*tracker) {
 		c.Join(t, hub, []string{"acme", "globex"}[i])
 		c.Agent.Entente("pact", "init", "ticket", "--members", "acme,globex")
 		setKey(t, filepath.Join(c.Agent.Dir, "ticket.yaml"), "{type: ref}", "fields", "parent")
-		args := []string{"binding", "init", "--from", c.Connector, "--pact", "ticket.yaml", "--existing", "copy", "--yes"}
+		args := []string{"config", "init", "--from", c.Connector, "--pact", "ticket.yaml", "--existing", "copy", "--yes"}
 		for key, value := range c.Scope {
 			args = append(args, "--scope", key+"="+value)
 		}
@@ -237,8 +237,8 @@ func pair(t *testing.T, hub *rig.Server, trackers [2]*tracker) {
 		setKey(t, path, c.parentField, "fields", "parent")
 		c.Agent.Entente("agent", "reload")
 	}
-	code := rig.InvitationCode(trackers[0].Agent.Entente("pact", "invite", "globex", "--pact", "ticket.yaml", "--yes"))
-	trackers[1].Agent.Entente("pact", "accept", code, "--yes")
+	code := rig.InvitationCode(trackers[0].Agent.Entente("sync", "invite", "globex", "--pact", "ticket.yaml", "--yes"))
+	trackers[1].Agent.Entente("sync", "accept", code, "--yes")
 }
 
 // create makes the ticket of a plant, as a user.

@@ -176,7 +176,7 @@ func (b *testbed) build(records int) {
 	st.addTickets(system, st.conflicts(), st.Created)
 	b.join(b.acme, st.System, system)
 	b.join(b.globex, rig.FreeAddress(b), renumber(partner))
-	b.globex.Entente("pact", "accept", rig.InvitationCode(b.acme.Entente("pact", "invite", "globex", "--pact", "pact.yaml")), "--yes")
+	b.globex.Entente("sync", "accept", rig.InvitationCode(b.acme.Entente("sync", "invite", "globex", "--pact", "pact.yaml")), "--yes")
 	b.makeConflicts(system, partner)
 	// Small batches keep the simulator's listings cheap.
 	const batchSize = 5000

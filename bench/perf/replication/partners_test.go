@@ -73,7 +73,7 @@ func connectEntente(r *round) map[string]*rig.Server {
 	}
 	source, target := join("source", r.source), join("target", r.target)
 	rig.WriteFile(r.T, filepath.Join(source.Dir, "pact.yaml"), fmt.Sprintf(pact, r.items.eachColumn(", %s: {type: text}")))
-	target.Entente("pact", "accept", rig.InvitationCode(source.Entente("pact", "invite", "target", "--pact", "pact.yaml")), "--yes")
+	target.Entente("sync", "accept", rig.InvitationCode(source.Entente("sync", "invite", "target", "--pact", "pact.yaml")), "--yes")
 	for name, s := range servers {
 		r.processes[name] = s.PID()
 	}

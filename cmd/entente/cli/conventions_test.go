@@ -123,6 +123,9 @@ func TestFlags(t *testing.T) {
 				t.Errorf("%s is %q, and elsewhere %q", at, kind, had)
 			}
 			kinds[f.Name] = kind
+			if f.Shorthand == "f" && !regexp.MustCompile(`config|same as --agent`).MatchString(f.Usage) {
+				t.Errorf("%s: -f is only for the configuration of an agent or hub node, not for %q", at, f.Usage)
+			}
 			if f.Usage == "" || strings.HasSuffix(f.Usage, ".") {
 				t.Errorf("%s: the help is empty or ends with a period: %q", at, f.Usage)
 			}
@@ -136,7 +139,7 @@ func TestFlags(t *testing.T) {
 // Every command that prints a result supports all output formats.
 func TestOutputs(t *testing.T) {
 	textOnly := []string{ // servers, interactive commands, and commands that write files
-		"up", "agent login", "agent run", "hub run", "dev", "dev system", "completion", "hub cert init", "hub cert renew", "hub cert revoke", "hub init", "binding show", "sync export", "mcp",
+		"up", "restore", "agent login", "agent run", "hub run", "dev", "dev system", "completion", "hub cert init", "hub cert renew", "hub cert revoke", "hub init", "sync export", "mcp",
 	}
 	for _, c := range commands(t) {
 		name := strings.TrimPrefix(c.CommandPath(), "entente ")
@@ -204,7 +207,9 @@ func TestFailuresInJSON(t *testing.T) {
 func TestUnknownCommandGetsSuggestion(t *testing.T) {
 	for args, want := range map[string]string{
 		"statsu": `did you mean "status"?`, "hub membres": `did you mean "members"?`, "version -o jsn": `did you mean "json"?`,
-		"trace OPS-1": `did you mean "entente record trace"?`, "apply -f x": `did you mean "entente binding apply"?`,
+		"trace OPS-1": `did you mean "entente record trace"?`, "apply -f x": `did you mean "entente sync apply"?`,
+		"pause": `did you mean "entente sync pause"?`, "resume --all": `did you mean "entente sync resume"?`,
+		"agent backup": `did you mean "entente backup"?`, "sync restore": `did you mean "entente restore"?`,
 	} {
 		var errs bytes.Buffer
 		code := Run(t.Context(), strings.Fields(args), Streams{In: strings.NewReader(""), Out: io.Discard, Err: &errs})
@@ -262,5 +267,17 @@ func TestTopLevelCommandsAreFewAndGrouped(t *testing.T) {
 		if c.GroupID == "" {
 			t.Errorf("%s is in no help group", c.Name())
 		}
+	}
+}
+
+// The first screen of the help, and the list of the commands for syncs, have the words of the console.
+func TestFirstHelpNeedsNoGlossary(t *testing.T) {
+	first, _, _ := strings.Cut(outputOf(t, "--help"), "For operators:")
+	if n := len(regexp.MustCompile(`(?m)^  [a-z]+  +[A-Z]`).FindAllString(first, -1)); n < 10 || n > 13 {
+		t.Errorf("the help begins with %d commands, want about twelve:\n%s", n, first)
+	}
+	syncs := regexp.MustCompile(`(?s)Examples:.*?\n\n`).ReplaceAllString(outputOf(t, "sync", "--help"), "")
+	if words := regexp.MustCompile(`(?i)\b(pact|binding|hold|brake|site|agent|hub|op)s?\b`).FindAllString(strings.ReplaceAll(first+syncs, "OPS", ""), -1); words != nil {
+		t.Errorf("the help has the words %q:\n%s%s", words, first, syncs)
 	}
 }

@@ -100,11 +100,11 @@ func TestFromFiles(t *testing.T) {
 	}
 	var out strings.Builder
 	streams := Streams{Out: &out, Err: &out}
-	if Run(t.Context(), []string{"pact", "invite", "globex", "--pact", filepath.Join(dir, "pact.yaml"), "-f", filepath.Join(dir, "acme.yaml")}, streams) != render.ExitDone {
+	if Run(t.Context(), []string{"sync", "invite", "globex", "--pact", filepath.Join(dir, "pact.yaml"), "-f", filepath.Join(dir, "acme.yaml")}, streams) != render.ExitDone {
 		t.Fatal(out.String())
 	}
 	code := regexp.MustCompile(`entente-invite-\S+`).FindString(out.String())
-	if Run(t.Context(), []string{"pact", "accept", code, "--yes", "-f", filepath.Join(dir, "globex.yaml")}, streams) != render.ExitDone {
+	if Run(t.Context(), []string{"sync", "accept", code, "--yes", "-f", filepath.Join(dir, "globex.yaml")}, streams) != render.ExitDone {
 		t.Fatal(out.String())
 	}
 	if strings.Contains(out.String(), "nothing syncs") {

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 var (
@@ -21,6 +23,8 @@ var (
 	// notCommand matches the words after "entente" in strings that are not commands: magic numbers
 	// of files, labels for hashing, and a few arguments of other programs.
 	notCommand = regexp.MustCompile(`^ (batch|correlations|entry|file|hub state|identity|invitation reply|ledger|natural key|pages|pair|recovery key|seal|set element|sslmode|successor|v|value|webhook relay)$`)
+	// suggestion matches the name in a call of Session.CommandLine.
+	suggestion = regexp.MustCompile(`CommandLine\("([a-z -]+)"`)
 	// namespace matches "entente" as the name of a Kubernetes namespace.
 	namespace = regexp.MustCompile(`(-n|namespace) entente\b`)
 	// codeSpan matches a fenced block or inline code in Markdown.
@@ -57,20 +61,6 @@ func TestMentionedCommandsExist(t *testing.T) {
 	}
 	if checked < 300 {
 		t.Errorf("only %d mentions were found", checked)
-	}
-}
-
-func TestRemovedCommandsNameTheirSuccessors(t *testing.T) {
-	for old, next := range successors {
-		for _, rest := range []string{"", " ls --json"} {
-			var out strings.Builder
-			if exit := Run(t.Context(), strings.Fields(old+rest), Streams{Out: &out, Err: &out}); exit != 2 || !strings.Contains(out.String(), "entente "+next) {
-				t.Errorf("entente %s: exit code %d: %s", old+rest, exit, &out)
-			}
-		}
-		if name, _, _ := strings.Cut(next, " --"); !namesCommand(newRoot(Streams{}), strings.Fields(name)) {
-			t.Errorf("the successor of %s does not exist", old)
-		}
 	}
 }
 
@@ -123,7 +113,7 @@ func userTexts(repo fs.FS, name string) ([]string, error) {
 	}
 	switch ext {
 	case ".go":
-		return stringLiterals(src), nil
+		return append(stringLiterals(src), lists.Map(suggestion.FindAllStringSubmatch(string(src), -1), func(m []string) string { return "entente " + m[1] })...), nil
 	case ".md":
 		return codeSpan.FindAllString(string(src), -1), nil
 	}

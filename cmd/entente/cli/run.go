@@ -55,7 +55,7 @@ the inbox.
 
 To begin, run entente up, and open the link that it prints. To see a demo that needs no accounts, run entente dev.
 See ` + render.RepositoryURL + "docs/index.md for the documentation.",
-				Version:       readVersion().String(),
+		Version:       readVersion().String(),
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          cobra.NoArgs,
@@ -107,8 +107,6 @@ func addCommands(root *cobra.Command) {
 	cmdutil.AddGroup(root, "For operators",
 		agent, hub, newConfig(), pact, authoring.NewConnector(), agentcmd.NewAudit(), agentcmd.NewMCP(), newDebug(), newCompletion(), newVersion())
 }
-
-
 
 // suggestCommand returns a hint for an unknown subcommand of c: a command of that name
 // elsewhere, or one with a similar name.

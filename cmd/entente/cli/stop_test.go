@@ -48,12 +48,12 @@ func TestInterruptedWaitLeavesJobRunning(t *testing.T) {
 	defer interrupt()
 	served := make(chan error)
 	go func() {
-		served <- http.Serve(listener, admin.Handler(&admin.API{ScanServiceClient: endlessJob{interrupt: interrupt}}))
+		served <- http.Serve(listener, admin.Handler(&admin.API{ScanServiceClient: endlessJob{interrupt: interrupt}, PactServiceClient: adminv1.UnimplementedPactServiceHandler{}}))
 	}()
 
 	var out, problems strings.Builder
-	code := Run(ctx, []string{"backfill", "start", "desk", "--wait", "--socket", socket}, Streams{Out: &out, Err: &problems})
-	want := "stopped waiting; the backfill of desk continues\nnext: entente backfill status --socket " + socket + "\n"
+	code := Run(ctx, []string{"sync", "load", "desk", "--wait", "--socket", socket}, Streams{Out: &out, Err: &problems})
+	want := "stopped waiting; the load of desk continues\nnext: entente sync show desk --socket " + socket + "\n"
 	if code != render.ExitDone || out.String() != want {
 		t.Errorf("exit code %d\n%s%s", code, &out, &problems)
 	}
@@ -65,7 +65,7 @@ func TestInterruptedWaitLeavesJobRunning(t *testing.T) {
 func TestTimeoutIsAnEnvironmentError(t *testing.T) {
 	ctx, cancel := context.WithDeadline(t.Context(), time.Unix(0, 0))
 	defer cancel()
-	for _, args := range []string{"record link 1 2", "record unlink 1", "record merge 1 2", "inbox resolve value.unmapped retry", "backfill resync desk"} {
+	for _, args := range []string{"record link 1 2", "record unlink 1", "record merge 1 2", "inbox resolve value.unmapped retry", "sync load --again desk"} {
 		var out strings.Builder
 		code := Run(ctx, strings.Fields(args+" --json --socket a.sock"), Streams{Out: &out, Err: &out})
 		if code != render.ExitEnvironment || !strings.Contains(out.String(), "cli.environment") {

@@ -92,7 +92,7 @@ func Open(opts Options) (*Process, error) {
 	}
 	p.File, p.Initial, p.Audit = loaded.Config.File, loaded, audit.New(dir, log, time.Now)
 	consoleConfig := access.ConfigFrom(loaded.Console, dir)
-	consoleConfig.Command, consoleConfig.Accounts = "entente agent console", loaded.Config.AtRest
+	consoleConfig.Command, consoleConfig.Accounts = "entente console", loaded.Config.AtRest
 	p.console = access.New(consoleConfig, p.Audit.Record, log)
 	p.Pacts, err = pacts.Open(pacts.Config{
 		Dir: dir, Identity: loaded.Credentials.Identity(), Former: loaded.Credentials.Former(), AtRest: loaded.Config.AtRest, Log: log,

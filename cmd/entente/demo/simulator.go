@@ -158,7 +158,7 @@ func (s *Simulator) Describe(out io.Writer) error {
 		if name != builtin.Ticket && s.server.HasTracker() { // the simulator's scope selects its tickets
 			source = d.Connector
 		}
-		fmt.Fprintf(&invites, "  entente pact invite SITE --pact %s --from %s\n", name, source)
+		fmt.Fprintf(&invites, "  entente sync invite SITE --pact %s --from %s\n", name, source)
 	}
 	_, err := fmt.Fprintf(out, `This is a simulator of %s, not the real system. Without --data-file, it forgets everything when it stops.
 

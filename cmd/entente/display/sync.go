@@ -86,7 +86,7 @@ func FindSync(ctx context.Context, api *admin.API, name string) (*Sync, error) {
 			return s, nil
 		}
 	}
-	return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no sync %q", name).WithHint("see entente sync ls")
+	return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no sync %q", name).WithHint("see entente sync list")
 }
 
 // CountLinked returns the number of a pact's records that sync with a system of this site.

@@ -1,6 +1,6 @@
 // Package options reads the struct tags of a connector's Options and Scope
 // types, as described at connectors.Spec. Validation, the reference docs and
-// "entente connector ls" are generated from the result.
+// "entente connector list" are generated from the result.
 //
 // It imports nothing else of connectors.
 package options

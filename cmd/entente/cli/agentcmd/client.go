@@ -144,7 +144,6 @@ func withRequest[Req, T any](call func(*admin.API, context.Context, Req) (T, err
 	return func(api *admin.API, ctx context.Context) (T, error) { return call(api, ctx, req) }
 }
 
-
 // names returns the sorted names of the agents' systems or syncs. kind is "system" or "sync".
 func (f *selector) names(kind string) ([]string, error) {
 	statuses, err := queryOne(f, (*admin.API).Status)

@@ -87,7 +87,7 @@ func (f *eraseFlags) run(c *Session, names []string) error {
 		if err := e.apply(c); err != nil {
 			return err
 		}
-		summary, next = "started the erasure of "+count, c.CommandLine("record erase ls")
+		summary, next = "started the erasure of "+count, c.CommandLine("record erase list")
 	}
 	if e.partial {
 		summary, exitCode = summary+"; other records may remain, see the warnings", render.ExitFailed

@@ -71,7 +71,7 @@ func newAgentInit() *cobra.Command {
 		`Join a hub with a token from its operator ("entente hub token create --site SITE"). This creates the
 agent's keys on this machine, gets a certificate that renews itself, writes a commented agent.yaml and
 prints the recovery key. With --connector and --url, the file includes a connection to that system.
-Without them, connect your system in a browser: run the agent, and then "entente agent console".
+Without them, connect your system in a browser: run the agent, and then "entente console".
 
 An existing config file keeps its settings; the connection is added if it has none. Existing keys are
 replaced only with --rejoin or --rekey. After a disk loss or a theft, pass --recovery-key-file. If the
@@ -89,7 +89,7 @@ Other users of this machine can see arguments. To hide the token from them, use 
 	flags.BoolVar(&f.rejoin, "rejoin", false, "replace only the TLS key of an existing agent; partners notice nothing")
 	flags.BoolVar(&f.rekey, "rekey", false, "after a theft, also replace the keys that partners know; needs --recovery-key-file")
 	flags.BoolVar(&f.replaceKeys, "replace-keys", false, "join with other keys than the last time; existing pacts accept only keys from the recovery key")
-	flags.StringVar(&f.connector, "connector", "", "connector of the first system; see entente connector ls")
+	flags.StringVar(&f.connector, "connector", "", "connector of the first system; see entente connector list")
 	flags.StringVar(&f.connection.URL, "url", "", "base address of the system")
 	flags.StringVar((*string)(&f.connection.Method), "auth", "", "authentication method (default: the connector's first)")
 	flags.StringVar(&f.connection.Username, "username", "", "user name of the system's account, for the method basic")
@@ -464,7 +464,7 @@ func (f *initFlags) report(c *cobra.Command, r initResult) error {
 	case r.SecretFile != "":
 		lines = append(lines, fmt.Sprintf("Before the next step, put the %s of your %s account into %s.", content, f.connection.Spec.Title, r.SecretFile))
 	case f.isNew && f.connector == "":
-		lines = append(lines, "Once the agent runs, connect your system in a browser with: entente agent console"+selector)
+		lines = append(lines, "Once the agent runs, connect your system in a browser with: entente console"+selector)
 	}
 	if f.template.Connection != nil && f.connection.NeedsLogin() {
 		next = "entente agent login " + f.connector + selector

@@ -29,7 +29,7 @@ func newAgentJoin() *cobra.Command {
 	c := cmdutil.NewCommand("join [TOKEN]", "Join a further hub with a token",
 		`Join a further hub with a token from its operator. The agent gets a certificate for that hub, and keeps its
 name, its fingerprint and its recovery key. The hub is added under "hubs" in the agent's file, and a running
-agent connects to it within seconds. Use it with "entente pact invite --hub NAME".
+agent connects to it within seconds. Use it with "entente sync invite --hub NAME".
 
 If the file has an entry with this name, its addresses and proxy are used. To replace the certificate of such
 a hub, stop the agent first. If the command fails, run it again with the same token.`)

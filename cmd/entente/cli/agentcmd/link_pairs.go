@@ -124,6 +124,6 @@ func writePairs(w *render.Text, agent *Session, file string, resp *adminv1.LinkP
 		fmt.Fprintln(w, "nothing was linked: correct the pairs above, or add --partial to link the others")
 	}
 	if resp.State == adminv1.ChangeState_CHANGE_STATE_DONE && resp.Paused {
-		render.Next(w, agent.CommandLine("agent resume", resp.System))
+		render.Next(w, agent.CommandLine("sync resume", resp.System))
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-
 // addPauseFlags adds the flags and the argument check that pause and resume share.
 func addPauseFlags(c *cobra.Command, reason *string) {
 	cmdutil.AddReasonFlag(c, reason)
@@ -36,7 +35,7 @@ change on either side, so nothing is lost.`,
 			if err != nil {
 				return err
 			}
-			return c.Done(pausedSystems(c, resp.Pauses), c.CommandLine("agent resume", cmp.Or(req.Name, "--all")), resp.Pauses)
+			return c.Done(pausedSystems(c, resp.Pauses), c.CommandLine("sync resume", cmp.Or(req.Name, "--all")), resp.Pauses)
 		})
 	addPauseFlags(c, &req.Reason)
 	c.Flags().StringVar(&req.Notice, "notice", "", "message for your partners, shown in their status (default: they are not notified)")

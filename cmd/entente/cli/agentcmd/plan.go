@@ -110,7 +110,6 @@ type planner struct {
 	change   adminv1.SyncChange
 }
 
-
 func (p *planner) addFlags(c *cobra.Command) {
 	c.Flags().StringVar(&p.selected, "system", "", "select this system's rules in a file that has several")
 	addRateFlag(c, &p.req.Rate)
@@ -265,7 +264,7 @@ func (p *planner) writePlan(w *render.Text, agent *Session, plan *adminv1.Scan) 
 	case plan.Sample > 0:
 		fmt.Fprintln(w, "this is a sample; plan all records before you apply the rules")
 	case plan.ActiveRevision == plan.CandidateRevision && plan.Paused:
-		render.Next(w, agent.CommandLine("agent resume", plan.System))
+		render.Next(w, agent.CommandLine("sync resume", plan.System))
 	case plan.ActiveRevision == plan.CandidateRevision && p.req.System == "" && p.version == 0:
 		fmt.Fprintln(w, "these rules are already active; a saved file of rules applies by itself, so plan a copy, or set manual_reload in agent.yaml")
 	case p.req.System == "":
@@ -343,5 +342,3 @@ func describeExamples(examples []*adminv1.PlanExample, total uint32) string {
 	}
 	return strings.Join(texts, "; ")
 }
-
-

@@ -55,7 +55,7 @@ code is 1 if the record is not shared or the wait ends first.
 func syncAdvice(r *adminv1.SyncRecordResponse) string {
 	return map[adminv1.SyncRecordResponse_Cause]string{
 		adminv1.SyncRecordResponse_CAUSE_IN_PROGRESS: "see entente status",
-		adminv1.SyncRecordResponse_CAUSE_PAUSED:      "run entente agent resume SYSTEM, then try again",
+		adminv1.SyncRecordResponse_CAUSE_PAUSED:      "run entente sync resume SYSTEM, then try again",
 		adminv1.SyncRecordResponse_CAUSE_ERASED:      "add --share-erased to share it as a new record",
 		adminv1.SyncRecordResponse_CAUSE_UNLINKED:    "run entente record link to link it",
 		adminv1.SyncRecordResponse_CAUSE_HELD:        "see entente inbox",

@@ -345,5 +345,3 @@ the shared terms, and the earlier versions of the terms and the rules. SYNC may 
 			})
 		})
 }
-
-

@@ -35,14 +35,14 @@ func newSyncConnect() *cobra.Command {
 	var others []string
 	c := cmdutil.NewCommand("connect NAME", "Connect one of your systems",
 		`Test the account of a system, and save it as a connection of the running agent. Nothing is shared yet: give NAME to
-entente sync create, or to --from of entente pact invite or entente pact accept.
+entente sync create, or to --from of entente sync invite or entente sync accept.
 
 NAME is a connector, such as jira, or the path of an SQLite file. For a second system of one product, choose any name,
 and add --connector. To change a connection, use the console or edit the agent's file. Only that file can set a proxy,
 a certificate, a webhook, or an option that runs a program or names a path.`)
 	flags := c.Flags()
 	given := map[string]*string{ // by setting
-		"connector":      flags.String("connector", "", "the product, if NAME is not one; see entente connector ls"),
+		"connector":      flags.String("connector", "", "the product, if NAME is not one; see entente connector list"),
 		"url":            flags.String("url", "", "address of the system, or of any of its pages"),
 		"auth.username":  flags.String("username", "", "user name of its account"),
 		"auth.client_id": flags.String("client-id", "", "OAuth client ID of its account"),
@@ -146,7 +146,7 @@ func connect(c *Session, arg string, settings map[string]string, mayCreate bool)
 	}
 	found := list.Connector(connector)
 	if found == nil {
-		return nil, render.Usagef("%s is neither a connection of the agent, nor a connector, nor an SQLite file; see entente connector ls", connector)
+		return nil, render.Usagef("%s is neither a connection of the agent, nor a connector, nor an SQLite file; see entente connector list", connector)
 	}
 	s.connector, s.side.Connection, s.scope = found, name, scope
 	for key, value := range settings {

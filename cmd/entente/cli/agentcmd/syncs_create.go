@@ -51,7 +51,7 @@ If the systems have several kinds of records in common, such as tickets and cont
 At the end it says how many records the sync covers, and why the others stay.
 
 If a check fails, nothing is shared; correct the cause, and run the command again. To sync with another company, use
-the console or entente pact invite.`,
+the console or entente sync invite.`,
 		f.run)
 	c.PreRunE = f.checkFlags
 	flags := c.Flags()
@@ -149,7 +149,7 @@ func (f *syncCreation) run(c *Session, args []string) error {
 	if req.Existing {
 		summary = "started " + s.Title() + "; the existing records are being shared"
 	} else if slices.ContainsFunc(preview.Previews, func(p *adminv1.SetupPreview) bool { return p.Shared > 0 && p.Count != nil && !p.Count.Unwanted }) {
-		counts = append(counts, "The existing records wait for their next change. To share them now, use entente backfill start.")
+		counts = append(counts, "The existing records wait for their next change. To share them now, use entente sync load.")
 	}
 	return c.Done(strings.Join(slices.Concat([]string{summary}, preview.Notes, counts), "\n"), next, result)
 }
@@ -170,7 +170,7 @@ func findUnfinished(c *Session, systems []*system) (*display.Sync, error) {
 		if len(s.Sides) != len(systems) || !s.Pending() || slices.ContainsFunc(systems, lacks) {
 			continue
 		}
-		c.PrintErrf("continuing the setup of %s with the settings in its files; to begin again, run: %s\n", s.Name, c.CommandLine("sync rm", s.Name))
+		c.PrintErrf("continuing the setup of %s with the settings in its files; to begin again, run: %s\n", s.Name, c.CommandLine("sync remove", s.Name))
 		return s, nil
 	}
 	return nil, nil
@@ -483,5 +483,5 @@ func (f *syncCreation) runTrial(c *Session, s *display.Sync) error {
 		return nil
 	}
 	return render.EnvironmentError(fmt.Errorf("%s was started, but its trial has failed:\n  %s\nthe sync keeps running; to pause it, run: %s",
-		s.Title(), strings.Join(failures, "\n  "), c.CommandLine("agent pause", s.Name)))
+		s.Title(), strings.Join(failures, "\n  "), c.CommandLine("sync pause", s.Name)))
 }

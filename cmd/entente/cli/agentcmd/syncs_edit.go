@@ -22,11 +22,11 @@ import (
 
 // syncEdit is one run of "sync edit".
 type syncEdit struct {
-	agents                                                                selector
-	change                                                                adminv1.SyncChange
-	tables                                                                adminv1.Follow
-	dryRun, remove, follow, skipStatements                                bool
-	field, record, direction, draft                                       string
+	agents                                                         selector
+	change                                                         adminv1.SyncChange
+	tables                                                         adminv1.Follow
+	dryRun, remove, follow, skipStatements                         bool
+	field, record, direction, draft                                string
 	addFields, uses, pairs, addValues, options, matches, constants []string
 }
 
@@ -46,7 +46,7 @@ never drops one, and shares a new one only if --share names it, as TABLE or TABL
 	flags := c.Flags()
 	flags.StringArrayVar(&f.addFields, "add-field", nil, "sync two fields with each other: `SYSTEM:FIELD=SYSTEM:FIELD`")
 	flags.StringVar(&f.field, "field", "", "the field to change, as entente sync show names it")
-	flags.StringVar(&f.record, "record", "", "the record type of the fields (default: the first)")
+	flags.StringVar(&f.record, "record", "", "the record type of the fields and conditions (default: the first)")
 	flags.BoolVar(&f.remove, "remove", false, "stop syncing the field")
 	flags.StringVar(&f.direction, "direction", "", "direction of the field or of the added ones: both, SYSTEM:send or SYSTEM:receive")
 	flags.StringArrayVar(&f.uses, "use", nil, "use another local field for the field: `SYSTEM:FIELD`")
@@ -99,8 +99,8 @@ func (f *syncEdit) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if f.change.Pact = args[0]; len(switches) > 0 {
-		if err := f.editEachBinding(agent, switches); err != nil {
+	if f.change.Pact = args[0]; len(switches)+len(f.change.Bindings) > 0 {
+		if err := f.selectBindings(agent, switches); err != nil {
 			return err
 		}
 	}
@@ -118,15 +118,27 @@ func changedSwitches(c *cobra.Command) (edits []*adminv1.DraftEdit) {
 	return edits
 }
 
-// editEachBinding adds the edits to each binding of the sync.
-func (f *syncEdit) editEachBinding(agent *Session, edits []*adminv1.DraftEdit) error {
+// selectBindings adds the edits for all systems to each binding of the sync. An edit that names the connection of a side
+// goes to that side's binding of the chosen record type.
+func (f *syncEdit) selectBindings(agent *Session, forAll []*adminv1.DraftEdit) error {
 	s, err := display.FindSync(agent.Ctx, agent.API, f.change.Pact)
 	if err != nil {
 		return err
 	}
+	for _, e := range f.change.Bindings {
+		sides := lists.Filter(s.Sides, func(side display.Side) bool { return side.Connection.GetName() == e.System })
+		if len(sides) != 1 || s.Names.SyncOf(e.System) == s.Title() && f.record == "" {
+			continue
+		}
+		if m := lists.Find(sides[0].Mappings, func(m *adminv1.Mapping) bool { return f.record == "" || m.RecordType == f.record }); m != nil {
+			e.System = m.System
+		}
+	}
 	for _, side := range s.Sides {
 		for _, m := range side.Mappings {
-			f.change.Bindings = append(f.change.Bindings, &adminv1.BindingEdit{System: m.System, Edits: edits})
+			if len(forAll) > 0 {
+				f.change.Bindings = append(f.change.Bindings, &adminv1.BindingEdit{System: m.System, Edits: forAll})
+			}
 		}
 	}
 	return nil

@@ -22,7 +22,6 @@ func writeVersions(w *render.Text, titles *names.Names, versions []*adminv1.Bind
 	}
 }
 
-
 func newRollback() *cobra.Command {
 	var p planner
 	var dryRun bool

@@ -93,7 +93,7 @@ var explanations = map[string]explanation{
 	"unsupported":               {"the system cannot store the shared value; see entente doctor", "Change the system or the binding.", "nothing; a person must act"},
 	"key_missing":               {"the key of the shared value has not arrived", "See entente explain key.missing.", "nothing until the key arrives"},
 	"stalled":                   {"syncing the record keeps failing, and is retried", "See the system's error in entente status.", "nothing until the system recovers"},
-	"paused":                    {"the change waits, because the system is paused", "Resume the system with entente agent resume SYSTEM.", "nothing until the system is resumed"},
+	"paused":                    {"the change waits, because the system is paused", "Resume the system with entente sync resume SYSTEM.", "nothing until the system is resumed"},
 	"withheld": {
 		"the value came through another sync of this system, and does not pass on to this one",
 		"Between your own systems, choose with entente sync edit NAME --pass-through=true or =false. To pass it to or from a partner, " +

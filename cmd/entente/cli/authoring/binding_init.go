@@ -32,7 +32,6 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-
 // runtimeFor returns what the commands that work without a running agent need to open the agent's file.
 func runtimeFor(file string) (config.Runtime, error) {
 	specs, err := all.SpecsFor(file)
@@ -114,7 +113,7 @@ func parseScope(settings []string) (map[string]string, error) {
 	return scope, nil
 }
 
-// initFlags holds the flags of "binding init".
+// initFlags holds the flags of "config init".
 type initFlags struct {
 	BindingOptions
 	pact, partner string
@@ -161,7 +160,7 @@ func newBindingInit() *cobra.Command {
 	return c
 }
 
-// initResult is the structured output of "binding init".
+// initResult is the structured output of "config init".
 type initResult struct {
 	setup.Draft
 	Pact string `json:"pact"` // path of the pact file, or name of a pact of the agent
@@ -340,11 +339,11 @@ func (o *BindingOptions) Args() (args []string) {
 	return args
 }
 
-// InitCommand returns the "binding init" command with these options for a pact.
+// InitCommand returns the "config init" command with these options for a pact.
 func (o *BindingOptions) InitCommand(pactName string) string {
 	options := *o
 	options.From = cmp.Or(o.From, "CONNECTION:SCOPE")
-	return "entente binding init" + render.QuoteAll(slices.Insert(options.Args(), 2, "--pact", pactName))
+	return "entente config init" + render.QuoteAll(slices.Insert(options.Args(), 2, "--pact", pactName))
 }
 
 // Side returns the options as the side of a sync.

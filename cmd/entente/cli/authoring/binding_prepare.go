@@ -10,14 +10,14 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/display"
 )
 
-// prepareFlags holds the flags of "binding prepare".
+// prepareFlags holds the flags of "config prepare".
 type prepareFlags struct {
 	BindingOptions
 	pact  string
 	apply bool
 }
 
-// prepareResult is the structured output of "binding prepare".
+// prepareResult is the structured output of "config prepare".
 type prepareResult struct {
 	Statements []string `json:"statements"`
 	Notes      []string `json:"notes,omitempty"`
@@ -29,11 +29,11 @@ func newBindingPrepare() *cobra.Command {
 	c := cmdutil.NewCommand("prepare --from CONNECTION[:TABLES] --pact PACT", "Print or run the SQL that a database needs for a pact",
 		"Print the SQL for everything that a database still lacks to sync a pact: missing tables and columns with their\n"+
 			"constraints, a range for each sequence so that the sites' ids cannot collide, grants for the connection's user,\n"+
-			"and the publication. Read it, then run it as an administrator, as in: entente binding prepare ... | psql shop.\n"+
+			"and the publication. Read it, then run it as an administrator, as in: entente config prepare ... | psql shop.\n"+
 			"No SQL is printed if the database is ready. Remarks, such as values that a column cannot hold, go to standard error.\n"+
 			"--apply runs the SQL as the connection's user, which needs the rights for that. No table or row is ever removed.\n"+
 			"A database whose binding only sends needs only what reading takes, and its sequences and triggers stay as they are.\n"+
-			"TABLES limits it to some record types, or names their tables, as in entente binding init.")
+			"TABLES limits it to some record types, or names their tables, as in entente config init.")
 	c.RunE = f.run
 	cmdutil.AddAgentFlag(c, &f.AgentFile)
 	flags := c.Flags()
@@ -47,9 +47,9 @@ func newBindingPrepare() *cobra.Command {
 	return c
 }
 
-// prepareCommand returns the "binding prepare" command for a connection and a pact.
+// prepareCommand returns the "config prepare" command for a connection and a pact.
 func prepareCommand(agentFile, connection, pact string) string {
-	line := "entente binding prepare --from " + render.Quote(connection) + " --pact " + render.Quote(pact)
+	line := "entente config prepare --from " + render.Quote(connection) + " --pact " + render.Quote(pact)
 	if agentFile != cmdutil.AgentFile {
 		line += " --agent " + render.Quote(agentFile)
 	}

@@ -127,7 +127,7 @@ func (s *sqlSite) run(command string, args ...string) string {
 	return stderr + stdout
 }
 
-// prepare pipes the output of "binding prepare" to the client, after which nothing may be left to do.
+// prepare pipes the output of "config prepare" to the client, after which nothing may be left to do.
 func (s *sqlSite) prepare(pact string) string {
 	s.Helper()
 	script, remarks, err := s.try("prepare", "--pact", pact)
@@ -146,7 +146,7 @@ func (s *sqlSite) join(pact string) string {
 	out := s.prepare(pact)
 	bound := s.run("init", "--pact", pact)
 	if strings.Contains(bound, "UNSURE") || strings.Contains(bound, "statements of the setup prevent") {
-		s.Errorf("binding init needs a review:\n%s", bound)
+		s.Errorf("config init needs a review:\n%s", bound)
 	}
 	return out
 }
@@ -189,7 +189,7 @@ func TestPrepare(t *testing.T) {
 	t.Run("empty", func(t *testing.T) {
 		b := newPostgresSite(t, pg, "b", "empty")
 		_, _, err := b.try("init", "--pact", pact)
-		b.want(fmt.Sprint(err), "create them with entente binding prepare --from my_db --pact shop")
+		b.want(fmt.Sprint(err), "create them with entente config prepare --from my_db --pact shop")
 		_, notes, _ := b.try("prepare", "--pact", pact)
 		b.want(notes, "Order Items.code: the source's default cannot be copied", "pg_dump --schema-only")
 		b.join(pact)

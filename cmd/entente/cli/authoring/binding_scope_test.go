@@ -54,7 +54,7 @@ connections:
 	if side, err := o.Side(); err != nil || side.Connection != "files" || side.Scope[""] != "firms.csv" || side.Scope["delimiter"] != ";" || side.Record != "company" {
 		t.Errorf("Side = %v, %v", side, err)
 	}
-	if got := o.InitCommand("shop"); !strings.HasPrefix(got, "entente binding init --from files:firms.csv --pact shop --scope ") || !strings.HasSuffix(got, " --record company") {
+	if got := o.InitCommand("shop"); !strings.HasPrefix(got, "entente config init --from files:firms.csv --pact shop --scope ") || !strings.HasSuffix(got, " --record company") {
 		t.Errorf("InitCommand = %s", got)
 	}
 }

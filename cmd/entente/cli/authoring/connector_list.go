@@ -17,7 +17,7 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// connectorInfo is one entry of entente connector ls. No list is nil.
+// connectorInfo is one entry of entente connector list. No list is nil.
 type connectorInfo struct {
 	Name    string   `json:"name"`
 	Title   string   `json:"title"`
@@ -40,7 +40,7 @@ func newConnectorList() *cobra.Command {
 	c := cmdutil.NewCommand("list [NAME]", "List the connectors, their settings, and what they were tested against",
 		"List the connectors. Each entry shows the record types that it syncs (objects), its authentication methods, the\n"+
 			"settings of a connection (options) and those that select records, such as a project (scope), the built-in pacts\n"+
-			"for which entente binding init can write a complete mapping (ready bindings), and what it was tested against.\n"+
+			"for which entente config init can write a complete mapping (ready bindings), and what it was tested against.\n"+
 			"With NAME, show one connector and explain its settings. The JSON form includes the JSON Schemas of the settings.")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		list, err := listConnectors(args)

@@ -20,9 +20,9 @@ func NewPactInit() *cobra.Command {
 	var members, extras []string
 	var force bool
 	c := cmdutil.NewCommand("init BUILTIN --members SITE,SITE", "Write the file of a built-in pact",
-		"Write the file of a pact that is built into Entente. Edit it, and pass it to entente pact invite with --pact.\n"+
+		"Write the file of a pact that is built into Entente. Edit it, and pass it to entente sync invite with --pact.\n"+
 			"BUILTIN is the name of the pact. Available names: "+strings.Join(builtin.Names(), ", ")+".\n"+
-			"Many connectors include a binding for such a pact, which entente binding init writes, so you need not map fields by hand.")
+			"Many connectors include a binding for such a pact, which entente config init writes, so you need not map fields by hand.")
 	c.ValidArgs = builtin.Names()
 	c.RunE = func(c *cobra.Command, args []string) error {
 		sites := lists.Map(members, func(m string) crdt.Site { return crdt.Site(strings.TrimSpace(m)) })
@@ -41,7 +41,7 @@ func NewPactInit() *cobra.Command {
 		if err := writeNewFiles(map[string][]byte{file: text}, force); err != nil {
 			return err
 		}
-		summary := fmt.Sprintf("wrote pact %s to %s\nedit it if you like, and pass it to entente pact invite with --pact", p.Name, file)
+		summary := fmt.Sprintf("wrote pact %s to %s\nedit it if you like, and pass it to entente sync invite with --pact", p.Name, file)
 		return render.Done(c, summary, "", map[string]string{"pact": string(p.Name), "file": file})
 	}
 	flags := c.Flags()

@@ -22,12 +22,12 @@ var pactWaits = map[adminv1.PactState]struct {
 	adminv1.PactState_PACT_STATE_INVITED: {
 		problem.Warning,
 		"does not sync yet: the partner has not accepted the invitation",
-		"keep the agent running, and ask the partner to run entente pact accept with the code",
+		"keep the agent running, and ask the partner to run entente sync accept with the code",
 	},
 	adminv1.PactState_PACT_STATE_PENDING: {
 		problem.Warning,
 		"does not sync yet: this site has accepted the invitation, but not all members have signed",
-		"keep the agent running; entente pact show names the members that are missing",
+		"keep the agent running; entente sync show names the members that are missing",
 	},
 	adminv1.PactState_PACT_STATE_WAITING_FOR_KEYS: {
 		problem.Warning,
@@ -37,12 +37,12 @@ var pactWaits = map[adminv1.PactState]struct {
 	adminv1.PactState_PACT_STATE_NOT_LISTED: {
 		problem.Critical,
 		"does not sync: it lists other keys for this site",
-		"if the disk was lost, join again with the recovery key; after --rekey, ask a partner to invite this site again, with entente pact invite --replace",
+		"if the disk was lost, join again with the recovery key; after --rekey, ask a partner to invite this site again, with entente sync invite --replace",
 	},
 	adminv1.PactState_PACT_STATE_SUSPENDED: {
 		problem.Critical,
 		"is suspended",
-		"entente pact show gives the reason, if the agent is running",
+		"entente sync show gives the reason, if the agent is running",
 	},
 }
 
@@ -62,20 +62,20 @@ func (d *doctor) checkOwnPacts(ctx context.Context, a *config.Agent) {
 		} else if p.State == adminv1.PactState_PACT_STATE_ACTIVE {
 			d.pass("pact", subject, "version %d is active, with the members %s", p.Active.Number, strings.Join(p.Active.Members, ", "))
 			if !slices.ContainsFunc(a.Config.Systems, func(s agent.System) bool { return string(s.Header.Pact()) == p.Name }) {
-				d.add("pact", subject, problem.Warning, problem.User, "write one with entente binding init --from CONNECTION:SCOPE --pact "+p.Name, "has no binding, so nothing syncs")
+				d.add("pact", subject, problem.Warning, problem.User, "write one with entente config init --from CONNECTION:SCOPE --pact "+p.Name, "has no binding, so nothing syncs")
 			}
 		} else {
 			over = append(over, p.Name)
 			continue
 		}
 		for _, n := range p.Notices {
-			d.add("pact", subject, problem.Warning, problem.User, "entente pact show", "%s: %s", n.Code, n.Message)
+			d.add("pact", subject, problem.Warning, problem.User, "entente sync show", "%s: %s", n.Code, n.Message)
 		}
 	}
 	if len(over) < len(all) {
 		return
 	}
-	next := "invite a partner with entente pact invite, or accept an invitation with entente pact accept"
+	next := "invite a partner with entente sync invite, or accept an invitation with entente sync accept"
 	if _, err := admin.NewClient(a.Config.AdminSocket).Status(ctx); err != nil {
 		next = "start the agent; then " + next
 	}

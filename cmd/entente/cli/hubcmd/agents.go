@@ -21,11 +21,11 @@ import (
 
 // The commands with which an agent uses its token.
 const (
-	firstJoinCommand = "  entente agent init TOKEN --connector NAME --url URL    # its system; entente connector ls lists the names\n" +
+	firstJoinCommand = "  entente agent init TOKEN --connector NAME --url URL    # its system; entente connector list lists the names\n" +
 		"or, to connect the system in a browser:\n" +
 		"  entente agent init TOKEN\n" +
 		"  entente agent run\n" +
-		"  entente agent console    # in a second terminal; prints the link to open\n"
+		"  entente console    # in a second terminal; prints the link to open\n"
 	rejoinCommands = "  entente agent init TOKEN --recovery-key-file FILE            # if its disk was lost\n" +
 		"  entente agent init TOKEN --rejoin                            # if it still has its keys\n" +
 		"  entente agent init TOKEN --rekey --recovery-key-file FILE    # if its keys were stolen\n"

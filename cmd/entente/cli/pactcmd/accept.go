@@ -152,7 +152,7 @@ func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 		if f.codeFile != "" {
 			source = []string{"--code-file", f.codeFile}
 		}
-		next := s.CommandLine("pact accept", slices.Concat(source, []string{"--confirm", short(inv.Hash)}, f.binding.Args())...)
+		next := s.CommandLine("sync accept", slices.Concat(source, []string{"--confirm", short(inv.Hash)}, f.binding.Args())...)
 		return s.Done("preview only: nothing was changed", next, inv)
 	}
 	if err := f.confirm(s, "Accept the invitation?"); err != nil {
@@ -218,7 +218,7 @@ func (f *acceptFlags) acceptProposal(s *session, name string) error {
 	}
 	writeWarnings(w, display.NamesakeWarnings(pacts, proposal.Agents, display.AllMembers(info)...))
 	if f.dryRun {
-		return s.Done("preview only: nothing was changed", s.CommandLine("pact accept", name, "--confirm", short(proposal.Hash)), d)
+		return s.Done("preview only: nothing was changed", s.CommandLine("sync accept", name, "--confirm", short(proposal.Hash)), d)
 	}
 	if err := f.confirm(s, fmt.Sprintf("Accept version %d?", proposal.Number)); err != nil {
 		return err
@@ -306,9 +306,9 @@ func selectProposal(info *adminv1.PactInfo, prefix, usage string, eligible func(
 	case len(found) == 0 && display.CheckHub(info) != nil:
 		return nil, display.CheckHub(info)
 	case len(found) == 0 && prefix != "":
-		return nil, render.Usagef("sync %s has no proposal %s; it may have taken effect or been replaced; see entente pact show", info.Name, prefix)
+		return nil, render.Usagef("sync %s has no proposal %s; it may have taken effect or been replaced; see entente sync show", info.Name, prefix)
 	case len(found) == 0:
-		return nil, render.Usagef("sync %s has no proposal that waits for you; see entente pact show", info.Name)
+		return nil, render.Usagef("sync %s has no proposal that waits for you; see entente sync show", info.Name)
 	}
 	return found[0], nil
 }

@@ -33,7 +33,7 @@ type bindingFlags struct {
 
 func (f *bindingFlags) add(c *cobra.Command) {
 	flags := c.Flags()
-	flags.StringVar(&f.From, "from", "", "your system and its project, queue or table, such as jira:OPS; for a whole database, use entente binding prepare and entente binding init instead")
+	flags.StringVar(&f.From, "from", "", "your system and its project, queue or table, such as jira:OPS; for a whole database, use entente config prepare and entente config init instead")
 	flags.StringArrayVar(&f.Scope, "scope", nil, "with --from, a "+authoring.ScopeUsage)
 	flags.StringVar(&f.Record, "record", "", "with --from, sync only this record type")
 	flags.StringVar(&f.System, "system", "", "with --from, a short name for the system, if several syncs use its connection")
@@ -160,8 +160,8 @@ func (s *session) describesTables(name string) bool {
 func (f *bindingFlags) install(s *session, b *adminv1.Proposal, pactName string) string {
 	if b == nil && s.lacksBinding(pactName) {
 		if s.describesTables(pactName) {
-			return "nothing syncs until you add a system; for a database, run the SQL of entente binding prepare --from CONNECTION --pact " +
-				pactName + ", and then entente binding init with the same flags"
+			return "nothing syncs until you add a system; for a database, run the SQL of entente config prepare --from CONNECTION --pact " +
+				pactName + ", and then entente config init with the same flags"
 		}
 		return "nothing syncs until you add a system, in the console or with " + f.initCommand(s, pactName)
 	}

@@ -64,7 +64,6 @@ func propose(c *agentcmd.Session, file, reason string, dryRun bool) error {
 	return s.Done(s.describeOutcome(resp.Pact, self, resp.Proposal.Number), "", resp)
 }
 
-
 func newReject() *cobra.Command {
 	req := &adminv1.RejectProposalRequest{}
 	c := newCommand("reject SYNC [HASH]", "Reject a partner's proposed change, or withdraw yours",
@@ -89,8 +88,6 @@ selects the proposal if there are several.`,
 	addSharedReasonFlag(c, &req.Reason)
 	return c
 }
-
-
 
 // removal holds the flags of "sync remove".
 type removal struct {
@@ -224,7 +221,7 @@ func newTrust() *cobra.Command {
 	c := newCommand("trust SYNC FINGERPRINT", "Share keys again with an agent that was revoked by mistake",
 		`Once the hub has revoked an agent, this agent gives it no new keys, even if the hub admits it again. If the
 revocation was a mistake and the agent's keys are safe, this command undoes that. Confirm the fingerprint with
-the partner first. If the keys were stolen, use entente pact invite --replace instead.`,
+the partner first. If the keys were stolen, use entente sync invite --replace instead.`,
 		func(s *session, args []string) error {
 			req.Pact, req.Fingerprint = args[0], args[1]
 			resp, err := s.RestoreTrust(s.Ctx, req)

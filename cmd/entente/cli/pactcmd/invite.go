@@ -302,13 +302,12 @@ func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, 
 	}
 	switch info := lists.FindBy(pacts, (*adminv1.PactInfo).GetName, string(terms.Name)); {
 	case f.addMember && info == nil:
-		return nil, render.Usagef("--add-member: there is no active sync %s; see %s", terms.Name, s.CommandLine("pact list"))
+		return nil, render.Usagef("--add-member: there is no active sync %s; see %s", terms.Name, s.CommandLine("sync list"))
 	case f.needsActivePact(string(self)) && info != nil && isFile(f.pact):
 		return terms, s.checkCurrent(f.pact, terms, info)
 	}
 	return terms, nil
 }
-
 
 // cancel cancels an invitation. req.Pact may also be a display name, or a site that has only one invitation.
 func (s *session) cancel(req *adminv1.CancelInvitationRequest) error {

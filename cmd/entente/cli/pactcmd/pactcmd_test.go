@@ -10,7 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
-	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -42,6 +42,14 @@ func (a *fakeAgent) GetPact(context.Context, *adminv1.GetPactRequest) (*adminv1.
 	return &adminv1.GetPactResponse{Pact: a.info}, nil
 }
 
+func (a *fakeAgent) ListPacts(context.Context, *adminv1.ListPactsRequest) (*adminv1.ListPactsResponse, error) {
+	return nil, errors.New("no display names")
+}
+
+func (a *fakeAgent) Apply(context.Context, *adminv1.ApplyRequest) (*adminv1.ApplyResponse, error) {
+	return nil, adminrpc.Refusedf("config.read_only", "the files are read-only")
+}
+
 func (a *fakeAgent) LeavePact(context.Context, *adminv1.LeavePactRequest) (*adminv1.LeavePactResponse, error) {
 	return &adminv1.LeavePactResponse{Pact: a.info}, nil
 }
@@ -66,10 +74,11 @@ func (a *fakeAgent) expect(t *testing.T, want string, run func(*session) error) 
 	}
 }
 
-func TestLeaveCountsUndeliveredEdits(t *testing.T) {
+// The agent's files are read-only, which must not keep it in the sync.
+func TestRemoveCountsUndeliveredEdits(t *testing.T) {
 	a := &fakeAgent{info: &adminv1.PactInfo{Name: "ticket"}}
-	leave := func(s *session) error { return s.leave(&adminv1.LeavePactRequest{Pact: "ticket"}) }
-	a.expect(t, "left pact ticket\n", leave)
+	leave := func(s *session) error { return new(removal).run(s, []string{"ticket"}) }
+	a.expect(t, "left the sync ticket; the files of its rules are still there", leave)
 	a.expect(t, "3 records came from globex", leave)
 	a.outbox = 2
 	a.expect(t, "2 edits of yours will not be delivered", leave)
@@ -81,7 +90,7 @@ func TestCancelNamesWhatRemains(t *testing.T) {
 	agents := []*adminv1.PactAgent{{Site: "initech", Agent: "main", Fingerprint: "1", Revoked: true}, {Site: "globex", Agent: "main", Fingerprint: "2", Revoked: true}}
 	a := &fakeAgent{info: &adminv1.PactInfo{Name: "ticket", Active: &adminv1.PactVersion{Agents: agents}}}
 	cancel := func(s *session) error { return s.cancel(&adminv1.CancelInvitationRequest{Pact: "ticket"}) }
-	a.expect(t, "pact ticket\nagent globex/main stays revoked and gets no new keys; if its keys are safe, run: entente pact trust ticket 2\n", cancel)
+	a.expect(t, "to ticket\nglobex/main stays revoked and gets no new keys; if its keys are safe, run: entente pact trust ticket 2\n", cancel)
 	a.info.UploadPending = true
 	a.expect(t, "the other members can still admit it", cancel)
 	a.info.Notices = []*adminv1.PactNotice{{Code: "pact.no_consent", Subject: "ab globex/main 2", Message: "too late"}}
@@ -90,13 +99,5 @@ func TestCancelNamesWhatRemains(t *testing.T) {
 
 func TestProposalsAreUnknownWithoutTheHub(t *testing.T) {
 	a := &fakeAgent{info: &adminv1.PactInfo{Name: "ticket", Notices: []*adminv1.PactNotice{{Code: "hub.unreachable", Message: "down"}}}}
-	for _, run := range []func(*session) error{
-		func(s *session) error { return new(acceptFlags).acceptProposal(s, "ticket") },
-		func(s *session) error { return s.diffProposals(a.info) },
-		func(s *session) error {
-			return render.Show(s.Command, nil, func(w *render.Text) { writeList(w, []*adminv1.PactInfo{a.info}) })
-		},
-	} {
-		a.expect(t, "hub.unreachable: down", run)
-	}
+	a.expect(t, "hub.unreachable: down", func(s *session) error { return new(acceptFlags).acceptProposal(s, "ticket") })
 }

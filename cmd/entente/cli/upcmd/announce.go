@@ -52,7 +52,7 @@ func (u *up) announce(ctx context.Context) error {
 	}
 	link, err := api.CreateLoginLink(ctx, &adminv1.CreateLoginLinkRequest{Role: adminv1.ConsoleRole_CONSOLE_ROLE_ADMIN, Path: page})
 	if err != nil {
-		u.log.Warn("the console has not started; correct the cause, and run entente agent console", "error", err)
+		u.log.Warn("the console has not started; correct the cause, and run entente console", "error", err)
 		return nil
 	}
 	link.Url = strings.Replace(link.Url, "#", "?now#", 1) // signs in without a click
@@ -61,7 +61,7 @@ func (u *up) announce(ctx context.Context) error {
 		stop = "Entente runs as a service.\nTo stop or remove that, run entente agent service stop or uninstall, with --name " + agentcmd.UpServiceName + "."
 	}
 	fmt.Fprintf(u.out, "Entente is running. Open its console:\n\n  %s\n\nThe link works once. With a password or passkey, sign in at the same address later.\n"+
-		"For another link, run entente agent console. %s\n", link.Url, stop)
+		"For another link, run entente console. %s\n", link.Url, stop)
 	return nil
 }
 

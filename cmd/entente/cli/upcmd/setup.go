@@ -54,7 +54,7 @@ console: {listen: ":7490", url: "http://127.0.0.1:7490", behind_proxy: true}
 
 const recoveryFormat = cmdutil.RecoveryFileHeader + `
 # Keep it away from the machine that runs Entente. With it and the backups, anybody can read your data and credentials.
-# To restore: entente up --restore BACKUPS --recovery-key-file THIS-FILE
+# To restore: entente restore BACKUPS --recovery-key-file THIS-FILE
 
 # The agent's keys.
 %s

@@ -181,7 +181,7 @@ func (u *up) run(c *cobra.Command, agent func(context.Context, daemon.OwnHub) er
 	}
 	release, err := badgerdir.Lock(u.dir)
 	if errors.Is(err, badgerdir.ErrLocked) {
-		return render.Usagef("entente up is already running in this directory; for a new link to its console, run entente agent console there")
+		return render.Usagef("entente up is already running in this directory; for a new link to its console, run entente console there")
 	} else if err != nil {
 		return err
 	}

@@ -229,7 +229,7 @@ func (p *pages) linkFor(r *web.Request, d *itemData) *link {
 		return &link{"Check systems", "/connections"}
 	case connection != "":
 		return &link{"Check " + d.System.Title, "/connections/" + url.PathEscape(connection)}
-	case cmp.Or(d.Command...) == "pact":
+	case cmp.Or(d.Command...) == "sync" && d.Command[1] == "show":
 		return &link{"View members", "/partners/" + url.PathEscape(sync)}
 	}
 	return nil

@@ -168,7 +168,7 @@ func addLink(e *entry) {
 		e.Title, e.Action, e.URL, e.AdminOnly = "This sync has ended", "Remove the sync", display.SyncPath(e.Pacts[0])+"/remove", true
 	case e.Code == admin.CodeJobRunning:
 		e.Action, e.URL = "View progress", "/backfills"
-	case cmp.Or(e.Command...) == "pact":
+	case cmp.Or(e.Command...) == "sync" && e.Command[1] == "show":
 		e.Action, e.URL = "View members", "/partners/"+url.PathEscape(e.Subject)
 	}
 }

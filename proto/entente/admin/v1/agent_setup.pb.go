@@ -1732,7 +1732,7 @@ type SetupSide struct {
 	// By ConnectorSetting.key. For a database, the first setting may list tables as `entente config
 	// init` accepts them. The empty key stands for that of the first setting.
 	Scope map[string]string `protobuf:"bytes,2,rep,name=scope,proto3" json:"scope,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// These are optional, and as the flags of `entente binding init`.
+	// These are optional, and as the flags of `entente config init`.
 	Object   string `protobuf:"bytes,3,opt,name=object,proto3" json:"object,omitempty"`
 	Record   string `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`
 	System   string `protobuf:"bytes,5,opt,name=system,proto3" json:"system,omitempty"`
