@@ -60,6 +60,24 @@ func chooseObjects(ctx context.Context, c *proposal) {
 	part.Name = strings.Join(names, ",")
 }
 
+// recognizeExport recognizes the job in an exported sync, so that nameTables protects the tables of an application.
+func recognizeExport(c *proposal) {
+	if len(c.imported) != 2 {
+		return
+	}
+	for i, database := range c.sides {
+		crm := c.sides[1-i].spec.Name
+		if _, hasIDs := c.terms.Field(scaffold.IDField(crm)); !hasIDs || defaultObjects[crm] == nil || !isDatabase(database.spec) {
+			continue
+		}
+		database.opts.CRM = crm
+		exported := lists.Map(c.imported[i], func(h *binding.Header) string { return h.Scope()["table"] })
+		if part := &database.opts.Part; part.Name == strings.Join(exported, ",") { // the user has not chosen these tables
+			part.Name = ""
+		}
+	}
+}
+
 // apiName returns the object that a user means by name: its API name or its label, also in the plural. labels has the
 // labels by API name. If not exactly one object fits, apiName returns name.
 func apiName(labels map[string]string, name string) string {

@@ -103,6 +103,7 @@ func (c *proposal) chooseTerms(ctx context.Context) error {
 		}
 	}
 	if c.terms != nil {
+		recognizeExport(c)
 		markCounters(c)
 		addLinkField(c)
 		choosePassing(c)

@@ -66,7 +66,7 @@ test('a ticket syncs, and the screens of the manual show it', async (t) => {
 
 test('an invitation asks for the public address', async (t) => {
   const up = await startUp(t, '--site', 'acme'), tab = await up.openLink();
-  execFileSync(process.env.TEST_ENTENTE_BINARY, ['pact', 'invite', 'globex', '--name', 'tickets'], { cwd: up.dir });
+  execFileSync(process.env.TEST_ENTENTE_BINARY, ['sync', 'invite', 'globex', '--name', 'tickets'], { cwd: up.dir });
   await tab.page.setViewportSize(screen);
   await tab.goto('/syncs/tickets/invite?partner=globex');
   await tab.type(tab.field('Public address'), 'sync.acme.example');

@@ -171,6 +171,9 @@ func TestFailuresInJSON(t *testing.T) {
 	if code := Run(t.Context(), []string{"pact", "init", "ticket", "--members", "acme,globex"}, quiet()); code != render.ExitDone { // for the examples
 		t.Fatalf("pact init: exit code %d", code)
 	}
+	if err := os.WriteFile("new-binding.yaml", []byte("kind: Binding\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	tested := 0
 	for line := range strings.Lines(exampleLines) {
 		args := splitArgs(line)[1:]
@@ -277,7 +280,7 @@ func TestFirstHelpNeedsNoGlossary(t *testing.T) {
 		t.Errorf("the help begins with %d commands, want about twelve:\n%s", n, first)
 	}
 	syncs := regexp.MustCompile(`(?s)Examples:.*?\n\n`).ReplaceAllString(outputOf(t, "sync", "--help"), "")
-	if words := regexp.MustCompile(`(?i)\b(pact|binding|hold|brake|site|agent|hub|op)s?\b`).FindAllString(strings.ReplaceAll(first+syncs, "OPS", ""), -1); words != nil {
+	if words := regexp.MustCompile(`(?i)\b(pact|binding|hold|brake|site|agent|hub|op)s?\b`).FindAllString(strings.NewReplacer("OPS", "", "jira ops", "").Replace(first+syncs), -1); words != nil {
 		t.Errorf("the help has the words %q:\n%s%s", words, first, syncs)
 	}
 }

@@ -129,7 +129,7 @@ to accept. With -o wide, also print your fingerprint, which a partner may want t
 					return err
 				}
 			}
-			err = render.Show(agents.cmd, all.items, func(w *render.Text) {
+			err = render.Show(agents.cmd, append([]syncSummary{}, all.items...), func(w *render.Text) {
 				if len(all.items) == 0 {
 					fmt.Fprintln(w, "there are no syncs; create one with entente sync create or entente sync invite")
 				} else {
@@ -203,6 +203,11 @@ func describeSync(ctx context.Context, api *admin.API, titles *names.Names, info
 			return nil, err
 		}
 	}
+	var types []string
+	for _, side := range s.Sides {
+		types = append(types, lists.Map(side.Mappings, (*adminv1.Mapping).GetRecordType)...)
+	}
+	qualify := len(lists.SortedSet(types)) > 1
 	for i, side := range s.Sides {
 		d.Columns = append(d.Columns, side.Title)
 		for _, m := range side.Mappings {
@@ -214,7 +219,7 @@ func describeSync(ctx context.Context, api *admin.API, titles *names.Names, info
 				d.Problems = append(d.Problems, fmt.Sprintf("the fields of %s cannot be shown: %v", titles.System(m.System), err))
 				continue
 			}
-			d.addRules(resp, i, len(s.Sides), slices.ContainsFunc(side.Mappings, func(other *adminv1.Mapping) bool { return other.RecordType != m.RecordType }))
+			d.addRules(resp, i, len(s.Sides), qualify)
 		}
 	}
 	if len(s.Sides) == 1 {

@@ -125,12 +125,16 @@ func (f *syncEdit) selectBindings(agent *Session, forAll []*adminv1.DraftEdit) e
 	if err != nil {
 		return err
 	}
+	record := f.record
+	if terms, _ := display.Terms(s.Pact.Active); terms != nil && record == "" { // without terms, the agent refuses the change
+		record = string(terms.Record)
+	}
 	for _, e := range f.change.Bindings {
 		sides := lists.Filter(s.Sides, func(side display.Side) bool { return side.Connection.GetName() == e.System })
 		if len(sides) != 1 || s.Names.SyncOf(e.System) == s.Title() && f.record == "" {
 			continue
 		}
-		if m := lists.Find(sides[0].Mappings, func(m *adminv1.Mapping) bool { return f.record == "" || m.RecordType == f.record }); m != nil {
+		if m := lists.FindBy(sides[0].Mappings, (*adminv1.Mapping).GetRecordType, record); m != nil {
 			e.System = m.System
 		}
 	}

@@ -202,7 +202,7 @@ func TestPrepare(t *testing.T) {
 	t.Run("copy", func(t *testing.T) {
 		b := newPostgresSite(t, pg, "b", "copy")
 		b.sql(untidyPostgres + "INSERT INTO users (id) VALUES (1000000007)")
-		b.want(b.run("init", "--pact", pact, "-f", "-"), "sales.team.id, user.id, users.id: the ids can collide")
+		b.want(b.run("init", "--pact", pact, "--save", "-"), "sales.team.id, user.id, users.id: the ids can collide")
 		b.join(pact)
 		b.want(b.sql(`INSERT INTO "user" DEFAULT VALUES RETURNING id; INSERT INTO payment (user_id, day) VALUES (1, '2030-01-01') RETURNING id`), "1000000008\n1000000000")
 	})
@@ -216,7 +216,7 @@ func TestPrepare(t *testing.T) {
 	})
 	t.Run("renumber", func(t *testing.T) {
 		renumbered := filepath.Join(a.dir, "other.yaml")
-		(&sqlSite{t, a.dir, a.client}).run("init", "--new-pact", renumbered, "--partner", "b", "--renumber", "-f", "-",
+		(&sqlSite{t, a.dir, a.client}).run("init", "--new-pact", renumbered, "--partner", "b", "--renumber", "--save", "-",
 			"--reference", "a_table_with_a_name_that_is_as_long_as_postgresql_allows_it_one.user_id=user")
 		b := newPostgresSite(t, pg, "b", "renumbered")
 		b.join(renumbered)
@@ -266,7 +266,7 @@ func testMySQL(t *testing.T, flavor mysqltest.Flavor, pg *pgtest.Server, postgre
 	a.want(a.prepare(pact), "auto_increment_increment = 2", "auto_increment_offset = 1", "IF @entente_agent IS NULL")
 	a.want(a.sql("INSERT INTO MediaType (Name) VALUES ('x'); SELECT max(MediaTypeId) FROM MediaType"), "1500000001")
 	first := a.read("music.yaml")
-	a.run("init", "--new-pact", pact, "--partner", "b", "--force", "-f", "-")
+	a.run("init", "--new-pact", pact, "--partner", "b", "--force", "--save", "-")
 	a.want(a.read("music.yaml"), first) // partner_ids stays, although the counter has moved
 
 	b = newPostgresSite(t, pg, "b", "from_"+strings.ToLower(string(flavor)))
@@ -379,7 +379,7 @@ func TestRenumberingNeedsTheReferencesWithoutAConstraint(t *testing.T) {
 	a.sql(`CREATE TABLE customers (id INTEGER PRIMARY KEY AUTOINCREMENT, name text);
 		CREATE TABLE payment (id INTEGER PRIMARY KEY AUTOINCREMENT, customer_id int, CustomerId int, tax_id int)`)
 	pact := filepath.Join(a.dir, "shop.yaml")
-	args := []string{"--new-pact", pact, "--partner", "b", "--renumber", "-f", "-"}
+	args := []string{"--new-pact", pact, "--partner", "b", "--renumber", "--save", "-"}
 	_, _, err := a.try("init", args...)
 	a.want(fmt.Sprint(err), "UNSURE", "add --reference payment.customer_id=customers --reference payment.CustomerId=customers, and")
 

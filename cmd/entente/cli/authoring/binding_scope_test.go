@@ -29,15 +29,15 @@ connections:
 	}
 	const format = "--scope key=code --scope delimiter=; --scope encoding=windows-1252"
 	for args, want := range map[string]string{
-		"--record company -f -":                    `scope: {complete: atomic, delimiter: ";", encoding: windows-1252, file: firms.csv, key: code`,
+		"--record company --save -":                    `scope: {complete: atomic, delimiter: ";", encoding: windows-1252, file: firms.csv, key: code`,
 		"--scope key=id":                           `has no column "id", but ["code" "vat" "Straße"]`,
 		"--scope key":                              "write KEY=VALUE",
 		"--scope key=a --scope key=b":              "once for each key",
 		"--scope delimeter=;":                      `did you mean "delimiter"?`,
-		format + " -f a.yaml":                      "its record type is order, the pact's first",
+		format + " --save a.yaml":                      "its record type is order, the pact's first",
 		format + " --record firm":                  "choose from order, company",
-		format + " --record company -f -":          "record: company",
-		format + " --scope types/vat=decimal -f -": "file: firms.csv, key: code, types: {vat: decimal}}",
+		format + " --record company --save -":          "record: company",
+		format + " --scope types/vat=decimal --save -": "file: firms.csv, key: code, types: {vat: decimal}}",
 	} {
 		var out strings.Builder
 		c := newBindingInit()
@@ -92,7 +92,7 @@ connections:
 		c := newBindingInit()
 		c.SetOut(&out)
 		c.SetErr(&out)
-		c.SetArgs(strings.Fields("-f - " + step.args))
+		c.SetArgs(strings.Fields("--save - " + step.args))
 		err := c.ExecuteContext(t.Context())
 		for _, want := range step.want {
 			if err != nil || !strings.Contains(out.String(), want) {

@@ -75,7 +75,7 @@ connections:
 		return out.String(), err
 	}
 
-	text, err := run("--from db:orders+order_lines,companies --new-pact shop.yaml --renumber -f -")
+	text, err := run("--from db:orders+order_lines,companies --new-pact shop.yaml --renumber --save -")
 	must(err)
 	proposed, err := os.ReadFile("shop.yaml")
 	must(err)
@@ -99,7 +99,7 @@ connections:
 		"db:orders+regions":              "needs exactly one foreign key to orders",
 		"db:orders,missing":              "table missing does not exist",
 	} {
-		got, err := run("--pact shop.yaml -f - --from " + args)
+		got, err := run("--pact shop.yaml --save - --from " + args)
 		if err != nil {
 			got = err.Error()
 		}
