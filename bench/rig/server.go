@@ -121,16 +121,16 @@ func Up(tb testing.TB, binary string, args ...string) *Server {
 	return s
 }
 
-// Up runs "entente up" until the test ends. It returns the output once that has the console's link. A new hub gets a
+// Up runs [UpCommand] until the test ends. It returns the output once that has the console's link. A new hub gets a
 // free port, because tests that run in parallel would race for the default one.
 func (s *Server) Up(args ...string) (output string) {
 	s.tb.Helper()
 	_, err := os.Stat(filepath.Join(s.Dir, "agent.yaml"))
-	if err != nil && !slices.Contains(args, "--hub-port") && !slices.Contains(args, "--restore") && InvitationCode(strings.Join(args, " ")) == "" {
+	if err != nil && !slices.Contains(args, "--hub-port") && !slices.Contains(args, "restore") && InvitationCode(strings.Join(args, " ")) == "" {
 		args = append([]string{"--hub-port", FreePort(s.tb)}, args...)
 	}
 	earlier := len(s.Log())
-	s.launch(append([]string{"up"}, args...))
+	s.launch(UpCommand(args))
 	s.waitFor(func() error {
 		if output = s.Log()[earlier:]; !loginLink.MatchString(output) {
 			return fmt.Errorf("entente up has printed no link:\n%s", output)
@@ -138,6 +138,14 @@ func (s *Server) Up(args ...string) (output string) {
 		return nil
 	})
 	return output
+}
+
+// UpCommand returns the arguments that run "entente up" with args, or "entente restore" if one of them is "restore".
+func UpCommand(args []string) []string {
+	if i := slices.Index(args, "restore"); i >= 0 {
+		return slices.Concat(args[i:], args[:i])
+	}
+	return append([]string{"up"}, args...)
 }
 
 func (s *Server) launch(args []string) {
@@ -307,12 +315,12 @@ func (p *Pair) MakePact() {
 	acme, globex := p.Acme.Agent, p.Globex.Agent
 	for _, agent := range []*Server{acme, globex} {
 		agent.waitFor(func() error {
-			_, err := agent.Exec(p.tb.Context(), "pact", "list")
+			_, err := agent.Exec(p.tb.Context(), "sync", "list")
 			return err
 		})
 	}
 	acme.Write("pact.yaml", PairPact)
-	globex.Entente("pact", "accept", InvitationCode(acme.Entente("pact", "invite", "globex", "--pact", "pact.yaml")), "--yes")
+	globex.Entente("sync", "accept", InvitationCode(acme.Entente("sync", "invite", "globex", "--pact", "pact.yaml")), "--yes")
 	acme.Await("/readyz")
 	globex.Await("/readyz")
 }

@@ -66,7 +66,7 @@ func testOlderDataIsRefusedUntouched(t *testing.T, r release) {
 		{"up", "up", "data/store/FORMAT", `^\d+`, "1", "up --dir DIR"},
 		{"up", "up", "data/pacts/*.json", `"format":\d+`, `"format":1`, "up --dir DIR"},
 		{"up", "up", "hub/data/data/state/CURRENT", `^\d+`, "1", "up --dir DIR"},
-		{"up", "up", "backups/*.backup", backupFormat, olderBackup, "up --dir NEW --restore backups --recovery-key-file " + recoveryFile},
+		{"up", "up", "backups/*.backup", backupFormat, olderBackup, "restore backups --dir NEW --recovery-key-file " + recoveryFile},
 		{"pair", "acme", "data/store/FORMAT", `^\d+`, "1", "agent run"},
 		{"pair", "hub", "data/data/state/CURRENT", `^\d+`, "1", "hub run"},
 		{"pair", "hub", plainBackup, backupFormat, olderBackup, "hub backup verify " + plainBackup},
@@ -115,7 +115,7 @@ func testYAMLLoads(t *testing.T, r release) {
 	dir := r.unpack(t, "yaml")
 	for _, files := range []string{"kinds", "example"} {
 		rig.Run(t, filepath.Join(dir, files), r.binary, "config", "lint", "./...")
-		wantText(t, rig.Run(t, filepath.Join(dir, files), r.binary, "binding", "test", "./..."), ": 0 failed")
+		wantText(t, rig.Run(t, filepath.Join(dir, files), r.binary, "config", "test", "./..."), ": 0 failed")
 	}
 	// The command gets as far as the socket that the selected context names.
 	out, _ := rig.Try(t, dir, "env", "XDG_CONFIG_HOME="+filepath.Join(dir, "kinds"), r.binary, "status")

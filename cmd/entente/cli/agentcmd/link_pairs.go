@@ -17,7 +17,7 @@ import (
 
 const linkPairsHelp = `
 
-With --file or --match-field, link many records that another tool has synced, without creating anything. Do that before the sync
+With --pairs or --match-field, link many records that another tool has synced, without creating anything. Do that before the sync
 starts. The file is CSV, with the numbers, URLs or IDs of a pair in any two columns of a line. Existing comments and attachments
 are not copied again. --export prints such a file. See
 ` + render.RepositoryURL + `docs/manual/06-existing-records.md for the steps.`
@@ -31,12 +31,12 @@ type pairLinker struct {
 
 func (p *pairLinker) addFlags(c *cobra.Command) {
 	flags := c.Flags()
-	flags.StringVarP(&p.file, "file", "f", "", "CSV file of pairs to link")
+	flags.StringVar(&p.file, "pairs", "", "CSV file of pairs to link")
 	flags.StringVar(&p.req.Field, "match-field", "", "local field that holds the partner's number or URL")
 	flags.StringVar(&p.req.Partner, "partner", "", "site, or site/system, whose numbers the pairs use (default: any)")
 	flags.Var(pastTime(&p.req.Since), "since", "also sync comments and attachments made since this time, such as 2026-03-01T18:00:00Z")
 	flags.BoolVar(&p.req.Partial, "partial", false, "link the valid pairs, and keep the local records of the others out of the sync")
-	flags.BoolVar(&p.export, "export", false, "print the linked pairs as CSV, in the form that --file takes")
+	flags.BoolVar(&p.export, "export", false, "print the linked pairs as CSV, in the form that --pairs takes")
 }
 
 func (p *pairLinker) selected() bool { return p.file != "" || p.req.Field != "" || p.export }
@@ -46,8 +46,10 @@ func (p *pairLinker) checkArgs(c *cobra.Command, args []string) error {
 	switch {
 	case p.selected():
 		return cobra.ExactArgs(0)(c, args)
+	case strings.HasSuffix(c.Flag("file").Value.String(), ".csv"):
+		return errors.New("--file selects the configuration; give the CSV file with --pairs")
 	case p.req.Partner != "" || p.req.Since != nil || p.req.Partial:
-		return errors.New("--partner, --since and --partial need --file or --match-field")
+		return errors.New("--partner, --since and --partial need --pairs or --match-field")
 	}
 	return cobra.ExactArgs(2)(c, args)
 }
@@ -157,6 +159,6 @@ func writePairs(w *render.Text, agent *Session, file string, resp *adminv1.LinkP
 		fmt.Fprintln(w, "nothing was linked: correct the pairs above, or add --partial to link the others")
 	}
 	if resp.State == adminv1.ChangeState_CHANGE_STATE_DONE && resp.Paused {
-		render.Next(w, agent.CommandLine("agent resume", resp.System))
+		render.Next(w, agent.CommandLine("sync resume", resp.System))
 	}
 }

@@ -33,9 +33,9 @@ func (u *up) announce(ctx context.Context) error {
 	}
 	isPaused := u.isPausedByRestore(ctx, api)
 	if isPaused {
-		fmt.Fprint(u.out, "The backup is restored. Its systems are paused until you resume them. For each that entente status lists, check what\n"+
-			"would be written with entente binding plan --system NAME. Then run entente agent resume --all.\n"+
-			"Before that, repeat the links that an administrator has made since the backup, and the unlinks of records that take no notes.\n\n")
+		fmt.Fprint(u.out, "The backup is restored. Each system stays paused until you resume it.\n"+
+			"First repeat the links and unlinks that you have made by hand since the backup.\n"+
+			"Then choose Resume in the console, and verify each sync. Without a browser, run entente sync resume --all and entente verify.\n\n")
 		for _, file := range u.missingDatabases() {
 			fmt.Fprintf(u.out, "%s is missing. The backup has no databases or CSV files; put back your own copy.\n\n", file)
 		}
@@ -52,7 +52,7 @@ func (u *up) announce(ctx context.Context) error {
 	}
 	link, err := api.CreateLoginLink(ctx, &adminv1.CreateLoginLinkRequest{Role: adminv1.ConsoleRole_CONSOLE_ROLE_ADMIN, Path: page})
 	if err != nil {
-		u.log.Warn("the console has not started; correct the cause, and run entente agent console", "error", err)
+		u.log.Warn("the console has not started; correct the cause, and run entente console", "error", err)
 		return nil
 	}
 	link.Url = strings.Replace(link.Url, "#", "?now#", 1) // signs in without a click
@@ -61,7 +61,7 @@ func (u *up) announce(ctx context.Context) error {
 		stop = "Entente runs as a service.\nTo stop or remove that, run entente agent service stop or uninstall, with --name " + agentcmd.UpServiceName + "."
 	}
 	fmt.Fprintf(u.out, "Entente is running. Open its console:\n\n  %s\n\nThe link works once. With a password or passkey, sign in at the same address later.\n"+
-		"For another link, run entente agent console. %s\n", link.Url, stop)
+		"For another link, run entente console. %s\n", link.Url, stop)
 	return nil
 }
 
