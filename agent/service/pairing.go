@@ -221,9 +221,9 @@ func (p *planner) describe() *adminv1.LinkPairsResponse {
 		}
 	}
 	resp.Local, resp.Partner = p.local.count(), p.other.count()
-	resp.Local.System, resp.Local.Noun, resp.Partner.Noun = p.system.Name, p.system.noun(), NounOf(p.system.Pact)
+	resp.Local.System, resp.Local.Noun, resp.Partner.Noun = p.system.Name, p.system.Noun(), NounOf(p.system.Pact)
 	if len(p.others) > 0 {
-		resp.Partner.System, resp.Partner.Noun = p.others[0].Name, p.others[0].noun()
+		resp.Partner.System, resp.Partner.Noun = p.others[0].Name, p.others[0].Noun()
 	}
 	if p.isSample() {
 		resp.Fields = p.local.listFields(p.system, &p.other)

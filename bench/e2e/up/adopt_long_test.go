@@ -232,7 +232,7 @@ func (e *escalation) move() {
 	const match = "/setup/match?sync=desk-team"
 	wantText(e.T, e.in.upload(match, links+"999,999\n"), "Link 9 pairs", "Line 11")
 	wantText(e.T, e.in.submit(match, e.in.upload(match, links)), "/syncs/desk-team")
-	e.in.Entente("agent", "resume", "--all")
+	e.in.Entente("sync", "resume", "--all")
 	must(e, e.team.System.Comment(e.Context(), stall.issue, "New report", false))
 	e.await(e.desk, 2, "Old report", "New report")
 	e.settle()

@@ -187,7 +187,7 @@ func TestHubAddress(t *testing.T) {
 	port = rig.FreePort(t)
 	in = start(t, binary, dir, "--hub-port", port)
 	wantOpen(true)
-	wantText(t, in.Entente("pact", "invite", "hooli", "--name", "third"), "reach your sync server at hub.invalid:")
+	wantText(t, in.Entente("sync", "invite", "hooli", "--name", "third"), "reach your sync server at hub.invalid:")
 	wantText(t, check(""), "has no public address")
 	wantOpen(false)
 }
