@@ -25,6 +25,8 @@ type Sample struct {
 	// Unread is the number of records that were listed but not read. More means that the listing was not finished.
 	Unread int
 	More   bool
+	// Excluded is for a caller that leaves records out of the listing. It is their number.
+	Excluded int
 }
 
 // ReadSample reads up to q.Limit live records, for a preview or a check. If q has a time range and the system can list
@@ -57,7 +59,8 @@ func ReadSample(ctx context.Context, source connectors.Source, caps connectors.C
 			break
 		}
 	}
-	return Sample{slices.DeleteFunc(records, func(r connectors.Record) bool { return r.Deleted || r.IsTrial() }), left, more}, err
+	records = slices.DeleteFunc(records, func(r connectors.Record) bool { return r.Deleted || r.IsTrial() })
+	return Sample{Records: records, Unread: left, More: more}, err
 }
 
 func listSample(ctx context.Context, source connectors.Source, caps connectors.Capabilities, q connectors.Query) (items []connectors.Item, more bool, err error) {

@@ -68,7 +68,8 @@ func namesPlace(key string) bool {
 
 // countRecords completes count from a sample.
 func countRecords(count *adminv1.RecordCount, b *binding.Binding, sample service.Sample) {
-	count.Total, count.More = uint64(len(sample.Records)+sample.Unread), sample.More
+	count.Total, count.More = uint64(len(sample.Records)+sample.Unread+sample.Excluded), sample.More
+	count.Checked, count.Unmatched = uint64(sample.Excluded), uint64(sample.Excluded)
 	followers := findFollowers(b, sample.Records)
 	for i := range sample.Records {
 		record := b.WithNumberAndURL(&sample.Records[i])

@@ -157,7 +157,7 @@ func (s sampler) sample(ctx context.Context, pairs formerPairs, out *adminv1.Set
 	}
 	b, findings := fit(b, object, system.schema)
 	out.Warnings = lists.Map(yamlfile.Errors(findings), describeFinding)
-	sample, err := s.list(ctx, system, maxRead)
+	sample, err := s.list(ctx, system)
 	records := sample.Records
 	if out.More = sample.More || sample.Unread > 0; err == nil && out.Count != nil {
 		countRecords(out.Count, b, s.enlarge(ctx, system, sample))

@@ -115,12 +115,15 @@ func (p *copyPreview) findExamples(ctx context.Context) (selected []example, err
 		if len(selected) > 0 && selected[0].system.File() != s.File() {
 			break
 		}
-		sample, err := p.list(ctx, s, maxRead)
+		sample, err := p.list(ctx, s)
 		if err != nil {
 			return nil, unavailable(p.specOf(s.Binding), err)
 		}
+		if larger := p.enlarge(ctx, s, sample); len(larger.Records) > 0 {
+			sample = larger
+		}
 		b := s.fitted
-		for _, rec := range p.enlarge(ctx, s, sample).Records {
+		for _, rec := range sample.Records {
 			switch matches, _ := b.InScope(b.WithNumberAndURL(&rec).Fields); { // a condition that fails selects nothing
 			case rec.Restricted:
 			case matches && !b.Manual():

@@ -127,23 +127,16 @@ func schemaOf(ctx context.Context, object connectors.Object) (connectors.Schema,
 	return connectors.Schema{}, nil
 }
 
-// list returns up to limit records of a system that can be read. They have only the comments and files that its
-// expressions need. After an error, it returns those that it has read.
-func (s sampler) list(ctx context.Context, system *sampledSystem, limit int) (service.Sample, error) {
-	q := connectors.Query{Limit: limit, Select: connectors.Selection{
-		Fields: system.selection.Fields, Paths: system.selection.Paths, Collections: binding.ReadEntries(system.Binding),
-	}}
+// query asks for up to limit records. They have only the comments and files that the binding's expressions need.
+func (s *sampledSystem) query(limit int) connectors.Query {
+	return connectors.Query{Limit: limit, Select: connectors.Selection{Fields: s.selection.Fields, Paths: s.selection.Paths, Collections: binding.ReadEntries(s.Binding)}}
+}
+
+// list returns the first records of a system that can be read. After an error, it returns those that it has read.
+func (s sampler) list(ctx context.Context, system *sampledSystem) (service.Sample, error) {
+	q := system.query(maxRead)
 	return recall(ctx, s, system.Binding, fmt.Sprint(q), func(ctx context.Context, object connectors.Object) (service.Sample, error) {
-		if limit == maxCounted {
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(ctx, countTime)
-			defer cancel()
-		}
-		sample, err := service.ReadSample(ctx, object.(connectors.Source), object.Capabilities(), q)
-		if limit == maxCounted { // after an error, which is mostly the end of countTime, the records until then improve the estimate
-			err = nil
-		}
-		return sample, err
+		return service.ReadSample(ctx, object.(connectors.Source), object.Capabilities(), q)
 	})
 }
 
@@ -153,10 +146,44 @@ func (s sampler) enlarge(ctx context.Context, system *sampledSystem, first servi
 	if !first.More && first.Unread == 0 || isDatabase(s.specOf(system.Binding)) || len(first.Records)+first.Unread < maxRead {
 		return first
 	}
-	if larger, _ := s.list(ctx, system, maxCounted); len(larger.Records) > len(first.Records) || !larger.More && len(larger.Records)+larger.Unread > 0 {
-		return larger
+	q := system.query(maxCounted)
+	larger, _ := recall(ctx, s, system.Binding, fmt.Sprint(q, system.Match()), func(ctx context.Context, object connectors.Object) (service.Sample, error) {
+		source := &countedSource{Source: object.(connectors.Source), binding: system.fitted, deadline: time.Now().Add(countTime)}
+		sample, _ := service.ReadSample(ctx, source, object.Capabilities(), q) // the records until an error still improve the estimate
+		sample.Excluded, sample.More = source.excluded, sample.More || source.isCut
+		return sample, nil
+	})
+	if len(larger.Records)+larger.Excluded+larger.Unread < maxRead {
+		return first
 	}
-	return first
+	return larger
+}
+
+// countedSource lists records until a deadline. It only counts those whose summaries show that a binding does not select
+// them, because a help desk needs a call for each ticket, and few of its tickets are escalated.
+type countedSource struct {
+	connectors.Source
+	binding  *binding.Binding
+	deadline time.Time
+	excluded int
+	isCut    bool // an error or the deadline has ended the listing
+}
+
+// Scan implements connectors.Source. After an error, it returns an empty last page.
+func (c *countedSource) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
+	ctx, cancel := context.WithDeadline(ctx, c.deadline)
+	defer cancel()
+	if !binding.SharesChildren(c.binding) {
+		q.Summarize = binding.MatchFields(c.binding)
+	}
+	page, err := c.Source.Scan(ctx, q)
+	if c.isCut = err != nil; c.isCut {
+		page = connectors.Page{}
+	}
+	c.excluded += len(page.Items)
+	page.Items = slices.DeleteFunc(page.Items, func(item connectors.Item) bool { return item.Summary != nil && c.binding.Excludes(item.Summary.Fields) })
+	c.excluded -= len(page.Items)
+	return page, nil
 }
 
 // readRecord reads one record.

@@ -76,6 +76,6 @@ func TestPreviewOfAnEvent(t *testing.T) {
 		maps.Copy(promised, values{"dtstart;tzid=europe/berlin": "20270111T090000", "dtend;tzid=europe/berlin": "20270111T100000", "rrule": "FREQ=WEEKLY"})
 	}
 	// No calendar shows these.
-	maps.DeleteFunc(arrived, func(name, _ string) bool { return name == "dtstamp" || strings.HasPrefix(name, "x-entente") })
+	maps.DeleteFunc(arrived, func(name, _ string) bool { return name == "dtstamp" || name == "last-modified" })
 	wantSame(t, promised, arrived)
 }

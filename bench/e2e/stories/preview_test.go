@@ -378,6 +378,9 @@ func TestPreviewOfALongTicketInALargeDesk(t *testing.T) {
 	w.save(&adminv1.SyncChange{Bindings: []*adminv1.BindingEdit{{
 		System: "zendesk", Edits: []*adminv1.DraftEdit{{Kind: adminv1.DraftEdit_KIND_SEND_VALUE, Field: "priority", Key: "urgent"}},
 	}}})
+	if count := lists.FindBy(w.propose().Previews, (*adminv1.SetupPreview).GetSystem, "zendesk").Count; count.Checked != 122 || count.Unmatched != 121 || count.More {
+		t.Errorf("got the count %v, want 1 of 122 tickets", count)
+	}
 	p := w.preview(7)
 	if p.Examples != 1 || p.NotSelected || p.MoreCopied != 3 || p.MoreStaying != 2 {
 		t.Error("want the only escalated ticket, with three of its six replies and three of its five notes")
