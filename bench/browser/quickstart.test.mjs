@@ -127,7 +127,7 @@ test('the quick start and the common questions can be followed', async (t) => {
   await reader.look(desk, 'ticket', 'blockquote');
 
   await tab.goto(syncPage);
-  await tab.see('Up to date');
+  await tab.see('1 ticket in sync');
   await reader.look(tab, 'sync', '#content');
 
   await t.test('the questions have answers', async () => {
@@ -135,8 +135,9 @@ test('the quick start and the common questions can be followed', async (t) => {
       await tab.see('Apply changes');
       await tab.press(tab.button('Apply changes'));
     };
-    const openOnSync = async (name) => {
+    const openOnSync = async (name, part = 'Fields and rules') => {
       await tab.goto(syncPage);
+      await tab.open(tab.link(new RegExp(`^${part}$`)));
       await tab.open(tab.link(name));
     };
     const search = async (text) => {
@@ -194,7 +195,7 @@ test('the quick start and the common questions can be followed', async (t) => {
     await tab.select(tab.field('Direction'), 'Only to Zendesk');
     await settled();
     await tab.picture('manual/statuses', '#content');
-    await openOnSync('Export or import links');
+    await openOnSync('Export or import pairs', 'Tickets');
     await tab.picture('manual/links', '#content');
     await tab.open(tab.link(/^Settings/));
     await tab.see('Download the recovery file');

@@ -5,8 +5,10 @@ import http from 'node:http';
 import test from 'node:test';
 import { chooseJob, connect, enterAccount, hostile, pick, startSystems, startUp } from './rig.mjs';
 
+const openSettings = (tab) => tab.open(tab.page.locator('#content').getByRole('link', { name: 'Settings' }));
+
 async function openTrial(tab) {
-  await tab.open(tab.page.locator('#content').getByRole('link', { name: 'Settings' }));
+  await openSettings(tab);
   await tab.open(tab.link('Run a trial'));
 }
 
@@ -177,7 +179,7 @@ test('a provider adds customers without a warning, and gets their requests with 
   assert.ok(await globex.field('We are their customer').isChecked());
   await globex.open(globex.button('Show a preview'));
   await globex.open(globex.button('Start syncing'));
-  await globex.see('Up to date');
+  await globex.see('Running');
 
   const key = await systems.write('servicenow', { title: 'Printer jams' });
   await systems.write('servicenow', { key, note: '/escalate' });
@@ -185,12 +187,12 @@ test('a provider adds customers without a warning, and gets their requests with 
   assert.equal((await systems.tickets('jira'))[0].Fields.labels, 'globex');
 
   await acme.open(acme.link('Done'));
+  await openSettings(acme);
   await acme.open(acme.link('Members and keys'));
   await acme.open(acme.link('Remove globex'));
   await acme.open(acme.button('Remove globex'));
   await acme.goto('/syncs');
-  await acme.link('Remove the sync').waitFor();
-  await acme.see('Nothing needs your attention');
+  await acme.see('Ended');
   await acme.inspect('syncs-customer-removed');
 });
 
