@@ -56,7 +56,7 @@ func (p *copyPreview) showShared(view *pact.Pact) *shownRecord {
 	r := &shownRecord{sampledSystem: &sampledSystem{}, inRows: map[string]bool{}}
 	texts, inFull := map[string][]string{}, func(v value.Value) string { return service.Value(v).Text }
 	for _, op := range p.dryRun.Ops {
-		v, _ := crdt.OpenPlain(op.Value) // only a link is sealed, which no partner can read
+		v, _ := p.dryRun.Config.Keyring.Open(&op) // only a link is sealed, which no partner can read
 		switch f, isField := view.FieldForKey(op.Key); {
 		case isField && partOf(v, "parent").Equal(value.Bytes(p.dryRun.ID[:])):
 			c, author := binding.CollectionOf(f.Type), partOf(v, "author")
