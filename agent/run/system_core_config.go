@@ -181,8 +181,8 @@ func coreSystem(set *Systems, s *System, b *binding.Binding, all bindingIndex) m
 	onExisting, linkBy := binding.OnExisting(b)
 	_, mirrored := s.Source.(*systemio.Mirror)
 	var lineage shadow.Lineage
-	if s.AwaitStart && len(s.Pact.Key) == 0 { // an operator may link its pairs before the start
-		lineage = set.lineageOnceStarted(s)
+	if s.AwaitStart && len(s.Pact.Key) == 0 { // pairs that are linked before the start need the lineage that it has afterward
+		lineage = set.sourceOf(s, addressesOf(set.config.Connections), set.configuredByType(true)).Lineage
 	} else if s.hasFormerLinks || len(s.Pact.Key) == 0 { // this saves a table two lookups for each row
 		lineage = s.source.Lineage
 	}
@@ -335,16 +335,11 @@ func (set *Systems) sourceOf(s *System, addresses map[string]string, byType map[
 	return source
 }
 
-// lineageOnceStarted returns the lineage that a system has when no system of its sync waits for its start any more.
-func (set *Systems) lineageOnceStarted(s *System) shadow.Lineage {
-	return set.sourceOf(s, addressesOf(set.config.Connections), set.configuredByType(true)).Lineage
-}
-
 // FormerPairs returns the shared records whose pairs a running system continues once its sync has started, if they match. It also returns
 // the former links of some local records that are among those.
 func (set *Systems) FormerPairs(system string, keys []connectors.Key) (ids map[crdt.RecordID]bool, links map[connectors.Key]shadow.Former, err error) {
 	s := set.Running[system]
-	lineage := set.lineageOnceStarted(s)
+	lineage := set.sourceOf(s, addressesOf(set.config.Connections), set.configuredByType(true)).Lineage
 	if lineage.IsAlone() || len(s.Pact.Key) > 0 { // the partner is not known yet, or the records are linked by their keys
 		return nil, nil, nil
 	}
