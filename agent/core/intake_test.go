@@ -117,13 +117,6 @@ func TestWiderAcceptCreatesTheDeclinedRecords(t *testing.T) {
 	acme.openTicket("b", "normal")
 	w.runUntilIdle()
 	globex.bindProjects(all, `accept: "it.priority != 'low'"`)
-	globex.view(func(tx store.Tx) error {
-		n, err := scan.CountCreates(tx, globex.cfg, w.now, "desk")
-		if n != 1 {
-			t.Errorf("the preview counts %d creates, want 1", n)
-		}
-		return err
-	})
 	globex.startJob(model.Rebind, nil)
 	w.runUntilIdle()
 	globex.wantTitlesIn(globex.sys, "b")

@@ -127,17 +127,6 @@ func (s *Supervisor) Commit(ctx context.Context, c *bindingfile.Change, sign fun
 	})
 }
 
-// CountCreates returns the number of shared records that a system would create now. ok is false if the system does not run.
-func (s *Supervisor) CountCreates(ctx context.Context, system string) (n int, ok bool, err error) {
-	err = s.do(ctx, func(context.Context) (err error) {
-		if ok = s.agent != nil && s.agent.Systems.Running[system] != nil; ok {
-			n, err = s.agent.Systems.CountCreates(system)
-		}
-		return err
-	})
-	return n, ok, err
-}
-
 // FormerPairs is [Systems.FormerPairs]. The results are empty if the system is not running.
 func (s *Supervisor) FormerPairs(ctx context.Context, system string, keys []connectors.Key) (ids map[crdt.RecordID]bool, links map[connectors.Key]shadow.Former, err error) {
 	err = s.do(ctx, func(context.Context) (err error) {

@@ -224,14 +224,6 @@ func titleOf(s *spec.System) string {
 	return names.Product(s.Connector.Name, s.Connector.Title, s.BindingHeader().Connection())
 }
 
-// CountCreates returns the number of shared records that a running system would create now.
-func (set *Systems) CountCreates(system string) (int, error) {
-	cfg := set.CoreConfig(nil)
-	return store.Read(set.store, func(tx store.Tx) (int, error) {
-		return scan.CountCreates(tx, cfg, set.config.Now().UnixMilli(), system)
-	})
-}
-
 // neighborsOf returns the current bindings of a system's neighbors. One that does not run yet counts too,
 // because it will share the records that match when it starts.
 func (set *Systems) neighborsOf(s *System, withinCompany map[crdt.Pact]bool) (all []binding.Neighbor) {

@@ -61,8 +61,6 @@ func (c *proposal) addSamples(ctx context.Context) error {
 		return !files.AwaitStart[h.System()] && (!c.drafts[h.System()].isEdited() || len(resp.Plans) > 0)
 	})
 	results := compile(files, p)
-	// Counting is slow with many tables, and a pact has no records before a partner or a started system shares some.
-	mayHaveRecords := len(p.Members) > 1 || len(headers) < len(results)
 	timeouts := map[string]error{} // by connection, so that a system that hangs is awaited only once
 	s, pairs := newSampler(c), formerPairs{}
 	withinCompany := binding.WithinCompany(files.Bindings, knownPacts(c))
@@ -80,13 +78,6 @@ func (c *proposal) addSamples(ctx context.Context) error {
 			continue
 		}
 		describeDirections(out, b, p.ViewFor(b.Record()), files.Site)
-		if mayHaveRecords {
-			if n, ok, err := c.config.CountCreates(ctx, h.System()); err != nil {
-				return err
-			} else if ok {
-				out.Created = new(uint32(n))
-			}
-		}
 		err := timeouts[h.Connection()]
 		if err == nil && len(out.Sends) > 0 && files.AwaitStart[h.System()] && !b.KeyOnly() {
 			out.Count = s.newCount(ctx, b, withinCompany[p.Name])
@@ -227,17 +218,7 @@ func (d *draft) keepsRule(f *adminv1.FieldPreview) bool {
 	return yamlfile.Extract(d.Source, "fields", f.Field) == yamlfile.Extract(d.first.Source, "fields", f.Field)
 }
 
-// Fit returns b with the text formats and limits of its system's object, and the differences between the two.
-func Fit(ctx context.Context, b *binding.Binding, object connectors.Object) (_ *binding.Binding, findings []yamlfile.Finding, err error) {
-	schema, err := schemaOf(ctx, object)
-	if err != nil {
-		return nil, nil, err
-	}
-	b, findings = fit(b, object, schema)
-	return b, findings, nil
-}
-
-// fit is like [Fit] for an object whose schema is known.
+// fit returns b with the text formats and limits of its system's object, and the differences between the two.
 func fit(b *binding.Binding, object connectors.Object, schema connectors.Schema) (_ *binding.Binding, findings []yamlfile.Finding) {
 	if _, ok := object.(connectors.Discoverer); ok {
 		findings = b.Checks().CheckSchema(schema)

@@ -61,8 +61,6 @@ type Config struct {
 	Agent *admin.API
 	// Commit is agent.Supervisor.Commit.
 	Commit func(ctx context.Context, c *bindingfile.Change, sign func() error) error
-	// CountCreates is agent.Supervisor.CountCreates.
-	CountCreates func(ctx context.Context, system string) (n int, ok bool, err error)
 	// FormerPairs is agent.Supervisor.FormerPairs.
 	FormerPairs func(ctx context.Context, system string, keys []connectors.Key) (map[crdt.RecordID]bool, map[connectors.Key]shadow.Former, error)
 	// CountReceived is agent.Supervisor.CountReceived.

@@ -83,7 +83,6 @@ func newFixture(t *testing.T) *fixture {
 		},
 		Agent:         &admin.API{AgentServiceClient: idleAgent{}},
 		CountReceived: func(context.Context, crdt.Pact) (int, error) { return 0, nil },
-		CountCreates:  func(context.Context, string) (int, bool, error) { return 0, false, nil },
 		WasUsed: func(_ context.Context, system string) (bool, error) {
 			return slices.ContainsFunc(slices.Concat(f.loaded...), func(s agent.System) bool { return s.Name == system }), nil
 		},

@@ -76,23 +76,3 @@ func PreviewCreate(tx store.Tx, cfg *model.Config, nowMillis int64, system strin
 	}
 	return out, t.Err()
 }
-
-// CountCreates returns the number of shared records that a system would create, assuming that no local record
-// matches one.
-func CountCreates(tx store.Tx, cfg *model.Config, nowMillis int64, system string) (n int, err error) {
-	p := cfg.PactOf(system)
-	for after := []byte(nil); ; {
-		ids, err := inbox.RecordIDs(tx, p.Name, p.Record, after, maxRows)
-		if err != nil || len(ids) == 0 {
-			return n, err
-		}
-		for _, id := range ids {
-			preview, err := PreviewCreate(tx, cfg, nowMillis, system, id)
-			if err != nil {
-				return 0, err
-			}
-			n += int(preview.In.Records)
-		}
-		after = ids[len(ids)-1][:]
-	}
-}

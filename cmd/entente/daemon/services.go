@@ -18,7 +18,7 @@ func (p *Process) mountServices(mux *http.ServeMux) {
 	p.Pacts.Handle(mux)
 	p.files = setup.New(setup.Config{
 		File: p.File, Runtime: p.Runtime, Pacts: p.Pacts, Commit: p.Supervisor.Commit, Audit: p.Audit, Now: time.Now,
-		CountCreates: p.Supervisor.CountCreates, FormerPairs: p.Supervisor.FormerPairs, CountReceived: p.Supervisor.CountReceived,
+		FormerPairs: p.Supervisor.FormerPairs, CountReceived: p.Supervisor.CountReceived,
 		WasUsed: p.Supervisor.WasUsed, Hub: p.ownHub, Agent: admin.Bind(adminrpc.NewLocalClient(mux)),
 	})
 	p.files.Handle(mux)

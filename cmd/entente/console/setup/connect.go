@@ -238,7 +238,7 @@ func (p *pages) create(r *web.Request, d *connectData, form *web.Form) (next str
 		}
 		return "", nil
 	}
-	p.notes.Store(resp.Pact, resp.Notes)
+	p.creations.Store(resp.Pact, creation{d.Job.Name, resp.Notes})
 	return d.previewURL(resp.Pact, form), nil
 }
 
@@ -254,7 +254,7 @@ func (d *connectData) previewURL(sync string, form *web.Form) string {
 			back = append(back, k.Name, k.Connection.Name, k.Name+"."+fieldProject, k.Scope.project(form))
 		}
 	}
-	return web.URL("/setup/preview", "sync", sync, "job", d.Job.Name, "partner", partner, "back", web.URL("/setup/connect", back...))
+	return web.URL("/setup/preview", "sync", sync, "partner", partner, "back", web.URL("/setup/connect", back...))
 }
 
 // findEarlier returns a sync of the same records that has never been started, or nil. Going back from the preview

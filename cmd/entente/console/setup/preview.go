@@ -41,6 +41,8 @@ type previewData struct {
 	Example uint32
 	// Failure says why no record can be shown, in the agent's words.
 	Failure string
+	// Warnings are about what may leave. They change with the directions of the fields.
+	Warnings []string
 	// Failed has the checks that have failed, and Notes whatever else the user should know before the start.
 	Failed, Notes []checkLine
 }
@@ -78,6 +80,7 @@ func (p *pages) preview(r *web.Request) (web.Response, error) {
 	}
 	d.From, d.To = d.sideOf(d.Original, r), d.sideOf(d.Copy, r)
 	d.arrangeRows()
+	d.Warnings = lists.Map(d.Proposal.Warnings, func(warning string) string { return withNames(s.Names, warning) })
 	if r.Header.Get("HX-Request") == "" { // otherwise the page keeps the checks that it has
 		if err := p.addChecks(r.Ctx, d); err != nil {
 			return nil, err
@@ -145,27 +148,18 @@ func (d *previewData) title() string {
 	return "Here’s how your " + english.PluralWord(0, d.Original.Noun, "") + " will look in " + d.To.Title
 }
 
-// addChecks runs the checks of the sync's systems, and sets d.Failed and d.Notes. The agent's warnings are about what
-// may leave, so they need attention only if a partner is involved.
+// addChecks runs the checks of the sync's systems, and sets d.Failed and d.Notes.
 func (p *pages) addChecks(ctx context.Context, d *previewData) error {
 	resp, err := p.api.CheckSetup(ctx, &adminv1.CheckSetupRequest{Pact: d.Sync.Name})
 	if err != nil {
 		return err
 	}
-	stored, _ := p.notes.Load(d.Sync.Name)
-	notes, _ := stored.([]string)
+	notes := p.creationOf(d.Sync).notes
 	for _, note := range slices.Concat(notes, display.Except(d.Proposal.Notes, notes)) {
 		if id, rest, ok := strings.Cut(note, ": "); ok && !strings.Contains(id, " ") {
 			note = d.Sync.Names.Connection(id) + ": " + rest
 		}
 		d.Notes = append(d.Notes, checkLine{Tone: web.ToneInfo, Text: web.Sentence(note)})
-	}
-	for _, warning := range d.Proposal.Warnings {
-		if line := (checkLine{Tone: web.ToneWarn, Text: withNames(d.Sync.Names, warning)}); len(d.Sync.Sides) == 1 {
-			d.Failed = append(d.Failed, line)
-		} else {
-			d.Notes = append(d.Notes, line)
-		}
 	}
 	for _, c := range resp.Checks {
 		if line := newCheckLine(d.Sync.Names, c, c.Subject != ""); c.Severity == problem.Critical {

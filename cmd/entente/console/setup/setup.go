@@ -26,9 +26,22 @@ var files embed.FS
 type pages struct {
 	api   *admin.API
 	views *web.Templates
-	// notes has, by the name of a sync that waits for its start, the []string of notes with which it was created. The
-	// agent reports them only once, and the preview shows them.
-	notes sync.Map
+	// creations has a creation for each sync that was created here and waits for its start, by its name.
+	creations sync.Map
+}
+
+// creation is what the preview remembers of the second step. It is lost when Entente restarts.
+type creation struct {
+	job string
+	// notes are those of the agent, which reports them only once.
+	notes []string
+}
+
+// creationOf returns the zero value if the sync's creation is not known.
+func (p *pages) creationOf(s *display.Sync) creation {
+	stored, _ := p.creations.Load(s.Name)
+	c, _ := stored.(creation)
+	return c
 }
 
 // Register adds the pages to a site.
@@ -89,7 +102,7 @@ func (p *pages) discard(r *web.Request) (web.Response, error) {
 	if err != nil {
 		return web.RedirectError("/setup", err), nil
 	}
-	p.notes.Delete(s.Name)
+	p.creations.Delete(s.Name)
 	return web.Redirect("/setup", "Discarded the setup of "+s.Title()+". Your systems stay connected."), nil
 }
 

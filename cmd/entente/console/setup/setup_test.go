@@ -404,8 +404,14 @@ func TestTrialAsksBeforeItReachesAPartner(t *testing.T) {
 func TestStart(t *testing.T) {
 	c, f := newClient(t)
 	const path = "/setup/preview?sync=ops"
-	c.Get(path).Want("Syncs 2 of the 3 tickets of Zendesk", `value="copy" checked`)
-	c.Get(path + "&job=switch").Want(`value="match" checked`)
+	c.Get(path).Want("Syncs 2 of the 3 tickets of Zendesk", `value="later" checked`) // the job is not known
+	for _, job := range [][2]string{{"switch", "match"}, {"escalate", "copy"}} {
+		c.Post("/setup/connect?job="+job[0], both()...)
+		c.Get(path).Want(`value="` + job[1] + `" checked`)
+	}
+	f.previews[1].Read, f.previews[1].ReadError = 0, hostile
+	c.Get(path).Want("could not read Jira", `value="match"`)
+	f.previews[1].Read, f.previews[1].ReadError = 1, ""
 	c.Post(path, "revision", "r0", "existing", "later").Want("The file has changed.", `value="later" checked`)
 	f.previews[1].Shared = 1 // copying could now duplicate records
 	c.Get(path).Want(`value="later" checked`)

@@ -65,8 +65,13 @@ func (p *pages) newStartBar(r *web.Request, s *display.Sync) (*startBar, error) 
 	}
 	bar.isChat = slices.ContainsFunc(s.Sides, func(side display.Side) bool { return catalog.Connector(side.Connection.GetConnector()).GetWriteOnly() })
 	bar.Existing = existingControl(s, proposal, len(terms.Key) > 0, bar.isChat)
-	if r.Query("job") == jobSwitch && web.HasOption(bar.Existing.Options, existingMatch) {
+	// Copying would duplicate the records of a user who switches from another tool. In doubt, nothing is copied.
+	switch job := p.creationOf(s).job; {
+	case !web.HasOption(bar.Existing.Options, existingMatch):
+	case job == jobSwitch, job == "" && display.IsUntimed(proposal):
 		bar.Existing.Value = existingMatch
+	case job == "":
+		bar.Existing.Value = existingLater
 	}
 	return bar, nil
 }
@@ -75,7 +80,7 @@ func (p *pages) newStartBar(r *web.Request, s *display.Sync) (*startBar, error) 
 // that could duplicate records, flood a chat, or send old tickets to a partner. hasKey means that records are matched by a
 // key, such as an e-mail address.
 func existingControl(s *display.Sync, proposal *adminv1.Proposal, hasKey, isChat bool) web.Field {
-	var sharing, filled int // the numbers of sides that would share existing records, and that have any
+	var sharing, filled int // the numbers of sides that would share existing records, and that may have any
 	for _, side := range s.Sides {
 		previews := lists.Filter(proposal.Previews, func(p *adminv1.SetupPreview) bool { return side.Has(p.System) })
 		if slices.ContainsFunc(previews, func(p *adminv1.SetupPreview) bool {
@@ -83,7 +88,7 @@ func existingControl(s *display.Sync, proposal *adminv1.Proposal, hasKey, isChat
 		}) {
 			sharing++
 		}
-		if slices.ContainsFunc(previews, func(p *adminv1.SetupPreview) bool { return p.Read > 0 }) {
+		if slices.ContainsFunc(previews, func(p *adminv1.SetupPreview) bool { return p.Read > 0 || p.More || p.ReadError != "" }) {
 			filled++
 		}
 	}
@@ -138,6 +143,6 @@ func (p *pages) start(r *web.Request, s *display.Sync, bar *startBar) web.Respon
 	if r.SetError(err); err != nil {
 		return nil
 	}
-	p.notes.Delete(s.Name)
+	p.creations.Delete(s.Name)
 	return p.started(r, s, applied)
 }

@@ -3129,9 +3129,6 @@ type SetupPreview struct {
 	// True if the system does not report when a record was changed, so that its existing records
 	// cannot be left out.
 	Untimed bool `protobuf:"varint,13,opt,name=untimed,proto3" json:"untimed,omitempty"`
-	// The number of shared records that would be created in the system, unless they are linked to
-	// existing ones. It is not set while the pact is not active.
-	Created *uint32 `protobuf:"varint,14,opt,name=created,proto3,oneof" json:"created,omitempty"`
 	// For a table that sends: estimates of its rows, of their values, and of the bytes in those values.
 	Rows       uint64 `protobuf:"varint,40,opt,name=rows,proto3" json:"rows,omitempty"`
 	Values     uint64 `protobuf:"varint,41,opt,name=values,proto3" json:"values,omitempty"`
@@ -3265,13 +3262,6 @@ func (x *SetupPreview) GetUntimed() bool {
 		return x.Untimed
 	}
 	return false
-}
-
-func (x *SetupPreview) GetCreated() uint32 {
-	if x != nil && x.Created != nil {
-		return *x.Created
-	}
-	return 0
 }
 
 func (x *SetupPreview) GetRows() uint64 {
@@ -4121,7 +4111,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"connection\x18\x01 \x01(\tR\n" +
 	"connection\x12\x10\n" +
 	"\x03sql\x18\x02 \x01(\tR\x03sql\x12\x1a\n" +
-	"\boptional\x18\x03 \x01(\bR\boptional\"\xd8\x04\n" +
+	"\boptional\x18\x03 \x01(\bR\boptional\"\xad\x04\n" +
 	"\fSetupPreview\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1f\n" +
 	"\vrecord_type\x18\x02 \x01(\tR\n" +
@@ -4138,8 +4128,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\asamples\x18\v \x03(\v2\x1f.entente.admin.v1.RecordPreviewR\asamples\x12\x1d\n" +
 	"\n" +
 	"read_error\x18\f \x01(\tR\treadError\x12\x18\n" +
-	"\auntimed\x18\r \x01(\bR\auntimed\x12\x1d\n" +
-	"\acreated\x18\x0e \x01(\rH\x00R\acreated\x88\x01\x01\x12\x12\n" +
+	"\auntimed\x18\r \x01(\bR\auntimed\x12\x12\n" +
 	"\x04rows\x18( \x01(\x04R\x04rows\x12\x16\n" +
 	"\x06values\x18) \x01(\x04R\x06values\x12\x1f\n" +
 	"\vvalue_bytes\x18* \x01(\x04R\n" +
@@ -4148,9 +4137,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\n" +
 	"unmeasured\x18, \x01(\tR\n" +
 	"unmeasured\x123\n" +
-	"\x05count\x18- \x01(\v2\x1d.entente.admin.v1.RecordCountR\x05countB\n" +
-	"\n" +
-	"\b_created\"\x8b\x02\n" +
+	"\x05count\x18- \x01(\v2\x1d.entente.admin.v1.RecordCountR\x05count\"\x8b\x02\n" +
 	"\vRecordCount\x12\x12\n" +
 	"\x04noun\x18\x01 \x01(\tR\x04noun\x12\x14\n" +
 	"\x05place\x18\x02 \x01(\tR\x05place\x12\x14\n" +
@@ -4380,7 +4367,6 @@ func file_entente_admin_v1_agent_setup_proto_init() {
 	file_entente_admin_v1_common_proto_init()
 	file_entente_admin_v1_agent_setup_proto_msgTypes[25].OneofWrappers = []any{}
 	file_entente_admin_v1_agent_setup_proto_msgTypes[26].OneofWrappers = []any{}
-	file_entente_admin_v1_agent_setup_proto_msgTypes[40].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
