@@ -278,11 +278,6 @@ func (a *API) PactsWithHistories(ctx context.Context) ([]*adminv1.PactInfo, erro
 	return pacts, nil
 }
 
-// Plans returns the latest plan of every system, without examples.
-func (a *API) Plans(ctx context.Context) ([]*adminv1.Scan, error) {
-	return a.Scans(ctx, &adminv1.ListScansRequest{Kind: adminv1.Scan_KIND_PLAN})
-}
-
 // Undos returns all completed undos.
 func (a *API) Undos(ctx context.Context) ([]*adminv1.Undo, error) {
 	return adminrpc.ListAll(ctx, a.ListUndos, &adminv1.ListUndosRequest{}, (*adminv1.ListUndosResponse).GetUndos)

@@ -60,7 +60,7 @@ func (e *Env) describeJob(tx store.Tx, system *System, j scan.Scan, out *adminv1
 	return err
 }
 
-// startJobs starts a job in every selected system, or in none. A resync of whole systems first rewinds the feed.
+// startJobs starts a job in every selected system, or in none. A resync first rewinds the feed.
 func (s *ScanService) startJobs(ctx context.Context, req *adminv1.StartScanRequest) ([]*adminv1.Scan, error) {
 	resync := req.Kind == adminv1.Scan_KIND_RESYNC
 	if resync && req.DryRun {
@@ -68,9 +68,11 @@ func (s *ScanService) startJobs(ctx context.Context, req *adminv1.StartScanReque
 	}
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
-	systems, keys, err := s.jobSystems(req)
-	if err != nil {
-		return nil, err
+	systems := lists.Filter(s.Systems, func(system *System) bool {
+		return req.Name == system.Name || resync && req.Name == string(system.Pact.Name)
+	})
+	if len(systems) == 0 {
+		return nil, notFound("system", req.Name)
 	}
 	if err := checkFilter(ctx, req.Filter, systems); err != nil {
 		return nil, err
@@ -78,7 +80,7 @@ func (s *ScanService) startJobs(ctx context.Context, req *adminv1.StartScanReque
 	if err := s.checkNoOpenJob(systems); err != nil {
 		return nil, err
 	}
-	if resync && req.Record == "" {
+	if resync {
 		if err := s.rewindFeeds(ctx, systems); err != nil {
 			return nil, err
 		}
@@ -88,47 +90,12 @@ func (s *ScanService) startJobs(ctx context.Context, req *adminv1.StartScanReque
 		action = "resync started"
 	}
 	for _, system := range systems {
-		if err := s.start(ctx, req, event.StartScanCommand{System: system.Name, Key: keys[system.Name], Filter: req.Filter, DryRun: req.DryRun}); err != nil {
+		if err := s.start(ctx, req, event.StartScanCommand{System: system.Name, Filter: req.Filter, DryRun: req.DryRun}); err != nil {
 			return nil, err
 		}
 		s.Audit(ctx, action, "", "system", system.Name, "dry_run", req.DryRun, "rate", req.Rate)
 	}
 	return s.scansOf(systems, req.Kind, "")
-}
-
-// jobSystems returns the systems of a job. If the request names a record, it returns
-// only the systems that have the record, and its local key in each.
-func (s *ScanService) jobSystems(req *adminv1.StartScanRequest) ([]*System, map[string]connectors.Key, error) {
-	resync := req.Kind == adminv1.Scan_KIND_RESYNC
-	systems := lists.Without(s.Systems, func(system *System) bool {
-		return req.Name != system.Name && (!resync || req.Name != string(system.Pact.Name))
-	})
-	switch {
-	case len(systems) == 0 && resync:
-		return nil, nil, notFound("system or pact", req.Name)
-	case len(systems) == 0:
-		return nil, nil, notFound("system", req.Name)
-	case req.Record == "":
-		return systems, nil, nil
-	}
-	record, err := s.FindRecord(req.Record, string(systems[0].Pact.Name))
-	if err != nil {
-		return nil, nil, err
-	}
-	locals, err := Read(s.Env, func(tx store.Tx) ([]*adminv1.LocalRecord, error) { return s.LocalRecords(tx, record) })
-	if err != nil {
-		return nil, nil, err
-	}
-	keys := map[string]connectors.Key{}
-	for _, local := range locals {
-		keys[local.System] = connectors.Key(local.Key)
-	}
-	systems = slices.DeleteFunc(systems, func(system *System) bool { return keys[system.Name] == "" })
-	if len(systems) == 0 {
-		return nil, nil, adminrpc.NotFoundf("link.not_linked", "the record is not linked in %s", req.Name).
-			WithHint("entente inbox --kind change")
-	}
-	return systems, keys, nil
 }
 
 // checkFilter compiles a filter and checks it against the schema of each system that has one.

@@ -1,7 +1,7 @@
 // Package backup creates, verifies and restores backups of a hub.
 //
 // A backup is a header followed by a snapshot of the hub's state, optionally encrypted with age.
-// Write produces one; Inspect, Check and VerifyFile read one. A Runner takes backups of a
+// Write produces one; Check and VerifyFile read one. A Runner takes backups of a
 // running node, using a Scheduler to keep them at a Destination (a directory or an S3 bucket).
 //
 // Two functions work on a stopped node's directory: Restore fills it from a backup, and Recover

@@ -38,12 +38,9 @@ func TestRoundTrip(t *testing.T) {
 		b := encode(t, m, c.recipients...)
 		want := headerOf(m)
 		want.Encrypted = len(c.recipients) > 0
-		h, meta, err := Inspect(bytes.NewReader(b), c.identities)
-		if err != nil || !reflect.DeepEqual(h, want) || !reflect.DeepEqual(meta, &m.Image().Meta) {
-			t.Errorf("%s: inspect: %+v, %+v, %v", name, h, meta, err)
-		}
 		report, err := Check(bytes.NewReader(b), c.identities)
-		if err != nil || report.Bytes != int64(len(b)) || report.Registers != 40 || report.Pacts != 2 || report.Index != m.Index() {
+		if err != nil || !reflect.DeepEqual(report.Header, want) || !reflect.DeepEqual(report.Meta, m.Image().Meta) ||
+			report.Bytes != int64(len(b)) || report.Registers != 40 || report.Pacts != 2 || report.Index != m.Index() {
 			t.Errorf("%s: check: %+v, %v", name, report, err)
 		}
 		_, restored, err := load(bytes.NewReader(b), c.identities)
@@ -60,10 +57,6 @@ func TestRoundTrip(t *testing.T) {
 func TestEncryptedBackupNeedsIdentity(t *testing.T) {
 	m := newState(t, 4)
 	b := encode(t, m, newIdentity(t).Recipient())
-	h, meta, err := Inspect(bytes.NewReader(b), nil)
-	if err != nil || meta != nil || h.Hub != hubID || !h.Encrypted {
-		t.Errorf("inspect: %+v, %+v, %v", h, meta, err)
-	}
 	if _, err := Check(bytes.NewReader(b), nil); !hasCode(err, CodeEncrypted) {
 		t.Errorf("check: %v", err)
 	}
@@ -88,7 +81,7 @@ func TestBodyBelongsToItsHeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	forged := append(otherHead, b[len(head):]...)
-	if _, _, err := Inspect(bytes.NewReader(forged), []age.Identity{id}); !hasCode(err, CodeDamaged) {
+	if _, err := Check(bytes.NewReader(forged), []age.Identity{id}); !hasCode(err, CodeDamaged) {
 		t.Errorf("a header of another node: %v", err)
 	}
 	mismatched := headerOf(m)
@@ -106,9 +99,8 @@ func TestBodyBelongsToItsHeader(t *testing.T) {
 
 func readers(identities []age.Identity) map[string]func(io.Reader) error {
 	return map[string]func(io.Reader) error{
-		"inspect": func(r io.Reader) error { _, _, err := Inspect(r, identities); return err },
-		"check":   func(r io.Reader) error { _, err := Check(r, identities); return err },
-		"load":    func(r io.Reader) error { _, _, err := load(r, identities); return err },
+		"check": func(r io.Reader) error { _, err := Check(r, identities); return err },
+		"load":  func(r io.Reader) error { _, _, err := load(r, identities); return err },
 	}
 }
 

@@ -23,27 +23,6 @@ type Report struct {
 	SHA256 [sha256.Size]byte
 }
 
-// Inspect reads a backup's header and the metadata of its state. meta is nil if the backup is
-// encrypted and there are no identities. Inspect does not detect damage in the rest of the file;
-// Check does.
-func Inspect(r io.Reader, identities []age.Identity) (h Header, meta *state.Meta, err error) {
-	f, err := newReader(r, identities)
-	if err != nil {
-		if errors.Is(err, &Error{Code: CodeEncrypted}) {
-			return f.header, nil, nil
-		}
-		return Header{}, nil, err
-	}
-	m, err := state.ReadMeta(store.SnapshotRows(f.body))
-	if err == nil {
-		err = f.header.checkMatches(&m)
-	}
-	if err != nil {
-		return Header{}, nil, f.classify(err)
-	}
-	return f.header, &m, nil
-}
-
 // Check verifies a backup without loading it: the header, every checksum, the authenticated
 // encryption and each pact's digest.
 func Check(r io.Reader, identities []age.Identity) (Report, error) {

@@ -74,7 +74,7 @@ func TestBackupPage(t *testing.T) {
 			agents((*page.Process).Stop) // so that the restored state can be compared with the backup
 			digest := h.awaitEqualDigests()
 			registers = h.registers(digest)
-			if saved := n1.Run("entente hub backup inspect today.backup --identity identity.txt"); strings.Contains(saved, find(t, digest, `tickets .* (\S+)`)) {
+			if saved := n1.Run("entente hub backup verify today.backup --identity identity.txt"); strings.Contains(saved, find(t, digest, `tickets .* (\S+)`)) {
 				t.Fatalf("the backup has the newer change:\n%s", saved)
 			}
 			h.kill("n1", "n2", "n3")

@@ -31,8 +31,9 @@ const maxStdinBindingBytes = 1 << 20
 type ProposeFunc func(c *Session, file, reason string, dryRun bool) error
 
 func newPlan(propose ProposeFunc) *cobra.Command {
-	var p planner
+	req := &adminv1.StartPlanRequest{}
 	var cancel bool
+	var selected string
 	c := NewCommand("plan FILE|SYSTEM|SYNC", "Preview what a changed file, or the end of a pause, would do",
 		`Preview the effect of a changed file, without writing anything. FILE has the rules of a system (kind: Binding), or the
 terms of a sync (kind: Pact). For rules, Entente reads the system's records, simulates a sync with the active and
@@ -45,27 +46,37 @@ run, each write is validated with it.`,
 			case isPactFile(args[0]):
 				return propose(c, args[0], "", true)
 			case args[0] == "-", filepath.Ext(args[0]) == ".yaml", err == nil && !info.IsDir():
-				return p.runFile(c, args[0])
+				source, err := readBinding(c.InOrStdin(), args[0], selected)
+				if err != nil {
+					return render.UsageError(err)
+				}
+				if req.File, req.Source = args[0], string(source); selected != "" {
+					args = append(args, "--system", selected)
+				}
+				return runPlan(c, req, c.CommandLine("sync apply", args...))
 			}
-			if p.req.System, err = c.systemID(args[0]); err != nil {
+			if req.System, err = c.systemID(args[0]); err != nil {
 				return err
 			}
 			if cancel {
-				return cancelScan(c, adminv1.Scan_KIND_PLAN, p.req.System)
+				return cancelScan(c, adminv1.Scan_KIND_PLAN, req.System)
 			}
-			return p.run(c)
+			return runPlan(c, req, "")
 		})
-	p.addFlags(c)
-	c.Flags().Uint32Var(&p.req.Sample, "sample", 0, "plan only this many records, evenly spread; such a plan cannot be applied (0: all)")
+	c.Flags().StringVar(&selected, "system", "", selectUsage)
+	addRateFlag(c, &req.Rate)
+	c.Flags().Uint32Var(&req.Sample, "sample", 0, "plan only this many records, evenly spread; such a plan cannot be applied (0: all)")
 	c.Flags().BoolVar(&cancel, "cancel", false, "cancel the running plan of SYSTEM")
 	render.AddExitCodeFlag(c, "the plan has changes")
 	return c
 }
 
 func newApply(propose ProposeFunc) *cobra.Command {
-	p := planner{applies: true}
+	change := &adminv1.SyncChange{}
+	var selected string
 	c := NewCommand("apply FILE", "Put a changed file into effect",
-		`Show the effect of a changed file, as entente sync plan does, and put the file into effect if you agree.
+		`Show the effect of a changed file, as entente sync plan does, and put the file into effect. If records
+would change, ask first.
 
 New rules (kind: Binding) replace the system's file, and all records are compared under them in the background. With
 --confirm and the hash that the plan has printed, nothing is applied if the effect has changed since.
@@ -76,18 +87,34 @@ file must be the active one or the next. To add a partner, use entente sync invi
 To get a file to edit, use entente sync export with --rules or --terms.`,
 		func(c *Session, args []string) error {
 			switch isPact := isPactFile(args[0]); {
-			case c.Flags().Changed("confirm") && (isPact || p.change.Confirmed == ""):
+			case c.Flags().Changed("confirm") && (isPact || change.Confirmed == ""):
 				return render.Usagef("--confirm takes the hash that entente sync plan prints for a file of rules")
 			case isPact:
-				return propose(c, args[0], p.change.Reason, false)
+				return propose(c, args[0], change.Reason, false)
 			}
-			return p.runFile(c, args[0])
+			source, err := readBinding(c.InOrStdin(), args[0], selected)
+			if err != nil {
+				return render.UsageError(err)
+			}
+			h, findings := binding.LoadHeader(args[0], source, binding.Sources{})
+			if h == nil {
+				return render.UsageError(yamlfile.Err(findings))
+			}
+			return applyBinding(c, change, h.System(), string(source))
 		})
-	p.addFlags(c)
-	addConfirmFlag(c, &p.change.Confirmed)
+	c.Flags().StringVar(&selected, "system", "", selectUsage)
+	addConfirmFlag(c, &change.Confirmed)
 	cmdutil.AddYesFlag(c)
-	c.Flags().StringVar(&p.change.Reason, "reason", "", "reason to record in the audit log; your partners can read that of new terms")
+	c.Flags().StringVar(&change.Reason, "reason", "", "reason to record in the audit log; your partners can read that of new terms")
 	return c
+}
+
+const selectUsage = "select this system's rules in a file that has several"
+
+// applyBinding replaces the binding of a system.
+func applyBinding(c *Session, change *adminv1.SyncChange, system, source string) error {
+	change.Bindings = []*adminv1.BindingEdit{{System: system, Source: &source}}
+	return changeSync(c, change, false)
 }
 
 // isPactFile reports whether a path is that of a regular file with a pact. It does not read a pipe, which would drain it.
@@ -101,48 +128,22 @@ func isPactFile(path string) bool {
 
 var pactKind = regexp.MustCompile(`(?m)^kind: *["']?Pact\b`)
 
-// planner holds the flags of the commands that run a plan.
-type planner struct {
-	req      adminv1.StartPlanRequest
-	selected string // the value of --system
-	version  uint32 // to roll back to, or 0
-	applies  bool
-	change   adminv1.SyncChange
-}
-
-func (p *planner) addFlags(c *cobra.Command) {
-	c.Flags().StringVar(&p.selected, "system", "", "select this system's rules in a file that has several")
-	addRateFlag(c, &p.req.Rate)
-}
-
-// runFile is like run for the binding in a file.
-func (p *planner) runFile(c *Session, file string) error {
-	source, err := readBinding(c.InOrStdin(), file, p.selected)
-	if err != nil {
-		return render.UsageError(err)
-	}
-	p.req.File, p.req.Source = file, string(source)
-	return p.run(c)
-}
-
-// run starts a plan, shows its progress and prints the outcome.
-func (p *planner) run(c *Session) error {
-	started, err := c.StartPlan(c.Ctx, &p.req)
+// runPlan starts a plan, shows its progress and prints the outcome. apply is the command that puts the planned binding into
+// effect, without its flag --confirm, or "" if that binding is the active one.
+func runPlan(c *Session, req *adminv1.StartPlanRequest, apply string) error {
+	started, err := c.StartPlan(c.Ctx, req)
 	if err != nil {
 		return err
 	}
-	plan, err := p.finish(c, started.Plan)
+	plans, err := awaitPlans(c, started.Plan)
 	if err != nil {
 		return err
 	}
-	exitCode := render.ExitFailed
-	switch plan.State {
-	case adminv1.Scan_STATE_DONE, adminv1.Scan_STATE_APPLIED:
-		exitCode = render.ExitDone
-	case adminv1.Scan_STATE_STALE:
-		exitCode = render.ExitInvalid
+	plan, exitCode := plans[0], render.ExitDone
+	if plan.State != adminv1.Scan_STATE_DONE {
+		exitCode = render.ExitFailed
 	}
-	if err := report(c.Command, planSummary(plan), plan, exitCode, func(w *render.Text) { p.writePlan(w, c, plan) }); err != nil {
+	if err := report(c.Command, planSummary(plan), plan, exitCode, func(w *render.Text) { writePlan(w, c, plan, apply) }); err != nil {
 		return err
 	}
 	return render.ExitIfFound(c.Command, len(plan.Outcome.Effects) > 0)
@@ -169,46 +170,6 @@ func readBinding(stdin io.Reader, file, system string) (source []byte, err error
 		return nil, yamlfile.Err(findings)
 	}
 	return source, nil
-}
-
-// finish waits for a plan, and applies its binding if the command is to and the user has confirmed the plan.
-func (p *planner) finish(c *Session, plan *adminv1.Scan) (*adminv1.Scan, error) {
-	if p.applies {
-		p.change.Bindings = []*adminv1.BindingEdit{{System: plan.System, Source: &p.req.Source}}
-		proposal, err := c.ProposeChange(c.Ctx, &p.change)
-		if err != nil {
-			c.CancelScans(c.Ctx, plan)
-			return nil, err
-		}
-		p.change.Revision = proposal.Revision
-	}
-	plans, err := awaitPlans(c, plan)
-	if err != nil {
-		return nil, err
-	}
-	if plan = plans[0]; !p.applies || plan.State != adminv1.Scan_STATE_DONE {
-		return plan, nil
-	}
-	if yes, _ := c.Flags().GetBool("yes"); !yes && p.change.Confirmed == "" && p.version == 0 {
-		preview := render.NewText(c.ErrOrStderr())
-		writeOutcome(preview, c.Names(), plan)
-		if err := preview.Flush(); err != nil {
-			return nil, err
-		}
-		if err := c.Confirm("Apply these rules?"); err != nil {
-			return nil, err
-		}
-	}
-	if p.change.Confirmed = cmp.Or(p.change.Confirmed, plan.Hash); p.change.Confirmed != plan.Hash {
-		plan.State = adminv1.Scan_STATE_STALE
-		return plan, nil
-	}
-	if _, err := c.ApplyChange(c.Ctx, &p.change); err != nil {
-		return nil, err
-	}
-	active, err := findVersion(c, plan.System, 0, 0)
-	plan.State, plan.Version = adminv1.Scan_STATE_APPLIED, active.GetNumber()
-	return plan, err
 }
 
 // awaitPlans is awaitScans for plans. It cancels them if the user stops waiting.
@@ -238,37 +199,19 @@ func planSummary(p *adminv1.Scan) string {
 	return text
 }
 
-func (p *planner) writePlan(w *render.Text, agent *Session, plan *adminv1.Scan) {
+func writePlan(w *render.Text, agent *Session, plan *adminv1.Scan, apply string) {
 	writeOutcome(w, agent.Names(), plan)
-	apply := agent.CommandLine("sync apply", p.req.File, "--confirm", plan.Hash)
-	if p.selected != "" {
-		apply += " --system " + render.Quote(p.selected)
-	}
-	if p.version != 0 {
-		apply = agent.CommandLine("sync rollback", plan.System, "--to", fmt.Sprint(p.version), "--confirm", plan.Hash)
-	}
-	switch plan.State {
-	case adminv1.Scan_STATE_APPLIED:
-		fmt.Fprintf(w, "applied as version %d; all records are now being compared under it\n", plan.Version)
-		fmt.Fprintln(w, "to revert:", agent.CommandLine("sync rollback", plan.System))
-		render.Next(w, agent.CommandLine("sync show", plan.System))
-		return
-	case adminv1.Scan_STATE_STALE:
-		fmt.Fprintln(w, "not applied: the records, the terms or the active rules changed since the plan with that hash")
-		render.Next(w, apply)
-		return
-	}
 	fmt.Fprintln(w, "nothing was written")
 	switch {
 	case plan.State != adminv1.Scan_STATE_DONE:
 	case plan.Sample > 0:
 		fmt.Fprintln(w, "this is a sample; plan all records before you apply the rules")
-	case plan.ActiveRevision == plan.CandidateRevision && plan.Paused:
+	case plan.ActiveRevision != plan.CandidateRevision:
+		render.Next(w, apply+" --confirm "+plan.Hash)
+	case plan.Paused:
 		render.Next(w, agent.CommandLine("sync resume", plan.System))
-	case plan.ActiveRevision == plan.CandidateRevision && p.req.System == "" && p.version == 0:
+	case apply != "":
 		fmt.Fprintln(w, "these rules are already active; a saved file of rules applies by itself, so plan a copy, or set manual_reload in agent.yaml")
-	case p.req.System == "":
-		render.Next(w, apply)
 	}
 }
 
@@ -282,12 +225,8 @@ func writeOutcome(w *render.Text, titles *names.Names, plan *adminv1.Scan) {
 		fmt.Fprintf(w, "%s is paused, so the plan shows everything that happens when it resumes\n", system)
 	}
 	if len(outcome.Effects) > 0 {
-		verb := "would"
-		if plan.State == adminv1.Scan_STATE_APPLIED {
-			verb = "will"
-		}
-		fmt.Fprintf(w, "in %s: %s %s%s\n", system, verb, describeTotals(outcome.Incoming), describeHolds(outcome))
-		fmt.Fprintf(w, "on the other side: %s %s\n", verb, describeTotals(outcome.Outgoing))
+		fmt.Fprintf(w, "in %s: would %s%s\n", system, describeTotals(outcome.Incoming), describeHolds(outcome))
+		fmt.Fprintf(w, "on the other side: would %s\n", describeTotals(outcome.Outgoing))
 		w.Row("  COUNT", "FIELD", "EFFECT", "EXAMPLES")
 	}
 	for _, e := range outcome.Effects {

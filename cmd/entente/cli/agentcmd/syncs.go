@@ -14,7 +14,6 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
-	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/problem"
@@ -166,6 +165,7 @@ type syncDetails struct {
 	// loads has the latest load of each system, and the plans that are running.
 	loads    []*adminv1.Scan
 	versions []*adminv1.BindingVersion
+	titles   *names.Names
 }
 
 // syncField is one field of the pact.
@@ -185,11 +185,8 @@ func (f *syncField) arrow() string {
 	return map[[2]bool]string{{true, true}: "<->", {true, false}: "->", {false, true}: "<-"}[[2]bool{sends(0) && receives(1), sends(1) && receives(0)}]
 }
 
-func describeSync(ctx context.Context, api *admin.API, titles *names.Names, info *adminv1.PactInfo) (*syncDetails, error) {
-	s, err := display.FindSync(ctx, api, info.Name)
-	if display.IsOver(info) && adminrpc.CodeOf(err) == adminrpc.CodeNotFound { // only its data is left
-		s, err = &display.Sync{Name: info.Name, Pact: info, Names: titles}, nil
-	}
+func describeSync(ctx context.Context, api *admin.API, name string) (*syncDetails, error) {
+	s, err := display.FindSync(ctx, api, name)
 	if err != nil {
 		return nil, err
 	}
@@ -197,7 +194,7 @@ func describeSync(ctx context.Context, api *admin.API, titles *names.Names, info
 	if err != nil {
 		return nil, err
 	}
-	d := &syncDetails{syncSummary: summarizeSync(s, status), Verified: []string{}}
+	d := &syncDetails{syncSummary: summarizeSync(s, status), Verified: []string{}, titles: s.Names}
 	if slices.ContainsFunc(status.Systems, func(system *adminv1.SystemStatus) bool { return system.Pact == s.Name }) {
 		if err := d.addHistory(ctx, api, s); err != nil {
 			return nil, err
@@ -216,7 +213,7 @@ func describeSync(ctx context.Context, api *admin.API, titles *names.Names, info
 			}
 			resp, err := api.EditDraft(ctx, &adminv1.EditDraftRequest{System: m.System})
 			if err != nil { // the rest is all the more needed while a system is down
-				d.Problems = append(d.Problems, fmt.Sprintf("the fields of %s cannot be shown: %v", titles.System(m.System), err))
+				d.Problems = append(d.Problems, fmt.Sprintf("the fields of %s cannot be shown: %v", s.Names.System(m.System), err))
 				continue
 			}
 			d.addRules(resp, i, len(s.Sides), qualify)
@@ -291,7 +288,7 @@ func (d *syncDetails) addRules(binding *adminv1.EditDraftResponse, side, sides i
 	}
 }
 
-func (d *syncDetails) write(w *render.Text, titles *names.Names) {
+func (d *syncDetails) write(w *render.Text) {
 	render.Linef(w, "%s: %s, %s linked", d.Title, d.State, display.Count(d.Linked, "record"))
 	for _, line := range d.Problems {
 		render.Linef(w, "! %s", line)
@@ -305,7 +302,7 @@ func (d *syncDetails) write(w *render.Text, titles *names.Names) {
 	render.Linef(w, "files: %s", render.OrDash(strings.Join(d.Files, ", ")))
 	if len(d.loads) > 0 {
 		fmt.Fprintln(w)
-		writeJobs(w, titles, d.loads)
+		writeJobs(w, d.titles, d.loads)
 	}
 	if len(d.Fields) == 0 {
 		return
@@ -335,16 +332,15 @@ the shared terms, and the earlier versions of the terms and the rules. SYNC may 
 			if err != nil {
 				return err
 			}
-			titles := c.Names()
-			d, err := describeSync(c.Ctx, c.API, titles, resp.Pact)
+			d, err := describeSync(c.Ctx, c.API, resp.Pact.Name)
 			if err != nil {
 				return err
 			}
 			return render.Show(c.Command, render.Object{"sync": d, "loads": d.loads, "versions": d.versions, "terms": resp.Pact}, func(w *render.Text) {
-				d.write(w, titles)
+				d.write(w)
 				if render.Wide(c.Command) && len(d.versions) > 0 {
 					fmt.Fprintln(w)
-					writeVersions(w, titles, d.versions)
+					writeVersions(w, d.titles, d.versions)
 				}
 				partner.Write(c, w, resp.Pact, resp.Self)
 			})

@@ -210,7 +210,8 @@ func (f *syncEdit) addBindingEdits() {
 	}
 }
 
-// changeSync shows the proposal for a change, and applies it unless dryRun is set.
+// changeSync shows the proposal for a change, and applies it unless dryRun is set. If change.Confirmed has the hash of an
+// earlier plan, that takes the place of the question.
 func changeSync(c *Session, change *adminv1.SyncChange, dryRun bool) error {
 	change.Plan, change.Sample = true, (dryRun || len(change.Fields) > 0) && change.Follow == nil
 	proposal, err := withProgress(c, c.ProposeChange, change)
@@ -234,7 +235,11 @@ func changeSync(c *Session, change *adminv1.SyncChange, dryRun bool) error {
 	if err := preview.Flush(); err != nil {
 		return err
 	}
-	if c.Flags().Changed("change") || len(proposal.Preparations)+len(proposal.Changes) > 0 || slices.ContainsFunc(proposal.Plans, display.NeedsConfirmation) {
+	switch hashes := display.PlanHashes(proposal.Plans); {
+	case change.Confirmed != "" && change.Confirmed != hashes:
+		return render.Usagef("not applied: the records, the terms or the active rules have changed since the plan with that hash; the plan above has the hash %s", render.OrDash(hashes))
+	case change.Confirmed != "":
+	case c.Flags().Changed("change"), len(proposal.Preparations)+len(proposal.Changes) > 0, slices.ContainsFunc(proposal.Plans, display.NeedsConfirmation):
 		if err := c.Confirm("Make this change?"); err != nil {
 			return err
 		}
@@ -247,19 +252,20 @@ func changeSync(c *Session, change *adminv1.SyncChange, dryRun bool) error {
 	if err != nil {
 		return err
 	}
-	summary := "changed " + titles.Sync(change.Pact)
+	name := cmp.Or(change.Pact, proposal.Pact) // a binding names its pact
+	summary := "changed " + titles.Sync(name)
 	switch {
 	case len(applied.Preparations) > 0:
 		return errors.New("nothing was changed, because a database has changed in the meantime; run the command again")
 	case len(applied.WaitingFor) > 0:
 		summary = "proposed the change to " + display.Join(applied.WaitingFor) + "; it takes effect when it is accepted"
 	case len(applied.Files)+len(applied.Changes)+len(proposal.Preparations) == 0 && change.Accept == "":
-		summary = titles.Sync(change.Pact) + " needs no change"
+		summary = titles.Sync(name) + " needs no change"
 		if len(proposal.Warnings) > 0 {
 			summary += " other than what the warnings ask for"
 		}
 	}
-	return c.Done(summary, c.CommandLine("sync show", change.Pact), map[string]any{"name": change.Pact, "waiting_for": applied.WaitingFor})
+	return c.Done(summary, c.CommandLine("sync show", name), map[string]any{"name": name, "waiting_for": applied.WaitingFor})
 }
 
 func writeProposal(w *render.Text, titles *names.Names, proposal *adminv1.Proposal) {

@@ -1,6 +1,7 @@
 package agentcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,7 +101,7 @@ func cancelScan(c *Session, kind adminv1.Scan_Kind, system string) error {
 func writeJobs(w *render.Text, titles *names.Names, jobs []*adminv1.Scan) {
 	w.Row("SYSTEM", "KIND", "STATE", "DONE", "ETA", "SHARED", "LINKED", "CHANGED", "IN INBOX", "UNCHANGED", "SKIPPED", "FAILED", "WAITING FOR")
 	for _, j := range jobs {
-		state, progress, eta, n := enumName(j.State), fmt.Sprintf("%d/%d", j.Done, j.Total), "-", j.Counts
+		state, progress, eta, n := enumName(j.State), fmt.Sprintf("%d/%d", j.Done, j.Total), "-", cmp.Or(j.Counts, &adminv1.RecordCounts{}) // a running plan has none
 		if j.Listing {
 			progress += "+"
 		}
@@ -114,7 +115,7 @@ func writeJobs(w *render.Text, titles *names.Names, jobs []*adminv1.Scan) {
 			eta = j.Remaining.AsDuration().String()
 		}
 		w.Row(titles.System(j.System), scanKinds[j.Kind], state, progress, eta,
-			n.GetShared(), n.GetLinked(), n.GetChanged(), n.GetHeld(), n.GetUnchanged(), n.GetSkipped(), n.GetFailed(), waitReason(j))
+			n.Shared, n.Linked, n.Changed, n.Held, n.Unchanged, n.Skipped, n.Failed, waitReason(j))
 	}
 	for _, j := range jobs {
 		if j.BeyondBrake > 0 {

@@ -23,24 +23,27 @@ func writeVersions(w *render.Text, titles *names.Names, versions []*adminv1.Bind
 }
 
 func newRollback() *cobra.Command {
-	var p planner
+	change := &adminv1.SyncChange{}
+	var version uint32
 	var dryRun bool
 	c := NewCommand("rollback SYSTEM|SYNC", "Return to an earlier version of a system's rules",
-		`Return to the previous version of a system's rules, or to the one given by --to, and show the effect on the records.
+		`Return to the previous version of a system's rules, or to the one given by --to, and ask first if records would change.
 entente sync show -o wide lists the versions. To check the effect first, use --dry-run, which prints the command that
 goes on only if the effect is still the same. The file of the rules is rewritten.`,
 		func(c *Session, args []string) error {
-			v, err := findVersion(c, args[0], p.version, 1)
+			v, err := findVersion(c, args[0], version, 1)
 			if err != nil {
 				return err
 			}
-			p.req.File, p.req.Source, p.version, p.applies = v.File, v.Source, v.Number, !dryRun
-			return p.run(c)
+			if dryRun {
+				return runPlan(c, &adminv1.StartPlanRequest{File: v.File, Source: v.Source}, c.CommandLine("sync rollback", v.System, "--to", fmt.Sprint(v.Number)))
+			}
+			return applyBinding(c, change, v.System, v.Source)
 		})
-	addRateFlag(c, &p.req.Rate)
-	cmdutil.AddReasonFlag(c, &p.change.Reason)
-	addConfirmFlag(c, &p.change.Confirmed)
-	c.Flags().Uint32Var(&p.version, "to", 0, "version to return to (default: the previous one)")
+	cmdutil.AddYesFlag(c)
+	cmdutil.AddReasonFlag(c, &change.Reason)
+	addConfirmFlag(c, &change.Confirmed)
+	c.Flags().Uint32Var(&version, "to", 0, "version to return to (default: the previous one)")
 	cmdutil.AddDryRunFlag(c, &dryRun, "show the effect without changing anything")
 	return c
 }

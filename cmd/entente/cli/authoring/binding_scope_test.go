@@ -30,12 +30,12 @@ connections:
 	const format = "--scope key=code --scope delimiter=; --scope encoding=windows-1252"
 	for args, want := range map[string]string{
 		"--record company --save -":                    `scope: {complete: atomic, delimiter: ";", encoding: windows-1252, file: firms.csv, key: code`,
-		"--scope key=id":                           `has no column "id", but ["code" "vat" "Straße"]`,
-		"--scope key":                              "write KEY=VALUE",
-		"--scope key=a --scope key=b":              "once for each key",
-		"--scope delimeter=;":                      `did you mean "delimiter"?`,
+		"--scope key=id":                               `has no column "id", but ["code" "vat" "Straße"]`,
+		"--scope key":                                  "write KEY=VALUE",
+		"--scope key=a --scope key=b":                  "once for each key",
+		"--scope delimeter=;":                          `did you mean "delimiter"?`,
 		format + " --save a.yaml":                      "its record type is order, the pact's first",
-		format + " --record firm":                  "choose from order, company",
+		format + " --record firm":                      "choose from order, company",
 		format + " --record company --save -":          "record: company",
 		format + " --scope types/vat=decimal --save -": "file: firms.csv, key: code, types: {vat: decimal}}",
 	} {

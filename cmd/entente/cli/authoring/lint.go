@@ -52,9 +52,9 @@ func (l lintResult) report(c *cobra.Command, ok bool) error {
 	})
 }
 
-// openValid opens a workspace. If a file has errors, it prints them as lint does, and fails.
-func openValid(c *cobra.Command, paths []string, noSchema bool) (*Workspace, error) {
-	w, err := OpenWorkspace(paths, noSchema)
+// openValid opens a workspace without its saved schemas. If a file has errors, it prints them as lint does, and fails.
+func openValid(c *cobra.Command, paths []string) (*Workspace, error) {
+	w, err := OpenWorkspace(paths, true)
 	if err != nil {
 		return nil, render.UsageError(err)
 	}

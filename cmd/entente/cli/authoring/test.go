@@ -23,7 +23,7 @@ func newTest() *cobra.Command {
 			"The exit code is 1 if a case fails, and 2 if a file is invalid.")
 	c.Args = cobra.MinimumNArgs(1)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		w, err := openValid(c, args, true)
+		w, err := openValid(c, args)
 		if err != nil {
 			return err
 		}

@@ -19,7 +19,7 @@ import (
 func newBackup() *cobra.Command {
 	return cmdutil.NewGroup("backup", "Save, verify and restore backups of the hub",
 		"Save, verify and restore backups of the hub. After a restore, agents upload the changes that the backup lacks.",
-		newBackupSave(), newBackupInspect(), newBackupVerify(), newBackupRestore())
+		newBackupSave(), newBackupVerify(), newBackupRestore())
 }
 
 func newBackupSave() *cobra.Command {
@@ -118,28 +118,10 @@ func withBackupFile(c *cobra.Command, run func(file *os.File, identities []backu
 	return c
 }
 
-func newBackupInspect() *cobra.Command {
-	c := cmdutil.NewCommand("inspect FILE", "Show a summary of a backup",
-		`Show a backup's header and a summary of each pact, without checking the rest of the file. For an
-encrypted backup, the pacts are shown only with --identity.`)
-	return withBackupFile(c, func(file *os.File, identities []backup.Identity) error {
-		header, meta, err := backup.Inspect(file, identities)
-		if err != nil {
-			return err
-		}
-		view := newBackupView(&header)
-		if meta == nil {
-			return view.show(c, "pass --identity FILE to see the pacts")
-		}
-		view.Pacts = newPactViews(meta.Pacts)
-		return view.show(c, "")
-	})
-}
-
 func newBackupVerify() *cobra.Command {
 	c := cmdutil.NewCommand("verify FILE", "Check that a backup is complete and undamaged",
-		`Check that a backup is complete and undamaged. This verifies every checksum, and recomputes
-each pact's digest.`)
+		`Show a backup's header and pacts, and check that it is complete and undamaged. This verifies every checksum,
+and recomputes each pact's digest.`)
 	return withBackupFile(c, func(file *os.File, identities []backup.Identity) error {
 		r, err := backup.VerifyFile(file.Name(), identities)
 		if err != nil {

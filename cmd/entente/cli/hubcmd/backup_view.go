@@ -28,13 +28,11 @@ type backupView struct {
 	Voters    []string   `json:"voters"`
 	Encrypted bool       `json:"encrypted"`
 	Pacts     []pactView `json:"pacts,omitempty"`
-
-	// Set only if the whole file was read.
-	Registers uint64 `json:"registers,omitempty"`
-	Authors   uint64 `json:"authors,omitempty"`
-	History   uint64 `json:"history,omitempty"`
-	Bytes     int64  `json:"bytes,omitempty"`
-	SHA256    string `json:"sha256,omitempty"`
+	Registers uint64     `json:"registers,omitempty"`
+	Authors   uint64     `json:"authors,omitempty"`
+	History   uint64     `json:"history,omitempty"`
+	Bytes     int64      `json:"bytes,omitempty"`
+	SHA256    string     `json:"sha256,omitempty"`
 }
 
 type pactView struct {
@@ -46,18 +44,12 @@ type pactView struct {
 	Digest    string `json:"digest"`
 }
 
-func newBackupView(h *backup.Header) *backupView {
-	return &backupView{
-		Hub: h.Hub.String(), Epoch: h.Epoch.String(), Index: h.Index, Term: h.Term, Node: h.Node, Software: h.Software,
-		Created: h.Created, Voters: h.Voters, Encrypted: h.Encrypted,
-	}
-}
-
 func newReportView(r *backup.Report) *backupView {
-	v := newBackupView(&r.Header)
-	v.Pacts, v.Registers, v.Authors, v.History = newPactViews(r.Meta.Pacts), r.Registers, r.Authors, r.History
-	v.Bytes, v.SHA256 = r.Bytes, hex.EncodeToString(r.SHA256[:])
-	return v
+	return &backupView{
+		Hub: r.Hub.String(), Epoch: r.Epoch.String(), Index: r.Index, Term: r.Term, Node: r.Node, Software: r.Software,
+		Created: r.Created, Voters: r.Voters, Encrypted: r.Encrypted, Pacts: newPactViews(r.Meta.Pacts),
+		Registers: r.Registers, Authors: r.Authors, History: r.History, Bytes: r.Bytes, SHA256: hex.EncodeToString(r.SHA256[:]),
+	}
 }
 
 func newPactViews(digests []command.PactDigest) []pactView {
@@ -72,7 +64,7 @@ func newPactViews(digests []command.PactDigest) []pactView {
 	return out
 }
 
-// show prints the view. The text form ends with footer, unless it is empty.
+// show prints the view. The text form ends with footer.
 func (v *backupView) show(c *cobra.Command, footer string) error {
 	return render.Show(c, v, func(w *render.Text) {
 		w.Row("hub", v.Hub)
@@ -81,15 +73,11 @@ func (v *backupView) show(c *cobra.Command, footer string) error {
 		w.Row("created", fmt.Sprintf("%s by node %s (%s)", v.Created.Format(time.RFC3339), v.Node, v.Software))
 		w.Row("voters", strings.Join(v.Voters, " "))
 		w.Row("encrypted", render.YesNo(v.Encrypted))
-		if v.Pacts != nil {
-			fmt.Fprintln(w)
-			w.Row("PACT", "VERSION", "HEAD", "REGISTERS", "AUTHORS", "DIGEST")
-			for _, p := range v.Pacts {
-				w.Row(p.Pact, p.Version, p.Head, p.Registers, p.Authors, p.Digest[:shortDigest])
-			}
+		fmt.Fprintln(w)
+		w.Row("PACT", "VERSION", "HEAD", "REGISTERS", "AUTHORS", "DIGEST")
+		for _, p := range v.Pacts {
+			w.Row(p.Pact, p.Version, p.Head, p.Registers, p.Authors, p.Digest[:shortDigest])
 		}
-		if footer != "" {
-			fmt.Fprintln(w, footer)
-		}
+		fmt.Fprintln(w, footer)
 	})
 }

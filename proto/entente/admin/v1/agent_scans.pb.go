@@ -98,9 +98,6 @@ const (
 	Scan_STATE_FAILED Scan_State = 5
 	// The system was not verified, because it can only be written, does not run, or has had no verification yet.
 	Scan_STATE_SKIPPED Scan_State = 6
-	// The candidate of a plan was not activated, because the plan differs from the approved one.
-	Scan_STATE_STALE   Scan_State = 7
-	Scan_STATE_APPLIED Scan_State = 8
 )
 
 // Enum value maps for Scan_State.
@@ -113,8 +110,6 @@ var (
 		4: "STATE_CANCELED",
 		5: "STATE_FAILED",
 		6: "STATE_SKIPPED",
-		7: "STATE_STALE",
-		8: "STATE_APPLIED",
 	}
 	Scan_State_value = map[string]int32{
 		"STATE_UNSPECIFIED": 0,
@@ -124,8 +119,6 @@ var (
 		"STATE_CANCELED":    4,
 		"STATE_FAILED":      5,
 		"STATE_SKIPPED":     6,
-		"STATE_STALE":       7,
-		"STATE_APPLIED":     8,
 	}
 )
 
@@ -282,8 +275,6 @@ type Scan struct {
 	Outcome           *PlanOutcome `protobuf:"bytes,41,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	ActiveRevision    string       `protobuf:"bytes,42,opt,name=active_revision,json=activeRevision,proto3" json:"active_revision,omitempty"`
 	CandidateRevision string       `protobuf:"bytes,43,opt,name=candidate_revision,json=candidateRevision,proto3" json:"candidate_revision,omitempty"`
-	// The version number that the candidate got when it was applied.
-	Version uint32 `protobuf:"varint,44,opt,name=version,proto3" json:"version,omitempty"`
 	// The parts of the binding that differ.
 	Changed []string `protobuf:"bytes,45,rep,name=changed,proto3" json:"changed,omitempty"`
 	// True if the system is paused. The outcome then covers everything that happens when
@@ -638,13 +629,6 @@ func (x *Scan) GetCandidateRevision() string {
 		return x.CandidateRevision
 	}
 	return ""
-}
-
-func (x *Scan) GetVersion() uint32 {
-	if x != nil {
-		return x.Version
-	}
-	return 0
 }
 
 func (x *Scan) GetChanged() []string {
@@ -1561,8 +1545,6 @@ type StartScanRequest struct {
 	// In a job, skip unlinked records that last changed earlier. Otherwise compare only the records that were changed on
 	// either side since then.
 	Since *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=since,proto3" json:"since,omitempty"`
-	// If set, only this record is processed.
-	Record string `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`
 	// Skip unlinked records for which this CEL expression is false.
 	Filter string `protobuf:"bytes,5,opt,name=filter,proto3" json:"filter,omitempty"`
 	// The limit in records per second. 0 means no limit.
@@ -1629,13 +1611,6 @@ func (x *StartScanRequest) GetSince() *timestamppb.Timestamp {
 		return x.Since
 	}
 	return nil
-}
-
-func (x *StartScanRequest) GetRecord() string {
-	if x != nil {
-		return x.Record
-	}
-	return ""
 }
 
 func (x *StartScanRequest) GetFilter() string {
@@ -2076,7 +2051,7 @@ var File_entente_admin_v1_agent_scans_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_scans_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_scans.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_history.proto\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa9\x0f\n" +
+	"\"entente/admin/v1/agent_scans.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_history.proto\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xeb\x0e\n" +
 	"\x04Scan\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x16\n" +
@@ -2134,7 +2109,6 @@ const file_entente_admin_v1_agent_scans_proto_rawDesc = "" +
 	"\aoutcome\x18) \x01(\v2\x1d.entente.admin.v1.PlanOutcomeR\aoutcome\x12'\n" +
 	"\x0factive_revision\x18* \x01(\tR\x0eactiveRevision\x12-\n" +
 	"\x12candidate_revision\x18+ \x01(\tR\x11candidateRevision\x12\x18\n" +
-	"\aversion\x18, \x01(\rR\aversion\x12\x18\n" +
 	"\achanged\x18- \x03(\tR\achanged\x12\x16\n" +
 	"\x06paused\x18. \x01(\bR\x06paused\x125\n" +
 	"\bproblems\x18/ \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\"q\n" +
@@ -2144,7 +2118,7 @@ const file_entente_admin_v1_agent_scans_proto_rawDesc = "" +
 	"\vKIND_RESYNC\x10\x02\x12\x0f\n" +
 	"\vKIND_REBIND\x10\x03\x12\x0f\n" +
 	"\vKIND_VERIFY\x10\x04\x12\r\n" +
-	"\tKIND_PLAN\x10\x05\"\xb0\x01\n" +
+	"\tKIND_PLAN\x10\x05\"\x8c\x01\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rSTATE_RUNNING\x10\x01\x12\x10\n" +
@@ -2153,9 +2127,7 @@ const file_entente_admin_v1_agent_scans_proto_rawDesc = "" +
 	"STATE_DONE\x10\x03\x12\x12\n" +
 	"\x0eSTATE_CANCELED\x10\x04\x12\x10\n" +
 	"\fSTATE_FAILED\x10\x05\x12\x11\n" +
-	"\rSTATE_SKIPPED\x10\x06\x12\x0f\n" +
-	"\vSTATE_STALE\x10\a\x12\x11\n" +
-	"\rSTATE_APPLIED\x10\bJ\x04\b'\x10(R\acopy_of\"\xbc\x01\n" +
+	"\rSTATE_SKIPPED\x10\x06J\x04\b'\x10(R\acopy_of\"\xbc\x01\n" +
 	"\fRecordCounts\x12\x16\n" +
 	"\x06shared\x18\x01 \x01(\rR\x06shared\x12\x16\n" +
 	"\x06linked\x18\x02 \x01(\rR\x06linked\x12\x18\n" +
@@ -2240,12 +2212,11 @@ const file_entente_admin_v1_agent_scans_proto_rawDesc = "" +
 	"\x02id\x18\x05 \x01(\tR\x02id\"i\n" +
 	"\x11ListScansResponse\x12,\n" +
 	"\x05scans\x18\x01 \x03(\v2\x16.entente.admin.v1.ScanR\x05scans\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xc6\x02\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xae\x02\n" +
 	"\x10StartScanRequest\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.entente.admin.v1.Scan.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x16\n" +
-	"\x06record\x18\x04 \x01(\tR\x06record\x12\x16\n" +
 	"\x06filter\x18\x05 \x01(\tR\x06filter\x12\x12\n" +
 	"\x04rate\x18\x06 \x01(\rR\x04rate\x12\x17\n" +
 	"\adry_run\x18\a \x01(\bR\x06dryRun\x12\x16\n" +
