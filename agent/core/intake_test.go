@@ -8,8 +8,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/scan"
-	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt/value"

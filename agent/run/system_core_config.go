@@ -13,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/driver/notes"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/keys/keyring"
