@@ -78,7 +78,7 @@ test('the inbox resolves each kind of item in place', async (t) => {
     for (let i = 1; i <= 48; i++) { // the limit is 40
       await demo.createTicket('acme', { title: `Imported ${i}: invoice export times out for accounts with more than 10,000 line items (請求書)` });
     }
-    const headline = 'More issues were created in Jira than the hourly limit';
+    const headline = 'More issues were created in Jira OPS than the hourly limit';
     await openItem(tab, headline);
     await tab.seeAfterReload('Show 6 more');
     await tab.see(/^Imported \d+: invoice export/);
@@ -108,17 +108,17 @@ test('the inbox resolves each kind of item in place', async (t) => {
   });
 
   await t.test('a status that the system no longer has is replaced', async (t) => {
-    const partner = await demo.signIn('globex', { path: '/inbox' }), headline = 'ServiceNow no longer has the status “Fixed”';
+    const partner = await demo.signIn('globex', { path: '/inbox' }), headline = 'ServiceNow incident no longer has the status “Fixed”';
     t.after(() => partner.page.close());
     edit(demo.info.globex, 'bindings/globex.yaml', 'in_progress: ["2", "3"]', 'in_progress: [Fixed, "2", "3"]');
     await until('the new rules', async () => await partner.goto('/mappings/servicenow') && (await partner.page.content()).includes('Fixed'));
     await until('the rules to be in effect', () => fs.readFileSync(path.join(path.dirname(demo.info.globex.file), 'data/audit.jsonl'), 'utf8').includes('reloaded'));
     await demo.editTicket('acme', acme.key, { status: 'In Progress' });
     await openItem(partner, headline);
-    await partner.see(`${globex.number} in ServiceNow still has “New”`);
+    await partner.see(`${globex.number} in ServiceNow incident still has “New”`);
     await partner.inspect('inbox-status');
     await resolve(partner, async () => {
-      await partner.select(partner.field('set ServiceNow to'), 'On Hold');
+      await partner.select(partner.field('set ServiceNow incident to'), 'On Hold');
       await partner.open(partner.button('Save and retry 1 ticket'));
     });
     await demo.awaitTicket('globex', { key: globex.key, status: 'On Hold' });

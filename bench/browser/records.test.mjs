@@ -162,3 +162,26 @@ test('an administrator erases a record', async (t) => {
     assert.doesNotMatch(await tab.page.content(), /kim@customer/, `the erased title is on ${sync + page}`);
   }
 });
+
+test('a change that waits is retried and skipped on the page of its ticket', async (t) => {
+  const demo = await startDemo(t, '--systems', 'jira,servicenow');
+  const { acme } = await demo.step('hold');
+  const path = `/records/view?record=${acme.number}`, viewer = await demo.signIn('acme', { role: 'viewer', path });
+  await viewer.see('No priority in globex is paired with');
+  assert.equal(await viewer.page.locator('#content').getByRole('button').count(), 0);
+  await viewer.page.close();
+
+  const tab = await demo.signIn('acme', { path });
+  assert.match(await tab.page.locator('#sides tbody tr').first().innerText(), /Priority\s+Lowest\s+Waiting/);
+  assert.doesNotMatch(await tab.page.locator('#sides').innerText(), /"content"/, 'the markup of Jira');
+  await tab.inspect('record-waiting');
+  await tab.open(tab.button('Retry'));
+  await tab.see('Retrying 1 issue');
+  assert.equal(new URL(tab.page.url()).pathname, '/records/view');
+  await tab.confirm(tab.button(/^Skip$/));
+  await tab.see('Skipped 1 change');
+  await until('the priority to stop waiting', async () => !await tab.button('Retry').count());
+  await tab.open(tab.link(/ ⇄ /));
+  await tab.page.setViewportSize({ width: 1280, height: 900 });
+  assert.equal(await tab.page.evaluate(() => document.documentElement.scrollHeight), 900, 'the page of the sync needs scrolling');
+});

@@ -25,7 +25,7 @@ func newStatus() *cobra.Command {
 	var every time.Duration
 	c := newQuery("status", "Show whether the syncs are running, and what needs you",
 		`Show what the console's first page says: whether anything is wrong, each sync with its state and its
-records, and what needs you. entente inbox has the fixes.
+records, and what needs you. To fix something, run entente inbox.
 
 With --details, show the figures of each agent and its systems instead. Below the table is the agent's list
 of problems, each with its cause, code, start and remedy. A problem is critical if changes do not sync, a
