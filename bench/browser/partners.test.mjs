@@ -38,6 +38,7 @@ test('partners change a pact, pause it and leave it', async (t) => {
   await globex.inspect('partners-proposal');
   await globex.open(globex.button('Accept the change'));
   await globex.see('Version 2 has taken effect');
+  await globex.open(globex.link('Fields and rules'));
   await globex.page.getByRole('row', { name: /Root Cause Both ways External id/ }).waitFor();
   await acme.page.getByRole('row', { name: /External ID Both ways External id/ }).waitFor();
   await acme.page.getByRole('row', { name: /Cost Both ways Cost/ }).waitFor();
@@ -53,6 +54,7 @@ test('partners change a pact, pause it and leave it', async (t) => {
   await acme.type(acme.field('Comment'), hostile);
   await acme.open(acme.button('Send the proposal'));
   await globex.open(globex.link('Review the change'));
+  await acme.goto(`${sync}/fields`);
   await acme.open(acme.link('See the change'));
   await acme.open(acme.button('Withdraw'));
   await globex.see('Removes the field priority');

@@ -153,7 +153,7 @@ func TestWindowsService(t *testing.T) {
 	load.AwaitProgress(10)
 	load.Verify()
 
-	w.expect(dir, 0, "acme", "status", "--details")
+	w.expect(dir, 0, "acme", "status --details")
 	w.expect(dir, 0, `http://127.0.0.1:\d+/login#`, "console")
 	w.expect(dir, 0, `\w\\\w+ \(socket\)`, "audit")
 	w.expect(dir, 0, "MiB free", "doctor --check store")

@@ -21,13 +21,6 @@ func NewAgent() *cobra.Command {
 		newAgentInit(), newAgentJoin(), newAgentEncrypt(), WithServiceFlag(newAgentRun()), newService(), newReload(), newAuthLogin(all.SpecsFor), newTestNotifications())
 }
 
-// NewStatus returns "entente status".
-func NewStatus() *cobra.Command {
-	c := newStatus()
-	c.Short = "Show whether everything syncs, and if not, why"
-	return c
-}
-
 // NewRecord returns "entente record".
 func NewRecord() *cobra.Command {
 	return cmdutil.NewGroup("record", "Trace, link, merge or erase a record, and undo edits",

@@ -21,9 +21,10 @@ import (
 	"github.com/entente-sync/entente/proto/problem"
 )
 
-func newStatus() *cobra.Command {
+// NewStatus returns "entente status".
+func NewStatus() *cobra.Command {
 	var every time.Duration
-	c := newQuery("status", "Show whether the syncs are running, and what needs you",
+	c := newQuery("status", "Show whether everything syncs, and if not, why",
 		`Show what the console's first page says: whether anything is wrong, each sync with its state and its
 records, and what needs you. To fix something, run entente inbox.
 

@@ -59,8 +59,6 @@ var unsharedReasons = map[string]string{
 	"overwritten.automation": "Set by an automation, which is not sent.",
 	"overwritten.one_way":    "Changes here don’t sync back.",
 	"overwritten.discarded":  "This edit was skipped.",
-	"overwritten.default":    "The system’s own default.",
-	"overwritten.follower":   "Each side keeps its own.",
 }
 
 // compare returns the row of a field, and whether it is worth showing: two sides sync it, and one has a value.
@@ -118,6 +116,8 @@ func (c *cell) compare(record *adminv1.SystemCopy, local *adminv1.FieldInCopy, i
 		c.Reason = "Entente cannot change this field here."
 	case in.GetHold() != nil:
 		c.Reason = inboxtext.OfHold(in.Hold).Headline + "."
+	case local.Unshared == "overwritten.default", local.Unshared == "overwritten.follower":
+		v, c.Reason = verdictSeparate, "This side’s own value."
 	case local.Unshared != "":
 		c.Reason = cmp.Or(unsharedReasons[local.Unshared], "This value was not sent.")
 	case !local.Receives:
