@@ -22,8 +22,9 @@ import (
 )
 
 const (
-	// maxChangesRead and maxRecordsRead limit the work for one page of recent records.
-	maxChangesRead = 20_000
+	// maxChangesRead and maxRecordsRead limit the work for one page of recent records. Passing over a change costs little,
+	// and the first load of a large sync must not hide the records of a small one.
+	maxChangesRead = 1_000_000
 	maxRecordsRead = 1_000
 	maxQueryBytes  = 2_000
 )

@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -25,9 +26,12 @@ func Value(v value.Value) *adminv1.FieldValue {
 	return &adminv1.FieldValue{Text: format(v), Empty: v.IsNull()}
 }
 
-// format is like v.String, but shows references as record IDs and money as "12.5 USD", also inside
-// lists and maps.
+// format is like v.String, but shows references as record IDs, money as "12.5 USD", and SQL literals as their text,
+// also inside lists and maps.
 func format(v value.Value) string {
+	if kind, text := literal.Split(v); kind != "" {
+		return text
+	}
 	if amount, currency, ok := connectors.SplitMoney(v); ok {
 		return amount + " " + currency
 	}

@@ -104,7 +104,7 @@ test('one company escalates from a real Request Tracker to a real Redmine in 1 c
   await tab.select(tab.field(/^Project/), redmine.scope.project);
   await tab.select(tab.field(/^Queue/), rt.scope.queue);
   await tab.open(tab.button('Show a preview'));
-  await tab.see('an internal note with /escalate');
+  await tab.see('an internal note has /escalate');
   await tab.inspect('setup-3-real');
   await tab.open(tab.button('Start syncing'));
   await tab.see('The sync has started');

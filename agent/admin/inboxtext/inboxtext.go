@@ -265,8 +265,14 @@ func FieldNoun(f *adminv1.InboxField) string {
 	case pact.TypeAttachments:
 		return "file"
 	}
+	if endsInPreposition.MatchString(f.GetLabel()) {
+		return "value of “" + f.Label + "”"
+	}
 	return cmp.Or(f.GetLabel(), "content")
 }
+
+// endsInPreposition matches labels such as "created at", which cannot stand in a sentence as a noun.
+var endsInPreposition = regexp.MustCompile(`(?i) (at|by|for|from|in|of|on|to)$`)
 
 func missing(item *adminv1.InboxItem) string {
 	return quoteAll(lists.Map(item.Values, (*adminv1.InboxValue).GetMissing))

@@ -38,7 +38,7 @@ func agentFrame(api *admin.API) func(context.Context) web.Frame {
 		// The reminder waits until there is something to lose.
 		isLinked := slices.ContainsFunc(status.Systems, func(s *adminv1.SystemStatus) bool { return s.Linked > 0 })
 		if user, _ := web.UserFrom(ctx); user.Admin && isLinked && problem.Has(status.Problems, admin.CodeRecoveryFile) {
-			banners = append(banners, web.Banner{Tone: web.ToneInfo, Text: "The recovery file is still beside the backups that it opens.", Link: "/settings", LinkText: "Keep it elsewhere"})
+			banners = append(banners, web.Banner{Tone: web.ToneInfo, Text: "To restore a backup, you will need the recovery file.", Link: "/settings", LinkText: "Keep it off this machine"})
 		}
 		return web.Frame{Name: status.Site, Detail: detail, Counts: map[string]int{"/inbox": len(items)}, Banners: banners}
 	}

@@ -194,6 +194,8 @@ func (s *story) describeEdit(e *adminv1.TraceEvent, one *Sentence) string {
 	case written == nil && held != nil:
 		one.Stuck = true
 		return text + ", which has not reached {to}."
+	case written == nil && IsLocal(one.To) && s.field(one.To.System, e.Field) == nil && e.Field != "status_name":
+		return "" // the other side does not sync this field, and gets no note about it
 	case written == nil:
 		return text + "."
 	case result != "" && !strings.EqualFold(result, value):
@@ -278,9 +280,10 @@ func (s *story) valueIn(c *adminv1.SystemCopy, e *adminv1.TraceEvent) string {
 }
 
 // person returns who made an edit, or "" if the system has given no name, or only the ID of an account.
+// What a system changes during Entente's own write has no author either.
 func person(e *adminv1.TraceEvent) string {
 	name := cmp.Or(e.Author, e.By)
-	if e.Author == "" && strings.ContainsAny(name, "0123456789") && !strings.Contains(name, "@") {
+	if name == "a rule of the system" || e.Author == "" && strings.ContainsAny(name, "0123456789") && !strings.Contains(name, "@") {
 		return ""
 	}
 	return inboxtext.Excerpt(name, maxValueRunes)

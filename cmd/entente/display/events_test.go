@@ -46,6 +46,7 @@ func TestHistory(t *testing.T) {
 		{Kind: "edited", System: "desk", Field: "files", Part: "f1", Version: version("f", "trace.har")},
 		{Kind: "held", System: "team", Field: "files", Part: "f1", Code: "attachment.size", Note: "the agent's own message"},
 		{Kind: "unsent", System: "team", Field: "priority"},
+		{Kind: "edited", System: "team", Field: "due_date", Version: version("d2", "2027-03-01"), Base: "d1"}, // which the desk does not sync
 	} {
 		e.At = timestamppb.New(time.Unix(int64(i), 0))
 		trace.Events = append(trace.Events, e)

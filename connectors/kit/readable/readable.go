@@ -13,6 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -30,6 +31,9 @@ func Label(name string) string {
 
 // Text returns a value as a person would write it.
 func Text(v value.Value) string {
+	if kind, text := literal.Split(v); kind != "" {
+		return text
+	}
 	switch v.Kind() {
 	case value.KindNull:
 		return ""

@@ -17,12 +17,12 @@ type Scope struct {
 	Table      string                       `yaml:"table,required" doc:"name of a table in the connection's database, without quotes"`
 	Key        []string                     `yaml:"key" doc:"NOT NULL columns with a unique index that identify a row; default the primary key"`
 	Filter     string                       `yaml:"filter" setup:"file" doc:"SQL condition on the table's columns; other rows are neither read nor written"`
-	Counters   []string                     `yaml:"counters" doc:"numeric columns that are changed by adding a difference, for pact fields of type counter"`
+	Counters   []string                     `yaml:"counters" doc:"numeric columns that are changed by adding a difference, for numbers that add up"`
 	NoRefs     []string                     `yaml:"no_refs" doc:"foreign key columns that are synced as their values and not as references; * for all"`
 	Refs       []string                     `yaml:"refs" doc:"columns without a foreign key that are synced as references, each as COLUMN=TABLE"`
 	Children   map[string]sqlkit.ChildScope `yaml:"children" doc:"child tables whose rows are the items of a field, by the field's name: {lines: {table: order_lines, parent: order_id}}"`
-	Triggers   string                       `yaml:"triggers" enum:"skip,run" doc:"whether the table's triggers run for the agent's writes; with skip, nothing is written while one would; default skip"`
-	StableKeys bool                         `yaml:"stable_keys" doc:"a key names the same record even after the table was emptied or rebuilt, so changed rows open no holds"`
+	Triggers   string                       `yaml:"triggers" enum:"skip,run" doc:"whether the table's triggers run for Entente's writes; with skip, nothing is written while one would; default skip"`
+	StableKeys bool                         `yaml:"stable_keys" doc:"a key names the same record even after the table was emptied or rebuilt, so changed rows do not wait in the inbox"`
 	FirstName  string                       `yaml:"first_name" setup:"file" doc:"name that a renamed table had when it was first synced; without it, the rename looks like a restore"`
 	// The agent reads these; see package agent/binding/tables.
 	UnsharedColumns []string `yaml:"unshared_columns" setup:"file" doc:"columns that are not reported when they differ from a pact that describes the table"`
