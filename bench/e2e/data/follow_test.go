@@ -39,7 +39,9 @@ func follow(at, other *site, args ...string) string {
 	if at.agent == other.agent {
 		return out
 	}
-	other.await("the proposal", "true", func() string { return fmt.Sprint(strings.Contains(other.report("status", "--details"), "pact.proposal")) })
+	other.await("the proposal", "true", func() string {
+		return fmt.Sprint(strings.Contains(other.report("status", "--details"), "pact.proposal"))
+	})
 	return out + withStatements(other, at, "sync", "accept", "shop")
 }
 

@@ -63,7 +63,7 @@ func Restrictions() []Restriction {
 		{"cel.dev/cel-go", []string{"agent/binding/expr", "connectors/kit/cellimit", "connectors/rest/template"}},
 		{"go.yaml.in/yaml/v3", []string{"proto/platform/yamlfile", "connectors/kit/recording"}},
 		{"gopkg.in/dnaeon/go-vcr.v4", []string{"connectors/kit/recordingtest"}},
-		{"github.com/yuin/goldmark", []string{"connectors/markup", "connectors/sim/githubsim", "cmd/entente/console/manual"}},
+		{"github.com/yuin/goldmark", []string{"connectors/markup", "connectors/sim/githubsim", "cmd/entente/console/manual", "cmd/entente/console/setup"}},
 		{"github.com/vektah/gqlparser", []string{"connectors/github", "connectors/shopify", "connectors/sim/githubsim", "connectors/sim/profilesim", "connectors/sim/shopifysim"}},
 		{"github.com/pkg/sftp", []string{"connectors/csv"}},
 		{"github.com/emersion/go-webdav", []string{"connectors/caldav"}},

@@ -13,6 +13,7 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -89,11 +90,12 @@ See ` + render.RepositoryURL + "docs/index.md for the documentation.",
 	return root
 }
 
-// The help lists commands in the order in which they are added, which begins with what a new user needs.
-func init() { cobra.EnableCommandSorting = false }
+// keepOrder makes the help list commands in the order in which they are added, which begins with what a new user needs.
+var keepOrder = sync.OnceFunc(func() { cobra.EnableCommandSorting = false })
 
 // addCommands builds the command tree.
 func addCommands(root *cobra.Command) {
+	keepOrder()
 	agent := agentcmd.NewAgent()
 	agent.AddCommand(newHealth("agent", cmdutil.AgentFile))
 	hub := hubcmd.New()
