@@ -29,7 +29,7 @@ func (e *Env) describeHold(tx store.Tx, h *model.Hold) (*adminv1.Hold, error) {
 	}
 	out := &adminv1.Hold{
 		Site: string(e.Site), System: h.System, Record: h.Record.String(), Key: string(h.Key), Number: number, Field: string(h.Field),
-		Code: h.Code, Message: h.Message, Since: Time(h.SinceMillis), Quiet: h.Quiet && !e.isOverdue(h), Outgoing: h.Outgoing,
+		Code: h.Code, Message: h.Message, Since: Time(h.SinceMillis), Quiet: h.Quiet && !e.isOverdue(h) && !e.lacksValue(tx, h), Outgoing: h.Outgoing,
 		Value: h.Value, Item: cmp.Or(e.brakeItem(h), h.Cause()),
 	}
 	if h.Subject != "" {
@@ -58,6 +58,20 @@ func (e *Env) describeHold(tx store.Tx, h *model.Hold) (*adminv1.Hold, error) {
 // isOverdue reports whether the quiet hold h has become a problem.
 func (e *Env) isOverdue(h *model.Hold) bool {
 	return !h.IsIntended() && health.ListsAsOverdue(e.Problems(), h.Cause(), e.Now().Sub(time.UnixMilli(h.SinceMillis)))
+}
+
+// lacksValue reports whether the quiet hold h is about a value that its system no longer lists, so that no retry can help.
+func (e *Env) lacksValue(tx store.Tx, h *model.Hold) bool {
+	system := e.System(h.System)
+	if system == nil || h.Refusal.AlertMillis == 0 {
+		return false
+	}
+	if field, ok := system.Pact.Field(h.Field); !ok || len(field.Choices()) == 0 {
+		return false
+	}
+	r, _, err := txn.Desired(tx, system.RecordKey(h.Record).Sibling(h.Field))
+	shared, unreadable := e.Keyring().Open(&r.Op)
+	return err == nil && unreadable == nil && r.Op.ID() == h.Version && missingOption(system, h, shared) != ""
 }
 
 // GuardUnshared removes the local values of records that are not shared if the caller is read-only, and

@@ -73,7 +73,7 @@ func (v *inboxView) needsPerson(h *model.Hold, d model.Decision) bool {
 	case d.Resolves(h):
 		return false
 	case h.Quiet:
-		return !h.IsIntended() && health.ListsAsOverdue(v.status.Problems, v.causeOf(h), v.Now().Sub(time.UnixMilli(h.SinceMillis)))
+		return v.lacksValue(v.tx, h) || !h.IsIntended() && health.ListsAsOverdue(v.status.Problems, v.causeOf(h), v.Now().Sub(time.UnixMilli(h.SinceMillis)))
 	}
 	return true
 }

@@ -98,15 +98,20 @@ func buttonFor(item *adminv1.InboxItem) string {
 // OfProblem returns the wording of a problem, for a caller that cannot get its item.
 func OfProblem(p *adminv1.Problem) Text { return Of(admin.ProblemItem(p)) }
 
-// OfHold returns the wording of one hold.
-func OfHold(h *adminv1.Hold) Text {
+// OfHold returns the wording of one hold. system is the display name of its system.
+func OfHold(h *adminv1.Hold, system string) Text {
 	item := &adminv1.InboxItem{
-		Kind: adminv1.InboxItem_KIND_CHANGE, Code: h.Code, System: &adminv1.InboxSystem{Title: h.System}, Outgoing: h.Outgoing, Records: 1, Changes: 1,
+		Kind: adminv1.InboxItem_KIND_CHANGE, Code: h.Code, System: &adminv1.InboxSystem{Title: system}, Outgoing: h.Outgoing, Records: 1, Changes: 1,
 	}
 	if name, _, _ := strings.Cut(h.Field, "/"); name != "" && !strings.HasPrefix(name, "~") {
 		item.Field = &adminv1.InboxField{Label: strings.ReplaceAll(name, "_", " ")}
 	}
 	return Of(item)
+}
+
+// Delays reports whether a hold keeps a change from arriving, as opposed to one that a setting or a person has chosen.
+func Delays(h *adminv1.Hold) bool {
+	return h.Resolution == nil && !(&model.Hold{Code: h.Code, Quiet: h.Quiet}).IsIntended()
 }
 
 // WithoutValues returns a copy of item whose wording quotes nothing from a record.

@@ -103,6 +103,9 @@ func RecordState(n *names.Names, r *adminv1.SharedRecord) State {
 			return state
 		}
 	}
+	if slices.ContainsFunc(r.Holds, inboxtext.Delays) {
+		return State{"wait", "Waiting", "A change has not arrived yet."}
+	}
 	if r.Pending {
 		return State{"info", "Syncing", "An edit is on its way."}
 	}

@@ -71,7 +71,7 @@ func compare(sides []side, f *adminv1.ExplainFieldResponse, copies []*adminv1.Fi
 		c, v := cell{Label: label(f.Field), Value: shared, IsChoice: fieldType == pact.TypeEnum}, verdictSame
 		local := lists.FindBy(copies, (*adminv1.FieldInCopy).GetSystem, s.System)
 		if display.IsLocal(s.SystemCopy) && local != nil {
-			v = c.compare(s.SystemCopy, local, lists.FindBy(f.Systems, (*adminv1.FieldInSystem).GetSystem, s.System))
+			v = c.compare(s, local, lists.FindBy(f.Systems, (*adminv1.FieldInSystem).GetSystem, s.System))
 		} else if f.Pending {
 			v, c.Reason = verdictOnItsWay, "Not sent yet."
 		}
@@ -88,7 +88,7 @@ func compare(sides []side, f *adminv1.ExplainFieldResponse, copies []*adminv1.Fi
 const unidentified = "Entente cannot identify this person, so each side keeps its own."
 
 // compare turns a cell with the shared value into that of one of the agent's systems.
-func (c *cell) compare(record *adminv1.SystemCopy, local *adminv1.FieldInCopy, in *adminv1.FieldInSystem) verdict {
+func (c *cell) compare(record side, local *adminv1.FieldInCopy, in *adminv1.FieldInSystem) verdict {
 	isCurrent, isEmpty := in.GetState() == adminv1.FieldInSystem_STATE_CURRENT, c.Value == ""
 	switch c.Label = inboxtext.Capitalize(local.Label); {
 	case local.Value != nil:
@@ -115,7 +115,7 @@ func (c *cell) compare(record *adminv1.SystemCopy, local *adminv1.FieldInCopy, i
 	case in.GetState() == adminv1.FieldInSystem_STATE_UNWRITABLE:
 		c.Reason = "Entente cannot change this field here."
 	case in.GetHold() != nil:
-		c.Reason = inboxtext.OfHold(in.Hold).Headline + "."
+		c.Reason = inboxtext.OfHold(in.Hold, record.Title).Headline + "."
 	case local.Unshared == "overwritten.default", local.Unshared == "overwritten.follower":
 		v, c.Reason = verdictSeparate, "This side’s own value."
 	case local.Unshared != "":

@@ -39,6 +39,7 @@ type fakeAgent struct {
 	fields []*adminv1.ExplainFieldResponse
 
 	unapplied []*adminv1.UnappliedChange
+	items     []*adminv1.InboxItem
 }
 
 func newClient(t *testing.T) (*webtest.Client, *fakeAgent) {
@@ -131,6 +132,10 @@ func (*fakeAgent) TraceRecord(context.Context, *adminv1.TraceRecordRequest) (*ad
 		{Kind: "held", System: "jira", Code: "record.denied"},
 		{Kind: "edited", Field: "assignee", System: "jira", By: "ana", Version: version("6", "acme", ""), Code: "person.unidentified"},
 	}}, nil
+}
+
+func (f *fakeAgent) ListInbox(context.Context, *adminv1.ListInboxRequest) (*adminv1.ListInboxResponse, error) {
+	return &adminv1.ListInboxResponse{Items: f.items}, nil
 }
 
 func (*fakeAgent) GetInboxItem(_ context.Context, req *adminv1.GetInboxItemRequest) (*adminv1.GetInboxItemResponse, error) {
@@ -250,6 +255,26 @@ func TestPartnerNoLongerSyncs(t *testing.T) {
 		c.Get("/records").WantNot("In sync")
 		c.Get("/records/view?record="+id).Want(reason, "do not reach").WantNot("In sync")
 	}
+}
+
+func TestRecordWithAQuietHoldIsNotInSync(t *testing.T) {
+	c, f := newClient(t)
+	c.Names = names.New("acme", []*adminv1.PactInfo{{Name: "ops"}}, []*adminv1.Mapping{{System: "jira", Connection: "cloud", Pact: "ops"}}, []*adminv1.ConnectionInfo{{Name: "cloud", Title: "Tracker"}})
+	hold := &adminv1.Hold{System: "jira", Field: "status", Code: "system.invalid", Quiet: true, Item: "0a1b2c3d"}
+	f.record = &adminv1.SharedRecord{Pact: "ops", Record: id, Copies: sharedRecord().Copies, Holds: []*adminv1.Hold{hold}}
+	f.fields = []*adminv1.ExplainFieldResponse{{
+		Field: "status", Current: &adminv1.TraceEvent{Version: version("7", "globex", "open")}, Systems: []*adminv1.FieldInSystem{{System: "jira", Hold: hold}},
+	}}
+	c.Get("/records").Want("Waiting").WantNot("In sync")
+	c.Get("/records/view?record="+id).Want("Tracker rejected a change of the status.", `href="/inbox/0a1b2c3d?all=1"`).WantNot("In sync")
+	hold.Code = "value.unmapped" // the rules keep the local value
+	c.Get("/records").Want("In sync")
+}
+
+func TestRecordOfAStoppedSyncIsNotSyncing(t *testing.T) {
+	c, f := newClient(t)
+	f.items = []*adminv1.InboxItem{{Id: "token", Severity: adminv1.InboxItem_SEVERITY_STOPPED}}
+	c.Get("/records/view?record="+id).Want("Stopped", `href="/inbox/token?all=1"`).WantNot("Syncing")
 }
 
 func TestUnidentifiedPerson(t *testing.T) {

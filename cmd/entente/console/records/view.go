@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/inboxtext"
 	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -38,6 +39,8 @@ type recordView struct {
 	Sides   []side
 	Rows    []row
 	History []display.Sentence
+	// Item is the ID of the inbox's item that stops or delays the record, or "".
+	Item string
 	// Undoable means that the history offers to undo edits.
 	Undoable bool
 }
@@ -165,6 +168,25 @@ func (p *pages) addRows(r *web.Request, v *recordView) error {
 	slices.SortStableFunc(v.Rows, func(a, b row) int { return cmp.Compare(b.Verdict, a.Verdict) })
 	if v.State.Tone == "ok" && (len(v.Unapplied) > 0 || len(v.Rows) > 0 && v.Rows[0].Verdict == verdictOnItsWay) {
 		v.State = display.State{Tone: "info", Text: "Syncing"}
+	}
+	return p.addItem(r, v)
+}
+
+// addItem sets v.Item. Nothing is on its way while the whole sync has stopped.
+func (p *pages) addItem(r *web.Request, v *recordView) error {
+	if v.State.Tone == "wait" {
+		v.Item = lists.Find(v.Record.Holds, inboxtext.Delays).GetItem()
+	}
+	inbox, err := p.api.ListInbox(r.Ctx, &adminv1.ListInboxRequest{Pact: v.Record.Pact})
+	stop := lists.FindBy(inbox.GetItems(), (*adminv1.InboxItem).GetSeverity, adminv1.InboxItem_SEVERITY_STOPPED)
+	if stop == nil || v.State.Tone == "pause" {
+		return err
+	}
+	v.State, v.Item = display.State{Tone: "bad", Text: "Stopped"}, stop.Id
+	for i := range v.Rows {
+		if v.Rows[i].Verdict == verdictOnItsWay {
+			v.Rows[i].Verdict = verdictWaiting
+		}
 	}
 	return nil
 }
