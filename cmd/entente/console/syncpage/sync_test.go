@@ -90,6 +90,15 @@ func TestFieldsOfASyncThatHasNotStartedLeadBackToItsPreview(t *testing.T) {
 		WantNot("Setup steps")
 }
 
+func TestEscalationWithoutTicketsSaysHowToShareOne(t *testing.T) {
+	f := newFake()
+	f.Drafts[0].Mapping.Template, f.Drafts[0].Switches = "escalate-from", map[string]bool{"manual": true, "notes/commands": true}
+	c := f.serve(t)
+	c.Get("/syncs/tickets").WantNot("/escalate")
+	f.AgentStatus.Systems[0].Linked = 0
+	c.Get("/syncs/tickets").Want("No issues yet", "internal note in Jira OPS with /escalate alone on its first line")
+}
+
 func TestProposals(t *testing.T) {
 	f := newFake()
 	terms, err := pact.Decode(f.pact.Active.Document)
