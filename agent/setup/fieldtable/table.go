@@ -13,6 +13,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -172,6 +173,11 @@ func (r Row) Syncs() bool {
 // GetsNotes reports whether the cell's system gets a note when the other side changes the field.
 func (c Cell) GetsNotes() bool {
 	return lists.ContainsBy(c.Draft.GetNotes(), (*adminv1.DraftNote).GetField, string(c.Field.Name))
+}
+
+// IsStatusNote reports whether the row only stands for the notes that quote the other side's status. Users take it for the status.
+func (r Row) IsStatusNote() bool {
+	return r.Field.Name == model.StatusName && slices.ContainsFunc(r.Cells, func(c Cell) bool { return c.Label == "" && c.GetsNotes() })
 }
 
 // Name returns the name by which users know the field.

@@ -30,6 +30,10 @@ func (p *pages) editField(r *web.Request, t target) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+	if data.Row.IsStatusNote() {
+		t.Field = "status"
+		return web.Redirect(t.URL("edit"), ""), nil
+	}
 	if query.Edits = data.readEdits(submitted); len(query.Edits) > 0 {
 		if data, err = t.load(r, query, submitted); err != nil {
 			return nil, err

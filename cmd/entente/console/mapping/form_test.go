@@ -101,6 +101,16 @@ func TestFormPages(t *testing.T) {
 	}
 }
 
+func TestNotesAboutTheStatusLeadToItsForm(t *testing.T) {
+	c, f := serveForms(t)
+	_, terms, err := builtin.PactWith(builtin.Ticket, []string{"status_name"}, "tickets", "acme", "globex")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.info.Active.Document, f.Drafts[0].Notes = terms.Encode(), []*adminv1.DraftNote{{Field: "status_name"}}
+	c.Get("/syncs/tickets/fields/edit?field=status_name").Follow().Want("<h1>Status</h1>")
+}
+
 func TestOnlyChangedFormControlsAreEdits(t *testing.T) {
 	c, f := serveForms(t)
 	form := []string{"source/desk", "draft", "hash/desk", "h", "local/desk", "comments", "flow/0", "both"}

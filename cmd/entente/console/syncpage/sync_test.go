@@ -99,6 +99,12 @@ func TestEscalationWithoutTicketsSaysHowToShareOne(t *testing.T) {
 	c.Get("/syncs/tickets").Want("No issues yet", "internal note in Jira OPS with /escalate alone on its first line")
 }
 
+func TestNotesHaveAnArrow(t *testing.T) {
+	f := newFake()
+	f.Drafts[0].Notes = []*adminv1.DraftNote{{Field: "priority"}}
+	f.serve(t).Get("/syncs/tickets/fields").Want("Changes arrive as notes Only to Jira OPS")
+}
+
 func TestProposals(t *testing.T) {
 	f := newFake()
 	terms, err := pact.Decode(f.pact.Active.Document)
