@@ -212,6 +212,14 @@ func (p Pair) HasValues() bool {
 // Target returns the right cell's value for a value of the left one, or "".
 func (p Pair) Target(value string) string { return p.Right.written(p.Left.sent(value)) }
 
+// Namesake returns the right cell's value that has a label, ignoring case, or nil. It passes over a status that closes a
+// ticket for good, which only a person should choose.
+func (p Pair) Namesake(label string) *adminv1.ValueChoice {
+	return lists.Find(p.Right.Values(), func(v *adminv1.ValueChoice) bool {
+		return strings.EqualFold(v.Label, label) && v.Category != string(connectors.CategoryClosed)
+	})
+}
+
 // IsDirect reports whether both cells are systems, and their field is an enum, so that any of their values can be paired.
 func (p Pair) IsDirect() bool {
 	return p.Left.Rule != nil && p.Right.Rule != nil && p.Left.Field.Type == pact.TypeEnum

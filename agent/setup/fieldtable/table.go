@@ -10,8 +10,11 @@ package fieldtable
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/crdt"
@@ -62,13 +65,13 @@ func Find(fields []*adminv1.LocalField, name string) *adminv1.LocalField {
 	return cmp.Or(lists.FindBy(fields, (*adminv1.LocalField).GetName, name), &adminv1.LocalField{Name: name, Label: name})
 }
 
-// Label returns the label of one of fields, with its name if another field has the same label.
+// Label returns the label of one of fields, with its name if another field has the same label and the name says more.
 func Label(fields []*adminv1.LocalField, name string) string {
 	f := Find(fields, name)
 	switch root, rest, isPath := strings.Cut(name, "."); {
 	case isPath && Find(fields, root).Paths:
 		return Label(fields, root) + " › " + rest
-	case slices.ContainsFunc(fields, func(other *adminv1.LocalField) bool { return other != f && other.Label == f.Label }):
+	case !strings.EqualFold(f.Label, name) && slices.ContainsFunc(fields, func(other *adminv1.LocalField) bool { return other != f && other.Label == f.Label }):
 		return f.Label + " (" + name + ")"
 	case f.Label == name:
 		return Words(name)
@@ -199,8 +202,18 @@ func (c Cell) Errors() []*adminv1.Problem { return c.about(c.Draft.GetErrors()) 
 // Warnings returns the warnings about the cell's rule.
 func (c Cell) Warnings() []*adminv1.Problem { return c.about(c.Draft.GetWarnings()) }
 
-func (c Cell) about(all []*adminv1.Problem) []*adminv1.Problem {
-	return lists.Filter(all, func(f *adminv1.Problem) bool { return IsUnder(f.Path, "/fields/"+string(c.Field.Name)) })
+// about returns each finding about the cell's rule once, although several of its lines may have caused it.
+func (c Cell) about(all []*adminv1.Problem) (found []*adminv1.Problem) {
+	for _, f := range all {
+		if value, ok := strings.CutPrefix(f.Message, strconv.Quote(c.Local().Name)+" has no value "); ok {
+			f = proto.CloneOf(f)
+			f.Message = c.Title + " has no value " + value + " for " + c.Label
+		}
+		if IsUnder(f.Path, "/fields/"+string(c.Field.Name)) && !lists.ContainsBy(found, (*adminv1.Problem).GetMessage, f.Message) {
+			found = append(found, f)
+		}
+	}
+	return found
 }
 
 // FittingFields returns the names of the local fields that the cell can have.

@@ -152,6 +152,37 @@ func statusTable(t *testing.T) (*Table, Row) {
 	return table, row
 }
 
+func TestFindingAppearsOnceWithTheSystemsName(t *testing.T) {
+	_, row := statusTable(t)
+	cell := row.Cells[0]
+	cell.Title, cell.Label, cell.Rule.LocalFields = "Redmine", "Status", []string{"status"}
+	for _, path := range []string{"/fields/status/map/open", "/fields/status/map/done"} {
+		cell.Draft.Errors = append(cell.Draft.Errors, &adminv1.Problem{Path: path, Message: `"status" has no value "Feedback"`})
+	}
+	if got := cell.Errors(); len(got) != 1 || got[0].Message != `Redmine has no value "Feedback" for Status` {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestLabelHasOnlyARemarkThatSaysMore(t *testing.T) {
+	fields := []*adminv1.LocalField{{Name: "Description", Label: "Description"}, {Name: "content", Label: "Description"}}
+	if got := Label(fields, "Description") + ", " + Label(fields, "content"); got != "Description, Description (content)" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestNamesake(t *testing.T) {
+	_, row := statusTable(t)
+	pair := row.Pairs()[0]
+	done := pair.Namesake("Done")
+	if done.GetValue() != "done" {
+		t.Fatalf("got %v", done)
+	}
+	if done.Category = "closed"; pair.Namesake("Done") != nil {
+		t.Error("a final status is suggested")
+	}
+}
+
 func TestValuesHideThePact(t *testing.T) {
 	table, row := statusTable(t)
 	pair := row.Pairs()[0]

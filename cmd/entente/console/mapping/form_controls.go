@@ -152,7 +152,11 @@ func (f *editForm) addValueMap(p fieldtable.Pair, submitted *web.Form) {
 		if !p.CanUnmap(v.Value) {
 			list.Options = list.Options[1:]
 		}
-		if to := submitted.Values.Get(list.Name); p.IsDirect() && submitted.Values.Has(list.Name) && to != list.Value {
+		to, isChosen := submitted.Values.Get(list.Name), submitted.Values.Has(list.Name)
+		if namesake := p.Namesake(v.Label); !isChosen && namesake != nil && slices.ContainsFunc(f.Systems, (*side).isNew) {
+			to, isChosen = namesake.Value, true
+		}
+		if p.IsDirect() && isChosen && to != list.Value {
 			list.Value = to // so it is no edit of the drafts
 			f.pairs = append(f.pairs, &adminv1.FieldEdit{
 				Kind: adminv1.FieldEdit_KIND_MAP, Record: f.Record, Field: string(f.Row.Field.Name),

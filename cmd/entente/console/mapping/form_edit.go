@@ -110,7 +110,10 @@ func (p *pages) saveField(r *web.Request, f *editForm) (web.Response, error) {
 // PairsNewField reports whether the form has new pairs for a field that a running system only now begins to sync. The
 // review then lacks those pairs, because each system's plan has the present rules of the other.
 func (f *editForm) PairsNewField() bool {
-	return len(f.pairs) > 0 && slices.ContainsFunc(f.Systems, func(s *side) bool {
-		return s.Draft.Mapping.NeedsPlan && yamlfile.Extract(s.Draft.FileSource, "fields", s.Rule.Field) == ""
-	})
+	return len(f.pairs) > 0 && slices.ContainsFunc(f.Systems, func(s *side) bool { return s.Draft.Mapping.NeedsPlan && s.isNew() })
+}
+
+// isNew reports whether the system's saved rules lack the field.
+func (s *side) isNew() bool {
+	return yamlfile.Extract(s.Draft.FileSource, "fields", s.Rule.Field) == ""
 }
