@@ -3,10 +3,12 @@ package mapping
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
@@ -143,6 +145,19 @@ func TestFormsSendFieldEdits(t *testing.T) {
 	}
 	f.info.Proposals = []*adminv1.PactVersion{{Proposer: "globex"}}
 	c.Get(path).Want("waiting for an answer").WantNot(`id="save"`)
+}
+
+func TestReviewUsesTheConsolesWords(t *testing.T) {
+	n := names.New("acme", []*adminv1.PactInfo{{Name: "bugs"}}, []*adminv1.Mapping{{System: "rt", Connection: "rt", Pact: "bugs"}}, []*adminv1.ConnectionInfo{{Name: "rt", Title: "Request Tracker"}})
+	got := (&editor{EditDraftResponse: &adminv1.EditDraftResponse{Rules: []*adminv1.FieldRule{{
+		Field: "status", Type: "enum", PactValues: []string{"open"}, Keys: map[string]string{"unmapped": "hold"},
+		Receive: []*adminv1.ValueRow{{From: &adminv1.ValueChoice{Value: "open/rt/stalled"}}},
+	}}}}).settings(n)
+	for _, want := range []setting{{"Status", "If a value is not mapped", "Send it to the inbox"}, {"Status", "Receive “stalled” from Request Tracker as", ""}} {
+		if !slices.Contains(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	}
 }
 
 func TestExplainUnfit(t *testing.T) {

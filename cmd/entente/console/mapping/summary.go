@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -35,7 +37,7 @@ func (p *pages) compare(ctx context.Context, system, before, after string) (*com
 		if err != nil {
 			return nil, err
 		}
-		settings := (&editor{EditDraftResponse: resp}).settings()
+		settings := (&editor{EditDraftResponse: resp}).settings(web.Names(ctx))
 		for _, s := range settings {
 			values[i][[2]string{s.part, s.name}] = s.value
 		}
@@ -61,8 +63,14 @@ func KeyLabel(key string) string {
 	}[key], fieldtable.Words(key))
 }
 
+// keyValues has the words of the forms for the values of a rule's keys.
+var keyValues = map[string]string{
+	"true": "On", "false": "Off", "both": "Both ways", "send": "Only sends", "receive": "Only receives",
+	"hold": "Send it to the inbox", "category": "Treat it like others of its category", "keep": "Leave the field as it is", "clear": "Empty the field",
+}
+
 // settings lists the draft's settings as users read them.
-func (e *editor) settings() []setting {
+func (e *editor) settings(n *names.Names) []setting {
 	words := fieldtable.Words
 	all := []setting{{"Records to share", "Condition", e.MatchConditions().text()}, {"Records to receive", "Condition", e.AcceptConditions().text()}}
 	for _, key := range lists.SortedKeys(e.Switches) {
@@ -73,12 +81,12 @@ func (e *editor) settings() []setting {
 		part := words(r.Field)
 		all = append(all, setting{part, "Your field", strings.Join(locals, ", ")})
 		for _, key := range lists.SortedKeys(r.Keys) {
-			all = append(all, setting{part, KeyLabel(key), cmp.Or(map[string]string{"true": "On", "false": "Off"}[r.Keys[key]], r.Keys[key])})
+			all = append(all, setting{part, KeyLabel(key), cmp.Or(keyValues[r.Keys[key]], r.Keys[key])})
 		}
 		valueLabels, field := map[string]string{}, pact.Field{Type: pact.FieldType(r.Type), Values: r.PactValues}
 		shared := func(v string) string {
 			if own, ok := field.OwnValue(v); ok {
-				return own.Name + " of " + own.System
+				return "“" + own.Name + "” from " + n.System(own.System)
 			}
 			return words(v)
 		}
@@ -111,8 +119,8 @@ func (e *editor) settings() []setting {
 		addValues(part, r.Scope, words)
 		addValues(part, r.Set, e.LocalLabel)
 	}
-	for i, n := range e.Notes {
-		all = append(all, setting{fmt.Sprint("Note ", i+1), strings.TrimSpace("When " + words(n.Field) + " changes " + strings.Join(n.To, ", ")), n.Text})
+	for i, note := range e.Notes {
+		all = append(all, setting{fmt.Sprint("Note ", i+1), strings.TrimSpace("When " + words(note.Field) + " changes " + strings.Join(note.To, ", ")), note.Text})
 	}
 	return all
 }
