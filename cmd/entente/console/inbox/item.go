@@ -200,8 +200,8 @@ func (p *pages) addSecret(r *web.Request, d *itemData) {
 		account := cmp.Or(connection.GetSettings()["auth.username"], "that wrote Entente’s earlier changes")
 		d.Secret = &secret{Field: web.Field{
 			Name: "secret", Label: auth.SecretLabel, Type: "password",
-			Help: "Enter a new one for the account " + account + " in " + d.System.Title + ". With another user’s, Entente writes under that name, " +
-				"and that user’s own comments no longer sync. Entente tests it first, and never shows it again.",
+			Help: "Enter a new one for the account " + account + " in " + d.System.Title +
+				". With another user’s, synced changes and comments appear under that user’s name. Entente tests it first, and never shows it again.",
 		}}
 		if auth.SecretIsKey {
 			d.Secret.Type = "code"

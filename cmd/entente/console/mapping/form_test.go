@@ -113,6 +113,33 @@ func TestNotesAboutTheStatusLeadToItsForm(t *testing.T) {
 	c.Get("/syncs/tickets/fields/edit?field=status_name").Follow().Want("<h1>Status</h1>")
 }
 
+func TestNewFieldSuggestsValuesOfTheSameName(t *testing.T) {
+	c, f := serveForms(t)
+	_, terms, err := builtin.Pact(builtin.Ticket, "tickets", "acme")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.info.Active.Document, f.info.Active.Members, f.Drafts = terms.Encode(), []string{"acme"}, nil
+	row := func(from, to string) *adminv1.ValueRow {
+		return &adminv1.ValueRow{From: &adminv1.ValueChoice{Value: from, Label: from}, To: to}
+	}
+	for system, values := range map[string][2]string{"desk": {"resolved", "rejected"}, "team": {"Closed", "Rejected"}} {
+		f.Drafts = append(f.Drafts, &adminv1.EditDraftResponse{
+			Mapping: &adminv1.Mapping{System: system, Connection: system, Pact: "tickets", RecordType: "ticket"},
+			Rules: []*adminv1.FieldRule{{
+				Field: "status", Source: "x", Directions: []string{"both"}, LocalFields: []string{"status"},
+				Send: []*adminv1.ValueRow{row(values[0], "done"), row(values[1], "done")}, Receive: []*adminv1.ValueRow{row("done", values[0])},
+			}},
+		})
+	}
+	const path = "/syncs/tickets/fields/edit?field=status"
+	c.Get(path).Want(`value="Rejected" selected`, `value="rejected" selected`)
+	for _, d := range f.Drafts {
+		d.FileSource = "fields:\n  status: status\n"
+	}
+	c.Get(path).WantNot(`value="Rejected" selected`, `value="rejected" selected`)
+}
+
 func TestOnlyChangedFormControlsAreEdits(t *testing.T) {
 	c, f := serveForms(t)
 	form := []string{"source/desk", "draft", "hash/desk", "h", "local/desk", "comments", "flow/0", "both"}

@@ -28,14 +28,3 @@ func Sharing(d *adminv1.EditDraftResponse) string {
 	}
 	return text + "Shares all " + which + "."
 }
-
-// HowToEscalate returns sentences that tell the staff of a service desk, whose display name is title, how to share a ticket.
-func HowToEscalate(d *adminv1.EditDraftResponse, title string) (text string) {
-	if d.Trigger.GetExpression() != "" && !d.Trigger.None && !d.Switches["manual"] {
-		text = "Tickets in " + title + " are escalated if " + (&editor{EditDraftResponse: d}).MatchConditions().text() + ". "
-	}
-	if d.Switches["notes/commands"] {
-		text += "To escalate a ticket, write an internal note in " + title + " with /escalate alone on its first line."
-	}
-	return text
-}

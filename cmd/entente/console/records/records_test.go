@@ -116,6 +116,7 @@ func (*fakeAgent) TraceRecord(context.Context, *adminv1.TraceRecordRequest) (*ad
 		{System: "jira", Field: "status", Type: "enum", Label: "State", Value: &adminv1.FieldValue{Text: "Done"}, Op: "3", Sends: true, Receives: true},
 		{System: "jira", Field: "priority", Type: "enum", Label: "Urgency", Value: &adminv1.FieldValue{Text: "High"}, Unshared: "overwritten.one_way", Receives: true},
 		{System: "jira", Field: "comments", Type: "collection<comment>", Label: "comments", Sends: true, Receives: true},
+		{System: "jira", Field: "status_name", Type: "text", Label: "status", Noted: true},
 		{System: "jira", Field: "assignee", Type: "person", Label: "Assignee", Sends: true},
 	}, Events: []*adminv1.TraceEvent{
 		{Kind: "received", Field: "~number/globex/snow", Version: version("0", "globex", "internal")},
@@ -275,6 +276,15 @@ func TestRecordOfAStoppedSyncIsNotSyncing(t *testing.T) {
 	c, f := newClient(t)
 	f.items = []*adminv1.InboxItem{{Id: "token", Severity: adminv1.InboxItem_SEVERITY_STOPPED}}
 	c.Get("/records/view?record="+id).Want("Stopped", `href="/inbox/token?all=1"`).WantNot("Syncing")
+}
+
+func TestSyncedStatusIsNotAlsoSeparate(t *testing.T) {
+	c, f := newClient(t)
+	current := &adminv1.TraceEvent{Version: version("7", "globex", "open")}
+	f.record, f.fields = sharedRecord(), []*adminv1.ExplainFieldResponse{{Field: "status_name", Current: current}}
+	c.Get("/records/view?record=" + id).Want("Keeps its own")
+	f.fields = append(f.fields, &adminv1.ExplainFieldResponse{Field: "status", Current: current})
+	c.Get("/records/view?record=" + id).WantNot("Keeps its own")
 }
 
 func TestUnidentifiedPerson(t *testing.T) {

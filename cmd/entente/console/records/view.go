@@ -149,9 +149,6 @@ func (p *pages) addRows(r *web.Request, v *recordView) error {
 			waiting[c.Item] = []string{v.Record.Record}
 		}
 	}
-	if slices.ContainsFunc(v.Rows, func(r row) bool { return r.Field == "status" }) { // its name would only repeat it
-		v.Rows = slices.DeleteFunc(v.Rows, func(r row) bool { return r.Field == "status_name" })
-	}
 	for _, id := range lists.SortedKeys(waiting)[:min(len(waiting), maxWaiting)] {
 		resp, err := p.api.GetInboxItem(r.Ctx, &adminv1.GetInboxItemRequest{Id: id, Records: waiting[id], PageSize: maxWaiting, Offline: true})
 		if adminrpc.CodeOf(err) == admin.CodeNoItem || len(v.Sides) == 0 {
@@ -186,11 +183,6 @@ func (p *pages) addItem(r *web.Request, v *recordView) error {
 		return err
 	}
 	v.State, v.Item = display.State{Tone: "bad", Text: "Stopped"}, stop.Id
-	for i := range v.Rows {
-		if v.Rows[i].Verdict == verdictOnItsWay {
-			v.Rows[i].Verdict = verdictWaiting
-		}
-	}
 	return nil
 }
 

@@ -3,7 +3,6 @@ package syncpage
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -41,8 +40,8 @@ func (p *pages) showActivity(r *web.Request, t *tab) (web.Response, error) {
 		Changes uint64
 		Events  []event
 		Next    string
-		// HowTo says how to share the first ticket, or is "".
-		HowTo string
+		// Desk has the rules of the service desk while an escalation has no tickets, and is nil otherwise.
+		Desk *adminv1.EditDraftResponse
 	}{tab: t}
 	data.Bars, data.Changes = newChart(lists.FilterBy(activity.Systems, (*adminv1.SystemActivity).GetPact, t.Name), len(t.Partners) > 0)
 	if r.Query("earlier") != "" {
@@ -51,10 +50,8 @@ func (p *pages) showActivity(r *web.Request, t *tab) (web.Response, error) {
 	}
 	for _, side := range t.Sides {
 		if m := side.Mappings[0]; m.Template == "escalate-from" && display.CountLinked(t.status, t.Name) == 0 {
-			// The page is needed most when something fails, so it does without the sentence.
-			if d, err := p.api.EditDraft(r.Ctx, &adminv1.EditDraftRequest{System: m.System, LastKnownFields: true}); err == nil {
-				data.HowTo = mapping.HowToEscalate(d, side.Title)
-			}
+			// After an error, the page only lacks the advice.
+			data.Desk, _ = p.api.EditDraft(r.Ctx, &adminv1.EditDraftRequest{System: m.System, LastKnownFields: true})
 		}
 	}
 	data.Events, _, err = p.loadEvents(r, t, screenRows-min(len(t.Notices), maxNotices+1))
