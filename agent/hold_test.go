@@ -14,8 +14,10 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -232,5 +234,47 @@ func TestSkipCoversOnlyWhatWasShown(t *testing.T) {
 	}
 	if left, all := get(t.Context(), false), get(t.Context(), true); len(left.Records) != 1 || len(all.Records) != 3 || all.Records[0].Decision != admin.Skip {
 		t.Errorf("got %v, and with the skipped changes %v", left, all)
+	}
+}
+
+// A rejected write is retried quietly at first, but no retry brings back a status that was deleted.
+func TestDeletedStatusNeedsAPersonAtOnce(t *testing.T) {
+	p, findings := pactfile.Load("pact.yaml", []byte(pactText+"  status: {type: enum, values: [open, done]}\n"))
+	if len(findings) > 0 {
+		t.Fatal(findings)
+	}
+	desk := newDesk()
+	c := newConfig(t, &hub{document: p.Encode()}, desk)
+	c.Pacts[0] = p
+	c.Systems[0].Binding = loadBinding(t, bindingText+"  status: {field: status, unmapped: hold, map: {open: open, done: done}}\n", p)
+	key := desk.Create("ana", map[string]value.Value{"title": value.Text("printer"), "status": value.Text("done")}, time.Time{})
+	a := start(t, c)
+	a.waitUntilIdle(1)
+	for message, want := range map[string]int{"the issue is locked": 0, "the value is not one of the field's options": 1} {
+		err := a.agent.store.Update(func(tx store.Tx) error {
+			record, _, err := shadow.ByKey(tx, "desk", key)
+			if err != nil {
+				return err
+			}
+			r, _, err := txn.Desired(tx, crdt.Key{Pact: p.Name, Type: p.Record, Record: record, Field: "status"})
+			if err != nil {
+				return err
+			}
+			cfg := &model.Config{
+				Pacts: map[crdt.Pact]*pact.Pact{p.Name: p}, Systems: map[string]model.System{"desk": {Binding: c.Systems[0].Binding, RefusalGrace: time.Hour}},
+			}
+			h := model.Hold{System: "desk", Record: record, Key: key, Field: "status", Code: model.CodeInvalid, Message: message, Version: r.Op.ID()}
+			return waits.Refuse(txn.New(tx, cfg, time.Now().UnixMilli()), h, model.RefusalCause{Parent: record, Subject: "status"})
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "the inbox for "+message, func() bool {
+			resp, err := a.ListInbox(t.Context(), &adminv1.ListInboxRequest{})
+			return err == nil && len(lists.FilterBy(resp.Items, (*adminv1.InboxItem).GetKind, adminv1.InboxItem_KIND_CHANGE)) == want
+		})
+		if holds, err := a.Holds(t.Context(), nil); err != nil || len(holds) != 1 || holds[0].Quiet != (want == 0) {
+			t.Errorf("%s: holds = %v, %v", message, holds, err)
+		}
 	}
 }
