@@ -3,10 +3,12 @@ package mapping
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
@@ -101,6 +103,43 @@ func TestFormPages(t *testing.T) {
 	}
 }
 
+func TestNotesAboutTheStatusLeadToItsForm(t *testing.T) {
+	c, f := serveForms(t)
+	_, terms, err := builtin.PactWith(builtin.Ticket, []string{"status_name"}, "tickets", "acme", "globex")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.info.Active.Document, f.Drafts[0].Notes = terms.Encode(), []*adminv1.DraftNote{{Field: "status_name"}}
+	c.Get("/syncs/tickets/fields/edit?field=status_name").Follow().Want("<h1>Status</h1>")
+}
+
+func TestNewFieldSuggestsValuesOfTheSameName(t *testing.T) {
+	c, f := serveForms(t)
+	_, terms, err := builtin.Pact(builtin.Ticket, "tickets", "acme")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.info.Active.Document, f.info.Active.Members, f.Drafts = terms.Encode(), []string{"acme"}, nil
+	row := func(from, to string) *adminv1.ValueRow {
+		return &adminv1.ValueRow{From: &adminv1.ValueChoice{Value: from, Label: from}, To: to}
+	}
+	for system, values := range map[string][2]string{"desk": {"resolved", "rejected"}, "team": {"Closed", "Rejected"}} {
+		f.Drafts = append(f.Drafts, &adminv1.EditDraftResponse{
+			Mapping: &adminv1.Mapping{System: system, Connection: system, Pact: "tickets", RecordType: "ticket"},
+			Rules: []*adminv1.FieldRule{{
+				Field: "status", Source: "x", Directions: []string{"both"}, LocalFields: []string{"status"},
+				Send: []*adminv1.ValueRow{row(values[0], "done"), row(values[1], "done")}, Receive: []*adminv1.ValueRow{row("done", values[0])},
+			}},
+		})
+	}
+	const path = "/syncs/tickets/fields/edit?field=status"
+	c.Get(path).Want(`value="Rejected" selected`, `value="rejected" selected`)
+	for _, d := range f.Drafts {
+		d.FileSource = "fields:\n  status: status\n"
+	}
+	c.Get(path).WantNot(`value="Rejected" selected`, `value="rejected" selected`)
+}
+
 func TestOnlyChangedFormControlsAreEdits(t *testing.T) {
 	c, f := serveForms(t)
 	form := []string{"source/desk", "draft", "hash/desk", "h", "local/desk", "comments", "flow/0", "both"}
@@ -133,6 +172,19 @@ func TestFormsSendFieldEdits(t *testing.T) {
 	}
 	f.info.Proposals = []*adminv1.PactVersion{{Proposer: "globex"}}
 	c.Get(path).Want("waiting for an answer").WantNot(`id="save"`)
+}
+
+func TestReviewUsesTheConsolesWords(t *testing.T) {
+	n := names.New("acme", []*adminv1.PactInfo{{Name: "bugs"}}, []*adminv1.Mapping{{System: "rt", Connection: "rt", Pact: "bugs"}}, []*adminv1.ConnectionInfo{{Name: "rt", Title: "Request Tracker"}})
+	got := (&editor{EditDraftResponse: &adminv1.EditDraftResponse{Rules: []*adminv1.FieldRule{{
+		Field: "status", Type: "enum", PactValues: []string{"open"}, Keys: map[string]string{"unmapped": "hold"},
+		Receive: []*adminv1.ValueRow{{From: &adminv1.ValueChoice{Value: "open/rt/stalled"}}},
+	}}}}).settings(n)
+	for _, want := range []setting{{"Status", "If a value is not mapped", "Send it to the inbox"}, {"Status", "Receive “stalled” from Request Tracker as", ""}} {
+		if !slices.Contains(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	}
 }
 
 func TestExplainUnfit(t *testing.T) {

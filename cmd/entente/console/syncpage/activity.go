@@ -40,11 +40,19 @@ func (p *pages) showActivity(r *web.Request, t *tab) (web.Response, error) {
 		Changes uint64
 		Events  []event
 		Next    string
+		// Desk has the rules of the service desk while an escalation has no tickets, and is nil otherwise.
+		Desk *adminv1.EditDraftResponse
 	}{tab: t}
 	data.Bars, data.Changes = newChart(lists.FilterBy(activity.Systems, (*adminv1.SystemActivity).GetPact, t.Name), len(t.Partners) > 0)
 	if r.Query("earlier") != "" {
 		data.Events, data.Next, err = p.loadEvents(r, t, pageSize)
 		return p.views.Page("earlier.html", t.Title(), data), err
+	}
+	for _, side := range t.Sides {
+		if m := side.Mappings[0]; m.Template == "escalate-from" && display.CountLinked(t.status, t.Name) == 0 {
+			// After an error, the page only lacks the advice.
+			data.Desk, _ = p.api.EditDraft(r.Ctx, &adminv1.EditDraftRequest{System: m.System, LastKnownFields: true})
+		}
 	}
 	data.Events, _, err = p.loadEvents(r, t, screenRows-min(len(t.Notices), maxNotices+1))
 	return p.views.Page("activity.html", t.Title(), data).Live(), err

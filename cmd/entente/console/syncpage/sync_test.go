@@ -90,6 +90,21 @@ func TestFieldsOfASyncThatHasNotStartedLeadBackToItsPreview(t *testing.T) {
 		WantNot("Setup steps")
 }
 
+func TestEscalationWithoutTicketsSaysHowToShareOne(t *testing.T) {
+	f := newFake()
+	f.Drafts[0].Mapping.Template, f.Drafts[0].Switches = "escalate-from", map[string]bool{"manual": true, "notes/commands": true}
+	c := f.serve(t)
+	c.Get("/syncs/tickets").WantNot("/escalate")
+	f.AgentStatus.Systems[0].Linked = 0
+	c.Get("/syncs/tickets").Want("No issues yet", "internal note in Jira OPS with /escalate alone on its first line")
+}
+
+func TestNotesHaveAnArrow(t *testing.T) {
+	f := newFake()
+	f.Drafts[0].Notes = []*adminv1.DraftNote{{Field: "priority"}}
+	f.serve(t).Get("/syncs/tickets/fields").Want("Changes arrive as notes Only to Jira OPS")
+}
+
 func TestProposals(t *testing.T) {
 	f := newFake()
 	terms, err := pact.Decode(f.pact.Active.Document)
