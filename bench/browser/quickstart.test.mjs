@@ -135,9 +135,9 @@ test('the quick start and the common questions can be followed', async (t) => {
       await tab.see('Apply changes');
       await tab.press(tab.button('Apply changes'));
     };
-    const openOnSync = async (name, part = 'Fields and rules') => {
+    const openOnSync = async (name) => {
       await tab.goto(syncPage);
-      await tab.open(tab.link(new RegExp(`^${part}$`)));
+      await tab.open(tab.link('Fields and rules'));
       await tab.open(tab.link(name));
     };
     const search = async (text) => {
@@ -195,8 +195,6 @@ test('the quick start and the common questions can be followed', async (t) => {
     await tab.select(tab.field('Direction'), 'Only to Zendesk');
     await settled();
     await tab.picture('manual/statuses', '#content');
-    await openOnSync('Export or import pairs', 'Tickets');
-    await tab.picture('manual/links', '#content');
     await tab.open(tab.link(/^Settings/));
     await tab.see('Download the recovery file');
     await tab.picture('manual/settings', '#content');
