@@ -61,6 +61,11 @@ func TestTeamSendsItsOwnWordsForTheStatus(t *testing.T) {
 	}
 }
 
+// ticketTemplates returns all templates but the one for calendars.
+func ticketTemplates() []setup.Template {
+	return slices.DeleteFunc(setup.Templates(), func(t setup.Template) bool { return t.Name == "busy-from" })
+}
+
 func TestEveryTemplateFitsEveryTicketSystem(t *testing.T) {
 	for name, selection := range map[string]string{
 		"jira": "in it.labels", "jsm": "in it.labels", "zendesk": "in it.tags", "azuredevops": "System.Tags", "github": "in it.labels",
@@ -69,7 +74,7 @@ func TestEveryTemplateFitsEveryTicketSystem(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d, _ := simulators.Lookup(name)
-			for _, template := range setup.Templates() {
+			for _, template := range ticketTemplates() {
 				result := generateFrom(t, d, setup.DraftOptions{Part: config.Part{Scope: d.Scope}, Template: template.Name})
 				if err := yamlfile.Err(result.Findings); err != nil {
 					t.Errorf("%s: %v", template.Name, err)
@@ -127,7 +132,7 @@ func TestWritingToPublicRepositoryNeedsConsent(t *testing.T) {
 func TestBindingNamesItsTemplate(t *testing.T) {
 	t.Parallel()
 	d, _ := simulators.Lookup("jira")
-	for _, template := range setup.Templates() {
+	for _, template := range ticketTemplates() {
 		text := generateFrom(t, d, setup.DraftOptions{Part: config.Part{Scope: d.Scope}, Template: template.Name}).Text
 		h, findings := binding.LoadHeader("", text, binding.Sources{})
 		must(t, yamlfile.Err(findings))

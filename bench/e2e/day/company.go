@@ -139,7 +139,7 @@ func (c *Company) prepareSite(t *testing.T, url string, person connectors.Auth, 
 // Pact runs "sync invite" or "sync accept" with the flags that write the ready binding. The tickets from
 // before the pairing are no copies of each other.
 func (c *Company) Pact(args ...string) string {
-	args = append(append([]string{"pact"}, args...), "--yes", "--from", c.Connector, "--existing", "copy")
+	args = append(append([]string{"sync"}, args...), "--yes", "--from", c.Connector, "--existing", "copy")
 	for key, value := range c.Scope {
 		args = append(args, "--scope", key+"="+value)
 	}
