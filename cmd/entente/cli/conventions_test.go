@@ -171,7 +171,9 @@ func TestFailuresInJSON(t *testing.T) {
 	if code := Run(t.Context(), []string{"pact", "init", "ticket", "--members", "acme,globex"}, quiet()); code != render.ExitDone { // for the examples
 		t.Fatalf("pact init: exit code %d", code)
 	}
-	if err := os.WriteFile("new-binding.yaml", []byte("kind: Binding\n"), 0o600); err != nil {
+	const rules = "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: acme-tracker}\npact: ticket@1\n" +
+		"system: {name: tracker, connector: redmine, scope: {project: ops}}\nfields: {title: subject}\n"
+	if err := os.WriteFile("new-binding.yaml", []byte(rules), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	tested := 0

@@ -45,6 +45,7 @@ Templates:
   copy      the second system gets every record of the first, and nothing is sent back
   track     issues of the first system that get the label track are copied, and close and reopen with their source;
             nothing is sent back, except that track-linked shows a link to the copy
+  busy      the second calendar gets only the times of the first one's events
 The default is escalate from a help desk to another system, copy to a system that only receives, and otherwise mirror.
 
 If the systems have several kinds of records in common, such as tickets and contacts, the command asks which to sync.
@@ -84,7 +85,7 @@ the console or entente sync invite.`,
 
 func (f *syncCreation) checkFlags(*cobra.Command, []string) error {
 	if _, ok := display.FindTemplate(f.template); !ok && f.template != "" {
-		return render.Usagef("--template: choose escalate, mirror, copy, track or track-linked")
+		return render.Usagef("--template: choose escalate, mirror, copy, track, track-linked or busy")
 	}
 	if !slices.Contains([]string{"", "copy", "ask"}, f.existing) {
 		return render.Usagef("--existing: choose copy or ask")
