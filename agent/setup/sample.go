@@ -62,7 +62,8 @@ func (s sampler) openObject(ctx context.Context, b *binding.Binding) (connectors
 }
 
 // recall returns the result of read for a binding's object. For a system that waits for its start, it reuses a recent result
-// with the same account, scope and subject. The result must not be modified.
+// with the same sync, account, scope and subject. Another sync reads again, because the first may have added records.
+// The result must not be modified.
 func recall[T any](ctx context.Context, s sampler, b *binding.Binding, subject string, read func(context.Context, connectors.Object) (T, error)) (T, error) {
 	key, reads := s.keyOf(b, subject), &s.recentReads
 	if !s.files.AwaitStart[b.System()] {
@@ -83,7 +84,7 @@ func recall[T any](ctx context.Context, s sampler, b *binding.Binding, subject s
 }
 
 func (s sampler) keyOf(b *binding.Binding, subject string) string {
-	return revisionOf(appendAccount(nil, s.files, b.Connection())) + fmt.Sprintf("%q%q%q", b.Object(), b.Scope(), subject)
+	return revisionOf(appendAccount(nil, s.files, b.Connection())) + fmt.Sprintf("%q%q%q%q", b.Pact(), b.Object(), b.Scope(), subject)
 }
 
 // sampledSystem is a binding with what is known about its system.

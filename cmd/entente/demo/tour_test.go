@@ -69,7 +69,7 @@ func TestPageOfRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	page := get(t, p.URL)
-	for _, want := range []string{"Mailchimp simulator", "contact.contact", "Things to try", "The agent does not answer"} {
+	for _, want := range []string{"Mailchimp simulator", "contact.contact", "Things to try", "Entente does not answer"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q:\n%s", want, page)
 		}
