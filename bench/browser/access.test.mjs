@@ -227,7 +227,7 @@ test('an administrator needs no shell after the first start', async (t) => {
   });
 
   await t.test('the recovery file is downloaded and removed', async () => {
-    assert.match(entente(up, 'status'), /info: the recovery file is still on this machine/);
+    assert.match(entente(up, 'status', '--details'), /info: the recovery file is still on this machine/);
     assert.match(entente(up, 'doctor'), /the recovery file is still on this machine/);
     await kim.goto('/settings');
     await kim.confirm(kim.button('Remove it'));
@@ -236,7 +236,7 @@ test('an administrator needs no shell after the first start', async (t) => {
     await download.saveAs(recovery);
     await kim.confirm(kim.button('Remove it'));
     await kim.see('no longer on this machine');
-    assert.doesNotMatch(entente(up, 'status'), /recovery file/);
+    assert.doesNotMatch(entente(up, 'status', '--details'), /recovery file/);
   });
 
   await t.test('accounts and settings survive a restore', async (t) => {

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import test from 'node:test';
-import { chooseJob, connect, enterAccount, startSimulator, startUp, until } from './rig.mjs';
+import { chooseJob, enterAccount, startSimulator, startUp, until } from './rig.mjs';
 
 const read = (name) => fs.readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8');
 
@@ -99,7 +99,10 @@ test('the quick start and the common questions can be followed', async (t) => {
 
   await reader.look(tab, 'jobs', '#content');
   await chooseJob(tab, 'Escalate tickets to developers');
-  await connect(tab, 'Zendesk', { url: zendesk.url, 'client-id': clientID, secret: clientSecret });
+  await enterAccount(tab, 'Zendesk', { url: zendesk.url, 'client-id': clientID, secret: clientSecret });
+  await reader.look(tab);
+  await tab.press(tab.button('Connect Zendesk'));
+  await tab.see('Connected');
   await enterAccount(tab, 'Jira', { url: jira.url, username, secret: token });
   await reader.look(tab, 'systems', '#content');
   await tab.press(tab.button('Connect Jira'));
