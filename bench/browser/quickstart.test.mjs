@@ -113,7 +113,9 @@ test('the quick start and the common questions can be followed', async (t) => {
   await tab.picture('manual/tested-rules', '#tested-rules');
   await tab.open(tab.button('Show a preview'));
   await tab.see('It takes ten minutes');
+  await tab.page.setViewportSize({ width: 1100, height: 1000 }); // so that the bar at the bottom covers nothing
   await reader.look(tab, 'preview', '#content');
+  await tab.page.setViewportSize({ width: 1100, height: 840 });
   await tab.open(tab.button('Start syncing'));
   const syncPage = new URL(tab.page.url()).pathname;
 
