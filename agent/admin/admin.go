@@ -11,6 +11,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"io"
 	"net"
 	"net/http"
 	"strings"
@@ -134,7 +135,11 @@ func DiskFullHandler(status func() *adminv1.AgentStatus) http.Handler {
 	mux.Handle(procedure, connect.NewUnaryHandlerSimple(procedure, func(context.Context, *adminv1.GetAgentStatusRequest) (*adminv1.GetAgentStatusResponse, error) {
 		return &adminv1.GetAgentStatusResponse{Status: status()}, nil
 	}, adminrpc.HandlerOptions()))
-	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { adminrpc.WriteError(w, r, DiskFullError(status())) })
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		// A client that is still sending would get a broken pipe in place of the error.
+		_, _ = io.Copy(io.Discard, r.Body)
+		adminrpc.WriteError(w, r, DiskFullError(status()))
+	})
 	return mux
 }
 
