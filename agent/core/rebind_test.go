@@ -70,6 +70,53 @@ func TestWaitingStatusAndWorkInProgressBothStay(t *testing.T) {
 	}
 }
 
+// Globex's open and waiting are both in progress, so open stands for acme's waiting too. But only waiting is its counterpart.
+func TestPairedStatusIsWrittenOverAnotherOfItsCategory(t *testing.T) {
+	t.Parallel()
+	const (
+		shared = "status: {type: enum, values: [open, in_progress]}, description: {type: text}"
+		rules  = "title: title, description: description, status: {field: status, map: {open: new, in_progress: [open, waiting], in_progress/a/waiting: {%s: waiting}}}"
+	)
+	start := func(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
+		w, acme, globex = newYAMLWorld(t, 1, memory.All(), shared, fmt.Sprintf(rules, "send"), fmt.Sprintf(rules, "set"))
+		a, b = w.share("status", "new")
+		return w, acme, globex, a, b
+	}
+	putOnHold := func(acme, globex *site, a connectors.Key) {
+		acme.edit(a, "status", "waiting")
+		acme.observe(a)
+		for acme.publish() || globex.feed() {
+			continue
+		}
+	}
+	for _, user := range []string{"", "sync"} {
+		t.Run(fmt.Sprintf("a rule that runs as %q", user), func(t *testing.T) {
+			w, acme, globex, a, b := start(t)
+			rule := trigger(memory.CallUpdate, "status", "open")
+			rule.User, rule.Times = user, 1
+			globex.sys.SetFaults(rule)
+			acme.edit(a, "description", "Assigned to Kim.")
+			acme.observe(a)
+			for acme.publish() {
+				continue
+			}
+			globex.runUntilWrite(b)
+			putOnHold(acme, globex, a)
+			w.runUntilIdle()
+			w.wantEverywhere(a, b, "status", "waiting")
+		})
+	}
+	t.Run("a user's earlier edit", func(t *testing.T) {
+		w, acme, globex, a, b := start(t)
+		globex.edit(b, "status", "open")
+		w.now += 5000
+		putOnHold(acme, globex, a)
+		w.runUntilIdle()
+		acme.wantField(a, "status", "waiting")
+		globex.wantField(b, "status", "waiting")
+	})
+}
+
 // acme's done wakes globex's ticket, and acme's new makes it wait. Globex's waiting is acme's too.
 func TestPairedStatuses(t *testing.T) {
 	t.Parallel()

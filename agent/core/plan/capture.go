@@ -275,7 +275,7 @@ func inspectChange(p *Planner, f crdt.Field, observed model.Tuple) (c change) {
 	c.LateWrite, c.FreeText, c.Echo = c.late != nil, isFreeText(p, f), isEchoOfOwnWrite(p, f, sh, observed)
 	// A user's unsubscribe is sent even if the pact has one, because an opt-in may already follow that.
 	repeats := c.HasValue && c.Sends && !c.LateWrite && !c.Echo && prevails(p, f, observed)
-	c.EqualsPact = !repeats && c.readable && (c.wanted.Equal(withUnmappedParts(p, f, c.val, c.want)) || standsFor(p, f, observed, c.wanted))
+	c.EqualsPact = !repeats && c.readable && (c.wanted.Equal(withUnmappedParts(p, f, c.val, c.want)) || standsForVersion(p, f, observed, c.want))
 	if c.HasValue && c.Sends && (c.SameValue || c.EqualsPact) && changesPair(p, f, sh.Observed.Tuple(), observed) {
 		// The other system tells the two apart, so this is an edit unless the agent was about to write it.
 		isDue := compareVersion(c.want, sh.Version) == VersionNewer && needsNoWrite(p, f, c.wanted, observed)

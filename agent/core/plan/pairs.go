@@ -67,6 +67,18 @@ func awaitsPair(p *Planner, f crdt.Field, r *Register) bool {
 	return false
 }
 
+// standsForVersion is like standsFor for the readable version in r, with one exception. If that version is a paired status
+// that the agent has yet to write, only the status that the agent would write stands for it. For example, a ticket that
+// has just moved to In Progress still lacks the other system's On Hold, although both mean "in progress".
+func standsForVersion(p *Planner, f crdt.Field, local model.Tuple, r *Register) bool {
+	if !standsFor(p, f, local, r.Value) {
+		return false
+	}
+	sh := p.Shadow.Field(f)
+	awaitsWrite := sh.Observed != "" && !p.IsRebuilding() && compareVersion(r, sh.Version) == VersionNewer && p.Sys.Binding.Receives(f)
+	return !awaitsWrite || !isOwnValue(p, f, r.Value) || needsNoWrite(p, f, r.Value, local)
+}
+
 func isOwnValue(p *Planner, f crdt.Field, v value.Value) bool {
 	_, ok := p.PactField(f).OwnValue(v.AsText())
 	return ok

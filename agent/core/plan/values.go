@@ -47,7 +47,7 @@ func mapsTo(p *Planner, f crdt.Field, local model.Tuple, r *Register) bool {
 		return loaded && needsNoWrite(p, f, wanted, local)
 	}
 	val, problem := p.Sys.Binding.Get(f, local)
-	if problem == nil && (wanted.Equal(withUnmappedParts(p, f, val, r)) || standsFor(p, f, local, wanted)) {
+	if problem == nil && (wanted.Equal(withUnmappedParts(p, f, val, r)) || standsForVersion(p, f, local, r)) {
 		return true
 	}
 	return convertedBeforeRename(p, f, local, wanted)
